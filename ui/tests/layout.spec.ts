@@ -137,23 +137,33 @@ test.describe("on a phone", () => {
 
     const details = page.getByRole("complementary", { name: "Inspector and events" });
     const store = playground.stage.getByRole("button", { name: /^S3 on the stage/ });
-    const things: readonly (readonly [Locator, RegExp])[] = [
-      [store, /^Store 3 — /],
-      [playground.stage.getByRole("button", { name: /^MsgApp/ }).last(), /^append /],
+    const things: readonly (readonly [thing: Locator, title: RegExp, action?: RegExp])[] = [
+      [store, /^Store 3 — /, /^Crash/],
+      [playground.stage.getByRole("button", { name: /^MsgApp/ }).last(), /^append /, /^Drop/],
       [playground.stores.getByRole("button", { name: /^S5, / }), /^Store 5 — /],
       [playground.logs.getByRole("cell", { name: /^Entry 1 on S4/ }), /^Entry 1 on S4/],
       [playground.events.getByRole("button").nth(2), /^Event /],
     ];
     await playground.openLogs();
-    for (const [thing, title] of things) {
+    for (const [thing, title, action] of things) {
       await test.step(`${title}`, async () => {
         await thing.tap();
         await expectInView(details.getByRole("heading", { name: title }));
         await expect(thing).toBeInViewport({ ratio: 0.9 });
+        if (action) await expectInView(details.getByRole("button", { name: action }).first());
         expect(await smallTargets(page)).toEqual([]);
         await playground.button("Close details").tap();
         await expect(details.getByRole("heading", { name: title })).toBeHidden();
       });
+    }
+    // A second tap at the same place folds what the first has unfolded.
+    const more = playground.button("More controls");
+    await more.scrollIntoViewIfNeeded();
+    const place = await more.boundingBox();
+    for (const isExpanded of ["true", "false"]) {
+      await more.tap();
+      await expect(more).toHaveAttribute("aria-expanded", isExpanded);
+      expect(await more.boundingBox()).toEqual(place);
     }
     await playground.button("Actions for S2").tap();
     expect(await smallTargets(page)).toEqual([]);

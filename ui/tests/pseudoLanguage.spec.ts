@@ -249,7 +249,7 @@ test("the playground's menus and dialogs, a comparison and a violation are trans
   await ui.look("the partition tool");
   await ui.click("Cancel");
   await ui.click("Write");
-  await ui.lookAtDialog("Send a request");
+  await ui.lookAtDialog("Send a command");
   await ui.click("Keys");
   await ui.lookAtDialog("Keys");
   await ui.click("Share");

@@ -10,6 +10,11 @@ export interface CommandTarget {
   readonly storeId: number;
 }
 
+/** Reports whether a command reads keys and changes nothing. */
+export function onlyReads({ requests }: Pick<RaftCommandRequest, "requests">): boolean {
+  return requests.length > 0 && requests.every(({ request }) => request.case !== "put" && request.case !== "delete");
+}
+
 /** regionRequested: the region that the user named, or 0; regionSelected: the one shown. */
 export function routeCommand(
   cluster: Cluster,

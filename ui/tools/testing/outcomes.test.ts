@@ -1,4 +1,5 @@
 import { beforeAll, expect, test } from "vitest";
+import { reverseVote } from "../../src/model/actions/builders";
 import { leaderStillHeard } from "../../src/model/outcome/campaign";
 import { describeOutcome, type Intervention } from "../../src/model/outcome/outcome";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
@@ -15,7 +16,7 @@ const describe = (intervention: Intervention) => describeOutcome(intervention, {
 /** The outcome of an action, as it is when a menu has sent it, after some time. */
 async function outcomeOf(line: string, micros = 0): Promise<string | null> {
   const afterSeq = run.cluster.seq;
-  const [what] = await run.type(line);
+  const what = (await run.type(line)).at(-1)!;
   const throughSeq = run.cluster.seq;
   if (micros > 0) await run.pass(micros);
   return describe({ what, afterSeq, throughSeq });
@@ -106,6 +107,9 @@ test.each([
   ["cut S1 S2", /^Settings change: .*S1/],
   ["disk S2 full", /S2/],
   ["clock S2 2x", /S2/],
+  ["replace S3 --with S6", /^S3 is being replaced with S6\.$/],
+  ["balance", /^The balance has begun/],
+  ["balance --dry-run", /^This is only the plan/],
   ["drop ID", /dropped/],
   ["deliver ID", /delivered manually/],
   ["hold ID", /held/],
@@ -115,6 +119,26 @@ test.each([
   await run.elect();
   while (run.cluster.messages.length === 0) await run.step(StepUnit.TICK);
   expect(await outcomeOf(line.replace("ID", String(run.cluster.messages[0].id)))).toMatch(outcome);
+});
+
+test("a step that ends before all stores have ticked does not say that they have", async () => {
+  await run.reset();
+  const afterSeq = run.cluster.seq;
+  await run.step(StepUnit.TICK);
+  expect(describe({ what: "tick", afterSeq, throughSeq: run.cluster.seq })).toMatch(/^S\d/);
+});
+
+test("each reversed vote has an outcome, not only the first", async () => {
+  await run.reset();
+  await run.type("timeout S1");
+  for (let reversed = 0; reversed < 2; reversed++) {
+    const grant = () => run.cluster.messages.find(({ type, reject }) => type === MessageType.PRE_VOTE_RESPONSE && !reject);
+    while (!grant()) await run.step(StepUnit.MESSAGE);
+    const afterSeq = run.cluster.seq;
+    const what = reverseVote(grant()!.id);
+    await run.core.send({ case: "act", value: { action: what } });
+    expect(describe({ what, afterSeq, throughSeq: run.cluster.seq })).toMatch(/^The response now says the opposite/);
+  }
 });
 
 test("an outcome is not shown at an earlier instant, and that of a step at no other", async () => {

@@ -35,10 +35,10 @@ export interface Fault {
   readonly storeId: number;
 }
 
-/** isReal: links and disks have their own speed, so that any common delay is a fault. */
-export function listActiveFaults(cluster: Cluster, nowMicros: number, isReal = false): readonly Fault[] {
+/** isLive: links and disks have their own speed, so that any common delay is a fault. */
+export function listActiveFaults(cluster: Cluster, nowMicros: number, isLive = false): readonly Fault[] {
   return [
-    ...(isReal ? commonDelays(cluster) : []),
+    ...(isLive ? commonDelays(cluster) : []),
     ...networkFaults(cluster),
     ...linkFaults(cluster),
     ...filterFaults(cluster),

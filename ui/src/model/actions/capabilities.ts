@@ -77,7 +77,7 @@ const unsupportedReasons: Partial<Record<Capability, Message>> = {
   [Capability.CRASH_STORES]: msg("stores cannot be crashed here"),
   [Capability.CONTROL_MESSAGES]: msg("messages cannot be controlled here"),
   [Capability.TIME_OUT_STORES]: msg("election timers cannot be changed here"),
-  [Capability.CHANGE_NETWORK]: msg("links cannot be given this fault here"),
+  [Capability.CHANGE_NETWORK]: msg("this kind of link fault is not available here"),
   [Capability.SLOW_LINKS]: msg("links cannot be slowed down here"),
   [Capability.CHANGE_DISK]: msg("disk speeds cannot be changed here"),
   [Capability.ADD_STORES]: msg("stores cannot be added here"),

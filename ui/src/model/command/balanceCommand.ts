@@ -8,7 +8,6 @@ import { newFaultCommand, type FaultCommand } from "./faultCommand";
 import { exampleStore, parseStoreId, parseStoreNumber, type CommandLimits } from "./limits";
 import { CommandSyntaxError, type Token } from "./tokenizer";
 
-/** The command has no sentence that confirms it, because the balance reports its own progress. */
 export function parseBalance(given: readonly Token[], limits: CommandLimits): FaultCommand {
   const words = given
     .map(({ text }) => text.replace(/^-+(?=[a-z])/i, ""))

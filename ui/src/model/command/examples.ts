@@ -26,7 +26,7 @@ export interface Example {
   readonly obstacle: string;
 }
 
-interface Scene extends ExampleSituation {
+interface Facts extends ExampleSituation {
   readonly region: Region | undefined;
   readonly leader: Peer | undefined;
   /** The stores that are up and not paused, and are not about to crash. */
@@ -36,23 +36,23 @@ interface Scene extends ExampleSituation {
 interface Placeholder {
   /** What the manual shows, and what is chosen if it fits. */
   readonly usual: string;
-  choices(scene: Scene): readonly string[];
+  choices(facts: Facts): readonly string[];
   lacking(): string;
 }
 
 const names = (ids: readonly number[]): string[] => ids.map((id) => `S${id}`);
-const allStores = ({ cluster }: Scene): string[] => names(cluster.stores.map(({ id }) => id));
-const isMember = ({ region }: Scene, id: number): boolean => region !== undefined && memberOn(region, id) !== undefined;
+const allStores = ({ cluster }: Facts): string[] => names(cluster.stores.map(({ id }) => id));
+const isMember = ({ region }: Facts, id: number): boolean => region !== undefined && memberOn(region, id) !== undefined;
 const tooFewStores = (): string => t("there are too few stores");
 
 const placeholders: Readonly<Record<string, Placeholder>> = {
   first: { usual: "S1", choices: allStores, lacking: tooFewStores },
-  second: { usual: "S2", choices: (scene) => allStores(scene).slice(1), lacking: tooFewStores },
-  third: { usual: "S3", choices: (scene) => allStores(scene).slice(2), lacking: tooFewStores },
+  second: { usual: "S2", choices: (facts) => allStores(facts).slice(1), lacking: tooFewStores },
+  third: { usual: "S3", choices: (facts) => allStores(facts).slice(2), lacking: tooFewStores },
   sides: {
     usual: "S1 S2 | S3 S4 S5",
-    choices(scene) {
-      const all = allStores(scene);
+    choices(facts) {
+      const all = allStores(facts);
       const half = Math.floor(all.length / 2);
       return half > 0 ? [[...all.slice(0, half), "|", ...all.slice(half)].join(" ")] : [];
     },
@@ -61,7 +61,7 @@ const placeholders: Readonly<Record<string, Placeholder>> = {
   running: { usual: "S2", choices: ({ running }) => names(running), lacking: () => t("no store is running") },
   member: {
     usual: "S2",
-    choices: (scene) => names(scene.running.filter((id) => isMember(scene, id))),
+    choices: (facts) => names(facts.running.filter((id) => isMember(facts, id))),
     lacking: () => t("no member is running"),
   },
   follower: {
@@ -90,7 +90,7 @@ const placeholders: Readonly<Record<string, Placeholder>> = {
   },
   outsider: {
     usual: "S6",
-    choices: (scene) => names([...scene.running.filter((id) => !isMember(scene, id)), scene.nextStoreId].filter((id) => id > 0)),
+    choices: (facts) => names([...facts.running.filter((id) => !isMember(facts, id)), facts.nextStoreId].filter((id) => id > 0)),
     lacking: () => t("it needs a store that is not a member yet"),
   },
   message: {
@@ -113,7 +113,7 @@ const placeholders: Readonly<Record<string, Placeholder>> = {
 };
 
 /** A leader refuses a change after which too few voters are running and up to date. A new voter is not, but a single one may get a second. */
-function voterChangeRefusal({ leader, region, running }: Scene, added: number, removed: number): string {
+function voterChangeRefusal({ leader, region, running }: Facts, added: number, removed: number): string {
   const all = region ? voters(region) : [];
   const working = all.filter((id) => running.includes(id)).length - removed;
   const keepsQuorum = all.length === 1 || 2 * working > all.length + added - removed;
@@ -122,17 +122,17 @@ function voterChangeRefusal({ leader, region, running }: Scene, added: number, r
 
 /** Each returns why it is not met, or "". */
 const preconditions = {
-  hasLeader: ({ leader }: Scene): string => (leader ? "" : t("there is no leader")),
-  mayChangeMembers: ({ leader }: Scene): string => changeRefusal(leader),
-  mayAddVoter: (scene: Scene): string => voterChangeRefusal(scene, 1, 0),
-  mayRemoveVoter: (scene: Scene): string => voterChangeRefusal(scene, 0, 1),
-  maySwapVoters: (scene: Scene): string => voterChangeRefusal(scene, 1, 1),
-  mayLeave: ({ leader }: Scene): string => leaveRefusal(leader),
-  mayCompact: ({ leader }: Scene): string => compactRefusal(leader),
-  mayAddStore: ({ nextStoreId }: Scene): string => (nextStoreId > 0 ? "" : t("the cluster has as many stores as it can have")),
-  hasThreeStores: ({ running }: Scene): string => (running.length >= 3 ? "" : tooFewStores()),
-  hasFourStores: ({ cluster }: Scene): string => (cluster.stores.length >= 4 ? "" : tooFewStores()),
-  hasSpareStore({ cluster, running }: Scene): string {
+  hasLeader: ({ leader }: Facts): string => (leader ? "" : t("there is no leader")),
+  mayChangeMembers: ({ leader }: Facts): string => changeRefusal(leader),
+  mayAddVoter: (facts: Facts): string => voterChangeRefusal(facts, 1, 0),
+  mayRemoveVoter: (facts: Facts): string => voterChangeRefusal(facts, 0, 1),
+  maySwapVoters: (facts: Facts): string => voterChangeRefusal(facts, 1, 1),
+  mayLeave: ({ leader }: Facts): string => leaveRefusal(leader),
+  mayCompact: ({ leader }: Facts): string => compactRefusal(leader),
+  mayAddStore: ({ nextStoreId }: Facts): string => (nextStoreId > 0 ? "" : t("the cluster has as many stores as it can have")),
+  hasThreeStores: ({ running }: Facts): string => (running.length >= 3 ? "" : tooFewStores()),
+  hasFourStores: ({ cluster }: Facts): string => (cluster.stores.length >= 4 ? "" : tooFewStores()),
+  hasSpareStore({ cluster, running }: Facts): string {
     const needed = Math.max(...listRegions(cluster).map(({ region }) => region.members.length));
     return running.length > needed ? "" : t("add a store first");
   },
@@ -149,7 +149,7 @@ export function usualExample(template: string): string {
 
 export function fitExamples(situation: ExampleSituation): (template: string, precondition?: Precondition) => Example {
   const { cluster, regionId } = situation;
-  const scene: Scene = {
+  const facts: Facts = {
     ...situation,
     region: listRegions(cluster).find(({ id }) => id === regionId)?.region,
     leader: findLeader(cluster, regionId),
@@ -158,10 +158,10 @@ export function fitExamples(situation: ExampleSituation): (template: string, pre
     ),
   };
   return (template, precondition) => {
-    let obstacle = precondition ? preconditions[precondition](scene) : "";
+    let obstacle = precondition ? preconditions[precondition](facts) : "";
     const line = template.replace(placeholder, (_, name: string) => {
       const { usual, choices, lacking } = placeholders[name];
-      const possible = choices(scene);
+      const possible = choices(facts);
       if (possible.length === 0) obstacle ||= lacking();
       return possible.includes(usual) ? usual : (possible[0] ?? usual);
     });

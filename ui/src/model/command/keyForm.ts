@@ -16,7 +16,7 @@ export interface KeyForm {
 
 const exampleKey = "city";
 /** Each write gets another value, so that the user sees which one a store has. */
-const exampleValues = ["Kyoto", "Oslo", "Lima", "Cairo", "Perth", "Quito", "Dakar"];
+export const cities = ["Kyoto", "Oslo", "Lima", "Rome", "Cairo", "Quito", "Seoul", "Paris"];
 
 export function writes(verb: KeyVerb): boolean {
   return verb === "put" || verb === "delete";
@@ -35,7 +35,7 @@ export function suggestPair(ownOperations: readonly Operation[]): Pick<KeyForm, 
   const valueBefore = last?.value ? plainText(last.value) : "";
   return {
     key: (last && plainText(last.key)) || exampleKey,
-    value: exampleValues[(exampleValues.indexOf(valueBefore) + 1) % exampleValues.length],
+    value: cities[(cities.indexOf(valueBefore) + 1) % cities.length],
   };
 }
 

@@ -86,7 +86,7 @@ export function parseNewStoreId(text: string, limits: CommandLimits, newest: { i
   if (limits.storeIds.includes(id) || id === 0) return parseStoreId(text, limits);
   if (limits.joinable) throw new CommandSyntaxError(t("There is no store S{id}. Start it first: {command}", { id, command: joinCommand(limits.joinable, id) }));
   if (nextStoreId(limits) === 0 || newest.id + 1 > limits.storesMax) return parseStoreId(text, limits);
-  if (id !== newest.id + 1) throw new CommandSyntaxError(t("There is no store S{id}; the next one is S{next}, which starts when you name it instead", { id, next: newest.id + 1 }));
+  if (id !== newest.id + 1) throw new CommandSyntaxError(t("There is no store S{id}; the next one is S{next}. Name that one, and it is added", { id, next: newest.id + 1 }));
   newest.id = id;
   return id;
 }

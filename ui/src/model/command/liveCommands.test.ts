@@ -76,7 +76,7 @@ describe("the cluster of serve", () => {
   );
 
   test.each(["latency 100ms 10ms", "loss 20%", "loss 20% S1 > S2", "clog S1 > S2"])("refuses %s", (line) =>
-    expect(refusals(line)).toEqual(["links cannot be given this fault here"]),
+    expect(refusals(line)).toEqual(["this kind of link fault is not available here"]),
   );
 
   test("has common delays as faults, which a simulation has not", () => {

@@ -25,6 +25,7 @@ import {
 import { formatClockRate } from "../clock";
 import { describeScheduledCrash, describeDiskFault, describeDisk } from "../describe/faults";
 import { storeName, storeNames } from "../describe/names";
+import { describeReplacing } from "../describe/stores";
 import { formatAlternatives, formatDuration, joinClauses } from "../format";
 import { noCluster } from "../state";
 import { newFaultCommand, type FaultCommand } from "./faultCommand";
@@ -93,10 +94,10 @@ function parseReplace(given: readonly Token[], limits: CommandLimits): FaultComm
     throw new CommandSyntaxError(t("replace takes a store and the one that takes its place, for example: replace S3 --with S6. To stop that: replace S3 off"));
   }
   const id = parseStoreId(store, limits);
-  if (stop) return newFaultCommand(replaceStore(id, 0), t("{store} is no longer being replaced", { store: storeName(id) }));
+  if (stop) return newFaultCommand(replaceStore(id, 0), describeReplacing(id, 0));
   const withId = parseNewStoreId(other, limits, { id: Math.max(0, ...limits.storeIds) });
   const actions = [...(limits.storeIds.includes(withId) ? [] : [addStore()]), replaceStore(id, withId)];
-  return newFaultCommand(actions[0], t("{store} is being replaced with {successor}", { store: storeName(id), successor: storeName(withId) }), ...actions.slice(1));
+  return newFaultCommand(actions[0], describeReplacing(id, withId), ...actions.slice(1));
 }
 
 /** "crash S2", "crash S2 before sync", with --keep some or --keep torn. */

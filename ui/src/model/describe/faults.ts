@@ -149,7 +149,7 @@ export function describeClock(clock: StoreClock, nowMicros: number): string {
 
 /** "latency 20 ms ± 5 ms, loss 2 %", followed by the less common settings that are in use. */
 export function describeNetwork(n: Network): string {
-  if (isReal(n)) return t("no added delay");
+  if (isUndelayedLiveLink(n)) return t("no added delay");
   return joinFacts([
     t("latency {latency} ± {jitter}", { latency: formatDuration(Number(n.latencyMicros)), jitter: formatDuration(Number(n.jitterMicros)) }),
     t("loss {percent}", { percent: formatPercent(n.lossPpm) }),
@@ -230,6 +230,6 @@ export function describeCorruption(store: string, corrupted: DiskCorrupted): str
 }
 
 /** Reports whether a link is one of a live cluster that nobody has slowed down. Its true latency is not known; a simulated one is never 0. */
-export function isReal({ latencyMicros }: Network): boolean {
+export function isUndelayedLiveLink({ latencyMicros }: Network): boolean {
   return latencyMicros === 0n;
 }

@@ -69,6 +69,19 @@ export function isHeartbeat(type: MessageType): boolean {
   return type === MessageType.HEARTBEAT || type === MessageType.HEARTBEAT_RESPONSE || type === MessageType.STORE_HEARTBEAT;
 }
 
+/** A request for a vote or a pre-vote. */
+export function isVoteRequest({ type }: Pick<Message, "type">): boolean {
+  return type === MessageType.VOTE || type === MessageType.PRE_VOTE;
+}
+
+/** For each type of response, the type of request that it answers. */
+export const requestTypes: Partial<Record<MessageType, MessageType>> = {
+  [MessageType.APPEND_RESPONSE]: MessageType.APPEND,
+  [MessageType.VOTE_RESPONSE]: MessageType.VOTE,
+  [MessageType.PRE_VOTE_RESPONSE]: MessageType.PRE_VOTE,
+  [MessageType.HEARTBEAT_RESPONSE]: MessageType.HEARTBEAT,
+};
+
 /** "append S3 → S1": short, but enough to tell two messages apart. */
 export function messageTitle(m: Message): string {
   return t("{messageType} {sender} → {receiver}", { messageType: messageKindLabel(m), sender: storeName(m.from), receiver: storeName(m.to) });

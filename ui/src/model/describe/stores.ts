@@ -92,3 +92,10 @@ export function describeRegion(region: Region, leader: number): string {
     t("epoch {epoch}", { epoch: formatEpoch(region) }),
   ]);
 }
+
+/** successorId is 0 if the replacement has been stopped. */
+export function describeReplacing(storeId: number, successorId: number): string {
+  const store = storeName(storeId);
+  if (successorId === 0) return t("{store} is no longer being replaced", { store });
+  return t("{store} is being replaced with {successor}", { store, successor: storeName(successorId) });
+}

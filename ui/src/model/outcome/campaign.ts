@@ -2,20 +2,12 @@
 import { t, tn } from "../../i18n";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
+import { isVoteRequest, requestTypes } from "../describe/messages";
 import { listStores, storeName } from "../describe/names";
 import { joinSentences } from "../format";
 import { eventAt, stateAt, type Flight, type History, type HistoryEvent } from "../history/history";
 import { findPeerOn } from "../regions";
 import type { Message } from "../state";
-
-const responseTypes: ReadonlyMap<MessageType, MessageType> = new Map([
-  [MessageType.PRE_VOTE, MessageType.PRE_VOTE_RESPONSE],
-  [MessageType.VOTE, MessageType.VOTE_RESPONSE],
-]);
-
-export function isVoteRequest(message: Message | null): message is Message {
-  return message !== null && responseTypes.has(message.type);
-}
 
 /** Finding the state before an event is slow, and each update of the page asks about the same events. */
 const heardLeaders = new WeakMap<HistoryEvent, number>();
@@ -26,7 +18,7 @@ const heardLeaders = new WeakMap<HistoryEvent, number>();
  */
 export function leaderStillHeard(history: History, event: HistoryEvent): number {
   const { message, seq, kind } = event;
-  if (kind !== "messageDelivered" || !isVoteRequest(message)) return 0;
+  if (kind !== "messageDelivered" || !message || !isVoteRequest(message)) return 0;
   if (!heardLeaders.has(event)) {
     const before = stateAt(history, seq - 1);
     const raft = before?.config?.raft;
@@ -60,7 +52,7 @@ export function describeCampaign(history: History, request: Message, seq: number
     const end = endOf(flight);
     if (!end) continue;
     const leader = leaderStillHeard(history, end);
-    const response = since.find((f) => f.sentSeq > end.seq && f.from === flight.to && f.to === from && f.type === responseTypes.get(type));
+    const response = since.find((f) => f.sentSeq > end.seq && f.from === flight.to && f.to === from && requestTypes[f.type] === type);
     if (end.kind === "messageLost") lost.push(flight.to);
     else if (leader > 0) ignoring.set(leader, [...(ignoring.get(leader) ?? []), flight.to]);
     else if (response?.message.reject) refusing.push(flight.to);

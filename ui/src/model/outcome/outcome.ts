@@ -5,8 +5,10 @@ import type { Action } from "../actions/builders";
 import type { ActionKind } from "../actions/capabilities";
 import { countAllClients } from "../actions/workloadSettings";
 import { describeFailedElection } from "../describe/failedElection";
+import { isVoteRequest } from "../describe/messages";
 import { storeName } from "../describe/names";
 import { changesSettings } from "../describe/settingsChanges";
+import { describeReplacing } from "../describe/stores";
 import { runningTimer } from "../election";
 import { joinSentences, withFullStop } from "../format";
 import { matters } from "../history/eventFilter";
@@ -14,7 +16,7 @@ import { firstSeq, type History, type HistoryEvent } from "../history/history";
 import type { EventKind } from "../history/historyEvent";
 import { findLeader } from "../regions";
 import type { Cluster } from "../state";
-import { describeCampaign, isVoteRequest, leaderStillHeard } from "./campaign";
+import { describeCampaign, leaderStillHeard } from "./campaign";
 
 export interface Intervention {
   /** A step of this kind, or an action. */
@@ -56,7 +58,6 @@ const kindsOfAction: Partial<Record<ActionKind, readonly EventKind[]>> = {
   releaseMessage: ["messageRescheduled", "messageHeld"],
   delayMessage: ["messageRescheduled"],
   duplicateMessage: ["messageSent"],
-  reverseVote: ["assumptionViolated"],
   setNetwork: ["settingsChanged"],
   setDisk: ["settingsChanged"],
   setLinks: ["settingsChanged"],
@@ -90,6 +91,9 @@ function describeStep(unit: "tick" | "message" | "event", all: readonly HistoryE
     sentenceOf(events.findLast(matters));
   if (news) return news;
   if (unit === "message") return sentenceOf(events.findLast(({ kind }) => kind === "messageDelivered" || kind === "messageLost"));
+  // A pause condition, or the end of what a live cluster has reported, can end the step early.
+  const ticked = new Set(all.filter(({ kind }) => kind === "ticked").map(({ storeId }) => storeId));
+  if (cluster.stores.some(({ id, up, paused }) => up && !paused && !ticked.has(id))) return sentenceOf(all.at(-1));
   return joinSentences([t("Every running store has ticked."), describeTimers(cluster, regionId)]);
 }
 
@@ -114,12 +118,27 @@ function describeAction({ action }: Action, intervention: Intervention, events: 
     return action.case === "heal" ? t("There was nothing to repair.") : t("Nothing has changed: it was already so.");
   }
   if (intervention.words) return intervention.words;
-  if (action.case === "setWorkloads") {
-    return countAllClients(action.value.workloads) > 0 ? t("Clients now send commands.") : t("The load has stopped.");
-  }
-  if (action.case === "heal") return t("The faults are repaired.");
   const kinds = (action.case && kindsOfAction[action.case]) ?? [];
-  return sentenceOf(events.find((event) => kinds.includes(event.kind) && isAbout(event, action.value)));
+  return describeWithoutEvents(action) || sentenceOf(events.find((event) => kinds.includes(event.kind) && isAbout(event, action.value)));
+}
+
+/** Describes an action that no single event stands for. "" for any other. */
+function describeWithoutEvents(action: Action["action"]): string {
+  switch (action.case) {
+    case "setWorkloads":
+      return countAllClients(action.value.workloads) > 0 ? t("Clients now send commands.") : t("The load has stopped.");
+    case "heal":
+      return t("The faults are repaired.");
+    case "reverseVote":
+      return t("The response now says the opposite. No correct store would do that.");
+    case "replaceStore":
+      return withFullStop(describeReplacing(Number(action.value.storeId), Number(action.value.withStoreId)));
+    case "balance":
+      if (action.value.stop) return t("No balance is in progress now.");
+      return action.value.dryRun ? t("This is only the plan: nothing has been moved.") : t("The balance has begun.");
+    default:
+      return "";
+  }
 }
 
 /** Reports whether an event concerns the message or the store that an action names, if it names one. */
@@ -139,7 +158,7 @@ function describeTimeout(all: readonly HistoryEvent[], { history, cluster }: Sit
   if (!timedOut) return "";
   const events = all.filter((e) => e.seq > timedOut.seq && e.regionId === timedOut.regionId);
   const soon = events.filter(({ timeMicros }) => timeMicros <= timedOut.timeMicros + electionMicrosMax);
-  const request = soon.find((e) => e.kind === "messageSent" && e.storeId === timedOut.storeId && isVoteRequest(e.message))?.message;
+  const request = soon.find((e) => e.kind === "messageSent" && e.storeId === timedOut.storeId && isVoteRequest(e.message!))?.message;
   const campaign = request ? describeCampaign(history, request, cluster.seq) : sentenceOf(timedOut);
   return joinSentences([campaign, sentenceOf(soon.findLast(changesLeader))]);
 }

@@ -3,6 +3,7 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { RaftCommandRequestSchema, type RequestHeader } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType, Role, type LogEntry } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
+import { requestTypes } from "../describe/messages";
 import type { EventKind, HistoryEvent } from "../history/historyEvent";
 import { findEntry } from "../regions";
 import type { Entry, Message, Operation } from "../state";
@@ -54,13 +55,6 @@ export function causeOf(past: Past, event: HistoryEvent, wanted: Subject): Histo
   }
 }
 
-const requestOf: Partial<Record<MessageType, MessageType>> = {
-  [MessageType.APPEND_RESPONSE]: MessageType.APPEND,
-  [MessageType.VOTE_RESPONSE]: MessageType.VOTE,
-  [MessageType.PRE_VOTE_RESPONSE]: MessageType.PRE_VOTE,
-  [MessageType.HEARTBEAT_RESPONSE]: MessageType.HEARTBEAT,
-};
-
 /** A store may have waited for its disk before it sent a response. */
 function causeOfMessage(past: Past, event: HistoryEvent, wanted: Subject): HistoryEvent | null | undefined {
   const { type, from, to, regionId, term, index, reject, entryTerms } = event.message!;
@@ -74,7 +68,7 @@ function causeOfMessage(past: Past, event: HistoryEvent, wanted: Subject): Histo
   if (type === MessageType.VOTE) return past.findLast(event.seq, (e) => becomes(e, Role.CANDIDATE, regionId, from));
   if (type === MessageType.PRE_VOTE) return past.findLast(event.seq, (e) => becomes(e, Role.PRE_CANDIDATE, regionId, from));
   if (type === MessageType.TIMEOUT_NOW) return past.findLast(event.seq, (e) => e.kind === "transferStarted" && e.storeId === from && e.regionId === regionId);
-  const request = requestOf[type];
+  const request = requestTypes[type];
   if (!request || trigger?.kind === "messageDelivered") return trigger;
   const write = trigger?.kind === "synced" ? startOf(past, trigger) : undefined;
   const promises = bodyOf(write, "writeStarted")?.peers.some((p) => Number(p.regionId) === regionId && (p.entries.length > 0 || p.vote > 0n));

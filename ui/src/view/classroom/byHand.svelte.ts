@@ -2,7 +2,7 @@
 import { untrack } from "svelte";
 import { t } from "../../i18n";
 import { deliverMessage, reverseVote } from "../../model/actions/builders";
-import { storeName } from "../../model/describe";
+import { isVoteRequest, storeName } from "../../model/describe";
 import { findPeer } from "../../model/regions";
 import type { Message } from "../../model/state";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
@@ -32,7 +32,7 @@ class ByHand {
   start(): void {
     $effect(() => {
       if (!this.on || !contributions.activity.ownsRun || classroom.question?.own || this.request) return;
-      const request = onScreen.cluster.messages.find((m) => isRequest(m) && !m.willBeLost && !this.#asked.has(election(m)));
+      const request = onScreen.cluster.messages.find((m) => isVoteRequest(m) && !m.willBeLost && !this.#asked.has(election(m)));
       if (request) untrack(() => void this.#ask(request));
     });
     // The message that was asked about belongs to the run.
@@ -94,10 +94,6 @@ class ByHand {
     }
     return null;
   }
-}
-
-function isRequest({ type }: Message): boolean {
-  return type === MessageType.VOTE || type === MessageType.PRE_VOTE;
 }
 
 function isResponse({ type }: Message): boolean {

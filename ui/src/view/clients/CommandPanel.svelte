@@ -7,7 +7,7 @@
   import { joinableStores } from "../../model/actions/joinCommand";
   import { workloadsAfter } from "../../model/actions/workloadSettings";
   import type { CommandLimits, ParsedCommand } from "../../model/command/parseCommand";
-  import { addressed, routeCommand, type CommandTarget } from "../../model/commandRouting";
+  import { addressed, onlyReads, routeCommand, type CommandTarget } from "../../model/commandRouting";
   import { storeName, describeWorkloads } from "../../model/describe";
   import { joinSentences, toSentence } from "../../model/format";
   import { suggestCommand } from "../../model/command/suggestion";
@@ -67,7 +67,7 @@
     storeIds: stores.map((s) => s.id),
     regionIds: onScreen.regions.map((r) => r.id),
     regionSelected: onScreen.regionId,
-    storesMax: onScreen.capabilities.has(Capability.ADD_STORES) ? (onScreen.hello?.limits?.storesMax ?? 0) : 0,
+    storesMax: onScreen.storesMax,
     keyBytesMax: onScreen.hello?.limits?.keyBytesMax ?? 1024,
     valueBytesMax: onScreen.hello?.limits?.valueBytesMax ?? 65536,
     requestsMax: onScreen.hello?.limits?.requestsMax ?? 16,
@@ -143,10 +143,6 @@
   function sendLine(text: string): Promise<void> {
     addToHistory(text);
     return run(text);
-  }
-
-  function onlyReads({ admin, requests }: RaftCommandRequest): boolean {
-    return !admin && requests.every(({ request }) => request.case !== "put" && request.case !== "delete");
   }
 
   /** Says in the words of the command what the latest action has done. */

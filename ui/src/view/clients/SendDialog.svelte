@@ -17,6 +17,6 @@
   }
 </script>
 
-<Dialog bind:open={() => dialogs.send !== null, setOpen} title={t("Send a request")}>
+<Dialog bind:open={() => dialogs.send !== null, setOpen} title={t("Send a command")}>
   {#if dialogs.send}<SendForm firstVerb={dialogs.send} {limits} {onsend} onclose={() => setOpen(false)} />{/if}
 </Dialog>

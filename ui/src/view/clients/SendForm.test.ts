@@ -13,7 +13,7 @@ async function sendAndWait(): Promise<string> {
 test("two clicks write a value and two read it, and each write suggests another one", async () => {
   await elect();
   await click("Write");
-  expect(textOf(find("dialog", "Send a request"))).toContain("The same as typing: put city Kyoto");
+  expect(textOf(find("dialog", "Send a command"))).toContain("The same as typing: put city Kyoto");
   expect(await sendAndWait()).toMatch(/^put city Kyoto\s*ok/);
   await click("Write");
   expect(await sendAndWait()).toMatch(/^put city Oslo\s*ok/);

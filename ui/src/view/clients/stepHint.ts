@@ -1,7 +1,7 @@
 /** What a user who steps through a run can do next, where the controls do not show it. */
 import { t } from "../../i18n";
+import { isVoteRequest } from "../../model/describe";
 import { runningTimer } from "../../model/election";
-import { isVoteRequest } from "../../model/outcome/campaign";
 import { findLeader, messagesOfRegion } from "../../model/regions";
 import type { Cluster } from "../../model/state";
 

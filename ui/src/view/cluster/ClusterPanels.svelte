@@ -38,7 +38,7 @@
   </Panel>
   <LazyComponent wanted={clients > 0} load={() => import("../clients/WorkloadRate.svelte")} />
 {/if}
-{#if !onScreen.lacks(Capability.CHANGE_NETWORK) || !onScreen.lacks(Capability.SLOW_LINKS)}
+{#if !onScreen.lacks(Capability.SLOW_LINKS)}
   <Panel name="network" title={t("Network and disks")} summary={!latency ? "" : formatDuration(Number(latency))} load={() => import("./NetworkPanel.svelte")} />
 {/if}
 {#if !onScreen.lacks(Capability.CHANGE_LINKS) || !onScreen.lacks(Capability.CRASH_STORES)}

@@ -30,7 +30,7 @@
     return selected.kind === "store" ? stores.find((s) => s.id === selected.id) : undefined;
   });
 
-  const canAdd = $derived(onScreen.can(Capability.ADD_STORES) && stores.length < (onScreen.hello?.limits?.storesMax ?? 0));
+  const canAdd = $derived(onScreen.can(Capability.ADD_STORES) && stores.length < onScreen.storesMax);
   const joinable = $derived(joinableStores(onScreen.hello, contributions.of("owners") !== undefined));
   let showsJoin = $state(false);
   /** The newest store, if it runs and no region has it as a member; otherwise 0. */

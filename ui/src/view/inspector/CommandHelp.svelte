@@ -18,8 +18,7 @@
   const { ontry }: Props = $props();
 
   const fit = $derived.by(() => {
-    const { cluster, regionId, playing, hello } = onScreen;
-    const storesMax = onScreen.capabilities.has(Capability.ADD_STORES) ? (hello?.limits?.storesMax ?? 0) : 0;
+    const { cluster, regionId, playing, storesMax } = onScreen;
     return fitExamples({ cluster, regionId, nextStoreId: nextStoreId({ storeIds: cluster.stores.map(({ id }) => id), storesMax }), isPaused: !playing });
   });
   const manual = $derived(commandManual((capability) => !onScreen.lacks(capability)));

@@ -2,7 +2,7 @@
 <script lang="ts">
   import type { Snippet } from "svelte";
   import { t, tc } from "../../i18n";
-  import { describeNetwork, describeRareSettings, formatPercent, isReal, storeName, linkLabel } from "../../model/describe";
+  import { describeNetwork, describeRareSettings, formatPercent, isUndelayedLiveLink, storeName, linkLabel } from "../../model/describe";
   import { formatDuration, joinFacts } from "../../model/format";
   import { linkState, type LinkState } from "../../model/linkState";
   import { type Network } from "../../pb/sessionpb/v1/fault_pb";
@@ -27,7 +27,7 @@
   }
 
   function settingRows(network: Network): Row[] {
-    if (isReal(network)) return [termRow("latency", describeNetwork(network))];
+    if (isUndelayedLiveLink(network)) return [termRow("latency", describeNetwork(network))];
     return [
       termRow("latency", `${formatDuration(Number(network.latencyMicros))} ± ${formatDuration(Number(network.jitterMicros))}`),
       termRow("loss", formatPercent(network.lossPpm)),

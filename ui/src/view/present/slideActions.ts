@@ -2,6 +2,7 @@
 import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
 import { partition, propose, setLinks, type Action } from "../../model/actions/builders";
+import { cities } from "../../model/command/keyForm";
 import { formatRequest } from "../../model/describe";
 import { encodeText } from "../../model/format";
 import { changedLinks } from "../../model/linkState";
@@ -14,8 +15,6 @@ import { onScreen } from "../session/onScreen.svelte";
 import { sharedSelection } from "../session/sharedSelection.svelte";
 import { processActions } from "../stage/menuActions";
 import type { MenuItem } from "../widgets/Menu.svelte";
-
-const cities = ["Kyoto", "Oslo", "Lima", "Rome", "Cairo", "Quito", "Seoul", "Paris"];
 
 const item = (name: string, detail: string, action: Action | null): MenuItem => ({ name, detail, action, refusal: "" });
 

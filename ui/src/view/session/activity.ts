@@ -162,7 +162,7 @@ export const simulatedWords = {
     return t("in the past: actions start a branch");
   },
   get noCommands() {
-    return t("Type a command and press Enter.");
+    return t("Commands cannot be sent here.");
   },
   get noResponse() {
     return t("The simulation did not respond, so nothing was sent. Try again.");

@@ -15,7 +15,7 @@ import { noSessionState, type SessionState } from "../../model/history/sessionSt
 import { listRegions, type RegionView } from "../../model/regions";
 import { latestRevision } from "../../model/revision";
 import type { Cluster, Store } from "../../model/state";
-import type { Capability } from "../../pb/sessionpb/v1/session_pb";
+import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import type { Condition, KnownEvents } from "../../source/source";
 import { current } from "./current.svelte";
 import { speedIndexDefault } from "./playbackSpeeds";
@@ -77,6 +77,8 @@ class OnScreen {
   /** The stores are another program's, and only their messages are seen. Nothing may be shown or said that needs more. */
   isInferred = $derived(this.reduced.stores[0]?.inferred !== undefined);
   capabilities = $derived(withIncluded(this.hello?.capabilities ?? []));
+  /** Stores can be added up to this number; 0 if the source cannot add any. */
+  storesMax = $derived(this.capabilities.has(Capability.ADD_STORES) ? (this.hello?.limits?.storesMax ?? 0) : 0);
 
   readonly can = (capability: Capability): boolean => this.condition.kind === "running" && this.capabilities.has(capability);
 

@@ -3,7 +3,8 @@
  * clients are left out, and a response is only taken if its request is.
  */
 import { fromBinary } from "@bufbuild/protobuf";
-import { formatRequest, isHeartbeat } from "../../../model/describe";
+import { onlyReads } from "../../../model/commandRouting";
+import { formatRequest, isHeartbeat, isVoteRequest, requestTypes } from "../../../model/describe";
 import { unseenEnd } from "../../../model/history/historyEvent";
 import { messageFromProto } from "../../../model/reducer/fromProto";
 import type { Message, Operation } from "../../../model/state";
@@ -60,13 +61,6 @@ export interface Exchange {
 const eventsMax = 20_000;
 /** Enough for an election among nine stores with several candidates. */
 const arrowsMax = 150;
-
-const requestTypes: Partial<Record<MessageType, MessageType>> = {
-  [MessageType.PRE_VOTE_RESPONSE]: MessageType.PRE_VOTE,
-  [MessageType.VOTE_RESPONSE]: MessageType.VOTE,
-  [MessageType.APPEND_RESPONSE]: MessageType.APPEND,
-  [MessageType.HEARTBEAT_RESPONSE]: MessageType.HEARTBEAT,
-};
 
 /** Keeps the events of one subject, so that each is decoded only once while the run goes on. */
 export class ExchangeReader {
@@ -248,8 +242,8 @@ class ElectionPicker extends Picker {
     return isFromWinner && message.type === MessageType.APPEND && this.isFirstOnLink(message);
   }
 
-  protected override awaitsResponseTo({ type }: Message): boolean {
-    return type === MessageType.PRE_VOTE || type === MessageType.VOTE;
+  protected override awaitsResponseTo(request: Message): boolean {
+    return isVoteRequest(request);
   }
 
   #hasAskedForVotes(storeId: number, term: number): boolean {
@@ -315,7 +309,7 @@ class CommandPicker extends Picker {
   protected picks(message: Message): boolean {
     const { type, readContext } = message;
     if (this.#entry) return type === MessageType.APPEND && this.#picksAppend(message);
-    if (this.#hasEnded || !isRead(this.#operation)) return false;
+    if (this.#hasEnded || !onlyReads(this.#operation.request)) return false;
     const confirmsRead = type === MessageType.HEARTBEAT && readContext && message.from === this.#storeId;
     return confirmsRead && this.isFirstOnLink(message);
   }
@@ -353,10 +347,6 @@ class CommandPicker extends Picker {
   }
 }
 
-function isRead({ request: { requests } }: Operation): boolean {
-  return requests.length > 0 && requests.every(({ request }) => request.case !== "put" && request.case !== "delete");
-}
-
 /** The entry that a store has made of a command, if any has so far. */
 function findEntry(operation: Operation, events: readonly Event[]): { index: number; term: number } | null {
   for (const { body } of events) {
@@ -372,7 +362,7 @@ function isEntryOf(operation: Operation, entry: LogEntry): boolean {
   const { request } = operation;
   if (entry.type !== EntryType.COMMAND && entry.type !== EntryType.CONF_CHANGE) return false;
   // Events omit a long command.
-  if (entry.command.length === 0) return entry.type === EntryType.COMMAND && !isRead(operation);
+  if (entry.command.length === 0) return entry.type === EntryType.COMMAND && !onlyReads(operation.request);
   try {
     if (requestIdOf(operation) !== "") return requestId(entry) === requestIdOf(operation);
     const logged = fromBinary(RaftCommandRequestSchema, entry.command);
