@@ -156,11 +156,11 @@ test.describe("on a phone", () => {
         await expect(details.getByRole("heading", { name: title })).toBeHidden();
       });
     }
-    // A second tap at the same place folds what the first has unfolded.
+    // A second tap at the same place undoes the first.
     const more = playground.button("More controls");
     await more.scrollIntoViewIfNeeded();
     const place = await more.boundingBox();
-    for (const isExpanded of ["true", "false"]) {
+    for (const isExpanded of ["false", "true"]) {
       await more.tap();
       await expect(more).toHaveAttribute("aria-expanded", isExpanded);
       expect(await more.boundingBox()).toEqual(place);
