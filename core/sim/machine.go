@@ -24,6 +24,8 @@ type machine struct {
 	starts        uint64
 	// outbox is nil unless the store is up, and joins its messages.
 	outbox *store.Outbox
+	// rules is nil unless the run changes a rule. The store then gets its messages through it.
+	rules *store.ChangedRules
 	// oldDrained stands in for a record in the regions; see oldReplacementLeavesNoRecord.
 	oldDrained bool
 
@@ -58,6 +60,7 @@ func newMachine(w *World, id uint64) *machine {
 		crashDraws: random.New(seed, "crash", id), corruptionDraws: random.New(seed, "rot", id),
 		clock: newClock(w.config, id),
 	}
+	m.rules = m.newChangedRules()
 	if w.inspector != nil && w.inspector.storeID == id {
 		m.inspector = w.inspector
 	}
@@ -86,6 +89,9 @@ func (m *machine) storeConfig(reader engine.Reader) store.Config {
 	cfg.LogEntriesMax, cfg.LogEntriesKept = int(options.LogEntriesMax), int(options.LogEntriesKept)
 	cfg.Limits.SnapshotChunkBytes = cmp.Or(int(options.SnapshotChunkBytesMax), chunkBytesDefault)
 	m.w.optimizeLimits(&cfg.Limits)
+	if sendsOneEntryPerAppend(m.w.config) {
+		cfg.Limits.MessageBytesMax = 1
+	}
 	cfg.AllocateID = m.w.newID
 	cfg.Incarnation = m.starts
 	cfg.NeverRan = m.starts == 1
@@ -160,7 +166,17 @@ func (m *machine) tickStore() {
 	} else {
 		m.store.Tick()
 	}
+	if m.rules != nil {
+		m.rules.AfterTick(m.store)
+	}
 	m.processReady()
+}
+
+func (m *machine) step(message store.Message) error {
+	if m.rules != nil {
+		return m.rules.Step(m.store, message)
+	}
+	return m.store.Step(message)
 }
 
 // processReady does the work that the store has after an input. If there is nothing to write, it completes at once;
@@ -219,7 +235,11 @@ func (m *machine) endPeriod() {
 
 func (m *machine) advance() {
 	m.inspector.advancing()
-	m.store.Advance()
+	if m.rules != nil {
+		m.rules.Advance(m.store)
+	} else {
+		m.store.Advance()
+	}
 }
 
 // stopProcess ends the process without warning and removes its scheduled events. Its clients get no response. A pause or a

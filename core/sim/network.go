@@ -192,7 +192,7 @@ func (w *World) deliverOrLose(slot uint32, byUser bool) {
 			w.emit(f.message.ToStore, record.MessageDelivered(f.id, byUser))
 		}
 		to.runGuarded(func() {
-			if err := to.store.Step(f.message.Clone()); err != nil {
+			if err := to.step(f.message.Clone()); err != nil {
 				w.retract(position)
 				w.loseMessage(&f, sessionpb.LossReason_LOSS_REASON_REFUSED, err.Error())
 			} else if to.outbox != nil {

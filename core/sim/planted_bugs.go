@@ -10,17 +10,22 @@ import (
 	"raftplay/core/store"
 )
 
-// storeBug returns the store's bit for a bug, or 0 if there is no such bug. The schema and the store list the bugs in the same order.
+// storeBug returns the store's bit for a planted bug, and 0 for any other. The schema and the store list the bugs in the same order.
 func storeBug(bug sessionpb.Bug) store.Bugs {
-	if _, known := sessionpb.Bug_name[int32(bug)]; !known || bug == sessionpb.Bug_BUG_UNSPECIFIED {
+	if !isKnownBug(bug) || IsRuleChange(bug) {
 		return 0
 	}
 	return 1 << (bug - 1)
 }
 
+func isKnownBug(bug sessionpb.Bug) bool {
+	_, known := sessionpb.Bug_name[int32(bug)]
+	return known && bug != sessionpb.Bug_BUG_UNSPECIFIED
+}
+
 func validateBugs(bugs []sessionpb.Bug) error {
 	for i, bug := range bugs {
-		if storeBug(bug) == 0 {
+		if !isKnownBug(bug) {
 			return fmt.Errorf("unknown planted bug %d", bug)
 		}
 		if slices.Contains(bugs[:i], bug) {
@@ -47,7 +52,7 @@ func bugsOf(cfg *sessionpb.Config) store.Bugs {
 // runGuarded calls a function that uses the store. A store with a planted bug may reach a state in which it, or raft,
 // panics; then the store stops with that reason. A panic of a store without planted bugs is a real bug and is not caught.
 func (m *machine) runGuarded(do func()) {
-	if m.bugs != 0 {
+	if len(m.w.config.Bugs) > 0 {
 		defer func() {
 			if reason := recover(); reason != nil {
 				m.stopWithReason(brokenStoreReason(reason))
@@ -59,7 +64,7 @@ func (m *machine) runGuarded(do func()) {
 
 // open is store.Open; like runGuarded, it catches panics caused by planted bugs.
 func (m *machine) open(cfg store.Config) (s *store.Store, err error) {
-	if m.bugs != 0 {
+	if len(m.w.config.Bugs) > 0 {
 		defer func() {
 			if reason := recover(); reason != nil {
 				s, err = nil, errors.New(brokenStoreReason(reason))
@@ -69,6 +74,27 @@ func (m *machine) open(cfg store.Config) (s *store.Store, err error) {
 	return store.Open(cfg)
 }
 
+// brokenStoreReason says why a store has stopped. Raft's own words are those of log.go in go.etcd.io/raft/v3.
 func brokenStoreReason(reason any) string {
+	if refusal, isRafts := reason.(store.RaftRefusal); isRafts {
+		var index, limit uint64
+		has := func(format string) bool {
+			_, err := fmt.Sscanf(string(refusal), format, &index, &limit)
+			return err == nil
+		}
+		switch {
+		case has(commitsMissingEntry):
+			return fmt.Sprintf("etcd's raft has stopped the store to protect itself: it refuses to commit entry %d, because its log ends at entry %d", index, limit)
+		case has(replacesCommittedEntry):
+			return fmt.Sprintf("etcd's raft has stopped the store to protect itself: it refuses to replace entry %d, because it has committed entry %d", index, limit)
+		}
+		return fmt.Sprintf("etcd's raft has stopped the store to protect itself, with the words: %v", reason)
+	}
 	return fmt.Sprintf("a planted bug has led to a state in which the store cannot continue: %v", reason)
 }
+
+//raftplay:untranslated
+const (
+	commitsMissingEntry    = "tocommit(%d) is out of range [lastIndex(%d)]"
+	replacesCommittedEntry = "entry %d conflict with committed entry [committed(%d)]"
+)

@@ -99,7 +99,7 @@ func TestEveryPlantedBugIsDetected(t *testing.T) {
 	}
 	for number, name := range sessionpb.Bug_name {
 		told := slices.ContainsFunc(scenarios, func(p plantedBug) bool { return int32(p.bug) == number })
-		elsewhere := sessionpb.Bug(number) == sessionpb.Bug_BUG_TORN_WRITE_KEPT
+		elsewhere := sessionpb.Bug(number) == sessionpb.Bug_BUG_TORN_WRITE_KEPT || sim.IsRuleChange(sessionpb.Bug(number))
 		if number != 0 && !told && !elsewhere {
 			t.Errorf("no scenario detects %s", name)
 		}

@@ -18,7 +18,9 @@ func ViolatedAssumptions(cfg *sessionpb.Config, action *sessionpb.Action) []stri
 	add := func(format string, args ...any) { reasons = append(reasons, fmt.Sprintf(format, args...)) }
 	switch a := action.GetAction().(type) {
 	case nil:
-		if len(cfg.GetBugs()) > 0 {
+		if unsafe := slices.DeleteFunc(slices.Clone(cfg.GetBugs()), keepsSafety); slices.ContainsFunc(unsafe, IsRuleChange) {
+			add("the stores follow a changed rule")
+		} else if len(unsafe) > 0 {
 			add("the stores have planted bugs")
 		}
 		for _, own := range cfg.GetClocks() {

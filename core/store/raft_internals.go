@@ -23,7 +23,7 @@ type raftInternals struct {
 	state   *raft.StateType
 	elapsed *int
 	timeout *int
-	// progress is the leader's view of its peers. Only peer.replicateAgain modifies it.
+	// progress is the leader's view of its peers. In a correct store, only peer.replicateAgain modifies it.
 	progress *tracker.ProgressTracker
 }
 
@@ -55,6 +55,29 @@ func openRaftInternals(rn *raft.RawNode) (view raftInternals, err error) {
 		progress: (*tracker.ProgressTracker)(find("trk", reflect.TypeFor[tracker.ProgressTracker]())),
 	}
 	return view, err
+}
+
+// raftLogInternals points to unexported fields of a raft's own log. Only changed_rules.go needs them.
+type raftLogInternals struct {
+	committed *uint64
+	// unstable has the entries that raft has appended, and whose Ready has not been advanced yet.
+	unstable *[]*raftpb.Entry
+}
+
+// openRaftLogInternals panics if a future version of raft has changed a field. The tests of the changed rules then fail.
+func openRaftLogInternals(rn *raft.RawNode) raftLogInternals {
+	log := reflect.ValueOf(rn).Elem().FieldByName("raft").Elem().FieldByName("raftLog").Elem()
+	return raftLogInternals{
+		committed: addressOf[uint64](log.FieldByName("committed")),
+		unstable:  addressOf[[]*raftpb.Entry](log.FieldByName("unstable").FieldByName("entries")),
+	}
+}
+
+func addressOf[T any](field reflect.Value) *T {
+	if field.Type() != reflect.TypeFor[T]() {
+		panic(fmt.Sprintf("a field of raft has the type %s, not %s", field.Type(), reflect.TypeFor[T]()))
+	}
+	return (*T)(unsafe.Pointer(field.UnsafeAddr()))
 }
 
 // testTimer checks, on a raft group of its own, that a timeout set through raftInternals is the one that fires, and that
@@ -105,7 +128,12 @@ func (discardLogger) Infof(string, ...any)    {}
 func (discardLogger) Warning(...any)          {}
 func (discardLogger) Warningf(string, ...any) {}
 
-func (discardLogger) Fatal(v ...any)                 { panic(fmt.Sprint(v...)) }
-func (discardLogger) Fatalf(format string, v ...any) { panic(fmt.Sprintf(format, v...)) }
-func (discardLogger) Panic(v ...any)                 { panic(fmt.Sprint(v...)) }
-func (discardLogger) Panicf(format string, v ...any) { panic(fmt.Sprintf(format, v...)) }
+// RaftRefusal is the value of a panic with which raft stops rather than break one of its invariants. It has raft's own words.
+type RaftRefusal string
+
+func (r RaftRefusal) Error() string { return string(r) }
+
+func (discardLogger) Fatal(v ...any)                 { panic(RaftRefusal(fmt.Sprint(v...))) }
+func (discardLogger) Fatalf(format string, v ...any) { panic(RaftRefusal(fmt.Sprintf(format, v...))) }
+func (discardLogger) Panic(v ...any)                 { panic(RaftRefusal(fmt.Sprint(v...))) }
+func (discardLogger) Panicf(format string, v ...any) { panic(RaftRefusal(fmt.Sprintf(format, v...))) }

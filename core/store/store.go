@@ -43,7 +43,7 @@
 //   - Real networks and disks: outbox.go, quickest_follower.go, log_size.go, write_behind.go.
 //   - What comes from outside: message.go, wire_format.go, message_validation.go, request_validation.go, errors.go, config.go.
 //   - The engine: storage_format.go, bootstrap.go, export.go, recover.go.
-//   - Viewers and lessons: observer.go, status.go, inspect.go, raft_internals.go, planted_bugs.go, old_revisions.go.
+//   - Viewers and lessons: observer.go, status.go, inspect.go, raft_internals.go, planted_bugs.go, changed_rules.go, old_revisions.go.
 //
 // A safety rule is a short function. If a lesson can break the rule, one line of that function mentions a planted bug. Read the
 // correct store by taking has(Bug…) as false, and a function bug… as doing nothing. The same goes for a function old…, which
@@ -154,29 +154,38 @@ func (s *Store) openPeers() error {
 // peer that was replaced, or a reply: to a sender that was removed from its region, or to a leader that relies on data which
 // this store has lost.
 func (s *Store) Step(m Message) error {
+	p, err := s.admit(m)
+	if p == nil {
+		return err
+	}
+	return p.step(m)
+}
+
+// admit returns the peer whose raft must get a message. It returns nil if the message is refused, or was for the store itself.
+func (s *Store) admit(m Message) (*peer, error) {
 	if s.stopped {
-		return fmt.Errorf("S%d has stopped", s.cfg.StoreID)
+		return nil, fmt.Errorf("S%d has stopped", s.cfg.StoreID)
 	}
 	if beat, ok := m.Extra.(*raftserverpb.StoreHeartbeat); ok {
-		return s.stepStoreHeartbeat(m, beat)
+		return nil, s.stepStoreHeartbeat(m, beat)
 	}
 	p, err := s.routeMessage(m)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if m.Raft == nil {
-		return s.stepStoreMessage(p, m)
+		return nil, s.stepStoreMessage(p, m)
 	}
 	if err := p.validate(m); err != nil {
 		if errors.Is(err, errDataMissing) {
 			p.requestData(m)
 		}
-		return err
+		return nil, err
 	}
 	s.registerPeer(p)
 	p.sendCommitHint(m)
 	p.yieldToNewerVoter(m)
-	return p.step(m)
+	return p, nil
 }
 
 // Tick advances the timers of all regions that do not hibernate by one tick.

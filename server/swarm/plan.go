@@ -4,6 +4,7 @@ import (
 	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/random"
+	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
 )
 
@@ -12,15 +13,27 @@ var generators = [...]func(seed uint64, unsafe bool) *sessionpb.Run{
 	generate.SnapshotRun, generate.SwarmRun, generate.MembershipRun, generate.SwarmRun,
 }
 
+// One seed in eight has short terms instead of a mix of all faults, unless it repeats a run of version 0.2.
+const (
+	electionSeedsEvery = 8
+	electionSeed       = 5
+)
+
 // Plan returns the run of a seed.
 func (o *Options) Plan(seed uint64) *sessionpb.Run {
 	plan := generators[seed%uint64(len(generators))]
+	if seed%electionSeedsEvery == electionSeed && (o.Revision == nil || *o.Revision >= core.Revision03) {
+		plan = generate.ElectionRun
+	}
 	if o.Balance {
 		plan = generate.BalanceRun
 	}
 	run := plan(seed, o.Unsafe)
 	cfg := run.Config
 	cfg.Bugs, cfg.Raft.Live = o.Bugs, o.Live
+	if o.Paper {
+		sim.FollowThePaper(cfg.Raft)
+	}
 	if o.Revision != nil {
 		cfg.Revision = *o.Revision
 	}

@@ -20,7 +20,9 @@ type Options struct {
 	Live bool
 	// Balance adds balances to the faults. A seed then stands for another run.
 	Balance bool
-	// Bugs are planted in every store.
+	// Paper makes the stores follow the Raft paper where etcd's raft differs from it; see sim.FollowThePaper.
+	Paper bool
+	// Bugs are planted in every store. They may be changed rules.
 	Bugs []sessionpb.Bug
 	// Revision is that of the simulation; nil means the latest.
 	Revision *uint32

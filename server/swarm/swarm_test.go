@@ -26,7 +26,7 @@ func TestSwarmDetectsEveryPlantedBug(t *testing.T) {
 	skip.UnderRace(t)
 	for number := range sessionpb.Bug_name {
 		bug := sessionpb.Bug(number)
-		if bug == sessionpb.Bug_BUG_UNSPECIFIED {
+		if bug == sessionpb.Bug_BUG_UNSPECIFIED || sim.IsRuleChange(bug) {
 			continue
 		}
 		t.Run(bug.String(), func(t *testing.T) {

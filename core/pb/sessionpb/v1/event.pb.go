@@ -686,6 +686,7 @@ type Event struct {
 	//	*Event_BalanceProgress
 	//	*Event_LogInferred
 	//	*Event_Observed
+	//	*Event_ProgressCorrupted
 	Body isEvent_Body `protobuf_oneof:"body"`
 	// Of an inferred cluster or a replay: the event in a sentence, where the usual one would claim more than is known.
 	Description string `protobuf:"bytes,47,opt,name=description,proto3" json:"description,omitempty"`
@@ -1137,6 +1138,15 @@ func (x *Event) GetObserved() *Observed {
 	return nil
 }
 
+func (x *Event) GetProgressCorrupted() *ProgressCorrupted {
+	if x != nil {
+		if x, ok := x.Body.(*Event_ProgressCorrupted); ok {
+			return x.ProgressCorrupted
+		}
+	}
+	return nil
+}
+
 func (x *Event) GetDescription() string {
 	if x != nil {
 		return x.Description
@@ -1343,6 +1353,10 @@ type Event_Observed struct {
 	Observed *Observed `protobuf:"bytes,49,opt,name=observed,proto3,oneof"`
 }
 
+type Event_ProgressCorrupted struct {
+	ProgressCorrupted *ProgressCorrupted `protobuf:"bytes,52,opt,name=progress_corrupted,json=progressCorrupted,proto3,oneof"`
+}
+
 func (*Event_RunStarted) isEvent_Body() {}
 
 func (*Event_Ticked) isEvent_Body() {}
@@ -1428,6 +1442,8 @@ func (*Event_BalanceProgress) isEvent_Body() {}
 func (*Event_LogInferred) isEvent_Body() {}
 
 func (*Event_Observed) isEvent_Body() {}
+
+func (*Event_ProgressCorrupted) isEvent_Body() {}
 
 // Observed changes nothing in an inferred cluster. The event's description says what was seen.
 type Observed struct {
@@ -2659,6 +2675,70 @@ func (x *ProgressChanged) GetProgress() []*v1.PeerProgress {
 	return nil
 }
 
+// ProgressCorrupted: because of a changed rule, somebody overwrites what a leader knows about a follower. A ProgressChanged follows.
+type ProgressCorrupted struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RegionId      uint64                 `protobuf:"varint,1,opt,name=region_id,json=regionId,proto3" json:"region_id,omitempty"`
+	FollowerStore uint64                 `protobuf:"varint,2,opt,name=follower_store,json=followerStore,proto3" json:"follower_store,omitempty"`
+	// It is the match index that changes; otherwise the next index.
+	IsMatch       bool   `protobuf:"varint,3,opt,name=is_match,json=isMatch,proto3" json:"is_match,omitempty"`
+	Index         uint64 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`
+	IndexBefore   uint64 `protobuf:"varint,5,opt,name=index_before,json=indexBefore,proto3" json:"index_before,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProgressCorrupted) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *ProgressCorrupted) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_event_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *ProgressCorrupted) GetRegionId() uint64 {
+	if x != nil {
+		return x.RegionId
+	}
+	return 0
+}
+
+func (x *ProgressCorrupted) GetFollowerStore() uint64 {
+	if x != nil {
+		return x.FollowerStore
+	}
+	return 0
+}
+
+func (x *ProgressCorrupted) GetIsMatch() bool {
+	if x != nil {
+		return x.IsMatch
+	}
+	return false
+}
+
+func (x *ProgressCorrupted) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *ProgressCorrupted) GetIndexBefore() uint64 {
+	if x != nil {
+		return x.IndexBefore
+	}
+	return 0
+}
+
 type Operation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -2689,7 +2769,7 @@ func (x *Operation) String() string {
 }
 
 func (x *Operation) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[21]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2789,7 +2869,7 @@ func (x *OperationStarted) String() string {
 }
 
 func (x *OperationStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[22]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2824,7 +2904,7 @@ func (x *OperationSent) String() string {
 }
 
 func (x *OperationSent) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[23]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2869,7 +2949,7 @@ func (x *OperationEnded) String() string {
 }
 
 func (x *OperationEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[24]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2913,7 +2993,7 @@ func (x *StoreCrashed) String() string {
 }
 
 func (x *StoreCrashed) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[25]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2974,7 +3054,7 @@ func (x *StoreStarted) String() string {
 }
 
 func (x *StoreStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[26]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3012,7 +3092,7 @@ func (x *TimedOut) String() string {
 }
 
 func (x *TimedOut) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[27]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3042,7 +3122,7 @@ func (x *ElectionTimeoutSet) String() string {
 }
 
 func (x *ElectionTimeoutSet) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[28]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3078,7 +3158,7 @@ func (x *SettingsChanged) String() string {
 }
 
 func (x *SettingsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[29]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3142,7 +3222,7 @@ func (x *StorePaused) String() string {
 }
 
 func (x *StorePaused) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[30]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3164,7 +3244,7 @@ func (x *StoreResumed) String() string {
 }
 
 func (x *StoreResumed) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[31]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3191,7 +3271,7 @@ func (x *FaultScheduled) String() string {
 }
 
 func (x *FaultScheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[32]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3238,7 +3318,7 @@ func (x *ClockSet) String() string {
 }
 
 func (x *ClockSet) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[33]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3285,7 +3365,7 @@ func (x *DiskCorrupted) String() string {
 }
 
 func (x *DiskCorrupted) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[34]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3331,7 +3411,7 @@ func (x *AssumptionViolated) String() string {
 }
 
 func (x *AssumptionViolated) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[35]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3370,7 +3450,7 @@ func (x *Violation) String() string {
 }
 
 func (x *Violation) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[36]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3445,7 +3525,7 @@ func (x *StoreStopped) String() string {
 }
 
 func (x *StoreStopped) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[37]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3489,7 +3569,7 @@ func (x *StoreStateReported) String() string {
 }
 
 func (x *StoreStateReported) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[38]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3537,7 +3617,7 @@ func (x *FoundInLog) String() string {
 }
 
 func (x *FoundInLog) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[39]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3575,7 +3655,7 @@ func (x *StoreAdded) String() string {
 }
 
 func (x *StoreAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[40]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3609,7 +3689,7 @@ func (x *PeerCreated) String() string {
 }
 
 func (x *PeerCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[41]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3656,7 +3736,7 @@ func (x *PeerDestroyed) String() string {
 }
 
 func (x *PeerDestroyed) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[42]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3706,7 +3786,7 @@ func (x *RegionChanged) String() string {
 }
 
 func (x *RegionChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[43]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3760,7 +3840,7 @@ func (x *LogCompacted) String() string {
 }
 
 func (x *LogCompacted) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[44]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3815,7 +3895,7 @@ func (x *SnapshotProgress) String() string {
 }
 
 func (x *SnapshotProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[45]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3909,7 +3989,7 @@ func (x *SnapshotRestored) String() string {
 }
 
 func (x *SnapshotRestored) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[46]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3942,7 +4022,7 @@ func (x *TransferStarted) String() string {
 }
 
 func (x *TransferStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[47]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4006,7 +4086,7 @@ func (x *BalanceProgress) String() string {
 }
 
 func (x *BalanceProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[48]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4118,7 +4198,7 @@ func (x *BalanceMove) String() string {
 }
 
 func (x *BalanceMove) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[49]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4181,7 +4261,7 @@ func (x *BalanceNote) String() string {
 }
 
 func (x *BalanceNote) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[50]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4263,7 +4343,7 @@ func (x *StoreState) String() string {
 }
 
 func (x *StoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[51]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4447,7 +4527,7 @@ func (x *PeerState) String() string {
 }
 
 func (x *PeerState) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[52]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4629,7 +4709,7 @@ func (x *Keyframe) String() string {
 }
 
 func (x *Keyframe) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[53]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4707,7 +4787,7 @@ var File_sessionpb_v1_event_proto protoreflect.FileDescriptor
 
 const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\n" +
-	"\x18sessionpb/v1/event.proto\x12\fsessionpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\x18sessionpb/v1/fault.proto\x1a\x16sessionpb/v1/run.proto\"\xb2\x18\n" +
+	"\x18sessionpb/v1/event.proto\x12\fsessionpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\x18sessionpb/v1/fault.proto\x1a\x16sessionpb/v1/run.proto\"\x84\x19\n" +
 	"\x05Event\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x04R\x04step\x12\x1f\n" +
@@ -4760,7 +4840,8 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"foundInLog\x12J\n" +
 	"\x10balance_progress\x18- \x01(\v2\x1d.sessionpb.v1.BalanceProgressH\x00R\x0fbalanceProgress\x12<\n" +
 	"\flog_inferred\x18. \x01(\v2\x17.sessionpb.v1.PeerWriteH\x00R\vlogInferred\x124\n" +
-	"\bobserved\x181 \x01(\v2\x16.sessionpb.v1.ObservedH\x00R\bobserved\x12 \n" +
+	"\bobserved\x181 \x01(\v2\x16.sessionpb.v1.ObservedH\x00R\bobserved\x12P\n" +
+	"\x12progress_corrupted\x184 \x01(\v2\x1f.sessionpb.v1.ProgressCorruptedH\x00R\x11progressCorrupted\x12 \n" +
 	"\vdescription\x18/ \x01(\tR\vdescription\x12\x12\n" +
 	"\x04text\x180 \x01(\tR\x04text\x12\x16\n" +
 	"\x06method\x182 \x01(\tR\x06method\x12!\n" +
@@ -4898,7 +4979,13 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\brevision\x18\x05 \x01(\x04R\brevision\"f\n" +
 	"\x0fProgressChanged\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x126\n" +
-	"\bprogress\x18\x02 \x03(\v2\x1a.raftcmdpb.v1.PeerProgressR\bprogress\"\x9a\x03\n" +
+	"\bprogress\x18\x02 \x03(\v2\x1a.raftcmdpb.v1.PeerProgressR\bprogress\"\xab\x01\n" +
+	"\x11ProgressCorrupted\x12\x1b\n" +
+	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12%\n" +
+	"\x0efollower_store\x18\x02 \x01(\x04R\rfollowerStore\x12\x19\n" +
+	"\bis_match\x18\x03 \x01(\bR\aisMatch\x12\x14\n" +
+	"\x05index\x18\x04 \x01(\x04R\x05index\x12!\n" +
+	"\findex_before\x18\x05 \x01(\x04R\vindexBefore\"\x9a\x03\n" +
 	"\tOperation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x19\n" +
 	"\bto_store\x18\x02 \x01(\x04R\atoStore\x12:\n" +
@@ -5204,7 +5291,7 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x19BALANCE_REASON_NO_LEADERS\x10\vB)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_event_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_sessionpb_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_sessionpb_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_sessionpb_v1_event_proto_goTypes = []any{
 	(SnapshotSignal)(0),            // 0: sessionpb.v1.SnapshotSignal
 	(HoldReason)(0),                // 1: sessionpb.v1.HoldReason
@@ -5238,56 +5325,57 @@ var file_sessionpb_v1_event_proto_goTypes = []any{
 	(*Applied)(nil),                // 29: sessionpb.v1.Applied
 	(*KeyChange)(nil),              // 30: sessionpb.v1.KeyChange
 	(*ProgressChanged)(nil),        // 31: sessionpb.v1.ProgressChanged
-	(*Operation)(nil),              // 32: sessionpb.v1.Operation
-	(*OperationStarted)(nil),       // 33: sessionpb.v1.OperationStarted
-	(*OperationSent)(nil),          // 34: sessionpb.v1.OperationSent
-	(*OperationEnded)(nil),         // 35: sessionpb.v1.OperationEnded
-	(*StoreCrashed)(nil),           // 36: sessionpb.v1.StoreCrashed
-	(*StoreStarted)(nil),           // 37: sessionpb.v1.StoreStarted
-	(*TimedOut)(nil),               // 38: sessionpb.v1.TimedOut
-	(*ElectionTimeoutSet)(nil),     // 39: sessionpb.v1.ElectionTimeoutSet
-	(*SettingsChanged)(nil),        // 40: sessionpb.v1.SettingsChanged
-	(*StorePaused)(nil),            // 41: sessionpb.v1.StorePaused
-	(*StoreResumed)(nil),           // 42: sessionpb.v1.StoreResumed
-	(*FaultScheduled)(nil),         // 43: sessionpb.v1.FaultScheduled
-	(*ClockSet)(nil),               // 44: sessionpb.v1.ClockSet
-	(*DiskCorrupted)(nil),          // 45: sessionpb.v1.DiskCorrupted
-	(*AssumptionViolated)(nil),     // 46: sessionpb.v1.AssumptionViolated
-	(*Violation)(nil),              // 47: sessionpb.v1.Violation
-	(*StoreStopped)(nil),           // 48: sessionpb.v1.StoreStopped
-	(*StoreStateReported)(nil),     // 49: sessionpb.v1.StoreStateReported
-	(*FoundInLog)(nil),             // 50: sessionpb.v1.FoundInLog
-	(*StoreAdded)(nil),             // 51: sessionpb.v1.StoreAdded
-	(*PeerCreated)(nil),            // 52: sessionpb.v1.PeerCreated
-	(*PeerDestroyed)(nil),          // 53: sessionpb.v1.PeerDestroyed
-	(*RegionChanged)(nil),          // 54: sessionpb.v1.RegionChanged
-	(*LogCompacted)(nil),           // 55: sessionpb.v1.LogCompacted
-	(*SnapshotProgress)(nil),       // 56: sessionpb.v1.SnapshotProgress
-	(*SnapshotRestored)(nil),       // 57: sessionpb.v1.SnapshotRestored
-	(*TransferStarted)(nil),        // 58: sessionpb.v1.TransferStarted
-	(*BalanceProgress)(nil),        // 59: sessionpb.v1.BalanceProgress
-	(*BalanceMove)(nil),            // 60: sessionpb.v1.BalanceMove
-	(*BalanceNote)(nil),            // 61: sessionpb.v1.BalanceNote
-	(*StoreState)(nil),             // 62: sessionpb.v1.StoreState
-	(*PeerState)(nil),              // 63: sessionpb.v1.PeerState
-	(*Keyframe)(nil),               // 64: sessionpb.v1.Keyframe
-	(*Config)(nil),                 // 65: sessionpb.v1.Config
-	(MessageType)(0),               // 66: sessionpb.v1.MessageType
-	(*v1.PeerProgress)(nil),        // 67: raftcmdpb.v1.PeerProgress
-	(*v1.RaftCommandRequest)(nil),  // 68: raftcmdpb.v1.RaftCommandRequest
-	(*v1.RaftCommandResponse)(nil), // 69: raftcmdpb.v1.RaftCommandResponse
-	(CrashDurability)(0),           // 70: sessionpb.v1.CrashDurability
-	(*Network)(nil),                // 71: sessionpb.v1.Network
-	(*Disk)(nil),                   // 72: sessionpb.v1.Disk
-	(*Link)(nil),                   // 73: sessionpb.v1.Link
-	(*Filter)(nil),                 // 74: sessionpb.v1.Filter
-	(*StoreDisk)(nil),              // 75: sessionpb.v1.StoreDisk
-	(*Workload)(nil),               // 76: sessionpb.v1.Workload
-	(DiskFault)(0),                 // 77: sessionpb.v1.DiskFault
-	(CrashMoment)(0),               // 78: sessionpb.v1.CrashMoment
-	(*Clock)(nil),                  // 79: sessionpb.v1.Clock
-	(*v11.Region)(nil),             // 80: metapb.v1.Region
-	(*Balance)(nil),                // 81: sessionpb.v1.Balance
+	(*ProgressCorrupted)(nil),      // 32: sessionpb.v1.ProgressCorrupted
+	(*Operation)(nil),              // 33: sessionpb.v1.Operation
+	(*OperationStarted)(nil),       // 34: sessionpb.v1.OperationStarted
+	(*OperationSent)(nil),          // 35: sessionpb.v1.OperationSent
+	(*OperationEnded)(nil),         // 36: sessionpb.v1.OperationEnded
+	(*StoreCrashed)(nil),           // 37: sessionpb.v1.StoreCrashed
+	(*StoreStarted)(nil),           // 38: sessionpb.v1.StoreStarted
+	(*TimedOut)(nil),               // 39: sessionpb.v1.TimedOut
+	(*ElectionTimeoutSet)(nil),     // 40: sessionpb.v1.ElectionTimeoutSet
+	(*SettingsChanged)(nil),        // 41: sessionpb.v1.SettingsChanged
+	(*StorePaused)(nil),            // 42: sessionpb.v1.StorePaused
+	(*StoreResumed)(nil),           // 43: sessionpb.v1.StoreResumed
+	(*FaultScheduled)(nil),         // 44: sessionpb.v1.FaultScheduled
+	(*ClockSet)(nil),               // 45: sessionpb.v1.ClockSet
+	(*DiskCorrupted)(nil),          // 46: sessionpb.v1.DiskCorrupted
+	(*AssumptionViolated)(nil),     // 47: sessionpb.v1.AssumptionViolated
+	(*Violation)(nil),              // 48: sessionpb.v1.Violation
+	(*StoreStopped)(nil),           // 49: sessionpb.v1.StoreStopped
+	(*StoreStateReported)(nil),     // 50: sessionpb.v1.StoreStateReported
+	(*FoundInLog)(nil),             // 51: sessionpb.v1.FoundInLog
+	(*StoreAdded)(nil),             // 52: sessionpb.v1.StoreAdded
+	(*PeerCreated)(nil),            // 53: sessionpb.v1.PeerCreated
+	(*PeerDestroyed)(nil),          // 54: sessionpb.v1.PeerDestroyed
+	(*RegionChanged)(nil),          // 55: sessionpb.v1.RegionChanged
+	(*LogCompacted)(nil),           // 56: sessionpb.v1.LogCompacted
+	(*SnapshotProgress)(nil),       // 57: sessionpb.v1.SnapshotProgress
+	(*SnapshotRestored)(nil),       // 58: sessionpb.v1.SnapshotRestored
+	(*TransferStarted)(nil),        // 59: sessionpb.v1.TransferStarted
+	(*BalanceProgress)(nil),        // 60: sessionpb.v1.BalanceProgress
+	(*BalanceMove)(nil),            // 61: sessionpb.v1.BalanceMove
+	(*BalanceNote)(nil),            // 62: sessionpb.v1.BalanceNote
+	(*StoreState)(nil),             // 63: sessionpb.v1.StoreState
+	(*PeerState)(nil),              // 64: sessionpb.v1.PeerState
+	(*Keyframe)(nil),               // 65: sessionpb.v1.Keyframe
+	(*Config)(nil),                 // 66: sessionpb.v1.Config
+	(MessageType)(0),               // 67: sessionpb.v1.MessageType
+	(*v1.PeerProgress)(nil),        // 68: raftcmdpb.v1.PeerProgress
+	(*v1.RaftCommandRequest)(nil),  // 69: raftcmdpb.v1.RaftCommandRequest
+	(*v1.RaftCommandResponse)(nil), // 70: raftcmdpb.v1.RaftCommandResponse
+	(CrashDurability)(0),           // 71: sessionpb.v1.CrashDurability
+	(*Network)(nil),                // 72: sessionpb.v1.Network
+	(*Disk)(nil),                   // 73: sessionpb.v1.Disk
+	(*Link)(nil),                   // 74: sessionpb.v1.Link
+	(*Filter)(nil),                 // 75: sessionpb.v1.Filter
+	(*StoreDisk)(nil),              // 76: sessionpb.v1.StoreDisk
+	(*Workload)(nil),               // 77: sessionpb.v1.Workload
+	(DiskFault)(0),                 // 78: sessionpb.v1.DiskFault
+	(CrashMoment)(0),               // 79: sessionpb.v1.CrashMoment
+	(*Clock)(nil),                  // 80: sessionpb.v1.Clock
+	(*v11.Region)(nil),             // 81: metapb.v1.Region
+	(*Balance)(nil),                // 82: sessionpb.v1.Balance
 }
 var file_sessionpb_v1_event_proto_depIdxs = []int32{
 	13,  // 0: sessionpb.v1.Event.run_started:type_name -> sessionpb.v1.RunStarted
@@ -5302,112 +5390,113 @@ var file_sessionpb_v1_event_proto_depIdxs = []int32{
 	28,  // 9: sessionpb.v1.Event.committed:type_name -> sessionpb.v1.Committed
 	29,  // 10: sessionpb.v1.Event.applied:type_name -> sessionpb.v1.Applied
 	31,  // 11: sessionpb.v1.Event.progress_changed:type_name -> sessionpb.v1.ProgressChanged
-	33,  // 12: sessionpb.v1.Event.operation_started:type_name -> sessionpb.v1.OperationStarted
-	35,  // 13: sessionpb.v1.Event.operation_ended:type_name -> sessionpb.v1.OperationEnded
-	36,  // 14: sessionpb.v1.Event.store_crashed:type_name -> sessionpb.v1.StoreCrashed
-	37,  // 15: sessionpb.v1.Event.store_started:type_name -> sessionpb.v1.StoreStarted
-	38,  // 16: sessionpb.v1.Event.timed_out:type_name -> sessionpb.v1.TimedOut
-	40,  // 17: sessionpb.v1.Event.settings_changed:type_name -> sessionpb.v1.SettingsChanged
-	47,  // 18: sessionpb.v1.Event.violation:type_name -> sessionpb.v1.Violation
-	48,  // 19: sessionpb.v1.Event.store_stopped:type_name -> sessionpb.v1.StoreStopped
-	39,  // 20: sessionpb.v1.Event.election_timeout_set:type_name -> sessionpb.v1.ElectionTimeoutSet
-	51,  // 21: sessionpb.v1.Event.store_added:type_name -> sessionpb.v1.StoreAdded
-	52,  // 22: sessionpb.v1.Event.peer_created:type_name -> sessionpb.v1.PeerCreated
-	53,  // 23: sessionpb.v1.Event.peer_destroyed:type_name -> sessionpb.v1.PeerDestroyed
-	54,  // 24: sessionpb.v1.Event.region_changed:type_name -> sessionpb.v1.RegionChanged
-	55,  // 25: sessionpb.v1.Event.log_compacted:type_name -> sessionpb.v1.LogCompacted
-	56,  // 26: sessionpb.v1.Event.snapshot_progress:type_name -> sessionpb.v1.SnapshotProgress
-	57,  // 27: sessionpb.v1.Event.snapshot_restored:type_name -> sessionpb.v1.SnapshotRestored
-	58,  // 28: sessionpb.v1.Event.transfer_started:type_name -> sessionpb.v1.TransferStarted
+	34,  // 12: sessionpb.v1.Event.operation_started:type_name -> sessionpb.v1.OperationStarted
+	36,  // 13: sessionpb.v1.Event.operation_ended:type_name -> sessionpb.v1.OperationEnded
+	37,  // 14: sessionpb.v1.Event.store_crashed:type_name -> sessionpb.v1.StoreCrashed
+	38,  // 15: sessionpb.v1.Event.store_started:type_name -> sessionpb.v1.StoreStarted
+	39,  // 16: sessionpb.v1.Event.timed_out:type_name -> sessionpb.v1.TimedOut
+	41,  // 17: sessionpb.v1.Event.settings_changed:type_name -> sessionpb.v1.SettingsChanged
+	48,  // 18: sessionpb.v1.Event.violation:type_name -> sessionpb.v1.Violation
+	49,  // 19: sessionpb.v1.Event.store_stopped:type_name -> sessionpb.v1.StoreStopped
+	40,  // 20: sessionpb.v1.Event.election_timeout_set:type_name -> sessionpb.v1.ElectionTimeoutSet
+	52,  // 21: sessionpb.v1.Event.store_added:type_name -> sessionpb.v1.StoreAdded
+	53,  // 22: sessionpb.v1.Event.peer_created:type_name -> sessionpb.v1.PeerCreated
+	54,  // 23: sessionpb.v1.Event.peer_destroyed:type_name -> sessionpb.v1.PeerDestroyed
+	55,  // 24: sessionpb.v1.Event.region_changed:type_name -> sessionpb.v1.RegionChanged
+	56,  // 25: sessionpb.v1.Event.log_compacted:type_name -> sessionpb.v1.LogCompacted
+	57,  // 26: sessionpb.v1.Event.snapshot_progress:type_name -> sessionpb.v1.SnapshotProgress
+	58,  // 27: sessionpb.v1.Event.snapshot_restored:type_name -> sessionpb.v1.SnapshotRestored
+	59,  // 28: sessionpb.v1.Event.transfer_started:type_name -> sessionpb.v1.TransferStarted
 	17,  // 29: sessionpb.v1.Event.message_held:type_name -> sessionpb.v1.MessageHeld
 	18,  // 30: sessionpb.v1.Event.message_rescheduled:type_name -> sessionpb.v1.MessageRescheduled
-	41,  // 31: sessionpb.v1.Event.store_paused:type_name -> sessionpb.v1.StorePaused
-	42,  // 32: sessionpb.v1.Event.store_resumed:type_name -> sessionpb.v1.StoreResumed
-	43,  // 33: sessionpb.v1.Event.fault_scheduled:type_name -> sessionpb.v1.FaultScheduled
-	44,  // 34: sessionpb.v1.Event.clock_set:type_name -> sessionpb.v1.ClockSet
-	45,  // 35: sessionpb.v1.Event.disk_corrupted:type_name -> sessionpb.v1.DiskCorrupted
-	46,  // 36: sessionpb.v1.Event.assumption_violated:type_name -> sessionpb.v1.AssumptionViolated
-	49,  // 37: sessionpb.v1.Event.store_state_reported:type_name -> sessionpb.v1.StoreStateReported
-	34,  // 38: sessionpb.v1.Event.operation_sent:type_name -> sessionpb.v1.OperationSent
-	50,  // 39: sessionpb.v1.Event.found_in_log:type_name -> sessionpb.v1.FoundInLog
-	59,  // 40: sessionpb.v1.Event.balance_progress:type_name -> sessionpb.v1.BalanceProgress
+	42,  // 31: sessionpb.v1.Event.store_paused:type_name -> sessionpb.v1.StorePaused
+	43,  // 32: sessionpb.v1.Event.store_resumed:type_name -> sessionpb.v1.StoreResumed
+	44,  // 33: sessionpb.v1.Event.fault_scheduled:type_name -> sessionpb.v1.FaultScheduled
+	45,  // 34: sessionpb.v1.Event.clock_set:type_name -> sessionpb.v1.ClockSet
+	46,  // 35: sessionpb.v1.Event.disk_corrupted:type_name -> sessionpb.v1.DiskCorrupted
+	47,  // 36: sessionpb.v1.Event.assumption_violated:type_name -> sessionpb.v1.AssumptionViolated
+	50,  // 37: sessionpb.v1.Event.store_state_reported:type_name -> sessionpb.v1.StoreStateReported
+	35,  // 38: sessionpb.v1.Event.operation_sent:type_name -> sessionpb.v1.OperationSent
+	51,  // 39: sessionpb.v1.Event.found_in_log:type_name -> sessionpb.v1.FoundInLog
+	60,  // 40: sessionpb.v1.Event.balance_progress:type_name -> sessionpb.v1.BalanceProgress
 	25,  // 41: sessionpb.v1.Event.log_inferred:type_name -> sessionpb.v1.PeerWrite
 	12,  // 42: sessionpb.v1.Event.observed:type_name -> sessionpb.v1.Observed
-	65,  // 43: sessionpb.v1.RunStarted.config:type_name -> sessionpb.v1.Config
-	62,  // 44: sessionpb.v1.RunStarted.stores:type_name -> sessionpb.v1.StoreState
-	15,  // 45: sessionpb.v1.Ticked.timers:type_name -> sessionpb.v1.PeerTimer
-	66,  // 46: sessionpb.v1.Message.type:type_name -> sessionpb.v1.MessageType
-	1,   // 47: sessionpb.v1.Message.held:type_name -> sessionpb.v1.HoldReason
-	0,   // 48: sessionpb.v1.Message.snapshot_signal:type_name -> sessionpb.v1.SnapshotSignal
-	1,   // 49: sessionpb.v1.MessageHeld.reason:type_name -> sessionpb.v1.HoldReason
-	16,  // 50: sessionpb.v1.MessageSent.message:type_name -> sessionpb.v1.Message
-	2,   // 51: sessionpb.v1.MessageLost.reason:type_name -> sessionpb.v1.LossReason
-	3,   // 52: sessionpb.v1.RoleChanged.role:type_name -> sessionpb.v1.Role
-	3,   // 53: sessionpb.v1.RoleChanged.role_before:type_name -> sessionpb.v1.Role
-	15,  // 54: sessionpb.v1.RoleChanged.timer:type_name -> sessionpb.v1.PeerTimer
-	4,   // 55: sessionpb.v1.LogEntry.type:type_name -> sessionpb.v1.EntryType
-	25,  // 56: sessionpb.v1.WriteStarted.peers:type_name -> sessionpb.v1.PeerWrite
-	23,  // 57: sessionpb.v1.PeerWrite.entries:type_name -> sessionpb.v1.LogEntry
-	4,   // 58: sessionpb.v1.Applied.type:type_name -> sessionpb.v1.EntryType
-	30,  // 59: sessionpb.v1.Applied.changes:type_name -> sessionpb.v1.KeyChange
-	67,  // 60: sessionpb.v1.ProgressChanged.progress:type_name -> raftcmdpb.v1.PeerProgress
-	68,  // 61: sessionpb.v1.Operation.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	69,  // 62: sessionpb.v1.Operation.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	32,  // 63: sessionpb.v1.OperationStarted.operation:type_name -> sessionpb.v1.Operation
-	69,  // 64: sessionpb.v1.OperationEnded.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	62,  // 65: sessionpb.v1.StoreCrashed.store:type_name -> sessionpb.v1.StoreState
-	70,  // 66: sessionpb.v1.StoreCrashed.durability:type_name -> sessionpb.v1.CrashDurability
-	62,  // 67: sessionpb.v1.StoreStarted.store:type_name -> sessionpb.v1.StoreState
-	15,  // 68: sessionpb.v1.ElectionTimeoutSet.timer:type_name -> sessionpb.v1.PeerTimer
-	71,  // 69: sessionpb.v1.SettingsChanged.network:type_name -> sessionpb.v1.Network
-	72,  // 70: sessionpb.v1.SettingsChanged.disk:type_name -> sessionpb.v1.Disk
-	73,  // 71: sessionpb.v1.SettingsChanged.links:type_name -> sessionpb.v1.Link
-	74,  // 72: sessionpb.v1.SettingsChanged.filters:type_name -> sessionpb.v1.Filter
-	75,  // 73: sessionpb.v1.SettingsChanged.disks:type_name -> sessionpb.v1.StoreDisk
-	76,  // 74: sessionpb.v1.SettingsChanged.workloads:type_name -> sessionpb.v1.Workload
-	77,  // 75: sessionpb.v1.FaultScheduled.disk_fault:type_name -> sessionpb.v1.DiskFault
-	78,  // 76: sessionpb.v1.FaultScheduled.crash_moment:type_name -> sessionpb.v1.CrashMoment
-	70,  // 77: sessionpb.v1.FaultScheduled.crash_durability:type_name -> sessionpb.v1.CrashDurability
-	79,  // 78: sessionpb.v1.ClockSet.clock:type_name -> sessionpb.v1.Clock
-	62,  // 79: sessionpb.v1.StoreStopped.store:type_name -> sessionpb.v1.StoreState
-	62,  // 80: sessionpb.v1.StoreStateReported.store:type_name -> sessionpb.v1.StoreState
-	62,  // 81: sessionpb.v1.StoreAdded.store:type_name -> sessionpb.v1.StoreState
-	63,  // 82: sessionpb.v1.PeerCreated.peer:type_name -> sessionpb.v1.PeerState
-	5,   // 83: sessionpb.v1.PeerCreated.origin:type_name -> sessionpb.v1.PeerOrigin
-	80,  // 84: sessionpb.v1.RegionChanged.region:type_name -> metapb.v1.Region
-	80,  // 85: sessionpb.v1.RegionChanged.region_before:type_name -> metapb.v1.Region
-	6,   // 86: sessionpb.v1.RegionChanged.reason:type_name -> sessionpb.v1.RegionChangeReason
-	7,   // 87: sessionpb.v1.SnapshotProgress.stage:type_name -> sessionpb.v1.SnapshotStage
-	63,  // 88: sessionpb.v1.SnapshotRestored.peer:type_name -> sessionpb.v1.PeerState
-	81,  // 89: sessionpb.v1.BalanceProgress.request:type_name -> sessionpb.v1.Balance
-	8,   // 90: sessionpb.v1.BalanceProgress.stage:type_name -> sessionpb.v1.BalanceStage
-	60,  // 91: sessionpb.v1.BalanceProgress.moves:type_name -> sessionpb.v1.BalanceMove
-	61,  // 92: sessionpb.v1.BalanceProgress.notes:type_name -> sessionpb.v1.BalanceNote
-	60,  // 93: sessionpb.v1.BalanceProgress.moved:type_name -> sessionpb.v1.BalanceMove
-	9,   // 94: sessionpb.v1.BalanceMove.kind:type_name -> sessionpb.v1.BalanceMoveKind
-	10,  // 95: sessionpb.v1.BalanceNote.reason:type_name -> sessionpb.v1.BalanceReason
-	63,  // 96: sessionpb.v1.StoreState.peers:type_name -> sessionpb.v1.PeerState
-	24,  // 97: sessionpb.v1.StoreState.writes:type_name -> sessionpb.v1.WriteStarted
-	56,  // 98: sessionpb.v1.StoreState.snapshots:type_name -> sessionpb.v1.SnapshotProgress
-	77,  // 99: sessionpb.v1.StoreState.disk_fault:type_name -> sessionpb.v1.DiskFault
-	78,  // 100: sessionpb.v1.StoreState.crash_moment:type_name -> sessionpb.v1.CrashMoment
-	70,  // 101: sessionpb.v1.StoreState.crash_durability:type_name -> sessionpb.v1.CrashDurability
-	80,  // 102: sessionpb.v1.PeerState.region:type_name -> metapb.v1.Region
-	3,   // 103: sessionpb.v1.PeerState.role:type_name -> sessionpb.v1.Role
-	15,  // 104: sessionpb.v1.PeerState.timer:type_name -> sessionpb.v1.PeerTimer
-	67,  // 105: sessionpb.v1.PeerState.progress:type_name -> raftcmdpb.v1.PeerProgress
-	23,  // 106: sessionpb.v1.PeerState.entries:type_name -> sessionpb.v1.LogEntry
-	30,  // 107: sessionpb.v1.PeerState.keys:type_name -> sessionpb.v1.KeyChange
-	65,  // 108: sessionpb.v1.Keyframe.config:type_name -> sessionpb.v1.Config
-	62,  // 109: sessionpb.v1.Keyframe.stores:type_name -> sessionpb.v1.StoreState
-	16,  // 110: sessionpb.v1.Keyframe.messages:type_name -> sessionpb.v1.Message
-	32,  // 111: sessionpb.v1.Keyframe.operations:type_name -> sessionpb.v1.Operation
-	59,  // 112: sessionpb.v1.Keyframe.balance:type_name -> sessionpb.v1.BalanceProgress
-	113, // [113:113] is the sub-list for method output_type
-	113, // [113:113] is the sub-list for method input_type
-	113, // [113:113] is the sub-list for extension type_name
-	113, // [113:113] is the sub-list for extension extendee
-	0,   // [0:113] is the sub-list for field type_name
+	32,  // 43: sessionpb.v1.Event.progress_corrupted:type_name -> sessionpb.v1.ProgressCorrupted
+	66,  // 44: sessionpb.v1.RunStarted.config:type_name -> sessionpb.v1.Config
+	63,  // 45: sessionpb.v1.RunStarted.stores:type_name -> sessionpb.v1.StoreState
+	15,  // 46: sessionpb.v1.Ticked.timers:type_name -> sessionpb.v1.PeerTimer
+	67,  // 47: sessionpb.v1.Message.type:type_name -> sessionpb.v1.MessageType
+	1,   // 48: sessionpb.v1.Message.held:type_name -> sessionpb.v1.HoldReason
+	0,   // 49: sessionpb.v1.Message.snapshot_signal:type_name -> sessionpb.v1.SnapshotSignal
+	1,   // 50: sessionpb.v1.MessageHeld.reason:type_name -> sessionpb.v1.HoldReason
+	16,  // 51: sessionpb.v1.MessageSent.message:type_name -> sessionpb.v1.Message
+	2,   // 52: sessionpb.v1.MessageLost.reason:type_name -> sessionpb.v1.LossReason
+	3,   // 53: sessionpb.v1.RoleChanged.role:type_name -> sessionpb.v1.Role
+	3,   // 54: sessionpb.v1.RoleChanged.role_before:type_name -> sessionpb.v1.Role
+	15,  // 55: sessionpb.v1.RoleChanged.timer:type_name -> sessionpb.v1.PeerTimer
+	4,   // 56: sessionpb.v1.LogEntry.type:type_name -> sessionpb.v1.EntryType
+	25,  // 57: sessionpb.v1.WriteStarted.peers:type_name -> sessionpb.v1.PeerWrite
+	23,  // 58: sessionpb.v1.PeerWrite.entries:type_name -> sessionpb.v1.LogEntry
+	4,   // 59: sessionpb.v1.Applied.type:type_name -> sessionpb.v1.EntryType
+	30,  // 60: sessionpb.v1.Applied.changes:type_name -> sessionpb.v1.KeyChange
+	68,  // 61: sessionpb.v1.ProgressChanged.progress:type_name -> raftcmdpb.v1.PeerProgress
+	69,  // 62: sessionpb.v1.Operation.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	70,  // 63: sessionpb.v1.Operation.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	33,  // 64: sessionpb.v1.OperationStarted.operation:type_name -> sessionpb.v1.Operation
+	70,  // 65: sessionpb.v1.OperationEnded.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	63,  // 66: sessionpb.v1.StoreCrashed.store:type_name -> sessionpb.v1.StoreState
+	71,  // 67: sessionpb.v1.StoreCrashed.durability:type_name -> sessionpb.v1.CrashDurability
+	63,  // 68: sessionpb.v1.StoreStarted.store:type_name -> sessionpb.v1.StoreState
+	15,  // 69: sessionpb.v1.ElectionTimeoutSet.timer:type_name -> sessionpb.v1.PeerTimer
+	72,  // 70: sessionpb.v1.SettingsChanged.network:type_name -> sessionpb.v1.Network
+	73,  // 71: sessionpb.v1.SettingsChanged.disk:type_name -> sessionpb.v1.Disk
+	74,  // 72: sessionpb.v1.SettingsChanged.links:type_name -> sessionpb.v1.Link
+	75,  // 73: sessionpb.v1.SettingsChanged.filters:type_name -> sessionpb.v1.Filter
+	76,  // 74: sessionpb.v1.SettingsChanged.disks:type_name -> sessionpb.v1.StoreDisk
+	77,  // 75: sessionpb.v1.SettingsChanged.workloads:type_name -> sessionpb.v1.Workload
+	78,  // 76: sessionpb.v1.FaultScheduled.disk_fault:type_name -> sessionpb.v1.DiskFault
+	79,  // 77: sessionpb.v1.FaultScheduled.crash_moment:type_name -> sessionpb.v1.CrashMoment
+	71,  // 78: sessionpb.v1.FaultScheduled.crash_durability:type_name -> sessionpb.v1.CrashDurability
+	80,  // 79: sessionpb.v1.ClockSet.clock:type_name -> sessionpb.v1.Clock
+	63,  // 80: sessionpb.v1.StoreStopped.store:type_name -> sessionpb.v1.StoreState
+	63,  // 81: sessionpb.v1.StoreStateReported.store:type_name -> sessionpb.v1.StoreState
+	63,  // 82: sessionpb.v1.StoreAdded.store:type_name -> sessionpb.v1.StoreState
+	64,  // 83: sessionpb.v1.PeerCreated.peer:type_name -> sessionpb.v1.PeerState
+	5,   // 84: sessionpb.v1.PeerCreated.origin:type_name -> sessionpb.v1.PeerOrigin
+	81,  // 85: sessionpb.v1.RegionChanged.region:type_name -> metapb.v1.Region
+	81,  // 86: sessionpb.v1.RegionChanged.region_before:type_name -> metapb.v1.Region
+	6,   // 87: sessionpb.v1.RegionChanged.reason:type_name -> sessionpb.v1.RegionChangeReason
+	7,   // 88: sessionpb.v1.SnapshotProgress.stage:type_name -> sessionpb.v1.SnapshotStage
+	64,  // 89: sessionpb.v1.SnapshotRestored.peer:type_name -> sessionpb.v1.PeerState
+	82,  // 90: sessionpb.v1.BalanceProgress.request:type_name -> sessionpb.v1.Balance
+	8,   // 91: sessionpb.v1.BalanceProgress.stage:type_name -> sessionpb.v1.BalanceStage
+	61,  // 92: sessionpb.v1.BalanceProgress.moves:type_name -> sessionpb.v1.BalanceMove
+	62,  // 93: sessionpb.v1.BalanceProgress.notes:type_name -> sessionpb.v1.BalanceNote
+	61,  // 94: sessionpb.v1.BalanceProgress.moved:type_name -> sessionpb.v1.BalanceMove
+	9,   // 95: sessionpb.v1.BalanceMove.kind:type_name -> sessionpb.v1.BalanceMoveKind
+	10,  // 96: sessionpb.v1.BalanceNote.reason:type_name -> sessionpb.v1.BalanceReason
+	64,  // 97: sessionpb.v1.StoreState.peers:type_name -> sessionpb.v1.PeerState
+	24,  // 98: sessionpb.v1.StoreState.writes:type_name -> sessionpb.v1.WriteStarted
+	57,  // 99: sessionpb.v1.StoreState.snapshots:type_name -> sessionpb.v1.SnapshotProgress
+	78,  // 100: sessionpb.v1.StoreState.disk_fault:type_name -> sessionpb.v1.DiskFault
+	79,  // 101: sessionpb.v1.StoreState.crash_moment:type_name -> sessionpb.v1.CrashMoment
+	71,  // 102: sessionpb.v1.StoreState.crash_durability:type_name -> sessionpb.v1.CrashDurability
+	81,  // 103: sessionpb.v1.PeerState.region:type_name -> metapb.v1.Region
+	3,   // 104: sessionpb.v1.PeerState.role:type_name -> sessionpb.v1.Role
+	15,  // 105: sessionpb.v1.PeerState.timer:type_name -> sessionpb.v1.PeerTimer
+	68,  // 106: sessionpb.v1.PeerState.progress:type_name -> raftcmdpb.v1.PeerProgress
+	23,  // 107: sessionpb.v1.PeerState.entries:type_name -> sessionpb.v1.LogEntry
+	30,  // 108: sessionpb.v1.PeerState.keys:type_name -> sessionpb.v1.KeyChange
+	66,  // 109: sessionpb.v1.Keyframe.config:type_name -> sessionpb.v1.Config
+	63,  // 110: sessionpb.v1.Keyframe.stores:type_name -> sessionpb.v1.StoreState
+	16,  // 111: sessionpb.v1.Keyframe.messages:type_name -> sessionpb.v1.Message
+	33,  // 112: sessionpb.v1.Keyframe.operations:type_name -> sessionpb.v1.Operation
+	60,  // 113: sessionpb.v1.Keyframe.balance:type_name -> sessionpb.v1.BalanceProgress
+	114, // [114:114] is the sub-list for method output_type
+	114, // [114:114] is the sub-list for method input_type
+	114, // [114:114] is the sub-list for extension type_name
+	114, // [114:114] is the sub-list for extension extendee
+	0,   // [0:114] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_event_proto_init() }
@@ -5461,15 +5550,16 @@ func file_sessionpb_v1_event_proto_init() {
 		(*Event_BalanceProgress)(nil),
 		(*Event_LogInferred)(nil),
 		(*Event_Observed)(nil),
+		(*Event_ProgressCorrupted)(nil),
 	}
-	file_sessionpb_v1_event_proto_msgTypes[51].OneofWrappers = []any{}
+	file_sessionpb_v1_event_proto_msgTypes[52].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_event_proto_rawDesc), len(file_sessionpb_v1_event_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   54,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

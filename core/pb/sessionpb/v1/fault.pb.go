@@ -426,7 +426,7 @@ func (x WorkloadKind) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Bug is a bug planted in the stores, modelled on ones found in real systems; docs/bugs.md describes them.
+// Bug is a planted bug or a changed rule of the stores; docs/bugs.md and docs/rules.md describe them.
 type Bug int32
 
 const (
@@ -462,6 +462,17 @@ const (
 	Bug_BUG_RETRY_APPLIED_AGAIN      Bug = 25
 	Bug_BUG_SNAPSHOT_FORGETS_CLIENTS Bug = 26
 	Bug_BUG_COMPARE_AT_PROPOSE       Bug = 27
+	// Changed rules of the paper's Figure 2.
+	Bug_BUG_IGNORE_LOGS_IN_VOTES   Bug = 28
+	Bug_BUG_PREFER_THE_LONGER_LOG  Bug = 29
+	Bug_BUG_DEMAND_A_NEWER_LOG     Bug = 30
+	Bug_BUG_COMMIT_OLDER_TERMS     Bug = 31
+	Bug_BUG_COMMIT_NEEDS_ALL       Bug = 32
+	Bug_BUG_SKIP_THE_TERM_CHECK    Bug = 33
+	Bug_BUG_APPEND_CLEARS_THE_VOTE Bug = 34
+	Bug_BUG_ACCEPT_OLD_REPLIES     Bug = 35
+	Bug_BUG_CORRUPT_NEXT_INDEX     Bug = 36
+	Bug_BUG_RAISE_MATCH_INDEX      Bug = 37
 )
 
 // Enum value maps for Bug.
@@ -495,6 +506,16 @@ var (
 		25: "BUG_RETRY_APPLIED_AGAIN",
 		26: "BUG_SNAPSHOT_FORGETS_CLIENTS",
 		27: "BUG_COMPARE_AT_PROPOSE",
+		28: "BUG_IGNORE_LOGS_IN_VOTES",
+		29: "BUG_PREFER_THE_LONGER_LOG",
+		30: "BUG_DEMAND_A_NEWER_LOG",
+		31: "BUG_COMMIT_OLDER_TERMS",
+		32: "BUG_COMMIT_NEEDS_ALL",
+		33: "BUG_SKIP_THE_TERM_CHECK",
+		34: "BUG_APPEND_CLEARS_THE_VOTE",
+		35: "BUG_ACCEPT_OLD_REPLIES",
+		36: "BUG_CORRUPT_NEXT_INDEX",
+		37: "BUG_RAISE_MATCH_INDEX",
 	}
 	Bug_value = map[string]int32{
 		"BUG_UNSPECIFIED":              0,
@@ -525,6 +546,16 @@ var (
 		"BUG_RETRY_APPLIED_AGAIN":      25,
 		"BUG_SNAPSHOT_FORGETS_CLIENTS": 26,
 		"BUG_COMPARE_AT_PROPOSE":       27,
+		"BUG_IGNORE_LOGS_IN_VOTES":     28,
+		"BUG_PREFER_THE_LONGER_LOG":    29,
+		"BUG_DEMAND_A_NEWER_LOG":       30,
+		"BUG_COMMIT_OLDER_TERMS":       31,
+		"BUG_COMMIT_NEEDS_ALL":         32,
+		"BUG_SKIP_THE_TERM_CHECK":      33,
+		"BUG_APPEND_CLEARS_THE_VOTE":   34,
+		"BUG_ACCEPT_OLD_REPLIES":       35,
+		"BUG_CORRUPT_NEXT_INDEX":       36,
+		"BUG_RAISE_MATCH_INDEX":        37,
 	}
 )
 
@@ -1200,7 +1231,7 @@ const file_sessionpb_v1_fault_proto_rawDesc = "" +
 	"\x17WORKLOAD_KIND_REGISTERS\x10\x01\x12\x16\n" +
 	"\x12WORKLOAD_KIND_SETS\x10\x02\x12\x1a\n" +
 	"\x16WORKLOAD_KIND_COUNTERS\x10\x03\x12\x16\n" +
-	"\x12WORKLOAD_KIND_BANK\x10\x04*\xfd\x05\n" +
+	"\x12WORKLOAD_KIND_BANK\x10\x04*\x9c\b\n" +
 	"\x03Bug\x12\x13\n" +
 	"\x0fBUG_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14BUG_SEND_BEFORE_SYNC\x10\x01\x12\x10\n" +
@@ -1230,7 +1261,17 @@ const file_sessionpb_v1_fault_proto_rawDesc = "" +
 	"\x12BUG_CALLBACK_TWICE\x10\x18\x12\x1b\n" +
 	"\x17BUG_RETRY_APPLIED_AGAIN\x10\x19\x12 \n" +
 	"\x1cBUG_SNAPSHOT_FORGETS_CLIENTS\x10\x1a\x12\x1a\n" +
-	"\x16BUG_COMPARE_AT_PROPOSE\x10\x1bB)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
+	"\x16BUG_COMPARE_AT_PROPOSE\x10\x1b\x12\x1c\n" +
+	"\x18BUG_IGNORE_LOGS_IN_VOTES\x10\x1c\x12\x1d\n" +
+	"\x19BUG_PREFER_THE_LONGER_LOG\x10\x1d\x12\x1a\n" +
+	"\x16BUG_DEMAND_A_NEWER_LOG\x10\x1e\x12\x1a\n" +
+	"\x16BUG_COMMIT_OLDER_TERMS\x10\x1f\x12\x18\n" +
+	"\x14BUG_COMMIT_NEEDS_ALL\x10 \x12\x1b\n" +
+	"\x17BUG_SKIP_THE_TERM_CHECK\x10!\x12\x1e\n" +
+	"\x1aBUG_APPEND_CLEARS_THE_VOTE\x10\"\x12\x1a\n" +
+	"\x16BUG_ACCEPT_OLD_REPLIES\x10#\x12\x1a\n" +
+	"\x16BUG_CORRUPT_NEXT_INDEX\x10$\x12\x19\n" +
+	"\x15BUG_RAISE_MATCH_INDEX\x10%B)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_fault_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
 var file_sessionpb_v1_fault_proto_msgTypes = make([]protoimpl.MessageInfo, 9)

@@ -321,8 +321,13 @@ type RaftOptions struct {
 	Live bool `protobuf:"varint,12,opt,name=live,proto3" json:"live,omitempty"`
 	// Without live: the ones that they use.
 	Optimizations []Optimization `protobuf:"varint,13,rep,packed,name=optimizations,proto3,enum=sessionpb.v1.Optimization" json:"optimizations,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// A store answers a request of an older term with its own term, as in the paper. Without pre_vote and check_quorum, etcd's raft
+	// ignores such a request.
+	AnswerOldTerms bool `protobuf:"varint,14,opt,name=answer_old_terms,json=answerOldTerms,proto3" json:"answer_old_terms,omitempty"`
+	// An append carries at most one entry, and none while the leader looks for the place where the logs match.
+	OneEntryPerAppend bool `protobuf:"varint,15,opt,name=one_entry_per_append,json=oneEntryPerAppend,proto3" json:"one_entry_per_append,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *RaftOptions) String() string {
@@ -430,6 +435,20 @@ func (x *RaftOptions) GetOptimizations() []Optimization {
 		return x.Optimizations
 	}
 	return nil
+}
+
+func (x *RaftOptions) GetAnswerOldTerms() bool {
+	if x != nil {
+		return x.AnswerOldTerms
+	}
+	return false
+}
+
+func (x *RaftOptions) GetOneEntryPerAppend() bool {
+	if x != nil {
+		return x.OneEntryPerAppend
+	}
+	return false
 }
 
 // Run is the content of a share link and of an exported run.
@@ -2047,7 +2066,7 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\bGivenLog\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05terms\x18\x02 \x03(\rR\x05terms\x12\x12\n" +
-	"\x04down\x18\x03 \x01(\bR\x04down\"\xa1\x04\n" +
+	"\x04down\x18\x03 \x01(\bR\x04down\"\xfc\x04\n" +
 	"\vRaftOptions\x12(\n" +
 	"\x10base_tick_micros\x18\x01 \x01(\x03R\x0ebaseTickMicros\x12'\n" +
 	"\x0fheartbeat_ticks\x18\x02 \x01(\rR\x0eheartbeatTicks\x12,\n" +
@@ -2063,7 +2082,9 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	" \x01(\rR\x15snapshotChunkBytesMax\x12'\n" +
 	"\x0fhibernate_ticks\x18\v \x01(\rR\x0ehibernateTicks\x12\x12\n" +
 	"\x04live\x18\f \x01(\bR\x04live\x12@\n" +
-	"\roptimizations\x18\r \x03(\x0e2\x1a.sessionpb.v1.OptimizationR\roptimizations\"\xee\x01\n" +
+	"\roptimizations\x18\r \x03(\x0e2\x1a.sessionpb.v1.OptimizationR\roptimizations\x12(\n" +
+	"\x10answer_old_terms\x18\x0e \x01(\bR\x0eanswerOldTerms\x12/\n" +
+	"\x14one_entry_per_append\x18\x0f \x01(\bR\x11oneEntryPerAppend\"\xee\x01\n" +
 	"\x03Run\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12,\n" +
 	"\x06config\x18\x02 \x01(\v2\x14.sessionpb.v1.ConfigR\x06config\x12.\n" +

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -49,7 +50,9 @@ type runFlags struct {
 	unsafe   bool
 	live     bool
 	balance  bool
+	paper    bool
 	bugs     []string
+	changes  []string
 	workload []string
 	events   bool
 	json     bool
@@ -73,6 +76,7 @@ func runCommand(p *cli.Program) *cobra.Command {
 			"  raftplay sim run --exercise --seed 7         # crashes, message losses, elections and traffic\n" +
 			"  raftplay sim run --regions --seed 7          # splits, membership changes, snapshots\n" +
 			"  raftplay sim run --workload registers,bank:8 # simulated clients: 4 and 8 of them\n" +
+			"  raftplay sim run --paper --change-rule demand-a-newer-log --until \"a store leads\"\n" +
 			"  raftplay sim run --actions run.json          # a run exported by the page\n" +
 			"  raftplay sim run --actions old.json --revision latest\n" +
 			"  raftplay sim run --for 10s --tla run.ndjson  # a trace for etcd's TLA+ specification",
@@ -112,6 +116,8 @@ func runCommand(p *cli.Program) *cobra.Command {
 	flags.BoolVar(&o.live, "live", false, "with --swarm: "+liveUsage)
 	flags.BoolVar(&o.balance, "balance", false, "with --swarm: "+balanceUsage)
 	flags.StringSliceVar(&o.bugs, "bug", nil, "add a `bug` to every store; raftplay sim swarm --help lists them")
+	flags.StringSliceVar(&o.changes, "change-rule", nil, changeUsage())
+	flags.BoolVar(&o.paper, "paper", false, paperUsage)
 	flags.StringSliceVar(&o.workload, "workload", nil,
 		"`kinds` of simulated clients: registers, sets, counters or bank, optionally with their number, as in bank:8")
 	flags.BoolVar(&o.events, "events", false, "print every event as one line of JSON")
@@ -171,12 +177,16 @@ func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
 			return cli.Usage(err)
 		}
 	}
-	bugs, err := parseBugs(o.bugs)
+	bugs, err := parseBugs(o.bugs, o.changes)
 	if err != nil {
 		return cli.Usage(err)
 	}
 	if run.GetConfig() != nil {
-		run.Config.Bugs = append(run.Config.Bugs, bugs...)
+		isNew := func(bug sessionpb.Bug) bool { return slices.Contains(bugs, bug) }
+		run.Config.Bugs = append(slices.DeleteFunc(run.Config.Bugs, isNew), bugs...)
+	}
+	if o.paper && run.GetConfig().GetRaft() != nil {
+		sim.FollowThePaper(run.Config.Raft)
 	}
 	until, err := newUntil(o.until)
 	if err != nil {

@@ -8,14 +8,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"raftplay/core"
-	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/sim"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/swarm"
 )
@@ -31,6 +30,7 @@ const liveUsage = "use all optimizations of live stores, instead of those that t
 type swarmFlags struct {
 	swarm.Options
 	bugs     []string
+	changes  []string
 	revision string
 	coverage bool
 	minimize bool
@@ -52,6 +52,7 @@ func swarmCommand(p *cli.Program) *cobra.Command {
 			"  raftplay sim swarm --seeds 300 --start 5000 --coverage\n" +
 			"  raftplay sim swarm --seeds 50 --minimize            # write a short run for each failed one\n" +
 			"  raftplay sim swarm --seeds 50 --bug no-fsync        # with a deliberate bug in the stores\n" +
+			"  raftplay sim swarm --change-rule commit-needs-all   # with a changed rule of the paper\n" +
 			"  raftplay sim run --swarm --seed 5007 --events       # replay one of the runs and print its events",
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
@@ -68,7 +69,9 @@ func swarmCommand(p *cli.Program) *cobra.Command {
 	flags.BoolVar(&o.Unsafe, "unsafe", false, "include faults that Raft does not tolerate")
 	flags.BoolVar(&o.Live, "live", false, liveUsage)
 	flags.BoolVar(&o.Balance, "balance", false, balanceUsage)
-	flags.StringSliceVar(&o.bugs, "bug", nil, "add a `bug` to every store; can be repeated: "+strings.Join(bugNames(), ", "))
+	flags.StringSliceVar(&o.bugs, "bug", nil, "add a `bug` to every store; can be repeated: "+strings.Join(bugNames(false), ", "))
+	flags.StringSliceVar(&o.changes, "change-rule", nil, changeUsage())
+	flags.BoolVar(&o.Paper, "paper", false, paperUsage)
 	flags.StringVar(&o.revision, "revision", "latest", "`revision` of the simulation: latest, or a number; 0 is that of version 0.2, with its bugs")
 	flags.BoolVar(&o.coverage, "coverage", false, "print how often each fault and each case of the checks occurred; the command fails if one never did")
 	flags.BoolVar(&o.minimize, "minimize", false, "shorten each failed run and write it to a file")
@@ -89,7 +92,7 @@ func (o *swarmFlags) check() (err error) {
 	if o.Revision, err = parseRevision(o.revision); err != nil {
 		return err
 	}
-	o.Bugs, err = parseBugs(o.bugs)
+	o.Bugs, err = parseBugs(o.bugs, o.changes)
 	return err
 }
 
@@ -169,8 +172,15 @@ func (o *swarmFlags) replay(seed uint64) string {
 	if o.Revision != nil && *o.Revision != core.LatestRevision {
 		command += fmt.Sprintf(" --revision %d", *o.Revision)
 	}
-	for _, name := range o.bugs {
-		command += " --bug " + name
+	if o.Paper {
+		command += " --paper"
+	}
+	for _, bug := range o.Bugs {
+		if sim.IsRuleChange(bug) {
+			command += " --change-rule " + bugName(bug)
+		} else {
+			command += " --bug " + bugName(bug)
+		}
 	}
 	return command
 }
@@ -242,32 +252,4 @@ func printSwarm(out *bufio.Writer, o *swarmFlags, s *swarm.Summary) (missing []s
 	}
 	_, err = fmt.Fprintf(out, "%d passed, %d failed\n", s.Passed, s.Failed)
 	return missing, err
-}
-
-const bugPrefix = "BUG_"
-
-// bugNames returns the bugs as --bug accepts them, such as "no-fsync".
-func bugNames() []string {
-	var names []string
-	for number, name := range sessionpb.Bug_name {
-		if number != 0 {
-			names = append(names, strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(name, bugPrefix), "_", "-")))
-		}
-	}
-	slices.Sort(names)
-	return names
-}
-
-func parseBugs(names []string) ([]sessionpb.Bug, error) {
-	var bugs []sessionpb.Bug
-	for _, name := range names {
-		number, known := sessionpb.Bug_value[bugPrefix+strings.ToUpper(strings.ReplaceAll(name, "-", "_"))]
-		if !known || number == 0 {
-			return nil, fmt.Errorf("there is no bug %q: `raftplay sim swarm --help` lists them", name)
-		}
-		if !slices.Contains(bugs, sessionpb.Bug(number)) {
-			bugs = append(bugs, sessionpb.Bug(number))
-		}
-	}
-	return bugs, nil
 }

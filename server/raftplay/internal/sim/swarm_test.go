@@ -82,3 +82,18 @@ func TestInvalidSwarmOptionsAreReportedInOneSentence(t *testing.T) {
 		}
 	}
 }
+
+func TestAChangedRuleIsNamedInAnySpellingAndReplayed(t *testing.T) {
+	code, stdout, _ := program.Run(t, "sim", "swarm", "--seeds", "1", "--paper", "--change-rule", " Raise matchIndex")
+	const replay = "sim run --swarm --seed 1 --paper --change-rule raise-match-index"
+	if code != cli.ExitFailed || !strings.Contains(stdout, "failed: durable commit") || !strings.Contains(stdout, "replay: raftplay "+replay+"\n") {
+		t.Errorf("code %d\n%s", code, stdout)
+	}
+	if code, stdout, _ = program.Run(t, strings.Fields(replay)...); code != cli.ExitFailed || !strings.Contains(stdout, "durable commit") {
+		t.Errorf("%s: code %d\n%s", replay, code, stdout)
+	}
+	code, _, stderr := program.Run(t, "sim", "run", "--change-rule", "longest")
+	if code != cli.ExitUsage || !strings.Contains(stderr, `no rule change "longest": choose from accept-old-replies, `) {
+		t.Errorf("code %d, stderr %q", code, stderr)
+	}
+}

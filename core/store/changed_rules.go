@@ -1,0 +1,308 @@
+package store
+
+import (
+	"errors"
+	"maps"
+	"math"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/quorum"
+	"go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
+)
+
+// RuleChanges is a set of changes to the rules of the paper's Figure 2, as exams ask about them. See docs/rules.md.
+type RuleChanges uint32
+
+// Has reports whether c includes a change.
+func (c RuleChanges) Has(change RuleChanges) bool { return c&change != 0 }
+
+const (
+	// IgnoreLogsInVotes: voters do not compare the candidate's log with their own.
+	IgnoreLogsInVotes RuleChanges = 1 << iota
+	// PreferTheLongerLog: voters compare only the lengths of the logs.
+	PreferTheLongerLog
+	// DemandANewerLog: voters refuse a candidate whose log is exactly as up to date as their own.
+	DemandANewerLog
+	// CommitOlderTerms: a leader commits an entry that a majority has, whatever its term. That only shows if an append has one entry;
+	// otherwise the leader's own first entry arrives together with the older ones.
+	CommitOlderTerms
+	// CommitNeedsAll: a leader commits an entry only when every voter has it.
+	CommitNeedsAll
+	// SkipTheTermCheck: a follower accepts an append if it has any entry at prevLogIndex.
+	SkipTheTermCheck
+	// AppendClearsTheVote: a store forgets its vote when it hears from the leader of its term.
+	AppendClearsTheVote
+	// AcceptOldReplies: a leader counts acknowledgements that were meant for an earlier term.
+	AcceptOldReplies
+	// CorruptNextIndex: somebody sets a follower's nextIndex to anything from matchIndex + 1 to just after the end of the log.
+	CorruptNextIndex
+	// RaiseMatchIndex: somebody sets a follower's matchIndex to the end of the log.
+	RaiseMatchIndex
+
+	// AnswerOldTerms is no mistake, but the paper's own rule: a request of an older term is answered with the current one.
+	AnswerOldTerms
+)
+
+// ChangedRules makes a correct Store follow other rules, from outside: its driver calls Step and Advance here instead of the store's
+// own, and AfterTick in addition. They change what raft gets to see, or what it remembers. Nothing else in this package knows of it, and
+// no Config can turn it on, so a live store cannot have a changed rule.
+type ChangedRules struct {
+	Changes RuleChanges
+	// Draw returns a random number below n.
+	Draw func(n uint64) uint64
+	// Corrupting is called just before a leader's progress is overwritten.
+	Corrupting func(ProgressCorruption)
+
+	// corruptedAt has, for each follower, where the leader's log ended when its progress was last corrupted.
+	corruptedAt map[recipient]entryID
+}
+
+// ProgressCorruption is a change of a follower's match index, or else of its next index.
+type ProgressCorruption struct {
+	RegionID, FollowerStore uint64
+	IsMatch                 bool
+	Index, IndexBefore      uint64
+}
+
+type entryID struct{ index, term uint64 }
+
+// Step is Store.Step with the changed rules.
+func (c *ChangedRules) Step(s *Store, m Message) error {
+	c.renewOldReply(s.peers[m.RegionID], m.Raft)
+	p, err := s.admit(m)
+	if p == nil {
+		return err
+	}
+	if m.Raft.GetTerm() < p.term {
+		c.answerOldTerm(p, m)
+		return p.step(m)
+	}
+	switch m.Raft.GetType() {
+	case raftpb.MsgVote, raftpb.MsgPreVote:
+		return c.stepVote(p, m)
+	case raftpb.MsgApp, raftpb.MsgHeartbeat:
+		c.skipTermCheck(p, m.Raft)
+		c.clearVote(p)
+	case raftpb.MsgAppResp:
+		return c.stepAcknowledgement(p, m)
+	}
+	return p.step(m)
+}
+
+// Advance is Store.Advance with the changed rules. A leader acknowledges its own entries in it, and may commit them.
+func (c *ChangedRules) Advance(s *Store) {
+	for _, p := range s.round.peers {
+		defer c.waitForAll(p, p.id)()
+	}
+	s.Advance()
+}
+
+// Elections.
+
+// stepVote lets the changed rule compare the logs, and gives raft a candidate's log for which its own rule has the same result.
+func (c *ChangedRules) stepVote(p *peer, m Message) error {
+	if !c.Changes.Has(IgnoreLogsInVotes | PreferTheLongerLog | DemandANewerLog | AppendClearsTheVote) {
+		return p.step(m)
+	}
+	request := m.Raft
+	if !c.acceptsLog(entryID{request.GetIndex(), request.GetLogTerm()}, p.lastEntryInRaft()) {
+		if request.GetType() == raftpb.MsgPreVote && p.term == 0 {
+			// Raft would panic, because its refusal would have no term.
+			return errors.New("by the changed rule, the candidate's log is not new enough")
+		}
+		request.Index, request.LogTerm = new(uint64(0)), new(uint64(0))
+		// No log is behind an empty one, so for this message the place before the first entry gets a term.
+		if p.log.truncatedIndex == 0 {
+			p.log.truncatedTerm = 1
+			defer func() { p.log.truncatedTerm = 0 }()
+		}
+		return p.step(m)
+	}
+	request.Index, request.LogTerm = new(uint64(math.MaxUint64)), new(uint64(math.MaxUint64))
+	// Unlike the paper, raft also refuses while it knows a leader of the term. That would hide a cleared vote.
+	if c.Changes.Has(AppendClearsTheVote) && request.GetType() == raftpb.MsgVote && request.GetTerm() == p.term && p.vote == 0 {
+		*p.internals.lead = raft.None
+	}
+	return p.step(m)
+}
+
+func (c *ChangedRules) acceptsLog(candidate, own entryID) bool {
+	switch {
+	case c.Changes.Has(IgnoreLogsInVotes):
+		return true
+	case c.Changes.Has(PreferTheLongerLog) || candidate.term == own.term:
+		return candidate.index > own.index || candidate.index == own.index && !c.Changes.Has(DemandANewerLog)
+	}
+	return candidate.term > own.term
+}
+
+func (c *ChangedRules) clearVote(p *peer) {
+	if c.Changes.Has(AppendClearsTheVote) && p.role != raft.StateLeader {
+		*p.internals.vote = raft.None
+	}
+}
+
+// answerOldTerm sends the reply that raft leaves out. With pre-vote or CheckQuorum, raft answers a leader by itself.
+func (c *ChangedRules) answerOldTerm(p *peer, m Message) {
+	if !c.Changes.Has(AnswerOldTerms) {
+		return
+	}
+	reply := newMessage(p.s, p.region, p.id, m.FromPeer, m.FromStore)
+	reply.Raft = &raftpb.Message{From: new(p.id), To: new(m.FromPeer), Term: new(p.term)}
+	isFromLeader := m.Raft.GetType() == raftpb.MsgApp || m.Raft.GetType() == raftpb.MsgHeartbeat
+	switch {
+	case m.Raft.GetType() == raftpb.MsgVote:
+		reply.Raft.Type = raftpb.MsgVoteResp.Enum()
+		reply.Raft.Reject = new(true)
+	case isFromLeader && !p.s.cfg.PreVote && !p.checksQuorum():
+		reply.Raft.Type = raftpb.MsgAppResp.Enum()
+	default:
+		return
+	}
+	p.s.queueStoreMessageAfterSync(reply, nil)
+}
+
+// Replication.
+
+// skipTermCheck replaces prevLogTerm by the term that the follower has at prevLogIndex.
+func (c *ChangedRules) skipTermCheck(p *peer, m *raftpb.Message) {
+	if !c.Changes.Has(SkipTheTermCheck) || m.GetType() != raftpb.MsgApp {
+		return
+	}
+	if term, has := p.termInRaft(m.GetIndex()); has {
+		m.LogTerm = new(term)
+	}
+}
+
+// renewOldReply gives an acknowledgement of an earlier term the leader's current one.
+func (c *ChangedRules) renewOldReply(p *peer, m *raftpb.Message) {
+	if !c.Changes.Has(AcceptOldReplies) || p == nil || p.role != raft.StateLeader {
+		return
+	}
+	if m.GetType() == raftpb.MsgAppResp && !m.GetReject() && m.GetTerm() < p.term {
+		m.Term = new(p.term)
+	}
+}
+
+func (c *ChangedRules) stepAcknowledgement(p *peer, m Message) error {
+	defer c.waitForAll(p, m.FromPeer)()
+	if err := p.step(m); err != nil {
+		return err
+	}
+	if c.Changes.Has(CommitOlderTerms) && p.role == raft.StateLeader {
+		committed := openRaftLogInternals(p.rn).committed
+		*committed = max(*committed, p.internals.progress.Committed())
+		p.afterStep()
+	}
+	return nil
+}
+
+// waitForAll shows raft at most two voters while it handles an acknowledgement: its sender, and the slowest of the others. What a
+// majority of these two has, all voters have. The result shows raft the real voters again.
+func (c *ChangedRules) waitForAll(p *peer, sender uint64) (restore func()) {
+	if !c.Changes.Has(CommitNeedsAll) || p.role != raft.StateLeader {
+		return func() {}
+	}
+	voters := &p.internals.progress.Voters
+	counted := quorum.MajorityConfig{}
+	var slowest uint64
+	for _, id := range quorum.MajorityConfig(voters.IDs()).Slice() {
+		if id == sender {
+			counted[id] = struct{}{}
+		} else if slowest == 0 || p.progress(id).Match < p.progress(slowest).Match {
+			slowest = id
+		}
+	}
+	if slowest != 0 {
+		counted[slowest] = struct{}{}
+	}
+	all := voters[0]
+	voters[0] = counted
+	return func() {
+		if maps.Equal(voters[0], counted) { // unless a snapshot has brought other voters
+			voters[0] = all
+		}
+	}
+}
+
+// Corrupted progress.
+
+// ticksPerCorruption is how long a follower lags, on average, before its progress is corrupted.
+const ticksPerCorruption = 3
+
+// AfterTick may corrupt the progress of followers that lag. It does so once for each end of the leader's log, so that a viewer can
+// see what comes of it.
+func (c *ChangedRules) AfterTick(s *Store) {
+	if !c.Changes.Has(CorruptNextIndex | RaiseMatchIndex) {
+		return
+	}
+	if c.corruptedAt == nil {
+		c.corruptedAt = map[recipient]entryID{}
+	}
+	for _, regionID := range s.regionIDs {
+		p := s.peers[regionID]
+		if p.role != raft.StateLeader {
+			continue
+		}
+		end := p.lastEntryInRaft()
+		for _, id := range p.trackedPeers() {
+			follower, progress := recipient{regionID, id}, p.progress(id)
+			lags := id != p.id && progress.Match < end.index && progress.State != tracker.StateSnapshot
+			if lags && c.corruptedAt[follower] != end && c.Draw(ticksPerCorruption) == 0 {
+				c.corruptedAt[follower] = end
+				c.corrupt(p, id, end.index)
+			}
+		}
+	}
+}
+
+func (c *ChangedRules) corrupt(p *peer, id, lastIndex uint64) {
+	progress := p.progress(id)
+	change := ProgressCorruption{RegionID: p.region.GetId(), FollowerStore: p.member(id).GetStoreId()}
+	raisesMatch := c.Changes.Has(RaiseMatchIndex) && (!c.Changes.Has(CorruptNextIndex) || c.Draw(2) == 0)
+	if !raisesMatch {
+		// Any value but the present one.
+		change.IndexBefore = progress.Next
+		change.Index = progress.Match + 1 + c.Draw(lastIndex-progress.Match)
+		if change.Index >= progress.Next {
+			change.Index++
+		}
+		c.Corrupting(change)
+		progress.Next = change.Index
+		return
+	}
+	change.IsMatch = true
+	change.IndexBefore = progress.Match
+	change.Index = lastIndex
+	c.Corrupting(change)
+	// Raft counts again only after an acknowledgement, so it gets one. That must not pass for a sign of life.
+	wasActive := progress.RecentActive
+	defer c.waitForAll(p, id)()
+	_ = p.rn.Step(&raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(id), To: new(p.id), Term: new(p.term), Index: new(lastIndex)})
+	progress.RecentActive = wasActive
+	p.afterStep()
+}
+
+// Raft's own log is ahead of the peer's by what has arrived since the last Ready.
+
+func (p *peer) lastEntryInRaft() entryID {
+	index := p.log.raftState.LastIndex
+	if unstable := *openRaftLogInternals(p.rn).unstable; len(unstable) > 0 {
+		index = unstable[len(unstable)-1].GetIndex()
+	}
+	term, _ := p.termInRaft(index)
+	return entryID{index, term}
+}
+
+func (p *peer) termInRaft(index uint64) (term uint64, has bool) {
+	unstable := *openRaftLogInternals(p.rn).unstable
+	if len(unstable) == 0 || index < unstable[0].GetIndex() {
+		term, err := p.log.Term(index)
+		return term, err == nil
+	}
+	if at := index - unstable[0].GetIndex(); at < uint64(len(unstable)) {
+		return unstable[at].GetTerm(), true
+	}
+	return 0, false
+}
