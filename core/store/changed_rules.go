@@ -29,8 +29,8 @@ const (
 	CommitOlderTerms
 	// CommitNeedsAll: a leader commits an entry only when every voter has it.
 	CommitNeedsAll
-	// SkipTheTermCheck: a follower accepts an append if it has any entry at prevLogIndex.
-	SkipTheTermCheck
+	// IgnorePrevLogTerm: a follower accepts an append if it has any entry at prevLogIndex.
+	IgnorePrevLogTerm
 	// AppendClearsTheVote: a store forgets its vote when it hears from the leader of its term.
 	AppendClearsTheVote
 	// AcceptOldReplies: a leader counts acknowledgements that were meant for an earlier term.
@@ -82,7 +82,7 @@ func (c *ChangedRules) Step(s *Store, m Message) error {
 	case raftpb.MsgVote, raftpb.MsgPreVote:
 		return c.stepVote(p, m)
 	case raftpb.MsgApp, raftpb.MsgHeartbeat:
-		c.skipTermCheck(p, m.Raft)
+		c.ignorePrevLogTerm(p, m.Raft)
 		c.clearVote(p)
 	case raftpb.MsgAppResp:
 		return c.stepAcknowledgement(p, m)
@@ -165,9 +165,9 @@ func (c *ChangedRules) answerOldTerm(p *peer, m Message) {
 
 // Replication.
 
-// skipTermCheck replaces prevLogTerm by the term that the follower has at prevLogIndex.
-func (c *ChangedRules) skipTermCheck(p *peer, m *raftpb.Message) {
-	if !c.Changes.Has(SkipTheTermCheck) || m.GetType() != raftpb.MsgApp {
+// ignorePrevLogTerm replaces prevLogTerm by the term that the follower has at prevLogIndex.
+func (c *ChangedRules) ignorePrevLogTerm(p *peer, m *raftpb.Message) {
+	if !c.Changes.Has(IgnorePrevLogTerm) || m.GetType() != raftpb.MsgApp {
 		return
 	}
 	if term, has := p.termInRaft(m.GetIndex()); has {

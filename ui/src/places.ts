@@ -8,6 +8,7 @@ import { findPlayground } from "./view/activities/playground";
 import { serverClasses } from "./view/classroom/serverClasses";
 import { dialogs } from "./view/session/dialogs.svelte";
 import { isFirstVisit } from "./view/session/preferences.svelte";
+import { showRules } from "./view/session/reference.svelte";
 import { address } from "./view/navigation/address";
 
 const findPlace: FindPlace = async (route, signal) => {
@@ -26,6 +27,10 @@ const findPlace: FindPlace = async (route, signal) => {
     case "logs": {
       const place = await findPlayground(router.playground.link);
       return typeof place === "string" ? place : { ...place, arrived: () => (dialogs.files = true) };
+    }
+    case "rules": {
+      const place = await findPlayground(router.playground.link);
+      return typeof place === "string" ? place : { ...place, arrived: () => showRules(route.rule) };
     }
     case "class": {
       const activity = (await import("./view/classroom/classPlace")).classPlace.activity?.();

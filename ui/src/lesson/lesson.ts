@@ -67,6 +67,8 @@ export interface Repeat {
   readonly line: number;
   /** Counts from 1. */
   readonly step: number;
+  /** An earlier step of the same cluster. The scene begins where that has ended, and the later actions happen as time passes. */
+  readonly from?: number;
   /** The commands that are left out. */
   readonly without: readonly string[];
 }

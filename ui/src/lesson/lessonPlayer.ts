@@ -301,6 +301,11 @@ export class LessonPlayer {
       this.#report(repeats.line, t("no step before this one is step {step}", { step: repeats.step }));
       return;
     }
+    const begin = repeats?.from === undefined ? from : this.#ends[repeats.from - 1];
+    if (repeats && from && (begin?.cluster !== from.cluster || begin.nowMicros > from.nowMicros)) {
+      this.#report(repeats.line, t("after “from”, name a step of the same cluster that comes before step {step}", { step: repeats.step }));
+      return;
+    }
     let config = sceneConfig(scene.settings, from?.run.config ?? defaults, ({ line, sentence }) => this.#report(line, sentence));
     if (scene.logs) {
       const result = await addSceneLogs(config, scene.logs);
@@ -311,7 +316,7 @@ export class LessonPlayer {
     const revision = this.lesson.revision?.value;
     if (typeof revision === "number") config.revision = revision;
     this.#clusters++;
-    const run = from ? repeatRun(from.run, config, repeats.without) : create(RunSchema, { config });
+    const run = from ? repeatRun(from.run, config, repeats.without, begin!.run) : create(RunSchema, { config });
     await this.#send(scene.settings[0]?.line ?? this.step.line, { case: "reset", value: { run, restorePosition: from !== null } });
     if (repeats && from) this.#repeated.set(this.#clusters, { from, config, without: repeats.without });
     await this.#runScript(scene.script, turn, true);
@@ -429,8 +434,9 @@ export class LessonPlayer {
   }
 }
 
-/** The same actions at the same times, up to the run's position. */
-function repeatRun({ version, actions, actionsDone, nowMicros }: Run, config: Config, without: readonly string[]): Run {
-  const repeated = actions.slice(0, actionsDone).filter((a) => !namesOf(a).some((name) => without.includes(name)));
-  return create(RunSchema, { version, config, actions: repeated.map((a) => ({ ...a, byTime: true })), actionsDone: repeated.length, nowMicros, byTime: true });
+/** The same actions at the same times, up to the run's position. begin: the same run at the position at which the new one is shown. */
+function repeatRun({ version, actions, actionsDone }: Run, config: Config, without: readonly string[], begin: Run): Run {
+  const repeated = (count: number) => actions.slice(0, count).filter((a) => !namesOf(a).some((name) => without.includes(name)));
+  const position = { actionsDone: repeated(begin.actionsDone).length, nowMicros: begin.nowMicros, byTime: true };
+  return create(RunSchema, { version, config, actions: repeated(actionsDone).map((a) => ({ ...a, byTime: true })), ...position });
 }

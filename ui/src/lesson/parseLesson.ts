@@ -114,8 +114,8 @@ class Parser {
   #scene(block: readonly MarkdownLine[]): Scene {
     for (const line of block) if (revisionWord.test(line.text)) this.#revision(line);
     const lines = block.filter(({ text }) => !revisionWord.test(text));
-    const [, step, commands = ""] = /^same as step (\d{1,3})(?: without (.+))?$/i.exec(lines[0]?.text ?? "") ?? [];
-    const repeats = step ? { line: lines[0].line, step: Number(step), without: splitList(commands.toLowerCase()) } : null;
+    const [, step, from, commands = ""] = /^same as step (\d{1,3})(?: from step (\d{1,3}))?(?: without (.+))?$/i.exec(lines[0]?.text ?? "") ?? [];
+    const repeats = step ? { line: lines[0].line, step: Number(step), without: splitList(commands.toLowerCase()), ...(from && { from: Number(from) }) } : null;
     const rest = repeats ? lines.slice(1) : lines;
     return { repeats, settings: rest.filter((l) => isSetting(l.text)), script: this.#script(rest.filter((l) => !isSetting(l.text))) };
   }

@@ -1,9 +1,10 @@
 /** The settings with which a lesson starts its cluster: "seed 68", "pre-vote off", "bug Forget the vote". */
 import { clone, create } from "@bufbuild/protobuf";
 import { t } from "../i18n";
-import { bugDescriptions } from "../model/describe/plantedBugs";
+import { findBug } from "../model/describe/plantedBugs";
+import { paperOptions } from "../model/paperSettings";
 import { revision02 } from "../model/revision";
-import type { Bug } from "../pb/sessionpb/v1/fault_pb";
+import { Bug } from "../pb/sessionpb/v1/fault_pb";
 import { ConfigSchema, type Config } from "../pb/sessionpb/v1/run_pb";
 import type { MarkdownLine } from "./markdown";
 import type { Mistake, NamedRevision } from "./lesson";
@@ -29,7 +30,13 @@ const settings: Readonly<Record<string, Apply>> = {
     Object.assign(config.network!, { latencyMicros: BigInt(duration(latency)), jitterMicros: BigInt(duration(jitter)) });
   },
   "client timeout": (config, value) => (config.clientTimeoutMicros = BigInt(duration(value))),
-  bug: (config, value) => (config.bugs = /^none$/i.test(value) ? [] : [...config.bugs, bugNamed(value)]),
+  "as in the paper": (config, value) => {
+    if (value) throw new Error(t("nothing may follow it, but {text} does", { text: value }));
+    Object.assign(config.raft!, paperOptions);
+  },
+  "one entry per append": (config, value) => (config.raft!.oneEntryPerAppend = isOn(value)),
+  bug: (config, value) => addBug(config, findBug(value), t('there is no planted bug "{name}"; "New run" lists them', { name: value })),
+  "change rule": (config, value) => addBug(config, findBug(value), t('there is no rule change "{name}"; "Rules" lists them', { name: value })),
 };
 
 /** "latency 50ms S1 S2" is a command that changes links, and "latency 50 ms" a setting. */
@@ -60,7 +67,7 @@ export function parseRevision(text: string): NamedRevision["value"] {
 }
 
 function settingOf(line: string): { name: string; value: string } | null {
-  const name = Object.keys(settings).find((n) => line.toLowerCase().startsWith(`${n} `));
+  const name = Object.keys(settings).find((n) => line.toLowerCase().startsWith(`${n} `) || (n === "as in the paper" && line.toLowerCase() === n));
   return name ? { name, value: line.slice(name.length).trim() } : null;
 }
 
@@ -75,8 +82,8 @@ function isOn(text: string): boolean {
   return text.toLowerCase() === "on";
 }
 
-function bugNamed(name: string): Bug {
-  const found = Object.entries(bugDescriptions).find(([, d]) => d.englishName.toLowerCase() === name.toLowerCase());
-  if (!found) throw new Error(t('there is no planted bug "{name}"; "New run" lists them', { name }));
-  return Number(found[0]) as Bug;
+/** "None" removes all. */
+function addBug(config: Config, bug: Bug | undefined, mistake: string): void {
+  if (bug === undefined) throw new Error(mistake);
+  config.bugs = bug === Bug.UNSPECIFIED ? [] : [...config.bugs, bug];
 }

@@ -10,6 +10,8 @@ export type Route =
   | { readonly kind: "class"; readonly over: Route }
   /** The playground, with the dialog for logs. */
   | { readonly kind: "logs" }
+  /** The playground, with the panel of rules. rule: the one to show; "" for none. */
+  | { readonly kind: "rules"; readonly rule: string }
   /** These two lead to no place: the page stays where it is. */
   | { readonly kind: "join"; readonly code: string }
   | { readonly kind: "unknown"; readonly text: string };
@@ -63,6 +65,8 @@ export function parseRoute(hash: string): Route {
       return { kind: "live" };
     case "logs":
       return { kind: "logs" };
+    case "rules":
+      return { kind: "rules", rule: /^[a-z-]*/.exec(name.toLowerCase())![0] };
     default:
       return /[\p{L}\d]/u.test(text) ? { kind: "unknown", text } : ownRun;
   }
@@ -79,6 +83,8 @@ export function formatRoute(route: Route): string {
       return path("recording", route.file, route.cluster);
     case "class":
       return path("class", formatRoute(route.over).slice(1));
+    case "rules":
+      return path("rules", route.rule);
     default:
       return `#${route.kind}`;
   }

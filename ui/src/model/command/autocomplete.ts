@@ -1,4 +1,6 @@
 /** Completions for a partly typed command line. */
+import { bugSlug } from "../describe/plantedBugs";
+import { ruleChanges } from "../rules/ruleId";
 import { completeBalance } from "./balanceCommand";
 import { completeCondition } from "./conditions";
 import { readFlags } from "./keyCommands";
@@ -94,6 +96,8 @@ export function completeCommand(line: string, limits: CommandLimits): readonly s
   }
   if (name === "clients") return before.length === 1 ? fits(workloadNames) : before.length === 2 ? fits(["off"]) : [];
   const last = before[before.length - 1];
+  if (name === "change" && before[1] === "rule") return before.length === 2 ? fits([...ruleChanges.map(bugSlug), "none"]) : [];
+  if (name === "change" && before.length === 1 && word.startsWith("ru")) return fits(["rule"]);
   if (name === "change" && (last === "change" || /^s\d+$/.test(last))) return fits(["add", "promote", "demote", "remove"]);
   const next = nextStoreId(limits);
   const more = next > 0 ? [`S${next}`] : [];

@@ -158,6 +158,7 @@ const helpSections = (): readonly HelpSection[] => [
       ["clients registers 4", t("starts four clients that read and write single keys; also: sets, counters, bank")],
       ["clients registers 4 200/s", t("does the same, with 200 commands a second from all clients together")],
       ["clients bank off", t("stops the clients of one workload; clients off stops all of them")],
+      ["change rule commit-needs-all", t("repeats the run with a changed rule of the paper; Rules lists the changes, and change rule none undoes them"), { needs: Capability.RESET }],
       ["recover", t("checks whether the cluster would recover if a random quorum were repaired"), { needs: Capability.CHECK_RECOVERY }],
     ],
   },

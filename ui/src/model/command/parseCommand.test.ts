@@ -33,6 +33,8 @@ function descriptionOf(line: string): string {
       return "recover";
     case "until":
       return `${parsed.once ? "until" : "whenever"}: ${parsed.condition}`;
+    case "changeRule":
+      return `rule ${parsed.change}`;
     case "help":
       return "help";
     case "invalid":
@@ -68,6 +70,10 @@ describe("parseCommand accepts", () => {
     ["restart 2", "S2 restarts"],
     ["timeout s3", "S3 times out"],
     ["help", "help"],
+    ["change rule raise-match-index", "rule 37"],
+    ["Change Rule  Raise matchIndex", "rule 37"],
+    ["change rule forget the vote", "rule 3"],
+    ["change rule none", "rule 0"],
     ["get city --stale", "any: get city --stale"],
     ["get city --lease", "any: get city --lease"],
     ["scan a z 10 --reverse", "any: scan a z --reverse"],

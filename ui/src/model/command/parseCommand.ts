@@ -16,12 +16,17 @@
  *   lose append-response from S2 · filters off                         filters of messages to come
  *   hold 123 · release 123 · delay 123 500ms · duplicate 123 · drop 123 · deliver 123
  *   crash S2 [before sync] [--keep some|torn] · restart S2 [--wiped] · pause S2 · resume S2
+ *   change rule commit-needs-all · change rule none                     repeats the run with a changed rule
  *   until two stores lead · pause when a store has crashed              plays until then; pauses whenever it happens
  *   disk S2 full|write-error|sync-error|slow|ok · clock S2 2x|+5s|late 50ms|ok
  */
 import { create } from "@bufbuild/protobuf";
 import { storeName } from "../describe/names";
+import { findBug } from "../describe/plantedBugs";
+import { cutText } from "../format";
+import { changesARule } from "../rules/ruleId";
 import { t } from "../../i18n";
+import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import { RaftCommandRequestSchema, StatusType, type RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { addStore, timeOutStore } from "../actions/builders";
 import type { WorkloadCommand } from "../actions/workloadSettings";
@@ -56,6 +61,8 @@ export type ParsedCommand =
   | { readonly kind: "recover" }
   /** The simulation parses the condition. */
   | { readonly kind: "until"; readonly condition: string; readonly once: boolean }
+  /** Bug.UNSPECIFIED restores all rules. */
+  | { readonly kind: "changeRule"; readonly change: Bug }
   | { readonly kind: "help" }
   | { readonly kind: "invalid"; readonly sentence: string };
 
@@ -111,6 +118,10 @@ function parse(line: readonly Token[], limits: CommandLimits): ParsedCommand {
       const request = create(RaftCommandRequestSchema, { header: {}, status: { type: StatusType.PEER } });
       return { kind: "propose", storeId: of, regionId, addStores: 0, request };
     }
+    case "change":
+      if (!/^rules?$/i.test(words[1]?.text ?? "")) break;
+      if (storeId || regionId) throw new CommandSyntaxError(t("A rule changes for the whole cluster, so this takes no @store or #region"));
+      return parseRuleChange(words.slice(2));
     case "add":
       if (words.length === 2 && words[1].text.toLowerCase() === "store") return parseAddStore(limits);
   }
@@ -142,6 +153,14 @@ function parseAddress(line: readonly Token[], limits: CommandLimits): { storeId:
     }
   }
   return { storeId, regionId, words };
+}
+
+function parseRuleChange(words: readonly Token[]): ParsedCommand {
+  const name = words.map(({ text }) => text).join(" ");
+  if (!name) throw new CommandSyntaxError(t("Name a change, for example: change rule commit-needs-all"));
+  const change = findBug(name);
+  if (change !== undefined && (change === Bug.UNSPECIFIED || changesARule(change))) return { kind: "changeRule", change };
+  throw new CommandSyntaxError(t("There is no rule change “{name}”. Press Rules to see them all", { name: cutText(name, 40) }));
 }
 
 function parseAddStore(limits: CommandLimits): ParsedCommand {

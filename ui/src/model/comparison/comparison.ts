@@ -8,7 +8,7 @@ import { listPeers, listRegions } from "../regions";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import type { Cluster, Operation, Peer } from "../state";
 import { storeName } from "../describe/names";
-import { bugDescriptions } from "../describe/plantedBugs";
+import { bugDescriptions, isExamChange } from "../describe/plantedBugs";
 
 /** What one of the two runs has come to. */
 export interface Outcome {
@@ -80,8 +80,16 @@ export function describeFirstDifference(here: HistoryEvent | undefined, there: H
   return first === here ? t("First difference, at {time}, in this run: {event}.", values) : t("First difference, at {time}, in the other run: {event}.", values);
 }
 
+/** The stage names a changed rule, so its title need not. */
+function describeBugs({ bugs }: Config, other: Config): string {
+  const changes = [...bugs, ...other.bugs];
+  const isOneChange = changes.length === 1 && isExamChange(changes[0]);
+  if (isOneChange) return bugs.length > 0 ? t("rule changed") : t("rule intact");
+  return bugs.length === 0 ? t("no planted bug") : formatList(bugs.map((b) => tc("quotation marks", '"{name}"', { name: bugDescriptions[b].name })));
+}
+
 /** Each setting of a run in a few words. */
-const settings: readonly ((config: Config) => string)[] = [
+const settings: readonly ((config: Config, other: Config) => string)[] = [
   (c) => t("seed {seed}", { seed: c.seed }),
   (c) => tn(c.stores, "{count} store", "{count} stores"),
   (c) => tn(c.members || c.stores, "{count} initial member", "{count} initial members"),
@@ -89,8 +97,10 @@ const settings: readonly ((config: Config) => string)[] = [
   (c) => (c.raft?.checkQuorum ? t("quorum check on") : t("quorum check off")),
   (c) => (c.raft?.leaseReads ? t("lease reads on") : t("lease reads off")),
   (c) => t("election timeout of at least {duration}", { duration: formatDuration(Number(c.raft?.electionTicksMin) * Number(c.raft?.baseTickMicros)) }),
+  (c) => t("heartbeats every {duration}", { duration: formatDuration(Number(c.raft?.heartbeatTicks) * Number(c.raft?.baseTickMicros)) }),
+  (c) => (c.raft?.answerOldTerms ? t("replies to old terms") : t("etcd’s handling of old terms")),
   (c) => t("latency {duration}", { duration: formatDuration(Number(c.network?.latencyMicros)) }),
-  (c) => (c.bugs.length === 0 ? t("no planted bug") : formatList(c.bugs.map((b) => tc("quotation marks", '"{name}"', { name: bugDescriptions[b].name })))),
+  describeBugs,
   (c) => (countAllClients(c.workloads) === 0 ? t("no workload") : tn(countAllClients(c.workloads), "{count} workload client", "{count} workload clients")),
   (c) => (c.raft?.regionBytesMax ? t("regions up to {size}", { size: formatSize(Number(c.raft.regionBytesMax)) }) : t("no splits by size")),
   (c) => (c.raft?.logEntriesMax ? tn(c.raft.logEntriesMax, "logs up to {count} entry", "logs up to {count} entries") : t("no automatic compaction")),
@@ -99,5 +109,5 @@ const settings: readonly ((config: Config) => string)[] = [
 
 /** The settings that a run does not share with another one, such as "pre-vote off"; "" if they only differ in details. */
 export function describeOwnSettings(config: Config, other: Config): string {
-  return formatList(settings.filter((label) => label(config) !== label(other)).map((label) => label(config)));
+  return formatList(settings.filter((label) => label(config, other) !== label(other, config)).map((label) => label(config, other)));
 }

@@ -7,7 +7,9 @@ import { linkState } from "../linkState";
 import { hasQuorum, learners, majorities, votersAll, type Majority } from "../members";
 import { findBlockingFilter, messageFate } from "../messageFate";
 import { findEntry, findLeader, findPeer, findPeerOn, findSnapshotTo, listPeers } from "../regions";
+import { rulesOfBugs } from "../rules/ruleId";
 import type { Cluster, Entry, Message, Peer, Store, Write } from "../state";
+import { bugDescriptions } from "./plantedBugs";
 
 export interface CommitBlockers {
   readonly title: string;
@@ -34,6 +36,11 @@ export function findCommitBlockers(cluster: Cluster, nowMicros: number, regionId
   const entry = findEntry(peer, index);
   if (!store || !peer || !entry) return null;
   const leader = findLeader(cluster, regionId);
+  const change = cluster.config?.bugs.find((bug) => rulesOfBugs[bug]?.some((rule) => rule === "commit" || rule === "acknowledged"));
+  if (change) {
+    const title = index <= peer.commit ? t("Why is entry {index} committed?", { index }) : t("Why is entry {index} not committed on {store}?", { index, store: storeName(storeId) });
+    return { title, sentences: [t("This run does not commit by Raft’s rule."), bugDescriptions[change].effect], messageIds: [], section: "§5.3" };
+  }
   if (index <= peer.commit) {
     return { title: t("Why is entry {index} committed?", { index }), sentences: [describeCommitted(cluster, leader ?? peer, entry)], messageIds: [], section: "§5.3" };
   }

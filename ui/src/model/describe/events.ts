@@ -125,6 +125,11 @@ export function describeEvent(event: Event, context: EventContext): string {
       return describeClockChange(who, clockAfterSet(body.value, Number(event.timeMicros)), Number(body.value.jumpMicros), context.store);
     case "diskCorrupted":
       return describeCorruption(who, body.value);
+    case "progressCorrupted": {
+      const { followerStore, isMatch, index, indexBefore } = body.value;
+      const values = { leader: who, store: storeName(Number(followerStore)), index, indexBefore };
+      return isMatch ? t("Somebody changes {leader}’s matchIndex for {store} from {indexBefore} to {index}", values) : t("Somebody changes {leader}’s nextIndex for {store} from {indexBefore} to {index}", values);
+    }
     case "violation":
       return t("Violation of {check}: {message}", { check: fromCore(body.value.check), message: fromCore(body.value.message) });
     case "assumptionViolated":
@@ -266,7 +271,8 @@ function describeRoleChange(store: string, change: RoleChanged, context: EventCo
     if (change.vote === 0n) return leaderId > 0 ? t("{store} moves to term {term}, with {leader} as leader", values) : t("{store} moves to term {term}", values);
     return leaderId > 0 ? t("{store} moves to term {term} and votes for {candidate}, with {leader} as leader", values) : t("{store} moves to term {term} and votes for {candidate}", values);
   }
-  if (peer && leaderId !== peer.leader) {
+  if (peer && peer.vote > 0 && change.vote === 0n) return t("{store} clears its vote in term {term}", values);
+  if (peer && leaderId !== peer.leader && (change.leader !== 0n || storeOf(change.vote) === peer.vote)) {
     return change.leader !== 0n ? t("{store} learns that {leader} leads term {term}", values) : t("{store} no longer knows the leader of term {term}", values);
   }
   if (change.vote !== 0n) return t("{store} votes for {candidate} in term {term}", values);

@@ -65,6 +65,13 @@ export function messageTypeName(type: MessageType): string {
   return isInferred() ? messageTypeLabel(type) : (types[type]?.name ?? "Msg");
 }
 
+/** The paper's name for a request that means the same there. */
+export const paperRequestNames: Partial<Record<MessageType, string>> = {
+  [MessageType.APPEND]: "AppendEntries",
+  [MessageType.VOTE]: "RequestVote",
+  [MessageType.SNAPSHOT]: "InstallSnapshot",
+};
+
 export function isHeartbeat(type: MessageType): boolean {
   return type === MessageType.HEARTBEAT || type === MessageType.HEARTBEAT_RESPONSE || type === MessageType.STORE_HEARTBEAT;
 }

@@ -1,6 +1,7 @@
 /** The bugs that can be planted in a store, with their names and effects. */
 import { lazyTexts, msg, say, t, tn, type Message } from "../../i18n";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
+import { changesARule, ruleChanges } from "../rules/ruleId";
 
 export interface BugDescription {
   /** As lessons name it, in every language. */
@@ -46,7 +47,31 @@ export const bugDescriptions: Readonly<Record<Bug, BugDescription>> = {
   [Bug.RETRY_APPLIED_AGAIN]: bug(msg("Retries applied again"), msg("A store does not remember earlier requests, so a retried command is applied twice.")),
   [Bug.SNAPSHOT_FORGETS_CLIENTS]: bug(msg("Snapshot forgets the clients"), msg("A snapshot does not include which requests were applied, so a later retry is applied twice.")),
   [Bug.COMPARE_AT_PROPOSE]: bug(msg("Compare too early"), msg("Conditions are checked when a command arrives instead of when it is applied.")),
+
+  [Bug.IGNORE_LOGS_IN_VOTES]: bug(msg("Ignore logs in votes"), msg("Voters do not compare the candidate’s log with their own.")),
+  [Bug.PREFER_THE_LONGER_LOG]: bug(msg("Prefer the longer log"), msg("Voters compare only the lengths of the logs, not their last terms.")),
+  [Bug.DEMAND_A_NEWER_LOG]: bug(msg("Demand a newer log"), msg("Voters refuse a candidate whose log is only as up to date as their own.")),
+  [Bug.COMMIT_OLDER_TERMS]: bug(msg("Commit older terms"), msg("A leader commits any entry that a majority has, whatever its term. So that this shows, appends carry one entry each.")),
+  [Bug.COMMIT_NEEDS_ALL]: bug(msg("Commit needs all"), msg("A leader commits an entry only when all voters have it.")),
+  [Bug.IGNORE_PREV_LOG_TERM]: bug(msg("Ignore prevLogTerm"), msg("A follower accepts an append if it has any entry at prevLogIndex.")),
+  [Bug.APPEND_CLEARS_THE_VOTE]: bug(msg("Append clears the vote"), msg("An append or a heartbeat clears votedFor, so that the store can vote again in that term.")),
+  [Bug.ACCEPT_OLD_REPLIES]: bug(msg("Accept old replies"), msg("A leader also counts replies to the appends of an earlier term.")),
+  [Bug.CORRUPT_NEXT_INDEX]: bug(msg("Corrupt nextIndex"), msg("When a follower lags, somebody sets its nextIndex to a random place after its matchIndex.")),
+  [Bug.RAISE_MATCH_INDEX]: bug(msg("Raise matchIndex"), msg("When a follower lags, somebody sets its matchIndex to the end of the leader’s log.")),
 };
+
+/** One of the ten changes that exams ask about, as opposed to a mistake that a real store could make. */
+export const isExamChange = (bug: Bug): boolean => bug >= Bug.IGNORE_LOGS_IN_VOTES;
+
+/** As the command lines write it: "raise-match-index". */
+export const bugSlug = (bug: Bug): string => Bug[bug].toLowerCase().replaceAll("_", "-");
+
+/** Takes a slug, or a name in English or in the page's language. Only letters and digits count. "None" is Bug.UNSPECIFIED. */
+export function findBug(name: string): Bug | undefined {
+  const letters = (text: string): string => text.normalize("NFKC").toLowerCase().replace(/[^\p{L}\p{N}]/gu, "");
+  const all = Object.keys(bugDescriptions).map((number): Bug => Number(number));
+  return all.find((bug) => [bugSlug(bug), bugDescriptions[bug].englishName, bugDescriptions[bug].name].map(letters).includes(letters(name)));
+}
 
 export interface BugGroup {
   readonly title: string;
@@ -58,6 +83,7 @@ function group(title: Message, bugs: readonly Bug[]): BugGroup {
 }
 
 export const bugGroups: readonly BugGroup[] = [
+  group(msg("What exams ask"), ruleChanges.filter(isExamChange)),
   group(msg("Durability"), [
     Bug.SEND_BEFORE_SYNC,
     Bug.NO_FSYNC,
@@ -97,6 +123,14 @@ export const bugGroups: readonly BugGroup[] = [
 
 /** "Broken Raft: No fsync", or for several "Broken Raft: 3 bugs". */
 export function plantedBugsLabel(bugs: readonly Bug[]): string {
+  if (bugs.every(isExamChange)) return changedRulesLabel(bugs);
   if (bugs.length === 1) return t("Broken Raft: {bug}", { bug: bugDescriptions[bugs[0]].name });
   return tn(bugs.length, "Broken Raft: {count} bug", "Broken Raft: {count} bugs");
+}
+
+/** "Changed rule: Commit needs all"; "" if none of the bugs changes a rule of Figure 2. */
+export function changedRulesLabel(bugs: readonly Bug[]): string {
+  const changes = bugs.filter(changesARule);
+  if (changes.length === 1) return t("Changed rule: {name}", { name: bugDescriptions[changes[0]].name });
+  return changes.length === 0 ? "" : tn(changes.length, "{count} change to the rules", "{count} changes to the rules");
 }

@@ -5,6 +5,7 @@ import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { describeEvent, isHeartbeat, type EventContext } from "../describe";
 import { findFailedElection, type FailedElection } from "../election";
 import { findEntry, findPeer } from "../regions";
+import { isChanged } from "../rules/ruleId";
 import type { Cluster, Entry, Message, Store } from "../state";
 
 export type EventKind = NonNullable<Event["body"]["case"]>;
@@ -127,7 +128,9 @@ export function eventContext(before: Cluster, event: Event, after: Cluster): Con
 }
 
 /** That an election has failed follows from the absence of votes. A store whose log is not known is not seen whole. */
-function showsAllVotes({ hasGaps, stores }: Cluster): boolean {
+function showsAllVotes({ hasGaps, stores, config }: Cluster): boolean {
+  // With another rule for votes, it is not known who can still get one.
+  if (isChanged("up-to-date", config?.bugs) || isChanged("one-vote", config?.bugs)) return false;
   return !hasGaps && !stores[0]?.inferred && stores.some(({ peers }) => peers.some(({ firstIndex }) => firstIndex > 0));
 }
 
@@ -172,6 +175,7 @@ function eventRegionId(event: Event, context: EventContext): number {
     case "snapshotProgress":
     case "transferStarted":
     case "diskCorrupted":
+    case "progressCorrupted":
       return Number(body.value.regionId);
     default:
       return 0;

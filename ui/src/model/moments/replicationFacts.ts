@@ -7,6 +7,7 @@ import { runningPeers } from "../election";
 import { cutText, formatBytes, formatList, joinSentences, withFullStop } from "../format";
 import { hasQuorum, majorities, type Majority } from "../members";
 import { findEntry, findPeerOn, listPeers } from "../regions";
+import { isChanged } from "../rules/ruleId";
 import { findMissedWrite } from "../staleRead";
 import type { Cluster, Entry, Peer } from "../state";
 import type { Change, Fact, FactFinder } from "./fact";
@@ -150,6 +151,7 @@ function copy(is: Peer, entries: readonly Entry[], cluster: Cluster): Fact | und
 function describeSpread(cluster: Cluster, follower: Peer, entry: Entry): string {
   const leader = findPeerOn(cluster, follower.leader, follower.regionId) ?? follower;
   const [{ half, got, needed, stores }] = disksWith(cluster, leader, entry);
+  if (isChanged("commit", cluster.config?.bugs)) return "";
   if (half !== "only" || got.length === 0 || listPeers(cluster, follower.regionId).some(({ commit }) => commit >= entry.index)) return "";
   const values = { disks: spell(got.length), total: spell(stores.length), needed: spell(needed) };
   if (got.length < needed) return t("It is on {disks} of {total} disks, and needs {needed}.", values);

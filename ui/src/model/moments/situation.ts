@@ -2,6 +2,7 @@
 import { t, tn } from "../../i18n";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { listStores, storeName } from "../describe/names";
+import { describeIgnoredLeader } from "../describe/oldLeader";
 import { runningPeers } from "../election";
 import { joinSentences } from "../format";
 import { hasQuorum, majorities, votersAll } from "../members";
@@ -26,6 +27,7 @@ export function describeSituation(cluster: Cluster, regionId: number): string {
     );
   const caption = joinSentences([
     ...leaders.map(({ storeId, term }) => t("{store} leads term {term}.", { store: storeName(storeId), term })),
+    describeIgnoredLeader(cluster, regionId),
     leaders.length === 0 && t("No store leads."),
     down.length > 0 && tn(down.length, "{stores} is down.", "{stores} are down.", { stores: listStores(down) }),
     down.length > 0 && peers.length > 0 && !peers.some(hasMajority) && t("Too few stores are left for a majority."),

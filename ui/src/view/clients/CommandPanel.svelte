@@ -215,6 +215,13 @@
       case "help":
         reference.shown = "commands";
         break;
+      case "changeRule": {
+        const part = await import("../rules/changeRules").catch(() => null);
+        if (signal.aborted) return;
+        error = part ? await part.changeRule(parsed.change, true) : t("A part of the page could not be loaded. {advice}", { advice: loadAdvice() });
+        if (error) return;
+        break;
+      }
       case "clients":
         await setClients(parsed);
         break;

@@ -3,10 +3,11 @@
   import { linkActions, messageActions } from "../../model/actions/faultActions";
   import type { MenuAction } from "../../model/actions/membershipActions";
   import { describeMissingEntry, isSnapshotProbe, messageDetail, messageStatus, messageTitle, messageTypeName, storeName } from "../../model/describe";
+  import { messageFields } from "../../model/describe/paperFields";
   import { formatCount, formatDuration, formatSeconds, formatSeries, formatSize } from "../../model/format";
   import { eventAt } from "../../model/history/history";
   import { mergeOperations } from "../../model/history/knownOperations";
-  import { findEntry, findLeader, findPeer, storesWithEntry } from "../../model/regions";
+  import { findEntry, findLeader, findPeer, findPeerOn, storesWithEntry } from "../../model/regions";
   import type { Message } from "../../model/state";
   import { HoldReason } from "../../pb/sessionpb/v1/event_pb";
   import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
@@ -20,6 +21,7 @@
   import PropertyList, { termRow, type Row } from "../widgets/PropertyList.svelte";
   import ActionButtons from "./ActionButtons.svelte";
   import CommitBlockerList from "./CommitBlockerList.svelte";
+  import PaperFieldTable from "./PaperFieldTable.svelte";
   import StoreDetails from "./StoreDetails.svelte";
   import WhyLink from "./WhyLink.svelte";
 
@@ -46,15 +48,20 @@
   const operation = $derived(selected.kind === "operation" ? operations.find((o) => o.id === selected.id) : undefined);
   const event = $derived(selected.kind === "event" ? eventAt(onScreen.history, selected.seq) : undefined);
 
+  /** Of a store whose log is not known, the fields of messages are not known either. */
+  const paperFields = $derived(message && !message.summary && findPeerOn(cluster, message.from, message.regionId)?.firstIndex !== 0 ? messageFields(message) : null);
+
   function messageRows(m: Message): Row[] {
     const rows: Row[] = [
       [t("content"), messageDetail(m)],
       // TiKV's raft library has other names.
       ...(openedRecording.isOfTiKV ? [] : [[t("etcd/raft type"), messageTypeName(m.type)] as const]),
-      ...(m.term > 0 ? [termRow("term", m.term)] : []),
+      ...(m.term > 0 && !paperFields ? [termRow("term", m.term)] : []),
       ...(onScreen.regions.length > 1 && m.regionId > 0 ? [termRow("region", m.regionId)] : []),
     ];
-    if (m.type === MessageType.APPEND) {
+    if (paperFields && m.type !== MessageType.SNAPSHOT) {
+      // They are in a table of their own.
+    } else if (m.type === MessageType.APPEND) {
       rows.push([t("after entry"), t("{index} of term {term}", { index: m.index, term: m.logTerm })]);
       rows.push([t("entries"), m.entryTerms.length === 0 ? tc("no entries", "none") : `${m.index + 1} … ${m.index + m.entryTerms.length}`]);
       rows.push(termRow("commit", m.commit));
@@ -69,7 +76,7 @@
       if (m.logTerm > 0) rows.push([t("log term"), m.logTerm]);
       if (m.commit > 0) rows.push(termRow("commit", m.commit));
     }
-    if (m.reject) rows.push([tc("property of a message", "rejected"), m.rejectHint > 0 ? t("yes, the log can match up to entry {index}", { index: m.rejectHint }) : t("yes")]);
+    if (m.reject && !paperFields) rows.push([tc("property of a message", "rejected"), m.rejectHint > 0 ? t("yes, the log can match up to entry {index}", { index: m.rejectHint }) : t("yes")]);
     if (m.readContext) rows.push([t("purpose"), t("confirms a read")]);
     if (m.copyOf > 0) rows.push([t("copy of"), t("message {number}", { number: m.copyOf })]);
     rows.push([t("size"), formatSize(m.sizeBytes)], [tc("its number", "message"), m.id], [t("sent at"), formatSeconds(m.sentMicros)]);
@@ -111,6 +118,7 @@
     <PropertyList title={messageTitle(message)} more={why} rows={messageRows(message)}>
       {#snippet actions()}
         {#if messageInFlight}<ActionButtons actions={messageActions(messageInFlight, onScreen.can, onScreen.nowMicros)} {onchoose} />{/if}
+        {#if paperFields}<div class="fields"><PaperFieldTable {...paperFields} /></div>{/if}
       {/snippet}
     </PropertyList>
   {:else if selected.kind === "entry"}
@@ -169,6 +177,10 @@
 </div>
 
 <style>
+  .fields {
+    margin-block: 0.6rem 0.9rem;
+  }
+
   .inspector:not([hidden]) {
     display: flex;
     flex-direction: column;

@@ -36,7 +36,7 @@
 <section aria-label={title}>
   <h2>{title} <button class="as-link" type="button" onclick={showQuorum}>{t("Quorum")}</button></h2>
   {#if isJoint(peer.region)}
-    <p><Rich message={msg("<term>Joint configuration</term>: a majority of both the old and the new members must agree.")}>{#snippet term(words)}<GlossaryTerm of="joint" label={words} />{/snippet}</Rich></p>
+    <p><Rich message={msg("<term>Joint configuration</term>: a majority of both the old and the new voters must agree.")}>{#snippet term(words)}<GlossaryTerm of="joint" label={words} />{/snippet}</Rich></p>
   {/if}
   <table>
     <thead>

@@ -2,6 +2,7 @@
   import { msg, t, tc, tn } from "../../i18n";
   import { describeEmptyLog, describeEntryState, describeMissingState, describeMoreKeys, describeStopped, describeSynced, displayRoleLabel, hasKnownTerm, storeName, storeNames, storeRoleLabel } from "../../model/describe";
   import { firstUncommitted } from "../../model/describe/commitBlockers";
+  import { storeFields } from "../../model/describe/paperFields";
   import { formatSize, joinFacts } from "../../model/format";
   import { majorities, displayRole, isForeign, memberOn } from "../../model/members";
   import { findPeer, describeKeyRange, formatEpoch } from "../../model/regions";
@@ -24,6 +25,7 @@
   import ActionButtons from "./ActionButtons.svelte";
   import CommitBlockerList from "./CommitBlockerList.svelte";
   import MembersTable from "./MembersTable.svelte";
+  import PaperFieldTable from "./PaperFieldTable.svelte";
   import WhyLink from "./WhyLink.svelte";
   import { todayMicros } from "../widgets/timeOfDay";
 
@@ -176,6 +178,10 @@
 
 {#if peer && !peer.uninitialized}
   <MembersTable {peer} />
+{/if}
+
+{#if peer && isLogKnown && hasKnownTerm(store, peer)}
+  <PaperFieldTable {...storeFields(peer)} />
 {/if}
 
 {#if store.peers.length > 1 && store.peersTotal === undefined}

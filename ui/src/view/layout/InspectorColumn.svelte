@@ -20,6 +20,7 @@
   const { card, details: Details } = $derived(contributions.activity);
   const isOpen = $derived(arrangement.areDetailsOpen);
   const showsReference = $derived(reference.shown !== "none");
+  const showsRules = $derived(reference.shown === "rules");
   const leader = $derived(onScreen.region?.leader);
 
   const loadInspector = (): Promise<typeof import("../inspector/Inspector.svelte")> => import("../inspector/Inspector.svelte");
@@ -43,6 +44,7 @@
 <aside
   class="inspector"
   class:folded={!isOpen && !card && !preferences.panels.leader}
+  class:with-rules={showsRules}
   class:with-map={arrangement.hasMapAtSide}
   class:above-timeline={arrangement.atSide === "timeline"}
   aria-label={t("Inspector and events")}
@@ -54,7 +56,8 @@
         <X aria-hidden="true" />
       </button>
     {/if}
-    <LazyComponent wanted={showsReference} load={() => import("../inspector/ReferencePanel.svelte")}>
+    <LazyComponent onlyWhenWanted wanted={showsRules} load={() => import("../rules/RulesPanel.svelte")} />
+    <LazyComponent wanted={showsReference && !showsRules} load={() => import("../inspector/ReferencePanel.svelte")}>
       {#snippet children(ReferencePanel)}<ReferencePanel ontry={tryExample} />{/snippet}
     </LazyComponent>
     {#if showsReference}
@@ -91,6 +94,10 @@
     grid-template-rows: var(--map-row,) auto minmax(0, 1fr);
   }
 
+  .inspector.with-rules {
+    grid-template-rows: var(--map-row,) minmax(0, 3fr) minmax(0, 1fr);
+  }
+
   .with-map {
     --map-row: fit-content(80%);
   }
@@ -125,7 +132,7 @@
 
   .close {
     position: sticky;
-    z-index: 1;
+    z-index: 2;
     top: 0;
     float: right;
   }

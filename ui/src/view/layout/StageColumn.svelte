@@ -2,6 +2,7 @@
 <script lang="ts">
   import { fromCore, t } from "../../i18n";
   import { toSentence } from "../../model/format";
+  import { ignoresOldLeaders } from "../../model/paperSettings";
   import { messagesOfRegion } from "../../model/regions";
   import CommandPanel from "../clients/CommandPanel.svelte";
   import { contributions } from "../session/contributions.svelte";
@@ -22,6 +23,7 @@
   const showsMap = $derived(!arrangement.hasMapAtSide && (contributions.shows("map") || contributions.shows("details")));
   const showsRegion = $derived(contributions.shows("details") && !onScreen.isInferred && !contributions.activity.test);
   const showsDiagram = $derived(!contributions.activity.guided && isChartUnfolded() && shownChart() === "messages");
+  const mayHaveIgnoredLeader = $derived(ignoresOldLeaders(onScreen.config) && !contributions.activity.guided && !Beside);
   /** What cannot be seen of another program's cluster, which takes no commands. */
   const hidden = $derived(onScreen.hello?.live?.hidden);
 </script>
@@ -38,6 +40,7 @@
     <Beside onchoose={choose} />
     <CoreProgress />
   </div>
+  <LazyComponent onlyWhenWanted wanted={mayHaveIgnoredLeader} load={() => import("../rules/IgnoredLeaderNote.svelte")} />
   {#if contributions.focus.panels?.has("logs")}
     <div class="logs"><ShownLogs /></div>
   {/if}

@@ -9,6 +9,9 @@ class Presenting {
   readonly isPossible = $derived(contributions.activity.card?.layout !== "alone" && !onScreen.isInferred);
   readonly isOn = $derived(this.#isWanted && this.isPossible);
 
+  /** The slide also has the rule that a store follows. */
+  showsRule = $state(false);
+
   constructor() {
     address.onChange(() => address.presents() !== this.#isWanted && address.setPresents(this.#isWanted));
     // In full screen, the browser keeps Escape for itself.

@@ -4,6 +4,8 @@
   import { msg, t, tn, formatNumber } from "../../i18n";
   import { countAllClients } from "../../model/actions/workloadSettings";
   import { formatSize } from "../../model/format";
+  import { followsThePaper, paperOptions } from "../../model/paperSettings";
+  import { parseTimers, timerMillis } from "../../model/timerSettings";
   import type { Bug, Workload } from "../../pb/sessionpb/v1/fault_pb";
   import { ConfigSchema, RaftOptionsSchema, RunSchema, type Config } from "../../pb/sessionpb/v1/run_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
@@ -15,6 +17,7 @@
   import Choices from "../widgets/Choices.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import Rich from "../widgets/Rich.svelte";
+  import PaperChoice from "./PaperChoice.svelte";
   import PlantedBugFields from "./PlantedBugFields.svelte";
 
   const isSame = (a: unknown, b: unknown) => toText(a) === toText(b);
@@ -23,6 +26,10 @@
   const seedMax = 2n ** 64n - 1n;
   let seed = $state("");
   let stores = $state(5);
+  let isAsInThePaper = $state(false);
+  let electionTimeout = $state("");
+  let heartbeat = $state("");
+  let areTimersOpen = $state(false);
   let preVote = $state(true);
   let checkQuorum = $state(true);
   /** 0: all of them. */
@@ -35,6 +42,7 @@
   let workloads = $state.raw<readonly Workload[]>([]);
   let bugs = $state.raw<readonly Bug[]>([]);
   let error = $state("");
+  let timerError = $state("");
   /** What the fields said when the dialog was opened. */
   let initial: Config | null = null;
 
@@ -60,11 +68,17 @@
     const config = onScreen.config;
     seed = String(config?.seed ?? "");
     stores = config?.stores ?? 5;
-    preVote = config?.raft?.preVote ?? true;
-    checkQuorum = config?.raft?.checkQuorum ?? true;
+    isAsInThePaper = followsThePaper(config?.raft);
+    // Without that choice, the settings that it hides are the defaults again.
+    const options = isAsInThePaper ? onScreen.hello?.configDefault?.raft : config?.raft;
+    preVote = options?.preVote ?? true;
+    checkQuorum = options?.checkQuorum ?? true;
+    const timers = config?.raft ?? onScreen.hello?.configDefault?.raft;
+    electionTimeout = String(timers ? timerMillis(timers.electionTicksMin, timers) : 1500);
+    heartbeat = String(timers ? timerMillis(timers.heartbeatTicks, timers) : 300);
     members = Math.min(config?.members ?? 0, stores);
     if (members === stores) members = 0;
-    leaseReads = config?.raft?.leaseReads ?? false;
+    leaseReads = options?.leaseReads ?? false;
     regionBytesMax = Number(config?.raft?.regionBytesMax ?? 0n);
     logEntriesMax = config?.raft?.logEntriesMax ?? 0;
     chunkBytes = config?.raft?.snapshotChunkBytesMax ?? 0;
@@ -79,10 +93,16 @@
     seed = String(crypto.getRandomValues(new Uint32Array(1))[0] % 1_000_000);
   }
 
-  /** What the dialog chooses; null if the seed is not a number. */
+  /** What the dialog chooses; null if the seed or a time is not valid. */
   function chosenConfig(): Config | null {
     if (!/^\d{1,20}$/.test(seed.trim()) || BigInt(seed.trim()) > seedMax) {
       error = t("Enter a whole number from 0 to {max}.", { max: formatNumber(seedMax) });
+      return null;
+    }
+    const timers = parseTimers(electionTimeout, heartbeat);
+    timerError = typeof timers === "string" ? timers : "";
+    if (typeof timers === "string") {
+      areTimersOpen = true;
       return null;
     }
     // Everything that the dialog does not show has its default, so that the same choices always give the same run.
@@ -96,6 +116,8 @@
       preVote,
       checkQuorum,
       leaseReads: leaseReads && checkQuorum,
+      ...(isAsInThePaper ? paperOptions : {}),
+      ...timers,
       regionBytesMax: BigInt(regionBytesMax),
       logEntriesMax,
       logEntriesKept: logEntriesMax === raft.logEntriesMax ? raft.logEntriesKept : Math.floor(logEntriesMax / 2),
@@ -135,6 +157,10 @@
       Object.fromEntries(keys.filter((k) => !isSame(now[k as never], was[k as never])).map((k) => [k, now[k as never]]));
     const own = changed(["seed", "stores", "members", "workloads", "bugs"], config, before);
     const raft = changed(Object.keys(config.raft!), config.raft!, before.raft!);
+    // Ticks only mean something together with their length.
+    const { baseTickMicros, electionTicksMin, heartbeatTicks } = config.raft!;
+    const timers = { baseTickMicros, electionTicksMin, heartbeatTicks };
+    if (Object.keys(timers).some((key) => key in raft)) Object.assign(raft, timers);
     if (Object.keys({ ...own, ...raft }).length === 0) {
       error = t("Change a setting first. The same run with that setting then appears beside this one.");
       return;
@@ -170,8 +196,22 @@
     </div>
     {#if error}<p id="run-wrong" class="bad" role="alert">{error}</p>{/if}
     <p class="muted">{t("The seed determines all random timeouts, delays and losses, so the same seed gives the same run.")}</p>
-    <label class="check"><input type="checkbox" bind:checked={preVote} /> {t("Pre-vote: before an election, a store asks whether it could win")}</label>
-    <label class="check"><input type="checkbox" bind:checked={checkQuorum} /> {t("Check quorum: a leader without contact to a quorum steps down")}</label>
+    <PaperChoice bind:isChosen={isAsInThePaper} />
+    {#if !isAsInThePaper}
+      <label class="check"><input type="checkbox" bind:checked={preVote} /> {t("Pre-vote: before an election, a store asks whether it could win")}</label>
+      <label class="check"><input type="checkbox" bind:checked={checkQuorum} /> {t("Check quorum: a leader without contact to a quorum steps down")}</label>
+    {/if}
+    <details bind:open={areTimersOpen}>
+      <summary>{t("Election timeout and heartbeat")}</summary>
+      <div class="grid">
+        <label for="run-election">{t("Shortest election timeout, in ms")}</label>
+        <input id="run-election" class="field mono" size="8" inputmode="numeric" autocomplete="off" bind:value={electionTimeout} />
+        <label for="run-heartbeat">{t("Time between heartbeats, in ms")}</label>
+        <input id="run-heartbeat" class="field mono" size="8" inputmode="numeric" autocomplete="off" bind:value={heartbeat} />
+      </div>
+      {#if timerError}<p class="bad inside" role="alert" {@attach (element) => element.scrollIntoView({ block: "center" })}>{timerError}</p>{/if}
+      <p class="muted inside">{t("Each timeout is drawn between the shortest and twice as much. The paper suggests 150 ms; here a message takes about 20 ms.")}</p>
+    </details>
     {#if changesRegions}
       <details>
         <summary>{t("Regions and log")}</summary>
@@ -195,7 +235,7 @@
           </select>
         </div>
         <label class="check">
-          <input type="checkbox" bind:checked={leaseReads} disabled={!checkQuorum} />
+          <input type="checkbox" bind:checked={() => leaseReads && !isAsInThePaper, (on) => (leaseReads = on)} disabled={!checkQuorum || isAsInThePaper} />
           <span><Rich message={msg("Lease reads: a leader can serve <code>get k --lease</code> without asking a quorum; requires check quorum")} /></span>
         </label>
         <p class="muted"><Rich message={msg("Stores that are not initial members have no data. To add one, type <code>add S4</code>. With small sizes, you soon see splits, compaction and snapshots.")} /></p>

@@ -3,9 +3,11 @@
   import { fromTest, t } from "../../i18n";
   import { formatDuration } from "../../model/format";
   import { formatRoute, lessonRoute } from "../../model/route";
+  import { rulesOfFindings } from "../../model/rules/figure2";
   import { noSelection } from "../../model/selection";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
+  import { showRules } from "../session/reference.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import EvidenceList from "./EvidenceList.svelte";
   import { shownTest } from "./shownTest.svelte";
@@ -46,6 +48,7 @@
   <div class="text">
     {#if violation?.rule}
       {@const { rule } = violation}
+      {@const inPanel = rulesOfFindings[rule.name]?.[0]}
       <h2 class="bad">{t("The first mistake")}</h2>
       <p class="what">{fromTest(violation.what)}</p>
       {@render handler()}
@@ -57,6 +60,7 @@
       {/if}
       <p><b>{t("The rule ({section} of the paper):", { section: rule.section })}</b> {fromTest(rule.statement)}</p>
       <p><b>{t("What can go wrong:")}</b> {fromTest(rule.consequence)}</p>
+      {#if inPanel}<p><button class="as-link" type="button" onclick={() => showRules(inPanel)}>{t("Show it among the paper’s rules")}</button></p>{/if}
       {@render lessonLink(rule.lesson, t("The lesson about this rule"))}
       <EvidenceList {evidence} />
     {:else if failure}

@@ -37,6 +37,7 @@ export function testActivity(recording: Activity, report: Report): Activity {
     details: TestDetails,
     overlay: EvidenceMarks,
     violatingOperations: new Set(wrongAnswers.map(({ event }) => Number(test.startOf(event).seq))),
+    brokenRule: violation?.rule?.name,
     metrics: undefined,
     test: lab ? "lab" : "program",
     focus: { ...noFocus, panels: new Set(["timeline", "details", "events"]), pointsAt },

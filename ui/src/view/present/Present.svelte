@@ -27,10 +27,12 @@
   import OpenedStore from "../stageArea/OpenedStore.svelte";
   import ShownMap from "../stageArea/ShownMap.svelte";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
+  import LazyComponent from "../widgets/LazyComponent.svelte";
   import { fitFont } from "./fitFont";
+  import { isLive } from "./journey.svelte";
   import { lessonDeck } from "./lessonDeck.svelte";
   import { nameFuture } from "./lookAhead";
-  import { isLive, MomentDeck } from "./momentDeck.svelte";
+  import { MomentDeck } from "./momentDeck.svelte";
   import { ShownMoment } from "./shownMoment.svelte";
   import "./slide.css";
   import SlideControls from "./SlideControls.svelte";
@@ -199,6 +201,7 @@
       {#if problem}{problem}{:else if lessonText !== null}<LessonText text={lessonText} linked onButton />{:else}{caption}{/if}
     </h1>
   </div>
+  <LazyComponent onlyWhenWanted wanted={presenting.showsRule} load={() => import("./SlideRule.svelte")} />
   <div class="picture" class:wide={!(hasLogs || hasMap) || compared || sharedSelection.opened > 0} data-aside={aside}>
     {#key activity}
       {#if sharedSelection.opened > 0}

@@ -17,7 +17,7 @@
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import MenuButton from "../widgets/MenuButton.svelte";
   import { fitFont } from "./fitFont";
-  import { isLive } from "./momentDeck.svelte";
+  import { isLive } from "./journey.svelte";
   import { repairAction, writeItem } from "./slideActions";
 
   interface Props {
@@ -60,6 +60,11 @@
       {@render button(repair ? t("Repair") : t("Partition…"), () => (repair ? onaction(repair) : (dialogs.partition = true)))}
     {/if}
   {/if}
+  {#if !isAsking && !onScreen.isInferred}
+    <button class="btn" type="button" aria-pressed={presenting.showsRule} onclick={() => (presenting.showsRule = !presenting.showsRule)}>
+      {t("Rule")}
+    </button>
+  {/if}
   {#if offered.length > 0}<MenuButton label={t("Commands")} items={offered} onchoose={({ name }) => void learn.run(name)} />{/if}
   <div class="status" {@attach fitFont(0.93)}>
     <Status />
@@ -99,7 +104,7 @@
     padding: 0.1rem 0.6rem;
   }
 
-  footer :global(.btn:not(.primary, :hover)) {
+  footer :global(.btn:not(.primary, :hover, [aria-pressed="true"])) {
     background: none;
     color: var(--muted);
   }

@@ -1,8 +1,8 @@
 /**
- * Finds the next moment before the page goes there, so that playback can stop exactly at its end. A copy of a simulation runs ahead
+ * Finds the next moment, or the next use of a rule, before the page goes there, so that playback can stop exactly at its end. A copy of a simulation runs ahead
  * for this. If the simulation itself did, each action of the lecturer would be one in the past, and start a branch.
  */
-import { MomentReader, type Viewpoint } from "../../model/moments/moments";
+import type { Cluster } from "../../model/state";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import type { Simulation } from "../../source/simulation/simulation";
 import type { KnownEvents } from "../../source/source";
@@ -21,7 +21,19 @@ export interface Destination {
   readonly seq: number;
   /** They reach at least that far. */
   readonly events: KnownEvents;
+  /** Otherwise the search has only got that far. */
+  readonly isFound: boolean;
 }
+
+/** Reads events in their order, and looks for something in them. */
+export interface Searcher {
+  readonly cluster: Cluster;
+  readThrough(events: KnownEvents, seq: number): Searcher;
+  /** The first find after an event, once nothing more can become part of it. isEnd: no further events will come. */
+  settledAfter(seq: number, isEnd: boolean): { readonly seq: number } | undefined;
+}
+
+export type StartSearch = (events: KnownEvents, from: number) => Searcher;
 
 /** Changes whenever the run gets another future. */
 export const nameFuture = (): string => `${onScreen.runNumber} ${onScreen.status?.branchId} ${onScreen.status?.actions}`;
@@ -31,24 +43,24 @@ export class LookAhead {
   hasFailed = false;
   #copy: { readonly future: string; readonly simulation: Promise<Simulation | null> } | null = null;
 
-  /** Resolves with null if the run has no further moment so far, or the signal has ended the search. */
-  async find(from: number, viewpoint: Viewpoint, signal: AbortSignal): Promise<Destination | null> {
+  /** Resolves with null if the run has nothing further so far, or the signal has ended the search. */
+  async find(from: number, start: StartSearch, signal: AbortSignal): Promise<Destination | null> {
     const { nowMicros } = onScreen;
     const copy = await this.#copyOfRun();
     this.hasFailed = this.#copy !== null && !copy;
-    let reader: MomentReader | undefined;
+    let reader: Searcher | undefined;
     while (!signal.aborted) {
       const events = copy?.events ?? onScreen.knownEvents;
       if (!events) break;
-      reader ??= new MomentReader(events, from, viewpoint);
+      reader ??= start(events, from);
       const { seq, timeMicros } = reader.readThrough(events, reader.cluster.seq + taskEvents).cluster;
       const moment = reader.settledAfter(from, false);
-      if (moment || seq > from + searchedEventsMax) return { seq: moment?.seq ?? seq, events };
+      if (moment || seq > from + searchedEventsMax) return { seq: moment?.seq ?? seq, events, isFound: moment !== undefined };
       if (seq < events.lastSeq) await new Promise((resolve) => setTimeout(resolve));
       else if (!copy || !(await this.#runFurther(copy, timeMicros, nowMicros))) {
         const last = reader.settledAfter(from, true);
         const hasClients = copy && reader.cluster.config?.workloads.length;
-        return last || hasClients ? { seq: last?.seq ?? seq, events } : null;
+        return last || hasClients ? { seq: last?.seq ?? seq, events, isFound: last !== undefined } : null;
       }
     }
     return null;

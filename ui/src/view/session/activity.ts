@@ -128,6 +128,8 @@ export interface ActivityTraits extends Contribution {
   readonly overlay?: Component<never>;
   /** Those that it knows not to be linearizable. */
   readonly violatingOperations?: ReadonlySet<number>;
+  /** The name of the rule that a test has found broken. */
+  readonly brokenRule?: string;
   /** Set for the recording of a test. A course's lab has no clients. */
   readonly test?: "program" | "lab";
   readonly metrics?: () => Promise<{ default: Component }>;

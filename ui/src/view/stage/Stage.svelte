@@ -10,6 +10,7 @@
   import type { Named, Part } from "../../lesson/lesson";
   import type { MenuAction } from "../../model/actions/membershipActions";
   import { describeClient } from "../../model/describe/client";
+  import { changedRulesLabel } from "../../model/describe/plantedBugs";
   import type { History } from "../../model/history/history";
   import { resolveSelection } from "../../model/history/resolveSelection";
   import { changedLinks, findSides } from "../../model/linkState";
@@ -176,6 +177,8 @@
 
   const stores = $derived(cluster.stores);
   const config = $derived(cluster.config);
+  const changedRules = $derived(changedRulesLabel(config?.bugs ?? []));
+  const changedRulesHeight = $derived(changedRules ? 16 : 0);
   const messages = $derived(messagesOfRegion(cluster, regionId));
   const idsOf = (some: readonly Store[]) => some.map((s) => s.id).join(" ");
   const toSet = (ids: string) => new Set(ids.split(" ").map(Number));
@@ -198,7 +201,7 @@
     const hasClient = !isBare && stores.length > 0 && (operations.length > 0 || (can(Capability.READ) && showsCommands));
     const partition = findSides(changedLinks(config?.links ?? []), storeIds);
     const voterSets = findVoterSets(cluster, regionId, partition?.sides ?? []);
-    const needs: StageNeeds = { storeIds, partition, topHeight: voterSets.length * (voterRowHeight + 1), valueLines: Math.max(onSlide || isBare ? 0 : 1, keys.length), hasClient, isTight: onSlide !== undefined };
+    const needs: StageNeeds = { storeIds, partition, topHeight: changedRulesHeight + voterSets.length * (voterRowHeight + 1), valueLines: Math.max(onSlide || isBare ? 0 : 1, keys.length), hasClient, isTight: onSlide !== undefined };
     return { keys, voterSets, needs: JSON.stringify(needs) };
   });
   const { keys, voterSets, needs } = $derived(contents);
@@ -424,7 +427,8 @@
   <svg viewBox="0 0 {width} {height}" class="captions">
     <Overlay {curves} {placements} edge={layout.edge} />
     <StoreCaptions {focus} {cluster} {regionId} {layout} {width} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} {owners} countsTicks={countsTicks && voterSets.length === 0} />
-    <VoterSets sets={voterSets} positions={placements} edge={layout.edge} {width} />
+    <VoterSets sets={voterSets} positions={placements} edge={layout.edge} {width} top={changedRulesHeight} />
+    {#if changedRules}<text class="changed-rules" x={width / 2} y="15">{changedRules}</text>{/if}
   </svg>
 
   {#if tooltip}
@@ -500,6 +504,12 @@
   }
   .stale :global(.crown) {
     display: none;
+  }
+  .changed-rules {
+    fill: var(--bad);
+    font-size: 13px;
+    font-weight: 600;
+    text-anchor: middle;
   }
   .corner {
     position: absolute;

@@ -1,7 +1,7 @@
 <!-- Badges for what is special about this run: an older revision, planted bugs, violated assumptions and violations. -->
 <script lang="ts">
   import { fromCore, msg, t, tn } from "../../i18n";
-  import { plantedBugsLabel, bugDescriptions } from "../../model/describe/plantedBugs";
+  import { plantedBugsLabel, bugDescriptions, isExamChange } from "../../model/describe/plantedBugs";
   import { formatCount, formatSeconds } from "../../model/format";
   import { shownViolation } from "../checks/shownViolation.svelte";
   import { repeatWithLatest } from "../revision/repeatWithLatest";
@@ -30,14 +30,14 @@
 {#if bugs.length > 0}
   <button class="chip ellipsis planted-bug" type="button" popovertarget="{id}-bugs" aria-haspopup="dialog">{plantedBugsLabel(bugs)}</button>
   <div id="{id}-bugs" class="explanation" popover="auto" role="dialog" aria-label={t("Broken Raft")}>
-    <h2>{t("Planted bugs")}</h2>
+    <h2>{bugs.every(isExamChange) ? t("Changed rules") : t("Planted bugs")}</h2>
     <dl>
       {#each bugs as bug (bug)}
         <dt>{bugDescriptions[bug].name}</dt>
         <dd class="muted">{bugDescriptions[bug].effect}</dd>
       {/each}
     </dl>
-    <p class="muted">{t("Violations in this run are caused by these bugs, not by Raft. To start a run without them, press New run.")}</p>
+    <p class="muted">{t("These are not part of Raft, so a violation in this run is not Raft’s fault. To start a run without them, press New run.")}</p>
   </div>
 {/if}
 {#if assumptionsViolated.length > 0}

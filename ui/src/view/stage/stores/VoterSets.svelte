@@ -16,8 +16,10 @@
     positions: ReadonlyMap<number, Point>;
     edge: number;
     width: number;
+    /** The room above the first row. */
+    top?: number;
   }
-  const { sets, positions, edge, width }: Props = $props();
+  const { sets, positions, edge, width, top = 0 }: Props = $props();
 
   const all = $derived([...new Set(sets.flatMap((set) => set.voters))].sort((a, b) => a - b));
   const count = ({ needed }: VoterSet): string => tn(needed, "{count} needed", "{count} needed");
@@ -44,7 +46,7 @@
 </script>
 
 {#each sets as set, row (set.half)}
-  {@const y = 5 + voterRowHeight * (row + 0.5)}
+  {@const y = top + 5 + voterRowHeight * (row + 0.5)}
   {@const name = nameOf(set)}
   {@const tag = set.half === "old" ? tc("voter", "old") : tc("voter", "new")}
   {@const tagWidth = Math.max(32, canvasTheme.measure(tag, 12, "bold") + 6)}

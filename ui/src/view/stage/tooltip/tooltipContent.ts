@@ -1,6 +1,6 @@
 /** The content and the anchor of the stage's tooltip. */
 import { t } from "../../../i18n";
-import { messageTypeName, describeStore, storeName } from "../../../model/describe";
+import { messageTypeName, paperRequestNames, describeStore, storeName } from "../../../model/describe";
 import { findPeer } from "../../../model/regions";
 import type { Selection } from "../../../model/selection";
 import type { Cluster, Message } from "../../../model/state";
@@ -35,7 +35,7 @@ export function tooltipContent(what: Selection, on: TooltipContext): TooltipCont
     case "message": {
       const m = on.messages.find((one) => one.id === what.id);
       return m
-        ? { key: `message ${m.id}`, title: `${messageTypeName(m.type)} ${storeName(m.from)} → ${storeName(m.to)}`, lines: messageLines(on.cluster, m, on.nowMicros), ...on.positionOf(m), distance: 20 }
+        ? { key: `message ${m.id}`, title: messageHeading(m), lines: messageLines(on.cluster, m, on.nowMicros), ...on.positionOf(m), distance: 20 }
         : null;
     }
     case "link": {
@@ -48,6 +48,10 @@ export function tooltipContent(what: Selection, on: TooltipContext): TooltipCont
     default:
       return null;
   }
+}
+
+function messageHeading({ type, from, to }: Message): string {
+  return [`${messageTypeName(type)} ${storeName(from)} → ${storeName(to)}`, paperRequestNames[type]].filter(Boolean).join(" · ");
 }
 
 function storeTooltip(storeId: number, { cluster, regionId, nowMicros, layout }: TooltipContext): TooltipContent | null {

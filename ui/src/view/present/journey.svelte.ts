@@ -1,0 +1,113 @@
+/** Finds the next event of some kind, and plays up to it. */
+import { t } from "../../i18n";
+import { momentMicrosMax } from "../../model/moments/moments";
+import { SourceKind } from "../../pb/sessionpb/v1/session_pb";
+import { commands } from "../session/commands";
+import { notices } from "../session/notices.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+import { playback } from "../session/playback";
+import { speeds, speedToProto } from "../session/playbackSpeeds";
+import { preferences } from "../session/preferences.svelte";
+import { jumpTo, planLegs } from "./legs";
+import { LookAhead, type Destination, type StartSearch } from "./lookAhead";
+
+/** How often a live cluster's new events are searched. The events of one moment have all arrived after that long. */
+const pollMillis = 200 + momentMicrosMax / 1000;
+
+export const isLive = (): boolean => onScreen.hello?.sourceKind === SourceKind.LIVE;
+
+export class Journey {
+  #state = $state<"still" | "moving" | "waiting">("still");
+  #move = new AbortController();
+  #isHurried = false;
+  /** The event that the picture is on its way to; 0 while that is not known. */
+  #targetSeq = 0;
+  readonly #lookAhead = new LookAhead();
+
+  readonly isMoving = $derived(this.#state === "moving");
+  /** A live cluster has yet to do what is looked for. */
+  readonly isWaiting = $derived(this.#state === "waiting");
+
+  /** choose: where to go, given how far the search has got. Resolves with true if there is nowhere to go. */
+  async go(start: StartSearch, choose: (found: Destination) => Destination | null): Promise<boolean> {
+    const { signal } = (this.#move = new AbortController());
+    [this.#state, this.#isHurried, this.#targetSeq] = ["moving", preferences.reducedMotion, 0];
+    try {
+      await playback.paused();
+      // Just after the page has loaded, the part that keeps the events may still be on its way.
+      await until(() => onScreen.run.events !== null);
+      const found = isLive() ? await this.#await(start, signal) : await this.#lookAhead.find(onScreen.seq, start, signal);
+      if (signal.aborted) return false;
+      const destination = found && choose(found);
+      if (destination) await this.#travel(destination, signal);
+      else if (this.#lookAhead.hasFailed)
+        notices.error(t("The simulation could not look ahead. Your run is unchanged: try again, or press Play."));
+      return !destination && !this.#lookAhead.hasFailed;
+    } finally {
+      if (!signal.aborted) this.#state = "still";
+    }
+  }
+
+  /** Stays where the picture is. */
+  cancel(): void {
+    this.#move.abort();
+    if (this.#state === "moving" && this.#targetSeq > 0) playback.pause();
+    this.#state = "still";
+  }
+
+  end(): void {
+    this.cancel();
+    this.#lookAhead.stop();
+  }
+
+  /** In a live cluster, it may not have happened yet. Until it has, the picture shows the present. */
+  async #await(start: StartSearch, signal: AbortSignal): Promise<Destination | null> {
+    const pass = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, pollMillis));
+    for (let from = onScreen.seq; !signal.aborted; await pass()) {
+      const searched = onScreen.knownEvents?.lastSeq ?? from;
+      if (await this.#lookAhead.find(from, start, signal)) {
+        this.#state = "moving";
+        await playback.paused();
+        await pass();
+        return this.#lookAhead.find(from, start, signal);
+      }
+      from = searched;
+      if (signal.aborted || this.#state === "waiting") continue;
+      [this.#state, this.#isHurried] = ["waiting", preferences.reducedMotion];
+      await playback.seek(from);
+      playback.play();
+    }
+    return null;
+  }
+
+  async #travel(to: Destination, signal: AbortSignal): Promise<void> {
+    [this.#state, this.#targetSeq] = ["moving", to.seq];
+    if (to.seq <= onScreen.seq) return playback.seek(to.seq);
+    const speedPpmMin = onScreen.isSimulated ? Number(speedToProto(speeds[0]).speedPpm) : 1;
+    for (const leg of planLegs(onScreen.seq, to, speedPpmMin)) {
+      // A condition of the user's, or a violation, may pause on the way.
+      while (!signal.aborted && onScreen.seq < leg.untilSeq) {
+        const from = onScreen.seq;
+        await commands.request({ case: "play", value: this.#isHurried ? jumpTo(to.seq) : leg });
+        await until(() => !onScreen.playing);
+        if (onScreen.seq === from) return;
+      }
+    }
+  }
+
+  /** Takes the picture to its destination at once. */
+  async hurry(): Promise<void> {
+    this.#isHurried = true;
+    if (this.#targetSeq > 0) await commands.request({ case: "play", value: jumpTo(this.#targetSeq) });
+  }
+}
+
+async function until(holds: () => boolean): Promise<void> {
+  let stop = (): void => {};
+  await new Promise<void>((resolve) => {
+    stop = $effect.root(() => {
+      $effect(() => void (holds() && resolve()));
+    });
+  });
+  stop();
+}

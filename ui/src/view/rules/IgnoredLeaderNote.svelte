@@ -1,0 +1,27 @@
+<!-- Explains a leader that never learns that its term is over. -->
+<script lang="ts">
+  import { t } from "../../i18n";
+  import { describeIgnoredLeader, whyLeadersAreIgnored } from "../../model/describe/oldLeader";
+  import { joinSentences } from "../../model/format";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { canChangeRules, repeatAsInThePaper } from "./changeRules";
+
+  const sentence = $derived(describeIgnoredLeader(onScreen.cluster, onScreen.regionId));
+</script>
+
+{#if sentence}
+  <p role="status">
+    {joinSentences([sentence, whyLeadersAreIgnored()])}
+    {#if canChangeRules()}
+      <button class="as-link" type="button" onclick={() => void repeatAsInThePaper()}>{t("Repeat as in the paper")}</button>
+    {/if}
+  </p>
+{/if}
+
+<style>
+  p {
+    padding: 0.45rem 0.9rem;
+    border-top: 1px solid var(--line);
+    background: var(--panel);
+  }
+</style>
