@@ -1,6 +1,7 @@
 /** Who has voted for whom, and when an election is over without a winner. No event says that, so it is derived from the stores' states. */
 import { Role, type Event } from "../pb/sessionpb/v1/event_pb";
-import { MessageType } from "../pb/sessionpb/v1/fault_pb";
+import { Bug, MessageType } from "../pb/sessionpb/v1/fault_pb";
+import type { Config } from "../pb/sessionpb/v1/run_pb";
 import { linkState } from "./linkState";
 import { displayRole, hasQuorum, majorities, votersAll } from "./members";
 import { findPeer, findPeerOn, listPeers } from "./regions";
@@ -22,6 +23,26 @@ export function runningTimer(store: Store, regionId: number): Timer | null {
   const peer = findPeer(store, regionId);
   const mayCampaign = ["follower", "pre-candidate", "candidate"].includes(displayRole(store, peer));
   return peer && mayCampaign && peer.timer.timeoutTicks > 0 ? peer.timer : null;
+}
+
+export interface PeerCountdown extends Timer {
+  readonly kind: "election timer" | "quorum check";
+}
+
+/**
+ * What a peer's ticks lead to; null if they lead to nothing, or that is not known. Raft counts ticks and draws a timeout for every
+ * peer, but a learner never campaigns, and a leader checks its quorum after the shortest election timeout, if at all.
+ */
+export function peerCountdown(store: Store, regionId: number, config: Config | null): PeerCountdown | null {
+  const peer = findPeer(store, regionId);
+  if (!peer || displayRole(store, peer) !== "leader") {
+    const timer = runningTimer(store, regionId);
+    return timer && { kind: "election timer", ...timer };
+  }
+  const checksQuorum = config?.raft?.checkQuorum && !config.bugs.includes(Bug.LEASE_WITHOUT_QUORUM);
+  const isTimerKnown = peer.timer.timeoutTicks > 0;
+  if (!checksQuorum || !isTimerKnown) return null;
+  return { kind: "quorum check", elapsedTicks: peer.timer.elapsedTicks, timeoutTicks: config.raft!.electionTicksMin };
 }
 
 /** The store that a follower has chosen, while its term has a candidate or nobody has heard from the winner; otherwise 0. */

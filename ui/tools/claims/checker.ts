@@ -155,7 +155,7 @@ export class Checker {
         if (!shown) continue;
         const shownPeer = findPeer(shown, regionId);
         this.#checkSentences("stores", what, [describeStore(shown, regionId), describeRole(shown, regionId)], titleForms, context);
-        this.#checkSentences("stores", what, storeLines(shown, shownPeer, regionId, truth.now.timeMicros), storeForms, context);
+        this.#checkSentences("stores", what, storeLines(shown, shownPeer, regionId, truth.now.timeMicros, truth.now.config), storeForms, context);
         if (!peer || !shownPeer) continue;
         this.#checkSentences("stores", what, this.#logSentences(shownPeer), logForms, context);
       }

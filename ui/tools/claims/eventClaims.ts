@@ -1,7 +1,8 @@
 /** The sentences in the list of events (model/describe/events.ts). */
 import { describeEntry } from "../../src/model/describe";
 import type { EventKind } from "../../src/model/history/historyEvent";
-import { findEntry, findPeer } from "../../src/model/regions";
+import { isLearner } from "../../src/model/members";
+import { findEntry, findPeer, findPeerOn } from "../../src/model/regions";
 import { applyEvent } from "../../src/model/reducer/clusterReducer";
 import type { Cluster, Message } from "../../src/model/state";
 import type { Body } from "../../src/model/why/past";
@@ -9,6 +10,7 @@ import { LossReason, Role, type Event, type LogEntry } from "../../src/pb/sessio
 import { firstWrong, matchForms, parseStores, wrong, type Form } from "./forms";
 import { contentForms } from "./messageClaims";
 import type { Truth } from "./situation";
+import { checksQuorum } from "./storeClaims";
 
 export interface EventContext {
   readonly truth: Truth;
@@ -60,12 +62,48 @@ const isUnknown = (_: readonly string[], c: EventContext, body: Body<"applied">)
 const causedByTimer = (_: readonly string[], c: EventContext) =>
   wrong(c.sameStep.some((e) => e.storeId === c.event.storeId && (e.body.case === "ticked" || e.body.case === "timedOut")), "no timer has fired");
 
+const peerBefore = (c: EventContext, regionId: bigint) => findPeerOn(c.before, Number(c.event.storeId), Number(regionId))!;
+
+function mayCampaign(_: readonly string[], c: EventContext, body: Body<"ticked">): string | null {
+  const peer = peerBefore(c, body.timers[0].regionId);
+  return wrong(peer.role !== Role.LEADER && !peer.uninitialized && !isLearner(peer), "it has no election timer");
+}
+
+/** The store's log has the entry that it applies, or had it before it was compacted. */
+function hasAppended(c: EventContext, { regionId, index, term }: Body<"applied">): boolean {
+  const peer = peerBefore(c, regionId);
+  return Number(index) <= peer.lastIndex && (findEntry(peer, Number(index))?.term ?? Number(term)) === Number(term);
+}
+
+/** The forms of an applied entry, with and without its command. */
+function appliedForms(when: string, isAppended: boolean): EventForm[] {
+  const facts = (b: Body<"applied">, c: EventContext) => [c.event.storeId, b.index];
+  const order = (c: EventContext, b: Body<"applied">) =>
+    wrong(hasAppended(c, b) === isAppended, isAppended ? "it has not appended it yet" : "it has appended it before");
+  const form = `{store} applies entry {n}${when}`;
+  return [
+    of("applied", `${form}: {…}`, facts, ([what], c, b) => {
+      const command = b.refused ? what.slice(0, what.lastIndexOf(" (no change: ")) : what;
+      const actual = c.applied ? describeEntry(c.applied) : command;
+      return firstWrong(wrong(command === actual, `the entry is "${actual}"`), order(c, b));
+    }),
+    ...["", " (no change: {…})"].map((refused) =>
+      of("applied", form + refused, facts, (args, c, b) => firstWrong(isUnknown(args, c, b), order(c, b))),
+    ),
+  ];
+}
+
 export const eventForms: readonly EventForm[] = [
   of("runStarted", "The run starts with {n} stores and seed {n}", (b) => [b.stores.length, b.config?.seed]),
   of("ticked", "{store} ticks", storeOf),
   of("ticked", "{store} ticks in {n} regions", (b, c) => [c.event.storeId, b.timers.length]),
-  of("ticked", "{store} ticks: election timer {n} of {n}", (b, c) => [c.event.storeId, b.timers[0].elapsedTicks, b.timers[0].timeoutTicks]),
-  of("ticked", "{store} ticks: leader, quorum check {n} of {n}", (b, c) => [c.event.storeId, b.timers[0].elapsedTicks, b.timers[0].timeoutTicks]),
+  of("ticked", "{store} ticks: election timer {n} of {n}", (b, c) => [c.event.storeId, b.timers[0].elapsedTicks, b.timers[0].timeoutTicks], mayCampaign),
+  of(
+    "ticked",
+    "{store} ticks: leader, quorum check {n} of {n}",
+    (b, c) => [c.event.storeId, b.timers[0].elapsedTicks, c.before.config?.raft?.electionTicksMin],
+    (_, c, b) => checksQuorum(peerBefore(c, b.timers[0].regionId), c.before.config),
+  ),
   // Messages.
   ...["a", "an"].map((article) => of("messageSent", `{store} sends {store} ${article} {…}: {…}`, (_, c) => link(c), ([, detail]) => content(detail))),
   of("messageSent", "A copy of the {…} {store} → {store} is sent: {…}", () => [], ([, from, to, detail], c) => firstWrong(wrong(`${from},${to}` === link(c).map((s) => `S${s}`).join(), "other stores"), content(detail))),
@@ -85,6 +123,9 @@ export const eventForms: readonly EventForm[] = [
   of("roleChanged", "{store} becomes leader of term {n}", (b, c) => [c.event.storeId, b.term]),
   of("roleChanged", "{store} becomes leader of term {n} with votes from {…}", (b, c) => [c.event.storeId, b.term], ([votes], c, b) => wrong(parseStores(votes).join() === b.votes.map((id) => storeOfPeer(c, id)!).sort((x, y) => x - y).join(), "other votes")),
   of("roleChanged", "{store} becomes candidate in term {n} and votes for itself", (b, c) => [c.event.storeId, b.term], (_, c, b) => wrong(storeOfPeer(c, b.vote) === Number(c.event.storeId), "it votes for another")),
+  of("roleChanged", "{store} starts another election, in term {n}, and votes for itself", (b, c) => [c.event.storeId, b.term], (_, c, b) =>
+    wrong(b.roleBefore === Role.CANDIDATE && storeOfPeer(c, b.vote) === Number(c.event.storeId), "it was no candidate, or votes for another"),
+  ),
   of("roleChanged", "{store} becomes candidate in term {n} after pre-votes from {…} and votes for itself", (b, c) => [c.event.storeId, b.term]),
   of("roleChanged", "{store}'s election timer fires: it requests pre-votes for term {n}", (b, c) => [c.event.storeId, b.term + 1n], causedByTimer),
   of("roleChanged", "{store} requests pre-votes for term {n}", (b, c) => [c.event.storeId, b.term + 1n]),
@@ -101,7 +142,11 @@ export const eventForms: readonly EventForm[] = [
   of("roleChanged", "{store} stays {…} in term {n}", (_, c) => [c.event.storeId]),
   // Disks.
   of("writeStarted", "{store} writes {…}", storeOf, (_, _c, b) => wrong(b.peers.length === 0, "it writes raft state")),
-  of("writeStarted", "{store} saves {…}", storeOf, (_, _c, b) => wrong(b.peers[0].entries.length === 0, "it writes entries")),
+  of("writeStarted", "{store} saves term {n}{…}", (b, c) => [c.event.storeId, b.peers[0].term], ([rest], _c, b) => {
+    const [{ entries, vote, commit }] = b.peers;
+    const [, votes, index] = /^(, its vote)? and commit index (\d+)/.exec(rest) ?? [];
+    return wrong(entries.length === 0 && Boolean(votes) === vote > 0n && index === String(commit), "it writes something else");
+  }),
   of("writeStarted", "{store} appends {…}", storeOf, ([what], _c, b) => {
     const [first] = b.peers[0].entries;
     return wrong(!first || what.startsWith("entries") || what.startsWith(`entry ${first.index} of term ${first.term}: ${describeEntry(first)}`), `the first entry is ${first?.index}`);
@@ -117,11 +162,8 @@ export const eventForms: readonly EventForm[] = [
   // Logs.
   of("committed", "{store} learns that entry {n} is committed", (b, c) => [c.event.storeId, b.index], (_, _c, b) => wrong(b.index === b.indexBefore + 1n, "several are")),
   of("committed", "{store} learns that entries up to {n} are committed", (b, c) => [c.event.storeId, b.index]),
-  of("applied", "{store} applies entry {n}: {…}", (b, c) => [c.event.storeId, b.index], ([what], { applied }, b) => {
-    const command = b.refused ? what.slice(0, what.lastIndexOf(" (no change: ")) : what;
-    return wrong(!applied || command === describeEntry(applied), `the entry is "${applied && describeEntry(applied)}"`);
-  }),
-  ...["", " (no change: {…})"].map((refused) => of("applied", `{store} applies entry {n}${refused}`, (b, c) => [c.event.storeId, b.index], isUnknown)),
+  ...appliedForms("", true),
+  ...appliedForms(" in the same batch that appends it", false),
   of("progressChanged", "{store} updates replication progress: {…}", storeOf),
   of("logCompacted", "{store} compacts its log: entry {n} is dropped, and the log begins at entry {n}", (b, c) => [c.event.storeId, b.firstIndexBefore, b.firstIndex]),
   of("logCompacted", "{store} compacts its log: entries {n} to {n} are dropped, and the log begins at entry {n}", (b, c) => [c.event.storeId, b.firstIndexBefore, b.firstIndex - 1n, b.firstIndex]),

@@ -4,7 +4,8 @@ import { describeMembers } from "../../src/model/describe";
 import { describeKeyRange, findEntry, findPeer, findPeerOn, listRegions, type RegionView } from "../../src/model/regions";
 import type { Peer, Store } from "../../src/model/state";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
-import { CrashMoment, DiskFault } from "../../src/pb/sessionpb/v1/fault_pb";
+import { Bug, CrashMoment, DiskFault } from "../../src/pb/sessionpb/v1/fault_pb";
+import type { Config } from "../../src/pb/sessionpb/v1/run_pb";
 import { firstWrong, parseStores, sameDelay, wrong, type Form } from "./forms";
 import { hasEntry, type Truth } from "./situation";
 
@@ -20,6 +21,14 @@ const equal = (shown: readonly string[], actual: readonly unknown[]) => wrong(sh
 function votes(c: StoreContext, shown: readonly string[], role: Role): string | null {
   const halves = majorities(c.peer!.region, c.peer!.votes);
   return firstWrong(wrong(c.peer!.role === role, "it has another role"), equal(shown, halves.flatMap((m) => [Math.min(m.got.length, m.needed), m.needed])));
+}
+
+export function checksQuorum(peer: Peer, config: Config | null): string | null {
+  return firstWrong(
+    wrong(peer.role === Role.LEADER, "it does not lead"),
+    wrong(config?.raft?.checkQuorum === true && !config.bugs.includes(Bug.LEASE_WITHOUT_QUORUM), "the check is off"),
+    wrong(peer.timer.elapsedTicks < (config?.raft?.electionTicksMin ?? 0), "the check was due earlier"),
+  );
 }
 
 const fault = (c: StoreContext, wanted: DiskFault) => wrong(c.store.diskFault === wanted, `the fault is ${DiskFault[c.store.diskFault]}`);
@@ -49,7 +58,7 @@ export const storeForms: readonly Form<StoreContext>[] = [
   { form: "It has no data of region {n} yet. The leader has to send it a snapshot.", check: ([region], c) => firstWrong(equal([region], [c.regionId]), wrong(c.peer?.uninitialized === true, "it has data")) },
   { form: "a learner, which has no vote", check: (_, c) => wrong(isLearner(c.peer!), "it votes") },
   { form: "election timer at {n} of {n} ticks", check: (args, c) => firstWrong(equal(args, [c.peer!.timer.elapsedTicks, c.peer!.timer.timeoutTicks]), wrong(c.peer!.role !== Role.LEADER, "it leads")) },
-  { form: "quorum check at {n} of {n} ticks", check: (args, c) => firstWrong(equal(args, [c.peer!.timer.elapsedTicks, c.peer!.timer.timeoutTicks]), wrong(c.peer!.role === Role.LEADER, "it does not lead")) },
+  { form: "quorum check at {n} of {n} ticks", check: (args, c) => firstWrong(equal(args, [c.peer!.timer.elapsedTicks, c.truth.now.config?.raft?.electionTicksMin]), checksQuorum(c.peer!, c.truth.now.config)) },
   { form: "{n} of {n} votes", check: (args, c) => votes(c, args, Role.CANDIDATE) },
   { form: "{n} of {n} pre-votes", check: (args, c) => votes(c, args, Role.PRE_CANDIDATE) },
   { form: "{n} of {n} old, {n} of {n} new votes", check: (args, c) => votes(c, args, Role.CANDIDATE) },

@@ -60,7 +60,7 @@ describe("descriptions of events", () => {
     // S1 applies it in the same step in which it hands it to its disk.
     apply(1, 2n);
     script.write(1, 3, [entry(8, 2, put("x", "new"))], 8, 2);
-    expect(transcript(script).slice(3, 5)).toEqual(["S2 applies entry 8: put x new", "S1 applies entry 8: put x new"]);
+    expect(transcript(script).slice(3, 5)).toEqual(["S2 applies entry 8: put x new", "S1 applies entry 8 in the same batch that appends it: put x new"]);
   });
 
   test("a store applies an entry that no log has any longer, while its own has another", () => {
@@ -68,7 +68,10 @@ describe("descriptions of events", () => {
     script.write(1, 1, [entry(8, 1, put("x", "old"))], 8);
     script.add(1, { case: "applied", value: { regionId: 1n, index: 8n, term: 3n } });
     script.add(1, { case: "applied", value: { regionId: 1n, index: 8n, term: 3n, refused: "the region has changed" } });
-    expect(transcript(script).slice(2)).toEqual(["S1 applies entry 8", "S1 applies entry 8 (no change: the region has changed)"]);
+    expect(transcript(script).slice(2)).toEqual([
+      "S1 applies entry 8 in the same batch that appends it",
+      "S1 applies entry 8 in the same batch that appends it (no change: the region has changed)",
+    ]);
   });
 
   test("a sync names the entries of each region", () => {

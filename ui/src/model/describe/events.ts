@@ -5,6 +5,7 @@ import type { PeerProgress } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { LossReason, PeerOrigin, RegionChangeReason, Role, SnapshotStage, type Event, type FoundInLog, type PeerTimer, type PeerWrite, type RoleChanged, type SnapshotProgress, type StoreStarted, type StoreStateReported } from "../../pb/sessionpb/v1/event_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { clockAfterSet } from "../clock";
+import { peerCountdown } from "../election";
 import { formatAge, formatBytes, formatCount, formatDuration, formatList, formatSize, joinClauses, withDetail, withRemark } from "../format";
 import { isJoint, memberOn } from "../members";
 import { describeKeyRange, findPeer, regionFromProto } from "../regions";
@@ -25,8 +26,10 @@ export interface EventContext {
   readonly operation: Operation | null;
   /** The entry that the event applies. */
   readonly entry: Entry | null;
+  /** That entry is not in the store's log yet: the batch that applies it also appends it. */
+  readonly isEntryInSameBatch?: boolean;
   readonly peerStores: ReadonlyMap<number, number>;
-  /** The configuration before the event, if the event changes it. */
+  /** The configuration before the event, if the event changes it or is a tick. */
   readonly config: Config | null;
   /** All stores, if the event changes the settings. */
   readonly storeIds: readonly number[];
@@ -43,7 +46,7 @@ export function describeEvent(event: Event, context: EventContext): string {
     case "runStarted":
       return tn(body.value.stores.length, "The run starts with {count} store and seed {seed}", "The run starts with {count} stores and seed {seed}", { seed: body.value.config?.seed ?? 0n });
     case "ticked":
-      return describeTick(who, body.value.timers, context.store);
+      return describeTick(who, body.value.timers, context);
     case "messageSent":
       return context.message ? describeSend(context.message) : t("{store} sends a message", { store: who });
     case "messageDelivered": {
@@ -72,7 +75,11 @@ export function describeEvent(event: Event, context: EventContext): string {
     }
     case "applied": {
       const { index, refused } = body.value;
-      const applies = withDetail(t("{store} applies entry {index}", { store: who, index }), context.entry?.description ?? "");
+      const values = { store: who, index };
+      const statement = context.isEntryInSameBatch
+        ? t("{store} applies entry {index} in the same batch that appends it", values)
+        : t("{store} applies entry {index}", values);
+      const applies = withDetail(statement, context.entry?.description ?? "");
       return withRemark(applies, refused && t("no change: {reason}", { reason: fromCore(refused) }));
     }
     case "progressChanged": {
@@ -204,13 +211,16 @@ function describeStoreReport(store: string, { eventsLeftOut, reason, store: stat
   return joinClauses([explained(tn(eventsLeftOut, "{count} event was not shown", "{count} events were not shown")), t("the current state of {store} is shown instead", { store })]);
 }
 
-function describeTick(who: string, timers: readonly PeerTimer[], store: Store | null): string {
+function describeTick(who: string, timers: readonly PeerTimer[], { store, config }: EventContext): string {
   const timer = timers[0];
   if (!timer) return t("{store} ticks", { store: who });
   if (timers.length > 1) return tn(timers.length, "{store} ticks in {count} region", "{store} ticks in {count} regions", { store: who });
-  const values = { store: who, elapsed: timer.elapsedTicks, timeout: timer.timeoutTicks };
-  if (findPeer(store, Number(timer.regionId))?.role === Role.LEADER) return t("{store} ticks: leader, quorum check {elapsed} of {timeout}", values);
-  return t("{store} ticks: election timer {elapsed} of {timeout}", values);
+  const countdown = store && peerCountdown(store, Number(timer.regionId), config);
+  if (!countdown) return t("{store} ticks", { store: who });
+  const values = { store: who, elapsed: timer.elapsedTicks };
+  return countdown.kind === "quorum check"
+    ? t("{store} ticks: leader, quorum check {elapsed} of {timeout}", { ...values, timeout: countdown.timeoutTicks })
+    : t("{store} ticks: election timer {elapsed} of {timeout}", { ...values, timeout: timer.timeoutTicks });
 }
 
 function describeSend(m: Message): string {
@@ -268,6 +278,7 @@ function describeRoleChange(store: string, change: RoleChanged, context: EventCo
     }
   }
   if (change.term !== change.termBefore) {
+    if (change.role === Role.CANDIDATE) return t("{store} starts another election, in term {term}, and votes for itself", values);
     if (change.vote === 0n) return leaderId > 0 ? t("{store} moves to term {term}, with {leader} as leader", values) : t("{store} moves to term {term}", values);
     return leaderId > 0 ? t("{store} moves to term {term} and votes for {candidate}, with {leader} as leader", values) : t("{store} moves to term {term} and votes for {candidate}", values);
   }
@@ -279,12 +290,17 @@ function describeRoleChange(store: string, change: RoleChanged, context: EventCo
   return t("{store} stays {role} in term {term}", { ...values, role: roleLabel(change.role) });
 }
 
+/** Term, vote and commit index are written together, and the event does not say which of them has changed. */
 function describeWrite(who: string, part: PeerWrite, store: Store | null): string {
-  const peer = findPeer(store, Number(part.regionId));
-  if (part.entries.length > 0) return describeAppend(who, part, peer);
+  const region = Number(part.regionId);
+  if (part.entries.length > 0) return describeAppend(who, part, findPeer(store, region));
   const values = { store: who, term: part.term, commit: part.commit };
-  if (part.vote !== 0n) return t("{store} saves term {term} and its vote, commit {commit}", values);
-  return peer && part.commit > 0n && part.term === BigInt(peer.term) ? t("{store} saves commit {commit}", values) : t("{store} saves term {term}, commit {commit}", values);
+  const saves =
+    part.vote === 0n
+      ? t("{store} saves term {term} and commit index {commit}", values)
+      : t("{store} saves term {term}, its vote and commit index {commit}", values);
+  const hasSeveralRegions = (store?.peers.length ?? 0) > 1;
+  return withRemark(saves, hasSeveralRegions ? t("region {region}", { region }) : "");
 }
 
 function describeAppend(store: string, { entries, firstIndex }: PeerWrite, peer: Peer | undefined): string {

@@ -117,11 +117,12 @@ export function eventContext(before: Cluster, event: Event, after: Cluster): Con
   } else if (body.case === "operationStarted" && body.value.operation) {
     operation = after.operations.at(-1)!;
   }
-  const config = body.case === "settingsChanged" ? before.config : null;
+  const config = body.case === "settingsChanged" || body.case === "ticked" ? before.config : null;
   const storeIds = body.case === "settingsChanged" ? before.stores.map((s) => s.id) : noStores;
   const entry = body.case === "applied" ? findAppliedEntry(before, storeId, body.value) : null;
+  const isEntryInSameBatch = body.case === "applied" && isYetToAppend(before, storeId, body.value);
   const failedElection = showsAllVotes(after) ? findFailedElection(before, event, after, message) : undefined;
-  const context = { message, store, operation, entry, peerStores: before.peerStores, config, storeIds, failedElection };
+  const context = { message, store, operation, entry, isEntryInSameBatch, peerStores: before.peerStores, config, storeIds, failedElection };
   const silent = body.case === "storeStateReported" && body.value.store?.up ? before.stores.find((s) => s.id === storeId) : undefined;
   if (silent?.silentSinceMicros === undefined || silent.peers.length === 0) return context;
   return { ...context, silentMicros: silent.downMicros === undefined ? 0 : Number(event.timeMicros) - silent.downMicros };
@@ -150,6 +151,16 @@ function findAppliedEntry(before: Cluster, storeId: number, applied: Applied): E
     if (entry) return entry;
   }
   return null;
+}
+
+/** A store applies entries while it builds a batch, and its log changes only when that batch goes to the disk. */
+function isYetToAppend({ stores, hasGaps }: Cluster, storeId: number, { regionId, index, term }: Applied): boolean {
+  const store = stores.find((s) => s.id === storeId);
+  const peer = findPeer(store, Number(regionId));
+  if (!peer || peer.firstIndex === 0 || store?.inferred || hasGaps) return false;
+  const own = findEntry(peer, Number(index));
+  const replacesOwn = own !== undefined && term > 0n && own.term !== Number(term);
+  return replacesOwn || Number(index) > peer.lastIndex;
 }
 
 /** 0 for events about a store or about nothing in particular. */

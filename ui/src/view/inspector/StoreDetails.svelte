@@ -3,6 +3,7 @@
   import { describeEmptyLog, describeEntryState, describeMissingState, describeMoreKeys, describeStopped, describeSynced, displayRoleLabel, hasKnownTerm, storeName, storeNames, storeRoleLabel } from "../../model/describe";
   import { firstUncommitted } from "../../model/describe/commitBlockers";
   import { storeFields } from "../../model/describe/paperFields";
+  import { peerCountdown } from "../../model/election";
   import { formatSize, joinFacts } from "../../model/format";
   import { majorities, displayRole, isForeign, memberOn } from "../../model/members";
   import { findPeer, describeKeyRange, formatEpoch } from "../../model/regions";
@@ -40,6 +41,7 @@
   const regionsShownMax = 30;
 
   const regionId = $derived(onScreen.regionId);
+  const countdown = $derived(peerCountdown(store, regionId, onScreen.config));
   const peer = $derived(findPeer(store, regionId));
   const role = $derived(displayRole(store, peer));
   const transfers = $derived(
@@ -125,10 +127,10 @@
         <dt><GlossaryTerm of="applied" /></dt>
         <dd>{peer.applied}</dd>
       {/if}
-      {#if store.up && peer.timer.timeoutTicks > 0}
-        <dt><GlossaryTerm of={peer.role === Role.LEADER ? "quorum check" : "election timer"} /></dt>
+      {#if countdown}
+        <dt><GlossaryTerm of={countdown.kind} /></dt>
         <dd>
-          {tn(peer.timer.timeoutTicks, "{elapsed} of {count} tick", "{elapsed} of {count} ticks", { elapsed: peer.timer.elapsedTicks })}
+          {tn(countdown.timeoutTicks, "{elapsed} of {count} tick", "{elapsed} of {count} ticks", { elapsed: countdown.elapsedTicks })}
         </dd>
       {/if}
       {#if store.up && (peer.role === Role.CANDIDATE || peer.role === Role.PRE_CANDIDATE)}

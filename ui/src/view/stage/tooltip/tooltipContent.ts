@@ -59,6 +59,6 @@ function storeTooltip(storeId: number, { cluster, regionId, nowMicros, layout }:
   const store = cluster.stores[at];
   const placement = layout.placements[at];
   if (!store || !placement) return null;
-  const lines = storeLines(store, findPeer(store, regionId), regionId, nowMicros);
+  const lines = storeLines(store, findPeer(store, regionId), regionId, nowMicros, cluster.config);
   return { key: `store ${storeId}`, title: describeStore(store, regionId), lines, x: placement.x, y: placement.y, distance: layout.edge + 10 };
 }

@@ -2,11 +2,13 @@
 import { t, tc, tn } from "../../../i18n";
 import { formatClockRate, skewMicros } from "../../../model/clock";
 import { describeDiskFault, describeMissingState, describeScheduledCrash, describeStopped, describeStoreClock, messageDetail, messageStatus, storeName } from "../../../model/describe";
+import { peerCountdown, type PeerCountdown } from "../../../model/election";
 import { formatDecimal, formatDuration, formatSize, joinFacts } from "../../../model/format";
 import { isLearner, majorities, type Majority } from "../../../model/members";
 import type { Cluster, Message, Peer, SnapshotTransfer, Store, StoreClock } from "../../../model/state";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { CrashMoment, DiskFault } from "../../../pb/sessionpb/v1/fault_pb";
+import type { Config } from "../../../pb/sessionpb/v1/run_pb";
 
 export function messageLines(cluster: Cluster, message: Message, nowMicros: number): readonly string[] {
   const detail = messageDetail(message);
@@ -25,7 +27,7 @@ export function describeStoreFaults(store: Store): readonly string[] {
   ];
 }
 
-export function storeLines(store: Store, peer: Peer | undefined, regionId: number, nowMicros: number): readonly string[] {
+export function storeLines(store: Store, peer: Peer | undefined, regionId: number, nowMicros: number, config: Config | null): readonly string[] {
   if (store.inferred) return [t("inferred from its messages")];
   if (!store.up || store.outOfReach) return [describeStopped(store, Date.now() * 1000), ...describeStoreFaults(store)];
   const lines = [...(store.paused ? [t("paused: it does not tick, receive or send")] : []), ...describeStoreFaults(store)];
@@ -34,10 +36,10 @@ export function storeLines(store: Store, peer: Peer | undefined, regionId: numbe
   const clock = describeStoreClock(null, store.clock, nowMicros);
   if (clock) lines.push(clock);
   if (!peer || peer.uninitialized) return [describeMissingState(store, peer, regionId)];
-  const { timeoutTicks } = peer.timer;
+  const countdown = peerCountdown(store, regionId, config);
   if (peer.role === Role.PRE_CANDIDATE) lines.push(t("asks whether it could win an election, and starts one only then"));
   if (isLearner(peer)) lines.push(t("a learner, which has no vote"));
-  else if (timeoutTicks > 0) lines.push(describeTimer(peer));
+  else if (countdown) lines.push(describeTimer(countdown));
   if (peer.role === Role.CANDIDATE || peer.role === Role.PRE_CANDIDATE) {
     lines.push(describeVotes(majorities(peer.region, peer.votes), peer.role === Role.PRE_CANDIDATE));
   }
@@ -51,8 +53,8 @@ export function storeLines(store: Store, peer: Peer | undefined, regionId: numbe
   return lines;
 }
 
-function describeTimer({ role, timer: { elapsedTicks: elapsed, timeoutTicks } }: Peer): string {
-  return role === Role.LEADER
+function describeTimer({ kind, elapsedTicks: elapsed, timeoutTicks }: PeerCountdown): string {
+  return kind === "quorum check"
     ? tn(timeoutTicks, "quorum check at {elapsed} of {count} tick", "quorum check at {elapsed} of {count} ticks", { elapsed })
     : tn(timeoutTicks, "election timer at {elapsed} of {count} tick", "election timer at {elapsed} of {count} ticks", { elapsed });
 }
