@@ -7,7 +7,7 @@ import { requestTypes } from "../describe/messages";
 import type { EventKind, HistoryEvent } from "../history/historyEvent";
 import { findEntry } from "../regions";
 import type { Entry, Message, Operation } from "../state";
-import { becomes, bodyOf, delivered, type Past } from "./past";
+import { bodyOf, delivered, roleChange, startsElectionOf, type Past } from "./past";
 
 interface Subject {
   readonly regionId: number;
@@ -65,20 +65,22 @@ function causeOfMessage(past: Past, event: HistoryEvent, wanted: Subject): Histo
     // A leader sends an entry just before it writes it.
     return past.findFirst(event.seq, writes, event.seq + eventsPerStep) ?? past.findLast(event.seq, writes);
   }
-  if (type === MessageType.VOTE) return past.findLast(event.seq, (e) => becomes(e, Role.CANDIDATE, regionId, from));
-  if (type === MessageType.PRE_VOTE) return past.findLast(event.seq, (e) => becomes(e, Role.PRE_CANDIDATE, regionId, from));
+  if (type === MessageType.VOTE || type === MessageType.PRE_VOTE) return past.findLast(event.seq, (e) => startsElectionOf(e, event.message!));
   if (type === MessageType.TIMEOUT_NOW) return past.findLast(event.seq, (e) => e.kind === "transferStarted" && e.storeId === from && e.regionId === regionId);
   const request = requestTypes[type];
   if (!request || trigger?.kind === "messageDelivered") return trigger;
+  const isGrant = !reject && (type === MessageType.VOTE_RESPONSE || type === MessageType.PRE_VOTE_RESPONSE);
+  // One write may hold back the votes of several terms, and it saves only the last of them.
+  const isOfTerm = (other: number | bigint) => !isGrant || Number(other) === term;
   const write = trigger?.kind === "synced" ? startOf(past, trigger) : undefined;
-  const promises = bodyOf(write, "writeStarted")?.peers.some((p) => Number(p.regionId) === regionId && (p.entries.length > 0 || p.vote > 0n));
+  const promises = bodyOf(write, "writeStarted")?.peers.some((p) => Number(p.regionId) === regionId && isOfTerm(p.term) && (p.entries.length > 0 || p.vote > 0n));
   // A leader of an older term gets an append response to a heartbeat, too.
   const corrects = type === MessageType.APPEND_RESPONSE && !reject && index === 0;
   if (promises && !reject && !corrects) return trigger;
   // A store also confirms a snapshot with an append response.
   const isRequest = (m: Message) =>
     corrects ? m.term < term && (m.type === request || m.type === MessageType.HEARTBEAT) : m.type === request || (type === MessageType.APPEND_RESPONSE && m.type === MessageType.SNAPSHOT);
-  return past.findLast(event.seq, (e) => e.message !== null && isRequest(e.message) && delivered(e)?.from === to && e.message.to === from && e.regionId === regionId);
+  return past.findLast(event.seq, (e) => e.message !== null && isRequest(e.message) && isOfTerm(e.message.term) && delivered(e)?.from === to && e.message.to === from && e.regionId === regionId);
 }
 
 /** The most events that usually follow from one. */
@@ -95,7 +97,7 @@ function causeOfWrite(past: Past, event: HistoryEvent, { regionId, index }: Subj
   const entries = bodyOf(event, "writeStarted")!.peers.find((p) => Number(p.regionId) === regionId)?.entries ?? [];
   const entry = entries.find((e) => Number(e.index) === index) ?? entries.at(-1);
   const { seq, storeId } = event;
-  if (!entry) return past.triggerOf(event);
+  if (!entry) return past.triggerOf(savedRoleChange(past, event, regionId) ?? event);
   if (past.peerBefore(seq, storeId, regionId)?.role !== Role.LEADER) {
     return past.findLast(seq, (e) => carries(delivered(e), storeId, regionId, Number(entry.index), Number(entry.term)));
   }
@@ -104,6 +106,18 @@ function causeOfWrite(past: Past, event: HistoryEvent, { regionId, index }: Subj
   const trigger = past.triggerOf(event);
   // Some changes of a region are made by the store itself.
   return id ? past.findLast(seq, (e) => isOperation(e) && e.storeId === storeId && requestIdOf(e.context.operation) === id) : trigger && isOperation(trigger) ? trigger : null;
+}
+
+/** The change of term or vote that a write saves. It may have happened while the disk was busy with the write before. */
+function savedRoleChange(past: Past, write: HistoryEvent, regionId: number): HistoryEvent | undefined {
+  const isOwn = (e: HistoryEvent) => e.storeId === write.storeId;
+  const changesTermOrVote = (e: HistoryEvent): boolean => {
+    const change = roleChange(e, regionId);
+    const before = change && past.peerBefore(e.seq, e.storeId, regionId);
+    return before !== undefined && (Number(change!.term) !== before.term || (change!.vote > 0n && before.vote === 0));
+  };
+  const found = past.findLatest(write.seq, (e) => isOwn(e) && (e.kind === "writeStarted" || e.kind === "storeStarted" || changesTermOrVote(e)));
+  return found?.kind === "roleChanged" ? found : undefined;
 }
 
 /** A store receives a command. */

@@ -195,9 +195,11 @@ function storesOf(past: Past, seq: number, peerIds: readonly bigint[]): readonly
   return peerIds.map((id) => peerStores.get(Number(id)) ?? 0).sort((a, b) => a - b);
 }
 
-/** The requests of a (pre-)candidate, and the (pre-)votes that it received until it had enough. */
+/** The requests of a (pre-)candidate, and the (pre-)votes that it received until it had enough. Late ones of earlier terms do not count. */
 function ballots(past: Past, start: HistoryEvent | undefined, end: HistoryEvent, request: MessageType, response: MessageType): readonly Message[] {
   const asks = ({ kind, message: m }: HistoryEvent) => kind === "messageSent" && m?.from === end.storeId && m.type === request;
   const grants = ({ kind, message: m }: HistoryEvent) => kind === "messageDelivered" && m?.to === end.storeId && m.type === response && !m.reject;
-  return past.findAll(start?.seq ?? end.seq, (e) => e.regionId === end.regionId && (asks(e) || grants(e)), end.seq).map((e) => e.message!);
+  const term = Number(bodyOf(end, "roleChanged")!.term);
+  const found = past.findAll(start?.seq ?? end.seq, (e) => e.regionId === end.regionId && (asks(e) || grants(e)), end.seq);
+  return found.map((e) => e.message!).filter((m) => m.term === term);
 }

@@ -9,7 +9,7 @@ import { causeOf, replacedEntries, writtenEntry } from "./causes";
 import { explainFailedMessage, explainStop } from "./contact";
 import { explainCampaign, explainLeader, explainStepDown } from "./elections";
 import { explainResponse, operationEvent } from "./operations";
-import { becomes, bodyOf, delivered, isRefusal, roleChange } from "./past";
+import { becomes, bodyOf, delivered, isRefusal, roleChange, takesRole } from "./past";
 import { explainRefusal } from "./votes";
 
 export function explainEvent(x: Explanation, event: HistoryEvent): void {
@@ -20,7 +20,7 @@ export function explainEvent(x: Explanation, event: HistoryEvent): void {
   if (isWorded && !isRefusal(event)) return x.add(event);
   if (isWorded) x.add(event);
   const change = bodyOf(event, "roleChanged");
-  if (change && change.role !== change.roleBefore) {
+  if (change && takesRole(change)) {
     if (change.role === Role.LEADER) return explainLeader(x, event);
     if (change.roleBefore === Role.LEADER) return explainStepDown(x, event);
     if (change.role !== Role.FOLLOWER) return explainCampaign(x, event);

@@ -153,9 +153,23 @@ export function roleChange(event: HistoryEvent | undefined, regionId: number, st
   return change && event!.regionId === regionId && (storeId === 0 || event!.storeId === storeId) ? change : undefined;
 }
 
+/** A store takes another role. A candidate that times out does so, too: it becomes the candidate of the next term. */
+export function takesRole({ role, roleBefore, term, termBefore }: RoleChanged): boolean {
+  return role !== roleBefore || (role === Role.CANDIDATE && term !== termBefore);
+}
+
 export function becomes(event: HistoryEvent, role: Role, regionId: number, storeId = 0): boolean {
   const change = roleChange(event, regionId, storeId);
-  return change !== undefined && change.role === role && change.roleBefore !== role;
+  return change !== undefined && change.role === role && takesRole(change);
+}
+
+/** The event starts the election that a vote or pre-vote request belongs to. Its sender may have started others since. */
+export function startsElectionOf(event: HistoryEvent, { type, regionId, from, term }: Message): boolean {
+  if (type === MessageType.VOTE) {
+    return becomes(event, Role.CANDIDATE, regionId, from) && Number(roleChange(event, regionId)!.term) === term;
+  }
+  // A pre-candidate asks for the term after its own.
+  return becomes(event, Role.PRE_CANDIDATE, regionId, from) && Number(roleChange(event, regionId)!.term) < term;
 }
 
 export function stepsDown(event: HistoryEvent, regionId: number, storeId = 0): boolean {

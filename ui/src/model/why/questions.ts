@@ -14,7 +14,7 @@ import { settingSince, stops } from "./contact";
 import { explainNoLeader } from "./elections";
 import { explainEvent } from "./explainEvent";
 import { explainWaiting, operationEvent } from "./operations";
-import { becomes, bodyOf, isRefusal, stepsDown, type Past } from "./past";
+import { becomes, bodyOf, isRefusal, stepsDown, takesRole, type Past } from "./past";
 import { explainQuiet, quietSince } from "./quiet";
 
 /** The most likely question comes first. */
@@ -102,7 +102,7 @@ function questionAbout(event: HistoryEvent): string {
   const { message } = event;
   const sent = message && { sender: storeName(message.from), receiver: storeName(message.to), messageType: messageKindLabel(message) };
   const change = bodyOf(event, "roleChanged");
-  if (change && change.role !== change.roleBefore) {
+  if (change && takesRole(change)) {
     if (change.role === Role.LEADER) return t("Why did {store} become leader?", { store });
     if (change.roleBefore === Role.LEADER) return t("Why did {store} step down?", { store });
     if (change.role !== Role.FOLLOWER) return t("Why did {store} start an election?", { store });

@@ -6,7 +6,7 @@ import { storeName } from "../describe";
 import type { HistoryEvent } from "../history/historyEvent";
 import { findEntry } from "../regions";
 import type { Explanation } from "./answer";
-import { becomes, delivered, roleChange } from "./past";
+import { becomes, delivered, roleChange, startsElectionOf } from "./past";
 import { withDetail, withFullStop } from "../format";
 
 /** event: a store sends a refusal. Raft has three reasons: the candidate's term, an earlier vote, and the candidate's log. */
@@ -25,7 +25,7 @@ export function explainRefusal(x: Explanation, event: HistoryEvent): void {
   x.add(event, describeRefusal(storeName(from), storeName(to), isPreVote, reason), request ? [request.message!] : []);
   if (!request) return x.because(undefined);
   if (reason?.decidedBy) x.because(past.findLast(request.seq, reason.decidedBy));
-  x.because(past.findLast(request.seq, (e) => becomes(e, isPreVote ? Role.PRE_CANDIDATE : Role.CANDIDATE, regionId, to)));
+  x.because(past.findLast(request.seq, (e) => startsElectionOf(e, request.message!)));
 }
 
 function describeRefusal(store: string, candidate: string, isPreVote: boolean, reason: Reason | null | undefined): string {

@@ -1,0 +1,72 @@
+import { beforeAll, beforeEach, expect, test } from "vitest";
+import type { HistoryEvent } from "../../src/model/history/historyEvent";
+import type { Selection } from "../../src/model/selection";
+import type { Answer } from "../../src/model/why/answer";
+import { eventsOf, Past } from "../../src/model/why/past";
+import { questionsAbout } from "../../src/model/why/questions";
+import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { TypedRun } from "./typedRun";
+
+let run: TypedRun;
+beforeAll(async () => {
+  run = await TypedRun.start();
+});
+beforeEach(() => run.elect(({ raft }) => Object.assign(raft!, { preVote: false, checkQuorum: false, leaseReads: false })));
+
+const events = (): readonly HistoryEvent[] => run.core.state.history.events;
+const sentencesOf = ({ steps }: Answer): string[] => steps.map(({ sentence }) => sentence);
+
+function ask(about: Selection): Answer {
+  return questionsAbout(new Past(eventsOf(run.core.state.history)), about, 1)[0].answer();
+}
+
+/** S2 asks for votes in term 2, and in term 3 before any answer has arrived. */
+async function timeOutTwice(betweenMicros: number): Promise<void> {
+  await run.type("timeout S2");
+  if (betweenMicros > 0) await run.pass(betweenMicros);
+  await run.type("timeout S2");
+  await run.pass(300_000);
+}
+
+test.each([0, 1000, 12_000])("after two timeouts %i µs apart, the leader's election is the second one", async (micros) => {
+  await timeOutTwice(micros);
+  const answer = ask({ kind: "store", id: 2 });
+  expect(sentencesOf(answer)).toEqual([
+    "S2's election timer is fired manually, and it asks for votes in term 3.",
+    expect.stringMatching(/becomes leader of term 3\.$/),
+  ]);
+  const cited = answer.steps.flatMap(({ messageIds }) => messageIds);
+  const terms = events().flatMap(({ message }) => (message && cited.includes(message.id) ? message.term : []));
+  expect(new Set(terms)).toEqual(new Set([3]));
+});
+
+test.each([
+  ["granted", 0, []],
+  ["granted", 1000, []],
+  ["granted", 12_000, []],
+  ["refused", 0, ["cut S1 S2", "put city Kyoto"]],
+  ["refused", 12_000, ["cut S1 S2", "put city Kyoto"]],
+])("each vote request, and each vote that is %s, follows from the timeout of its term (%i µs apart)", async (_, micros, lines) => {
+  for (const line of lines) await run.type(line);
+  await run.pass(100_000);
+  await timeOutTwice(micros);
+  const types = [MessageType.VOTE, MessageType.VOTE_RESPONSE];
+  const sent = events().filter(({ kind, message }) => kind === "messageSent" && types.includes(message!.type) && message!.term > 1);
+  expect(new Set(sent.map(({ message }) => message!.term))).toEqual(new Set([2, 3]));
+  for (const { seq, message, description } of sent) {
+    const timeouts = sentencesOf(ask({ kind: "event", seq })).filter((sentence) => sentence.includes("fired manually"));
+    expect(timeouts, description).toEqual([`S2's election timer is fired manually, and it asks for votes in term ${message!.term}.`]);
+  }
+});
+
+test("a candidate is asked about its newest election, which follows the one that has failed", async () => {
+  await run.type("partition S2");
+  await run.type("timeout S2");
+  while (run.cluster.stores[1].peers[0].term < 3) await run.pass(100_000);
+  const answer = ask({ kind: "store", id: 2 });
+  expect(answer.question).toBe("Why did S2 start an election?");
+  expect(sentencesOf(answer).slice(-2)).toEqual([
+    "S2 asks for votes in term 2, but does not get a majority in time.",
+    "S2 knows no leader. Its election timer fires, and it asks for votes in term 3.",
+  ]);
+});
