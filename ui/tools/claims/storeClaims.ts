@@ -20,7 +20,8 @@ const equal = (shown: readonly string[], actual: readonly unknown[]) => wrong(sh
 
 function votes(c: StoreContext, shown: readonly string[], role: Role): string | null {
   const halves = majorities(c.peer!.region, c.peer!.votes);
-  return firstWrong(wrong(c.peer!.role === role, "it has another role"), equal(shown, halves.flatMap((m) => [Math.min(m.got.length, m.needed), m.needed])));
+  const counts = [...halves.flatMap((m) => [m.got.length, m.stores.length]), ...halves.map((m) => m.needed)];
+  return firstWrong(wrong(c.peer!.role === role, "it has another role"), equal(shown, counts));
 }
 
 export function checksQuorum(peer: Peer, config: Config | null): string | null {
@@ -59,10 +60,10 @@ export const storeForms: readonly Form<StoreContext>[] = [
   { form: "a learner, which has no vote", check: (_, c) => wrong(isLearner(c.peer!), "it votes") },
   { form: "election timer at {n} of {n} ticks", check: (args, c) => firstWrong(equal(args, [c.peer!.timer.elapsedTicks, c.peer!.timer.timeoutTicks]), wrong(c.peer!.role !== Role.LEADER, "it leads")) },
   { form: "quorum check at {n} of {n} ticks", check: (args, c) => firstWrong(equal(args, [c.peer!.timer.elapsedTicks, c.truth.now.config?.raft?.electionTicksMin]), checksQuorum(c.peer!, c.truth.now.config)) },
-  { form: "{n} of {n} votes", check: (args, c) => votes(c, args, Role.CANDIDATE) },
-  { form: "{n} of {n} pre-votes", check: (args, c) => votes(c, args, Role.PRE_CANDIDATE) },
-  { form: "{n} of {n} old, {n} of {n} new votes", check: (args, c) => votes(c, args, Role.CANDIDATE) },
-  { form: "{n} of {n} old, {n} of {n} new pre-votes", check: (args, c) => votes(c, args, Role.PRE_CANDIDATE) },
+  { form: "{n} of {n} votes, needs {n}", check: (args, c) => votes(c, args, Role.CANDIDATE) },
+  { form: "{n} of {n} pre-votes, needs {n}", check: (args, c) => votes(c, args, Role.PRE_CANDIDATE) },
+  { form: "{n} of {n} old and {n} of {n} new votes, needs {n} and {n}", check: (args, c) => votes(c, args, Role.CANDIDATE) },
+  { form: "{n} of {n} old and {n} of {n} new pre-votes, needs {n} and {n}", check: (args, c) => votes(c, args, Role.PRE_CANDIDATE) },
   // A keyframe does not name the store of a peer that was removed since; the page may still know it.
   { form: "voted for {store} in term {n}", check: (args, c) => equal(args, [c.peer!.vote > 0 ? `S${c.peer!.vote}` : args[0], c.peer!.term]) },
   { form: "asks whether it could win an election, and starts one only then", check: (_, c) => wrong(c.peer!.role === Role.PRE_CANDIDATE && c.truth.now.config?.raft?.preVote === true, "it does not") },

@@ -44,8 +44,8 @@
   );
 
   /** Between close figures there is room for one short line. The last one is about what goes on at present. */
-  function shorten(lines: readonly string[], { snapshotFraction, roleTextShort }: StoreAppearance): string {
-    return snapshotFraction === null ? fitText(lines.at(-1) ?? "", 20) : roleTextShort;
+  function shorten(lines: readonly string[], { snapshotFraction, roleTextShort, votesShort }: StoreAppearance): string {
+    return snapshotFraction === null ? fitText(votesShort || (lines.at(-1) ?? ""), 20) : roleTextShort;
   }
 </script>
 

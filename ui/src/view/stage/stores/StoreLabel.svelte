@@ -20,6 +20,8 @@
   // The crown and the vote marks share a place at the top of the circle.
   const crownY = $derived(mode === "full" ? -Math.max(r * 0.53, 25.5) : -r * 0.52);
   const crownSize = $derived(mode === "full" ? r * 0.17 : Math.max(5, r * 0.19));
+  /** There is a mark for each voter, and all must fit into the circle. */
+  const pipSpacing = $derived(Math.min(11, (r * 1.3) / appearance.voters));
   /** Words cannot become smaller, so they begin higher in a smaller circle. */
   const lift = $derived(mode === "full" ? Math.max(0, 50 - r) * 0.4 : 0);
   const idY = $derived(mode === "full" ? r * 0.02 - lift : mode === "medium" ? 3 : idSize * 0.36);
@@ -40,8 +42,8 @@
     />
   {/if}
   {#if appearance.isCandidate && mode !== "small"}
-    {#each { length: appearance.quorum } as _, i (i)}
-      <circle class="pip" class:got={i < appearance.votes} cx={(i - (appearance.quorum - 1) / 2) * 11} cy={crownY} r="3.6" />
+    {#each { length: appearance.voters } as _, i (i)}
+      <circle class="pip" class:got={i < appearance.votes} cx={(i - (appearance.voters - 1) / 2) * pipSpacing} cy={crownY} r={pipSpacing / 3} />
     {/each}
   {/if}
 

@@ -7,7 +7,7 @@ import { joinFacts } from "../../../model/format";
 import { majorities, displayRole, type DisplayRole, type Majority } from "../../../model/members";
 import type { Peer, SnapshotTransfer, Store, Timer } from "../../../model/state";
 import { termName } from "../../widgets/termName";
-import { describeTransfer, describeVotes, formatClock } from "../tooltip/tooltipText";
+import { describeTransfer, describeVoteCount, describeVotes, formatClock } from "../tooltip/tooltipText";
 
 export interface StoreAppearance {
   readonly role: DisplayRole;
@@ -20,9 +20,11 @@ export interface StoreAppearance {
   readonly term: number | null;
   /** It is a candidate or pre-candidate. */
   readonly isCandidate: boolean;
-  /** The votes that it needs and has; 0 in a joint configuration. */
-  readonly quorum: number;
+  /** The number of all voters, and of the votes that it has; 0 in a joint configuration. */
+  readonly voters: number;
   readonly votes: number;
+  /** A candidate's votes without how many it needs, for where room is short; otherwise, and in a joint configuration, empty. */
+  readonly votesShort: string;
   /** The store that it has chosen, for as long as that matters; otherwise 0. */
   readonly votedFor: number;
   /** The lines above the circle: votes, transfer and snapshot. */
@@ -53,8 +55,9 @@ export function storeAppearance(
     lines: describeMissingRole(role, regionId)?.split("\n") ?? null,
     term: peer && !peer.uninitialized && hasKnownTerm(store, peer) ? peer.term : null,
     isCandidate,
-    quorum: only?.needed ?? 0,
+    voters: only?.stores.length ?? 0,
     votes: only?.got.length ?? 0,
+    votesShort: isCandidate && only ? describeVoteCount(only, role === "pre-candidate") : "",
     votedFor,
     above: [
       ...(votedFor > 0 ? [t("voted {store}", { store: shortStoreName(votedFor) })] : []),
@@ -75,8 +78,9 @@ export function linesAbove(store: Store, appearance: StoreAppearance, nowMicros:
 
 /** A small figure has only one line. Votes take the place of its role, and a wrong clock that of its term. */
 export function smallCaption(store: Store, appearance: StoreAppearance): readonly [caption: string, detail: string] {
-  const { role, roleTextShort, term, quorum, snapshotFraction } = appearance;
-  const caption = (appearance.votedFor > 0 || (appearance.isCandidate && quorum > 0)) && !store.paused ? appearance.above[0] : roleTextShort;
+  const { role, roleTextShort, term, votesShort, snapshotFraction } = appearance;
+  const votes = appearance.votedFor > 0 ? appearance.above[0] : votesShort;
+  const caption = votes && !store.paused ? votes : roleTextShort;
   if (snapshotFraction !== null || (role === "pre-candidate" && caption !== roleTextShort)) return [caption, ""];
   if (store.clock.ratePpm !== 1_000_000) return [caption, formatClockRate(store.clock.ratePpm)];
   return [caption, term === null ? "" : `t${term}`];
@@ -89,10 +93,10 @@ function describeMissingRole(role: DisplayRole, region: number): string | undefi
   return role === "waiting" ? t("waits for\na snapshot") : undefined;
 }
 
-function describeHalf({ got, needed, half }: Majority): string {
-  const values = { votes: Math.min(got.length, needed), needed };
+function describeHalf({ got, stores, half }: Majority): string {
+  const values = { votes: got.length, total: stores.length };
   // Translators: The votes of the old or the new voters of a joint configuration.
-  return half === "old" ? t("{votes}/{needed} old", values) : t("{votes}/{needed} new", values);
+  return half === "old" ? t("{votes}/{total} old", values) : t("{votes}/{total} new", values);
 }
 
 function describeRole(store: Store, peer: Peer | undefined, role: DisplayRole, regionId: number): string {

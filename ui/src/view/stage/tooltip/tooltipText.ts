@@ -65,15 +65,29 @@ function describeLog({ firstIndex: first, lastIndex: last, commit, applied }: Pe
     : t("log to {last}, committed {commit}, applied {applied}", { last, commit, applied });
 }
 
-/** "2 of 3 votes", or in a joint configuration "2 of 2 old, 1 of 2 new votes". */
-export function describeVotes(halves: readonly Majority[], pre: boolean): string {
-  const [first, second] = halves.map(({ got, needed }) => ({ votes: Math.min(got.length, needed), needed }));
-  if (!second) {
-    const { votes, needed } = first;
-    return pre ? tn(needed, "{votes} of {count} pre-vote", "{votes} of {count} pre-votes", { votes }) : tn(needed, "{votes} of {count} vote", "{votes} of {count} votes", { votes });
-  }
-  const values = { oldVotes: first.votes, oldNeeded: first.needed, newVotes: second.votes, newNeeded: second.needed };
-  return pre ? t("{oldVotes} of {oldNeeded} old, {newVotes} of {newNeeded} new pre-votes", values) : t("{oldVotes} of {oldNeeded} old, {newVotes} of {newNeeded} new votes", values);
+/** "2 of 5 votes". Here and wherever else the page counts votes, "of" is followed by the number of all voters. */
+export function describeVoteCount({ got, stores }: Majority, pre: boolean): string {
+  const votes = got.length;
+  return pre
+    ? tn(stores.length, "{votes} of {count} pre-vote", "{votes} of {count} pre-votes", { votes })
+    : tn(stores.length, "{votes} of {count} vote", "{votes} of {count} votes", { votes });
+}
+
+/** "2 of 5 votes, needs 3", or in a joint configuration "2 of 3 old and 1 of 5 new votes, needs 2 and 3". */
+export function describeVotes([first, second]: readonly Majority[], pre: boolean): string {
+  // Translators: {tally} is "2 of 5 votes", where 5 is the number of all voters.
+  if (!second) return t("{tally}, needs {needed}", { tally: describeVoteCount(first, pre), needed: first.needed });
+  const values = {
+    oldVotes: first.got.length,
+    oldTotal: first.stores.length,
+    oldNeeded: first.needed,
+    newVotes: second.got.length,
+    newTotal: second.stores.length,
+    newNeeded: second.needed,
+  };
+  return pre
+    ? t("{oldVotes} of {oldTotal} old and {newVotes} of {newTotal} new pre-votes, needs {oldNeeded} and {newNeeded}", values)
+    : t("{oldVotes} of {oldTotal} old and {newVotes} of {newTotal} new votes, needs {oldNeeded} and {newNeeded}", values);
 }
 
 /** "2×, +1.2 s" for a clock that is wrong. */
