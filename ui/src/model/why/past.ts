@@ -168,8 +168,9 @@ export function startsElectionOf(event: HistoryEvent, { type, regionId, from, te
   if (type === MessageType.VOTE) {
     return becomes(event, Role.CANDIDATE, regionId, from) && Number(roleChange(event, regionId)!.term) === term;
   }
-  // A pre-candidate asks for the term after its own.
-  return becomes(event, Role.PRE_CANDIDATE, regionId, from) && Number(roleChange(event, regionId)!.term) < term;
+  if (!becomes(event, Role.PRE_CANDIDATE, regionId, from)) return false;
+  // A pre-candidate asks for the term after its own, but other programs differ in that.
+  return event.context.store?.inferred !== undefined || Number(roleChange(event, regionId)!.term) < term;
 }
 
 export function stepsDown(event: HistoryEvent, regionId: number, storeId = 0): boolean {
