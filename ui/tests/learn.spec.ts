@@ -218,3 +218,20 @@ test("a teacher's lesson that fails with today's store plays with that of 0.2", 
   await expect(page.getByRole("region", { name: "Lesson" })).toContainText(/without a mistake.*uses the store of version 0\.2/s);
   await expect(playground.button("earlier version")).toBeVisible();
 });
+
+test("of the scene of a teacher's lesson, only the end is shown", async ({ page }) => {
+  await page.goto("./#learn");
+  await page.getByRole("list", { name: "Lessons" }).waitFor();
+  const shown = await page.evaluateHandle(() => {
+    const labels = new Set<string>();
+    new MutationObserver(() => {
+      const label = document.querySelector('[aria-label^="S2 on the stage"]')?.getAttribute("aria-label");
+      if (label) labels.add(label);
+    }).observe(document.body, { subtree: true, childList: true, attributes: true });
+    return labels;
+  });
+  const scene = ["```scene", "seed 1", "stores 3", "5 s", "crash S2", "5 s", "```"].join("\n");
+  await drop(page, [{ name: "down.md", text: `# Down\n\nA store is down.\n\n${scene}\n\nS2 is down.\n` }]);
+  await expect(page.getByLabel("S2 on the stage, down")).toBeVisible();
+  expect(await shown.evaluate((labels) => [...labels])).toEqual(["S2 on the stage, down, term 1"]);
+});

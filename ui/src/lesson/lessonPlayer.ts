@@ -22,6 +22,8 @@ import { namesOf, taskRefusal } from "./taskRules";
 export interface LessonCluster extends PlayedCluster {
   /** Shows another run beside this one, at the same time. own: the configuration of this run. without: the commands that it lacks. */
   compare?(other: Run, own: Config, without: readonly string[]): Promise<unknown>;
+  /** Stops or continues to show what happens. What the reader must not see takes many frames, and long on a busy machine. */
+  holdPicture?(isHeld: boolean): void;
 }
 
 /** Where a step has ended. The sequence number alone does not say how much time has passed since the event. */
@@ -180,6 +182,7 @@ export class LessonPlayer {
     this.#changed();
     await this.#runScript(script, turn, this.#instantly);
     if (turn !== this.#turn) return;
+    this.#cluster.holdPicture?.(false);
     this.running = false;
     this.#changed();
   }
@@ -255,10 +258,12 @@ export class LessonPlayer {
     const { scene, script, task } = this.step;
     this.running = script.length > 0 || scene !== null;
     this.#changed();
+    if (scene || unseen) this.#cluster.holdPicture?.(true);
     if (scene) await this.#startScene(scene, turn);
     else if (script.length > 0) await this.#restore(this.#ends[index - 1]);
     await this.#runScript(script, turn, unseen);
     if (turn !== this.#turn) return;
+    if (!unseen) this.#cluster.holdPicture?.(false);
     this.actions = 0;
     const { status } = this.#cluster.state;
     const run = await this.#cluster.send({ case: "exportRun", value: {} });
@@ -276,6 +281,7 @@ export class LessonPlayer {
     // The picture goes back at once, but the core may take long to follow.
     this.#changed();
     this.arrived = this.#restore(this.#ends[index]).then(async () => {
+      if (turn === this.#turn) this.#cluster.holdPicture?.(false);
       if (turn === this.#turn && this.step.task && this.#ends[index]) await this.#beginTask(this.step.task);
     });
     await this.arrived;
@@ -327,7 +333,10 @@ export class LessonPlayer {
   async #compare(): Promise<void> {
     const repeated = this.#repeated.get(this.#clusters);
     const whole = this.#ends.findLast((end) => end.cluster === repeated?.from.cluster);
-    if (repeated && whole) await this.#cluster.compare?.(whole.run, repeated.config, repeated.without);
+    if (!repeated || !whole) return;
+    // A comparison belongs to the run that is shown.
+    this.#cluster.holdPicture?.(false);
+    await this.#cluster.compare?.(whole.run, repeated.config, repeated.without);
   }
 
   async #restore(to: Position | undefined): Promise<void> {
@@ -394,6 +403,7 @@ export class LessonPlayer {
   }
 
   async #runUntil({ line }: ScriptLine, condition: string, microsMax: number, unseen: boolean): Promise<void> {
+    this.#cluster.holdPicture?.(unseen);
     // While a solution is shown, the task is watched, too.
     const check = this.taskAttempt?.verdicts ?? [];
     const turn = this.#turn;
@@ -417,8 +427,11 @@ export class LessonPlayer {
     if (this.#waiting) await this.#playInstantly();
   }
 
-  #playInstantly(): Promise<unknown> {
-    return this.#cluster.send({ case: "play", value: { pace: Pace.INSTANT } });
+  async #playInstantly(): Promise<void> {
+    const turn = this.#turn;
+    const reply = await this.#cluster.send({ case: "play", value: { pace: Pace.INSTANT } });
+    // The reader has interrupted it, and must see where it has stopped.
+    if (reply?.failure && turn === this.#turn) this.#cluster.holdPicture?.(false);
   }
 
   async #send(line: number, command: CommandInit): Promise<Reply | null> {

@@ -1,7 +1,8 @@
 /** A viewer that keeps what its source has sent, whether the page shows it or not. */
+import { create } from "@bufbuild/protobuf";
 import { applyFrame, noSessionState, type SessionState } from "../model/history/sessionState";
 import type { Cluster } from "../model/state";
-import type { Frame } from "../pb/sessionpb/v1/session_pb";
+import { FrameSchema, type Frame } from "../pb/sessionpb/v1/session_pb";
 import type { Condition, Viewer } from "./source";
 
 export interface Change {
@@ -16,6 +17,21 @@ export class StateViewer implements Viewer {
   state = noSessionState;
   lastCondition: Condition = { kind: "loading" };
   changed: (change: Change) => void = () => {};
+  #held: SessionState | null = null;
+
+  /** What the page may show: `state`, unless the picture is held. */
+  get shown(): SessionState {
+    return this.#held ?? this.state;
+  }
+
+  /** Keeps the picture as it is while frames go on arriving, or lets it jump to the newest state. */
+  holdPicture(isHeld: boolean): void {
+    if (isHeld === (this.#held !== null)) return;
+    const { status } = this.state;
+    // A picture that stands still does not offer to pause.
+    this.#held = isHeld ? { ...this.state, status: status && { ...status, playing: false, fastForward: false } } : null;
+    if (!isHeld) this.changed({ frame: create(FrameSchema), reset: true });
+  }
 
   frame(frame: Frame, reset: boolean, at?: Cluster): SessionState {
     this.state = applyFrame(this.state, frame, reset, at);
@@ -31,6 +47,8 @@ export class StateViewer implements Viewer {
 
   condition(condition: Condition): void {
     this.lastCondition = condition;
+    // What was to end the hold may never happen.
+    if (condition.kind === "failed") this.#held = null;
     this.changed({});
   }
 

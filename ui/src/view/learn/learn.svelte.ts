@@ -252,6 +252,7 @@ class Learn {
         },
         send: (command) => (signal.aborted ? Promise.resolve(null) : commands.request(command)),
         play: async () => void (signal.aborted || playback.play()),
+        holdPicture: (isHeld) => viewer.holdPicture(isHeld),
         compare: async (...runs) => signal.aborted || (await openComparison())?.withRun(...runs),
       },
       () => this.#onChange(player),

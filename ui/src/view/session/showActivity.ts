@@ -41,7 +41,7 @@ export function showActivity(activity: Activity): void {
 function receive({ frame, reset, replayed, switched }: Change): void {
   const { viewer, pauseConditions } = current.activity;
   const before = current.state;
-  writeState(viewer.state);
+  writeState(viewer.shown);
   writableScreen.condition = viewer.lastCondition;
   if (replayed) notices.inform(t("The simulation stopped unexpectedly. It was replayed to the same event, and nothing is lost."));
   if (switched) {
