@@ -228,7 +228,7 @@ var importRules = []importRule{
 		journal, platform,
 	}, others: []string{protobuf, grpc, prometheus, "github.com/cockroachdb/pebble/v2/vfs"}},
 	// Random situations for the claims checker in ui/tools/claims.
-	{folder: "server/claims", own: []string{"core"}, others: []string{protobuf}},
+	{folder: "server/claims", own: []string{"core"}, others: []string{protobuf, raft}},
 	{folder: "server/swarm", own: []string{"core"}, others: []string{protobuf}},
 	// Contains only tests.
 	{folder: "server/torture"},

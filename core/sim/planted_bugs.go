@@ -74,27 +74,32 @@ func (m *machine) open(cfg store.Config) (s *store.Store, err error) {
 	return store.Open(cfg)
 }
 
-// brokenStoreReason says why a store has stopped. Raft's own words are those of log.go in go.etcd.io/raft/v3.
 func brokenStoreReason(reason any) string {
 	if refusal, isRafts := reason.(store.RaftRefusal); isRafts {
-		var index, limit uint64
-		has := func(format string) bool {
-			_, err := fmt.Sscanf(string(refusal), format, &index, &limit)
-			return err == nil
-		}
-		switch {
-		case has(commitsMissingEntry):
-			return fmt.Sprintf("etcd's raft has stopped the store to protect itself: it refuses to commit entry %d, because its log ends at entry %d", index, limit)
-		case has(replacesCommittedEntry):
-			return fmt.Sprintf("etcd's raft has stopped the store to protect itself: it refuses to replace entry %d, because it has committed entry %d", index, limit)
-		}
-		return fmt.Sprintf("etcd's raft has stopped the store to protect itself, with the words: %v", reason)
+		return describeRefusal(refusal)
 	}
 	return fmt.Sprintf("a planted bug has led to a state in which the store cannot continue: %v", reason)
 }
 
+// describeRefusal says what raft would not do.
+func describeRefusal(refusal store.RaftRefusal) string {
+	var index, limit uint64
+	has := func(format string) bool {
+		_, err := fmt.Sscanf(string(refusal), format, &index, &limit)
+		return err == nil
+	}
+	switch commitsMissingEntry, replacesCommittedEntry := refusalFormats(); {
+	case has(commitsMissingEntry):
+		return fmt.Sprintf("etcd's raft has stopped the store to protect itself: it refuses to commit entry %d, because its log ends at entry %d", index, limit)
+	case has(replacesCommittedEntry):
+		return fmt.Sprintf("etcd's raft has stopped the store to protect itself: it refuses to replace entry %d, because it has committed entry %d", index, limit)
+	}
+	return fmt.Sprintf("etcd's raft has stopped the store to protect itself, with the words: %v", refusal)
+}
+
+// refusalFormats returns the words of log.go in go.etcd.io/raft/v3.
+//
 //raftplay:untranslated
-const (
-	commitsMissingEntry    = "tocommit(%d) is out of range [lastIndex(%d)]"
-	replacesCommittedEntry = "entry %d conflict with committed entry [committed(%d)]"
-)
+func refusalFormats() (commitsMissingEntry, replacesCommittedEntry string) {
+	return "tocommit(%d) is out of range [lastIndex(%d)]", "entry %d conflict with committed entry [committed(%d)]"
+}

@@ -25,6 +25,8 @@ const (
 	electionTicksMax = 500
 	// Of givenLogsEvery runs, one starts with given logs.
 	givenLogsEvery = 10
+	// Of asInThePaperEvery runs, one has the paper's settings.
+	asInThePaperEvery = 5
 )
 
 // play plays a run up to a random position, where a viewer joins, and then calls emit at several instants. Before each of them,
@@ -37,6 +39,9 @@ func play(seed uint64, emit func(*situation)) {
 	}()
 	draw := random.New(seed, "claims")
 	p := &position{run: generate.SwarmRun(seed, true)}
+	if seed%8 == 5 {
+		p.run = generate.ElectionRun(seed, true)
+	}
 	if seed%4 == 0 {
 		p.run = generate.BalanceRun(seed, true)
 	}
@@ -56,14 +61,22 @@ func play(seed uint64, emit func(*situation)) {
 		giveLogs(seed, p.run.Config)
 		fromStart = true // They are soon repaired.
 	}
-	var observers []sim.Observer
+	if seed%asInThePaperEvery == 2 {
+		sim.FollowThePaper(p.run.Config.Raft)
+	}
+	decisions := &raftLines{}
+	observers := []sim.Observer{decisions}
 	if fromStart {
 		joinMicros, observers = 0, append(observers, viewer)
 	}
 	w := p.start(observers...)
+	if !fromStart {
+		w.Observe()
+	}
 	for w.Now() < joinMicros {
 		p.move()
 	}
+	decisions.world = w
 	frame := &sessionpb.Frame{}
 	if !fromStart {
 		w.Observe(viewer)
@@ -86,7 +99,7 @@ func play(seed uint64, emit func(*situation)) {
 		}
 		frame.Events = viewer.events
 		s := &situation{
-			Seed: seed, Instant: instant, Frame: encode(frame), Applied: applied,
+			Seed: seed, Instant: instant, Frame: encode(frame), Applied: applied, RaftLines: decisions.take(),
 			Now: encode(w.Keyframe()), Durable: encode(&sessionpb.Keyframe{Stores: w.DurableStates()}),
 		}
 		viewer.events, frame = nil, &sessionpb.Frame{}

@@ -25,6 +25,7 @@ import { isInteresting } from "../../src/model/history/interestingEvents";
 import { votersAll } from "../../src/model/members";
 import { eventsOfHistory, MomentReader } from "../../src/model/moments/moments";
 import { findEntry, findPeer, listRegions } from "../../src/model/regions";
+import { RuleReader } from "../../src/model/rules/ruleReader";
 import type { Selection } from "../../src/model/selection";
 import { noCluster, type Cluster, type Peer } from "../../src/model/state";
 import type { Question, Step } from "../../src/model/why/answer";
@@ -45,19 +46,21 @@ import { compareMap } from "./mapClaims";
 import { contentForms, fateForms } from "./messageClaims";
 import { lossForms, voterForms } from "./quorumClaims";
 import { confirmationOf, readForms, type Confirmation } from "./readClaims";
-import type { Situation } from "./situation";
+import { markedDecisions, ruleForms } from "./ruleClaims";
+import type { RaftLine, Situation } from "./situation";
 import { checkStaleness, compareValues } from "./stageClaims";
 import { compareState, type Note } from "./stateClaims";
 import { compareTables, tableForms } from "./tableClaims";
 import { whyForms, type Moment } from "./whyClaims";
 import { crashForms, logForms, redundancyForms, regionForms, storeForms, titleForms } from "./storeClaims";
 
-const allForms = { balance: balanceForms, captions: captionForms, events: eventForms, reads: readForms, entries: commitForms, messages: [...contentForms, ...fateForms], stores: [...titleForms, ...storeForms, ...crashForms, ...logForms], table: tableForms, regions: [...redundancyForms, ...regionForms], answers: whyForms, quorums: [...voterForms, ...lossForms] };
+const allForms = { balance: balanceForms, captions: captionForms, events: eventForms, reads: readForms, entries: commitForms, messages: [...contentForms, ...fateForms], stores: [...titleForms, ...storeForms, ...crashForms, ...logForms], table: tableForms, regions: [...redundancyForms, ...regionForms], answers: whyForms, rules: ruleForms, quorums: [...voterForms, ...lossForms] };
 
 /** Entries around these are explained on every store. */
 const entriesExplained = 2;
 const eventsPerQuestion = 60;
 const eventsWithEveryEntry = 400;
+const eventsWithRules = 2_000;
 
 export class Checker {
   readonly #findings = new Findings((detail) => {
@@ -72,6 +75,7 @@ export class Checker {
   /** Everything that the viewer remembers, and the same with the state before each event. */
   #history: History = startHistory(noCluster);
   #log: Moment[] = [];
+  #raftLines: RaftLine[] = [];
   #causality = new Causality();
   readonly #examples = new Map<string, string>();
   readonly #predict: Predict;
@@ -98,6 +102,8 @@ export class Checker {
     this.#checkQuorums();
     compareVotes(this.#cluster, truth, this.#noteOn("votes"));
     if (frame.events.length > 0) this.#checkCaptions(Number(frame.events[0].seq));
+    this.#raftLines.push(...situation.raftLines);
+    if (frame.events.length > 0) this.#checkRules(Number(frame.events[0].seq));
     const replicas = redundancy(this.#cluster, listRegions(this.#cluster));
     if (replicas) this.#checkSentences("regions", "the regions", [replicas.label], redundancyForms, truth);
     for (const view of listRegions(this.#cluster)) this.#checkSentences("regions", `region ${view.id}`, [describeRegion(view.region, view.leader?.storeId ?? 0)], regionForms, truth);
@@ -110,6 +116,7 @@ export class Checker {
     this.#joinedMicros = cluster.timeMicros;
     this.#history = startHistory(cluster);
     this.#log = [];
+    this.#raftLines = [];
     this.#causality = new Causality();
   }
 
@@ -200,6 +207,29 @@ export class Checker {
         const own = sentences.flatMap((said) => (context.isListed(said) ? [] : said.split(/(?<!” ends with: .*)(?<=\.) (?=[A-Z])/)));
         this.#checkSentences("captions", `event ${seq} in region ${regionId}`, own, captionForms, context);
       }
+    }
+  }
+
+  /** Of the marks in the first region, from an event on. */
+  #checkRules(from: number): void {
+    const events = eventsOfHistory(this.#history);
+    const regionId = 1;
+    const first = Math.max(from, events.lastSeq - eventsWithRules);
+    const { turns } = new RuleReader(events, first, { regionId, isSimulated: true }).readThrough(events, events.lastSeq);
+    const stepOf = (seq: number): number => this.#log[seq - this.#log[0].event.seq].event.step;
+    const lines = this.#raftLines.filter(({ region }) => region === regionId);
+    const linesOf = new Map(this.#cluster.stores.map(({ id }) => [id, lines.filter(({ store }) => store === id)]));
+    const marked = new Set<string>();
+    for (const { storeId, applications } of turns) {
+      for (const application of applications.filter(({ seq }) => seq >= first)) {
+        marked.add(`${stepOf(application.seq)} ${storeId} ${application.rule}`);
+        const context = { application, storeId, regionId, log: this.#log, end: this.#cluster, lines: linesOf.get(storeId) ?? [] };
+        this.#checkSentences("rules", `event ${application.seq} on S${storeId}`, [application.sentence], ruleForms, context);
+      }
+    }
+    for (const { step, store, text } of lines.filter((line) => line.step > stepOf(first))) {
+      const rule = markedDecisions.find(([pattern]) => pattern.test(text))?.[1];
+      if (rule) this.#note(`rules: each decision about ${rule} is marked`, marked.has(`${step} ${store} ${rule}`), () => `S${store} has logged "${text}" in step ${step}`);
     }
   }
 

@@ -16,6 +16,7 @@ interface Line {
   readonly instant: number;
   readonly frame: string;
   readonly applied: readonly { seq: number; entry: string }[] | null;
+  readonly raftLines: readonly RaftLine[] | null;
   readonly now: string;
   readonly durable: string;
   readonly later: string;
@@ -25,12 +26,21 @@ interface Line {
   readonly inside: { store: number; frame: string; insides: readonly string[] | null } | null;
 }
 
+/** A line that raft has logged in a step of the simulation. */
+export interface RaftLine {
+  readonly step: number;
+  readonly store: number;
+  readonly region: number;
+  readonly text: string;
+}
+
 export interface Situation {
   readonly seed: number;
   readonly instant: number;
   readonly frame: Frame;
   /** The entries that were applied, by the number of the event. */
   readonly applied: ReadonlyMap<number, LogEntry>;
+  readonly raftLines: readonly RaftLine[];
   readonly truth: Truth;
   /** Some stores, and what the others make of it if these are lost. Only at the last instant of a run. */
   readonly loss: { readonly lost: readonly number[]; readonly after: Cluster } | null;
@@ -55,6 +65,7 @@ export function parseSituation(text: string): Situation {
     instant: line.instant,
     frame: parseFrame(bytes(line.frame)),
     applied: new Map((line.applied ?? []).map((a) => [a.seq, fromBinary(LogEntrySchema, bytes(a.entry))])),
+    raftLines: line.raftLines ?? [],
     truth: new Truth(keyframe(line.now), keyframe(line.durable), keyframe(line.later), fromBinary(FrameSchema, bytes(line.future)).events),
     loss: line.lost && line.afterLoss ? { lost: line.lost, after: clusterFromKeyframe(keyframe(line.afterLoss)) } : null,
     inside: line.inside && {
