@@ -2,8 +2,9 @@
  *  table with the medians of several rounds. Flags select parts: --logs for the page with the table of logs open, --slow for
  *  playback on a slow processor, --jumps for going to any instant of a long run, --first for a first visit on a slow network,
  *  --long for a long session, --present for Present, --map for the map of a live cluster, --given for given logs,
- *  --page for the rest.
- *  If RAFTPLAY_BEFORE names the program of another commit, --turns compares playback and the first click with it. */
+ *  --rules for the panel of rules, --page for the rest.
+ *  If RAFTPLAY_BEFORE names the program of another commit, --turns compares playback and the first click with it, and --rules playback
+ *  and simulation. */
 import { chromium } from "@playwright/test";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -13,6 +14,7 @@ import { measureGivenLogs } from "./givenLogs.mjs";
 import { measureLongSession } from "./longSession.mjs";
 import { measureMap } from "./manyRegions.mjs";
 import { reducerSpeeds } from "./reducer.mjs";
+import { measureRules } from "./rules.mjs";
 import { coldStart, pauseFrames, playback, presentation } from "./page.mjs";
 import { median, medians, printRow } from "./table.mjs";
 import { followSpeeds, openChart, panAndZoom, playLongRun, scrub, stepBack } from "./timeTravel.mjs";
@@ -132,6 +134,16 @@ async function compareInTurns(browser, program) {
   }
 }
 
+async function measureRulesInTurns(browser, url, program) {
+  const otherPort = port + 2;
+  const other = program && (await startServer(program, otherPort));
+  try {
+    await measureRules(browser, url, other ? { program, url: `http://127.0.0.1:${otherPort}/` } : null, 5);
+  } finally {
+    if (other) other.kill("SIGTERM");
+  }
+}
+
 async function measureOnce(browser, serverPort) {
   const { workMillisPerSecond } = await playback(browser, `http://127.0.0.1:${serverPort}/`);
   const { clickMillis } = await firstVisit(browser, serverPort, firstMinute);
@@ -153,6 +165,7 @@ try {
   if (wants("logs")) await measureLogs(browser, url);
   if (wants("present")) await measurePresent(browser, url);
   if (wants("given")) await measureGivenLogs(browser, url, rounds);
+  if (wants("rules")) await measureRulesInTurns(browser, url, process.env.RAFTPLAY_BEFORE);
   if (wants("map")) await measureMap(browser, port + 1);
   if (wants("long")) await measureLongSession(browser, url);
 } finally {

@@ -33,8 +33,10 @@ export function parseTimers(electionText: string, heartbeatText: string): Timers
   if (!isValid(election)) return t("Enter the election timeout as a whole number of milliseconds, such as 150.");
   if (!isValid(heartbeat)) return t("Enter the time between heartbeats as a whole number of milliseconds, such as 50.");
   if (heartbeat >= election) return t("The election timeout must be longer than the time between heartbeats.");
-  if (election > electionTicksMax * tickMillis[0]) return t("The election timeout can be at most {seconds} s.", { seconds: (electionTicksMax * tickMillis[0]) / 1000 });
-  const tick = tickMillis.find((millis) => election % millis === 0 && heartbeat % millis === 0 && election / millis >= electionTicksWanted) ?? 1;
+  if (election > electionTicksMax * tickMillis[0])
+    return t("The election timeout can be at most {seconds} s.", { seconds: (electionTicksMax * tickMillis[0]) / 1000 });
+  const tick =
+    tickMillis.find((millis) => election % millis === 0 && heartbeat % millis === 0 && election / millis >= electionTicksWanted) ?? 1;
   if (election / tick > electionTicksMax) return t("With so long a timeout, round both times to 100 ms.");
   return { baseTickMicros: BigInt(tick * 1000), electionTicksMin: election / tick, heartbeatTicks: heartbeat / tick };
 }

@@ -28,7 +28,8 @@ const momentOf = (c: RuleContext): Moment => momentAt(c, c.application.seq);
 const before = (c: RuleContext): Peer => findPeerOn(momentOf(c).before, c.storeId, c.regionId)!;
 const after = (c: RuleContext): Peer => findPeerOn(momentAt(c, c.application.seq + 1)?.before ?? c.end, c.storeId, c.regionId)!;
 const messageOf = (c: RuleContext): Message => momentOf(c).event.message!;
-const equal = (shown: readonly string[], actual: readonly unknown[]): string | null => wrong(shown.join() === actual.join(), `it is ${actual.join(", ")}`);
+const equal = (shown: readonly string[], actual: readonly unknown[]): string | null =>
+  wrong(shown.join() === actual.join(), `it is ${actual.join(", ")}`);
 
 function eventsOfStep(c: RuleContext): Moment[] {
   const { step } = momentOf(c).event;
@@ -55,14 +56,19 @@ function logged(c: RuleContext, text: string, when: "now" | "earlier" = "now"): 
   const lines = c.lines.filter((line) => (when === "now" ? line.step === step : line.step <= step));
   return wrong(
     lines.some((line) => pattern.test(line.text)),
-    `raft has logged: ${lines.slice(-4).map((line) => line.text).join(" | ")}`,
+    `raft has logged: ${lines
+      .slice(-4)
+      .map((line) => line.text)
+      .join(" | ")}`,
   );
 }
 
 function sent(c: RuleContext, stores: string, fits: (message: Message) => boolean): string | null {
   const { firstSeq, seq } = c.application;
   const offset = c.log[0].event.seq;
-  const messages = c.log.slice(firstSeq - offset, seq + 1 - offset).flatMap(({ event }) => (event.kind === "messageSent" && event.message) || []);
+  const messages = c.log
+    .slice(firstSeq - offset, seq + 1 - offset)
+    .flatMap(({ event }) => (event.kind === "messageSent" && event.message) || []);
   return wrong(
     parseStores(stores).every((to) => messages.some((m) => m.from === c.storeId && m.to === to && fits(m))),
     "it has sent no such message",
@@ -71,14 +77,21 @@ function sent(c: RuleContext, stores: string, fits: (message: Message) => boolea
 
 function of(rule: RuleId | readonly RuleId[], form: string, check: Form<RuleContext>["check"]): Form<RuleContext> {
   const rules: readonly RuleId[] = typeof rule === "string" ? [rule] : rule;
-  return { form, check: (args, c) => firstWrong(wrong(rules.includes(c.application.rule), `it is marked at ${c.application.rule}`), check(args, c)) };
+  return {
+    form,
+    check: (args, c) => firstWrong(wrong(rules.includes(c.application.rule), `it is marked at ${c.application.rule}`), check(args, c)),
+  };
 }
 
 const granted = (c: RuleContext, own: string, candidate: string): string | null =>
   logged(c, `[logterm: ${own}, vote: #] cast MsgVote for # [logterm: ${candidate}]`);
 
 const refused = (c: RuleContext, own: string, candidate: string): string | null =>
-  logged(c, `[logterm: ${own}, vote: #] rejected MsgVote from ${peerOf(c, `S${messageOf(c).to}`)} [logterm: ${candidate}] at term ${messageOf(c).term}$`, "earlier");
+  logged(
+    c,
+    `[logterm: ${own}, vote: #] rejected MsgVote from ${peerOf(c, `S${messageOf(c).to}`)} [logterm: ${candidate}] at term ${messageOf(c).term}$`,
+    "earlier",
+  );
 
 const rejected = (c: RuleContext, ownTerm: string, index: string, logTerm: string): string | null =>
   logged(c, `[logterm: ${ownTerm}, index: ${index}] rejected MsgApp [logterm: ${logTerm}, index: ${index}]`, "earlier");
@@ -96,21 +109,28 @@ const noReplyFollows = (c: RuleContext): string | null => logged(c, "ignored a M
 
 function isSaved([term, index]: readonly string[], vote: string, c: RuleContext): string | null {
   const id = (momentOf(c).event.event.body.value as { writeId: bigint }).writeId;
-  const started = c.log.findLast(({ event: e }) => e.storeId === c.storeId && e.seq < c.application.seq && e.kind === "writeStarted")!.event.event.body;
-  const part = started.case === "writeStarted" && started.value.writeId === id ? started.value.peers.find((p) => Number(p.regionId) === c.regionId) : undefined;
+  const started = c.log.findLast(({ event: e }) => e.storeId === c.storeId && e.seq < c.application.seq && e.kind === "writeStarted")!.event
+    .event.body;
+  const part =
+    started.case === "writeStarted" && started.value.writeId === id
+      ? started.value.peers.find((p) => Number(p.regionId) === c.regionId)
+      : undefined;
   return equal([term, index, vote], [part?.term, after(c).syncedIndex, `S${c.end.peerStores.get(Number(part?.vote)) ?? 0}`]);
 }
 
 function isCommitted([index, term, stores, commitBefore]: readonly string[], c: RuleContext): string | null {
   const leader = afterStep(c);
-  const lacking = parseStores(stores).filter((id) => (leader?.progress.find(({ storeId }) => storeId === id)?.match ?? Infinity) < Number(index));
+  const lacking = parseStores(stores).filter(
+    (id) => (leader?.progress.find(({ storeId }) => storeId === id)?.match ?? Infinity) < Number(index),
+  );
   return firstWrong(
     equal([index, term, term, commitBefore], [after(c).commit, after(c).term, findEntry(after(c), Number(index))?.term, before(c).commit]),
     wrong(lacking.length === 0, `the match of S${lacking[0]} is lower`),
   );
 }
 
-const commitRises = ([commitBefore, commit]: readonly string[], c: RuleContext): string | null => equal([commitBefore, commit], [before(c).commit, after(c).commit]);
+const commitRises = ([commitBefore, commit]: readonly string[], c: RuleContext): string | null =>
+  equal([commitBefore, commit], [before(c).commit, after(c).commit]);
 const progressOf = (peer: Peer, store: string) => peer.progress.find(({ storeId }) => `S${storeId}` === store);
 const campaigns = (c: RuleContext): string | null => logged(c, "is starting a new election|became candidate");
 const follows = (c: RuleContext, term: string | number): string | null => logged(c, `became follower at term ${term}$`);
@@ -123,23 +143,33 @@ export const ruleForms: readonly Form<RuleContext>[] = [
     ),
   ),
   of("silence", "It sends no reply, so {store} does not learn of term {n} from it.", (_, c) => noReplyFollows(c)),
-  of("loyalty", "Ignores {store}’s request, because it leads itself.", (_, c) => firstWrong(logged(c, "lease is not expired"), wrong(before(c).role === Role.LEADER, "it does not"))),
+  of("loyalty", "Ignores {store}’s request, because it leads itself.", (_, c) =>
+    firstWrong(logged(c, "lease is not expired"), wrong(before(c).role === Role.LEADER, "it does not")),
+  ),
   of("loyalty", "Ignores {store}’s request, because it has heard from {store} within the election timeout.", ([store, leader], c) =>
     firstWrong(logged(c, `ignored Msg# from ${peerOf(c, store)} .*lease is not expired`), equal([leader], [`S${before(c).leader}`])),
   ),
-  of("loyalty", "Refused: it knows that {store} leads term {n}.", ([, term], c) => logged(c, `vote: 0] rejected MsgVote .* at term ${term}$`, "earlier")),
+  of("loyalty", "Refused: it knows that {store} leads term {n}.", ([, term], c) =>
+    logged(c, `vote: 0] rejected MsgVote .* at term ${term}$`, "earlier"),
+  ),
   of("check-quorum", "No majority has replied since the last check, so it steps down.", (_, c) => logged(c, "quorum is not active")),
   of("higher-term", "{store} sends term {n}, so currentTerm goes from {n} to {n}.", ([store, term, termBefore], c) =>
     logged(c, `[term: ${termBefore}] received a # message with higher term from ${peerOf(c, store)} [term: ${term}]`),
   ),
-  of("yield", "{store} leads term {n}, so it gives up its election, and follows.", ([store, term], c) => firstWrong(follows(c, term), equal([store], [`S${after(c).leader}`]))),
+  of("yield", "{store} leads term {n}, so it gives up its election, and follows.", ([store, term], c) =>
+    firstWrong(follows(c, term), equal([store], [`S${after(c).leader}`])),
+  ),
   of("give-up", "{store} refuses, and too few voters are left for a majority.", ([store], c) =>
     firstWrong(logged(c, `rejection from ${peerOf(c, store)} `), follows(c, before(c).term)),
   ),
   of("transfer", "{store} hands over to it.", ([store], c) => logged(c, `received MsgTimeoutNow from ${peerOf(c, store)} `)),
   of(["timeout", "retry"], "Its election timer was fired manually.", (_, c) => campaigns(c)),
-  of(["timeout", "retry"], "Its election timer has run out.", (_, c) => firstWrong(campaigns(c), wrong(eventsOfStep(c)[0].event.kind === "ticked", "it has not ticked"))),
-  of("campaign", "currentTerm goes from {n} to {n}, and it votes for itself.", ([, term], c) => logged(c, `became candidate at term ${term}$`)),
+  of(["timeout", "retry"], "Its election timer has run out.", (_, c) =>
+    firstWrong(campaigns(c), wrong(eventsOfStep(c)[0].event.kind === "ticked", "it has not ticked")),
+  ),
+  of("campaign", "currentTerm goes from {n} to {n}, and it votes for itself.", ([, term], c) =>
+    logged(c, `became candidate at term ${term}$`),
+  ),
   of("campaign", "Asks {stores}, with lastLogIndex {n} and lastLogTerm {n}.", ([stores, index, logTerm], c) =>
     sent(c, stores, (m) => m.type === MessageType.VOTE && m.index === Number(index) && m.logTerm === Number(logTerm)),
   ),
@@ -148,16 +178,36 @@ export const ruleForms: readonly Form<RuleContext>[] = [
       firstWrong(logged(c, `became leader at term ${term}$`), logged(c, `has received ${parseStores(stores).length} MsgVoteResp votes`)),
     ),
   ),
-  of("pre-vote", "Asks {stores} whether it could win term {n}.", ([stores, term], c) => sent(c, stores, (m) => m.type === MessageType.PRE_VOTE && m.term === Number(term))),
-  of("pre-vote", "It would not vote for {store}.", ([store], c) => sent(c, store, (m) => m.type === MessageType.PRE_VOTE_RESPONSE && m.reject)),
-  of("pre-vote", "It would vote for {store} in term {n}.", ([store, term], c) => sent(c, store, (m) => !m.reject && m.term === Number(term))),
-  of("respond", "Sends {store} its vote for term {n}.", ([store, term], c) => sent(c, store, (m) => m.type === MessageType.VOTE_RESPONSE && !m.reject && m.term === Number(term))),
-  of("one-vote", "votedFor was empty in term {n}, and is now {store}.", ([term, store], c) => logged(c, `vote: 0] cast MsgVote for ${peerOf(c, store)} .* at term ${term}$`)),
-  of("one-vote", "Refused: votedFor is already {store} in term {n}.", ([store, term], c) => logged(c, `vote: ${peerOf(c, store)}] rejected MsgVote .* at term ${term}$`, "earlier")),
-  of("up-to-date", "Granted: a log with lastLogIndex {n} and lastLogTerm {n} is not behind this one.", ([index, logTerm], c) => granted(c, "#, index: #", `${logTerm}, index: ${index}`)),
-  of("up-to-date", "Refused: a log with lastLogIndex {n} and lastLogTerm {n} is behind this one.", ([index, logTerm], c) => refused(c, "#, index: #", `${logTerm}, index: ${index}`)),
-  of("up-to-date", "Granted: lastLogTerm is {n}, and the last term here is only {n}.", ([logTerm, own], c) => granted(c, `${own}, index: #`, `${logTerm}, index: #`)),
-  of("up-to-date", "Refused: lastLogTerm is {n}, and the last term here is {n}.", ([logTerm, own], c) => refused(c, `${own}, index: #`, `${logTerm}, index: #`)),
+  of("pre-vote", "Asks {stores} whether it could win term {n}.", ([stores, term], c) =>
+    sent(c, stores, (m) => m.type === MessageType.PRE_VOTE && m.term === Number(term)),
+  ),
+  of("pre-vote", "It would not vote for {store}.", ([store], c) =>
+    sent(c, store, (m) => m.type === MessageType.PRE_VOTE_RESPONSE && m.reject),
+  ),
+  of("pre-vote", "It would vote for {store} in term {n}.", ([store, term], c) =>
+    sent(c, store, (m) => !m.reject && m.term === Number(term)),
+  ),
+  of("respond", "Sends {store} its vote for term {n}.", ([store, term], c) =>
+    sent(c, store, (m) => m.type === MessageType.VOTE_RESPONSE && !m.reject && m.term === Number(term)),
+  ),
+  of("one-vote", "votedFor was empty in term {n}, and is now {store}.", ([term, store], c) =>
+    logged(c, `vote: 0] cast MsgVote for ${peerOf(c, store)} .* at term ${term}$`),
+  ),
+  of("one-vote", "Refused: votedFor is already {store} in term {n}.", ([store, term], c) =>
+    logged(c, `vote: ${peerOf(c, store)}] rejected MsgVote .* at term ${term}$`, "earlier"),
+  ),
+  of("up-to-date", "Granted: a log with lastLogIndex {n} and lastLogTerm {n} is not behind this one.", ([index, logTerm], c) =>
+    granted(c, "#, index: #", `${logTerm}, index: ${index}`),
+  ),
+  of("up-to-date", "Refused: a log with lastLogIndex {n} and lastLogTerm {n} is behind this one.", ([index, logTerm], c) =>
+    refused(c, "#, index: #", `${logTerm}, index: ${index}`),
+  ),
+  of("up-to-date", "Granted: lastLogTerm is {n}, and the last term here is only {n}.", ([logTerm, own], c) =>
+    granted(c, `${own}, index: #`, `${logTerm}, index: #`),
+  ),
+  of("up-to-date", "Refused: lastLogTerm is {n}, and the last term here is {n}.", ([logTerm, own], c) =>
+    refused(c, `${own}, index: #`, `${logTerm}, index: #`),
+  ),
   of("up-to-date", "Granted: both last terms are {n}, lastLogIndex is {n}, and the log here ends at {n}.", ([term, index, own], c) =>
     granted(c, `${term}, index: ${own}`, `${term}, index: ${index}`),
   ),
@@ -165,7 +215,9 @@ export const ruleForms: readonly Form<RuleContext>[] = [
     refused(c, `${term}, index: ${own}`, `${term}, index: ${index}`),
   ),
 
-  of("previous-entry", "Accepted: prevLogIndex is 0, so there is no entry to compare.", (_, c) => wrong(after(c).firstIndex > 0, "its log is not known")),
+  of("previous-entry", "Accepted: prevLogIndex is 0, so there is no entry to compare.", (_, c) =>
+    wrong(after(c).firstIndex > 0, "its log is not known"),
+  ),
   of("previous-entry", "Accepted: prevLogIndex {n} has term {n} here, as prevLogTerm says.", ([index, term], c) => {
     const entry = findEntry(after(c), Number(index));
     return entry && after(c).term === (momentOf(c).event.message?.term ?? after(c).term) ? equal([term], [entry.term]) : null;
@@ -173,41 +225,77 @@ export const ruleForms: readonly Form<RuleContext>[] = [
   of("previous-entry", "Refused: prevLogIndex is {n}, and the log here ends at {n}.", ([index, last], c) =>
     firstWrong(rejected(c, "0", index, "#"), wrong(messageOf(c).rejectHint <= Number(last), `its hint is ${messageOf(c).rejectHint}`)),
   ),
-  of("previous-entry", "Refused: prevLogIndex {n} has term {n} here, and prevLogTerm is {n}.", ([index, own, logTerm], c) => rejected(c, own, index, logTerm)),
-  of("previous-entry", "Refused: it has no entry of prevLogTerm {n} at prevLogIndex {n}.", ([logTerm, index], c) => rejected(c, "#", index, logTerm)),
+  of("previous-entry", "Refused: prevLogIndex {n} has term {n} here, and prevLogTerm is {n}.", ([index, own, logTerm], c) =>
+    rejected(c, own, index, logTerm),
+  ),
+  of("previous-entry", "Refused: it has no entry of prevLogTerm {n} at prevLogIndex {n}.", ([logTerm, index], c) =>
+    rejected(c, "#", index, logTerm),
+  ),
   of("conflict", "Entry {n} has term {n} here, and the leader’s has term {n}: the log is deleted from there on.", ([index, own], c) =>
     logged(c, `found conflict at index ${index} [existing term: ${own}, `, "earlier"),
   ),
   of("append", "Adds entry {n}.", ([index], c) => equal([index], [after(c).lastIndex])),
-  of("append", "Adds the entries {n} to {n}.", ([first, last], c) => firstWrong(equal([last], [after(c).lastIndex]), wrong(after(c).syncedIndex < Number(first), "it had them"))),
-  of("keep-committed", "prevLogIndex {n} is below commitIndex {n}, so the log stays as it is.", ([, commit], c) => equal([commit], [messageOf(c).index])),
-  of("respond", "Tells {store} that it has the entries up to {n}.", ([store, index], c) => sent(c, store, (m) => !m.reject && m.index === Number(index))),
+  of("append", "Adds the entries {n} to {n}.", ([first, last], c) =>
+    firstWrong(equal([last], [after(c).lastIndex]), wrong(after(c).syncedIndex < Number(first), "it had them")),
+  ),
+  of("keep-committed", "prevLogIndex {n} is below commitIndex {n}, so the log stays as it is.", ([, commit], c) =>
+    equal([commit], [messageOf(c).index]),
+  ),
+  of("respond", "Tells {store} that it has the entries up to {n}.", ([store, index], c) =>
+    sent(c, store, (m) => !m.reject && m.index === Number(index)),
+  ),
   of("respond", "Replies to {store}’s heartbeat.", ([store], c) => sent(c, store, ({ type }) => type === MessageType.HEARTBEAT_RESPONSE)),
   of("leader-commit", "The heartbeat commits entry {n}, so commitIndex goes from {n} to {n}.", ([commit, ...rest], c) =>
-    firstWrong(commitRises(rest, c), hasDelivery(c, (m) => m.type === MessageType.HEARTBEAT && m.commit === Number(commit))),
+    firstWrong(
+      commitRises(rest, c),
+      hasDelivery(c, (m) => m.type === MessageType.HEARTBEAT && m.commit === Number(commit)),
+    ),
   ),
   of("leader-commit", "leaderCommit is {n}, so commitIndex goes from {n} to {n}.", ([commit, ...rest], c) =>
-    firstWrong(commitRises(rest, c), hasDelivery(c, (m) => m.type === MessageType.APPEND && m.commit === Number(commit))),
+    firstWrong(
+      commitRises(rest, c),
+      hasDelivery(c, (m) => m.type === MessageType.APPEND && m.commit === Number(commit)),
+    ),
   ),
-  of("leader-commit", "leaderCommit is {n}, but the message ends at entry {n}, so commitIndex goes from {n} to {n}.", ([commit, last, ...rest], c) =>
-    firstWrong(commitRises(rest, c), hasDelivery(c, (m) => m.commit === Number(commit) && m.index + m.entryTerms.length === Number(last))),
+  of(
+    "leader-commit",
+    "leaderCommit is {n}, but the message ends at entry {n}, so commitIndex goes from {n} to {n}.",
+    ([commit, last, ...rest], c) =>
+      firstWrong(
+        commitRises(rest, c),
+        hasDelivery(c, (m) => m.commit === Number(commit) && m.index + m.entryTerms.length === Number(last)),
+      ),
   ),
   of("apply", "commitIndex is {n}, so lastApplied rises to {n}.", (args, c) => equal(args, [after(c).commit, after(c).applied])),
-  of("persist", "On disk: currentTerm {n}, votedFor {store}, and the log up to index {n}.", ([term, vote, index], c) => isSaved([term, index], vote, c)),
+  of("persist", "On disk: currentTerm {n}, votedFor {store}, and the log up to index {n}.", ([term, vote, index], c) =>
+    isSaved([term, index], vote, c),
+  ),
   of("persist", "On disk: currentTerm {n}, no vote, and the log up to index {n}.", (args, c) => isSaved(args, "S0", c)),
 
   of("empty-entry", "Adds the empty entry {n} in term {n}.", ([index, term], c) =>
     wrong(findEntry(after(c), Number(index) - 1)?.term !== Number(term), "it is not the first of its term"),
   ),
-  of("command", "Adds a command as entry {n} in term {n}.", ([index, term], c) => equal([term], [findEntry(after(c), Number(index))?.term ?? term])),
-  of("command", "Entry {n} is applied, so the client has its answer.", ([index], c) => wrong(after(c).applied >= Number(index), "it is not")),
-  of("heartbeat", "Tells {stores} that it leads term {n}.", ([stores, term], c) => sent(c, stores, (m) => m.type === MessageType.HEARTBEAT && m.term === Number(term))),
-  of("send", "Sends {stores} no entries, with prevLogIndex {n} and prevLogTerm {n}.", ([stores, index, logTerm], c) => sent(c, stores, isAppend(index, logTerm, index))),
-  of("send", "nextIndex is {n} for {stores}: sends that entry, with prevLogIndex {n} and prevLogTerm {n}.", ([next, stores, index, logTerm], c) =>
+  of("command", "Adds a command as entry {n} in term {n}.", ([index, term], c) =>
+    equal([term], [findEntry(after(c), Number(index))?.term ?? term]),
+  ),
+  of("command", "Entry {n} is applied, so the client has its answer.", ([index], c) =>
+    wrong(after(c).applied >= Number(index), "it is not"),
+  ),
+  of("heartbeat", "Tells {stores} that it leads term {n}.", ([stores, term], c) =>
+    sent(c, stores, (m) => m.type === MessageType.HEARTBEAT && m.term === Number(term)),
+  ),
+  of(
+    "send",
+    "Sends {stores} no entries, only leaderCommit {n}, prevLogIndex {n} and prevLogTerm {n}.",
+    ([stores, commit, index, logTerm], c) => sent(c, stores, (m) => m.commit === Number(commit) && isAppend(index, logTerm, index)(m)),
+  ),
+  of("send", "Sends {stores} the entry at nextIndex {n}, with prevLogIndex {n} and prevLogTerm {n}.", ([stores, next, index, logTerm], c) =>
     sent(c, stores, isAppend(index, logTerm, next)),
   ),
-  of("send", "nextIndex is {n} for {stores}: sends the entries up to {n}, with prevLogIndex {n} and prevLogTerm {n}.", ([, stores, last, index, logTerm], c) =>
-    sent(c, stores, isAppend(index, logTerm, last)),
+  of(
+    "send",
+    "Sends {stores} the entries from nextIndex {n} to {n}, with prevLogIndex {n} and prevLogTerm {n}.",
+    ([stores, , last, index, logTerm], c) => sent(c, stores, isAppend(index, logTerm, last)),
   ),
   of("acknowledged", "Ignores {store}’s reply: it is of term {n}, and currentTerm is {n}.", ([store, term, currentTerm], c) =>
     logged(c, `[term: ${currentTerm}] ignored a MsgAppResp message with lower term from ${peerOf(c, store)} [term: ${term}]`),
@@ -219,9 +307,16 @@ export const ruleForms: readonly Form<RuleContext>[] = [
     ),
   ),
   of("back-off", "{store} refuses prevLogIndex {n}, so its nextIndex goes from {n} to {n}.", ([store, index, , next], c) =>
-    firstWrong(logged(c, `from ${peerOf(c, store)} for index ${index}$`), logged(c, `decreased progress of ${peerOf(c, store)} to .* next=${next}\\b`)),
+    firstWrong(
+      logged(c, `from ${peerOf(c, store)} for index ${index}$`),
+      logged(c, `decreased progress of ${peerOf(c, store)} to .* next=${next}\\b`),
+    ),
   ),
-  of("commit", "Entry {n} is of currentTerm {n}, and matchIndex has reached it for {stores}: commitIndex goes from {n} to {n}.", isCommitted),
+  of(
+    "commit",
+    "Entry {n} is of currentTerm {n}, and matchIndex has reached it for {stores}: commitIndex goes from {n} to {n}.",
+    isCommitted,
+  ),
 ];
 
 /** Decisions of raft that the panel must not miss, with their rules. */

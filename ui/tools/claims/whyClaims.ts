@@ -171,7 +171,9 @@ export const whyForms: readonly Form<WhyContext>[] = [
     const asked = (c: WhyContext, store: string, candidate: string) =>
       earlier(c).findLast(({ event: e, before }) => {
         if (delivered(e)?.type !== request || e.message!.from !== number(candidate) || e.message!.to !== number(store) || e.regionId !== c.regionId) return false;
-        const term = request === MessageType.VOTE ? e.message!.term : findPeerOn(before, number(store), c.regionId)?.term;
+        // A refusal has the voter's term, which a request for a real vote raises to its own.
+        const own = findPeerOn(before, number(store), c.regionId)?.term;
+        const term = request === MessageType.VOTE ? Math.max(e.message!.term, before.config?.raft?.answerOldTerms ? (own ?? 0) : 0) : own;
         return term === momentOf(c).event.message!.term;
       });
     const refuses = (c: WhyContext, store: string, candidate: string) => is(c, "messageSent", store, (b) => b.message!.reject && Number(b.message!.toStore) === number(candidate));

@@ -6,11 +6,12 @@ import { isExamChange } from "../../src/model/describe/plantedBugs";
 import type { SessionState } from "../../src/model/history/sessionState";
 import { eventsOfHistory } from "../../src/model/moments/moments";
 import { operationOutcome } from "../../src/model/operationOutcome";
-import { findLeader, listPeers } from "../../src/model/regions";
+import { findEntry, findLeader, listPeers } from "../../src/model/regions";
 import { lessonsOfChanges } from "../../src/model/rules/figure2";
 import { ruleChanges, rulesOfBugs } from "../../src/model/rules/ruleId";
 import { RuleReader } from "../../src/model/rules/ruleReader";
 import type { Cluster } from "../../src/model/state";
+import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { Bug } from "../../src/pb/sessionpb/v1/fault_pb";
 import { playLesson } from "./simulatedRun";
 
@@ -21,7 +22,15 @@ const violates =
   ({ violations }: Cluster): boolean =>
     violations.some((violation) => violation.check === check);
 
-const lacksCommittedEntry = violates("leader completeness");
+/** A leader has lacked a committed entry, and a follower has another one in its place. */
+const lacksCommittedEntry = (cluster: Cluster): boolean => {
+  const lost = cluster.violations.find(({ check }) => check === "leader completeness");
+  const leader = findLeader(cluster, 1);
+  const follower = listPeers(cluster, 1).find(
+    (peer) => peer.role === Role.FOLLOWER && peer.term === leader?.term && peer.commit >= (lost?.index ?? Infinity),
+  );
+  return follower !== undefined && findEntry(follower, lost!.index)?.term === findEntry(leader, lost!.index)?.term;
+};
 
 /** For each change: its harm, and what the panel says when the change first makes a difference. */
 const expected: Partial<Record<Bug, readonly [isHarmed: (cluster: Cluster) => boolean, sentence: string]>> = {
@@ -46,7 +55,7 @@ const expected: Partial<Record<Bug, readonly [isHarmed: (cluster: Cluster) => bo
   [Bug.APPEND_CLEARS_THE_VOTE]: [violates("election safety"), "It clears its vote for S1, although term 1 goes on."],
   [Bug.ACCEPT_OLD_REPLIES]: [lacksCommittedEntry, "Counts S2’s reply for entry 4, although it is of term 1, and currentTerm is 3."],
   [Bug.CORRUPT_NEXT_INDEX]: [
-    (cluster) => listPeers(cluster, 1).some(({ applied }) => applied < 4),
+    (cluster) => listPeers(cluster, 1).some(({ applied }) => applied < 7),
     "Somebody changes S1’s nextIndex for S3 from 5 to 4.",
   ],
   [Bug.RAISE_MATCH_INDEX]: [lacksCommittedEntry, "Somebody changes S1’s matchIndex for S2 from 1 to 2."],
@@ -76,7 +85,8 @@ describe.each(ruleChanges.filter(isExamChange).map((change) => [Bug[change], cha
   });
 
   it("does none with the rule intact", async () => {
-    const state = await playLesson(text, both);
+    // The lesson may stop before the last of the repeated actions.
+    const state = await playLesson(`${text}\n---\n\nLater.\n\n\`\`\`\n1 s\n\`\`\`\n`, steps.length);
     expect(state.cluster.config?.bugs).toEqual([]);
     expect(isHarmed(state.cluster)).toBe(false);
     expect(state.cluster.violations).toEqual([]);

@@ -8,7 +8,7 @@ import { listPeers, listRegions } from "../regions";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import type { Cluster, Operation, Peer } from "../state";
 import { storeName } from "../describe/names";
-import { bugDescriptions, isExamChange } from "../describe/plantedBugs";
+import { bugDescriptions, changedRulesLabel, isExamChange } from "../describe/plantedBugs";
 
 /** What one of the two runs has come to. */
 export interface Outcome {
@@ -80,11 +80,10 @@ export function describeFirstDifference(here: HistoryEvent | undefined, there: H
   return first === here ? t("First difference, at {time}, in this run: {event}.", values) : t("First difference, at {time}, in the other run: {event}.", values);
 }
 
-/** The stage names a changed rule, so its title need not. */
 function describeBugs({ bugs }: Config, other: Config): string {
   const changes = [...bugs, ...other.bugs];
   const isOneChange = changes.length === 1 && isExamChange(changes[0]);
-  if (isOneChange) return bugs.length > 0 ? t("rule changed") : t("rule intact");
+  if (isOneChange) return bugs.length > 0 ? changedRulesLabel(bugs) : t("rule intact");
   return bugs.length === 0 ? t("no planted bug") : formatList(bugs.map((b) => tc("quotation marks", '"{name}"', { name: bugDescriptions[b].name })));
 }
 

@@ -8,10 +8,10 @@ import { ignoresOldLeaders } from "../paperSettings";
 import type { Cluster, Peer } from "../state";
 import { listStores, storeName } from "./names";
 
-/** "" unless a leader's messages reach a store of a later term, and no message of such a term will reach the leader. */
-export function describeIgnoredLeader(cluster: Cluster, regionId: number): string {
+/** A leader whose messages reach a store of a later term, while no message of such a term will reach it. */
+export function findIgnoredLeader(cluster: Cluster, regionId: number): { readonly storeId: number; readonly sentence: string } | undefined {
   const { config, stores } = cluster;
-  if (!ignoresOldLeaders(config) || isForeign(cluster)) return "";
+  if (!ignoresOldLeaders(config) || isForeign(cluster)) return undefined;
   const peers = runningPeers(cluster, regionId).filter(({ storeId }) => stores.some(({ id, paused }) => id === storeId && !paused));
   const reaches = (from: Peer, to: Peer): boolean => !linkState(config, from.storeId, to.storeId).cut;
   for (const leader of peers.filter(({ role }) => role === Role.LEADER)) {
@@ -20,14 +20,15 @@ export function describeIgnoredLeader(cluster: Cluster, regionId: number): strin
     // A follower that hears from a leader never speaks first. Any other store will.
     const willTell = later.some((peer) => reaches(peer, leader) && (peer.role !== Role.FOLLOWER || peer.leader === 0));
     if (ignoring.length === 0 || willTell) continue;
-    return tn(
+    const sentence = tn(
       ignoring.length,
       "{leader} still leads term {term}: {stores} is in a later term, and ignores its heartbeats without a reply.",
       "{leader} still leads term {term}: {stores} are in a later term, and ignore its heartbeats without a reply.",
       { leader: storeName(leader.storeId), term: leader.term, stores: listStores(ignoring) },
     );
+    return { storeId: leader.storeId, sentence };
   }
-  return "";
+  return undefined;
 }
 
 export const whyLeadersAreIgnored = (): string =>

@@ -32,7 +32,12 @@ export function messageFields(m: Message): PaperFields | null {
       return { title, ...appendReplyFields(m, term) };
     case MessageType.VOTE:
     case MessageType.PRE_VOTE: {
-      const fields: Field[] = [term, ["candidateId", "From", storeName(m.from)], ["lastLogIndex", "Index", m.index], ["lastLogTerm", "LogTerm", m.logTerm]];
+      const fields: Field[] = [
+        term,
+        ["candidateId", "From", storeName(m.from)],
+        ["lastLogIndex", "Index", m.index],
+        ["lastLogTerm", "LogTerm", m.logTerm],
+      ];
       if (m.type === MessageType.VOTE) return { title, fields, difference: "" };
       const difference = t("It has the fields of RequestVote, but its term is one that the sender has not begun yet.");
       return { title: t("Not in the paper"), fields, difference };
@@ -40,7 +45,9 @@ export function messageFields(m: Message): PaperFields | null {
     case MessageType.VOTE_RESPONSE:
       return { title, fields: [term, ["voteGranted", "!Reject", String(!m.reject)]], difference: "" };
     case MessageType.PRE_VOTE_RESPONSE: {
-      const difference = t("It has the fields of the reply to RequestVote, but binds nobody. If it agrees, its term is that of the request.");
+      const difference = t(
+        "It has the fields of the reply to RequestVote, but binds nobody. If it agrees, its term is that of the request.",
+      );
       return { title: t("Not in the paper"), fields: [term, ["voteGranted", "!Reject", String(!m.reject)]], difference };
     }
     case MessageType.HEARTBEAT:
@@ -77,7 +84,10 @@ function appendReplyFields(m: Message, term: Field): Omit<PaperFields, "title"> 
     };
   }
   if (m.index === 0) {
-    return { fields: [term], difference: t("This reply confirms no entry. If the request was of an older term, success would be false in the paper.") };
+    return {
+      fields: [term],
+      difference: t("This reply confirms no entry. If the request was of an older term, success would be false in the paper."),
+    };
   }
   return {
     fields: [term, ["success", "!Reject", "true"], ["", "Index", m.index]],
@@ -96,13 +106,19 @@ export function storeFields(peer: Peer): PaperFields {
   ];
   const title = t("In the paper’s names");
   const followers = peer.role === Role.LEADER ? peer.progress.filter(({ storeId }) => storeId !== peer.storeId) : [];
-  if (followers.length === 0) return { title, fields, difference: t("In the paper, a restart sets commitIndex and lastApplied to 0. Here they are saved.") };
-  const ofEach = (index: (progress: Progress) => number): string => followers.map((each) => `${storeName(each.storeId)}:\u00a0${index(each)}`).join(" ");
+  if (followers.length === 0)
+    return { title, fields, difference: t("In the paper, a restart sets commitIndex and lastApplied to 0. Here they are saved.") };
+  const ofEach = (index: (progress: Progress) => number): string =>
+    followers.map((each) => `${storeName(each.storeId)}:\u00a0${index(each)}`).join(" ");
   fields.push(["nextIndex[]", "Next", ofEach(({ next }) => next)], ["matchIndex[]", "Match", ofEach(({ match }) => match)]);
-  return { title, fields, difference: t("In the paper, nextIndex rises when a follower replies. etcd’s raft usually raises it as soon as it sends.") };
+  return {
+    title,
+    fields,
+    difference: t("In the paper, nextIndex rises when a follower replies. etcd’s raft usually raises it as soon as it sends."),
+  };
 }
 
 function listIndexes(first: number, last: number): string {
   if (last < first) return tc("no entries", "none");
-  return first === last ? String(first) : `${first} … ${last}`;
+  return first === last ? t("entry {index}", { index: first }) : t("entries {first} to {last}", { first, last });
 }

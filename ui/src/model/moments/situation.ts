@@ -2,7 +2,7 @@
 import { t, tn } from "../../i18n";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { listStores, storeName } from "../describe/names";
-import { describeIgnoredLeader } from "../describe/oldLeader";
+import { findIgnoredLeader } from "../describe/oldLeader";
 import { runningPeers } from "../election";
 import { joinSentences } from "../format";
 import { hasQuorum, majorities, votersAll } from "../members";
@@ -17,6 +17,8 @@ export function inRegion(caption: string, cluster: Cluster, regionId: number): s
 export function describeSituation(cluster: Cluster, regionId: number): string {
   const peers = runningPeers(cluster, regionId);
   const leaders = peers.filter(({ role }) => role === Role.LEADER);
+  const ignored = findIgnoredLeader(cluster, regionId);
+  const named = leaders.filter(({ storeId }) => storeId !== ignored?.storeId);
   const down = cluster.stores.flatMap(({ id, up, outOfReach }) => (up || outOfReach ? [] : id));
   const hasMajority = ({ region }: Peer): boolean =>
     hasQuorum(
@@ -26,8 +28,8 @@ export function describeSituation(cluster: Cluster, regionId: number): string {
       ),
     );
   const caption = joinSentences([
-    ...leaders.map(({ storeId, term }) => t("{store} leads term {term}.", { store: storeName(storeId), term })),
-    describeIgnoredLeader(cluster, regionId),
+    ...named.map(({ storeId, term }) => t("{store} leads term {term}.", { store: storeName(storeId), term })),
+    ignored?.sentence,
     leaders.length === 0 && t("No store leads."),
     down.length > 0 && tn(down.length, "{stores} is down.", "{stores} are down.", { stores: listStores(down) }),
     down.length > 0 && peers.length > 0 && !peers.some(hasMajority) && t("Too few stores are left for a majority."),

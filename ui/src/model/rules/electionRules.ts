@@ -20,7 +20,10 @@ export function markIgnoredRequest(step: Step, message: Message): Mark[] {
     say: () => t("Refused: {sender}’s term is {term}, and currentTerm is {currentTerm}.", values),
   };
   if (!staysSilent(step, message)) return [refusal];
-  return [refusal, { rule: "silence", say: () => t("It sends no reply, so {sender} does not learn of term {currentTerm} from it.", values) }];
+  return [
+    refusal,
+    { rule: "silence", say: () => t("It sends no reply, so {sender} does not learn of term {currentTerm} from it.", values) },
+  ];
 }
 
 function checksQuorum({ cluster, has }: Step): boolean {
@@ -67,7 +70,10 @@ function markFollowing({ was, is, memory: { input } }: Step): Mark[] {
   const marks: Mark[] = [];
   const values = { sender: storeName(message.from), term: is.term, termBefore: was.term };
   if (is.term > was.term) {
-    marks.push({ rule: "higher-term", say: () => t("{sender} sends term {term}, so currentTerm goes from {termBefore} to {term}.", values) });
+    marks.push({
+      rule: "higher-term",
+      say: () => t("{sender} sends term {term}, so currentTerm goes from {termBefore} to {term}.", values),
+    });
   }
   if (was.role === Role.CANDIDATE && isFromLeader(message)) {
     marks.push({ rule: "yield", say: () => t("{sender} leads term {term}, so it gives up its election, and follows.", values) });
@@ -86,7 +92,8 @@ function markCampaign({ was, is, memory }: Step): Mark[] {
   if (isTransfer) {
     marks.push({ rule: "transfer", say: () => t("{leader} hands over to it.", { leader: storeName(input.message!.from) }) });
   } else if (input && !input.message) {
-    const say = (): string => (input.kind === "timedOut" ? t("Its election timer was fired manually.") : t("Its election timer has run out."));
+    const say = (): string =>
+      input.kind === "timedOut" ? t("Its election timer was fired manually.") : t("Its election timer has run out.");
     marks.push({ rule: was.role === Role.FOLLOWER ? "timeout" : "retry", say });
   }
   if (is.role === Role.CANDIDATE && is.term === was.term + 1) {
@@ -104,7 +111,12 @@ function markWin(step: Step, change: RoleChanged): Mark[] {
   const values = { stores: listStores(votes), term };
   const say = (): string =>
     isMajority
-      ? tn(votes.length, "{stores} has voted for it, a majority: it leads term {term}.", "{stores} have voted for it, a majority: it leads term {term}.", values)
+      ? tn(
+          votes.length,
+          "{stores} has voted for it, a majority: it leads term {term}.",
+          "{stores} have voted for it, a majority: it leads term {term}.",
+          values,
+        )
       : t("It leads term {term} without a majority. Its only votes: {stores}.", values);
   return [{ rule: "win", say, isBroken: !isMajority }];
 }
@@ -114,7 +126,8 @@ function markVote(step: Step): Mark[] {
   const { was, is, memory } = step;
   const { term } = is;
   if (term === was.term && was.vote > 0 && is.vote === 0 && step.has(Bug.APPEND_CLEARS_THE_VOTE)) {
-    const say = (): string => t("It clears its vote for {candidate}, although term {term} goes on.", { candidate: storeName(was.vote), term });
+    const say = (): string =>
+      t("It clears its vote for {candidate}, although term {term} goes on.", { candidate: storeName(was.vote), term });
     return [{ rule: "one-vote", say, isBroken: true }];
   }
   const request = memory.requests.at(-1);
@@ -129,14 +142,17 @@ export function markVoteMessage(step: Step, message: Message): Mark[] {
   const values = { term, index: message.index, logTerm: message.logTerm };
   switch (message.type) {
     case MessageType.VOTE: {
-      const say = (stores: string): string => t("Asks {stores}, with lastLogIndex {index} and lastLogTerm {logTerm}.", { ...values, stores });
+      const say = (stores: string): string =>
+        t("Asks {stores}, with lastLogIndex {index} and lastLogTerm {logTerm}.", { ...values, stores });
       return [{ rule: "campaign", topic: "ask", other, say }];
     }
     case MessageType.PRE_VOTE:
       return [{ rule: "pre-vote", other, say: (stores) => t("Asks {stores} whether it could win term {term}.", { stores, term }) }];
     case MessageType.PRE_VOTE_RESPONSE: {
       const say = (candidate: string): string =>
-        message.reject ? t("It would not vote for {candidate}.", { candidate }) : t("It would vote for {candidate} in term {term}.", { candidate, term });
+        message.reject
+          ? t("It would not vote for {candidate}.", { candidate })
+          : t("It would vote for {candidate} in term {term}.", { candidate, term });
       return [{ rule: "pre-vote", topic: `reply to ${other}`, other, say }];
     }
     case MessageType.VOTE_RESPONSE:
@@ -148,7 +164,8 @@ export function markVoteMessage(step: Step, message: Message): Mark[] {
 
 function markVoteReply(step: Step, reply: Message): Mark[] {
   const { memory } = step;
-  const isAnswered = ({ message }: Request): boolean => message.type === MessageType.VOTE && message.from === reply.to && message.term === reply.term;
+  const isAnswered = ({ message }: Request): boolean =>
+    message.type === MessageType.VOTE && message.from === reply.to && message.term === reply.term;
   const requests = memory.requests.filter(isAnswered);
   memory.requests = memory.requests.filter((request) => !isAnswered(request));
   const values = { candidate: storeName(reply.to), term: reply.term };
@@ -189,8 +206,14 @@ function markLogComparison(step: Step, { message, receiver, isLogSettled }: Requ
     if (!isChanged) return [];
     const say = (): string =>
       isGranted
-        ? t("Granted, although the candidate is behind: its log ends at entry {index} of term {logTerm}, and this one at entry {ownIndex} of term {ownTerm}.", values)
-        : t("Refused, although the candidate is not behind: its log ends at entry {index} of term {logTerm}, and this one at entry {ownIndex} of term {ownTerm}.", values);
+        ? t(
+            "Granted, although the candidate is behind: its log ends at entry {index} of term {logTerm}, and this one at entry {ownIndex} of term {ownTerm}.",
+            values,
+          )
+        : t(
+            "Refused, although the candidate is not behind: its log ends at entry {index} of term {logTerm}, and this one at entry {ownIndex} of term {ownTerm}.",
+            values,
+          );
     return mark(say, true);
   }
   if (step.has(Bug.IGNORE_LOGS_IN_VOTES)) return mark(() => t("Granted without a look at the candidate’s log."));

@@ -37,7 +37,9 @@ export const ruleGroups: readonly RuleGroup[] = [
     ["one-vote", msg("Vote for only one candidate in a term, and keep it in votedFor."), "§5.2"],
     [
       "up-to-date",
-      msg("Vote only if the candidate’s log is not behind your own. The later last term is ahead; with equal last terms, the longer log is."),
+      msg(
+        "Vote only if the candidate’s log is not behind your own. The later last term is ahead; with equal last terms, the longer log is.",
+      ),
       "§5.4.1",
     ],
   ]),

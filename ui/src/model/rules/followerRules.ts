@@ -26,10 +26,16 @@ export function markFollowerWrite(step: Step, { firstIndex, entries }: PeerWrite
   const values = { index: first, first, last, term: entries[0].term };
   if (ownTerm !== undefined && ownTerm !== Number(entries[0].term)) {
     const say = (): string =>
-      t("Entry {index} has term {ownTerm} here, and the leader’s has term {term}: the log is deleted from there on.", { ...values, ownTerm });
+      t("Entry {index} has term {ownTerm} here, and the leader’s has term {term}: the log is deleted from there on.", {
+        ...values,
+        ownTerm,
+      });
     marks.push({ rule: "conflict", say });
   }
-  marks.push({ rule: "append", say: () => (first === last ? t("Adds entry {index}.", values) : t("Adds the entries {first} to {last}.", values)) });
+  marks.push({
+    rule: "append",
+    say: () => (first === last ? t("Adds entry {index}.", values) : t("Adds the entries {first} to {last}.", values)),
+  });
   return marks;
 }
 
@@ -37,15 +43,18 @@ export function markFollowerWrite(step: Step, { firstIndex, entries }: PeerWrite
 function markAccepted(step: Step, { index, logTerm }: Message, ownTerm: number | undefined): Mark[] {
   const rule = "previous-entry";
   if (index === 0) return [{ rule, say: () => t("Accepted: prevLogIndex is 0, so there is no entry to compare.") }];
-  if (ownTerm === logTerm) return [{ rule, say: () => t("Accepted: prevLogIndex {index} has term {logTerm} here, as prevLogTerm says.", { index, logTerm }) }];
+  if (ownTerm === logTerm)
+    return [{ rule, say: () => t("Accepted: prevLogIndex {index} has term {logTerm} here, as prevLogTerm says.", { index, logTerm }) }];
   if (ownTerm === undefined || !step.has(Bug.IGNORE_PREV_LOG_TERM)) return [];
-  const say = (): string => t("Accepted, although prevLogIndex {index} has term {ownTerm} here, and prevLogTerm is {logTerm}.", { index, logTerm, ownTerm });
+  const say = (): string =>
+    t("Accepted, although prevLogIndex {index} has term {ownTerm} here, and prevLogTerm is {logTerm}.", { index, logTerm, ownTerm });
   return [{ rule, say, isBroken: true }];
 }
 
 export function markAppendReply(step: Step, reply: Message): Mark[] {
   const { memory } = step;
-  const isEarlier = ({ message }: Request): boolean => message.type === MessageType.APPEND && message.from === reply.to && message.term === reply.term;
+  const isEarlier = ({ message }: Request): boolean =>
+    message.type === MessageType.APPEND && message.from === reply.to && message.term === reply.term;
   const isAnswered = ({ message, receiver }: Request): boolean =>
     reply.index === (reply.reject ? message.index : message.index < receiver.commit ? receiver.commit : lastIndexOf(message));
   const at = memory.requests.findIndex((request) => isEarlier(request) && isAnswered(request));
@@ -57,7 +66,9 @@ export function markAppendReply(step: Step, reply: Message): Mark[] {
   const { message, receiver } = request;
   if (message.index < receiver.commit) {
     const values = { index: message.index, commit: receiver.commit };
-    return [{ rule: "keep-committed", say: () => t("prevLogIndex {index} is below commitIndex {commit}, so the log stays as it is.", values) }];
+    return [
+      { rule: "keep-committed", say: () => t("prevLogIndex {index} is below commitIndex {commit}, so the log stays as it is.", values) },
+    ];
   }
   const accepted = request.isWritten || !request.isLogSettled ? [] : markAccepted(step, message, termAt(receiver, message.index));
   const values = { leader: storeName(reply.to), index: reply.index };
@@ -90,20 +101,25 @@ export function markFollowerCommit({ was, is, memory: { input } }: Step): Mark[]
   return mark(() =>
     message.commit === is.commit
       ? t("leaderCommit is {leaderCommit}, so commitIndex goes from {commitBefore} to {commit}.", values)
-      : t("leaderCommit is {leaderCommit}, but the message ends at entry {commit}, so commitIndex goes from {commitBefore} to {commit}.", values),
+      : t(
+          "leaderCommit is {leaderCommit}, but the message ends at entry {commit}, so commitIndex goes from {commitBefore} to {commit}.",
+          values,
+        ),
   );
 }
 
 export function markApplied(step: Step, { index }: Applied): Mark[] {
   const values = { index, commit: step.is.commit };
-  if (index <= step.is.commit) return [{ rule: "apply", say: () => t("commitIndex is {commit}, so lastApplied rises to {index}.", values) }];
+  if (index <= step.is.commit)
+    return [{ rule: "apply", say: () => t("commitIndex is {commit}, so lastApplied rises to {index}.", values) }];
   if (!step.has(Bug.APPLY_BEFORE_COMMIT)) return [];
   return [{ rule: "apply", isBroken: true, say: () => t("It applies entry {index}, although commitIndex is {commit}.", values) }];
 }
 
 export function rememberWrite({ memory, cluster }: Step, { writeId, mustSync }: WriteStarted, part: PeerWrite): void {
   const vote = part.vote === 0n ? 0 : cluster.peerStores.get(Number(part.vote));
-  memory.saving = mustSync && vote !== undefined ? { writeId, term: Number(part.term), vote, lastIndex: Number(part.lastIndex) } : undefined;
+  memory.saving =
+    mustSync && vote !== undefined ? { writeId, term: Number(part.term), vote, lastIndex: Number(part.lastIndex) } : undefined;
 }
 
 export function markSynced(step: Step, writeId: bigint): Mark[] {

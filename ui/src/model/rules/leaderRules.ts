@@ -14,7 +14,8 @@ export function markLeaderWrite({ is: { term } }: Step, { entries }: PeerWrite):
   const empty = own.find(({ type }) => type === EntryType.EMPTY);
   const commands = own.filter(({ type }) => type === EntryType.COMMAND);
   const marks: Mark[] = [];
-  if (empty) marks.push({ rule: "empty-entry", say: () => t("Adds the empty entry {index} in term {term}.", { index: empty.index, term }) });
+  if (empty)
+    marks.push({ rule: "empty-entry", say: () => t("Adds the empty entry {index} in term {term}.", { index: empty.index, term }) });
   const last = commands.at(-1);
   if (last) marks.push({ rule: "command", say: () => t("Adds a command as entry {index} in term {term}.", { index: last.index, term }) });
   return marks;
@@ -25,7 +26,8 @@ export function markAnswer(step: Step, { response }: Operation): Mark[] {
   const header = response?.header;
   if (!header || header.error || header.index === 0n || Number(header.regionId) !== is.regionId || is.role !== Role.LEADER) return [];
   const values = { index: header.index, commit: is.commit };
-  if (header.index <= is.applied) return [{ rule: "command", topic: "answer", say: () => t("Entry {index} is applied, so the client has its answer.", values) }];
+  if (header.index <= is.applied)
+    return [{ rule: "command", topic: "answer", say: () => t("Entry {index} is applied, so the client has its answer.", values) }];
   if (!step.has(Bug.ANSWER_BEFORE_COMMIT)) return [];
   const say = (): string => t("The client has its answer, although entry {index} is not applied.", values);
   return [{ rule: "command", topic: "answer", say, isBroken: true }];
@@ -38,13 +40,14 @@ export function markLeaderMessage(message: Message): Mark[] {
   }
   const last = lastIndexOf(message);
   const say = (stores: string): string => {
-    const values = { stores, index, logTerm, next: index + 1, last };
-    if (last === index) return t("Sends {stores} no entries, with prevLogIndex {index} and prevLogTerm {logTerm}.", values);
+    const values = { stores, index, logTerm, next: index + 1, last, commit: message.commit };
+    if (last === index)
+      return t("Sends {stores} no entries, only leaderCommit {commit}, prevLogIndex {index} and prevLogTerm {logTerm}.", values);
     return last === index + 1
-      ? t("nextIndex is {next} for {stores}: sends that entry, with prevLogIndex {index} and prevLogTerm {logTerm}.", values)
-      : t("nextIndex is {next} for {stores}: sends the entries up to {last}, with prevLogIndex {index} and prevLogTerm {logTerm}.", values);
+      ? t("Sends {stores} the entry at nextIndex {next}, with prevLogIndex {index} and prevLogTerm {logTerm}.", values)
+      : t("Sends {stores} the entries from nextIndex {next} to {last}, with prevLogIndex {index} and prevLogTerm {logTerm}.", values);
   };
-  return [{ rule: "send", topic: `${index} ${last}`, other, say }];
+  return [{ rule: "send", topic: `${index} ${last} ${message.commit}`, other, say }];
 }
 
 /** A reply that has just arrived. What a reply of the leader's own term does shows in its progress. */
@@ -77,7 +80,8 @@ export function markProgress(step: Step): Mark[] {
     if (!before || storeId === is.storeId) continue;
     const values = { store: storeName(storeId), match, matchBefore: before.match, next, nextBefore: before.next };
     if (match > before.match && memory.newMatches.get(storeId) === match && memory.input?.kind !== "progressCorrupted") {
-      const say = (): string => t("{store} accepts: its matchIndex goes from {matchBefore} to {match}, and its nextIndex is {next}.", values);
+      const say = (): string =>
+        t("{store} accepts: its matchIndex goes from {matchBefore} to {match}, and its nextIndex is {next}.", values);
       marks.push({ rule: "acknowledged", topic: `accepted ${storeId}`, say });
     } else if (next < before.next && input?.type === MessageType.APPEND_RESPONSE && input.reject && input.from === storeId) {
       const say = (): string =>
@@ -91,7 +95,8 @@ export function markProgress(step: Step): Mark[] {
 
 /** The voters that the leader counts for an entry. It counts itself once its own disk has the entry. */
 function countedFor({ is, memory }: Step, index: number): number[] {
-  const matchOf = (id: number): number => Math.max(is.progress.find(({ storeId }) => storeId === id)?.match ?? 0, memory.newMatches.get(id) ?? 0);
+  const matchOf = (id: number): number =>
+    Math.max(is.progress.find(({ storeId }) => storeId === id)?.match ?? 0, memory.newMatches.get(id) ?? 0);
   return votersAll(is.region).filter((id) => (id === is.storeId ? is.syncedIndex : matchOf(id)) >= index);
 }
 
@@ -99,12 +104,15 @@ const isMajority = ({ region }: Peer, stores: readonly number[]): boolean => has
 
 function markWaitingForAll(step: Step): Mark[] {
   const { is } = step;
-  const index = is.entries.findLast((entry) => entry.index > is.commit && entry.term === is.term && isMajority(is, countedFor(step, entry.index)))?.index;
+  const index = is.entries.findLast(
+    (entry) => entry.index > is.commit && entry.term === is.term && isMajority(is, countedFor(step, entry.index)),
+  )?.index;
   if (!index) return [];
   const counted = countedFor(step, index);
   const missing = votersAll(is.region).filter((id) => !counted.includes(id));
   if (missing.length === 0) return [];
-  const say = (): string => t("No commit, although a majority has entry {index}: it also waits for {stores}.", { index, stores: listStores(missing) });
+  const say = (): string =>
+    t("No commit, although a majority has entry {index}: it also waits for {stores}.", { index, stores: listStores(missing) });
   return [{ rule: "commit", say, isBroken: true }];
 }
 
@@ -122,8 +130,13 @@ export function markLeaderCommit(step: Step): Mark[] {
   }
   if (isMajority(is, counted)) {
     return mark(() =>
-      t("Entry {index} is of currentTerm {term}, and matchIndex has reached it for {stores}: commitIndex goes from {commitBefore} to {index}.", values),
+      t(
+        "Entry {index} is of currentTerm {term}, and matchIndex has reached it for {stores}: commitIndex goes from {commitBefore} to {index}.",
+        values,
+      ),
     );
   }
-  return step.has(Bug.WRONG_QUORUM) ? mark(() => t("It commits entry {index} without a majority. It has counted only {stores}.", values), true) : [];
+  return step.has(Bug.WRONG_QUORUM)
+    ? mark(() => t("It commits entry {index} without a majority. It has counted only {stores}.", values), true)
+    : [];
 }

@@ -15,7 +15,15 @@ import { findPeerOn } from "../regions";
 import type { Cluster, Message } from "../state";
 import { markIgnoredRequest, markRoleChange, markVoteMessage } from "./electionRules";
 import { findRule } from "./figure2";
-import { lastIndexOf, markAppendReply, markApplied, markFollowerCommit, markFollowerWrite, markSynced, rememberWrite } from "./followerRules";
+import {
+  lastIndexOf,
+  markAppendReply,
+  markApplied,
+  markFollowerCommit,
+  markFollowerWrite,
+  markSynced,
+  rememberWrite,
+} from "./followerRules";
 import {
   markAnswer,
   markAppendReplyArrival,
@@ -46,7 +54,16 @@ const requestsMax = 64;
 const inputMicrosMax = 1_000;
 
 /** These follow from a decision, and say less than it does. */
-const routineRules: ReadonlySet<RuleId> = new Set<RuleId>(["respond", "persist", "apply", "send", "heartbeat", "append", "higher-term", "timeout"]);
+const routineRules: ReadonlySet<RuleId> = new Set<RuleId>([
+  "respond",
+  "persist",
+  "apply",
+  "send",
+  "heartbeat",
+  "append",
+  "higher-term",
+  "timeout",
+]);
 
 /** The rules that one store has followed at one instant. */
 export class Turn {
@@ -130,13 +147,14 @@ export class RuleReader {
     return [...this.turns];
   }
 
-  /** The first use of a rule after an event, once its turn is over. storeId 0: by any store. isEnd: no further events will come. */
-  findAfter(seq: number, rule: RuleId, storeId: number, isEnd: boolean): Application | undefined {
+  /** The end of the first turn that uses a rule after an event, once it is over. storeId 0: by any store. isEnd: no further events will come. */
+  findAfter(seq: number, rule: RuleId, storeId: number, isEnd: boolean): { readonly seq: number } | undefined {
     for (const turn of this.turns) {
       if (storeId > 0 && turn.storeId !== storeId) continue;
-      const found = turn.applications.find((application) => application.rule === rule && application.firstSeq > seq);
+      const { applications } = turn;
+      const isFound = applications.some((application) => application.rule === rule && application.firstSeq > seq);
       const mayGrow = turn === this.#open && this.cluster.timeMicros === turn.timeMicros && !isEnd;
-      if (found) return mayGrow ? undefined : found;
+      if (isFound) return mayGrow ? undefined : { seq: Math.max(...applications.map((application) => application.seq)) };
     }
     return undefined;
   }

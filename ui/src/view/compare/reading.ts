@@ -21,7 +21,9 @@ export class Reading {
       const [event] = this.#log.eventsBetween(this.#seq, this.#seq + 1);
       // Its context takes longer to find.
       const rough = new HistoryEvent(event, noContext);
-      if (matters(rough) || rough.group === "client" || rough.group === "workloads") {
+      // That a run has a changed rule or a planted bug is its setting, and nothing that its stores do.
+      const isSetting = rough.kind === "assumptionViolated" && rough.step === 0 && rough.timeMicros === 0;
+      if ((matters(rough) && !isSetting) || rough.group === "client" || rough.group === "workloads") {
         const before = this.#log.clusterAt(this.#seq);
         const full = new HistoryEvent(event, eventContext(before, event, applyEvent(before, event)));
         if (matters(full)) this.#next = full;

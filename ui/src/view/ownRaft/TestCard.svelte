@@ -60,7 +60,9 @@
       {/if}
       <p><b>{t("The rule ({section} of the paper):", { section: rule.section })}</b> {fromTest(rule.statement)}</p>
       <p><b>{t("What can go wrong:")}</b> {fromTest(rule.consequence)}</p>
-      {#if inPanel}<p><button class="as-link" type="button" onclick={() => showRules(inPanel)}>{t("Show it among the paper’s rules")}</button></p>{/if}
+      {#if inPanel}<p>
+          <button class="as-link" type="button" onclick={() => showRules(inPanel)}>{t("Show it among the paper’s rules")}</button>
+        </p>{/if}
       {@render lessonLink(rule.lesson, t("The lesson about this rule"))}
       <EvidenceList {evidence} />
     {:else if failure}

@@ -18,6 +18,11 @@
   const { other, onaction }: { other?: Cluster; onaction: (action: Action) => void } = $props();
 
   const { focus } = $derived(contributions);
+  /** The titles of two runs say how they differ. */
+  const hasChangesInTitle = $derived.by(() => {
+    const compared = contributions.of("compared");
+    return compared !== undefined && String(compared.cluster.config?.bugs) !== String(onScreen.config?.bugs);
+  });
   const onSlide = {
     menuOf: (storeId: number): MenuItem[] => (other ? [] : storeMenu(storeId)),
     pick: (storeId: number): boolean => extensions.handler("pick")?.(storeId) ?? false,
@@ -52,5 +57,6 @@
   showsCommands={false}
   showsDetails={false}
   isBare={!contributions.activity.guided}
+  {hasChangesInTitle}
   {onSlide}
 />

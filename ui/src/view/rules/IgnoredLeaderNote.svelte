@@ -1,12 +1,12 @@
 <!-- Explains a leader that never learns that its term is over. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import { describeIgnoredLeader, whyLeadersAreIgnored } from "../../model/describe/oldLeader";
+  import { findIgnoredLeader, whyLeadersAreIgnored } from "../../model/describe/oldLeader";
   import { joinSentences } from "../../model/format";
   import { onScreen } from "../session/onScreen.svelte";
   import { canChangeRules, repeatAsInThePaper } from "./changeRules";
 
-  const sentence = $derived(describeIgnoredLeader(onScreen.cluster, onScreen.regionId));
+  const sentence = $derived(findIgnoredLeader(onScreen.cluster, onScreen.regionId)?.sentence);
 </script>
 
 {#if sentence}

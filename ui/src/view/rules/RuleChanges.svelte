@@ -24,7 +24,7 @@
     {#each active as change (change)}
       <span>{t("Changed: {name}", { name: bugDescriptions[change].name })}</span>
     {:else}
-      {t("Change this rule")}
+      {canChangeRules() ? t("Change this rule") : t("What if it were changed?")}
     {/each}
   </summary>
   {#each changes as change (change)}

@@ -1,13 +1,13 @@
 <!-- The rules of the paper, with those that a store has just followed. -->
 <script lang="ts">
-  import { untrack } from "svelte";
+  import { tick, untrack } from "svelte";
   import { say, t } from "../../i18n";
   import { storeName } from "../../model/describe/names";
   import { formatDuration } from "../../model/format";
   import { findRule, ruleGroups, rulesOfFindings, type Rule } from "../../model/rules/figure2";
   import { isChanged, ruleChanges, type RuleId } from "../../model/rules/ruleId";
   import { RuleReader } from "../../model/rules/ruleReader";
-  import { isLive, Journey } from "../present/journey.svelte";
+  import { Journey } from "../present/journey.svelte";
   import { nameFuture, restSeconds, type Searcher } from "../present/lookAhead";
   import { ruleViewpoint, ShownRules } from "../present/shownRules.svelte";
   import { contributions } from "../session/contributions.svelte";
@@ -27,7 +27,13 @@
 
   const shown = new ShownRules();
   const turn = $derived(shown.turns.findLast((each) => storeId === 0 || each.storeId === storeId));
-  const applications = $derived(shown.turns && (turn?.applications ?? []));
+  /** The rule that the user has pressed last. */
+  let wanted = $state<RuleId | null>(null);
+  const applications = $derived.by(() => {
+    // The latest turn grows without becoming another.
+    void shown.turns;
+    return (turn?.applications ?? []).toSorted((a, b) => Number(b.rule === wanted) - Number(a.rule === wanted));
+  });
   const found = $derived(rulesOfFindings[contributions.activity.brokenRule ?? ""] ?? []);
   const heading = $derived.by(() => {
     if (!turn) return storeId > 0 ? storeName(storeId) : "";
@@ -41,7 +47,6 @@
   $effect(() => () => journey.end());
   const future = $derived(nameFuture());
   $effect(() => void (future && untrack(() => journey.cancel())));
-  let wanted = $state<RuleId | null>(null);
   const instant = $derived(`${future} ${onScreen.seq} ${storeId}`);
   /** The instant from which the wanted rule was not found. */
   let lastInstant = $state("");
@@ -80,8 +85,21 @@
       : t("This rule does not apply in the next {seconds} seconds, unless you act.", { seconds: restSeconds });
   });
 
+  // The focus must not vanish with the panel.
+  $effect(() => () => {
+    void tick().then(
+      () => document.activeElement === document.body && document.getElementById("rules-button")?.focus({ preventScroll: true }),
+    );
+  });
+
   let list: HTMLElement;
   const itemOf = (id: RuleId): HTMLElement => list.querySelector(`[data-rule="${id}"]`)!;
+
+  /** Moves only the panel. On a phone, scrollIntoView would also move the stage out of sight. */
+  function scrollTo(item: Element): void {
+    const headerBottom = list.previousElementSibling!.getBoundingClientRect().bottom;
+    list.closest(".details")!.scrollTop += item.getBoundingClientRect().top - headerBottom - 4;
+  }
 
   // A link or a finding has asked for a rule.
   let pointedAt = $state<RuleId | null>(null);
@@ -92,18 +110,20 @@
     pointedAt = rule.id;
     const item = itemOf(rule.id);
     const changes = item.querySelector("details");
-    if (changes && !onScreen.isInferred) changes.open = true;
-    item.scrollIntoView({ block: "start" });
+    if (changes) changes.open = true;
+    scrollTo(item);
     item.focus({ preventScroll: true });
   });
 
   // The list follows the steps of a paused run. It stays where it is while the user works in it.
   $effect(() => {
     const first = applications.at(0)?.rule;
-    if (!first || onScreen.playing || isLive() || list.matches(":hover, :focus-within")) return;
-    const scroller = list.closest(".details")!;
-    const [item, top] = [itemOf(first).firstElementChild!, list.previousElementSibling!].map((element) => element.getBoundingClientRect());
-    if (item.top < top.bottom || item.bottom > scroller.getBoundingClientRect().bottom) scroller.scrollTop += item.top - top.bottom - 30;
+    if (!first || onScreen.playing || list.matches(":hover, :focus-within")) return;
+    const item = itemOf(first).firstElementChild!;
+    const [box, header, panel] = [item, list.previousElementSibling!, list.closest(".details")!].map((part) =>
+      part.getBoundingClientRect(),
+    );
+    if (box.top < header.bottom || box.bottom > panel.bottom) scrollTo(item);
   });
 </script>
 
@@ -123,7 +143,13 @@
     </h2>
     <!-- It can be scrolled with the keyboard. -->
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-    <div class="now" role="log" aria-label={t("What the rules have just done")} aria-live={onScreen.playing ? "off" : "polite"} tabindex="0">
+    <div
+      class="now"
+      role="log"
+      aria-label={t("What the rules have just done")}
+      aria-live={onScreen.playing ? "off" : "polite"}
+      tabindex="0"
+    >
       {#each applications as { sentence, isBroken }, at (at)}
         <p class:bad={isBroken}>{sentence}</p>
       {:else}
@@ -163,7 +189,7 @@
             {/if}
             {#if found.includes(rule.id)}<p class="note bad">{t("The test has found this broken.")}</p>{/if}
             {#if wanted === rule.id && status}<p class="note wait" role="status">{status}</p>{/if}
-            {#if changes.length > 0}<RuleChanges {changes} />{/if}
+            {#if changes.length > 0 && !onScreen.isInferred}<RuleChanges {changes} />{/if}
           </li>
         {/each}
       </ul>
@@ -225,7 +251,6 @@
     border-left: 3px solid transparent;
     border-radius: 0.3rem;
     outline: none;
-    scroll-margin-top: 12.5rem;
   }
 
   .rule {
@@ -280,7 +305,6 @@
       height: 5.2rem;
     }
 
-    li,
     .rule {
       scroll-margin-top: 10rem;
     }

@@ -109,6 +109,8 @@
     onwhy?: (about: Selection) => void;
     /** A caption and the logs say what the client and the values would, so these are left out, unless the logs are compacted. */
     isBare?: boolean;
+    /** A title above the stage names the changed rules already. */
+    hasChangesInTitle?: boolean;
     /** Draws on top of stores and messages. */
     overlay?: Component<{ curves: LinkCurves; placements: ReadonlyMap<number, Point>; edge: number }>;
     /** On a slide, figures are closer together, and only stores are controls. A click opens this menu, unless it answers a question. */
@@ -151,6 +153,7 @@
     onopen,
     onwhy,
     isBare = false,
+    hasChangesInTitle = false,
     overlay: Overlay,
     onSlide,
   }: Props = $props();
@@ -177,7 +180,7 @@
 
   const stores = $derived(cluster.stores);
   const config = $derived(cluster.config);
-  const changedRules = $derived(changedRulesLabel(config?.bugs ?? []));
+  const changedRules = $derived(hasChangesInTitle ? "" : changedRulesLabel(config?.bugs ?? []));
   const changedRulesHeight = $derived(changedRules ? 16 : 0);
   const messages = $derived(messagesOfRegion(cluster, regionId));
   const idsOf = (some: readonly Store[]) => some.map((s) => s.id).join(" ");

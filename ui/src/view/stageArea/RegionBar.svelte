@@ -58,7 +58,7 @@
           <span class="extra muted">{formatSize(size)}</span>
         {/if}
       </p>
-      <button class="legend" type="button" aria-expanded={reference.shown === "rules"} onclick={() => toggleReference("rules")}>{t("Rules")}</button>
+      <button id="rules-button" class="legend" type="button" aria-expanded={reference.shown === "rules"} onclick={() => toggleReference("rules")}>{t("Rules")}</button>
       <button class="legend" type="button" aria-expanded={reference.shown === "legend"} onclick={() => toggleReference("legend")}>{t("Legend")}</button>
       {#if actions.length > 0}
         <MenuButton label={t("Actions for region {region}", { region: shown.id })} items={actions} {onchoose} />

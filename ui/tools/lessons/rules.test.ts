@@ -1,0 +1,120 @@
+/** The panel of rules and the paper's names, in real runs. ui/tools/claims checks the marks in random ones. */
+import { readFileSync } from "node:fs";
+import { expect, it } from "vitest";
+import { findIgnoredLeader } from "../../src/model/describe/oldLeader";
+import { messageFields, storeFields } from "../../src/model/describe/paperFields";
+import type { SessionState } from "../../src/model/history/sessionState";
+import { eventsOfHistory, type Events } from "../../src/model/moments/moments";
+import { findPeerOn } from "../../src/model/regions";
+import { formatRoute, parseRoute } from "../../src/model/route";
+import { findRule, rulesOfFindings } from "../../src/model/rules/figure2";
+import { RuleReader } from "../../src/model/rules/ruleReader";
+import { Role } from "../../src/pb/sessionpb/v1/event_pb";
+import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { simulate } from "./simulatedRun";
+
+function readAll(events: Events, isSimulated = true): RuleReader {
+  return new RuleReader(events, 0, { regionId: 1, isSimulated }).readThrough(events, events.lastSeq);
+}
+
+function marksOf({ history }: SessionState, isSimulated = true): string[] {
+  return readAll(eventsOfHistory(history), isSimulated).turns.flatMap(({ storeId, applications }) =>
+    applications.map(({ rule, sentence }) => `S${storeId} ${rule}: ${sentence}`),
+  );
+}
+
+const elected = ["stores 3", "timeout S1", "0.3 s"];
+const oldLeader = [...elected, "cut S1 S3", "timeout S3", "1 s"];
+
+it("marks each rule of a repair with its values", async () => {
+  const diverge = ["partition S1", "@S1 put a 1", "timeout S2", "0.3 s", "timeout S3", "0.3 s"];
+  const marks = marksOf(await simulate("as in the paper", ...elected, ...diverge, "repair", "1 s"));
+  expect(marks).toEqual(
+    expect.arrayContaining([
+      "S2 campaign: Asks S1 and S3, with lastLogIndex 1 and lastLogTerm 1.",
+      "S3 up-to-date: Granted: both last terms are 1, lastLogIndex is 1, and the log here ends at 1.",
+      "S2 commit: Entry 2 is of currentTerm 2, and matchIndex has reached it for S2 and S3: commitIndex goes from 1 to 2.",
+      "S1 previous-entry: Refused: prevLogIndex 2 has term 1 here, and prevLogTerm is 2.",
+      "S3 back-off: S1 refuses prevLogIndex 2, so its nextIndex goes from 3 to 2.",
+      "S1 conflict: Entry 2 has term 1 here, and the leader’s has term 2: the log is deleted from there on.",
+    ]),
+  );
+});
+
+it("marks what etcd's raft adds as such, and what sends no message only if the timers are exact", async () => {
+  const state = await simulate(...elected, "timeout S3", "0.3 s", "partition S1", "4 s");
+  const loyal = "S2 loyalty: Ignores S3’s request, because it has heard from S1 within the election timeout.";
+  expect(marksOf(state)).toEqual(
+    expect.arrayContaining([loyal, "S1 check-quorum: No majority has replied since the last check, so it steps down."]),
+  );
+  expect(marksOf(state, false)).not.toContain(loyal);
+  expect(["loyalty", "check-quorum", "pre-vote"].map((id) => findRule(id)?.group.kind)).toEqual(["addition", "addition", "addition"]);
+});
+
+it("marks nothing for events that are only assumed", async () => {
+  const events = eventsOfHistory((await simulate(...elected)).history);
+  const assumed: Events = {
+    ...events,
+    eventsBetween: (...range) => events.eventsBetween(...range).map((e) => ({ ...e, description: "It may have" })),
+  };
+  expect(readAll(events).turns.length).toBeGreaterThan(0);
+  expect(readAll(assumed).turns).toEqual([]);
+});
+
+it("finds the next use of a rule, by any store or by one", async () => {
+  const reader = readAll(eventsOfHistory((await simulate(...elected)).history));
+  const first = reader.findAfter(0, "one-vote", 0, true)!.seq;
+  const second = reader.findAfter(first, "one-vote", 0, true)!.seq;
+  expect([2, 3].map((id) => reader.findAfter(0, "one-vote", id, true)!.seq).sort((a, b) => a - b)).toEqual([first, second]);
+  expect(reader.findAfter(second, "one-vote", 0, true)).toBeUndefined();
+});
+
+it("explains a leader of an old term that is ignored, which as in the paper steps down", async () => {
+  const ignored = await simulate("pre-vote off", "quorum check off", ...oldLeader);
+  expect(findIgnoredLeader(ignored.cluster, 1)?.sentence).toBe(
+    "S1 still leads term 1: S2 is in a later term, and ignores its heartbeats without a reply.",
+  );
+  expect(marksOf(ignored)).toContain("S2 silence: It sends no reply, so S1 does not learn of term 2 from it.");
+
+  const told = await simulate("as in the paper", ...oldLeader);
+  expect(findPeerOn(told.cluster, 1, 1)).toMatchObject({ role: Role.FOLLOWER, term: 2 });
+  expect(findIgnoredLeader(told.cluster, 1)).toBeUndefined();
+  expect(marksOf(told).filter((mark) => mark.includes("silence"))).toEqual([]);
+});
+
+it("gives fields the paper's names, and invents none for a heartbeat", async () => {
+  const { cluster, history } = await simulate(...elected, "put a 1", "0.5 s");
+  const fieldsOf = (type: MessageType): string[] => {
+    const { message } = history.flights.findLast((flight) => flight.type === type && flight.to === 2)!;
+    return messageFields(message)!.fields.map((field) => field.join(" "));
+  };
+  expect(fieldsOf(MessageType.APPEND)).toEqual([
+    "term Term 1",
+    "leaderId From S1",
+    "prevLogIndex Index 2",
+    "prevLogTerm LogTerm 1",
+    "entries[] Entries none",
+    "leaderCommit Commit 2",
+  ]);
+  expect(fieldsOf(MessageType.HEARTBEAT)).toEqual(["term Term 1", "leaderId From S1", " Commit 2"]);
+  const names = (storeId: number): string[] => storeFields(findPeerOn(cluster, storeId, 1)!).fields.map(([name]) => name);
+  expect(names(2)).toEqual(["currentTerm", "votedFor", "log[]", "commitIndex", "lastApplied"]);
+  expect(names(1)).toEqual([...names(2), "nextIndex[]", "matchIndex[]"]);
+});
+
+it("has a rule for each finding of raftplay test that is about one", () => {
+  const catalog = readFileSync("../server/ownraft/internal/rules/catalog.go", "utf8");
+  const names = [...catalog.matchAll(/Name: "([\w-]+)"/g)].map(([, name]) => name);
+  expect(names.filter((name) => !rulesOfFindings[name])).toEqual(["linearizability", "progress", "snapshot-moves-forward"]);
+  expect(names).toEqual(expect.arrayContaining(Object.keys(rulesOfFindings)));
+});
+
+it("leads from the end of three lessons to their rule", () => {
+  const rules = ["06-missed-write", "09-logs-disagree", "12-figure-8"].map((name) => {
+    const [, address] = /\((#rules\/.*?)\)/.exec(readFileSync(`public/lessons/en/${name}.md`, "utf8").split("\n---\n").at(-1)!)!;
+    const route = parseRoute(address);
+    expect(formatRoute(route)).toBe(address);
+    return route.kind === "rules" && findRule(route.rule)?.id;
+  });
+  expect(rules).toEqual(["up-to-date", "previous-entry", "commit"]);
+});
