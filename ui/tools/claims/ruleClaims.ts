@@ -3,7 +3,7 @@
  * What raft does not log is compared with the event, or with the state at the end of the step.
  */
 import { findEntry, findPeerOn } from "../../src/model/regions";
-import type { RuleId } from "../../src/model/rules/ruleId";
+import type { RuleId } from "../../src/model/ruleId";
 import type { Application } from "../../src/model/rules/ruleReader";
 import type { Cluster, Message, Peer } from "../../src/model/state";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";

@@ -8,7 +8,7 @@ import { eventsOfHistory } from "../../src/model/moments/moments";
 import { operationOutcome } from "../../src/model/operationOutcome";
 import { findEntry, findLeader, listPeers } from "../../src/model/regions";
 import { lessonsOfChanges } from "../../src/model/rules/figure2";
-import { ruleChanges, rulesOfBugs } from "../../src/model/rules/ruleId";
+import { ruleChanges, rulesOfBugs } from "../../src/model/ruleId";
 import { RuleReader } from "../../src/model/rules/ruleReader";
 import type { Cluster } from "../../src/model/state";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";

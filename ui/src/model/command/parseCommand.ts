@@ -24,7 +24,7 @@ import { create } from "@bufbuild/protobuf";
 import { storeName } from "../describe/names";
 import { findBug } from "../describe/plantedBugs";
 import { cutText } from "../format";
-import { changesARule } from "../rules/ruleId";
+import { changesARule } from "../ruleId";
 import { t } from "../../i18n";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import { RaftCommandRequestSchema, StatusType, type RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";

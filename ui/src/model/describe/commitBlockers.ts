@@ -7,7 +7,7 @@ import { linkState } from "../linkState";
 import { hasQuorum, learners, majorities, votersAll, type Majority } from "../members";
 import { findBlockingFilter, messageFate } from "../messageFate";
 import { findEntry, findLeader, findPeer, findPeerOn, findSnapshotTo, listPeers } from "../regions";
-import { rulesOfBugs } from "../rules/ruleId";
+import { rulesOfBugs } from "../ruleId";
 import type { Cluster, Entry, Message, Peer, Store, Write } from "../state";
 import { bugDescriptions } from "./plantedBugs";
 

@@ -1,7 +1,7 @@
 /** The bugs that can be planted in a store, with their names and effects. */
 import { lazyTexts, msg, say, t, tn, type Message } from "../../i18n";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
-import { changesARule, ruleChanges } from "../rules/ruleId";
+import { changesARule, ruleChanges } from "../ruleId";
 
 export interface BugDescription {
   /** As lessons name it, in every language. */

@@ -5,7 +5,7 @@ import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { describeEvent, isHeartbeat, type EventContext } from "../describe";
 import { findFailedElection, type FailedElection } from "../election";
 import { findEntry, findPeer } from "../regions";
-import { isChanged } from "../rules/ruleId";
+import { isChanged } from "../ruleId";
 import type { Cluster, Entry, Message, Store } from "../state";
 
 export type EventKind = NonNullable<Event["body"]["case"]>;

@@ -7,7 +7,7 @@ import { runningPeers } from "../election";
 import { cutText, formatBytes, formatList, joinSentences, withFullStop } from "../format";
 import { hasQuorum, majorities, type Majority } from "../members";
 import { findEntry, findPeerOn, listPeers } from "../regions";
-import { isChanged } from "../rules/ruleId";
+import { isChanged } from "../ruleId";
 import { findMissedWrite } from "../staleRead";
 import type { Cluster, Entry, Peer } from "../state";
 import type { Change, Fact, FactFinder } from "./fact";

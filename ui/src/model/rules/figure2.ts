@@ -1,7 +1,7 @@
 /** The rules of the paper's Figure 2 in our own words, what etcd's raft adds to them, and the properties of Figure 3. */
 import { msg, type Message } from "../../i18n";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
-import type { RuleId } from "./ruleId";
+import type { RuleId } from "../ruleId";
 
 export interface Rule {
   readonly id: RuleId;

@@ -3,7 +3,7 @@ import type { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import type { HistoryEvent } from "../history/historyEvent";
 import { findEntry } from "../regions";
 import type { Cluster, Message, Peer } from "../state";
-import type { RuleId } from "./ruleId";
+import type { RuleId } from "../ruleId";
 
 export interface Mark {
   readonly rule: RuleId;

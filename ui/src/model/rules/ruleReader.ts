@@ -34,7 +34,7 @@ import {
   markProgress,
 } from "./leaderRules";
 import { PeerMemory, termAt, type Mark, type Step } from "./mark";
-import type { RuleId } from "./ruleId";
+import type { RuleId } from "../ruleId";
 
 /** A rule that was followed, in words. */
 export interface Application {

@@ -5,7 +5,7 @@
   import { storeName } from "../../model/describe/names";
   import { formatDuration } from "../../model/format";
   import { findRule, ruleGroups, rulesOfFindings, type Rule } from "../../model/rules/figure2";
-  import { isChanged, ruleChanges, type RuleId } from "../../model/rules/ruleId";
+  import { isChanged, ruleChanges, type RuleId } from "../../model/ruleId";
   import { RuleReader } from "../../model/rules/ruleReader";
   import { Journey } from "../present/journey.svelte";
   import { nameFuture, restSeconds, type Searcher } from "../present/lookAhead";

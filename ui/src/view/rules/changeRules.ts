@@ -2,7 +2,7 @@
 import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
 import { paperOptions } from "../../model/paperSettings";
-import { changesARule } from "../../model/rules/ruleId";
+import { changesARule } from "../../model/ruleId";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import { RunSchema, type Config } from "../../pb/sessionpb/v1/run_pb";
 import { openComparison } from "../compare/openComparison";

@@ -1,5 +1,5 @@
-/** The names of the rules, as addresses have them, and the rule that each bug changes. Their texts load with the panel; see figure2.ts. */
-import { Bug } from "../../pb/sessionpb/v1/fault_pb";
+/** The names of the rules, as addresses have them, and the rule that each bug changes. Their texts load with the panel; see rules/figure2.ts. */
+import { Bug } from "../pb/sessionpb/v1/fault_pb";
 
 export type RuleId =
   | "persist"
