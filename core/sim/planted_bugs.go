@@ -55,7 +55,7 @@ func (m *machine) runGuarded(do func()) {
 	if len(m.w.config.Bugs) > 0 {
 		defer func() {
 			if reason := recover(); reason != nil {
-				m.stopWithReason(brokenStoreReason(reason))
+				m.stopWithReason(m.brokenStoreReason(reason))
 			}
 		}()
 	}
@@ -67,15 +67,15 @@ func (m *machine) open(cfg store.Config) (s *store.Store, err error) {
 	if len(m.w.config.Bugs) > 0 {
 		defer func() {
 			if reason := recover(); reason != nil {
-				s, err = nil, errors.New(brokenStoreReason(reason))
+				s, err = nil, errors.New(m.brokenStoreReason(reason))
 			}
 		}()
 	}
 	return store.Open(cfg)
 }
 
-func brokenStoreReason(reason any) string {
-	if refusal, isRafts := reason.(store.RaftRefusal); isRafts {
+func (m *machine) brokenStoreReason(reason any) string {
+	if refusal, isRafts := reason.(store.RaftRefusal); isRafts && !oldSentencesCount(m.w.config.Revision) {
 		return describeRefusal(refusal)
 	}
 	return fmt.Sprintf("a planted bug has led to a state in which the store cannot continue: %v", reason)

@@ -38,7 +38,7 @@ func TestSevenChangedRulesFailACheckOfSafety(t *testing.T) {
 		sessionpb.Bug_BUG_COMMIT_OLDER_TERMS:     "leader completeness",
 		sessionpb.Bug_BUG_IGNORE_PREV_LOG_TERM:   "log matching",
 		sessionpb.Bug_BUG_APPEND_CLEARS_THE_VOTE: "one vote per term",
-		sessionpb.Bug_BUG_ACCEPT_OLD_REPLIES:     "durable commit",
+		sessionpb.Bug_BUG_ACCEPT_OLD_REPLIES:     "state machine safety",
 		sessionpb.Bug_BUG_RAISE_MATCH_INDEX:      "durable commit",
 	} {
 		t.Run(bug.String(), func(t *testing.T) {

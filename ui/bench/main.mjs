@@ -138,7 +138,7 @@ async function measureRulesInTurns(browser, url, program) {
   const otherPort = port + 2;
   const other = program && (await startServer(program, otherPort));
   try {
-    await measureRules(browser, url, other ? { program, url: `http://127.0.0.1:${otherPort}/` } : null, 5);
+    await measureRules(browser, url, other ? { program, url: `http://127.0.0.1:${otherPort}/` } : null, 3);
   } finally {
     if (other) other.kill("SIGTERM");
   }

@@ -23,7 +23,7 @@ export async function measureRules(browser, url, before, rounds) {
   printRow("playback with Rules open: main-thread work, as a multiple of that without", open.toFixed(2));
   if (!before) return;
   printRow("playback with Rules closed: speed, as a share of that before", kept.toFixed(2), String(shareMin), kept >= shareMin);
-  const { simulation } = await medians(3 * rounds, () => ({
+  const { simulation } = await medians(5 * rounds, () => ({
     simulation: simulationMillis(before.program) / simulationMillis("../bin/raftplay"),
   }));
   printRow(

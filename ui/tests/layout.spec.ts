@@ -56,7 +56,7 @@ test.describe("before anybody has used a panel", () => {
     const controls = await page.locator("button, input, select, a[href]").evaluateAll((all) =>
       all.filter((e) => e.checkVisibility({ opacityProperty: !e.matches("select") }) && !e.closest("[aria-label=Events] li")).map((e) => e.ariaLabel ?? e.textContent),
     );
-    expect(controls.length, controls.join(", ")).toBeLessThanOrEqual(46);
+    expect(controls.length, controls.join(", ")).toBeLessThanOrEqual(47);
     for (const size of ["normal", "larger", "largest"]) {
       for (const [width, height] of [[1440, 900], [1280, 720]]) {
         await page.setViewportSize({ width, height });

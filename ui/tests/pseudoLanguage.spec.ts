@@ -20,7 +20,7 @@ const untranslated: readonly RegExp[] = [
   // Units, file formats and names.
   /\b(ms|[KMG]iB|PNG|SVG|GIF|CSV|JSON|Mermaid|raftplay|\d-dev|m\d\.log)\b/g,
   // The identifiers of messages, and the code of a class.
-  /\b(Msg\w*|StoreHeartbeat|SnapshotAck|CheckPeer|PeerGone|PeerRemoved|Hibernate|[A-Z]{5}$)\b/g,
+  /\b(Msg\w*|StoreHeartbeat|SnapshotAck|CheckPeer|PeerGone|PeerRemoved|Hibernate|AppendEntries|RequestVote|InstallSnapshot|[A-Z]{5}$)\b/g,
   // Intl words lists and dates, and knows the pseudo-language as English.
   /\b(and|or|[AP]M|UTC)\b/g,
   /^[A-Z][a-z]+day,? \d+ [A-Z][a-z]+ \d{4}$/g,

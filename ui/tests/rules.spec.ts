@@ -9,7 +9,6 @@ test("a rule plays until it applies, and its change stays with the run", async (
   page.on("request", (request) => /RulesPanel/.test(request.url()) && loaded.push(request.url()));
   await playground.open();
   await playground.elect();
-  await playground.pause();
   expect(loaded).toEqual([]);
   await playground.button("Rules").click();
   const panel = page.getByRole("region", { name: "Rules" });

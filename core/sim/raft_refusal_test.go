@@ -1,0 +1,49 @@
+package sim
+
+import (
+	"fmt"
+	"io"
+	"log"
+	"strings"
+	"testing"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+
+	"raftplay/core"
+	"raftplay/core/store"
+)
+
+// refusalOfRaft returns the words with which a raft with an empty log panics at a heartbeat that commits entry 5.
+func refusalOfRaft(t *testing.T) (refusal store.RaftRefusal) {
+	t.Helper()
+	rn, err := raft.NewRawNode(&raft.Config{
+		ID: 1, ElectionTick: 10, HeartbeatTick: 1, Storage: raft.NewMemoryStorage(), MaxInflightMsgs: 1,
+		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { refusal = store.RaftRefusal(fmt.Sprint(recover())) }()
+	_ = rn.Step(&raftpb.Message{Type: raftpb.MsgHeartbeat.Enum(), From: new(uint64(2)), To: new(uint64(1)), Term: new(uint64(1)), Commit: new(uint64(5))})
+	return ""
+}
+
+func TestAStoreThatRaftStopsSaysWhatRaftHasRefused(t *testing.T) {
+	for revision, want := range map[uint32]string{
+		core.LatestRevision: "etcd's raft has stopped the store to protect itself: it refuses to commit entry 5, because its log ends at entry 0",
+		// The hash of a run of 0.2 includes its sentences.
+		core.Revision02: "a planted bug has led to a state in which the store cannot continue: tocommit(5) is out of range",
+	} {
+		cfg := DefaultConfig()
+		cfg.Revision = revision
+		w, err := New(cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		m := w.machine(1)
+		if got := m.brokenStoreReason(refusalOfRaft(t)); !strings.HasPrefix(got, want) {
+			t.Errorf("revision %d: %q, want %q", revision, got, want)
+		}
+	}
+}
