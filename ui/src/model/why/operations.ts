@@ -46,7 +46,9 @@ function explainFirstCommit(x: Explanation, leader: number, after: number, befor
   const committed = past.findFirst(after, (e) => e.storeId === leader && e.regionId === regionId && e.kind === "committed", before);
   const peer = committed && past.peerBefore(committed.seq, leader, regionId);
   const first = peer?.entries.find((e) => e.term === peer.term);
-  if (first && peer!.commit < first.index) x.add(committed!, t("{leader} commits its first entry of term {term}. Before that, a leader serves no reads.", { leader: storeName(leader), term: first.term }));
+  // With a changed rule, a leader may commit older entries before its own.
+  const commitsFirst = first && peer!.commit < first.index && first.index <= bodyOf(committed!, "committed")!.index;
+  if (commitsFirst) x.add(committed!, t("{leader} commits its first entry of term {term}. Before that, a leader serves no reads.", { leader: storeName(leader), term: first.term }));
 }
 
 /** A command in the log is answered once its entry is committed and applied. */

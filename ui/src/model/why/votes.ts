@@ -1,7 +1,7 @@
 /** Why a store refuses its vote. */
 import { t } from "../../i18n";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
-import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
+import { Bug, MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { storeName } from "../describe";
 import type { HistoryEvent } from "../history/historyEvent";
 import { findEntry } from "../regions";
@@ -66,6 +66,13 @@ function findReason({ past, regionId }: Explanation, request: HistoryEvent): Rea
     const values = { index, term: logTerm, store: storeName(to), ownIndex: peer.lastIndex, ownTerm };
     // Translators: "it" is the log of the candidate that {store} refuses.
     return { text: t("it ends at entry {index} of term {term}, and that of {store} at entry {ownIndex} of term {ownTerm}", values), isBehind: true };
+  }
+  const bugs = past.stateBefore(request.seq).config?.bugs ?? [];
+  if (bugs.includes(Bug.DEMAND_A_NEWER_LOG) && logTerm === ownTerm && index === peer.lastIndex) {
+    return { text: t("the two logs end alike, and the changed rule demands a newer one") };
+  }
+  if (bugs.includes(Bug.PREFER_THE_LONGER_LOG) && index < peer.lastIndex) {
+    return { text: t("its own log is longer, and the changed rule compares only lengths") };
   }
   return null;
 }

@@ -1,8 +1,8 @@
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, test } from "vitest";
 import { RaftCommandRequestSchema, RaftCommandResponseSchema, ReadMode, type RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { LossReason, Role } from "../../pb/sessionpb/v1/event_pb";
-import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
+import { LossReason, Role, type RunStarted } from "../../pb/sessionpb/v1/event_pb";
+import { Bug, MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { encodeText } from "../format";
 import { extendHistory, startHistory } from "../history/history";
 import { clusterFromKeyframe } from "../reducer/clusterReducer";
@@ -190,6 +190,17 @@ describe("refused votes", () => {
     expect(askAboutLast(script)).toEqual(["Why did S2 refuse to vote for S3?", "S2 refuses its vote to S3, whose log is behind: it ends at entry 1 of term 1, and that of S2 at entry 2 of term 1."]);
   });
 
+  test.each([
+    [Bug.DEMAND_A_NEWER_LOG, 1n, 2n, "the two logs end alike, and the changed rule demands a newer one"],
+    [Bug.PREFER_THE_LONGER_LOG, 2n, 1n, "its own log is longer, and the changed rule compares only lengths"],
+  ])("because of a changed rule: %s", (bug, logTerm, index, reason) => {
+    const script = elected();
+    (script.events[0].body.value as RunStarted).config!.bugs = [bug];
+    script.write(2, 1, [entry(1, 1), entry(2, 1)], 2);
+    refuse(script, logTerm, index);
+    expect(askAboutLast(script).at(-1)).toBe(`S2 refuses its vote to S3: ${reason}.`);
+  });
+
   test("because the store has already voted", () => {
     const script = elected();
     script.changeRole(2, Role.FOLLOWER, 2, { vote: 1, termBefore: 1 });
@@ -317,6 +328,23 @@ describe("commands", () => {
     script.add(2, { case: "operationStarted", value: { operation: { id: 2n, toStore: 2n, request: read } } });
     respond(script, 2, 2, { index: 6n, readMode: ReadMode.STALE });
     expect(askAboutLast(script).at(-1)).toBe("The command allows a stale read, so S2 asks nobody. It has applied entry 6, but the newest value is in entry 7.");
+  });
+
+  test.each([
+    [2n, true],
+    [1n, false],
+  ])("a commit up to entry %s is that of the leader's first entry: %s", (index, isFirst) => {
+    const script = elected();
+    script.changeRole(1, Role.LEADER, 2, { vote: 1, leader: 1, termBefore: 1 });
+    script.write(1, 1, [entry(1, 1), entry(2, 2)], 2, 2);
+    const read = create(RaftCommandRequestSchema, {
+      requests: [{ request: { case: "get", value: { key: encodeText("city") } } }],
+      header: { regionId: 1n, readMode: ReadMode.READ_INDEX },
+    });
+    script.add(1, { case: "operationStarted", value: { operation: { id: 1n, toStore: 1n, request: read } } });
+    script.add(1, { case: "committed", value: { regionId: 1n, index } });
+    respond(script, 1, 1, { index, readMode: ReadMode.READ_INDEX });
+    expect(askAboutLast(script).includes("S1 commits its first entry of term 2. Before that, a leader serves no reads.")).toBe(isFirst);
   });
 });
 

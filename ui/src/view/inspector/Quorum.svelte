@@ -5,6 +5,7 @@
   import { storeName } from "../../model/describe";
   import { describeLoss, describeVoter } from "../../model/describe/quorum";
   import { votersAll } from "../../model/members";
+  import { changesARule } from "../../model/ruleId";
   import { loadAnalyzer } from "../../source/givenLogs/analyzer";
   import { loadAdvice } from "../../source/staticSite";
   import { onScreen } from "../session/onScreen.svelte";
@@ -40,6 +41,9 @@
 
 <section aria-labelledby="quorum-title">
   <h2 id="quorum-title" tabindex="-1" bind:this={heading}>{t("Quorum of region {region}", { region: onScreen.regionId })}</h2>
+  {#if onScreen.cluster.config?.bugs.some(changesARule)}
+    <p class="bad">{t("This run changes a rule. The answers below hold only with the rule intact.")}</p>
+  {/if}
   <table>
     <thead>
       <tr><th>{t("Voter")}</th><th>{tc("state of a voter", "Now")}</th><th>{t("If lost")}</th></tr>
