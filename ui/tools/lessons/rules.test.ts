@@ -41,6 +41,16 @@ it("marks each rule of a repair with its values", async () => {
   );
 });
 
+it("does not take the nextIndex after a snapshot for the result of a refusal", async () => {
+  const compacted = ["crash S3", "put a 1", "put a 2", "0.3 s", "compact", "0.3 s"];
+  const uncommitted = ["cut S2 > S1", "@S1 put a 3", "0.1 s", "crash S1"];
+  const takeOver = ["restart S3", "timeout S2", "until S3 takes a snapshot"];
+  const state = await simulate("as in the paper", ...elected, ...compacted, ...uncommitted, ...takeOver);
+  const marks = marksOf(state);
+  expect(marks).toContainEqual(expect.stringMatching(/^S3 previous-entry: Refused/));
+  expect(marks.filter((mark) => mark.includes("back-off"))).toEqual([]);
+});
+
 it("marks what etcd's raft adds as such, and what sends no message only if the timers are exact", async () => {
   const state = await simulate(...elected, "timeout S3", "0.3 s", "partition S1", "4 s");
   const loyal = "S2 loyalty: Ignores S3’s request, because it has heard from S1 within the election timeout.";

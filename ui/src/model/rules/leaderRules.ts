@@ -1,5 +1,6 @@
 /** Finds the rules that an event shows about a leader: what it appends and sends, what it learns of its followers, and what it commits. */
 import { t } from "../../i18n";
+import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType, Role, type PeerWrite, type ProgressCorrupted } from "../../pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { listStores, storeName } from "../describe/names";
@@ -75,7 +76,7 @@ export function markProgress(step: Step): Mark[] {
   const { was, is, memory } = step;
   const input = memory.input?.message;
   const marks: Mark[] = [];
-  for (const { storeId, match, next } of is.progress) {
+  for (const { storeId, match, next, state } of is.progress) {
     const before = was.progress.find((progress) => progress.storeId === storeId);
     if (!before || storeId === is.storeId) continue;
     const values = { store: storeName(storeId), match, matchBefore: before.match, next, nextBefore: before.next };
@@ -84,6 +85,8 @@ export function markProgress(step: Step): Mark[] {
         t("{store} accepts: its matchIndex goes from {matchBefore} to {match}, and its nextIndex is {next}.", values);
       marks.push({ rule: "acknowledged", topic: `accepted ${storeId}`, say });
     } else if (next < before.next && input?.type === MessageType.APPEND_RESPONSE && input.reject && input.from === storeId) {
+      // A snapshot has moved nextIndex again in the same step, so no event tells how far the refusal took it back.
+      if (state === ProgressState.SNAPSHOT) continue;
       const say = (): string =>
         t("{store} refuses prevLogIndex {index}, so its nextIndex goes from {nextBefore} to {next}.", { ...values, index: input.index });
       marks.push({ rule: "back-off", say });
