@@ -74,6 +74,7 @@ func (m *machine) open(cfg store.Config) (s *store.Store, err error) {
 	return store.Open(cfg)
 }
 
+// brokenStoreReason says why a store has stopped. Runs of 0.2 keep the general sentence, which is part of their hash.
 func (m *machine) brokenStoreReason(reason any) string {
 	if refusal, isRafts := reason.(store.RaftRefusal); isRafts && !oldSentencesCount(m.w.config.Revision) {
 		return describeRefusal(refusal)
@@ -88,7 +89,8 @@ func describeRefusal(refusal store.RaftRefusal) string {
 		_, err := fmt.Sscanf(string(refusal), format, &index, &limit)
 		return err == nil
 	}
-	switch commitsMissingEntry, replacesCommittedEntry := refusalFormats(); {
+	commitsMissingEntry, replacesCommittedEntry := refusalFormats()
+	switch {
 	case has(commitsMissingEntry):
 		return fmt.Sprintf("etcd's raft has stopped the store to protect itself: it refuses to commit entry %d, because its log ends at entry %d", index, limit)
 	case has(replacesCommittedEntry):

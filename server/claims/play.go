@@ -25,6 +25,8 @@ const (
 	electionTicksMax = 500
 	// Of givenLogsEvery runs, one starts with given logs.
 	givenLogsEvery = 10
+	// Of electionRunEvery runs, one has short terms, so that logs conflict.
+	electionRunEvery = 8
 	// Of asInThePaperEvery runs, one has the paper's settings.
 	asInThePaperEvery = 5
 )
@@ -39,7 +41,7 @@ func play(seed uint64, emit func(*situation)) {
 	}()
 	draw := random.New(seed, "claims")
 	p := &position{run: generate.SwarmRun(seed, true)}
-	if seed%8 == 5 {
+	if seed%electionRunEvery == 5 {
 		p.run = generate.ElectionRun(seed, true)
 	}
 	if seed%4 == 0 {

@@ -21,7 +21,7 @@ type raftLine struct {
 	Text   string `json:"text"`
 }
 
-// raftLines is an observer that collects them, once it has a world.
+// raftLines is an observer that collects raft's lines. It drops them until world is set.
 type raftLines struct {
 	world *sim.World
 	lines []raftLine
@@ -40,7 +40,7 @@ func (r *raftLines) take() []raftLine {
 	return lines
 }
 
-// peerLogger keeps the lines about decisions, which are all formatted.
+// peerLogger keeps what raft logs with Debugf, Infof and Warningf, which includes all of its decisions.
 type peerLogger struct {
 	raft.Logger
 	all               *raftLines

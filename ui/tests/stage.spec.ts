@@ -23,7 +23,7 @@ test("stores that are cut off keep their old value, the client shows a stale ans
   await expect(store("S2", "Kyoto")).toBeVisible();
   await expect(store("S5", "Lima")).toBeVisible();
   await playground.run("@S2 get city --stale", "Kyoto");
-  const client = playground.client("You, @S2 get city --stale, Kyoto, Stale: Lima was already confirmed");
+  const client = playground.client("You, @S2 get city --stale, Kyoto, Stale: Lima was confirmed");
   await expect(client).toBeVisible();
   expect(await violations(page, { part: "main" })).toEqual([]);
 

@@ -94,12 +94,12 @@ describe("an answer", () => {
       return outcome ? operation(written.id, written.request, outcome === "open" ? null : { compareFailed: {} }) : written;
     });
     const client = clientOf(...operations, read(readId, last.value || null, BigInt(last.index), {}, BigInt(last.region ?? 1)));
-    expect(client).toMatchObject(missed ? { tone: "stale", note: `Stale: ${missed} was already confirmed` } : { tone: "good" });
+    expect(client).toMatchObject(missed ? { tone: "stale", note: `Stale: ${missed} was confirmed` } : { tone: "good" });
   });
 
   it("is stale if it was asked for at the instant of the ok", () => {
     const client = clientOf(kyoto, lima, read(3, "Kyoto", 2n, { startedMicros: lima.endedMicros }));
-    expect(client).toMatchObject({ tone: "stale", note: "Stale: Lima was already confirmed" });
+    expect(client).toMatchObject({ tone: "stale", note: "Stale: Lima was confirmed" });
   });
 
   it("is not stale in a recording that may lack a delete", () => {

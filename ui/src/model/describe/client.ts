@@ -120,8 +120,8 @@ export function describeClient(
   const missed = missedBy(operation);
   if (missed) {
     const note = missed.value
-      ? t("Stale: {value} was already confirmed", { value: formatBytes(missed.value, 20) })
-      : t("Stale: a delete was already confirmed");
+      ? t("Stale: {value} was confirmed", { value: formatBytes(missed.value, 20) })
+      : t("Stale: a delete was confirmed");
     return { ...answered, tone: "stale", note, storeId };
   }
   if (own && isMine && !seen && tone === "good" && isRecent(operation)) return { ...answered, tone, note: t("not in the picture yet") };

@@ -192,7 +192,7 @@ describe("descriptions of responses", () => {
     const timeout = answer({
       header: { error: { outcome: Outcome.MAY_APPLY, reason: { case: "timeout", value: { waitedMicros: 5_000_000n } } } },
     });
-    expect(timeout).toMatchObject({ tone: "unsure", text: "no response after 5 s: the outcome is unknown", leader: 0 });
+    expect(timeout).toMatchObject({ tone: "unsure", text: "no response in 5 s: outcome unknown", leader: 0 });
   });
 
   test("a read names its mode and the entry it was served at", () => {

@@ -160,7 +160,7 @@ function describeError(error: PbError, peers: ReadonlyMap<number, number>): Resp
     }
     case "timeout":
       if (!may) return result(fromCore(error.message));
-      return result(t("no response after {duration}: the outcome is unknown", { duration: formatDuration(Number(r.value.waitedMicros)) }));
+      return result(t("no response in {duration}: outcome unknown", { duration: formatDuration(Number(r.value.waitedMicros)) }));
     case "staleCommand":
       return result(t("not applied: a new leader replaced the entry"));
     case "storeStopped":

@@ -38,7 +38,7 @@ export const ruleGroups: readonly RuleGroup[] = [
     [
       "up-to-date",
       msg(
-        "Vote only if the candidate’s log is not behind your own. The later last term is ahead; with equal last terms, the longer log is.",
+        "Vote only if the candidate’s log is not behind your own. Compare the terms of the last entries, and if they are equal, the lengths.",
       ),
       "§5.4.1",
     ],

@@ -62,17 +62,17 @@ function findReason({ past, regionId }: Explanation, request: HistoryEvent): Rea
   if (term === peer.term && peer.leader > 0 && peer.vote !== from) {
     return { text: t("{leader} already leads term {term}", { leader: storeName(peer.leader), term }), decidedBy: (e) => becomes(e, Role.LEADER, regionId, peer.leader) };
   }
+  const bugs = past.stateBefore(request.seq).config?.bugs ?? [];
+  if (bugs.includes(Bug.PREFER_THE_LONGER_LOG) && index < peer.lastIndex) {
+    return { text: t("its own log is longer, and the changed rule compares only lengths") };
+  }
   if (ownTerm !== undefined && (logTerm < ownTerm || (logTerm === ownTerm && index < peer.lastIndex))) {
     const values = { index, term: logTerm, store: storeName(to), ownIndex: peer.lastIndex, ownTerm };
     // Translators: "it" is the log of the candidate that {store} refuses.
     return { text: t("it ends at entry {index} of term {term}, and that of {store} at entry {ownIndex} of term {ownTerm}", values), isBehind: true };
   }
-  const bugs = past.stateBefore(request.seq).config?.bugs ?? [];
   if (bugs.includes(Bug.DEMAND_A_NEWER_LOG) && logTerm === ownTerm && index === peer.lastIndex) {
     return { text: t("the two logs end alike, and the changed rule demands a newer one") };
-  }
-  if (bugs.includes(Bug.PREFER_THE_LONGER_LOG) && index < peer.lastIndex) {
-    return { text: t("its own log is longer, and the changed rule compares only lengths") };
   }
   return null;
 }

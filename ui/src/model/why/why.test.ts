@@ -193,7 +193,8 @@ describe("refused votes", () => {
   test.each([
     [Bug.DEMAND_A_NEWER_LOG, 1n, 2n, "the two logs end alike, and the changed rule demands a newer one"],
     [Bug.PREFER_THE_LONGER_LOG, 2n, 1n, "its own log is longer, and the changed rule compares only lengths"],
-  ])("because of a changed rule: %s", (bug, logTerm, index, reason) => {
+    [Bug.PREFER_THE_LONGER_LOG, 1n, 1n, "its own log is longer, and the changed rule compares only lengths"],
+  ])("because of a changed rule: %s, last term %s", (bug, logTerm, index, reason) => {
     const script = elected();
     (script.events[0].body.value as RunStarted).config!.bugs = [bug];
     script.write(2, 1, [entry(1, 1), entry(2, 1)], 2);
