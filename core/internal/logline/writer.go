@@ -97,6 +97,9 @@ func (w *writer) timeOf(own, outer stamp) stamp {
 		if !own.noYear {
 			w.shift, w.shifted = shift, true
 		}
+		if !own.noYear && outer.noYear && max(shift, -shift) > day { // The next prefix gets its year from this line, so only the zone is kept.
+			w.shift = (shift%day+day+day/2)%day - day/2
+		}
 		if outer.fine && !(own.fine && own.zoned) {
 			own.at, own.fine = outer.at+shift, true
 		}
