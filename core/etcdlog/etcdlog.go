@@ -62,7 +62,8 @@ func (l *Logs) Unrecognized() []string {
 	return lists.Map(slices.DeleteFunc(slices.Clone(l.files.All), (*fact.File).IsLog), func(f *fact.File) string { return f.Name })
 }
 
-// Unsupported says in a sentence, without its period, that files are logs of a raft that cannot be read. It is empty if none are.
+// Unsupported says in a sentence, without its period, that files are logs of a raft that cannot be read, or which lines of their program
+// they lack. It is empty if neither is so.
 func (l *Logs) Unsupported() string { return l.files.Unsupported() }
 
 // Lines returns how many lines the logs have, and how many of them were not understood. Blank lines and files that are no logs do not count.

@@ -54,6 +54,7 @@ func excerptsOf(which *trouble.Trouble) (all []string) {
 	add(which.PDLines, func(second int, text string) string { return bracketed(second, "WARN", "server.go", text, "") })
 	add(which.K3sLines, func(second int, text string) string { return logrus(second, "warning", text) })
 	add(slices.Concat(which.TiKVLines, which.Errors), tikv)
+	add(which.FatalErrors, func(second int, text string) string { return bracketed(second, "FATAL", "server.rs", text, "") })
 	if which == trouble.SlowStore {
 		add([]trouble.Pattern{"[store 4] handle 9 pending peers in all [takes 2500]"}, tikv)
 	}
@@ -64,7 +65,7 @@ func excerptsOf(which *trouble.Trouble) (all []string) {
 var linesOfElections = map[*trouble.Trouble][]trouble.Pattern{
 	trouble.SlowDisk: {"slow fdatasync"}, trouble.LateHeartbeats: {"failed to send out heartbeat on time (deadline exceeded for 2s)"},
 	trouble.Removal: {"removed member $B from cluster 1f"},
-	trouble.Crash:   {trouble.Pattern("error verifying flags, " + strings.Repeat("far too many ", 30))},
+	trouble.Crash:   {trouble.Pattern("failed to start etcd: " + strings.Repeat("far too many ", 30))},
 }
 
 func TestEachTroubleGetsAShortAnswerInEachProgram(t *testing.T) {
@@ -142,7 +143,7 @@ func TestTheCauseComesFirstAndIncludesItsConsequences(t *testing.T) {
 			"Found [n1-5e=https://192.0.2.1:2380], expect: n1-5e=192.0.2.9"), "address_changed", []string{"looked for n1-5e=192.0.2.9"}},
 		{"kubeadm finds no etcd",
 			"error execution phase check-etcd: etcd cluster is not healthy: dial tcp 192.0.2.1:2379: connect: connection refused",
-			"client_errors", []string{"Nothing listens at 192.0.2.1:2379"}},
+			"client_errors", []string{"192.0.2.1:2379 refused the connection"}},
 		{"PD loses its lease to its disk",
 			bracketed(4, "INFO", "server.go", "no longer a leader because lease has expired, pd leader will step down", "") +
 				bracketed(5, "WARN", "wal.go", "slow fdatasync", "[took=5s]") + bracketed(5, "WARN", "tso.go", "clock offset", "[jet-lag=5s]"),
@@ -153,7 +154,7 @@ func TestTheCauseComesFirstAndIncludesItsConsequences(t *testing.T) {
 		{"a file of RocksDB is damaged", bracketed(1, "FATAL", "lib.rs", "Corruption: block checksum mismatch in /data/db/000071.sst offset 9", ""),
 			"damaged_data", []string{"It cannot read /data/db/000071.sst."}},
 		{"the error of a crash is unknown", zap(`1 fatal failed to start etcd| "error":"the moon is too heavy"`),
-			"crash", []string{"The error is: the moon is too heavy."}},
+			"crash", []string{"raftplay does not know this error: the moon is too heavy.", "!Next"}},
 		{"a store in another time zone stalls",
 			strings.Replace(bracketed(1, "WARN", "store.rs", "[store 7] handle 9 pending peers", "[takes=21870]"), "+00:00", "+08:00", 1),
 			"slow_store", []string{"stalled for 22 s", "02:00:01", "Times are in UTC"}},

@@ -142,7 +142,9 @@ type Cluster struct {
 	PreVote, CheckQuorum bool
 	// LogsConnections: the logs say when connections begin and end. Those of other programs do not, nor do logs that have been filtered.
 	LogsConnections bool
-	group           string // of a program with several; see wording.Match
+	// Contradiction has two lines that cannot be from one raft group, or is nil. If there are such lines, those of raft are left out.
+	Contradiction []*fact.Fact
+	group         string // of a program with several; see wording.Match
 }
 
 func (c *Cluster) add(members ...*Member) {
@@ -190,6 +192,10 @@ func (c *Cluster) prepare() {
 		if m.sortFacts() && c.Program != trouble.TiKV { // Its logger drops lines when it is busy.
 			m.markGaps()
 		}
+		m.dropUnprovenLeaders()
+	}
+	c.dropMixedGroups()
+	for _, m := range c.ByName {
 		if len(m.Facts) > 0 {
 			m.First, m.Last = min(cmp.Or(m.First, m.Facts[0].At), m.Facts[0].At), max(m.Last, lists.Last(m.Facts).At)
 		}

@@ -229,9 +229,14 @@ func (m *Member) HasRaftsLines() bool {
 	return slices.ContainsFunc(m.Facts, func(e *fact.Fact) bool { return e.Kind.IsRafts() })
 }
 
-// identify sets the program of a cluster, and reports whether it is written in Rust. A crash that names nobody is probably etcd's.
+// identify sets the program of a cluster, and reports whether it is written in Rust. The lines of etcd's libraries are taken for
+// etcd's, unless other lines show a program that embeds them.
 func (c *Cluster) identify() (isRust bool) {
-	note := func(s *fact.Source) { c.Program, isRust = fact.MoreExact(c.Program, s.Program), isRust || s.IsRust }
+	var isEmbedders, isEtcds bool
+	note := func(s *fact.Source) {
+		c.Program, isRust = fact.MoreExact(c.Program, s.Program), isRust || s.IsRust
+		isEmbedders, isEtcds = isEmbedders || s.IsEmbedders, isEtcds || s.IsEtcds
+	}
 	for _, m := range c.ByName {
 		for _, s := range m.Sources {
 			note(s)
@@ -241,9 +246,9 @@ func (c *Cluster) identify() (isRust bool) {
 		} else if len(m.Tallies) > 0 {
 			note(m.Tallies[0].Earliest.Source)
 		}
-		if m.Anonymous && !isRust && c.group == "" && !m.HasRaftsLines() {
-			c.Program = fact.MoreExact(c.Program, trouble.Etcd)
-		}
+	}
+	if isEmbedders && !isEtcds {
+		c.Program = trouble.OtherProgram
 	}
 	return isRust && c.Program == trouble.OtherProgram
 }

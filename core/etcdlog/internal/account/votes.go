@@ -7,6 +7,7 @@ import (
 	"raftplay/core/etcdlog/internal/fact"
 	"raftplay/core/etcdlog/internal/lists"
 	"raftplay/core/etcdlog/internal/phrase"
+	"raftplay/core/etcdlog/internal/trouble"
 	"raftplay/core/etcdlog/internal/wording"
 	"raftplay/core/pb/sessionpb/v1"
 )
@@ -271,4 +272,39 @@ func (k *Candidacy) IsCampaigning() bool {
 	m := k.Member
 	isLeaderless := m.FinalState().IsCampaigning() || lists.Last(m.Facts).Is(wording.Campaigned)
 	return isLeaderless && m.Last >= m.Cluster.Last()-2*m.Cluster.Timeout
+}
+
+// UnheardAddition returns the line that added a voter just before an outage, if no line shows an answer from that voter. Otherwise, it
+// returns nil.
+func (o *Outage) UnheardAddition() *fact.Fact {
+	const timeoutsMax = 5 // A leader steps down after two, and its followers notice after two more.
+	m := o.Member
+	for _, t := range slices.Backward(m.Tallies) {
+		isRecent := t.Last <= o.Begin.At && t.Last >= o.Begin.At-timeoutsMax*m.Cluster.Timeout
+		if t.Trouble == trouble.Addition && t.Peer != 0 && t.Peer != m.ID && isRecent && !m.isReplaying(t.Last) && m.Cluster.isUnheardVoter(t.Peer) {
+			return t.Latest
+		}
+	}
+	return nil
+}
+
+// isReplaying reports whether a member has had no leader since it started. It logs its old and its initial members then.
+func (m *Member) isReplaying(at int64) bool {
+	for _, line := range slices.Backward(Around(m.Facts, 0, at, at)) {
+		if line.Is(wording.Started, wording.Restored, wording.BecameLeader, wording.Found) {
+			return line.Is(wording.Started, wording.Restored)
+		}
+	}
+	// The initial members are added all at once, and the writer is among them.
+	return slices.ContainsFunc(m.Tallies, func(t *fact.Tally) bool { return t.Trouble == trouble.Addition && t.Peer == m.ID })
+}
+
+// isUnheardVoter reports whether no line shows a connection or a message from a member, or that it is a learner.
+func (c *Cluster) isUnheardVoter(id uint64) bool {
+	return !slices.ContainsFunc(c.Facts, func(line *fact.Fact) bool {
+		if line.Kind == wording.Configured {
+			return slices.Contains(line.Config.Learners, id)
+		}
+		return line.Peer == id && !line.Is(wording.Requested, wording.Unreachable)
+	})
 }

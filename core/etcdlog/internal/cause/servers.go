@@ -39,7 +39,9 @@ func wasStopped(s *situation) *diagnosis {
 	if stop == nil || s.old.End != nil && s.old.End.At < stop.At-s.Timeout {
 		return nil
 	}
-	return because(phrase.Say("was told to stop"), trouble.Stopped).beganWith(stop).shownBy(s.old.Handover)
+	// etcd also closes after an error of its own.
+	reason := phrase.Say("was told to stop").If(stop.Kind == wording.Signaled).Or(phrase.Say("had shut down"))
+	return because(reason, trouble.Stopped).beganWith(stop).shownBy(s.old.Handover)
 }
 
 // votedAtOnce: with pre-vote, only the member that a leader has asked skips it. A lost pre-vote would show as a lost connection.
@@ -61,7 +63,7 @@ func (s *situation) whyHandedOver(order *fact.Fact) *diagnosis {
 		return because(phrase.Say("had been asked to hand over its leadership"), trouble.Transferred)
 	}
 	if line := lists.Find(s.between(s.from.Facts, order.At+1, s.at+5*s.Timeout), isShutdown); line != nil && line.Kind != wording.Signaled {
-		return because(phrase.Say("was told to stop, and handed over its leadership first"), trouble.Stopped).shownBy(line)
+		return because(phrase.Say("was shutting down, and handed over its leadership first"), trouble.Stopped).shownBy(line)
 	}
 	if gone := s.disconnected(s.from, s.at+5*s.Timeout); gone != nil && gone.At > order.At && !s.from.Covers(order.At, order.At+s.Timeout) {
 		return because(phrase.Say("handed over its leadership and closed its connections, as when it is told to stop"), trouble.Stopped).shownBy(gone)
@@ -288,7 +290,7 @@ func storeWasLost(s *situation) *diagnosis {
 	if s.lostStore() == nil || s.challenge().TimedOut == nil || s.old.End.Is(wording.HigherTerm) {
 		return nil
 	}
-	return because(phrase.Say("was on a store that had gone down or was cut off"), trouble.Killed, trouble.Network, trouble.Frozen)
+	return because(phrase.Say("was probably on a store that had gone down or was cut off"), trouble.Killed, trouble.Network, trouble.Frozen)
 }
 
 // lostStore returns the lines about the one store that the others could not reach before a change, or nil.

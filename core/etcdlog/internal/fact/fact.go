@@ -222,8 +222,6 @@ func (t *Tally) SampleIn(from, to int64) *Fact {
 }
 
 // errorOf says what the error in a line means. The message of a crash or of an unknown warning may be one, too.
-//
-//raftplay:untranslated
 func (s *Source) errorOf(m *wording.Match) (t *trouble.Trouble, failure trouble.Failure) {
 	texts := [][]byte{nil, m.Values[wording.Error]}
 	if !m.IsKnown || m.Trouble == trouble.Crash {
@@ -239,8 +237,8 @@ func (s *Source) errorOf(m *wording.Match) (t *trouble.Trouble, failure trouble.
 		}
 		t, failure = s.lastTrouble, s.lastFailure
 	}
-	if t == nil && m.Kind == wording.Crashed && bytes.Contains(slices.Concat(texts...), []byte(trouble.Pattern("ermission denied"))) {
-		t = trouble.NoPermission
+	if t == nil && m.Kind == wording.Crashed {
+		t = trouble.OfFatalError(slices.Concat(texts...))
 	}
 	return t, failure
 }
@@ -261,6 +259,8 @@ func (s *Source) classify(e *Fact, m *wording.Match) (key TallyKey, subject []by
 		}
 	case m.Trouble == trouble.DroppedMessages && string(m.Values[wording.Vote]) == "false":
 		key.Failure = trouble.Inactive
+	case m.Trouble == trouble.Addition && string(m.Values[wording.Vote]) == "true": // A learner does not count for a majority.
+		key.Trouble = nil
 	case m.Trouble == trouble.OtherWarnings:
 		subject = gist(m.Message)
 	}
@@ -273,6 +273,13 @@ func (s *Source) classify(e *Fact, m *wording.Match) (key TallyKey, subject []by
 // count adds a line about a trouble to its tally.
 func (s *Source) count(e *Fact, m *wording.Match) {
 	key, subject := s.classify(e, m)
+	var reason *Fact
+	if key.Trouble == trouble.ServiceFailed {
+		if reason = s.File.lastLine.before(e, m); reason != nil {
+			subject = []byte(reason.Text)
+			key.Trouble = cmp.Or(trouble.OfFatalError(subject), key.Trouble)
+		}
+	}
 	switch {
 	case key.Trouble == nil:
 		return
@@ -284,7 +291,7 @@ func (s *Source) count(e *Fact, m *wording.Match) {
 	t := s.tallies[TallyKey{key.Trouble, key.Failure, key.Member, key.Peer, string(subject)}]
 	if t == nil {
 		key.Subject = string(subject)
-		t = &Tally{TallyKey: key, First: e.At}
+		t = &Tally{TallyKey: key, First: e.At, Earliest: reason}
 		s.tallies = Put(s.tallies, key, t)
 		s.File.logs.Kept += 4*factBytes + 3*phrase.TextBytesMax + int64(len(subject))
 	}
@@ -299,7 +306,7 @@ func (s *Source) count(e *Fact, m *wording.Match) {
 		sample.Text = m.Quote()
 		t.Earliest, t.Latest = cmp.Or(t.Earliest, &sample), &sample
 		if isWorst {
-			t.Worst = &sample
+			t.Worst = cmp.Or(reason, &sample)
 		}
 	}
 }

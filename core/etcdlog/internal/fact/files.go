@@ -42,6 +42,36 @@ type File struct {
 	knownRow, skippedRow int
 	// isCode is set for source code, which may quote lines but is no log.
 	isCode, IsHashicorp bool
+	// user is the program that its first lines show, if they are not understood.
+	user     wording.User
+	lastLine lastLine
+}
+
+// lastLine is the latest line of etcd in a journal, unless its wording is known. The journal drops the level, so only a later line of
+// systemd shows that the process has ended with it.
+type lastLine struct {
+	host, text []byte
+	number     int
+	offset, at int64
+}
+
+func (l *lastLine) note(m *wording.Match) {
+	if l.number = 0; !m.IsKnown && m.Level == logline.NoLevel && m.Trouble == nil {
+		text := m.Message[:min(len(m.Message), phrase.TextBytesMax+1)]
+		*l = lastLine{host: append(l.host[:0], m.Host...), text: append(l.text[:0], text...), number: m.Line.Number, offset: m.Offset, at: m.At}
+	}
+}
+
+// before returns the line as a fact if it is from the same machine as an exit, and from just before it. Otherwise, it returns nil.
+func (l *lastLine) before(exit *Fact, m *wording.Match) *Fact {
+	const lagMicrosMax = 5 * phrase.Second
+	if l.number == 0 || !bytes.Equal(l.host, m.Host) || max(m.At-l.at, l.at-m.At) > lagMicrosMax {
+		return nil
+	}
+	line := *exit
+	line.Line, line.Offset, line.At = l.number, l.offset, exit.At+l.at-m.At
+	line.Text = phrase.Shortened(phrase.Printable(string(l.text)), phrase.TextBytesMax)
+	return &line
 }
 
 const (
@@ -56,6 +86,8 @@ const (
 	longLineBytes = 8 << 10
 	// hashicorpLinesMax is in how many lines of a file HashiCorp's raft is looked for.
 	hashicorpLinesMax = 20_000
+	// userLinesMax is the same for the programs that can be read. Most of their lines show them.
+	userLinesMax = 200
 )
 
 // ErrNoLines is wrapped by the error of a file that is no log for too long. Other files can still be read.
@@ -114,6 +146,9 @@ func (f *File) line(line *logline.Line) {
 	if m.Read(line); m.IsKnown {
 		f.knownRow = line.Number + line.Lines - 1
 	}
+	if wording.HasEtcdsUnit(line) {
+		f.lastLine.note(m)
+	}
 	isTiKV := m.Program == trouble.TiKV
 	if isSame := s != nil && s.origin == string(line.Origin) && s.IsTiKV == isTiKV && s.Group == m.Group; !isSame && !s.endsWithCrash(m) {
 		s = f.sources[sourceKey{string(line.Origin), m.Group, isTiKV}]
@@ -121,6 +156,9 @@ func (f *File) line(line *logline.Line) {
 	if !m.IsKnown && !m.IsCertain && !s.mayHaveWritten(m) {
 		f.skippedRow = line.Number
 		f.IsHashicorp = f.IsHashicorp || f.lines < hashicorpLinesMax && wording.IsHashicorp(line)
+		if f.user == 0 && f.lines < userLinesMax {
+			f.user = wording.UserOf(line)
+		}
 		return
 	}
 	if f.current = f.sourceAfter(s, m); m.IsCertain {
@@ -180,15 +218,42 @@ func (f *File) IsLog() bool {
 	return slices.ContainsFunc(f.Ordered, func(s *Source) bool { return s.Certain })
 }
 
-// Unsupported says in a sentence, without its period, that files are logs of a raft that cannot be read. It is empty if none are.
+// Unsupported says in a sentence, without its period, why the logs of a program that is recognised cannot be read. It is empty if
+// there are none.
 func (l *Files) Unsupported() string {
-	theirs := lists.Filter(l.All, func(f *File) bool { return f.IsHashicorp && !f.IsLog() })
-	if len(theirs) == 0 {
+	unread := lists.Filter(l.All, func(f *File) bool { return !f.IsLog() })
+	if theirs := lists.Filter(unread, func(f *File) bool { return f.IsHashicorp }); len(theirs) > 0 {
+		files := namesOf(theirs)
+		return "the logs in " + files + " are from HashiCorp's raft (Consul, Vault, Nomad), which is not supported: " +
+			"raftplay reads those of etcd, TiKV and other programs on their raft libraries"
+	}
+	first := lists.Find(unread, func(f *File) bool { return f.user != 0 })
+	if first == nil || len(unread) < len(l.All) { // Beside logs that can be read, they may be anything that a bundle has.
 		return ""
 	}
-	files := phrase.ListOfNames(lists.Map(theirs, func(f *File) string { return phrase.Printable(f.Name) })).String()
-	return "the logs in " + files + " are from HashiCorp's raft (Consul, Vault, Nomad), which is not supported: " +
-		"raftplay reads those of etcd, TiKV and other programs on their raft libraries"
+	return neededLines(first.user, namesOf(lists.Filter(unread, func(f *File) bool { return f.user == first.user })))
+}
+
+func namesOf(files []*File) string {
+	return phrase.ListOfNames(lists.Map(files, func(f *File) string { return phrase.Printable(f.Name) })).String()
+}
+
+// neededLines says which lines of a program can be read, and how to get them.
+func neededLines(user wording.User, files string) string {
+	switch user {
+	case wording.Qdrant:
+		return "the logs in " + files + " look like Qdrant's. raftplay needs its lines from raft::raft, such as \"became candidate at term 3\", " +
+			"which Qdrant leaves out by default: set QDRANT__LOG_LEVEL=INFO,raft=info"
+	case wording.Swarm:
+		return "the logs in " + files + " look like Docker's. raftplay needs the lines of a swarm's manager with module=raft, " +
+			"such as \"became candidate at term 3\": take them at level info, from before the trouble"
+	case wording.K3sServer:
+		return "the logs in " + files + " look like those of k3s or RKE2. raftplay needs the lines of its etcd, " +
+			"such as \"became candidate at term 3\": take them from a server that runs etcd, from before the trouble"
+	}
+	name := map[wording.User]string{wording.Dgraph: "Dgraph", wording.Fabric: "Fabric", wording.Cockroach: "CockroachDB"}[user]
+	return "the logs in " + files + " look like those of " + name + ". raftplay needs the lines of its raft library, " +
+		"such as \"became candidate at term 3\": take them at level info, from before the trouble"
 }
 
 // Lines returns how many lines the logs have, and how many of them were not understood. Blank lines and files that are no logs do not count.

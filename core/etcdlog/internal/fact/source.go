@@ -30,6 +30,8 @@ type Source struct {
 	// Program is the most exact one that a line shows. IsRust means that the IDs are decimal, and IsServer that not all lines are raft's.
 	Program          trouble.Program
 	IsRust, IsServer bool
+	// IsEmbedders and IsEtcds are set if they are for any line; see wording.Match.
+	IsEmbedders, IsEtcds bool
 	// Info is set if there are lines of level info, such as those about elections. HasYear is set if a line states its year, and
 	// HasZoneOffset if one has a time that is not in UTC.
 	Info, HasYear, HasZoneOffset bool
@@ -81,6 +83,11 @@ func MoreExact(a, b trouble.Program) trouble.Program {
 	return a
 }
 
+// MayHaveOldRaft reports whether the format is one that etcd 3.2 or a program of its time writes.
+func (s *Source) MayHaveOldRaft() bool {
+	return s.format == logline.Capnslog || s.format == logline.Logfmt || s.format == logline.Bare
+}
+
 // read keeps what matters of a line.
 func (s *Source) read(m *wording.Match) {
 	s.noteLogger(m)
@@ -107,6 +114,7 @@ func (s *Source) noteLogger(m *wording.Match) {
 		s.format = m.Format
 	}
 	s.Certain, s.Program, s.IsRust = s.Certain || m.IsCertain, MoreExact(s.Program, m.Program), s.IsRust || m.IsRust
+	s.IsEmbedders, s.IsEtcds = s.IsEmbedders || m.IsEmbedders, s.IsEtcds || m.IsEtcds
 	s.IsServer = s.IsServer || m.IsKnown && m.IsCertain && !m.IsRafts()
 	s.Info = s.Info || m.Level == logline.Info || m.Level == logline.Debug || m.Kind.IsRafts()
 	s.HasYear, s.HasZoneOffset = s.HasYear || phrase.IsTime(m.At) && !m.NoYear, s.HasZoneOffset || m.Local

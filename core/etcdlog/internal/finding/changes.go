@@ -52,6 +52,9 @@ func whatChanged(c *cause.Change, clock phrase.Clock) phrase.Phrase {
 func whatChangedAfter(c *cause.Change, opening phrase.Phrase) phrase.Phrase {
 	var what, before phrase.Phrase
 	switch hasReason := !c.Reason.IsEmpty(); {
+	case !hasReason && mayNotLead(c):
+		what = phrase.Sentence("{opening}{member} probably replaced {former} as leader, in term {term}.", opening, c.To(), c.From(), c.Next.Term)
+		before = phrase.Sentence("Raft before etcd 3.3 also logs this line for a member that only has a higher term.")
 	case c.Next == nil:
 		what, before = phrase.Sentence("{opening}{member} lost its leadership.", opening, c.From()), phrase.Sentence("It {reason}.", c.Reason).If(hasReason)
 	case c.IsDirect && c.From() != c.To() && hasReason:
@@ -68,6 +71,15 @@ func whatChangedAfter(c *cause.Change, opening phrase.Phrase) phrase.Phrase {
 		before = phrase.Sentence("An earlier leader, {former}, {reason}.", c.From(), c.Reason).If(hasReason).Or(before)
 	}
 	return phrase.Paragraph(what, before)
+}
+
+// mayNotLead reports whether the only sign of a leader is a line that old raft also writes for others. The line before it would tell.
+func mayNotLead(c *cause.Change) bool {
+	if c.Old == nil || c.Next == nil {
+		return false
+	}
+	line := c.Next.Won
+	return line.Kind == wording.Found && line.Before != 0 && line.Source.MayHaveOldRaft()
 }
 
 // whyElected is about an election before which no leader is known.
@@ -97,6 +109,8 @@ func (f *finder) ofChange(c *cause.Change) Finding {
 		found.Rank = SteadyRank // It is what any member finds that has been away.
 	} else if c.Old == nil {
 		found.Rank = electionRank
+	} else if mayNotLead(c) {
+		found.Brief = phrase.Say("{member} probably became leader in term {term}", c.To(), c.Next.Term)
 	}
 	return found
 }
@@ -140,7 +154,7 @@ func (f *finder) findChanges(changes []*cause.Change) {
 }
 
 var afterCause = map[trouble.Cause]phrase.Template{
-	trouble.Killed: "after the process of {former} had ended", trouble.Stopped: "after {former} was told to stop",
+	trouble.Killed: "after the process of {former} had ended", trouble.Stopped: "after {former} had been stopped",
 	trouble.Transferred: "when {former} handed over its leadership", trouble.Removed: "after {former} was removed",
 	trouble.Frozen: "after {former} had been frozen", trouble.Disk: "after slow syncs on {former}",
 	trouble.Network: "after {former} had lost contact with a majority", trouble.QuorumLost: "after {former} had lost its majority",

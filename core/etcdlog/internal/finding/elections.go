@@ -3,6 +3,7 @@ package finding
 import (
 	"cmp"
 	"slices"
+	"strconv"
 
 	"raftplay/core/etcdlog/internal/account"
 	"raftplay/core/etcdlog/internal/cause"
@@ -77,6 +78,10 @@ func (f *finder) findOpenElection(c *account.Cluster, loss *cause.Change) {
 	if isLeaderless {
 		found.Words = phrase.Paragraph(phrase.Sentence("When the logs end, there is no leader."), found.Words)
 	}
+	var next trouble.Advice
+	if loss != nil || e != nil {
+		next = f.addNewVoter(&found, c)
+	}
 	switch {
 	case e != nil && (loss == nil || e.kind == "no_leader"):
 		e.hasNoMajority = isLeaderless
@@ -94,7 +99,37 @@ func (f *finder) findOpenElection(c *account.Cluster, loss *cause.Change) {
 	if isLeaderless {
 		found.Kind, found.Rank, found.Brief = "no_leader", noLeaderRank, phrase.Say("there is no leader")
 	}
+	found.Next = cmp.Or(next, found.Next)
 	f.add(found)
+}
+
+// addNewVoter says that a member has had no leader since just after a voter was added that has not answered. It returns advice if
+// a majority has been missing since.
+func (f *finder) addNewVoter(found *Finding, c *account.Cluster) (next trouble.Advice) {
+	for _, m := range foremost(c.ByName) {
+		o := m.OpenOutage()
+		if o == nil {
+			continue
+		}
+		added := o.UnheardAddition()
+		if added == nil {
+			continue
+		}
+		voter := phrase.Verbatim(cmp.Or(f.Names[added.Peer], strconv.FormatUint(added.Peer, 16)))
+		sentence := phrase.Sentence("{voter} had just been added, and no line shows an answer from it.", voter)
+		// One round of requests may be cut off, so it does not show all voters.
+		listsVoters := o.Rounds > 1 || account.First(m.Facts, wording.Configured) != nil
+		if listsVoters && c.Voters == 2 && c.Members[added.Peer] != nil {
+			sentence = phrase.Sentence("{voter} had just been added as the second voter, so a majority needs it, but no line shows an answer from it.", voter)
+			next = trouble.Addition.Advice(c.Program)
+		} else if o.Begin.Kind == wording.SteppedDown {
+			next.Next = "Check that the new member runs at the peer URL with which it was added, and that the others run."
+		}
+		found.Cluster, found.Next = c, cmp.Or(next, found.Next)
+		found.addWithEvidence(sentence, added)
+		break
+	}
+	return next
 }
 
 // describeElection makes a finding one about an open election. It may already say how the last leader was lost.
@@ -338,7 +373,7 @@ func (e *openElection) advice() (next trouble.Advice, isUndecided bool) {
 		{ignores, "Find out why the leader's messages do not reach the candidate. If it has been removed from the cluster, stop it.", false},
 		{k.Count(account.NewerLog) > 0, "The others can elect a leader with a newer log. If this goes on, check that the candidate is still a member.", false},
 		{splitTerm != 0 && (!isStuck || k.Refusals() > 0),
-			"A split vote usually resolves itself. If it repeats, disks or the network are too slow for the election timeout.", false},
+			"A split vote usually resolves itself. If it repeats, disks or the network may be too slow for the election timeout.", false},
 		{!isStuck, "See who wins in later lines. If elections repeat, find out why the leader is not heard: disk, CPU or network.", true},
 		{len(silent) == 0 && k.Refusals() > 0, "Those that refuse are running and reachable. Their logs say why: look for \"rejected\".", true},
 		{len(silent) == 0 && (k.Count(account.NoAnswer) > 0 || k.Rounds > 2 && len(k.Ballots) > 0),

@@ -207,11 +207,42 @@ func (f *Finding) isWithin(other *Finding) bool {
 // coincides reports whether a cause can account for a finding: for all lines about a symptom, or for the beginning of anything else.
 func (f *Finding) coincides(cause *Finding) bool {
 	if isSymptom := f.total != nil && f.total.Severity != trouble.Blocking; isSymptom || cause.total == nil {
-		// No trouble of a process takes away the route to a machine.
-		lacksRoute := isSymptom && cause.total != nil && f.total.Trouble == trouble.UnreachablePeer && f.total.tallies[0].Failure == trouble.NoRoute
-		return f.isWithin(cause) && !lacksRoute
+		isAboutPeers := cause.total != nil && (f.Kind == "unreachable" || f.Kind == "dropped_messages")
+		return f.isWithin(cause) && (!isAboutPeers || cause.total.explainsAll(foremost(f.total.tallies)))
 	}
 	return slices.ContainsFunc(foremost(cause.total.tallies), f.mayFollow)
+}
+
+// explainsAll reports whether a trouble can be why members could not send to others. Lines that do not say how that failed may have any
+// reason, so they contradict nothing.
+func (t *total) explainsAll(failed []written) bool {
+	contradicts := func(w written) bool { return w.saysHow() && !t.explains(w) }
+	return slices.ContainsFunc(failed, t.explains) && !slices.ContainsFunc(failed, contradicts)
+}
+
+// explains reports whether a trouble can be why a member could not send to another one. A process that has ended is missed by the others,
+// and is no reason for what it could not reach itself. One that runs, and fails at TLS or is in another cluster, accepts connections.
+func (t *total) explains(failed written) bool {
+	causes := foremost(t.tallies)
+	switch {
+	case t.Trouble == trouble.Removal:
+		return slices.ContainsFunc(causes, func(w written) bool { return failed.Peer == 0 || w.Peer == failed.Peer })
+	case !t.EndsProcess():
+		return !failed.saysHow()
+	case slices.ContainsFunc(causes, failed.hasWriterOf):
+		return t.Trouble == trouble.RemovedMember && !failed.saysHow() // The others turn it away.
+	}
+	mayBePeer := func(w written) bool { return w.by.Anonymous || failed.Peer == 0 || failed.Peer == w.by.ID }
+	return failed.Failure.MayFollowExit() && slices.ContainsFunc(causes, mayBePeer)
+}
+
+// saysHow reports whether the lines show that the network, or the other machine, has failed a connection.
+func (w written) saysHow() bool { return w.Failure.IsClear() && w.Failure != trouble.Inactive }
+
+// hasWriterOf reports whether other lines are about the same process. systemd and the kernel write about it under their own names.
+func (w written) hasWriterOf(other written) bool {
+	host := w.Worst.Source.Host
+	return w.by == other.by || other.by.Anonymous && host != "" && host == other.Worst.Source.Host
 }
 
 // mayFollow reports whether some lines about a trouble can be why a member has no leader, or why its process has ended.
@@ -301,6 +332,7 @@ const partsMax, wordsMax = 3, 76
 // include continues a finding with a clause and a line for each of its most important parts.
 func (f *Finding) include(parts []*Finding) {
 	clauses, told, own := map[phrase.Template][]phrase.Phrase{}, map[string]bool{}, f.Words
+	var afterwards []phrase.Phrase
 	for _, part := range parts {
 		if f.total != nil && f.Change == nil && part.total == nil && part.relation == follows { // The page can play its election.
 			f.Cluster, f.Change = part.Cluster, part.Change
@@ -314,10 +346,16 @@ func (f *Finding) include(parts []*Finding) {
 		if fits := len(strings.Fields(f.Words.String()+" "+f.Next.Next+" "+brief)) < wordsMax; brief == "" || !fits && part.Rank >= electionRank {
 			continue
 		}
-		clauses[part.link()], f.Words = append(clauses[part.link()], part.Brief), own
+		if link := part.link(); link == later {
+			afterwards = append(afterwards, phrase.Sentence(later, phrase.Span(part.First-f.Last), part.Brief))
+		} else {
+			clauses[link] = append(clauses[link], part.Brief)
+		}
+		f.Words = own
 		for _, link := range []phrase.Template{proven, likely, meanwhile, also, earlier} {
 			f.add(phrase.Sentence(link, phrase.Clauses(", ", ", and ", clauses[link])).If(clauses[link] != nil))
 		}
+		f.add(afterwards...)
 	}
 }
 
@@ -328,12 +366,15 @@ func (f *Finding) lacks(line account.Evidence) bool {
 const (
 	proven, likely           phrase.Template = "As a result, {clauses}.", "That is probably why {clauses}."
 	meanwhile, also, earlier phrase.Template = "Meanwhile, {clauses}.", "Also, {clauses}.", "Earlier, {clauses}."
+	later                    phrase.Template = "{duration} later, {clause}."
 )
 
 // link returns the sentence that has the clause of a part. Logs prove why a process has ended. Otherwise, they show only that the times fit.
 func (f *Finding) link() phrase.Template {
 	cause := f.root()
-	switch {
+	switch _, last := cause.period(); {
+	case f.relation != follows && cause.First != 0 && f.First > last:
+		return later
 	case f.relation != follows && f.Last < cause.First:
 		return earlier
 	case f.relation != follows || f.partOf.relation == accompanies && cause.total != nil:

@@ -19,13 +19,26 @@ func (f *Finding) addIfRoom(sentence phrase.Phrase, lines ...*fact.Fact) bool {
 	if !f.Words.IsEmpty() && len(strings.Fields(f.Words.String()+" "+sentence.String()+" "+strings.Join(f.Next.Sentences(), " "))) > wordsMax {
 		return false
 	}
+	f.addWithEvidence(sentence, lines...)
+	return true
+}
+
+func (f *Finding) addWithEvidence(sentence phrase.Phrase, lines ...*fact.Fact) {
 	lines = append(lines, lists.Map(f.Evidence, func(old account.Evidence) *fact.Fact { return old.Fact })...)
 	f.Words, f.Evidence = phrase.Paragraph(f.Words, sentence), f.Cluster.Evidence(lines...)
-	return true
 }
 
 // findInCluster says who leads a cluster, and why that has changed.
 func (f *finder) findInCluster(c *account.Cluster, changes []*cause.Change) {
+	if lines := c.Contradiction; lines != nil {
+		f.add(Finding{
+			Kind: "mixed_groups", First: lines[0].At, Last: lines[1].At, Evidence: c.Evidence(lines...), Rank: electionRank, Cluster: c,
+			Words: phrase.Sentence("These lines cannot be the history of one raft group: they contradict each other about terms or leaders. " +
+				"They may be from several groups that no line names, so raftplay does not explain their elections."),
+			Next: trouble.Advice{Next: "Explain the lines of one group at a time, with the oldest line first."},
+		})
+		return
+	}
 	if f.findSingleMember(c) && (!f.listsAll || len(changes) == 0) {
 		return
 	}

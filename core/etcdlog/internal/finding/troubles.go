@@ -85,6 +85,9 @@ const fewLinesMax = 19
 // isFallback reports whether the lines only matter if there are no others. A few connections end whenever a member stops.
 func (t *total) isFallback() bool {
 	saysWhy := func(tally written) bool { return tally.Failure.IsClear() || tally.Subject != "" }
+	if t.Trouble == trouble.ServiceFailed && slices.ContainsFunc(t.tallies, saysWhy) { // Its last line may be the only sign of the reason.
+		return slices.ContainsFunc(t.finder.findings, func(f Finding) bool { return f.total != nil && f.total.EndsProcess() })
+	}
 	return t.IsFallback || t.Trouble == trouble.UnreachablePeer && t.count <= fewLinesMax && !slices.ContainsFunc(t.tallies, saysWhy)
 }
 
@@ -96,8 +99,17 @@ func (t *total) finding() Finding {
 	return Finding{
 		Kind: t.Kind, Words: t.text(), Brief: t.fill(t.Brief), Count: t.count, First: t.first, Last: t.last, Worst: t.worst.Took, Cluster: c,
 		Members: t.names(func(tally written) string { return tally.by.Name }), Regions: t.regions(), total: t,
-		Evidence: t.evidence(), Rank: t.rank(), Next: cmp.Or(t.tallies[0].Failure.Advice(), t.Advice(c.Program)), IsUndecided: t.IsUndecided,
+		Evidence: t.evidence(), Rank: t.rank(), Next: cmp.Or(t.tallies[0].Failure.Advice(), t.Advice(t.program())), IsUndecided: t.IsUndecided,
 	}
+}
+
+// program returns the most exact one of those that have written the lines.
+func (t *total) program() trouble.Program {
+	program := trouble.OtherProgram
+	for _, m := range t.members {
+		program = fact.MoreExact(program, m.Cluster.Program)
+	}
+	return program
 }
 
 func (t *total) rank() rank {
@@ -188,6 +200,7 @@ var optionalParts = map[string]phrase.Template{
 	"toPeers": " to {peers}", "withPeers": " with {peers}", "forPeers": " for {peers}", "againstPeers": " against {peers}",
 	"byWorst": " by {duration}", "ofWorst": " of {duration}", "forWorst": " for {duration}", "lasting": ", lasting {duration}",
 	"fromPeers": " from {peers}", "atAddresses": " at {addresses}", "inRegions": " in {regions}", "outsider": " {odd} differs from several others.",
+	"lastLine": " Its last line, which raftplay does not know, was: {subject}.",
 }
 
 // placeholders are the values that the texts of the catalogue can have.
@@ -199,6 +212,7 @@ var placeholders = map[string]func(*total) phrase.Phrase{
 	"counted":   func(t *total) phrase.Phrase { return t.Counts.Of(t.count) },
 	"peers":     func(t *total) phrase.Phrase { return phrase.ListOfNames(t.names(t.peer)) },
 	"addresses": func(t *total) phrase.Phrase { return phrase.ListOfNames(t.names(subject)) },
+	"subject":   func(t *total) phrase.Phrase { return phrase.Verbatim(strings.TrimRight(subject(t.tallies[0]), ".")) },
 	"others": func(t *total) phrase.Phrase {
 		return phrase.ListOfNames(t.names(t.other)).Or(phrase.Say("another member"))
 	},
@@ -251,6 +265,9 @@ func (t *total) outsider() phrase.Phrase {
 
 // againstTimeout compares the longest wait with the election timeout.
 func (t *total) againstTimeout() phrase.Phrase {
+	if t.members[0].Cluster.Program == trouble.OtherProgram { // Its timeout is not known.
+		return phrase.Phrase{}
+	}
 	length := phrase.Duration(t.members[0].Cluster.Timeout)
 	byDefault := phrase.Say("the default election timeout of {duration}", phrase.Rounded(length))
 	timeout := phrase.Say("the election timeout of {duration}", phrase.Rounded(length)).If(t.finder.Timeout != 0).Or(byDefault)
@@ -262,10 +279,11 @@ func (t *total) againstTimeout() phrase.Phrase {
 
 // detail is a sentence about what only some of the lines show, or is empty.
 func (t *total) detail() phrase.Phrase {
+	lines := t.evidence()
 	for _, d := range t.Details {
 		pattern := regexp.MustCompile(string(d.Regexp))
-		for _, line := range t.evidence() {
-			if groups := pattern.FindSubmatch([]byte(line.Text)); groups != nil {
+		for _, line := range lines {
+			if groups := pattern.FindSubmatch([]byte(line.Text)); groups != nil && d.Fits(line.Writer.Cluster.Program) {
 				return phrase.Sentence(d.Says, lists.Map(groups[1:], func(group []byte) any { return phrase.PlainName(group) })...)
 			}
 		}
@@ -275,10 +293,10 @@ func (t *total) detail() phrase.Phrase {
 
 // failures says how the connections to each member have failed, or is empty.
 func (t *total) failures() phrase.Phrase {
-	saysHow := func(w written) bool {
+	hasWords := func(w written) bool {
 		return w.Failure != trouble.OtherFailure && w.Failure != trouble.Inactive && t.other(w) != ""
 	}
-	clearest := lists.Map(lists.GroupBy(lists.Filter(t.tallies, saysHow), t.other), func(ofMember []written) written { return ofMember[0] })
+	clearest := lists.Map(lists.GroupBy(lists.Filter(t.tallies, hasWords), t.other), func(ofMember []written) written { return ofMember[0] })
 	clauses := lists.Map(lists.GroupBy(clearest, func(w written) trouble.Failure { return w.Failure }), func(alike []written) phrase.Phrase {
 		return alike[0].Failure.Words().Of(len(alike), phrase.ListOfNames(lists.Distinct(lists.Map(alike, t.other))))
 	})
@@ -358,12 +376,12 @@ func (f *finder) findRestarts(m *account.Member) {
 			"{member} shut down{when}. No line shows a signal, so it may have ended by itself.")
 	}
 	add("restarted", silent, program.AdviceFor(trouble.Killed), "{member} started again",
-		"{member} started again{often}, and no line shows an orderly stop before. It was killed, its machine went down, or lines are missing.")
+		"{member} started again{often}, and no line shows an orderly stop before. It may have failed or been killed, or lines are missing.")
 }
 
 // endings say how runs have ended, by the kind of their last line.
 var endings = map[wording.Kind]phrase.Template{
-	wording.Signaled: "was stopped by a signal {times}", wording.Crashed: "crashed {times}", 0: "ended {times} without logging why",
+	wording.Signaled: "was stopped by a signal {times}", wording.Crashed: "crashed {times}", 0: "ended {times} without a line that shows why",
 }
 
 func (f *finder) addLoop(m *account.Member, loop []run) {

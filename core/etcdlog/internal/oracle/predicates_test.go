@@ -18,14 +18,16 @@ type predicate func(claim) bool
 var predicates = merged(leaderSentences, reasons, campaignSentences, obstacles, voteClauses, summaries, notes)
 
 var leaderSentences = map[string]predicate{
-	"{opening}{member} became leader in term {term}.":            won,
-	"{member} became leader in term {term}":                      won,
-	"{opening}{member} took over from {former}, which {reason}.": all(won, ledBefore, tookOver),
-	"{opening}{member} took over from {former} in term {term}.":  all(won, ledBefore, tookOver),
-	"{opening}{member} was elected again, in term {term}.":       all(won, ledBefore),
-	"An earlier leader, {former}, {reason}.":                     ledBefore,
-	"Earlier, {former} had led.":                                 ledBefore,
-	"{opening}{member} lost its leadership.":                     all(ledBefore, lost),
+	"{opening}{member} became leader in term {term}.":                         won,
+	"{member} became leader in term {term}":                                   won,
+	"{opening}{member} took over from {former}, which {reason}.":              all(won, ledBefore, tookOver),
+	"{opening}{member} took over from {former} in term {term}.":               all(won, ledBefore, tookOver),
+	"{opening}{member} was elected again, in term {term}.":                    all(won, ledBefore),
+	"{opening}{member} probably replaced {former} as leader, in term {term}.": all(won, ledBefore),
+	"{member} probably became leader in term {term}":                          won,
+	"An earlier leader, {former}, {reason}.":                                  ledBefore,
+	"Earlier, {former} had led.":                                              ledBefore,
+	"{opening}{member} lost its leadership.":                                  all(ledBefore, lost),
 	"{member} lost its leadership": func(c claim) bool {
 		return c.member().did(c.by(), func(s *step) bool { return s.before.leads() && !s.after.leads() })
 	},
@@ -232,6 +234,7 @@ var neutral = []string{
 	": {clauses}", "{clause}.", "It {reason}.", "Before, it {reason}.", "Also, {clauses}.", "Earlier, {clauses}.", "Meanwhile, {clauses}.", "For example: {sentences}",
 	"{changes}{when}: {causes}.", "{store} had {changes} in {regions}", "all of them {cause}", "one of them {cause}", "most likely {cause}",
 	"These lines do not show why.", "The logs begin too late to show why.", "for reasons that the logs do not show",
+	"Raft before etcd 3.3 also logs this line for a member that only has a higher term.",
 	"Complete logs would say more{where}.", "`raftplay explain --all` lists all changes one by one.",
 }
 

@@ -58,6 +58,9 @@ func Notes(l *account.Account, findings []finding.Finding) []phrase.Phrase {
 		for _, m := range c.ByName {
 			notes = append(notes, memberNotes(l, m)...)
 		}
+		if c.MayBeSeveralGroups() && slices.ContainsFunc(c.ByName, func(m *account.Member) bool { return len(m.Gaps) > 0 }) {
+			notes = append(notes, phrase.Sentence("Lines of several raft groups look like that, too. This answer only holds if they are from one."))
+		}
 	}
 	if first := lists.At(findings, 0); first.IsUndecided || len(findings) == 0 {
 		notes = append(notes, collectingNote(l, first.Cluster))

@@ -2,22 +2,29 @@ package trouble
 
 // UnreachablePeer is counted for each Failure.
 var UnreachablePeer = declare(Trouble{Kind: "unreachable", Severity: Symptom, Passes: UntilConnected, Repeats: "no_leader ",
-	Causes: delays + "dropped_messages snapshot_failed change_refused learner_behind ",
+	Causes: delays + "dropped_messages snapshot_failed change_refused learner_behind cannot_join ",
 	EtcdLines: []Pattern{"peer became inactive (message send to peer failed)|peer=peer-id", "failed to get cluster response|subject=address",
 		"failed hash kv request|subject=remote-peer-endpoint", "failed to dial {peer} on stream {} ({error}", "failed to write {peer} on {} ({error}",
 		"failed to heartbeat {peer} on stream {} ({error}", "cannot get the version of member {peer} ({error}",
 		"could not get cluster response from {subject}: {error}"},
 	WeakLines: []Pattern{"failed to get version|peer=remote-member-id"},
 	Says:      "{members} could not reach {others}{often}.", Brief: "{others} could not be reached",
-	Guide: Guide{general: "Read the log of the other member: it has stopped, or TLS or a proxy ends the connections."}})
+	Guide: Guide{general: "Read the log of the other member from that time."}})
 
 // UnreachableStore has the ID or the address of the store as its subject.
 var UnreachableStore = declare(Trouble{Kind: "unreachable", Severity: Symptom, Causes: "snapshot_failed other_warnings no_leader election ",
-	Errors: []Pattern{"invalid store ID"}, Details: []Detail{{`invalid store ID (\d+)`, "PD does not know store {id}."}},
 	TiKVLines: []Pattern{"connection abort|subject=store_id,error=receiver_err", "wait connect timeout|subject=store_id", "send raft msg err",
 		"resolve store address failed|subject=store_id", "send raftmessage to {subject} failed", "batch_raft/raft RPC finally fail|subject=to_addr"},
 	Says: "{member} could not reach {stores}{often}.", Brief: "{stores} could not be reached",
 	Guide: Guide{tikv: "`pd-ctl store` shows the state and the address of each store. Read the log of the one that cannot be reached."}})
+
+// PD logs this error, too, without having tried to reach the store.
+var _ = declare(Trouble{Kind: "unreachable", Severity: Symptom, Causes: UnreachableStore.Causes, Errors: []Pattern{"invalid store ID"},
+	Says: "A store could not be looked up, as {members} reported{often}.", Brief: "a store could not be looked up",
+	Details: []Detail{{Regexp: `invalid store ID (\d+)`, Says: "PD does not know store {id}."}},
+	Guide:   Guide{tikv: listStores, pd: listStores}})
+
+const listStores = "`pd-ctl store` lists the stores that PD knows."
 
 var _ = declare(Trouble{Kind: "pd_unreachable", Severity: Symptom, Causes: "other_warnings ",
 	TiKVLines: []Pattern{"connect failed|subject=endpoints", "PD failed to respond|subject=endpoints", "failed to send heartbeat"},
@@ -43,23 +50,25 @@ var ClientErrors = declare(Trouble{Kind: "client_errors", Severity: Minor, IsUnd
 		"Failed to get etcd members for learner management: {error}", "Failed to get member list from etcd cluster",
 		"Errors present on etcd cluster{error}", "Alarm on etcd {error}", "Waiting for other members to finish joining etcd cluster: {error}"},
 	Says: "A client of etcd got errors{often}.", Brief: "clients got errors",
-	Details: []Detail{{`dial tcp (\S+): connect: connection refused`, "Nothing listens at {address}, so etcd is not running there."},
-		{`(etcdserver: [\w ,]+)`, "The error is: {error}."},
-		{`deadline exceeded`, "etcd did not answer in time: it is down, slow, or has no leader."}},
+	Details: []Detail{
+		{Regexp: `proxyconnect tcp|socks connect tcp`, Says: "Its connection failed at a proxy, which says nothing about etcd."},
+		{Regexp: `dial tcp (\S+): connect: connection refused`, Says: "{address} refused the connection."},
+		{Regexp: `(etcdserver: [\w ,]+)`, Says: "The error is: {error}."},
+		{Regexp: `deadline exceeded`, Says: "It got no answer in time, and the error does not say why."}},
 	Guide: Guide{etcd: etcdStatus, pd: pdStatus}})
 
 // RejectedConnections are those whose error shows no other trouble.
 var RejectedConnections = declare(Trouble{Kind: "rejected_connections", Severity: Minor, Passes: AtStartOrStop,
 	EtcdLines: []Pattern{`rejected connection from "{subject}" ({error}`, "rejected connection|subject=remote-addr"},
 	Says:      "TLS handshakes with {members} were not completed{onConnections}{often}.", Brief: "TLS handshakes were not completed",
-	Details: []Detail{{`EOF`, "That is usually a health check that only opens the port, which does no harm."}},
+	Details: []Detail{{Regexp: `EOF`, Says: "That is usually a health check that only opens the port, which does no harm."}},
 	Guide:   Guide{general: "Find out what runs at that address."}})
 
 var _ = declare(Trouble{Kind: "certificate_expired", Severity: Blocking, Causes: isolation, IsTLS: true,
 	Errors: []Pattern{"certificate has expired", "tls: expired certificate"},
 	Says:   "A certificate has expired, or is not valid yet: TLS failed for {members}{onConnections}{often}.",
-	Details: []Detail{{`is after (\d{4}-[\d:TZ+-]+)`, "It expired at {time}."},
-		{`is before (\d{4}-[\d:TZ+-]+)`, "It is only valid from {time} on, so a clock may be wrong."}},
+	Details: []Detail{{Regexp: `is after (\d{4}-[\d:TZ+-]+)`, Says: "It expired at {time}."},
+		{Regexp: `is before (\d{4}-[\d:TZ+-]+)`, Says: "It is only valid from {time} on, so a clock may be wrong."}},
 	Guide: Guide{general: "Check both ends with `openssl x509 -noout -dates -in FILE` and `date -u`. Renew what has expired.", etcdPage: tlsPage}})
 
 var _ = declare(Trouble{Kind: "certificate_untrusted", Severity: Serious, Causes: isolation, IsTLS: true,
@@ -70,9 +79,10 @@ var _ = declare(Trouble{Kind: "certificate_untrusted", Severity: Serious, Causes
 var _ = declare(Trouble{Kind: "certificate_name", Severity: Serious, Causes: isolation, IsTLS: true,
 	Errors: []Pattern{"certificate is valid for", "certificate is not valid for any names", "contain any IP SANs", "does not match any of DNSNames"},
 	Says:   "A certificate lacks a name or address: TLS failed for {members}{onConnections}{often}.",
-	Details: []Detail{{`([\w.:-]+)\\*" does not match any of`, "The certificate of {address} does not list that address."},
-		{`(?:, not|wanted to match|validate certificate for) ([\w.:-]*\w)`, "The certificate of {address} does not list that address."}},
-	Guide: Guide{general: "Reissue it with that address. `openssl x509 -noout -ext subjectAltName -in FILE` shows its names.", etcdPage: tlsPage}})
+	Details: []Detail{{Regexp: `([\w.:-]+)\\*" does not match any of`, Says: "The certificate of {address} does not list that address."},
+		{Regexp: `(?:, not|wanted to match|validate certificate for) ([\w.:-]*\w)`, Says: "The certificate of {address} does not list that address."}},
+	Guide: Guide{general: "`openssl x509 -noout -ext subjectAltName -in FILE` shows its names. If the address is right, reissue it.",
+		etcdPage: tlsPage}})
 
 var _ = declare(Trouble{Kind: "certificate_usage", Severity: Serious, Causes: isolation, IsTLS: true, Errors: []Pattern{"incompatible key usage"},
 	Says:  "A certificate may not be used for this end of a connection: TLS failed for {members}{onConnections}{often}.",
@@ -91,5 +101,5 @@ var _ = declare(Trouble{Kind: "certificate_refused", Severity: Serious, Causes: 
 var _ = declare(Trouble{Kind: "tls_mismatch", Severity: Serious, Causes: isolation, IsTLS: true,
 	Errors: []Pattern{"does not look like a TLS handshake", "gave HTTP response to HTTPS client", "tls: oversized record", "malformed HTTP response"},
 	Says:   "One end speaks TLS and the other does not: connections failed for {members}{onConnections}{often}.",
-	Guide: Guide{general: "Compare http:// and https:// at both ends. Members use the peer URLs stored in the cluster, whatever their flags say.",
-		etcdPage: tlsPage}})
+	Guide: Guide{general: "Compare the settings for TLS at both ends.", etcdPage: tlsPage,
+		etcd: "Compare http:// and https:// at both ends. Members use the peer URLs stored in the cluster, whatever their flags say."}})

@@ -1,15 +1,19 @@
 package trouble
 
-// replacement is for a member whose data is gone or of no use.
+// replacement is for a member whose data seems gone or of no use. No line proves that: it may have been started with the wrong directory.
 func replacement(etcdPage string) Guide {
 	return Guide{etcdPage: etcdPage, tikvPage: troublesPage,
-		general: "Keep a copy of its data. If the others have a majority, remove this member, and add it again empty, with a new ID.",
-		etcd: "If the others have a majority: `etcdctl member remove ID`, move its data away, `etcdctl member add NAME --peer-urls URL`, " +
-			"and start it with the printed settings. Otherwise, restore a snapshot.",
-		k3s: "If the others have a majority, run `kubectl delete node NAME`, move its server/db away, and join again. Otherwise, restore a snapshot.",
-		pd:  "If the others have a majority, run `pd-ctl member delete name NAME`, move its data away, and start it with `--join`.",
+		general: "Keep a copy of its data. If that is beyond recovery and the others have a majority, " +
+			"remove this member, and add it again empty, with a new ID.",
+		etcd: "If its data is beyond recovery: `etcdctl member remove ID`, move the data away, `etcdctl member add NAME --peer-urls URL`, " +
+			"and start it with the printed settings. If the others have no majority, restore a snapshot instead.",
+		k3s: "If its data is beyond recovery, run `kubectl delete node NAME`, move its server/db away, and join again. " +
+			"If the others have no majority, restore a snapshot instead.",
+		pd: "If its data is beyond recovery and the others have a majority, run `pd-ctl member delete name NAME`, " +
+			"move the data away, and start it with `--join`.",
 		// PD refuses to delete a store if fewer stores than replicas would remain.
-		tikv: "Keep a copy of its data. If the other stores are healthy, first add a store at another address, then run `pd-ctl store delete ID`."}
+		tikv: "Keep a copy of its data. If it cannot start and the other stores are healthy, " +
+			"first add a store at another address, then run `pd-ctl store delete ID`."}
 }
 
 // The troubles of the disk come first, because errors about damaged files may quote theirs.
@@ -25,29 +29,34 @@ var _ = declare(Trouble{Kind: "disk_error", Severity: Blocking, Causes: downtime
 	Guide:     Guide{general: "Look at `journalctl -k` on that machine, and at the health of the disk or the volume."}})
 
 // LogLost is a raft log that is shorter than it was.
-var LogLost = declare(Trouble{Kind: "log_lost", Severity: Blocking, Causes: downtime, ProvesEtcd: true,
+var LogLost = declare(Trouble{Kind: "log_lost", Severity: Blocking, Causes: downtime, Proves: EtcdsLibrary,
 	Errors: []Pattern{"is out of range [lastIndex(", "is out of range [last_index", "Was the raft log corrupted", "state.commit", "hs.commit ",
 		"missing log entry [last", "unexpected raft log index", "log at recorded commit index", "recorded commit index) > last index"},
 	Says:    "{member} crashed because its raft log lacks committed entries{often}. Its data was probably deleted, rolled back, or lost by the disk.",
-	Details: []Detail{{`(?:region_id:|\[region|, region) (\d+)`, "That is the log of region {region}."}},
+	Details: []Detail{{Regexp: `(?:region_id:|\[region|, region) (\d+)`, Says: "That is the log of region {region}."}},
 	Guide:   replacement(membersPage)})
 
 // DamagedData is a file that cannot be read.
-var DamagedData = declare(Trouble{Kind: "damaged_data", Severity: Blocking, Causes: downtime, ProvesEtcd: true,
+var DamagedData = declare(Trouble{Kind: "damaged_data", Severity: Blocking, Causes: downtime, Proves: EtcdsLibrary,
 	EtcdLines: []Pattern{"failed to find [SNAPSHOT-INDEX].snap.db|subject=snapshot-file-path", "failed to read a snap file|subject=path"},
 	Errors: []Pattern{"crc mismatch", "wal: file not found", "wal: snapshot not found", "wal: max entry size limit exceeded",
 		"wal: slice bounds out of range", "failed to read WAL", "cannot be repaired", "snapshot file doesn't exist", "backend from snapshot",
 		"of the backend is missing", "does not match with snapshot", "failed to get all reachable pages", "invalid freelist page",
 		"invalid page type", "already freed", "Page expected to be", "invalid database", "is unavailable from storage", "Corruption: "},
-	Says: "{member} found its data damaged or incomplete{often}, as after a power cut or a full disk.", Brief: "its data is damaged",
+	Says: "{member} found its data damaged or incomplete{often}.", Brief: "its data is damaged",
 	Details: []Detail{
-		{`(?:^|[ ="'(])([\w./-]*(?:\w\.(?:wal|snap\.db|snap|sst|raftlog)|/db|MANIFEST-\d+))\b`, "It cannot read {file}."},
-		{`wal(?:pb)?: |WAL`, "The damage is in its raft log, member/wal."},
-		{`(?i)\bpages?\b|backend|invalid database`, "The damage is in its database, member/snap/db."}},
+		{Regexp: `kv engine|kvdb`, Says: "The damage is in its KV engine, which is RocksDB.", Only: []Program{TiKV}},
+		{Regexp: `raft engine|raftdb`, Says: "The damage is in its raft engine, which holds the raft logs.", Only: []Program{TiKV}},
+		{Regexp: `(?:^|[ ="'(])([\w./-]*(?:\w\.(?:wal|snap\.db|snap|sst|raftlog)|snap/db|MANIFEST-\d+))\b`, Says: "It cannot read {file}."},
+		// etcd compares its log with its snapshots when it starts, so these errors do not show which of the two is wrong.
+		{Regexp: `snapshot not found|does not match with snapshot|backend from snapshot`, Says: "Its files do not fit its last snapshot."},
+		{Regexp: `wal(?:pb)?: |WAL`, Says: "The damage is in its raft log, member/wal.", Only: withEtcdsServer},
+		{Regexp: `wal(?:pb)?: |WAL`, Says: "The damage is in a write-ahead log."},
+		{Regexp: `(?i)\bpages?\b|backend|invalid database`, Says: "The damage is in its database, member/snap/db.", Only: withEtcdsServer}},
 	Guide: replacement(recoveryPage)})
 
 var _ = declare(Trouble{Kind: "corruption", Severity: Blocking, Causes: failures + "restart_loop crash ", Alarm: "CORRUPT",
-	ProvesEtcd: true, ReachesClients: true, RaftLines: []Pattern{"found data inconsistency with peers"},
+	Proves: EtcdsServer, ReachesClients: true, RaftLines: []Pattern{"found data inconsistency with peers"},
 	EtcdLines: []Pattern{"found different hash values from remote peer", "found hash mismatch", "Detected compaction hash mismatch",
 		"same compact revision then hashes must match", "mismatched hashes {} for revision "},
 	Errors: []Pattern{"CORRUPT", "corrupt cluster", "found data inconsistency"},

@@ -2,7 +2,7 @@ package trouble
 
 func leaderlessGuide() Guide {
 	return Guide{general: "Check that a majority of the members run and reach each other.", pd: pdStatus, etcdPage: recoveryPage,
-		etcd: "`etcdctl --endpoints A,B,C endpoint status -w table` shows who answers. Bring back a majority, and delete no data.",
+		etcd: "`etcdctl --endpoints A,B,C endpoint status -w table` shows who answers. Start those that are down, and delete no data.",
 		tikv: "`pd-ctl store` shows which stores are down, and `pd-ctl region ID` whether this peer still belongs to its region."}
 }
 
@@ -28,7 +28,7 @@ const pdMachine = "Look at the disk and the CPU of that machine, and at the roun
 
 var _ = declare(Trouble{Kind: "pd_lease_expired", Severity: Serious, Causes: pdOutage + failures,
 	PDLines: []Pattern{"no longer a leader because lease has expired"}, Guide: Guide{general: pdMachine, tikvPage: troublesPage},
-	Says:  "{member} stopped being PD's leader{often}, because it could not renew its lease in PD's etcd in time.",
+	Says:  "{member} stopped being PD's leader{often}, because its lease in PD's etcd had ended.",
 	Brief: "{members} lost the lease as PD's leader"})
 
 var _ = declare(Trouble{Kind: "pd_clock_behind", Severity: Serious, Causes: "pd_timestamps_failed ",
@@ -57,12 +57,13 @@ var _ = declare(Trouble{Kind: "pd_timestamps_failed", Severity: Symptom, Causes:
 
 var _ = declare(Trouble{Kind: "pd_timestamps_late", Severity: Symptom, HarmlessMillis: 500,
 	PDLines: []Pattern{"clock offset|took=jet-lag", "clock offset: {took},"},
-	Says:    "{member} advanced its timestamps (TSO) late{byWorst}{often}. It had stalled, or its clock jumped ahead.",
+	Says:    "{member} advanced its timestamps (TSO) late{byWorst}{often}. It may have stalled, or its clock may have jumped ahead.",
 	Brief:   "timestamps (TSO) were late", Guide: Guide{general: pdMachine}})
 
 var _ = declare(Trouble{Kind: "pd_leader_changed", Severity: Minor, Causes: "pd_leader ",
 	PDLines: []Pattern{"etcd leader changed, {}resigns ", "pd leader has changed, try to re-campaign", "PD leader has changed, try to re-campaign"},
-	Says:    "PD's own leader changed, as {members} reported{often}. It follows the leader of PD's etcd.", Brief: "PD's own leader changed"})
+	Says:    "PD's own leader changed, as {members} reported{often}. That is another role than the leader of PD's etcd.",
+	Brief:   "PD's own leader changed"})
 
 var _ = declare(Trouble{Kind: "pd_leader", Severity: Minor, PDLines: []Pattern{"PD {}leader {}is ready to serve"},
 	Says: "{member} became PD's leader{often}.", Brief: "{members} became PD's leader"})

@@ -1,37 +1,56 @@
 package trouble
 
 var _ = declare(Trouble{Kind: "cannot_listen", Severity: Blocking, Causes: downtime,
-	Errors:  []Pattern{"ddress already in use", "bind: cannot assign requested address"},
-	Says:    "{member} could not listen on its port{often}.",
-	Details: []Detail{{`(\S+): bind: address`, "{address} is already in use."}, {`(\S+): bind: cannot`, "{address} is not a local address."}},
-	Guide:   Guide{general: "`ss -ltnp` shows who has the port, and `ip address` which addresses the machine has."}})
+	Errors: []Pattern{"ddress already in use", "bind: cannot assign requested address"},
+	Says:   "{member} could not listen on its port{often}.",
+	Details: []Detail{{Regexp: `(\S+): bind: address`, Says: "{address} is already in use."},
+		{Regexp: `(\S+): bind: cannot`, Says: "{address} is not a local address."}},
+	Guide: Guide{general: "`ss -ltnp` shows who has the port, and `ip address` which addresses the machine has."}})
 
-// NoPermission is also any fatal error about permissions.
-var NoPermission = declare(Trouble{Kind: "permission_denied", Severity: Blocking, Causes: downtime, Errors: []Pattern{"cannot access data directory"},
-	Says:  "{member} could not start{often}, because it may not open its data directory or another file.",
-	Guide: Guide{general: "Compare the owner of the file in the error with the user that the process runs as."}})
+// quotedError leaves out the words that etcd puts before any error.
+var quotedError = Detail{
+	Regexp: `^(?:(?:discovery failed|failed to start etcd|failed to verify flags) error=)?((?:\S+ +){0,24}\S*[^\s.])`, Says: "The error is: {error}.",
+}
+
+var _ = declare(Trouble{Kind: "permission_denied", Severity: Blocking, Causes: downtime, Errors: []Pattern{"cannot access data directory"},
+	Says: "{member} could not start{often}, because it could not use its data directory.", Details: []Detail{quotedError},
+	Guide: Guide{general: "Compare the owner and the mode of that directory with the user that the process runs as."}})
+
+var _ = declare(Trouble{Kind: "permission_denied", Severity: Blocking, Causes: downtime, FatalErrors: []Pattern{"ermission denied"},
+	Says: "{member} ended{often}, because it was denied a permission.", Details: []Detail{quotedError},
+	Guide: Guide{general: "If the error names a file, compare its owner and its mode with the user that the process runs as."}})
+
+var _ = declare(Trouble{Kind: "crash", As: "wrong_setting", Severity: Blocking, Causes: Crash.Causes,
+	FatalErrors: []Pattern{"error verifying flags", "failed to verify flags", "conflicting environment variable", "invalid configuration",
+		"invalid auto generated configuration", "unknown configuration options", "critical config check failed", "failed to validate config",
+		"failed to validate raftstore config"},
+	Says: "{member} refused its configuration{often}, and did not start.", Brief: "{members} refused the configuration",
+	Details: []Detail{{Regexp: `\binvalid ([a-z]+(?:[-.][a-z]+)+): `, Says: "The value of {setting} is invalid."}, quotedError},
+	Guide:   Guide{general: "Correct what the error names, in the flags, the environment or the configuration file."}})
 
 var _ = declare(Trouble{Kind: "out_of_memory", Severity: Blocking, Causes: downtime,
 	EtcdLines: []Pattern{"etcd.service: A process of this unit has been killed by the OOM killer", "Out of memory: Kill{} (etcd)",
 		"Memory cgroup out of memory: Kill{} (etcd)"},
 	Errors: []Pattern{"out of memory", "cannot allocate memory"}, Says: "The process ran out of memory{often}.",
-	Guide: Guide{general: "`journalctl -k` shows the limit that was reached. Look for large requests, and at the size of the database.",
+	Guide: Guide{general: "`journalctl -k` shows whether the kernel killed it, and at which limit. Compare that with the size of its data.",
 		tikv: "Compare storage.block-cache.capacity with the memory that the process may use.", tikvPage: troublesPage}})
 
 var _ = declare(Trouble{Kind: "crash", As: "lease_lost", Severity: Blocking, Causes: Exits,
 	Errors: []Pattern{"leaderelection lost", "leader election lost"},
-	Says:   "{member} exited{often}, because a controller of Kubernetes could not renew its lease in time. Usually etcd was slow, or had no leader.",
-	Brief:  "{members} lost a lease of Kubernetes and exited", Guide: slowDiskGuide()})
+	Says:   "{member} exited{often}, because a controller of Kubernetes could not renew its lease in time. A slow etcd is one possible reason.",
+	Brief:  "{members} lost a lease of Kubernetes and exited",
+	Guide:  Guide{general: "Look at the lines before it for slow syncs, elections and failed requests."}})
 
-// Crash is a fatal line whose error shows no other trouble.
+// Crash is a fatal line whose error shows no other trouble. Any advice would be a guess.
 var Crash = declare(Trouble{Kind: "crash", Severity: Blocking, Causes: Exits + absence + failures,
 	Says: "{member} ended with a panic or a fatal error{often}.", Brief: "{members} crashed",
-	Details: []Detail{{`^(?:(?:discovery failed|failed to start etcd) error=)?((?:\S+ +){0,24}\S*[^\s.])`, "The error is: {error}."}},
-	Guide:   Guide{general: "Read the lines before it. For a panic, search the project's issues for its text, and try the newest patch release."}})
+	Details: []Detail{{Regexp: quotedError.Regexp, Says: "raftplay does not know this error: {error}."}}})
 
-var _ = declare(Trouble{Kind: "crash", Severity: Serious, IsFallback: true, IsUndecided: true,
+// ServiceFailed is logged by systemd. Its subject is the last line of the process, if the wording of that is unknown.
+var ServiceFailed = declare(Trouble{Kind: "crash", Severity: Serious, Causes: Exits, IsFallback: true, IsUndecided: true,
 	EtcdLines: []Pattern{"etcd.service: {}ain process exited, code=exited", "snap.microk8s.daemon-etcd.service: Main process exited, code=exited"},
-	Says:      "etcd exited with an error{often}.", Guide: Guide{general: "Its own last lines say why. A panic goes to its standard error."}})
+	Says:      "The service of etcd ended with an error{often}.{lastLine}",
+	Details:   []Detail{{Regexp: `status=(2[0-4]\d/[A-Z_]+)`, Says: "systemd uses the status {status} when it cannot start a program at all."}}})
 
 var _ = declare(Trouble{Kind: "killed", Severity: Serious, Explains: Killed, Causes: "restart_loop restarted " + absence,
 	EtcdLines: []Pattern{"etcd.service: {}ain process exited, code=killed, status=9"}, Says: "etcd was killed with SIGKILL{often}.",
@@ -45,7 +64,7 @@ var _ = declare(Trouble{Kind: "data_locked", Severity: Serious, Causes: "restart
 var _ = declare(Trouble{Kind: "file_limit", Severity: Serious, Causes: isolation + "restart_loop crash ", Errors: []Pattern{"oo many open files"},
 	EtcdLines: []Pattern{"80% of file descriptors are used", "80% of the file descriptor limit is used"},
 	Says:      "{member} is running out of file descriptors{often}.",
-	Guide:     Guide{general: "`ss -tn` shows which clients hold the connections. Raise the limit, such as LimitNOFILE of systemd."}})
+	Guide:     Guide{general: "`ls -l /proc/PID/fd` shows what it has open. If it needs all that, raise the limit, such as LimitNOFILE of systemd."}})
 
 // StoppedPeers is all that some excerpts have of a shutdown.
 var StoppedPeers = declare(Trouble{Kind: "stopped", Severity: Symptom, IsFallback: true,

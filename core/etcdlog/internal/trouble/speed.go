@@ -20,7 +20,7 @@ var SlowStore = declare(Trouble{Kind: "slow_store", Severity: Serious, Causes: s
 
 var _ = declare(Trouble{Kind: "missed_ticks", Severity: Serious, Causes: stalls, Explains: Frozen,
 	RaftLines: []Pattern{"A tick missed to fire. Node blocks too long"}, Brief: "ticks were missed",
-	Says:  "{member} missed ticks of raft{often}: it was blocked for several seconds, by its disk or for lack of CPU.",
+	Says:  "{member} missed ticks of raft{often}: its raft was blocked, and these lines do not show by what.",
 	Guide: Guide{general: "Look at the latency of the disk and at CPU throttling at that time."}})
 
 // LateHeartbeats do not show whether the disk or the CPU was slow.
@@ -32,7 +32,7 @@ var LateHeartbeats = declare(Trouble{Kind: "late_heartbeats", Severity: Serious,
 var _ = declare(Trouble{Kind: "clock_difference", Severity: Serious,
 	EtcdLines: []Pattern{"prober found high clock drift|peer=remote-peer-id,took=clock-drift",
 		"the clock difference against peer {peer} is too high [{took} >"},
-	Says: "The clocks differ: {members} measured a difference{ofWorst}{againstPeers}{often}. " +
+	Says: "The clocks seem to differ: {members} measured a difference{ofWorst}{againstPeers}{often}. " +
 		"Raft does not depend on clocks, but certificates, tokens and logs do. A slow network can look the same.",
 	Guide: Guide{general: "Compare `timedatectl` or `chronyc tracking` on the machines, and let all of them follow the same time servers."}})
 
@@ -44,7 +44,7 @@ var _ = declare(Trouble{Kind: "slow_reads", Severity: Symptom, Causes: delays + 
 	EtcdLines: []Pattern{"waiting for ReadIndex response took too long", "timed out waiting for read index response",
 		"ignored out-of-date read index response", "timed out sending read state"},
 	WeakLines: []Pattern{"Read index context timed out"},
-	Says:      "{member} waited too long for the leader to confirm reads{often}. The leader was slow or gone, or did not reach a majority.",
+	Says:      "{member} waited too long for the leader to confirm reads{often}. The leader may have been slow, gone or out of reach.",
 	Brief:     "reads waited",
 	Guide:     Guide{general: "Look at the leader's log and its disk at that time, and at the round trips between the members."}})
 
@@ -63,5 +63,5 @@ var _ = declare(Trouble{Kind: "failed_requests", Severity: Symptom, Causes: fail
 		"/health error{error}|error=output", "got unexpected response error ({error}"},
 	PDLines: []Pattern{"load from etcd meet error", "save to etcd meet error"}, WeakLines: []Pattern{"Health check error|error=reason"},
 	Says: "Requests or health checks failed on {members}{often}.", Brief: "requests failed",
-	Details: []Detail{{`timed out|deadline exceeded`, "No majority answered in time, or the disk is slow."}},
+	Details: []Detail{{Regexp: `timed out|deadline exceeded`, Says: "The error is a timeout, and does not say what was slow."}},
 	Guide:   Guide{etcd: etcdStatus, pd: pdStatus}})

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftplay/core/etcdlog/internal/lists"
 	"raftplay/core/etcdlog/internal/phrase"
 )
 
@@ -28,14 +29,16 @@ type Trouble struct {
 	// IsTLS: it blocks the cluster if it is between members. IsUndecided: its cause is in other lines.
 	// IsFallback: it is only a finding if there is no other.
 	IsTLS, IsUndecided, IsFallback bool
-	// ProvesEtcd: a crash with one of its errors is not that of an unrelated program. ReachesClients: a client's log shows it, too.
-	ProvesEtcd, ReachesClients bool
+	// ReachesClients: a client's log shows it, too.
+	ReachesClients bool
+	// Proves is what a crash with one of its errors shows of the program.
+	Proves Proof
 
 	// Its lines, by who writes them, as "text" or "text|fields"; see wording.Wording. RaftLines follow a member's ID. Unrelated programs
 	// write WeakLines, too. Lines that also matter for elections are in package wording.
 	EtcdLines, PDLines, K3sLines, TiKVLines, RaftLines, WeakLines []Pattern
-	// Errors show it in whichever line they occur.
-	Errors []Pattern
+	// Errors show it in whichever line they occur, and FatalErrors only in one with which the process ends.
+	Errors, FatalErrors []Pattern
 
 	// Says is its text, and Brief the clause for it in the text of its cause. finding.placeholders has their values.
 	Says, Brief phrase.Template
@@ -53,7 +56,24 @@ type Pattern string
 type Detail struct {
 	Regexp Pattern
 	Says   phrase.Template
+	// Only has the programs for which it is true. It is nil for all.
+	Only []Program
 }
+
+// Fits reports whether the sentence may be said about a program.
+func (d Detail) Fits(p Program) bool { return d.Only == nil || slices.Contains(d.Only, p) }
+
+// Proof is whose code has an error.
+type Proof uint8
+
+// The proofs. Other programs use etcd's libraries for raft, for its log and for the database, too.
+const (
+	EtcdsLibrary Proof = iota + 1
+	EtcdsServer
+)
+
+// EndsProcess reports whether a member may stop running because of the trouble.
+func (t *Trouble) EndsProcess() bool { return t.Causes.Has("restarted") }
 
 // Severity orders the findings about troubles.
 type Severity uint8
@@ -117,15 +137,37 @@ func declare(t Trouble) *Trouble {
 
 // OfError returns the most severe trouble that an error shows, or else nil and how a connection has failed.
 func OfError(text []byte) (*Trouble, Failure) {
-	const bytesMax = 1000
-	occurs := func(p Pattern) bool { return bytes.Contains(text[:min(len(text), bytesMax)], []byte(p)) }
-	if i := slices.IndexFunc(All, func(t *Trouble) bool { return slices.ContainsFunc(t.Errors, occurs) }); i >= 0 {
+	// What follows the name of the proxy is about the proxy, even if it is about a certificate.
+	if hasAny(text, failureTable[ProxyFailed].errors) {
+		if hasAny(text, failureTable[ProxyRefused].errors) && hasAny(text, []Pattern{"dial tcp"}) {
+			return nil, ProxyRefused
+		}
+		return nil, ProxyFailed
+	}
+	if i := slices.IndexFunc(All, func(t *Trouble) bool { return hasAny(text, t.Errors) }); i >= 0 {
 		return All[i], OtherFailure
 	}
 	for _, f := range [...]Failure{NoName, EndedAbruptly, EndedInOrder, WasReset, ConnectRefused, NoRoute, TimedOut, LocalStop} {
-		if slices.ContainsFunc(failureTable[f].errors, occurs) {
+		if hasAny(text, failureTable[f].errors) {
 			return nil, f
 		}
 	}
 	return nil, OtherFailure
+}
+
+// OfFatalError returns the trouble that an error shows only because the process has ended with it, or nil.
+func OfFatalError(text []byte) *Trouble {
+	return lists.Find(All, func(t *Trouble) bool { return hasAny(text, t.FatalErrors) })
+}
+
+// hasAny reports whether one of the patterns occurs in an error. A part of a setting's name, as in ETCD_CORRUPT_CHECK_TIME, does not count.
+func hasAny(text []byte, patterns []Pattern) bool {
+	const bytesMax = 1000
+	text = text[:min(len(text), bytesMax)]
+	for _, p := range patterns {
+		if i := bytes.Index(text, []byte(p)); i >= 0 && lists.At(text, i-1) != '_' {
+			return true
+		}
+	}
+	return false
 }

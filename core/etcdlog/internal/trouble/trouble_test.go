@@ -20,7 +20,7 @@ func TestAdviceHasNoToolsOfOtherPrograms(t *testing.T) {
 	}
 	for program, foreign := range map[Program]string{
 		Etcd: `pd-ctl|k3s`, K3s: `pd-ctl|-u etcd`, PD: `etcdctl|kube|etcd\.io`, TiKV: `etcdctl|kube|etcd\.io`,
-		OtherProgram: `etcdctl|kube|pd-ctl|https://\w`,
+		OtherProgram: `etcdctl|kube|pd-ctl|https://\w|member/|--cluster-reset|--pre-vote`,
 	} {
 		for _, g := range guides {
 			if text := fmt.Sprint(g.Advice(program), program.Collecting()); regexp.MustCompile(foreign).MatchString(text) {

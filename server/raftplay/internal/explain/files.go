@@ -135,7 +135,8 @@ func (r *logReader) summary(args []string) (sentences []string, found bool) {
 	case len(ignored) > 0 && found:
 		sentences = append(sentences, "ignored, because there are no lines of etcd or TiKV: "+someNames(ignored))
 	case len(ignored) > 0:
-		sentences = append(sentences, "no lines of etcd or TiKV in "+someNames(ignored))
+		sentences = append(sentences, "no lines of etcd or TiKV in "+someNames(ignored)+
+			`. Of other programs on their raft libraries, raftplay needs lines such as "became candidate at term 3"`)
 	case len(sentences) == 0 && !found: // empty folders and archives
 		sentences = append(sentences, "no lines of etcd or TiKV in "+input.Printable(someNames(args)))
 	}
