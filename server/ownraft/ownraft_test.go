@@ -82,8 +82,8 @@ func TestTheDefaultTestNamesEachMistakeOfRealProcesses(t *testing.T) {
 		t.Run(string(mistake), func(t *testing.T) {
 			t.Parallel()
 			faults := DefaultFaults
-			if mistake == testraft.UncheckedHeartbeats || mistake == testraft.IgnoresHeartbeats {
-				i = 0 // These show only in a dialect that answers heartbeats.
+			if mistake.NeedsHeartbeatReplies() {
+				i = 0
 			}
 			if mistake == testraft.PersistsNothing {
 				faults = Partition | Kill

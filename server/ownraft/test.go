@@ -7,15 +7,20 @@ import (
 	"time"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/ownraft/internal/diagnosis"
 	"raftplay/server/ownraft/internal/process"
 	"raftplay/server/ownraft/internal/recording"
 	"raftplay/server/ownraft/internal/report"
+	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/tester"
 	"raftplay/server/ownraft/internal/trace"
 )
 
 // Config has the nodes, the load and the faults of a Test.
 type Config = tester.Config
+
+// TestRules returns the rules that a Test checks.
+func TestRules() []*Rule { return rules.All }
 
 // Faults is a set of the faults that a Test may cause.
 type Faults = tester.Faults
@@ -123,13 +128,16 @@ func (t Test) Run(ctx context.Context) (*Result, error) {
 		saved.remove()
 		return nil, err
 	}
-	r := t.report(result, err)
+	run := result.Run()
+	run.Explained = err != nil
+	found := diagnosis.Diagnose(run)
+	r := t.report(result, found, err)
 	if err != nil {
 		result.Notes = append(result.Notes, fmt.Sprintf("The test has ended early: %s.", r.Error))
 	}
 	recorded := recording.Build(recording.Test{
 		Program: t.Name, Started: started, Trace: result.Trace, EmptyIndex: result.Dialect.EmptyIndex(),
-		Violation: result.Violation, Coverage: result.Coverage, Notes: result.Notes,
+		Diagnosis: found, Coverage: result.Coverage, Notes: result.Notes,
 	})
 	err = saved.save(r, recorded, result.Dialect.File())
 	return &Result{Report: r, Recording: recorded, SaveError: err}, nil
@@ -175,11 +183,11 @@ func lineOf(e trace.Event) (stream Stream, text string) {
 }
 
 // report describes a test. earlyEnd is why it has ended early, or nil.
-func (t Test) report(result *tester.Result, earlyEnd error) *Report {
+func (t Test) report(result *tester.Result, found diagnosis.Diagnosis, earlyEnd error) *Report {
 	r := report.New(report.Test{
 		Seed: t.Config.Seed, Tests: t.Number, TimeMicros: result.Duration.Microseconds(), Messages: result.Messages, Requests: result.Requests,
 		Served: result.Served, Notes: result.Notes, Dialect: result.Dialect.Describe(), Repeat: t.Repeat,
-	}, result.Trace, result.Violation, result.Coverage, t.Course)
+	}, result.Trace, found, result.Coverage, t.Course)
 	if failure, ok := errors.AsType[*process.Failure](earlyEnd); ok {
 		r.Result, r.Error = Failed, failure.Error()
 		r.Node = failure.Node

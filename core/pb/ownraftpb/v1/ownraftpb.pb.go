@@ -40,7 +40,8 @@ type Report struct {
 	// One for each node, in the order of the stores.
 	Outputs []*Output `protobuf:"bytes,9,rep,name=outputs,proto3" json:"outputs,omitempty"`
 	// Set if the test is one of a course's.
-	Lab           *Lab `protobuf:"bytes,10,opt,name=lab,proto3" json:"lab,omitempty"`
+	Lab           *Lab       `protobuf:"bytes,10,opt,name=lab,proto3" json:"lab,omitempty"`
+	Diagnosis     *Diagnosis `protobuf:"bytes,11,opt,name=diagnosis,proto3" json:"diagnosis,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -131,6 +132,137 @@ func (x *Report) GetLab() *Lab {
 	return nil
 }
 
+func (x *Report) GetDiagnosis() *Diagnosis {
+	if x != nil {
+		return x.Diagnosis
+	}
+	return nil
+}
+
+// Diagnosis is what is known about the cause of a failure. Each part may be missing.
+type Diagnosis struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Up to which step a write gets.
+	HowFar string `protobuf:"bytes,1,opt,name=how_far,json=howFar,proto3" json:"how_far,omitempty"`
+	// When the node has gone wrong, and what it has received in that time. Empty if the mistake is known to be in one handler.
+	Window string `protobuf:"bytes,2,opt,name=window,proto3" json:"window,omitempty"`
+	// The known mistakes that fit, the likeliest first. None of them is proven.
+	Candidates []*Candidate `protobuf:"bytes,3,rep,name=candidates,proto3" json:"candidates,omitempty"`
+	// What the cluster was doing while the test waited in vain. A lab has them in Lab.findings instead.
+	Findings []*Finding `protobuf:"bytes,4,rep,name=findings,proto3" json:"findings,omitempty"`
+	// What may be a mistake, although it has done no harm. They have no evidence here.
+	Hints []string `protobuf:"bytes,5,rep,name=hints,proto3" json:"hints,omitempty"`
+	// The lines of a traceback or panic that a node has printed. A lab has them in Failure.crash instead.
+	Crash         []string `protobuf:"bytes,6,rep,name=crash,proto3" json:"crash,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Diagnosis) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *Diagnosis) ProtoReflect() protoreflect.Message {
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *Diagnosis) GetHowFar() string {
+	if x != nil {
+		return x.HowFar
+	}
+	return ""
+}
+
+func (x *Diagnosis) GetWindow() string {
+	if x != nil {
+		return x.Window
+	}
+	return ""
+}
+
+func (x *Diagnosis) GetCandidates() []*Candidate {
+	if x != nil {
+		return x.Candidates
+	}
+	return nil
+}
+
+func (x *Diagnosis) GetFindings() []*Finding {
+	if x != nil {
+		return x.Findings
+	}
+	return nil
+}
+
+func (x *Diagnosis) GetHints() []string {
+	if x != nil {
+		return x.Hints
+	}
+	return nil
+}
+
+func (x *Diagnosis) GetCrash() []string {
+	if x != nil {
+		return x.Crash
+	}
+	return nil
+}
+
+type Candidate struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	What  string                 `protobuf:"bytes,2,opt,name=what,proto3" json:"what,omitempty"`
+	// The function that would have the mistake, with its file and line, if that is known.
+	Handler       string `protobuf:"bytes,3,opt,name=handler,proto3" json:"handler,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Candidate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *Candidate) ProtoReflect() protoreflect.Message {
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *Candidate) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Candidate) GetWhat() string {
+	if x != nil {
+		return x.What
+	}
+	return ""
+}
+
+func (x *Candidate) GetHandler() string {
+	if x != nil {
+		return x.Handler
+	}
+	return ""
+}
+
 type Lab struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Unset if the course's test has passed.
@@ -150,7 +282,7 @@ func (x *Lab) String() string {
 }
 
 func (x *Lab) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[1]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -206,7 +338,7 @@ func (x *Failure) String() string {
 }
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[2]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -256,7 +388,7 @@ func (x *Finding) String() string {
 }
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[3]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -321,7 +453,7 @@ func (x *Rule) String() string {
 }
 
 func (x *Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[4]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -380,7 +512,7 @@ func (x *UncheckedRule) String() string {
 }
 
 func (x *UncheckedRule) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[5]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -424,7 +556,7 @@ func (x *Violation) String() string {
 }
 
 func (x *Violation) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[6]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -491,7 +623,7 @@ func (x *Evidence) String() string {
 }
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[7]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -530,7 +662,7 @@ func (x *Phase) String() string {
 }
 
 func (x *Phase) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[8]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -571,7 +703,7 @@ func (x *Output) String() string {
 }
 
 func (x *Output) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[9]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -618,7 +750,7 @@ func (x *Line) String() string {
 }
 
 func (x *Line) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[10]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -654,7 +786,7 @@ var File_ownraftpb_v1_ownraftpb_proto protoreflect.FileDescriptor
 
 const file_ownraftpb_v1_ownraftpb_proto_rawDesc = "" +
 	"\n" +
-	"\x1cownraftpb/v1/ownraftpb.proto\x12\fownraftpb.v1\"\x91\x03\n" +
+	"\x1cownraftpb/v1/ownraftpb.proto\x12\fownraftpb.v1\"\xc8\x03\n" +
 	"\x06Report\x12\x18\n" +
 	"\aprogram\x18\x01 \x01(\tR\aprogram\x125\n" +
 	"\tviolation\x18\x02 \x01(\v2\x17.ownraftpb.v1.ViolationR\tviolation\x12,\n" +
@@ -667,7 +799,21 @@ const file_ownraftpb_v1_ownraftpb_proto_rawDesc = "" +
 	"\x06phases\x18\b \x03(\v2\x13.ownraftpb.v1.PhaseR\x06phases\x12.\n" +
 	"\aoutputs\x18\t \x03(\v2\x14.ownraftpb.v1.OutputR\aoutputs\x12#\n" +
 	"\x03lab\x18\n" +
-	" \x01(\v2\x11.ownraftpb.v1.LabR\x03lab\"\xb1\x01\n" +
+	" \x01(\v2\x11.ownraftpb.v1.LabR\x03lab\x125\n" +
+	"\tdiagnosis\x18\v \x01(\v2\x17.ownraftpb.v1.DiagnosisR\tdiagnosis\"\xd4\x01\n" +
+	"\tDiagnosis\x12\x17\n" +
+	"\ahow_far\x18\x01 \x01(\tR\x06howFar\x12\x16\n" +
+	"\x06window\x18\x02 \x01(\tR\x06window\x127\n" +
+	"\n" +
+	"candidates\x18\x03 \x03(\v2\x17.ownraftpb.v1.CandidateR\n" +
+	"candidates\x121\n" +
+	"\bfindings\x18\x04 \x03(\v2\x15.ownraftpb.v1.FindingR\bfindings\x12\x14\n" +
+	"\x05hints\x18\x05 \x03(\tR\x05hints\x12\x14\n" +
+	"\x05crash\x18\x06 \x03(\tR\x05crash\"M\n" +
+	"\tCandidate\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04what\x18\x02 \x01(\tR\x04what\x12\x18\n" +
+	"\ahandler\x18\x03 \x01(\tR\ahandler\"\xb1\x01\n" +
 	"\x03Lab\x12/\n" +
 	"\afailure\x18\x01 \x01(\v2\x15.ownraftpb.v1.FailureR\afailure\x12\x18\n" +
 	"\ahandler\x18\x02 \x01(\tR\ahandler\x121\n" +
@@ -717,40 +863,45 @@ const file_ownraftpb_v1_ownraftpb_proto_rawDesc = "" +
 	"timeMicros\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04textB)Z'raftplay/core/pb/ownraftpb/v1;ownraftpbb\x06proto3"
 
-var file_ownraftpb_v1_ownraftpb_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_ownraftpb_v1_ownraftpb_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_ownraftpb_v1_ownraftpb_proto_goTypes = []any{
 	(*Report)(nil),        // 0: ownraftpb.v1.Report
-	(*Lab)(nil),           // 1: ownraftpb.v1.Lab
-	(*Failure)(nil),       // 2: ownraftpb.v1.Failure
-	(*Finding)(nil),       // 3: ownraftpb.v1.Finding
-	(*Rule)(nil),          // 4: ownraftpb.v1.Rule
-	(*UncheckedRule)(nil), // 5: ownraftpb.v1.UncheckedRule
-	(*Violation)(nil),     // 6: ownraftpb.v1.Violation
-	(*Evidence)(nil),      // 7: ownraftpb.v1.Evidence
-	(*Phase)(nil),         // 8: ownraftpb.v1.Phase
-	(*Output)(nil),        // 9: ownraftpb.v1.Output
-	(*Line)(nil),          // 10: ownraftpb.v1.Line
+	(*Diagnosis)(nil),     // 1: ownraftpb.v1.Diagnosis
+	(*Candidate)(nil),     // 2: ownraftpb.v1.Candidate
+	(*Lab)(nil),           // 3: ownraftpb.v1.Lab
+	(*Failure)(nil),       // 4: ownraftpb.v1.Failure
+	(*Finding)(nil),       // 5: ownraftpb.v1.Finding
+	(*Rule)(nil),          // 6: ownraftpb.v1.Rule
+	(*UncheckedRule)(nil), // 7: ownraftpb.v1.UncheckedRule
+	(*Violation)(nil),     // 8: ownraftpb.v1.Violation
+	(*Evidence)(nil),      // 9: ownraftpb.v1.Evidence
+	(*Phase)(nil),         // 10: ownraftpb.v1.Phase
+	(*Output)(nil),        // 11: ownraftpb.v1.Output
+	(*Line)(nil),          // 12: ownraftpb.v1.Line
 }
 var file_ownraftpb_v1_ownraftpb_proto_depIdxs = []int32{
-	6,  // 0: ownraftpb.v1.Report.violation:type_name -> ownraftpb.v1.Violation
-	4,  // 1: ownraftpb.v1.Report.checked:type_name -> ownraftpb.v1.Rule
-	5,  // 2: ownraftpb.v1.Report.unchecked:type_name -> ownraftpb.v1.UncheckedRule
-	8,  // 3: ownraftpb.v1.Report.phases:type_name -> ownraftpb.v1.Phase
-	9,  // 4: ownraftpb.v1.Report.outputs:type_name -> ownraftpb.v1.Output
-	1,  // 5: ownraftpb.v1.Report.lab:type_name -> ownraftpb.v1.Lab
-	2,  // 6: ownraftpb.v1.Lab.failure:type_name -> ownraftpb.v1.Failure
-	3,  // 7: ownraftpb.v1.Lab.findings:type_name -> ownraftpb.v1.Finding
-	9,  // 8: ownraftpb.v1.Lab.output:type_name -> ownraftpb.v1.Output
-	7,  // 9: ownraftpb.v1.Finding.evidence:type_name -> ownraftpb.v1.Evidence
-	4,  // 10: ownraftpb.v1.UncheckedRule.rule:type_name -> ownraftpb.v1.Rule
-	4,  // 11: ownraftpb.v1.Violation.rule:type_name -> ownraftpb.v1.Rule
-	7,  // 12: ownraftpb.v1.Violation.evidence:type_name -> ownraftpb.v1.Evidence
-	10, // 13: ownraftpb.v1.Output.lines:type_name -> ownraftpb.v1.Line
-	14, // [14:14] is the sub-list for method output_type
-	14, // [14:14] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	8,  // 0: ownraftpb.v1.Report.violation:type_name -> ownraftpb.v1.Violation
+	6,  // 1: ownraftpb.v1.Report.checked:type_name -> ownraftpb.v1.Rule
+	7,  // 2: ownraftpb.v1.Report.unchecked:type_name -> ownraftpb.v1.UncheckedRule
+	10, // 3: ownraftpb.v1.Report.phases:type_name -> ownraftpb.v1.Phase
+	11, // 4: ownraftpb.v1.Report.outputs:type_name -> ownraftpb.v1.Output
+	3,  // 5: ownraftpb.v1.Report.lab:type_name -> ownraftpb.v1.Lab
+	1,  // 6: ownraftpb.v1.Report.diagnosis:type_name -> ownraftpb.v1.Diagnosis
+	2,  // 7: ownraftpb.v1.Diagnosis.candidates:type_name -> ownraftpb.v1.Candidate
+	5,  // 8: ownraftpb.v1.Diagnosis.findings:type_name -> ownraftpb.v1.Finding
+	4,  // 9: ownraftpb.v1.Lab.failure:type_name -> ownraftpb.v1.Failure
+	5,  // 10: ownraftpb.v1.Lab.findings:type_name -> ownraftpb.v1.Finding
+	11, // 11: ownraftpb.v1.Lab.output:type_name -> ownraftpb.v1.Output
+	9,  // 12: ownraftpb.v1.Finding.evidence:type_name -> ownraftpb.v1.Evidence
+	6,  // 13: ownraftpb.v1.UncheckedRule.rule:type_name -> ownraftpb.v1.Rule
+	6,  // 14: ownraftpb.v1.Violation.rule:type_name -> ownraftpb.v1.Rule
+	9,  // 15: ownraftpb.v1.Violation.evidence:type_name -> ownraftpb.v1.Evidence
+	12, // 16: ownraftpb.v1.Output.lines:type_name -> ownraftpb.v1.Line
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_ownraftpb_v1_ownraftpb_proto_init() }
@@ -764,7 +915,7 @@ func file_ownraftpb_v1_ownraftpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ownraftpb_v1_ownraftpb_proto_rawDesc), len(file_ownraftpb_v1_ownraftpb_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

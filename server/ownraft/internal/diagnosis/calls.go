@@ -24,6 +24,9 @@ func (c *cluster) openCalls() (calls []call) {
 		node   int
 		method string
 	}
+	if !c.Lab {
+		return nil
+	}
 	answered, lastAnswer := make([]bool, len(c.Events)), map[handler]time.Duration{}
 	earlierLife, awaited := make([]bool, len(c.Nodes)), make([]bool, len(c.Nodes))
 	for i := len(c.Events) - 1; i >= 0; i-- {
@@ -33,11 +36,11 @@ func (c *cluster) openCalls() (calls []call) {
 		case e.Kind == trace.Sent && m.Request != nil:
 			h := handler{e.Node, m.Method}
 			answered[m.Request.Seq], lastAnswer[h] = true, max(lastAnswer[h], e.At)
-		case e.Node == trace.None || earlierLife[e.Node] || c.end.At-e.At < patience:
+		case e.Node == trace.None || earlierLife[e.Node] || c.end.At-e.At < c.patience:
 		case e.Kind == trace.Stuck:
 			calls, awaited[e.Node] = append(calls, call{Event: e}), true
 		case e.Kind == trace.Delivered && m.Request == nil && !answered[m.Seq] && (c.servers[e.Node].connected || awaited[e.Node]):
-			calls = append(calls, call{e, lastAnswer[handler{e.Node, m.Method}]-e.At > patience/2})
+			calls = append(calls, call{e, lastAnswer[handler{e.Node, m.Method}]-e.At > c.patience/2})
 		}
 	}
 	slices.Reverse(calls)
@@ -58,7 +61,7 @@ func (c *cluster) neverReturned(calls []call) *Finding {
 	first := calls[0]
 	calls = slices.DeleteFunc(calls, func(c call) bool { return c.Node != first.Node })
 	name, took := c.Nodes[first.Node], span(c.end.At-first.At)
-	f := &Finding{Name: NeverReturned, Node: first.Node}
+	f := &Finding{Name: NeverReturned, Node: first.Node, Mistakes: []*Mistake{blocks}}
 	f.What = fmt.Sprintf("%v was called on %v, and had not returned %v later.", first.name(), name, took)
 	if len(calls) > 2 {
 		f.What = fmt.Sprintf("%v was called on %v, and had not returned %v later. At least %d later calls on that server were waiting, too.", first.name(), name, took, len(calls)-1)
@@ -89,18 +92,18 @@ func (c *cluster) noRPCs() *Finding {
 	for range c.requests {
 		return nil
 	}
-	if c.end.At < electionTimeMax || len(c.Nodes) < 2 {
+	if c.end.At < c.electionTimeMax || len(c.Nodes) < 2 {
 		return nil
 	}
 	return &Finding{
-		Name: "no-rpcs", Node: trace.None, Lesson: lessonTimers,
-		What: fmt.Sprintf("No server sent a single RPC in %v. A server that hears from no leader must begin an election.", span(c.end.At)),
+		Name: "no-rpcs", Node: trace.None, Lesson: lessonTimers, Mistakes: []*Mistake{neverCampaigns},
+		What: fmt.Sprintf("No node sent a single message to another in %v.", span(c.end.At)),
 	}
 }
 
 // sentAfterKill finds a crashed server that goes on leading or campaigning.
 func (c *cluster) sentAfterKill() *Finding {
-	if len(c.zombies) == 0 || lastOf(c.zombies).At-c.zombies[0].At < patience {
+	if len(c.zombies) == 0 || lastOf(c.zombies).At-c.zombies[0].At < c.patience {
 		return nil
 	}
 	last := lastOf(c.zombies)
@@ -116,7 +119,7 @@ func (c *cluster) countedSince() (since time.Duration) {
 		return max(0, c.end.At-time.Second)
 	}
 	for e := range c.connectedEvents {
-		if e.Kind == trace.Proposed && (since == 0 || e.At-since > patience) {
+		if e.Kind == trace.Proposed && (since == 0 || e.At-since > c.patience) {
 			since = e.At
 		}
 	}

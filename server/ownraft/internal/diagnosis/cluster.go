@@ -25,9 +25,26 @@ var (
 	aboutIdleRPCs  complaint = "of idleness"
 )
 
+// pace is what counts as long. It suits the timers of a lab, or those of a program if they are slower.
+type pace struct {
+	// patience is far longer than a working server needs for any one step, and half of the shortest wait of a test.
+	patience time.Duration
+	// electionTimeMax is longer than any election timeout, and heartbeatGapMax than the usual time between heartbeats.
+	electionTimeMax, heartbeatGapMax time.Duration
+}
+
+func newPace(electionTimeout time.Duration) pace {
+	return pace{
+		patience:        max(time.Second, 2*electionTimeout),
+		electionTimeMax: max(2*time.Second, 3*electionTimeout),
+		heartbeatGapMax: max(250*time.Millisecond, electionTimeout),
+	}
+}
+
 // cluster is what a trace shows at its end.
 type cluster struct {
 	*trace.Trace
+	pace
 	emptyIndex int
 	end        *trace.Event
 	// since is when the last wait began: at the last fault or repair, or when the connected servers last agreed on the latest command.
@@ -38,8 +55,14 @@ type cluster struct {
 	servers   []server
 	// opaque is set if a message of the wait is not understood. Nothing then follows from the absence of a message.
 	opaque bool
+	// unpaired is set if a current reply's request is unknown. Nothing then follows from the absence of a reply.
+	unpaired bool
 	// proposal is the last command that a connected server has accepted.
 	proposal *trace.Event
+	// proposalApplied is set once any connected server has applied it.
+	proposalApplied bool
+	// lastWrite is a client's last in the wait, and lastRefusal the last request that a connected server has refused.
+	lastWrite, lastRefusal *trace.Event
 	// zombies has the requests of the wait that have arrived from crashed servers, unless their term was over.
 	zombies []*trace.Event
 
@@ -53,7 +76,7 @@ type cluster struct {
 
 // server is what a server has done since it last started.
 type server struct {
-	connected bool
+	connected, restarted bool
 	// term is the highest that it has sent or received.
 	term    int
 	applied int
@@ -94,20 +117,34 @@ func (m milestones) beyond(index int) (milestone, bool) {
 	return milestone{}, false
 }
 
-func observe(t *trace.Trace, emptyIndex int) *cluster {
-	c := &cluster{Trace: t, emptyIndex: emptyIndex, end: &t.Events[len(t.Events)-1], servers: make([]server, len(t.Nodes))}
+func observe(run Run) *cluster {
+	t := *run.Trace
+	if run.Wait != nil {
+		t.Events = t.Events[:run.Wait.To+1]
+	}
+	c := &cluster{Trace: &t, emptyIndex: run.EmptyIndex, end: &t.Events[len(t.Events)-1], servers: make([]server, len(t.Nodes))}
 	c.findConnected()
-	c.findWait()
-	c.elections = elections{campaigns: map[candidacy]*campaign{}, voted: map[candidacy]bool{}, vacancy: vacancy{from: c.since}}
+	if w := run.Wait; w != nil {
+		c.pace, c.since = newPace(w.ElectionTimeout), t.Events[w.From].At
+		c.connect(slices.Sorted(slices.Values(w.Connected)))
+	} else {
+		c.pace = newPace(0)
+		c.connect(c.connected)
+		c.findWait()
+	}
+	c.elections = newElections(len(t.Nodes), c.since)
 	for e := range c.connectedEvents {
 		switch s := &c.servers[e.Node]; e.Kind {
 		case trace.Sent, trace.Delivered:
 			c.observeMessage(e)
 		case trace.Killed:
+			s.restarted = true
 			s.term, s.commits, s.lastReport = 0, nil, nil
 			if c.leader != nil && c.leader.node == e.Node {
 				c.leader = nil
 			}
+		case trace.Called:
+			c.observeCall(e)
 		case trace.Compacted:
 			s.snapshots.reach(e.Item.Index, e)
 		case trace.Reported:
@@ -153,7 +190,11 @@ func (c *cluster) findConnected() {
 			c.connected = group
 		}
 	}
-	for _, node := range c.connected {
+}
+
+func (c *cluster) connect(nodes []int) {
+	c.connected = nodes
+	for _, node := range nodes {
 		c.servers[node].connected = true
 	}
 }
@@ -164,7 +205,7 @@ func (c *cluster) findWait() {
 		switch s := &c.servers[e.Node]; e.Kind {
 		case trace.Proposed:
 			if e.Item.Index != trace.None {
-				c.proposal = e
+				c.proposal, c.proposalApplied = e, false
 			}
 		case trace.Restarted:
 			if s.applied, s.lastApplied = 0, nil; e.Item != nil {
@@ -172,6 +213,9 @@ func (c *cluster) findWait() {
 			}
 		case trace.Applied, trace.Restored:
 			s.applied, s.lastApplied = e.Item.Index, e
+			if p := c.proposal; p != nil && e.Item.Index == p.Item.Index && e.Item.Command == p.Item.Command {
+				c.proposalApplied = true
+			}
 			if c.agreed() && e.Item.Command == c.proposal.Item.Command && !c.complains(aboutTerms) {
 				c.since = max(c.since, e.At)
 			}
@@ -194,10 +238,11 @@ func (c *cluster) observeMessage(e *trace.Event) {
 	}
 	switch m.RPC.Kind {
 	case trace.Unknown, trace.Other:
-		c.opaque = c.opaque || e.At >= c.since
+		// Between processes, the others are mostly the requests of clients, which a follower passes on.
+		c.opaque = c.opaque || e.At >= c.since && (c.Lab || m.RPC.Kind == trace.Unknown)
 		return
 	case trace.PreVote, trace.PreVoteReply:
-		if m.Request == nil && e.Kind == trace.Sent {
+		if sends(e, trace.PreVote) {
 			c.preVote = e
 		}
 		return
@@ -209,14 +254,19 @@ func (c *cluster) observeMessage(e *trace.Event) {
 		}
 		c.term, c.leader = s.term, nil
 	}
+	if e.Kind == trace.Sent && m.RPC.Answer == trace.No {
+		c.lastRefusal = e
+	}
 	switch kind := m.RPC.Kind; {
 	case m.From == m.To:
+	case kind.IsReply() && requestOf(m) == nil:
+		c.unpaired = c.unpaired || e.At >= c.since && m.RPC.Term >= c.term
 	case kind == trace.Vote && e.Kind == trace.Sent:
 		c.voteRequested(e)
 	case kind == trace.VoteReply && e.Kind == trace.Delivered:
 		c.voteReceived(e)
 	case kind == trace.VoteReply && m.RPC.Answer != trace.No:
-		c.voted[candidacy{e.Node, m.Request.RPC.Term}] = true
+		c.voteCast(e.Node, requestOf(m))
 	case kind == trace.Append || kind == trace.Snapshot:
 		c.observeAppend(e)
 	case kind == trace.AppendReply || kind == trace.SnapshotReply:
@@ -230,7 +280,9 @@ func (c *cluster) wasCutOff(l *leadership, node int) bool {
 	return l.first.At < c.changed && (to.heard == nil || to.heard.Message != to.sent.Message || l.last.At < c.changed)
 }
 
-func (c *cluster) complains(about complaint) bool { return strings.Contains(c.end.Text, string(about)) }
+func (c *cluster) complains(about complaint) bool {
+	return c.Lab && strings.Contains(c.end.Text, string(about))
+}
 
 func (c *cluster) majority() int { return len(c.Nodes)/2 + 1 }
 

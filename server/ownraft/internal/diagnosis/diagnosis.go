@@ -1,7 +1,12 @@
-// Package diagnosis says what a cluster was doing when a test gave up on it, although it had broken no rule.
+// Package diagnosis says what can be known about the cause of a failure, for `raftplay test` and `raftplay lab` alike.
 //
-// A finding is no proof of a mistake, but each of its statements is true. It is about the test's last wait, and about the servers that
-// were connected during it.
+// It keeps three things apart. What was seen is stated as a fact. Mistakes that fit it are only candidates. A handler is the culprit only
+// if every candidate is in it.
+//
+//	past.go, suspects*.go          a broken rule: when the node was last right, and which mistakes fit what has happened since
+//	cluster.go and the findings    a wait in vain: what the connected nodes were doing
+//	steps.go, timers.go            how far a write gets, and a hint about timers
+//	mistakes.go                    the candidates
 package diagnosis
 
 import (
@@ -17,17 +22,12 @@ import (
 	"raftplay/server/ownraft/internal/trace"
 )
 
-const (
-	findingsMax = 3
-	// patience is far longer than a working server needs for any one step, and half of the shortest wait of a test.
-	patience = time.Second
-)
+const findingsMax = 3
 
 const (
 	lessonCommit      = "02-write-done"
 	lessonTimers      = "04-who-starts"
 	lessonVotes       = "05-tie"
-	lessonRestriction = "06-missed-write"
 	lessonHeartbeats  = "08-impatient"
 	lessonRepair      = "09-logs-disagree"
 	lessonProgress    = "10-who-has-what"
@@ -48,15 +48,105 @@ type Finding struct {
 	Lesson string
 	// Evidence has up to three events, in their order.
 	Evidence []rules.Evidence
+	// Mistakes are those that fit.
+	Mistakes []*Mistake
 }
 
-// Explain returns one to three findings, the likeliest cause first, for a decoded trace of a lab. It returns none unless the trace has
-// servers and ends with GaveUp. emptyIndex is the program's index of an empty log.
-func Explain(t *trace.Trace, emptyIndex int) []Finding {
-	if len(t.Nodes) == 0 || len(t.Events) == 0 || t.Events[len(t.Events)-1].Kind != trace.GaveUp {
-		return nil
+// Wait is a time in which a test of processes has waited in vain, for a write or for a leader.
+type Wait struct {
+	// From and To are its first and last event.
+	From, To int
+	// Connected is the majority that it has waited for, and ElectionTimeout the program's typical one.
+	Connected       []int
+	ElectionTimeout time.Duration
+}
+
+// Run is a test that has ended.
+type Run struct {
+	// Trace has been decoded. EmptyIndex is the program's index of an empty log.
+	Trace      *trace.Trace
+	EmptyIndex int
+	// Violation and Wait may be nil. A lab needs no Wait, since its trace ends with GaveUp if the test has failed.
+	Violation *rules.Violation
+	Wait      *Wait
+	// Explained is set if the cause of a failure is known, as after a panic. What the cluster did then means nothing.
+	Explained bool
+}
+
+// Diagnosis is what is known about a Run. Each part may be missing.
+type Diagnosis struct {
+	// Violation is that of the Run, with the evidence that the Window and the Candidates add.
+	Violation *rules.Violation
+	// Culprit is a request for the handler that has the mistake. If there is none, Window is when the node has gone wrong.
+	Culprit *trace.Message
+	Window  *Window
+	// Candidates are the known mistakes that fit, the likeliest first.
+	Candidates []Candidate
+	Progress   *Progress
+	// Findings are about the last wait, the likeliest cause first. Hints are about the whole run, and may be harmless.
+	Findings, Hints []Finding
+}
+
+// Diagnose examines a run.
+func Diagnose(run Run) (d Diagnosis) {
+	t, v := run.Trace, run.Violation
+	gaveUp := len(t.Events) > 0 && t.Events[len(t.Events)-1].Kind == trace.GaveUp
+	switch d.Violation = v; {
+	case len(t.Nodes) == 0, run.Explained && v == nil:
+		return d
+	case v != nil && v.Symptom != rules.Stalled:
+		d.examine(run)
+		return d
+	case run.Wait != nil || gaveUp:
+		c := observe(run)
+		d.Progress, d.Findings = c.progress(), c.findings()
+	default:
+		d.Progress = overallProgress(t)
 	}
-	c := observe(t, emptyIndex)
+	if hint := postponedElections(t); hint != nil {
+		d.Hints = []Finding{*hint}
+	}
+	var mistakes []*Mistake
+	for _, f := range d.Findings {
+		mistakes = append(mistakes, f.Mistakes...)
+	}
+	// A lab's test can fail for reasons that have nothing to do with these steps.
+	if mistakes == nil && d.Findings != nil && (d.Progress != nil || run.Wait != nil) {
+		mistakes = d.Progress.mistakes()
+	}
+	d.Candidates = anywhere(mistakes...)
+	if v != nil {
+		stalled := *v
+		stalled.Evidence = d.Findings[0].Evidence
+		d.Violation = &stalled
+	}
+	return d
+}
+
+// examine looks for the cause of a broken rule.
+func (d *Diagnosis) examine(run Run) {
+	switch v := run.Violation; v.Symptom {
+	case rules.ImpossibleAnswer:
+		d.Candidates = impossibleAnswer(run.Trace, v)
+		if p := overallProgress(run.Trace); p != nil && p.Reached == NoStep {
+			d.Progress = p
+		}
+	case rules.NeedlessElection:
+		d.Candidates = anywhere(ignoresHeartbeats, impatient)
+	default:
+		p := newPast(run.Trace, run.EmptyIndex, v)
+		p.findSuspects()
+		if d.Candidates, d.Culprit = p.candidates, culprit(p.candidates); d.Culprit == nil {
+			d.Window = p.window()
+		}
+		completed := *v
+		completed.Evidence = rules.InOrder(slices.Concat(v.Evidence, p.citations(d.Window != nil)))
+		d.Violation = &completed
+	}
+}
+
+// findings returns one to three.
+func (c *cluster) findings() []Finding {
 	// Each of these explains all that the others would find.
 	for _, find := range []func() *Finding{c.blockedServer, c.noRPCs, c.sentAfterKill, c.wrongIndex, c.wrongCommand, c.snapshotNeverSent} {
 		if f := find(); f != nil {
@@ -65,8 +155,9 @@ func Explain(t *trace.Trace, emptyIndex int) []Finding {
 	}
 	var found []Finding
 	for _, find := range []func() *Finding{
-		c.tooManyRPCs, c.tooManyBytes, c.logTooLarge, c.slowAgreement, c.neverApplied, c.noHeartbeats, c.noWinner, c.noElection,
-		c.slowBackup, c.repeatedRejection, c.deposedLeaders, c.neverCommitted, c.neverSent, c.deniedLeadership, c.interruptedCommand, c.blockedHandler,
+		c.tooManyRPCs, c.tooManyBytes, c.logTooLarge, c.slowAgreement, c.neverApplied, c.silentNode, c.noHeartbeats, c.noWinner, c.noElection,
+		c.slowBackup, c.repeatedRejection, c.deposedLeaders, c.neverCommitted, c.neverSent, c.neverAppended, c.neverAcknowledged, c.neverAnswered,
+		c.deniedLeadership, c.interruptedCommand, c.blockedHandler,
 	} {
 		if f := find(); f != nil && len(found) < findingsMax {
 			found = append(found, *f)
@@ -90,6 +181,13 @@ func (c *cluster) state() *Finding {
 	}
 	if l := c.leader; l != nil {
 		f.cite(l.last, "the last append")
+	}
+	if !c.Lab {
+		f.What = fmt.Sprintf("In the end, %s were connected, and %s.", c.list(c.connected), c.describeLeader())
+		if c.lastWrite != nil {
+			c.citeWrite(f, c.lastWrite)
+		}
+		return f
 	}
 	f.What = fmt.Sprintf("In the end, %s were connected, and %s. They had applied %s.", c.list(c.connected), c.describeLeader(), c.describeApplied())
 	return f

@@ -55,6 +55,7 @@ func (s *script) deliver(m *trace.Message) *trace.Message {
 func (s *script) answer(m *trace.Message, answer trace.Answer) {
 	rpc := trace.NewRPC(m.RPC.Kind + 1)
 	rpc.Term, rpc.Answer = m.RPC.Term, answer
+	rpc.Requests = []*trace.Message{m}
 	s.deliver(&trace.Message{From: m.To, To: m.From, Method: m.Method, Request: m, RPC: rpc})
 }
 
@@ -114,7 +115,7 @@ func (s *script) disconnect(nodes ...int) {
 
 func (s *script) giveUp(text string) []Finding {
 	s.add(trace.Event{Kind: trace.GaveUp, Node: trace.None, Text: text})
-	return Explain(&s.Trace, 0)
+	return Diagnose(Run{Trace: &s.Trace}).Findings
 }
 
 func campaigns(round func(s *script, term int)) func(*script) {
@@ -133,6 +134,9 @@ func rivals(s *script, term int) {
 	s.answer(s.ask(0, 2, term), trace.No)
 	s.answer(s.ask(1, 2, term), trace.No)
 }
+
+// takingTurns has S0 and S1 refuse each other in turn.
+func takingTurns(s *script, term int) { s.answer(s.ask(term%2, 1-term%2, term), trace.No) }
 
 // outrun gives S0 a snapshot up to index 9, and has S2 reject what follows it for 3 s.
 func (s *script) outrun() {
@@ -168,10 +172,14 @@ var failures = []struct {
 		s.add(trace.Event{Kind: trace.Applied, Item: &trace.Item{Index: 1}})
 		s.idle(1, 1)
 	}},
-	{"never-applied", noAgreement, "CommandValid", func(s *script) { s.propose(1); s.idle(1, 1) }},
+	{"never-applied", noAgreement, "As the leader, S0 called entry 1 committed", func(s *script) { s.propose(1); s.idle(1, 1) }},
 	{"majority-without-leader", noLeader, "S0 had the votes", campaigns(func(s *script, term int) { s.answer(s.ask(0, 1, term), trace.Yes) })},
 	{"voter-never-campaigns", noLeader, "S1 refused", laterCampaigns(func(s *script, term int) { s.answer(s.ask(0, 1, term), trace.No) })},
-	{"votes-refused", noLeader, "S1 refused to vote for S0", laterCampaigns(func(s *script, term int) { s.answer(s.ask(term%2, 1-term%2, term), trace.No) })},
+	{"vote-never-changes", noLeader, "S1 refused to vote for S0, although its last vote was in term 9", laterCampaigns(takingTurns)},
+	{"votes-refused", noLeader, "S1 refused to vote for S0", func(s *script) {
+		s.answer(s.ask(2, 1, 0), trace.Yes)
+		laterCampaigns(takingTurns)(s)
+	}},
 	{"no-winner", noLeader, "10 times", campaigns(func(s *script, term int) { s.answer(s.ask(0, 1, term), trace.Unclear) })},
 	{"votes-too-late", noLeader, "took 40 ms", campaigns(func(s *script, term int) {
 		request := s.ask(0, 1, 2*term)
@@ -216,7 +224,7 @@ var failures = []struct {
 	{"never-sent", noAgreement, "index 2", func(s *script) { s.agree(1); s.item(trace.Proposed, 2, 0); s.idle(1, 1) }},
 	{"never-committed", noAgreement, "entry 2 of its own term. 2.9 s", func(s *script) { s.agree(1); s.propose(2); s.idle(2, 1) }},
 	{"commit-never-sent", noAgreement, "S0 applied entry 1", func(s *script) { s.propose(1); s.item(trace.Applied, 1, 0); s.idle(1, 0) }},
-	{"never-applied", noAgreement, "Entry 1 was committed, and S2", func(s *script) { s.propose(1); s.item(trace.Applied, 1, 0, 1); s.idle(1, 1) }},
+	{"never-applied", noAgreement, "S2 accepted an append that calls entry 1 committed", func(s *script) { s.propose(1); s.item(trace.Applied, 1, 0, 1); s.idle(1, 1) }},
 	{NeverReturned, noLeader, "RequestVote was called on S1, and had not returned 5.0 s", campaigns(func(s *script, term int) { s.ask(0, 1, term) })},
 	{NeverReturned, "it hangs", "Snapshot was called on S2", func(s *script) {
 		s.add(trace.Event{Kind: trace.Stuck, Node: 2, Text: "Snapshot"})
@@ -328,14 +336,14 @@ func TestTheStateNamesTheLeaderAndWhatEachHasApplied(t *testing.T) {
 	}
 }
 
-func BenchmarkExplain(b *testing.B) {
+func BenchmarkDiagnose(b *testing.B) {
 	for _, rpcs := range []int{10_000, 100_000} {
 		s := newScript()
 		s.repeat(rpcs/4, 0, func(i int) { s.agree(i + 1) })
 		s.giveUp(noAgreement)
 		b.Run(fmt.Sprint(rpcs), func(b *testing.B) {
 			for b.Loop() {
-				Explain(&s.Trace, 0)
+				Diagnose(Run{Trace: &s.Trace})
 			}
 		})
 	}

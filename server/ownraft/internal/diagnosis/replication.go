@@ -19,9 +19,12 @@ type leadership struct {
 	first, last, challenge *trace.Event
 	// index and commit are the highest that it has sent.
 	index, commit int
-	// replicated has the entries of its term that it knows to be on a majority.
-	replicated milestones
-	followers  []follower
+	// sent has the entries that it has sent, and replicated those of its term that it knows to be on a majority.
+	sent, replicated milestones
+	followers        []follower
+	// write is a client's first in the wait that has reached it, or nil, and indexBeforeWrite its index at that time.
+	write            *trace.Event
+	indexBeforeWrite int
 }
 
 // follower is what has passed between a leader and one other server.
@@ -56,16 +59,19 @@ func (c *cluster) observeAppend(e *trace.Event) {
 	}
 	to.sent, to.offered = e, max(to.offered, m.RPC.End().Index)
 	l.last, l.index, l.commit = e, max(l.index, to.offered), max(l.commit, m.RPC.Commit)
+	if len(m.RPC.Entries) > 0 {
+		l.sent.reach(m.RPC.End().Index, e)
+	}
 	c.servers[e.Node].commits.reach(m.RPC.Commit, e)
 	c.endVacancy(e.At)
 }
 
 func (c *cluster) observeAppendReply(e *trace.Event) {
-	m, request, l := e.Message, &e.Message.Request.RPC, c.leader
+	m, request, l := e.Message, &requestOf(e.Message).RPC, c.leader
 	if l == nil || l.node != m.To || request.Term != l.term || request.Log.Index == trace.None {
 		return
 	}
-	switch from, end := &l.followers[m.From], request.End(); {
+	switch from, end := &l.followers[m.From], acknowledged(m); {
 	case m.RPC.Answer == trace.Yes && e.Kind == trace.Sent:
 		c.servers[e.Node].commits.reach(min(request.Commit, end.Index), e)
 	case m.RPC.Answer == trace.Yes:
@@ -73,12 +79,28 @@ func (c *cluster) observeAppendReply(e *trace.Event) {
 			from.ownMatch = end.Index
 			l.replicated.reach(l.acknowledgedBy(c.majority()-1), e)
 		}
-	case e.Kind == trace.Sent || e.At < c.since || request.Kind != trace.Append:
+	case e.Kind == trace.Sent || e.At < c.since || request.Kind != trace.Append || !rejectsOnePlace(m):
 	case len(from.steps) == 0 || rejectedIndex(e) < rejectedIndex(lastOf(from.steps)):
 		from.steps, from.repeats = append(from.steps, e), nil
-	case m.RPC.Answer == trace.No && m.Request.Seq > lastOf(from.steps).Seq:
+	case m.RPC.Answer == trace.No && requestOf(m).Seq > lastOf(from.steps).Seq:
 		from.repeats = append(from.repeats, e)
 	}
+}
+
+// acknowledged returns the entry up to which a success is certain to reach.
+func acknowledged(reply *trace.Message) trace.Position {
+	end := requestOf(reply).RPC.End()
+	for _, request := range reply.RPC.Requests {
+		if named := request.RPC.End(); named.Index == reply.RPC.Match && request.RPC.Term == requestOf(reply).RPC.Term {
+			return named
+		}
+	}
+	return end
+}
+
+// rejectsOnePlace reports whether all appends that a reply may answer follow the same entry.
+func rejectsOnePlace(reply *trace.Message) bool {
+	return !slices.ContainsFunc(reply.RPC.Requests, func(m *trace.Message) bool { return m.RPC.Log != requestOf(reply).RPC.Log })
 }
 
 // acknowledgedBy returns the highest entry of the leader's term that so many followers have acknowledged.
@@ -91,13 +113,13 @@ func (l *leadership) acknowledgedBy(followers int) int {
 	return matches[len(matches)-followers]
 }
 
-func rejectedIndex(reply *trace.Event) int { return reply.Message.Request.RPC.Log.Index }
+func rejectedIndex(reply *trace.Event) int { return requestOf(reply.Message).RPC.Log.Index }
 
 func lastOf(events []*trace.Event) *trace.Event { return events[len(events)-1] }
 
 // steadyLeader returns the leader if it has had the time and the followers to make progress, and is still sending.
 func (c *cluster) steadyLeader() *leadership {
-	if l := c.leader; l != nil && c.expectsProgress() && c.waited(l.first) >= patience && c.waited(l.last) < patience/2 {
+	if l := c.leader; l != nil && c.expectsProgress() && c.waited(l.first) >= c.patience && c.waited(l.last) < c.patience/2 {
 		return l
 	}
 	return nil
@@ -110,8 +132,8 @@ func (c *cluster) noHeartbeats() *Finding {
 	}
 	for _, node := range c.connected {
 		sent := l.followers[node].sent
-		if silence := min(c.waited(sent), c.waited(l.first)); node != l.node && silence >= patience {
-			f := &Finding{Name: "no-heartbeats", Node: l.node, Lesson: lessonTimers}
+		if silence := min(c.waited(sent), c.waited(l.first)); node != l.node && silence >= c.patience {
+			f := &Finding{Name: "no-heartbeats", Node: l.node, Lesson: lessonTimers, Mistakes: []*Mistake{noHeartbeat, waitsForCall, blocks}}
 			f.What = fmt.Sprintf("%v had become the leader of term %d, but sent %v no append for the last %v, although they were connected.",
 				c.Nodes[l.node], l.term, c.Nodes[node], span(silence))
 			return f.cite(sent, fmt.Sprintf("the last append to %v", c.Nodes[node])).cite(l.last, "the last append")
@@ -123,7 +145,7 @@ func (c *cluster) noHeartbeats() *Finding {
 // slowBackup finds the longest search for the place where two logs agree, if it took a good part of the wait.
 func (c *cluster) slowBackup() *Finding {
 	var steps []*trace.Event
-	took := max(patience, c.waited(nil)/4)
+	took := max(c.patience, c.waited(nil)/4)
 	for _, l := range c.leaderships {
 		for _, f := range l.followers {
 			if len(f.steps) >= rejectionsMin && lastOf(f.steps).At-f.steps[0].At >= took {
@@ -155,8 +177,9 @@ func (c *cluster) repeatedRejection() *Finding {
 			continue
 		}
 		first, last := lastOf(to.steps), lastOf(to.repeats)
-		if last.At-first.At >= patience && c.waited(last) < patience && to.match < max(1, rejectedIndex(last)) {
+		if last.At-first.At >= c.patience && c.waited(last) < c.patience && to.match < max(1, rejectedIndex(last)) {
 			f := &Finding{Name: "append-always-rejected", Node: trace.None, Lesson: lessonRepair}
+			f.Mistakes = []*Mistake{neverBacksUp, checksWrongly, describesLog, keepsConflicts, storesTwice}
 			f.What = fmt.Sprintf("%v rejected %d appends from %v in %v, and none of them went further back than the first, which follows entry %d.",
 				c.Nodes[node], len(to.repeats)+1, c.Nodes[last.Node], span(last.At-first.At), rejectedIndex(first)+c.emptyIndex)
 			return c.citeRejected(f, first, last).cite(first, "the rejection arrives")
@@ -167,7 +190,7 @@ func (c *cluster) repeatedRejection() *Finding {
 
 func (c *cluster) citeRejected(f *Finding, replies ...*trace.Event) *Finding {
 	for _, e := range replies {
-		f.cite(&c.Events[e.Message.Request.Seq], fmt.Sprintf("an append that follows entry %d", rejectedIndex(e)+c.emptyIndex))
+		f.cite(&c.Events[requestOf(e.Message).Seq], fmt.Sprintf("an append that follows entry %d", rejectedIndex(e)+c.emptyIndex))
 	}
 	return f
 }
@@ -175,7 +198,7 @@ func (c *cluster) citeRejected(f *Finding, replies ...*trace.Event) *Finding {
 // wrongIndex finds that the last command was applied at an index that Start has never returned for it.
 func (c *cluster) wrongIndex() *Finding {
 	p := c.proposal
-	if p == nil || !c.complains(aboutAgreement) || c.waited(p) < patience {
+	if p == nil || !c.complains(aboutAgreement) || c.waited(p) < c.patience {
 		return nil
 	}
 	applied := c.servers[p.Node].lastApplied
@@ -204,7 +227,7 @@ func (c *cluster) wrongCommand() *Finding {
 	if applied == nil || applied.Kind != trace.Applied || applied.Item.Index != p.Item.Index || applied.Item.Command == p.Item.Command {
 		return nil
 	}
-	f := &Finding{Name: "wrong-command", Node: p.Node}
+	f := &Finding{Name: "wrong-command", Node: p.Node, Mistakes: []*Mistake{appliesOther}}
 	f.What = fmt.Sprintf("Start on %v returned index %d for the last command, but the server applied something else at that index. "+
 		"Command must be the value that Start was given, with the same type.", c.Nodes[p.Node], p.Item.Index)
 	return f.cite(p, "the command is accepted").cite(applied, "something else is applied")
@@ -212,17 +235,17 @@ func (c *cluster) wrongCommand() *Finding {
 
 func (c *cluster) neverSent() *Finding {
 	l, p := c.steadyLeader(), c.proposal
-	if l == nil || p == nil || p.Node != l.node || p.Item.Term != l.term || c.waited(p) < patience {
+	if l == nil || p == nil || p.Node != l.node || p.Item.Term != l.term || c.waited(p) < c.patience {
 		return nil
 	}
 	for _, node := range c.connected {
 		// A leader that is silent or backing up has a finding of its own.
 		to := l.followers[node]
-		if node == l.node || c.waited(to.sent) >= patience || len(to.steps)+len(to.repeats) >= rejectionsMin {
+		if node == l.node || c.waited(to.sent) >= c.patience || len(to.steps)+len(to.repeats) >= rejectionsMin {
 			continue
 		}
 		if max(to.offered, c.servers[node].applied) < p.Item.Index {
-			f := &Finding{Name: "never-sent", Node: l.node, Lesson: lessonProgress}
+			f := &Finding{Name: "never-sent", Node: l.node, Lesson: lessonProgress, Mistakes: []*Mistake{neverReplicates}}
 			f.What = fmt.Sprintf("%v accepted a command for index %d, but in the %v that followed, nothing that it sent to %v reached that index.",
 				c.Nodes[l.node], p.Item.Index, span(c.end.At-p.At), c.Nodes[node])
 			return f.cite(p, "the command is accepted").cite(to.sent, fmt.Sprintf("the last append to %v", c.Nodes[node]))
@@ -241,14 +264,14 @@ func (c *cluster) neverCommitted() *Finding {
 		commit++ // Its numbering is in doubt.
 	}
 	known, found := l.replicated.beyond(commit)
-	if !found || l.last.At-known.At < patience {
+	if !found || l.last.At-known.At < c.patience {
 		return nil
 	}
 	name, index, later := c.Nodes[l.node], known.index+c.emptyIndex, span(l.last.At-known.At)
-	f := &Finding{Name: "never-committed", Node: l.node, Lesson: lessonProgress}
+	f := &Finding{Name: "never-committed", Node: l.node, Lesson: lessonProgress, Mistakes: []*Mistake{neverCommits, hidesCommit}}
 	f.What = fmt.Sprintf("%v had heard that a majority, counting itself, has entry %d of its own term. %v later, its appends still did not call that entry committed.", name, index, later)
 	if c.servers[l.node].applied >= known.index {
-		f.Name, f.Lesson = "commit-never-sent", lessonCommitIndex
+		f.Name, f.Lesson, f.Mistakes = "commit-never-sent", lessonCommitIndex, []*Mistake{hidesCommit}
 		f.What = fmt.Sprintf("%v applied entry %d, but for %v, its appends did not tell the followers that it is committed.", name, index, later)
 	}
 	return f.cite(known.Event, "this acknowledgement completes a majority").cite(l.last, "the last append")
@@ -263,14 +286,16 @@ func (c *cluster) neverApplied() *Finding {
 	for _, node := range c.connected {
 		s, name := c.servers[node], c.Nodes[node]
 		told, found := s.commits.beyond(s.applied + hidden)
-		if !found || s.applied >= c.proposal.Item.Index || c.waited(told.Event) < patience || c.waited(s.lastApplied) < patience {
+		if !found || s.applied >= c.proposal.Item.Index || c.waited(told.Event) < c.patience || c.waited(s.lastApplied) < c.patience {
 			continue
 		}
 		index := s.applied + hidden + 1 + c.emptyIndex
-		f := &Finding{Name: "never-applied", Node: node, Lesson: lessonCommit}
-		f.What = fmt.Sprintf("Entry %d was committed, and %v had both the entry and the commit index. %v later, it had still not applied it. "+
-			"Only a message on applyCh with CommandValid set counts.", index, name, span(c.end.At-told.At))
+		f := &Finding{Name: "never-applied", Node: node, Lesson: lessonCommit, Mistakes: []*Mistake{neverApplies}}
+		f.What = fmt.Sprintf("As the leader, %v called entry %d committed. %v later, it had still not applied it.", name, index, span(c.end.At-told.At))
 		if request := told.Message.Request; request != nil {
+			// A success does not prove that the follower has the entry, or has looked at the commit index.
+			f.Mistakes = []*Mistake{ignoresCommit, neverApplies, skipsCheck, keepsConflicts}
+			f.What = fmt.Sprintf("%v accepted an append that calls entry %d committed. %v later, it had still not applied that entry.", name, index, span(c.end.At-told.At))
 			f.cite(&c.Events[request.Seq], "this append calls the entry committed").cite(told.Event, fmt.Sprintf("%v accepts the append", name))
 		}
 		return f.cite(told.Event, "this append calls the entry committed").cite(s.lastApplied, fmt.Sprintf("the last thing that %v applies", name))

@@ -10,7 +10,7 @@ import (
 // snapshotNeverSent finds a follower that lacks entries which a leader of the wait was free to discard.
 func (c *cluster) snapshotNeverSent() *Finding {
 	// A leader that is still backing up cannot know yet.
-	if !c.expectsProgress() || c.slowBackup() != nil {
+	if !c.Lab || !c.expectsProgress() || c.slowBackup() != nil {
 		return nil
 	}
 	for _, node := range c.connected {
@@ -20,7 +20,7 @@ func (c *cluster) snapshotNeverSent() *Finding {
 			if sent || !behind || l.index < snapshot.index {
 				continue
 			}
-			if due := max(c.since, l.first.At, snapshot.At); l.last.At-due < heartbeatGapMax || c.end.At-due < patience {
+			if due := max(c.since, l.first.At, snapshot.At); l.last.At-due < c.heartbeatGapMax || c.end.At-due < c.patience {
 				continue
 			}
 			f := &Finding{Name: "snapshot-never-sent", Node: l.node, Lesson: lessonSnapshots}
@@ -41,9 +41,9 @@ func (c *cluster) transfers(node int) (held int, sent bool) {
 		case e.Node != node:
 		case e.Item != nil:
 			held = max(held, e.Item.Index)
-		case e.Kind == trace.Sent && m.Request == nil:
+		case e.Kind == trace.Sent && isRequest(m):
 			held = max(held, m.RPC.End().Index)
-		case e.Kind == trace.Sent && (m.RPC.Kind == trace.AppendReply || m.RPC.Kind == trace.SnapshotReply) && m.RPC.Answer != trace.No:
+		case e.Kind == trace.Sent && (m.RPC.Kind == trace.AppendReply || m.RPC.Kind == trace.SnapshotReply) && m.RPC.Answer != trace.No && m.Request != nil:
 			held = max(held, m.Request.RPC.End().Index)
 		}
 	}

@@ -210,7 +210,7 @@ func TestAMistakeIsNamedInAnyStyle(t *testing.T) {
 	skip.Long(t)
 	skip.UnderRace(t)
 	for _, mistake := range []testraft.Mistake{
-		testraft.AnswersOldTerm, testraft.AcceptsOldTerm, testraft.UncheckedHeartbeats, testraft.MatchFromOwnLog, testraft.RewritesEntry, testraft.NoLogComparison,
+		testraft.KeepsOldTerm, testraft.AcceptsOldTerm, testraft.UncheckedHeartbeats, testraft.MatchFromOwnLog, testraft.RewritesEntry, testraft.NoLogComparison,
 	} {
 		named := map[string]int{}
 		for seed := uint64(0); named[paper.name] < 2; seed++ {
@@ -230,7 +230,7 @@ func TestAMistakeIsNamedInAnyStyle(t *testing.T) {
 		for _, s := range styles {
 			// A reply without an outcome of its own says yes by having the request's term.
 			isImplied := s.name == "outcome-errors" || s.name == "outcome-in-match" || s.name == "german"
-			if named[s.name] == 0 && !(isImplied && (mistake == testraft.AcceptsOldTerm || mistake == testraft.AnswersOldTerm)) {
+			if named[s.name] == 0 && !(isImplied && (mistake == testraft.AcceptsOldTerm || mistake == testraft.KeepsOldTerm)) {
 				t.Errorf("%s is not named in the style %s", mistake, s.name)
 			}
 		}

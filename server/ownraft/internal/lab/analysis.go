@@ -57,32 +57,37 @@ func (a *Analysis) check(e *Ended, run *journal.Run) *Outcome {
 		checker.Event(event)
 	}
 	v, coverage := checker.Violation(), checker.Coverage()
-	var findings []diagnosis.Finding
 	panicked := run.Crash != nil && !journal.IsRace(run.Crash)
-	switch explains := v == nil && e.exit.Failure != "" && !panicked; {
-	case run.Exited != "" && explains:
-		findings = []diagnosis.Finding{{Name: "process-exited", Node: trace.None, What: run.Exited}}
-	case run.Exited != "":
+	// After any of these, what the cluster was doing explains nothing.
+	explained := panicked || run.Exited != "" || !run.Whole || strings.Contains(run.Said, "race detected")
+	found := diagnosis.Diagnose(diagnosis.Run{Trace: t, EmptyIndex: d.EmptyIndex(), Violation: v, Explained: explained})
+	if run.Exited != "" && v == nil && e.exit.Failure != "" && !panicked {
+		found.Findings = []diagnosis.Finding{{Name: "process-exited", Node: trace.None, What: run.Exited}}
+	} else if run.Exited != "" {
 		run.Notes = append(run.Notes, run.Exited)
-	case explains && run.Whole && !strings.Contains(run.Said, "race detected"):
-		findings = diagnosis.Explain(t, d.EmptyIndex())
 	}
+	findings := found.Findings
 	lab := report.Lab{Course: report.Verdict{Test: e.Test, Run: e.Number, Passed: e.exit.Failure == "", Hung: e.hung, Interrupted: e.Interrupted, Said: run.Said}, Crash: run.Crash}
 	if i := slices.IndexFunc(findings, func(f diagnosis.Finding) bool { return f.Name == diagnosis.NeverReturned }); i >= 0 {
 		call := t.Events[findings[i].Evidence[0].Seq]
 		lab.Handler, lab.Blocked = a.function(call), a.blocked(run.Stacks[call.Node])
-	} else if v != nil {
-		lab.Handler = a.handler(t, v)
+	} else {
+		lab.Handler = a.handler(found.Culprit)
 	}
-	r := report.New(report.Test{TimeMicros: run.Duration.Microseconds(), Notes: run.Notes, Dialect: d.Describe()}, t, v, coverage, a.Course)
-	r.AddLab(lab, t, findings, a.Course)
+	r := report.New(report.Test{TimeMicros: run.Duration.Microseconds(), Notes: run.Notes, Dialect: d.Describe()}, t, found, coverage, a.Course)
+	r.AddLab(lab, t)
+	var handlers []string
+	for i, c := range found.Candidates {
+		r.Candidates[i].Handler = a.handler(c.Request)
+		handlers = append(handlers, r.Candidates[i].Handler.String())
+	}
 	if r.Result == report.TestFailed && (panicked || run.Exited != "") {
 		r.Stderr = run.LastLines
 	}
 	count(r.Test, t)
 	return &Outcome{Report: r, Dialect: d, Skipped: run.Skipped, Recording: recording.Test{
-		Program: e.Test, Started: e.Started, Trace: t, EmptyIndex: d.EmptyIndex(), Violation: v, Coverage: coverage,
-		Handler: lab.Handler.String(), Findings: findings, Crash: run.Crash, Notes: run.Notes,
+		Program: e.Test, Started: e.Started, Trace: t, EmptyIndex: d.EmptyIndex(), Diagnosis: found, Coverage: coverage,
+		Handler: lab.Handler.String(), CandidateHandlers: handlers, Crash: run.Crash, Notes: run.Notes,
 	}}
 }
 

@@ -11,24 +11,15 @@ import (
 	"strings"
 
 	"raftplay/server/ownraft/internal/report"
-	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/trace"
 )
 
-// handler returns the handler that went wrong, or else the last one of the node at fault that the evidence shows at work, or nil.
-func (a *Analysis) handler(t *trace.Trace, v *rules.Violation) *report.Place {
-	if v.Cause > 0 {
-		return a.function(t.Events[v.Cause])
-	}
-	if v.Cause == trace.None {
+// handler returns the one that has got a request, or nil.
+func (a *Analysis) handler(request *trace.Message) *report.Place {
+	if request == nil {
 		return nil
 	}
-	for _, step := range slices.Backward(v.Evidence) {
-		if e := t.Events[step.Seq]; e.Node == v.Node && e.Message != nil && (e.Kind == trace.Sent) == (e.Message.Request != nil) {
-			return a.function(e)
-		}
-	}
-	return nil
+	return a.function(trace.Event{Message: request})
 }
 
 // function returns the one that a message or a Stuck call belongs to, or nil.

@@ -22,6 +22,8 @@ type Summary struct {
 	running map[Job]time.Time
 	// all joins what the runs have understood and checked.
 	all report.Test
+	// hints are those of the first run that had any.
+	hints []report.Finding
 	// unclear has the rules that were off in some run because messages did not say enough.
 	unclear map[string]bool
 }
@@ -67,6 +69,9 @@ func (s *Summary) Add(e *Ended, o *Outcome) {
 	}
 	if r.Recording != "" {
 		tally.Recordings = append(tally.Recordings, r.Recording)
+	}
+	if s.hints == nil {
+		s.hints = r.Hints
 	}
 	all := &s.all
 	all.Tests, all.Messages = all.Tests+1, all.Messages+r.Messages
@@ -132,6 +137,8 @@ func (s *Summary) Complete(r *report.Report) {
 	if r.Tests = s.all.Tests; r.Result != report.Passed {
 		return
 	}
+	// How far the last run has got says nothing about the others.
+	r.Diagnosis = report.Diagnosis{Hints: s.hints}
 	r.Checked, r.Arose, r.Warnings, r.Notes, r.Dialect = s.all.Checked, s.all.Arose, s.all.Warnings, s.all.Notes, s.all.Dialect
 	r.Unchecked = slices.DeleteFunc(r.Unchecked, func(off report.Unchecked) bool { return slices.Contains(r.Checked, off.Rule) })
 	r.NeverArose = slices.DeleteFunc(r.NeverArose, func(one rules.Situation) bool { return slices.Contains(r.Arose, one) })

@@ -80,6 +80,7 @@ func (r *recorder) record(e trace.Event) {
 	if r.kept.informs(e) {
 		r.checker.Event(e)
 	}
+	r.noteLacking(e)
 	r.micros = max(r.micros, e.At.Microseconds())
 	switch e.Kind {
 	case trace.Killed, trace.Restarted:

@@ -3,6 +3,7 @@ package recording
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -52,11 +53,10 @@ func choose(test Test) part {
 	p := part{middle: len(t.Events), evidence: map[int]bool{}, messages: map[*trace.Message]bool{}, operations: map[*trace.Operation]bool{}}
 	var evidence []rules.Evidence
 	if v := test.Violation; v != nil {
-		p.middle, evidence = v.Seq+1, v.Evidence
-	} else {
-		for _, f := range test.Findings {
-			evidence = append(evidence, f.Evidence...)
-		}
+		p.middle, evidence = v.Seq+1, slices.Clone(v.Evidence)
+	}
+	for _, f := range test.Findings {
+		evidence = append(evidence, f.Evidence...)
 	}
 	for _, proof := range evidence {
 		e := t.Events[proof.Seq]

@@ -16,6 +16,8 @@ type node struct {
 	down, paused bool
 	applied      uint64
 	shown        shown
+	// lacks is an entry that the violation shows it not to have, whatever it has acknowledged, until that arrives again. It may be nil.
+	lacks *trace.Position
 }
 
 // shown is what the recording has said of a node so far.
@@ -65,11 +67,48 @@ func (r *recorder) forget(node int) {
 func (r *recorder) showState(node int) {
 	state := r.checker.State(node)
 	r.showRole(node, state)
-	r.showLog(node, state.Last)
+	r.showLog(node, r.withoutLacking(node, state.Last))
 	if state.Role == rules.Leader {
 		r.showMatch(node)
 		r.showCommit(node, state.Commit)
 	}
+}
+
+// noteLacking follows whether the node of the violation is without the entry that it is about.
+func (r *recorder) noteLacking(e trace.Event) {
+	v := r.Violation
+	if v == nil || e.Node != v.Node || e.Seq < v.Seq {
+		return
+	}
+	n := &r.nodes[v.Node]
+	switch {
+	case e.Seq == v.Seq && (v.Symptom == rules.RejectedHeldEntry || v.Symptom == rules.AcknowledgedMissingEntry):
+		n.lacks = &v.Entries[0]
+	case n.lacks == nil || e.Message == nil:
+	case e.Kind == trace.Sent && e.Message.RPC.Kind == trace.Vote,
+		e.Kind == trace.Delivered && e.Message.RPC.Kind == trace.Snapshot,
+		e.Kind == trace.Delivered && e.Message.RPC.Log.Index < n.lacks.Index && e.Message.RPC.End().Index >= n.lacks.Index:
+		n.lacks = nil
+	}
+}
+
+// withoutLacking shortens a log to what the node can have.
+func (r *recorder) withoutLacking(node int, last trace.Position) trace.Position {
+	n := &r.nodes[node]
+	if n.lacks == nil || last.Index < n.lacks.Index {
+		return last
+	}
+	// A false acknowledgement adds nothing to what was shown before.
+	if n.shown.Last.Index < n.lacks.Index {
+		return n.shown.Last
+	}
+	index := n.lacks.Index - 1
+	for _, e := range r.Violation.Evidence {
+		if cut := r.Trace.Events[e.Seq]; cut.Kind == trace.Delivered && cut.Message.RPC.End().Index >= 0 {
+			index = min(index, cut.Message.RPC.End().Index)
+		}
+	}
+	return trace.Position{Index: index, Term: r.hindsight.TermAt(last, index)}
 }
 
 func (r *recorder) showRole(node int, now rules.State) {

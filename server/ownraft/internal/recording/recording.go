@@ -29,12 +29,11 @@ type Test struct {
 	// Trace has been decoded. EmptyIndex is the program's own index of an empty log.
 	Trace      *trace.Trace
 	EmptyIndex int
-	// Violation may be nil.
-	Violation *rules.Violation
-	Coverage  rules.Coverage
-	// Handler names the function that has sent the wrong reply, with its file and line. Findings explain a test that has given up.
-	Handler  string
-	Findings []diagnosis.Finding
+	diagnosis.Diagnosis
+	Coverage rules.Coverage
+	// Handler names the function that has the mistake, with its file and line. CandidateHandlers has one for each candidate of a lab.
+	Handler           string
+	CandidateHandlers []string
 	// Crash has the lines of a panic or a data race.
 	Crash []string
 	// Notes are sentences on what has limited the test.
@@ -74,6 +73,7 @@ func (r *recorder) report() *ownraftpb.Report {
 		Program: printable(r.Program, 2*commandBytesMax), Phases: r.phases, Notes: sentences(slices.Concat(r.Notes, r.kept.describe(r.Trace))),
 		Arose: sentences(r.Coverage.Arose), NeverArose: sentences(r.Coverage.NeverArose),
 	}
+	report.Diagnosis = r.diagnosis()
 	if r.Trace.Lab {
 		report.Lab = r.lab()
 	} else {
@@ -106,15 +106,40 @@ func (r *recorder) lab() *ownraftpb.Lab {
 		last := r.Trace.Events[n-1]
 		lab.Failure = &ownraftpb.Failure{Text: sentence(strings.Join(strings.Fields(last.Text), " ")), TimeMicros: last.At.Microseconds(), Crash: sentences(r.Crash)}
 	}
-	// What a cluster does after a violation means nothing.
-	if r.Violation == nil {
-		for _, f := range r.Findings {
-			lab.Findings = append(lab.Findings, &ownraftpb.Finding{
-				Name: f.Name, StoreId: storeID(f.Node), What: sentence(f.What), Lesson: f.Lesson, Evidence: r.encodeEvidence(f.Evidence),
-			})
+	lab.Findings = r.findings()
+	return lab
+}
+
+func (r *recorder) diagnosis() *ownraftpb.Diagnosis {
+	d := &ownraftpb.Diagnosis{}
+	if r.Progress != nil {
+		d.HowFar = sentence(r.Progress.What)
+	}
+	if r.Window != nil {
+		d.Window = sentence(r.Window.What)
+	}
+	for i, c := range r.Candidates {
+		d.Candidates = append(d.Candidates, &ownraftpb.Candidate{Name: c.Name, What: c.What})
+		if r.Handler == "" && i < len(r.CandidateHandlers) {
+			d.Candidates[i].Handler = sentence(r.CandidateHandlers[i])
 		}
 	}
-	return lab
+	for _, hint := range r.Hints {
+		d.Hints = append(d.Hints, sentence(hint.What))
+	}
+	if !r.Trace.Lab {
+		d.Findings, d.Crash = r.findings(), sentences(r.Crash)
+	}
+	return d
+}
+
+func (r *recorder) findings() (encoded []*ownraftpb.Finding) {
+	for _, f := range r.Findings {
+		encoded = append(encoded, &ownraftpb.Finding{
+			Name: f.Name, StoreId: storeID(f.Node), What: sentence(f.What), Lesson: f.Lesson, Evidence: r.encodeEvidence(f.Evidence),
+		})
+	}
+	return encoded
 }
 
 func (r *recorder) encodeEvidence(evidence []rules.Evidence) (encoded []*ownraftpb.Evidence) {

@@ -5,17 +5,15 @@ import (
 	"slices"
 	"strings"
 
-	"raftplay/server/ownraft/internal/diagnosis"
 	"raftplay/server/ownraft/internal/trace"
 )
 
 // Lab is what the tests of a course add to a report.
 type Lab struct {
 	Course Verdict `json:"course"`
-	// Handler has sent the wrong reply, or has never returned.
-	Handler  *Place    `json:"handler,omitempty"`
-	Findings []Finding `json:"findings,omitempty"`
-	Blocked  []Blocked `json:"blocked,omitempty"`
+	// Handler is set only if the evidence places the mistake in it.
+	Handler *Place    `json:"handler,omitempty"`
+	Blocked []Blocked `json:"blocked,omitempty"`
 	// Crash is a panic or a data race, as Go has printed it.
 	Crash []string `json:"crash,omitempty"`
 	// Output is the path of all that the test has printed.
@@ -65,15 +63,6 @@ type Blocked struct {
 	Goroutines int    `json:"goroutines"`
 }
 
-// Finding is something that the cluster was doing when the test gave up.
-type Finding struct {
-	Name     string     `json:"name"`
-	Node     string     `json:"node,omitempty"`
-	What     string     `json:"what"`
-	Lesson   *Lesson    `json:"lesson,omitempty"`
-	Evidence []Evidence `json:"evidence"`
-}
-
 // Tally counts the runs of one test. Passed, Failed and Skipped are the course's verdicts.
 type Tally struct {
 	Test    string `json:"test"`
@@ -91,7 +80,7 @@ type Tally struct {
 func (t Tally) Runs() int { return t.Passed + t.Failed + t.Skipped }
 
 // AddLab completes the report on a run of a course's test.
-func (r *Report) AddLab(lab Lab, t *trace.Trace, findings []diagnosis.Finding, course Course) {
+func (r *Report) AddLab(lab Lab, t *trace.Trace) {
 	if r.Lab = &lab; r.Violation != nil {
 		r.Stderr = lab.ownLines(r.Stderr)
 		r.Course.LaterMicros = max(0, r.TimeMicros-r.AtMicros)
@@ -101,19 +90,6 @@ func (r *Report) AddLab(lab Lab, t *trace.Trace, findings []diagnosis.Finding, c
 	}
 	if r.Result = TestFailed; lab.Crash == nil {
 		r.Stderr = lab.ownLines(printed(t, trace.None, len(t.Events)-1))
-	}
-	for _, f := range findings {
-		found := Finding{Name: f.Name, What: f.What, Evidence: []Evidence{}}
-		if f.Node != trace.None {
-			found.Node = t.Nodes[f.Node]
-		}
-		if f.Lesson != "" {
-			found.Lesson = new(course.lesson(f.Lesson))
-		}
-		for _, e := range f.Evidence {
-			found.Evidence = append(found.Evidence, evidence(t, t.Events[e.Seq], e.Note))
-		}
-		r.Findings = append(r.Findings, found)
 	}
 }
 
@@ -165,23 +141,12 @@ func (r *Report) layOutFailure(s *screen, level brevity) {
 		s.paragraphs("Failure", r.Course.Said)
 	}
 	s.paragraphs("Warning", r.Warnings...)
+	s.paragraphs("How far", r.HowFar)
 	r.layOutCrash(s)
-	label := "Seen"
-	for i, f := range r.Findings {
-		s.line("")
-		s.paragraphs(label, f.What)
-		if label = "Also seen"; f.Lesson != nil {
-			s.lesson(*f.Lesson)
-		}
-		if i == 0 || level == complete {
-			s.evidence(f.Evidence, level)
-		}
-		if f.Name == diagnosis.NeverReturned {
-			s.unbroken("Handler", r.Handler.String())
-		}
-	}
+	r.layOutWait(s, level)
 	for i, b := range r.Blocked {
-		if label = ""; i == 0 {
+		label := ""
+		if i == 0 {
 			s.line("")
 			label = "Waiting"
 		}

@@ -12,6 +12,7 @@ import (
 	"unicode"
 	"unicode/utf16"
 
+	"raftplay/server/ownraft/internal/diagnosis"
 	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/trace"
 )
@@ -41,6 +42,7 @@ type Report struct {
 	Stderr []string `json:"stderr,omitempty"`
 	// Test is nil if none has begun.
 	*Test
+	Diagnosis
 	*Lab
 }
 
@@ -118,8 +120,9 @@ func (c Course) lesson(name string) Lesson {
 	return Lesson{Name: name, Title: cmp.Or(strings.TrimPrefix(heading, "# "), name), Address: c.URL + "#learn/" + name}
 }
 
-// New returns the report on a test, to which it adds the nodes, the coverage and warnings. The violation may be nil.
-func New(test Test, t *trace.Trace, v *rules.Violation, coverage rules.Coverage, course Course) *Report {
+// New returns the report on a test, to which it adds the nodes, the coverage and warnings.
+func New(test Test, t *trace.Trace, d diagnosis.Diagnosis, coverage rules.Coverage, course Course) *Report {
+	v := d.Violation
 	test.Nodes, test.Notes, test.Dialect = neverNil(t.Nodes), neverNil(test.Notes), neverNil(test.Dialect)
 	test.Arose, test.NeverArose = neverNil(coverage.Arose), neverNil(coverage.NeverArose)
 	test.Warnings, test.Checked, test.Unchecked = []string{}, []string{}, []Unchecked{}
@@ -131,11 +134,11 @@ func New(test Test, t *trace.Trace, v *rules.Violation, coverage rules.Coverage,
 	}
 	if v == nil {
 		if !t.Lab {
-			test.warn(t, coverage)
+			test.warn(t, d, coverage)
 		}
-		return &Report{Result: Passed, Test: &test}
+		return &Report{Result: Passed, Test: &test, Diagnosis: newDiagnosis(t, d, course)}
 	}
-	r := &Report{Result: Violated, Rule: &v.Rule.Name, Test: &test, Violation: &Violation{
+	r := &Report{Result: Violated, Rule: &v.Rule.Name, Test: &test, Diagnosis: newDiagnosis(t, d, course), Violation: &Violation{
 		AtMicros: t.Events[v.Seq].At.Microseconds(), What: v.What, Statement: v.Rule.Statement, Section: v.Rule.Section,
 		Consequence: v.Rule.Consequence, Lesson: course.lesson(v.Rule.Lesson), Evidence: []Evidence{},
 	}}
@@ -164,9 +167,14 @@ func last(lines []string, n int) []string { return lines[max(0, len(lines)-n):] 
 // PartlyUnderstood is a warning.
 const PartlyUnderstood = "Some rules were off, because the messages were not fully understood; --dialect may help."
 
-func (t *Test) warn(run *trace.Trace, coverage rules.Coverage) {
+func (t *Test) warn(run *trace.Trace, d diagnosis.Diagnosis, coverage rules.Coverage) {
 	add := func(format string, values ...any) {
 		t.Warnings = append(t.Warnings, fmt.Sprintf(format, values...))
+	}
+	if d.Findings != nil && t.Requests == 0 {
+		add("The test waited for a leader in vain. Without clients, that breaks no rule.")
+	} else if d.Findings != nil {
+		add("The test waited for a leader or a write in vain, although the rule progress was not checked.")
 	}
 	unknown := 0
 	for _, e := range run.Events {

@@ -74,8 +74,9 @@ func (r *Report) layOut(level brevity) *screen {
 	case r.Lab != nil:
 		r.layOutLabPass(s)
 	default:
-		r.layOutPass(s)
+		r.layOutPass(s, level)
 	}
+	r.layOutHints(s, level)
 	s.line("")
 	if level < noDialect {
 		s.paragraphs("Understood", r.Dialect...)
@@ -93,7 +94,7 @@ func (r *Report) layOut(level brevity) *screen {
 	return s
 }
 
-func (r *Report) layOutPass(s *screen) {
+func (r *Report) layOutPass(s *screen, level brevity) {
 	heading, label := "Nothing was found", "Test"
 	if r.Tests > 1 {
 		heading, label = fmt.Sprintf("%s in %d tests", heading, r.Tests), "Last test"
@@ -104,6 +105,8 @@ func (r *Report) layOutPass(s *screen) {
 	s.line("%s.", heading)
 	s.paragraphs("Warning", r.Warnings...)
 	s.paragraphs(label, r.Figures())
+	s.paragraphs("How far", r.HowFar)
+	r.layOutWait(s, level)
 }
 
 // Figures returns the size of a test, as a phrase.
@@ -120,18 +123,35 @@ func (r *Report) layOutViolation(s *screen, level brevity) {
 	}
 	s.line("%s broke the rule %s after %.3f s%s.", cmp.Or(r.Node, "The cluster"), *r.Rule, seconds(r.AtMicros), during)
 	s.paragraphs("What", r.What)
-	if r.Lab != nil {
-		s.unbroken("Handler", r.Handler.String())
+	s.paragraphs("How far", r.HowFar)
+	if r.Findings != nil {
+		r.layOutWait(s, level)
+		r.layOutLog(s, level)
+		return
 	}
+	r.layOutCause(s)
 	s.paragraphs("Rule", fmt.Sprintf("%s (Raft paper, %s)", r.Statement, r.Section))
 	s.paragraphs("Danger", r.Consequence)
 	s.lesson(r.Lesson)
 	s.line("")
 	s.evidence(r.Evidence, level)
+	r.layOutWindow(s, level)
 	if r.Lab != nil {
 		r.layOutVerdict(s)
 	}
 	r.layOutLog(s, level)
+}
+
+func (r *Report) layOutCause(s *screen) {
+	var named *Place
+	if r.Lab != nil {
+		named = r.Handler
+	}
+	s.unbroken("Handler", named.String())
+	if r.Window != nil {
+		s.paragraphs("When", r.Window.What)
+	}
+	s.candidates(r.Candidates, named)
 }
 
 func (s *screen) lesson(l Lesson) {
@@ -223,12 +243,16 @@ func (s *screen) paragraphs(label string, texts ...string) {
 		if strings.HasPrefix(text, " ") {
 			indent = "  "
 		}
+		isItem := strings.HasPrefix(text, "- ")
 		for words := strings.Fields(shorten(Visible(text), 5*width)); len(words) > 0; label = "" {
 			line := indent + shorten(words[0], width-len(indent))
 			for words = words[1:]; len(words) > 0 && length(line)+1+length(words[0]) <= width; words = words[1:] {
 				line += " " + words[0]
 			}
 			s.line("%-*s%s", labelColumns, label, line)
+			if isItem {
+				indent = "  "
+			}
 		}
 	}
 }

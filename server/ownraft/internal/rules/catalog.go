@@ -46,6 +46,11 @@ var (
 		Statement:   "A node adopts a request's newer term first, and answers with that term.",
 		Consequence: "The sender may discard the answer as outdated, and a node that stays in the old term still obeys the old leader.",
 	}
+	TermNeverDecreases = &Rule{
+		Name: "term-never-decreases", Section: "Figure 2", Lesson: "03-network-splits",
+		Statement:   "A node's term only ever increases.",
+		Consequence: "The node can vote a second time in a term, or obey a leader that was deposed.",
+	}
 	ConsistencyCheck = &Rule{
 		Name: "consistency-check", Section: "§5.3", Lesson: "09-logs-disagree",
 		Statement:   "A follower accepts an append, even one without entries, only if it has the previous entry.",
@@ -120,10 +125,10 @@ var (
 
 var (
 	onMessages = []*Rule{
-		OneVote, MajorityOfVotes, OneLeader, ElectionRestriction, RejectOldTerm, AdoptNewTerm, ConsistencyCheck, KeepAcknowledged,
-		MajorityOfCopies, CommitOwnTerm, LogMatching, LeaderCompleteness,
+		OneVote, MajorityOfVotes, OneLeader, ElectionRestriction, RejectOldTerm, AdoptNewTerm, TermNeverDecreases, ConsistencyCheck,
+		KeepAcknowledged, MajorityOfCopies, CommitOwnTerm, LogMatching, LeaderCompleteness,
 	}
 	// All lists the rules for a program with clients, and Lab those for a lab, in the order of reports.
-	All = slices.Concat(onMessages, []*Rule{Linearizability, Progress})
+	All = slices.Concat(onMessages, []*Rule{SurviveRestart, Linearizability, Progress})
 	Lab = slices.Concat(onMessages, []*Rule{PersistFirst, SurviveRestart, SnapshotForward, ApplyInOrder, ApplyCommitted, StateMachineSafety})
 )

@@ -48,9 +48,11 @@ var situations = []Situation{
 	OldSnapshot,
 }
 
-// Why a rule was off.
+// Ignored is why a rule was off that the user has named.
+const Ignored = "you have asked to ignore it"
+
+// Why else a rule was off.
 const (
-	ignoredByUser      = "you have asked to ignore it"
 	sentAfterKill      = "a crashed node kept sending, so the rest of the run was not checked"
 	noMessages         = "no message was seen to which it applies"
 	messagesUnclear    = "some messages were not understood"
@@ -99,7 +101,7 @@ func (c *coverage) can(rule *Rule, known bool, otherwise string) bool {
 func (c *Checker) whyOff(rule *Rule) string {
 	switch {
 	case slices.Contains(c.ignored, rule):
-		return ignoredByUser
+		return Ignored
 	case c.twoInstances && rule != ApplyInOrder:
 		return sentAfterKill
 	}
@@ -114,6 +116,8 @@ func (c *Checker) Coverage() (result Coverage) {
 	applicable, foreign := onMessages, OldSnapshot
 	if c.lab {
 		applicable, foreign = Lab, OldLeaderRead
+	} else if c.arose[Restart] {
+		applicable = slices.Concat(applicable, []*Rule{SurviveRestart})
 	}
 	for _, rule := range applicable {
 		switch reason := c.reasons[rule]; {

@@ -30,12 +30,14 @@ func (c *Checker) campaigned(m *trace.Message) {
 	}
 	if n := &c.nodes[m.From]; t.number <= n.durableTerm.value && n.durableTerm.value > 0 && n.durableTerm.seq < n.restarted {
 		c.report(Violation{
-			Rule: c.forgotten(m.From, n.durableTerm.seq, OneVote), Node: m.From,
+			Rule: SurviveRestart, Node: m.From, Symptom: TermForgotten, Term: n.durableTerm.value,
 			What:     fmt.Sprintf("%s campaigned in term %d after a restart, although it had already reached term %d.", name, t.number, n.durableTerm.value),
-			Evidence: []Evidence{{n.durableTerm.seq, c.inTerm(m.From, n.durableTerm.value)}, {c.seq, c.votesFor(m.From, m.From, t.number)}},
+			Evidence: []Evidence{c.reached(m.From, n.durableTerm, fact{}), {c.seq, c.votesFor(m.From, m.From, t.number)}},
 		})
 	}
-	c.voted(t, m.From, m.From)
+	if second := c.vote(t, m.From, m.From); second != nil {
+		c.reportCampaign(m, *second)
+	}
 	c.showCandidate(m)
 	if !c.exists(claimed) {
 		return
@@ -44,17 +46,19 @@ func (c *Checker) campaigned(m *trace.Message) {
 	// A thread may read the log after its election is over.
 	undecided := len(c.ledBefore(t.number)) == len(c.led) && len(t.members[m.From].grants) == 0 && c.nodes[m.From].term.value == t.number && !c.opaque
 	if claimed.Index > 0 && claimed.Term >= t.number && undecided {
-		c.report(Violation{
-			Rule: ElectionRestriction, Node: m.From, Evidence: []Evidence{asks},
+		c.reportCampaign(m, Violation{
+			Rule: ElectionRestriction, Node: m.From, Symptom: CampaignedWithNewEntry, Term: t.number, Evidence: []Evidence{asks},
 			What: fmt.Sprintf("%s asked for votes in term %d with %s. A candidate's entries are all from earlier terms, so voters cannot compare the logs.",
 				name, t.number, c.log(claimed)),
 		})
 	}
 	if kept, from := c.mustHold(m.From, t.number); claimed.Behind(kept) {
-		c.reportLoss(c.cutBy(m.From, from, claimed), Violation{
-			Node: m.From, Entries: []trace.Position{kept}, Evidence: append(c.holding(m.From, from), asks),
-			What: fmt.Sprintf("%s asked for votes with %s, although it had %s, and no leader has replaced that.", name, c.log(claimed), c.entry(kept)),
-		})
+		c.report(c.loss(c.cutBy(m.From, from, claimed), Violation{
+			Node: m.From, Symptom: CampaignedWithoutEntry, Term: t.number,
+			Entries: []trace.Position{kept}, Evidence: append(c.holding(m.From, from), asks),
+			What: fmt.Sprintf("%s asked for votes with %s, although it had shown that it has %s, and no leader has replaced that.",
+				name, c.log(claimed), c.entry(kept)),
+		}))
 	}
 }
 
@@ -91,13 +95,15 @@ func (c *Checker) voteAnswered(r *reply) {
 		return
 	}
 	t := c.term(r.term)
-	if c.lab && t.leader.value == r.To && t.members[r.From].latest != nil {
+	if t.leader.value == r.To && t.members[r.From].latest != nil {
 		return // Many programs note the leader as their vote, and so grant its late request. That elects nobody.
 	}
 	c.checkVoteSaved(r, t)
 	c.promise(r.From, t.number)
 	c.nodes[r.From].obeyed, c.nodes[r.From].votedFor = r.request(), r.To
-	c.voted(t, r.From, r.To)
+	if second := c.vote(t, r.From, r.To); second != nil {
+		c.report(*second)
+	}
 	if s := c.follow(r.From, t.number); s != nil {
 		s.Role, s.Vote = Follower, r.To
 	}
@@ -109,15 +115,11 @@ func (c *Checker) voteAnswered(r *reply) {
 	if !c.exists(request.RPC.Log) {
 		c.can(ElectionRestriction, false, votesWithoutLog)
 	} else if c.can(ElectionRestriction, kept.Index > 0, noVoterWithEntries) && request.RPC.Log.Behind(kept) {
-		evidence := c.holding(r.From, from)
-		// The voter may compare correctly, and have cut its log short.
-		if d := c.nodes[r.From].lastAppend; d != nil && d.seq > evidence[0].Seq && len(d.RPC.Entries) > 0 && c.exists(d.RPC.End()) && !request.RPC.Log.Behind(d.RPC.End()) {
-			evidence = append(evidence, Evidence{d.seq, "an append that ends earlier arrives; if the voter has cut its log here, that is the mistake"})
-		}
 		c.report(Violation{
-			Rule: ElectionRestriction, Node: r.From, Entries: []trace.Position{kept},
-			What: fmt.Sprintf("%s voted for %s, which has %s, although its own messages show that it has %s.", c.names[r.From], c.names[r.To], c.log(request.RPC.Log), c.entry(kept)),
-			Evidence: append(evidence,
+			Rule: ElectionRestriction, Node: r.From, Symptom: VotedForOlderLog, Term: t.number, Entries: []trace.Position{kept},
+			What: fmt.Sprintf("%s voted for %s, which has %s, although it had shown that it has %s.",
+				c.names[r.From], c.names[r.To], c.log(request.RPC.Log), c.entry(kept)),
+			Evidence: append(c.holding(r.From, from),
 				Evidence{r.newest.seq, c.asksWith(r.newest.Message)}, Evidence{c.seq, c.votesFor(r.From, r.To, t.number)}),
 		})
 	}
@@ -139,18 +141,21 @@ func (r *reply) possibleTerms() []int {
 	return slices.Compact(terms)
 }
 
-// voted checks that this is the voter's only vote in the term.
-func (c *Checker) voted(t *term, voter, candidate int) {
+// vote records a vote. It returns the violation if the voter has given another one in the term, and otherwise nil.
+func (c *Checker) vote(t *term, voter, candidate int) *Violation {
 	earlier := t.members[voter].vote
 	// A candidate may ask for votes before its own is on disk.
 	if earlier == nil || earlier.value == voter && earlier.seq < c.nodes[voter].restarted && t.leader.value != voter {
 		t.members[voter].vote = &fact{candidate, c.seq}
-	} else if earlier.value != candidate {
-		c.report(Violation{
-			Rule: c.forgotten(voter, earlier.seq, OneVote), Node: voter,
-			What:     fmt.Sprintf("%s voted twice in term %d: for %s and for %s.", c.names[voter], t.number, c.names[earlier.value], c.names[candidate]),
-			Evidence: []Evidence{{earlier.seq, c.votesFor(voter, earlier.value, t.number)}, {c.seq, c.votesFor(voter, candidate, t.number)}},
-		})
+		return nil
+	}
+	if earlier.value == candidate {
+		return nil
+	}
+	return &Violation{
+		Rule: c.forgotten(voter, earlier.seq, OneVote), Node: voter, Symptom: VotedTwice, Term: t.number,
+		What:     fmt.Sprintf("%s voted twice in term %d: for %s and for %s.", c.names[voter], t.number, c.names[earlier.value], c.names[candidate]),
+		Evidence: []Evidence{{earlier.seq, c.votesFor(voter, earlier.value, t.number)}, {c.seq, c.votesFor(voter, candidate, t.number)}},
 	}
 }
 
@@ -188,7 +193,7 @@ func (c *Checker) elected(t *term, leader int) {
 		return
 	}
 	c.report(Violation{
-		Rule: OneLeader, Node: leader,
+		Rule: OneLeader, Node: leader, Symptom: LedWithoutVotes, Term: t.number,
 		What:     fmt.Sprintf("%s acted as the leader of term %d, which %s already leads.", c.names[leader], t.number, c.names[t.leader.value]),
 		Evidence: []Evidence{{t.leader.seq, c.leads(t.leader.value, t)}, {c.seq, c.leads(leader, t)}},
 	})
@@ -203,9 +208,9 @@ func (c *Checker) checkVotes(t *term, leader int) {
 	if len(b.grants)+1 >= c.majority() {
 		return
 	}
-	v := Violation{Rule: MajorityOfVotes, Node: leader, Evidence: []Evidence{{c.seq, c.leads(leader, t)}}}
+	v := Violation{Rule: MajorityOfVotes, Node: leader, Symptom: LedWithoutVotes, Term: t.number, Evidence: []Evidence{{c.seq, c.leads(leader, t)}}}
 	if b.campaign == nil {
-		v.What = fmt.Sprintf("%s acted as the leader of term %d without having asked for votes in that term.", name, t.number)
+		v.What = fmt.Sprintf("%s acted as the leader of term %d before it had sent any request for votes in that term.", name, t.number)
 		if t.leader.value != none {
 			v.Evidence = append(v.Evidence, Evidence{t.leader.seq, c.leads(t.leader.value, t)})
 		}

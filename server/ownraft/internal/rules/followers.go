@@ -23,6 +23,10 @@ type follower struct {
 	accepted int
 	// reported is the highest index that its replies can have told the leader.
 	reported fact
+	// lastSuccess is the last successful reply that has reached the leader, with the highest index that it can stand for.
+	lastSuccess fact
+	// lastTaken is the last append whose entries count as taken.
+	lastTaken *trace.Message
 }
 
 // ack is the most that a reply can say about the sender's log in a term.
@@ -59,6 +63,7 @@ func (c *Checker) appendDelivered(d *delivery) {
 	if rpc.Kind == trace.Snapshot {
 		n.received.snapshot = max(n.received.snapshot, end.Index)
 	}
+	c.awaitDecision(d.Message)
 	if d.outdated() {
 		return
 	}
@@ -70,7 +75,7 @@ func (c *Checker) appendDelivered(d *delivery) {
 		n.lastSnapshot = d
 	}
 	if !c.arose[HeartbeatAhead] && rpc.Kind == trace.Append && len(rpc.Entries) == 0 && c.seesEntries() {
-		_, c.arose[HeartbeatAhead] = c.neverReceived(d.To, rpc.Log)
+		_, c.arose[HeartbeatAhead] = c.neverTaken(d.To, rpc.Log)
 	}
 	if f.open = append(f.open, d.Message); len(f.open) > openMax {
 		f.accepted, f.open = max(f.accepted, f.open[0].RPC.End().Index), f.open[1:]
@@ -115,13 +120,13 @@ func (c *Checker) noteOwed(d *delivery, f *follower) {
 	if d.RPC.Kind != trace.Append || !c.exists(previous) || previous.Index == 0 || previous.Index > f.acked.Index || c.mayHaveCompacted(n, previous.Index) {
 		return
 	}
-	// A goroutine may send an append after newer ones.
-	if c.lab && f.latest != nil && (d.RPC.End().Index < f.mayHave() || d.RPC.Commit < f.latest.RPC.Commit) {
+	// A thread may send an append after newer ones.
+	if f.latest != nil && (d.RPC.End().Index < f.mayHave() || d.RPC.Commit < f.latest.RPC.Commit) {
 		return
 	}
 	if f.shorter != nil && f.shorter.RPC.End().Index < previous.Index {
 		d.owed, d.shorter = new(f.acked), f.shorter
-	} else if n.restarted > f.acked.seq || c.lab && len(d.RPC.Entries) > 0 && d.RPC.End().Index > f.accepted {
+	} else if n.restarted > f.acked.seq || len(d.RPC.Entries) > 0 && d.RPC.End().Index > f.accepted {
 		d.owed = new(f.acked)
 	}
 }
@@ -130,6 +135,7 @@ func (c *Checker) noteOwed(d *delivery, f *follower) {
 func (c *Checker) seesEntries() bool { return !c.opaqueEntries && len(c.logs.commands) > 0 }
 
 func (c *Checker) appendAnswered(r *reply) {
+	c.decide(r)
 	for _, number := range r.possibleTerms() {
 		if t := c.terms[number]; t != nil && t.leader.value == r.To {
 			f := &t.members[r.From].follower
@@ -191,7 +197,7 @@ func (c *Checker) acknowledged(r *reply, t *term) {
 	}
 	c.showAcknowledged(r.From, t.number, p)
 	// A node cannot check an entry inside its snapshot. It may accept such an append without taking it, and say where to go on.
-	if n := &c.nodes[r.From]; c.lab && r.RPC.Match == none && max(n.compacted.Index, n.received.snapshot) > 0 && c.mayHaveCompacted(n, r.newest.RPC.Log.Index) {
+	if n := &c.nodes[r.From]; r.RPC.Match == none && max(n.compacted.Index, n.received.snapshot) > 0 && c.mayHaveCompacted(n, r.newest.RPC.Log.Index) {
 		return
 	}
 	c.checkEntrySaved(r.From, p)
@@ -205,16 +211,21 @@ func (c *Checker) acknowledged(r *reply, t *term) {
 	if c.violation != nil || !c.can(ConsistencyCheck, c.seesEntries(), entriesUnclear) {
 		return
 	}
-	if missing, found := c.neverReceived(r.From, p); found {
+	if missing, found := c.neverTaken(r.From, p); found {
 		name := c.names[r.From]
 		evidence := []Evidence{{c.seq, fmt.Sprintf("%s answers with a success", name)}}
 		if previous := r.newest.RPC.Log; c.exists(previous) && previous.Index >= missing.Index {
 			evidence = append(evidence, Evidence{r.newest.seq, fmt.Sprintf("an append arrives that follows %s", c.entry(previous))})
 		}
+		what := fmt.Sprintf("%s told %s that their logs agree up to index %d, although it has never received %s.",
+			name, c.names[r.To], p.Index+c.emptyIndex, c.entry(missing))
+		if c.nodes[r.From].received.has(missing) {
+			what = fmt.Sprintf("%s told %s that their logs agree up to index %d, although it has rejected every append that had %s.",
+				name, c.names[r.To], p.Index+c.emptyIndex, c.entry(missing))
+		}
 		c.report(Violation{
-			Rule: ConsistencyCheck, Node: r.From, Entries: []trace.Position{missing}, Evidence: evidence,
-			What: fmt.Sprintf("%s told %s that their logs agree up to index %d, although it has never received %s.",
-				name, c.names[r.To], p.Index+c.emptyIndex, c.entry(missing)),
+			Rule: ConsistencyCheck, Node: r.From, Symptom: AcknowledgedMissingEntry, Term: t.number,
+			What: what, Entries: []trace.Position{missing}, Evidence: evidence,
 		})
 	}
 }
@@ -222,11 +233,11 @@ func (c *Checker) acknowledged(r *reply, t *term) {
 func (c *Checker) checkRejection(r *reply) {
 	n, d, name := &c.nodes[r.From], r.request(), c.names[r.From]
 	if d == nil || d.owed == nil || d != n.lastAppend || r.RPC.Term != r.term || n.term.value > r.term || c.opaque ||
-		c.lab && len(d.RPC.Entries) == 0 && !c.heartbeatAccepted {
+		len(d.RPC.Entries) == 0 && !c.heartbeatAccepted {
 		return
 	}
 	v := Violation{
-		Node: r.From, Entries: []trace.Position{d.RPC.Log},
+		Node: r.From, Symptom: RejectedHeldEntry, Term: r.term, Entries: []trace.Position{d.RPC.Log},
 		What: fmt.Sprintf("%s rejected an append that follows %s, although it had acknowledged that entry to the same leader.", name, c.entry(d.RPC.Log)),
 		Evidence: append(c.acknowledging(r.From, *d.owed),
 			Evidence{d.seq, fmt.Sprintf("an append arrives that follows %s", c.entry(d.RPC.Log))},
@@ -236,10 +247,10 @@ func (c *Checker) checkRejection(r *reply) {
 		if f.refusals++; f.refusals < refusalsMin {
 			return
 		}
-		v.What = fmt.Sprintf("%s keeps rejecting appends that follow %s, which it had acknowledged to the same leader. It has not stored the entry at that index, or does not find it there.",
+		v.What = fmt.Sprintf("%s keeps rejecting appends that follow %s, which it had acknowledged to the same leader.",
 			name, c.entry(d.RPC.Log))
 	}
-	c.reportLoss(d.shorter, v)
+	c.report(c.loss(d.shorter, v))
 }
 
 // cutBy returns the append or snapshot that may have cut the log that a node had in a term down to end, or nil.
@@ -250,14 +261,14 @@ func (c *Checker) cutBy(node int, t *term, end trace.Position) *delivery {
 			return d
 		}
 	}
-	if c.lab && shorter != nil && end.Index < shorter.RPC.End().Index {
+	if shorter != nil && end.Index < shorter.RPC.End().Index {
 		return nil
 	}
 	return shorter
 }
 
-// reportLoss reports that a node has lost an entry, under the rule that fits what has happened since its first piece of evidence. shorter may be nil.
-func (c *Checker) reportLoss(shorter *delivery, v Violation) {
+// loss gives the loss of an entry the rule that fits what has happened since its first piece of evidence. shorter may be nil.
+func (c *Checker) loss(shorter *delivery, v Violation) Violation {
 	switch {
 	case shorter == nil:
 		v.Rule = c.forgotten(v.Node, v.Evidence[0].Seq, KeepAcknowledged)
@@ -266,10 +277,7 @@ func (c *Checker) reportLoss(shorter *delivery, v Violation) {
 	default:
 		v.Rule, v.Evidence = KeepAcknowledged, append(v.Evidence, Evidence{shorter.seq, "an append that ends earlier arrives, and conflicts with nothing"})
 	}
-	if shorter != nil {
-		v.Cause = shorter.seq
-	}
-	c.report(v)
+	return v
 }
 
 func (c *Checker) snapshotArrives(d *delivery) Evidence {
@@ -282,9 +290,13 @@ func (c *Checker) ackDelivered(d *delivery) {
 		return
 	}
 	t, n := c.terms[a.term], &c.nodes[d.To]
-	if f := &t.members[d.From]; a.index > f.reported.value {
+	f := &t.members[d.From]
+	if a.index > f.reported.value {
 		f.reported = fact{a.index, c.seq}
 		c.noteCopies(t, a.index)
+	}
+	if d.RPC.Answer == trace.Yes {
+		f.lastSuccess = fact{a.index, c.seq}
 	}
 	if d.RPC.Answer == trace.Yes && n.state.Role == Leader && a.term < n.state.Term {
 		n.lateAck, c.arose[LateAcknowledgement] = d, true

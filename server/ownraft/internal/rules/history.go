@@ -171,8 +171,8 @@ func (h *History) explain(calls []call) *Violation {
 			v.Evidence = append(v.Evidence, Evidence{c.end, c.outcome()})
 		}
 	}
-	v.Evidence = inOrder(v.Evidence)[max(0, len(calls)-callsShownMax):]
-	v.Evidence = inOrder(append(v.Evidence, Evidence{last.start, fmt.Sprintf("a client asks for %s", last.describe())}))
+	v.Evidence = InOrder(v.Evidence)[max(0, len(calls)-callsShownMax):]
+	v.Evidence = InOrder(append(v.Evidence, Evidence{last.start, fmt.Sprintf("a client asks for %s", last.describe())}))
 	return v
 }
 

@@ -2,12 +2,10 @@ package rules_test
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"raftplay/internal/skip"
 	"raftplay/server/ownraft/internal/rules"
@@ -15,79 +13,12 @@ import (
 	"raftplay/server/ownraft/internal/trace"
 )
 
-// labRun checks up to 3 s of a lab under delay, disconnections and restarts. What a node tells its service is seen late.
 func labRun(seed uint64, options testraft.Options, ignored ...*rules.Rule) *rules.Checker {
-	const step, steps = 5 * time.Millisecond, 600
-	random := rand.New(rand.NewPCG(seed, 8))
-	size, delay, load, lag, life := 3+2*random.IntN(2), 1+random.IntN(8), 2+random.IntN(20), 1+random.IntN(8), 20<<random.IntN(5)
-	options.ElectionTimeout = 75 * time.Millisecond
-	s := newScript(trace.Trace{Nodes: names(size), Lab: true}, 0, ignored...)
-
-	type queue struct{ node, channel int }
-	late, nodes := map[queue][]trace.Event{}, make([]*testraft.Node, size)
-	for i := range nodes {
-		nodes[i] = testraft.New(i, size, seed, options)
-		nodes[i].Observe(func(e trace.Event) {
-			switch e.Kind {
-			case trace.Saved, trace.Compacted:
-				s.record(e)
-			case trace.Restarted:
-				s.record(e)
-				late[queue{i, 0}], late[queue{i, 1}] = nil, nil
-			case trace.Applied, trace.Restored:
-				late[queue{i, 0}] = append(late[queue{i, 0}], e)
-			default:
-				late[queue{i, 1}] = append(late[queue{i, 1}], e)
-			}
-		})
-	}
-	due, seen, away := map[int][]testraft.Message{}, map[[2]int]*trace.Message{}, 0
-	for at := 0; at < steps && s.Violation() == nil; at++ {
-		now := time.Duration(at) * step
-		if random.IntN(40) == 0 {
-			away = random.Int() & random.Int()
-		}
-		if random.IntN(life) == 0 {
-			nodes[random.IntN(size)].Restart(now)
-		}
-		for _, m := range due[at] {
-			if away&(1<<m.From|1<<m.To) == 0 {
-				s.deliver(seen[[2]int{m.From, m.ID}])
-				nodes[m.To].Step(now, m)
-			}
-		}
-		for i, n := range nodes {
-			if random.IntN(load) == 0 {
-				// The course's tests repeat commands, too.
-				n.Request(now, testraft.Command{Function: trace.Write, Value: fmt.Sprint(at / 8)})
-				n.Report()
-			}
-			n.Tick(now)
-			if q := (queue{i, random.IntN(2 * lag)}); late[q] != nil {
-				s.record(late[q]...)
-				late[q] = nil
-			}
-			messages, _ := n.Take()
-			for _, m := range messages {
-				seen[[2]int{i, m.ID}] = s.send(i, m.To, labRPC(m, seen[[2]int{m.To, m.InReplyTo}]))
-				arrival := at + 1 + random.IntN(delay) + random.IntN(10)/9*random.IntN(100)
-				due[arrival] = append(due[arrival], m)
-			}
-		}
-	}
-	return s.Checker
-}
-
-// labRPC leaves out of a reply what Figures 2 and 13 do not have.
-func labRPC(m testraft.Message, request *trace.Message) trace.RPC {
-	rpc := m.RPC()
-	if request != nil {
-		rpc.Requests, rpc.Match = []*trace.Message{request}, trace.None
-	}
-	if m.Kind == trace.SnapshotReply {
-		rpc.Answer = trace.Unclear
-	}
-	return rpc
+	lab := testraft.NewLab(seed, options)
+	c := rules.NewFor(&lab.Trace, 0, ignored...)
+	lab.Observe = func(e trace.Event, _ testraft.Message) { c.Event(e) }
+	lab.Disturb(func() bool { return c.Violation() != nil })
+	return c
 }
 
 func TestNoCorrectVariantIsAccusedInALab(t *testing.T) {
@@ -114,6 +45,7 @@ func TestALabNamesEachMistakeUnderItsOwnRule(t *testing.T) {
 	skip.UnderRace(t)
 	for _, mistake := range append([]testraft.Mistake{
 		testraft.IgnoresVote, testraft.ComparesIndexOnly, testraft.AcceptsOldTerm, testraft.AlwaysTruncates, testraft.MatchFromOwnLog, testraft.CommitsOldTerm,
+		testraft.KeepsOldTerm, testraft.AcceptsHeartbeats,
 	}, testraft.LabMistakes...) {
 		t.Run(string(mistake), func(t *testing.T) {
 			t.Parallel()
@@ -177,10 +109,6 @@ func (s *script) snapshot(to, index int) {
 
 func TestHarmlessHabitsAreNotAccusedInALab(t *testing.T) {
 	for name, play := range map[string]func(s *script){
-		"a reply has the term from before its request": func(s *script) {
-			s.deliver(s.reply(trace.Yes, 1, s.deliver(s.vote(1, 0, 2, at(1, 1)))))
-			s.accept(s.append(1, 0, 2, at(1, 1), 1))
-		},
 		"a refusal repeats the request's term after a restart": func(s *script) {
 			s.accept(s.vote(1, 2, 2, at(1, 1)))
 			s.restart(2)
@@ -248,10 +176,10 @@ func TestHarmlessHabitsAreNotAccusedInALab(t *testing.T) {
 
 func TestAViolationInALabSaysWhatHappened(t *testing.T) {
 	for want, play := range map[string]func(s *script){
-		"leader-needs-majority: n2 acted as the leader of term 1 without having asked for votes in that term. (2)": func(s *script) {
+		"leader-needs-majority: n2 acted as the leader of term 1 before it had sent any request for votes in that term. (2)": func(s *script) {
 			s.tell(trace.Reported, 2, trace.Item{Term: 1, Leads: true})
 		},
-		"keep-acknowledged: n1 keeps rejecting appends that follow entry 1 of term 1, which it had acknowledged to the same leader. It has not stored the entry at that index, or does not find it there. (4)": func(s *script) {
+		"keep-acknowledged: n1 keeps rejecting appends that follow entry 1 of term 1, which it had acknowledged to the same leader. (4)": func(s *script) {
 			for range 3 {
 				s.reject(s.append(0, 1, 1, at(1, 1), 1, 1))
 			}
@@ -265,11 +193,11 @@ func TestAViolationInALabSaysWhatHappened(t *testing.T) {
 			s.restart(1)
 			s.tell(trace.Reported, 1, trace.Item{})
 		},
-		"election-restriction: n0 voted for n1, which has a log that ends with entry 1 of term 1, although its own messages show that it has entry 2 of term 1. (3)": func(s *script) {
+		"election-restriction: n0 voted for n1, which has a log that ends with entry 1 of term 1, although it had shown that it has entry 2 of term 1. (3)": func(s *script) {
 			s.propose(0, at(2, 1), "102")
 			s.accept(s.vote(1, 0, 2, at(1, 1)))
 		},
-		"apply-only-committed: n0 applied 102 at index 2, an entry that is left over from term 1. The committed entry at that index is 103. (4)": func(s *script) {
+		"apply-only-committed: n0 applied 102 at index 2, a command that the leader of term 1 had accepted. The committed entry at that index is 103. (4)": func(s *script) {
 			s.accept(s.vote(1, 2, 2, at(1, 1)))
 			s.propose(0, at(2, 1), "102")
 			s.propose(1, at(2, 2), "103")
@@ -279,7 +207,7 @@ func TestAViolationInALabSaysWhatHappened(t *testing.T) {
 			s.apply(1, 1, "101")
 			s.apply(1, 2, "103")
 		},
-		"snapshot-moves-forward: n2 asked for votes with a log that ends with entry 1 of term 1, although it had entry 2 of term 1, and no leader has replaced that. (4)": func(s *script) {
+		"snapshot-moves-forward: n2 asked for votes with a log that ends with entry 1 of term 1, although it had shown that it has entry 2 of term 1, and no leader has replaced that. (4)": func(s *script) {
 			s.snapshot(2, 1)
 			s.accept(s.append(0, 2, 1, at(1, 1), 1, 1))
 			s.tell(trace.Restored, 2, trace.Item{Index: 1})

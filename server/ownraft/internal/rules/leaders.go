@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -49,7 +50,7 @@ func (c *Checker) learnEntries(m *trace.Message, learned []trace.Entry) {
 		if b := c.logs.learn(p, before, c.seq); b != nil {
 			other := trace.Position{Index: b.first, Term: p.Term}
 			c.report(Violation{
-				Rule: LogMatching, Node: m.From, Entries: []trace.Position{p},
+				Rule: LogMatching, Node: m.From, Symptom: LogChanged, Term: m.RPC.Term, Entries: []trace.Position{p},
 				What:     fmt.Sprintf("%s sent %s, but an earlier message shows that the entries of that term begin at another place in the log.", name, c.entry(p)),
 				Evidence: []Evidence{{b.seq, c.logHas(other)}, {c.seq, c.logHas(p)}},
 			})
@@ -91,7 +92,7 @@ func (c *Checker) learnCommands(m *trace.Message, first trace.Position, entries 
 		} else if e.Command != "" && e.Command != earlier.text {
 			p := trace.Position{Index: first.Index + i, Term: first.Term}
 			c.report(Violation{
-				Rule: LogMatching, Node: m.From, Entries: []trace.Position{p},
+				Rule: LogMatching, Node: m.From, Symptom: LogChanged, Term: m.RPC.Term, Entries: []trace.Position{p},
 				What:     fmt.Sprintf("%s sent %s with another command than it had before.", c.names[m.From], c.entry(p)),
 				Evidence: []Evidence{{earlier.seq, fmt.Sprintf("the entry is %q", earlier.text)}, {c.seq, fmt.Sprintf("the entry is %q", e.Command)}},
 			})
@@ -106,7 +107,7 @@ func (c *Checker) logHas(p trace.Position) string {
 func (c *Checker) checkAppendOnly(t *term, p trace.Position) {
 	if c.logs.diverge(t.last.Position, p) {
 		c.report(Violation{
-			Rule: LogMatching, Node: t.leader.value, Entries: []trace.Position{t.last.Position, p},
+			Rule: LogMatching, Node: t.leader.value, Symptom: LogChanged, Term: t.number, Entries: []trace.Position{t.last.Position, p},
 			What: fmt.Sprintf("As the leader of term %d, %s sent both %s and %s, which cannot be in the same log.",
 				t.number, c.names[t.leader.value], c.entry(t.last.Position), c.entry(p)),
 			Evidence: []Evidence{{t.last.seq, c.logHas(t.last.Position)}, {c.seq, c.logHas(p)}},
@@ -120,7 +121,7 @@ func (c *Checker) checkComplete(t *term) {
 		committed := c.logs.at(earlier.last.Position, earlier.commit.value)
 		if c.can(LeaderCompleteness, c.exists(committed) && committed.Index > 0, noCommit) && c.logs.diverge(t.last.Position, committed) {
 			c.report(Violation{
-				Rule: LeaderCompleteness, Node: t.leader.value, Entries: []trace.Position{committed},
+				Rule: LeaderCompleteness, Node: t.leader.value, Symptom: LedWithoutCommitted, Term: t.number, Entries: []trace.Position{committed},
 				What: fmt.Sprintf("%s leads term %d without %s, which %s had committed.",
 					c.names[t.leader.value], t.number, c.entry(committed), c.names[earlier.leader.value]),
 				Evidence: []Evidence{c.committing(earlier), {c.seq, c.logHas(t.last.Position)}},
@@ -212,25 +213,40 @@ func (c *Checker) checkCommit(t *term) {
 	}
 }
 
-// reportCommit says why the leader of a term must not have committed an index.
-func (c *Checker) reportCommit(t *term, index int, shown Evidence) {
-	p, leader := c.logs.at(t.last.Position, index), t.leader.value
-	v := Violation{Node: leader, Evidence: []Evidence{shown}}
-	if c.exists(p) {
-		v.Entries = []trace.Position{p}
-	}
-	// The best replies show how far a majority is.
-	var followers []int
-	count := 1 + t.followersWith(index)
+// bestFollowers returns those whose replies the leader can have counted, the furthest first.
+func (t *term) bestFollowers() (followers []int) {
 	for i := range t.members {
-		if t.members[i].hasReported() > 0 {
+		if f := &t.members[i]; f.hasReported() > 0 || f.lastSuccess.seq > 0 {
 			followers = append(followers, i)
 		}
 	}
-	slices.SortStableFunc(followers, func(a, b int) int { return t.members[b].reported.value - t.members[a].reported.value })
+	slices.SortStableFunc(followers, func(a, b int) int {
+		fa, fb := &t.members[a], &t.members[b]
+		return cmp.Or(fb.hasReported()-fa.hasReported(), fb.lastSuccess.seq-fa.lastSuccess.seq)
+	})
+	return followers
+}
+
+// lastReply cites a follower's last success. If the leader takes any reply for more than it says, it does so with this one.
+func (c *Checker) lastReply(node int, f *follower) Evidence {
+	seq := max(f.lastSuccess.seq, f.reported.seq)
+	if f.hasReported() == 0 {
+		return Evidence{seq, fmt.Sprintf("this success acknowledges no entry, and %s has acknowledged none in this term", c.names[node])}
+	}
+	return Evidence{seq, fmt.Sprintf("%s has acknowledged nothing beyond index %d", c.names[node], f.hasReported()+c.emptyIndex)}
+}
+
+// reportCommit says why the leader of a term must not have committed an index.
+func (c *Checker) reportCommit(t *term, index int, shown Evidence) {
+	p, leader := c.logs.at(t.last.Position, index), t.leader.value
+	v := Violation{Node: leader, Symptom: CommittedTooEarly, Term: t.number, Evidence: []Evidence{shown}}
+	if c.exists(p) {
+		v.Entries = []trace.Position{p}
+	}
+	count := 1 + t.followersWith(index)
+	followers := t.bestFollowers()
 	for _, i := range followers[:min(len(followers), c.majority()-1)] {
-		reported := t.members[i].reported
-		v.Evidence = append(v.Evidence, Evidence{reported.seq, fmt.Sprintf("%s has acknowledged nothing beyond index %d", c.names[i], reported.value+c.emptyIndex)})
+		v.Evidence = append(v.Evidence, c.lastReply(i, &t.members[i].follower))
 	}
 	if count >= c.majority() {
 		v.Rule = CommitOwnTerm

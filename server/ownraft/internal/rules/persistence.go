@@ -46,7 +46,8 @@ func onlyPositive(state *trace.Item) int {
 
 func (c *Checker) restarted(e trace.Event) {
 	n := &c.nodes[e.Node]
-	n.state, n.term, n.answeredTerm, n.restarted = unseen, n.durableTerm, fact{}, e.Seq
+	n.state, n.restarted = unseen, e.Seq
+	n.term, n.answeredTerm, n.statedTerm = n.durableTerm, fact{}, fact{}
 	if n.applied, n.unsavedProposal = (exchange{Item: trace.Item{Index: none}, kind: e.Kind, node: e.Node, seq: e.Seq}), nil; e.Item != nil {
 		n.applied.Index = e.Item.Index
 	}
@@ -70,11 +71,12 @@ func (c *Checker) promise(node, number int) {
 		return
 	}
 	v := Violation{
-		Rule: PersistFirst, Node: node, Evidence: []Evidence{{d.seq, c.inTerm(node, d.RPC.Term)}, {c.seq, c.inTerm(node, number)}},
-		What: fmt.Sprintf("%s acted in term %d without having persisted that term. It has saved nothing new since it was in term %d.", name, number, d.RPC.Term),
+		Rule: PersistFirst, Node: node, Symptom: UnsavedTerm, Term: number,
+		Evidence: []Evidence{{d.seq, requestArrives(d.RPC.Term)}, c.reached(node, n.durableTerm, fact{})},
+		What:     fmt.Sprintf("%s acted in term %d without having persisted that term. It has saved nothing new since it was in term %d.", name, number, d.RPC.Term),
 	}
 	if campaign := c.term(number).members[node].campaign; campaign != nil {
-		v.Cause, v.Evidence = none, append(v.Evidence, Evidence{campaign.Seq, c.votesFor(node, node, number)})
+		v.Evidence = append(v.Evidence, Evidence{campaign.Seq, c.votesFor(node, node, number)})
 	}
 	c.report(v)
 }
@@ -87,7 +89,10 @@ func (c *Checker) checkVoteSaved(r *reply, t *term) {
 		return
 	}
 	voter, candidate := c.names[r.From], c.names[r.To]
-	v := Violation{Rule: PersistFirst, Node: r.From, Evidence: []Evidence{{asked, requestArrives(t.number)}, {c.seq, c.votesFor(r.From, r.To, t.number)}}}
+	v := Violation{
+		Rule: PersistFirst, Node: r.From, Symptom: UnsavedVote, Term: t.number,
+		Evidence: []Evidence{{asked, requestArrives(t.number)}, {c.seq, c.votesFor(r.From, r.To, t.number)}},
+	}
 	switch {
 	case n.saved < asked && n.votedFor != r.To:
 		v.What = fmt.Sprintf("%s voted for %s in term %d without having persisted the vote. It has saved nothing new since the request arrived.", voter, candidate, t.number)
@@ -116,7 +121,7 @@ func (c *Checker) checkEntrySaved(node int, p trace.Position) {
 	n := &c.nodes[node]
 	if d := n.unsaved[p]; d != nil && p.Index > n.received.snapshot && c.seesEntries() && c.seesDisks() {
 		c.report(Violation{
-			Rule: PersistFirst, Node: node, Entries: []trace.Position{p}, Evidence: c.acknowledging(node, held{p, c.seq, d}),
+			Rule: PersistFirst, Node: node, Symptom: UnsavedEntry, Entries: []trace.Position{p}, Evidence: c.acknowledging(node, held{p, c.seq, d}),
 			What: fmt.Sprintf("%s acknowledged %s, but has saved nothing new since that entry first arrived. It has not added the entry to its log, or not persisted the log.", c.names[node], c.entry(p)),
 		})
 	}
@@ -130,27 +135,28 @@ func (c *Checker) checkProposalSaved(applied exchange) {
 	}
 	if t := c.led[len(c.led)-1]; t.number == proposal.Term && t.followersWith(applied.Index) < c.majority() {
 		c.report(Violation{
-			Rule: PersistFirst, Node: applied.node, Evidence: []Evidence{c.exchanging(*proposal), c.exchanging(applied)},
+			Rule: PersistFirst, Node: applied.node, Symptom: UnsavedProposal,
+			Evidence: []Evidence{c.exchanging(*proposal), c.exchanging(applied)},
 			What: fmt.Sprintf("%s counted its own copy to commit index %d, without having persisted it. It has saved nothing new since it was given the command.",
 				c.names[applied.node], applied.Index),
 		})
 	}
 }
 
-// checkTermKept checks a term that a node of a lab shows as its own.
+// checkTermKept checks a term that a node shows as its own.
 func (c *Checker) checkTermKept(node, number int) {
 	if n := &c.nodes[node]; number < n.durableTerm.value && n.durableTerm.seq < n.restarted {
 		c.report(Violation{
-			Rule: SurviveRestart, Node: node,
+			Rule: SurviveRestart, Node: node, Symptom: TermForgotten, Term: n.durableTerm.value,
 			What:     fmt.Sprintf("%s was in term %d after a restart, although it had already reached term %d.", c.names[node], number, n.durableTerm.value),
-			Evidence: []Evidence{{n.durableTerm.seq, c.inTerm(node, n.durableTerm.value)}, {c.seq, c.inTerm(node, number)}},
+			Evidence: []Evidence{c.reached(node, n.durableTerm, fact{}), {c.seq, c.inTerm(node, number)}},
 		})
 	}
 }
 
 // forgotten returns the rule that a node breaks by forgetting what it has shown at an event.
 func (c *Checker) forgotten(node, seq int, otherwise *Rule) *Rule {
-	if c.lab && seq < c.nodes[node].restarted {
+	if seq < c.nodes[node].restarted {
 		return SurviveRestart
 	}
 	return otherwise

@@ -19,6 +19,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"raftplay/server/ownraft/internal/trace"
 )
@@ -56,7 +57,9 @@ type Checker struct {
 	committedLog trace.Position
 	service
 
+	// seq and now are those of the current event.
 	seq       int
+	now       time.Duration
 	violation *Violation
 	coverage
 }
@@ -68,13 +71,20 @@ type node struct {
 	term, durableTerm fact
 	// answeredTerm is the highest of a request that it has answered since it started, and must have adopted.
 	answeredTerm fact
+	// statedTerm is the highest that it has called its own since it started, with the last event that shows it, and statedAt the time
+	// of the first. Unlike term, it is never inferred from a success.
+	statedTerm fact
+	statedAt   time.Duration
 	// restarted is the event of its last restart, or none.
 	restarted int
 	// newest has the last request of the highest term that was delivered, by sender and kind.
 	newest map[origin]*delivery
 	// lateGrant and lateAck are the last replies that were delivered after the node had left their term.
 	lateGrant, lateAck *delivery
-	received           received
+	// received has all entries that were delivered. taken has only those of appends that it has not rejected, and undecided the
+	// appends that are not in taken yet because their answer is still to come.
+	received, taken received
+	undecided       []*trace.Message
 	// lastAppend is the last append or snapshot that was delivered, and lastSnapshot the last snapshot.
 	lastAppend, lastSnapshot *delivery
 	// toldCommit and toldIndex are the highest commit index and entry that it has sent or received. It cannot have compacted beyond either.
@@ -122,8 +132,8 @@ type held struct {
 // delivery is the first arrival of a message, with what its receiver had shown by then.
 type delivery struct {
 	*trace.Message
-	seq                int
-	term, answeredTerm fact
+	seq                            int
+	term, answeredTerm, statedTerm fact
 	// owed is set if a correct node cannot reject this append, and shorter is then what may have made it drop the entry, or nil.
 	owed    *held
 	shorter *delivery
@@ -138,7 +148,7 @@ func New(nodes []string, emptyIndex int) *Checker {
 	}
 	for range nodes {
 		c.nodes = append(c.nodes, node{
-			state: unseen, restarted: none, newest: map[origin]*delivery{}, received: newReceived(),
+			state: unseen, restarted: none, newest: map[origin]*delivery{}, received: newReceived(), taken: newReceived(),
 			disk: disk{votedFor: none, unsaved: map[trace.Position]*delivery{}},
 		})
 	}
@@ -157,7 +167,7 @@ func (c *Checker) Violation() *Violation { return c.violation }
 
 // Event checks the next event, whose message has been decoded.
 func (c *Checker) Event(e trace.Event) {
-	c.seq = e.Seq
+	c.seq, c.now = e.Seq, e.At
 	switch {
 	case e.Kind == trace.Restarted:
 		c.restarted(e)
@@ -186,10 +196,10 @@ func (c *Checker) sent(m *trace.Message) {
 	case trace.PreVote:
 		c.nodes[m.From].state.Role = PreCandidate
 	case trace.Vote:
-		c.showTerm(m.From, m.RPC.Term)
+		c.stateTerm(m.From, m.RPC.Term)
 		c.campaigned(m)
 	case trace.Append, trace.Snapshot:
-		c.showTerm(m.From, m.RPC.Term)
+		c.stateTerm(m.From, m.RPC.Term)
 		c.appendSent(m)
 	case trace.VoteReply:
 		c.voteAnswered(c.answered(m, trace.Vote))
@@ -201,7 +211,8 @@ func (c *Checker) sent(m *trace.Message) {
 }
 
 func (c *Checker) delivered(m *trace.Message) {
-	d := &delivery{Message: m, seq: c.seq, term: c.nodes[m.To].term, answeredTerm: c.nodes[m.To].answeredTerm}
+	n := &c.nodes[m.To]
+	d := &delivery{Message: m, seq: c.seq, term: n.term, answeredTerm: n.answeredTerm, statedTerm: n.statedTerm}
 	switch m.RPC.Kind {
 	case trace.Unknown:
 		c.opaque, c.opaqueEntries = true, true
@@ -256,15 +267,12 @@ func (c *Checker) report(v Violation) {
 	if v.Rule != ApplyCommitted && v.Rule != StateMachineSafety && slices.ContainsFunc(v.Evidence, func(e Evidence) bool { return e.Seq < restarted }) {
 		v.Evidence = append(v.Evidence, Evidence{restarted, fmt.Sprintf("%s restarts, and must read its term, vote and log from disk", c.names[v.Node])})
 	}
-	if v.Rule == SurviveRestart {
-		v.Cause = none
-	}
-	v.Seq, v.Evidence = c.seq, inOrder(v.Evidence)
+	v.Seq, v.Evidence = c.seq, InOrder(v.Evidence)
 	c.violation = &v
 }
 
-// inOrder sorts evidence, and keeps the first note on each event.
-func inOrder(evidence []Evidence) []Evidence {
+// InOrder sorts evidence, and keeps the first note on each event.
+func InOrder(evidence []Evidence) []Evidence {
 	slices.SortStableFunc(evidence, func(a, b Evidence) int { return cmp.Compare(a.Seq, b.Seq) })
 	return slices.CompactFunc(evidence, func(a, b Evidence) bool { return a.Seq == b.Seq })
 }

@@ -129,6 +129,19 @@ func TestWhatLooksWrongButIsCorrectIsNotAccused(t *testing.T) {
 			s.accept(s.append(0, 2, 2, at(0, 0), 1, 1, 1))
 			s.append(0, 1, 2, at(2, 1), 2)
 		},
+		"a reply has the term from before its request": func(s *script) {
+			s.deliver(s.reply(trace.Yes, 1, s.deliver(s.vote(1, 0, 2, at(1, 1)))))
+			s.accept(s.append(1, 0, 2, at(1, 1), 1))
+		},
+		"a loser grants the established leader's late request": func(s *script) {
+			s.vote(2, 1, 1, at(0, 0))
+			s.accept(s.append(0, 2, 1, at(0, 0), 0))
+			s.accept(s.vote(0, 2, 1, at(0, 0)))
+		},
+		"a thread sends a request for votes after the node has left that term": func(s *script) {
+			s.accept(s.vote(1, 2, 5, at(1, 1)))
+			s.vote(2, 0, 2, at(0, 0))
+		},
 		"a message that is not understood brings the entries": func(s *script) {
 			s.deliver(s.send(0, 2, trace.NewRPC(trace.Unknown)))
 			s.accept(s.append(0, 2, 1, at(1, 1), 1))
@@ -144,7 +157,7 @@ func TestWhatLooksWrongButIsCorrectIsNotAccused(t *testing.T) {
 func TestAViolationSaysWhatHappenedAndEndsWithItsProof(t *testing.T) {
 	unknown := at(trace.None, trace.None)
 	for want, play := range map[string]func(s *script){
-		"one-vote-per-term: n1 voted twice in term 1: for n0 and for n2. (3)": func(s *script) {
+		"survive-restart: n1 voted twice in term 1: for n0 and for n2. (3)": func(s *script) {
 			s.restart(1)
 			s.accept(s.vote(2, 1, 1, at(0, 0)))
 		},
@@ -154,10 +167,10 @@ func TestAViolationSaysWhatHappenedAndEndsWithItsProof(t *testing.T) {
 			s.accept(late)
 			s.append(1, 2, 3, at(1, 1), 0)
 		},
-		"leader-needs-majority: n0 acted as the leader of term 2 without having asked for votes in that term. (1)": func(s *script) {
+		"leader-needs-majority: n0 acted as the leader of term 2 before it had sent any request for votes in that term. (1)": func(s *script) {
 			s.append(0, 1, 2, at(1, 1), 0)
 		},
-		"one-vote-per-term: n0 campaigned in term 1 after a restart, although it had already reached term 1. (3)": func(s *script) {
+		"survive-restart: n0 campaigned in term 1 after a restart, although it had already reached term 1. (3)": func(s *script) {
 			s.restart(0)
 			s.vote(0, 1, 1, at(0, 0))
 		},
@@ -165,15 +178,33 @@ func TestAViolationSaysWhatHappenedAndEndsWithItsProof(t *testing.T) {
 			s.deliver(s.send(1, 2, trace.NewRPC(trace.Unknown)))
 			s.append(2, 1, 1, at(0, 0), 0)
 		},
-		"election-restriction: n1 voted for n2, which has an empty log, although its own messages show that it has entry 1 of term 1. (4)": func(s *script) {
+		"election-restriction: n1 voted for n2, which has an empty log, although it had shown that it has entry 1 of term 1. (4)": func(s *script) {
 			s.accept(s.vote(2, 1, 2, at(0, 0)))
 		},
 		"reject-old-term: n1 accepted a request of term 1 from n0, although it had already reached term 2. (3)": func(s *script) {
 			s.vote(1, 2, 2, at(1, 1))
 			s.accept(s.append(0, 1, 1, at(1, 1), 1))
 		},
-		"adopt-new-term: n0 answered a request of term 2 from n1 with the older term 1. (2)": func(s *script) {
-			s.reply(trace.Yes, 1, s.deliver(s.vote(1, 0, 2, at(1, 1))))
+		"one-vote-per-term: n1 voted twice in term 1: for n0 and for n2. (2)": func(s *script) {
+			s.accept(s.vote(2, 1, 1, at(1, 1)))
+		},
+		"adopt-new-term: n0 answered a request of term 2, but was in the older term 1 afterwards. (3)": func(s *script) {
+			s.deliver(s.reply(trace.Yes, 1, s.deliver(s.vote(1, 0, 2, at(1, 1)))))
+			s.reply(trace.Yes, 1, s.deliver(s.append(1, 0, 2, at(1, 1), 0)))
+		},
+		"term-never-decreases: In the messages of n1, the term went from 56 back to 49. (3)": func(s *script) {
+			s.vote(1, 2, 56, at(1, 1))
+			s.reply(trace.Yes, 49, s.deliver(s.vote(2, 1, 57, at(1, 1))))
+		},
+		"consistency-check: n2 told n0 that their logs agree up to index 2, although it has rejected every append that had entry 2 of term 1. (2)": func(s *script) {
+			s.reject(s.append(0, 2, 1, at(1, 1), 1, 1))
+			s.accept(s.append(0, 2, 1, at(2, 1), 1))
+		},
+		"commit-needs-majority: n0 committed index 3 in term 1 when it knew of 1 of the 2 copies that it needs, its own included. (2)": func(s *script) {
+			heartbeat := s.append(0, 2, 1, at(0, 0), 0)
+			s.append(0, 1, 1, at(1, 1), 1, 1, 1)
+			s.accept(heartbeat)
+			s.append(0, 1, 1, at(3, 1), 3)
 		},
 		"consistency-check: n2 told n0 that their logs agree up to index 1, although it has never received entry 1 of term 1. (2)": func(s *script) {
 			s.accept(s.append(0, 2, 1, at(1, 1), 1))
@@ -184,7 +215,7 @@ func TestAViolationSaysWhatHappenedAndEndsWithItsProof(t *testing.T) {
 			s.accept(overtaken)
 			s.reject(s.append(0, 1, 1, at(2, 1), 2))
 		},
-		"keep-acknowledged: n1 asked for votes with an empty log, although it had entry 1 of term 1, and no leader has replaced that. (4)": func(s *script) {
+		"survive-restart: n1 asked for votes with an empty log, although it had shown that it has entry 1 of term 1, and no leader has replaced that. (4)": func(s *script) {
 			s.restart(1)
 			s.vote(1, 2, 2, at(0, 0))
 		},

@@ -47,7 +47,7 @@ func (c *Checker) reported(now exchange) {
 		return
 	}
 	c.checkTermKept(now.node, now.Term)
-	c.showTerm(now.node, now.Term)
+	c.stateTerm(now.node, now.Term)
 	c.follow(now.node, now.Term)
 	if t := c.term(now.Term); now.Leads && t.leader.value != now.node {
 		c.elected(t, now.node)
@@ -77,7 +77,7 @@ func (c *Checker) restored(now exchange) {
 			evidence = append(evidence, c.snapshotArrives(d))
 		}
 		c.report(Violation{
-			Rule: SnapshotForward, Node: now.node, Evidence: evidence,
+			Rule: SnapshotForward, Node: now.node, Symptom: OldSnapshotRestored, Evidence: evidence,
 			What: fmt.Sprintf("%s gave its service a snapshot that ends at index %d, although the service had already reached index %d.",
 				c.names[now.node], now.Index, n.applied.Index),
 		})
@@ -112,7 +112,7 @@ func (c *Checker) checkOrder(before, now exchange) {
 	}
 	name := c.names[now.node]
 	v := Violation{
-		Rule: ApplyInOrder, Node: now.node, Evidence: []Evidence{c.exchanging(now)},
+		Rule: ApplyInOrder, Node: now.node, Symptom: AppliedOutOfOrder, Evidence: []Evidence{c.exchanging(now)},
 		What: fmt.Sprintf("%s applied index %d when its service needed index %d next.", name, now.Index, before.Index+1),
 	}
 	if before.kind != 0 {
@@ -122,7 +122,8 @@ func (c *Checker) checkOrder(before, now exchange) {
 	case n.lastSnapshot != nil && n.lastSnapshot.seq > n.restarted && n.lastSnapshot.RPC.Log.Index >= now.Index-1 && now.Index > before.Index:
 		v.Evidence = append(v.Evidence, c.snapshotArrives(n.lastSnapshot))
 	case before.kind == trace.Restarted && n.compacted.Index > before.Index && n.compacted.Index == now.Index-1:
-		v.Rule, v.Evidence = SurviveRestart, append(v.Evidence, c.exchanging(n.compacted))
+		v.Rule, v.Symptom = SurviveRestart, SnapshotForgotten
+		v.Evidence = append(v.Evidence, c.exchanging(n.compacted))
 		v.What = fmt.Sprintf("%s continued with index %d after a restart, but the snapshot of the entries before that was not on its disk.", name, now.Index)
 	case before.kind == trace.Restarted:
 		v.What = fmt.Sprintf("%s continued with index %d after a restart. A service keeps only its snapshot, so it needed index %d next.", name, now.Index, before.Index+1)
@@ -145,7 +146,7 @@ func (c *Checker) checkCommitted(now exchange) {
 		c.reportCommit(t, now.Index, c.exchanging(now))
 	default:
 		c.report(Violation{
-			Rule: ApplyCommitted, Node: now.node, Evidence: c.applying(now),
+			Rule: ApplyCommitted, Node: now.node, Symptom: AppliedUncommitted, Evidence: c.applying(now),
 			What: fmt.Sprintf("%s applied index %d before any leader can have committed it.", c.names[now.node], now.Index),
 		})
 	}
@@ -161,12 +162,13 @@ func (c *Checker) checkSame(right, wrong exchange) {
 		right, wrong = wrong, right
 	}
 	v := Violation{
-		Rule: StateMachineSafety, Node: wrong.node, Evidence: []Evidence{c.exchanging(right), c.exchanging(wrong)},
-		What: fmt.Sprintf("%s applied %s at index %d, where %s applied %s.", c.names[wrong.node], wrong.brief(), wrong.Index, c.names[right.node], right.brief()),
+		Rule: StateMachineSafety, Node: wrong.node, Symptom: AppliedOtherCommand,
+		Evidence: []Evidence{c.exchanging(right), c.exchanging(wrong)},
+		What:     fmt.Sprintf("%s applied %s at index %d, where %s applied %s.", c.names[wrong.node], wrong.brief(), wrong.Index, c.names[right.node], right.brief()),
 	}
 	if stale := c.proposalOf(wrong); stale != nil && c.isCommitted(right) {
 		v.Rule, v.Evidence = ApplyCommitted, append(c.applying(wrong), c.exchanging(*stale), c.exchanging(right))
-		v.What = fmt.Sprintf("%s applied %s at index %d, an entry that is left over from term %d. The committed entry at that index is %s.",
+		v.What = fmt.Sprintf("%s applied %s at index %d, a command that the leader of term %d had accepted. The committed entry at that index is %s.",
 			c.names[wrong.node], wrong.brief(), wrong.Index, stale.Term, right.brief())
 	}
 	c.report(v)

@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"raftplay/server/ownraft/internal/trace"
 )
@@ -75,14 +76,8 @@ func (c *Checker) answered(m *trace.Message, kind trace.Kind) *reply {
 		// etcd/raft tells an old leader the new term with a success that acknowledges nothing.
 		r.yes = false
 	}
-	// A term of 0 may be a field that was left empty, and a refusal may repeat the request's term.
-	if c.lab && m.RPC.Term > 0 && (r.yes || m.RPC.Term != highest) && r.request() != nil {
-		c.checkTermKept(m.From, m.RPC.Term)
-		c.checkAdopted(r)
-	}
-	if c.checkOldTerm(r); !c.lab {
-		c.checkNewTerm(r)
-	}
+	c.checkOwnTerm(r)
+	c.checkOldTerm(r)
 	// A thread may read a higher term after it has decided. Such a reply promises nothing, because its receiver steps down.
 	r.yes = r.yes && m.RPC.Term <= highest
 	// A reply that names a lower term may be late, or may have the term from before its request.
@@ -91,8 +86,8 @@ func (c *Checker) answered(m *trace.Message, kind trace.Kind) *reply {
 		r.requests = slices.DeleteFunc(r.requests, func(d *delivery) bool { return d.RPC.Term != highest })
 	}
 	// Some programs repeat the request's term when they refuse a vote without adopting it.
-	if kind != trace.Vote || m.RPC.Term > highest {
-		c.showTerm(m.From, m.RPC.Term)
+	if kind != trace.Vote || m.RPC.Term > highest || r.yes {
+		c.stateTerm(m.From, m.RPC.Term)
 	}
 	c.follow(m.From, m.RPC.Term)
 	if r.yes {
@@ -105,6 +100,18 @@ func (c *Checker) answered(m *trace.Message, kind trace.Kind) *reply {
 func (c *Checker) showTerm(node, number int) {
 	if n := &c.nodes[node]; number > n.term.value {
 		n.term = fact{number, c.seq}
+	}
+}
+
+// stateTerm records that a node has called a term its own.
+func (c *Checker) stateTerm(node, number int) {
+	c.showTerm(node, number)
+	n := &c.nodes[node]
+	if number > n.statedTerm.value {
+		n.statedAt = c.now
+	}
+	if number >= n.statedTerm.value {
+		n.statedTerm = fact{number, c.seq}
 	}
 }
 
@@ -124,50 +131,80 @@ func (c *Checker) checkOldTerm(r *reply) {
 	}
 	name := c.names[r.From]
 	c.report(Violation{
-		Rule: RejectOldTerm, Node: r.From,
+		Rule: RejectOldTerm, Node: r.From, Symptom: OldRequestAccepted, Term: d.term.value,
 		What: fmt.Sprintf("%s accepted a request of term %d from %s, although it had already reached term %d.", name, d.RPC.Term, c.names[r.To], d.term.value),
 		Evidence: []Evidence{
-			{d.term.seq, c.inTerm(r.From, d.term.value)},
+			c.reached(r.From, d.term, d.statedTerm),
 			{d.seq, requestArrives(d.RPC.Term)},
 			{c.seq, fmt.Sprintf("%s accepts it", name)},
 		},
 	})
 }
 
-func (c *Checker) checkNewTerm(r *reply) {
-	// A term of 0 is a field that was left empty. Under a lease, a node refuses a vote without adopting its term.
-	if !c.can(AdoptNewTerm, r.RPC.Term > 0 && len(r.requests) > 0, termsUnclear) ||
-		r.RPC.Kind == trace.VoteReply && !r.yes || !r.all(func(d *delivery) bool { return r.RPC.Term < d.RPC.Term }) {
-		return
+// reached returns the evidence for a term that a node has stated, or in which it has only agreed to a request.
+func (c *Checker) reached(node int, term, stated fact) Evidence {
+	if stated.value == term.value {
+		return Evidence{stated.seq, c.inTerm(node, term.value)}
 	}
-	name, asked := c.names[r.From], r.newest.RPC.Term
-	c.report(Violation{
-		Rule: AdoptNewTerm, Node: r.From,
-		What: fmt.Sprintf("%s answered a request of term %d from %s with the older term %d.", name, asked, c.names[r.To], r.RPC.Term),
-		Evidence: []Evidence{
-			{r.newest.seq, requestArrives(asked)},
-			{c.seq, fmt.Sprintf("%s answers with term %d", name, r.RPC.Term)},
-		},
-	})
+	return Evidence{term.seq, fmt.Sprintf("%s acts in term %d", c.names[node], term.value)}
 }
 
-// checkAdopted replaces checkNewTerm in a lab. There, a caller knows which request a reply answers, so it does no harm to fill in the
-// reply's term before adopting the request's. Only the reply to a later request shows whether the node has adopted it.
-func (c *Checker) checkAdopted(r *reply) {
-	n, d, name := &c.nodes[r.From], r.request(), c.names[r.From]
-	if c.checked[AdoptNewTerm] = true; r.RPC.Term < d.answeredTerm.value && d.RPC.Term >= d.answeredTerm.value {
+// checkOwnTerm compares the term in a reply with what its sender had shown before the request arrived. It does no harm to fill in
+// that term before adopting the request's, so only the reply to a later request shows whether the node has adopted one.
+func (c *Checker) checkOwnTerm(r *reply) {
+	// A term of 0 is a field that was left empty.
+	known := r.RPC.Term > 0 && len(r.requests) > 0
+	c.can(TermNeverDecreases, known, termsUnclear)
+	if !c.can(AdoptNewTerm, known, termsUnclear) {
+		return
+	}
+	// Some programs repeat the request's term, whatever their own is.
+	differs := r.all(func(d *delivery) bool { return d.RPC.Term != r.RPC.Term })
+	if !differs && !r.yes {
+		return
+	}
+	first := slices.MinFunc(r.requests, func(a, b *delivery) int { return a.seq - b.seq })
+	n, name := &c.nodes[r.From], c.names[r.From]
+	shown := []Evidence{{c.seq, fmt.Sprintf("%s answers with term %d", name, r.RPC.Term)}}
+	if d := r.request(); d != nil {
+		shown = append(shown, Evidence{d.seq, requestArrives(d.RPC.Term)})
+	}
+	c.checkTermKept(r.From, r.RPC.Term)
+	switch answered := first.answeredTerm; {
+	case first.seq < n.restarted:
+	case differs && r.RPC.Term < first.statedTerm.value:
+		c.report(c.wentBack(r.From, first.statedTerm, r.RPC.Term, shown))
+	case r.RPC.Term < answered.value && r.all(func(d *delivery) bool { return d.RPC.Term >= answered.value }):
 		c.report(Violation{
-			Rule: AdoptNewTerm, Node: r.From, Cause: d.answeredTerm.seq,
-			What: fmt.Sprintf("%s answered a request of term %d, but was in the older term %d afterwards.", name, d.answeredTerm.value, r.RPC.Term),
-			Evidence: []Evidence{
-				{d.answeredTerm.seq, fmt.Sprintf("%s answers a request of term %d", name, d.answeredTerm.value)},
-				{d.seq, requestArrives(d.RPC.Term)},
-				{c.seq, fmt.Sprintf("%s answers with term %d", name, r.RPC.Term)},
-			},
+			Rule: AdoptNewTerm, Node: r.From, Symptom: TermNotAdopted, Term: answered.value,
+			What:     fmt.Sprintf("%s answered a request of term %d, but was in the older term %d afterwards.", name, answered.value, r.RPC.Term),
+			Evidence: append(shown, Evidence{answered.seq, fmt.Sprintf("%s answers a request of term %d", name, answered.value)}),
 		})
 	}
 	// A node may ignore a candidate while it has a leader, or a snapshot that it does not need.
-	if (r.yes || d.RPC.Kind == trace.Append) && d.RPC.Term > n.answeredTerm.value {
-		n.answeredTerm = fact{d.RPC.Term, c.seq}
+	asked := slices.MinFunc(r.requests, func(a, b *delivery) int { return a.RPC.Term - b.RPC.Term }).RPC.Term
+	mustAdopt := r.yes || r.all(func(d *delivery) bool { return d.RPC.Kind == trace.Append })
+	if mustAdopt && asked > n.answeredTerm.value {
+		n.answeredTerm = fact{asked, c.seq}
 	}
+}
+
+func (c *Checker) wentBack(node int, from fact, to int, shown []Evidence) Violation {
+	return Violation{
+		Rule: TermNeverDecreases, Node: node, Symptom: TermWentBack, Term: from.value,
+		What:     fmt.Sprintf("In the messages of %s, the term went from %d back to %d.", c.names[node], from.value, to),
+		Evidence: append(shown, Evidence{from.seq, c.inTerm(node, from.value)}),
+	}
+}
+
+// HandlingMax is longer than a thread usually takes to handle a message that has arrived, or to send one on which it has decided.
+const HandlingMax = 50 * time.Millisecond
+
+// reportCampaign reports a request for votes that no correct node could send. An outdated term alone proves nothing, because a thread
+// may have been slow to send it. But if the request is wrong anyway, that term is the first thing to know about it.
+func (c *Checker) reportCampaign(m *trace.Message, v Violation) {
+	if n := &c.nodes[m.From]; m.RPC.Term < n.statedTerm.value && c.now-n.statedAt > HandlingMax {
+		v = c.wentBack(m.From, n.statedTerm, m.RPC.Term, []Evidence{{c.seq, c.votesFor(m.From, m.From, m.RPC.Term)}})
+	}
+	c.report(v)
 }

@@ -13,6 +13,7 @@ import (
 type analysis struct {
 	trace       *trace.Trace
 	corrections *dialect.Corrections
+	ignored     []*rules.Rule
 	dialect     *dialect.Dialect
 	obvious     bool
 	decoder     *dialect.Decoder
@@ -38,7 +39,7 @@ const (
 )
 
 func newAnalysis(config Config) *analysis {
-	a := &analysis{trace: &trace.Trace{Nodes: config.Nodes}, corrections: config.Corrections, history: rules.NewHistory(config.Nodes)}
+	a := &analysis{trace: &trace.Trace{Nodes: config.Nodes}, corrections: config.Corrections, ignored: config.Ignored, history: rules.NewHistory(config.Nodes)}
 	a.infer()
 	return a
 }
@@ -73,7 +74,7 @@ func (a *analysis) infer() {
 	if a.dialect, a.obvious, a.inferred = d, d.Obvious(), a.messages; same {
 		return
 	}
-	a.decoder, a.checker = d.NewDecoder(), rules.New(a.trace.Nodes, d.EmptyIndex())
+	a.decoder, a.checker = d.NewDecoder(), rules.NewFor(a.trace, d.EmptyIndex(), a.ignored...)
 	a.timeouts = timeouts{heard: map[int]time.Duration{}}
 	for _, e := range a.trace.Events {
 		a.check(e)
@@ -87,7 +88,7 @@ func (a *analysis) advance(now time.Duration) bool {
 		a.infer()
 	}
 	if now >= a.historyDue && a.found == nil {
-		a.found, a.historyDue = a.history.Check(), now+historyInterval
+		a.found, a.historyDue = a.checkHistory(), now+historyInterval
 	}
 	if !a.confirmed(now) {
 		return false
@@ -104,10 +105,27 @@ func (a *analysis) confirmed(now time.Duration) bool {
 	return v != nil && now >= a.trace.Events[v.Seq].At+wait
 }
 
+func (a *analysis) ignores(rule *rules.Rule) bool { return slices.Contains(a.ignored, rule) }
+
+func (a *analysis) checkHistory() *rules.Violation {
+	if a.ignores(rules.Linearizability) {
+		return nil
+	}
+	return a.history.Check()
+}
+
+// whyOff returns why one of the rules that the checker does not know was not checked, or "".
+func (a *analysis) whyOff(rule *rules.Rule, otherwise string) string {
+	if a.ignores(rule) {
+		return rules.Ignored
+	}
+	return otherwise
+}
+
 // conclude checks what is left.
 func (a *analysis) conclude() {
 	if a.infer(); a.found == nil {
-		a.found = a.history.Check()
+		a.found = a.checkHistory()
 	}
 }
 

@@ -3,6 +3,7 @@ package tester
 import (
 	"time"
 
+	"raftplay/server/ownraft/internal/diagnosis"
 	"raftplay/server/ownraft/internal/dialect"
 	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/trace"
@@ -26,6 +27,8 @@ type Config struct {
 	Distribution Distribution
 	// Corrections overrule what is inferred. They may be nil.
 	Corrections *dialect.Corrections
+	// Ignored rules are never reported.
+	Ignored []*rules.Rule
 	// Observe, if set, gets each event.
 	Observe func(trace.Event)
 }
@@ -89,7 +92,14 @@ type Result struct {
 	Dialect  *dialect.Dialect
 	// Violation is the first, or nil.
 	Violation *rules.Violation
-	Coverage  rules.Coverage
+	// Wait is the first time that the test has waited in vain, or nil.
+	Wait     *diagnosis.Wait
+	Coverage rules.Coverage
 	// Notes are sentences on what has limited the test.
 	Notes []string
+}
+
+// Run returns what there is to diagnose.
+func (r *Result) Run() diagnosis.Run {
+	return diagnosis.Run{Trace: r.Trace, EmptyIndex: r.Dialect.EmptyIndex(), Violation: r.Violation, Wait: r.Wait}
 }

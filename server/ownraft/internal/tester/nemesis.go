@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"raftplay/server/ownraft/internal/diagnosis"
 	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/trace"
 )
@@ -21,6 +22,9 @@ type nemesis struct {
 	// end is when faults and load end. From then on, nothing is waited for.
 	end               time.Duration
 	progressUnchecked string
+	// vainWait is the first wait that has failed, or nil. plannedEnd is when the test ends at the earliest.
+	vainWait   *diagnosis.Wait
+	plannedEnd time.Duration
 
 	// The coroutine yields the condition that it waits for.
 	yield   func(func() bool) bool
@@ -65,6 +69,7 @@ func (n *nemesis) run() {
 	n.awaitReady()
 	start, length := n.now, cmp.Or(n.config.TimeLimit, UsualTime)
 	n.end, n.clients.due = start+cmp.Or(n.config.TimeLimit, LongestTime), start
+	n.plannedEnd = start + length
 	n.announce("calm")
 	n.clients.loaded = true
 	if n.mustServe(n.all, nil) && n.leader(n.all) != none && n.config.Rate == 0 {
@@ -78,9 +83,9 @@ func (n *nemesis) run() {
 
 	possible := slices.DeleteFunc(slices.Clone(scenarios), func(s scenario) bool { return !s.possible(&n.config) })
 	if len(possible) == 0 {
-		n.await(forever, func() bool { return n.now >= start+length })
+		n.await(forever, func() bool { return n.now >= n.plannedEnd })
 	}
-	for i := 0; !n.over() && (i < len(possible) || n.now < start+length); i++ {
+	for i := 0; !n.over() && (i < len(possible) || n.now < n.plannedEnd); i++ {
 		n.chance = n.random('s', i)
 		n.play(possible[i%len(possible)], i/len(possible))
 	}
@@ -88,7 +93,10 @@ func (n *nemesis) run() {
 	n.end, n.clients.loaded = forever, false
 	n.announce("recovery")
 	n.awaitReady()
-	n.mustServe(n.all, nil)
+	// A cluster that has already been waited for in vain has nothing to recover.
+	if n.vainWait == nil {
+		n.mustServe(n.all, nil)
+	}
 }
 
 // play runs a scenario on a cluster that has settled, and heals it.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"raftplay/server/ownraft/internal/diagnosis"
 	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/trace"
 )
@@ -15,13 +16,15 @@ const (
 	patienceMin         = 15 * time.Second
 	patienceTimeouts    = 10
 	electionTimeoutsMax = 45
+	// recoveryTimeouts is how long a test without clients waits for a leader at its end.
+	recoveryTimeouts = 15
 )
 
 // mustServe waits until a connected majority has completed a write, to a key if that is not nil. If it does not, the test ends.
 func (n *nemesis) mustServe(group []int, k *key) bool {
 	if !n.clients.reachAll() {
 		n.progressUnchecked = "not every node has a client"
-		return n.await(n.patience(false), func() bool { return n.leader(group) != none })
+		return n.shouldElect(group)
 	}
 	defer func(loaded bool) { n.clients.loaded = loaded }(n.clients.loaded)
 	var probes []*request
@@ -55,7 +58,9 @@ func (n *nemesis) mustServe(group []int, k *key) bool {
 			return false
 		}
 		if v := rules.Stall(n.analysis.trace, since, group); v != nil && n.clients.writes == writes {
-			n.analysis.found, n.progressUnchecked, n.done = cmp.Or(n.analysis.found, v), "", true
+			n.giveUp(since, group)
+			n.report(v)
+			return false
 		} else if n.end == forever && n.now > n.config.TimeLimit+LongestTime {
 			n.progressUnchecked = "the nodes were still catching up when the test ended"
 			return false
@@ -63,6 +68,43 @@ func (n *nemesis) mustServe(group []int, k *key) bool {
 		since, start, writes, term = len(n.analysis.trace.Events)-1, n.awake, n.clients.writes, n.Status().Term
 	}
 	return false
+}
+
+// shouldElect waits for a leader where no write can be asked for. Having none breaks no rule, so it is not worth a long wait.
+func (n *nemesis) shouldElect(group []int) bool {
+	since, start, patience := len(n.analysis.trace.Events)-1, n.awake, n.patience(false)
+	if n.end == forever {
+		patience = recoveryTimeouts * n.timeout()
+	}
+	if n.await(patience, func() bool { return n.hasCurrentLeader(group) }) {
+		return true
+	}
+	// The time limit may have cut the wait short.
+	if n.awake-start >= patienceTimeouts*n.timeout() {
+		n.giveUp(since, group)
+	}
+	return false
+}
+
+// hasCurrentLeader reports whether a node of the group leads the highest term that any of them has shown.
+func (n *nemesis) hasCurrentLeader(group []int) bool {
+	leader := n.leader(group)
+	return leader != none && !slices.ContainsFunc(group, func(node int) bool { return n.state(node).Term > n.state(leader).Term })
+}
+
+// giveUp records a wait in vain. The remaining scenarios would only wait again, so the test no longer runs over its time for them.
+func (n *nemesis) giveUp(since int, group []int) {
+	if n.vainWait == nil {
+		n.vainWait = &diagnosis.Wait{From: since, To: len(n.analysis.trace.Events) - 1, Connected: group, ElectionTimeout: n.timeout()}
+	}
+	n.end = min(n.end, n.plannedEnd)
+}
+
+// report ends the test with a lack of progress, unless that rule is ignored.
+func (n *nemesis) report(v *rules.Violation) {
+	if !n.analysis.ignores(rules.Progress) {
+		n.analysis.found, n.progressUnchecked, n.done = cmp.Or(n.analysis.found, v), "", true
+	}
 }
 
 // mustKeepLeader watches a cluster that has changed its leader without a fault, for as long as that goes on.
@@ -75,7 +117,7 @@ func (n *nemesis) mustKeepLeader() {
 			return
 		}
 		if v := rules.NeedlessElections(n.analysis.trace, since); v != nil {
-			n.analysis.found, n.progressUnchecked, n.done = cmp.Or(n.analysis.found, v), "", true
+			n.report(v)
 			return
 		}
 	}

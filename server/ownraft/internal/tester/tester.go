@@ -168,8 +168,9 @@ func (t *Test) Finish() *Result {
 	a := t.analysis
 	a.conclude()
 	r := &Result{Status: t.Status(), Duration: t.now, Trace: a.trace, Dialect: a.dialect, Violation: a.violation(), Coverage: a.checker.Coverage(), Notes: t.notes}
-	r.Coverage.Add(rules.Linearizability, a.history.Unchecked())
-	r.Coverage.Add(rules.Progress, t.nemesis.progressUnchecked)
+	r.Wait = t.nemesis.vainWait
+	r.Coverage.Add(rules.Linearizability, a.whyOff(rules.Linearizability, a.history.Unchecked()))
+	r.Coverage.Add(rules.Progress, a.whyOff(rules.Progress, t.nemesis.progressUnchecked))
 	return r
 }
 

@@ -15,8 +15,8 @@ import (
 )
 
 // byHand begins a test of two nodes whose lines the caller writes.
-func byHand(t *testing.T) (*Test, *virtualCluster) {
-	c := &virtualCluster{inputs: make([][]string, 2)}
+func byHand(t *testing.T) (*Test, *testraft.Cluster) {
+	c := testraft.NewCluster(2, 0, testraft.Options{}, dialectOf(0))
 	test := New(Config{Nodes: nodeNames(2)}, c)
 	t.Cleanup(func() { test.Finish() })
 	if _, err := test.Advance(0); err != nil {
@@ -57,8 +57,8 @@ func TestMessagesThatShareALineArriveUnderTheirOwnSource(t *testing.T) {
 	}
 	_, err := test.Advance(0)
 	want := []string{`{"id":3,"src":"n0","dest":"n1","body":{"a": 1}}`, `{"id":4,"src":"c4","dest":"n1","body":{"b":2}}`}
-	if err != nil || !slices.Equal(c.inputs[1][1:], want) {
-		t.Error(err, c.inputs[1])
+	if err != nil || !slices.Equal(c.Inputs[1][1:], want) {
+		t.Error(err, c.Inputs[1])
 	}
 }
 

@@ -16,19 +16,6 @@ var (
 	runs      = flag.Uint64("runs", 10, "the number of tests of each mistake, and of correct variants")
 )
 
-// virtualCluster runs programs on virtual time.
-type virtualCluster struct {
-	programs []*testraft.Program
-	inputs   [][]string
-	stopped  []bool
-}
-
-func (c *virtualCluster) Send(node int, line string) { c.inputs[node] = append(c.inputs[node], line) }
-func (c *virtualCluster) Kill(node int)              { c.inputs[node], c.stopped[node] = nil, true }
-func (c *virtualCluster) Restart(node int)           { c.programs[node].Restart(); c.Resume(node) }
-func (c *virtualCluster) Pause(node int)             { c.stopped[node] = true }
-func (c *virtualCluster) Resume(node int)            { c.stopped[node] = false }
-
 func nodeNames(count int) (names []string) {
 	for i := range count {
 		names = append(names, fmt.Sprint("n", i))
@@ -46,42 +33,10 @@ func dialectOf(seed uint64) testraft.Dialect {
 
 func runVirtual(t *testing.T, config Config, options testraft.Options, dialect testraft.Dialect) *Result {
 	t.Helper()
-	const hop = 200 * time.Microsecond
-	c := &virtualCluster{inputs: make([][]string, len(config.Nodes)), stopped: make([]bool, len(config.Nodes))}
-	for range config.Nodes {
-		c.programs = append(c.programs, testraft.NewProgram(config.Seed, options, dialect))
-	}
+	c := testraft.NewCluster(len(config.Nodes), config.Seed, options, dialect)
 	test := New(config, c)
-	for now := time.Duration(0); !test.Done(); {
-		next, err := test.Advance(now)
-		if err != nil || now > time.Hour {
-			t.Fatalf("seed %d, after %v: %v", config.Seed, now, err)
-		}
-		for i, p := range c.programs {
-			if !c.stopped[i] {
-				if next = min(next, p.Deadline()); len(c.inputs[i]) > 0 {
-					next = now
-				}
-			}
-		}
-		now = max(next, now+hop)
-		for i, p := range c.programs {
-			if c.stopped[i] {
-				continue
-			}
-			for _, line := range c.inputs[i] {
-				p.Input(now, line)
-			}
-			c.inputs[i] = nil
-			p.Tick(now)
-			for _, line := range p.Take() {
-				if line.Stderr {
-					test.Log(now, i, line.Text)
-				} else if err := test.Output(now, i, line.Text); err != nil {
-					t.Fatal(err)
-				}
-			}
-		}
+	if err := c.Run(test); err != nil {
+		t.Fatalf("seed %d, %v", config.Seed, err)
 	}
 	return test.Finish()
 }
@@ -102,8 +57,7 @@ func TestTheDefaultTestNamesEachMistakeNineTimesOfTen(t *testing.T) {
 				if mistake == testraft.PersistsNothing {
 					config.Faults = Kill
 				}
-				// A heartbeat that is not answered leaves no message to judge.
-				dialect.SilentHeartbeats = dialect.SilentHeartbeats && mistake != testraft.UncheckedHeartbeats && mistake != testraft.IgnoresHeartbeats
+				dialect.SilentHeartbeats = dialect.SilentHeartbeats && !mistake.NeedsHeartbeatReplies()
 				if v := runVirtual(t, config, testraft.Options{Mistake: mistake}, dialect).Violation; v == nil {
 					t.Logf("%s: nothing was found; %s", dialect.Name, replay(t, seed))
 				} else if !slices.Contains(mistake.Breaks(), v.Rule.Name) {

@@ -28,7 +28,6 @@ const (
 	ForgetsVote         Mistake = "forgets-vote"
 	ForgetsLog          Mistake = "forgets-log"
 	ForgetsSnapshot     Mistake = "forgets-snapshot"
-	KeepsOldTerm        Mistake = "keeps-old-term" // on an append
 	RestoresOldSnapshot Mistake = "restores-old-snapshot"
 	SnapshotClearsLog   Mistake = "snapshot-clears-log"
 	WithholdsSnapshot   Mistake = "withholds-snapshot" // from the service
@@ -38,6 +37,7 @@ const (
 	AppliesOnProposal   Mistake = "applies-on-proposal"
 	TrustsCommit        Mistake = "trusts-commit"      // beyond the entries that the append has checked
 	AppliesLastEntry    Mistake = "applies-last-entry" // of the log, whatever the index
+	NeverApplies        Mistake = "never-applies"      // breaks no rule
 )
 
 var breaksInLab = map[Mistake][]string{
@@ -50,7 +50,6 @@ var breaksInLab = map[Mistake][]string{
 	ForgetsVote:         {"survive-restart"},
 	ForgetsLog:          {"survive-restart"},
 	ForgetsSnapshot:     {"survive-restart"},
-	KeepsOldTerm:        {"adopt-new-term"},
 	RestoresOldSnapshot: {"snapshot-moves-forward"},
 	SnapshotClearsLog:   {"snapshot-moves-forward"},
 	WithholdsSnapshot:   {"apply-in-order"},
@@ -91,7 +90,7 @@ func (n *Node) hides(c Command) bool { return n.options.HidesNoOps && c == Comma
 
 func (n *Node) tellCommand(c Command) {
 	switch {
-	case n.observer == nil:
+	case n.observer == nil, n.makes(NeverApplies):
 	case n.hides(c):
 		n.data[hiddenKey] += "."
 	case n.makes(AppliesLastEntry):

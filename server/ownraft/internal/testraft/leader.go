@@ -107,6 +107,9 @@ func (n *Node) replicate(to int) {
 	if previous >= n.disk.Base.Index {
 		entries := n.disk.Log[previous-n.disk.Base.Index:]
 		entries = entries[:min(len(entries), cmp.Or(n.options.BatchMax, len(entries)))]
+		if n.makes(NeverReplicates) {
+			entries = nil
+		}
 		m = Message{Kind: trace.Append, To: to, Term: n.Term(), Log: n.position(previous), Entries: slices.Clone(entries), Commit: n.commit}
 	}
 	if n.options.Reads != ThroughLog {
@@ -119,7 +122,7 @@ func (n *Node) replicate(to int) {
 }
 
 func (n *Node) handleAppendReply(m Message) {
-	if n.role != leader || m.Term != n.Term() && !n.makes(CountsLateAcks) {
+	if n.role != leader || !n.isCurrent(m) && !n.makes(CountsLateAcks) {
 		return
 	}
 	p := &n.peers[m.From]
@@ -147,7 +150,7 @@ func (n *Node) handleAppendReply(m Message) {
 func (n *Node) advanceCommit() {
 	n.peers[n.id].match = n.Last().Index
 	index := min(n.Last().Index, ofMajority(n.peers, func(p peer) int { return p.match }))
-	if n.position(index).Term == n.Term() || n.makes(CommitsOldTerm) {
+	if (n.position(index).Term == n.Term() || n.makes(CommitsOldTerm)) && !n.makes(NeverCommits) {
 		n.commitUpTo(index)
 	}
 }

@@ -23,7 +23,11 @@ type Message struct {
 	// Stamp is when the leader has sent the request, if reads need that. A node that follows the leader returns it.
 	Stamp time.Duration
 
-	OK bool
+	// Sender is the sender's state when it decided on the message. No program sends it.
+	Sender State
+	// Asked is the term of a reply's request. The receiver knows it if it pairs replies with requests; otherwise it is 0.
+	Asked int
+	OK    bool
 	// Match is where an accepted request has ended. Hint is the index to try after a rejection, or 0.
 	Match, Hint int
 }

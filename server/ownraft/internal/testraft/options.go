@@ -30,6 +30,10 @@ type Options struct {
 	SilentHeartbeats bool
 	// SnapshotEvery is the number of applied entries at which the log is compacted, unless it is 0.
 	SnapshotEvery int
+	// AnswersBeforeAdopting fills in a reply's term before it adopts the request's.
+	AnswersBeforeAdopting bool
+	// NotesLeaderAsVote replaces the vote with the term's leader, and so grants that leader's late request.
+	NotesLeaderAsVote bool
 	// Threads is the longest that a message waits to be handled, and to be sent.
 	Threads time.Duration
 	Habits
@@ -66,6 +70,7 @@ func Variant(seed uint64) Options {
 	if oneIn(2) {
 		o.Threads = time.Duration(1+random.IntN(10)) * time.Millisecond
 	}
+	o.AnswersBeforeAdopting, o.NotesLeaderAsVote = oneIn(3), oneIn(3)
 	return o
 }
 
@@ -79,7 +84,18 @@ const (
 	ComparesIndexOnly   Mistake = "compares-index-only"
 	ComparesTermOnly    Mistake = "compares-term-only"
 	AcceptsOldTerm      Mistake = "accepts-old-term"
-	AnswersOldTerm      Mistake = "answers-old-term" // fills in the reply's term before it adopts the request's
+	KeepsOldTerm        Mistake = "keeps-old-term" // on an append
+	LowersTerm          Mistake = "lowers-term"    // compares a reply's term with its request's, instead of its own
+	TakesAnyTerm        Mistake = "takes-any-term" // of an append, even a lower one
+	KeepsVote           Mistake = "keeps-vote"     // in a new term
+	ForgetsOwnVote      Mistake = "forgets-own-vote"
+	AcceptsHeartbeats   Mistake = "accepts-heartbeats" // at once, without taking their commit index
+	StoresTwice         Mistake = "stores-twice"       // adds an append's entries to the end of its log, even those that it has
+	KeepsConflicts      Mistake = "keeps-conflicts"    // adds only the entries beyond the end of its log
+	NeverReplicates     Mistake = "never-replicates"
+	NeverCommits        Mistake = "never-commits"
+	NeverAnswers        Mistake = "never-answers"
+	ResetsOnRefusal     Mistake = "resets-on-refusal" // the timer, unless the request for a vote is of an old term
 	UncheckedHeartbeats Mistake = "unchecked-heartbeats"
 	AlwaysTruncates     Mistake = "always-truncates"
 	MatchFromOwnLog     Mistake = "match-from-own-log"
@@ -105,7 +121,17 @@ var breaks = map[Mistake][]string{
 	ComparesIndexOnly:   {"election-restriction"},
 	ComparesTermOnly:    {"election-restriction"},
 	AcceptsOldTerm:      {"reject-old-term"},
-	AnswersOldTerm:      {"adopt-new-term"},
+	KeepsOldTerm:        {"adopt-new-term"},
+	LowersTerm:          {"term-never-decreases", "reject-old-term"},
+	TakesAnyTerm:        {"reject-old-term"},
+	KeepsVote:           {"progress"},
+	ForgetsOwnVote:      {"one-vote-per-term"},
+	AcceptsHeartbeats:   {"consistency-check"},
+	StoresTwice:         {"consistency-check", "keep-acknowledged", "log-matching"},
+	KeepsConflicts:      {"keep-acknowledged", "election-restriction"},
+	NeverReplicates:     {"progress"},
+	NeverCommits:        {"progress"},
+	NeverAnswers:        {"progress"},
 	UncheckedHeartbeats: {"consistency-check"},
 	AlwaysTruncates:     {"keep-acknowledged"},
 	MatchFromOwnLog:     {"commit-needs-majority"},
@@ -121,11 +147,16 @@ var breaks = map[Mistake][]string{
 	KeepsMatch:          {"commit-needs-majority"},
 	IgnoresHeartbeats:   {"progress"},
 	DeadlocksOnStepDown: {"progress"},
-	PersistsNothing:     {"keep-acknowledged", "one-vote-per-term", "election-restriction"},
+	PersistsNothing:     {"survive-restart", "election-restriction"},
 }
 
 // Mistakes lists those that `raftplay test` finds.
 var Mistakes = slices.Sorted(maps.Keys(breaks))
+
+// NeedsHeartbeatReplies reports whether the mistake leaves no message to judge in a dialect that does not answer heartbeats.
+func (m Mistake) NeedsHeartbeatReplies() bool {
+	return m == UncheckedHeartbeats || m == AcceptsHeartbeats || m == IgnoresHeartbeats
+}
 
 // Breaks returns the names of the rules that point at the mistake itself, rather than at a consequence.
 func (m Mistake) Breaks() []string { return slices.Concat(breaks[m], breaksInLab[m]) }

@@ -17,8 +17,8 @@ type Program struct {
 	node    *Node
 	// names is nil until init.
 	names []string
-	// ends has where each unanswered append has ended, and proxied the clients' requests that the leader has yet to answer.
-	ends    map[int]int
+	// open has the unanswered requests to nodes, and proxied the clients' requests that the leader has yet to answer.
+	open    map[int]Message
 	proxied map[int]Command
 	logged  [4]int
 	lines   []Line
@@ -35,6 +35,8 @@ type Line struct {
 // NewProgram returns a program that waits for init. All nodes may have the same seed.
 func NewProgram(seed uint64, options Options, dialect Dialect) *Program {
 	options.SilentHeartbeats = options.SilentHeartbeats || dialect.SilentHeartbeats
+	// Without IDs, only its term tells which request a reply answers.
+	options.AnswersBeforeAdopting = options.AnswersBeforeAdopting && dialect.Fields.InReplyTo != ""
 	return &Program{dialect: dialect, options: options, seed: seed}
 }
 
@@ -77,8 +79,9 @@ func (p *Program) Input(now time.Duration, line string) {
 		m := p.dialect.decode(body)
 		m.From, m.To = slices.Index(p.names, source), p.node.id
 		if m.InReplyTo != 0 {
-			m.Match = p.ends[m.InReplyTo]
-			delete(p.ends, m.InReplyTo)
+			request := p.open[m.InReplyTo]
+			m.Match, m.Asked = request.Log.Index+len(request.Entries), request.Term
+			delete(p.open, m.InReplyTo)
 		}
 		p.node.Step(now, m)
 	default:
@@ -92,7 +95,7 @@ func (p *Program) Input(now time.Duration, line string) {
 }
 
 func (p *Program) initialize(now time.Duration, body object) {
-	p.names, p.ends, p.proxied = nil, map[int]int{}, map[int]Command{}
+	p.names, p.open, p.proxied = nil, map[int]Message{}, map[int]Command{}
 	for _, name := range body["node_ids"].([]any) {
 		p.names = append(p.names, name.(string))
 	}
@@ -129,8 +132,8 @@ func (p *Program) Take() []Line {
 	}
 	messages, responses := n.Take()
 	for _, m := range messages {
-		if p.dialect.Fields.InReplyTo != "" && (m.Kind == trace.Append || m.Kind == trace.Snapshot) {
-			p.ends[m.ID] = m.Log.Index + len(m.Entries)
+		if p.dialect.Fields.InReplyTo != "" && m.IsRequest() {
+			p.open[m.ID] = m
 		}
 		p.write(p.name(), p.names[m.To], p.dialect.encode(m, p.name()), &m)
 	}

@@ -109,6 +109,21 @@ func (n *Node) Commit() int { return n.commit }
 // Last returns the end of the log.
 func (n *Node) Last() trace.Position { return n.position(n.disk.Base.Index + len(n.disk.Log)) }
 
+// State is what a node truly has, with which tests compare what reports say about it.
+type State struct {
+	Term, Vote, Commit int
+	Leads              bool
+	// Log follows the snapshot, which ends at Base.
+	Base trace.Position
+	Log  []Entry
+}
+
+// State returns a copy.
+func (n *Node) State() State {
+	d := &n.disk
+	return State{Term: d.Term, Vote: d.Vote, Commit: n.commit, Leads: n.role == leader, Base: d.Base, Log: slices.Clip(d.Log)}
+}
+
 // Take returns what the node has sent since the last call.
 func (n *Node) Take() ([]Message, []Response) {
 	messages, responses := n.messages, n.responses
@@ -159,7 +174,7 @@ func (n *Node) Step(now time.Duration, m Message) {
 }
 
 func (n *Node) send(m Message) {
-	m.From, m.ID = n.id, n.newID()
+	m.From, m.ID, m.Sender = n.id, n.newID(), n.State()
 	if !n.leaveToThread(m) {
 		n.messages = append(n.messages, m)
 	}
@@ -191,19 +206,17 @@ func (n *Node) resetTimer() {
 }
 
 func (n *Node) handle(m Message) {
-	reply := Message{Kind: replyKinds[m.Kind], To: m.From, InReplyTo: m.ID, Term: n.Term()}
+	reply := Message{Kind: replyKinds[m.Kind], To: m.From, InReplyTo: m.ID, Term: n.Term(), Asked: m.Term}
 	hasLeader := n.role == leader || n.now < n.heard+n.options.ElectionTimeout
 	sticks := m.Kind == trace.Vote && n.options.Reads == Lease && hasLeader
 	keepsTerm := sticks || m.Kind == trace.Append && n.makes(KeepsOldTerm)
-	if m.Term > n.Term() && !keepsTerm && m.Kind != trace.PreVote && !(m.Kind == trace.PreVoteReply && m.OK) {
-		n.disk.Term, n.disk.Vote = m.Term, trace.None
-		n.save(UnsavedTerm)
-		n.follow(trace.None)
+	if n.isNewTerm(m) && !keepsTerm && m.Kind != trace.PreVote && !(m.Kind == trace.PreVoteReply && m.OK) {
+		n.adopt(m.Term)
 	}
-	if n.role != leader && (m.Kind == trace.Vote && n.makes(ResetsOnAnyVote) || m.Kind == trace.Append && n.makes(ResetsOnAnyAppend)) {
+	if n.role != leader && n.resetsWrongly(m) {
 		n.resetTimer()
 	}
-	if !n.makes(AnswersOldTerm) {
+	if !n.options.AnswersBeforeAdopting {
 		reply.Term = n.Term()
 	}
 	switch {
@@ -238,6 +251,36 @@ func (n *Node) handle(m Message) {
 	n.send(reply)
 }
 
+func (n *Node) isNewTerm(m Message) bool {
+	switch {
+	case n.makes(LowersTerm) && !m.IsRequest() && m.Asked > 0:
+		return m.Term > m.Asked
+	case n.makes(TakesAnyTerm) && m.Kind == trace.Append:
+		return m.Term != n.Term()
+	}
+	return m.Term > n.Term()
+}
+
+func (n *Node) adopt(term int) {
+	if n.disk.Term = term; !n.makes(KeepsVote) {
+		n.disk.Vote = trace.None
+	}
+	n.save(UnsavedTerm)
+	n.follow(trace.None)
+}
+
+func (n *Node) resetsWrongly(m Message) bool {
+	switch n.options.Mistake {
+	case ResetsOnAnyVote:
+		return m.Kind == trace.Vote
+	case ResetsOnRefusal:
+		return m.Kind == trace.Vote && m.Term >= n.Term()
+	case ResetsOnAnyAppend:
+		return m.Kind == trace.Append
+	}
+	return false
+}
+
 func (n *Node) follow(id int) {
 	if n.role == leader && n.makes(DeadlocksOnStepDown) {
 		n.deadlocked = true
@@ -269,6 +312,9 @@ func (n *Node) campaign(as role) {
 	request := Message{Kind: trace.PreVote, Term: n.Term() + 1, Log: n.Last()}
 	if as == candidate {
 		request.Kind, n.disk.Term, n.disk.Vote = trace.Vote, request.Term, n.id
+		if n.makes(ForgetsOwnVote) {
+			n.disk.Vote = trace.None
+		}
 		n.save(UnsavedCampaign)
 	}
 	for request.To = range n.size {
@@ -280,11 +326,18 @@ func (n *Node) campaign(as role) {
 }
 
 func (n *Node) handleVoteReply(m Message) {
-	// A program that answers with old terms elects nobody if it is strict about them.
-	current := m.Term == n.Term() || n.makes(CountsLateVotes) || n.makes(AnswersOldTerm)
+	current := n.isCurrent(m) || n.makes(CountsLateVotes)
 	if m.OK && (m.Kind == trace.PreVoteReply && n.role == preCandidate || m.Kind == trace.VoteReply && n.role == candidate && current) {
 		n.countVote(m.From)
 	}
+}
+
+// isCurrent reports whether a reply answers a request of the node's term.
+func (n *Node) isCurrent(reply Message) bool {
+	if n.options.AnswersBeforeAdopting {
+		return reply.Asked == n.Term()
+	}
+	return reply.Term == n.Term()
 }
 
 func (n *Node) countVote(from int) {
@@ -306,6 +359,9 @@ func (n *Node) handleLeader(m Message, reply *Message) {
 	n.heard, reply.Stamp, reply.Log = n.now, m.Stamp, m.Log
 	if n.makes(ClearsVote) {
 		n.disk.Vote = trace.None
+	} else if n.options.NotesLeaderAsVote {
+		n.disk.Vote = m.From
+		n.save(UnsavedTerm)
 	}
 	end := m.Log.Index + len(m.Entries)
 	switch {
@@ -319,15 +375,13 @@ func (n *Node) handleLeader(m Message, reply *Message) {
 		n.commitUpTo(end)
 	case n.options.RejectsCompacted && m.Log.Index < n.disk.Base.Index, n.options.RejectsOvertaken && n.Last().Term == m.Term && end < n.Last().Index:
 		return
+	case len(m.Entries) == 0 && n.makes(AcceptsHeartbeats):
 	case n.has(m.Log), len(m.Entries) == 0 && n.makes(UncheckedHeartbeats):
 		if n.makes(AlwaysTruncates) {
 			n.truncateAfter(m.Log.Index)
 		}
 		for i, entry := range m.Entries {
-			if index := m.Log.Index + 1 + i; !n.has(trace.Position{Index: index, Term: entry.Term}) {
-				n.truncateAfter(index - 1)
-				n.disk.Log = append(n.disk.Log, entry)
-			}
+			n.store(m.Log.Index+1+i, entry)
 		}
 		if len(m.Entries) > 0 || n.makes(AlwaysTruncates) {
 			n.save(UnsavedEntries)
@@ -343,6 +397,17 @@ func (n *Node) handleLeader(m Message, reply *Message) {
 		return
 	}
 	reply.OK, reply.Match = true, end
+}
+
+func (n *Node) store(index int, entry Entry) {
+	switch held := n.has(trace.Position{Index: index, Term: entry.Term}); {
+	case held && n.makes(StoresTwice):
+		n.disk.Log = append(n.disk.Log, entry)
+	case held, index <= n.Last().Index && n.makes(KeepsConflicts):
+	default:
+		n.truncateAfter(index - 1)
+		n.disk.Log = append(n.disk.Log, entry)
+	}
 }
 
 // followCommit takes the commit index of an append that has checked the log up to end.
@@ -374,7 +439,12 @@ func (n *Node) has(p trace.Position) bool {
 	return p.Index <= n.disk.Base.Index || n.position(p.Index) == p
 }
 
-func (n *Node) truncateAfter(index int) { n.disk.Log = n.disk.Log[:max(0, index-n.disk.Base.Index)] }
+// truncateAfter keeps later entries from overwriting those that a State still has.
+func (n *Node) truncateAfter(index int) {
+	if kept := max(0, index-n.disk.Base.Index); kept < len(n.disk.Log) {
+		n.disk.Log = slices.Clip(n.disk.Log[:kept])
+	}
+}
 
 func (n *Node) loadSnapshot() {
 	n.commit, n.data = n.disk.Base.Index, map[int]string{}
@@ -389,7 +459,9 @@ func (n *Node) commitUpTo(index int) {
 		n.tellCommand(command)
 		if response := command.applyTo(n.data); n.proposed[command] {
 			delete(n.proposed, command)
-			n.responses = append(n.responses, response)
+			if !n.makes(NeverAnswers) {
+				n.responses = append(n.responses, response)
+			}
 		}
 		if applied == n.options.SnapshotEvery {
 			n.tellApplied(trace.Compacted, "")

@@ -35,6 +35,12 @@ func (r *RPC) End() Position {
 	return Position{r.Log.Index + len(r.Entries), r.Entries[len(r.Entries)-1].Term}
 }
 
+// Carries reports whether an append has this entry.
+func (r *RPC) Carries(p Position) bool {
+	i := p.Index - r.Log.Index - 1
+	return r.Log.Index != None && i >= 0 && i < len(r.Entries) && r.Entries[i].Term == p.Term
+}
+
 // Position names an entry, and with it the whole log up to there.
 type Position struct{ Index, Term int }
 
@@ -72,6 +78,11 @@ const (
 	Snapshot
 	SnapshotReply
 )
+
+// IsReply reports whether messages of this kind answer a request.
+func (k Kind) IsReply() bool {
+	return k == PreVoteReply || k == VoteReply || k == AppendReply || k == SnapshotReply
+}
 
 // Answer is whether a reply grants the vote or accepts the entries.
 type Answer uint8

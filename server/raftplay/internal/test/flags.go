@@ -32,7 +32,7 @@ type options struct {
 	flags                            *pflag.FlagSet
 	bin, workload                    string
 	nodeCount, testCount             int
-	nodes, nemesis                   []string
+	nodes, nemesis, ignore           []string
 	rate, concurrency, distribution  string
 	seed                             uint64
 	dialect, output, skeleton        string
@@ -55,6 +55,7 @@ func (o *options) define(flags *pflag.FlagSet) {
 	flags.StringVar(&o.distribution, "latency-dist", "constant", "`distribution` of latencies: constant, uniform or exponential")
 	flags.StringSliceVar(&o.nemesis, "nemesis", nil, "`faults`: partition, delay, loss, kill, pause, or none (default partition,delay,loss)")
 	flags.String("nemesis-interval", "", "`seconds` between faults, and the length of a random one (default: depends on the program's timers)")
+	flags.StringSliceVar(&o.ignore, "ignore", nil, "`rules` that are not to be checked")
 	flags.IntVar(&o.testCount, "test-count", 1, "run this many tests with consecutive seeds, until one finds something")
 	flags.Uint64Var(&o.seed, "seed", 0, "seed of the faults and the requests (default: random)")
 	flags.StringVar(&o.dialect, "dialect", "", "`file` that corrects how messages are understood; each test saves one to start from")
@@ -81,6 +82,9 @@ func (o *options) config() (c ownraft.Config, err error) {
 	}
 	if c.Seed = o.seed; !o.flags.Changed("seed") {
 		c.Seed = rand.Uint64N(seedDefaultMax)
+	}
+	if c.Ignored, err = readRules(o.ignore, ownraft.TestRules()); err != nil {
+		return c, err
 	}
 	err = cmp.Or(o.readNodes(&c), o.readLoad(&c), o.readFaults(&c),
 		readDuration(o.flags, &c.TimeLimit, "time-limit", "s", time.Millisecond),
@@ -156,6 +160,18 @@ func (o *options) readFaults(c *ownraft.Config) error {
 		}
 	}
 	return nil
+}
+
+// readRules reads the names of --ignore.
+func readRules(names []string, known []*ownraft.Rule) (rules []*ownraft.Rule, err error) {
+	for _, name := range names {
+		i := slices.IndexFunc(known, func(r *ownraft.Rule) bool { return r.Name == word(name) })
+		if i < 0 {
+			return nil, fmt.Errorf("--ignore has no rule %.40q: take the name from the report, as in --ignore %s", name, known[0].Name)
+		}
+		rules = append(rules, known[i])
+	}
+	return rules, nil
 }
 
 // readDuration reads a duration, or a bare number of units.

@@ -56,13 +56,9 @@ func (o *labOptions) read(args []string) error {
 	if !o.flags.Changed("parallel") {
 		o.parallel = min(runtime.NumCPU(), 8)
 	}
-	rules := ownraft.LabRules()
-	for _, name := range o.ignore {
-		i := slices.IndexFunc(rules, func(r *ownraft.Rule) bool { return r.Name == word(name) })
-		if i < 0 {
-			return fmt.Errorf("--ignore has no rule %.40q: take the name from the report, as in --ignore %s", name, rules[0].Name)
-		}
-		o.ignored = append(o.ignored, rules[i])
+	var err error
+	if o.ignored, err = readRules(o.ignore, ownraft.LabRules()); err != nil {
+		return err
 	}
 	for _, pattern := range o.alternatives() {
 		if _, err := regexp.Compile(pattern); err != nil {

@@ -13,7 +13,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file ownraftpb/v1/ownraftpb.proto.
  */
 export const file_ownraftpb_v1_ownraftpb: GenFile = /*@__PURE__*/
-  fileDesc("Chxvd25yYWZ0cGIvdjEvb3ducmFmdHBiLnByb3RvEgxvd25yYWZ0cGIudjEiuQIKBlJlcG9ydBIPCgdwcm9ncmFtGAEgASgJEioKCXZpb2xhdGlvbhgCIAEoCzIXLm93bnJhZnRwYi52MS5WaW9sYXRpb24SIwoHY2hlY2tlZBgDIAMoCzISLm93bnJhZnRwYi52MS5SdWxlEi4KCXVuY2hlY2tlZBgEIAMoCzIbLm93bnJhZnRwYi52MS5VbmNoZWNrZWRSdWxlEg0KBWFyb3NlGAUgAygJEhMKC25ldmVyX2Fyb3NlGAYgAygJEg0KBW5vdGVzGAcgAygJEiMKBnBoYXNlcxgIIAMoCzITLm93bnJhZnRwYi52MS5QaGFzZRIlCgdvdXRwdXRzGAkgAygLMhQub3ducmFmdHBiLnYxLk91dHB1dBIeCgNsYWIYCiABKAsyES5vd25yYWZ0cGIudjEuTGFiIo0BCgNMYWISJgoHZmFpbHVyZRgBIAEoCzIVLm93bnJhZnRwYi52MS5GYWlsdXJlEg8KB2hhbmRsZXIYAiABKAkSJwoIZmluZGluZ3MYAyADKAsyFS5vd25yYWZ0cGIudjEuRmluZGluZxIkCgZvdXRwdXQYBCABKAsyFC5vd25yYWZ0cGIudjEuT3V0cHV0IjsKB0ZhaWx1cmUSDAoEdGV4dBgBIAEoCRITCgt0aW1lX21pY3JvcxgCIAEoAxINCgVjcmFzaBgDIAMoCSJxCgdGaW5kaW5nEgwKBG5hbWUYASABKAkSEAoIc3RvcmVfaWQYAiABKAQSDAoEd2hhdBgDIAEoCRIOCgZsZXNzb24YBCABKAkSKAoIZXZpZGVuY2UYBSADKAsyFi5vd25yYWZ0cGIudjEuRXZpZGVuY2UiXQoEUnVsZRIMCgRuYW1lGAEgASgJEhEKCXN0YXRlbWVudBgCIAEoCRIPCgdzZWN0aW9uGAMgASgJEhMKC2NvbnNlcXVlbmNlGAQgASgJEg4KBmxlc3NvbhgFIAEoCSJBCg1VbmNoZWNrZWRSdWxlEiAKBHJ1bGUYASABKAsyEi5vd25yYWZ0cGIudjEuUnVsZRIOCgZyZWFzb24YAiABKAkilQEKCVZpb2xhdGlvbhIgCgRydWxlGAEgASgLMhIub3ducmFmdHBiLnYxLlJ1bGUSCwoDc2VxGAIgASgEEhAKCHN0b3JlX2lkGAMgASgEEgwKBHdoYXQYBCABKAkSKAoIZXZpZGVuY2UYBSADKAsyFi5vd25yYWZ0cGIudjEuRXZpZGVuY2USDwoHaW5kZXhlcxgGIAMoBCIlCghFdmlkZW5jZRILCgNzZXEYASABKAQSDAoEbm90ZRgCIAEoCSIiCgVQaGFzZRILCgNzZXEYASABKAQSDAoEdGV4dBgCIAEoCSJWCgZPdXRwdXQSIQoFbGluZXMYASADKAsyEi5vd25yYWZ0cGIudjEuTGluZRIUCgxsaW5lc19iZWZvcmUYAiABKAQSEwoLbGluZXNfYWZ0ZXIYAyABKAQiNgoETGluZRILCgNzZXEYASABKAQSEwoLdGltZV9taWNyb3MYAiABKAMSDAoEdGV4dBgDIAEoCUIpWidyYWZ0cGxheS9jb3JlL3BiL293bnJhZnRwYi92MTtvd25yYWZ0cGJiBnByb3RvMw");
+  fileDesc("Chxvd25yYWZ0cGIvdjEvb3ducmFmdHBiLnByb3RvEgxvd25yYWZ0cGIudjEi5QIKBlJlcG9ydBIPCgdwcm9ncmFtGAEgASgJEioKCXZpb2xhdGlvbhgCIAEoCzIXLm93bnJhZnRwYi52MS5WaW9sYXRpb24SIwoHY2hlY2tlZBgDIAMoCzISLm93bnJhZnRwYi52MS5SdWxlEi4KCXVuY2hlY2tlZBgEIAMoCzIbLm93bnJhZnRwYi52MS5VbmNoZWNrZWRSdWxlEg0KBWFyb3NlGAUgAygJEhMKC25ldmVyX2Fyb3NlGAYgAygJEg0KBW5vdGVzGAcgAygJEiMKBnBoYXNlcxgIIAMoCzITLm93bnJhZnRwYi52MS5QaGFzZRIlCgdvdXRwdXRzGAkgAygLMhQub3ducmFmdHBiLnYxLk91dHB1dBIeCgNsYWIYCiABKAsyES5vd25yYWZ0cGIudjEuTGFiEioKCWRpYWdub3NpcxgLIAEoCzIXLm93bnJhZnRwYi52MS5EaWFnbm9zaXMioAEKCURpYWdub3NpcxIPCgdob3dfZmFyGAEgASgJEg4KBndpbmRvdxgCIAEoCRIrCgpjYW5kaWRhdGVzGAMgAygLMhcub3ducmFmdHBiLnYxLkNhbmRpZGF0ZRInCghmaW5kaW5ncxgEIAMoCzIVLm93bnJhZnRwYi52MS5GaW5kaW5nEg0KBWhpbnRzGAUgAygJEg0KBWNyYXNoGAYgAygJIjgKCUNhbmRpZGF0ZRIMCgRuYW1lGAEgASgJEgwKBHdoYXQYAiABKAkSDwoHaGFuZGxlchgDIAEoCSKNAQoDTGFiEiYKB2ZhaWx1cmUYASABKAsyFS5vd25yYWZ0cGIudjEuRmFpbHVyZRIPCgdoYW5kbGVyGAIgASgJEicKCGZpbmRpbmdzGAMgAygLMhUub3ducmFmdHBiLnYxLkZpbmRpbmcSJAoGb3V0cHV0GAQgASgLMhQub3ducmFmdHBiLnYxLk91dHB1dCI7CgdGYWlsdXJlEgwKBHRleHQYASABKAkSEwoLdGltZV9taWNyb3MYAiABKAMSDQoFY3Jhc2gYAyADKAkicQoHRmluZGluZxIMCgRuYW1lGAEgASgJEhAKCHN0b3JlX2lkGAIgASgEEgwKBHdoYXQYAyABKAkSDgoGbGVzc29uGAQgASgJEigKCGV2aWRlbmNlGAUgAygLMhYub3ducmFmdHBiLnYxLkV2aWRlbmNlIl0KBFJ1bGUSDAoEbmFtZRgBIAEoCRIRCglzdGF0ZW1lbnQYAiABKAkSDwoHc2VjdGlvbhgDIAEoCRITCgtjb25zZXF1ZW5jZRgEIAEoCRIOCgZsZXNzb24YBSABKAkiQQoNVW5jaGVja2VkUnVsZRIgCgRydWxlGAEgASgLMhIub3ducmFmdHBiLnYxLlJ1bGUSDgoGcmVhc29uGAIgASgJIpUBCglWaW9sYXRpb24SIAoEcnVsZRgBIAEoCzISLm93bnJhZnRwYi52MS5SdWxlEgsKA3NlcRgCIAEoBBIQCghzdG9yZV9pZBgDIAEoBBIMCgR3aGF0GAQgASgJEigKCGV2aWRlbmNlGAUgAygLMhYub3ducmFmdHBiLnYxLkV2aWRlbmNlEg8KB2luZGV4ZXMYBiADKAQiJQoIRXZpZGVuY2USCwoDc2VxGAEgASgEEgwKBG5vdGUYAiABKAkiIgoFUGhhc2USCwoDc2VxGAEgASgEEgwKBHRleHQYAiABKAkiVgoGT3V0cHV0EiEKBWxpbmVzGAEgAygLMhIub3ducmFmdHBiLnYxLkxpbmUSFAoMbGluZXNfYmVmb3JlGAIgASgEEhMKC2xpbmVzX2FmdGVyGAMgASgEIjYKBExpbmUSCwoDc2VxGAEgASgEEhMKC3RpbWVfbWljcm9zGAIgASgDEgwKBHRleHQYAyABKAlCKVoncmFmdHBsYXkvY29yZS9wYi9vd25yYWZ0cGIvdjE7b3ducmFmdHBiYgZwcm90bzM");
 
 /**
  * @generated from message ownraftpb.v1.Report
@@ -80,6 +80,11 @@ export type Report = Message<"ownraftpb.v1.Report"> & {
    * @generated from field: ownraftpb.v1.Lab lab = 10;
    */
   lab?: Lab | undefined;
+
+  /**
+   * @generated from field: ownraftpb.v1.Diagnosis diagnosis = 11;
+   */
+  diagnosis?: Diagnosis | undefined;
 };
 
 /**
@@ -88,6 +93,91 @@ export type Report = Message<"ownraftpb.v1.Report"> & {
  */
 export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
   messageDesc(file_ownraftpb_v1_ownraftpb, 0);
+
+/**
+ * Diagnosis is what is known about the cause of a failure. Each part may be missing.
+ *
+ * @generated from message ownraftpb.v1.Diagnosis
+ */
+export type Diagnosis = Message<"ownraftpb.v1.Diagnosis"> & {
+  /**
+   * Up to which step a write gets.
+   *
+   * @generated from field: string how_far = 1;
+   */
+  howFar: string;
+
+  /**
+   * When the node has gone wrong, and what it has received in that time. Empty if the mistake is known to be in one handler.
+   *
+   * @generated from field: string window = 2;
+   */
+  window: string;
+
+  /**
+   * The known mistakes that fit, the likeliest first. None of them is proven.
+   *
+   * @generated from field: repeated ownraftpb.v1.Candidate candidates = 3;
+   */
+  candidates: Candidate[];
+
+  /**
+   * What the cluster was doing while the test waited in vain. A lab has them in Lab.findings instead.
+   *
+   * @generated from field: repeated ownraftpb.v1.Finding findings = 4;
+   */
+  findings: Finding[];
+
+  /**
+   * What may be a mistake, although it has done no harm. They have no evidence here.
+   *
+   * @generated from field: repeated string hints = 5;
+   */
+  hints: string[];
+
+  /**
+   * The lines of a traceback or panic that a node has printed. A lab has them in Failure.crash instead.
+   *
+   * @generated from field: repeated string crash = 6;
+   */
+  crash: string[];
+};
+
+/**
+ * Describes the message ownraftpb.v1.Diagnosis.
+ * Use `create(DiagnosisSchema)` to create a new message.
+ */
+export const DiagnosisSchema: GenMessage<Diagnosis> = /*@__PURE__*/
+  messageDesc(file_ownraftpb_v1_ownraftpb, 1);
+
+/**
+ * @generated from message ownraftpb.v1.Candidate
+ */
+export type Candidate = Message<"ownraftpb.v1.Candidate"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * @generated from field: string what = 2;
+   */
+  what: string;
+
+  /**
+   * The function that would have the mistake, with its file and line, if that is known.
+   *
+   * @generated from field: string handler = 3;
+   */
+  handler: string;
+};
+
+/**
+ * Describes the message ownraftpb.v1.Candidate.
+ * Use `create(CandidateSchema)` to create a new message.
+ */
+export const CandidateSchema: GenMessage<Candidate> = /*@__PURE__*/
+  messageDesc(file_ownraftpb_v1_ownraftpb, 2);
 
 /**
  * @generated from message ownraftpb.v1.Lab
@@ -127,7 +217,7 @@ export type Lab = Message<"ownraftpb.v1.Lab"> & {
  * Use `create(LabSchema)` to create a new message.
  */
 export const LabSchema: GenMessage<Lab> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 1);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 3);
 
 /**
  * @generated from message ownraftpb.v1.Failure
@@ -160,7 +250,7 @@ export type Failure = Message<"ownraftpb.v1.Failure"> & {
  * Use `create(FailureSchema)` to create a new message.
  */
 export const FailureSchema: GenMessage<Failure> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 2);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 4);
 
 /**
  * Finding is something that can explain a failure, although it breaks no rule.
@@ -201,7 +291,7 @@ export type Finding = Message<"ownraftpb.v1.Finding"> & {
  * Use `create(FindingSchema)` to create a new message.
  */
 export const FindingSchema: GenMessage<Finding> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 3);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 5);
 
 /**
  * @generated from message ownraftpb.v1.Rule
@@ -244,7 +334,7 @@ export type Rule = Message<"ownraftpb.v1.Rule"> & {
  * Use `create(RuleSchema)` to create a new message.
  */
 export const RuleSchema: GenMessage<Rule> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 4);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 6);
 
 /**
  * @generated from message ownraftpb.v1.UncheckedRule
@@ -266,7 +356,7 @@ export type UncheckedRule = Message<"ownraftpb.v1.UncheckedRule"> & {
  * Use `create(UncheckedRuleSchema)` to create a new message.
  */
 export const UncheckedRuleSchema: GenMessage<UncheckedRule> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 5);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 7);
 
 /**
  * @generated from message ownraftpb.v1.Violation
@@ -312,7 +402,7 @@ export type Violation = Message<"ownraftpb.v1.Violation"> & {
  * Use `create(ViolationSchema)` to create a new message.
  */
 export const ViolationSchema: GenMessage<Violation> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 6);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 8);
 
 /**
  * Evidence is an event, and what it contributes to the proof.
@@ -336,7 +426,7 @@ export type Evidence = Message<"ownraftpb.v1.Evidence"> & {
  * Use `create(EvidenceSchema)` to create a new message.
  */
 export const EvidenceSchema: GenMessage<Evidence> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 7);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 9);
 
 /**
  * Phase is what the test does from an event on.
@@ -360,7 +450,7 @@ export type Phase = Message<"ownraftpb.v1.Phase"> & {
  * Use `create(PhaseSchema)` to create a new message.
  */
 export const PhaseSchema: GenMessage<Phase> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 8);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 10);
 
 /**
  * Output is what a node has printed.
@@ -391,7 +481,7 @@ export type Output = Message<"ownraftpb.v1.Output"> & {
  * Use `create(OutputSchema)` to create a new message.
  */
 export const OutputSchema: GenMessage<Output> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 9);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 11);
 
 /**
  * @generated from message ownraftpb.v1.Line
@@ -420,5 +510,5 @@ export type Line = Message<"ownraftpb.v1.Line"> & {
  * Use `create(LineSchema)` to create a new message.
  */
 export const LineSchema: GenMessage<Line> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 10);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 12);
 

@@ -1,0 +1,84 @@
+package diagnosis
+
+// Mistake is a way in which a Raft can be wrong. A report lists those that fit what was seen, and never states one as a fact.
+type Mistake struct {
+	// Name is for scripts, and never changes.
+	Name string
+	What string
+}
+
+// Terms and votes.
+var (
+	takesOldReply = &Mistake{"takes-term-of-old-reply",
+		"The code that handles a reply takes its term although that is not newer, as when it compares it with the request's term instead of the current one."}
+	acceptsOldTerm = &Mistake{"accepts-old-term", "A handler does not reject a request of an older term, or even takes that term."}
+	keepsOldTerm   = &Mistake{"keeps-old-term", "A handler does not adopt a request's newer term."}
+	reusesTerm     = &Mistake{"reuses-term", "A candidate does not begin a new term for each election."}
+	ignoresVote    = &Mistake{"ignores-vote", "A voter does not record its vote, or does not check it."}
+	clearsVote     = &Mistake{"clears-vote", "The vote is cleared although the term stays the same, as when the node changes its role."}
+	keepsVote      = &Mistake{"keeps-vote", "The vote is not cleared when a new term begins."}
+	forgetsOwnVote = &Mistake{"forgets-own-vote", "A candidate does not record its vote for itself."}
+	comparesLogs   = &Mistake{"compares-logs-wrongly", "A voter compares the candidate's log with its own wrongly, or not at all."}
+	describesLog   = &Mistake{"describes-log-wrongly", "A request gets the wrong index, term or entries of the sender's log."}
+	countsLateVote = &Mistake{"counts-late-votes", "A candidate counts a vote from an earlier term."}
+	miscountsVotes = &Mistake{"miscounts-votes", "A candidate counts the votes wrongly, or expects the wrong number."}
+	keepsLeading   = &Mistake{"keeps-leading", "A deposed leader goes on sending appends, with its new term."}
+)
+
+// Logs.
+var (
+	skipsCheck     = &Mistake{"skips-check", "A follower accepts an append, such as one without entries, without checking the previous entry."}
+	checksWrongly  = &Mistake{"checks-wrongly", "A follower stores entries at the wrong index, or looks for the previous entry there."}
+	storesTwice    = &Mistake{"stores-twice", "A follower adds an entry that it already has to its log a second time."}
+	keepsConflicts = &Mistake{"keeps-conflicts", "A follower keeps a conflicting entry, or the entries after it."}
+	truncates      = &Mistake{"truncates", "A follower cuts its log after an append although nothing conflicts."}
+	snapshotDrops  = &Mistake{"snapshot-drops-entries", "A follower discards the entries that follow a snapshot that it receives."}
+	compactsTooFar = &Mistake{"compacts-wrongly", "When the service makes a snapshot, the log loses entries after it, or their indexes and terms."}
+	rewritesEntry  = &Mistake{"rewrites-entry", "A leader overwrites or removes an entry of its own log."}
+)
+
+// Committing and applying.
+var (
+	matchFromOwnLog = &Mistake{"match-from-own-log",
+		"After a success, a leader takes matchIndex from its own log or from nextIndex, instead of from the end of that request."}
+	countsLateAck    = &Mistake{"counts-late-acks", "A leader counts an acknowledgement from an earlier term."}
+	keepsMatch       = &Mistake{"keeps-match", "A new leader keeps matchIndex from the last time that it led."}
+	miscountsCopies  = &Mistake{"miscounts-copies", "A leader counts the copies of an entry wrongly, or does not wait for them."}
+	commitsOldTerm   = &Mistake{"commits-old-term", "A leader commits an entry of an earlier term by counting its copies."}
+	trustsCommit     = &Mistake{"commits-too-far", "A follower commits beyond the leader's commit index, or beyond the last entry that the append has checked."}
+	lowersCommit     = &Mistake{"lowers-commit", "A follower takes a leader's commit index although its own is higher."}
+	appliesEarly     = &Mistake{"applies-uncommitted", "Entries are applied without regard to the commit index."}
+	appliesUnordered = &Mistake{"applies-out-of-order", "lastApplied is wrong, or several goroutines apply entries and snapshots at once."}
+	appliesOther     = &Mistake{"applies-wrong-entry", "The command that is applied is taken from the wrong place in the log."}
+	withholds        = &Mistake{"withholds-snapshot", "A follower skips the entries of a snapshot before its service has got that snapshot."}
+	restoresOld      = &Mistake{"restores-old-snapshot", "A follower installs a snapshot although it has already applied more."}
+	readsFromMemory  = &Mistake{"reads-from-memory", "A node answers from its own data, without making sure that it leads and has applied all that is committed."}
+	answersWrongly   = &Mistake{"answers-wrongly", "A request is answered before it is committed, with another request's result, or with an error although it takes effect."}
+)
+
+// Restarts.
+var (
+	unsavedChange = &Mistake{"unsaved-change", "The term, the vote or the log is changed without being persisted."}
+	incomplete    = &Mistake{"incomplete-state", "The term, the vote, the log or the snapshot is missing from what is persisted, or from what is read back."}
+	resumes       = &Mistake{"resumes-applying", "After a restart, lastApplied does not begin at the end of the saved snapshot."}
+)
+
+// Progress.
+var (
+	neverCampaigns    = &Mistake{"timer-never-fires", "A follower or a candidate has no running election timer."}
+	resetsOnRefusal   = &Mistake{"resets-timer-on-refusal", "A request that the node refuses resets its election timer. Only a granted vote or the current leader may do that."}
+	ignoresHeartbeats = &Mistake{"ignores-heartbeats", "A heartbeat does not reset the election timer."}
+	impatient         = &Mistake{"timeout-too-short", "The election timeout is too short for the time that messages take, or for the time between heartbeats."}
+	sameTimeouts      = &Mistake{"timeouts-too-similar", "The election timeouts are not random enough for one node to be first."}
+	blocks            = &Mistake{"blocks", "A node waits for ever, as for a lock or a channel."}
+	waitsForCall      = &Mistake{"waits-for-call", "A node waits for one call before it sends the next. A call to a disconnected node can take seconds to fail."}
+	noHeartbeat       = &Mistake{"no-heartbeats", "A leader does not send heartbeats to every follower for as long as it leads."}
+	neverBacksUp      = &Mistake{"never-backs-up", "A leader does not lower nextIndex after a rejection."}
+	neverReplicates   = &Mistake{"never-replicates", "A leader does not add a command to its log, or does not put new entries into its appends."}
+	neverAcknowledges = &Mistake{"never-acknowledges", "A follower does not answer an append with a success."}
+	neverCommits      = &Mistake{"never-commits", "A leader does not raise matchIndex after a success, or its commit index after that."}
+	hidesCommit       = &Mistake{"never-sends-commit", "A leader does not put its commit index into its appends."}
+	ignoresCommit     = &Mistake{"ignores-commit", "A follower does not take the commit index of an append, such as one without entries."}
+	neverApplies      = &Mistake{"never-applies", "Committed entries are not applied. In a lab, only a message on applyCh with CommandValid set counts."}
+	neverAnswers      = &Mistake{"never-answers", "A command is applied, but its client gets no answer with the right in_reply_to."}
+)
