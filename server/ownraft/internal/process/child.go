@@ -189,7 +189,7 @@ func (c *child) readLines(s *stream, pipe io.Reader) {
 		case err == bufio.ErrBufferFull:
 			continue
 		case err == nil:
-			if text := s.remember(line); text != "" && !full {
+			if text := s.remember(line); (text != "" || s == &c.stdout) && !full {
 				s.backlog.Add(int64(len(text) + lineOverheadBytes))
 				c.queue.add(event{c, s, text})
 			}

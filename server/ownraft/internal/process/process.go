@@ -76,6 +76,7 @@ func Run(ctx context.Context, config tester.Config, options Options) (*tester.Re
 		}
 	}
 	c.ticked = time.Now()
+	config.FirstClient = firstClient(c.ticked)
 	test := tester.New(config, c)
 	err = c.drive(ctx, test)
 	if err != nil {
@@ -105,6 +106,13 @@ func Run(ctx context.Context, config tester.Config, options Options) (*tester.Re
 		return result, c.children[cause.Node].failure(config.Nodes[cause.Node], cause.Problem)
 	}
 	return result, err
+}
+
+// firstClient gives each test clients of its own. A program that has kept its log answers the earlier test's clients again, and one that
+// has kept their sessions would take new requests for repeats. The numbers have six digits, and come round after two and a half hours.
+func firstClient(now time.Time) int {
+	const lowest, perSecond, periodSeconds = 100_000, 100, 9000
+	return lowest + perSecond*int(now.Unix()%periodSeconds)
 }
 
 // hasWorked reports whether the nodes have elected a leader and served clients.
@@ -190,7 +198,7 @@ func (c *cluster) pass(events []event, test *tester.Test) error {
 		case e.stream == &e.child.stderr:
 			test.Log(now, e.child.node, e.text)
 		default:
-			e.child.spoke = true
+			e.child.spoke = e.child.spoke || e.text != ""
 			if err := test.Output(now, e.child.node, e.text); err != nil {
 				e.child.refused = beginning(e.text)
 				return err

@@ -84,7 +84,7 @@ type Test struct {
 	Messages   int      `json:"messages"`
 	Requests   int      `json:"requests"`
 	Served     int      `json:"served"`
-	// Warnings say why a pass means little, and Notes what else has limited the test.
+	// Warnings say why a pass means little or what Maelstrom would refuse, and Notes what else has limited the test.
 	Warnings   []string          `json:"warnings"`
 	Notes      []string          `json:"notes"`
 	Dialect    []string          `json:"dialect"`
@@ -96,6 +96,9 @@ type Test struct {
 	Recording   string `json:"recording,omitempty"`
 	DialectFile string `json:"dialectFile,omitempty"`
 	Repeat      string `json:"repeat"`
+
+	// formWarnings counts the Warnings that do not make the test incomplete.
+	formWarnings int
 }
 
 // Unchecked is a rule that was off.
@@ -198,6 +201,12 @@ func (t *Test) warn(run *trace.Trace, d diagnosis.Diagnosis, coverage rules.Cove
 	} else if t.Served*10*len(run.Nodes) < t.Requests {
 		add("Only %d of %d requests were served.", t.Served, t.Requests)
 	}
+}
+
+// WarnOfForm adds warnings on what Maelstrom would refuse.
+func (t *Test) WarnOfForm(warnings []string) {
+	t.Warnings = append(t.Warnings, warnings...)
+	t.formWarnings += len(warnings)
 }
 
 func evidence(t *trace.Trace, e trace.Event, note string) Evidence {

@@ -102,3 +102,11 @@ func TestAPassSaysFirstIfItMeansLittle(t *testing.T) {
 	}
 	wantAll(t, New(Test{Messages: 99, Requests: 99, Served: 20}, run, nil, all, course).Screen(), "Nothing was found.\n")
 }
+
+func TestAFaultOfFormIsShownWithAnyResultAndLeavesATestComplete(t *testing.T) {
+	passed := New(Test{Messages: 99, Requests: 99, Served: 20}, &trace.Trace{Nodes: []string{"n1"}}, nil, rules.Coverage{Checked: rules.All}, course)
+	for want, r := range map[string]*Report{"Nothing was found.\n": passed, "broke the rule": violated("x")} {
+		r.WarnOfForm([]string{"n1 sent an extra field."})
+		wantAll(t, r.Screen(), want, "Warning      n1 sent an extra field.")
+	}
+}

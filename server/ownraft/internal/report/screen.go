@@ -69,6 +69,7 @@ func (r *Report) layOut(level brevity) *screen {
 	switch {
 	case r.Violation != nil:
 		r.layOutViolation(s, level)
+		s.paragraphs("Warning", r.Warnings[len(r.Warnings)-r.formWarnings:]...)
 	case r.Result == TestFailed:
 		r.layOutFailure(s, level)
 	case r.Lab != nil:
@@ -99,7 +100,7 @@ func (r *Report) layOutPass(s *screen, level brevity) {
 	if r.Tests > 1 {
 		heading, label = fmt.Sprintf("%s in %d tests", heading, r.Tests), "Last test"
 	}
-	if len(r.Warnings) > 0 {
+	if len(r.Warnings) > r.formWarnings {
 		heading += ", BUT THE TEST WAS INCOMPLETE"
 	}
 	s.line("%s.", heading)

@@ -47,14 +47,33 @@ func NewHistory(nodes []string) *History {
 func (h *History) Event(e trace.Event) {
 	op := e.Operation
 	if e.Kind == trace.Called {
-		h.keys[op.Key] = append(h.keys[op.Key], call{Operation: *op, source: op, start: e.Seq, end: never, node: e.Node})
+		h.keys[op.Key] = append(h.keys[op.Key], call{Operation: certain(op), source: op, start: e.Seq, end: never, node: e.Node})
 	} else if e.Kind == trace.Returned && op.Result != trace.Indefinite {
 		calls := h.keys[op.Key]
 		c := &calls[slices.IndexFunc(calls, func(c call) bool { return c.source == op })]
-		c.Operation, c.end, c.node = *op, e.Seq, e.Node
+		c.Operation, c.end, c.node = certain(op), e.Seq, e.Node
 		h.changed[op.Key] = true
-		h.observed = h.observed || op.Result != trace.Failed && op.Function != trace.Write
+		h.observed = h.observed || c.Result != trace.Failed && c.Function != trace.Write
 	}
+}
+
+// certain returns what an operation says about this test. A key may begin with any value, even one that this test writes too. So until
+// that is ruled out, a value that is read proves nothing, and a compare-and-set is a write that may be refused.
+func certain(op *trace.Operation) trace.Operation {
+	known := *op
+	switch {
+	case !op.MayInherit:
+	case op.Function == trace.Read && op.Result == trace.Done:
+		known.Result = trace.Failed
+		known.Value = ""
+	case op.Function == trace.CompareAndSet:
+		known.Function = trace.Write
+		known.From = ""
+		if op.Result == trace.NoSuchKey || op.Result == trace.Mismatch {
+			known.Result = trace.Failed
+		}
+	}
+	return known
 }
 
 // Unchecked returns why the history proves nothing, or "".
@@ -218,10 +237,14 @@ func (h *History) describe(last call, calls []call) string {
 		return fmt.Sprintf("%s answered %s with an error that promises that it has no effect, but it took effect.", h.names[calls[i].node], calls[i].describe())
 	}
 	switch {
+	case last.Function == trace.CompareAndSet && last.Result == trace.Done && len(calls) == 1:
+		return fmt.Sprintf("%s accepted %s, although no client has written %v to that key in this test.", name, last.describe(), last.From)
 	case last.Function != trace.Read:
 		return fmt.Sprintf("%s gave an answer to %s that no order of the clients' operations explains.", name, last.describe())
 	case last.Result == trace.NoSuchKey:
 		return fmt.Sprintf("%s answered that key %d does not exist, although it had a value before the read began.", name, last.Key)
+	case len(calls) == 1 && !slices.ContainsFunc(h.keys[last.Key], func(c call) bool { return c.Function != trace.Read }):
+		return fmt.Sprintf("%s answered a read of key %d with %v, although no client has written to that key. A missing key needs error 20.", name, last.Key, last.Value)
 	case len(calls) == 1:
 		return fmt.Sprintf("%s answered a read of key %d with %v, which no client has written in this test.", name, last.Key, last.Value)
 	}

@@ -3,6 +3,7 @@ package tester
 import (
 	"cmp"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"time"
 
@@ -17,9 +18,16 @@ type clients struct {
 	chance *rand.Rand
 	// idle has the clients without a request, by node.
 	idle [][]int
-	// sent has every request, by its id less one. Those before oldest have ended.
+	// first is the lowest number of a client, and next the lowest that no client has had.
+	first, next int
+	// byClient has each client's requests, by its number less first, and by their msg_id less one.
+	byClient [][]*request
+	// sent has every request. Those before oldest have ended.
 	sent   []*request
 	oldest int
+	// serving is the node whose client has last had a write succeed, or none.
+	serving   int
+	edgeCases edgeCases
 	// keys are those in use, and lastKey the highest so far.
 	keys    []*key
 	lastKey int
@@ -39,9 +47,10 @@ type request struct {
 	ended, succeeded bool
 }
 
-// key is read only after a write to it has succeeded, so it does not matter what the nodes have kept from an earlier test.
 type key struct {
 	number, requests, open int
+	// known is set once the key cannot have a value from an earlier test: a write has succeeded, or a read has found it missing.
+	known bool
 	// value is the last that was written with success, or "".
 	value string
 }
@@ -56,11 +65,26 @@ const (
 
 func newClients(t *Test) *clients {
 	count := len(t.nodes)
-	c := &clients{test: t, chance: t.random('c', 0), idle: make([][]int, count)}
-	for i := cmp.Or(t.config.Concurrency, defaultClientsPerNode*count) - 1; i >= 0 && !t.config.NoClients; i-- {
-		c.idle[i%count] = append(c.idle[i%count], i+1)
+	c := &clients{test: t, chance: t.random('c', 0), idle: make([][]int, count), serving: none, edgeCases: newEdgeCases()}
+	if !t.config.NoClients {
+		c.byClient = make([][]*request, cmp.Or(t.config.Concurrency, defaultClientsPerNode*count))
+	}
+	c.first = max(count, t.config.FirstClient)
+	c.next = c.first + len(c.byClient)
+	for i := range slices.Backward(c.byClient) {
+		c.idle[i%count] = append(c.idle[i%count], c.first+i)
 	}
 	return c
+}
+
+// exists reports whether a client with requests has this number.
+func (c *clients) exists(number int) bool {
+	return number >= c.first && number < c.first+len(c.byClient)
+}
+
+func (c *clients) newNumber() int {
+	c.next++
+	return c.next - 1
 }
 
 // reachAll reports whether every node has a client.
@@ -101,6 +125,9 @@ func (c *clients) advance(limit time.Duration) time.Duration {
 
 func (c *clients) sendRandom() bool {
 	t := c.test
+	if c.serving != none && c.canSend(c.serving) && c.edgeCases.send(c, c.serving) {
+		return true
+	}
 	first := c.chance.IntN(len(t.nodes))
 	// Followers may refuse every request.
 	if leader := t.nemesis.leader(t.nemesis.all); c.chance.IntN(2) == 0 && leader != none && t.config.Concurrency == 0 {
@@ -137,59 +164,95 @@ func (c *clients) key() *key {
 
 func (c *clients) newKey() *key {
 	c.lastKey++
+	if c.lastKey == missingKey {
+		c.lastKey++
+	}
 	return &key{number: c.lastKey}
 }
 
 func (c *clients) send(node int, function trace.Function, k *key) *request {
+	s := step{function: function}
+	// A quarter of them expect any value that the key may have had.
+	if function == trace.CompareAndSet && c.chance.IntN(4) == 0 {
+		s.from = strconv.Itoa(c.chance.IntN(max(1, k.requests)))
+	}
+	return c.sendStep(node, s, k)
+}
+
+func (c *clients) sendStep(node int, s step, k *key) *request {
 	t, idle := c.test, c.idle[node]
-	if k.value == "" {
-		function = trace.Write
+	r := &request{node: node, key: k, deadline: t.now + c.timeout()}
+	r.Operation = trace.Operation{Client: idle[len(idle)-1], Function: s.function, Key: k.number, MayInherit: !k.known}
+	if s.function != trace.Read {
+		r.Value = cmp.Or(s.to, strconv.Itoa(k.requests))
 	}
-	k.requests, k.open = k.requests+1, k.open+1
-	r := &request{Operation: trace.Operation{Client: idle[len(idle)-1], Function: function, Key: k.number}, node: node, key: k, deadline: t.now + c.timeout()}
-	if function != trace.Read {
-		r.Value = strconv.Itoa(k.requests)
+	if s.function == trace.CompareAndSet {
+		r.From = cmp.Or(s.from, k.value, "0")
 	}
-	if function == trace.CompareAndSet {
-		if r.From = k.value; c.chance.IntN(4) == 0 {
-			r.From = strconv.Itoa(1 + c.chance.IntN(k.requests-1))
-		}
-	}
-	c.idle[node], c.sent, c.requests = idle[:len(idle)-1], append(c.sent, r), c.requests+1
+	k.requests++
+	k.open++
+	c.idle[node] = idle[:len(idle)-1]
+	c.sent = append(c.sent, r)
+	c.requests++
+	t.form.asked[s.function]++
 	c.due += time.Duration(2 * c.chance.Float64() * float64(c.interval()))
-	r.Request = t.send(clientName(r.Client), node, requestBody(&r.Operation, len(c.sent)))
+	own := &c.byClient[r.Client-c.first]
+	*own = append(*own, r)
+	r.Request = t.send(clientName(r.Client), node, requestBody(&r.Operation, len(*own)))
 	t.record(trace.Event{Kind: trace.Called, Node: node, Operation: &r.Operation})
 	return r
 }
 
 // reply takes an answer, which may come from any node.
 func (c *clients) reply(node, client int, body gjson.Result, text string) {
-	id := body.Get("in_reply_to").Int()
-	if id < 1 || id > int64(len(c.sent)) || c.sent[id-1].Client != client {
-		c.test.note("Some answers were ignored, because their in_reply_to is not the msg_id of a request from that client.")
+	r := c.find(node, client, body.Get("in_reply_to").Int())
+	if r == nil {
 		return
 	}
-	r := c.sent[id-1]
-	result, value, wellFormed := parseReply(r.Function, body)
-	if !wellFormed {
-		c.test.note("Some answers were ignored, because their type is neither error nor that of the request with _ok.")
+	c.test.form.checkReply(node, r.Function, body)
+	result, value := parseReply(r.Function, body)
+	if result == trace.Done {
+		c.test.form.succeeded[r.Function]++
 	}
 	if result == trace.Done && r.Function != trace.Read && !r.succeeded {
-		r.succeeded, c.writes = true, c.writes+1
+		r.succeeded = true
+		c.writes++
+		c.serving = r.node
 	}
 	if r.ended {
 		return
 	}
-	if r.Result, r.Reply = result, text; r.Function == trace.Read {
+	r.Result, r.Reply = result, text
+	if r.Function == trace.Read {
 		r.Value = value
+		r.key.known = r.key.known || result == trace.NoSuchKey
 	} else if r.succeeded {
 		r.key.value = r.Value
+		r.key.known = true
 	}
-	if result != trace.Indefinite && result != trace.Failed {
+	if isServed(result) {
 		c.served++
 	}
 	c.end(r, node)
 }
+
+// find returns the request that a node answers, or nil.
+func (c *clients) find(node, client int, id int64) *request {
+	t := c.test
+	switch {
+	case c.exists(client) && id >= 1 && id <= int64(len(c.byClient[client-c.first])):
+		return c.byClient[client-c.first][id-1]
+	case c.exists(client):
+		t.note("Some answers were ignored, because their in_reply_to is not the msg_id of a request from that client.")
+	case client < len(t.nodes) || client >= c.first && client < c.next:
+		t.form.unknownClient(node, client)
+	default:
+		t.note("Some answers were ignored, because they went to clients that this test does not have, such as those of an earlier test.")
+	}
+	return nil
+}
+
+func isServed(result trace.Result) bool { return result != trace.Indefinite && result != trace.Failed }
 
 func (c *clients) end(r *request, node int) {
 	r.ended, r.key.open = true, r.key.open-1

@@ -22,6 +22,8 @@ type Config struct {
 	Rate        float64
 	Concurrency int
 	NoClients   bool
+	// FirstClient is the lowest number of a client with requests. With 0, they follow the clients of init, as in Maelstrom.
+	FirstClient int
 	// Latency is the mean time of a message between nodes, apart from faults.
 	Latency      time.Duration
 	Distribution Distribution
@@ -97,6 +99,8 @@ type Result struct {
 	Coverage rules.Coverage
 	// Notes are sentences on what has limited the test.
 	Notes []string
+	// Warnings are sentences on what Maelstrom would refuse.
+	Warnings []string
 }
 
 // Run returns what there is to diagnose.

@@ -19,15 +19,14 @@ const InitTimeout = 10 * time.Second
 
 // Maelstrom's error codes.
 const (
-	codeNotSupported = 10
-	codeNoSuchKey    = 20
-	codeMismatch     = 22
+	codeNoSuchKey = 20
+	codeMismatch  = 22
 )
 
 // definiteCodes promise that a request has no effect.
-var definiteCodes = []int64{1, codeNotSupported, 11, 12, 14, codeNoSuchKey, 21, codeMismatch, 30}
+var definiteCodes = []int64{1, 10, 11, 12, 14, codeNoSuchKey, 21, codeMismatch, 30}
 
-var functionNames = map[trace.Function]string{trace.Read: "read", trace.Write: "write", trace.CompareAndSet: "cas"}
+var functionNames = [...]string{trace.Read: "read", trace.Write: "write", trace.CompareAndSet: "cas"}
 
 // send gives a node a message, unless it is down, and returns the line. The source is JSON.
 func (t *Test) send(source string, node int, body string) string {
@@ -41,11 +40,19 @@ func (t *Test) send(source string, node int, body string) string {
 
 func clientName(number int) string { return `"c` + strconv.Itoa(number) + `"` }
 
-// sendInit sends init from c0, which does nothing else.
+// initID is the msg_id of every init, because each is the first request of a new client.
+const initID = 1
+
 func (t *Test) sendInit(i int) {
 	n := &t.nodes[i]
-	n.ready, n.down, n.initID, n.initDue = false, false, n.initID+1, t.awake+InitTimeout
-	t.send(clientName(0), i, fmt.Sprintf(`{"type":"init","msg_id":%d,"node_id":%q,"node_ids":["%s"]}`, n.initID, t.config.Nodes[i], strings.Join(t.config.Nodes, `","`)))
+	n.initClient = i
+	if n.down {
+		n.initClient = t.clients.newNumber()
+	}
+	n.ready, n.down = false, false
+	n.initDue = t.awake + InitTimeout
+	names := strings.Join(t.config.Nodes, `","`)
+	t.send(clientName(n.initClient), i, fmt.Sprintf(`{"type":"init","msg_id":%d,"node_id":%q,"node_ids":["%s"]}`, initID, t.config.Nodes[i], names))
 }
 
 // route passes on the messages in a line, or returns what is wrong with it.
@@ -55,9 +62,11 @@ func (t *Test) route(node int, line string) (problem string) {
 		return t.routeMessage(node, line)
 	}
 	// Threads that print a message and its line break separately leave several messages in one line, and none in the next.
-	for decoder := json.NewDecoder(strings.NewReader(line)); problem == ""; {
+	messages := 0
+	for decoder := json.NewDecoder(strings.NewReader(line)); problem == ""; messages++ {
 		var message json.RawMessage
 		if err := decoder.Decode(&message); err == io.EOF {
+			t.form.checkLine(node, messages)
 			break
 		} else if err != nil || message[0] != '{' {
 			return "printed a line that is not JSON on standard output, which is only for messages: print logs to standard error"
@@ -77,10 +86,15 @@ func (t *Test) routeMessage(node int, text string) (problem string) {
 			destination = value
 		case "body":
 			body = value
+		default:
+			t.form.checkEnvelopeField(node, key, value)
 		}
 	}
 	if source.Type != gjson.String || destination.Type != gjson.String || !body.IsObject() {
 		return `printed JSON that is not a message: each line needs the strings "src" and "dest", and the object "body"`
+	}
+	if !t.isAddress(source.Str) {
+		t.form.unknownSource(node, source)
 	}
 	// The sender is known by its pipe, because a node may pass on a request under the client's name.
 	if to := slices.Index(t.config.Nodes, destination.Str); to >= 0 {
@@ -90,26 +104,32 @@ func (t *Test) routeMessage(node int, text string) (problem string) {
 		t.network.send(packet{Message: &trace.Message{From: node, To: to, Text: text, Body: body.Raw}, source: source.Raw})
 		return ""
 	}
-	if answer, found := t.services.call(destination.Str, body); found {
-		if client, isClient := clientNumber(source.Str); isClient {
-			t.clients.reply(node, client, gjson.Parse(answer), answer)
-		} else {
-			t.send(destination.Raw, node, answer)
-		}
+	if isService(destination.Str) {
+		t.services.send(node, source.Str, destination.Str, body)
 		return ""
 	}
 	client, isClient := clientNumber(destination.Str)
 	switch n := &t.nodes[node]; {
 	case !isClient:
 		return fmt.Sprintf("sent a message to %.40q, which is neither a node, a client nor a service", destination.Str)
-	case client != 0 || n.ready:
+	case client != n.initClient || n.ready:
 		t.clients.reply(node, client, body, text)
-	case body.Get("type").Str != "init_ok" || body.Get("in_reply_to").Int() != int64(n.initID):
+	case body.Get("type").Str != "init_ok" || body.Get("in_reply_to").Int() != initID:
 		return `answered init wrongly: the answer needs the type "init_ok", and the request's msg_id as in_reply_to`
 	default:
+		t.form.checkInReplyTo(node, body)
 		n.ready = true
 	}
 	return ""
+}
+
+// isAddress reports whether a node, a service or a current client has this name.
+func (t *Test) isAddress(name string) bool {
+	if slices.Contains(t.config.Nodes, name) || isService(name) {
+		return true
+	}
+	number, isClient := clientNumber(name)
+	return isClient && (t.clients.exists(number) || slices.ContainsFunc(t.nodes, func(n node) bool { return !n.ready && n.initClient == number }))
 }
 
 func clientNumber(name string) (number int, isClient bool) {
@@ -130,24 +150,31 @@ func requestBody(op *trace.Operation, id int) string {
 }
 
 // parseReply returns what a reply says about an operation, and the value that was read.
-func parseReply(function trace.Function, body gjson.Result) (result trace.Result, value string, wellFormed bool) {
-	switch kind, code, read := body.Get("type").Str, body.Get("code").Int(), body.Get("value"); {
-	case kind == "error" && code == codeNoSuchKey && function != trace.Write:
-		result = trace.NoSuchKey
-	case kind == "error" && code == codeMismatch && function == trace.CompareAndSet:
-		result = trace.Mismatch
-	case kind == "error" && slices.Contains(definiteCodes, code):
-		result = trace.Failed
-	case kind != functionNames[function]+"_ok":
-		return trace.Indefinite, "", kind == "error"
+func parseReply(function trace.Function, body gjson.Result) (result trace.Result, value string) {
+	switch kind, read := body.Get("type").Str, body.Get("value"); {
+	case kind == "error":
+		return parseError(function, body.Get("code")), ""
+	case kind != functionNames[function]+"_ok", function == trace.Read && !read.Exists():
+		return trace.Indefinite, ""
 	case function != trace.Read:
-		result = trace.Done
+		return trace.Done, ""
 	case read.Type == gjson.Null:
-		result = trace.NoSuchKey
+		return trace.NoSuchKey, ""
 	default:
-		result, value = trace.Done, fmt.Sprintf("%.60s", canonical(read))
+		return trace.Done, fmt.Sprintf("%.60s", canonical(read))
 	}
-	return result, value, true
+}
+
+func parseError(function trace.Function, code gjson.Result) trace.Result {
+	switch {
+	case !isInteger(code) || !slices.Contains(definiteCodes, code.Int()):
+		return trace.Indefinite
+	case code.Int() == codeNoSuchKey && function != trace.Write:
+		return trace.NoSuchKey
+	case code.Int() == codeMismatch && function == trace.CompareAndSet:
+		return trace.Mismatch
+	}
+	return trace.Failed
 }
 
 // canonical returns the same JSON for equal values, such as 3 and 3.0.

@@ -69,7 +69,8 @@ func (n *network) send(p packet) {
 	n.flying.Set(p)
 }
 
-func (n *network) latency(chance *rand.Rand) time.Duration {
+// usualLatency is that of a message without faults.
+func (n *network) usualLatency(chance *rand.Rand) time.Duration {
 	config := &n.test.config
 	latency := float64(config.Latency)
 	switch config.Distribution {
@@ -78,7 +79,12 @@ func (n *network) latency(chance *rand.Rand) time.Duration {
 	case Exponential:
 		latency *= chance.ExpFloat64()
 	}
-	if n.roughness > 0 && config.Faults&Delay != 0 {
+	return time.Duration(latency)
+}
+
+func (n *network) latency(chance *rand.Rand) time.Duration {
+	latency := n.usualLatency(chance)
+	if n.roughness > 0 && n.test.config.Faults&Delay != 0 {
 		// Most messages are a little late, some are overtaken, and a few outlast an election.
 		scale := 0.05
 		if percent := chance.IntN(100); percent < 4 {
@@ -86,9 +92,9 @@ func (n *network) latency(chance *rand.Rand) time.Duration {
 		} else if percent < 25 {
 			scale = 0.5
 		}
-		latency += scale * chance.Float64() * float64(n.roughness)
+		latency += time.Duration(scale * chance.Float64() * float64(n.roughness))
 	}
-	return time.Duration(latency)
+	return latency
 }
 
 // advance delivers what is due, and returns when the next message is, if that is before the limit.

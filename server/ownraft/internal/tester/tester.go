@@ -2,7 +2,9 @@
 // no clock and does no I/O, so the same test runs on real processes and on virtual time.
 //
 //	maelstrom.go, services.go    the protocol
+//	form.go                      what Maelstrom would refuse, although it is no mistake in Raft
 //	network.go, clients.go       what carries messages, and what sends requests
+//	edge_cases.go                requests on missing keys, and with zeros
 //	analysis.go                  keeps the dialect and the checks up to date
 //	nemesis.go, scenarios.go     the course of a test, and the faults that aim at one mistake each
 //	progress.go                  how long a cluster may take
@@ -41,7 +43,8 @@ type Test struct {
 	// now is the driver's time, and awake the part of it in which the driver was running.
 	now, awake time.Duration
 	nodes      []node
-	services   services
+	form       form
+	services   *services
 	network    *network
 	clients    *clients
 	analysis   *analysis
@@ -55,9 +58,9 @@ type Test struct {
 }
 
 type node struct {
-	// ready is set once it has answered the init with the id initID, which is due at initDue.
+	// ready is set once it has answered the init from initClient, which is due at initDue.
 	ready, down bool
-	initID      int
+	initClient  int
 	initDue     time.Duration
 	bytes       int
 }
@@ -65,6 +68,8 @@ type node struct {
 // New begins a test of nodes that are running.
 func New(config Config, cluster Cluster) *Test {
 	t := &Test{config: config, cluster: cluster, nodes: make([]node, len(config.Nodes)), analysis: newAnalysis(config)}
+	t.form.nodes = config.Nodes
+	t.services = newServices(t)
 	t.network, t.clients, t.nemesis = newNetwork(t), newClients(t), newNemesis(t)
 	return t
 }
@@ -145,7 +150,7 @@ func (t *Test) Advance(now time.Duration) (next time.Duration, err error) {
 			return t.now, &NodeError{i, fmt.Sprintf("did not answer init with init_ok within %d s", int(InitTimeout.Seconds()))}
 		}
 	}
-	next = t.now + tick
+	next = t.services.advance(t.now + tick)
 	return t.clients.advance(t.network.advance(next)), t.checkSize()
 }
 
@@ -168,6 +173,10 @@ func (t *Test) Finish() *Result {
 	a := t.analysis
 	a.conclude()
 	r := &Result{Status: t.Status(), Duration: t.now, Trace: a.trace, Dialect: a.dialect, Violation: a.violation(), Coverage: a.checker.Coverage(), Notes: t.notes}
+	if r.Violation == nil {
+		t.form.conclude()
+	}
+	r.Warnings = t.form.warnings
 	r.Wait = t.nemesis.vainWait
 	r.Coverage.Add(rules.Linearizability, a.whyOff(rules.Linearizability, a.history.Unchecked()))
 	r.Coverage.Add(rules.Progress, a.whyOff(rules.Progress, t.nemesis.progressUnchecked))

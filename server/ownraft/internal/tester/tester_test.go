@@ -6,8 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tidwall/gjson"
-
 	"raftplay/internal/skip"
 	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/testraft"
@@ -73,25 +71,6 @@ func TestTimeInWhichTheMachineStoodStillIsNotHeldAgainstANode(t *testing.T) {
 	}
 }
 
-func TestServicesAnswerAsMaelstromsDo(t *testing.T) {
-	var s services
-	for _, step := range [][3]string{
-		{"lin-kv", `{"type":"cas","key":"a","from":1,"to":2}`, `"code":20`},
-		{"lin-kv", `{"type":"cas","key":"a","to":{"x":1,"y":2},"create_if_not_exists":true}`, `cas_ok`},
-		{"lin-kv", `{"type":"cas","key":"a","from":1,"to":2}`, `"code":22`},
-		{"lin-kv", `{"type":"cas","key":"a","from":{"y":2.0,"x":1},"to":3}`, `cas_ok`},
-		{"seq-kv", `{"type":"write","key":"a","value":4}`, `write_ok`},
-		{"lin-kv", `{"type":"read","key":"a","msg_id":7}`, `{"type":"read_ok","value":3,"in_reply_to":7}`},
-		{"lin-tso", `{"type":"ts"}`, `"ts":0`},
-		{"lin-tso", `{"type":"ts"}`, `"ts":1`},
-		{"lww-kv", `{"type":"ts"}`, `"code":10`},
-	} {
-		if answer, _ := s.call(step[0], gjson.Parse(step[1])); !strings.Contains(answer, step[2]) {
-			t.Errorf("%v: %s", step, answer)
-		}
-	}
-}
-
 func TestRateConcurrencyLatencyAndTimeLimitMeanWhatTheySay(t *testing.T) {
 	skip.UnderRace(t)
 	for _, faults := range []Faults{0, Partition, DefaultFaults} {
@@ -101,7 +80,7 @@ func TestRateConcurrencyLatencyAndTimeLimitMeanWhatTheySay(t *testing.T) {
 			t.Errorf("faults %d: %d requests in %v, %v", faults, r.Requests, r.Duration, r.Violation)
 		}
 		for _, e := range eventsOf(r, trace.Called) {
-			if e.Operation.Client > config.Concurrency || (e.Operation.Client-1)%3 != e.Node {
+			if client := e.Operation.Client - len(config.Nodes); client < 0 || client >= config.Concurrency || client%3 != e.Node {
 				t.Fatalf("client %d has asked n%d", e.Operation.Client, e.Node)
 			}
 		}

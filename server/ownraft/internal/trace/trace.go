@@ -111,6 +111,8 @@ type Operation struct {
 	// From is what a compare-and-set expects, and Value what it or a write sets, or what a read has returned. Both are JSON.
 	From, Value string
 	Result      Result
+	// MayInherit is set if the key may still have had a value from an earlier test when the operation began.
+	MayInherit bool
 	// Request and Reply are the messages as they were written. Reply is empty after a timeout.
 	Request, Reply string
 }
