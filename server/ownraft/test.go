@@ -138,7 +138,7 @@ func (t Test) Run(ctx context.Context) (*Result, error) {
 	}
 	recorded := recording.Build(recording.Test{
 		Program: t.Name, Started: started, Trace: result.Trace, EmptyIndex: result.Dialect.EmptyIndex(),
-		Diagnosis: found, Coverage: result.Coverage, Notes: slices.Concat(result.Warnings, result.Notes),
+		Diagnosis: found, Coverage: result.Coverage, Crash: result.Crash, Notes: slices.Concat(result.Warnings, result.Notes),
 	})
 	err = saved.save(r, recorded, result.Dialect.File())
 	return &Result{Report: r, Recording: recorded, SaveError: err}, nil
@@ -190,6 +190,9 @@ func (t Test) report(result *tester.Result, found diagnosis.Diagnosis, earlyEnd 
 		Served: result.Served, Notes: result.Notes, Dialect: result.Dialect.Describe(), Repeat: t.Repeat,
 	}, result.Trace, found, result.Coverage, t.Course)
 	r.WarnOfForm(result.Warnings)
+	if result.Crash != nil {
+		r.Crash, r.CrashNode = result.Crash, t.Config.Nodes[result.CrashNode]
+	}
 	if failure, ok := errors.AsType[*process.Failure](earlyEnd); ok {
 		r.Result, r.Error = Failed, failure.Error()
 		r.Node = failure.Node

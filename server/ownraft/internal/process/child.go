@@ -46,8 +46,10 @@ type child struct {
 	input          *queue[byte]
 	written        atomic.Int64
 	stdout, stderr stream
-	exited         chan struct{}
-	goroutines     sync.WaitGroup
+	// tracebacks may be read once stderr has ended.
+	tracebacks tracebacks
+	exited     chan struct{}
+	goroutines sync.WaitGroup
 
 	// The rest belongs to the loop.
 	killed, paused, spoke bool
@@ -137,7 +139,7 @@ func startChild(node int, command *exec.Cmd, events *queue[event], log io.Writer
 		if command.ProcessState == nil {
 			c.fail("has ended: %v", err)
 		} else {
-			c.fail("%s before the test was over", describeExit(command.ProcessState))
+			c.fail("%s %s", describeExit(command.ProcessState), tooEarly)
 		}
 	})
 	return c, nil
@@ -170,7 +172,12 @@ func (c *child) writeInput(pipe io.Writer) {
 func (c *child) readLines(s *stream, pipe io.Reader) {
 	defer close(s.ended)
 	var line []byte
-	defer func() { s.unterminated = s.remember(line) != "" }()
+	defer func() {
+		s.unterminated = c.remember(s, line) != ""
+		if s == &c.stderr {
+			c.tracebacks.finish()
+		}
+	}()
 	for reader := bufio.NewReaderSize(pipe, 64<<10); ; {
 		part, err := reader.ReadSlice('\n')
 		if line = append(line, part...); s == &c.stderr && len(line) > logLineBytesMax {
@@ -189,7 +196,7 @@ func (c *child) readLines(s *stream, pipe io.Reader) {
 		case err == bufio.ErrBufferFull:
 			continue
 		case err == nil:
-			if text := s.remember(line); (text != "" || s == &c.stdout) && !full {
+			if text := c.remember(s, line); (text != "" || s == &c.stdout) && !full {
 				s.backlog.Add(int64(len(text) + lineOverheadBytes))
 				c.queue.add(event{c, s, text})
 			}
@@ -201,10 +208,13 @@ func (c *child) readLines(s *stream, pipe io.Reader) {
 }
 
 // remember returns the text of a line, and keeps its beginning unless it is blank.
-func (s *stream) remember(line []byte) string {
+func (c *child) remember(s *stream, line []byte) string {
 	text := string(bytes.TrimRight(bytes.TrimPrefix(line, []byte("\ufeff")), " \t\r\n"))
 	if text != "" {
 		s.last = append(s.last[max(0, len(s.last)+1-lastLinesMax):], beginning(text))
+	}
+	if text != "" && s == &c.stderr {
+		c.tracebacks.take(text)
 	}
 	return text
 }

@@ -4,7 +4,6 @@ package process
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -86,26 +85,20 @@ func Run(ctx context.Context, config tester.Config, options Options) (*tester.Re
 	if name := firstChanged(before); name != "" {
 		result.Notes = append(result.Notes, fmt.Sprintf("The nodes may have begun with the state of an earlier test, in files such as %s. With --bin, they begin in an empty folder.", name))
 	}
-	if result.Violation != nil && result.Violation.Rule != rules.Progress {
-		return result, nil
-	}
-	// A node that has failed is the better explanation for a lack of progress.
-	if err == nil {
+	switch {
+	case result.Violation != nil && result.Violation.Rule != rules.Progress:
+		err = nil
+	case err != nil: // A node that has failed is the better explanation for a lack of progress.
+		result.Violation = nil
+	default:
 		err = c.awaitReaders(ctx)
-		if stuck, ok := errors.AsType[*tester.NodeError](err); ok && result.Violation != nil && hasWorked(result.Status) {
-			result.Violation.Node = stuck.Node
-			result.Notes = append(result.Notes, fmt.Sprintf("%s has stopped reading its standard input: look for a deadlock.", config.Nodes[stuck.Node]))
-			return result, nil
+		deadlocked := err != nil && strings.HasPrefix(err.Error(), stoppedReading) && hasWorked(result.Status)
+		if err != nil && !deadlocked {
+			result.Violation = nil
 		}
 	}
-	if err != nil {
-		result.Violation = nil
-	}
-	if cause, ok := errors.AsType[*tester.NodeError](err); ok {
-		c.stop()
-		return result, c.children[cause.Node].failure(config.Nodes[cause.Node], cause.Problem)
-	}
-	return result, err
+	c.stop()
+	return result, c.conclude(result, err)
 }
 
 // firstClient gives each test clients of its own. A program that has kept its log answers the earlier test's clients again, and one that
@@ -139,10 +132,11 @@ func (c *child) failure(name, problem string) *Failure {
 // cluster implements tester.Cluster.
 type cluster struct {
 	Options
-	folder   string
-	children []*child
-	events   *queue[event]
-	dying    sync.WaitGroup
+	folder string
+	// children has the last life of each node, and lives all of them.
+	children, lives []*child
+	events          *queue[event]
+	dying           sync.WaitGroup
 	// now is the test's time, as of ticked.
 	now    time.Duration
 	ticked time.Time
@@ -213,8 +207,7 @@ func (c *cluster) pass(events []event, test *tester.Test) error {
 func (c *cluster) watchReaders() (longest time.Duration, err error) {
 	for node, child := range c.children {
 		if longest = max(longest, child.unreadFor(c.now)); longest >= c.unreadMax && err == nil {
-			err = &tester.NodeError{Node: node, Problem: fmt.Sprintf(
-				"stopped reading its standard input %.0f s ago: look for a deadlock, or a handler that never returns", longest.Seconds())}
+			err = &tester.NodeError{Node: node, Problem: fmt.Sprintf("%s %.0f s ago", stoppedReading, longest.Seconds())}
 		}
 	}
 	return longest, err
@@ -252,6 +245,7 @@ func (c *cluster) start(node int) error {
 		return c.Program.explain(err)
 	}
 	child.attentive, c.children[node] = c.now, child
+	c.lives = append(c.lives, child)
 	return nil
 }
 

@@ -14,8 +14,8 @@ type Lab struct {
 	// Handler is set only if the evidence places the mistake in it.
 	Handler *Place    `json:"handler,omitempty"`
 	Blocked []Blocked `json:"blocked,omitempty"`
-	// Crash is a panic or a data race, as Go has printed it.
-	Crash []string `json:"crash,omitempty"`
+	// Crash is a panic or a data race, as Go has printed it. AddLab passes it on to the Report.
+	Crash []string `json:"-"`
 	// Output is the path of all that the test has printed.
 	Output string  `json:"output,omitempty"`
 	Runs   []Tally `json:"runs"`
@@ -81,6 +81,7 @@ func (t Tally) Runs() int { return t.Passed + t.Failed + t.Skipped }
 
 // AddLab completes the report on a run of a course's test.
 func (r *Report) AddLab(lab Lab, t *trace.Trace) {
+	r.Crash = lab.Crash
 	if r.Lab = &lab; r.Violation != nil {
 		r.Stderr = lab.ownLines(r.Stderr)
 		r.Course.LaterMicros = max(0, r.TimeMicros-r.AtMicros)

@@ -40,6 +40,9 @@ type Report struct {
 	*Violation
 	Stdout []string `json:"stdout,omitempty"`
 	Stderr []string `json:"stderr,omitempty"`
+	// Crash is a traceback, a panic or a data race. CrashNode has printed it, unless the nodes share a log.
+	Crash     []string `json:"crash,omitempty"`
+	CrashNode string   `json:"crashNode,omitempty"`
 	// Test is nil if none has begun.
 	*Test
 	Diagnosis
@@ -208,6 +211,8 @@ func (t *Test) WarnOfForm(warnings []string) {
 	t.Warnings = append(t.Warnings, warnings...)
 	t.formWarnings += len(warnings)
 }
+
+func (t *Test) formWarningTexts() []string { return last(t.Warnings, t.formWarnings) }
 
 func evidence(t *trace.Trace, e trace.Event, note string) Evidence {
 	step := Evidence{AtMicros: e.At.Microseconds(), Note: note}

@@ -73,9 +73,22 @@ func TestANodesTextStaysText(t *testing.T) {
 	}
 }
 
-func TestALongStackTraceKeepsItsCause(t *testing.T) {
-	r := Report{Stderr: strings.Split(strings.Repeat("log\n", 50)+"panic: nil map\n"+strings.Repeat("frame\n", 50)+"exit status 2", "\n")}
-	wantAll(t, r.LastLines(), "stderr:\n  | panic: nil map", "exit status 2")
+func TestALongTracebackComesFirstAndKeepsBothEnds(t *testing.T) {
+	crash := strings.Split("panic: nil map\n"+strings.Repeat("frame\n", 50)+"created by main", "\n")
+	failed := &Report{Stdout: []string{"a message"}, Stderr: slices.Concat(crash, []string{"exit status 2"}), Crash: crash, CrashNode: "n2"}
+	const beginning = "n2 has printed this traceback or panic:\n  | panic: nil map\n"
+	if text := failed.LastLines(); !strings.HasPrefix(text, beginning) || strings.Count(text, "nil map") > 1 {
+		t.Error(text)
+	}
+	wantAll(t, failed.LastLines(), "created by main", "exit status 2")
+	stalled := violated("x")
+	stalled.Crash, stalled.CrashNode = crash, "n2"
+	wantAll(t, stalled.Screen(), " s.\n"+beginning, "created by main\nWhat ")
+	var object strings.Builder
+	if err := stalled.WriteJSON(&object); err != nil {
+		t.Fatal(err)
+	}
+	wantAll(t, object.String(), `"crash":["panic: nil map",`, `"crashNode":"n2"`)
 }
 
 func TestAShortenedMessageKeepsItsFields(t *testing.T) {

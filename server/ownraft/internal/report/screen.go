@@ -3,8 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"regexp"
-	"slices"
 	"strings"
 )
 
@@ -44,19 +42,20 @@ func (r *Report) Screen() string {
 // Text is Screen without its limit of lines.
 func (r *Report) Text() string { return r.layOut(complete).String() }
 
-// crash matches the cause that Go, Java and Rust print above a stack trace.
-var crash = regexp.MustCompile(`^(panic: |fatal error: |Exception in thread |thread .* panicked )`)
-
 // LastLines returns what a node has written before an Error, and where to find a test that had got under way.
 func (r *Report) LastLines() string {
 	var s screen
+	r.layOutTraceback(&s, complete)
 	s.quote("Its last lines on stdout:", last(r.Stdout, 5))
-	const linesMax = 24
-	lines := last(r.Stderr, linesMax)
-	if i := slices.IndexFunc(r.Stderr, crash.MatchString); i >= 0 && i < len(r.Stderr)-linesMax {
-		lines = slices.Concat(r.Stderr[i:i+linesMax/2], []string{"…"}, last(lines, linesMax/2))
+	if r.Crash == nil {
+		s.quote("Its last lines on stderr:", last(r.Stderr, 24))
+	} else {
+		s.quote("Its last lines on stderr, apart from that:", last(r.besideTraceback(), 8))
 	}
-	s.quote("Its last lines on stderr:", lines)
+	if r.Test != nil {
+		s.paragraphs("Warning", r.formWarningTexts()...)
+		s.paragraphs("Note", r.Notes...)
+	}
 	if r.Test != nil && r.Served > 0 {
 		s.unbroken("Recording", r.Recording)
 		s.unbroken("Repeat", r.Repeat)
@@ -69,7 +68,7 @@ func (r *Report) layOut(level brevity) *screen {
 	switch {
 	case r.Violation != nil:
 		r.layOutViolation(s, level)
-		s.paragraphs("Warning", r.Warnings[len(r.Warnings)-r.formWarnings:]...)
+		s.paragraphs("Warning", r.formWarningTexts()...)
 	case r.Result == TestFailed:
 		r.layOutFailure(s, level)
 	case r.Lab != nil:
@@ -123,6 +122,7 @@ func (r *Report) layOutViolation(s *screen, level brevity) {
 		during = " of " + r.Course.title()
 	}
 	s.line("%s broke the rule %s after %.3f s%s.", cmp.Or(r.Node, "The cluster"), *r.Rule, seconds(r.AtMicros), during)
+	r.layOutTraceback(s, level)
 	s.paragraphs("What", r.What)
 	s.paragraphs("How far", r.HowFar)
 	if r.Findings != nil {

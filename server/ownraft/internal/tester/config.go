@@ -1,6 +1,8 @@
 package tester
 
 import (
+	"fmt"
+	"slices"
 	"time"
 
 	"raftplay/server/ownraft/internal/diagnosis"
@@ -101,6 +103,19 @@ type Result struct {
 	Notes []string
 	// Warnings are sentences on what Maelstrom would refuse.
 	Warnings []string
+	// Crash is a traceback or panic of CrashNode that may explain why the cluster has stalled or a node has failed, or nil.
+	Crash     []string
+	CrashNode int
+}
+
+// NoteTraceback adds a note on one of count tracebacks. It claims no effect, since a correct program may log what it has caught.
+func (r *Result) NoteTraceback(node int, cause string, count int) {
+	name, cause := r.Trace.Nodes[node], fmt.Sprintf("%.200s", cause)
+	note := fmt.Sprintf("%v has printed a traceback or panic on its standard error: %v", name, cause)
+	if count > 1 {
+		note = fmt.Sprintf("The nodes have printed %d tracebacks or panics on their standard error, such as this one of %v: %v", count, name, cause)
+	}
+	r.Notes = slices.Insert(r.Notes, 0, note)
 }
 
 // Run returns what there is to diagnose.
