@@ -123,7 +123,15 @@ func sameName(a, b string) bool {
 
 // ParseCorrections reads a file like that of File, or any part of one. An error starts with the line.
 func ParseCorrections(text []byte) (*Corrections, error) {
-	file, err := parser.ParseBytes([]byte(strings.TrimPrefix(string(text), "\ufeff")), 0)
+	var lines []string
+	for line := range strings.SplitSeq(string(text), "\n") {
+		lines = append(lines, plainLine(line))
+	}
+	return parseIndented(lines)
+}
+
+func parseYAML(text string) (*Corrections, error) {
+	file, err := parser.ParseBytes([]byte(text), 0)
 	if syntax, ok := errors.AsType[yaml.Error](err); ok && syntax.GetToken() != nil {
 		return nil, fmt.Errorf("line %d: this is not YAML: %s", syntax.GetToken().Position.Line, input.Printable(syntax.GetMessage()))
 	} else if err != nil {
@@ -214,7 +222,7 @@ func (c *correction) parseSetting(section section, key, value ast.Node) error {
 	if value == nil || !slices.Contains([]ast.NodeType{ast.StringType, ast.IntegerType, ast.FloatType, ast.BoolType}, value.Type()) {
 		return errorAt(key, "%s needs one value, or \"none\"", keys[at])
 	}
-	s, text := section.settings[at], strings.ReplaceAll(value.GetToken().Value, "−", "-")
+	s, text := section.settings[at], value.GetToken().Value
 	_, notNumber := strconv.Atoi(text)
 	switch {
 	case text == "none":
