@@ -66,11 +66,15 @@ func (a *Analysis) check(e *Ended, run *journal.Run) *Outcome {
 	} else if run.Exited != "" {
 		run.Notes = append(run.Notes, run.Exited)
 	}
-	findings := found.Findings
 	lab := report.Lab{Course: report.Verdict{Test: e.Test, Run: e.Number, Passed: e.exit.Failure == "", Hung: e.hung, Interrupted: e.Interrupted, Said: run.Said}, Crash: run.Crash}
-	if i := slices.IndexFunc(findings, func(f diagnosis.Finding) bool { return f.Name == diagnosis.NeverReturned }); i >= 0 {
-		call := t.Events[findings[i].Evidence[0].Seq]
-		lab.Handler, lab.Blocked = a.function(call), a.blocked(run.Stacks[call.Node])
+	if i := slices.IndexFunc(found.Findings, func(f diagnosis.Finding) bool { return f.Name == diagnosis.NeverReturned }); i >= 0 {
+		call := t.Events[found.Findings[i].Evidence[0].Seq]
+		stuck := a.explainStuck(call, run.Stacks[call.Node])
+		lab.Handler, lab.Blocked = stuck.culprit, stuck.blocked
+		found.Findings = slices.Insert(found.Findings, i+1, stuck.findings...)
+		if stuck.findings != nil {
+			found.Candidates = nil // The stacks say more.
+		}
 	} else {
 		lab.Handler = a.handler(found.Culprit)
 	}

@@ -100,16 +100,23 @@ func (s *Series) Run(ctx context.Context) error {
 	var jobs sync.WaitGroup
 	var judging sync.Mutex
 	var failure error
-	slots := make(chan struct{}, s.Parallel)
+	// A run takes a workspace, and gives it back when it has been judged.
+	free := make(chan *checkout.Workspace, s.Parallel)
+	for i := range s.Parallel {
+		workspace := s.Lab.NewWorkspace(filepath.Join(s.Scratch, fmt.Sprint("work-", i)))
+		defer workspace.Remove()
+		free <- workspace
+	}
 	for i := range s.Count * len(s.Tests) {
-		if slots <- struct{}{}; ctx.Err() != nil {
+		workspace := <-free
+		if ctx.Err() != nil {
 			break
 		}
 		job := Job{s.Tests[i%len(s.Tests)], 1 + i/len(s.Tests)}
 		s.Began(job)
 		jobs.Go(func() {
-			defer func() { <-slots }()
-			ended, remove, err := s.run(ctx, job)
+			defer func() { free <- workspace }()
+			ended, remove, err := s.run(ctx, job, workspace)
 			defer remove()
 			judging.Lock()
 			defer judging.Unlock()
@@ -125,7 +132,10 @@ func (s *Series) Run(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-func (s *Series) run(ctx context.Context, job Job) (_ *Ended, remove func(), err error) {
+func (s *Series) run(ctx context.Context, job Job, workspace *checkout.Workspace) (_ *Ended, remove func(), err error) {
+	if err := workspace.Reset(); err != nil {
+		return nil, func() {}, fmt.Errorf("cannot prepare a folder for %s: %w", job.Test, err)
+	}
 	e := &Ended{Job: job, Started: time.Now()}
 	folder, err := os.MkdirTemp(s.Scratch, "")
 	if err == nil {
@@ -137,7 +147,7 @@ func (s *Series) run(ctx context.Context, job Job) (_ *Ended, remove func(), err
 	}
 	// Go's own timeout is never reached. Its timer keeps a test that waits for ever from ending with "all goroutines are asleep".
 	command := exec.Command(s.Lab.Program, "-test.run=^"+job.Test+"$", "-test.v", "-test.paniconexit0", "-test.timeout=1000h")
-	command.Dir, command.Stdout, command.Stderr = s.Lab.WorkDir, e.output, e.output
+	command.Dir, command.Stdout, command.Stderr = workspace.Dir, e.output, e.output
 	command.Env = append(command.Environ(), probe.JournalVariable+"="+folder, "TMPDIR="+folder, "TMP="+folder)
 	if os.Getenv("VIS_FILE") == "" { // The course's own picture would be removed with the folder.
 		command.Env = append(command.Env, "VIS_ENABLE=never")

@@ -247,11 +247,12 @@ func TestAServerWhoseProcessExitsIsNotTakenForStuck(t *testing.T) {
 
 func TestAnInterruptedRunIsStillChecked(t *testing.T) {
 	t.Parallel()
-	a := build(t, must(standin.Write(t.TempDir(), 2024, `t.Fatal("two leaders")`, `os.WriteFile("waits", nil, 0666); select {}`)), false)
+	waits := filepath.Join(t.TempDir(), "waits")
+	a := build(t, must(standin.Write(t.TempDir(), 2024, `t.Fatal("two leaders")`, fmt.Sprintf(`os.WriteFile(%q, nil, 0666); select {}`, waits))), false)
 	ctx, interrupt := context.WithCancel(t.Context())
 	go func() {
 		for ticks := time.Tick(time.Millisecond); ctx.Err() == nil; <-ticks {
-			if _, err := os.Stat(filepath.Join(a.Lab.WorkDir, "waits")); err == nil {
+			if _, err := os.Stat(waits); err == nil {
 				interrupt()
 			}
 		}

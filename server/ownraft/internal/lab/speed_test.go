@@ -35,7 +35,7 @@ func BenchmarkRecording(b *testing.B) {
 		must(0, e.createJournal(journal))
 		defer func() { _, _, _ = e.records.Close(), e.output.Close(), os.Remove(e.records.Name()) }()
 		command := exec.Command(program, "-test.run=Commands", "-test.timeout=10m")
-		command.Dir = a.Lab.WorkDir
+		command.Dir = journal
 		must(command.Output())
 		return (command.ProcessState.UserTime() + command.ProcessState.SystemTime()).Seconds() * 1e6 / rpcs
 	}

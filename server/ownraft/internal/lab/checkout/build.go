@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"go/version"
-	"io/fs"
 	"maps"
 	"os"
 	"os/exec"
@@ -23,14 +22,17 @@ import (
 
 // Lab is a lab whose tests have been built.
 type Lab struct {
-	// Dir is the folder of the student's Raft, and WorkDir its copy in which the tests run.
-	Dir, WorkDir string
+	// Dir is the folder of the student's Raft.
+	Dir string
 	// Program has all Tests, which are in the order of `go test`.
 	Program string
 	Tests   []string
 	Service journal.Service
 	// Functions are the student's, by name.
 	Functions map[string]Function
+	Locks     Locks
+	// pristine is what each Workspace copies.
+	pristine string
 }
 
 // CompileError is the compiler's refusal of the student's own files.
@@ -52,7 +54,6 @@ type builder struct {
 
 // Build builds the tests of the Raft in dir. All that it writes is in scratch or in Go's caches.
 func Build(ctx context.Context, dir, scratch string, race bool) (*Lab, error) {
-	root := filepath.Join(scratch, "checkout", "src")
 	b := &builder{scratch: scratch, program: filepath.Join(scratch, "raft.test.exe"), daemonPath: filepath.Join(scratch, "raft1d.exe")}
 	b.course = editCourse(dir, b.daemonPath)
 	if err := b.configure(ctx, race); err != nil {
@@ -62,15 +63,17 @@ func Build(ctx context.Context, dir, scratch string, race bool) (*Lab, error) {
 		// Without the edits, the compiler's words are about the student's own text.
 		return nil, cmp.Or(b.build(ctx, b.missing), err)
 	}
-	lab := &Lab{Dir: dir, WorkDir: filepath.Join(root, filepath.Base(dir)), Program: b.program, Service: b.service, Functions: b.functions}
+	lab := &Lab{Dir: dir, Program: b.program, Service: b.service, Functions: b.functions}
+	lab.Locks = readLocks(b.own)
 	for s, f := range functions(b.files...) {
 		if params := f.Type.Params.List; strings.HasSuffix(s.path, "_test.go") && f.Recv == nil && isTestName(f.Name.Name) &&
 			len(params) == 1 && lastName(params[0].Type) == "T" {
 			lab.Tests = append(lab.Tests, f.Name.Name)
 		}
 	}
-	copyData(dir, lab.WorkDir)
-	copyData(filepath.Dir(dir), root)
+	lab.pristine = filepath.Join(scratch, "checkout")
+	copyData(dir, filepath.Join(lab.pristine, "src", filepath.Base(dir)))
+	copyData(filepath.Dir(dir), filepath.Join(lab.pristine, "src"))
 	return lab, nil
 }
 
@@ -180,31 +183,4 @@ func (b *builder) run(ctx context.Context, args ...string) (string, error) {
 		err = &CompileError{b.dir, strings.Split(cmp.Or(strings.TrimSpace(out.String()), "go "+exit), "\n")}
 	}
 	return out.String(), err
-}
-
-// copyData copies folders and small files, as far as it can. A Raft may read its settings there, or expect a folder for its logs.
-func copyData(from, to string) {
-	const fileBytesMax, entriesMax = 64 << 10, 2000
-	entries := 0
-	_ = fs.WalkDir(os.DirFS(from), ".", func(path string, e fs.DirEntry, err error) error {
-		switch entries++; {
-		case entries > entriesMax:
-			return fs.SkipAll
-		case err != nil, e.IsDir() && e.Name() == ".git":
-			return fs.SkipDir
-		case e.IsDir():
-			_ = os.MkdirAll(filepath.Join(to, path), 0o700)
-		case !strings.HasSuffix(path, ".go"):
-			if info, err := os.Stat(filepath.Join(from, path)); err == nil && info.Mode().IsRegular() && info.Size() <= fileBytesMax {
-				copyFile(filepath.Join(from, path), filepath.Join(to, path))
-			}
-		}
-		return nil
-	})
-}
-
-func copyFile(from, to string) {
-	if text, err := os.ReadFile(from); err == nil {
-		_ = os.WriteFile(to, text, 0o600)
-	}
 }

@@ -21,6 +21,8 @@ type Function struct {
 type course struct {
 	dir   string
 	files []*source
+	// own are those of the student's Raft.
+	own []*source
 	// labrpc is that package's import path.
 	labrpc string
 	// daemon is the main file of a server, if each is a process.
@@ -65,6 +67,7 @@ func editCourse(dir, daemonPath string) *course {
 			c.editTest(s)
 		} else if !strings.HasSuffix(s.path, "_test.go") {
 			c.listFunctions(s)
+			c.own = append(c.own, s)
 		}
 	}
 	return c

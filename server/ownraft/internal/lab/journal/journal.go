@@ -45,8 +45,16 @@ type Run struct {
 	Exited    string
 	LastLines []string
 	// Stacks has, by node, the goroutines of its process when a call last took too long.
-	Stacks map[int]string
+	Stacks map[int]Stacks
 	Notes  []string
+}
+
+// Stacks are the goroutines of a server's process, as Go prints them.
+type Stacks struct {
+	Text string
+	// Raft is the address of the server's Raft, or 0 until Make has returned. Alone is set if the process has no other server.
+	Raft  int64
+	Alone bool
 }
 
 // reader collects events. It numbers them at the end, when it knows which are true.
@@ -69,7 +77,7 @@ type reader struct {
 
 // Read reads the journal of a test that has ended.
 func Read(journal Journal, service Service, exit Exit) (*Run, error) {
-	r := &reader{Run: Run{Trace: &trace.Trace{Lab: true}, Whole: true, Stacks: map[int]string{}}, service: service, servers: newServers(), network: newNetwork()}
+	r := &reader{Run: Run{Trace: &trace.Trace{Lab: true}, Whole: true, Stacks: map[int]Stacks{}}, service: service, servers: newServers(), network: newNetwork()}
 	if err := journal.scan(r.record, r); err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/gob"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,6 +22,8 @@ type incarnation struct {
 	node          int
 	process       int64
 	made, crashed bool
+	// raft is the address of what Make has returned.
+	raft int64
 	// connected has an element for each receiver.
 	connected []bool
 	// checksum is that of what it has last saved, at savedNanos.
@@ -74,6 +77,7 @@ func (r *reader) serverRecord(record probe.Record) {
 	switch record.Kind {
 	case probe.Made:
 		r.owners[object{record.Process, record.A}], s.made = s, true
+		s.raft = record.A
 	case probe.Proposed:
 		r.partition = trace.None
 		add(trace.Proposed, trace.Item{Index: index, Term: term, Command: command(record.Data), Unsaved: s.savedNanos < record.C})
@@ -160,11 +164,10 @@ func (r *reader) exited(s *incarnation, record probe.Record) {
 func (r *reader) overdueRecord(record probe.Record) {
 	switch s := r.owners[object{record.Process, record.ID}]; {
 	case record.Kind == probe.Goroutines:
-		stacks := string(record.Data)
-		for _, s := range r.current {
-			if s != nil && s.process == record.Process {
-				r.Stacks[s.node] = stacks
-			}
+		text := string(record.Data)
+		inProcess := slices.DeleteFunc(slices.Clone(r.current), func(s *incarnation) bool { return s == nil || s.process != record.Process })
+		for _, s := range inProcess {
+			r.Stacks[s.node] = Stacks{Text: text, Raft: s.raft, Alone: len(inProcess) == 1}
 		}
 	case record.Kind == probe.OverdueDone:
 		r.returned[record.A] = true
