@@ -245,7 +245,7 @@ func (a *Analysis) describeCandidates(all []*goroutine, waiter, mutex string) st
 	addLeaks(checkout.Held)
 	for _, g := range all {
 		if hold, taken := g.hold(mutex); hold == checkout.Held || hold == checkout.Unclear {
-			add(fmt.Sprintf("%s, which %s", &taken, g.doing(mutex, taken)))
+			add(fmt.Sprintf("%s, which may hold it while it %s", &taken, g.doing(mutex, taken)))
 		}
 	}
 	if candidates == nil {
