@@ -93,6 +93,9 @@ func (s *store) run(t *testing.T, config Config) *Result {
 			if err := json.Unmarshal([]byte(input), &m); err != nil {
 				t.Fatal(err)
 			}
+			if m.Body.Type == "" { // It comes from the other node.
+				continue
+			}
 			for line := range strings.SplitSeq(s.answer(m), "\n") {
 				if err := test.Output(now, slices.Index(config.Nodes, m.Dest), line); err != nil {
 					t.Fatal(err)
