@@ -130,7 +130,7 @@ func (t Test) Run(ctx context.Context) (*Result, error) {
 		return nil, err
 	}
 	run := result.Run()
-	run.Explained = err != nil
+	run.Explained = err != nil || result.Crash != nil
 	found := diagnosis.Diagnose(run)
 	r := t.report(result, found, err)
 	if err != nil {

@@ -69,7 +69,7 @@ type Run struct {
 	// Violation and Wait may be nil. A lab needs no Wait, since its trace ends with GaveUp if the test has failed.
 	Violation *rules.Violation
 	Wait      *Wait
-	// Explained is set if the cause of a failure is known, as after a panic. What the cluster did then means nothing.
+	// Explained is set if something else explains a lack of progress, such as a panic. No mistake is then suspected for that.
 	Explained bool
 }
 
@@ -114,7 +114,9 @@ func Diagnose(run Run) (d Diagnosis) {
 	if mistakes == nil && d.Findings != nil && (d.Progress != nil || run.Wait != nil) {
 		mistakes = d.Progress.mistakes()
 	}
-	d.Candidates = anywhere(mistakes...)
+	if !run.Explained {
+		d.Candidates = anywhere(mistakes...)
+	}
 	if v != nil {
 		stalled := *v
 		stalled.Evidence = d.Findings[0].Evidence

@@ -3,7 +3,6 @@ package lab
 import (
 	"os"
 	"path/filepath"
-	"slices"
 
 	"raftplay/server/ownraft/internal/report"
 	"raftplay/server/ownraft/internal/trace"

@@ -84,7 +84,8 @@ func (s *script) save(t *testing.T, emptyIndex int, findings ...diagnosis.Findin
 		checker.Event(e)
 	}
 	var file bytes.Buffer
-	if err := Write(&file, Build(Test{Program: "./raft\xff", Trace: &s.Trace, EmptyIndex: emptyIndex, Violation: checker.Violation(), Findings: findings})); err != nil {
+	found := diagnosis.Diagnosis{Violation: checker.Violation(), Findings: findings}
+	if err := Write(&file, Build(Test{Program: "./raft\xff", Trace: &s.Trace, EmptyIndex: emptyIndex, Diagnosis: found})); err != nil {
 		t.Fatal(err)
 	}
 	r, err := recordingfile.Read(&file)

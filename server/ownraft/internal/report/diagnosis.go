@@ -131,9 +131,9 @@ func (r *Report) layOutWait(s *screen, level brevity) {
 		if i == 0 || level == complete {
 			s.evidence(f.Evidence, level)
 		}
-		if f.Name == diagnosis.NeverReturned {
-			s.unbroken("Handler", r.Handler.String())
-		}
+	}
+	if r.Lab != nil {
+		s.unbroken("Handler", r.Handler.String())
 	}
 	if r.Candidates != nil {
 		s.line("")

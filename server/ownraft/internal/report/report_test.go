@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode"
 
+	"raftplay/server/ownraft/internal/diagnosis"
 	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/trace"
 )
@@ -17,6 +18,8 @@ import (
 var course = Course{URL: "http://127.0.0.1:8080/", Site: fstest.MapFS{"lessons/en/14-forgotten-vote.md": {Data: []byte("# A lost vote\n\nText")}}}
 
 // violated returns a report with six messages as evidence, in which everything from a node contains a text.
+var nothing diagnosis.Diagnosis
+
 func violated(text string) *Report {
 	t := &trace.Trace{Nodes: []string{"n1", "n2"}}
 	v := &rules.Violation{Rule: rules.OneVote, Node: 1, What: "n2 voted twice: " + text}
@@ -28,7 +31,7 @@ func violated(text string) *Report {
 	}
 	t.Add(trace.Event{At: time.Second, Kind: trace.Printed, Node: 1, Text: "afterwards"})
 	coverage := rules.Coverage{Checked: rules.All[:1], Unchecked: []rules.Unchecked{{Rule: rules.Progress, Reason: "no time"}}, NeverArose: []rules.Situation{"a restart"}}
-	return New(Test{Dialect: slices.Repeat([]string{"votes are " + text}, 4), Repeat: "raftplay test"}, t, v, coverage, course)
+	return New(Test{Dialect: slices.Repeat([]string{"votes are " + text}, 4), Repeat: "raftplay test"}, t, diagnosis.Diagnosis{Violation: v}, coverage, course)
 }
 
 func wantAll(t *testing.T, text string, wanted ...string) {
@@ -106,18 +109,18 @@ func TestAPassSaysFirstIfItMeansLittle(t *testing.T) {
 	run.Add(trace.Event{Kind: trace.Sent, Message: &trace.Message{}})
 	all := rules.Coverage{Checked: rules.All}
 	for want, r := range map[string]*Report{
-		"1 of 2 messages were not understood": New(Test{Messages: 2, Requests: 9, Served: 9}, run, nil, all, course),
-		"Only 1 of 99 requests":               New(Test{Messages: 99, Requests: 99, Served: 1}, run, nil, all, course),
-		"Some rules were off":                 New(Test{Messages: 99}, run, nil, rules.Coverage{Checked: rules.All, Unchecked: []rules.Unchecked{{Rule: rules.OneVote, Reason: "the replies were not understood"}}}, course),
-		"Only 0 of 1 rules":                   New(Test{Messages: 99}, run, nil, rules.Coverage{Unchecked: []rules.Unchecked{{Rule: rules.OneVote}}}, course),
+		"1 of 2 messages were not understood": New(Test{Messages: 2, Requests: 9, Served: 9}, run, nothing, all, course),
+		"Only 1 of 99 requests":               New(Test{Messages: 99, Requests: 99, Served: 1}, run, nothing, all, course),
+		"Some rules were off":                 New(Test{Messages: 99}, run, nothing, rules.Coverage{Checked: rules.All, Unchecked: []rules.Unchecked{{Rule: rules.OneVote, Reason: "the replies were not understood"}}}, course),
+		"Only 0 of 1 rules":                   New(Test{Messages: 99}, run, nothing, rules.Coverage{Unchecked: []rules.Unchecked{{Rule: rules.OneVote}}}, course),
 	} {
 		wantAll(t, r.Screen(), "Nothing was found, BUT THE TEST WAS INCOMPLETE.\nWarning      "+want)
 	}
-	wantAll(t, New(Test{Messages: 99, Requests: 99, Served: 20}, run, nil, all, course).Screen(), "Nothing was found.\n")
+	wantAll(t, New(Test{Messages: 99, Requests: 99, Served: 20}, run, nothing, all, course).Screen(), "Nothing was found.\n")
 }
 
 func TestAFaultOfFormIsShownWithAnyResultAndLeavesATestComplete(t *testing.T) {
-	passed := New(Test{Messages: 99, Requests: 99, Served: 20}, &trace.Trace{Nodes: []string{"n1"}}, nil, rules.Coverage{Checked: rules.All}, course)
+	passed := New(Test{Messages: 99, Requests: 99, Served: 20}, &trace.Trace{Nodes: []string{"n1"}}, nothing, rules.Coverage{Checked: rules.All}, course)
 	for want, r := range map[string]*Report{"Nothing was found.\n": passed, "broke the rule": violated("x")} {
 		r.WarnOfForm([]string{"n1 sent an extra field."})
 		wantAll(t, r.Screen(), want, "Warning      n1 sent an extra field.")
