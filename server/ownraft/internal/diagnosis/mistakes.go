@@ -10,12 +10,12 @@ type Mistake struct {
 // Terms and votes.
 var (
 	takesOldReply = &Mistake{"takes-term-of-old-reply",
-		"The code that handles a reply takes its term although that is not newer, as when it compares it with the request's term instead of the current one."}
+		"A node adopts a reply's term although it is not newer. Often, it is compared with the request's term instead of the current one."}
 	acceptsOldTerm = &Mistake{"accepts-old-term", "A handler does not reject a request of an older term, or even takes that term."}
 	keepsOldTerm   = &Mistake{"keeps-old-term", "A handler does not adopt a request's newer term."}
 	reusesTerm     = &Mistake{"reuses-term", "A candidate does not begin a new term for each election."}
 	ignoresVote    = &Mistake{"ignores-vote", "A voter does not record its vote, or does not check it."}
-	clearsVote     = &Mistake{"clears-vote", "The vote is cleared although the term stays the same, as when the node changes its role."}
+	clearsVote     = &Mistake{"clears-vote", "The vote is cleared although the term stays the same, for example when the node changes its role."}
 	keepsVote      = &Mistake{"keeps-vote", "The vote is not cleared when a new term begins."}
 	forgetsOwnVote = &Mistake{"forgets-own-vote", "A candidate does not record its vote for itself."}
 	comparesLogs   = &Mistake{"compares-logs-wrongly", "A voter compares the candidate's log with its own wrongly, or not at all."}
@@ -70,7 +70,7 @@ var (
 	ignoresHeartbeats = &Mistake{"ignores-heartbeats", "A heartbeat does not reset the election timer."}
 	impatient         = &Mistake{"timeout-too-short", "The election timeout is too short for the time that messages take, or for the time between heartbeats."}
 	sameTimeouts      = &Mistake{"timeouts-too-similar", "The election timeouts are not random enough for one node to be first."}
-	blocks            = &Mistake{"blocks", "A node waits for ever, as for a lock or a channel."}
+	blocks            = &Mistake{"blocks", "A node is stuck, for example on a lock or a channel."}
 	waitsForCall      = &Mistake{"waits-for-call", "A node waits for one call before it sends the next. A call to a disconnected node can take seconds to fail."}
 	noHeartbeat       = &Mistake{"no-heartbeats", "A leader does not send heartbeats to every follower for as long as it leads."}
 	neverBacksUp      = &Mistake{"never-backs-up", "A leader does not lower nextIndex after a rejection."}

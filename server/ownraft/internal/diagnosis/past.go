@@ -38,10 +38,10 @@ type past struct {
 
 func newPast(t *trace.Trace, emptyIndex int, v *rules.Violation) *past {
 	p := &past{Trace: t, Violation: v, emptyIndex: emptyIndex, wrong: &t.Events[v.Seq], replies: map[*trace.Message]*trace.Message{}}
-	// The proof may have been completed at another node.
-	for _, e := range v.Evidence {
-		if t.Events[v.Seq].Node != v.Node && t.Events[e.Seq].Node == v.Node {
-			p.wrong = &t.Events[e.Seq]
+	// That a node has applied the wrong command may show only when another applies the right one.
+	for _, proof := range v.Evidence {
+		if e := &t.Events[proof.Seq]; p.wrong.Node != v.Node && e.Node == v.Node && e.Kind == trace.Applied {
+			p.wrong = e
 		}
 	}
 	for i := range t.Events[:p.wrong.Seq] {

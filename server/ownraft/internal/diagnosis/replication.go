@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/trace"
 )
 
@@ -294,13 +295,25 @@ func (c *cluster) neverApplied() *Finding {
 		f.What = fmt.Sprintf("As the leader, %v called entry %d committed. %v later, it had still not applied it.", name, index, span(c.end.At-told.At))
 		if request := told.Message.Request; request != nil {
 			// A success does not prove that the follower has the entry, or has looked at the commit index.
-			f.Mistakes = []*Mistake{ignoresCommit, neverApplies, skipsCheck, keepsConflicts}
+			f.Mistakes = append(c.storingMistakes(node), ignoresCommit, neverApplies)
 			f.What = fmt.Sprintf("%v accepted an append that calls entry %d committed. %v later, it had still not applied that entry.", name, index, span(c.end.At-told.At))
 			f.cite(&c.Events[request.Seq], "this append calls the entry committed").cite(told.Event, fmt.Sprintf("%v accepts the append", name))
 		}
 		return f.cite(told.Event, "this append calls the entry committed").cite(s.lastApplied, fmt.Sprintf("the last thing that %v applies", name))
 	}
 	return nil
+}
+
+// storingMistakes returns those that can have left a follower without an entry that it has acknowledged.
+func (c *cluster) storingMistakes(node int) (mistakes []*Mistake) {
+	s := newPast(c.Trace, c.emptyIndex, &rules.Violation{Node: node, Seq: c.end.Seq}).storage()
+	if s.unfounded != nil {
+		mistakes = append(mistakes, skipsCheck)
+	}
+	if s.conflicting != nil {
+		mistakes = append(mistakes, keepsConflicts)
+	}
+	return mistakes
 }
 
 // slowAgreement says where the time went, if the whole test has taken too long.

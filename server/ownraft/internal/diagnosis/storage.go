@@ -32,9 +32,7 @@ func (p *past) storage() *storage {
 			s.led, s.proposed = e.Item.Term, e.Item.Index
 		case sends(e, trace.Append):
 			s.putAll(&e.Message.RPC)
-			if !p.Lab {
-				s.led = e.Message.RPC.Term
-			}
+			s.led = e.Message.RPC.Term
 		case e.Kind != trace.Delivered || e.Message.RPC.Log.Index == trace.None || p.rejected(e.Message):
 		case arrives(e, trace.Snapshot) && e.Message.RPC.Term >= s.term && !s.has(e.Message.RPC.Log):
 			s.terms = s.terms[:1]
@@ -84,15 +82,17 @@ func (s *storage) follow(e *trace.Event, accepted bool) {
 	}
 	for i, entry := range rpc.Entries {
 		at := trace.Position{Index: rpc.Log.Index + 1 + i, Term: entry.Term}
+		known := at.Index > 0 && at.Index < len(s.terms) && s.terms[at.Index] != 0
 		switch {
-		case at.Index <= 0:
-		case s.has(at):
+		case known && s.has(at):
 			s.repeated = e
+		case known, s.led > 0 && entry.Term > s.led:
+			s.conflicting, s.leftover = e, e
+			s.removedTo = max(at.Index, len(s.terms)-1, s.proposed)
+			s.terms = s.terms[:max(1, min(at.Index, len(s.terms)))]
+			s.led, s.proposed = 0, 0
 		case at.Index < len(s.terms):
-			s.conflicting, s.leftover, s.removedTo = e, e, len(s.terms)-1
-			s.terms = s.terms[:at.Index]
-		case s.led > 0 && entry.Term > s.led:
-			s.conflicting, s.leftover, s.removedTo, s.led = e, e, max(at.Index, s.proposed), 0
+			s.repeated = e // It is inside a snapshot, or was never sent before.
 		}
 	}
 	s.putAll(rpc)

@@ -188,6 +188,9 @@ func (p *past) appliedWrongly() {
 		return
 	}
 	p.suspectBadCopy()
+	if told != nil {
+		p.suspect(keepsConflicts, told.Message)
+	}
 	if p.Rule == rules.StateMachineSafety || reusesIndex(p.Trace) {
 		p.suspect(rewritesEntry, nil)
 	}

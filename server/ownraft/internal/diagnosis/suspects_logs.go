@@ -178,7 +178,16 @@ func (p *past) suspectBadCopy() {
 
 func (p *past) committedTooEarly() {
 	inTerm := func(e *trace.Event) bool { return e.Message != nil && e.Message.RPC.Term == p.Term }
-	p.lookBack(func(e *trace.Event) bool { return inTerm(e) && (sends(e, trace.Append) || sends(e, trace.Vote)) }, "the last message before that")
+	// An append that was built before the last reply arrived may be sent after it, and says nothing about what that reply has done.
+	lastReply := p.wrong.Seq
+	for _, e := range p.Evidence {
+		if p.Events[e.Seq].Kind == trace.Delivered && p.Events[e.Seq].Node == p.Node {
+			lastReply = e.Seq
+		}
+	}
+	p.lookBack(func(e *trace.Event) bool {
+		return e.Seq < lastReply && inTerm(e) && (sends(e, trace.Append) || sends(e, trace.Vote))
+	}, fmt.Sprintf("%s does not call the entry committed yet", p.name()))
 	// A leader that counts only for entries of its own term commits older ones along with those. What it applies does not show which.
 	inherited := len(p.Entries) > 0 && p.Entries[0].Term < p.Term
 	hasOwnEntry := p.last(func(e *trace.Event) bool { return logShown(e).Term == p.Term }) != nil

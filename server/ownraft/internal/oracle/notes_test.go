@@ -142,10 +142,10 @@ var notes = map[string]func(claim) bool{
 	},
 	"the sender's log has {entry}": func(c claim) bool { return has(c.m.Sender, c.entries[0]) },
 	`the entry is "{text}"`:        func(c claim) bool { return c.sends(trace.Append) && len(c.m.Entries) > 0 },
-	"{node} has acknowledged nothing beyond index {index}": func(c claim) bool {
+	"this reply counts at most up to index {index}, and so do all others of {node}": func(c claim) bool {
 		return c.Kind == trace.Delivered && c.acknowledged(trace.Delivered, c.nodes[0], c.Violation.Term) <= c.indexes[0]
 	},
-	"this success acknowledges no entry, and {node} has acknowledged none in this term": func(c claim) bool {
+	"this success counts for no entry, and neither does any other of {node}": func(c claim) bool {
 		return c.m.OK && c.m.Match == 0 && c.acknowledged(trace.Delivered, c.nodes[0], c.Violation.Term) == 0
 	},
 	"an acknowledgement for term {number} arrives late, and must not count": func(c claim) bool {
@@ -153,6 +153,9 @@ var notes = map[string]func(claim) bool{
 	},
 	"{node}, the leader of term {number}, has committed up to index {index}": func(c claim) bool {
 		return c.byNode() && c.m.Sender.Leads && c.m.Sender.Term == c.numbers[0] && c.m.Sender.Commit >= c.indexes[0]
+	},
+	"{node} does not call the entry committed yet": func(c claim) bool {
+		return isCampaign(c) || c.sends(trace.Append) && (c.Violation.Entries == nil || c.m.Commit < c.Violation.Entries[0].Index)
 	},
 	"this acknowledgement completes a majority":   func(c claim) bool { return c.Kind == trace.Delivered && c.m.OK },
 	"this append calls the entry committed":       func(c claim) bool { return c.m.Kind == trace.Append && c.m.Commit > 0 },

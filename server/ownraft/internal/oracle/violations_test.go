@@ -122,13 +122,8 @@ func aboutRaft(claim) bool { return true }
 
 // violations are what is said about a broken rule. The event is the one that completes the proof.
 var violations = map[string]func(claim) bool{
-	"In the messages of {node}, the term went from {number} back to {number}": func(c claim) bool {
-		highest := 0
-		return slices.ContainsFunc(c.during(c.Node, 0, c.Seq), func(s state) bool {
-			highest = max(highest, s.Term)
-			return highest >= c.numbers[0] && s.Term <= c.numbers[1]
-		})
-	},
+	"In the messages of {node}, the term went from {number} back to {number}": termWentBack,
+	"On {node}, the term went from {number} back to {number}":                 termWentBack,
 	"{node} answered a request of term {number}, but was in the older term {number} afterwards": func(c claim) bool {
 		return c.had(c.Node, inTerm(c.numbers[1])) && c.sent(func(m message) bool { return m.From == c.Node && m.Asked == c.numbers[0] })
 	},
@@ -259,6 +254,14 @@ var violations = map[string]func(claim) bool{
 	"Nothing shows {node} right before {span}": func(c claim) bool { return c.byNode() && isAt(c.Event, c.spans[0]) },
 	"In between, it received {text}":           receivedInWindow,
 	"Until then, it received {text}":           receivedInWindow,
+}
+
+func termWentBack(c claim) bool {
+	highest := 0
+	return slices.ContainsFunc(c.during(c.Node, 0, c.Seq), func(s state) bool {
+		highest = max(highest, s.Term)
+		return highest >= c.numbers[0] && s.Term <= c.numbers[1]
+	})
 }
 
 func voteUnsaved(c claim) bool {

@@ -47,7 +47,7 @@ func onlyPositive(state *trace.Item) int {
 func (c *Checker) restarted(e trace.Event) {
 	n := &c.nodes[e.Node]
 	n.state, n.restarted = unseen, e.Seq
-	n.term, n.answeredTerm, n.statedTerm = n.durableTerm, fact{}, fact{}
+	n.term, n.answeredTerm, n.statedTerm = n.durableTerm, answer{}, fact{}
 	if n.applied, n.unsavedProposal = (exchange{Item: trace.Item{Index: none}, kind: e.Kind, node: e.Node, seq: e.Seq}), nil; e.Item != nil {
 		n.applied.Index = e.Item.Index
 	}

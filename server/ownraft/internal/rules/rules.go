@@ -50,6 +50,8 @@ type Checker struct {
 	twoInstances bool
 	// heartbeatAccepted is set once an append without entries has succeeded. Some programs leave those replies empty.
 	heartbeatAccepted bool
+	// adopting has the kinds of request from which some node is known to have adopted a term.
+	adopting map[trace.Kind]bool
 	// persists is set once a node of a lab has saved or restarted.
 	persists bool
 	// committed is the highest index that a leader can have committed, or that a node has treated so. committedLog ends that leader's log.
@@ -70,7 +72,7 @@ type node struct {
 	// term is the highest that it has shown since it started, and durableTerm the highest in which it has granted, acknowledged or led.
 	term, durableTerm fact
 	// answeredTerm is the highest of a request that it has answered since it started, and must have adopted.
-	answeredTerm fact
+	answeredTerm answer
 	// statedTerm is the highest that it has called its own since it started, with the last event that shows it, and statedAt the time
 	// of the first. Unlike term, it is never inferred from a success.
 	statedTerm fact
@@ -81,6 +83,8 @@ type node struct {
 	newest map[origin]*delivery
 	// lateGrant and lateAck are the last replies that were delivered after the node had left their term.
 	lateGrant, lateAck *delivery
+	// oldReplies has, by its term, the last reply that was delivered after the node had gone beyond that term.
+	oldReplies map[int]int
 	// received has all entries that were delivered. taken has only those of appends that it has not rejected, and undecided the
 	// appends that are not in taken yet because their answer is still to come.
 	received, taken received
@@ -116,10 +120,18 @@ type term struct {
 type member struct {
 	ballot
 	follower
+	// heard has a bit for each kind of message with this term that was delivered.
+	heard uint16
 }
 
 // fact is a number, and the event that shows it.
 type fact struct{ value, seq int }
+
+// answer is the term of a request, the event that answers it, and its kind.
+type answer struct {
+	fact
+	kind trace.Kind
+}
 
 // held is an entry in a node's log, and the events that show it.
 type held struct {
@@ -132,8 +144,9 @@ type held struct {
 // delivery is the first arrival of a message, with what its receiver had shown by then.
 type delivery struct {
 	*trace.Message
-	seq                            int
-	term, answeredTerm, statedTerm fact
+	seq              int
+	term, statedTerm fact
+	answeredTerm     answer
 	// owed is set if a correct node cannot reject this append, and shorter is then what may have made it drop the entry, or nil.
 	owed    *held
 	shorter *delivery
@@ -143,12 +156,14 @@ type delivery struct {
 func New(nodes []string, emptyIndex int) *Checker {
 	c := &Checker{
 		names: nodes, emptyIndex: emptyIndex, firstCampaign: none, terms: map[int]*term{}, logs: newLogs(), coverage: newCoverage(),
+		adopting:   map[trace.Kind]bool{},
 		deliveries: map[*trace.Message]*delivery{}, acks: map[*trace.Message]ack{}, grants: map[*trace.Message][]int{},
 		service: service{proposals: map[int][]exchange{}, firstApplied: map[int]exchange{}},
 	}
 	for range nodes {
 		c.nodes = append(c.nodes, node{
-			state: unseen, restarted: none, newest: map[origin]*delivery{}, received: newReceived(), taken: newReceived(),
+			state: unseen, restarted: none, newest: map[origin]*delivery{}, oldReplies: map[int]int{},
+			received: newReceived(), taken: newReceived(),
 			disk: disk{votedFor: none, unsaved: map[trace.Position]*delivery{}},
 		})
 	}
@@ -196,6 +211,7 @@ func (c *Checker) sent(m *trace.Message) {
 	case trace.PreVote:
 		c.nodes[m.From].state.Role = PreCandidate
 	case trace.Vote:
+		c.noteAdopted(m.From, m.RPC.Term-1)
 		c.stateTerm(m.From, m.RPC.Term)
 		c.campaigned(m)
 	case trace.Append, trace.Snapshot:
@@ -213,6 +229,7 @@ func (c *Checker) sent(m *trace.Message) {
 func (c *Checker) delivered(m *trace.Message) {
 	n := &c.nodes[m.To]
 	d := &delivery{Message: m, seq: c.seq, term: n.term, answeredTerm: n.answeredTerm, statedTerm: n.statedTerm}
+	c.noteTerm(d)
 	switch m.RPC.Kind {
 	case trace.Unknown:
 		c.opaque, c.opaqueEntries = true, true

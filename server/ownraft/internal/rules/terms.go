@@ -170,22 +170,59 @@ func (c *Checker) checkOwnTerm(r *reply) {
 		shown = append(shown, Evidence{d.seq, requestArrives(d.RPC.Term)})
 	}
 	c.checkTermKept(r.From, r.RPC.Term)
-	switch answered := first.answeredTerm; {
+	if differs {
+		c.noteAdopted(r.From, r.RPC.Term)
+	}
+	answered := first.answeredTerm
+	notAdopted := r.RPC.Term < answered.value && r.all(func(d *delivery) bool { return d.RPC.Term >= answered.value })
+	wentBack := differs && r.RPC.Term < first.statedTerm.value
+	// The node is taken to have adopted the term if that handler is known to do so, and something else explains the lower one.
+	lostAgain := notAdopted && c.adopting[answered.kind] && (wentBack || n.oldReplies[r.RPC.Term] > answered.seq)
+	answering := Evidence{answered.seq, fmt.Sprintf("%s answers a request of term %d", name, answered.value)}
+	switch {
 	case first.seq < n.restarted:
-	case differs && r.RPC.Term < first.statedTerm.value:
-		c.report(c.wentBack(r.From, first.statedTerm, r.RPC.Term, shown))
-	case r.RPC.Term < answered.value && r.all(func(d *delivery) bool { return d.RPC.Term >= answered.value }):
+	case lostAgain && answered.value > first.statedTerm.value:
 		c.report(Violation{
-			Rule: AdoptNewTerm, Node: r.From, Symptom: TermNotAdopted, Term: answered.value,
-			What:     fmt.Sprintf("%s answered a request of term %d, but was in the older term %d afterwards.", name, answered.value, r.RPC.Term),
-			Evidence: append(shown, Evidence{answered.seq, fmt.Sprintf("%s answers a request of term %d", name, answered.value)}),
+			Rule: TermNeverDecreases, Node: r.From, Symptom: TermWentBack, Term: answered.value, Evidence: append(shown, answering),
+			What: fmt.Sprintf("On %s, the term went from %d back to %d.", name, answered.value, r.RPC.Term),
+		})
+	case wentBack:
+		c.report(c.wentBack(r.From, first.statedTerm, r.RPC.Term, shown))
+	case notAdopted:
+		c.report(Violation{
+			Rule: AdoptNewTerm, Node: r.From, Symptom: TermNotAdopted, Term: answered.value, Evidence: append(shown, answering),
+			What: fmt.Sprintf("%s answered a request of term %d, but was in the older term %d afterwards.", name, answered.value, r.RPC.Term),
 		})
 	}
 	// A node may ignore a candidate while it has a leader, or a snapshot that it does not need.
 	asked := slices.MinFunc(r.requests, func(a, b *delivery) int { return a.RPC.Term - b.RPC.Term }).RPC.Term
 	mustAdopt := r.yes || r.all(func(d *delivery) bool { return d.RPC.Kind == trace.Append })
 	if mustAdopt && asked > n.answeredTerm.value {
-		n.answeredTerm = fact{asked, c.seq}
+		n.answeredTerm = answer{fact{asked, c.seq}, r.newest.RPC.Kind}
+	}
+}
+
+// noteTerm records the term of a message that is delivered.
+func (c *Checker) noteTerm(d *delivery) {
+	if d.RPC.Term <= 0 || d.RPC.Kind == trace.PreVote {
+		return
+	}
+	c.term(d.RPC.Term).members[d.To].heard |= 1 << d.RPC.Kind
+	if d.RPC.Kind.IsReply() && d.RPC.Term < d.answeredTerm.value {
+		c.nodes[d.To].oldReplies[d.RPC.Term] = d.seq
+	}
+}
+
+// noteAdopted takes a term that a node has certainly been in. If only one kind of request has told it of that term, its handler adopts.
+func (c *Checker) noteAdopted(node, number int) {
+	t := c.terms[number]
+	if t == nil || t.members[node].campaign != nil {
+		return
+	}
+	for _, kind := range []trace.Kind{trace.Vote, trace.Append} {
+		if t.members[node].heard == 1<<kind {
+			c.adopting[kind] = true
+		}
 	}
 }
 

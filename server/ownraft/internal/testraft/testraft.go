@@ -30,6 +30,8 @@ type Node struct {
 	// observer is nil outside a lab, and saved is then unused.
 	observer func(trace.Event)
 	saved    durable
+	// handled, if set, is called after a thread has handled a message.
+	handled func()
 }
 
 type durable struct {
@@ -152,6 +154,9 @@ func (n *Node) Tick(now time.Duration) {
 			n.handle(m)
 		} else {
 			n.messages = append(n.messages, m)
+		}
+		if n.handled != nil {
+			n.handled()
 		}
 	}
 	switch {

@@ -87,6 +87,9 @@ func (c *Cluster) step(now time.Duration, node int, driver Driver) error {
 		c.Stepped(node)
 	}
 	c.Inputs[node] = nil
+	if p.node != nil && p.node.handled == nil {
+		p.node.handled = func() { c.Stepped(node) }
+	}
 	p.Tick(now)
 	c.Stepped(node)
 	for _, line := range p.Take() {

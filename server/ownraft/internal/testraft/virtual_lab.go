@@ -51,6 +51,7 @@ func NewLab(seed uint64, options Options) *Lab {
 	for i := range size {
 		l.Trace.Nodes, l.Nodes = append(l.Trace.Nodes, fmt.Sprint("n", i)), append(l.Nodes, New(i, size, seed, options))
 		l.Nodes[i].Observe(l.told)
+		l.Nodes[i].handled = func() { l.Stepped(i) }
 	}
 	return l
 }

@@ -126,6 +126,7 @@ export const rulesOfFindings: Readonly<Partial<Record<string, readonly RuleId[]>
   "election-restriction": ["up-to-date"],
   "reject-old-term": ["vote-term", "append-term"],
   "adopt-new-term": ["higher-term"],
+  "term-never-decreases": ["higher-term"],
   "consistency-check": ["previous-entry"],
   "keep-acknowledged": ["conflict"],
   "commit-needs-majority": ["commit"],

@@ -9,6 +9,7 @@
   import { playback } from "../session/playback";
   import { showRules } from "../session/reference.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
+  import CandidateList from "./CandidateList.svelte";
   import EvidenceList from "./EvidenceList.svelte";
   import { shownTest } from "./shownTest.svelte";
   import TestCoverage from "./TestCoverage.svelte";
@@ -16,7 +17,8 @@
 
   const test = $derived(shownTest());
   const { report, evidence, findings, resultSeq } = $derived(test);
-  const { violation, lab } = $derived(report);
+  const { violation, lab, diagnosis } = $derived(report);
+  const candidates = $derived(diagnosis?.candidates ?? []);
   const failure = $derived(lab?.failure);
   const phase = $derived(report.phases.findLast(({ seq }) => seq <= onScreen.seq));
 
@@ -39,19 +41,46 @@
 {/snippet}
 
 {#snippet support(finding: (typeof findings)[number])}
-  {#if finding.name === "handler-never-returned"}{@render handler()}{/if}
   {@render lessonLink(finding.lesson, t("The lesson about this"))}
   <EvidenceList evidence={finding.evidence} />
 {/snippet}
 
+{#snippet howFar()}
+  {#if diagnosis?.howFar}<p><b>{t("How far it gets:")}</b> {fromTest(diagnosis.howFar)}</p>{/if}
+{/snippet}
+
+{#snippet wait()}
+  {#each findings as finding, at (at)}
+    {#if at === 0}
+      <h2>{t("What the cluster was doing")}</h2>
+      <p class="what long">{fromTest(finding.what)}</p>
+      {@render handler()}
+      {@render support(finding)}
+    {:else if finding.evidence.length === 0}
+      <p>{fromTest(finding.what)}</p>
+    {:else}
+      <details><summary>{fromTest(finding.what)}</summary>{@render support(finding)}</details>
+    {/if}
+  {/each}
+  <CandidateList {candidates} />
+{/snippet}
+
 <div class="test-card">
   <div class="text">
-    {#if violation?.rule}
+    {#if diagnosis?.crash.length}{@render quote(t("A node has printed:"), diagnosis.crash.join("\n"))}{/if}
+    {#if violation && findings.length > 0}
+      <h2 class="bad">{t("No progress")}</h2>
+      <p class="what">{fromTest(violation.what)}</p>
+      {@render howFar()}
+      {@render wait()}
+    {:else if violation?.rule}
       {@const { rule } = violation}
       {@const inPanel = rulesOfFindings[rule.name]?.[0]}
       <h2 class="bad">{t("The first mistake")}</h2>
       <p class="what">{fromTest(violation.what)}</p>
       {@render handler()}
+      {@render howFar()}
+      {#if diagnosis?.window}<p>{fromTest(diagnosis.window)}</p>{/if}
       {#if failure}
         {@const duration = formatDuration(Math.max(0, Number(failure.timeMicros - (test.eventAt(resultSeq)?.timeMicros ?? 0n))))}
         {@render quote(t("The course's test failed {duration} later:", { duration }), fromTest(failure.text))}
@@ -65,19 +94,13 @@
         </p>{/if}
       {@render lessonLink(rule.lesson, t("The lesson about this rule"))}
       <EvidenceList {evidence} />
+      <CandidateList {candidates} />
     {:else if failure}
       <h2 class="bad">{t("The course's test failed")}</h2>
       <p class="quoted" translate="no">{fromTest(failure.text)}</p>
-      {#each findings as finding, at (at)}
-        {#if at === 0}
-          <h2>{t("What the cluster was doing")}</h2>
-          <p class="what long">{fromTest(finding.what)}</p>
-          {@render support(finding)}
-        {:else}
-          <details><summary>{fromTest(finding.what)}</summary>{@render support(finding)}</details>
-        {/if}
-      {/each}
       {#if failure.crash.length > 0}{@render quote(t("Go printed:"), failure.crash.join("\n"))}{/if}
+      {@render howFar()}
+      {@render wait()}
     {:else}
       <h2>{t("Result of the test")}</h2>
       {#if lab}
@@ -87,7 +110,10 @@
         <p class="what">{t("No mistake was found.")}</p>
         <p>{t("That holds for this run, and for the rules that could be checked. Another seed may still find one.")}</p>
       {/if}
+      {@render howFar()}
+      {@render wait()}
     {/if}
+    {#each diagnosis?.hints ?? [] as hint, at (at)}<p><b>{t("A hint:")}</b> {fromTest(hint)}</p>{/each}
     {#each report.notes as note, at (at)}<p class={violation || failure ? "muted" : "wait"}>{fromTest(note)}</p>{/each}
     {#if !violation && !failure}<TestCoverage {report} />{/if}
   </div>

@@ -119,6 +119,22 @@ test("a lab that fails without a violation opens at its end, and its findings le
   expect(position()).toBe("event 10 of 10");
 });
 
+test("a mistake that is in no known handler has its time, and candidates that are not stated as facts", async () => {
+  const candidates = [{ what: "It <b>forgets.", handler: "raft.go:30" }, { what: "It miscounts." }];
+  await open({ violation, lab: {}, diagnosis: { window: "n0 was last seen right at 1 s.", candidates } });
+  expect(textOf(find("region", "Result of the test"))).toMatch(/n0 did it\.\s*n0 was last seen right at 1 s\./);
+  expect(textOf()).not.toContain("The function involved");
+  expect(items("Mistakes that would fit")).toEqual(["It <b>forgets. raft.go:30", "It miscounts."]);
+});
+
+test("a lack of progress begins with a traceback, and says how far writes get", async () => {
+  const findings = [{ what: "Nobody committed.", evidence: violation.evidence }];
+  await open({ violation, diagnosis: { crash: ["Traceback", "KeyError: 7"], howFar: "It was replicated.", findings, hints: ["Slow."] } });
+  const card = textOf(find("region", "Result of the test"));
+  expect(card).toMatch(/^A node has printed:.*KeyError: 7.*n0 did it.*It was replicated.*Nobody committed.*A hint: Slow/);
+  expect(findAll("button", /it arrives/)).toHaveLength(1);
+});
+
 test("a lab that panics before it has servers shows what Go has printed", async () => {
   const file = await encodeRecording({
     hello: { live: {} },

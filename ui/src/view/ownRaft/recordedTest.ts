@@ -14,7 +14,7 @@ export interface Evidence {
 }
 
 export class RecordedTest {
-  /** That of the violation, or else of the first finding. */
+  /** That of the first finding, or else of the violation. Only a lack of progress has both. */
   readonly evidence: readonly Evidence[];
   readonly findings: readonly (Omit<Finding, "evidence"> & { readonly evidence: readonly Evidence[] })[];
   /** The violation, or else the end. */
@@ -36,9 +36,9 @@ export class RecordedTest {
         const event = this.eventAt(Number(seq));
         return event ? { number: ++count, seq: Number(seq), note, event, origin: event.text ? event : this.startOf(event) } : [];
       });
-    const { violation, lab } = report;
-    this.findings = (lab?.findings ?? []).map((finding) => ({ ...finding, evidence: numbered(finding) }));
-    this.evidence = violation ? numbered(violation) : (this.findings.at(0)?.evidence ?? []);
+    const { violation, lab, diagnosis } = report;
+    this.findings = ((lab ?? diagnosis)?.findings ?? []).map((finding) => ({ ...finding, evidence: numbered(finding) }));
+    this.evidence = this.findings.at(0)?.evidence ?? (violation ? numbered(violation) : []);
     this.resultSeq = Number(violation?.seq ?? events.lastSeq);
     this.storeId = Number((violation ?? this.findings.at(0))?.storeId ?? 0);
   }
