@@ -179,10 +179,11 @@ torture: need-go $(site) ## put real stores under load through kills, upgrades, 
 	@PATH="$$PATH:$$PWD/bin" go test -count=1 -timeout 0 -v -run '^($(subst $() ,|,$(tortures)))$$' ./server/torture -cycles=$(or $(CYCLES),200) -seed=$(SEED)
 
 .PHONY: own-raft
-own-raft: need-go ## check that `raftplay test` and `lab` name each mistake of a Raft, and accuse no correct one
+own-raft: need-go ## check that `raftplay test` and `lab` name each mistake of a Raft, accuse no correct one, and say nothing untrue
 	@go test -count=1 -timeout 0 ./server/ownraft/internal/dialect -run . -seeds 30
 	@go test -count=1 -timeout 0 ./server/ownraft/internal/rules -run . -runs 20000
 	@go test -count=1 -timeout 0 ./server/ownraft/internal/tester -run . -runs 200
+	@go test -count=1 -timeout 0 ./server/ownraft/internal/oracle -run . -runs 200
 	@go test -count=1 -timeout 0 -parallel 4 -v -run '^TestTheDefaultTest' ./server/ownraft -whole
 
 .PHONY: mutate

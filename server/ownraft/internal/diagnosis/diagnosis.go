@@ -99,7 +99,10 @@ func Diagnose(run Run) (d Diagnosis) {
 		return d
 	case run.Wait != nil || gaveUp:
 		c := observe(run)
-		d.Progress, d.Findings = c.progress(), c.findings()
+		// Without clients, the test has only waited for a leader, and messages that are not understood may hide one.
+		if !c.opaque || c.Lab || c.lastWrite != nil {
+			d.Progress, d.Findings = c.progress(), c.findings()
+		}
 	default:
 		d.Progress = overallProgress(t)
 	}
@@ -117,7 +120,7 @@ func Diagnose(run Run) (d Diagnosis) {
 	if !run.Explained {
 		d.Candidates = anywhere(mistakes...)
 	}
-	if v != nil {
+	if v != nil && d.Findings != nil {
 		stalled := *v
 		stalled.Evidence = d.Findings[0].Evidence
 		d.Violation = &stalled

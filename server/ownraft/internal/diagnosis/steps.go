@@ -41,7 +41,7 @@ var stoppedAfter = map[Step][]*Mistake{
 // mistakes returns those that fit if nothing else is known. If not even the progress is, any step can have failed.
 func (p *Progress) mistakes() []*Mistake {
 	if p == nil {
-		return slices.Concat(stoppedAfter[NoStep], stoppedAfter[Elected], stoppedAfter[Replicated], stoppedAfter[Committed])
+		return []*Mistake{neverCampaigns, keepsVote, neverReplicates, neverCommits, neverApplies, neverAnswers, blocks}
 	}
 	if p.nextUnknown {
 		return slices.Concat(stoppedAfter[p.Reached], stoppedAfter[Committed])

@@ -79,13 +79,13 @@ func (p *past) findSuspects() {
 	case rules.AppliedUncommitted, rules.AppliedOtherCommand:
 		p.appliedWrongly()
 	}
-	// A lab's service begins anew with a restart, so the symptoms of applying have their own suspects for one.
-	if p.restarted() && p.right != nil && p.wrong.Kind != trace.Applied && p.wrong.Kind != trace.Restored || p.Symptom == rules.TermForgotten {
-		restart := []Candidate{{incomplete, nil}, {unsavedChange, nil}}
-		for _, c := range p.candidates {
-			restart = with(restart, c)
-		}
-		p.candidates = restart
+}
+
+// suspectRestart is for a node that has lost its term, its vote or entries.
+func (p *past) suspectRestart() {
+	if p.restarted() {
+		p.suspect(incomplete, nil)
+		p.suspect(unsavedChange, nil)
 	}
 }
 
@@ -115,7 +115,7 @@ func impossibleAnswer(t *trace.Trace, v *rules.Violation) (candidates []Candidat
 		return slices.ContainsFunc(t.Events[:v.Seq], func(e trace.Event) bool { return is(&e) })
 	}
 	if happened(func(e *trace.Event) bool { return arrives(e, trace.Append) && len(e.Message.RPC.Entries) > 0 }) {
-		mistakes = append(mistakes, miscountsCopies, storesTwice, keepsConflicts, trustsCommit)
+		mistakes = append(mistakes, miscountsCopies, skipsCheck, storesTwice, keepsConflicts, trustsCommit)
 	}
 	if happened(func(e *trace.Event) bool { return e.Kind == trace.Restarted }) {
 		mistakes = append(mistakes, incomplete)

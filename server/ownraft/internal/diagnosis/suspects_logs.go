@@ -23,7 +23,7 @@ func logShown(e *trace.Event) trace.Position {
 	return trace.Position{Index: trace.None, Term: trace.None}
 }
 
-// lookBackToEntry begins the window when the node has last shown the entry that it seems to lack.
+// lookBackToEntry begins the window when the node has last shown the entry that it seems to lack, and suspects any restart since.
 func (p *past) lookBackToEntry() {
 	kept := p.Entries[0]
 	p.lookBack(func(e *trace.Event) bool {
@@ -33,6 +33,7 @@ func (p *past) lookBackToEntry() {
 	if p.right != nil {
 		p.rightNote = p.describeLogShown(p.right)
 	}
+	p.suspectRestart()
 }
 
 func (p *past) describeLogShown(e *trace.Event) string {
@@ -101,8 +102,10 @@ func (p *past) votedForOlderLog() {
 func (p *past) campaignedWithoutEntry() {
 	p.lookBackToEntry()
 	claimed, s := p.wrong.Message.RPC.Log, p.storage()
+	before := len(p.candidates)
 	p.suspectLoss(func(end trace.Position) bool { return end == claimed })
-	if len(p.candidates) == 0 {
+	// A message that ends exactly where the log now does is explanation enough.
+	if len(p.candidates) == before {
 		p.suspect(describesLog, nil)
 		p.suspectCompaction()
 		p.suspectLoss(func(trace.Position) bool { return true })
@@ -127,7 +130,7 @@ func (p *past) rejectedHeldEntry() {
 	p.lookBackToEntry()
 	s := p.storage()
 	p.suspectLoss(func(trace.Position) bool { return true })
-	unexplained := len(p.candidates) == 0 && !p.restarted()
+	unexplained := len(p.candidates) == 0
 	p.suspectStoring(skipsCheck, s.unfounded)
 	p.suspectStoring(keepsConflicts, s.conflicting)
 	p.suspectRepeat(s)

@@ -119,6 +119,8 @@ func (p *past) termWentBack() {
 
 func (p *past) termForgotten() {
 	p.lookBackToTerm()
+	p.suspect(incomplete, nil)
+	p.suspect(unsavedChange, nil)
 	p.suspectLowering(termShown(p.wrong))
 	if request := p.wrongRequest(); request != nil && request.RPC.Term == termShown(p.wrong) {
 		p.suspect(acceptsOldTerm, request)
@@ -140,6 +142,7 @@ func (p *past) oldRequestAccepted() {
 	p.suspect(acceptsOldTerm, request)
 	// If the node says in the same breath that it is in the later term, nothing else can be to blame.
 	if p.wrong.Message.RPC.Term <= request.RPC.Term {
+		p.suspectRestart()
 		p.suspectLowering(request.RPC.Term)
 		if p.right == nil || termShown(p.right) < p.Term {
 			p.suspectNotAdopting()
@@ -150,6 +153,7 @@ func (p *past) oldRequestAccepted() {
 func (p *past) campaignedWithNewEntry() {
 	p.lookBackToTerm()
 	p.suspect(describesLog, nil)
+	p.suspectRestart()
 	if p.right != nil {
 		p.suspectLowering(p.Term - 1)
 	}
@@ -158,6 +162,7 @@ func (p *past) campaignedWithNewEntry() {
 func (p *past) votedTwice() {
 	first := &p.Events[p.Evidence[0].Seq]
 	p.since(first, p.Evidence[0].Note)
+	p.suspectRestart()
 	grant := p.wrongRequest()
 	if grant == nil {
 		// The campaign was seen second, but may have been decided first.

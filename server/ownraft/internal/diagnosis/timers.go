@@ -26,7 +26,7 @@ func (t timeout) length() time.Duration { return t.campaign.At - t.reset.At }
 // timeouts returns those whose beginning is certain.
 func timeouts(t *trace.Trace) (all []timeout) {
 	running, terms := make([]timeout, len(t.Nodes)), make([]int, len(t.Nodes))
-	lastCampaign := make([]*trace.Event, len(t.Nodes))
+	lastCampaign, campaignTerms := make([]*trace.Event, len(t.Nodes)), make([]int, len(t.Nodes))
 	for i := range t.Events {
 		e := &t.Events[i]
 		if e.Kind == trace.Restarted || e.Kind == trace.Paused || e.Kind == trace.Resumed {
@@ -37,16 +37,15 @@ func timeouts(t *trace.Trace) (all []timeout) {
 		}
 		timer, rpc := &running[e.Node], &e.Message.RPC
 		isNewer, isCurrent := rpc.Term > terms[e.Node], rpc.Term >= terms[e.Node]
-		if rpc.Kind != trace.PreVote && rpc.Kind != trace.PreVoteReply {
-			terms[e.Node] = max(terms[e.Node], rpc.Term)
-		}
+		terms[e.Node] = max(terms[e.Node], termShown(e))
 		switch last := lastCampaign[e.Node]; {
-		case sends(e, trace.Vote) && isNewer, sends(e, trace.PreVote) && (last == nil || e.At-last.At > rules.HandlingMax):
+		case sends(e, trace.Vote) && rpc.Term > campaignTerms[e.Node], sends(e, trace.PreVote) && (last == nil || e.At-last.At > rules.HandlingMax):
 			// After a pre-vote, it is not the timer that begins the election.
 			if timer.reset != nil && (last == nil || last.Message.RPC.Kind != trace.PreVote || rpc.Kind == trace.PreVote) {
 				all = append(all, timeout{timer.reset, timer.refusal, e})
 			}
 			*timer, lastCampaign[e.Node] = timeout{reset: e}, e
+			campaignTerms[e.Node] = max(campaignTerms[e.Node], termShown(e))
 		case (arrives(e, trace.Append) || arrives(e, trace.Snapshot)) && isCurrent, sends(e, trace.VoteReply) && rpc.Answer == trace.Yes:
 			*timer = timeout{reset: e}
 		case sends(e, trace.VoteReply) && rpc.Answer == trace.No:

@@ -58,7 +58,7 @@ func (c *cluster) neverAcknowledged() *Finding {
 		return nil
 	}
 	f := &Finding{Name: "never-acknowledged", Node: trace.None, Lesson: lessonProgress}
-	f.Mistakes = []*Mistake{neverAcknowledges, checksWrongly, describesLog, neverReplicates}
+	f.Mistakes = []*Mistake{neverAcknowledges, neverReplicates, checksWrongly, keepsConflicts, storesTwice}
 	f.What = fmt.Sprintf("%v, the leader of term %d, sent entry %d. In the %v that followed, no majority was seen to acknowledge it.",
 		c.Nodes[l.node], l.term, index+c.emptyIndex, span(l.last.At-sent.At))
 	return f.cite(sent.Event, "an entry is sent").cite(l.last, "the last append")

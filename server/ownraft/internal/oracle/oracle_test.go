@@ -102,7 +102,7 @@ func TestEachPlantedMistakeHasItsTruth(t *testing.T) {
 func TestEveryStatementOfATestIsTrue(t *testing.T) {
 	skip.Long(t)
 	skip.UnderRace(t)
-	checkAll(t, runTest, slices.Concat(testraft.Mistakes, []testraft.Mistake{testraft.ResetsOnRefusal}), *runs)
+	checkAll(t, runTest, slices.Concat(testraft.Mistakes, []testraft.Mistake{testraft.ResetsOnRefusal, testraft.LowersTerm}), *runs)
 }
 
 func TestEveryStatementOfALabIsTrue(t *testing.T) {

@@ -58,21 +58,25 @@ func (c claim) lastLeaderIs(count, node, term int) bool {
 
 // writeGets returns how far a command of the wait has truly got: 1 into a leader's log, 2 to a majority, and 3 committed.
 func (c claim) writeGets() (step int) {
-	isNew := map[int]bool{}
+	type write struct {
+		key   int
+		value string
+	}
+	isNew := map[write]bool{}
 	lastTerm := 0
 	for _, e := range c.Events[c.waitFrom:c.Seq] {
 		if e.Kind == trace.Proposed {
 			lastTerm = e.Item.Term
 		}
 		if e.Kind == trace.Called && e.Operation.Function == trace.Write {
-			isNew[e.Operation.Key] = true
+			isNew[write{e.Operation.Key, e.Operation.Value}] = true
 		}
 	}
 	for node := range c.Nodes {
 		for _, s := range c.during(node, c.waitFrom, c.Seq) {
 			for i, e := range s.Log {
 				at := trace.Position{Index: s.Base.Index + 1 + i, Term: e.Term}
-				if !s.Leads || e.Command.Function != trace.Write || !isNew[e.Command.Key] && (e.Command.Value != "last" || e.Term != lastTerm) {
+				if !s.Leads || e.Command.Function != trace.Write || !isNew[write{e.Command.Key, e.Command.Value}] && (e.Command.Value != "last" || e.Term != lastTerm) {
 					continue
 				}
 				step = max(step, 1)

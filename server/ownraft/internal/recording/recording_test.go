@@ -3,6 +3,7 @@ package recording
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -125,6 +126,16 @@ func (s saved) export(t *testing.T, format string) string {
 		t.Fatalf("%s: %v", format, err)
 	}
 	return out.String()
+}
+
+// lastIndexAt returns how long a node's log is drawn at an event.
+func (s saved) lastIndexAt(node int, seq uint64) (last uint64) {
+	for _, e := range s.Events {
+		if log := e.GetLogInferred(); log != nil && e.StoreId == storeID(node) && e.Seq <= seq {
+			last = log.LastIndex
+		}
+	}
+	return last
 }
 
 func wantAll(t *testing.T, text string, parts ...string) {
@@ -351,5 +362,41 @@ func BenchmarkBuild(b *testing.B) {
 				Build(Test{Trace: &s.Trace})
 			}
 		})
+	}
+}
+
+func TestAFollowerIsNotDrawnWithTheEntryThatItLacks(t *testing.T) {
+	empty, second := trace.Position{}, trace.Position{Index: 2, Term: 1}
+	for name, c := range map[string]struct {
+		play func(*script)
+		want uint64
+	}{
+		"it has lost the entry": {func(s *script) {
+			s.replicate(0, 1, 1, empty, 0, "a", "b")
+			s.replicate(0, 1, 1, empty, 0, "a")
+			request, reply := trace.NewRPC(trace.Append), trace.NewRPC(trace.AppendReply)
+			request.Term, request.Log, request.Commit, request.Entries = 1, second, 0, []trace.Entry{{Term: 1, Command: "c"}}
+			reply.Term, reply.Answer, reply.Requests = 1, trace.No, []*trace.Message{s.deliver(0, 1, request)}
+			s.deliver(1, 0, reply)
+		}, 1},
+		"it has never had the entry": {func(s *script) {
+			s.replicate(0, 2, 1, empty, 0, "a", "b")
+			s.replicate(0, 1, 1, second, 0)
+		}, 0},
+	} {
+		s := newScript(3)
+		s.vote(0, 1, 1, empty)
+		c.play(s)
+		r := s.save(t, 0)
+		if r.violation == nil {
+			t.Fatalf("%s: nothing was found", name)
+		}
+		if got := r.lastIndexAt(1, r.report.Violation.Seq); got != c.want {
+			t.Errorf("%s: its log is drawn up to index %d", name, got)
+		}
+		s.replicate(0, 1, 1, empty, 0, "a", "b")
+		if got := s.save(t, 0).lastIndexAt(1, math.MaxUint64); got != 2 {
+			t.Errorf("%s: after the entry has arrived, its log is drawn up to index %d", name, got)
+		}
 	}
 }

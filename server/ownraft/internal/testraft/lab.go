@@ -17,7 +17,7 @@ type Habits struct {
 	RejectsCompacted, RejectsOvertaken bool
 }
 
-// The mistakes that only a lab shows.
+// The mistakes that only a lab shows, or shows reliably.
 const (
 	UnsavedTerm         Mistake = "unsaved-term"
 	UnsavedVote         Mistake = "unsaved-vote"
@@ -28,6 +28,7 @@ const (
 	ForgetsVote         Mistake = "forgets-vote"
 	ForgetsLog          Mistake = "forgets-log"
 	ForgetsSnapshot     Mistake = "forgets-snapshot"
+	LowersTerm          Mistake = "lowers-term" // compares a reply's term with its request's, and so also clears its vote
 	RestoresOldSnapshot Mistake = "restores-old-snapshot"
 	SnapshotClearsLog   Mistake = "snapshot-clears-log"
 	WithholdsSnapshot   Mistake = "withholds-snapshot" // from the service
@@ -50,6 +51,7 @@ var breaksInLab = map[Mistake][]string{
 	ForgetsVote:         {"survive-restart"},
 	ForgetsLog:          {"survive-restart"},
 	ForgetsSnapshot:     {"survive-restart"},
+	LowersTerm:          {"term-never-decreases", "reject-old-term", "one-vote-per-term"},
 	RestoresOldSnapshot: {"snapshot-moves-forward"},
 	SnapshotClearsLog:   {"snapshot-moves-forward"},
 	WithholdsSnapshot:   {"apply-in-order"},

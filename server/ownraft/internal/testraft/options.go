@@ -85,7 +85,6 @@ const (
 	ComparesTermOnly    Mistake = "compares-term-only"
 	AcceptsOldTerm      Mistake = "accepts-old-term"
 	KeepsOldTerm        Mistake = "keeps-old-term" // on an append
-	LowersTerm          Mistake = "lowers-term"    // compares a reply's term with its request's, instead of its own
 	TakesAnyTerm        Mistake = "takes-any-term" // of an append, even a lower one
 	KeepsVote           Mistake = "keeps-vote"     // in a new term
 	ForgetsOwnVote      Mistake = "forgets-own-vote"
@@ -122,7 +121,6 @@ var breaks = map[Mistake][]string{
 	ComparesTermOnly:    {"election-restriction"},
 	AcceptsOldTerm:      {"reject-old-term"},
 	KeepsOldTerm:        {"adopt-new-term"},
-	LowersTerm:          {"term-never-decreases", "reject-old-term"},
 	TakesAnyTerm:        {"reject-old-term"},
 	KeepsVote:           {"progress"},
 	ForgetsOwnVote:      {"one-vote-per-term"},
