@@ -28,9 +28,10 @@ interface Member {
   readonly process: ChildProcess;
 }
 
-async function startEtcd(): Promise<Member[]> {
+/** Starts three members. It takes their three addresses for clients, and then those for peers. */
+function startEtcd(addresses: readonly string[]): Member[] {
   folder = mkdtempSync(join(tmpdir(), "etcd-"));
-  const urls = (await freeAddresses(6)).map((address) => `http://${address}`);
+  const urls = addresses.map((address) => `http://${address}`);
   const members = ["m1", "m2", "m3"].map((name, i) => ({ name, url: urls[i], peerURL: urls[i + 3] }));
   const cluster = members.map(({ name, peerURL }) => `${name}=${peerURL}`).join(",");
   return members.map(({ name, url, peerURL }) => {
@@ -50,7 +51,7 @@ async function leaderOf(members: readonly Member[]): Promise<Member> {
 }
 
 test("shows a new leader, and says why it changed", async ({ playground, page }) => {
-  const members = await startEtcd();
+  const members = startEtcd(await freeAddresses(6));
   const [listen] = await freeAddresses(1);
   start("../bin/raftplay", ["serve", "--listen", listen, "--etcd", members[0].url]);
   const first = await leaderOf(members);
@@ -72,4 +73,27 @@ test("shows a new leader, and says why it changed", async ({ playground, page })
   const changes = page.getByRole("region", { name: "Why the leader changed" });
   await expect(changes).toContainText(`${second.name} took over from ${first.name}, which is not running any more.`);
   expect(await violations(page, { but: "main" })).toEqual([]);
+});
+
+test.describe(() => {
+  test.use({ colorScheme: "light", viewport: { width: 1280, height: 800 }, panels: {} });
+
+  test("the docs' picture of etcd", { tag: "@picture" }, async ({ playground, page, baseURL }) => {
+    // Seven ports after that of the tests' server.
+    const port = Number(new URL(baseURL!).port);
+    const [listen, ...addresses] = Array.from({ length: 7 }, (_, i) => `127.0.0.1:${port + 1 + i}`);
+    const members = startEtcd(addresses);
+    const first = await leaderOf(members);
+    start("../bin/raftplay", ["serve", "--listen", listen, "--etcd", members[0].url]);
+    await expect.poll(() => fetch(`http://${listen}/`).then((response) => response.ok, () => false)).toBe(true);
+    await page.goto(`http://${listen}/#live`);
+    await expect(playground.store(new RegExp(`^${first.name}, leader, `))).toBeVisible();
+
+    first.process.kill("SIGKILL");
+    const second = await leaderOf(members.filter((member) => member !== first));
+    await expect(playground.store(new RegExp(`^${second.name}, leader, `))).toBeVisible();
+    await playground.button("Why did the leader change?").click();
+    await expect(page.getByRole("region", { name: "Why the leader changed" })).toContainText("is not running any more");
+    await page.screenshot({ path: "../docs/etcd.png", animations: "disabled" });
+  });
 });

@@ -37,7 +37,7 @@ test("stores that are cut off keep their old value, the client shows a stale ans
     await dialog.getByRole("button", { name: "Download picture" }).click();
     return started;
   };
-  // This is also the README's picture, which only changes on request.
+  // This is also a picture of the README, which only changes on request.
   if (process.env.RAFTPLAY_PICTURE !== undefined) {
     await dialog.getByRole("combobox", { name: "Colours" }).selectOption("Light");
     await (await download("PNG")).saveAs("../docs/stage.png");

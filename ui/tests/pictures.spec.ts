@@ -1,0 +1,79 @@
+/** Takes those pictures of the manual that no other test comes across. CONTRIBUTING.md lists them all. */
+import type { Page } from "@playwright/test";
+import { drop, etcdLogs, expect, test } from "./playground";
+
+test.use({ colorScheme: "light", viewport: { width: 1280, height: 800 }, panels: {} });
+
+const picture = { tag: "@picture" };
+
+async function save(page: Page, name: string): Promise<void> {
+  await page.mouse.move(700, 20);
+  await page.screenshot({ path: `../docs/${name}.png`, animations: "disabled" });
+}
+
+test("the docs' animation of a leader's crash", picture, async ({ playground, page }) => {
+  await playground.open();
+  const leader = await playground.elect();
+  await playground.order("put city Kyoto");
+  await playground.until("city = Kyoto on all stores");
+  await playground.until("0.1 s pass");
+  await playground.order(`crash ${leader}`);
+  await playground.until("another store leads");
+  await playground.until("all stores follow one leader");
+
+  await playground.button("Share").click();
+  const dialog = page.getByRole("dialog", { name: "Share this run" });
+  await dialog.getByText("Animation", { exact: true }).click();
+  await dialog.getByRole("spinbutton", { name: "From" }).fill("2.045");
+  await dialog.getByRole("textbox", { name: "Caption" }).fill("S1 commits a write and crashes. The others elect a new leader.");
+  await dialog.getByRole("checkbox", { name: "Logs below the stage" }).uncheck();
+  const animation = page.waitForEvent("download");
+  await dialog.getByRole("button", { name: "Download animation" }).click();
+  await (await animation).saveAs("../docs/leader-crash.gif");
+});
+
+test("the docs' picture of the inside of a store", picture, async ({ playground, page }) => {
+  await playground.open();
+  const leader = await playground.elect();
+  await playground.until("0.2 s pass");
+  await playground.order("put city Kyoto");
+  await playground.until(`entry 2 is on ${leader}'s disk`);
+  await playground.button("Tick").focus();
+  await page.keyboard.press("i");
+  await expect(page.getByRole("button", { name: /^Callbacks: .*waits for entry 2/ })).toBeVisible();
+  await save(page, "inside");
+});
+
+test("the docs' picture of explained logs", picture, async ({ playground, page }) => {
+  await playground.open();
+  await drop(page, etcdLogs("leader-frozen", ["m1", "m2", "m3"]));
+  await expect(page.getByRole("region", { name: "What the logs show" })).toContainText("m2 took over from m1");
+  await expect(playground.store(/^m1, leader, term 2, paused/)).toBeVisible();
+  await save(page, "logs");
+});
+
+test("the docs' pictures of the live view", picture, async ({ playground, page }) => {
+  await page.goto("./#live");
+  const first = await playground.leaderName();
+  await playground.ask("put city Kyoto", "ok");
+  await playground.order(`crash ${first}`);
+  const outage = playground.events.getByRole("button", { name: new RegExp(`${first} stopped answering.* was elected`) });
+  await expect(outage).toBeVisible();
+  await playground.order(`restart ${first}`);
+  await expect(outage).toContainText("came back");
+  await expect(page).toHaveTitle(/^Healthy/);
+  await playground.order(`transfer ${first}`);
+  await expect(playground.events).toContainText(`handed the leadership to ${first}`);
+  await playground.order("clients registers 4 200/s");
+  await expect(playground.client("4 clients")).toHaveAccessibleName(/(19|20)\d answers a second.*no errors/);
+  await save(page, "live");
+  await playground.order("clients off");
+
+  await outage.click();
+  await page
+    .getByRole("button", { name: /^Why did S\d become leader\?$/ })
+    .first()
+    .click();
+  await expect(page.getByRole("region", { name: /^Why/ })).toContainText("has the votes of");
+  await save(page, "live-replay");
+});
