@@ -1,7 +1,8 @@
 /** The recording of a real `raftplay test --open`. */
-import { spawn, type ChildProcess } from "node:child_process";
+import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
+import { resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, test, violations } from "./playground";
 
@@ -32,11 +33,10 @@ test.afterEach(async () => {
 });
 
 /** Returns the address that the command prints. */
-async function testAndOpen(file: string, output: string): Promise<string> {
-  writeFileSync(file, program);
-  const args = ["test", "--open", "--node-count", "3", "--output", output, "--", process.execPath, file];
+async function testAndOpen(cwd: string, ...words: string[]): Promise<string> {
+  const args = ["test", "--open", "--node-count", "3", "--output", "results", ...words];
   // Without a PATH, it finds no browser of its own to open.
-  command = spawn("../bin/raftplay", args, { env: { ...process.env, PATH: "" }, stdio: ["ignore", "ignore", "pipe"] });
+  command = spawn(resolve("../bin/raftplay"), args, { cwd, env: { ...process.env, PATH: "" }, stdio: ["ignore", "ignore", "pipe"] });
   for await (const line of createInterface(command.stderr!)) {
     const address = /http:\S+/.exec(line);
     if (address) return address[0];
@@ -45,7 +45,8 @@ async function testAndOpen(file: string, output: string): Promise<string> {
 }
 
 test("a test opens at its violation, also after a reload and from the saved file", async ({ page }, info) => {
-  await page.goto(await testAndOpen(info.outputPath("raft.cjs"), info.outputPath("results")));
+  writeFileSync(info.outputPath("raft.cjs"), program);
+  await page.goto(await testAndOpen(info.outputDir, "--", process.execPath, "raft.cjs"));
   const card = page.getByRole("region", { name: "Result of the test" });
   const newestEvent = page.getByRole("list", { name: "Events" }).getByRole("listitem").first();
   await expect(card).toContainText("A node votes for at most one candidate in a term.");
@@ -71,4 +72,16 @@ test("a test opens at its violation, also after a reload and from the saved file
     .first()
     .setInputFiles(await saved.path());
   await expect(newestEvent).toContainText("voted twice");
+});
+
+test.describe(() => {
+  test.use({ colorScheme: "light", viewport: { width: 1280, height: 800 } });
+
+  test("the docs' picture of a mistake", { tag: "@picture" }, async ({ page }, info) => {
+    execFileSync("go", ["build", "-o", info.outputPath("raft"), "../server/ownraft/internal/testraft/main"]);
+    await page.goto(await testAndOpen(info.outputDir, "--seed", "7", "--", "./raft", "-mistake", "always-truncates"));
+    await expect(page.getByRole("region", { name: "Result of the test" })).toContainText("rejected an append");
+    await expect(page.locator("[data-evidence]").first()).toBeVisible();
+    await page.screenshot({ path: "../docs/own-raft.png", animations: "disabled" });
+  });
 });

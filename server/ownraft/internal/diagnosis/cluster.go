@@ -125,7 +125,8 @@ func observe(run Run) *cluster {
 	c := &cluster{Trace: &t, emptyIndex: run.EmptyIndex, end: &t.Events[len(t.Events)-1], servers: make([]server, len(t.Nodes))}
 	c.findConnected()
 	if w := run.Wait; w != nil {
-		c.pace, c.since = newPace(w.ElectionTimeout), t.Events[w.From].At
+		c.pace, c.since = newPace(w.ElectionTimeout), w.Began
+		c.end = &trace.Event{Seq: w.To, At: w.Ended, Node: trace.None}
 		c.connect(slices.Sorted(slices.Values(w.Connected)))
 	} else {
 		c.pace = newPace(0)

@@ -54,8 +54,9 @@ type Finding struct {
 
 // Wait is a time in which a test of processes has waited in vain, for a write or for a leader.
 type Wait struct {
-	// From and To are its first and last event.
-	From, To int
+	// It lasts from one time to another. To is its last event, which may be much earlier if the nodes are silent.
+	Began, Ended time.Duration
+	To           int
 	// Connected is the majority that it has waited for, and ElectionTimeout the program's typical one.
 	Connected       []int
 	ElectionTimeout time.Duration

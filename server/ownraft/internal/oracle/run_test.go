@@ -23,9 +23,9 @@ type run struct {
 	states   [][]state
 	messages map[*trace.Message]testraft.Message
 	// The test has waited from one event to another, for the connected nodes.
-	waitFrom, waitTo int
-	connected        []int
-	electionTimeout  time.Duration
+	waitFrom, waitTo           int
+	connected                  []int
+	waitEnded, electionTimeout time.Duration
 }
 
 // state begins before the event with this number.
@@ -95,7 +95,8 @@ func runConfig(config tester.Config, options testraft.Options, dialect testraft.
 	}
 	result := test.Finish()
 	if r.Trace = result.Trace; result.Wait != nil {
-		r.waitFrom, r.waitTo, r.connected = result.Wait.From, result.Wait.To, result.Wait.Connected
+		r.waitFrom, r.waitTo = r.at(result.Wait.Began), result.Wait.To
+		r.connected, r.waitEnded = result.Wait.Connected, result.Wait.Ended
 	}
 	r.Diagnosis = diagnosis.Diagnose(result.Run())
 	return r, nil

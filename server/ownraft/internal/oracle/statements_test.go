@@ -132,6 +132,9 @@ func (r *run) untrueStatements() (faults []string) {
 					continue
 				}
 				c := claim{run: r, Event: r.Events[s.seq], m: r.messages[r.Events[s.seq].Message]}
+				if s.seq == r.waitTo {
+					c.At = max(c.At, r.waitEnded)
+				}
 				for i, kind := range f.kinds {
 					c.add(kind, match[i+1])
 				}

@@ -58,7 +58,7 @@ func (n *nemesis) mustServe(group []int, k *key) bool {
 			return false
 		}
 		if v := rules.Stall(n.analysis.trace, since, group); v != nil && n.clients.writes == writes {
-			n.giveUp(since, group)
+			n.giveUp(n.analysis.trace.Events[since].At, group)
 			n.report(v)
 			return false
 		} else if n.end == forever && n.now > n.config.TimeLimit+LongestTime {
@@ -72,7 +72,7 @@ func (n *nemesis) mustServe(group []int, k *key) bool {
 
 // shouldElect waits for a leader where no write can be asked for. Having none breaks no rule, so it is not worth a long wait.
 func (n *nemesis) shouldElect(group []int) bool {
-	since, start, patience := len(n.analysis.trace.Events)-1, n.awake, n.patience(false)
+	began, start, patience := n.now, n.awake, n.patience(false)
 	if n.end == forever {
 		patience = recoveryTimeouts * n.timeout()
 	}
@@ -81,7 +81,7 @@ func (n *nemesis) shouldElect(group []int) bool {
 	}
 	// The time limit may have cut the wait short.
 	if n.awake-start >= patienceTimeouts*n.timeout() {
-		n.giveUp(since, group)
+		n.giveUp(began, group)
 	}
 	return false
 }
@@ -93,9 +93,12 @@ func (n *nemesis) hasCurrentLeader(group []int) bool {
 }
 
 // giveUp records a wait in vain. The remaining scenarios would only wait again, so the test no longer runs over its time for them.
-func (n *nemesis) giveUp(since int, group []int) {
+func (n *nemesis) giveUp(began time.Duration, group []int) {
 	if n.vainWait == nil {
-		n.vainWait = &diagnosis.Wait{From: since, To: len(n.analysis.trace.Events) - 1, Connected: group, ElectionTimeout: n.timeout()}
+		n.vainWait = &diagnosis.Wait{
+			Began: began, Ended: n.now, To: len(n.analysis.trace.Events) - 1,
+			Connected: group, ElectionTimeout: n.timeout(),
+		}
 	}
 	n.end = min(n.end, n.plannedEnd)
 }

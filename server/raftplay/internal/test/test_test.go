@@ -147,10 +147,9 @@ func TestAMistakeIsReportedAndShown(t *testing.T) {
 	}
 }
 
-func TestTheSkeletonsOfTheManualServeAloneButNotTogether(t *testing.T) {
+func TestTheSkeletonsServeAloneButNotTogether(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
-	manual, _ := os.ReadFile("../../../../docs/own-raft.md")
 	for _, language := range []string{"python", "go"} {
 		t.Run(language, func(t *testing.T) {
 			t.Parallel()
@@ -158,9 +157,6 @@ func TestTheSkeletonsOfTheManualServeAloneButNotTogether(t *testing.T) {
 				skip.WithoutTool(t, "python3")
 			}
 			_, text, _ := program.Run(t, "test", "--skeleton", language)
-			if !strings.Contains(string(manual), "```"+language+"\n"+text+"```") {
-				t.Error("docs/own-raft.md has another skeleton")
-			}
 			file := clitest.WriteFile(t, "raft."+language[:2], text)
 			command := []string{"python3", file}
 			if language == "go" {
@@ -174,6 +170,14 @@ func TestTheSkeletonsOfTheManualServeAloneButNotTogether(t *testing.T) {
 			}
 			if code, r, stderr := runJSON(t, append(strings.Fields("--json --node-count 2 --"), command...)...); code != cli.ExitFailed || *r.Rule != "linearizability" {
 				t.Errorf("together: code %d, %s%s", code, r.Text(), stderr)
+			}
+			code, r, stderr := runJSON(t, append(strings.Fields("--json --node-count 2 --rate 0 --time-limit 0.1 --"), command...)...)
+			if code != cli.ExitFine || r.Reached != "none" || len(r.Findings) != 1 || r.Findings[0].Name != "no-rpcs" {
+				t.Errorf("without clients: code %d, %s%s", code, r.Text(), stderr)
+			}
+			code, r, stderr = runJSON(t, append(strings.Fields("--json --node-count 2 --nemesis none --time-limit 0.3 --ignore Linearizability --"), command...)...)
+			if code != cli.ExitFine || slices.Contains(r.Checked, "linearizability") || !strings.Contains(r.Repeat, "--ignore") {
+				t.Errorf("ignored: code %d, %s%s", code, r.Text(), stderr)
 			}
 		})
 	}
