@@ -197,7 +197,7 @@ func TestWhatHappenedMuchLaterSaysWhen(t *testing.T) {
 	checkAll(t, []proofCase{
 		{"PD's leader changes later", changed + strings.Replace(resigned, "10:00", "10:25", 1),
 			"leader_changed pd_leader_changed", []string{"25 minutes later, PD's own leader changed", "!Also"}},
-		{"PD's leader changes at once", changed + resigned, "leader_changed pd_leader_changed", []string{"Meanwhile, PD's own leader changed", "!later"}},
+		{"PD's leader changes at once", changed + resigned, "leader_changed pd_leader_changed", []string{"Around that time, PD's own leader changed", "!later"}},
 		{"a database is defragmented later", zap(`1 warn slow fdatasync| "took":"2s"`, `10801 info finished defragmenting directory| "took":"1s"`),
 			"slow_disk defragmented", []string{"3 hours later, a database was defragmented"}},
 	})

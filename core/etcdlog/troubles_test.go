@@ -127,7 +127,7 @@ func TestTheCauseComesFirstAndIncludesItsConsequences(t *testing.T) {
 			`6 warn failed to revoke lease| "error":"etcdserver: request timed out"`),
 			"cluster_id_mismatch no_leader failed_requests", []string{"$A has no leader, and requests failed"}},
 		{"requests fail without a leader", zap(stuck...) + zap(`6 warn failed to revoke lease| "error":"etcdserver: request timed out"`),
-			"no_leader failed_requests", []string{"Meanwhile, requests failed", "failed to revoke lease"}},
+			"no_leader failed_requests", []string{"Around that time, requests failed", "failed to revoke lease"}},
 		{"a disk delays everything", zap(`1 warn waiting for ReadIndex response took too long`, `3 warn slow fdatasync| "took":"3s"`,
 			`3 warn apply request took too long| "took":"2.9s"`), "slow_disk slow_reads slow_requests", []string{"requests waited for 2.9 s"}},
 		{"a crash repeats", zap("1 info starting an etcd server", `2 fatal discovery failed| "error":"walpb: crc mismatch"`,

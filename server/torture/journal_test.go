@@ -42,7 +42,7 @@ func TestTheJournalsTellWhatHappenedWhileNobodyWatched(t *testing.T) {
 	killed := leaderOf(t, c)
 	must(t, g.kill(killed))
 	g.awaitPrint("ctl events", 0, fmt.Sprintf("S%d has not come back.", killed))
-	g.awaitPrint("ctl events", 0, fmt.Sprintf("The journal of S%d is missing", killed))
+	g.awaitPrint("ctl events", 0, fmt.Sprintf("The journal of S%d cannot be read", killed))
 	mustPut(t, c, "a", secret)
 	must(t, g.start(killed))
 	g.awaitPrint("ctl events", 0, "probably crashed or been killed")

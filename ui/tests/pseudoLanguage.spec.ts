@@ -212,7 +212,7 @@ test("the playground's panels and explanations are translated and fit", async ({
   await ui.get("list", "Events").getByRole("button").first().click();
   await ui.look("faults, and an event");
   await ui.get("group", "Messages in flight").getByRole("button").first().press("Enter");
-  await page.getByText(ui.name("etcd/raft type")).waitFor();
+  await page.getByText(ui.name("type in etcd/raft")).waitFor();
   await page.getByRole("tab", { name: new RegExp(ui.name("Clients").source.slice(0, -1)) }).click();
   await ui.click("Check linearizability");
   await ui.get("list", "Results by key").waitFor();

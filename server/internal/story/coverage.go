@@ -152,10 +152,10 @@ func (s *Story) describeUnread(storeIDs []uint64, problem string) Sentence {
 	}
 	covered := s.coverages[storeIDs[0]].covered
 	if len(covered) == 0 {
-		return say(fmt.Sprintf("The journal of S%d is missing: %s", storeIDs[0], problem))
+		return say(fmt.Sprintf("The journal of S%d cannot be read at present: %s", storeIDs[0], problem))
 	}
 	end := covered[len(covered)-1].to
-	return sayAt(end, fmt.Sprintf("The journal of S%d is missing from %s on: %s", storeIDs[0], timeValue(end), problem))
+	return sayAt(end, fmt.Sprintf("The journal of S%d cannot be read from %s on: %s", storeIDs[0], timeValue(end), problem))
 }
 
 func (s *Story) noteObserved() {

@@ -194,7 +194,7 @@ func TestOneFailureInAThousandRegionsIsOneEntryThatUnfolds(t *testing.T) {
 func TestAMissingJournalIsNamedAndNothingIsDrawnFromIt(t *testing.T) {
 	s := newScript(1).failOver(1)
 	told := s.tell(3_600, 2)
-	if got, want := spell(told.Notes), "The journal of S2 is missing: there is no answer."; got != want {
+	if got, want := spell(told.Notes), "The journal of S2 cannot be read at present: there is no answer."; got != want {
 		t.Errorf("the notes are %q, want %q", got, want)
 	}
 	replay := told.Replay(told.Entries[1].ID, 1, Stage{})

@@ -208,5 +208,7 @@ export function withRemark(statement: string, remark: string): string {
 }
 
 export function capitalize(text: string): string {
+  // These names are written in lower case everywhere.
+  if (/^(etcd|raftplay)\b/.test(text)) return text;
   return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -189,7 +189,7 @@ func finishedWriteLate(s *situation) *diagnosis {
 	if !write.Is(wording.StaleWrite) || write.At <= end.At+s.Timeout/4 || !s.LogsConnections {
 		return nil
 	}
-	reason := phrase.Say("could not finish a write to its disk until {duration} after it had stepped down", phrase.Span(write.At-end.At))
+	reason := phrase.Say("was waiting for its disk: a write from its time as leader ended only {duration} after it had stepped down", phrase.Span(write.At-end.At))
 	return because(reason, trouble.Disk).shownBy(account.First(s.reaction, wording.Ignored), end, write).certainIf(s.sawBeginning())
 }
 

@@ -352,7 +352,7 @@ func (f *Finding) include(parts []*Finding) {
 			clauses[link] = append(clauses[link], part.Brief)
 		}
 		f.Words = own
-		for _, link := range []phrase.Template{proven, likely, meanwhile, also, earlier} {
+		for _, link := range []phrase.Template{proven, likely, around, also, earlier} {
 			f.add(phrase.Sentence(link, phrase.Clauses(", ", ", and ", clauses[link])).If(clauses[link] != nil))
 		}
 		f.add(afterwards...)
@@ -364,9 +364,9 @@ func (f *Finding) lacks(line account.Evidence) bool {
 }
 
 const (
-	proven, likely           phrase.Template = "As a result, {clauses}.", "That is probably why {clauses}."
-	meanwhile, also, earlier phrase.Template = "Meanwhile, {clauses}.", "Also, {clauses}.", "Earlier, {clauses}."
-	later                    phrase.Template = "{duration} later, {clause}."
+	proven, likely        phrase.Template = "As a result, {clauses}.", "That is probably why {clauses}."
+	around, also, earlier phrase.Template = "Around that time, {clauses}.", "Also, {clauses}.", "Earlier, {clauses}."
+	later                 phrase.Template = "{duration} later, {clause}."
 )
 
 // link returns the sentence that has the clause of a part. Logs prove why a process has ended. Otherwise, they show only that the times fit.
@@ -380,7 +380,7 @@ func (f *Finding) link() phrase.Template {
 	case f.relation != follows || f.partOf.relation == accompanies && cause.total != nil:
 		return also
 	case cause.total == nil:
-		return meanwhile
+		return around
 	case f.Kind == "restart_loop" && cause.total.worst.Kind == wording.Crashed:
 		return proven
 	}

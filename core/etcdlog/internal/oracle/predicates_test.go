@@ -231,7 +231,7 @@ var neutral = []string{
 	"At {time}, ", "At {time} or earlier, ", " at {time}", " {times}", " {times} at {time}", "once", "twice", " for {duration}", "one term", "one other",
 	"{milliseconds} ms", "{seconds} s", "{minutes} min", "{minutes} min {seconds} s", "{minutes} minute", "the others", "the store in {file}",
 	"index {index} against {voterIndex}", "last term {term} against {voterTerm}", "node {id}", "peer {id}", "region {id}", "the store", "this store", "another store",
-	": {clauses}", "{clause}.", "It {reason}.", "Before, it {reason}.", "Also, {clauses}.", "Earlier, {clauses}.", "Meanwhile, {clauses}.", "For example: {sentences}",
+	": {clauses}", "{clause}.", "It {reason}.", "Before, it {reason}.", "Also, {clauses}.", "Earlier, {clauses}.", "Around that time, {clauses}.", "For example: {sentences}",
 	"{changes}{when}: {causes}.", "{store} had {changes} in {regions}", "all of them {cause}", "one of them {cause}", "most likely {cause}",
 	"These lines do not show why.", "The logs begin too late to show why.", "for reasons that the logs do not show",
 	"Raft before etcd 3.3 also logs this line for a member that only has a higher term.",

@@ -55,7 +55,7 @@
     const rows: Row[] = [
       [t("content"), messageDetail(m)],
       // TiKV's raft library has other names.
-      ...(openedRecording.isOfTiKV ? [] : [[t("etcd/raft type"), messageTypeName(m.type)] as const]),
+      ...(openedRecording.isOfTiKV ? [] : [[t("type in etcd/raft"), messageTypeName(m.type)] as const]),
       ...(m.term > 0 && !paperFields ? [termRow("term", m.term)] : []),
       ...(onScreen.regions.length > 1 && m.regionId > 0 ? [termRow("region", m.regionId)] : []),
     ];

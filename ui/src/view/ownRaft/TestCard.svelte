@@ -93,8 +93,8 @@
           <button class="as-link" type="button" onclick={() => showRules(inPanel)}>{t("Show it among the paper’s rules")}</button>
         </p>{/if}
       {@render lessonLink(rule.lesson, t("The lesson about this rule"))}
-      <EvidenceList {evidence} />
       <CandidateList {candidates} />
+      <EvidenceList {evidence} />
     {:else if failure}
       <h2 class="bad">{t("The course's test failed")}</h2>
       <p class="quoted" translate="no">{fromTest(failure.text)}</p>
