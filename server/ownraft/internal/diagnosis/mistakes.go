@@ -45,7 +45,7 @@ var (
 	keepsMatch       = &Mistake{"keeps-match", "A new leader keeps matchIndex from the last time that it led."}
 	miscountsCopies  = &Mistake{"miscounts-copies", "A leader counts the copies of an entry wrongly, or does not wait for them."}
 	commitsOldTerm   = &Mistake{"commits-old-term", "A leader commits an entry of an earlier term by counting its copies."}
-	trustsCommit     = &Mistake{"commits-too-far", "A follower commits beyond the leader's commit index, or beyond the last entry that the append has checked."}
+	trustsCommit     = &Mistake{"commits-too-far", "As a follower, a node commits beyond the leader's commit index, or beyond the last entry that the append has checked."}
 	lowersCommit     = &Mistake{"lowers-commit", "A follower takes a leader's commit index although its own is higher."}
 	appliesEarly     = &Mistake{"applies-uncommitted", "Entries are applied without regard to the commit index."}
 	appliesUnordered = &Mistake{"applies-out-of-order", "lastApplied is wrong, or several goroutines apply entries and snapshots at once."}
@@ -53,7 +53,8 @@ var (
 	withholds        = &Mistake{"withholds-snapshot", "A follower skips the entries of a snapshot before its service has got that snapshot."}
 	restoresOld      = &Mistake{"restores-old-snapshot", "A follower installs a snapshot although it has already applied more."}
 	readsFromMemory  = &Mistake{"reads-from-memory", "A node answers from its own data, without making sure that it leads and has applied all that is committed."}
-	answersWrongly   = &Mistake{"answers-wrongly", "A request is answered before it is committed, with another request's result, or with an error although it takes effect."}
+	answersEarly     = &Mistake{"answers-early", "A request is answered before it is committed, or with an error although it can still take effect."}
+	answersOther     = &Mistake{"answers-other-request", "A client gets the result of another request, for example because a deposed leader looks up waiting clients by index alone."}
 )
 
 // Restarts.
@@ -79,6 +80,7 @@ var (
 	neverCommits      = &Mistake{"never-commits", "A leader does not raise matchIndex after a success, or its commit index after that."}
 	hidesCommit       = &Mistake{"never-sends-commit", "A leader does not put its commit index into its appends."}
 	ignoresCommit     = &Mistake{"ignores-commit", "A follower does not take the commit index of an append, such as one without entries."}
-	neverApplies      = &Mistake{"never-applies", "Committed entries are not applied. In a lab, only a message on applyCh with CommandValid set counts."}
+	neverApplies      = &Mistake{"never-applies", "Committed entries are not applied."}
+	invalidCommand    = &Mistake{"command-not-valid", "The messages on applyCh do not have CommandValid set."}
 	neverAnswers      = &Mistake{"never-answers", "A command is applied, but its client gets no answer with the right in_reply_to."}
 )

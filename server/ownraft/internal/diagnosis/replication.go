@@ -291,11 +291,11 @@ func (c *cluster) neverApplied() *Finding {
 			continue
 		}
 		index := s.applied + hidden + 1 + c.emptyIndex
-		f := &Finding{Name: "never-applied", Node: node, Lesson: lessonCommit, Mistakes: []*Mistake{neverApplies}}
+		f := &Finding{Name: "never-applied", Node: node, Lesson: lessonCommit, Mistakes: []*Mistake{neverApplies, invalidCommand}}
 		f.What = fmt.Sprintf("As the leader, %v called entry %d committed. %v later, it had still not applied it.", name, index, span(c.end.At-told.At))
 		if request := told.Message.Request; request != nil {
 			// A success does not prove that the follower has the entry, or has looked at the commit index.
-			f.Mistakes = append(c.storingMistakes(node), ignoresCommit, neverApplies)
+			f.Mistakes = append(c.storingMistakes(node), ignoresCommit, neverApplies, invalidCommand)
 			f.What = fmt.Sprintf("%v accepted an append that calls entry %d committed. %v later, it had still not applied that entry.", name, index, span(c.end.At-told.At))
 			f.cite(&c.Events[request.Seq], "this append calls the entry committed").cite(told.Event, fmt.Sprintf("%v accepts the append", name))
 		}

@@ -154,7 +154,7 @@ func overallProgress(t *trace.Trace) *Progress {
 	last := lastOf(elected)
 	name, term := t.Nodes[last.Node], last.Message.RPC.Term
 	if len(elected) == 1 {
-		return &Progress{Reached: Elected, What: fmt.Sprintf("%v was elected, in term %d. The next steps need commands.", name, term)}
+		return &Progress{Reached: Elected, What: fmt.Sprintf("Elections work: %v was elected, in term %d. No write was asked for.", name, term)}
 	}
-	return &Progress{Reached: Elected, What: fmt.Sprintf("%d leaders were elected, the last %v in term %d. The next steps need commands.", len(elected), name, term)}
+	return &Progress{Reached: Elected, What: fmt.Sprintf("Elections work: %d leaders were elected, the last %v in term %d. No write was asked for.", len(elected), name, term)}
 }

@@ -110,9 +110,12 @@ func (p *past) lastRequest(kind trace.Kind) *trace.Message {
 
 // impossibleAnswer lists the mistakes that only clients can notice, since a follower's commit index and log reach no message.
 func impossibleAnswer(t *trace.Trace, v *rules.Violation) (candidates []Candidate) {
-	mistakes := []*Mistake{readsFromMemory, answersWrongly}
 	happened := func(is func(*trace.Event) bool) bool {
 		return slices.ContainsFunc(t.Events[:v.Seq], func(e trace.Event) bool { return is(&e) })
+	}
+	mistakes := []*Mistake{answersOther, answersEarly, readsFromMemory}
+	if answeredAlone(t, &t.Events[v.Seq]) {
+		slices.Reverse(mistakes)
 	}
 	if happened(func(e *trace.Event) bool { return arrives(e, trace.Append) && len(e.Message.RPC.Entries) > 0 }) {
 		mistakes = append(mistakes, miscountsCopies, skipsCheck, storesTwice, keepsConflicts, trustsCommit)
@@ -121,6 +124,16 @@ func impossibleAnswer(t *trace.Trace, v *rules.Violation) (candidates []Candidat
 		mistakes = append(mistakes, incomplete)
 	}
 	return anywhere(mistakes...)
+}
+
+// answeredAlone reports whether a node has answered a client without hearing from a follower since the request was made.
+func answeredAlone(t *trace.Trace, answer *trace.Event) bool {
+	for i := answer.Seq - 1; i >= 0 && t.Events[i].Operation != answer.Operation; i-- {
+		if e := &t.Events[i]; e.Node == answer.Node && arrives(e, trace.AppendReply) {
+			return false
+		}
+	}
+	return true
 }
 
 // anywhere returns candidates that name no handler.

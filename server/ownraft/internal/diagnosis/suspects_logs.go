@@ -26,14 +26,25 @@ func logShown(e *trace.Event) trace.Position {
 // lookBackToEntry begins the window when the node has last shown the entry that it seems to lack, and suspects any restart since.
 func (p *past) lookBackToEntry() {
 	kept := p.Entries[0]
-	p.lookBack(func(e *trace.Event) bool {
+	showsEntry := func(e *trace.Event) bool {
 		shown := logShown(e)
 		return shown.Index >= kept.Index && shown.Term >= kept.Term
-	}, "")
-	if p.right != nil {
-		p.rightNote = p.describeLogShown(p.right)
+	}
+	p.lookBack(showsEntry, "")
+	overlaps := p.right == nil
+	if overlaps {
+		p.since(p.last(showsEntry), "")
 	}
 	p.suspectRestart()
+	if p.right == nil {
+		return
+	}
+	p.rightNote = p.describeLogShown(p.right)
+	// If the two may have been decided in the other order, the node may have taken the entry after it had left that term.
+	overlaps = overlaps || sends(p.wrong, trace.Vote) && p.wrong.At-p.right.At <= rules.HandlingMax
+	if overlaps && sends(p.right, trace.AppendReply) && requestOf(p.right.Message).RPC.Term < p.Term {
+		p.suspect(acceptsOldTerm, requestOf(p.right.Message))
+	}
 }
 
 func (p *past) describeLogShown(e *trace.Event) string {

@@ -142,10 +142,10 @@ var notes = map[string]func(claim) bool{
 	},
 	"the sender's log has {entry}": func(c claim) bool { return has(c.m.Sender, c.entries[0]) },
 	`the entry is "{text}"`:        func(c claim) bool { return c.sends(trace.Append) && len(c.m.Entries) > 0 },
-	"this reply counts at most up to index {index}, and so do all others of {node}": func(c claim) bool {
+	"this reply counts at most up to index {index}: {node} has acknowledged nothing beyond that": func(c claim) bool {
 		return c.Kind == trace.Delivered && c.acknowledged(trace.Delivered, c.nodes[0], c.Violation.Term) <= c.indexes[0]
 	},
-	"this success counts for no entry, and neither does any other of {node}": func(c claim) bool {
+	"this success counts for no entry: {node} has acknowledged none in this term": func(c claim) bool {
 		return c.m.OK && c.m.Match == 0 && c.acknowledged(trace.Delivered, c.nodes[0], c.Violation.Term) == 0
 	},
 	"an acknowledgement for term {number} arrives late, and must not count": func(c claim) bool {

@@ -69,6 +69,7 @@ var truths = map[testraft.Mistake]planted{
 	testraft.NeverReplicates:     in(elsewhere, "never-replicates"),
 	testraft.NeverCommits:        in(elsewhere, "never-commits"),
 	testraft.NeverAnswers:        in(elsewhere, "never-answers"),
+	testraft.AnswersByIndex:      in(elsewhere, "answers-other-request"),
 	testraft.NeverApplies:        in(elsewhere, "never-applies"),
 	testraft.PersistsNothing:     in(elsewhere, "incomplete-state"),
 	testraft.UnsavedTerm:         in(handlers, "unsaved-change"),
@@ -102,7 +103,7 @@ func TestEachPlantedMistakeHasItsTruth(t *testing.T) {
 func TestEveryStatementOfATestIsTrue(t *testing.T) {
 	skip.Long(t)
 	skip.UnderRace(t)
-	checkAll(t, runTest, slices.Concat(testraft.Mistakes, []testraft.Mistake{testraft.ResetsOnRefusal, testraft.LowersTerm}), *runs)
+	checkAll(t, runTest, slices.Concat(testraft.Mistakes, []testraft.Mistake{testraft.ResetsOnRefusal, testraft.LowersTerm, testraft.AnswersByIndex}), *runs)
 }
 
 func TestEveryStatementOfALabIsTrue(t *testing.T) {

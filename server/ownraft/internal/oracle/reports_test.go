@@ -98,6 +98,16 @@ func TestAHalfFinishedRaftLearnsHowFarItGets(t *testing.T) {
 	}
 }
 
+func TestAWrongAnswerIsBlamedOnMemoryFirstOnlyIfNoFollowerWasAsked(t *testing.T) {
+	skip.UnderRace(t)
+	for _, mistake := range []testraft.Mistake{testraft.ReadsFromMemory, testraft.AnswersByIndex} {
+		r := test(t, tester.Config{Faults: tester.DefaultFaults}, testraft.Options{Mistake: mistake})
+		if r.Candidates == nil || r.Candidates[0].Name != truths[mistake].names[0] {
+			t.Errorf("%s:\n%s", mistake, r.describe())
+		}
+	}
+}
+
 func TestAVoteThatIsNeverClearedIsFoundWithAndWithoutClients(t *testing.T) {
 	skip.UnderRace(t)
 	for _, noClients := range []bool{false, true} {

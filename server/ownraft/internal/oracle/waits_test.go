@@ -141,11 +141,13 @@ var waits = map[string]func(claim) bool{
 	},
 	"The only leader of the whole test was {node}, in term {number}": func(c claim) bool { return c.lastLeaderIs(1, c.nodes[0], c.numbers[0]) },
 	"The last of {number} leaders was {node}, in term {number}":      func(c claim) bool { return c.lastLeaderIs(c.numbers[0], c.nodes[0], c.numbers[1]) },
-	"{node} was elected, in term {number}":                           func(c claim) bool { return c.lastLeaderIs(1, c.nodes[0], c.numbers[0]) },
-	"{number} leaders were elected, the last {node} in term {number}": func(c claim) bool {
+	"Elections work: {node} was elected, in term {number}":           func(c claim) bool { return c.lastLeaderIs(1, c.nodes[0], c.numbers[0]) },
+	"Elections work: {number} leaders were elected, the last {node} in term {number}": func(c claim) bool {
 		return c.lastLeaderIs(c.numbers[0], c.nodes[0], c.numbers[1])
 	},
-	"The next steps need commands":                                                           aboutRaft,
+	"No write was asked for": func(c claim) bool {
+		return !slices.ContainsFunc(c.Events, func(e trace.Event) bool { return e.Kind == trace.Called || e.Kind == trace.Proposed })
+	},
 	"Messages cannot show whether they were applied":                                         aboutRaft,
 	"A leader was elected, but no write was seen to be replicated to a majority":             func(c claim) bool { return wasLed(c) && c.writeGets() < 3 },
 	"A leader was elected, but the last command was not seen to be replicated to a majority": func(c claim) bool { return wasLed(c) && c.writeGets() < 3 },

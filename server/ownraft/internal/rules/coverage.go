@@ -61,7 +61,7 @@ const (
 	entriesUnclear     = "the entries, or messages that may carry some, were not understood"
 	acksUnclear        = "no reply shows which entries it acknowledges"
 	votesWithoutLog    = "requests for votes do not show the candidate's last entry"
-	commitUnclear      = "no append shows a commit index"
+	commitUnclear      = "no append shows that an entry is committed"
 	noVoterWithEntries = "no node voted that was known to have entries"
 	nothingApplied     = "no node has applied an entry"
 	noCommit           = "no earlier leader has shown a committed entry"

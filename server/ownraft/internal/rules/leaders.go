@@ -231,9 +231,9 @@ func (t *term) bestFollowers() (followers []int) {
 func (c *Checker) lastReply(node int, f *follower) Evidence {
 	seq := max(f.lastSuccess.seq, f.reported.seq)
 	if f.hasReported() == 0 {
-		return Evidence{seq, fmt.Sprintf("this success counts for no entry, and neither does any other of %s", c.names[node])}
+		return Evidence{seq, fmt.Sprintf("this success counts for no entry: %s has acknowledged none in this term", c.names[node])}
 	}
-	return Evidence{seq, fmt.Sprintf("this reply counts at most up to index %d, and so do all others of %s", f.hasReported()+c.emptyIndex, c.names[node])}
+	return Evidence{seq, fmt.Sprintf("this reply counts at most up to index %d: %s has acknowledged nothing beyond that", f.hasReported()+c.emptyIndex, c.names[node])}
 }
 
 // reportCommit says why the leader of a term must not have committed an index.

@@ -22,6 +22,9 @@ const (
 
 // mustServe waits until a connected majority has completed a write, to a key if that is not nil. If it does not, the test ends.
 func (n *nemesis) mustServe(group []int, k *key) bool {
+	if n.done {
+		return false
+	}
 	if !n.clients.reachAll() {
 		n.progressUnchecked = "not every node has a client"
 		return n.shouldElect(group)

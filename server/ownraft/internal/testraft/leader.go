@@ -55,6 +55,7 @@ func (n *Node) propose(c Command) {
 	}
 	n.proposed[c] = true
 	n.disk.Log = append(n.disk.Log, Entry{n.Term(), c})
+	n.proposedAt[n.Last().Index] = c
 	n.save(UnsavedProposal)
 	if n.tellProposed(c); n.makes(AppliesOnProposal) {
 		n.commitUpTo(n.Last().Index)

@@ -94,6 +94,7 @@ const (
 	NeverReplicates     Mistake = "never-replicates"
 	NeverCommits        Mistake = "never-commits"
 	NeverAnswers        Mistake = "never-answers"
+	AnswersByIndex      Mistake = "answers-by-index"  // with the result of whatever is committed where it had put the request
 	ResetsOnRefusal     Mistake = "resets-on-refusal" // the timer, unless the request for a vote is of an old term
 	UncheckedHeartbeats Mistake = "unchecked-heartbeats"
 	AlwaysTruncates     Mistake = "always-truncates"

@@ -55,6 +55,7 @@ type volatile struct {
 	commit     int
 	data       map[int]string
 	proposed   map[Command]bool
+	proposedAt map[int]Command
 	reads      []read
 	deadlocked bool
 	// waiting is what threads have yet to handle or send, earliest first.
@@ -91,7 +92,7 @@ func (n *Node) Restart(now time.Duration) {
 	applied := n.commit
 	n.readDisk()
 	n.now = now
-	n.volatile = volatile{leader: trace.None, heard: now, proposed: map[Command]bool{}}
+	n.volatile = volatile{leader: trace.None, heard: now, proposed: map[Command]bool{}, proposedAt: map[int]Command{}}
 	n.loadSnapshot()
 	if n.tellRestarted(); n.makes(ResumesApplying) {
 		n.commit = applied
@@ -462,7 +463,12 @@ func (n *Node) commitUpTo(index int) {
 		applied := n.commit - n.disk.Base.Index
 		command := n.disk.Log[applied-1].Command
 		n.tellCommand(command)
-		if response := command.applyTo(n.data); n.proposed[command] {
+		response := command.applyTo(n.data)
+		if waiting, found := n.proposedAt[n.commit]; found && n.makes(AnswersByIndex) {
+			command, response.Command = waiting, waiting
+			response.Value = cmp.Or(response.Value, "0")
+		}
+		if n.proposed[command] {
 			delete(n.proposed, command)
 			if !n.makes(NeverAnswers) {
 				n.responses = append(n.responses, response)
