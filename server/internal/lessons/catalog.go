@@ -14,8 +14,8 @@ import (
 const ownHeading = "## Your lessons\n\n"
 
 // item matches a line of a list that links to a lesson or to one of its steps. Its groups are all before the title, the title, the file,
-// the step, and all after the link.
-var item = regexp.MustCompile(`(?im)^([ \t]*(?:[-*+]|\d+[.)])[ \t]+[*_]*)\[(.+?)\]\( *<?(?:\./)?([^/\n]+?\.(?:md|markdown))(#\d+)?>?(?: +"[^"\n]*")? *\)(.*\n?)`)
+// the step, the link's own title in quotation marks, and all after the link.
+var item = regexp.MustCompile(`(?im)^([ \t]*(?:[-*+]|\d+[.)])[ \t]+[*_]*)\[(.+?)\]\( *<?(?:\./)?([^/\n]+?\.(?:md|markdown))(#\d+)?>?( +"[^"\n]*")? *\)(.*\n?)`)
 
 // Catalog is the list of lessons that the page reads (ui/src/lesson/catalog.ts).
 type Catalog struct {
@@ -35,7 +35,7 @@ func NewCatalog(course string, texts map[string]string) Catalog {
 	own := replaceItems(visible(texts[Index]), func(before, title, name, step, after string) string {
 		c.Links = append(c.Links, name)
 		listed[name+step] = true
-		return before + link(title, name) + step + ")" + after
+		return before + link(title, name) + step + after
 	})
 	inCourse := map[string]bool{}
 	course = replaceItems(course, func(before, title, name, step, after string) string {
@@ -45,9 +45,9 @@ func NewCatalog(course string, texts map[string]string) Catalog {
 		}
 		if text, replaced := texts[name]; replaced && step == "" {
 			// How long it takes is no longer known.
-			title, after = titleOf(name, text), "\n"
+			title, after = titleOf(name, text), ")\n"
 		}
-		return before + link(title, name) + step + ")" + after
+		return before + link(title, name) + step + after
 	})
 	var lessons, challenges string
 	for _, name := range slices.SortedFunc(maps.Keys(texts), compareNames) {
@@ -79,10 +79,15 @@ const firstMinute = "first-minute.md"
 func replaceItems(list string, replace func(before, title, name, step, after string) string) string {
 	return item.ReplaceAllStringFunc(list, func(line string) string {
 		m := item.FindStringSubmatch(line)
-		if name := pageName(unescape(m[3])); name != "" && name != Index {
-			return replace(m[1], m[2], name, m[4], m[5])
+		name := pageName(unescape(m[3]))
+		if name == "" || name == Index {
+			return line
 		}
-		return line
+		after := ")" + m[6]
+		if m[4] != "" {
+			after = m[5] + after // A scene's says at which step it ends.
+		}
+		return replace(m[1], m[2], name, m[4], after)
 	})
 }
 

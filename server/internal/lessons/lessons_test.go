@@ -62,6 +62,14 @@ func TestAnOwnListMayLinkInAnyStyle(t *testing.T) {
 	}
 }
 
+func TestASceneKeepsItsLastStepBesideATeachersLessons(t *testing.T) {
+	const course, own = "- [Figure 8](12-figure-8.md#4 \"to step 6\") · Oslo.\n", "- [Mine](mine.md#2 \"to step 3\") · Lima.\n"
+	got := NewCatalog(course, map[string]string{Index: own, "mine.md": "# Mine"}).Text
+	if !strings.Contains(got, course) || !strings.Contains(got, own) {
+		t.Error(got)
+	}
+}
+
 func TestOnlyImagesInsideTheFolderAreFound(t *testing.T) {
 	got := Images(`![a](a.png) ![b](./img/b%20(1).JPG "Title") ![c](<my c.svg>) ![d][d] ![e](img\e.gif?raw=true)
 [d]: d.webp

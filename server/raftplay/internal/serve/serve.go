@@ -108,7 +108,7 @@ func Command(p *cli.Program) *cobra.Command {
 	flags.StringSliceVar(&o.trustedProxy, "trusted-proxy", nil, "`addresses` of proxies whose X-Forwarded-For header names the client, such as 127.0.0.1 or 10.0.0.0/8")
 	flags.StringSliceVar(&o.allowConnect, "allow-connect", nil, "other `servers` that the page may connect to, such as wss://10.0.0.1:8080")
 	flags.StringSliceVar(&o.allowEmbed, "allow-embed", nil, "`origins` whose pages may show this one in an iframe, such as https://course.example; * for any")
-	flags.StringVar(&o.lessons, "lessons", "", "`folder` with lessons of your own; the page shows changes at once")
+	flags.StringVar(&o.lessons, "lessons", "", "`folder` with lessons of your own; an open lesson shows changes at once")
 	flags.BoolVar(&o.classroom, "classroom", false, "let classes follow a teacher's page: listen on all addresses, and start no cluster unless --stores is set")
 	flags.StringVar(&o.nats, "nats", "", "with --classroom: `URL` of a NATS server, over which several servers share their classes, such as nats://10.0.0.5:4222")
 	flags.StringSliceVar(&o.host, "host", nil, "other host `names` of this server; only needed without tokens")
