@@ -214,7 +214,7 @@ func (c *cluster) whyLost(p *campaign, latest map[int]*trace.Event) *Finding {
 		f.cite(rival.first, c.describeCampaign(rival.first))
 	case last == nil || p.first.At-last.At >= c.electionTimeMax:
 		f.Name, f.Node, f.Lesson = "voter-never-campaigns", voter, lessonTimers
-		f.Mistakes = []*Mistake{resetsOnRefusal, neverCampaigns}
+		f.Mistakes = []*Mistake{resetsOnRefusal, neverCampaigns, keepsVote}
 		f.What = fmt.Sprintf("In term %d, %v refused its vote, but did not campaign itself afterwards.", p.term, voterName)
 	case own.Known() && own.Behind(last.Message.RPC.Log):
 		return nil

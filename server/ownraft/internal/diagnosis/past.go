@@ -110,8 +110,13 @@ func (p *past) since(right *trace.Event, note string) {
 
 // mayBeUnhandled reports whether a message that arrived before an event may still have been waiting for a thread then.
 func (p *past) mayBeUnhandled(arrival, at *trace.Event) bool {
-	if reply := p.replies[arrival.Message]; reply != nil {
-		return reply.Seq > at.Seq
+	reply := p.replies[arrival.Message]
+	if reply != nil && reply.Seq > at.Seq {
+		return true
+	}
+	// Unlike an arrival, what the node sends may have been decided before it gave that reply.
+	if reply != nil && at.Kind == trace.Delivered {
+		return false
 	}
 	return at.At-arrival.At <= rules.HandlingMax
 }

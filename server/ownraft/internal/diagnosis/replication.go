@@ -180,7 +180,7 @@ func (c *cluster) repeatedRejection() *Finding {
 		first, last := lastOf(to.steps), lastOf(to.repeats)
 		if last.At-first.At >= c.patience && c.waited(last) < c.patience && to.match < max(1, rejectedIndex(last)) {
 			f := &Finding{Name: "append-always-rejected", Node: trace.None, Lesson: lessonRepair}
-			f.Mistakes = []*Mistake{neverBacksUp, checksWrongly, describesLog, keepsConflicts, storesTwice}
+			f.Mistakes = []*Mistake{neverBacksUp, checksWrongly, describesLog, keepsConflicts, storesTwice, matchFromOwnLog}
 			f.What = fmt.Sprintf("%v rejected %d appends from %v in %v, and none of them went further back than the first, which follows entry %d.",
 				c.Nodes[node], len(to.repeats)+1, c.Nodes[last.Node], span(last.At-first.At), rejectedIndex(first)+c.emptyIndex)
 			return c.citeRejected(f, first, last).cite(first, "the rejection arrives")

@@ -92,10 +92,15 @@ func (c *cluster) wanted(l *leadership) int {
 		return l.indexBeforeWrite + 1
 	case c.Lab && p != nil && p.Item.Term == l.term && p.At >= c.since:
 		// The log may have entries, such as no-ops, that the service does not count.
+		if sent, found := l.sent.beyond(l.index - 1); found && l.index > p.Item.Index && lastCommand(sent.Message) != p.Item.Command {
+			return l.index + 1 // It has not been sent.
+		}
 		return max(l.index, p.Item.Index)
 	}
 	return noIndex
 }
+
+func lastCommand(m *trace.Message) string { return m.RPC.Entries[len(m.RPC.Entries)-1].Command }
 
 // leaders returns the first append of each term, in their order.
 func leaders(t *trace.Trace) (first []*trace.Event) {

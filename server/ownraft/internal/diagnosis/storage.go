@@ -1,12 +1,16 @@
 package diagnosis
 
-import "raftplay/server/ownraft/internal/trace"
+import (
+	"cmp"
+
+	"raftplay/server/ownraft/internal/trace"
+)
 
 // storage follows the log that a correct node would have, and notes the appends that a wrong one would store differently.
 type storage struct {
 	// terms has the term of each entry by its index, or 0 if that is unknown, as inside a snapshot.
 	terms []int
-	// led is a term in which the node may have added entries that no message shows, or 0. They reach at least the index proposed.
+	// led is the first term in which the node may have added entries that no message shows, or 0. They reach at least the index proposed.
 	led, proposed int
 	// term is the highest that the node has shown.
 	term int
@@ -29,10 +33,10 @@ func (p *past) storage() *storage {
 		switch {
 		case e.Kind == trace.Proposed:
 			// Its index may not be that of the log, which can have entries that the service never sees.
-			s.led, s.proposed = e.Item.Term, e.Item.Index
+			s.led, s.proposed = cmp.Or(s.led, e.Item.Term), e.Item.Index
 		case sends(e, trace.Append):
 			s.putAll(&e.Message.RPC)
-			s.led = e.Message.RPC.Term
+			s.led = cmp.Or(s.led, e.Message.RPC.Term)
 		case e.Kind != trace.Delivered || e.Message.RPC.Log.Index == trace.None || p.rejected(e.Message):
 		case arrives(e, trace.Snapshot) && e.Message.RPC.Term >= s.term && !s.has(e.Message.RPC.Log):
 			s.terms = s.terms[:1]

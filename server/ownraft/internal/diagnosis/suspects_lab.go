@@ -41,6 +41,9 @@ func (p *past) suspectNotStoring() {
 	if s.unfounded != nil {
 		p.suspect(skipsCheck, request)
 	}
+	if s.repeated != nil {
+		p.suspect(storesTwice, request)
+	}
 }
 
 // suspectAdopters suspects the code that can have been the first to learn of the term.
@@ -162,11 +165,8 @@ func (p *past) appliedOutOfOrder() {
 	} else if snapshot != nil {
 		p.suspect(restoresOld, snapshot.Message)
 	}
-	lower := p.last(func(e *trace.Event) bool {
-		return arrives(e, trace.Append) && e.Message.RPC.Commit < before && !p.rejected(e.Message)
-	})
-	if index <= before && lower != nil {
-		p.suspect(lowersCommit, lower.Message)
+	if request := p.lastRequest(trace.Append); request != nil && index <= before {
+		p.suspect(lowersCommit, request)
 	}
 	p.suspect(appliesUnordered, nil)
 }
@@ -184,25 +184,41 @@ func (p *past) appliedWrongly() {
 	if told == nil {
 		p.suspect(appliesEarly, nil)
 	}
+	// If the committed command is unknown, the other node may be the one that is wrong.
+	eitherNode := p.Rule == rules.StateMachineSafety
+	if eitherNode || p.hasLed() {
+		p.suspect(matchFromOwnLog, nil)
+		p.suspect(miscountsCopies, nil)
+	}
 	if p.Symptom == rules.AppliedUncommitted {
 		return
 	}
 	p.suspectBadCopy()
-	if told != nil {
-		p.suspect(keepsConflicts, told.Message)
-	}
-	if p.Rule == rules.StateMachineSafety || reusesIndex(p.Trace) {
+	request := anyAppend(p.Trace)
+	p.suspect(keepsConflicts, request)
+	if eitherNode || reusesIndex(p.Trace) {
 		p.suspect(rewritesEntry, nil)
 	}
-	// If the committed command is unknown, the other node may be the one that is wrong.
-	if p.Rule == rules.StateMachineSafety {
+	if eitherNode {
 		p.suspect(appliesOther, nil)
-		if request := anyAppend(p.Trace); request != nil {
-			p.suspect(storesTwice, request)
-			p.suspect(keepsConflicts, request)
-			p.suspect(trustsCommit, request)
-		}
+		p.suspect(storesTwice, request)
+		p.suspect(trustsCommit, request)
 	}
+	if p.hasLed() {
+		p.suspectAnyRestart()
+	}
+}
+
+// hasLed reports whether the node can have committed the entry itself. It may apply that after it has been deposed.
+func (p *past) hasLed() bool {
+	led := p.last(func(e *trace.Event) bool { return sends(e, trace.Append) })
+	if led == nil {
+		return false
+	}
+	told := p.last(func(e *trace.Event) bool {
+		return e.Seq > led.Seq && arrives(e, trace.Append) && e.Message.RPC.Commit >= p.wrong.Item.Index && !p.rejected(e.Message)
+	})
+	return told == nil
 }
 
 func anyAppend(t *trace.Trace) *trace.Message {

@@ -176,7 +176,12 @@ func (p *past) sentOtherLog() {
 		return
 	}
 	p.suspectBadCopy()
-	if slices.ContainsFunc(p.Events[:p.wrong.Seq], func(e trace.Event) bool { return e.Kind == trace.Restarted }) {
+	p.suspectAnyRestart()
+}
+
+// suspectAnyRestart is for an entry that any node may have lost.
+func (p *past) suspectAnyRestart() {
+	if slices.ContainsFunc(p.Events[:p.Seq], func(e trace.Event) bool { return e.Kind == trace.Restarted }) {
 		p.suspect(incomplete, nil)
 		p.suspect(unsavedChange, nil)
 	}

@@ -84,8 +84,9 @@ func (p *past) citeLateReply(e *trace.Event) {
 // suspectNotAdopting suspects the handlers that should have adopted the term, unless the node has shown that it did. A reply that has
 // its request's term does not show that, because it may be a copy.
 func (p *past) suspectNotAdopting() {
+	limit := p.began(p.wrong).Seq
 	adopted := p.last(func(e *trace.Event) bool {
-		if termShown(e) < p.Term {
+		if e.Seq > limit || termShown(e) < p.Term {
 			return false
 		}
 		request := (*trace.Message)(nil)

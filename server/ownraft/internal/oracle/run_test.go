@@ -106,6 +106,8 @@ func runLab(mistake testraft.Mistake, seed uint64) (*run, error) {
 	options := optionsOf(mistake, seed)
 	if seed%2 == 1 {
 		options.Habits = testraft.Habits{HidesNoOps: seed&2 > 0, RepeatsSnapshot: seed&4 > 0, RejectsCompacted: seed&8 > 0, RejectsOvertaken: seed&16 > 0}
+		// The count of hidden entries would go wrong as well, which is a second mistake.
+		options.HidesNoOps = options.HidesNoOps && mistake != testraft.AppliesTwice
 		// A leader that backs up would send such a node only short appends, for ever.
 		options.RejectsOvertaken = options.RejectsOvertaken && options.BatchMax == 0
 	} else {

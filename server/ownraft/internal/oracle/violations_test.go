@@ -34,9 +34,12 @@ func (c claim) reached(node, term int) bool {
 	return c.had(node, inTerm(term)) || c.sent(func(m message) bool { return m.From == node && m.OK && m.Asked == term })
 }
 
-// showed reports whether a node has had an entry, or has acknowledged it.
+// showed reports whether a node has had an entry, has acknowledged it, or has named it to its service.
 func (c claim) showed(node int, p trace.Position) bool {
-	return c.had(node, func(s state) bool { return has(s.State, p) }) ||
+	proposed := slices.ContainsFunc(c.Events[:c.Seq], func(e trace.Event) bool {
+		return e.Kind == trace.Proposed && e.Node == node && e.Item.Index == p.Index && e.Item.Term == p.Term
+	})
+	return proposed || c.had(node, func(s state) bool { return has(s.State, p) }) ||
 		c.sent(func(m message) bool { return m.From == node && m.OK && m.Match >= p.Index && m.Asked >= p.Term })
 }
 

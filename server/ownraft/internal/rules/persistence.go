@@ -81,7 +81,7 @@ func (c *Checker) promise(node, number int) {
 	c.report(v)
 }
 
-// checkVoteSaved checks a grant. The disk may name the candidate already: as the term's leader, or from an earlier vote.
+// checkVoteSaved checks a grant. The disk may name the candidate already: as a leader, or from an earlier vote.
 func (c *Checker) checkVoteSaved(r *reply, t *term) {
 	n, m := &c.nodes[r.From], &t.members[r.From]
 	asked, found := m.asked[r.To]
@@ -94,7 +94,7 @@ func (c *Checker) checkVoteSaved(r *reply, t *term) {
 		Evidence: []Evidence{{asked, requestArrives(t.number)}, {c.seq, c.votesFor(r.From, r.To, t.number)}},
 	}
 	switch {
-	case n.saved < asked && n.votedFor != r.To:
+	case n.saved < asked && n.votedFor != r.To && (n.obeyed == nil || n.obeyed.From != r.To):
 		v.What = fmt.Sprintf("%s voted for %s in term %d without having persisted the vote. It has saved nothing new since the request arrived.", voter, candidate, t.number)
 	// A vote for any node but the first takes a second positive number.
 	case n.bareTerm == t.number && n.savedMore < asked && r.To > 0:
