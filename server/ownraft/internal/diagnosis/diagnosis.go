@@ -89,48 +89,53 @@ type Diagnosis struct {
 }
 
 // Diagnose examines a run.
-func Diagnose(run Run) (d Diagnosis) {
+func Diagnose(run Run) Diagnosis {
 	t, v := run.Trace, run.Violation
+	d := Diagnosis{Violation: v}
 	gaveUp := len(t.Events) > 0 && t.Events[len(t.Events)-1].Kind == trace.GaveUp
-	switch d.Violation = v; {
+	switch {
 	case len(t.Nodes) == 0, run.Explained && v == nil:
 		return d
 	case v != nil && v.Symptom != rules.Stalled:
-		d.examine(run)
+		d.examineViolation(run)
 		return d
 	case run.Wait != nil || gaveUp:
-		c := observe(run)
-		// Without clients, the test has only waited for a leader, and messages that are not understood may hide one.
-		if !c.opaque || c.Lab || c.lastWrite != nil {
-			d.Progress, d.Findings = c.progress(), c.findings()
-		}
+		d.examineWait(run)
 	default:
 		d.Progress = overallProgress(t)
 	}
 	if hint := postponedElections(t); hint != nil {
 		d.Hints = []Finding{*hint}
 	}
+	return d
+}
+
+func (d *Diagnosis) examineWait(run Run) {
+	c := observe(run)
+	// Without clients, the test has only waited for a leader, and messages that are not understood may hide one.
+	if c.opaque && !c.Lab && c.lastWrite == nil {
+		return
+	}
+	d.Progress, d.Findings = c.progress(), c.findings()
 	var mistakes []*Mistake
 	for _, f := range d.Findings {
 		mistakes = append(mistakes, f.Mistakes...)
 	}
-	// A lab's test can fail for reasons that have nothing to do with these steps.
-	if mistakes == nil && d.Findings != nil && (d.Progress != nil || run.Wait != nil) {
+	// A lab's test can fail for reasons that have nothing to do with the steps of a write.
+	if mistakes == nil && (d.Progress != nil || !c.Lab) {
 		mistakes = d.Progress.mistakes()
 	}
 	if !run.Explained {
 		d.Candidates = anywhere(mistakes...)
 	}
-	if v != nil && d.Findings != nil {
-		stalled := *v
+	if run.Violation != nil {
+		stalled := *run.Violation
 		stalled.Evidence = d.Findings[0].Evidence
 		d.Violation = &stalled
 	}
-	return d
 }
 
-// examine looks for the cause of a broken rule.
-func (d *Diagnosis) examine(run Run) {
+func (d *Diagnosis) examineViolation(run Run) {
 	switch v := run.Violation; v.Symptom {
 	case rules.ImpossibleAnswer:
 		d.Candidates = impossibleAnswer(run.Trace, v)

@@ -54,7 +54,8 @@ var (
 	restoresOld      = &Mistake{"restores-old-snapshot", "A follower installs a snapshot although it has already applied more."}
 	readsFromMemory  = &Mistake{"reads-from-memory", "A node answers from its own data, without making sure that it leads and has applied all that is committed."}
 	answersEarly     = &Mistake{"answers-early", "A request is answered before it is committed, or with an error although it can still take effect."}
-	answersOther     = &Mistake{"answers-other-request", "A client gets the result of another request, for example because a deposed leader looks up waiting clients by index alone."}
+	answersOther     = &Mistake{"answers-other-request",
+		"A client gets the result of another request, for example because a deposed leader looks up waiting clients by index alone."}
 )
 
 // Restarts.
@@ -66,8 +67,9 @@ var (
 
 // Progress.
 var (
-	neverCampaigns    = &Mistake{"timer-never-fires", "A follower or a candidate has no running election timer."}
-	resetsOnRefusal   = &Mistake{"resets-timer-on-refusal", "A request that the node refuses resets its election timer. Only a granted vote or the current leader may do that."}
+	neverCampaigns  = &Mistake{"timer-never-fires", "A follower or a candidate has no running election timer."}
+	resetsOnRefusal = &Mistake{"resets-timer-on-refusal",
+		"A request that the node refuses resets its election timer. Only a granted vote or the current leader may do that."}
 	ignoresHeartbeats = &Mistake{"ignores-heartbeats", "A heartbeat does not reset the election timer."}
 	impatient         = &Mistake{"timeout-too-short", "The election timeout is too short for the time that messages take, or for the time between heartbeats."}
 	sameTimeouts      = &Mistake{"timeouts-too-similar", "The election timeouts are not random enough for one node to be first."}

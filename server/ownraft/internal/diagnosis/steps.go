@@ -73,9 +73,11 @@ func (c *cluster) progress() *Progress {
 	case c.Lab:
 		return &Progress{Reached: Elected, What: "A leader was elected, but the last command was not seen to be replicated to a majority."}
 	case committed:
-		return &Progress{Reached: Committed, What: "A leader was elected, and writes were replicated and committed, but none was answered. Messages cannot show whether they were applied."}
+		return &Progress{Reached: Committed, What: "A leader was elected, and writes were replicated and committed, but none was answered. " +
+			"Messages cannot show whether they were applied."}
 	case replicated && !showsCommit:
-		return &Progress{Reached: Replicated, nextUnknown: true, What: "A leader was elected, and a write was replicated. Its appends show no commit index, so the next step is unknown."}
+		return &Progress{Reached: Replicated, nextUnknown: true, What: "A leader was elected, and a write was replicated. " +
+			"Its appends show no commit index, so the next step is unknown."}
 	case replicated:
 		return &Progress{Reached: Replicated, What: "A leader was elected, and a write was replicated, but no append called it committed."}
 	}

@@ -87,7 +87,7 @@
       {:else if lab}
         <p>{t("The course's test passed nevertheless.")}</p>
       {/if}
-      <p><b>{t("The rule ({section} of the paper):", { section: rule.section })}</b> {fromTest(rule.statement)}</p>
+      <p><b>{t("The rule ({section} of the paper):", { section: fromTest(rule.section) })}</b> {fromTest(rule.statement)}</p>
       <p><b>{t("What can go wrong:")}</b> {fromTest(rule.consequence)}</p>
       {#if inPanel}<p>
           <button class="as-link" type="button" onclick={() => showRules(inPanel)}>{t("Show it among the paper’s rules")}</button>
