@@ -120,6 +120,13 @@ func isAt(e trace.Event, when time.Duration) bool { return (e.At - when).Abs() <
 // The history has its own tests, against a checker of linearizability.
 func isAnswer(c claim) bool { return c.Kind == trace.Returned }
 
+// neverWritten reports whether no client had asked to give a key this value before the answer.
+func (c claim) neverWritten(key int, value string) bool {
+	return !slices.ContainsFunc(c.Events[:c.Seq], func(e trace.Event) bool {
+		return e.Kind == trace.Called && e.Operation.Function != trace.Read && e.Operation.Key == key && e.Operation.Value == value
+	})
+}
+
 // aboutRaft is a sentence that says nothing about the run.
 func aboutRaft(claim) bool { return true }
 
@@ -246,6 +253,12 @@ var violations = map[string]func(claim) bool{
 	"{node} answered that key {number} does not exist, although it had a value before the read began": isAnswer,
 	"{node} gave an answer to {text} that no order of the clients' operations explains":               isAnswer,
 	"{node} answered {text} with an error that promises that it has no effect, but it took effect":    isAnswer,
+	"{node} answered a read of key {number} with {text}, which no client has written in this test": func(c claim) bool {
+		return isAnswer(c) && c.Operation.Value == c.texts[0] && c.neverWritten(c.numbers[0], c.texts[0])
+	},
+	"{node} accepted a change of key {number} from {text} to {text}, although no client has written {text} to that key in this test": func(c claim) bool {
+		return isAnswer(c) && c.Operation.Result == trace.Done && c.Operation.From == c.texts[2] && c.neverWritten(c.numbers[0], c.texts[2])
+	},
 	"{node} began an election {number} ms after it had accepted a heartbeat, and {number} earlier elections began like that": func(c claim) bool {
 		accepted := c.at(c.At - time.Duration(c.numbers[0]+1)*time.Millisecond)
 		return isCampaign(c) && c.happened(trace.Sent, accepted, c.Seq, func(m message) bool { return m.From == c.Node && m.OK })
