@@ -209,6 +209,20 @@ func TestAKnownErrorCountsInALineOfUnknownWording(t *testing.T) {
 	answerTo("2026/05/04 10:00:01.000 hook.rs:7: [ERROR] thread 'apply' panicked 'no such thing'\n").check(t, "crash")
 }
 
+func TestRustsPanicIsQuotedWhenItIsCutOrPrinted(t *testing.T) {
+	const panicked = "thread 'apply-1' panicked at 'the moon is too heavy', src/apply.rs:7"
+	cut := `[2026/05/04 10:00:01.000 +00:00] [ERROR] [mod.rs:7] ["` + panicked + `\nstack backtrace:\n   0: 0x55` + "\n"
+	answerTo(cut).check(t, "crash", "raftplay does not know this error", "the moon is too heavy")
+	follows := bracketed(1, "INFO", "raft.rs", "became follower at term 3", "[term=3] [raft_id=31] [region_id=30]")
+	answerTo(follows+panicked+"\n").check(t, "crash", "the moon is too heavy")
+}
+
+func TestOnlyElectionsThatAreShownToBeAloneCountAsSuch(t *testing.T) {
+	answerTo(zap("1 info $A became leader at term 2", "5 info $A became candidate at term 3",
+		"5 info $A received MsgVoteResp from $A at term 3", "5 info $A became leader at term 3")).
+		check(t, "single_member", "$A knows no other voter", "It did so at 10:00:05", "!twice")
+}
+
 func TestCrashThatIsLoggedAndPrintedIsOfOneMember(t *testing.T) {
 	const crash = "tocommit(90) is out of range [lastIndex(7)]. Was the raft log corrupted, truncated, or lost?\n"
 	answerTo("E260504 10:00:00.100000 12 raft/log.go:191  [n1,s1,r8/2:/Table/5] "+crash+"panic: "+crash).

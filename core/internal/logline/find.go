@@ -150,8 +150,10 @@ func mayBegin(text []byte, i int) bool {
 	return isUpper(c) && at(text, i+1) <= '9' || has(text, i, "raft") || beginsLogfmt(text[i:])
 }
 
-// isRuntimes reports whether Go's runtime has printed why it ends the program at text[i:].
-func isRuntimes(text []byte, i int) bool { return hasAny(text, i, "panic: ", "fatal error: ") }
+// isRuntimes reports whether the runtime of Go or Rust has printed why it ends the program at text[i:].
+func isRuntimes(text []byte, i int) bool {
+	return hasAny(text, i, "panic: ", "fatal error: ") || has(text, i, "thread '") && Contains(text[i:], "' panicked at ")
+}
 
 // readBehind reads a line that begins where the prefix ends, like readLineAt.
 func (r *Reader) readBehind(text []byte, p *prefixReader, s *surroundings) int {

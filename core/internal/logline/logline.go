@@ -19,7 +19,7 @@ import (
 // Level is how severe a line is.
 type Level uint8
 
-// The levels. Fatal includes panics, also those that Go's runtime prints.
+// The levels. Fatal includes panics, also those that the runtimes of Go and Rust print.
 const (
 	NoLevel Level = iota
 	Debug

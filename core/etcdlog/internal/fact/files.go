@@ -175,8 +175,12 @@ func (f *File) row(number int) {
 	}
 }
 
-// endsWithCrash reports whether a line prints the panic that a source has just logged. It may bear the name of a start script.
+// endsWithCrash reports whether a line prints the panic of a source. TiKV's shows nothing of the program, and follows its other lines.
+// Go's repeats what the source has just logged, and may bear the name of a start script.
 func (s *Source) endsWithCrash(m *wording.Match) bool {
+	if s != nil && s.IsTiKV && s.origin == string(m.Origin) && m.IsRustsPanic() {
+		return true
+	}
 	hasCrashed := s != nil && lists.Last(s.Own.Facts).Is(wording.Crashed)
 	return hasCrashed && s.Host == string(m.Host) && bytes.Contains(m.Text, append([]byte("panic: "), lists.Last(s.Own.Facts).Text...))
 }

@@ -73,23 +73,23 @@ func (f *finder) findSingleMember(c *account.Cluster) bool {
 	var wins []*fact.Fact
 	for i, line := range c.Facts {
 		if line.Kind == wording.Alone || line.Kind == wording.Configured && len(line.Config.Voters) == 1 {
-			if proof == nil && line.Kind == wording.Configured { // It may have had others before.
-				wins = nil
-			}
 			proof = line
 		} else if line.Kind == wording.BecameLeader {
 			// It has asked nobody between standing and counting its own vote.
-			if wins = append(wins, line); i > 1 && c.Facts[i-1].Kind == wording.Answered && c.Facts[i-2].Kind == wording.BecameCandidate {
+			if i > 1 && c.Facts[i-1].Kind == wording.Answered && c.Facts[i-2].Kind == wording.BecameCandidate {
 				proof = cmp.Or(proof, c.Facts[i-1])
+			}
+			if proof != nil { // Before that, it may have had others.
+				wins = append(wins, line)
 			}
 		}
 	}
-	if proof == nil || len(wins) == 0 {
+	if len(wins) == 0 {
 		return false
 	}
 	first, last := wins[0], wins[len(wins)-1]
 	found := Finding{Kind: "single_member", Count: len(wins), First: first.At, Last: last.At, Evidence: c.Evidence(proof, last), Rank: SteadyRank, Cluster: c}
-	found.add(phrase.Sentence("{member} is the only voter of its cluster, so it elects itself each time it starts. It did so{often}, which is normal.",
+	found.add(phrase.Sentence("{member} knows no other voter, so it elects itself each time it starts. It did so{often}, which is normal in a cluster of one.",
 		c.ByName[0], f.Clock.Often(len(wins), first.At, last.At)))
 	if len(wins) > 1 {
 		found.Rank, found.Next = restartsRank, trouble.Advice{Next: "What matters is why it started again. Look at the last lines before each start."}

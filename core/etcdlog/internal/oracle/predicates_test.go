@@ -47,7 +47,7 @@ var leaderSentences = map[string]predicate{
 		return s.did == transferring && s.transferee == c.peer("successor").id
 	}),
 	"{opening}{member} was asked by {leader} to take over its leadership.": did(wasAsked),
-	"{member} is the only voter of its cluster, so it elects itself each time it starts. It did so{often}, which is normal.": func(c claim) bool {
+	"{member} knows no other voter, so it elects itself each time it starts. It did so{often}, which is normal in a cluster of one.": func(c claim) bool {
 		return c.happened(filter(c.member().during(c.whole), func(s *step) bool { return s.wins() && len(s.voters) == 1 }))
 	},
 	"{member} ignored {leader}, the leader of the older term {term}": did(func(c claim, s *step) bool {

@@ -251,7 +251,7 @@ func (m *Match) readUnknown() {
 	switch {
 	case bytes.HasPrefix(m.Message, []byte("raft_id: ")):
 		m.heading, m.IsKnown = bytes.Clone(between(m.Message, " ", ",")), true
-	case m.Level == logline.Fatal || (m.Format == logline.Bare || m.Level == logline.Error) && logline.Contains(m.Message, "' panicked "):
+	case m.Level == logline.Fatal || m.IsRustsPanic():
 		m.wording = unknownCrash
 	case m.Level != logline.Info && logline.Contains(m.Text, etcdsErrors) && m.readClientError():
 		m.wording, m.IsKnown = clientError, true
@@ -260,6 +260,15 @@ func (m *Match) readUnknown() {
 		m.wording = unknownWarning
 	}
 	m.readFields(false)
+}
+
+// IsRustsPanic reports whether the line is a panic as Rust prints it, or as an old TiKV logs it. Such lines are long, and often cut.
+func (m *Match) IsRustsPanic() bool {
+	const words = "' panicked "
+	if m.Format != logline.Bare && m.Level != logline.Error {
+		return false
+	}
+	return logline.Contains(m.Message, words) || m.Cut && logline.Contains(m.Text, words)
 }
 
 // readClientError reports whether another program passes on an error of etcd.
