@@ -27,7 +27,7 @@ var (
 
 // citedElsewhere are names and files of other projects, and examples.
 var citedElsewhere = strings.Fields(`
-	JavaScript TigerBeetle TextMarshaler TextUnmarshaler ReadDirFile MethodByName raft.go /src/raft.go commitTo T3Nsbw EarlierVersion ResumeThread`)
+	JavaScript TigerBeetle TextMarshaler TextUnmarshaler ReadDirFile MethodByName raft.go /src/raft.go commitTo T3Nsbw EarlierVersion ResumeThread PrintStack`)
 
 func TestCommentsCiteOnlyNamesAndFilesThatExist(t *testing.T) {
 	root, positions := os.DirFS(".."), token.NewFileSet()

@@ -174,8 +174,10 @@ var importRules = []importRule{
 	// Only for tests: a Raft with planted mistakes.
 	{folder: ownraft + "testraft", own: []string{ownraft + "trace"}},
 	{folder: ownraft + "gobjson"},
-	{folder: ownraft + "dialect", own: []string{ownraft + "gobjson", ownraft + "trace", input, words}, others: []string{"github.com/goccy/go-yaml", "github.com/tidwall/gjson"}},
-	{folder: ownraft + "tester", own: []string{ownraft + "trace", ownraft + "dialect", ownraft + "rules", words}, others: []string{btree, "github.com/tidwall/gjson"}},
+	{folder: ownraft + "dialect", own: []string{ownraft + "gobjson", ownraft + "trace", input, words}, others: []string{
+		"github.com/goccy/go-yaml", "github.com/tidwall/gjson", "golang.org/x/text",
+	}},
+	{folder: ownraft + "tester", own: []string{ownraft + "trace", ownraft + "diagnosis", ownraft + "dialect", ownraft + "rules", words}, others: []string{btree, "github.com/tidwall/gjson"}},
 	{folder: ownraft + "rules", own: []string{ownraft + "trace", words}, others: []string{"github.com/anishathalye/porcupine"}},
 	// The page as static files.
 	{folder: "server/internal/site", own: []string{"server/internal/lessons"}},
