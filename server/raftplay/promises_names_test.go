@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io"
 	"io/fs"
 	"os"
@@ -135,8 +136,8 @@ func jsonObjects(t *testing.T) (lines []string) {
 						if name, _, _ := strings.Cut(tag, ","); name != "" && name != "-" {
 							o.fields = append(o.fields, name)
 						}
-					} else if embedded, ok := field.Type.(*ast.Ident); ok && field.Names == nil {
-						o.embedded = append(o.embedded, prefix+embedded.Name)
+					} else if field.Names == nil { // JSON also takes the fields of an embedded pointer.
+						o.embedded = append(o.embedded, prefix+strings.TrimPrefix(types.ExprString(field.Type), "*"))
 					}
 				}
 			}

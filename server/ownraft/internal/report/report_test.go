@@ -94,6 +94,24 @@ func TestALongTracebackComesFirstAndKeepsBothEnds(t *testing.T) {
 	wantAll(t, object.String(), `"crash":["panic: nil map",`, `"crashNode":"n2"`)
 }
 
+func TestALabsReportIsOneJSONObject(t *testing.T) {
+	r := &Report{Diagnosis: Diagnosis{Findings: []Finding{{Name: "no-leader"}}}}
+	r.AddLab(Lab{Handler: &Place{}, Blocked: []Blocked{{}}, Crash: []string{"panic: nil map"}, Output: "output.txt"}, &trace.Trace{})
+	var text strings.Builder
+	if err := r.WriteJSON(&text); err != nil {
+		t.Fatal(err)
+	}
+	var object map[string]any
+	if err := json.Unmarshal([]byte(text.String()), &object); err != nil {
+		t.Fatal(err)
+	}
+	for _, field := range []string{"course", "handler", "findings", "blocked", "crash", "output"} {
+		if object[field] == nil {
+			t.Errorf("%s lacks %s", &text, field)
+		}
+	}
+}
+
 func TestAShortenedMessageKeepsItsFields(t *testing.T) {
 	message := `{"body": {"payload": {"entries": [[1,"first"],` + strings.Repeat(`[2,"中"],`, 300) + `[3,"last"]], "prev": {"index": 7, "term": 1}, "data": {` +
 		strings.Repeat(`"k":1,`, 300) + `"z":1}, "commit": 5, "pad": "` + strings.Repeat("x", 900) + `"}}}`
