@@ -164,11 +164,7 @@ func (c *Checker) checkOwnTerm(r *reply) {
 		return
 	}
 	first := slices.MinFunc(r.requests, func(a, b *delivery) int { return a.seq - b.seq })
-	n, name := &c.nodes[r.From], c.names[r.From]
-	shown := []Evidence{{c.seq, fmt.Sprintf("%s answers with term %d", name, r.RPC.Term)}}
-	if d := r.request(); d != nil {
-		shown = append(shown, Evidence{d.seq, requestArrives(d.RPC.Term)})
-	}
+	n := &c.nodes[r.From]
 	c.checkTermKept(r.From, r.RPC.Term)
 	if differs {
 		c.noteAdopted(r.From, r.RPC.Term)
@@ -176,11 +172,28 @@ func (c *Checker) checkOwnTerm(r *reply) {
 	answered := first.answeredTerm
 	notAdopted := r.RPC.Term < answered.value && r.all(func(d *delivery) bool { return d.RPC.Term >= answered.value })
 	wentBack := differs && r.RPC.Term < first.statedTerm.value
+	if first.seq >= n.restarted && (notAdopted || wentBack) {
+		c.reportOldTerm(r, first, notAdopted, wentBack)
+	}
+	// A node may ignore a candidate while it has a leader, or a snapshot that it does not need.
+	asked := slices.MinFunc(r.requests, func(a, b *delivery) int { return a.RPC.Term - b.RPC.Term }).RPC.Term
+	mustAdopt := r.yes || r.all(func(d *delivery) bool { return d.RPC.Kind == trace.Append })
+	if mustAdopt && asked > n.answeredTerm.value {
+		n.answeredTerm = answer{fact{asked, c.seq}, r.newest.RPC.Kind}
+	}
+}
+
+// reportOldTerm reports a reply whose term is below one that its sender had answered or stated before the first request arrived.
+func (c *Checker) reportOldTerm(r *reply, first *delivery, notAdopted, wentBack bool) {
+	n, name, answered := &c.nodes[r.From], c.names[r.From], first.answeredTerm
+	shown := []Evidence{{c.seq, fmt.Sprintf("%s answers with term %d", name, r.RPC.Term)}}
+	if d := r.request(); d != nil {
+		shown = append(shown, Evidence{d.seq, requestArrives(d.RPC.Term)})
+	}
 	// The node is taken to have adopted the term if that handler is known to do so, and something else explains the lower one.
 	lostAgain := notAdopted && c.adopting[answered.kind] && (wentBack || n.oldReplies[r.RPC.Term] > answered.seq)
 	answering := Evidence{answered.seq, fmt.Sprintf("%s answers a request of term %d", name, answered.value)}
 	switch {
-	case first.seq < n.restarted:
 	case lostAgain && answered.value > first.statedTerm.value:
 		c.report(Violation{
 			Rule: TermNeverDecreases, Node: r.From, Symptom: TermWentBack, Term: answered.value, Evidence: append(shown, answering),
@@ -193,12 +206,6 @@ func (c *Checker) checkOwnTerm(r *reply) {
 			Rule: AdoptNewTerm, Node: r.From, Symptom: TermNotAdopted, Term: answered.value, Evidence: append(shown, answering),
 			What: fmt.Sprintf("%s answered a request of term %d, but was in the older term %d afterwards.", name, answered.value, r.RPC.Term),
 		})
-	}
-	// A node may ignore a candidate while it has a leader, or a snapshot that it does not need.
-	asked := slices.MinFunc(r.requests, func(a, b *delivery) int { return a.RPC.Term - b.RPC.Term }).RPC.Term
-	mustAdopt := r.yes || r.all(func(d *delivery) bool { return d.RPC.Kind == trace.Append })
-	if mustAdopt && asked > n.answeredTerm.value {
-		n.answeredTerm = answer{fact{asked, c.seq}, r.newest.RPC.Kind}
 	}
 }
 
