@@ -244,7 +244,7 @@ func (e *openElection) rivals() (term uint64, members []*account.Member, lines [
 
 func (e *openElection) addRivals(found *Finding) {
 	term, rivals, lines := e.rivals()
-	found.addIfRoom(phrase.Sentence("{members} campaigned in the same term, {term}, which splits the vote.", listOf(rivals), term).If(term != 0), lines...)
+	found.addIfRoom(phrase.Sentence("{members} campaigned in the same term, {term}, which can split the vote.", listOf(rivals), term).If(term != 0), lines...)
 	var others []*account.Member
 	lines = nil
 	for _, k := range e.others {

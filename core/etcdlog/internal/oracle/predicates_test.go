@@ -171,7 +171,7 @@ var obstacles = map[string]predicate{
 	"{members} ignored the request, as it was the leader":                   voters(func(s *step) bool { return s.did == ignored && s.before.leads() }),
 	"{members} ignored the request, although it was campaigning itself":     voters(func(s *step) bool { return s.did == ignored && s.campaigns() }),
 	"The log of {member} was behind that of {voter} ({comparison}).":        func(c claim) bool { return c.wasAhead(c.peer("voter")) },
-	"{members} campaigned in the same term, {term}, which splits the vote.": func(c claim) bool { return every(c.members(), c.stood) },
+	"{members} campaigned in the same term, {term}, which can split the vote.": func(c claim) bool { return every(c.members(), c.stood) },
 }
 
 var voteClauses = map[string]predicate{
