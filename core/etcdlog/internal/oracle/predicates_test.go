@@ -162,15 +162,15 @@ var obstacles = map[string]predicate{
 	"{members} was already in a later term": voters(func(s *step) bool {
 		return s.did != granted && (s.before.term > s.got.term || s.got.isPreVote() && s.before.term == s.got.term)
 	}),
-	"{members} already had a leader in that term":                           voters(func(s *step) bool { return s.did == refused && s.after.leader != 0 }),
-	"{members} had already voted for another":                               voters(func(s *step) bool { return s.did == refused && s.after.vote != 0 && s.after.vote != s.got.from }),
-	"{members} had voted for itself":                                        voters(func(s *step) bool { return s.did == refused && s.after.vote == s.peer.id }),
-	"{members} refused because it had a newer log":                          voters(func(s *step) bool { return s.did == refused && s.hasNewerLog() }),
-	"{members} ignored the request, as it still had a leader":               voters(func(s *step) bool { return s.did == ignored && s.before.leader != 0 }),
-	"{members} ignored the request, as it still followed a leader":          voters(func(s *step) bool { return s.did == ignored && !s.before.leads() }),
-	"{members} ignored the request, as it was the leader":                   voters(func(s *step) bool { return s.did == ignored && s.before.leads() }),
-	"{members} ignored the request, although it was campaigning itself":     voters(func(s *step) bool { return s.did == ignored && s.campaigns() }),
-	"The log of {member} was behind that of {voter} ({comparison}).":        func(c claim) bool { return c.wasAhead(c.peer("voter")) },
+	"{members} already had a leader in that term":                              voters(func(s *step) bool { return s.did == refused && s.after.leader != 0 }),
+	"{members} had already voted for another":                                  voters(func(s *step) bool { return s.did == refused && s.after.vote != 0 && s.after.vote != s.got.from }),
+	"{members} had voted for itself":                                           voters(func(s *step) bool { return s.did == refused && s.after.vote == s.peer.id }),
+	"{members} refused because it had a newer log":                             voters(func(s *step) bool { return s.did == refused && s.hasNewerLog() }),
+	"{members} ignored the request, as it still had a leader":                  voters(func(s *step) bool { return s.did == ignored && s.before.leader != 0 }),
+	"{members} ignored the request, as it still followed a leader":             voters(func(s *step) bool { return s.did == ignored && !s.before.leads() }),
+	"{members} ignored the request, as it was the leader":                      voters(func(s *step) bool { return s.did == ignored && s.before.leads() }),
+	"{members} ignored the request, although it was campaigning itself":        voters(func(s *step) bool { return s.did == ignored && s.campaigns() }),
+	"The log of {member} was behind that of {voter} ({comparison}).":           func(c claim) bool { return c.wasAhead(c.peer("voter")) },
 	"{members} campaigned in the same term, {term}, which can split the vote.": func(c claim) bool { return every(c.members(), c.stood) },
 }
 
