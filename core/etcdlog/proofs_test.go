@@ -218,6 +218,22 @@ func TestATroubleOfAMemberIsNotWhyItMissesOthers(t *testing.T) {
 		check(t, "disk_full unreachable", "probably why $B could not be reached")
 }
 
+func TestAStallAfterAnElectionIsNotItsCause(t *testing.T) {
+	const won, seen = "5 info $A became leader at term 3", "5 info raft.node: $A changed leader from $B to $C at term 3"
+	const slow = ` warn slow fdatasync| "took":"2s"`
+	checkAll(t, []proofCase{
+		{"the winner stalls at once", zap(won, "7"+slow), "leader_changed slow_disk", []string{"!probably why"}},
+		{"a follower stalls later", zap(seen, "9"+slow), "leader_changed slow_disk", []string{"!probably why"}},
+		{"the stall comes first", zap("4"+slow, won), "slow_disk leader_changed", []string{"probably why"}},
+	})
+}
+
+func TestEvidenceHasMillisecondsOnlyIfItsLineHas(t *testing.T) {
+	const log = "2026-05-04 10:00:05.016000 W | wal: sync duration of 2s, expected less than 1s\n" +
+		"raft2026/05/04 10:00:05 INFO: $A became leader at term 3\n"
+	answerTo(ids.Replace(log)).check(t, "slow_disk leader_changed", "log:1  10:00:05.016  ", "log:2  10:00:05      $A became")
+}
+
 func TestUnnamedGroupsAreNotTakenForOne(t *testing.T) {
 	silent := []string{"cannot be the history of one raft group", "!lost its leadership", "!took over", "!Lines are missing"}
 	checkAll(t, []proofCase{

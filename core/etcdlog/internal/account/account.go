@@ -61,6 +61,14 @@ type Evidence struct {
 	Fact   *fact.Fact
 }
 
+// Time returns the time of the line, or "". It has milliseconds only if the line has them.
+func (e Evidence) Time(clock phrase.Clock) string {
+	if e.Fact != nil && e.Fact.Coarse {
+		return clock.Time(e.At).String()
+	}
+	return clock.Precise(e.At)
+}
+
 // Evidence returns lines in order of time, each once. Those that are nil are left out.
 func (c *Cluster) Evidence(lines ...*fact.Fact) []Evidence {
 	lines = slices.DeleteFunc(lines, func(e *fact.Fact) bool { return e == nil })

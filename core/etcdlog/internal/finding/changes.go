@@ -30,7 +30,7 @@ func Describe(c *cause.Change, clock phrase.Clock) phrase.Phrase {
 	length := phrase.Rounded(c.WithoutLeader.Round(100 * time.Millisecond))
 	if c.AtMost {
 		length = phrase.Say("up to {duration}", length)
-	} else if c.IsEstimated {
+	} else if c.IsEstimated || c.Next.Won.Coarse {
 		length = phrase.Say("about {duration}", length)
 	}
 	return phrase.Paragraph(text, phrase.Sentence("Writes were not possible for {duration}.", length))

@@ -253,7 +253,7 @@ func (f *Finding) mayFollow(lines written) bool {
 	}
 	isNamed := !lines.by.Anonymous || lines.by.Cluster.Program == trouble.TiKV
 	isExcluded := lines.isAboutClients() || !lines.blocks() && f.statesOtherCause(lines.Trouble)
-	if isOtherProcess && isNamed || isExcluded {
+	if isOtherProcess && isNamed || isExcluded || f.precedesStalls(lines) {
 		return false
 	}
 	until := min(f.Last, f.First+lagMicros) + lagMicros/4
@@ -261,6 +261,20 @@ func (f *Finding) mayFollow(lines written) bool {
 		until = f.Last + lagMicros/2
 	}
 	return f.First == 0 || lines.SampleIn(f.First-lagMicros, until) != nil
+}
+
+// precedesStalls reports whether a leader was elected before some stalls. Their lines say how long they took, so they need no allowance
+// for being written late.
+func (f *Finding) precedesStalls(lines written) bool {
+	if f.Kind != "leader_changed" || f.First == 0 || lines.Trouble.Explains != trouble.Disk || lines.Earliest.Took == 0 {
+		return false
+	}
+	// A member cannot win while its disk hangs, because it has to save its term first.
+	if f.Change.To() == lines.by {
+		return lines.Earliest.At > f.First
+	}
+	// The line about the election may have only whole seconds.
+	return lines.Earliest.Began() > f.Last+phrase.Second
 }
 
 // statesOtherCause reports whether the lines of a finding show a cause by themselves. Refused votes do, unless slow disks have split them.

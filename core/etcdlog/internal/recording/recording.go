@@ -380,7 +380,7 @@ func (r *recorder) encodeFinding(f finding.Finding, clock phrase.Clock, position
 	encoded := &etcdpb.Finding{Kind: f.Kind, Text: f.Text, Phrase: f.Words.Encode(), Advice: f.Advice, Recording: uint32(position)}
 	for _, e := range f.Evidence {
 		line := e.Encode()
-		line.Time, line.Seq = clock.Precise(e.At), r.seqOf(r.shown[e.Fact])
+		line.Time, line.Seq = e.Time(clock), r.seqOf(r.shown[e.Fact])
 		encoded.Evidence, encoded.Seq = append(encoded.Evidence, line), max(encoded.GetSeq(), line.GetSeq())
 	}
 	if f.Change != nil {

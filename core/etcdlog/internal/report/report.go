@@ -40,9 +40,13 @@ func WriteFindings(l *account.Account, out io.Writer, findings []finding.Finding
 // evidenceTable returns an empty line and a row for each line of evidence, if there is any.
 func evidenceTable(clock phrase.Clock, evidence []account.Evidence) (table string) {
 	places := lists.Map(evidence, func(e account.Evidence) string { return fmt.Sprintf("%s:%d", phrase.Printable(e.File), e.Line) })
+	times := lists.Map(evidence, func(e account.Evidence) string { return e.Time(clock) })
+	width := func(column []string) int {
+		return slices.Max(lists.Map(column, func(cell string) int { return len(cell) }))
+	}
 	for i, e := range evidence {
-		width := slices.Max(lists.Map(places, func(place string) int { return len(place) }))
-		table = cmp.Or(table, "\n") + fmt.Sprintf("  %-*s  %s\n", width, places[i], strings.TrimLeft(clock.Precise(e.At)+"  "+e.Quote(), " "))
+		quote := strings.TrimLeft(fmt.Sprintf("%-*s  %s", width(times), times[i], e.Quote()), " ")
+		table = cmp.Or(table, "\n") + fmt.Sprintf("  %-*s  %s\n", width(places), places[i], quote)
 	}
 	return table
 }

@@ -62,7 +62,7 @@ const (
 func (p Program) AdviceFor(cause Cause) Advice { return causeGuides[cause].Advice(p) }
 
 var causeGuides = map[Cause]Guide{
-	Killed: {general: "Look for a panic at the end of its log, and for the out-of-memory killer in `journalctl -k`."},
+	Killed: {general: "Look for a panic in its log at that time, and for the out-of-memory killer in `journalctl -k`."},
 	Stopped: {general: "Find out what stopped it, such as an upgrade, a reload, or a drained node.",
 		etcd: "Find out what stopped it, such as systemd, an upgrade, or the kubelet after a failed liveness probe or a changed manifest."},
 	Transferred: {general: "A handover is no failure by itself. If you did not expect it, find out what asked for it.",

@@ -107,7 +107,7 @@ func (c *cluster) sentAfterKill() *Finding {
 		return nil
 	}
 	last := lastOf(c.zombies)
-	f := &Finding{Name: "sent-after-kill", Node: last.Message.From}
+	f := &Finding{Name: "sent-after-kill", Node: last.Message.From, Mistakes: []*Mistake{ignoresKill}}
 	f.What = fmt.Sprintf("The goroutines of %v kept sending after the test had called Kill. In the last %v, %d requests of killed servers reached the others.",
 		c.Nodes[f.Node], span(c.waited(nil)), len(c.zombies))
 	return f.cite(last, "one of these requests")
@@ -162,7 +162,7 @@ func (c *cluster) tooManyRPCs() *Finding {
 	if most.empty {
 		what = fmt.Sprintf("%v without entries", most.method)
 	}
-	f := &Finding{Name: "too-many-rpcs", Node: trace.None, Lesson: lessonHeartbeats}
+	f := &Finding{Name: "too-many-rpcs", Node: trace.None, Lesson: lessonHeartbeats, Mistakes: []*Mistake{sendsTooOften}}
 	f.What = fmt.Sprintf("The servers sent %d RPCs in the last %v, and %d of them were %s. On average, %v sent one to %v every %v.",
 		total, span(c.end.At-since), count, what, c.Nodes[last.Node], c.Nodes[last.Message.To], span((last.At-link[0].At)/time.Duration(len(link)-1)))
 	return f.cite(link[len(link)-2], "one of these requests").cite(last, "the next one to the same server")
@@ -187,9 +187,10 @@ func (c *cluster) tooManyBytes() *Finding {
 			}
 		}
 	}
-	f := &Finding{Name: "too-many-bytes", Node: trace.None, Lesson: lessonProgress}
+	f := &Finding{Name: "too-many-bytes", Node: trace.None, Lesson: lessonProgress, Mistakes: []*Mistake{sendsTooOften}}
 	f.What = fmt.Sprintf("The servers sent %d RPCs in %v.", requests, span(c.end.At))
 	if repeat != nil {
+		f.Mistakes = []*Mistake{resendsEntries, sendsTooOften}
 		f.What = fmt.Sprintf("The servers sent %d RPCs in %v, with %d entries in all. Sending each entry to each follower once would have taken %d.", requests, span(c.end.At), entries, len(first))
 	}
 	return f.cite(original, "an entry is sent").cite(repeat, "it is sent to the same server again")

@@ -123,7 +123,11 @@ func (d *Diagnosis) examineWait(run Run) {
 	}
 	// A lab's test can fail for reasons that have nothing to do with the steps of a write.
 	if mistakes == nil && (d.Progress != nil || !c.Lab) {
-		mistakes = d.Progress.mistakes()
+		mistakes = slices.Clone(d.Progress.mistakes())
+	}
+	// A lab has no clients.
+	if c.Lab {
+		mistakes = slices.DeleteFunc(mistakes, func(m *Mistake) bool { return m == neverAnswers })
 	}
 	if !run.Explained {
 		d.Candidates = anywhere(mistakes...)

@@ -270,6 +270,54 @@ func TestEachFailureIsNamedWithItsNumbers(t *testing.T) {
 	}
 }
 
+func TestTheFirstCandidateFitsWhatWasSeen(t *testing.T) {
+	want := map[string]*Mistake{
+		"wrong-index": misnumbers, "slow-backup": backsUpSlowly, "snapshot-never-sent": neverSendsSnapshot, "log-too-large": savesTooMuch,
+		"leader-not-reported": deniesLeading, "no-command-accepted": deniesLeading, "sent-after-kill": ignoresKill,
+		"too-many-rpcs": sendsTooOften, "too-many-bytes": resendsEntries, "slow-agreement": waitsForTimer,
+	}
+	// These findings show no cause, so the step at which writes stop decides.
+	vague := []string{"no-winner", "command-interrupted"}
+	for _, failure := range failures {
+		s := newScript()
+		failure.run(s)
+		first := s.giveUp(failure.complaint)[0]
+		d := Diagnose(Run{Trace: &s.Trace})
+		if first.Mistakes == nil && !slices.Contains(vague, first.Name) {
+			t.Fatalf("%s has no candidates of its own", first.Name)
+		}
+		if mistake := want[first.Name]; mistake != nil && d.Candidates[0].Mistake != mistake {
+			t.Errorf("%s is blamed on %s", first.Name, d.Candidates[0].Name)
+		}
+		if first.Name == "wrong-index" && d.Progress.Reached != Applied {
+			t.Errorf("a command that was applied has only been %s", d.Progress.Reached)
+		}
+	}
+}
+
+func TestLeadersThatAreDeposedWhileTheyBackUpMayBeTooSlow(t *testing.T) {
+	for rejections, want := range map[int]bool{0: false, 3: true} {
+		s := newScript()
+		campaigns(func(s *script, term int) {
+			s.elect(term%3, term)
+			s.repeat(rejections, ms, func(i int) { s.answer(s.append(term%3, (term+2)%3, term, 90-i, 0, 0), trace.No) })
+		})(s)
+		if found := s.giveUp(noAgreement)[0]; slices.Contains(found.Mistakes, backsUpSlowly) != want {
+			t.Errorf("with %d rejections: %v", rejections, found)
+		}
+	}
+}
+
+func TestALabIsNotToldAboutClients(t *testing.T) {
+	s := newScript()
+	s.propose(1)
+	s.item(trace.Applied, 1, 0)
+	s.giveUp(noAgreement)
+	if got := Diagnose(Run{Trace: &s.Trace}).Candidates; !slices.Equal(got, anywhere(neverApplies, ignoresCommit)) {
+		t.Errorf("the candidates are %v", got)
+	}
+}
+
 func TestNothingFollowsFromMessagesThatAreNotUnderstood(t *testing.T) {
 	// These rest on calls and commands alone, or on a wait without any message.
 	allowed := []string{"state", NeverReturned, "no-rpcs", "no-election", "too-many-rpcs", "too-many-bytes", "slow-agreement", "wrong-index", "log-too-large"}

@@ -185,7 +185,7 @@ func (c *cluster) whyLost(p *campaign, latest map[int]*trace.Event) *Finding {
 	if free >= 0 && len(c.voted) == 0 && len(c.connected) == len(c.Nodes) {
 		refusal := p.refusals[free]
 		f.Name, f.Node, f.Lesson = "no-vote-granted", refusal.Message.From, lessonTimers
-		f.Mistakes = []*Mistake{keepsVote, comparesLogs}
+		f.Mistakes = []*Mistake{keepsVote, comparesLogs, describesLog}
 		f.What = fmt.Sprintf("No reply ever granted a vote. In term %d, %v refused although it had not campaigned in that term itself.", p.term, c.Nodes[f.Node])
 		return f.cite(refusal, fmt.Sprintf("%v has refused its vote", c.Nodes[f.Node]))
 	}
@@ -214,13 +214,13 @@ func (c *cluster) whyLost(p *campaign, latest map[int]*trace.Event) *Finding {
 		f.cite(rival.first, c.describeCampaign(rival.first))
 	case last == nil || p.first.At-last.At >= c.electionTimeMax:
 		f.Name, f.Node, f.Lesson = "voter-never-campaigns", voter, lessonTimers
-		f.Mistakes = []*Mistake{resetsOnRefusal, neverCampaigns, keepsVote}
+		f.Mistakes = []*Mistake{resetsOnRefusal, neverCampaigns, keepsVote, comparesLogs}
 		f.What = fmt.Sprintf("In term %d, %v refused its vote, but did not campaign itself afterwards.", p.term, voterName)
 	case own.Known() && own.Behind(last.Message.RPC.Log):
 		return nil
 	default:
 		f.Name, f.Node, f.Lesson = "votes-refused", voter, lessonVotes
-		f.Mistakes = []*Mistake{comparesLogs, keepsVote}
+		f.Mistakes = []*Mistake{comparesLogs, describesLog, keepsVote}
 		f.What = fmt.Sprintf("In term %d, %v refused to vote for %v, although the messages show neither another candidate nor a newer log.", p.term, voterName, name)
 	}
 	return f
@@ -238,7 +238,7 @@ func (c *cluster) voteKept(p *campaign, f *Finding) *Finding {
 			continue
 		}
 		f.Name, f.Node, f.Lesson = "vote-never-changes", voter, lessonVotes
-		f.Mistakes = []*Mistake{keepsVote, comparesLogs}
+		f.Mistakes = []*Mistake{keepsVote, comparesLogs, describesLog}
 		f.What = fmt.Sprintf("In term %d, %v refused to vote for %v, although its last vote was in term %d. "+
 			"None of them has ever granted a vote after voting for somebody else, as if a vote were never cleared.",
 			p.term, c.Nodes[voter], c.Nodes[p.node], before.RPC.Term)
@@ -276,6 +276,7 @@ func (c *cluster) noElection() *Finding {
 	}
 	f.Mistakes = append(f.Mistakes, neverCampaigns, blocks)
 	if c.preVote != nil && c.waited(c.preVote) < quiet {
+		f.Mistakes = append([]*Mistake{comparesLogs, describesLog, miscountsVotes}, f.Mistakes...)
 		f.cite(c.preVote, "the last request for a pre-vote")
 	}
 	return f
@@ -294,6 +295,9 @@ func (c *cluster) deposedLeaders() *Finding {
 	}
 	l := deposed[len(deposed)-1]
 	f := &Finding{Name: "leaders-deposed", Node: trace.None, Lesson: lessonHeartbeats, Mistakes: []*Mistake{ignoresHeartbeats, impatient, noHeartbeat, waitsForCall}}
+	if slices.ContainsFunc(deposed, (*leadership).wasBackingUp) {
+		f.Mistakes = append(f.Mistakes, backsUpSlowly)
+	}
 	f.What = fmt.Sprintf("In the last %v, a connected leader was deposed %d times. %s", span(c.waited(nil)), len(deposed), c.describeChallenge(l))
 	return c.citeChallenge(f, l).cite(l.first, fmt.Sprintf("%v begins to lead term %d", c.Nodes[l.node], l.term))
 }
@@ -345,7 +349,7 @@ func (c *cluster) deniedLeadership() *Finding {
 	if l == nil {
 		return nil
 	}
-	f, name := &Finding{Node: l.node}, c.Nodes[l.node]
+	f, name := &Finding{Node: l.node, Mistakes: []*Mistake{deniesLeading}}, c.Nodes[l.node]
 	switch report := c.servers[l.node].lastReport; {
 	case report != nil && !report.Item.Leads && report.At-l.first.At >= c.patience/2 && report.Item.Term <= l.term:
 		f.Name, f.What = "leader-not-reported", fmt.Sprintf("%v was sending appends as the leader of term %d, but its GetState said that it does not lead.", name, l.term)

@@ -19,7 +19,7 @@ var (
 	keepsVote      = &Mistake{"keeps-vote", "The vote is not cleared when a new term begins."}
 	forgetsOwnVote = &Mistake{"forgets-own-vote", "A candidate does not record its vote for itself."}
 	comparesLogs   = &Mistake{"compares-logs-wrongly", "A voter compares the candidate's log with its own wrongly, or not at all."}
-	describesLog   = &Mistake{"describes-log-wrongly", "A request gets the wrong index, term or entries of the sender's log."}
+	describesLog   = &Mistake{"describes-log-wrongly", "A leader or a candidate puts the wrong index, term or entries of its log into a request."}
 	countsLateVote = &Mistake{"counts-late-votes", "A candidate counts a vote from an earlier term."}
 	miscountsVotes = &Mistake{"miscounts-votes", "A candidate counts the votes wrongly, or expects the wrong number."}
 	keepsLeading   = &Mistake{"keeps-leading", "A deposed leader goes on sending appends, with its new term."}
@@ -40,7 +40,7 @@ var (
 // Committing and applying.
 var (
 	matchFromOwnLog = &Mistake{"match-from-own-log",
-		"After a success, a leader takes matchIndex from its own log or from nextIndex, instead of from the end of that request."}
+		"After a success, matchIndex is not taken from the end of that request, but from the leader's log, the follower's log or nextIndex."}
 	countsLateAck    = &Mistake{"counts-late-acks", "A leader counts an acknowledgement from an earlier term."}
 	keepsMatch       = &Mistake{"keeps-match", "A new leader keeps matchIndex from the last time that it led."}
 	miscountsCopies  = &Mistake{"miscounts-copies", "A leader counts the copies of an entry wrongly, or does not wait for them."}
@@ -54,6 +54,8 @@ var (
 	restoresOld      = &Mistake{"restores-old-snapshot", "A follower installs a snapshot although it has already applied more."}
 	readsFromMemory  = &Mistake{"reads-from-memory", "A node answers from its own data, without making sure that it leads and has applied all that is committed."}
 	answersEarly     = &Mistake{"answers-early", "A request is answered before it is committed, or with an error although it can still take effect."}
+	skipsApplying    = &Mistake{"skips-applying", "A node skips entries when it applies them, for example while it is a follower."}
+	executesWrongly  = &Mistake{"executes-wrongly", "The state machine executes a command wrongly, for example with a missing key or the value 0."}
 	answersOther     = &Mistake{"answers-other-request",
 		"A client gets the result of another request, for example because a deposed leader looks up waiting clients by index alone."}
 )
@@ -85,4 +87,17 @@ var (
 	neverApplies      = &Mistake{"never-applies", "Committed entries are not applied."}
 	invalidCommand    = &Mistake{"command-not-valid", "The messages on applyCh do not have CommandValid set."}
 	neverAnswers      = &Mistake{"never-answers", "A command is applied, but its client gets no answer with the right in_reply_to."}
+)
+
+// What only the tests of a lab ask for.
+var (
+	misnumbers         = &Mistake{"numbers-commands-wrongly", "Start and CommandIndex count the entries differently. The first command has the index 1."}
+	deniesLeading      = &Mistake{"denies-leading", "GetState or Start does not report that the server leads."}
+	ignoresKill        = &Mistake{"ignores-kill", "A loop goes on after Kill."}
+	neverSendsSnapshot = &Mistake{"never-sends-snapshot", "A leader does not send its snapshot to a follower whose next entry it has discarded."}
+	savesTooMuch       = &Mistake{"saves-too-much", "The saved state still has the entries that a snapshot covers, or has the snapshot itself."}
+	backsUpSlowly      = &Mistake{"backs-up-slowly", "After a rejection, a leader goes back by too few entries, or waits for the next heartbeat."}
+	sendsTooOften      = &Mistake{"sends-too-often", "A timer is too short, or a request is repeated without a pause."}
+	resendsEntries     = &Mistake{"resends-entries", "A leader sends entries again that a follower has acknowledged, or that are still on their way."}
+	waitsForTimer      = &Mistake{"waits-for-timer", "A new entry waits for a timer before it is sent, committed or applied."}
 )

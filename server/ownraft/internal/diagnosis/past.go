@@ -31,6 +31,8 @@ type past struct {
 	rightNote    string
 	// recent has the events that the node can have handled since it was right.
 	recent []*trace.Event
+	// latent is set if a candidate would have damaged the log before the node was last seen right.
+	latent bool
 
 	candidates []Candidate
 	cited      []rules.Evidence
@@ -166,9 +168,13 @@ func (p *past) window() *Window {
 	if parts := countedMessages(counts); parts != nil {
 		received = words.List(parts)
 	}
-	if p.right == nil {
+	switch {
+	case p.right == nil:
 		w.What = fmt.Sprintf("Nothing shows %v right before %v. Until then, it received %s.", p.name(), moment(p.wrong), received)
-	} else {
+	case p.latent:
+		w.What = fmt.Sprintf("%v was last seen right at %v, and first seen wrong at %v. In between, it received %s. "+
+			"Its log may have gone wrong earlier, unseen.", p.name(), moment(p.right), moment(p.wrong), received)
+	default:
 		w.What = fmt.Sprintf("%v was last seen right at %v, and first seen wrong at %v. In between, it received %s.",
 			p.name(), moment(p.right), moment(p.wrong), received)
 	}

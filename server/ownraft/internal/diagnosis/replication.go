@@ -114,6 +114,11 @@ func (l *leadership) acknowledgedBy(followers int) int {
 	return matches[len(matches)-followers]
 }
 
+// wasBackingUp reports whether the leader has gone back more than once for some follower, without finding where their logs agree.
+func (l *leadership) wasBackingUp() bool {
+	return slices.ContainsFunc(l.followers, func(f follower) bool { return len(f.steps) > 1 && f.match == 0 })
+}
+
 func rejectedIndex(reply *trace.Event) int { return requestOf(reply.Message).RPC.Log.Index }
 
 func lastOf(events []*trace.Event) *trace.Event { return events[len(events)-1] }
@@ -160,7 +165,7 @@ func (c *cluster) slowBackup() *Finding {
 	first, last := steps[0], lastOf(steps)
 	leaderName, name := c.Nodes[first.Node], c.Nodes[first.Message.From]
 	from, to := rejectedIndex(first)+c.emptyIndex, rejectedIndex(last)+c.emptyIndex
-	f := &Finding{Name: "slow-backup", Node: first.Node, Lesson: lessonRepair}
+	f := &Finding{Name: "slow-backup", Node: first.Node, Lesson: lessonRepair, Mistakes: []*Mistake{backsUpSlowly}}
 	if from-to == len(steps)-1 {
 		f.What = fmt.Sprintf("%v backed up through the log of %v one entry at a time, and took %v to get from entry %d to entry %d.", leaderName, name, span(took), from, to)
 	} else {
@@ -213,7 +218,7 @@ func (c *cluster) wrongIndex() *Finding {
 	if slices.ContainsFunc(c.Events, isRetry) || applied.Item.Index == p.Item.Index {
 		return nil
 	}
-	f := &Finding{Name: "wrong-index", Node: p.Node}
+	f := &Finding{Name: "wrong-index", Node: p.Node, Mistakes: []*Mistake{misnumbers}}
 	f.What = fmt.Sprintf("Start on %v returned index %d for the last command, but the server applied it at index %d.", c.Nodes[p.Node], p.Item.Index, applied.Item.Index)
 	return f.cite(p, "the command is accepted").cite(applied, "the leader applies it")
 }
@@ -269,7 +274,7 @@ func (c *cluster) neverCommitted() *Finding {
 		return nil
 	}
 	name, index, later := c.Nodes[l.node], known.index+c.emptyIndex, span(l.last.At-known.At)
-	f := &Finding{Name: "never-committed", Node: l.node, Lesson: lessonProgress, Mistakes: []*Mistake{neverCommits, hidesCommit}}
+	f := &Finding{Name: "never-committed", Node: l.node, Lesson: lessonProgress, Mistakes: []*Mistake{neverCommits, miscountsCopies, hidesCommit}}
 	f.What = fmt.Sprintf("%v had heard that a majority, counting itself, has entry %d of its own term. %v later, its appends still did not call that entry committed.", name, index, later)
 	if c.servers[l.node].applied >= known.index {
 		f.Name, f.Lesson, f.Mistakes = "commit-never-sent", lessonCommitIndex, []*Mistake{hidesCommit}
@@ -340,7 +345,7 @@ func (c *cluster) slowAgreement() *Finding {
 	if took(median)*time.Duration(len(commands)) < c.end.At/10 {
 		return nil
 	}
-	f := &Finding{Name: "slow-agreement", Node: trace.None, Lesson: lessonCommit}
+	f := &Finding{Name: "slow-agreement", Node: trace.None, Lesson: lessonCommit, Mistakes: []*Mistake{waitsForTimer}}
 	f.What = fmt.Sprintf("A leader typically took %v from accepting a command to applying it, and this happened %d times.", span(took(median)), len(commands))
 	return f.cite(median.proposed, "the command is accepted").cite(median.applied, "the leader applies it")
 }

@@ -24,6 +24,7 @@ func (c *cluster) snapshotNeverSent() *Finding {
 				continue
 			}
 			f := &Finding{Name: "snapshot-never-sent", Node: l.node, Lesson: lessonSnapshots}
+			f.Mistakes = []*Mistake{neverSendsSnapshot, neverBacksUp, neverAcknowledges}
 			f.What = fmt.Sprintf("%v lacked entry %d, which was in the snapshot of the leader %v, but was sent no snapshot in the last %v.",
 				c.Nodes[node], snapshot.index, c.Nodes[l.node], span(c.waited(nil)))
 			return f.cite(snapshot.Event, "Snapshot is called").cite(l.followers[node].sent, fmt.Sprintf("the last append to %v", c.Nodes[node]))
@@ -66,7 +67,7 @@ func (c *cluster) logTooLarge() *Finding {
 	if calls < 2 || !found {
 		return nil
 	}
-	f := &Finding{Name: "log-too-large", Node: trace.None, Lesson: lessonSnapshots}
+	f := &Finding{Name: "log-too-large", Node: trace.None, Lesson: lessonSnapshots, Mistakes: []*Mistake{savesTooMuch}}
 	f.What = fmt.Sprintf("Snapshot was called %d times in all, up to index %d, but the saved state of at least one server was still too large. "+
 		"That state needs neither the snapshot nor the entries that it covers.", calls, highest.index)
 	return f.cite(highest.Event, "Snapshot is called")

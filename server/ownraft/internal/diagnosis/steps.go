@@ -32,16 +32,16 @@ type Progress struct {
 
 // stoppedAfter has the mistakes that keep a write from the step after each.
 var stoppedAfter = map[Step][]*Mistake{
-	NoStep:     {neverCampaigns, keepsVote, comparesLogs, miscountsVotes, noHeartbeat, blocks},
+	NoStep:     {neverCampaigns, keepsVote, comparesLogs, describesLog, miscountsVotes, noHeartbeat, blocks},
 	Elected:    {neverReplicates, neverAcknowledges, neverBacksUp, blocks},
-	Replicated: {neverCommits, hidesCommit},
+	Replicated: {neverCommits, miscountsCopies, hidesCommit},
 	Committed:  {neverApplies, ignoresCommit, neverAnswers},
 }
 
 // mistakes returns those that fit if nothing else is known. If not even the progress is, any step can have failed.
 func (p *Progress) mistakes() []*Mistake {
 	if p == nil {
-		return []*Mistake{neverCampaigns, keepsVote, neverReplicates, neverCommits, neverApplies, neverAnswers, blocks}
+		return []*Mistake{neverCampaigns, keepsVote, comparesLogs, neverReplicates, neverCommits, miscountsCopies, neverApplies, neverAnswers, blocks}
 	}
 	if p.nextUnknown {
 		return slices.Concat(stoppedAfter[p.Reached], stoppedAfter[Committed])
@@ -53,6 +53,10 @@ func (p *Progress) mistakes() []*Mistake {
 func (c *cluster) progress() *Progress {
 	if !c.expectsProgress() || len(c.Nodes) < 2 {
 		return nil
+	}
+	// The leader has applied the command, although not where the test looks for it.
+	if c.wrongIndex() != nil {
+		return &Progress{Reached: Applied}
 	}
 	leading := slices.DeleteFunc(slices.Clone(c.leaderships), func(l *leadership) bool { return l.last.At < c.since })
 	awaitsWrite := c.lastWrite != nil || c.complains(aboutAgreement) && !c.agreed()

@@ -117,8 +117,15 @@ func impossibleAnswer(t *trace.Trace, v *rules.Violation) (candidates []Candidat
 	if answeredAlone(t, &t.Events[v.Seq]) {
 		slices.Reverse(mistakes)
 	}
-	if happened(func(e *trace.Event) bool { return arrives(e, trace.Append) && len(e.Message.RPC.Entries) > 0 }) {
-		mistakes = append(mistakes, miscountsCopies, skipsCheck, storesTwice, keepsConflicts, trustsCommit)
+	// As long as the first leader gives the answers, no follower's log matters.
+	elected := leaders(&trace.Trace{Events: t.Events[:v.Seq]})
+	switch {
+	case len(elected) == 1 && elected[0].Node == t.Events[v.Seq].Node:
+		mistakes = slices.Concat([]*Mistake{executesWrongly}, mistakes, []*Mistake{skipsApplying, rewritesEntry})
+	case happened(func(e *trace.Event) bool { return arrives(e, trace.Append) && len(e.Message.RPC.Entries) > 0 }):
+		mistakes = append(mistakes, skipsApplying, executesWrongly, miscountsCopies, skipsCheck, storesTwice, keepsConflicts, trustsCommit)
+	default:
+		mistakes = append(mistakes, executesWrongly)
 	}
 	if happened(func(e *trace.Event) bool { return e.Kind == trace.Restarted }) {
 		mistakes = append(mistakes, incomplete)

@@ -174,6 +174,11 @@ func (p *past) appliedOutOfOrder() {
 // appliedWrongly is for a command that is not committed at its index, or not yet.
 func (p *past) appliedWrongly() {
 	p.lookBackToService()
+	// The entries of a single leader cannot conflict, so even committing too early would have applied the right command.
+	if p.Symptom == rules.AppliedOtherCommand && p.hadOneLeader() {
+		p.suspectMisplacing()
+		return
+	}
 	index := p.wrong.Item.Index
 	told := p.last(func(e *trace.Event) bool {
 		return arrives(e, trace.Append) && e.Message.RPC.Commit >= index && !p.rejected(e.Message)
@@ -204,9 +209,39 @@ func (p *past) appliedWrongly() {
 		p.suspect(storesTwice, request)
 		p.suspect(trustsCommit, request)
 	}
+	// One of two leaders may have been elected without the other's entry.
 	if p.hasLed() {
+		p.suspect(describesLog, nil)
 		p.suspectAnyRestart()
 	}
+}
+
+// hadOneLeader reports whether all commands and appends before the violation are of the same term.
+func (p *past) hadOneLeader() bool {
+	terms := map[int]bool{}
+	for i := range p.Events[:p.Seq] {
+		if e := &p.Events[i]; e.Kind == trace.Proposed {
+			terms[e.Item.Term] = true
+		} else if sends(e, trace.Append) {
+			terms[e.Message.RPC.Term] = true
+		}
+	}
+	return len(terms) == 1
+}
+
+// suspectMisplacing suspects each step that can move a command to another index, on its way from the leader's log to any service.
+func (p *past) suspectMisplacing() {
+	if reusesIndex(p.Trace) {
+		p.suspect(rewritesEntry, nil)
+	}
+	p.suspectBadCopy()
+	p.suspect(appliesOther, nil)
+	request := anyAppend(p.Trace)
+	p.suspect(checksWrongly, request)
+	p.suspect(storesTwice, request)
+	p.suspect(describesLog, nil)
+	p.suspect(rewritesEntry, nil)
+	p.suspectAnyRestart()
 }
 
 // hasLed reports whether the node can have committed the entry itself. It may apply that after it has been deposed.

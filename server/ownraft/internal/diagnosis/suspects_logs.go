@@ -85,7 +85,7 @@ func (p *past) suspectCompaction() {
 
 func (p *past) suspectRepeat(s *storage) {
 	if s.repeated != nil {
-		p.suspect(storesTwice, s.repeated.Message)
+		p.suspectStoring(storesTwice, s.repeated)
 		p.cite(s.repeated, "an append arrives with an entry that had arrived before")
 	}
 }
@@ -94,13 +94,23 @@ func (p *past) suspectRepeat(s *storage) {
 func (p *past) suspectStoring(mistake *Mistake, arrival *trace.Event) {
 	if arrival != nil {
 		p.suspect(mistake, arrival.Message)
+		p.latent = p.latent || p.right != nil && arrival.Seq < p.right.Seq
 	}
 }
 
 func (p *past) votedForOlderLog() {
 	p.lookBackToEntry()
 	request, s := p.wrongRequest(), p.storage()
-	p.suspect(comparesLogs, request)
+	// A node that has also rejected what follows the entry probably lacks it, and has compared the logs correctly.
+	denial := p.lastRecent(func(e *trace.Event) bool {
+		if !arrives(e, trace.Append) || !p.rejected(e.Message) {
+			return false
+		}
+		return e.Message.RPC.Log == p.Entries[0] && p.replies[e.Message].RPC.Term == e.Message.RPC.Term
+	})
+	if denial == nil {
+		p.suspect(comparesLogs, request)
+	}
 	p.suspectLoss(func(end trace.Position) bool { return !request.RPC.Log.Behind(end) })
 	p.suspectStoring(skipsCheck, s.unfounded)
 	p.suspectStoring(keepsConflicts, s.leftover)
@@ -108,6 +118,10 @@ func (p *past) votedForOlderLog() {
 	if s.repeated != nil && s.repeated.Message.RPC.End().Term < p.Entries[0].Term && slices.Contains(p.recent, s.repeated) {
 		p.suspectRepeat(s)
 	}
+	if denial != nil && p.candidates != nil {
+		p.cite(denial, fmt.Sprintf("%s rejects this append, which follows that entry", p.name()))
+	}
+	p.suspect(comparesLogs, request)
 }
 
 func (p *past) campaignedWithoutEntry() {
@@ -115,12 +129,14 @@ func (p *past) campaignedWithoutEntry() {
 	claimed, s := p.wrong.Message.RPC.Log, p.storage()
 	before := len(p.candidates)
 	p.suspectLoss(func(end trace.Position) bool { return end == claimed })
-	// A message that ends exactly where the log now does is explanation enough.
+	// A message that ends exactly where the log now does is explanation enough, unless the commit index is there, too.
 	if len(p.candidates) == before {
 		p.suspect(describesLog, nil)
 		p.suspectCompaction()
 		p.suspectLoss(func(trace.Position) bool { return true })
 		p.suspectRewrite()
+	} else if p.mayBeCommitIndex(claimed.Index) {
+		p.suspect(describesLog, nil)
 	}
 	p.suspectStoring(skipsCheck, s.unfounded)
 	if claimed.Term < p.Entries[0].Term {
@@ -129,6 +145,29 @@ func (p *past) campaignedWithoutEntry() {
 	if claimed.Index > p.Entries[0].Index {
 		p.suspectRepeat(s)
 	}
+}
+
+// mayBeCommitIndex reports whether the node's commit index can have had a value when it went wrong.
+func (p *past) mayBeCommitIndex(index int) bool {
+	least, most := 0, 0
+	for _, e := range p.own {
+		switch {
+		case e.Kind == trace.Restarted:
+			least = 0
+		case sends(e, trace.Append), arrives(e, trace.Snapshot):
+			most = max(most, e.Message.RPC.End().Index)
+		case arrives(e, trace.Append) && !p.rejected(e.Message):
+			rpc := &e.Message.RPC
+			if rpc.Commit == trace.None {
+				return true
+			}
+			most = max(most, rpc.Commit)
+			if p.replies[e.Message] != nil {
+				least = max(least, min(rpc.Commit, rpc.End().Index))
+			}
+		}
+	}
+	return least <= index && index <= most
 }
 
 func (p *past) suspectRewrite() {
@@ -160,15 +199,14 @@ func (p *past) acknowledgedMissingEntry() {
 
 // sentOtherLog is for a leader whose log is not what it must be. The cause may lie at any node, and long ago.
 func (p *past) sentOtherLog() {
-	p.lookBack(func(e *trace.Event) bool { return logShown(e).Index != trace.None }, "")
+	if p.Symptom == rules.LedWithoutCommitted {
+		p.suspectElection()
+	} else {
+		p.lookBack(func(e *trace.Event) bool { return logShown(e).Index != trace.None }, "")
+		p.suspect(rewritesEntry, nil)
+	}
 	if p.right != nil {
 		p.rightNote = p.describeLogShown(p.right)
-	}
-	if p.Symptom == rules.LedWithoutCommitted {
-		p.suspect(comparesLogs, p.lastRequest(trace.Vote))
-		p.suspect(truncates, p.lastRequest(trace.Append))
-	} else {
-		p.suspect(rewritesEntry, nil)
 	}
 	p.suspect(describesLog, nil)
 	// If the leader has created the entry, nothing that it has done as a follower matters.
@@ -177,6 +215,21 @@ func (p *past) sentOtherLog() {
 	}
 	p.suspectBadCopy()
 	p.suspectAnyRestart()
+}
+
+// suspectElection is for a leader that should not have won. Neither its campaigns nor what it has done as that leader show it right.
+func (p *past) suspectElection() {
+	p.lookBack(func(e *trace.Event) bool {
+		return e.Kind == trace.Sent && !sends(e, trace.Vote) && e.Message.RPC.Term < p.Term && logShown(e).Index != trace.None
+	}, "")
+	campaign := p.last(func(e *trace.Event) bool { return sends(e, trace.Vote) && e.Message.RPC.Term == p.Term })
+	// If it has claimed a log that is good enough, that entry gave its voters no reason to refuse.
+	if campaign != nil && logShown(campaign).Known() && !logShown(campaign).Behind(p.Entries[0]) {
+		p.suspect(describesLog, nil)
+		p.cite(campaign, p.describeLogShown(campaign))
+	}
+	p.suspect(comparesLogs, p.lastRequest(trace.Vote))
+	p.suspect(truncates, p.lastRequest(trace.Append))
 }
 
 // suspectAnyRestart is for an entry that any node may have lost.

@@ -164,7 +164,11 @@ func (p *past) votedTwice() {
 	first := &p.Events[p.Evidence[0].Seq]
 	p.since(first, p.Evidence[0].Note)
 	p.suspectRestart()
-	grant := p.wrongRequest()
+	grant, refusal := p.wrongRequest(), p.lateRefusal()
+	// A node that has gone back by one term campaigns in exactly this one.
+	if grant == nil && refusal != nil && refusal.Message.RPC.Term == p.Term-1 {
+		p.suspect(takesOldReply, nil)
+	}
 	if grant == nil {
 		// The campaign was seen second, but may have been decided first.
 		p.suspect(reusesTerm, nil)
@@ -185,18 +189,22 @@ func (p *past) votedTwice() {
 	if p.lastRecent(func(e *trace.Event) bool { return inTerm(e) && sends(e, trace.Append) }) != nil {
 		p.suspect(clearsVote, nil)
 	}
-	// Only a refusal can make a node step down, whatever it compares its term with.
-	refusal := p.lastRecent(func(e *trace.Event) bool {
-		if e.Kind != trace.Delivered || !e.Message.RPC.Kind.IsReply() || e.Message.RPC.Answer == trace.Yes || e.Message.RPC.Term > p.Term {
-			return false
-		}
-		return requestOf(e.Message) == nil || overtakesRequest(e.Message)
-	})
 	if refusal != nil {
 		p.suspect(takesOldReply, nil)
 		p.citeLateReply(refusal)
 	}
 	p.suspectOldRequests(p.Term - 1)
+}
+
+// lateRefusal returns the last that may be newer than its request but not than the node, or nil. Only a refusal can make a node step
+// down, whatever it compares its term with.
+func (p *past) lateRefusal() *trace.Event {
+	return p.lastRecent(func(e *trace.Event) bool {
+		if e.Kind != trace.Delivered || !e.Message.RPC.Kind.IsReply() || e.Message.RPC.Answer == trace.Yes || e.Message.RPC.Term > p.Term {
+			return false
+		}
+		return requestOf(e.Message) == nil || overtakesRequest(e.Message)
+	})
 }
 
 // persistsOwnVote reports whether some candidate is known to have saved its own number as its vote.

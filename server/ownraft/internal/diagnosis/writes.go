@@ -41,6 +41,10 @@ func (c *cluster) neverAppended() *Finding {
 		return nil
 	}
 	f := &Finding{Name: "never-sent", Node: l.node, Lesson: lessonProgress, Mistakes: []*Mistake{neverReplicates}}
+	// A leader that sends few entries at a time cannot get past those that its followers reject.
+	if c.lastRefusal != nil && c.waited(c.lastRefusal) < c.patience {
+		f.Mistakes = append(f.Mistakes, neverBacksUp, checksWrongly, describesLog)
+	}
 	f.What = fmt.Sprintf("A write reached %v, the leader of term %d, but in the %v that followed, none of its appends had a new entry.",
 		c.Nodes[l.node], l.term, span(l.last.At-l.write.At))
 	return c.citeWrite(f, l.write).cite(l.last, "the last append")

@@ -96,7 +96,7 @@ var notes = map[string]func(claim) bool{
 	"{node} refuses its vote":     func(c claim) bool { return c.byNode() && c.sends(trace.VoteReply) && !c.m.OK },
 	"{node} has refused its vote": func(c claim) bool { return c.m.From == c.nodes[0] && c.arrives(trace.VoteReply) && !c.m.OK },
 	"{node} asks for votes with {log}": func(c claim) bool {
-		return c.m.Kind == trace.Vote && c.m.From == c.nodes[0] && lastOf(c.m.Sender) == c.entries[0]
+		return c.m.Kind == trace.Vote && c.m.From == c.nodes[0] && c.m.Log == c.entries[0]
 	},
 	"a vote for term {number} arrives late, and must not count": func(c claim) bool {
 		return c.arrives(trace.VoteReply) && c.m.OK && c.m.Asked == c.numbers[0] && c.had(c.Node, func(s state) bool { return s.Term > c.m.Asked })
@@ -120,6 +120,11 @@ var notes = map[string]func(claim) bool{
 	"an append that ends earlier arrives, and conflicts with nothing": func(c claim) bool {
 		return (c.arrives(trace.Append) || c.arrives(trace.Snapshot)) && c.sent(func(m message) bool { return m.From == c.m.From && m.IsRequest() })
 	},
+	"{node} rejects this append, which follows that entry": func(c claim) bool {
+		return c.byNode() && c.m.Log == c.Violation.Entries[0] && c.happened(trace.Sent, c.Seq, c.Violation.Seq, func(m message) bool {
+			return m.From == c.Node && m.InReplyTo == c.m.ID && !m.OK
+		})
+	},
 	"an append arrives with an entry that had arrived before": func(c claim) bool {
 		for i, entry := range c.m.Entries {
 			at := trace.Position{Index: c.m.Log.Index + 1 + i, Term: entry.Term}
@@ -138,11 +143,11 @@ var notes = map[string]func(claim) bool{
 		if c.succeeds() {
 			return c.byNode() && c.m.Match >= c.entries[0].Index
 		}
-		return c.byNode() && (c.Kind == trace.Proposed || has(c.m.Sender, c.entries[0]))
+		return c.byNode() && (c.Kind == trace.Proposed || shows(c.m, c.entries[0]))
 	},
-	"the sender's log has {entry}": func(c claim) bool { return has(c.m.Sender, c.entries[0]) },
-	`the entry is "{text}"`:        func(c claim) bool { return c.sends(trace.Append) && len(c.m.Entries) > 0 },
-	"this reply counts at most up to index {index}: {node} has acknowledged nothing beyond that": func(c claim) bool {
+	"according to this append, the sender's log has {entry}": func(c claim) bool { return shows(c.m, c.entries[0]) },
+	`the entry is "{text}"`:                                  func(c claim) bool { return c.sends(trace.Append) && len(c.m.Entries) > 0 },
+	"this reply counts at most up to index {index}: {node} has accepted no append that goes further": func(c claim) bool {
 		return c.Kind == trace.Delivered && c.acknowledged(trace.Delivered, c.nodes[0], c.Violation.Term) <= c.indexes[0]
 	},
 	"this success counts for no entry: {node} has acknowledged none in this term": func(c claim) bool {

@@ -90,6 +90,14 @@ var truths = map[testraft.Mistake]planted{
 	testraft.AppliesOnProposal:   in(elsewhere, "miscounts-copies", "applies-uncommitted"),
 	testraft.TrustsCommit:        in(appends, "commits-too-far"),
 	testraft.AppliesLastEntry:    in(elsewhere, "applies-wrong-entry"),
+	testraft.MisnamesPrevious:    in(elsewhere, "describes-log-wrongly"),
+	testraft.OverstatesLog:       in(elsewhere, "describes-log-wrongly"),
+	testraft.UnderstatesLog:      in(elsewhere, "describes-log-wrongly"),
+	testraft.KeepsLeading:        in(elsewhere, "keeps-leading"),
+	testraft.NeedsAllCopies:      in(elsewhere, "miscounts-copies"),
+	testraft.AppliesAsLeader:     in(elsewhere, "skips-applying"),
+	testraft.MissesZero:          in(elsewhere, "executes-wrongly"),
+	testraft.NeedsLongerLog:      in(vote, "compares-logs-wrongly"),
 }
 
 func TestEachPlantedMistakeHasItsTruth(t *testing.T) {
@@ -103,7 +111,11 @@ func TestEachPlantedMistakeHasItsTruth(t *testing.T) {
 func TestEveryStatementOfATestIsTrue(t *testing.T) {
 	skip.Long(t)
 	skip.UnderRace(t)
-	checkAll(t, runTest, slices.Concat(testraft.Mistakes, []testraft.Mistake{testraft.ResetsOnRefusal, testraft.LowersTerm, testraft.AnswersByIndex}), *runs)
+	others := []testraft.Mistake{
+		testraft.ResetsOnRefusal, testraft.LowersTerm, testraft.AnswersByIndex, testraft.MisnamesPrevious, testraft.OverstatesLog,
+		testraft.UnderstatesLog, testraft.KeepsLeading, testraft.NeedsAllCopies, testraft.NeedsLongerLog, testraft.AppliesAsLeader, testraft.MissesZero,
+	}
+	checkAll(t, runTest, slices.Concat(testraft.Mistakes, others), *runs)
 }
 
 func TestEveryStatementOfALabIsTrue(t *testing.T) {

@@ -98,9 +98,9 @@ func TestAHalfFinishedRaftLearnsHowFarItGets(t *testing.T) {
 	}
 }
 
-func TestAWrongAnswerIsBlamedOnMemoryFirstOnlyIfNoFollowerWasAsked(t *testing.T) {
+func TestTheFirstCandidateForAWrongAnswerFitsHowItWasGiven(t *testing.T) {
 	skip.UnderRace(t)
-	for _, mistake := range []testraft.Mistake{testraft.ReadsFromMemory, testraft.AnswersByIndex} {
+	for _, mistake := range []testraft.Mistake{testraft.ReadsFromMemory, testraft.AnswersByIndex, testraft.MissesZero} {
 		r := test(t, tester.Config{Faults: tester.DefaultFaults}, testraft.Options{Mistake: mistake})
 		if r.Candidates == nil || r.Candidates[0].Name != truths[mistake].names[0] {
 			t.Errorf("%s:\n%s", mistake, r.describe())

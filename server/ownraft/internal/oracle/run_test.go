@@ -73,6 +73,10 @@ func runTest(mistake testraft.Mistake, seed uint64) (*run, error) {
 	}
 	config.NoClients = seed%11 == 10
 	options, dialect := optionsOf(mistake, seed), testraft.Dialects[seed/2%uint64(len(testraft.Dialects))]
+	// If votes and appends number an empty log differently, only correct campaigns show how the votes number the other logs.
+	if mistake == testraft.UnderstatesLog {
+		dialect.EmptyVoteIndex = dialect.EmptyIndex
+	}
 	options.ElectionTimeout = []time.Duration{150, 150, 300, 75, 2000}[seed%5] * time.Millisecond
 	return runConfig(config, options, dialect)
 }

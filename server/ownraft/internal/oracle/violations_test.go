@@ -90,6 +90,11 @@ func (c claim) serviceIndex(node int) int {
 
 func (c claim) lacks(p trace.Position) bool { return !has(c.m.Sender, p) }
 
+// shows reports whether a request has an entry or names it, or comes from a log that has it.
+func shows(m message, p trace.Position) bool {
+	return m.IsRequest() && (m.Log == p || has(m.Sender, p))
+}
+
 func rejectsAcknowledged(c claim) bool {
 	return c.sends(trace.AppendReply) && !c.m.OK && c.acknowledged(trace.Sent, c.nodes[0], c.m.Asked) >= c.entries[0].Index
 }
@@ -156,9 +161,9 @@ var violations = map[string]func(claim) bool{
 		return c.succeeds() && asked && c.showed(c.Node, c.entries[1])
 	},
 	"{node} asked for votes with {log}, although it had shown that it has {entry}, and no leader has replaced that": func(c claim) bool {
-		return lastOf(c.m.Sender) == c.entries[0] && c.showed(c.Node, c.entries[1])
+		return c.m.Log == c.entries[0] && c.showed(c.Node, c.entries[1])
 	},
-	"{node} asked for votes in term {number} with {log}":                                  func(c claim) bool { return campaigns(c) && lastOf(c.m.Sender) == c.entries[0] },
+	"{node} asked for votes in term {number} with {log}":                                  func(c claim) bool { return campaigns(c) && c.m.Log == c.entries[0] },
 	"A candidate's entries are all from earlier terms, so voters cannot compare the logs": aboutRaft,
 	"{node} acted as the leader of term {number} with {number} of the {number} votes that it needs, its own included": func(c claim) bool {
 		votes := c.countNodes(func(voter int) bool { return c.voted(trace.Delivered, voter, c.Node, c.numbers[0]) })
@@ -193,13 +198,20 @@ var violations = map[string]func(claim) bool{
 		return len(commands) > 1
 	},
 	"{node} sent {entry}, but an earlier message shows that the entries of that term begin at another place in the log": func(c claim) bool {
-		return !c.lacks(c.entries[0])
+		return shows(c.m, c.entries[0])
 	},
 	"As the leader of term {number}, {node} sent both {entry} and {entry}, which cannot be in the same log": func(c claim) bool {
-		return c.had(c.Node, leading(c.numbers[0])) && c.showed(c.Node, c.entries[0]) && !c.lacks(c.entries[1])
+		first := c.sent(func(m message) bool { return m.From == c.Node && m.Term == c.numbers[0] && shows(m, c.entries[0]) })
+		return c.had(c.Node, leading(c.numbers[0])) && first && shows(c.m, c.entries[1])
 	},
-	"{node} leads term {number} without {entry}, which {node} had committed": func(c claim) bool {
-		return c.lacks(c.entries[0]) && c.had(c.nodes[1], func(s state) bool { return s.Commit >= c.entries[0].Index && has(s.State, c.entries[0]) })
+	"{node} leads term {number}, but its appends show a log without {entry}, which {node} had called committed": func(c claim) bool {
+		misnamed := c.sent(func(m message) bool {
+			return m.Kind == trace.Append && m.From == c.Node && m.Log.Index <= c.entries[0].Index && m.Log.Term > c.entries[0].Term
+		})
+		called := c.sent(func(m message) bool {
+			return m.From == c.nodes[1] && m.Commit >= c.entries[0].Index && shows(m, c.entries[0])
+		})
+		return (c.lacks(c.entries[0]) || misnamed) && called
 	},
 	"{node} committed index {index} in term {number} when it knew of {number} of the {number} copies that it needs, its own included": func(c claim) bool {
 		return c.committed(c.Node, c.indexes[0], c.numbers[0]) && c.copies(c.Node, c.indexes[0], c.numbers[0]) <= c.numbers[1] && c.numbers[1] < c.majority()
@@ -267,9 +279,10 @@ var violations = map[string]func(claim) bool{
 	"{node} was last seen right at {span}, and first seen wrong at {span}": func(c claim) bool {
 		return c.byNode() && isAt(c.Events[c.Window.Right], c.spans[0]) && isAt(c.Event, c.spans[1])
 	},
-	"Nothing shows {node} right before {span}": func(c claim) bool { return c.byNode() && isAt(c.Event, c.spans[0]) },
-	"In between, it received {text}":           receivedInWindow,
-	"Until then, it received {text}":           receivedInWindow,
+	"Nothing shows {node} right before {span}":    func(c claim) bool { return c.byNode() && isAt(c.Event, c.spans[0]) },
+	"Its log may have gone wrong earlier, unseen": aboutRaft,
+	"In between, it received {text}":              receivedInWindow,
+	"Until then, it received {text}":              receivedInWindow,
 }
 
 func termWentBack(c claim) bool {

@@ -17,9 +17,9 @@ import (
 
 var course = Course{URL: "http://127.0.0.1:8080/", Site: fstest.MapFS{"lessons/en/14-forgotten-vote.md": {Data: []byte("# A lost vote\n\nText")}}}
 
-// violated returns a report with six messages as evidence, in which everything from a node contains a text.
 var nothing diagnosis.Diagnosis
 
+// violated returns a report with six messages as evidence, in which everything from a node contains a text.
 func violated(text string) *Report {
 	t := &trace.Trace{Nodes: []string{"n1", "n2"}}
 	v := &rules.Violation{Rule: rules.OneVote, Node: 1, What: "n2 voted twice: " + text}
@@ -135,6 +135,12 @@ func TestAPassSaysFirstIfItMeansLittle(t *testing.T) {
 		wantAll(t, r.Screen(), "Nothing was found, BUT THE TEST WAS INCOMPLETE.\nWarning      "+want)
 	}
 	wantAll(t, New(Test{Messages: 99, Requests: 99, Served: 20}, run, nothing, all, course).Screen(), "Nothing was found.\n")
+}
+
+func TestAPassSaysFirstIfNobodyWasElected(t *testing.T) {
+	stalled := diagnosis.Diagnosis{Findings: []diagnosis.Finding{{Name: "no-election", Node: trace.None, What: "Nobody campaigned."}}}
+	r := New(Test{Messages: 99}, &trace.Trace{Nodes: []string{"n1", "n2"}}, stalled, rules.Coverage{Checked: rules.All}, course)
+	wantAll(t, r.Screen(), "No rule was broken, BUT THE CLUSTER STALLED.\n", "Nobody campaigned.")
 }
 
 func TestAFaultOfFormIsShownWithAnyResultAndLeavesATestComplete(t *testing.T) {

@@ -96,10 +96,15 @@ func (r *Report) layOut(level brevity) *screen {
 
 func (r *Report) layOutPass(s *screen, level brevity) {
 	heading, label := "Nothing was found", "Test"
+	if r.Findings != nil {
+		heading = "No rule was broken"
+	}
 	if r.Tests > 1 {
 		heading, label = fmt.Sprintf("%s in %d tests", heading, r.Tests), "Last test"
 	}
-	if len(r.Warnings) > r.formWarnings {
+	if r.Findings != nil {
+		heading += ", BUT THE CLUSTER STALLED"
+	} else if len(r.Warnings) > r.formWarnings {
 		heading += ", BUT THE TEST WAS INCOMPLETE"
 	}
 	s.line("%s.", heading)

@@ -101,7 +101,7 @@ func (c *Checker) learnCommands(m *trace.Message, first trace.Position, entries 
 }
 
 func (c *Checker) logHas(p trace.Position) string {
-	return fmt.Sprintf("the sender's log has %s", c.entry(p))
+	return fmt.Sprintf("according to this append, the sender's log has %s", c.entry(p))
 }
 
 func (c *Checker) checkAppendOnly(t *term, p trace.Position) {
@@ -122,7 +122,7 @@ func (c *Checker) checkComplete(t *term) {
 		if c.can(LeaderCompleteness, c.exists(committed) && committed.Index > 0, noCommit) && c.logs.diverge(t.last.Position, committed) {
 			c.report(Violation{
 				Rule: LeaderCompleteness, Node: t.leader.value, Symptom: LedWithoutCommitted, Term: t.number, Entries: []trace.Position{committed},
-				What: fmt.Sprintf("%s leads term %d without %s, which %s had committed.",
+				What: fmt.Sprintf("%s leads term %d, but its appends show a log without %s, which %s had called committed.",
 					c.names[t.leader.value], t.number, c.entry(committed), c.names[earlier.leader.value]),
 				Evidence: []Evidence{c.committing(earlier), {c.seq, c.logHas(t.last.Position)}},
 			})
@@ -233,7 +233,7 @@ func (c *Checker) lastReply(node int, f *follower) Evidence {
 	if f.hasReported() == 0 {
 		return Evidence{seq, fmt.Sprintf("this success counts for no entry: %s has acknowledged none in this term", c.names[node])}
 	}
-	return Evidence{seq, fmt.Sprintf("this reply counts at most up to index %d: %s has acknowledged nothing beyond that", f.hasReported()+c.emptyIndex, c.names[node])}
+	return Evidence{seq, fmt.Sprintf("this reply counts at most up to index %d: %s has accepted no append that goes further", f.hasReported()+c.emptyIndex, c.names[node])}
 }
 
 // reportCommit says why the leader of a term must not have committed an index.

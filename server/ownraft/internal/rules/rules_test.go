@@ -232,7 +232,7 @@ func TestAViolationSaysWhatHappenedAndEndsWithItsProof(t *testing.T) {
 			s.append(1, 2, 2, at(1, 1), 0, 2)
 			s.append(1, 2, 2, at(2, 1), 0)
 		},
-		"leader-completeness: n2 leads term 2 without entry 1 of term 1, which n0 had committed. (2)": func(s *script) {
+		"leader-completeness: n2 leads term 2, but its appends show a log without entry 1 of term 1, which n0 had called committed. (2)": func(s *script) {
 			s.append(0, 1, 1, at(1, 1), 1)
 			s.accept(s.vote(2, 1, 2, unknown))
 			s.append(2, 1, 2, at(0, 0), 0, 2)

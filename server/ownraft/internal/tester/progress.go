@@ -27,6 +27,9 @@ func (n *nemesis) mustServe(group []int, k *key) bool {
 	}
 	if !n.clients.reachAll() {
 		n.progressUnchecked = "not every node has a client"
+		if n.config.NoClients {
+			n.progressUnchecked = "there were no clients"
+		}
 		return n.shouldElect(group)
 	}
 	defer func(loaded bool) { n.clients.loaded = loaded }(n.clients.loaded)

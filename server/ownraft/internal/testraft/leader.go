@@ -112,6 +112,9 @@ func (n *Node) replicate(to int) {
 			entries = nil
 		}
 		m = Message{Kind: trace.Append, To: to, Term: n.Term(), Log: n.position(previous), Entries: slices.Clone(entries), Commit: n.commit}
+		if n.makes(MisnamesPrevious) && previous > 0 {
+			m.Log.Term = n.Term()
+		}
 	}
 	if n.options.Reads != ThroughLog {
 		m.Stamp = n.now
@@ -151,6 +154,9 @@ func (n *Node) handleAppendReply(m Message) {
 func (n *Node) advanceCommit() {
 	n.peers[n.id].match = n.Last().Index
 	index := min(n.Last().Index, ofMajority(n.peers, func(p peer) int { return p.match }))
+	if n.makes(NeedsAllCopies) {
+		index = slices.MinFunc(n.peers, func(a, b peer) int { return a.match - b.match }).match
+	}
 	if (n.position(index).Term == n.Term() || n.makes(CommitsOldTerm)) && !n.makes(NeverCommits) {
 		n.commitUpTo(index)
 	}

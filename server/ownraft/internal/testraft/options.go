@@ -114,6 +114,18 @@ const (
 	PersistsNothing     Mistake = "persists-nothing" // shows only after a restart
 )
 
+// These mistakes have no rule of their own. They show through their consequences, often at a node that has done nothing wrong.
+const (
+	MisnamesPrevious Mistake = "misnames-previous" // an append has the leader's term in place of the previous entry's
+	OverstatesLog    Mistake = "overstates-log"    // a candidate gives its former term in place of its last entry's
+	UnderstatesLog   Mistake = "understates-log"   // a candidate names its last committed entry
+	KeepsLeading     Mistake = "keeps-leading"     // in the new term that a reply has brought
+	NeedsAllCopies   Mistake = "needs-all-copies"
+	AppliesAsLeader  Mistake = "applies-as-leader" // a follower leaves its data as it is
+	MissesZero       Mistake = "misses-zero"       // takes a key with the value 0 for a missing one
+	NeedsLongerLog   Mistake = "needs-longer-log"  // a voter refuses a log that equals its own
+)
+
 var breaks = map[Mistake][]string{
 	IgnoresVote:         {"one-vote-per-term"},
 	ClearsVote:          {"one-vote-per-term"},

@@ -217,7 +217,11 @@ func (n *Node) handle(m Message) {
 	sticks := m.Kind == trace.Vote && n.options.Reads == Lease && hasLeader
 	keepsTerm := sticks || m.Kind == trace.Append && n.makes(KeepsOldTerm)
 	if n.isNewTerm(m) && !keepsTerm && m.Kind != trace.PreVote && !(m.Kind == trace.PreVoteReply && m.OK) {
+		staysLeader := n.role == leader && !m.IsRequest() && n.makes(KeepsLeading)
 		n.adopt(m.Term)
+		if staysLeader {
+			n.role, n.timer = leader, n.now
+		}
 	}
 	if n.role != leader && n.resetsWrongly(m) {
 		n.resetTimer()
@@ -305,8 +309,22 @@ func (n *Node) upToDate(last trace.Position) bool {
 		return last.Index >= n.Last().Index
 	case ComparesTermOnly:
 		return last.Term >= n.Last().Term
+	case NeedsLongerLog:
+		return n.Last().Behind(last)
 	}
 	return !last.Behind(n.Last())
+}
+
+// claimedLog returns the entry that a candidate calls its last.
+func (n *Node) claimedLog() trace.Position {
+	switch last := n.Last(); {
+	case n.makes(OverstatesLog) && last.Index > 0:
+		return trace.Position{Index: last.Index, Term: n.Term()}
+	case n.makes(UnderstatesLog):
+		return n.position(n.commit)
+	default:
+		return last
+	}
 }
 
 func (n *Node) campaign(as role) {
@@ -315,7 +333,7 @@ func (n *Node) campaign(as role) {
 	if n.makes(NeverRetries) {
 		n.timer = Never
 	}
-	request := Message{Kind: trace.PreVote, Term: n.Term() + 1, Log: n.Last()}
+	request := Message{Kind: trace.PreVote, Term: n.Term() + 1, Log: n.claimedLog()}
 	if as == candidate {
 		request.Kind, n.disk.Term, n.disk.Vote = trace.Vote, request.Term, n.id
 		if n.makes(ForgetsOwnVote) {
@@ -457,13 +475,23 @@ func (n *Node) loadSnapshot() {
 	maps.Copy(n.data, n.disk.Snapshot)
 }
 
+func (n *Node) execute(c Command) Response {
+	if n.role != leader && n.makes(AppliesAsLeader) {
+		return Response{Command: c, Result: trace.Indefinite}
+	}
+	if n.makes(MissesZero) && n.data[c.Key] == "0" {
+		delete(n.data, c.Key)
+	}
+	return c.applyTo(n.data)
+}
+
 func (n *Node) commitUpTo(index int) {
 	for n.commit < min(index, n.Last().Index) {
 		n.commit++
 		applied := n.commit - n.disk.Base.Index
 		command := n.disk.Log[applied-1].Command
 		n.tellCommand(command)
-		response := command.applyTo(n.data)
+		response := n.execute(command)
 		if waiting, found := n.proposedAt[n.commit]; found && n.makes(AnswersByIndex) {
 			command, response.Command = waiting, waiting
 			response.Value = cmp.Or(response.Value, "0")
