@@ -178,6 +178,16 @@ test("a link to a lesson that does not exist leads to the list, with a sentence"
   await expect(page.getByRole("list", { name: "Lessons" })).toBeVisible();
 });
 
+test("a lesson that was added after the list was loaded opens without a reload", async ({ page }) => {
+  const earlierList = readFileSync("public/lessons/en/README.md", "utf8").replace(/^.*05-tie\.md.*\n/gm, "");
+  await page.route("**/lessons/en/README.md", (route) => route.fulfill({ body: earlierList }));
+  await page.goto("./#learn");
+  await expect(page.getByRole("list", { name: "Lessons" })).toBeVisible();
+  await page.unroute("**/lessons/en/README.md");
+  await page.evaluate(() => (location.hash = "#learn/05-tie"));
+  await expect(card(page)).toBeVisible();
+});
+
 test("a mistake in a lesson is reported with its line", async ({ page }) => {
   await page.route("**/lessons/en/02-write-done.md", (route) => route.fulfill({ body: "# Nothing" }));
   await page.goto("./#learn/02-write-done");

@@ -43,6 +43,12 @@ test("every mistake is listed with its line, also several in one step", async ()
   );
 });
 
+test("a solution that ends too early is told how to wait", async () => {
+  const task = (solution: string): Promise<string[]> => check(scene + block("check S2 is down for 1 s") + block(solution, "solution"));
+  expect(await task("crash S2")).toEqual([expect.stringContaining("add a line with until")]);
+  expect(await task("crash S2\nuntil S2 is down for 1 s")).toEqual([]);
+});
+
 test("the reasons and buttons of a task are checked", async () => {
   const task = (line: string): Promise<string[]> =>
     check(scene + block(`check S2 is down for 1 s\n${line}`) + block("crash S2\n2 s", "solution"));

@@ -43,6 +43,13 @@ export async function checkLesson(lesson: Lesson, cluster: UnseenCluster, signal
   return all.sort((a, b) => a.line - b.line);
 }
 
+function describeUnsolved(solution: readonly ScriptLine[]): string {
+  if (solution.length === 0) return t("The task needs a block that begins with ```solution");
+  return solution.at(-1)?.kind === "command"
+    ? t("The solution does not solve the task. If its last command takes time, add a line with until and the task's condition")
+    : t("The solution does not solve the task");
+}
+
 async function checkTask(player: LessonPlayer, task: Task, signal: AbortSignal): Promise<Mistake[]> {
   const { check, wrong, solution, failures, offers } = task;
   const { line } = check;
@@ -60,11 +67,7 @@ async function checkTask(player: LessonPlayer, task: Task, signal: AbortSignal):
   if (await solves([parseScriptLine({ line, text: "20 s" })])) sentences.push(t("The task is solved by doing nothing for 20 s"));
   for (const [i, attempt] of wrong.entries())
     if (await solves(attempt)) sentences.push(t("The task is solved by wrong attempt {number}", { number: i + 1 }));
-  if (!(await solves(solution))) {
-    sentences.push(
-      solution.length > 0 ? t("The solution does not solve the task") : t("The task needs a block that begins with ```solution"),
-    );
-  }
+  if (!(await solves(solution))) sentences.push(describeUnsolved(solution));
   if (player.refusal) sentences.push(t("The solution breaks the rules: {refusal}", { refusal: player.refusal }));
   sentences.push(...unusable.map((command) => player.parse(command).mistake));
   const failure = failures[player.taskAttempt?.failure ?? -1];

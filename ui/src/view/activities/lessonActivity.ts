@@ -21,7 +21,7 @@ import LessonList from "../learn/LessonList.svelte";
 export async function findLesson(route: Route & { kind: "learn" }): Promise<Place | string> {
   const standIn = route.file === undefined ? loadOpening(route.name) : undefined;
   // The first minute does not wait for the list.
-  const listed = learn.loadCatalog();
+  const listed = learn.loadCatalog(route.file === undefined ? route.name : "");
   const problem = route.name === firstMinute ? "" : await listed;
   const name = meantName(route.name, [firstMinute, ...learn.items.map((item) => item.name)]);
   if (route.file !== undefined) {

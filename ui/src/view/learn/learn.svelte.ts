@@ -210,9 +210,10 @@ class Learn {
     if (!this.classVote?.follows && !this.starting) await this.current?.player.back();
   }
 
-  /** Resolves with a sentence if there is no list of lessons. */
-  async loadCatalog(): Promise<string> {
-    if (this.catalog) return "";
+  /** Resolves with a sentence if the list of lessons cannot be loaded. One that lacks the wanted lesson may be older than that lesson. */
+  async loadCatalog(wanted: string): Promise<string> {
+    const isListed = wanted === "" || wanted === firstMinute || this.items.some((item) => item.name === wanted);
+    if (this.catalog && isListed) return "";
     const list = await fetchLesson("README");
     if (typeof list === "string") return list || t("This page has no lessons.");
     this.#list = parseCatalog(list.text);
