@@ -53,7 +53,7 @@ func Command(p *cli.Program) *cobra.Command {
 		Use:   "ctl",
 		Short: "Read and write the data of a live cluster, and administer it",
 		Long: "ctl sends one command to a live cluster. It finds the region and its leader, and retries until --timeout. A write is\n" +
-			"applied only once, no matter how often it was sent.\n\n" +
+			"applied only once, no matter how often it was sent. If no store answers at first, ctl fails without a retry.\n\n" +
 			"Keys and values are printed as a shell reads them: Oslo, 'New York', $'two\\nlines'. Only `get` prints the bytes themselves,\n" +
 			"unless it prints to a terminal. A shell cannot pass zero bytes, so ctl itself reads an argument such as \"$'a\\x00b'\".\n\n" +
 			"Exit codes: 0 on success; 1 if the command failed, if its outcome is unknown, or if its result is negative, such as a\n" +
