@@ -74,7 +74,7 @@ func (p *tab) shows(seq uint64) (time.Time, error) {
 	return p.evaluate(fmt.Sprintf(`new Promise((resolve) => {
 		const painted = () => resolve(performance.timeOrigin + performance.now());
 		const look = () => {
-			const shown = document.querySelector(".position")?.textContent.replaceAll(",", "").includes("event %d of");
+			const shown = document.querySelector(".position")?.textContent.replaceAll(",", "").match(/event %d(?!\d)/);
 			requestAnimationFrame(shown ? () => setTimeout(painted) : look);
 		};
 		look();
