@@ -257,6 +257,8 @@ var importRules = []importRule{
 	{folder: "static"},
 	// Only for tests: what a test needs, and whether it is long.
 	{folder: "internal/skip"},
+	// The limits in bytes, which every package may use.
+	{folder: "internal/sizes"},
 }
 
 func TestGoFilesFollowImportRules(t *testing.T) {
@@ -342,8 +344,8 @@ func checkImport(file, imported string) string {
 		return "its folder is in no row of the import table in core/imports_test.go: add a row"
 	}
 	if own, ok := strings.CutPrefix(imported, "raftplay/"); ok {
-		isVersion := own == "core" // It has only constants, and imports nothing.
-		if isVersion || within(own, r.folder) || withinAny(own, r.own) {
+		hasOnlyConstants := own == "core" || own == "internal/sizes"
+		if hasOnlyConstants || within(own, r.folder) || withinAny(own, r.own) {
 			return ""
 		}
 		return fmt.Sprintf("%s may import %s: use %s through one of these, or let the caller pass it in",
