@@ -11,6 +11,7 @@
 //	sync before response               sync_before_send.go
 //	region consistency                 region_consistency.go
 //	one membership change at a time    region_consistency.go
+//	key coverage                       region_consistency.go
 //	replica retention                  replica_integrity.go
 //	snapshot integrity                 replica_integrity.go
 //
@@ -139,6 +140,7 @@ func (c *Checker) Event(e *sessionpb.Event) {
 		c.committed(e.GetStoreId(), b.Committed)
 	case *sessionpb.Event_Applied:
 		c.applied(e.GetStoreId(), b.Applied)
+		c.checkSplitKeepsKeys(e.GetStoreId(), b.Applied)
 	}
 	c.floor = max(c.floor, c.peerUndos.trim(c.chunksMax), c.factUndos.trim(c.chunksMax))
 }
@@ -164,7 +166,11 @@ func (c *Checker) Rewind(seq uint64) bool {
 }
 
 // firstRevisions has the revision that introduced a check. The others have always existed.
-var firstRevisions = map[string]uint32{replicaRetention: core.Revision03, snapshotIntegrity: core.Revision03}
+var firstRevisions = map[string]uint32{
+	replicaRetention:  core.Revision03,
+	snapshotIntegrity: core.Revision03,
+	keyCoverage:       core.Revision04,
+}
 
 // Unhashed returns the violations up to an event that were found by checks which the run's revision did not have. They are not reported,
 // because as events they would change the run's hash. Each has the number and the time of the event that revealed it.
@@ -307,6 +313,7 @@ const (
 	caseChangeAfterChange
 	caseDestroyedOnNotice
 	caseSnapshotCompared
+	caseSplitApplied
 	casesEnd
 )
 
@@ -329,4 +336,5 @@ var caseNames = [casesEnd]Case{
 	caseChangeAfterChange:  {Check: oneConfChange, Name: "a leader changed members after it had seen another change of them"},
 	caseDestroyedOnNotice:  {Check: replicaRetention, Name: "a peer was destroyed that had not applied its own removal"},
 	caseSnapshotCompared:   {Check: snapshotIntegrity, Name: "an installed snapshot was compared with its source"},
+	caseSplitApplied:       {Check: keyCoverage, Name: "a split was applied for the first time"},
 }

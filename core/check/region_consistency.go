@@ -21,7 +21,8 @@ const regionConsistency = "region consistency"
 type regionMeta struct {
 	seq, storeID uint64
 	region       *metapb.Region
-	split        bool // the event was a split
+	split        bool   // the event was a split
+	index        uint64 // of the entry that changed the region, or 0
 }
 
 type epochKey struct{ confVer, version uint64 }
@@ -41,6 +42,7 @@ func (c *Checker) regionChanged(storeID uint64, e *sessionpb.RegionChanged) {
 	p := c.peer(storeID, e.GetRegion().GetId())
 	c.checkEpoch(p, e.GetRegion(), p.state.meta)
 	p.state.meta.split = e.GetReason() == sessionpb.RegionChangeReason_REGION_CHANGE_REASON_SPLIT
+	p.state.meta.index = e.GetIndex()
 	c.checkNoOverlap(p)
 }
 
@@ -159,6 +161,33 @@ func (c *Checker) checkKeysInRegion(p *peer, a *sessionpb.Applied) {
 func contains(region *metapb.Region, key []byte) bool {
 	return bytes.Compare(key, region.GetStartKey()) >= 0 &&
 		(len(region.GetEndKey()) == 0 || bytes.Compare(key, region.GetEndKey()) < 0)
+}
+
+// keyCoverage: every key belongs to a region. Only a split takes keys from one, and the first store that
+// applies it must create the region for them. A later store may have been removed from that region.
+const keyCoverage = "key coverage"
+
+// checkSplitKeepsKeys looks at an applied entry. A split reports its regions in the events before that.
+func (c *Checker) checkSplitKeepsKeys(storeID uint64, a *sessionpb.Applied) {
+	p := c.peer(storeID, a.GetRegionId())
+	left := p.state.meta
+	if c.runStartedSeq == 0 || left == nil || !left.split || left.index != a.GetIndex() {
+		return
+	}
+	if p.region.regionByVersion[left.region.GetRegionEpoch().GetVersion()] != left {
+		return
+	}
+	c.cases[caseSplitApplied]++
+	key := left.region.GetEndKey()
+	hasKey := func(other *peer) bool { return other.state.meta != nil && contains(other.state.meta.region, key) }
+	if slices.ContainsFunc(c.stores[storeID], hasKey) {
+		return
+	}
+	c.reportViolation(&sessionpb.Violation{
+		Check:    keyCoverage,
+		Message:  fmt.Sprintf("S%d has split region %d at %q, but no region gets the keys from there on", storeID, p.region.id, key),
+		RegionId: p.region.id, StoreIds: []uint64{storeID}, Index: a.GetIndex(), EvidenceSeqs: []uint64{left.seq},
+	})
 }
 
 // oneConfChange: a leader starts no configuration change before it has applied the previous one (Raft dissertation,

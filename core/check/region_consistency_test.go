@@ -135,3 +135,24 @@ func TestReplacedConfChangeDoesNotCount(t *testing.T) {
 	c.changesMembers(1, 3, 3)
 	c.expectNone()
 }
+
+func TestTheFirstStoreThatAppliesASplitMustCreateItsRegion(t *testing.T) {
+	for _, creates := range []bool{true, false} {
+		c := threeLatestStores(t)
+		split := func(storeID uint64, creates bool) (changed, applied uint64) {
+			changed = c.emit(storeID, &sessionpb.Event{Body: &sessionpb.Event_RegionChanged{RegionChanged: &sessionpb.RegionChanged{
+				Region: regionOf(1, 1, 2, "", "m", 1, 2, 3), Reason: sessionpb.RegionChangeReason_REGION_CHANGE_REASON_SPLIT, Index: 1}}})
+			if creates {
+				c.changes(storeID, regionOf(2, 1, 2, "m", "", 1, 2, 3))
+			}
+			return changed, c.emit(storeID, &sessionpb.Event{Body: &sessionpb.Event_Applied{Applied: &sessionpb.Applied{RegionId: 1, Index: 1, Term: 1}}})
+		}
+		changed, applied := split(1, creates)
+		split(2, false)
+		if creates {
+			c.expectNone()
+		} else {
+			c.expectViolation(keyCoverage, "no region gets the keys", changed, applied)
+		}
+	}
+}

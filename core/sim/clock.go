@@ -80,8 +80,7 @@ type nextTick struct{ elapsed, jitter int64 }
 func (m *machine) startTicker(phaseMicros int64) { m.tickAt(m.clock.elapsed(m.w.now) + phaseMicros) }
 
 // scheduleNextTick schedules the tick after the current one. If the current one was late, because of jitter or a pause, the
-// next one is a full base tick after it. So ticks are never closer together than a base tick: a follower promises its leader
-// not to vote for a number of ticks, and the leader's lease depends on how long they take.
+// next one is a full base tick after it. So ticks are never closer together than a base tick.
 func (m *machine) scheduleNextTick() {
 	from := m.next.elapsed
 	if m.clock.timeWhenElapsed(from) < m.w.now {

@@ -93,6 +93,9 @@ func (m *machine) storeConfig(reader engine.Reader) store.Config {
 		cfg.Limits.MessageBytesMax = 1
 	}
 	cfg.AllocateID = m.w.newID
+	cfg.Stores = m.w.storeIDs
+	cfg.CanReach = func(other uint64) bool { return m.w.machine(other) != nil && m.w.canReach(m.id, other) }
+	cfg.FixedTimers = true
 	cfg.Incarnation = m.starts
 	cfg.NeverRan = m.starts == 1
 	cfg.CommandCache = &m.w.commands

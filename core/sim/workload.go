@@ -278,7 +278,7 @@ func (k *workloadClient) onResponse(w *World, op *operation) {
 func isRetryable(e *errorpb.Error) bool {
 	switch e.GetReason().(type) {
 	case *errorpb.Error_KeyNotInRegion, *errorpb.Error_InvalidRequest, *errorpb.Error_LeaseNotOffered,
-		*errorpb.Error_ClientForgotten, *errorpb.Error_StaleSequence,
+		*errorpb.Error_ClientForgotten, *errorpb.Error_StaleSequence, *errorpb.Error_ResponseNotKept,
 		*errorpb.Error_ConfChangeRefused, *errorpb.Error_QuorumAtRisk, *errorpb.Error_TransferRefused,
 		*errorpb.Error_SplitKeyRefused, *errorpb.Error_CompactionRefused:
 		return false

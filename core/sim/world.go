@@ -129,6 +129,14 @@ func (w *World) newID(kind store.IDKind) uint64 {
 	return w.lastIDs[kind]
 }
 
+// storeIDs is store.Config.Stores.
+func (w *World) storeIDs() (ids []uint64) {
+	for _, m := range w.machines {
+		ids = append(ids, m.id)
+	}
+	return ids
+}
+
 // firstRegion returns region 1: all keys, with a voter on each of the first stores.
 func firstRegion(members int) *metapb.Region {
 	region := &metapb.Region{Id: FirstRegionID, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}}

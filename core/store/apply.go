@@ -2,6 +2,7 @@ package store
 
 import (
 	"fmt"
+	"math"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -33,8 +34,7 @@ func (p *peer) openApplyState(stored *raftserverpb.RaftApplyState) (err error) {
 		return fmt.Errorf("region %d: term of applied entry %d: %w", regionID, p.applied.index, err)
 	}
 	p.refreshApplyState()
-	p.sessions, err = openClientSessions(p.s.overlay, regionID, stored.GetClientFloor(), p.s.cfg.Limits.ClientSessionsMax)
-	return err
+	return p.openSessions(stored.GetClientFloor())
 }
 
 func (a *applyState) moveTo(index, term uint64) { a.index, a.term = index, term }
@@ -50,20 +50,30 @@ func (p *peer) putApplyState(batch *engine.Batch) {
 	batch.Put(p.applied.key, encodeApplyState(p.applied.encodedRest, p.applied.index, p.sessions.floor))
 }
 
-// applyCommitted applies what raft's Ready allows, until an entry destroys the peer.
+// applyCommitted applies what raft's Ready allows, until an entry destroys the peer. Raft bounds the entries by their own
+// size, but a small one can read or write much. So this may leave some of them for the next Ready.
 func (p *peer) applyCommitted(rd *raft.Ready, ready *Ready) {
 	entries := p.entriesToApply(rd)
 	if len(entries) == 0 {
 		return
 	}
 	p.log.applying = rd.CommittedEntries
+	workBefore := p.workBytes()
 	for _, e := range entries {
 		if p.apply(e, ready); p.destroyed() {
 			return
 		}
+		if p.s.boundsReady() && p.workBytes()-workBefore >= int(min(p.s.cfg.Limits.ApplyBytesMax, math.MaxInt)) {
+			p.internals.takeBackAfter(e.GetIndex())
+			ready.Full = true
+			break
+		}
 	}
 	p.finishApplying(ready.Batch)
 }
+
+// workBytes grows with all that applying an entry reads and writes.
+func (p *peer) workBytes() int { return p.s.round.workBytes() + p.behind.bytes }
 
 // entriesToApply returns only committed entries. Another leader may replace any other, and applying cannot be undone.
 func (p *peer) entriesToApply(rd *raft.Ready) []*raftpb.Entry {
@@ -77,6 +87,7 @@ func (p *peer) apply(e *raftpb.Entry, ready *Ready) {
 	}
 	p.applied.moveTo(e.GetIndex(), e.GetTerm())
 	p.countApplied(len(e.GetData()))
+	p.s.round.countRead(len(e.GetData()))
 	done := AppliedEntry{RegionID: p.region.GetId(), Entry: e}
 	var resp *response
 	switch {
@@ -126,7 +137,9 @@ func (p *peer) applyRequests(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry,
 	}
 	h, once := req.GetHeader(), p.appliesOnce(req)
 	if once {
-		if resp := p.sessions.checkDuplicate(h); resp != nil {
+		readBefore := p.s.readBytes
+		if resp := p.checkDuplicate(req); resp != nil {
+			p.s.round.countRead(p.s.readBytes - readBefore)
 			return resp, nil
 		}
 	}
@@ -136,11 +149,14 @@ func (p *peer) applyRequests(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry,
 	resp := &a.response
 	resp.Header = &a.header
 	var changes []KeyChange
-	if resp.CompareFailed = p.compareWhenApplied(req); resp.CompareFailed == nil {
+	resp.CompareFailed = p.compareWhenApplied(req)
+	// A read through the log matters only where its client waits.
+	if resp.CompareFailed == nil && (raftcmdpb.IsWrite(req) || p.proposals.requestOf(e) != nil) {
 		resp.Responses, changes = p.execute(req, e.GetIndex(), batch, a.responses[:0])
 	}
+	p.s.round.countRead(raftcmdpb.ResponseBytes(resp))
 	if once {
-		p.sessions.record(h.GetClient(), h.GetSequence(), resp, func(key, value []byte) { p.writeResult(batch, key, value) })
+		p.recordResponse(h, resp, batch)
 	}
 	return resp, changes
 }

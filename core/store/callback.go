@@ -15,7 +15,7 @@ import (
 //
 //	when                                                        where                    outcome
 //	the command is refused before it reaches the log            propose.go, read.go      not applied
-//	raft turns a membership change into an empty entry          assignProposalIndexes    not applied
+//	raft turns a membership change into an empty entry          failDroppedConfChange    not applied
 //	an entry of another term is applied at its index            completeProposals        not applied
 //	it is refused when applied or read, as after a split        applyCommand, serveRead  not applied
 //	its client's session is newer than the command, or evicted  checkDuplicate           an earlier attempt may be
@@ -32,10 +32,12 @@ import (
 type Callback func(*raftcmdpb.RaftCommandResponse)
 
 // command is a request with the callback that waits for its response. It is in one place at a time: in a proposalQueue, in a
-// readQueue or in Store.responses. That is why its callback is called once.
+// readQueue, in an idReservation or in Store.responses. That is why its callback is called once.
 type command struct {
 	request  *raftcmdpb.RaftCommandRequest
 	callback Callback
+	// bytes is its share of the store's backlog.
+	bytes int
 }
 
 func (c *command) isConfChange() bool { return c.request.GetAdmin().GetChangePeers() != nil }
@@ -56,8 +58,8 @@ type proposalQueue struct {
 	indexed int
 	// bytes is the sum of their sizes.
 	bytes int
-	// deferred is a membership change that raft will get after the next Advance, or nil.
-	deferred *command
+	// deferred is a membership change that waits for the next Advance or for its members, or nil.
+	deferred *requestedChange
 	// confChangePending is set if deferred or one of waiting is a membership change. At most one of them is.
 	confChangePending bool
 }
@@ -68,10 +70,31 @@ func (q *proposalQueue) add(w proposal) {
 	q.confChangePending = q.confChangePending || w.isConfChange()
 }
 
+// join lets a retry share the proposal with its client and sequence number, and reports whether there is one.
+func (q *proposalQueue) join(retry command) bool {
+	h := retry.request.GetHeader()
+	at := slices.IndexFunc(q.waiting, func(w proposal) bool {
+		earlier := w.request.GetHeader()
+		return earlier.GetClient() == h.GetClient() && earlier.GetSequence() == h.GetSequence() && hasSession(w.request)
+	})
+	if at < 0 {
+		return false
+	}
+	w := &q.waiting[at]
+	first, second := w.callback, retry.callback
+	w.bytes += retry.bytes // its callback may hold the request
+	w.callback = func(resp *response) {
+		first(resp)
+		second(resp)
+	}
+	return true
+}
+
 // take removes the proposal at a position, and returns it.
 func (q *proposalQueue) take(at int) proposal {
 	w := q.waiting[at]
 	copy(q.waiting[1:], q.waiting[:at])
+	q.waiting[0] = proposal{} // the array would keep its request in memory
 	q.waiting = q.waiting[1:]
 	if at < q.indexed {
 		q.indexed--
@@ -81,10 +104,12 @@ func (q *proposalQueue) take(at int) proposal {
 	return w
 }
 
-func (q *proposalQueue) deferConfChange(cmd command) { q.deferred, q.confChangePending = &cmd, true }
+func (q *proposalQueue) deferConfChange(c requestedChange) {
+	q.deferred, q.confChangePending = &c, true
+}
 
 // takeDeferred removes the deferred membership change, and returns it or nil.
-func (q *proposalQueue) takeDeferred() *command {
+func (q *proposalQueue) takeDeferred() *requestedChange {
 	cmd := q.deferred
 	if cmd != nil {
 		q.deferred, q.confChangePending = nil, false
@@ -119,12 +144,19 @@ func (p *peer) assignProposalIndexes(entries []*raftpb.Entry) {
 		if len(e.GetData()) == 0 {
 			continue
 		}
-		for q.indexed < len(q.waiting) && q.waiting[q.indexed].isConfChange() && e.GetType() == raftpb.EntryNormal {
-			p.s.queueResponse(q.take(q.indexed).command, confChangePending(p.region, p.region.GetJoint()))
+		if e.GetType() == raftpb.EntryNormal {
+			p.failDroppedConfChange()
 		}
 		if q.indexed < len(q.waiting) && q.waiting[q.indexed].term == e.GetTerm() {
 			p.awaitCommit(&q.waiting[q.indexed], e)
 		}
+	}
+}
+
+// failDroppedConfChange is called when no entry can come any more for a membership change that is next in line.
+func (p *peer) failDroppedConfChange() {
+	for q := &p.proposals; q.indexed < len(q.waiting) && q.waiting[q.indexed].isConfChange(); {
+		p.s.queueResponse(q.take(q.indexed).command, confChangePending(p.region, p.region.GetJoint()))
 	}
 }
 
@@ -153,7 +185,13 @@ func (p *peer) failPending(with func(errorpb.Outcome) *response) {
 		p.s.queueResponse(w.command, with(mayApply))
 	}
 	if deferred := p.proposals.takeDeferred(); deferred != nil {
-		p.s.queueResponse(*deferred, with(notApplied))
+		p.s.queueResponse(deferred.command, with(notApplied))
+		for _, cmd := range deferred.behind {
+			p.s.queueResponse(cmd, with(notApplied))
+		}
+	}
+	if split := p.reservation.take(); split != nil {
+		p.s.queueResponse(*split, with(notApplied))
 	}
 	p.forgetProposals()
 	for _, r := range p.reads.takeAll() {
@@ -182,6 +220,7 @@ type dueResponse struct {
 
 // queueResponse keeps a response for runCallbacks, so that no callback runs while a peer is partly updated.
 func (s *Store) queueResponse(cmd command, resp *response) {
+	s.backlog.release(cmd)
 	s.responses = append(s.responses, dueResponse{cmd, resp})
 }
 

@@ -65,8 +65,6 @@ type ProgressCorruption struct {
 	Index, IndexBefore      uint64
 }
 
-type entryID struct{ index, term uint64 }
-
 // Step is Store.Step with the changed rules.
 func (c *ChangedRules) Step(s *Store, m Message) error {
 	c.renewOldReply(s.peers[m.RegionID], m.Raft)
@@ -191,7 +189,7 @@ func (c *ChangedRules) stepAcknowledgement(p *peer, m Message) error {
 		return err
 	}
 	if c.Changes.Has(CommitOlderTerms) && p.role == raft.StateLeader {
-		committed := openRaftLogInternals(p.rn).committed
+		committed := p.internals.committed
 		*committed = max(*committed, p.internals.progress.Committed())
 		p.afterStep()
 	}
@@ -282,27 +280,4 @@ func (c *ChangedRules) corrupt(p *peer, id, lastIndex uint64) {
 	_ = p.rn.Step(&raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(id), To: new(p.id), Term: new(p.term), Index: new(lastIndex)})
 	progress.RecentActive = wasActive
 	p.afterStep()
-}
-
-// Raft's own log is ahead of the peer's by what has arrived since the last Ready.
-
-func (p *peer) lastEntryInRaft() entryID {
-	index := p.log.raftState.LastIndex
-	if unstable := *openRaftLogInternals(p.rn).unstable; len(unstable) > 0 {
-		index = unstable[len(unstable)-1].GetIndex()
-	}
-	term, _ := p.termInRaft(index)
-	return entryID{index, term}
-}
-
-func (p *peer) termInRaft(index uint64) (term uint64, has bool) {
-	unstable := *openRaftLogInternals(p.rn).unstable
-	if len(unstable) == 0 || index < unstable[0].GetIndex() {
-		term, err := p.log.Term(index)
-		return term, err == nil
-	}
-	if at := index - unstable[0].GetIndex(); at < uint64(len(unstable)) {
-		return unstable[at].GetTerm(), true
-	}
-	return 0, false
 }

@@ -24,12 +24,42 @@ type clientSessions struct {
 	limit    int
 	floor    uint64
 	records  []clientSession // by client
+	// hasUnwritten is set if any record is unwritten.
+	hasUnwritten bool
 }
 
 // clientSession keeps its ClientRecord encoded, because only a retry needs the response, and every region has one for every client.
 type clientSession struct {
 	client, sequence uint64
-	stored           []byte
+	// stored is nil if the record has to be read from the engine.
+	stored []byte
+	// unwritten means that the engine still has the long record of an earlier version.
+	unwritten bool
+}
+
+// cachedSessionBytesMax is the size up to which a record is also kept in memory.
+const cachedSessionBytesMax = 256
+
+// cachesSession reports whether a record is kept in memory. Any other must be written through an overlay.
+func (s *Store) cachesSession(stored []byte) bool {
+	return len(stored) <= cachedSessionBytesMax || !s.boundsSessions()
+}
+
+func (s *Store) newSession(client, sequence uint64, stored []byte) clientSession {
+	session := clientSession{client: client, sequence: sequence}
+	if s.cachesSession(stored) {
+		session.stored = stored
+	}
+	return session
+}
+
+// storedSession returns the encoded ClientRecord of a session.
+func (p *peer) storedSession(session clientSession) []byte {
+	if session.stored != nil {
+		return session.stored
+	}
+	stored, _ := p.mustRead(p.behind.overlay.Get(clientKey(p.region.GetId(), session.client)))
+	return stored
 }
 
 // hasSession reports whether a command's response is recorded. Repeating a read is harmless, and returns newer data.
@@ -41,6 +71,12 @@ func (c *clientSessions) find(client uint64) (at int, found bool) {
 	return slices.BinarySearchFunc(c.records, client, func(s clientSession, id uint64) int { return cmp.Compare(s.client, id) })
 }
 
+// hasApplied reports whether a request is the last one that was applied for its client.
+func (c *clientSessions) hasApplied(h *raftcmdpb.RequestHeader) bool {
+	at, found := c.find(h.GetClient())
+	return found && c.records[at].sequence == h.GetSequence()
+}
+
 // set adds or replaces a record. New clients have the highest ids, so they are usually appended.
 func (c *clientSessions) set(session clientSession) {
 	if at, found := c.find(session.client); found {
@@ -50,27 +86,46 @@ func (c *clientSessions) set(session clientSession) {
 	}
 }
 
-// setStored is set for a session in its stored form, which it keeps.
-func (c *clientSessions) setStored(client uint64, stored []byte) error {
-	record := &raftserverpb.ClientRecord{}
-	if err := proto.Unmarshal(stored, record); err != nil {
-		return err
+// openSessions reads the region's sessions, and shortens those that an earlier version has left too long.
+func (p *peer) openSessions(floor uint64) error {
+	id := p.region.GetId()
+	c := &clientSessions{regionID: id, limit: p.s.cfg.Limits.ClientSessionsMax, floor: floor}
+	p.sessions = c
+	var broken error
+	err := p.s.overlay.Ascend(raftKey(id, clientSuffix), raftKey(id, clientSuffix+1), func(key, stored []byte) bool {
+		record := &raftserverpb.ClientRecord{}
+		if broken = proto.Unmarshal(stored, record); broken != nil {
+			return false
+		}
+		session := p.s.newSession(lastNumber(key), record.GetSequence(), stored)
+		if p.s.isTooLong(stored) {
+			session.stored = p.s.shortenRecord(record)
+			session.unwritten, c.hasUnwritten = true, true
+		}
+		c.set(session)
+		return true
+	})
+	if err = cmp.Or(err, broken); err != nil {
+		return fmt.Errorf("read the clients of region %d: %w", id, err)
 	}
-	c.set(clientSession{client, record.GetSequence(), stored})
 	return nil
 }
 
-func openClientSessions(reader engine.Reader, regionID, floor uint64, limit int) (*clientSessions, error) {
-	c := &clientSessions{regionID: regionID, limit: limit, floor: floor}
-	var broken error
-	err := reader.Ascend(raftKey(regionID, clientSuffix), raftKey(regionID, clientSuffix+1), func(key, value []byte) bool {
-		broken = c.setStored(lastNumber(key), value)
-		return broken == nil
-	})
-	if err = cmp.Or(err, broken); err != nil {
-		return nil, fmt.Errorf("read the clients of region %d: %w", regionID, err)
+// writeShortenedSessions reports whether openSessions has left anything to write. That happens in the
+// peer's first Ready, and so before it can send a snapshot.
+func (p *peer) writeShortenedSessions(batch *engine.Batch) bool {
+	c := p.sessions
+	if !c.hasUnwritten {
+		return false
 	}
-	return c, nil
+	c.hasUnwritten = false
+	for i, session := range c.records {
+		if session.unwritten {
+			p.s.writeResult(batch, clientKey(c.regionID, session.client), session.stored)
+			c.records[i] = p.s.newSession(session.client, session.sequence, session.stored)
+		}
+	}
+	return true
 }
 
 // deleteAll removes every record.
@@ -81,18 +136,21 @@ func (c *clientSessions) deleteAll(batch *engine.Batch) {
 	c.records = nil
 }
 
-// restore adds a session from a snapshot, in its stored form.
-func (c *clientSessions) restore(client uint64, stored []byte, batch *engine.Batch) error {
-	if err := c.setStored(client, stored); err != nil {
+// addStoredSession adds a session from a snapshot.
+func (p *peer) addStoredSession(client uint64, stored []byte, batch *engine.Batch) error {
+	record := &raftserverpb.ClientRecord{}
+	if err := proto.Unmarshal(stored, record); err != nil {
 		return err
 	}
-	batch.Put(clientKey(c.regionID, client), stored)
+	p.sessions.set(p.s.newSession(client, record.GetSequence(), stored))
+	p.s.writeResult(batch, clientKey(p.region.GetId(), client), stored)
 	return nil
 }
 
 // checkDuplicate returns the response to a command that must not be applied: the first response for a retry, an error for
 // an older sequence number or an evicted client. It returns nil if the command is new.
-func (c *clientSessions) checkDuplicate(h *raftcmdpb.RequestHeader) *response {
+func (p *peer) checkDuplicate(req *raftcmdpb.RaftCommandRequest) *response {
+	c, h := p.sessions, req.GetHeader()
 	client, sequence := h.GetClient(), h.GetSequence()
 	at, known := c.find(client)
 	if !known {
@@ -106,7 +164,7 @@ func (c *clientSessions) checkDuplicate(h *raftcmdpb.RequestHeader) *response {
 		}
 		return nil
 	}
-	session := &c.records[at]
+	session := c.records[at]
 	switch {
 	case sequence > session.sequence:
 		return nil
@@ -114,31 +172,32 @@ func (c *clientSessions) checkDuplicate(h *raftcmdpb.RequestHeader) *response {
 		return staleSequence(sequence, session.sequence)
 	}
 	record := &raftserverpb.ClientRecord{}
-	if err := proto.Unmarshal(session.stored, record); err != nil {
+	if err := proto.Unmarshal(p.storedSession(session), record); err != nil {
 		panic(fmt.Sprintf("region %d: the session of client %d: %v", c.regionID, client, err))
 	}
 	first := record.GetResponse()
-	header := first.GetHeader()
-	return &response{
-		Header: &raftcmdpb.ResponseHeader{
-			Error: header.GetError(), Client: header.GetClient(), Sequence: header.GetSequence(), RegionId: header.GetRegionId(),
-			Term: header.GetTerm(), Index: header.GetIndex(), ReadMode: header.GetReadMode(), RepeatedResponse: true,
-		},
-		Responses:     first.GetResponses(),
-		CompareFailed: first.GetCompareFailed(),
+	first.Header = cmp.Or(first.Header, &raftcmdpb.ResponseHeader{})
+	first.Header.RepeatedResponse = true
+	if isShortened(record) {
+		return p.restoreResponse(req, record)
 	}
+	return first
 }
 
-// record stores a command's response and evicts the sessions with the lowest ids above the limit. The caller writes floor,
-// which is part of the apply state. write gets a nil value for a deletion.
-func (c *clientSessions) record(client, sequence uint64, resp *response, write func(key, value []byte)) {
-	stored := encodeClientRecord(sequence, resp)
-	c.set(clientSession{client, sequence, stored})
-	write(clientKey(c.regionID, client), stored)
+// recordResponse stores a command's response and evicts the sessions with the lowest ids above the limit. The caller writes floor,
+// which is part of the apply state.
+func (p *peer) recordResponse(h *raftcmdpb.RequestHeader, resp *response, batch *engine.Batch) {
+	c := p.sessions
+	stored := encodeClientRecord(h.GetSequence(), resp)
+	if p.s.isTooLong(stored) {
+		stored = p.s.shortenRecord(&raftserverpb.ClientRecord{Sequence: h.GetSequence(), Response: resp})
+	}
+	c.set(p.s.newSession(h.GetClient(), h.GetSequence(), stored))
+	p.writeResult(batch, clientKey(c.regionID, h.GetClient()), stored)
 	for len(c.records) > c.limit {
 		oldest := c.records[0].client
 		c.records = slices.Delete(c.records, 0, 1)
-		write(clientKey(c.regionID, oldest), nil)
+		p.writeResult(batch, clientKey(c.regionID, oldest), nil)
 		c.floor = max(c.floor, oldest)
 	}
 }

@@ -28,6 +28,10 @@ type cluster struct {
 	configure  func(*Config)
 	// allowsRefusals lets settle go on when a store refuses a message.
 	allowsRefusals bool
+	// now is the clock of all stores. Only pass advances it.
+	now int64
+	// largestBatch is the size of the largest batch that was written.
+	largestBatch int
 }
 
 func newCluster(t *testing.T, n int) *cluster {
@@ -58,7 +62,7 @@ func must(t *testing.T, err error) {
 
 func (c *cluster) open(id uint64) {
 	cfg := DefaultConfig()
-	cfg.StoreID, cfg.Engine, cfg.Now, cfg.Limits = id, c.engines[id], func() int64 { return 0 }, c.limits
+	cfg.StoreID, cfg.Engine, cfg.Now, cfg.Limits = id, c.engines[id], func() int64 { return c.now }, c.limits
 	cfg.DrawElectionTicks = func(uint64) int { return c.ticks[id] }
 	cfg.LeaseReads = c.leaseReads
 	if c.configure != nil {
@@ -82,6 +86,7 @@ func (c *cluster) handleReady(id uint64) bool {
 	if !ok {
 		return false
 	}
+	c.largestBatch = max(c.largestBatch, rd.Batch.SizeBytes())
 	c.post(rd.Messages)
 	must(c.t, c.engines[id].Write(rd.Batch))
 	if rd.MustSync {
@@ -151,6 +156,14 @@ func (c *cluster) tick(n int) {
 			}
 		}
 		c.settle()
+	}
+}
+
+// pass is tick with a clock that runs.
+func (c *cluster) pass(ticks int) {
+	for range ticks {
+		c.now += DefaultConfig().TickMicros
+		c.tick(1)
 	}
 }
 

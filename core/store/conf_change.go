@@ -17,9 +17,25 @@ import (
 // A membership change is raft's ConfChangeV2 with the command as its context. What is applied derives only from the command
 // and the region, so it is the same on every replica (Raft dissertation, chapter 4; TiKV, apply.rs exec_change_peer_v2).
 
+// requestedChange is a membership change that raft has not been given yet.
+type requestedChange struct {
+	command
+	// These are the time and the commit index when the leader got it.
+	arrivedAt int64
+	committed uint64
+	// While it waits for its members, splits and compactions line up behind it. They keep their order
+	// that way, and no split outdates the change.
+	waitsForMembers bool
+	behind          []command
+}
+
+func (p *peer) newRequestedChange(cmd command) requestedChange {
+	return requestedChange{command: cmd, arrivedAt: p.s.cfg.Now(), committed: p.commitIndex()}
+}
+
 // proposeConfChange checks and proposes a membership change. There is only one at a time, and none that puts the quorum at
 // risk, unless forced.
-func (p *peer) proposeConfChange(cmd command) *response {
+func (p *peer) proposeConfChange(cmd requestedChange) *response {
 	if resp := p.checkNoOtherConfChange(cmd.request.GetAdmin().GetChangePeers()); resp != nil {
 		return resp
 	}
@@ -34,14 +50,25 @@ func (p *peer) proposeConfChange(cmd command) *response {
 	}
 	change := cmd.request.GetAdmin().GetChangePeers()
 	raftChange, refusal := raftConfChange(p.region, change)
-	if refusal == nil && !change.GetForce() && !change.GetLeaveJoint() {
-		refusal = cmp.Or(p.checkQuorumAtRisk(change), p.checkAdmitted(cmd.request))
-	}
 	if refusal != nil {
 		return refusal
 	}
+	if !change.GetForce() && !change.GetLeaveJoint() {
+		waits, refusal := p.guardQuorum(cmd)
+		if waits {
+			cmd.waitsForMembers = true
+			p.proposals.deferConfChange(cmd)
+			return nil
+		}
+		if refusal = cmp.Or(refusal, p.checkAdmitted(cmd.request)); refusal != nil {
+			return refusal
+		}
+	}
 	raftChange.Context = encode(cmd.request)
-	return p.afterProposal(cmd, len(raftChange.Context), p.rn.ProposeConfChange(raftChange))
+	if resp := p.checkEntrySize(raftChange.Context); resp != nil {
+		return resp
+	}
+	return p.afterProposal(cmd.command, len(raftChange.Context), p.rn.ProposeConfChange(raftChange))
 }
 
 // changesMembersOneAtATime reports whether a membership change must wait until the one before it is applied. It must: the quorums
@@ -64,12 +91,53 @@ func (p *peer) checkNoOtherConfChange(change *raftcmdpb.ChangePeersRequest) *res
 	return nil
 }
 
-// proposeDeferredConfChange proposes the conf change that arrived while a Ready was outstanding.
+// proposeDeferredConfChange tries again with the membership change that had to wait.
 func (p *peer) proposeDeferredConfChange() {
-	if cmd := p.proposals.takeDeferred(); cmd != nil {
-		if resp := p.proposeAdmin(*cmd); resp != nil {
-			p.s.queueResponse(*cmd, resp)
+	c := p.proposals.takeDeferred()
+	if c == nil {
+		return
+	}
+	behind := c.behind
+	c.behind = nil
+	resp := p.checkEpoch(c.request)
+	if resp == nil {
+		resp = p.proposeConfChange(*c)
+	}
+	if resp != nil {
+		p.s.queueResponse(c.command, resp)
+	}
+	for _, cmd := range behind {
+		if resp := p.proposeAdminEntry(cmd); resp != nil {
+			p.s.queueResponse(cmd, resp)
 		}
+	}
+}
+
+// proposeAdminEntry proposes a split or a compaction, or lets it wait for an earlier membership change.
+func (p *peer) proposeAdminEntry(cmd command) *response {
+	earlier := p.proposals.deferred
+	if earlier == nil || !earlier.waitsForMembers || len(earlier.behind) >= p.s.cfg.Limits.ProposalsMax {
+		return p.proposeEntry(cmd)
+	}
+	earlier.behind = append(earlier.behind, cmd)
+	return nil
+}
+
+// tickConfChange lets a membership change come to its end in a region that gets no other command.
+func (p *peer) tickConfChange() {
+	if p.role != raft.StateLeader || p.ready.outstanding {
+		return
+	}
+	p.proposeDeferredConfChange()
+	if p.applied.index != p.lastIndexInRaft() || p.s.oldIdleRegionFinishesNothing() {
+		return
+	}
+	p.failDroppedConfChange()
+	// Raft proposes to leave a joint configuration only when it applies an entry, and drops that
+	// proposal during a transfer of the leadership. If it drops this one, the next tick tries again.
+	if p.region.GetJoint() && p.log.confState.GetAutoLeave() {
+		_ = p.rn.ProposeConfChange(nil)
+		p.afterStep()
 	}
 }
 
@@ -91,49 +159,6 @@ func (p *peer) allocatePeerIDs(req *raftcmdpb.RaftCommandRequest) (filled *raftc
 		filled.Admin.GetChangePeers().Changes[i].Peer.Id = p.s.cfg.AllocateID(PeerID)
 	}
 	return filled, false
-}
-
-// checkQuorumAtRisk refuses a change after which no quorum of the voters would be active. New voters have no data yet and
-// do not count, unless the region has only one voter: it has no other way to grow.
-func (p *peer) checkQuorumAtRisk(change *raftcmdpb.ChangePeersRequest) *response {
-	removed, added := map[uint64]bool{}, 0
-	var next []*metapb.Peer
-	for _, c := range change.GetChanges() {
-		member := findMember(p.region, c.GetPeer())
-		switch {
-		case c.GetType() != raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER:
-			removed[member.GetId()] = true
-		case member != nil:
-			next = append(next, member)
-		default:
-			added++
-		}
-	}
-	before := 0
-	for _, member := range p.region.GetPeers() {
-		if isVoter(member) {
-			before++
-			if !removed[member.GetId()] {
-				next = append(next, member)
-			}
-		}
-	}
-	total, active := len(next)+added, 0
-	var inactive []*metapb.Peer
-	for _, member := range next {
-		if p.isInactive(member) {
-			inactive = append(inactive, member)
-		} else {
-			active++
-		}
-	}
-	if before == 1 {
-		active += added
-	}
-	if active >= total/2+1 {
-		return nil
-	}
-	return quorumAtRisk(p.region, total, active, inactive)
 }
 
 // applyConfChange applies a membership change. What it means for this peer itself is left to afterConfChange.
@@ -158,6 +183,8 @@ func (p *peer) applyConfChange(e *raftpb.Entry, ready *Ready) (resp *response) {
 	}
 	p.storeMembers(ready.Batch)
 	p.resetActivity()
+	p.endLeaseForNewMembers()
+	p.requeueReadsOfSoleVoter()
 	p.s.cancelSnapshots(p, "the receiver was removed from the region", isToNonMember)
 	p.syncRemoval(before, ready)
 	p.notifyRemovedPeers(before, removalEntry{index: e.GetIndex(), term: e.GetTerm()})

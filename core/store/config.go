@@ -11,6 +11,7 @@ import (
 	errorpb "raftplay/core/pb/errorpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/sizes"
 )
 
 // Config configures a Store. DefaultConfig sets the options and limits.
@@ -20,6 +21,10 @@ type Config struct {
 	Engine engine.Reader
 	// Now is a monotonic clock in microseconds from any origin.
 	Now func() int64
+
+	// LeaseClock may be nil. It is a clock like Now that also runs while the machine sleeps. A driver
+	// whose Now stops then must set it.
+	LeaseClock func() int64
 
 	// HeartbeatTicks is the number of ticks between a leader's heartbeats.
 	HeartbeatTicks int
@@ -50,6 +55,13 @@ type Config struct {
 	// AllocateID returns an id that is unique in the cluster. If nil, commands must name all ids, and regions are not split
 	// by size.
 	AllocateID func(IDKind) uint64
+	// Stores and AllocatorOf may be nil. They are for splits that name their new region. Stores returns
+	// all stores of the cluster, and AllocatorOf the one whose AllocateID could return an id, or 0.
+	Stores      func() []uint64
+	AllocatorOf func(regionID uint64) (storeID uint64)
+	// CanReach may be nil. It reports whether the driver has a connection to another store, which is all
+	// that a leader can know about a store before it is a member.
+	CanReach func(storeID uint64) bool
 	// Admit may be nil. A leader calls it before it proposes a new command, and responds with its error instead, if there is one. A driver
 	// refuses here what depends on its machine, such as free space. Nothing may be refused when an entry is applied.
 	Admit func(*metapb.Region, *raftcmdpb.RaftCommandRequest) *errorpb.Error
@@ -57,6 +69,9 @@ type Config struct {
 	Incarnation uint64
 	// NeverRan means that the engine has only been bootstrapped. Whatever its term, the store has then promised no leader a lease.
 	NeverRan bool
+	// FixedTimers means that every start of this store has the same timers, so that it need not store how
+	// long its promises last.
+	FixedTimers bool
 
 	Limits Limits
 
@@ -98,19 +113,19 @@ func (c *Config) traceLogger(regionID uint64) raft.TraceLogger {
 	return raftTracer{regionID, c.TraceRaft}
 }
 
-// Limits bound what a Store accepts and keeps.
+// Limits bound what a Store accepts and keeps. internal/sizes says how the defaults follow from each other.
 type Limits struct {
 	KeyBytesMax         int
 	ValueBytesMax       int
 	RequestsMax         int    // requests and compares of one command, each
-	PairsReadByWriteMax int    // pairs read by a command that also writes, since its response is stored
+	PairsReadByWriteMax int    // pairs read by a command that also writes
 	ScanPairsMax        int    // pairs in one scan's response
 	MessageBytesMax     uint64 // entries in one MsgApp
 	InflightMessagesMax int    // unacknowledged MsgApps per peer
 	UncommittedBytesMax uint64 // a leader's uncommitted entries, per region
 	ProposalsMax        int    // pending commands, per region
 	EntryCacheBytesMax  int    // newest entries cached, per region; less while many regions are awake
-	ApplyBytesMax       uint64 // entries applied in one Ready, per region
+	ApplyBytesMax       uint64 // entries applied in one Ready, and what they read and write, per region
 	ClientSessionsMax   int    // client sessions, per region
 	TermJumpMax         uint64 // how far a message's term may be ahead of the peer's
 	SnapshotBytesMax    int    // a region's keys and values in one snapshot
@@ -119,6 +134,13 @@ type Limits struct {
 	SnapshotsSendingMax int    // snapshots that a store sends at the same time
 	ProposalBytesMax    int    // pending commands, per region
 	ApplyBacklogMax     int    // committed entries not yet applied, per region
+
+	// These bound memory and batches. Each is off if it is 0.
+	EntryBytesMax           int // an encoded command; a driver sets what its transport can carry
+	SessionBytesMax         int // a client's session; see large_responses.go
+	RecentResponsesBytesMax int // larger responses that are kept in memory
+	BacklogBytesMax         int // commands without a response, and also the work of messages; see backlog.go
+	ReadyBytesMax           int // a Ready that has written and read this much takes no further region
 
 	// The rest is for real networks and disks; see Live. Each is off if it is 0.
 
@@ -172,25 +194,30 @@ func DefaultConfig() Config {
 		HibernateAfterTicks: 30,
 		Incarnation:         1,
 		Limits: Limits{
-			KeyBytesMax:         4 << 10,
-			ValueBytesMax:       1 << 20,
-			RequestsMax:         128,
-			PairsReadByWriteMax: 16,
+			KeyBytesMax:         sizes.KeyBytesMax,
+			ValueBytesMax:       sizes.ValueBytesMax,
+			RequestsMax:         sizes.RequestsMax,
+			PairsReadByWriteMax: sizes.PairsReadByWriteMax,
 			ScanPairsMax:        1024,
 			MessageBytesMax:     1 << 20,
 			InflightMessagesMax: 256,
-			UncommittedBytesMax: 64 << 20,
+			UncommittedBytesMax: sizes.QueueBytesMax,
 			ProposalsMax:        4096,
 			EntryCacheBytesMax:  1 << 20,
-			ApplyBytesMax:       8 << 20,
-			ClientSessionsMax:   1024,
+			ApplyBytesMax:       sizes.ApplyBytesMax,
+			ClientSessionsMax:   sizes.SessionsMax,
 			TermJumpMax:         1 << 32,
 			SnapshotBytesMax:    256 << 20,
 			RegionsMax:          100_000,
 			SnapshotChunkBytes:  1 << 20,
 			SnapshotsSendingMax: 8,
-			ProposalBytesMax:    64 << 20,
+			ProposalBytesMax:    sizes.QueueBytesMax,
 			ApplyBacklogMax:     65_536,
+
+			SessionBytesMax:         sizes.SessionBytesMax,
+			RecentResponsesBytesMax: sizes.RecentResponsesBytesMax,
+			BacklogBytesMax:         sizes.BacklogBytesMax,
+			ReadyBytesMax:           sizes.ReadyBytesMax,
 		},
 	}
 }

@@ -126,7 +126,7 @@ func (s *Store) peerWithElectionTimer(regionID uint64) (*peer, error) {
 	return p, nil
 }
 
-// Campaign makes the election timer of a region's peer fire now.
+// Campaign makes the election timer of a region's peer fire now, even if its leader's lease relies on it.
 func (s *Store) Campaign(regionID uint64) error {
 	p, err := s.peerWithElectionTimer(regionID)
 	if err != nil {
@@ -136,6 +136,7 @@ func (s *Store) Campaign(regionID uint64) error {
 		return fmt.Errorf("S%d is a learner of region %d, and learners do not campaign", s.cfg.StoreID, regionID)
 	}
 	p.wake()
+	p.breakPromise()
 	err = p.rn.Campaign()
 	p.afterStep()
 	return err

@@ -82,6 +82,15 @@ func clientForgotten(client, floor uint64) *response {
 		"the session of client %d has been evicted: use a client id above %d; this attempt changed nothing", client, floor)
 }
 
+// responseNotKept answers a retry. No outcome means "applied", and mayApply keeps a client from sending the command anew.
+func responseNotKept(applied bool) *response {
+	e := &errorpb.Error{Reason: &errorpb.Error_ResponseNotKept{ResponseNotKept: &errorpb.ResponseNotKept{Applied: applied}}}
+	if applied {
+		return newError(mayApply, e, "the command has been applied, but the values that it read were too large to keep for a retry")
+	}
+	return newError(notApplied, e, "a compare has failed and nothing was changed, but the value that it found was too large to keep for a retry")
+}
+
 func storeStopped(outcome errorpb.Outcome, storeID uint64) *response {
 	return newError(outcome, &errorpb.Error{Reason: &errorpb.Error_StoreStopped{
 		StoreStopped: &errorpb.StoreStopped{}}}, "S%d has stopped", storeID)
@@ -117,6 +126,17 @@ func quorumAtRisk(region *metapb.Region, voters, active int, inactive []*metapb.
 		QuorumAtRisk: &errorpb.QuorumAtRisk{Voters: uint32(voters), Silent: inactive}}},
 		"region %d would have %d voters, but only %d of them are active and up to date, and a quorum is %d: "+
 			"add a learner first, or force the change", region.GetId(), voters, active, voters/2+1)
+}
+
+// memberIsBehind lets the client try a membership change again.
+func memberIsBehind(region *metapb.Region, member *metapb.Peer) *response {
+	return newError(notApplied, &errorpb.Error{Reason: &errorpb.Error_ServerIsBusy{ServerIsBusy: &errorpb.ServerIsBusy{Limit: "CatchUp"}}},
+		"region %d would need S%d for a quorum, but that store has not answered or caught up yet: wait, or force the change",
+		region.GetId(), member.GetStoreId())
+}
+
+func regionIDTaken(id uint64) *response {
+	return invalidRequest(fmt.Errorf("region id %d is or was already in use", id))
 }
 
 func leaderTransferring(to *metapb.Peer) *response {
@@ -160,7 +180,8 @@ func leaseNotOffered() *response {
 
 // refusalReason returns the message of an error response; empty for a success.
 func refusalReason(resp *response) string {
-	if e := resp.GetHeader().GetError(); e != nil {
+	// Replicas differ in which responses they have kept, but not in what they have done.
+	if e := resp.GetHeader().GetError(); e != nil && e.GetResponseNotKept() == nil {
 		return e.GetMessage()
 	}
 	if c := resp.GetCompareFailed(); c != nil {

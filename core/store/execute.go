@@ -6,6 +6,7 @@ import (
 
 	"raftplay/core/engine"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/sizes"
 )
 
 // This file is the state machine: gets, seeks, scans, puts, deletes and compares on the keys of one region. It reads through the
@@ -49,14 +50,19 @@ func (p *peer) execute(req *raftcmdpb.RaftCommandRequest, index uint64, batch *e
 	return responses, changes
 }
 
+// valueOf returns the value of a user's key.
+func (p *peer) valueOf(key []byte) (value []byte, found bool) {
+	stored, found := p.mustRead(p.behind.overlay.Get(dataKey(key)))
+	if found {
+		_, value = decodeValue(stored)
+	}
+	return value, found
+}
+
 // failedCompare returns the first compare that does not hold, or nil.
 func (p *peer) failedCompare(compares []*raftcmdpb.Compare) *raftcmdpb.CompareFailed {
 	for i, c := range compares {
-		stored, found := p.mustRead(p.behind.overlay.Get(dataKey(c.GetKey())))
-		var value []byte
-		if found {
-			_, value = decodeValue(stored)
-		}
+		value, found := p.valueOf(c.GetKey())
 		holds := !found
 		if want, isValue := c.GetExpect().(*raftcmdpb.Compare_Value); isValue {
 			holds = found && bytes.Equal(value, want.Value)
@@ -70,7 +76,7 @@ func (p *peer) failedCompare(compares []*raftcmdpb.Compare) *raftcmdpb.CompareFa
 
 // scanBytesMax is how many bytes the scans of one command return. The response says that there is more, and the client
 // continues after the last pair.
-const scanBytesMax = 4 << 20
+const scanBytesMax = sizes.ScanBytesMax
 
 // executeRead executes one get, seek or scan; r is the oneof of a raftcmdpb.Request. A scan ends once scanBytes is used up,
 // but returns at least one pair. If scanBytes is nil, only the scan's own limit counts.
@@ -78,10 +84,7 @@ func (p *peer) executeRead(r any, scanBytes *int) *raftcmdpb.Response {
 	switch r := r.(type) {
 	case *raftcmdpb.Request_Get:
 		resp := &raftcmdpb.GetResponse{}
-		if stored, found := p.mustRead(p.behind.overlay.Get(dataKey(r.Get.GetKey()))); found {
-			resp.Found = true
-			_, resp.Value = decodeValue(stored)
-		}
+		resp.Value, resp.Found = p.valueOf(r.Get.GetKey())
 		return &raftcmdpb.Response{Response: &raftcmdpb.Response_Get{Get: resp}}
 	case *raftcmdpb.Request_Seek:
 		resp := &raftcmdpb.SeekResponse{}

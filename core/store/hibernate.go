@@ -43,6 +43,7 @@ type storeLiveness struct {
 	id                uint64
 	hibernating       int // hibernating regions with a member there
 	lastHeartbeatTick int
+	lastHeartbeatAt   int64 // on Config.Now; unlike the tick, only a real heartbeat sets it
 	incarnation       uint64
 }
 
@@ -179,6 +180,7 @@ func (s *Store) stepStoreHeartbeat(m Message, heartbeat *raftserverpb.StoreHeart
 	}
 	at := s.hibernation.liveness(m.FromStore)
 	at.lastHeartbeatTick = s.hibernation.ticks
+	at.lastHeartbeatAt = s.cfg.Now()
 	if known := at.incarnation; known != heartbeat.GetIncarnation() {
 		at.incarnation = heartbeat.GetIncarnation()
 		if known != 0 {
@@ -211,7 +213,7 @@ func (p *peer) tickIdleness() {
 func (p *peer) canHibernate() bool {
 	last := p.log.raftState.LastIndex
 	if p.ready.outstanding || p.size.scanning() || p.applied.index != last || p.pendingCommands() > 0 || p.proposals.confChangePending ||
-		p.region.GetJoint() || p.transferee() != 0 || p.mustCountLog() || p.rn.HasReady() {
+		p.region.GetJoint() || p.transferee() != 0 || p.mustCountLog() || p.reservation.split != nil || p.rn.HasReady() {
 		return false
 	}
 	quiet := true

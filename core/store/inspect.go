@@ -50,6 +50,12 @@ func (s *Store) VisitCallbacks(visit func(WaitingCallback)) {
 		}
 		if w := p.proposals.deferred; w != nil {
 			visit(WaitingCallback{Request: w.request, Awaits: AwaitsEntry})
+			for _, cmd := range w.behind {
+				visit(WaitingCallback{Request: cmd.request, Awaits: AwaitsEntry})
+			}
+		}
+		if w := p.reservation.split; w != nil {
+			visit(WaitingCallback{Request: w.request, Awaits: AwaitsEntry})
 		}
 		visitReads(p.reads.pending)
 		visitReads(p.reads.queued)

@@ -1,27 +1,57 @@
 package store
 
 import (
-	"fmt"
+	"encoding/binary"
 
 	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/quorum"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// lease is the time for which a leader knows that nobody else leads (Raft dissertation, 6.4.1). With CheckQuorum, a follower that
-// has heard from a leader grants no vote for an election timeout. So a confirmed round of read.go holds for almost that long after
-// it began. Raft's own lease counts ticks; this one is on the clock of Config.Now, and allows for clock drift. A clock that jumps
-// or drifts further, and a forced campaign, can still break it.
+// lease is the time for which a leader knows that nobody else leads (Raft dissertation, 6.4.1):
+//
+//  1. The leader notes the time, and begins a round of read.go.
+//  2. A follower that gets a heartbeat of this round promises to vote for nobody, not even for
+//     itself, for a time that it names in its response (promise.go). That time begins after step 1.
+//  3. The leader takes the longest time that a quorum has promised, and subtracts what two clocks
+//     can drift apart in it. The lease lasts that long from step 1. The leader is part of the quorum:
+//     it votes only once it has stepped down, and then has no lease.
+//  4. A newer leader needs a vote from that quorum, so there is none before the lease ends.
+//
+// Step 4 does not hold for a transfer of the leadership, or once the members have changed twice. So
+// each transfer and each change ends the lease. Without a lease, a read waits for a round of its own.
+//
+// Ticks play no part, and stores need not have the same timers. What is assumed:
+//
+//   - No follower's Config.Now is fast, and no leader's lease clock slow, by more than the leader's
+//     ClockDriftPPMMax. So that clock must run while the machine sleeps; a follower's may stop.
+//   - A store keeps what it has synced, and so knows after a restart what it may have promised.
+//   - Nobody fires or shortens an election timer with Campaign or SetElectionTimeout.
 type lease struct {
-	// expiresAt is 0 when a leadership begins, and only a confirmed round raises it. Rounds begin once appliedOwnTerm holds, so it
+	// expiresAt is zero when a leadership begins, and only a confirmed round raises it. Rounds begin once appliedOwnTerm holds, so it
 	// holds for every lease read, too.
-	expiresAt int64
+	expiresAt leaseTime
+	// promises has the latest one of each follower in this leadership, by peer id.
+	promises map[uint64]receivedPromise
 	// transferredTerm is the last term in which a transfer of the leadership began. There is no lease for the rest of it.
 	transferredTerm uint64
-	// voteAllowedAt is when this peer may vote again after raft has forgotten its leader, as in a restart. It may have promised that
-	// leader not to vote.
-	voteAllowedAt int64
-	// promiseKept means that keepLeasePromise has set that time, and not a restart.
-	promiseKept bool
+}
+
+// leaseTime is a time on the lease clock, which decides, and on Config.Now, which viewers know.
+type leaseTime struct{ micros, shown int64 }
+
+func (s *Store) leaseNow() leaseTime {
+	now := s.cfg.Now()
+	if s.cfg.LeaseClock == nil {
+		return leaseTime{micros: now, shown: now}
+	}
+	return leaseTime{micros: s.cfg.LeaseClock(), shown: now}
+}
+
+// receivedPromise was made after the start of the round with this context, and so of all earlier ones.
+type receivedPromise struct {
+	context uint64
+	micros  int64
 }
 
 // checksQuorum reports whether followers hold back their votes, and a leader without a quorum steps down.
@@ -35,27 +65,74 @@ func (p *peer) leasesEnabled() bool {
 // holdsLease reports whether a quorum has confirmed this leader recently enough. Reading does not renew the lease.
 func (p *peer) holdsLease() bool {
 	p.bugLeaseWithoutQuorum()
-	return p.lease.valid(p.s.cfg.Now())
+	return p.lease.valid(p.s.leaseNow())
 }
 
-func (l *lease) valid(now int64) bool { return now < l.expiresAt }
+func (l *lease) valid(now leaseTime) bool {
+	return l.expiresAt != leaseTime{} && now.micros < l.expiresAt.micros
+}
 
-// renewLease extends a leader's lease. It counts from the start of the confirmed round: the quorum has heard from the leader
-// some time after that, and nobody knows when.
-func (p *peer) renewLease(roundStartedAt int64) {
-	if p.role == raft.StateLeader && p.lease.transferredTerm != p.term {
-		p.lease.expiresAt = max(p.lease.expiresAt, roundStartedAt+p.s.leaseMicros())
+// recordPromise takes the promise in a follower's response to a round.
+func (p *peer) recordPromise(m Message) {
+	if !confirmsReads(m.Raft, raftpb.MsgHeartbeatResp) || p.role != raft.StateLeader || m.Raft.GetTerm() != p.term {
+		return
+	}
+	context := binary.LittleEndian.Uint64(m.Raft.GetContext())
+	if p.member(m.FromPeer) == nil || context < p.lease.promises[m.FromPeer].context {
+		return
+	}
+	if p.lease.promises == nil {
+		p.lease.promises = map[uint64]receivedPromise{}
+	}
+	p.lease.promises[m.FromPeer] = receivedPromise{context: context, micros: m.PromiseMicros}
+}
+
+// promisesSince lets raft find the longest promise of a quorum, as it finds a quorum's highest index.
+type promisesSince struct {
+	leader  *peer
+	context uint64
+}
+
+// AckedIndex implements quorum.AckedIndexer. No promise counts for longer than the leader's own would.
+func (s promisesSince) AckedIndex(voter uint64) (quorum.Index, bool) {
+	own := s.leader.s.promiseMicros()
+	if voter == s.leader.id || s.leader.s.oldPromiseIsLeftToRaft() {
+		return quorum.Index(own), true
+	}
+	given := s.leader.lease.promises[voter]
+	return quorum.Index(min(given.micros, own)), given.micros > 0 && given.context >= s.context
+}
+
+// renewLease extends a leader's lease by what a quorum has promised in a confirmed round (step 3).
+func (p *peer) renewLease(round roundStart) {
+	if p.role != raft.StateLeader || p.lease.transferredTerm == p.term {
+		return
+	}
+	if promised := p.internals.progress.Voters.CommittedIndex(promisesSince{p, round.context}); promised > 0 {
+		p.extendLease(round.at, int64(promised))
 	}
 }
 
-// leaseMicros returns how long a confirmation holds, from the start of its round. The follower's promise is in ticks, of
-// which the first may end at once; its clock may be the fastest allowed and this one the slowest.
-func (s *Store) leaseMicros() int64 {
-	promised := int64(s.cfg.ElectionTicksMin-1) * s.cfg.TickMicros
-	return promised - promised*2*s.cfg.ClockDriftPPMMax/1_000_000
+// extendLease allows for a follower with the fastest clock, and a leader with the slowest.
+func (p *peer) extendLease(from leaseTime, promisedMicros int64) {
+	micros := promisedMicros - promisedMicros*2*p.s.cfg.ClockDriftPPMMax/1_000_000
+	until := leaseTime{micros: from.micros + micros, shown: from.shown + micros}
+	if !p.lease.valid(until) {
+		p.lease.expiresAt = until
+	}
 }
 
-func (l *lease) expire() { l.expiresAt = 0 }
+func (l *lease) expire() {
+	l.expiresAt = leaseTime{}
+	clear(l.promises)
+}
+
+// endLeaseForNewMembers ends the lease when a membership change is applied. The next round asks the new members.
+func (p *peer) endLeaseForNewMembers() {
+	if !p.s.oldPromiseIsLeftToRaft() {
+		p.lease.expire()
+	}
+}
 
 // endLeaseForTransfer ends the lease for the rest of the term. Followers vote for a transferee whatever they have promised, and
 // the message that makes it campaign may arrive late.
@@ -66,54 +143,10 @@ func (p *peer) endLeaseForTransfer() {
 	}
 }
 
-// delayVotesAfterRestart sets voteAllowedAt. If many stores restart at once, an election can take one timeout longer.
-func (p *peer) delayVotesAfterRestart() {
-	if p.term > 0 && !p.s.cfg.NeverRan {
-		p.delayVotes()
-	}
-}
-
-// keepLeasePromise delays the votes of a peer whose raft will not know the leader that it has followed. before is the peer that has made
-// the promise: this one, or the one that it replaces.
-func (p *peer) keepLeasePromise(before *peer) {
-	if p.s.oldLeasePromiseIsForgotten() {
-		return
-	}
-	p.lease.voteAllowedAt = before.lease.voteAllowedAt
-	if before.lead != 0 {
-		p.lease.promiseKept = true
-		p.delayVotes()
-	}
-}
-
-// mayVote reports whether any such delay is over.
-func (p *peer) mayVote() bool {
-	return p.lease.voteAllowedAt == 0 || p.s.cfg.Now() >= p.lease.voteAllowedAt
-}
-
-func (p *peer) delayVotes() {
-	if cfg := &p.s.cfg; cfg.LeaseReads && cfg.CheckQuorum {
-		p.lease.voteAllowedAt = cfg.Now() + p.s.electionMicros()
-	}
-}
-
-// checkVote refuses vote requests while a peer may be bound by a promise to a leader with a lease.
-func (p *peer) checkVote(r *raftpb.Message) error {
-	isTransfer := string(r.GetContext()) == "CampaignTransfer"
-	if now := p.s.cfg.Now(); now < p.lease.voteAllowedAt && !isTransfer {
-		millis := (p.lease.voteAllowedAt - now + 999) / 1000
-		if !p.lease.promiseKept {
-			return fmt.Errorf("S%d has just started and may still be bound by a leader's lease: it can vote again in %d ms", p.s.cfg.StoreID, millis)
-		}
-		return fmt.Errorf("S%d may still be bound by a leader's lease: it can vote again in %d ms", p.s.cfg.StoreID, millis)
-	}
-	return nil
-}
-
 // leaseExpiry returns when a leader's lease ends; 0 without a lease.
 func (p *peer) leaseExpiry() int64 {
 	if p.role != raft.StateLeader || !p.leasesEnabled() {
 		return 0
 	}
-	return p.lease.expiresAt
+	return p.lease.expiresAt.shown
 }

@@ -3,7 +3,6 @@ package store
 import (
 	"cmp"
 	"fmt"
-	"math"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -37,12 +36,14 @@ type raftLog struct {
 	// applying are the entries that the outstanding Ready applies. Until Advance, raft considers them unapplied and reads
 	// them before it campaigns, so they must remain available even if one of them compacts the log.
 	applying []*raftpb.Entry
-	// conflictEnd is noConflict, unless a message since the last Ready may have replaced the end of raft's own log. That log then
-	// still reaches at least this index.
-	conflictEnd uint64
+	// bytesRead counts the entries that Entries has read from the engine. With boundsReads, one call
+	// reads at most entriesReadMax.
+	bytesRead   int
+	boundsReads bool
 }
 
-const noConflict = math.MaxUint64
+// entriesReadMax keeps a Ready that can apply only a few small entries from reading megabytes of them.
+const entriesReadMax = 1 << 10
 
 var _ raft.Storage = (*raftLog)(nil)
 
@@ -50,7 +51,7 @@ var _ raft.Storage = (*raftLog)(nil)
 func newLog(reader engine.Reader, regionID uint64, bugs Bugs) *raftLog {
 	return &raftLog{
 		regionID: regionID, stateKey: raftKey(regionID, raftSuffix), reader: reader, bugs: bugs,
-		confState: &raftpb.ConfState{AutoLeave: new(false)}, cacheFirst: 1, conflictEnd: noConflict,
+		confState: &raftpb.ConfState{AutoLeave: new(false)}, cacheFirst: 1,
 	}
 }
 
@@ -144,6 +145,9 @@ func (l *raftLog) Entries(lo, hi, maxSize uint64) ([]*raftpb.Entry, error) {
 		n := countWithin(found, maxSize)
 		return found[:n:n], nil
 	}
+	if l.boundsReads {
+		hi = min(hi, lo+entriesReadMax)
+	}
 	var found []*raftpb.Entry
 	var size uint64
 	for index := lo; index < hi; index++ {
@@ -155,6 +159,7 @@ func (l *raftLog) Entries(lo, hi, maxSize uint64) ([]*raftpb.Entry, error) {
 			break
 		}
 		found = append(found, e)
+		l.bytesRead += len(e.GetData())
 	}
 	return found, nil
 }
@@ -261,14 +266,23 @@ func (l *raftLog) replaceStoredTail(entries []*raftpb.Entry, batch *engine.Batch
 	}
 }
 
+// lastEvictableIndex keeps the entries in the cache that have yet to be applied, unless they are too many
+// for the next Readies.
+func (p *peer) lastEvictableIndex() uint64 {
+	if p.s.boundsReady() && p.log.cacheBytes > p.s.cfg.Limits.ReadyBytesMax {
+		return p.log.raftState.Commit
+	}
+	return p.applied.index
+}
+
 // evictCache removes the oldest entries from the cache if it is too large. All entries must be in the engine.
-func (l *raftLog) evictCache(applied uint64, bytesMax int) {
+func (l *raftLog) evictCache(upTo uint64, bytesMax int) {
 	if l.cacheBytes <= bytesMax {
 		return
 	}
 	// Evict down to half the limit, so that the copy below is needed only rarely.
 	drop := 0
-	for l.cacheBytes > bytesMax/2 && drop < len(l.cache) && l.cacheFirst+uint64(drop) <= applied {
+	for l.cacheBytes > bytesMax/2 && drop < len(l.cache) && l.cacheFirst+uint64(drop) <= upTo {
 		l.cacheBytes -= entryMemoryBytes(l.cache[drop])
 		drop++
 	}
@@ -298,25 +312,60 @@ func (p *peer) entryCacheBytesMax() int {
 // entryMemoryBytes estimates the memory used by a cached entry.
 func entryMemoryBytes(e *raftpb.Entry) int { return len(e.GetData()) + 256 }
 
-// recordConflict inspects an append or a snapshot on its way to raft. If it conflicts with the log, raft truncates its own
-// log immediately, while raftLog keeps the old entries until the next Ready.
-func (l *raftLog) recordConflict(r *raftpb.Message) {
-	entries, end := r.GetEntries(), r.GetSnapshot().GetMetadata().GetIndex()
-	conflicts := end > 0 || l.conflictEnd != noConflict
-	if len(entries) > 0 {
-		end = entries[len(entries)-1].GetIndex()
+// Raft's own log differs from raftLog by what has arrived since the last Ready. That may have replaced
+// entries, or with a snapshot all of them. Whatever decides in raft's place asks the functions below.
+
+type entryID struct{ index, term uint64 }
+
+// snapshotInRaft returns where the snapshot ends that raft has taken since the last Advance, or zero.
+func (p *peer) snapshotInRaft() entryID {
+	if p.s.oldStoredLogDecides() {
+		return entryID{}
 	}
-	for _, e := range entries {
-		term, err := l.Term(e.GetIndex())
-		conflicts = conflicts || err == nil && term != e.GetTerm()
-	}
-	if conflicts && end > 0 {
-		l.conflictEnd = min(l.lastIndexInRaft(), end)
-	}
+	meta := (*p.internals.unstableSnapshot).GetMetadata()
+	return entryID{meta.GetIndex(), meta.GetTerm()}
 }
 
-// forgetConflict is called for each Ready, which returns all of raft's log.
-func (l *raftLog) forgetConflict() { l.conflictEnd = noConflict }
+func (p *peer) lastIndexInRaft() uint64 {
+	if unstable := *p.internals.unstable; len(unstable) > 0 {
+		return unstable[len(unstable)-1].GetIndex()
+	}
+	return cmp.Or(p.snapshotInRaft().index, p.log.raftState.LastIndex)
+}
 
-// lastIndexInRaft returns an index that raft's own log certainly reaches.
-func (l *raftLog) lastIndexInRaft() uint64 { return min(l.raftState.LastIndex, l.conflictEnd) }
+func (p *peer) lastEntryInRaft() entryID {
+	index := p.lastIndexInRaft()
+	term, _ := p.termInRaft(index)
+	return entryID{index, term}
+}
+
+func (p *peer) termInRaft(index uint64) (term uint64, has bool) {
+	unstable, snapshot := *p.internals.unstable, p.snapshotInRaft()
+	switch {
+	case index > p.lastIndexInRaft() || index < snapshot.index:
+		return 0, false
+	case len(unstable) > 0 && index >= unstable[0].GetIndex():
+		return unstable[index-unstable[0].GetIndex()].GetTerm(), true
+	case snapshot.index > 0:
+		return snapshot.term, true
+	}
+	term, err := p.log.Term(index)
+	return term, err == nil
+}
+
+// hasEntryInRaft reports whether raft's log has an entry, and so all that came before it (log matching).
+func (p *peer) hasEntryInRaft(e entryID) bool {
+	if p.s.oldStoredLogDecides() {
+		return p.oldHasEntry(e)
+	}
+	term, has := p.termInRaft(e.index)
+	return has && term == e.term
+}
+
+// lastSharedIndex returns the last index that raft has, and that this peer can have sent or acknowledged.
+func (p *peer) lastSharedIndex() uint64 {
+	if p.s.oldStoredLogDecides() {
+		return p.oldLastIndex()
+	}
+	return min(p.log.raftState.LastIndex, p.lastIndexInRaft())
+}

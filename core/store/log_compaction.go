@@ -36,7 +36,7 @@ func (p *peer) proposeCompactLog(cmd command) *response {
 	if compact.GetCompactIndex() == 0 {
 		cmd.request = &raftcmdpb.RaftCommandRequest{Header: cmd.request.GetHeader(), Admin: compactRequest(index)}
 	}
-	return p.proposeEntry(cmd)
+	return p.proposeAdminEntry(cmd)
 }
 
 func compactRequest(index uint64) *raftcmdpb.AdminRequest {
@@ -82,7 +82,7 @@ func (p *peer) maybeCompactLog() {
 	if index <= p.log.truncatedIndex {
 		return
 	}
-	cmd := command{p.adminRequest(compactRequest(index)), func(*response) { p.compaction.forgetProposal() }}
+	cmd := command{request: p.adminRequest(compactRequest(index)), callback: func(*response) { p.compaction.forgetProposal() }}
 	p.compaction.proposed = p.proposeCompactLog(cmd) == nil
 }
 

@@ -22,8 +22,10 @@ type Message struct {
 	FromPeer, ToPeer uint64
 	Raft             *raftpb.Message
 	// Extra is set instead of Raft for messages that raft does not know: a raftserverpb PeerGone, PeerRemoved, CheckPeer,
-	// SnapshotChunk, SnapshotAck, Hibernate or StoreHeartbeat. Read only.
+	// SnapshotChunk, SnapshotAck, Hibernate, StoreHeartbeat, ReserveRegionId or RegionIdReply. Read only.
 	Extra proto.Message
+	// PromiseMicros is for how long the sender of a heartbeat's response votes for nobody; see promise.go.
+	PromiseMicros int64
 }
 
 // Clone returns a message that shares nothing mutable with m, because raft's Step keeps and modifies its argument. The data
@@ -77,6 +79,7 @@ func (m Message) Encode() (*raftserverpb.RaftMessage, error) {
 	}
 	rm := &all.message
 	rm.RegionId, rm.FromPeer, rm.ToPeer, rm.RegionEpoch = m.RegionID, &all.from, &all.to, &all.epoch
+	rm.PromiseMicros = m.PromiseMicros
 	switch extra := m.Extra.(type) {
 	case nil:
 		data, err := proto.Marshal(m.Raft)
@@ -98,6 +101,10 @@ func (m Message) Encode() (*raftserverpb.RaftMessage, error) {
 		rm.Extra = &raftserverpb.RaftMessage_PeerRemoved{PeerRemoved: extra}
 	case *raftserverpb.StoreHeartbeat:
 		rm.Extra = &raftserverpb.RaftMessage_StoreHeartbeat{StoreHeartbeat: extra}
+	case *raftserverpb.ReserveRegionId:
+		rm.Extra = &raftserverpb.RaftMessage_ReserveRegionId{ReserveRegionId: extra}
+	case *raftserverpb.RegionIdReply:
+		rm.Extra = &raftserverpb.RaftMessage_RegionIdReply{RegionIdReply: extra}
 	default:
 		return nil, fmt.Errorf("cannot encode a %T", extra)
 	}
@@ -121,6 +128,10 @@ func decodeExtra(rm *raftserverpb.RaftMessage) proto.Message {
 		return extra.PeerRemoved
 	case *raftserverpb.RaftMessage_StoreHeartbeat:
 		return extra.StoreHeartbeat
+	case *raftserverpb.RaftMessage_ReserveRegionId:
+		return extra.ReserveRegionId
+	case *raftserverpb.RaftMessage_RegionIdReply:
+		return extra.RegionIdReply
 	}
 	return nil
 }
@@ -136,6 +147,8 @@ func Decode(rm *raftserverpb.RaftMessage) (Message, error) {
 		ConfVer:   rm.GetRegionEpoch().GetConfVer(),
 		Version:   rm.GetRegionEpoch().GetVersion(),
 		Extra:     decodeExtra(rm),
+
+		PromiseMicros: rm.GetPromiseMicros(),
 	}
 	if m.Extra != nil && len(rm.GetMessage()) == 0 {
 		return m, nil

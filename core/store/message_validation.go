@@ -104,8 +104,8 @@ func (p *peer) checkAppendResponse(r *raftpb.Message) error {
 	switch {
 	case p.role != raft.StateLeader || r.GetTerm() != p.term:
 		return nil // raft ignores it or learns of a newer term
-	case r.GetIndex() > p.log.lastIndexInRaft():
-		return fmt.Errorf("the response acknowledges entry %d, but the leader's log ends at entry %d", r.GetIndex(), p.log.lastIndexInRaft())
+	case r.GetIndex() > p.lastSharedIndex():
+		return fmt.Errorf("the response acknowledges entry %d, but the leader's log ends at entry %d", r.GetIndex(), p.lastSharedIndex())
 	case r.GetReject() && r.GetRejectHint() > r.GetIndex():
 		return fmt.Errorf("the response rejects an append with hint %d, which is after the rejected entry %d", r.GetRejectHint(), r.GetIndex())
 	case r.GetReject() && p.probesFrom(r.GetFrom(), r.GetIndex()):
@@ -123,8 +123,8 @@ func (p *peer) probesFrom(id, index uint64) bool {
 
 // checkHeartbeat: a leader never sends a follower a commit index beyond what the follower has acknowledged.
 func (p *peer) checkHeartbeat(r *raftpb.Message) error {
-	if r.GetCommit() > p.log.lastIndexInRaft() {
-		return fmt.Errorf("the heartbeat commits entry %d, but the log ends at entry %d: %w", r.GetCommit(), p.log.lastIndexInRaft(), errDataMissing)
+	if r.GetCommit() > p.lastSharedIndex() {
+		return fmt.Errorf("the heartbeat commits entry %d, but the log ends at entry %d: %w", r.GetCommit(), p.lastSharedIndex(), errDataMissing)
 	}
 	return nil
 }

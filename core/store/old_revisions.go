@@ -1,6 +1,9 @@
 package store
 
 import (
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+
 	"raftplay/core"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
@@ -138,4 +141,94 @@ func (p *peer) oldForgetCompactionEarly() {
 	if p.s.before(core.Revision03) {
 		p.compaction.forgetProposal()
 	}
+}
+
+// Sizes in version 0.3.
+
+// oldSessionsKeepValues: a session has all that its command has read, so a split, a batch or a chunk can have any size.
+func (s *Store) oldSessionsKeepValues() bool { return s.before(core.Revision04) }
+
+// oldReadyIsUnbounded: a Ready has the work of all regions, however much their entries read and write.
+func (s *Store) oldReadyIsUnbounded() bool { return s.before(core.Revision04) }
+
+// oldBacklogIsUnbounded: only each region bounds what waits for the disk, and every retry gets an entry.
+func (s *Store) oldBacklogIsUnbounded() bool { return s.before(core.Revision04) }
+
+// Leases in version 0.3.
+
+// oldPromiseIsLeftToRaft: a follower votes as soon as raft has counted its ticks or forgotten its leader, as it does at any message
+// of a later term. The leader assumes that all stores have its timers, and keeps its lease when the members change.
+func (s *Store) oldPromiseIsLeftToRaft() bool { return s.before(core.Revision04) }
+
+// oldKeepPromise delays votes in the two cases in which the store itself makes raft forget its leader, and reports whether that is
+// all to do. before has followed the leader: it is this peer, or the one that this peer replaces.
+func (p *peer) oldKeepPromise(before *peer) bool {
+	if cfg := &p.s.cfg; p.s.oldPromiseIsLeftToRaft() && !p.s.oldLeasePromiseIsForgotten() {
+		p.promise = before.promise
+		if before.lead != 0 && cfg.LeaseReads && cfg.CheckQuorum {
+			p.promise = promise{until: cfg.Now() + p.s.electionMicros(), kind: promiseMade}
+		}
+	}
+	return p.s.oldPromiseIsLeftToRaft()
+}
+
+// Members and regions in version 0.3.
+
+// oldSilenceCountsAsWorking: a membership change counts on members that a new leader has never heard from, or that lack the log.
+func (s *Store) oldSilenceCountsAsWorking() bool { return s.before(core.Revision04) }
+
+// oldPromotionStaysUnknown: a learner with the longest log that has missed its promotion blocks all elections.
+func (s *Store) oldPromotionStaysUnknown() bool { return s.before(core.Revision04) }
+
+// oldIdleRegionFinishesNothing: a joint configuration, a change that raft has dropped, and a read whose followers have been removed
+// can all wait forever.
+func (s *Store) oldIdleRegionFinishesNothing() bool { return s.before(core.Revision04) }
+
+// oldReceiverKeepsItsTurn: a late chunk gives a hibernating peer one of the store's turns for snapshots, for good.
+func (s *Store) oldReceiverKeepsItsTurn() bool { return s.before(core.Revision04) }
+
+// oldRegionIDsAreNotReserved: two splits can name the same new region, and the keys of the second are deleted.
+func (s *Store) oldRegionIDsAreNotReserved() bool { return s.before(core.Revision04) }
+
+// oldStoredLogDecides: a notice of a removal commits an entry by the stored log, although raft has replaced it.
+func (s *Store) oldStoredLogDecides() bool { return s.before(core.Revision04) }
+
+// oldPeer is all that such a peer knows of raft's own log.
+type oldPeer struct {
+	// hasConflict is set if a message since the last Ready may have replaced the end of that log. It then still reaches conflictEnd.
+	hasConflict bool
+	conflictEnd uint64
+}
+
+func (p *peer) oldRecordConflict(r *raftpb.Message) {
+	isIgnored := r.GetTerm() < p.term || r.GetTerm() == p.term && p.role == raft.StateLeader
+	if !p.s.oldStoredLogDecides() || isIgnored {
+		return
+	}
+	entries, end := r.GetEntries(), r.GetSnapshot().GetMetadata().GetIndex()
+	conflicts := end > 0 || p.old.hasConflict
+	if len(entries) > 0 {
+		end = entries[len(entries)-1].GetIndex()
+	}
+	for _, e := range entries {
+		term, err := p.log.Term(e.GetIndex())
+		conflicts = conflicts || err == nil && term != e.GetTerm()
+	}
+	if conflicts && end > 0 {
+		p.old = oldPeer{hasConflict: true, conflictEnd: min(p.oldLastIndex(), end)}
+	}
+}
+
+func (p *peer) oldForgetConflict() { p.old = oldPeer{} }
+
+func (p *peer) oldLastIndex() uint64 {
+	if p.old.hasConflict {
+		return min(p.log.raftState.LastIndex, p.old.conflictEnd)
+	}
+	return p.log.raftState.LastIndex
+}
+
+func (p *peer) oldHasEntry(e entryID) bool {
+	term, err := p.log.Term(e.index)
+	return err == nil && term == e.term && e.index <= p.oldLastIndex()
 }

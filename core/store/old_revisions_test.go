@@ -1,6 +1,7 @@
 package store
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -11,10 +12,15 @@ import (
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
 
-// wantCorrected plays a scenario on three stores, of which S1 leads. It must do harm in the revision of 0.2, and none in the latest.
+// wantCorrected plays a scenario on three stores, of which S1 leads. It must do harm in the revision of 0.2, and none in a later one.
 func wantCorrected(t *testing.T, configure func(*Config), harms func(c *cluster) bool) {
-	for name, revision := range map[string]uint32{"0.2": core.Revision02, "latest": core.LatestRevision} {
-		t.Run(name, func(t *testing.T) {
+	wantCorrectedAfter(t, core.Revision02, configure, harms)
+}
+
+// wantCorrectedAfter is wantCorrected for the last revision that had a bug.
+func wantCorrectedAfter(t *testing.T, faulty uint32, configure func(*Config), harms func(c *cluster) bool) {
+	for revision := faulty; revision <= core.LatestRevision; revision++ {
+		t.Run(fmt.Sprint("revision ", revision), func(t *testing.T) {
 			c, lastID := newCluster(t, 3), uint64(200)
 			c.configure = func(cfg *Config) {
 				cfg.AllocateID = func(IDKind) uint64 { lastID++; return lastID }
@@ -27,7 +33,7 @@ func wantCorrected(t *testing.T, configure func(*Config), harms func(c *cluster)
 			}
 			c.elect(1)
 			c.allowsRefusals = true
-			wantEqual(t, "harm is done", harms(c), revision == core.Revision02)
+			wantEqual(t, "harm is done", harms(c), revision == faulty)
 		})
 	}
 }

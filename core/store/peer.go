@@ -35,14 +35,18 @@ type peer struct {
 	sessions  *clientSessions
 	reads     readQueue
 	lease     lease
+	promise   promise
+	backlog   peerBacklog
 
-	activity   activity
-	idle       idleness
-	size       sizeEstimate
-	logSize    logSize
-	compaction logCompaction
-	incoming   incomingSnapshot
-	tracked    trackedPeers
+	activity    activity
+	idle        idleness
+	size        sizeEstimate
+	logSize     logSize
+	compaction  logCompaction
+	incoming    incomingSnapshot
+	tracked     trackedPeers
+	reservation idReservation
+	old         oldPeer
 }
 
 // openPeer opens a peer from its state in the engine, or in the overlay of the batch that is being built.
@@ -62,6 +66,7 @@ func openPeer(s *Store, state *raftserverpb.RegionLocalState) (*peer, error) {
 func newPeer(s *Store, r *metapb.Region, id uint64, life lifeCycle, log *raftLog, apply *raftserverpb.RaftApplyState) (*peer, error) {
 	p := &peer{s: s, id: id, region: r, life: life, log: log, logSize: logSize{uncounted: apply.GetAppliedIndex()}}
 	log.createSnapshot = p.createSnapshot
+	log.boundsReads = s.boundsReady()
 	p.openWriteBehind()
 	err := p.openApplyState(apply)
 	if err != nil {
@@ -110,17 +115,19 @@ func (p *peer) raftConfig() *raft.Config {
 
 // step passes a validated message to raft.
 func (p *peer) step(m Message) error {
-	// Raft ignores entries from an older term, and entries sent to the leader of the current one.
-	if term := m.Raft.GetTerm(); term > p.term || term == p.term && p.role != raft.StateLeader {
-		p.log.recordConflict(m.Raft)
-	}
+	p.oldRecordConflict(m.Raft)
 	p.recordActivity(m.FromPeer, m.FromStore)
+	p.recordAnswer(m)
+	p.recordPromise(m)
+	p.makePromise(m.Raft)
 	p.countVote(m.Raft)
 	p.wakeFor(m.Raft)
 	if p.logger != nil {
 		p.logger.Receiving(m.Raft)
 	}
+	readBefore := p.log.bytesRead
 	err := p.rn.Step(m.Raft)
+	p.addToBacklog(entryBytes(m.Raft) + p.log.bytesRead - readBefore)
 	p.afterStep()
 	if err != nil && !errors.Is(err, raft.ErrProposalDropped) {
 		return fmt.Errorf("raft rejected the message: %w", err)
@@ -130,7 +137,7 @@ func (p *peer) step(m Message) error {
 
 // tick advances the timers of raft and of the mechanisms around it.
 func (p *peer) tick() {
-	p.rn.Tick()
+	p.tickRaft()
 	p.tickIncomingSnapshot()
 	p.tickSize()
 	p.tickCompaction()
@@ -138,6 +145,8 @@ func (p *peer) tick() {
 	p.tickIdleness()
 	p.tickActivity()
 	p.afterStep()
+	p.tickConfChange()
+	p.tickReservation()
 }
 
 // afterStep must follow every call into raft, and whatever else gives the peer work. It reacts to what has changed, and marks the

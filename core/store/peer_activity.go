@@ -2,6 +2,7 @@ package store
 
 import (
 	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
 
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
@@ -29,6 +30,10 @@ func (p *peer) tickActivity() {
 type peerActivity struct {
 	peerID, storeID uint64
 	at              int64 // on the clock of Config.Now
+	// answeredAt is when it last responded to this leader, if hasAnswered, or its store did for it
+	// during hibernation. Unlike at, it is never assumed.
+	answeredAt  int64
+	hasAnswered bool
 }
 
 // activePeersMax bounds the peerActivity records per region.
@@ -59,6 +64,21 @@ func (p *peer) recordActivity(peerID, storeID uint64) {
 	p.activity.peers = append(p.activity.peers, peerActivity{peerID: peerID, storeID: storeID, at: now})
 }
 
+// recordAnswer follows recordActivity. Any other message does not show that its sender hears the leader.
+func (p *peer) recordAnswer(m Message) {
+	isAnswer := m.Raft.GetType() == raftpb.MsgAppResp || m.Raft.GetType() == raftpb.MsgHeartbeatResp
+	if isAnswer && m.Raft.GetTerm() == p.term {
+		a := p.activityOf(m.FromPeer)
+		a.answeredAt, a.hasAnswered = a.at, true
+	}
+}
+
+// hasAnsweredLately reports whether a peer has responded to this leader within an election timeout.
+func (p *peer) hasAnsweredLately(peerID uint64) bool {
+	a := p.activityOf(peerID)
+	return a != nil && a.hasAnswered && p.s.cfg.Now()-a.answeredAt <= p.s.electionMicros()
+}
+
 // resetActivity treats members that were never heard from as active now, so that their inactivity is counted from here.
 func (p *peer) resetActivity() {
 	for _, member := range p.region.GetPeers() {
@@ -74,6 +94,7 @@ func (p *peer) creditLiveStores() {
 	for i := range p.activity.peers {
 		if a := &p.activity.peers[i]; p.s.hibernation.isStoreLive(a.storeID, p.s.cfg.ElectionTicksMin) {
 			a.at = p.s.cfg.Now()
+			a.answeredAt = max(a.answeredAt, p.s.hibernation.liveness(a.storeID).lastHeartbeatAt)
 		}
 	}
 }

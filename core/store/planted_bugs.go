@@ -230,7 +230,7 @@ func (p *peer) bugAnswerBeforeCommit(w *proposal) {
 		resp.Responses = append(resp.Responses, putResponse)
 	}
 	p.s.queueResponse(w.command, resp)
-	w.callback = func(*response) {}
+	w.command = command{request: w.request, callback: func(*response) {}}
 }
 
 // bugCallbackTwice keeps the proposals that have an index.
@@ -254,13 +254,13 @@ func (p *peer) bugCompareAtPropose(req *raftcmdpb.RaftCommandRequest) *response 
 // bugLeaseWithoutQuorum renews the lease without a round.
 func (p *peer) bugLeaseWithoutQuorum() {
 	if p.has(BugLeaseWithoutQuorum) && p.appliedOwnTerm() && p.lease.transferredTerm != p.term {
-		p.lease.expiresAt = max(p.lease.expiresAt, p.s.cfg.Now()+p.s.leaseMicros())
+		p.extendLease(p.s.leaseNow(), p.s.promiseMicros())
 	}
 }
 
 // bugLeaseKeptAtTransfer reports whether a former leader takes a read because its lease has not expired.
 func (p *peer) bugLeaseKeptAtTransfer(mode raftcmdpb.ReadMode) bool {
-	return p.has(BugLeaseKeptAtTransfer) && mode == leaseRead && p.lease.valid(p.s.cfg.Now())
+	return p.has(BugLeaseKeptAtTransfer) && mode == leaseRead && p.lease.valid(p.s.leaseNow())
 }
 
 // bugUnfoundedRead labels a read as stale if a bug has let it rely on a confirmation or a lease that no quorum has given. Viewers

@@ -2,6 +2,7 @@ package store
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"go.etcd.io/raft/v3"
@@ -84,7 +85,11 @@ func (p *peer) propose(cmd command) *response {
 // session records is committed. Any other result depends on the entries that will be applied before the command's own.
 func (p *peer) responseWithoutEntry(req *raftcmdpb.RaftCommandRequest) *response {
 	if hasSession(req) {
-		if resp := p.sessions.checkDuplicate(req.GetHeader()); resp != nil {
+		// The response to a retry may have to be read again.
+		if resp := p.s.checkReadBudget(); resp != nil && p.sessions.hasApplied(req.GetHeader()) {
+			return resp
+		}
+		if resp := p.checkDuplicate(req); resp != nil {
 			return resp
 		}
 	}
@@ -93,14 +98,28 @@ func (p *peer) responseWithoutEntry(req *raftcmdpb.RaftCommandRequest) *response
 
 // proposeEntry appends a command to the leader's log.
 func (p *peer) proposeEntry(cmd command) *response {
-	if resp := p.checkOverload(); resp != nil {
+	if resp := p.checkOverload(cmd); resp != nil {
 		return resp
+	}
+	if p.joinsEarlierAttempt(cmd) {
+		return nil
 	}
 	if resp := p.checkAdmitted(cmd.request); resp != nil {
 		return resp
 	}
 	data := encode(cmd.request)
+	if resp := p.checkEntrySize(data); resp != nil {
+		return resp
+	}
 	return p.afterProposal(cmd, len(data), p.rn.Propose(data))
+}
+
+// checkEntrySize returns an error response for a command that no message could carry to the followers.
+func (p *peer) checkEntrySize(data []byte) *response {
+	if limit := p.s.cfg.Limits.EntryBytesMax; limit > 0 && len(data) > limit {
+		return invalidRequest(fmt.Errorf("the encoded command has %d bytes; the limit is %d", len(data), limit))
+	}
+	return nil
 }
 
 // afterProposal lets a command wait for its entry, unless raft has dropped it with an error.
@@ -117,7 +136,7 @@ func (p *peer) afterProposal(cmd command, sizeBytes int, dropped error) *respons
 }
 
 // checkOverload returns an error response if a queue has reached its limit.
-func (p *peer) checkOverload() *response {
+func (p *peer) checkOverload(cmd command) *response {
 	l := &p.s.cfg.Limits
 	switch {
 	case p.pendingCommands() >= l.ProposalsMax:
@@ -127,7 +146,7 @@ func (p *peer) checkOverload() *response {
 	case p.log.raftState.Commit > p.applied.index+uint64(l.ApplyBacklogMax):
 		return serverIsBusy("ApplyBacklogMax", l.ApplyBacklogMax)
 	}
-	return nil
+	return p.s.checkBacklog(cmd)
 }
 
 // checkAdmitted returns an error response if the driver refuses a command.
@@ -180,7 +199,7 @@ func (p *peer) proposeAdmin(cmd command) *response {
 	}
 	switch admin := cmd.request.GetAdmin().GetRequest().(type) {
 	case *raftcmdpb.AdminRequest_ChangePeers:
-		return p.proposeConfChange(cmd)
+		return p.proposeConfChange(p.newRequestedChange(cmd))
 	case *raftcmdpb.AdminRequest_Split:
 		return p.proposeSplit(cmd)
 	case *raftcmdpb.AdminRequest_CompactLog:

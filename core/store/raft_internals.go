@@ -25,59 +25,76 @@ type raftInternals struct {
 	timeout *int
 	// progress is the leader's view of its peers. In a correct store, only peer.replicateAgain modifies it.
 	progress *tracker.ProgressTracker
+
+	// committed is modified only by a changed rule.
+	committed *uint64
+	// These have what raft has added to its log, and whose Ready has not been advanced yet.
+	unstable         *[]*raftpb.Entry
+	unstableSnapshot **raftpb.Snapshot
+	// These are for takeBackAfter.
+	applying, applyingBytes *uint64
+	stepsOnAdvance          *[]*raftpb.Message
 }
 
 // timerSelfTest runs testTimer once per process.
 var timerSelfTest = sync.OnceValue(testTimer)
 
 func openRaftInternals(rn *raft.RawNode) (view raftInternals, err error) {
-	field := reflect.ValueOf(rn).Elem().FieldByName("raft")
-	if !field.IsValid() || field.Kind() != reflect.Pointer || field.Elem().Kind() != reflect.Struct {
-		return view, errors.New("raft.RawNode has no field raft")
-	}
-	r := field.Elem()
-	find := func(name string, want reflect.Type) unsafe.Pointer {
-		f := r.FieldByName(name)
-		if !f.IsValid() || f.Type() != want {
-			err = fmt.Errorf("raft's field %s is missing or not of type %s", name, want)
-			return nil
-		}
-		return unsafe.Pointer(f.UnsafeAddr())
-	}
-	view = raftInternals{
-		term:    (*uint64)(find("Term", reflect.TypeFor[uint64]())),
-		vote:    (*uint64)(find("Vote", reflect.TypeFor[uint64]())),
-		lead:    (*uint64)(find("lead", reflect.TypeFor[uint64]())),
-		state:   (*raft.StateType)(find("state", reflect.TypeFor[raft.StateType]())),
-		elapsed: (*int)(find("electionElapsed", reflect.TypeFor[int]())),
-		timeout: (*int)(find("randomizedElectionTimeout", reflect.TypeFor[int]())),
-
-		progress: (*tracker.ProgressTracker)(find("trk", reflect.TypeFor[tracker.ProgressTracker]())),
-	}
+	node := reflect.ValueOf(rn)
+	err = errors.Join(
+		point(&view.term, node, "raft", "Term"),
+		point(&view.vote, node, "raft", "Vote"),
+		point(&view.lead, node, "raft", "lead"),
+		point(&view.state, node, "raft", "state"),
+		point(&view.elapsed, node, "raft", "electionElapsed"),
+		point(&view.timeout, node, "raft", "randomizedElectionTimeout"),
+		point(&view.progress, node, "raft", "trk"),
+		point(&view.committed, node, "raft", "raftLog", "committed"),
+		point(&view.applying, node, "raft", "raftLog", "applying"),
+		point(&view.applyingBytes, node, "raft", "raftLog", "applyingEntsSize"),
+		point(&view.unstable, node, "raft", "raftLog", "unstable", "entries"),
+		point(&view.unstableSnapshot, node, "raft", "raftLog", "unstable", "snapshot"),
+		point(&view.stepsOnAdvance, node, "stepsOnAdvance"),
+	)
 	return view, err
 }
 
-// raftLogInternals points to unexported fields of a raft's own log. Only changed_rules.go needs them.
-type raftLogInternals struct {
-	committed *uint64
-	// unstable has the entries that raft has appended, and whose Ready has not been advanced yet.
-	unstable *[]*raftpb.Entry
+// point sets a pointer to the field at the end of a path.
+func point[T any](pointer **T, from reflect.Value, path ...string) error {
+	address, err := addressOf(reflect.TypeFor[T](), from, path)
+	*pointer = (*T)(address)
+	return err
 }
 
-// openRaftLogInternals panics if a future version of raft has changed a field. The tests of the changed rules then fail.
-func openRaftLogInternals(rn *raft.RawNode) raftLogInternals {
-	log := reflect.ValueOf(rn).Elem().FieldByName("raft").Elem().FieldByName("raftLog").Elem()
-	return raftLogInternals{
-		committed: addressOf[uint64](log.FieldByName("committed")),
-		unstable:  addressOf[[]*raftpb.Entry](log.FieldByName("unstable").FieldByName("entries")),
+func addressOf(want reflect.Type, field reflect.Value, path []string) (unsafe.Pointer, error) {
+	for _, name := range path {
+		owner := reflect.Indirect(field)
+		field = reflect.Value{}
+		if owner.Kind() == reflect.Struct {
+			field = owner.FieldByName(name)
+		}
 	}
+	// Some of raft's numbers have unexported types.
+	if field.Kind() != want.Kind() || !field.Type().ConvertibleTo(want) {
+		return nil, fmt.Errorf("raft's field %s is missing or not of type %s", path[len(path)-1], want)
+	}
+	return unsafe.Pointer(field.UnsafeAddr()), nil
 }
 
-func addressOf[T any](field reflect.Value) *T {
-	if field.Type() != reflect.TypeFor[T]() {
-		panic(fmt.Sprintf("a field of raft has the type %s, not %s", field.Type(), reflect.TypeFor[T]()))
+// takeBackAfter makes it as if the committed entries of the outstanding Ready had ended at an index.
+// Raft returns the others again. It must not count them as applied: it could then campaign or accept a
+// membership change while one of them is another such change.
+func (r *raftInternals) takeBackAfter(index uint64) {
+	if index >= *r.applying {
+		return
 	}
-	return (*T)(unsafe.Pointer(field.UnsafeAddr()))
+	for _, m := range *r.stepsOnAdvance {
+		if m.GetType() == raftpb.MsgStorageApplyResp {
+			m.Entries = m.Entries[:index+1-m.Entries[0].GetIndex()]
+		}
+	}
+	*r.applying = index
+	*r.applyingBytes = 0
 }
 
 // testTimer checks, on a raft group of its own, that a timeout set through raftInternals is the one that fires, and that

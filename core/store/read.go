@@ -51,12 +51,20 @@ type readQueue struct {
 	// lastRound counts the rounds of the current leadership. Raft drops its own when a leadership ends, and counts only responses
 	// of the current term, so a round of an earlier leadership with the same number is never confirmed later.
 	lastRound uint64
-	// roundStarts has the start times of the rounds that are not confirmed yet, on the clock of Config.Now. Rounds are confirmed
+	// roundStarts has the rounds that are not confirmed yet. Rounds are confirmed
 	// in order, so these are the newest ones, and the last belongs to lastRound.
-	roundStarts []int64
+	roundStarts []roundStart
+	// lastContext is the number that raft has put into the heartbeats of the last round. It counts like
+	// lastRound, but leaves out the rounds of a sole voter, which need no heartbeats.
+	lastContext uint64
 }
 
-func (q *readQueue) forgetRounds() { q.lastRound, q.roundStarts = 0, nil }
+type roundStart struct {
+	at      leaseTime
+	context uint64
+}
+
+func (q *readQueue) forgetRounds() { *q = readQueue{queued: q.queued, pending: q.pending} }
 
 // takeAll removes all reads, and returns them.
 func (q *readQueue) takeAll() []read {
@@ -68,7 +76,7 @@ func (q *readQueue) takeAll() []read {
 // startRead accepts a read that needs no log entry. It returns the response, or nil if the read waits.
 func (p *peer) startRead(cmd command) *response {
 	mode := cmd.request.GetHeader().GetReadMode()
-	if resp := p.checkRead(cmd.request, mode); resp != nil {
+	if resp := p.checkRead(cmd, mode); resp != nil {
 		return resp
 	}
 	switch {
@@ -85,17 +93,17 @@ func (p *peer) startRead(cmd command) *response {
 }
 
 // checkRead returns an error response if this peer cannot take a read.
-func (p *peer) checkRead(req *raftcmdpb.RaftCommandRequest, mode raftcmdpb.ReadMode) *response {
+func (p *peer) checkRead(cmd command, mode raftcmdpb.ReadMode) *response {
 	if mode == staleRead {
 		return nil
 	}
 	if !p.mayConfirmRead(mode) {
 		return p.notLeader(notApplied)
 	}
-	if resp := p.checkKeysInRegion(req); resp != nil {
+	if resp := p.checkKeysInRegion(cmd.request); resp != nil {
 		return resp
 	}
-	return p.checkOverload()
+	return p.checkOverload(cmd)
 }
 
 // mayConfirmRead reports whether this peer leads. No other can know that it has the newest state.
@@ -127,7 +135,10 @@ func (p *peer) requestReadIndex() {
 		return
 	}
 	q.lastRound++
-	q.roundStarts = append(q.roundStarts, p.s.cfg.Now())
+	q.roundStarts = append(q.roundStarts, roundStart{at: p.s.leaseNow(), context: q.lastContext + 1})
+	if !p.internals.progress.IsSingleton() {
+		q.lastContext++
+	}
 	soleVoter := !slices.ContainsFunc(p.region.GetPeers(), func(m *metapb.Peer) bool { return m.GetId() != p.id && isVoter(m) })
 	for _, r := range q.queued {
 		r.round, r.soleVoter = q.lastRound, soleVoter
@@ -137,12 +148,28 @@ func (p *peer) requestReadIndex() {
 	p.rn.ReadIndex(binary.LittleEndian.AppendUint64(nil, q.lastRound))
 }
 
+// requeueReadsOfSoleVoter follows a membership change. Raft looks at a round again only when a follower
+// responds, and there may be none left.
+func (p *peer) requeueReadsOfSoleVoter() {
+	if !p.internals.progress.IsSingleton() || p.s.oldIdleRegionFinishesNothing() {
+		return
+	}
+	q := &p.reads
+	for _, r := range q.takeAll() {
+		if r.confirmed {
+			q.pending = append(q.pending, r)
+		} else {
+			q.queued = append(q.queued, read{command: r.command, mode: r.mode})
+		}
+	}
+}
+
 // confirmReads gives the read index to the reads of each round to which a quorum has responded (step 3).
 func (p *peer) confirmReads(states []raft.ReadState) {
 	for _, state := range states {
 		round := binary.LittleEndian.Uint64(state.RequestCtx)
-		if startedAt, found := p.reads.endRound(round); found {
-			p.renewLease(startedAt)
+		if start, found := p.reads.endRound(round); found {
+			p.renewLease(start)
 		}
 		for i := range p.reads.pending {
 			if r := &p.reads.pending[i]; r.round == round && round > 0 {
@@ -153,14 +180,14 @@ func (p *peer) confirmReads(states []raft.ReadState) {
 }
 
 // endRound forgets a round and those before it, and returns when it began.
-func (q *readQueue) endRound(round uint64) (startedAt int64, found bool) {
+func (q *readQueue) endRound(round uint64) (start roundStart, found bool) {
 	later := q.lastRound - round
 	if round > q.lastRound || later >= uint64(len(q.roundStarts)) {
-		return 0, false
+		return roundStart{}, false
 	}
 	at := len(q.roundStarts) - 1 - int(later)
-	startedAt, q.roundStarts = q.roundStarts[at], q.roundStarts[at+1:]
-	return startedAt, true
+	start, q.roundStarts = q.roundStarts[at], q.roundStarts[at+1:]
+	return start, true
 }
 
 // isDue reports whether a read may be served (step 4).
@@ -177,6 +204,7 @@ func (p *peer) serveReads() {
 			kept = append(kept, *r)
 		}
 	}
+	clear(q.pending[len(kept):])
 	q.pending = kept
 }
 
@@ -192,8 +220,8 @@ func (p *peer) serveRead(req *raftcmdpb.RaftCommandRequest, mode raftcmdpb.ReadM
 	if resp := p.checkKeysInRegion(req); resp != nil {
 		return resp
 	}
-	if limit := p.s.cfg.Limits.ReadBytesMax; limit > 0 && p.s.readBytes >= limit {
-		return serverIsBusy(raftcmdpb.ReadBytesLimit, limit)
+	if resp := p.s.checkReadBudget(); resp != nil {
+		return resp
 	}
 	resp := &response{Header: p.header(), CompareFailed: p.failedCompare(req.GetCompares())}
 	defer func() { p.s.readBytes += raftcmdpb.ResponseBytes(resp) }()

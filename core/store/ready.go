@@ -1,6 +1,9 @@
 package store
 
 import (
+	"bytes"
+	"slices"
+
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
@@ -21,6 +24,9 @@ type Ready struct {
 	MessagesAfterSync []Message
 	// Writes describes the raft state in the batch, region by region, for observers.
 	Writes []PeerWrite
+	// Full means that the Ready has reached its limit, and that many more may follow without any input. A
+	// driver takes its inputs between them, so that heartbeats go on.
+	Full bool
 }
 
 // PeerWrite is the part of a batch that holds one region's raft state.
@@ -55,6 +61,10 @@ type readyRound struct {
 	// The messages of the store itself, not raft's, for the next Ready: to be sent at once, and once its batch is durable.
 	messages, messagesAfterSync []Message
 
+	// numbers are the store's own writes for the next Ready, which syncs them.
+	numbers []numberWrite
+	// readBytes is what the last Ready has read to apply its entries.
+	readBytes int
 	// ready is the last Ready, batch is its batch, and peers have contributed to it. The next one reuses their memory.
 	ready Ready
 	batch engine.Batch
@@ -62,6 +72,33 @@ type readyRound struct {
 	// readsServed is set once Respond has served the reads of these peers. More can become due only with the next Ready.
 	readsServed bool
 }
+
+type numberWrite struct {
+	key    []byte
+	number uint64
+}
+
+// putNumber lets the next Ready make a number durable, before it sends its MessagesAfterSync.
+func (s *Store) putNumber(key []byte, number uint64) {
+	s.round.numbers = append(s.round.numbers, numberWrite{key, number})
+}
+
+// number returns what putNumber has last been given for a key, or 0.
+func (s *Store) number(key []byte) (uint64, error) {
+	for _, w := range slices.Backward(s.round.numbers) {
+		if bytes.Equal(w.key, key) {
+			return w.number, nil
+		}
+	}
+	return loadNumber(s.overlay, key)
+}
+
+func (r *readyRound) countRead(bytes int) { r.readBytes += bytes }
+
+// workBytes returns what the Ready that is being built has read and written.
+func (r *readyRound) workBytes() int { return r.readBytes + r.batch.SizeBytes() }
+
+func (s *Store) boundsReady() bool { return s.cfg.Limits.ReadyBytesMax > 0 && !s.oldReadyIsUnbounded() }
 
 // peerReady is a peer's part in the loop.
 type peerReady struct {
@@ -102,9 +139,9 @@ func (s *Store) queueStoreMessageAfterSync(m Message, extra proto.Message) {
 	s.round.messagesAfterSync = append(s.round.messagesAfterSync, m)
 }
 
-// hasOwnWork reports whether the store itself has something to send, or a callback to call.
+// hasOwnWork reports whether the store itself has something to write or send, or a callback to call.
 func (s *Store) hasOwnWork() bool {
-	return len(s.responses) > 0 || len(s.round.messages) > 0 || len(s.round.messagesAfterSync) > 0
+	return len(s.responses) > 0 || len(s.round.messages) > 0 || len(s.round.messagesAfterSync) > 0 || len(s.round.numbers) > 0
 }
 
 // Ready returns the driver's next work. It returns false if there is none, or if a Ready is already outstanding.
@@ -115,18 +152,17 @@ func (s *Store) Ready() (Ready, bool) {
 	}
 	r.stage, r.peers, r.readsServed = buildingReady, r.peers[:0], false
 	r.batch.Reset()
+	clear(ready.Messages) // they would keep their entries in memory
+	clear(ready.Writes)
 	*ready = Ready{Batch: &r.batch, Messages: ready.Messages[:0], MessagesAfterSync: ready.MessagesAfterSync[:0], Writes: ready.Writes[:0]}
-	// A split appends its new peers to the list; they wait for the next Ready.
-	due := len(r.dirty)
-	for _, p := range r.dirty[:due] {
-		p.ready.dirty = false
-		if p.appendToReady(ready) {
-			r.peers = append(r.peers, p)
-		}
+	for _, w := range r.numbers {
+		s.put(ready.Batch, w.key, encodeNumber(w.number))
+		ready.MustSync = true
 	}
-	r.dirty = append(r.dirty[:0], r.dirty[due:]...)
+	r.numbers = nil
+	s.appendDirtyPeers(ready)
 	s.sendSnapshotChunks()
-	if len(r.peers) == 0 && !s.hasOwnWork() {
+	if len(r.peers) == 0 && !ready.MustSync && !s.hasOwnWork() {
 		r.stage = takingInputs
 		return Ready{}, false
 	}
@@ -136,6 +172,26 @@ func (s *Store) Ready() (Ready, bool) {
 	clear(r.messagesAfterSync)
 	r.stage, r.messages, r.messagesAfterSync = awaitingAdvance, r.messages[:0], r.messagesAfterSync[:0]
 	return *ready, true
+}
+
+// appendDirtyPeers adds the work of peers until the Ready is full. The others come first in the next one.
+func (s *Store) appendDirtyPeers(ready *Ready) {
+	r := &s.round
+	r.readBytes = 0
+	taken := 0
+	for _, p := range r.dirty { // A split appends its new peers to the list; they wait for the next Ready.
+		taken++
+		p.ready.dirty = false
+		p.clearBacklog()
+		if p.appendToReady(ready) {
+			r.peers = append(r.peers, p)
+		}
+		if s.boundsReady() && r.workBytes() >= s.cfg.Limits.ReadyBytesMax {
+			ready.Full = true
+			break
+		}
+	}
+	r.dirty = append(r.dirty[:0], r.dirty[taken:]...)
 }
 
 // appendToReady adds the peer's part to the store's Ready and reports whether there is any. Snapshot, entries, applied keys and
@@ -148,11 +204,12 @@ func (p *peer) appendToReady(ready *Ready) bool {
 		return true
 	}
 	hasWork := p.writeInitialState(ready)
+	hasWork = p.writeShortenedSessions(ready.Batch) || hasWork
 	hasWork = p.writeStagedPairs(ready) || hasWork
 	hasWork = p.removeFirstEntry(ready) || hasWork
 	hasWork = p.flushIfDue(ready.Batch) || hasWork
 	p.requestReadIndex()
-	p.log.forgetConflict()
+	p.oldForgetConflict()
 	if !p.rn.HasReady() {
 		p.settleIncomingSnapshot()
 		return hasWork
@@ -187,6 +244,7 @@ func (p *peer) queueMessages(messages []*raftpb.Message, ready *Ready) {
 			continue
 		}
 		out.Raft = p.withoutLargeProbe(m)
+		out.PromiseMicros = p.promisedIn(m)
 		if p.isRequestToFormerMember(out) {
 			continue
 		}
@@ -261,7 +319,7 @@ func (p *peer) advance() {
 	if p.destroyed() {
 		return
 	}
-	p.log.evictCache(p.applied.index, p.entryCacheBytesMax())
+	p.log.evictCache(p.lastEvictableIndex(), p.entryCacheBytesMax())
 	if outstanding {
 		p.rn.Advance(rd)
 		p.log.applying = nil

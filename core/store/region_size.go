@@ -105,7 +105,7 @@ func (p *peer) maybeSplitBySize() {
 	size.splitProposed = true
 	req := p.adminRequest(&raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_Split{Split: &raftcmdpb.SplitRequest{SplitKey: key}}})
 	finished := func(*response) { p.size.splitProposed = false }
-	if p.proposeAdmin(command{req, finished}) != nil {
+	if p.proposeAdmin(command{request: req, callback: finished}) != nil {
 		size.splitProposed = false
 	}
 }

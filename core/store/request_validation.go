@@ -46,24 +46,10 @@ func CheckRequest(req *raftcmdpb.RaftCommandRequest, l Limits) error {
 			return err
 		}
 	}
-	if n := pairsRead(req); raftcmdpb.IsWrite(req) && n > l.PairsReadByWriteMax {
+	if n := raftcmdpb.PairsRead(req); raftcmdpb.IsWrite(req) && n > l.PairsReadByWriteMax {
 		return fmt.Errorf("a command that writes can read at most %d pairs, not %d: use a separate command to read", l.PairsReadByWriteMax, n)
 	}
 	return checkReadMode(req)
-}
-
-// pairsRead returns the most pairs that a command's response can hold.
-func pairsRead(req *raftcmdpb.RaftCommandRequest) int {
-	n := 0
-	for _, r := range req.GetRequests() {
-		switch r := r.GetRequest().(type) {
-		case *raftcmdpb.Request_Get, *raftcmdpb.Request_Seek:
-			n++
-		case *raftcmdpb.Request_Scan:
-			n += int(r.Scan.GetLimit())
-		}
-	}
-	return n
 }
 
 func checkStatus(req *raftcmdpb.RaftCommandRequest) error {

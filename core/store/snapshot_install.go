@@ -71,7 +71,7 @@ func (p *peer) restoreSession(batch *engine.Batch, key, stored []byte) {
 	if p.has(BugSnapshotForgetsClients) {
 		return
 	}
-	if err := p.sessions.restore(lastNumber(key), stored, batch); err != nil {
+	if err := p.addStoredSession(lastNumber(key), stored, batch); err != nil {
 		panic(fmt.Sprintf("region %d: a client record that was checked does not parse: %v", p.region.GetId(), err))
 	}
 }

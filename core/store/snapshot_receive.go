@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -163,6 +164,11 @@ func (s *Store) beginIncomingSnapshot(p *peer, m Message, chunk *raftserverpb.Sn
 	if err != nil {
 		return refuse(err.Error())
 	}
+	if p.idle.hibernating && p.hasOutgrown(r) {
+		// Awake, the peer would miss the heartbeats of its hibernating leader, and campaign.
+		p.ackSnapshot(m, &raftserverpb.SnapshotAck{SnapshotId: chunk.GetSnapshotId(), Done: true})
+		return nil
+	}
 	for _, other := range s.receivers.peers {
 		// After a split, installing the new region first would spoil the whole transfer of the old one.
 		if other != p && region.Overlap(other.incoming.receiver.state.GetRegion(), state.GetRegion()) && !s.oldSnapshots() {
@@ -179,8 +185,17 @@ func (s *Store) beginIncomingSnapshot(p *peer, m Message, chunk *raftserverpb.Sn
 	p.forgetIncomingSnapshot()
 	p.incoming.receiver, p.incoming.clearStaged = in, true
 	s.receivers.add(p)
+	if !s.oldReceiverKeepsItsTurn() {
+		p.wake() // only ticks end a transfer whose sender has gone
+	}
 	p.afterStep()
 	return nil
+}
+
+// hasOutgrown reports whether the peer has applied all that is in a snapshot.
+func (p *peer) hasOutgrown(snapshot *raftpb.Message) bool {
+	index := snapshot.GetSnapshot().GetMetadata().GetIndex()
+	return p.applied.index >= index && !p.s.oldReceiverKeepsItsTurn()
 }
 
 // acceptChunk validates a chunk's pairs and keeps them for the next batch. They must be in order, and either user pairs
@@ -189,7 +204,8 @@ func (p *peer) acceptChunk(in *snapshotReceiver, chunk *raftserverpb.SnapshotChu
 	from, to := regionBounds(in.state.GetRegion())
 	clients := raftKey(p.region.GetId(), clientSuffix)
 	last, size, records := in.lastKey, in.sizeBytes, in.clientRecords
-	for _, pair := range chunk.GetPairs() {
+	pairs := slices.Clone(chunk.GetPairs())
+	for i, pair := range pairs {
 		key, value := pair.GetKey(), pair.GetValue()
 		if last != nil && bytes.Compare(key, last) <= 0 {
 			return fmt.Errorf("key %q in the snapshot is out of order", key)
@@ -204,6 +220,9 @@ func (p *peer) acceptChunk(in *snapshotReceiver, chunk *raftserverpb.SnapshotChu
 			if err := proto.Unmarshal(value, record); err != nil || record.GetResponse() == nil {
 				return fmt.Errorf("the session of client %d in the snapshot cannot be parsed", lastNumber(key))
 			}
+			if p.s.isTooLong(value) { // from an earlier version
+				pairs[i] = &raftcmdpb.Pair{Key: key, Value: p.s.shortenRecord(record)}
+			}
 			records++
 		default:
 			return fmt.Errorf("key %q in the snapshot is outside the region", key)
@@ -217,8 +236,9 @@ func (p *peer) acceptChunk(in *snapshotReceiver, chunk *raftserverpb.SnapshotChu
 	case records > limits.ClientSessionsMax:
 		return fmt.Errorf("the snapshot has %d client sessions; the limit is %d", records, limits.ClientSessionsMax)
 	}
+	p.addToBacklog(size - in.sizeBytes)
 	in.lastKey, in.sizeBytes, in.clientRecords = last, size, records
-	in.unwritten = append(in.unwritten, chunk.GetPairs()...)
+	in.unwritten = append(in.unwritten, pairs...)
 	in.nextChunk++
 	in.idleTicks = 0
 	if in.stage = snapshotArriving; p.completesSnapshot(chunk) {
@@ -319,13 +339,18 @@ func (p *peer) settleIncomingSnapshot() {
 // worth waiting as long as the sender does.
 const incomingIdleTimeoutsMax = chunkAttemptsMax
 
-// tickIncomingSnapshot gives up a snapshot whose sender has gone silent.
+// tickIncomingSnapshot frees the turn of a snapshot that is no longer needed, or whose sender has gone silent.
 func (p *peer) tickIncomingSnapshot() {
-	if in := p.incoming.receiver; in != nil && in.stage < snapshotStepped && in.pairs == nil {
-		timeouts := p.s.oldIdleTimeouts(incomingIdleTimeoutsMax)
-		if in.idleTicks++; in.idleTicks > timeouts*p.s.cfg.ElectionTicksMin {
-			p.endIncomingSnapshot("timed out waiting for the data")
-		}
+	in := p.incoming.receiver
+	if in == nil || in.stage >= snapshotStepped || in.pairs != nil {
+		return
+	}
+	in.idleTicks++
+	switch {
+	case p.hasOutgrown(in.message):
+		p.endIncomingSnapshot("")
+	case in.idleTicks > p.s.oldIdleTimeouts(incomingIdleTimeoutsMax)*p.s.cfg.ElectionTicksMin:
+		p.endIncomingSnapshot("timed out waiting for the data")
 	}
 }
 

@@ -52,14 +52,15 @@ func checkSplit(region *metapb.Region, split *raftcmdpb.SplitRequest) *response 
 
 func (p *peer) proposeSplit(cmd command) *response {
 	split := cmd.request.GetAdmin().GetSplit()
-	if split.GetNewRegionId() == 0 && len(split.GetNewPeerIds()) == 0 && p.s.cfg.AllocateID != nil {
+	namesRegion := split.GetNewRegionId() != 0
+	if !namesRegion && len(split.GetNewPeerIds()) == 0 && p.s.cfg.AllocateID != nil {
 		// Check first, so that a refused split uses up no ids.
 		if refusal := checkSplitKey(p.region, split.GetSplitKey()); refusal != nil {
 			return refusal
 		}
 		cmd.request = cloneCommand(cmd.request)
 		split = cmd.request.GetAdmin().GetSplit()
-		split.NewRegionId = p.s.cfg.AllocateID(RegionID)
+		split.NewRegionId = p.allocateRegionID()
 		for range p.region.GetPeers() {
 			split.NewPeerIds = append(split.NewPeerIds, p.s.cfg.AllocateID(PeerID))
 		}
@@ -67,12 +68,13 @@ func (p *peer) proposeSplit(cmd command) *response {
 	if refusal := checkSplit(p.region, split); refusal != nil {
 		return refusal
 	}
-	tombstone, err := p.s.tombstone(split.GetNewRegionId())
-	p.must(err)
-	if there := p.s.peers[split.GetNewRegionId()]; tombstone != nil || there != nil {
-		return invalidRequest(fmt.Errorf("region id %d is or was already in use", split.GetNewRegionId()))
+	if !p.reserveRegionID(split.GetNewRegionId()) {
+		return regionIDTaken(split.GetNewRegionId())
 	}
-	return p.proposeEntry(cmd)
+	if namesRegion && !p.s.oldRegionIDsAreNotReserved() {
+		return p.reserveOnOtherStores(cmd)
+	}
+	return p.proposeAdminEntry(cmd)
 }
 
 // applySplit splits the region. The left region keeps the id and the log. The right one begins with its part of the data,
@@ -95,6 +97,7 @@ func (p *peer) applySplit(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry, re
 		o.RegionChanged(RegionChange{Region: left, Before: before, Split: true, Index: e.GetIndex()})
 	}
 	p.createRightPeer(right, ready)
+	p.dropReservation(right.GetId(), ready.Batch)
 	return p.adminResponse(e, &raftcmdpb.AdminResponse{Response: &raftcmdpb.AdminResponse_Split{
 		Split: &raftcmdpb.SplitResponse{Left: left, Right: right}}})
 }
@@ -148,7 +151,7 @@ func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
 	apply.ClientFloor = p.sessions.floor
 	s.put(batch, raftKey(regionID, applySuffix), encode(apply))
 	for _, session := range p.sessions.records {
-		s.put(batch, clientKey(regionID, session.client), session.stored)
+		s.put(batch, clientKey(regionID, session.client), p.storedSession(session))
 	}
 	created, err := openPeer(s, state)
 	if err != nil {
@@ -156,7 +159,7 @@ func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
 	}
 	created.log.syncedIndex = 0 // its log is in this batch
 	if existing != nil {
-		created.keepLeasePromise(existing)
+		created.inheritPromise(existing)
 	}
 	s.add(created)
 	created.afterStep()

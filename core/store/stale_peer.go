@@ -85,14 +85,23 @@ func (p *peer) stepPeerGone(m Message, gone *raftserverpb.PeerGone) error {
 	return nil
 }
 
-// sendCommitHint sends a voter that requests a vote the commit index it is missing, if this peer became a learner and the
-// voter does not know that yet. A learner is not elected; but if it was the leader, its log may be the longest, so it does
-// not grant its vote either, and the voter could never commit the change.
+// sendCommitHint tells a peer that has missed a membership change what is committed, where no leader
+// could be elected to do so. A learner is never elected, but with the longest log it refuses its vote:
+//
+//   - This peer has become a learner, and the candidate still needs its vote.
+//   - This peer is the candidate, and the other one does not know that it has become a voter.
 func (p *peer) sendCommitHint(m Message) {
-	if !needsMembershipReply(m) || !p.initialized() || !p.isLearner() || m.ConfVer >= p.confVer() {
+	if !p.initialized() || m.ConfVer >= p.confVer() {
 		return
 	}
-	index := min(m.Raft.GetIndex(), p.applied.index)
+	index := p.applied.index
+	switch {
+	case needsMembershipReply(m) && p.isLearner():
+		index = min(index, m.Raft.GetIndex())
+	case refusesVote(m.Raft) && p.lead == raft.None && !p.s.oldPromotionStaysUnknown():
+	default:
+		return
+	}
 	term, err := p.log.Term(index)
 	if err != nil {
 		return // compacted: the voter needs a snapshot
@@ -100,20 +109,24 @@ func (p *peer) sendCommitHint(m Message) {
 	p.s.queueStoreMessage(newMessage(p.s, p.region, p.id, m.FromPeer, m.FromStore), &raftserverpb.PeerRemoved{Index: index, Term: term})
 }
 
-// stepPeerRemoved handles the notice that an entry is committed: the one that removed the sender, or one known to the
-// sender as a learner. If this log has the entry, everything before it is committed as well (log matching), whoever sent
+func refusesVote(m *raftpb.Message) bool {
+	return m.GetReject() && (m.GetType() == raftpb.MsgVoteResp || m.GetType() == raftpb.MsgPreVoteResp)
+}
+
+// stepPeerRemoved handles the notice that an entry is committed: the one that removed the sender, or one that the
+// sender has applied. If this log has the entry, everything before it is committed as well (log matching), whoever sent
 // the notice. Raft accepts it as a heartbeat from a leader that it forgets at once.
 func (p *peer) stepPeerRemoved(m Message, removed *raftserverpb.PeerRemoved) error {
 	index := removed.GetIndex()
-	term, err := p.log.Term(index)
-	if !p.initialized() || p.role == raft.StateLeader || err != nil || term != removed.GetTerm() || index > p.log.lastIndexInRaft() ||
-		index <= p.commitIndex() || m.ConfVer <= p.confVer() || p.term == 0 {
+	canFollow := p.initialized() && p.role != raft.StateLeader && p.term > 0
+	isNews := index > p.commitIndex() && m.ConfVer > p.confVer()
+	if !canFollow || !isNews || !p.hasEntryInRaft(entryID{index, removed.GetTerm()}) {
 		return nil
 	}
 	p.wake()
-	p.keepLeasePromise(p)
+	p.oldKeepPromise(p)
 	p.ready.ignoreLeader(m.FromPeer)
-	err = p.rn.Step(&raftpb.Message{
+	err := p.rn.Step(&raftpb.Message{
 		Type: raftpb.MsgHeartbeat.Enum(), From: new(m.FromPeer), To: new(p.id), Term: new(p.term), Commit: new(index)})
 	if err == nil {
 		err = p.rn.ForgetLeader()
@@ -166,10 +179,13 @@ func (s *Store) knownStores(p *peer) []uint64 {
 		slices.Sort(s.memberStores)
 		s.memberStores = slices.Clone(slices.Compact(s.memberStores))
 	}
-	known = append(known, s.memberStores...)
-	slices.Sort(known)
-	known = slices.Compact(known)
-	return slices.DeleteFunc(known, func(id uint64) bool { return id == 0 || id == s.cfg.StoreID })
+	return s.otherStores(append(known, s.memberStores...))
+}
+
+// otherStores sorts a list of stores, and removes duplicates, 0 and this store from it.
+func (s *Store) otherStores(ids []uint64) []uint64 {
+	slices.Sort(ids)
+	return slices.DeleteFunc(slices.Compact(ids), func(id uint64) bool { return id == 0 || id == s.cfg.StoreID })
 }
 
 // syncRemoval makes it durable that a change has removed members. Raft would let a crash take the commit index back. This peer could then

@@ -196,7 +196,7 @@ func (s *Store) StateDigest(regionID uint64) uint64 {
 	}
 	add(p.sessions.floor, nil)
 	for _, session := range p.sessions.records {
-		add(session.client, session.stored)
+		add(session.client, p.storedSession(session))
 	}
 	err := s.VisitPairs(regionID, func(key, value []byte, revision uint64) bool {
 		add(0, key)

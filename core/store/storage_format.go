@@ -3,6 +3,7 @@ package store
 import (
 	"encoding/binary"
 	"fmt"
+	"io"
 
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/encoding/protowire"
@@ -26,23 +27,30 @@ const formatVersion = 2
 //	0x01 0x02 <region> 0x04 <client>     ClientRecord
 //	0x01 0x03 <region>                   RegionLocalState
 //	0x01 0x04 <region> <engine key>      a staged pair of a snapshot being received, before its final engine key
+//	0x01 0x05                            how long this store's promises last, in microseconds
+//	0x01 0x06 <region>                   the region for whose split this id is reserved
 //	'z' <key>                            a user's key; its value is <revision> <value>
 //
 // Numbers are 8 bytes, big-endian, so that binary order is numeric order.
 const (
-	localPrefix  = 0x01
-	identSpace   = 0x01
-	raftSpace    = 0x02
-	regionSpace  = 0x03
-	stagedSpace  = 0x04
-	logSuffix    = 0x01
-	raftSuffix   = 0x02
-	applySuffix  = 0x03
-	clientSuffix = 0x04
-	dataPrefix   = 'z'
+	localPrefix   = 0x01
+	identSpace    = 0x01
+	raftSpace     = 0x02
+	regionSpace   = 0x03
+	stagedSpace   = 0x04
+	promiseSpace  = 0x05
+	reservedSpace = 0x06
+	logSuffix     = 0x01
+	raftSuffix    = 0x02
+	applySuffix   = 0x03
+	clientSuffix  = 0x04
+	dataPrefix    = 'z'
 )
 
-var identKey = []byte{localPrefix, identSpace}
+var (
+	identKey   = []byte{localPrefix, identSpace}
+	promiseKey = []byte{localPrefix, promiseSpace}
+)
 
 // logKeyBytes is the length of a log entry's key.
 const logKeyBytes = 19
@@ -71,6 +79,10 @@ func clientKey(regionID, client uint64) []byte {
 
 func regionKey(regionID uint64) []byte {
 	return binary.BigEndian.AppendUint64([]byte{localPrefix, regionSpace}, regionID)
+}
+
+func reservedKey(regionID uint64) []byte {
+	return binary.BigEndian.AppendUint64([]byte{localPrefix, reservedSpace}, regionID)
 }
 
 // stagedKey is the key of a snapshot's pair until the whole snapshot has been received.
@@ -207,6 +219,20 @@ func appendUint(b []byte, field protowire.Number, v uint64) []byte {
 
 func appendBytes(b []byte, field protowire.Number, v []byte) []byte {
 	return protowire.AppendBytes(protowire.AppendTag(b, field, protowire.BytesType), v)
+}
+
+func encodeNumber(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
+
+// loadNumber returns 0 if the key does not exist.
+func loadNumber(reader engine.Reader, key []byte) (uint64, error) {
+	data, found, err := reader.Get(key)
+	if err != nil || !found {
+		return 0, err
+	}
+	if len(data) != 8 {
+		return 0, fmt.Errorf("read %x: %w", key, io.ErrUnexpectedEOF)
+	}
+	return binary.BigEndian.Uint64(data), nil
 }
 
 // load reads a state that must exist.

@@ -18,7 +18,7 @@
 // Between Ready and Advance, the Store accepts further inputs, and a driver with a slow disk may call Respond; Ready returns
 // nothing until Advance. If writing or syncing fails, the driver must drop the Store and open a new one from the engine.
 //
-// The Store reads its engine and never writes it. It has no clock except Config.Now, starts no goroutines, and is not safe
+// The Store reads its engine and never writes it. It has no clocks except those of its Config, starts no goroutines, and is not safe
 // for concurrent use. No call does much work, whatever the size of a region, because all regions wait for it. Work is bounded in
 // pairs and bytes, never in time, so that a simulated run repeats.
 //
@@ -32,14 +32,15 @@
 //  4. callback.go: where its callback waits, and every way in which it succeeds or fails.
 //  5. ready.go: what is written and sent, and in which order.
 //  6. apply.go: what a committed entry does; execute.go has the keys, and client_sessions.go the retries.
-//  7. read.go: why a read without a log entry is linearizable; lease.go saves its round trip.
+//  7. read.go: why a read without a log entry is linearizable; lease.go saves its round trip, and rests on promise.go.
 //
 // The other files can be read in any order:
 //
 //   - Roles: election.go, transfer_leader.go, peer_activity.go, hibernate.go.
-//   - Peers that come and go: peer_lifecycle.go, conf_change.go, members.go, stale_peer.go.
-//   - Many regions: region_index.go, split.go, region_size.go.
+//   - Peers that come and go: peer_lifecycle.go, conf_change.go, quorum_guard.go, members.go, stale_peer.go.
+//   - Many regions: region_index.go, split.go, region_ids.go, region_size.go.
 //   - The log: log.go, log_compaction.go, snapshot_send.go, snapshot_window.go, snapshot_receive.go, snapshot_install.go.
+//   - Bounded memory: backlog.go, large_responses.go.
 //   - Real networks and disks: outbox.go, quickest_follower.go, log_size.go, write_behind.go.
 //   - What comes from outside: message.go, wire_format.go, message_validation.go, request_validation.go, errors.go, config.go.
 //   - The engine: storage_format.go, bootstrap.go, export.go, recover.go.
@@ -80,6 +81,9 @@ type Store struct {
 	round       readyRound
 	responses   []dueResponse // for the next Advance, Respond or Stop, in the order in which they became known
 	readBytes   int           // of the reads among them
+	backlog     backlog
+	recent      recentResponses
+	promises    storedPromises
 	snapshots   snapshotSenders
 	receivers   snapshotReceivers
 	hibernation hibernation
@@ -130,6 +134,9 @@ func (s *Store) openPeers() error {
 	if err != nil {
 		return err
 	}
+	if err := s.openPromises(); err != nil {
+		return err
+	}
 	for _, state := range states {
 		if state.GetState() == raftserverpb.PeerState_PEER_STATE_TOMBSTONE {
 			s.lostReplicasIn02 = s.lostReplicasIn02 || isTombstoneOf02(state, s.cfg.StoreID)
@@ -139,7 +146,7 @@ func (s *Store) openPeers() error {
 		if err != nil {
 			return err
 		}
-		p.delayVotesAfterRestart()
+		p.assumePromiseAfterRestart()
 		if other := s.overlapping(p.region); p.initialized() && other != nil {
 			return fmt.Errorf("regions %d and %d overlap", other.region.GetId(), p.region.GetId())
 		}
@@ -166,8 +173,16 @@ func (s *Store) admit(m Message) (*peer, error) {
 	if s.stopped {
 		return nil, fmt.Errorf("S%d has stopped", s.cfg.StoreID)
 	}
-	if beat, ok := m.Extra.(*raftserverpb.StoreHeartbeat); ok {
-		return nil, s.stepStoreHeartbeat(m, beat)
+	switch extra := m.Extra.(type) {
+	case *raftserverpb.StoreHeartbeat:
+		return nil, s.stepStoreHeartbeat(m, extra)
+	case *raftserverpb.ReserveRegionId:
+		return nil, s.stepReserveRegionID(m, extra)
+	case *raftserverpb.RegionIdReply:
+		return nil, s.stepRegionIDReply(m, extra)
+	}
+	if err := s.checkRoomFor(m); err != nil {
+		return nil, err
 	}
 	p, err := s.routeMessage(m)
 	if err != nil {
@@ -196,6 +211,8 @@ func (s *Store) Tick() {
 		p.tick()
 	}
 	s.tickSnapshots()
+	s.tickRecentResponses()
+	s.tickPromises()
 }
 
 // Propose takes a command, which must not be modified from then on. The callback receives the response, exactly once,
@@ -206,7 +223,8 @@ func (s *Store) Propose(req *raftcmdpb.RaftCommandRequest, callback Callback) {
 		callback(storeStopped(notApplied, s.cfg.StoreID))
 		return
 	}
-	cmd := command{req, callback}
+	cmd := command{request: req, callback: callback, bytes: raftcmdpb.CommandBytes(req)}
+	s.backlog.hold(cmd)
 	if resp := s.propose(&cmd); resp != nil {
 		s.queueResponse(cmd, resp)
 	}

@@ -42,7 +42,7 @@ func (p *peer) writeResult(batch *engine.Batch, key, value []byte) {
 
 func (s *Store) writeResult(batch *engine.Batch, key, value []byte) {
 	putOrDelete(batch, key, value)
-	if key[0] == dataPrefix { // client records are read from clientSessions
+	if key[0] == dataPrefix || !s.cachesSession(value) {
 		putOrDelete(s.overlay, key, value)
 	}
 }

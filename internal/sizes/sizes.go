@@ -12,6 +12,54 @@ const (
 	// CommandBytesMax bounds the keys and values of a command, and ResponseBytesMax those of a response.
 	CommandBytesMax  = 8 * ValueBytesMax
 	ResponseBytesMax = 32 * ValueBytesMax
+	// PairsReadByWriteMax bounds what a command reads if it also writes.
+	PairsReadByWriteMax = 16
+	// ScanBytesMax ends the scans of a command that only reads, with the pair that reaches it.
+	ScanBytesMax = 4 * ValueBytesMax
 	// OverheadBytes bounds what one layer of encoding adds to the keys and values of a message.
 	OverheadBytes = 64 << 10
+)
+
+// What stores send each other. Released versions take no larger message.
+const (
+	MessageBytesMax = 2 * CommandBytesMax
+	// EntryBytesMax bounds an encoded command, with any fields that the store does not know. An
+	// entry travels in one message.
+	EntryBytesMax = MessageBytesMax - OverheadBytes
+	// LinkBytesMax bounds the messages that wait for the link to one store.
+	LinkBytesMax = 2 * MessageBytesMax
+)
+
+// What a region remembers for retries.
+const (
+	SessionsMax = 1024
+	// SessionBytesMax lets a split or a snapshot write all sessions at the cost of half a command.
+	SessionBytesMax = CommandBytesMax / 2 / SessionsMax
+	// RecentResponsesBytesMax bounds the larger responses that a store keeps in memory instead.
+	RecentResponsesBytesMax = ResponseBytesMax
+)
+
+// What a store holds in memory. Each limit is checked before an item is added, so that the largest
+// item gets its turn, and can be exceeded by that item.
+const (
+	// BacklogBytesMax bounds the commands without a response, and also what messages have left
+	// for the next batch.
+	BacklogBytesMax = 4 * CommandBytesMax
+	// QueueBytesMax bounds the commands that wait for the store, and also the messages.
+	QueueBytesMax = 2 * BacklogBytesMax
+	// ReadBytesMax bounds what is read for clients between two rounds of responses.
+	ReadBytesMax = ResponseBytesMax / 2
+	// ResponsesBytesMax bounds the responses on their way to clients.
+	ResponsesBytesMax = 4 * ResponseBytesMax
+)
+
+// What a store writes at once.
+const (
+	// ApplyBytesMax ends a region's applying for one batch. What it reads counts, too.
+	ApplyBytesMax = CommandBytesMax
+	// ReadyBytesMax ends a batch. The remaining regions wait for the next.
+	ReadyBytesMax = 2 * ApplyBytesMax
+	// CommitBytesMax is the largest batch that a disk takes. A test adds up the largest that a
+	// store can make.
+	CommitBytesMax = 32 * ReadyBytesMax
 )

@@ -5,20 +5,25 @@ import (
 	"fmt"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/sizes"
 	"raftplay/server/internal/cmderr"
 )
 
 // The size of a read's response is only known afterwards, and nearly all are small. So a read is first executed at once. If its response
 // is large and there is no memory for it, the response is dropped. The read then waits for memory for the largest response that it can
-// have, and is executed again.
+// have, and is executed again. So is a write whose compare has failed, which has changed nothing.
+//
+// Any other write cannot be repeated. If it also reads, it gets its memory first.
 
 const (
 	// smallResponseBytes is the size up to which a response needs no reservation. Limits.StreamCommandsMax bounds such responses.
 	smallResponseBytes = 4 << 10
 	// scanBytesMax is where core/store ends the scans of one command, with the pair that reaches it.
-	scanBytesMax = 4 << 20
+	scanBytesMax = sizes.ScanBytesMax
 )
 
 // caller is where the responses of a stream or of a single command go.
@@ -34,6 +39,9 @@ type caller struct {
 type call struct {
 	caller  *caller
 	request *raftcmdpb.RaftCommandRequest
+	bytes   int // of its keys and values
+	// isDropped is set once the response of its own first execution has been dropped.
+	isDropped bool
 	// turnDeadline is when a read stops waiting for memory.
 	turnDeadline time.Time
 
@@ -46,23 +54,27 @@ type call struct {
 // newCall returns a command whose client waits until a timeout. A read waits for memory for only half of that: with a later turn, the client
 // would give up on a response that is being sent, and a long queue would serve nobody.
 func (c *caller) newCall(req *raftcmdpb.RaftCommandRequest, now time.Time, timeout time.Duration) *call {
-	return &call{caller: c, request: req, turnDeadline: now.Add(timeout / 2)}
+	return &call{caller: c, request: req, bytes: raftcmdpb.CommandBytes(req), turnDeadline: now.Add(timeout / 2)}
 }
 
 // execute passes the command to the store.
 func (c *call) execute() {
-	req := c.request
-	hasScan := len(req.GetRequests()) > 0 && req.GetRequests()[0].GetScan() != nil
-	if hasScan && !raftcmdpb.IsWrite(req) {
-		// Scans are often large. They are not tried in vain while memory is short, nor through the log, whose reads the store cannot bound.
+	pairs := raftcmdpb.PairsRead(c.request)
+	mustReserve := pairs > 0 && raftcmdpb.IsWrite(c.request)
+	if mustReserve || pairs > 1 {
+		// Reads of several pairs are often large, and are not tried in vain while memory is short.
 		r := c.caller.memory.tryReserve(c.responseBytesMax())
-		r.release()
-		if r == nil || req.GetHeader().GetReadMode() == raftcmdpb.ReadMode_READ_MODE_LOG {
+		switch {
+		case r == nil:
 			go c.executeInTurn()
 			return
+		case mustReserve || c.request.GetHeader().GetReadMode() == raftcmdpb.ReadMode_READ_MODE_LOG:
+			c.executeWith(r) // the store must execute whatever is in its log
+			return
 		}
+		r.release()
 	}
-	c.caller.server.store.Propose(req, c.respond)
+	c.caller.server.store.Propose(c.request, c.respond)
 }
 
 // respond is the store's callback for a command without a reservation. It never blocks.
@@ -70,7 +82,8 @@ func (c *call) respond(response *raftcmdpb.RaftCommandResponse) {
 	var r *reservation
 	if bytes := raftcmdpb.ResponseBytes(response); bytes > smallResponseBytes {
 		r = c.caller.memory.tryReserve(bytes)
-		if r == nil && !raftcmdpb.IsWriteOrAdmin(c.request) { // A write cannot be repeated.
+		if r == nil && (!raftcmdpb.IsWriteOrAdmin(c.request) || response.GetCompareFailed() != nil) {
+			c.isDropped = !response.GetHeader().GetRepeatedResponse()
 			go c.executeInTurn()
 			return
 		}
@@ -86,16 +99,26 @@ func cameTooLate(response *raftcmdpb.RaftCommandResponse) bool {
 	return response.GetHeader().GetError().GetServerIsBusy().GetLimit() == raftcmdpb.ReadBytesLimit
 }
 
-// executeInTurn waits for memory, and executes a read.
+// executeInTurn waits for memory, and executes the command.
 func (c *call) executeInTurn() {
-	ctx, cancel := context.WithDeadline(c.caller.ctx, c.turnDeadline)
-	defer cancel()
-	r := c.caller.memory.reserve(ctx, c.responseBytesMax())
+	r := c.waitForMemory()
 	if r == nil {
 		c.caller.deliver(c, c.busyResponse(), nil)
 		return
 	}
 	c.executeWith(r)
+}
+
+// waitForMemory returns nil if that takes too long, or if the commands that wait are too large themselves.
+func (c *call) waitForMemory() *reservation {
+	waiting := &c.caller.server.waitingBytes
+	defer waiting.Add(-int64(c.bytes))
+	if others := waiting.Add(int64(c.bytes)) - int64(c.bytes); others >= sizes.QueueBytesMax {
+		return nil
+	}
+	ctx, cancel := context.WithDeadline(c.caller.ctx, c.turnDeadline)
+	defer cancel()
+	return c.caller.memory.reserve(ctx, c.responseBytesMax())
 }
 
 func (c *call) executeWith(r *reservation) {
@@ -105,14 +128,27 @@ func (c *call) executeWith(r *reservation) {
 			return
 		}
 		r.shrink(raftcmdpb.ResponseBytes(response))
+		if c.isDropped && response.GetHeader().GetRepeatedResponse() {
+			response = asFirstResponse(response)
+		}
 		c.caller.deliver(c, response, r)
 	})
 }
 
-// responseBytesMax returns how large the response to a read can be.
+// asFirstResponse hides a retry that the server has made, and not the client.
+func asFirstResponse(repeated *raftcmdpb.RaftCommandResponse) *raftcmdpb.RaftCommandResponse {
+	header := proto.CloneOf(repeated.GetHeader())
+	header.RepeatedResponse = false
+	return &raftcmdpb.RaftCommandResponse{Header: header, Responses: repeated.Responses, CompareFailed: repeated.CompareFailed}
+}
+
+// responseBytesMax returns how large the response can be.
 func (c *call) responseBytesMax() int {
 	limits := &c.caller.server.limits
 	pairBytes := limits.KeyBytesMax + limits.ValueBytesMax
+	if raftcmdpb.IsWrite(c.request) {
+		return max(raftcmdpb.PairsRead(c.request), 1) * pairBytes
+	}
 	scanned := 0
 	for _, r := range c.request.GetRequests() {
 		morePairs := int(max(r.GetScan().GetLimit(), 1) - 1)

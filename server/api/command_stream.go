@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/sizes"
 	"raftplay/server/auth"
 	"raftplay/server/internal/cmderr"
 	"raftplay/server/internal/wait"
@@ -31,12 +32,13 @@ type commandStream struct {
 
 	mu sync.Mutex
 	// waiting are the commands without a response; inFlight counts those and the responses that are not sent yet.
-	waiting    *wait.Pending[*call, time.Time] // with the time of their start
-	inFlight   int
-	completed  []*call
-	takesMore  bool // the client reads several responses in one message
-	halfClosed bool // the client has sent all its commands
-	closed     bool
+	waiting       *wait.Pending[*call, time.Time] // with the time of their start
+	inFlight      int
+	inFlightBytes int
+	completed     []*call
+	takesMore     bool // the client reads several responses in one message
+	halfClosed    bool // the client has sent all its commands
+	closed        bool
 }
 
 // Stream implements rpcpb.CommandServiceServer.
@@ -89,7 +91,8 @@ func (st *commandStream) proposeAll(in *rpcpb.StreamRequest) bool {
 func (st *commandStream) waitForSlot() bool {
 	for {
 		st.mu.Lock()
-		full, closed := st.inFlight >= st.server.limits.StreamCommandsMax, st.closed
+		full := st.inFlight >= st.server.limits.StreamCommandsMax || st.inFlightBytes >= sizes.QueueBytesMax
+		closed := st.closed
 		st.mu.Unlock()
 		if closed || !full {
 			return !closed
@@ -127,6 +130,7 @@ func (st *commandStream) add(c *call, now time.Time, timeout time.Duration, take
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	st.inFlight++
+	st.inFlightBytes += c.bytes
 	st.takesMore = st.takesMore || takesMore
 	st.waiting.Add(c, now, now.Add(timeout))
 }
@@ -168,7 +172,7 @@ func (st *commandStream) send() error {
 			return nil
 		}
 		if len(batch) > 0 {
-			st.release(len(batch))
+			st.release(batch)
 			clear(batch)
 			continue
 		}
@@ -233,10 +237,13 @@ func releaseAll(calls []*call) {
 	}
 }
 
-// release lets the client have n more commands in flight.
-func (st *commandStream) release(n int) {
+// release lets the client have other commands in flight instead of these.
+func (st *commandStream) release(sent []*call) {
 	st.mu.Lock()
-	st.inFlight -= n
+	st.inFlight -= len(sent)
+	for _, c := range sent {
+		st.inFlightBytes -= c.bytes
+	}
 	st.mu.Unlock()
 	st.slotFreed.Notify()
 }

@@ -102,6 +102,8 @@ type Server struct {
 	// exportClients has a wait.Signal for each export as a key, and the address of its client as the value.
 	exportClients sync.Map
 	responseBytes *semaphore.Weighted
+	// waitingBytes has the keys and values of the commands that wait for responseBytes.
+	waitingBytes atomic.Int64
 
 	closing   chan struct{}
 	closeOnce sync.Once

@@ -9,6 +9,7 @@ import (
 
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/sizes"
 	"raftplay/server/auth"
 	"raftplay/server/internal/bounds"
 	"raftplay/server/internal/cmderr"
@@ -22,12 +23,13 @@ type Limits struct {
 	// CommandBytesMax bounds the keys and values of a command, and ResponseBytesMax those of a response.
 	CommandBytesMax  int
 	ResponseBytesMax int
-	// ResponsesBytesMax bounds the responses to reads that are on their way to all clients together, apart from small ones. Those of one
-	// stream have at most ResponseBytesMax. Further reads wait.
+	// ResponsesBytesMax bounds the responses that are on their way to all clients together, apart from small ones. Those of one
+	// stream have at most ResponseBytesMax. Further commands that read wait.
 	ResponsesBytesMax int
 	// CommandTimeoutMax is how long a command may wait for its response.
 	CommandTimeoutMax time.Duration
-	// StreamCommandsMax bounds the commands in flight on one stream. The server does not read more of them.
+	// StreamCommandsMax bounds the commands in flight on one stream. The server does not read more of them, nor while they have
+	// sizes.QueueBytesMax.
 	StreamCommandsMax int
 	// StreamsMax bounds the concurrent calls and streams of one connection. Each takes 14 KB, even if nothing is sent on it.
 	StreamsMax  uint32
@@ -44,12 +46,12 @@ type Limits struct {
 // DefaultLimits returns the default limits. Those for keys, values and requests are the same as in core/store.
 func DefaultLimits() Limits {
 	return Limits{
-		KeyBytesMax:          4 << 10,
-		ValueBytesMax:        1 << 20,
-		RequestsMax:          128,
-		CommandBytesMax:      8 << 20,
-		ResponseBytesMax:     32 << 20,
-		ResponsesBytesMax:    128 << 20,
+		KeyBytesMax:          sizes.KeyBytesMax,
+		ValueBytesMax:        sizes.ValueBytesMax,
+		RequestsMax:          sizes.RequestsMax,
+		CommandBytesMax:      sizes.CommandBytesMax,
+		ResponseBytesMax:     sizes.ResponseBytesMax,
+		ResponsesBytesMax:    sizes.ResponsesBytesMax,
 		CommandTimeoutMax:    30 * time.Second,
 		StreamCommandsMax:    1024,
 		StreamsMax:           64,
@@ -64,7 +66,7 @@ func DefaultLimits() Limits {
 // messageOverheadBytes bounds what a message holds besides keys and values. The others are gRPC's flow-control windows and
 // buffer sizes.
 const (
-	messageOverheadBytes  = 64 << 10
+	messageOverheadBytes  = sizes.OverheadBytes
 	streamWindowBytes     = 1 << 20
 	connectionWindowBytes = 4 << 20
 	bufferBytes           = 64 << 10
@@ -107,9 +109,8 @@ func (l *Limits) check(granted auth.Role, req *raftcmdpb.RaftCommandRequest) (re
 	case len(req.GetCompares()) > l.RequestsMax:
 		return cmderr.Invalidf(req, "the command has %d compares; the limit is %d", len(req.GetCompares()), l.RequestsMax)
 	}
-	total := 0
 	checkPair := func(key, value []byte) {
-		switch total += len(key) + len(value); {
+		switch {
 		case refusal != nil:
 		case len(key) > l.KeyBytesMax:
 			refusal = cmderr.Invalidf(req, "the key has %d bytes; the limit is %d", len(key), l.KeyBytesMax)
@@ -125,7 +126,7 @@ func (l *Limits) check(granted auth.Role, req *raftcmdpb.RaftCommandRequest) (re
 		checkPair(r.GetScan().GetEndKey(), nil)
 	}
 	checkPair(req.GetAdmin().GetSplit().GetSplitKey(), nil)
-	if refusal == nil && total > l.CommandBytesMax {
+	if total := raftcmdpb.CommandBytes(req); refusal == nil && total > l.CommandBytesMax {
 		return cmderr.Invalidf(req, "the command has %d bytes of keys and values; the limit is %d", total, l.CommandBytesMax)
 	}
 	return refusal

@@ -9,6 +9,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,12 +20,14 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/core/store"
+	"raftplay/internal/sizes"
 	"raftplay/server/api"
 	"raftplay/server/connlimit"
 	"raftplay/server/disk"
 	"raftplay/server/internal/errtext"
 	"raftplay/server/internal/journal"
 	"raftplay/server/internal/oserr"
+	"raftplay/server/internal/platform"
 	"raftplay/server/internal/wait"
 	"raftplay/server/node"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
@@ -300,6 +303,13 @@ func (s *Store) listen() error {
 	return nil
 }
 
+// canReach is store.Config.CanReach.
+func (s *Store) canReach(storeID uint64) bool {
+	s.transport.Want(storeID)
+	connected, _ := s.transport.Links()
+	return slices.Contains(connected, storeID)
+}
+
 func (s *Store) nodeConfig(clusterID uint64, joined bool) node.Config {
 	cfg := &s.cfg
 	c := store.DefaultConfig()
@@ -308,6 +318,11 @@ func (s *Store) nodeConfig(clusterID uint64, joined bool) node.Config {
 	c.TickMicros = cfg.Timing.BaseTick.Microseconds()
 	c.HeartbeatTicks, c.ElectionTicksMin = cfg.Timing.HeartbeatTicks, cfg.Timing.ElectionTicks
 	c.AllocateID = func(kind store.IDKind) uint64 { return s.disk.AllocateID(uint8(kind)) }
+	c.AllocatorOf = disk.AllocatorOf
+	c.Stores = func() []uint64 { return slices.Collect(maps.Keys(s.registry.addresses())) }
+	c.CanReach = s.canReach
+	c.LeaseClock = func() int64 { return platform.Elapsed().Microseconds() }
+	c.Limits.EntryBytesMax = sizes.EntryBytesMax
 	config := node.Config{
 		ClusterID: clusterID, Store: c, Disk: s.nodeDisk(), Transport: s.transport, Address: s.address, Addresses: s.Addresses,
 		Version: cfg.Version, Logger: cfg.Logger, Registerer: cfg.Registerer, DiskID: s.diskID, Journal: s.journal,

@@ -38,6 +38,17 @@ func (e *Engine) AllocateID(kind uint8) uint64 {
 	return n*idStep + e.identity.StoreID
 }
 
+// allocationsMax is more ids of one kind than a store can use up.
+const allocationsMax = 1 << 30
+
+// AllocatorOf returns the store whose AllocateID could return an id, whether or not it exists yet, or 0.
+func AllocatorOf(id uint64) (storeID uint64) {
+	if n := id / idStep; n == 0 || n > allocationsMax {
+		return 0
+	}
+	return id % idStep
+}
+
 // reserveIDs takes the numbers in [first, first+n), which start at 1, for a kind. No later call, not even after a restart, returns them
 // again. The reservation is durable when reserveIDs returns. The caller holds idMu.
 func (e *Engine) reserveIDs(kind uint8, n uint64) (first uint64, err error) {

@@ -11,13 +11,15 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftplay/internal/sizes"
 )
 
 const (
 	// StoreIDMax is the largest id of a store, because the ids that a store creates end in its own; see AllocateID.
 	StoreIDMax = 999
 	// CommitBytesMax is the largest size of a batch, in bytes of keys and values.
-	CommitBytesMax = 512 << 20
+	CommitBytesMax = sizes.CommitBytesMax
 
 	cacheBytesDefault    = 8 << 20
 	memTableBytesDefault = 16 << 20

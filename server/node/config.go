@@ -10,6 +10,7 @@ import (
 	"raftplay/core/engine"
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/core/store"
+	"raftplay/internal/sizes"
 	"raftplay/server/internal/bounds"
 	"raftplay/server/internal/journal"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
@@ -36,6 +37,7 @@ type Transport interface {
 type Config struct {
 	ClusterID uint64
 	// Store is store.DefaultConfig with the store's id, incarnation, ticks, limits and AllocateID. The node sets Engine, Now and Observer.
+	// Its Now is Go's monotonic clock, so a machine that can sleep needs a LeaseClock.
 	Store     store.Config
 	Disk      Disk
 	Transport Transport
@@ -82,9 +84,9 @@ type Limits struct {
 func DefaultLimits() Limits {
 	return Limits{
 		MessagesMax:           8_192,
-		MessageBytesMax:       64 << 20,
+		MessageBytesMax:       sizes.QueueBytesMax,
 		CommandsMax:           16_384,
-		CommandBytesMax:       64 << 20,
+		CommandBytesMax:       sizes.QueueBytesMax,
 		CommandTimeout:        10 * time.Second,
 		StepsPerIterationMax:  1_024,
 		StepsPerWriteMax:      16_384,

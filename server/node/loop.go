@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"raftplay/core/store"
+	"raftplay/internal/sizes"
 	"raftplay/server/internal/cmderr"
 	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
@@ -50,14 +52,14 @@ type loop struct {
 	describedFrom uint64
 	describedAt   int64
 
-	// The input of one iteration. The memory is reused.
+	// The input of one iteration, and the messages for which the store had no room. The memory is reused.
 	messages []inboundMessage
 	commands []*command
 	tasks    []func(*loop)
 }
 
 // readBytesMax bounds what one iteration of the loop reads for clients, and so its memory and how long heartbeats wait.
-const readBytesMax = 16 << 20
+const readBytesMax = sizes.ReadBytesMax
 
 func newLoop(n *Node) (*loop, error) {
 	l := &loop{n: n, unreachable: map[uint64]bool{}}
@@ -171,13 +173,13 @@ func (l *loop) runOnce() error {
 	}
 	clear(l.tasks)
 	l.reportUnreachable()
-	l.messages = takeInput(l, &l.n.messages, l.messages)
+	readsQueue := len(l.messages) == 0 && l.store.TakesMessages()
+	if readsQueue {
+		l.messages = takeInput(l, &l.n.messages, l.messages)
+	}
 	l.commands = takeInput(l, &l.n.commands, l.commands)
 	l.events.prepareFor(l.messages, l.commands)
-	for i := range l.messages {
-		l.step(&l.messages[i])
-	}
-	clear(l.messages)
+	l.stepMessages()
 	for _, c := range l.commands {
 		l.sender.Proposed()
 		l.propose(c)
@@ -192,6 +194,10 @@ func (l *loop) runOnce() error {
 	if err := l.handleReady(); err != nil {
 		return err
 	}
+	messagesWait := !readsQueue || len(l.messages) > 0
+	if messagesWait && l.store.TakesMessages() {
+		l.runAgain = true
+	}
 	l.store.Respond() // these responses do not depend on the batch that is being written
 	l.sender.setTimer()
 	l.n.stats.applied.Store(l.store.CommandsApplied())
@@ -199,6 +205,15 @@ func (l *loop) runOnce() error {
 	l.events.publish()
 	l.continueGracefulStop()
 	return nil
+}
+
+// stepMessages passes messages on while the store has room for them. The others wait for its disk.
+func (l *loop) stepMessages() {
+	stepped := 0
+	for ; stepped < len(l.messages) && l.store.TakesMessages(); stepped++ {
+		l.step(&l.messages[stepped])
+	}
+	l.messages = slices.Delete(l.messages, 0, stepped)
 }
 
 // takeInput moves from a queue to buffer what this iteration may handle. While a batch is being written, the input is limited,

@@ -12,28 +12,39 @@ import (
 // more.
 const inlineBytesMax = 64 << 10
 
-// handleReady carries out the store's Ready: it sends messages and writes the batch. A batch that must be synced goes to the
-// writer, and the loop continues; meanwhile the store collects the next batch (group commit).
+// handleReady carries out the store's Readies. After a full one, the loop first takes its input again.
 func (l *loop) handleReady() error {
 	for !l.write.busy {
 		ready, ok := l.store.Ready()
 		if !ok {
 			return nil
 		}
-		l.sender.Send(ready.Messages)
-		if !ready.MustSync && ready.Batch.Len() == 0 {
-			l.sender.Send(ready.MessagesAfterSync)
-			l.store.Advance()
-			continue
-		}
-		l.startWrite(ready)
-		if ready.MustSync || ready.Batch.SizeBytes() > inlineBytesMax {
-			l.writer.batches <- ready
-		} else if err := l.finishWrite(l.writer.commit(ready)); err != nil {
+		if err := l.carryOut(ready); err != nil {
 			return err
+		}
+		if ready.Full {
+			l.runAgain = true
+			return nil
 		}
 	}
 	return nil
+}
+
+// carryOut sends a Ready's messages and writes its batch. A batch that must be synced goes to the
+// writer, and the loop continues; meanwhile the store collects the next batch (group commit).
+func (l *loop) carryOut(ready store.Ready) error {
+	l.sender.Send(ready.Messages)
+	if !ready.MustSync && ready.Batch.Len() == 0 {
+		l.sender.Send(ready.MessagesAfterSync)
+		l.store.Advance()
+		return nil
+	}
+	l.startWrite(ready)
+	if ready.MustSync || ready.Batch.SizeBytes() > inlineBytesMax {
+		l.writer.batches <- ready
+		return nil
+	}
+	return l.finishWrite(l.writer.commit(ready))
 }
 
 // pendingWrite is the batch that is being written.

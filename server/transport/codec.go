@@ -39,7 +39,7 @@ func (c carryCodec) Marshal(v any) (mem.BufferSlice, error) {
 	return mem.BufferSlice{mem.SliceBuffer(appendUint(b, 4, protowire.EncodeBool(r.Acknowledge)))}, nil
 }
 
-// isUnusual reports whether an envelope has more or less than a raft message, the ids of two peers, and an epoch.
+// isUnusual reports whether an envelope has more or less than a raft message, the ids of two peers, an epoch, and perhaps a promise.
 func isUnusual(e *rpcpb.MessageEnvelope) bool {
 	onlyIDs := func(p *metapb.Peer) bool { return p != nil && p.Role == 0 && p.MovesFromStore == 0 }
 	m := e.GetMessage()
@@ -54,8 +54,9 @@ func appendEnvelope(b []byte, e *rpcpb.MessageEnvelope) []byte {
 	address = appendPair(address, 3, m.ToPeer.Id, m.ToPeer.StoreId)
 	address = appendPair(address, 4, m.RegionEpoch.ConfVer, m.RegionEpoch.Version)
 	address = appendLength(address, 5, len(m.Message))
-	before := appendLength(appendUint(make([]byte, 0, 32), 1, e.Id), 2, len(address)+len(m.Message))
-	after := appendUint(make([]byte, 0, 16), 3, e.LeaderCommit)
+	promise := appendUint(make([]byte, 0, 32), 13, uint64(m.PromiseMicros))
+	before := appendLength(appendUint(make([]byte, 0, 32), 1, e.Id), 2, len(address)+len(m.Message)+len(promise))
+	after := appendUint(promise, 3, e.LeaderCommit)
 	b = appendLength(b, 2, len(before)+len(address)+len(m.Message)+len(after))
 	return append(append(append(append(b, before...), address...), m.Message...), after...)
 }
@@ -117,7 +118,10 @@ func decodeUsualEnvelope(f raftserverpb.Fields) *rpcpb.MessageEnvelope {
 	m.RegionId, _ = inner.Uint(1)
 	addressed := inner.Pair(2, &all.from.Id, &all.from.StoreId) && inner.Pair(3, &all.to.Id, &all.to.StoreId) &&
 		inner.Pair(4, &all.epoch.ConfVer, &all.epoch.Version)
-	if m.Message = inner.Bytes(5); !addressed || !inner.Done() {
+	m.Message = inner.Bytes(5)
+	promise, _ := inner.Uint(13)
+	m.PromiseMicros = int64(promise)
+	if !addressed || !inner.Done() {
 		return nil
 	}
 	return e

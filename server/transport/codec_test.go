@@ -35,7 +35,7 @@ func TestTheCodecAgreesWithProtobufWithAnyByteChanged(t *testing.T) {
 	envelope := func(id uint64, content []byte) *rpcpb.MessageEnvelope {
 		return &rpcpb.MessageEnvelope{Id: id, LeaderCommit: id - 1, Message: &raftserverpb.RaftMessage{
 			RegionId: 2001, FromPeer: &metapb.Peer{Id: id, StoreId: 1}, ToPeer: &metapb.Peer{Id: 3002, StoreId: 2},
-			RegionEpoch: &metapb.RegionEpoch{ConfVer: 4, Version: 5}, Message: content,
+			RegionEpoch: &metapb.RegionEpoch{ConfVer: 4, Version: 5}, Message: content, PromiseMicros: int64(id - 1),
 		}}
 	}
 	usual := envelope(300, []byte{8, 3})

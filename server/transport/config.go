@@ -10,6 +10,7 @@ import (
 	"net"
 	"time"
 
+	"raftplay/internal/sizes"
 	"raftplay/server/internal/bounds"
 	"raftplay/server/internal/dialer"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
@@ -83,8 +84,8 @@ type Limits struct {
 }
 
 var defaultLimits = Limits{
-	QueueMessagesMax: 4_096, QueueBytesMax: 32 << 20, SnapshotChunksMax: 256,
-	BatchMessagesMax: 256, BatchBytesMax: 1 << 20, MessageBytesMax: 16 << 20, StoresMax: 999,
+	QueueMessagesMax: 4_096, QueueBytesMax: sizes.LinkBytesMax, SnapshotChunksMax: 256,
+	BatchMessagesMax: 256, BatchBytesMax: 1 << 20, MessageBytesMax: sizes.MessageBytesMax, StoresMax: 999,
 	BackoffMin: 50 * time.Millisecond, BackoffMax: 3 * time.Second, IdleBackoff: time.Minute,
 	ConnectTimeout: 3 * time.Second, PingInterval: time.Second, PingTimeout: 3 * time.Second,
 	UnreachableInterval: time.Second, IdentifyInterval: 30 * time.Second,
@@ -94,7 +95,7 @@ const (
 	// requestMessagesMax is how many messages a server accepts in one request, whatever the sender's BatchMessagesMax is.
 	requestMessagesMax = 4_096
 	// requestOverheadBytes bounds what a request holds besides its messages.
-	requestOverheadBytes = 64 << 10
+	requestOverheadBytes = sizes.OverheadBytes
 	addressBytesMax      = 300
 	// invalidMessagesMax is how many invalid messages a stream may carry before it is ended.
 	invalidMessagesMax = 100

@@ -98,6 +98,7 @@ type Error struct {
 	//	*Error_CompactionRefused
 	//	*Error_LeaseNotOffered
 	//	*Error_DiskFull
+	//	*Error_ResponseNotKept
 	Reason        isError_Reason `protobuf_oneof:"reason"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -329,6 +330,15 @@ func (x *Error) GetDiskFull() *DiskFull {
 	return nil
 }
 
+func (x *Error) GetResponseNotKept() *ResponseNotKept {
+	if x != nil {
+		if x, ok := x.Reason.(*Error_ResponseNotKept); ok {
+			return x.ResponseNotKept
+		}
+	}
+	return nil
+}
+
 type isError_Reason interface {
 	isError_Reason()
 }
@@ -417,6 +427,10 @@ type Error_DiskFull struct {
 	DiskFull *DiskFull `protobuf:"bytes,23,opt,name=disk_full,json=diskFull,proto3,oneof"`
 }
 
+type Error_ResponseNotKept struct {
+	ResponseNotKept *ResponseNotKept `protobuf:"bytes,24,opt,name=response_not_kept,json=responseNotKept,proto3,oneof"`
+}
+
 func (*Error_NotLeader) isError_Reason() {}
 
 func (*Error_RegionNotFound) isError_Reason() {}
@@ -458,6 +472,8 @@ func (*Error_CompactionRefused) isError_Reason() {}
 func (*Error_LeaseNotOffered) isError_Reason() {}
 
 func (*Error_DiskFull) isError_Reason() {}
+
+func (*Error_ResponseNotKept) isError_Reason() {}
 
 type NotLeader struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1194,12 +1210,46 @@ func (x *DiskFull) GetStoreIds() []uint64 {
 	return nil
 }
 
+// ResponseNotKept: this is a retry of a write that has been executed. Its response was too large for the client's
+// session, and the values in it have changed since.
+type ResponseNotKept struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The command's writes have taken effect. Otherwise a compare has failed, and the command may be sent again with
+	// the next sequence number.
+	Applied       bool `protobuf:"varint,1,opt,name=applied,proto3" json:"applied,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResponseNotKept) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *ResponseNotKept) ProtoReflect() protoreflect.Message {
+	mi := &file_errorpb_v1_errorpb_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *ResponseNotKept) GetApplied() bool {
+	if x != nil {
+		return x.Applied
+	}
+	return false
+}
+
 var File_errorpb_v1_errorpb_proto protoreflect.FileDescriptor
 
 const file_errorpb_v1_errorpb_proto_rawDesc = "" +
 	"\n" +
 	"\x18errorpb/v1/errorpb.proto\x12\n" +
-	"errorpb.v1\x1a\x16metapb/v1/metapb.proto\"\x89\f\n" +
+	"errorpb.v1\x1a\x16metapb/v1/metapb.proto\"\xd4\f\n" +
 	"\x05Error\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\tR\amessage\x12-\n" +
 	"\aoutcome\x18\x02 \x01(\x0e2\x13.errorpb.v1.OutcomeR\aoutcome\x126\n" +
@@ -1226,7 +1276,8 @@ const file_errorpb_v1_errorpb_proto_rawDesc = "" +
 	"\x11split_key_refused\x18\x14 \x01(\v2\x1b.errorpb.v1.SplitKeyRefusedH\x00R\x0fsplitKeyRefused\x12N\n" +
 	"\x12compaction_refused\x18\x15 \x01(\v2\x1d.errorpb.v1.CompactionRefusedH\x00R\x11compactionRefused\x12I\n" +
 	"\x11lease_not_offered\x18\x16 \x01(\v2\x1b.errorpb.v1.LeaseNotOfferedH\x00R\x0fleaseNotOffered\x123\n" +
-	"\tdisk_full\x18\x17 \x01(\v2\x14.errorpb.v1.DiskFullH\x00R\bdiskFullB\b\n" +
+	"\tdisk_full\x18\x17 \x01(\v2\x14.errorpb.v1.DiskFullH\x00R\bdiskFull\x12I\n" +
+	"\x11response_not_kept\x18\x18 \x01(\v2\x1b.errorpb.v1.ResponseNotKeptH\x00R\x0fresponseNotKeptB\b\n" +
 	"\x06reason\"Q\n" +
 	"\tNotLeader\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12'\n" +
@@ -1282,14 +1333,16 @@ const file_errorpb_v1_errorpb_proto_rawDesc = "" +
 	"\rapplied_index\x18\x03 \x01(\x04R\fappliedIndex\"\x11\n" +
 	"\x0fLeaseNotOffered\"'\n" +
 	"\bDiskFull\x12\x1b\n" +
-	"\tstore_ids\x18\x01 \x03(\x04R\bstoreIds*R\n" +
+	"\tstore_ids\x18\x01 \x03(\x04R\bstoreIds\"+\n" +
+	"\x0fResponseNotKept\x12\x18\n" +
+	"\aapplied\x18\x01 \x01(\bR\aapplied*R\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13OUTCOME_NOT_APPLIED\x10\x01\x12\x15\n" +
 	"\x11OUTCOME_MAY_APPLY\x10\x02B%Z#raftplay/core/pb/errorpb/v1;errorpbb\x06proto3"
 
 var file_errorpb_v1_errorpb_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_errorpb_v1_errorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_errorpb_v1_errorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_errorpb_v1_errorpb_proto_goTypes = []any{
 	(Outcome)(0),               // 0: errorpb.v1.Outcome
 	(*Error)(nil),              // 1: errorpb.v1.Error
@@ -1314,8 +1367,9 @@ var file_errorpb_v1_errorpb_proto_goTypes = []any{
 	(*CompactionRefused)(nil),  // 20: errorpb.v1.CompactionRefused
 	(*LeaseNotOffered)(nil),    // 21: errorpb.v1.LeaseNotOffered
 	(*DiskFull)(nil),           // 22: errorpb.v1.DiskFull
-	(*v1.Peer)(nil),            // 23: metapb.v1.Peer
-	(*v1.Region)(nil),          // 24: metapb.v1.Region
+	(*ResponseNotKept)(nil),    // 23: errorpb.v1.ResponseNotKept
+	(*v1.Peer)(nil),            // 24: metapb.v1.Peer
+	(*v1.Region)(nil),          // 25: metapb.v1.Region
 }
 var file_errorpb_v1_errorpb_proto_depIdxs = []int32{
 	0,  // 0: errorpb.v1.Error.outcome:type_name -> errorpb.v1.Outcome
@@ -1340,20 +1394,21 @@ var file_errorpb_v1_errorpb_proto_depIdxs = []int32{
 	20, // 19: errorpb.v1.Error.compaction_refused:type_name -> errorpb.v1.CompactionRefused
 	21, // 20: errorpb.v1.Error.lease_not_offered:type_name -> errorpb.v1.LeaseNotOffered
 	22, // 21: errorpb.v1.Error.disk_full:type_name -> errorpb.v1.DiskFull
-	23, // 22: errorpb.v1.NotLeader.leader:type_name -> metapb.v1.Peer
-	24, // 23: errorpb.v1.KeyNotInRegion.right_region:type_name -> metapb.v1.Region
-	24, // 24: errorpb.v1.StaleEpoch.current_regions:type_name -> metapb.v1.Region
-	23, // 25: errorpb.v1.ConfChangeRefused.peer:type_name -> metapb.v1.Peer
-	23, // 26: errorpb.v1.ConfChangeRefused.members:type_name -> metapb.v1.Peer
-	23, // 27: errorpb.v1.QuorumAtRisk.silent:type_name -> metapb.v1.Peer
-	23, // 28: errorpb.v1.LeaderTransferring.peer:type_name -> metapb.v1.Peer
-	23, // 29: errorpb.v1.TransferRefused.peer:type_name -> metapb.v1.Peer
-	23, // 30: errorpb.v1.TransferRefused.voters:type_name -> metapb.v1.Peer
-	31, // [31:31] is the sub-list for method output_type
-	31, // [31:31] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	23, // 22: errorpb.v1.Error.response_not_kept:type_name -> errorpb.v1.ResponseNotKept
+	24, // 23: errorpb.v1.NotLeader.leader:type_name -> metapb.v1.Peer
+	25, // 24: errorpb.v1.KeyNotInRegion.right_region:type_name -> metapb.v1.Region
+	25, // 25: errorpb.v1.StaleEpoch.current_regions:type_name -> metapb.v1.Region
+	24, // 26: errorpb.v1.ConfChangeRefused.peer:type_name -> metapb.v1.Peer
+	24, // 27: errorpb.v1.ConfChangeRefused.members:type_name -> metapb.v1.Peer
+	24, // 28: errorpb.v1.QuorumAtRisk.silent:type_name -> metapb.v1.Peer
+	24, // 29: errorpb.v1.LeaderTransferring.peer:type_name -> metapb.v1.Peer
+	24, // 30: errorpb.v1.TransferRefused.peer:type_name -> metapb.v1.Peer
+	24, // 31: errorpb.v1.TransferRefused.voters:type_name -> metapb.v1.Peer
+	32, // [32:32] is the sub-list for method output_type
+	32, // [32:32] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_errorpb_v1_errorpb_proto_init() }
@@ -1383,6 +1438,7 @@ func file_errorpb_v1_errorpb_proto_init() {
 		(*Error_CompactionRefused)(nil),
 		(*Error_LeaseNotOffered)(nil),
 		(*Error_DiskFull)(nil),
+		(*Error_ResponseNotKept)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1390,7 +1446,7 @@ func file_errorpb_v1_errorpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_errorpb_v1_errorpb_proto_rawDesc), len(file_errorpb_v1_errorpb_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   22,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

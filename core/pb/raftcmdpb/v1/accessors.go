@@ -62,3 +62,29 @@ func RoutingKey(req *RaftCommandRequest) []byte {
 	}
 	return nil
 }
+
+// CommandBytes returns the size of the keys and values in a command.
+func CommandBytes(req *RaftCommandRequest) int {
+	bytes := len(req.GetAdmin().GetSplit().GetSplitKey())
+	for _, c := range req.GetCompares() {
+		bytes += len(c.GetKey()) + len(c.GetValue())
+	}
+	for _, r := range req.GetRequests() {
+		bytes += len(RequestKey(r)) + len(r.GetPut().GetValue()) + len(r.GetScan().GetEndKey())
+	}
+	return bytes
+}
+
+// PairsRead returns the most pairs that the gets, seeks and scans of a command can return.
+func PairsRead(req *RaftCommandRequest) int {
+	n := 0
+	for _, r := range req.GetRequests() {
+		switch r := r.GetRequest().(type) {
+		case *Request_Get, *Request_Seek:
+			n++
+		case *Request_Scan:
+			n += int(r.Scan.GetLimit())
+		}
+	}
+	return n
+}

@@ -633,7 +633,8 @@ func (x *ChangePeersRequest) GetForce() bool {
 type SplitRequest struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	SplitKey []byte                 `protobuf:"bytes,1,opt,name=split_key,json=splitKey,proto3" json:"split_key,omitempty"`
-	// Must never have been used; 0: the store allocates one.
+	// Must never have been used; 0: the store allocates one. It also does so if too few stores confirm that this one is
+	// free. The response has the id.
 	NewRegionId uint64 `protobuf:"varint,2,opt,name=new_region_id,json=newRegionId,proto3" json:"new_region_id,omitempty"`
 	// One for each of the region's peers, in the same order; empty: the store allocates them.
 	NewPeerIds    []uint64 `protobuf:"varint,3,rep,packed,name=new_peer_ids,json=newPeerIds,proto3" json:"new_peer_ids,omitempty"`

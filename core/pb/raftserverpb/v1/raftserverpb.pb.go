@@ -91,7 +91,12 @@ type RaftMessage struct {
 	//	*RaftMessage_Hibernate
 	//	*RaftMessage_StoreHeartbeat
 	//	*RaftMessage_PeerRemoved
-	Extra         isRaftMessage_Extra `protobuf_oneof:"extra"`
+	//	*RaftMessage_ReserveRegionId
+	//	*RaftMessage_RegionIdReply
+	Extra isRaftMessage_Extra `protobuf_oneof:"extra"`
+	// Of a response to a heartbeat that confirms reads: the sender votes for nobody for this long after that heartbeat.
+	// Versions before 0.4 promise nothing.
+	PromiseMicros int64 `protobuf:"varint,13,opt,name=promise_micros,json=promiseMicros,proto3" json:"promise_micros,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -217,6 +222,31 @@ func (x *RaftMessage) GetPeerRemoved() *PeerRemoved {
 	return nil
 }
 
+func (x *RaftMessage) GetReserveRegionId() *ReserveRegionId {
+	if x != nil {
+		if x, ok := x.Extra.(*RaftMessage_ReserveRegionId); ok {
+			return x.ReserveRegionId
+		}
+	}
+	return nil
+}
+
+func (x *RaftMessage) GetRegionIdReply() *RegionIdReply {
+	if x != nil {
+		if x, ok := x.Extra.(*RaftMessage_RegionIdReply); ok {
+			return x.RegionIdReply
+		}
+	}
+	return nil
+}
+
+func (x *RaftMessage) GetPromiseMicros() int64 {
+	if x != nil {
+		return x.PromiseMicros
+	}
+	return 0
+}
+
 type isRaftMessage_Extra interface {
 	isRaftMessage_Extra()
 }
@@ -249,6 +279,14 @@ type RaftMessage_PeerRemoved struct {
 	PeerRemoved *PeerRemoved `protobuf:"bytes,12,opt,name=peer_removed,json=peerRemoved,proto3,oneof"`
 }
 
+type RaftMessage_ReserveRegionId struct {
+	ReserveRegionId *ReserveRegionId `protobuf:"bytes,14,opt,name=reserve_region_id,json=reserveRegionId,proto3,oneof"`
+}
+
+type RaftMessage_RegionIdReply struct {
+	RegionIdReply *RegionIdReply `protobuf:"bytes,15,opt,name=region_id_reply,json=regionIdReply,proto3,oneof"`
+}
+
 func (*RaftMessage_PeerGone) isRaftMessage_Extra() {}
 
 func (*RaftMessage_CheckPeer) isRaftMessage_Extra() {}
@@ -262,6 +300,82 @@ func (*RaftMessage_Hibernate) isRaftMessage_Extra() {}
 func (*RaftMessage_StoreHeartbeat) isRaftMessage_Extra() {}
 
 func (*RaftMessage_PeerRemoved) isRaftMessage_Extra() {}
+
+func (*RaftMessage_ReserveRegionId) isRaftMessage_Extra() {}
+
+func (*RaftMessage_RegionIdReply) isRaftMessage_Extra() {}
+
+// ReserveRegionId asks a store to keep an id for a split of the region in the RaftMessage. It is addressed to the
+// store, not a peer.
+type ReserveRegionId struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	NewRegionId   uint64                 `protobuf:"varint,1,opt,name=new_region_id,json=newRegionId,proto3" json:"new_region_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReserveRegionId) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *ReserveRegionId) ProtoReflect() protoreflect.Message {
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *ReserveRegionId) GetNewRegionId() uint64 {
+	if x != nil {
+		return x.NewRegionId
+	}
+	return 0
+}
+
+// RegionIdReply answers ReserveRegionId.
+type RegionIdReply struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	NewRegionId uint64                 `protobuf:"varint,1,opt,name=new_region_id,json=newRegionId,proto3" json:"new_region_id,omitempty"`
+	// The store knows a region with this id, or keeps the id for another region's split.
+	Taken         bool `protobuf:"varint,2,opt,name=taken,proto3" json:"taken,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RegionIdReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *RegionIdReply) ProtoReflect() protoreflect.Message {
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *RegionIdReply) GetNewRegionId() uint64 {
+	if x != nil {
+		return x.NewRegionId
+	}
+	return 0
+}
+
+func (x *RegionIdReply) GetTaken() bool {
+	if x != nil {
+		return x.Taken
+	}
+	return false
+}
 
 // PeerGone tells a peer that it has been removed: the region has no such member at the epoch of the RaftMessage
 // (TiKV's RaftMessage.is_tombstone).
@@ -279,7 +393,7 @@ func (x *PeerGone) String() string {
 }
 
 func (x *PeerGone) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[1]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -317,7 +431,7 @@ func (x *CheckPeer) String() string {
 }
 
 func (x *CheckPeer) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[2]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -328,9 +442,8 @@ func (x *CheckPeer) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// PeerRemoved tells a member that the entry at index and term is committed: the entry that removed the sender or, if
-// the sender has become a learner, one that it has applied. Without the vote or acknowledgement of the sender, the
-// member may be unable to find this out by itself.
+// PeerRemoved tells a member that the entry at index and term is committed: the entry that removed the sender, or one
+// that the sender has applied. No leader may be elected as long as the member does not know of a membership change.
 type PeerRemoved struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
@@ -344,7 +457,7 @@ func (x *PeerRemoved) String() string {
 }
 
 func (x *PeerRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[3]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -400,7 +513,7 @@ func (x *SnapshotChunk) String() string {
 }
 
 func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[4]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -515,7 +628,7 @@ func (x *SnapshotAck) String() string {
 }
 
 func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[5]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -598,7 +711,7 @@ func (x *Hibernate) String() string {
 }
 
 func (x *Hibernate) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[6]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -644,7 +757,7 @@ func (x *StoreHeartbeat) String() string {
 }
 
 func (x *StoreHeartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[7]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -677,7 +790,7 @@ func (x *StoreIdent) String() string {
 }
 
 func (x *StoreIdent) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[8]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -725,7 +838,7 @@ func (x *RaftLocalState) String() string {
 }
 
 func (x *RaftLocalState) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[9]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -787,7 +900,7 @@ func (x *RaftApplyState) String() string {
 }
 
 func (x *RaftApplyState) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[10]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -884,7 +997,7 @@ func (x *RegionLocalState) String() string {
 }
 
 func (x *RegionLocalState) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[11]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -947,11 +1060,14 @@ func (x *RegionLocalState) GetMembersConfVer() uint64 {
 // ClientRecord holds the highest applied sequence number of a client session and the response to it (Raft
 // dissertation, 6.3).
 type ClientRecord struct {
-	state         protoimpl.MessageState   `protogen:"open.v1"`
-	Sequence      uint64                   `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	Response      *v11.RaftCommandResponse `protobuf:"bytes,2,opt,name=response,proto3" json:"response,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state    protoimpl.MessageState   `protogen:"open.v1"`
+	Sequence uint64                   `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	Response *v11.RaftCommandResponse `protobuf:"bytes,2,opt,name=response,proto3" json:"response,omitempty"`
+	// Set if the response was too large: the SHA-256 of all but its header. response then has the error ResponseNotKept,
+	// and none of the keys and values that were read.
+	ResponseDigest []byte `protobuf:"bytes,3,opt,name=response_digest,json=responseDigest,proto3" json:"response_digest,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ClientRecord) String() string {
@@ -959,7 +1075,7 @@ func (x *ClientRecord) String() string {
 }
 
 func (x *ClientRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[12]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -984,6 +1100,13 @@ func (x *ClientRecord) GetResponse() *v11.RaftCommandResponse {
 	return nil
 }
 
+func (x *ClientRecord) GetResponseDigest() []byte {
+	if x != nil {
+		return x.ResponseDigest
+	}
+	return nil
+}
+
 // RegionSnapshot is the data field of a raft snapshot. The key-value pairs are sent before it, in chunks.
 type RegionSnapshot struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -1000,7 +1123,7 @@ func (x *RegionSnapshot) String() string {
 }
 
 func (x *RegionSnapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[13]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1036,7 +1159,7 @@ var File_raftserverpb_v1_raftserverpb_proto protoreflect.FileDescriptor
 
 const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\n" +
-	"\"raftserverpb/v1/raftserverpb.proto\x12\x0fraftserverpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\"\xae\x05\n" +
+	"\"raftserverpb/v1/raftserverpb.proto\x12\x0fraftserverpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\"\xef\x06\n" +
 	"\vRaftMessage\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12,\n" +
 	"\tfrom_peer\x18\x02 \x01(\v2\x0f.metapb.v1.PeerR\bfromPeer\x12(\n" +
@@ -1051,8 +1174,16 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\thibernate\x18\n" +
 	" \x01(\v2\x1a.raftserverpb.v1.HibernateH\x00R\thibernate\x12J\n" +
 	"\x0fstore_heartbeat\x18\v \x01(\v2\x1f.raftserverpb.v1.StoreHeartbeatH\x00R\x0estoreHeartbeat\x12A\n" +
-	"\fpeer_removed\x18\f \x01(\v2\x1c.raftserverpb.v1.PeerRemovedH\x00R\vpeerRemovedB\a\n" +
-	"\x05extra\"4\n" +
+	"\fpeer_removed\x18\f \x01(\v2\x1c.raftserverpb.v1.PeerRemovedH\x00R\vpeerRemoved\x12N\n" +
+	"\x11reserve_region_id\x18\x0e \x01(\v2 .raftserverpb.v1.ReserveRegionIdH\x00R\x0freserveRegionId\x12H\n" +
+	"\x0fregion_id_reply\x18\x0f \x01(\v2\x1e.raftserverpb.v1.RegionIdReplyH\x00R\rregionIdReply\x12%\n" +
+	"\x0epromise_micros\x18\r \x01(\x03R\rpromiseMicrosB\a\n" +
+	"\x05extra\"5\n" +
+	"\x0fReserveRegionId\x12\"\n" +
+	"\rnew_region_id\x18\x01 \x01(\x04R\vnewRegionId\"I\n" +
+	"\rRegionIdReply\x12\"\n" +
+	"\rnew_region_id\x18\x01 \x01(\x04R\vnewRegionId\x12\x14\n" +
+	"\x05taken\x18\x02 \x01(\bR\x05taken\"4\n" +
 	"\bPeerGone\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\"\v\n" +
@@ -1124,10 +1255,11 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"created_by\x18\x04 \x01(\v2\x0f.metapb.v1.PeerR\tcreatedBy\x12#\n" +
 	"\rremoved_index\x18\x05 \x01(\x04R\fremovedIndex\x12!\n" +
 	"\fremoved_term\x18\x06 \x01(\x04R\vremovedTerm\x12(\n" +
-	"\x10members_conf_ver\x18\a \x01(\x04R\x0emembersConfVer\"i\n" +
+	"\x10members_conf_ver\x18\a \x01(\x04R\x0emembersConfVer\"\x92\x01\n" +
 	"\fClientRecord\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12=\n" +
-	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\"\x7f\n" +
+	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\x12'\n" +
+	"\x0fresponse_digest\x18\x03 \x01(\fR\x0eresponseDigest\"\x7f\n" +
 	"\x0eRegionSnapshot\x12)\n" +
 	"\x06region\x18\x01 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12!\n" +
 	"\fclient_floor\x18\x02 \x01(\x04R\vclientFloor\x12\x1f\n" +
@@ -1140,51 +1272,55 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\x18PEER_STATE_UNINITIALIZED\x10\x03B/Z-raftplay/core/pb/raftserverpb/v1;raftserverpbb\x06proto3"
 
 var file_raftserverpb_v1_raftserverpb_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_raftserverpb_v1_raftserverpb_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_raftserverpb_v1_raftserverpb_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_raftserverpb_v1_raftserverpb_proto_goTypes = []any{
 	(PeerState)(0),                  // 0: raftserverpb.v1.PeerState
 	(*RaftMessage)(nil),             // 1: raftserverpb.v1.RaftMessage
-	(*PeerGone)(nil),                // 2: raftserverpb.v1.PeerGone
-	(*CheckPeer)(nil),               // 3: raftserverpb.v1.CheckPeer
-	(*PeerRemoved)(nil),             // 4: raftserverpb.v1.PeerRemoved
-	(*SnapshotChunk)(nil),           // 5: raftserverpb.v1.SnapshotChunk
-	(*SnapshotAck)(nil),             // 6: raftserverpb.v1.SnapshotAck
-	(*Hibernate)(nil),               // 7: raftserverpb.v1.Hibernate
-	(*StoreHeartbeat)(nil),          // 8: raftserverpb.v1.StoreHeartbeat
-	(*StoreIdent)(nil),              // 9: raftserverpb.v1.StoreIdent
-	(*RaftLocalState)(nil),          // 10: raftserverpb.v1.RaftLocalState
-	(*RaftApplyState)(nil),          // 11: raftserverpb.v1.RaftApplyState
-	(*RegionLocalState)(nil),        // 12: raftserverpb.v1.RegionLocalState
-	(*ClientRecord)(nil),            // 13: raftserverpb.v1.ClientRecord
-	(*RegionSnapshot)(nil),          // 14: raftserverpb.v1.RegionSnapshot
-	(*v1.Peer)(nil),                 // 15: metapb.v1.Peer
-	(*v1.RegionEpoch)(nil),          // 16: metapb.v1.RegionEpoch
-	(*v11.Pair)(nil),                // 17: raftcmdpb.v1.Pair
-	(*v1.Region)(nil),               // 18: metapb.v1.Region
-	(*v11.RaftCommandResponse)(nil), // 19: raftcmdpb.v1.RaftCommandResponse
+	(*ReserveRegionId)(nil),         // 2: raftserverpb.v1.ReserveRegionId
+	(*RegionIdReply)(nil),           // 3: raftserverpb.v1.RegionIdReply
+	(*PeerGone)(nil),                // 4: raftserverpb.v1.PeerGone
+	(*CheckPeer)(nil),               // 5: raftserverpb.v1.CheckPeer
+	(*PeerRemoved)(nil),             // 6: raftserverpb.v1.PeerRemoved
+	(*SnapshotChunk)(nil),           // 7: raftserverpb.v1.SnapshotChunk
+	(*SnapshotAck)(nil),             // 8: raftserverpb.v1.SnapshotAck
+	(*Hibernate)(nil),               // 9: raftserverpb.v1.Hibernate
+	(*StoreHeartbeat)(nil),          // 10: raftserverpb.v1.StoreHeartbeat
+	(*StoreIdent)(nil),              // 11: raftserverpb.v1.StoreIdent
+	(*RaftLocalState)(nil),          // 12: raftserverpb.v1.RaftLocalState
+	(*RaftApplyState)(nil),          // 13: raftserverpb.v1.RaftApplyState
+	(*RegionLocalState)(nil),        // 14: raftserverpb.v1.RegionLocalState
+	(*ClientRecord)(nil),            // 15: raftserverpb.v1.ClientRecord
+	(*RegionSnapshot)(nil),          // 16: raftserverpb.v1.RegionSnapshot
+	(*v1.Peer)(nil),                 // 17: metapb.v1.Peer
+	(*v1.RegionEpoch)(nil),          // 18: metapb.v1.RegionEpoch
+	(*v11.Pair)(nil),                // 19: raftcmdpb.v1.Pair
+	(*v1.Region)(nil),               // 20: metapb.v1.Region
+	(*v11.RaftCommandResponse)(nil), // 21: raftcmdpb.v1.RaftCommandResponse
 }
 var file_raftserverpb_v1_raftserverpb_proto_depIdxs = []int32{
-	15, // 0: raftserverpb.v1.RaftMessage.from_peer:type_name -> metapb.v1.Peer
-	15, // 1: raftserverpb.v1.RaftMessage.to_peer:type_name -> metapb.v1.Peer
-	16, // 2: raftserverpb.v1.RaftMessage.region_epoch:type_name -> metapb.v1.RegionEpoch
-	2,  // 3: raftserverpb.v1.RaftMessage.peer_gone:type_name -> raftserverpb.v1.PeerGone
-	3,  // 4: raftserverpb.v1.RaftMessage.check_peer:type_name -> raftserverpb.v1.CheckPeer
-	5,  // 5: raftserverpb.v1.RaftMessage.snapshot_chunk:type_name -> raftserverpb.v1.SnapshotChunk
-	6,  // 6: raftserverpb.v1.RaftMessage.snapshot_ack:type_name -> raftserverpb.v1.SnapshotAck
-	7,  // 7: raftserverpb.v1.RaftMessage.hibernate:type_name -> raftserverpb.v1.Hibernate
-	8,  // 8: raftserverpb.v1.RaftMessage.store_heartbeat:type_name -> raftserverpb.v1.StoreHeartbeat
-	4,  // 9: raftserverpb.v1.RaftMessage.peer_removed:type_name -> raftserverpb.v1.PeerRemoved
-	17, // 10: raftserverpb.v1.SnapshotChunk.pairs:type_name -> raftcmdpb.v1.Pair
-	0,  // 11: raftserverpb.v1.RegionLocalState.state:type_name -> raftserverpb.v1.PeerState
-	18, // 12: raftserverpb.v1.RegionLocalState.region:type_name -> metapb.v1.Region
-	15, // 13: raftserverpb.v1.RegionLocalState.created_by:type_name -> metapb.v1.Peer
-	19, // 14: raftserverpb.v1.ClientRecord.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	18, // 15: raftserverpb.v1.RegionSnapshot.region:type_name -> metapb.v1.Region
-	16, // [16:16] is the sub-list for method output_type
-	16, // [16:16] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	17, // 0: raftserverpb.v1.RaftMessage.from_peer:type_name -> metapb.v1.Peer
+	17, // 1: raftserverpb.v1.RaftMessage.to_peer:type_name -> metapb.v1.Peer
+	18, // 2: raftserverpb.v1.RaftMessage.region_epoch:type_name -> metapb.v1.RegionEpoch
+	4,  // 3: raftserverpb.v1.RaftMessage.peer_gone:type_name -> raftserverpb.v1.PeerGone
+	5,  // 4: raftserverpb.v1.RaftMessage.check_peer:type_name -> raftserverpb.v1.CheckPeer
+	7,  // 5: raftserverpb.v1.RaftMessage.snapshot_chunk:type_name -> raftserverpb.v1.SnapshotChunk
+	8,  // 6: raftserverpb.v1.RaftMessage.snapshot_ack:type_name -> raftserverpb.v1.SnapshotAck
+	9,  // 7: raftserverpb.v1.RaftMessage.hibernate:type_name -> raftserverpb.v1.Hibernate
+	10, // 8: raftserverpb.v1.RaftMessage.store_heartbeat:type_name -> raftserverpb.v1.StoreHeartbeat
+	6,  // 9: raftserverpb.v1.RaftMessage.peer_removed:type_name -> raftserverpb.v1.PeerRemoved
+	2,  // 10: raftserverpb.v1.RaftMessage.reserve_region_id:type_name -> raftserverpb.v1.ReserveRegionId
+	3,  // 11: raftserverpb.v1.RaftMessage.region_id_reply:type_name -> raftserverpb.v1.RegionIdReply
+	19, // 12: raftserverpb.v1.SnapshotChunk.pairs:type_name -> raftcmdpb.v1.Pair
+	0,  // 13: raftserverpb.v1.RegionLocalState.state:type_name -> raftserverpb.v1.PeerState
+	20, // 14: raftserverpb.v1.RegionLocalState.region:type_name -> metapb.v1.Region
+	17, // 15: raftserverpb.v1.RegionLocalState.created_by:type_name -> metapb.v1.Peer
+	21, // 16: raftserverpb.v1.ClientRecord.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	20, // 17: raftserverpb.v1.RegionSnapshot.region:type_name -> metapb.v1.Region
+	18, // [18:18] is the sub-list for method output_type
+	18, // [18:18] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_raftserverpb_v1_raftserverpb_proto_init() }
@@ -1200,6 +1336,8 @@ func file_raftserverpb_v1_raftserverpb_proto_init() {
 		(*RaftMessage_Hibernate)(nil),
 		(*RaftMessage_StoreHeartbeat)(nil),
 		(*RaftMessage_PeerRemoved)(nil),
+		(*RaftMessage_ReserveRegionId)(nil),
+		(*RaftMessage_RegionIdReply)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1207,7 +1345,7 @@ func file_raftserverpb_v1_raftserverpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftserverpb_v1_raftserverpb_proto_rawDesc), len(file_raftserverpb_v1_raftserverpb_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   14,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

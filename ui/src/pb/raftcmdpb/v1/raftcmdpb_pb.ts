@@ -240,7 +240,8 @@ export type SplitRequest = Message<"raftcmdpb.v1.SplitRequest"> & {
   splitKey: Uint8Array;
 
   /**
-   * Must never have been used; 0: the store allocates one.
+   * Must never have been used; 0: the store allocates one. It also does so if too few stores confirm that this one is
+   * free. The response has the id.
    *
    * @generated from field: uint64 new_region_id = 2;
    */

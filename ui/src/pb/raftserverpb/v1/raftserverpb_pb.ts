@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file raftserverpb/v1/raftserverpb.proto.
  */
 export const file_raftserverpb_v1_raftserverpb: GenFile = /*@__PURE__*/
-  fileDesc("CiJyYWZ0c2VydmVycGIvdjEvcmFmdHNlcnZlcnBiLnByb3RvEg9yYWZ0c2VydmVycGIudjEiowQKC1JhZnRNZXNzYWdlEhEKCXJlZ2lvbl9pZBgBIAEoBBIiCglmcm9tX3BlZXIYAiABKAsyDy5tZXRhcGIudjEuUGVlchIgCgd0b19wZWVyGAMgASgLMg8ubWV0YXBiLnYxLlBlZXISLAoMcmVnaW9uX2Vwb2NoGAQgASgLMhYubWV0YXBiLnYxLlJlZ2lvbkVwb2NoEg8KB21lc3NhZ2UYBSABKAwSLgoJcGVlcl9nb25lGAYgASgLMhkucmFmdHNlcnZlcnBiLnYxLlBlZXJHb25lSAASMAoKY2hlY2tfcGVlchgHIAEoCzIaLnJhZnRzZXJ2ZXJwYi52MS5DaGVja1BlZXJIABI4Cg5zbmFwc2hvdF9jaHVuaxgIIAEoCzIeLnJhZnRzZXJ2ZXJwYi52MS5TbmFwc2hvdENodW5rSAASNAoMc25hcHNob3RfYWNrGAkgASgLMhwucmFmdHNlcnZlcnBiLnYxLlNuYXBzaG90QWNrSAASLwoJaGliZXJuYXRlGAogASgLMhoucmFmdHNlcnZlcnBiLnYxLkhpYmVybmF0ZUgAEjoKD3N0b3JlX2hlYXJ0YmVhdBgLIAEoCzIfLnJhZnRzZXJ2ZXJwYi52MS5TdG9yZUhlYXJ0YmVhdEgAEjQKDHBlZXJfcmVtb3ZlZBgMIAEoCzIcLnJhZnRzZXJ2ZXJwYi52MS5QZWVyUmVtb3ZlZEgAQgcKBWV4dHJhIicKCFBlZXJHb25lEg0KBWluZGV4GAEgASgEEgwKBHRlcm0YAiABKAQiCwoJQ2hlY2tQZWVyIioKC1BlZXJSZW1vdmVkEg0KBWluZGV4GAEgASgEEgwKBHRlcm0YAiABKAQi2gEKDVNuYXBzaG90Q2h1bmsSEwoLc25hcHNob3RfaWQYASABKAQSDgoGbnVtYmVyGAIgASgNEiEKBXBhaXJzGAMgAygLMhIucmFmdGNtZHBiLnYxLlBhaXISDwoHbWVzc2FnZRgEIAEoDBIMCgRsYXN0GAUgASgIEhIKCmJ5dGVzX2RvbmUYBiABKAQSEwoLYnl0ZXNfdG90YWwYByABKAQSDQoFaW5kZXgYCCABKAQSDAoEdGVybRgJIAEoBBINCgVyb3VuZBgKIAEoDRINCgVwcm9iZRgLIAEoCCKPAQoLU25hcHNob3RBY2sSEwoLc25hcHNob3RfaWQYASABKAQSDAoEbmV4dBgCIAEoDRIMCgRkb25lGAMgASgIEg8KB3JlZnVzZWQYBCABKAkSDAoEYnVzeRgFIAEoCBIUCgxyZXBvcnRzX2dhcHMYBiABKAgSCwoDZ2FwGAcgASgIEg0KBXJvdW5kGAggASgNIj0KCUhpYmVybmF0ZRIMCgR0ZXJtGAEgASgEEhIKCmxhc3RfaW5kZXgYAiABKAQSDgoGY29tbWl0GAMgASgEIiUKDlN0b3JlSGVhcnRiZWF0EhMKC2luY2FybmF0aW9uGAEgASgEIkoKClN0b3JlSWRlbnQSEgoKY2x1c3Rlcl9pZBgBIAEoBBIQCghzdG9yZV9pZBgCIAEoBBIWCg5mb3JtYXRfdmVyc2lvbhgDIAEoDSJQCg5SYWZ0TG9jYWxTdGF0ZRIMCgR0ZXJtGAEgASgEEgwKBHZvdGUYAiABKAQSDgoGY29tbWl0GAMgASgEEhIKCmxhc3RfaW5kZXgYBCABKAQi1AEKDlJhZnRBcHBseVN0YXRlEhUKDWFwcGxpZWRfaW5kZXgYASABKAQSFwoPdHJ1bmNhdGVkX2luZGV4GAIgASgEEhYKDnRydW5jYXRlZF90ZXJtGAMgASgEEg4KBnZvdGVycxgEIAMoBBIQCghsZWFybmVycxgFIAMoBBIXCg92b3RlcnNfb3V0Z29pbmcYBiADKAQSFQoNbGVhcm5lcnNfbmV4dBgHIAMoBBISCgphdXRvX2xlYXZlGAggASgIEhQKDGNsaWVudF9mbG9vchgJIAEoBCLdAQoQUmVnaW9uTG9jYWxTdGF0ZRIpCgVzdGF0ZRgBIAEoDjIaLnJhZnRzZXJ2ZXJwYi52MS5QZWVyU3RhdGUSIQoGcmVnaW9uGAIgASgLMhEubWV0YXBiLnYxLlJlZ2lvbhIPCgdwZWVyX2lkGAMgASgEEiMKCmNyZWF0ZWRfYnkYBCABKAsyDy5tZXRhcGIudjEuUGVlchIVCg1yZW1vdmVkX2luZGV4GAUgASgEEhQKDHJlbW92ZWRfdGVybRgGIAEoBBIYChBtZW1iZXJzX2NvbmZfdmVyGAcgASgEIlUKDENsaWVudFJlY29yZBIQCghzZXF1ZW5jZRgBIAEoBBIzCghyZXNwb25zZRgCIAEoCzIhLnJhZnRjbWRwYi52MS5SYWZ0Q29tbWFuZFJlc3BvbnNlIl4KDlJlZ2lvblNuYXBzaG90EiEKBnJlZ2lvbhgBIAEoCzIRLm1ldGFwYi52MS5SZWdpb24SFAoMY2xpZW50X2Zsb29yGAIgASgEEhMKC3NuYXBzaG90X2lkGAMgASgEKnYKCVBlZXJTdGF0ZRIaChZQRUVSX1NUQVRFX1VOU1BFQ0lGSUVEEAASFQoRUEVFUl9TVEFURV9OT1JNQUwQARIYChRQRUVSX1NUQVRFX1RPTUJTVE9ORRACEhwKGFBFRVJfU1RBVEVfVU5JTklUSUFMSVpFRBADQi9aLXJhZnRwbGF5L2NvcmUvcGIvcmFmdHNlcnZlcnBiL3YxO3JhZnRzZXJ2ZXJwYmIGcHJvdG8z", [file_metapb_v1_metapb, file_raftcmdpb_v1_raftcmdpb]);
+  fileDesc("CiJyYWZ0c2VydmVycGIvdjEvcmFmdHNlcnZlcnBiLnByb3RvEg9yYWZ0c2VydmVycGIudjEitQUKC1JhZnRNZXNzYWdlEhEKCXJlZ2lvbl9pZBgBIAEoBBIiCglmcm9tX3BlZXIYAiABKAsyDy5tZXRhcGIudjEuUGVlchIgCgd0b19wZWVyGAMgASgLMg8ubWV0YXBiLnYxLlBlZXISLAoMcmVnaW9uX2Vwb2NoGAQgASgLMhYubWV0YXBiLnYxLlJlZ2lvbkVwb2NoEg8KB21lc3NhZ2UYBSABKAwSLgoJcGVlcl9nb25lGAYgASgLMhkucmFmdHNlcnZlcnBiLnYxLlBlZXJHb25lSAASMAoKY2hlY2tfcGVlchgHIAEoCzIaLnJhZnRzZXJ2ZXJwYi52MS5DaGVja1BlZXJIABI4Cg5zbmFwc2hvdF9jaHVuaxgIIAEoCzIeLnJhZnRzZXJ2ZXJwYi52MS5TbmFwc2hvdENodW5rSAASNAoMc25hcHNob3RfYWNrGAkgASgLMhwucmFmdHNlcnZlcnBiLnYxLlNuYXBzaG90QWNrSAASLwoJaGliZXJuYXRlGAogASgLMhoucmFmdHNlcnZlcnBiLnYxLkhpYmVybmF0ZUgAEjoKD3N0b3JlX2hlYXJ0YmVhdBgLIAEoCzIfLnJhZnRzZXJ2ZXJwYi52MS5TdG9yZUhlYXJ0YmVhdEgAEjQKDHBlZXJfcmVtb3ZlZBgMIAEoCzIcLnJhZnRzZXJ2ZXJwYi52MS5QZWVyUmVtb3ZlZEgAEj0KEXJlc2VydmVfcmVnaW9uX2lkGA4gASgLMiAucmFmdHNlcnZlcnBiLnYxLlJlc2VydmVSZWdpb25JZEgAEjkKD3JlZ2lvbl9pZF9yZXBseRgPIAEoCzIeLnJhZnRzZXJ2ZXJwYi52MS5SZWdpb25JZFJlcGx5SAASFgoOcHJvbWlzZV9taWNyb3MYDSABKANCBwoFZXh0cmEiKAoPUmVzZXJ2ZVJlZ2lvbklkEhUKDW5ld19yZWdpb25faWQYASABKAQiNQoNUmVnaW9uSWRSZXBseRIVCg1uZXdfcmVnaW9uX2lkGAEgASgEEg0KBXRha2VuGAIgASgIIicKCFBlZXJHb25lEg0KBWluZGV4GAEgASgEEgwKBHRlcm0YAiABKAQiCwoJQ2hlY2tQZWVyIioKC1BlZXJSZW1vdmVkEg0KBWluZGV4GAEgASgEEgwKBHRlcm0YAiABKAQi2gEKDVNuYXBzaG90Q2h1bmsSEwoLc25hcHNob3RfaWQYASABKAQSDgoGbnVtYmVyGAIgASgNEiEKBXBhaXJzGAMgAygLMhIucmFmdGNtZHBiLnYxLlBhaXISDwoHbWVzc2FnZRgEIAEoDBIMCgRsYXN0GAUgASgIEhIKCmJ5dGVzX2RvbmUYBiABKAQSEwoLYnl0ZXNfdG90YWwYByABKAQSDQoFaW5kZXgYCCABKAQSDAoEdGVybRgJIAEoBBINCgVyb3VuZBgKIAEoDRINCgVwcm9iZRgLIAEoCCKPAQoLU25hcHNob3RBY2sSEwoLc25hcHNob3RfaWQYASABKAQSDAoEbmV4dBgCIAEoDRIMCgRkb25lGAMgASgIEg8KB3JlZnVzZWQYBCABKAkSDAoEYnVzeRgFIAEoCBIUCgxyZXBvcnRzX2dhcHMYBiABKAgSCwoDZ2FwGAcgASgIEg0KBXJvdW5kGAggASgNIj0KCUhpYmVybmF0ZRIMCgR0ZXJtGAEgASgEEhIKCmxhc3RfaW5kZXgYAiABKAQSDgoGY29tbWl0GAMgASgEIiUKDlN0b3JlSGVhcnRiZWF0EhMKC2luY2FybmF0aW9uGAEgASgEIkoKClN0b3JlSWRlbnQSEgoKY2x1c3Rlcl9pZBgBIAEoBBIQCghzdG9yZV9pZBgCIAEoBBIWCg5mb3JtYXRfdmVyc2lvbhgDIAEoDSJQCg5SYWZ0TG9jYWxTdGF0ZRIMCgR0ZXJtGAEgASgEEgwKBHZvdGUYAiABKAQSDgoGY29tbWl0GAMgASgEEhIKCmxhc3RfaW5kZXgYBCABKAQi1AEKDlJhZnRBcHBseVN0YXRlEhUKDWFwcGxpZWRfaW5kZXgYASABKAQSFwoPdHJ1bmNhdGVkX2luZGV4GAIgASgEEhYKDnRydW5jYXRlZF90ZXJtGAMgASgEEg4KBnZvdGVycxgEIAMoBBIQCghsZWFybmVycxgFIAMoBBIXCg92b3RlcnNfb3V0Z29pbmcYBiADKAQSFQoNbGVhcm5lcnNfbmV4dBgHIAMoBBISCgphdXRvX2xlYXZlGAggASgIEhQKDGNsaWVudF9mbG9vchgJIAEoBCLdAQoQUmVnaW9uTG9jYWxTdGF0ZRIpCgVzdGF0ZRgBIAEoDjIaLnJhZnRzZXJ2ZXJwYi52MS5QZWVyU3RhdGUSIQoGcmVnaW9uGAIgASgLMhEubWV0YXBiLnYxLlJlZ2lvbhIPCgdwZWVyX2lkGAMgASgEEiMKCmNyZWF0ZWRfYnkYBCABKAsyDy5tZXRhcGIudjEuUGVlchIVCg1yZW1vdmVkX2luZGV4GAUgASgEEhQKDHJlbW92ZWRfdGVybRgGIAEoBBIYChBtZW1iZXJzX2NvbmZfdmVyGAcgASgEIm4KDENsaWVudFJlY29yZBIQCghzZXF1ZW5jZRgBIAEoBBIzCghyZXNwb25zZRgCIAEoCzIhLnJhZnRjbWRwYi52MS5SYWZ0Q29tbWFuZFJlc3BvbnNlEhcKD3Jlc3BvbnNlX2RpZ2VzdBgDIAEoDCJeCg5SZWdpb25TbmFwc2hvdBIhCgZyZWdpb24YASABKAsyES5tZXRhcGIudjEuUmVnaW9uEhQKDGNsaWVudF9mbG9vchgCIAEoBBITCgtzbmFwc2hvdF9pZBgDIAEoBCp2CglQZWVyU3RhdGUSGgoWUEVFUl9TVEFURV9VTlNQRUNJRklFRBAAEhUKEVBFRVJfU1RBVEVfTk9STUFMEAESGAoUUEVFUl9TVEFURV9UT01CU1RPTkUQAhIcChhQRUVSX1NUQVRFX1VOSU5JVElBTElaRUQQA0IvWi1yYWZ0cGxheS9jb3JlL3BiL3JhZnRzZXJ2ZXJwYi92MTtyYWZ0c2VydmVycGJiBnByb3RvMw", [file_metapb_v1_metapb, file_raftcmdpb_v1_raftcmdpb]);
 
 /**
  * RaftMessage carries a raft message between two peers of a region, or a message between stores that is not raft's.
@@ -96,7 +96,27 @@ export type RaftMessage = Message<"raftserverpb.v1.RaftMessage"> & {
      */
     value: PeerRemoved;
     case: "peerRemoved";
+  } | {
+    /**
+     * @generated from field: raftserverpb.v1.ReserveRegionId reserve_region_id = 14;
+     */
+    value: ReserveRegionId;
+    case: "reserveRegionId";
+  } | {
+    /**
+     * @generated from field: raftserverpb.v1.RegionIdReply region_id_reply = 15;
+     */
+    value: RegionIdReply;
+    case: "regionIdReply";
   } | { case: undefined; value?: undefined };
+
+  /**
+   * Of a response to a heartbeat that confirms reads: the sender votes for nobody for this long after that heartbeat.
+   * Versions before 0.4 promise nothing.
+   *
+   * @generated from field: int64 promise_micros = 13;
+   */
+  promiseMicros: bigint;
 };
 
 /**
@@ -105,6 +125,52 @@ export type RaftMessage = Message<"raftserverpb.v1.RaftMessage"> & {
  */
 export const RaftMessageSchema: GenMessage<RaftMessage> = /*@__PURE__*/
   messageDesc(file_raftserverpb_v1_raftserverpb, 0);
+
+/**
+ * ReserveRegionId asks a store to keep an id for a split of the region in the RaftMessage. It is addressed to the
+ * store, not a peer.
+ *
+ * @generated from message raftserverpb.v1.ReserveRegionId
+ */
+export type ReserveRegionId = Message<"raftserverpb.v1.ReserveRegionId"> & {
+  /**
+   * @generated from field: uint64 new_region_id = 1;
+   */
+  newRegionId: bigint;
+};
+
+/**
+ * Describes the message raftserverpb.v1.ReserveRegionId.
+ * Use `create(ReserveRegionIdSchema)` to create a new message.
+ */
+export const ReserveRegionIdSchema: GenMessage<ReserveRegionId> = /*@__PURE__*/
+  messageDesc(file_raftserverpb_v1_raftserverpb, 1);
+
+/**
+ * RegionIdReply answers ReserveRegionId.
+ *
+ * @generated from message raftserverpb.v1.RegionIdReply
+ */
+export type RegionIdReply = Message<"raftserverpb.v1.RegionIdReply"> & {
+  /**
+   * @generated from field: uint64 new_region_id = 1;
+   */
+  newRegionId: bigint;
+
+  /**
+   * The store knows a region with this id, or keeps the id for another region's split.
+   *
+   * @generated from field: bool taken = 2;
+   */
+  taken: boolean;
+};
+
+/**
+ * Describes the message raftserverpb.v1.RegionIdReply.
+ * Use `create(RegionIdReplySchema)` to create a new message.
+ */
+export const RegionIdReplySchema: GenMessage<RegionIdReply> = /*@__PURE__*/
+  messageDesc(file_raftserverpb_v1_raftserverpb, 2);
 
 /**
  * PeerGone tells a peer that it has been removed: the region has no such member at the epoch of the RaftMessage
@@ -131,7 +197,7 @@ export type PeerGone = Message<"raftserverpb.v1.PeerGone"> & {
  * Use `create(PeerGoneSchema)` to create a new message.
  */
 export const PeerGoneSchema: GenMessage<PeerGone> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 1);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 3);
 
 /**
  * CheckPeer asks a store whether the sender still belongs to the region. It is addressed to the store, not a peer
@@ -147,12 +213,11 @@ export type CheckPeer = Message<"raftserverpb.v1.CheckPeer"> & {
  * Use `create(CheckPeerSchema)` to create a new message.
  */
 export const CheckPeerSchema: GenMessage<CheckPeer> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 2);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 4);
 
 /**
- * PeerRemoved tells a member that the entry at index and term is committed: the entry that removed the sender or, if
- * the sender has become a learner, one that it has applied. Without the vote or acknowledgement of the sender, the
- * member may be unable to find this out by itself.
+ * PeerRemoved tells a member that the entry at index and term is committed: the entry that removed the sender, or one
+ * that the sender has applied. No leader may be elected as long as the member does not know of a membership change.
  *
  * @generated from message raftserverpb.v1.PeerRemoved
  */
@@ -173,7 +238,7 @@ export type PeerRemoved = Message<"raftserverpb.v1.PeerRemoved"> & {
  * Use `create(PeerRemovedSchema)` to create a new message.
  */
 export const PeerRemovedSchema: GenMessage<PeerRemoved> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 3);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 5);
 
 /**
  * SnapshotChunk is a part of a region's snapshot. The first chunk carries the raft message.
@@ -257,7 +322,7 @@ export type SnapshotChunk = Message<"raftserverpb.v1.SnapshotChunk"> & {
  * Use `create(SnapshotChunkSchema)` to create a new message.
  */
 export const SnapshotChunkSchema: GenMessage<SnapshotChunk> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 4);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 6);
 
 /**
  * SnapshotAck acknowledges a chunk. Without a snapshot_id, it tells the leader that the sender has lost data which it had
@@ -324,7 +389,7 @@ export type SnapshotAck = Message<"raftserverpb.v1.SnapshotAck"> & {
  * Use `create(SnapshotAckSchema)` to create a new message.
  */
 export const SnapshotAckSchema: GenMessage<SnapshotAck> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 5);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 7);
 
 /**
  * Hibernate: the leader of an idle region stops its timers, and so do followers that hold its complete log (TiKV's
@@ -354,7 +419,7 @@ export type Hibernate = Message<"raftserverpb.v1.Hibernate"> & {
  * Use `create(HibernateSchema)` to create a new message.
  */
 export const HibernateSchema: GenMessage<Hibernate> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 6);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 8);
 
 /**
  * StoreHeartbeat replaces the heartbeats of all hibernating regions between two stores. If a store falls silent or
@@ -374,7 +439,7 @@ export type StoreHeartbeat = Message<"raftserverpb.v1.StoreHeartbeat"> & {
  * Use `create(StoreHeartbeatSchema)` to create a new message.
  */
 export const StoreHeartbeatSchema: GenMessage<StoreHeartbeat> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 7);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 9);
 
 /**
  * StoreIdent identifies a store. It is written once, at bootstrap.
@@ -403,7 +468,7 @@ export type StoreIdent = Message<"raftserverpb.v1.StoreIdent"> & {
  * Use `create(StoreIdentSchema)` to create a new message.
  */
 export const StoreIdentSchema: GenMessage<StoreIdent> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 8);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 10);
 
 /**
  * RaftLocalState is raft's HardState and the last log index.
@@ -437,7 +502,7 @@ export type RaftLocalState = Message<"raftserverpb.v1.RaftLocalState"> & {
  * Use `create(RaftLocalStateSchema)` to create a new message.
  */
 export const RaftLocalStateSchema: GenMessage<RaftLocalState> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 9);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 11);
 
 /**
  * RaftApplyState describes the applied entries and the compacted part of the log.
@@ -500,7 +565,7 @@ export type RaftApplyState = Message<"raftserverpb.v1.RaftApplyState"> & {
  * Use `create(RaftApplyStateSchema)` to create a new message.
  */
 export const RaftApplyStateSchema: GenMessage<RaftApplyState> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 10);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 12);
 
 /**
  * @generated from message raftserverpb.v1.RegionLocalState
@@ -556,7 +621,7 @@ export type RegionLocalState = Message<"raftserverpb.v1.RegionLocalState"> & {
  * Use `create(RegionLocalStateSchema)` to create a new message.
  */
 export const RegionLocalStateSchema: GenMessage<RegionLocalState> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 11);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 13);
 
 /**
  * ClientRecord holds the highest applied sequence number of a client session and the response to it (Raft
@@ -574,6 +639,14 @@ export type ClientRecord = Message<"raftserverpb.v1.ClientRecord"> & {
    * @generated from field: raftcmdpb.v1.RaftCommandResponse response = 2;
    */
   response?: RaftCommandResponse | undefined;
+
+  /**
+   * Set if the response was too large: the SHA-256 of all but its header. response then has the error ResponseNotKept,
+   * and none of the keys and values that were read.
+   *
+   * @generated from field: bytes response_digest = 3;
+   */
+  responseDigest: Uint8Array;
 };
 
 /**
@@ -581,7 +654,7 @@ export type ClientRecord = Message<"raftserverpb.v1.ClientRecord"> & {
  * Use `create(ClientRecordSchema)` to create a new message.
  */
 export const ClientRecordSchema: GenMessage<ClientRecord> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 12);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 14);
 
 /**
  * RegionSnapshot is the data field of a raft snapshot. The key-value pairs are sent before it, in chunks.
@@ -612,7 +685,7 @@ export type RegionSnapshot = Message<"raftserverpb.v1.RegionSnapshot"> & {
  * Use `create(RegionSnapshotSchema)` to create a new message.
  */
 export const RegionSnapshotSchema: GenMessage<RegionSnapshot> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 13);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 15);
 
 /**
  * @generated from enum raftserverpb.v1.PeerState
