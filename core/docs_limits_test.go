@@ -4,7 +4,9 @@ package core
 
 import (
 	"fmt"
+	"go/ast"
 	"go/constant"
+	"go/parser"
 	"go/token"
 	"go/types"
 	"os"
@@ -46,6 +48,9 @@ func TestDocsHaveTheLimitsOfTheCode(t *testing.T) {
 
 // valuesOf returns the numbers that the Go and TypeScript files of a folder give to a constant or field.
 func valuesOf(t *testing.T, folder, name string) (values []int64) {
+	if folder == "internal/sizes" {
+		return []int64{derivedSize(t, name)}
+	}
 	files, _ := filepath.Glob(filepath.Join("..", folder, "*.[gt][os]"))
 	assignment := regexp.MustCompile(`\b` + name + ` *[=:] *(\d[\d_ <*]*)`)
 	for _, file := range files {
@@ -66,6 +71,25 @@ func valuesOf(t *testing.T, folder, name string) (values []int64) {
 		}
 	}
 	return values
+}
+
+// derivedSize returns a constant of internal/sizes, most of which are computed from others.
+func derivedSize(t *testing.T, name string) int64 {
+	positions := token.NewFileSet()
+	file, err := parser.ParseFile(positions, "../internal/sizes/sizes.go", nil, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	sizes, err := new(types.Config).Check("sizes", positions, []*ast.File{file}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	result, err := types.Eval(positions, sizes, token.NoPos, name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	value, _ := constant.Int64Val(result.Value)
+	return value
 }
 
 func evaluate(expression string) (int64, bool) {

@@ -139,6 +139,9 @@ func TestReplacedConfChangeDoesNotCount(t *testing.T) {
 func TestTheFirstStoreThatAppliesASplitMustCreateItsRegion(t *testing.T) {
 	for _, creates := range []bool{true, false} {
 		c := threeLatestStores(t)
+		for storeID := uint64(1); storeID <= 2; storeID++ {
+			c.peer(storeID, 1).state.commit = 1
+		}
 		split := func(storeID uint64, creates bool) (changed, applied uint64) {
 			changed = c.emit(storeID, &sessionpb.Event{Body: &sessionpb.Event_RegionChanged{RegionChanged: &sessionpb.RegionChanged{
 				Region: regionOf(1, 1, 2, "", "m", 1, 2, 3), Reason: sessionpb.RegionChangeReason_REGION_CHANGE_REASON_SPLIT, Index: 1}}})

@@ -2,7 +2,6 @@ package store
 
 import (
 	"fmt"
-	"math"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -58,12 +57,18 @@ func (p *peer) applyCommitted(rd *raft.Ready, ready *Ready) {
 		return
 	}
 	p.log.applying = rd.CommittedEntries
-	workBefore := p.workBytes()
+	p.log.readAhead = 0
 	for _, e := range entries {
+		p.s.round.countRead(len(e.GetData()))
+	}
+	workBefore := p.workBytes()
+	for i, e := range entries {
 		if p.apply(e, ready); p.destroyed() {
 			return
 		}
-		if p.s.boundsReady() && p.workBytes()-workBefore >= int(min(p.s.cfg.Limits.ApplyBytesMax, math.MaxInt)) {
+		work := uint64(max(p.workBytes()-workBefore, 0)) // writing what was held back drops overwritten pairs
+		if work >= p.s.cfg.Limits.ApplyBytesMax && p.s.boundsReady() {
+			p.log.readAhead = max(2*uint64(i+1), readAheadMin)
 			p.internals.takeBackAfter(e.GetIndex())
 			ready.Full = true
 			break
@@ -87,7 +92,6 @@ func (p *peer) apply(e *raftpb.Entry, ready *Ready) {
 	}
 	p.applied.moveTo(e.GetIndex(), e.GetTerm())
 	p.countApplied(len(e.GetData()))
-	p.s.round.countRead(len(e.GetData()))
 	done := AppliedEntry{RegionID: p.region.GetId(), Entry: e}
 	var resp *response
 	switch {

@@ -36,14 +36,15 @@ type raftLog struct {
 	// applying are the entries that the outstanding Ready applies. Until Advance, raft considers them unapplied and reads
 	// them before it campaigns, so they must remain available even if one of them compacts the log.
 	applying []*raftpb.Entry
-	// bytesRead counts the entries that Entries has read from the engine. With boundsReads, one call
-	// reads at most entriesReadMax.
-	bytesRead   int
-	boundsReads bool
+	// bytesRead counts the entries that Entries has read from the engine.
+	bytesRead int
+	// readAhead is 0, unless the last Ready could not apply all its entries. Then Entries reads at most this
+	// many from the engine, and not megabytes of small ones for each few that are applied.
+	readAhead uint64
 }
 
-// entriesReadMax keeps a Ready that can apply only a few small entries from reading megabytes of them.
-const entriesReadMax = 1 << 10
+// readAheadMin leaves enough for a follower that catches up meanwhile.
+const readAheadMin = 256
 
 var _ raft.Storage = (*raftLog)(nil)
 
@@ -145,8 +146,8 @@ func (l *raftLog) Entries(lo, hi, maxSize uint64) ([]*raftpb.Entry, error) {
 		n := countWithin(found, maxSize)
 		return found[:n:n], nil
 	}
-	if l.boundsReads {
-		hi = min(hi, lo+entriesReadMax)
+	if l.readAhead > 0 {
+		hi = min(hi, lo+l.readAhead)
 	}
 	var found []*raftpb.Entry
 	var size uint64

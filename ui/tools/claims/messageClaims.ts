@@ -80,7 +80,7 @@ export const contentForms: readonly Form<MessageContext>[] = [
   { form: "received all of it, or requests it from the start", check: isType(MessageType.SNAPSHOT_ACK) },
   { form: "requests chunk {n}", check: ([chunk], { message: m }) => equal(chunk, m.chunk, "the chunk") },
   { form: "region {n} no longer has this member", check: isType(MessageType.PEER_GONE) },
-  { form: "the sender, which is no longer a voter, has applied entry {n}", check: isType(MessageType.PEER_REMOVED) },
+  { form: "the sender knows that entry {n} is committed", check: isType(MessageType.PEER_REMOVED) },
   { form: "asks whether it is still a member of region {n}", check: isType(MessageType.CHECK_PEER) },
   { form: "region {n} is idle, so its timers can stop", check: isType(MessageType.HIBERNATE) },
   { form: "replaces the heartbeats of all hibernating regions", check: isType(MessageType.STORE_HEARTBEAT) },

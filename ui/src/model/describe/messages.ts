@@ -26,7 +26,7 @@ const types: Partial<Record<MessageType, { name: string; labels: () => readonly 
   [MessageType.READ_INDEX_RESPONSE]: { name: "MsgReadIndexResp", labels: () => [t("read index response"), t("a read index response"), t("read index responses")] },
   [MessageType.SNAPSHOT_ACK]: { name: "SnapshotAck", labels: () => [t("snapshot acknowledgement"), t("a snapshot acknowledgement"), t("snapshot acknowledgements")] },
   [MessageType.PEER_GONE]: { name: "PeerGone", labels: () => [t("removal notice"), t("a removal notice"), t("removal notices")] },
-  [MessageType.PEER_REMOVED]: { name: "PeerRemoved", labels: () => [t("removal confirmation"), t("a removal confirmation"), t("removal confirmations")] },
+  [MessageType.PEER_REMOVED]: { name: "PeerRemoved", labels: () => [t("commit notice"), t("a commit notice"), t("commit notices")] },
   [MessageType.CHECK_PEER]: { name: "CheckPeer", labels: () => [t("membership check"), t("a membership check"), t("membership checks")] },
   [MessageType.HIBERNATE]: { name: "Hibernate", labels: () => [t("hibernation notice"), t("a hibernation notice"), t("hibernation notices")] },
   [MessageType.STORE_HEARTBEAT]: { name: "StoreHeartbeat", labels: () => [t("store heartbeat"), t("a store heartbeat"), t("store heartbeats")] },
@@ -156,7 +156,7 @@ export function messageDetail(m: Message): string {
     case MessageType.PEER_GONE:
       return t("region {region} no longer has this member", { region });
     case MessageType.PEER_REMOVED:
-      return t("the sender, which is no longer a voter, has applied entry {index}", { index });
+      return t("the sender knows that entry {index} is committed", { index });
     case MessageType.CHECK_PEER:
       return t("asks whether it is still a member of region {region}", { region });
     case MessageType.HIBERNATE:

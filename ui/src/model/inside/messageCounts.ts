@@ -19,7 +19,7 @@ const counted: Partial<Record<MessageType, (count: number) => string>> = {
   [MessageType.READ_INDEX_RESPONSE]: (n) => tn(n, "{count} read index response", "{count} read index responses"),
   [MessageType.SNAPSHOT_ACK]: (n) => tn(n, "{count} snapshot acknowledgement", "{count} snapshot acknowledgements"),
   [MessageType.PEER_GONE]: (n) => tn(n, "{count} removal notice", "{count} removal notices"),
-  [MessageType.PEER_REMOVED]: (n) => tn(n, "{count} removal confirmation", "{count} removal confirmations"),
+  [MessageType.PEER_REMOVED]: (n) => tn(n, "{count} commit notice", "{count} commit notices"),
   [MessageType.CHECK_PEER]: (n) => tn(n, "{count} membership check", "{count} membership checks"),
   [MessageType.HIBERNATE]: (n) => tn(n, "{count} hibernation notice", "{count} hibernation notices"),
   [MessageType.STORE_HEARTBEAT]: (n) => tn(n, "{count} store heartbeat", "{count} store heartbeats"),

@@ -113,7 +113,7 @@ function messageTypePlural(type: MessageType): string {
     case MessageType.HEARTBEAT:
       return t("leaders' heartbeats");
     case MessageType.PEER_REMOVED:
-      return t("removal confirmations");
+      return t("commit notices");
     case MessageType.OTHER:
       return t("other messages");
     default:
