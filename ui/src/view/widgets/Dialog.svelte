@@ -27,10 +27,15 @@
   function close(event: Event): void {
     if (event.target === dialog) open = false;
   }
+
+  /** The event may come after the component has been removed, which unbinds the element. */
+  function closed(event: Event): void {
+    if (event.target === dialog) open = dialog.open;
+  }
 </script>
 
 <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
-<dialog bind:this={dialog} class:wide={isWide} aria-labelledby={id} oncancel={close} onclick={close} onclose={() => (open = dialog.open)}>
+<dialog bind:this={dialog} class:wide={isWide} aria-labelledby={id} oncancel={close} onclick={close} onclose={closed}>
   {#if open}
     <div class="box">
       <header>
