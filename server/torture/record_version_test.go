@@ -232,6 +232,9 @@ func (g *processCluster) view(t *testing.T) (leave func()) {
 	conn, _, err := dialer.Dial("ws://"+strings.TrimSpace(address)+"api/live", nil)
 	must(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
+	getKeyframe := &sessionpb.Request{
+		Commands: []*sessionpb.Command{{Id: 1, Command: &sessionpb.Command_GetKeyframe{}}},
+	}
 	awaitKeyframe := func(request *sessionpb.Request) {
 		for {
 			data, err := proto.Marshal(request)
@@ -239,15 +242,21 @@ func (g *processCluster) view(t *testing.T) (leave func()) {
 			must(t, conn.WriteMessage(websocket.BinaryMessage, data))
 			_, data, err = conn.ReadMessage()
 			must(t, err)
-			if len(decode[sessionpb.Frame](t, data).GetKeyframe().GetStores()) == len(g.peers) {
+			// A keyframe also lists a store that has not answered yet, as down.
+			stores := decode[sessionpb.Frame](t, data).GetKeyframe().GetStores()
+			isDown := func(s *sessionpb.StoreState) bool { return !s.GetUp() }
+			if len(stores) == len(g.peers) && !slices.ContainsFunc(stores, isDown) {
 				return
 			}
 			request = &sessionpb.Request{}
+			if len(stores) > 0 {
+				request = getKeyframe
+			}
 		}
 	}
 	awaitKeyframe(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: 1}})
 	return func() {
-		awaitKeyframe(&sessionpb.Request{Commands: []*sessionpb.Command{{Id: 1, Command: &sessionpb.Command_GetKeyframe{}}}})
+		awaitKeyframe(getKeyframe)
 		_ = command.Process.Kill()
 		_ = command.Wait()
 	}

@@ -13,8 +13,10 @@ import (
 	"os"
 	"sync"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/mem"
 )
@@ -74,10 +76,18 @@ func (rawCodec) Unmarshal(data mem.BufferSlice, v any) error {
 
 func (rawCodec) Name() string { return "proto" }
 
+const reconnectDelay = 20 * time.Millisecond
+
 // dialRaw returns a connection whose calls send and receive encoded messages.
 func dialRaw(t testing.TB, address string) *grpc.ClientConn {
 	t.Helper()
+	// With gRPC's growing delays, a store that has restarted would stay unreachable for seconds.
+	reconnect := grpc.ConnectParams{
+		Backoff:           backoff.Config{BaseDelay: reconnectDelay, MaxDelay: reconnectDelay, Multiplier: 1},
+		MinConnectTimeout: startsWithin,
+	}
 	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithConnectParams(reconnect),
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(rawCodec{}), grpc.MaxCallRecvMsgSize(64<<20), grpc.WaitForReady(true)))
 	must(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
