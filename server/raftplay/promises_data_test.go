@@ -27,17 +27,34 @@ func recordData(t *testing.T, dir string) {
 	}
 	writeLines(t, filepath.Join(dir, "pairs.txt"), allPairs(t, p))
 	p.Stop()
-	file, err := os.Create(filepath.Join(dir, "data.zip"))
-	noError(t, err)
-	archive := zip.NewWriter(file)
-	noError(t, errors.Join(archive.AddFS(os.DirFS(data)), archive.Close(), file.Close()))
+	zipFolder(t, data, filepath.Join(dir, "data.zip"))
 
-	for _, name := range []string{"run", "lesson-run", "balance-run", "balance-dry-run", "balance-live-run"} {
+	for _, name := range []string{
+		"run", "lesson-run", "balance-run", "balance-dry-run", "balance-live-run",
+		"given-logs-run", "changed-rule-run",
+	} {
 		writeLines(t, filepath.Join(dir, name+".result"), []string{replayRun(t, filepath.Join(dir, name+".json"))})
 	}
-	for _, name := range []string{"recording", "findings"} {
+	for _, name := range []string{"recording", "findings", "history"} {
 		writeLines(t, filepath.Join(dir, name+".events"), recordedEvents(t, filepath.Join(dir, name+".raftplay")))
 	}
+}
+
+func zipFolder(t *testing.T, folder, name string) {
+	file, err := os.Create(name)
+	noError(t, err)
+	archive := zip.NewWriter(file)
+	noError(t, errors.Join(archive.AddFS(os.DirFS(folder)), archive.Close(), file.Close()))
+}
+
+// unzip returns a temporary folder with the content of an archive.
+func unzip(t *testing.T, name string) string {
+	archive, err := zip.OpenReader(name)
+	noError(t, err)
+	defer archive.Close()
+	folder := t.TempDir()
+	noError(t, os.CopyFS(folder, archive))
+	return folder
 }
 
 func mustCtl(t *testing.T, endpoints string, args ...string) string {
@@ -69,11 +86,7 @@ func checkPairs(t *testing.T, p *server, file string) {
 // server/torture has the folders of single stores, in more difficult states.
 func TestServeContinuesWithTheDataDirectoriesOfReleases(t *testing.T) {
 	forEachRelease(t, "data.zip", func(t *testing.T, file string) {
-		archive, err := zip.OpenReader(file)
-		noError(t, err)
-		defer archive.Close()
-		data := t.TempDir()
-		noError(t, os.CopyFS(data, archive))
+		data := unzip(t, file)
 		p := startServer(t, "serve", "--listen", "127.0.0.1:0", "--tick", "20ms", "--data-dir", data)
 		checkPairs(t, p, file)
 		mustCtl(t, p.Endpoints, "put", "version", "this one")
@@ -114,6 +127,38 @@ func TestRunsOfReleasesRepeat(t *testing.T) {
 		if got != want {
 			t.Errorf("%s ends with %+v, want %+v", name, got, want)
 		}
+	})
+}
+
+// changedRuleRuns returns the command lines of busy runs with each changed rule, with and without
+// the paper's settings.
+func changedRuleRuns(t *testing.T) []string {
+	command, _, err := rootCommand().Find([]string{"sim", "run"})
+	noError(t, err)
+	_, rules, _ := strings.Cut(command.Flag("change-rule").Usage, ": ")
+	busy := fmt.Sprint("sim run --json --exercise --seed 7 --revision ", core.LatestRevision)
+	lines := []string{busy + " --paper"}
+	for rule := range strings.SplitSeq(rules, ", ") {
+		lines = append(lines, busy+" --change-rule "+rule, busy+" --paper --change-rule "+rule)
+	}
+	return lines
+}
+
+// hashProber observes how a simulated run ends. A changed rule may end it with a violation.
+func hashProber(t *testing.T) prober {
+	return func(probe string) ([]string, string) {
+		code, stdout, stderr := runProgram(t, strings.Fields(probe)...)
+		var summary struct{ Hash string }
+		if err := json.Unmarshal([]byte(stdout), &summary); err != nil {
+			t.Fatalf("%s: exit code %d, %s", probe, code, stderr)
+		}
+		return []string{fmt.Sprint("exit code ", code), "hash " + summary.Hash}, stdout
+	}
+}
+
+func TestRunsOfReleasesWithChangedRulesRepeat(t *testing.T) {
+	forEachRelease(t, "changed-rules.txt", func(t *testing.T, file string) {
+		repeatProbes(t, file, hashProber(t))
 	})
 }
 

@@ -25,6 +25,8 @@ func TestRecordARelease(t *testing.T) {
 		t.Skip("this writes test data; see docs/compatibility.md")
 	}
 	recordData(t, dir)
+	recordExperiment(t, dir)
+	recordProbes(t, filepath.Join(dir, "changed-rules.txt"), changedRuleRuns(t), hashProber(t))
 	t.Run("own Raft", func(t *testing.T) { recordOwnRaft(t, dir) }) // It changes the working directory.
 	writeLines(t, filepath.Join(dir, "flags.txt"), commandsAndFlags(t))
 	writeLines(t, filepath.Join(dir, "defaults.txt"), flagDefaults(t))

@@ -1,9 +1,24 @@
 /** The page keeps the addresses of releases, and opens what they have written; see docs/compatibility.md. */
+import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import type { Page } from "@playwright/test";
-import { enterAddress, expectFindings, openFiles, shareRun, test, type Class, type Files, type Visit } from "./baseline/baseline";
+import {
+  enterAddress,
+  expectFindings,
+  leaderCrash,
+  openFiles,
+  openHistory,
+  shareRun,
+  test,
+  type Class,
+  type Files,
+  type History,
+  type Rules,
+  type Tab,
+  type Visit,
+} from "./baseline/baseline";
 import { writeStorage } from "./baseline/storage";
 import { expect, Playground } from "./playground";
 
@@ -20,12 +35,21 @@ function load(release: string, file: string): unknown {
   return JSON.parse(gunzipSync(readFileSync(join(testdata, release, file))).toString());
 }
 
+/** Reports whether new runs get a later revision than those of a release. */
+function hasOlderRevision(release: string): boolean {
+  const revisionIn = (summary: string): number => (JSON.parse(summary) as { revision?: number }).revision ?? 0;
+  const released = readFileSync(join(testdata, release, "run.result"), "utf8");
+  const latest = execFileSync("../bin/raftplay", ["sim", "run", "--for", "1ms", "--json"]);
+  return revisionIn(released) < revisionIn(latest.toString());
+}
+
 /** A run repeats exactly under its revision, whatever the product's version. */
-async function expectRun(page: Page, visit: Visit, what: string): Promise<void> {
+async function expectRun(page: Page, release: string, what: string): Promise<void> {
+  const visit = load(release, "visit.json.gz") as Visit;
   const playground = new Playground(page);
   await expect(playground.store(/^S5, down/), what).toBeVisible();
   await expect(playground.answers, what).toContainText(/put city Kyoto\s*ok/);
-  if (visit.version.startsWith("0.2.")) await expect(playground.button("earlier version"), `the revision of ${what}`).toBeVisible();
+  if (hasOlderRevision(release)) await expect(playground.button("earlier version"), `the revision of ${what}`).toBeVisible();
   expect(await shareRun(page), `the hash of ${what}`).toBe(visit.hash);
   await page.keyboard.press("Escape");
 }
@@ -36,7 +60,7 @@ for (const release of releasesWith("visit.json.gz")) {
   test(`a tab of ${release} keeps its run, its preferences and its lessons`, async ({ page, playground }) => {
     await writeStorage(page, visit.stored);
     await page.goto("./");
-    await expectRun(page, visit, "the saved run");
+    await expectRun(page, release, "the saved run");
     await expect(playground.button("Dark theme"), "the saved theme").toBeVisible();
     await expect(playground.button("Text size: larger"), "the saved text size").toBeVisible();
     // The visitor has pressed Charts once, and releases differ in whether that opens or folds them.
@@ -59,7 +83,7 @@ for (const release of releasesWith("visit.json.gz")) {
     await page.goto("./");
     await expect(playground.button("Continue it"), "the run of the closed tab").toBeVisible();
     await playground.button("Continue it").click();
-    await expectRun(page, visit, "the run of the closed tab");
+    await expectRun(page, release, "the run of the closed tab");
     // This sends back the stored settings, which lack the fields that were added later.
     await playground.order("latency 77ms");
     await expect(page.getByRole("complementary", { name: "Cluster" })).toContainText("77 ms");
@@ -68,10 +92,10 @@ for (const release of releasesWith("visit.json.gz")) {
 
 test("the links and the addresses of all releases still work", async ({ page, playground, request }) => {
   const visits = releasesWith("visit.json.gz").map((release) => ({ release, visit: load(release, "visit.json.gz") as Visit }));
-  for (const { release, visit } of visits) {
+  for (const { release } of visits) {
     await page.goto(`./${readFileSync(join(testdata, release, "link.txt"), "utf8").trim()}`);
     await expect(page.getByText("Look at S5"), `the note in #run= of ${release}`).toBeVisible();
-    await expectRun(page, visit, `#run= of ${release}`);
+    await expectRun(page, release, `#run= of ${release}`);
     // The next link shows a similar run.
     await enterAddress(page, "#learn");
     await expect(page.getByRole("list", { name: "Lessons" }), "#learn").toBeVisible();
@@ -92,6 +116,63 @@ test("the links and the addresses of all releases still work", async ({ page, pl
     const first = name === "first-minute" ? playground.button("Crash S1") : page.getByRole("list", { name: /^Step 1 of/ });
     if (name !== "first-minute") await expect(title, `#learn/${name}`).not.toHaveText(before);
     await expect(first, `#learn/${name}`).toBeVisible();
+  }
+});
+
+for (const name of ["given-logs-run", "changed-rule-run"]) {
+  for (const release of releasesWith(`${name}.tab.json.gz`)) {
+    const { stored, link, hash, onStage } = load(release, `${name}.tab.json.gz`) as Tab;
+    const expectSameRun = async (playground: Playground): Promise<void> => {
+      await expect(playground.answers).toContainText(/put city Kyoto\s*ok/);
+      for (const text of onStage) await expect(playground.stage).toContainText(text);
+      expect(await shareRun(playground.page)).toBe(hash);
+    };
+
+    test(`a tab of ${release} keeps its ${name}`, async ({ page, playground }) => {
+      await writeStorage(page, stored);
+      await page.goto("./");
+      await expectSameRun(playground);
+    });
+
+    test(`the link to the ${name} of ${release} repeats it`, async ({ page, playground }) => {
+      await page.goto(`./${link}`);
+      await expectSameRun(playground);
+    });
+  }
+}
+
+test("#rules leads to every rule of all releases", async ({ page }) => {
+  const released = releasesWith("rules.json.gz").map((release) => load(release, "rules.json.gz") as Rules);
+  const panel = page.getByRole("region", { name: "Rules" });
+  await page.goto("./#rules");
+  await expect(panel, "#rules").toBeVisible();
+  for (const name of new Set(released.flatMap(({ names }) => names))) {
+    await enterAddress(page, `#rules/${name}`);
+    await expect(panel.locator(`[data-rule="${name}"]`), `#rules/${name}`).toBeFocused();
+  }
+});
+
+test.describe(() => {
+  test.use({ timezoneId: "UTC" });
+
+  for (const release of releasesWith("history.raftplay")) {
+    test(`a recording of ${release} keeps its history and its replays`, async ({ page, playground }) => {
+      const released = load(release, "history.json.gz") as History;
+      const entries = await openHistory(page, join(testdata, release, "history.raftplay"));
+      await expect(entries).toHaveText(released.entries);
+      for (const entry of await entries.all()) {
+        await entry.click();
+        await expect(entry, "the replay on the stage").toHaveAttribute("aria-current", "true");
+      }
+
+      const crash = entries.filter({ hasText: leaderCrash });
+      await crash.click();
+      await expect(crash).toHaveAttribute("aria-current", "true");
+      const why = page.getByRole("button", { name: /^Why did S\d become leader\?$/ });
+      await why.first().click();
+      await expect(page.getByRole("region", { name: /^Why/ })).toContainText("has the votes of");
+      await expect(playground.store(/^S3, down/)).toBeVisible();
+    });
   }
 });
 

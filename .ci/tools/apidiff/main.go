@@ -25,8 +25,10 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// allowed matches the changes that every release may make: its version, and new methods of gRPC services.
-var allowed = regexp.MustCompile(`^raftplay/core: Version: value changed|^raftplay/server/rpc/rpcpb/v1: \w+Service(Client|Server)\.\w+: added$`)
+// allowed matches the changes that every release may make: its version, its latest revision, and
+// new methods of gRPC services.
+var allowed = regexp.MustCompile(`^raftplay/core: (Version|LatestRevision): value changed` +
+	`|^raftplay/server/rpc/rpcpb/v1: \w+Service(Client|Server)\.\w+: added$`)
 
 func main() {
 	log.SetFlags(0)

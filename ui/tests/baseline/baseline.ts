@@ -41,11 +41,41 @@ export interface Finding {
   readonly advice: readonly string[];
 }
 
+/** The content of NAME.tab.json.gz: a tab with the run that it has exported as NAME.json. */
+export interface Tab {
+  readonly stored: Stored;
+  readonly link: string;
+  readonly hash: string;
+  /** What the stage says about the run's settings. */
+  readonly onStage: readonly string[];
+}
+
+/** The content of history.json.gz: what the page shows of the history in history.raftplay. */
+export interface History {
+  /** The text of each entry that can be replayed, with times in UTC. */
+  readonly entries: readonly string[];
+}
+
+/** The content of rules.json.gz. */
+export interface Rules {
+  /** What can follow #rules/. */
+  readonly names: readonly string[];
+}
+
+interface Server {
+  readonly url: string;
+  readonly endpoints: string;
+  /** Ends it with SIGKILL. */
+  readonly kill: () => Promise<void>;
+}
+
 /** Every test has a server of its own, with classes and a live cluster. */
-export const test = base.extend<{ program: string; server: { url: string; endpoints: string } }>({
+export const test = base.extend<{ program: string; dataDir: string; server: Server }>({
   program: ["../bin/raftplay", { option: true }],
-  server: async ({ program }, use) => {
+  dataDir: ["", { option: true }],
+  server: async ({ program, dataDir }, use) => {
     const args = ["serve", "--classroom", "--stores", "3", "--listen", "127.0.0.1:0"];
+    if (dataDir) args.push("--data-dir", dataDir);
     const process = spawn(program, args, { stdio: ["ignore", "pipe", "inherit"] });
     const ended = once(process, "exit");
     let url = "";
@@ -55,7 +85,11 @@ export const test = base.extend<{ program: string; server: { url: string; endpoi
       endpoints ||= /^endpoints (\S+)/.exec(line)?.[1] ?? "";
       if (url && endpoints) break;
     }
-    await use({ url, endpoints });
+    const kill = async (): Promise<void> => {
+      process.kill("SIGKILL");
+      await ended;
+    };
+    await use({ url, endpoints, kill });
     process.kill();
     await ended;
   },
@@ -94,4 +128,17 @@ export async function shareRun(page: Page): Promise<string> {
   const hash = page.getByTestId("run-hash");
   await expect(hash).toHaveText(/^[0-9a-f]{64}$/);
   return hash.innerText();
+}
+
+/** The entry of history.raftplay about the crash of its leader. */
+export const leaderCrash = /S3 stopped answering.* was elected.*S3 came back/;
+
+/** Opens history.raftplay, and returns the entries of its history that can be replayed. */
+export async function openHistory(page: Page, file: string): Promise<Locator> {
+  await page.goto("./#logs");
+  await openFiles(page, file);
+  await expect(page.getByRole("region", { name: "Recording" })).toBeVisible();
+  const entries = new Playground(page).events.getByRole("button", { name: /Replay$/ });
+  await expect(entries.filter({ hasText: leaderCrash })).toBeVisible();
+  return entries;
 }

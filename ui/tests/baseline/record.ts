@@ -10,13 +10,18 @@ import { expect, Playground } from "../playground";
 import {
   enterAddress,
   expectFindings,
+  leaderCrash,
   openFiles,
   openFinding,
+  openHistory,
   shareRun,
   test,
   type Class,
   type Files,
   type Finding,
+  type History,
+  type Rules,
+  type Tab,
   type Visit,
 } from "./baseline";
 import { readStorage } from "./storage";
@@ -24,6 +29,8 @@ import { readStorage } from "./storage";
 const { RELEASE: release = "", BASELINE: baseline = "" } = process.env;
 
 test.use({ program: join(release, "bin/raftplay"), firstVisit: true });
+// A release cannot be corrected. In 0.3, a dialog that is removed while it closes throws this.
+test.use({ expectedErrors: /of null \(reading 'open'\)\s+at HTMLDialogElement/ });
 
 /** Saves lines of JSON. */
 function save(name: string, ...values: readonly object[]): void {
@@ -85,6 +92,45 @@ test("a live cluster", async ({ page, playground, program, server }) => {
   await expect(playground.store(/^S3, down/)).toBeHidden();
   await download(page, "Save recording", "recording.raftplay");
   save("page.gz", ...messages);
+});
+
+test.describe(() => {
+  // recordExperiment, in server/raftplay, replaces this folder by an archive.
+  test.use({ dataDir: join(baseline, "experiment"), timezoneId: "UTC" });
+
+  test("an experiment with the cluster of serve", async ({ page, playground, program, server }) => {
+    const ctl = (...args: string[]): string => {
+      const flags = ["--endpoints", server.endpoints, "--timeout", "3m"];
+      return execFileSync(program, ["ctl", ...args, ...flags], { encoding: "utf8" });
+    };
+    ctl("put", "city", "Kyoto");
+    ctl("transfer", "3");
+    await page.goto("./#live");
+    await expect(playground.store(/^S3, leader, /)).toBeVisible();
+    await playground.order("crash S3");
+    await expect(playground.store(/^S[12], leader, /)).toBeVisible();
+    await playground.order("restart S3");
+    await expect(playground.events).toContainText(leaderCrash);
+
+    await playground.order("add store");
+    await expect(playground.store(/^S4, /)).toBeVisible();
+    ctl("compact");
+    ctl("peer", "add", "4");
+    ctl("split", "m");
+    ctl("put", "town", "Nara");
+    await expect(playground.events.getByRole("button", { name: /split.*Replay$/ })).toBeVisible();
+    await download(page, "Save recording", "history.raftplay");
+
+    // The load only runs while its page is open, so another tab opens the recording.
+    await playground.order("clients registers 2 10/s");
+    await expect.poll(() => ctl("scan")).toContain("~load-");
+    const tab = await page.context().newPage();
+    const entries = await openHistory(tab, join(baseline, "history.raftplay"));
+    save("history.json.gz", { entries: await entries.allTextContents() } satisfies History);
+    await tab.close();
+    await page.close();
+    await server.kill();
+  });
 });
 
 test("a visit", async ({ page, playground }) => {
@@ -174,6 +220,56 @@ for (const { name, live, commands } of [
     await download(page, "Export run", `${name}.json`);
   });
 }
+
+/** Saves the run on screen as a file, as a link, and as what its tab has stored. */
+async function saveTab(page: Page, name: string, onStage: readonly string[]): Promise<void> {
+  for (const text of onStage) await expect(new Playground(page).stage).toContainText(text);
+  const hash = await shareRun(page);
+  const link = new URL(await page.getByRole("textbox", { name: "Link" }).inputValue()).hash;
+  await download(page, "Export run", `${name}.json`);
+  const run = JSON.parse(readFileSync(join(baseline, `${name}.json`), "utf8")) as { actions: unknown[] };
+  await expect.poll(async () => (await storedSoFar(page)).actions).toBe(run.actions.length);
+  save(`${name}.tab.json.gz`, { stored: await readStorage(page), link, hash, onStage } satisfies Tab);
+}
+
+test.describe(() => {
+  test.use({ firstVisit: false });
+
+  test("a run with given logs", async ({ page, playground }) => {
+    await playground.open();
+    await playground.openNewRun();
+    await playground.button("Enter logs").click();
+    const dialog = page.getByRole("dialog", { name: "Enter logs" });
+    await dialog.getByRole("textbox").fill("Ada: 1 2 4\nBo: 1 2\nCy: 1 2\nDi: -\nEd (down): 1 3");
+    await dialog.getByRole("button", { name: "Play" }).click();
+    await expect(playground.stage).toContainText("Ada");
+    await playground.pause();
+    await playground.until("5 s pass");
+    await playground.order("restart S5");
+    await playground.until("all logs are equal");
+    await playground.run("put city Kyoto", "ok");
+    await playground.order("crash S4");
+    await saveTab(page, "given-logs-run", ["Ada", "Ed"]);
+  });
+
+  test("a run with a changed rule", async ({ page, playground }) => {
+    await playground.open("#rules");
+    const rules = page.getByRole("region", { name: "Rules" }).locator("[data-rule]");
+    await expect(rules.first()).toBeVisible();
+    const names = await rules.evaluateAll((all) => all.map((rule) => rule.dataset.rule!));
+    save("rules.json.gz", { names } satisfies Rules);
+
+    await playground.order("change rule commit-needs-all");
+    await expect(playground.stage).toContainText("Commit needs all");
+    await playground.elect();
+    await playground.run("put city Kyoto", "ok");
+    await playground.order("crash S5");
+    await playground.order("put city Oslo"); // Only the changed rule keeps it from being committed.
+    await playground.until("1 s pass");
+    await playground.order("restart S5");
+    await saveTab(page, "changed-rule-run", ["Commit needs all"]);
+  });
+});
 
 test("opened files", async ({ page, playground, program }) => {
   /** Returns the address of the files, once the browser has stored them. */

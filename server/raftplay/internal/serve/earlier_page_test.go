@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	journalpb "raftplay/core/pb/journalpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
@@ -64,6 +65,8 @@ func TestPagesOfEarlierVersionsGetTheSameReplies(t *testing.T) {
 		requests, replies := recordedPage(t, name)
 		for _, request := range requests {
 			v.request(request)
+			// A page only asks for the history once a frame has had it.
+			v.until("the history", func() bool { return v.hasPast })
 			for _, command := range request.GetCommands() {
 				id := command.GetId()
 				replied := func() bool { return v.replies[id] != nil }
@@ -98,7 +101,7 @@ func (v *testViewer) makeLeader(storeID uint64) {
 }
 
 // essence returns a reply without what differs between two clusters: terms, indexes, and the ids of operations, clients and
-// new regions.
+// new regions. Each cluster has its own history, so all that can be decoded count as equal.
 func essence(r *sessionpb.Reply) *sessionpb.Reply {
 	r = proto.CloneOf(r)
 	if h := r.GetAct().GetResponse().GetHeader(); h != nil {
@@ -109,6 +112,9 @@ func essence(r *sessionpb.Reply) *sessionpb.Reply {
 	}
 	if split := r.GetAct().GetResponse().GetAdmin().GetSplit(); split != nil {
 		split.Right = nil
+	}
+	if past := r.GetPast(); len(past) > 0 && proto.Unmarshal(past, &journalpb.Past{}) == nil {
+		r.Past = []byte("a history")
 	}
 	return r
 }

@@ -30,6 +30,8 @@ type testViewer struct {
 	flights int
 	// workloadClients holds the clients of the operations that wrote a key.
 	workloadClients map[string]uint32
+	// hasPast says that a frame has had the cluster's history.
+	hasPast bool
 }
 
 // serveAndAttach starts `raftplay serve` and attaches to its live cluster.
@@ -86,6 +88,7 @@ func (v *testViewer) request(r *sessionpb.Request) *sessionpb.Frame {
 }
 
 func (v *testViewer) takeScope(f *sessionpb.Frame) {
+	v.hasPast = v.hasPast || len(f.GetPast()) > 0
 	for _, s := range f.GetKeyframe().GetStores() {
 		v.shown(s)
 	}

@@ -22,8 +22,11 @@ async function open(file: string, actionsDone?: number): Promise<void> {
   await settle();
 }
 
-test("a harmless run of 0.2 only has a badge, and Reset gives it the latest revision", async () => {
-  await open(harmless);
+test.each([
+  ["0.2", harmless],
+  ["0.3", "../server/raftplay/testdata/version-0.3.0-187e27ff/run.json"],
+])("a harmless run of %s only has a badge, and Reset gives it the latest revision", async (_, file) => {
+  await open(file);
   expect(findAll("button", "earlier version")).toHaveLength(1);
   expect(alert()).toBe("");
   await click("Reset");
