@@ -3,7 +3,7 @@ import { clone, create } from "@bufbuild/protobuf";
 import { t } from "../i18n";
 import { findBug } from "../model/describe/plantedBugs";
 import { paperOptions } from "../model/paperSettings";
-import { revision02 } from "../model/revision";
+import { releasedVersions } from "../model/revision";
 import { Bug } from "../pb/sessionpb/v1/fault_pb";
 import { ConfigSchema, type Config } from "../pb/sessionpb/v1/run_pb";
 import type { MarkdownLine } from "./markdown";
@@ -61,8 +61,11 @@ export function sceneConfig(lines: readonly MarkdownLine[], defaults: Config, re
 /** Reads what follows the word "revision". */
 export function parseRevision(text: string): NamedRevision["value"] {
   if (/^latest$/i.test(text)) return "latest";
-  if (text === "0.2") return revision02;
-  if (!/^\d{1,9}$/.test(text)) throw new Error(t("After revision, write latest, 0.2 or a whole number"));
+  if (releasedVersions.includes(text)) return releasedVersions.indexOf(text);
+  if (!/^\d{1,9}$/.test(text)) {
+    const versions = releasedVersions.join(", ");
+    throw new Error(t("After revision, write latest, a whole number, or one of these versions: {versions}", { versions }));
+  }
   return Number(text);
 }
 

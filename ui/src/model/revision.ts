@@ -6,6 +6,11 @@ import type { Hello } from "../pb/sessionpb/v1/session_pb";
 
 /** That of version 0.2, and of every run that names none. */
 export const revision02 = 0;
+/** That of version 0.3, the first that can start with given logs. */
+export const revision03 = 1;
+
+/** The version that has introduced each released revision. The index is the revision. */
+export const releasedVersions: readonly string[] = ["0.2", "0.3"];
 
 export function latestRevision(hello: Hello | null): number {
   return hello?.configDefault?.revision ?? revision02;

@@ -38,10 +38,11 @@ function takeOption(name: string): string | undefined {
 async function play(file: string): Promise<readonly string[]> {
   const written = await readLesson(file);
   const lesson = revision ? withRevision(written, parseRevision(revision)) : written;
-  const { mistakes: found, fallbackReason } = await checkInTime(lesson, cluster);
-  if (fallbackReason) {
-    const { line, sentence } = fallbackReason;
-    console.log(`note: ${file}:${line}: The lesson falls back to revision 0.2, because this line fails on the latest: ${sentence}`);
+  const { mistakes: found, fallback } = await checkInTime(lesson, cluster);
+  if (fallback) {
+    const { line, sentence } = fallback.reason;
+    const note = `The lesson falls back to revision ${fallback.version}`;
+    console.log(`note: ${file}:${line}: ${note}, because this line fails on the latest: ${sentence}`);
   }
   const mistakes = found.map((m) => `${file}:${m.line}: ${m.sentence}`);
   if (runsFolder) {

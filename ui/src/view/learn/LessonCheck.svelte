@@ -34,9 +34,10 @@
   {:else if !quiet}
     <p>{status}</p>
   {/if}
-  {#if result?.fallbackReason && !quiet}
-    {@const { line, sentence } = result.fallbackReason}
-    <p>{t("It uses the store of version 0.2, because line {line} fails with today’s: {mistake}", { line, mistake: sentence })}</p>
+  {#if result?.fallback && !quiet}
+    {@const { version, reason } = result.fallback}
+    {@const { line, sentence: mistake } = reason}
+    <p>{t("It uses the store of version {version}, because line {line} fails with today’s: {mistake}", { version, line, mistake })}</p>
   {/if}
 </div>
 

@@ -233,7 +233,7 @@ class Learn {
     const check = await checkInBackground(lesson, signal).catch((error: Error) => error);
     if (signal.aborted) return;
     this.check = check;
-    if (check instanceof Error || !check.fallbackReason) return;
+    if (check instanceof Error || !check.fallback) return;
     const reached = this.#lacksCluster ? step : this.player!.target;
     await this.#play(check.lesson, reached, viewer, signal);
   }
