@@ -1,9 +1,11 @@
 package sim
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -31,6 +33,40 @@ func TestARevisionIsChosenByNameOrNumber(t *testing.T) {
 	latest, old := hashOf(t, "--for", "3s"), hash("0")
 	if latest == old || hash(" Latest") != latest || hash(fmt.Sprint(core.LatestRevision)) != latest || hash("0.2") != old {
 		t.Errorf("the hashes of the names differ from %s and %s", latest, old)
+	}
+}
+
+// lessonRevision.test.ts gives lessons the same cases.
+func TestTheVersionOfEachReleaseNamesItsRevision(t *testing.T) {
+	files, err := filepath.Glob("../../testdata/version-*/run.result")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no baselines: %v", err)
+	}
+	for _, file := range files {
+		version := regexp.MustCompile(`\d+\.\d+`).FindString(file)
+		if version == "0.1" {
+			continue
+		}
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var released struct{ Revision uint32 }
+		if err := json.Unmarshal(text, &released); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := parseRevision(version); err != nil || *got != released.Revision {
+			t.Errorf("%s does not name revision %d: %v", version, released.Revision, err)
+		}
+	}
+}
+
+func TestTheSummaryNamesTheVersionOfEachOlderRevision(t *testing.T) {
+	for revision := range core.LatestRevision {
+		_, stdout, _ := program.Run(t, "sim", "run", "--for", "1ms", "--revision", fmt.Sprint(revision))
+		if want := "that of version " + releasedVersions[revision]; !strings.Contains(stdout, want) {
+			t.Errorf("revision %d: %s, want %q", revision, stdout, want)
+		}
 	}
 }
 

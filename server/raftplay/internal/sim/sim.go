@@ -107,7 +107,7 @@ func runCommand(p *cli.Program) *cobra.Command {
 	flags.StringVar(&o.until, "until", "", "end the run once this `condition` is true, as in \"two stores lead\"")
 	flags.StringVar(&o.actions, "actions", "", "replay a run that the page has exported to this `file`; - is standard input")
 	flags.StringVar(&o.revision, "revision", "",
-		"`revision` of the simulation: latest, or a number; 0 is that of version 0.2. By default, a saved run keeps its own")
+		"`revision` of the simulation: "+revisionChoices()+". By default, a saved run keeps its own")
 	flags.BoolVar(&o.exercise, "exercise", false, "run with random crashes, message losses, elections and traffic")
 	flags.BoolVar(&o.regions, "regions", false, "run with random splits, membership changes and snapshots")
 	flags.BoolVar(&o.swarm, "swarm", false, "replay the run that raftplay sim swarm simulates for the seed; implies --recover")

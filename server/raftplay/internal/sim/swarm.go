@@ -72,7 +72,8 @@ func swarmCommand(p *cli.Program) *cobra.Command {
 	flags.StringSliceVar(&o.bugs, "bug", nil, "add a `bug` to every store; can be repeated: "+strings.Join(bugNames(false), ", "))
 	flags.StringSliceVar(&o.changes, "change-rule", nil, changeUsage())
 	flags.BoolVar(&o.Paper, "paper", false, paperUsage)
-	flags.StringVar(&o.revision, "revision", "latest", "`revision` of the simulation: latest, or a number; 0 is that of version 0.2, with its bugs")
+	flags.StringVar(&o.revision, "revision", "latest",
+		"`revision` of the simulation: "+revisionChoices()+". An older one keeps its bugs")
 	flags.BoolVar(&o.coverage, "coverage", false, "print how often each fault and each case of the checks occurred; the command fails if one never did")
 	flags.BoolVar(&o.minimize, "minimize", false, "shorten each failed run and write it to a file")
 	flags.StringVar(&o.folder, "out", ".", "`folder` for the files of --minimize")
