@@ -50,7 +50,9 @@ func (b *browser) start() error {
 	portFile := filepath.Join(b.profile, "DevToolsActivePort")
 	_ = os.Remove(portFile) // of an earlier start
 	b.command = exec.Command(chromium(), "--headless", "--no-sandbox", "--disable-gpu", "--no-first-run", "--disable-background-networking",
-		"--window-size=1440,900", "--remote-debugging-port=0", "--user-data-dir="+b.profile, "--host-resolver-rules=MAP "+classHost+" 127.0.0.1", "about:blank")
+		// The page takes Chromium's own headless screen for that of a phone, whatever the window's size.
+		"--screen-info={1440x900}", "--window-size=1440,900",
+		"--remote-debugging-port=0", "--user-data-dir="+b.profile, "--host-resolver-rules=MAP "+classHost+" 127.0.0.1", "about:blank")
 	// Its processes are in a group of their own, so that all of them can be frozen. They end with the test, in whatever way that ends.
 	b.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if err := b.command.Start(); err != nil {
