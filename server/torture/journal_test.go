@@ -146,14 +146,14 @@ func TestNoJournalStopsAStore(t *testing.T) {
 	}
 }
 
-func TestTheLastReleaseOpensAFolderWithAJournal(t *testing.T) {
+func TestAReleaseWithoutJournalsOpensAFolderWithAJournal(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 1)
 	c := open(t, g.endpoints())
 	mustPut(t, c, "a", "1")
 	must(t, g.stop(1))
-	g.programs = map[uint64]string{1: buildEarlier(t, latestCommit)}
+	g.programs = map[uint64]string{1: buildEarlier(t, beforeJournalCommit)}
 	must(t, g.start(1))
 	mustGet(t, c, "a", "1")
 	g.awaitPrint("ctl events", 1, "these stores keep no journal")

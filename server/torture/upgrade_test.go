@@ -23,8 +23,12 @@ const (
 	releasedCommit = "7426f54a"
 	// beforeBalanceCommit is the last one that cannot balance, admits strangers, and lets snapshots fill a link.
 	beforeBalanceCommit = "856c14b4"
-	latestCommit        = "d9813ce9"
+	// beforeJournalCommit is the last one, and keeps no journal.
+	beforeJournalCommit = "d9813ce9"
 )
+
+// latestCommit is the last release: version 0.3.
+const latestCommit = "187e27ff"
 
 // buildEarlier builds the program of a commit from the repository's history.
 func buildEarlier(t testing.TB, commit string) string {
@@ -53,13 +57,15 @@ func repositoryRoot(t testing.TB) string {
 
 // TestARollingUpgradeLosesNothing starts a cluster of an earlier version, and replaces the program of one store after the other while clients
 // work. Every store is killed several times, and one of them goes back to the earlier version for a while. In the end, all go back if
-// that is the last release.
+// that is the last release of 0.2, or a later one.
 func TestARollingUpgradeLosesNothing(t *testing.T) {
 	skip.Long(t)
 	if testing.Short() {
 		t.Skip("building an earlier version takes long: make torture runs this test")
 	}
-	for _, commit := range []string{earlierCommit, releasedCommit, beforeBalanceCommit, latestCommit} {
+	for _, commit := range []string{
+		earlierCommit, releasedCommit, beforeBalanceCommit, beforeJournalCommit, latestCommit,
+	} {
 		t.Run(commit, func(t *testing.T) { upgradeFrom(t, commit) })
 	}
 }
@@ -103,7 +109,7 @@ func upgradeFrom(t *testing.T, commit string) {
 			}
 		}
 	}
-	if commit == latestCommit {
+	if commit == beforeJournalCommit || commit == latestCommit {
 		for _, at := range draw.Perm(stores) {
 			g.restart(t, draw, uint64(at+1), earlier)
 			step("S%d has gone back", at+1)
