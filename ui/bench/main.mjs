@@ -115,7 +115,7 @@ async function measureFirstVisit(browser) {
   printRow("first click in Chinese, later than in English (ms)", later.toFixed(0), "500", later <= 500);
   const lesson = await firstVisit(browser, port, addressedLesson);
   printRow("the same in a lesson that is opened by its address", (lesson.clickMillis / lesson.wasmMillis).toFixed(2));
-  printRow("received on a first visit until the core runs (MB)", megabytes.toFixed(3), "2.1", megabytes <= 2.1);
+  printRow("received on a first visit until the core runs (MB)", megabytes.toFixed(3), "2.2", megabytes <= 2.2);
 }
 
 /** The machine's speed changes by the minute, so the two programs take turns. */

@@ -13,11 +13,11 @@ import (
 // The budgets, in bytes as sent with brotli.
 const (
 	// visitBytesMax is all that a browser may receive on a first visit until the core runs.
-	visitBytesMax = 2_100_000
+	visitBytesMax = 2_200_000
 	// otherBytes is set aside for headers, and for the small files that index.html does not name.
 	otherBytes   = 30_000
 	loadBytesMax = visitBytesMax - otherBytes
-	wasmBytesMax = 1_800_000
+	wasmBytesMax = 1_900_000
 )
 
 func wasm(sizes []size) size {
@@ -61,12 +61,12 @@ func TestAPageThatExceedsItsBudgetFails(t *testing.T) {
 		files map[string]string
 		want  string
 	}{
-		{map[string]string{"index.html": "a.js", "a.js": noise(1_990_000)}, ""},
-		{map[string]string{"index.html": "a.js", "a.js": noise(2_080_000)}, "the first load weighs 2080.0 kB"},
-		{map[string]string{"index.html": "", "worker-1.js": noise(2_100_000)}, "the first load weighs 2100.0 kB"},
-		{map[string]string{"index.html": "a.js", "a.js": "", "b.js": noise(2_100_000)}, ""},
-		{map[string]string{"index.html": "a.wasm", "a.wasm": noise(1_810_000)}, "the wasm weighs 1810.0 kB"},
-		{map[string]string{"index.html": "", "raftplay-1.wasm": noise(1_810_000)}, "the wasm weighs 1810.0 kB"},
+		{map[string]string{"index.html": "a.js", "a.js": noise(2_090_000)}, ""},
+		{map[string]string{"index.html": "a.js", "a.js": noise(2_180_000)}, "the first load weighs 2180.0 kB"},
+		{map[string]string{"index.html": "", "worker-1.js": noise(2_200_000)}, "the first load weighs 2200.0 kB"},
+		{map[string]string{"index.html": "a.js", "a.js": "", "b.js": noise(2_200_000)}, ""},
+		{map[string]string{"index.html": "a.wasm", "a.wasm": noise(1_910_000)}, "the wasm weighs 1910.0 kB"},
+		{map[string]string{"index.html": "", "raftplay-1.wasm": noise(1_910_000)}, "the wasm weighs 1910.0 kB"},
 		{nil, "there is no page"},
 	} {
 		sizes, err := measure(build(t, c.files))

@@ -59,11 +59,15 @@ func compressAll(site, kept string, withBrotli bool) error {
 	var group errgroup.Group
 	group.SetLimit(runtime.GOMAXPROCS(0))
 	for _, name := range names {
+		later := isLater(name, page)
+		// A second form of the wasm that few visitors load would add 5 MB to the program. gzip is the
+		// one to keep: browsers accept brotli only over https, and `raftplay site` needs gzip.
+		onlyGzip := !withBrotli || later && filepath.Ext(name) == ".wasm"
 		for encoding := range encodings {
-			if encodings[encoding].suffix == ".br" && !withBrotli {
+			if encodings[encoding].suffix == ".br" && onlyGzip {
 				continue
 			}
-			group.Go(func() error { return compressOne(filepath.Join(site, name), kept, encoding, isLater(name, page)) })
+			group.Go(func() error { return compressOne(filepath.Join(site, name), kept, encoding, later) })
 		}
 	}
 	defer trimCache(kept)

@@ -62,6 +62,25 @@ func TestCompressedFilesAreWrittenNextToTheOriginals(t *testing.T) {
 	}
 }
 
+func TestWasmThatIsLoadedOnDemandIsPackedOnlyWithGzip(t *testing.T) {
+	text := strings.Repeat("follower candidate leader ", 400)
+	site := build(t, map[string]string{
+		"index.html": "", "raftplay-1.wasm": text, "tools-1.wasm": text, "dialog-1.js": text,
+	})
+	packed := t.TempDir()
+	if err := errors.Join(compressAll(site, t.TempDir(), true), pack(site, packed)); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]bool{
+		"tools-1.wasm": false, "tools-1.wasm.br": false, "tools-1.wasm.gz": true,
+		"raftplay-1.wasm.br": true, "raftplay-1.wasm.gz": true, "dialog-1.js.br": true,
+	} {
+		if _, err := os.Stat(filepath.Join(packed, name)); (err == nil) != want {
+			t.Errorf("%s is packed: %v, want %v", name, err == nil, want)
+		}
+	}
+}
+
 func TestWithoutBrotliTheGzipFilesAreTheSame(t *testing.T) {
 	files := map[string]string{"index.html": strings.Repeat("follower candidate leader ", 400)}
 	local, whole := build(t, files), build(t, files)

@@ -17,8 +17,8 @@ type size struct {
 	later bool
 }
 
-// measure returns the sizes of all files of site, sorted by name. Where a compressed variant is missing, the uncompressed
-// size counts.
+// measure returns the sizes of all files of site, sorted by name. Where a compressed variant is missing, the
+// size of the one that is sent instead counts.
 func measure(site string) ([]size, error) {
 	page, err := os.ReadFile(filepath.Join(site, "index.html"))
 	if err != nil {
@@ -34,7 +34,10 @@ func measure(site string) ([]size, error) {
 			return err
 		}
 		file, plain := filepath.Join(site, name), info.Size()
-		sizes = append(sizes, size{name: name, plain: plain, gzip: sizeOr(file+".gz", plain), brotli: sizeOr(file+".br", plain), later: isLater(name, page)})
+		s := size{name: name, plain: plain, later: isLater(name, page)}
+		s.gzip = sizeOr(file+".gz", plain)
+		s.brotli = sizeOr(file+".br", s.gzip)
+		sizes = append(sizes, s)
 		return nil
 	})
 	return sizes, err
