@@ -237,7 +237,8 @@ var importRules = []importRule{
 	// Measures core natively and in wasm, and compares it with bare raft.
 	{folder: "server/bench/core", own: []string{"core"}, others: []string{raft, protobuf}},
 	{folder: "server/bench/runhash", own: []string{"core", "server/swarm"}},
-	{folder: "server/bench", own: []string{"core/event", "core/pb", "server/client", "server/internal/slowlink", wait}, others: []string{protobuf, "github.com/gorilla/websocket", "golang.org/x/sync"}},
+	{folder: "server/bench", own: []string{"core/event", "core/pb", "server/client", "server/cluster", "server/internal/slowlink", wait},
+		others: []string{protobuf, "github.com/gorilla/websocket", "golang.org/x/sync"}},
 	{folder: "server/web/precompress", others: []string{"github.com/andybalholm/brotli", "golang.org/x/sync"}},
 	{folder: "server/web", own: []string{"core/pb", "server/auth", "server/connlimit", "static", "server/internal/lessons", oserr, bounds}, others: []string{
 		protobuf, "github.com/gorilla/websocket", prometheus, timeRate,

@@ -138,12 +138,8 @@ func (p plan) scanAtOnce(ctx context.Context, scans int) (r scanRound, err error
 	}
 	scanning.Wait()
 	r.took, r.failed = time.Since(began), failed.Load()
-	for _, store := range s.processes {
-		kib, err := store.memoryKiB("VmHWM")
-		if err != nil {
-			return r, err
-		}
-		r.peakMegabytes = max(r.peakMegabytes, float64(kib<<10)/megabyte)
+	if r.peakMegabytes, err = s.peakMegabytes(); err != nil {
+		return r, err
 	}
 	_, terms, err := leadersAndTerms(ctx, clients[0])
 	r.elections = terms - termsBefore

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"slices"
@@ -85,6 +86,9 @@ func compareWithEtcd(ctx context.Context, p plan) error {
 	return c.print(p.rounds, "etcd")
 }
 
+// earlierShareMin is how much of an earlier version's speed puts and gets are to keep.
+const earlierShareMin = 0.97
+
 // compareWithEarlier looks for differences of a few percent, and the machine's speed drifts by more within seconds. So both clusters keep
 // running, and each measurement is followed at once by the same one on the other.
 func compareWithEarlier(ctx context.Context, p plan) error {
@@ -115,7 +119,13 @@ func compareWithEarlier(ctx context.Context, p plan) error {
 			}
 		}
 	}
-	return c.print(p.rounds, "earlier")
+	if err := c.print(p.rounds, "earlier"); err != nil {
+		return err
+	}
+	lowest := c.lowestRatio()
+	verdict := unless(lowest >= earlierShareMin)
+	fmt.Printf("lowest ratio %.3f; target at least %v%s\n", lowest, earlierShareMin, verdict)
+	return nil
 }
 
 // comparison has the results of raftplay and of another system, in the order of their rounds.
@@ -160,6 +170,18 @@ func (c *comparison) print(rounds int, name string) error {
 	return table.Flush()
 }
 
+// lowestRatio returns the lowest of the median ratios that print shows.
+func (c *comparison) lowestRatio() float64 {
+	keys, ours := groupResults(c.ours)
+	_, theirs := groupResults(c.theirs)
+	lowest := math.Inf(1)
+	for _, key := range keys {
+		ratios := sortedRatios(ours[key], theirs[key])
+		lowest = min(lowest, ratios[len(ratios)/2])
+	}
+	return lowest
+}
+
 // groupResults returns results by their keys, and the keys in the order in which they first occur.
 func groupResults(all []result) (keys []string, byKey map[string][]result) {
 	byKey = map[string][]result{}
@@ -172,14 +194,18 @@ func groupResults(all []result) (keys []string, byKey map[string][]result) {
 	return keys, byKey
 }
 
-// describeRatios returns the median of the rounds' ratios, and the range of their middle half. A ratio is taken within a round, because the
-// machine's speed drifts between rounds.
-func describeRatios(ours, theirs []result) string {
-	var ratios []float64
+// sortedRatios takes a ratio within each round, because the machine's speed drifts between rounds.
+func sortedRatios(ours, theirs []result) (ratios []float64) {
 	for round := range min(len(ours), len(theirs)) {
 		ratios = append(ratios, ours[round].PerSecond/max(theirs[round].PerSecond, 1))
 	}
 	slices.Sort(ratios)
+	return ratios
+}
+
+// describeRatios returns the median of the rounds' ratios, and the range of their middle half.
+func describeRatios(ours, theirs []result) string {
+	ratios := sortedRatios(ours, theirs)
 	quarter := len(ratios) / 4
 	return fmt.Sprintf("%.2f (%.2f to %.2f)", ratios[len(ratios)/2], ratios[quarter], ratios[len(ratios)-1-quarter])
 }

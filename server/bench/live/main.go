@@ -1,7 +1,7 @@
 // Command live measures a live cluster of real processes on this machine: puts and gets in comparison with etcd, puts over many
 // regions in comparison with dragonboat, balancing, the cost of viewers and how soon they know of a new leader or of the history, the
 // start of a store with much data, the memory of an idle cluster, imports of backups, snapshots on slow links, the growth of memory and
-// disks, checks of health, many scans at once, and pages of the key table.
+// disks, checks of health, many scans or large commands at once, and pages of the key table.
 //
 // It starts and stops all processes itself and prints tables.
 package main
@@ -33,6 +33,10 @@ type plan struct {
 	viewers []int
 	pprof   bool
 	keys    int
+	// largePercent scales the numbers of large commands.
+	largePercent int
+	// stallingStore is a data directory, if this process only runs a store; see stalling_store.go.
+	stallingStore string
 }
 
 func main() {
@@ -45,11 +49,14 @@ func main() {
 	flag.DurationVar(&p.length, "for", 5*time.Second, "length of one measurement")
 	flag.IntVar(&p.rounds, "rounds", 3, "number of rounds; each measures everything once, and the medians are printed")
 	flag.BoolVar(&p.gigabyte, "gigabyte", true, "also measure how long a store with 1 GiB of data takes to start")
-	flag.StringVar(&p.only, "only", "", "measure only this part: load, earlier, regions, balance, viewer, viewers, past, idle, import, links, memory, disk, health, scans, keys or swarm")
+	flag.StringVar(&p.only, "only", "", "measure only this part: load, earlier, regions, balance, viewer, viewers, past, idle, import, links, memory, disk, health, scans, large, keys or swarm")
 	flag.BoolVar(&p.pprof, "pprof", false, "serve profiles of the process that serves the viewers")
 	counts := flag.String("viewers", "0,1,200", "numbers of viewers, each measured separately and compared with the first")
 	flag.IntVar(&p.rate, "rate", 0, fmt.Sprintf("puts per second for viewers and health (default as many as possible) and balance (default %d)", balanceRate))
 	flag.IntVar(&p.keys, "keys", 50_000, "keys of the smaller backup that is imported; the larger one has ten times as many")
+	flag.IntVar(&p.largePercent, "large-percent", 100, "percentage of the large commands to send")
+	flag.StringVar(&p.stallingStore, stallingStoreFlag, "",
+		"only run a store with this data directory, as the part large does")
 	flag.Parse()
 	p.rounds = max(p.rounds, 1)
 	for count := range strings.SplitSeq(*counts, ",") {
@@ -69,6 +76,9 @@ func main() {
 }
 
 func run(ctx context.Context, p plan) error {
+	if p.stallingStore != "" {
+		return runStallingStore(ctx, p.stallingStore)
+	}
 	parts := []struct {
 		name    string
 		measure func(context.Context, plan) error
@@ -77,6 +87,7 @@ func run(ctx context.Context, p plan) error {
 		{"earlier", compareWithEarlier}, {"links", measureSlowLinks}, {"memory", measureSnapshotMemory}, {"disk", measureOverwrites},
 		{"balance", measureBalance}, {"health", measureHealth}, {"scans", measureScans}, {"swarm", compareSwarms},
 		{"viewer", compareOneViewer}, {"past", measurePast}, {"keys", measureKeyPages},
+		{"large", measureLargeCommands},
 	}
 	known := p.only == ""
 	for _, part := range parts {

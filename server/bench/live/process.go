@@ -56,12 +56,17 @@ func (p *process) waitForLine(prefix string) (string, error) {
 				return rest, nil
 			}
 		case err := <-p.ended:
-			p.ended <- err
-			return "", fmt.Errorf("%s ended: %v: %s", p.command.Path, err, p.stderr.String())
+			return "", p.reportEnd(err)
 		case <-timeout:
 			return "", fmt.Errorf("%s did not print %q in time: %s", p.command.Path, prefix, p.stderr.String())
 		}
 	}
+}
+
+// reportEnd describes what the caller has received from ended, and puts it back for stop.
+func (p *process) reportEnd(err error) error {
+	p.ended <- err
+	return fmt.Errorf("%s ended: %v: %s", p.command.Path, err, p.stderr.String())
 }
 
 // stop sends SIGTERM and waits for the process to end.
@@ -77,6 +82,11 @@ func (p *process) stop() {
 
 // memoryKiB returns the resident memory of the process: VmRSS is the present one, and VmHWM its peak.
 func (p *process) memoryKiB(kind string) (int, error) {
+	select {
+	case err := <-p.ended:
+		return 0, p.reportEnd(err)
+	default:
+	}
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.command.Process.Pid))
 	if err != nil {
 		return 0, err

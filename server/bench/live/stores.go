@@ -111,6 +111,18 @@ func (s *stores) ready(ctx context.Context) error {
 	return c.Put(ctx, []byte("bench"), []byte("ready"))
 }
 
+// peakMegabytes returns the most resident memory that any of the stores has had.
+func (s *stores) peakMegabytes() (peak float64, err error) {
+	for _, store := range s.processes {
+		kib, err := store.memoryKiB("VmHWM")
+		if err != nil {
+			return 0, err
+		}
+		peak = max(peak, float64(kib<<10)/megabyte)
+	}
+	return peak, nil
+}
+
 func (s *stores) close() {
 	for _, p := range s.processes {
 		p.stop()
