@@ -36,7 +36,7 @@ func (h rewordingHasher) Event(e *sessionpb.Event) {
 }
 
 func TestRewordingChangesOnlyTheHashesOf02(t *testing.T) {
-	for _, revision := range []uint32{core.Revision02, core.LatestRevision} {
+	for _, revision := range []uint32{core.Revision02, core.Revision03, core.LatestRevision} {
 		run := generate.MembershipRun(38, false)
 		run.Config.Revision = revision
 		plain, reworded := sim.NewHasher(), rewordingHasher{sim.NewHasher(), map[protoreflect.FullName]bool{}}
@@ -51,7 +51,7 @@ func TestRewordingChangesOnlyTheHashesOf02(t *testing.T) {
 }
 
 func TestADryRunOfABalanceChangesTheStoresOnlyIn02(t *testing.T) {
-	for _, revision := range []uint32{core.Revision02, core.LatestRevision} {
+	for _, revision := range []uint32{core.Revision02, core.Revision03, core.LatestRevision} {
 		run := generate.MembershipRun(38, false)
 		run.Config.Revision = revision
 		contents := func() string {

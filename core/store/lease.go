@@ -93,7 +93,7 @@ type promisesSince struct {
 	context uint64
 }
 
-// AckedIndex implements quorum.AckedIndexer. No promise counts for longer than the leader's own would.
+// AckedIndex returns a voter's promise. None counts for longer than the leader's own would.
 func (s promisesSince) AckedIndex(voter uint64) (quorum.Index, bool) {
 	own := s.leader.s.promiseMicros()
 	if voter == s.leader.id || s.leader.s.oldPromiseIsLeftToRaft() {
