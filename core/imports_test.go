@@ -106,7 +106,7 @@ var importRules = []importRule{
 	}, others: []string{cobra}},
 	{folder: commands + "explain", own: []string{cli, commands + "notation", "core/etcdlog", input}, others: []string{cobra}},
 	// The workloads of the simulation on the cluster of `serve`.
-	{folder: commands + "serve/load", own: []string{"core/pb", "core/sim", "server/client", "server/disk", wait}, others: []string{"github.com/cockroachdb/pebble/v2/vfs"}},
+	{folder: commands + "serve/load", own: []string{"core/pb", "core/region", "core/sim", "server/client", "server/disk", wait}, others: []string{"github.com/cockroachdb/pebble/v2/vfs"}},
 	{folder: commands + "serve", own: []string{
 		cli, commands + "connect", commands + "daemon", commands + "settings", "core", "server/auth", "server/classroom", "server/client", "server/cluster",
 		"server/connlimit", "server/etcd", "server/gateway", "server/transport", "server/web", input, parse, tempdir,

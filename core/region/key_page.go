@@ -87,7 +87,7 @@ func (r *pageReader) read(start []byte, scan ScanFunc) (next []byte) {
 		}
 		start = holder.GetEndKey()
 		if scanned.GetMore() && len(pairs) > 0 {
-			start = r.keyAfter(pairs[len(pairs)-1].GetKey())
+			start = keyAfter(pairs[len(pairs)-1].GetKey(), r.keyBytesMax)
 		}
 		if len(start) == 0 || !r.isBeforeEnd(start) || r.readBytes >= pageReadBytesMax {
 			break
@@ -113,22 +113,4 @@ func (r *pageReader) add(pair *raftcmdpb.Pair, holder *metapb.Region) bool {
 
 func (r *pageReader) isBeforeEnd(key []byte) bool {
 	return len(r.end) == 0 || bytes.Compare(key, r.end) < 0
-}
-
-// keyAfter returns the next key that a store would accept, or nil if there is none.
-func (r *pageReader) keyAfter(key []byte) []byte {
-	if len(key) >= r.keyBytesMax {
-		return prefixEnd(key)
-	}
-	return slices.Concat(key, []byte{0})
-}
-
-// prefixEnd returns the first key after all that begin with a prefix, or nil if there is none.
-func prefixEnd(prefix []byte) []byte {
-	for i, b := range slices.Backward(prefix) {
-		if b < 0xff {
-			return slices.Concat(prefix[:i], []byte{b + 1})
-		}
-	}
-	return nil
 }

@@ -6,12 +6,17 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/sizes"
 )
 
 // RangeRead continues a seek or scan from region to region, because a store answers only for one. Its client sends the request
 // of Next to the region that Holds reports, and passes the response to Add until that reports the end. Each response is
 // consistent; all of them together are not a snapshot.
 type RangeRead struct {
+	// KeyBytesMax is the length of the longest key that the stores accept. NewRangeRead sets the
+	// default.
+	KeyBytesMax int
+
 	seek    *raftcmdpb.SeekRequest // or
 	scan    *raftcmdpb.ScanRequest
 	pageMax int
@@ -35,6 +40,8 @@ func NewRangeRead(command *raftcmdpb.RaftCommandRequest, pageMax int) *RangeRead
 		return nil
 	}
 	return &RangeRead{
+		KeyBytesMax: sizes.KeyBytesMax,
+
 		seek: seek, scan: scan, pageMax: pageMax, header: &raftcmdpb.ResponseHeader{},
 		start: slices.Concat(seek.GetKey(), scan.GetStartKey()), end: scan.GetEndKey(),
 	}
@@ -103,7 +110,7 @@ func (r *RangeRead) Add(response *raftcmdpb.RaftCommandResponse, region *metapb.
 	case part.GetScan().GetMore() && len(pairs) > 0 && r.Reverse():
 		r.end = pairs[len(pairs)-1].GetKey()
 	case part.GetScan().GetMore() && len(pairs) > 0:
-		r.start = append(bytes.Clone(pairs[len(pairs)-1].GetKey()), 0)
+		r.start = keyAfter(pairs[len(pairs)-1].GetKey(), r.KeyBytesMax)
 	case r.Reverse():
 		r.end = region.GetStartKey()
 		return len(r.end) == 0 || bytes.Compare(r.end, r.start) <= 0
@@ -130,4 +137,25 @@ func (r *RangeRead) Response() *raftcmdpb.RaftCommandResponse {
 		all = &raftcmdpb.Response{Response: &raftcmdpb.Response_Seek{Seek: found}}
 	}
 	return &raftcmdpb.RaftCommandResponse{Header: header, Responses: []*raftcmdpb.Response{all}}
+}
+
+// KeyAfter returns the next key that a store accepts, or nil if there is none. A scan that has more
+// pairs continues there. Appending a zero byte is not enough, because the key may become too long.
+func KeyAfter(key []byte) []byte { return keyAfter(key, sizes.KeyBytesMax) }
+
+func keyAfter(key []byte, keyBytesMax int) []byte {
+	if len(key) >= keyBytesMax {
+		return prefixEnd(key)
+	}
+	return slices.Concat(key, []byte{0})
+}
+
+// prefixEnd returns the first key after all that begin with a prefix, or nil if there is none.
+func prefixEnd(prefix []byte) []byte {
+	for i, b := range slices.Backward(prefix) {
+		if b < 0xff {
+			return slices.Concat(prefix[:i], []byte{b + 1})
+		}
+	}
+	return nil
 }

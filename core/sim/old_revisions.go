@@ -5,6 +5,7 @@ import (
 
 	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/region"
 	"raftplay/core/store"
 )
 
@@ -28,6 +29,14 @@ func (w *World) oldLacks(o sessionpb.Optimization) bool {
 
 // oldReplacementLeavesNoRecord: the machine remembers that its store was emptied on purpose, and the regions do not.
 func (w *World) oldReplacementLeavesNoRecord() bool { return w.before(core.Revision03) }
+
+// oldRangeRead: a scan appends a zero byte even to a key of the greatest length, and is refused.
+func (w *World) oldRangeRead(read *region.RangeRead) *region.RangeRead {
+	if read != nil && w.before(core.Revision04) {
+		read.KeyBytesMax++
+	}
+	return read
+}
 
 // oldSentencesCount: the wording of reasons and errors is part of the hash, and of the sizes of messages.
 func oldSentencesCount(revision uint32) bool { return revision < core.Revision03 }

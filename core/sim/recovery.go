@@ -12,6 +12,7 @@ import (
 	"raftplay/core/random"
 	"raftplay/core/region"
 	"raftplay/core/store"
+	"raftplay/internal/sizes"
 )
 
 // recoveryElectionTimeouts is how many of the longest election timeouts a cluster may take to recover. Elections may fail,
@@ -169,12 +170,22 @@ func (r *Recovery) tryWrite(region *metapb.Region, p *probe) {
 	if r.w.now < p.retryAt {
 		return
 	}
-	key := append(bytes.Clone(region.GetStartKey()), 0) // no workload writes this key
+	key := probeKey(region)
 	id, err := r.w.Act(NewAction(&sessionpb.Propose{Request: NewCommand(Put(key, nil))}))
 	p.retryAt = r.w.now + r.w.config.Raft.BaseTickMicros
 	if err == nil {
 		p.operation = r.w.clients.find(id)
 	}
+}
+
+// probeKey returns a key that no workload writes.
+func probeKey(r *metapb.Region) []byte {
+	start := r.GetStartKey()
+	next := region.KeyAfter(start)
+	if len(start) == sizes.KeyBytesMax && !region.Contains(r, next) {
+		return start
+	}
+	return next
 }
 
 // Result returns the outcome after Next has returned false.

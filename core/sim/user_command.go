@@ -71,7 +71,7 @@ func (w *World) startUserCommand(given *raftcmdpb.RaftCommandRequest, followKey 
 	if err := w.checkPeerChanges(given.GetAdmin()); err != nil {
 		return 0, err
 	}
-	c := &userCommand{given: given, read: region.NewRangeRead(given, storeLimits().ScanPairsMax)}
+	c := &userCommand{given: given, read: w.oldRangeRead(region.NewRangeRead(given, storeLimits().ScanPairsMax))}
 	hasKey := len(given.GetRequests()) > 0 || given.GetAdmin().GetSplit() != nil
 	c.followsKey = followKey && hasKey && given.GetHeader().GetRegionId() == 0
 	if raftcmdpb.IsWrite(given) {

@@ -10,6 +10,7 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/core/region"
 	ondevice "raftplay/server/classroom/device"
 	"raftplay/server/client"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
@@ -131,7 +132,7 @@ func (c *Cluster) countData(ctx context.Context) {
 		for _, p := range pairs {
 			c.Data.keep(p)
 			bytes += len(p.GetKey()) + len(p.GetValue())
-			next.Start = append(p.GetKey(), 0)
+			next.Start = region.KeyAfter(p.GetKey())
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/core/region"
 	"raftplay/server/client"
 	"raftplay/server/disk"
 	"raftplay/server/internal/wait"
@@ -111,7 +112,7 @@ func (k *keySpaces) deleteKeys(prefix string) error {
 		if !more || len(pairs) == 0 {
 			return nil
 		}
-		rest.Start = append(pairs[len(pairs)-1].GetKey(), 0)
+		rest.Start = region.KeyAfter(pairs[len(pairs)-1].GetKey())
 	}
 }
 
