@@ -84,6 +84,35 @@ func TestCtlReadsAndWritesKeys(t *testing.T) {
 	})
 }
 
+func TestCtlTellsAnEmptyValueFromAnAbsentOne(t *testing.T) {
+	const emptyJSON = `"key":"k","found":true,"value":"","encoding":"text"}` + "\n"
+	cluster := clienttest.Start(t, clienttest.Options{Stores: 1})
+	for _, put := range []string{
+		"put k new --if $''", "put k new --if=", "put --hex 6b 00 --if=", "put --base64 aw== AA== --if=",
+	} {
+		ctlScript(t, cluster, []ctlStep{
+			{args: put, code: cli.ExitFailed, stderr: "nothing was written: there is no key"},
+			{args: "put k old", stdout: "ok\n"},
+			{args: put, code: cli.ExitFailed, stderr: "has the value"},
+			{args: "put k -", stdout: "ok\n"},
+			{args: put, stdout: "ok\n"},
+			{args: "delete k", stdout: "ok\n"},
+		})
+	}
+	ctlScript(t, cluster, []ctlStep{
+		{args: "put k $''", stdout: "ok\n"},
+		{args: "get k"},
+		{args: "get k --json", stdout: "{" + emptyJSON},
+		{args: "seek --json", stdout: "{" + emptyJSON},
+		{args: "scan", stdout: "k  ''\n"},
+		{
+			args: "put k new --if-absent --json", code: cli.ExitFailed,
+			stdout: `{"applied":false,` + emptyJSON, stderr: `has the value ""`,
+		},
+		{args: "get $''", code: cli.ExitUsage, stderr: "the key is empty"},
+	})
+}
+
 func TestTheHelpHasTheExitCodeOfAMissingKey(t *testing.T) {
 	code, _, _ := runCtl(t, clienttest.Start(t, clienttest.Options{}), "", "get", "missing")
 	_, help, _ := program.Run(t, "ctl", "--help")

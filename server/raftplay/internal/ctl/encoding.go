@@ -8,7 +8,7 @@ import (
 	"io"
 	"unicode/utf8"
 
-	"raftplay/server/raftplay/internal/connect"
+	"raftplay/internal/sizes"
 	"raftplay/server/raftplay/internal/notation"
 )
 
@@ -61,10 +61,11 @@ func (o *ctl) text(b []byte) string {
 }
 
 func (o *ctl) key(argument string) ([]byte, error) {
-	if argument == "" {
+	key, err := o.bytes("key", argument)
+	if err == nil && len(key) == 0 {
 		return nil, errors.New("the key is empty")
 	}
-	return o.bytes("key", argument)
+	return key, err
 }
 
 // value decodes a value given as an argument. For "-" it returns standard input unchanged.
@@ -72,12 +73,12 @@ func (o *ctl) value(argument string) ([]byte, error) {
 	if argument != "-" {
 		return o.bytes("value", argument)
 	}
-	value, err := io.ReadAll(io.LimitReader(o.Stdin, connect.ValueBytesMax+1))
+	value, err := io.ReadAll(io.LimitReader(o.Stdin, sizes.ValueBytesMax+1))
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the value from standard input: %w", err)
 	}
-	if len(value) > connect.ValueBytesMax {
-		return nil, fmt.Errorf("the value on standard input has more than %d bytes, the most", connect.ValueBytesMax)
+	if len(value) > sizes.ValueBytesMax {
+		return nil, fmt.Errorf("the value on standard input has more than %d bytes, the most", sizes.ValueBytesMax)
 	}
 	return value, nil
 }

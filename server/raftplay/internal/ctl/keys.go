@@ -118,13 +118,14 @@ func (o *ctl) putCommand() *cobra.Command {
 				return err
 			}
 			var want []byte
-			if command.Flags().Changed("if") {
+			expectsValue := command.Flags().Changed("if")
+			if expectsValue {
 				if want, err = o.bytes("value", expected); err != nil {
 					return err
 				}
 			}
 			return o.run(func(ctx context.Context, c *client.Client) error {
-				if !absent && want == nil {
+				if !absent && !expectsValue {
 					err = c.Put(ctx, key, value)
 				} else {
 					var failed *raftcmdpb.CompareFailed

@@ -57,11 +57,13 @@ func isEscaped(argument string) bool {
 	return len(argument) > 2 && strings.HasPrefix(argument, "$'") && strings.HasSuffix(argument, "'")
 }
 
-// ParseBytes is the inverse of Bytes, for an argument as the shell has passed it on.
+// ParseBytes is the inverse of Bytes, for an argument as the shell has passed it on. An empty result is
+// not nil, which a client would take for an absent value.
 func ParseBytes(argument string) (b []byte, err error) {
 	if !isEscaped(argument) {
 		return []byte(argument), nil
 	}
+	b = []byte{}
 	for text := argument[2 : len(argument)-1]; len(text) > 0; {
 		if text[0] != '\\' {
 			b, text = append(b, text[0]), text[1:]
