@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"raftplay/internal/sizes"
 )
 
 // Config configures a Client. A zero means the default.
@@ -43,9 +45,10 @@ type Config struct {
 }
 
 const (
-	endpointsMax     = 1000
-	inFlightLimit    = 4096
-	responseBytesMax = 40 << 20 // of one message; stores send less
+	endpointsMax  = 1000
+	inFlightLimit = 4096
+	// responseBytesMax bounds one message. The margin is for the encoding of many small pairs.
+	responseBytesMax = sizes.ResponseBytesMax + sizes.ResponseBytesMax/4
 )
 
 func (c *Config) validate() error {
@@ -101,6 +104,8 @@ type Client struct {
 	conns     map[string]*storeConn
 	discovery *discovery
 	answered  []uint64 // the stores that answered the last discovery; read-only
+	// distant has the stores, by address, whose last description came after discoverGrace.
+	distant map[string]uint64
 }
 
 // Open returns a client. It does not connect yet, so the cluster may start later.
@@ -109,6 +114,7 @@ func Open(cfg Config) (*Client, error) {
 		return nil, err
 	}
 	c := &Client{cfg: cfg, regions: newRegionCache(), conns: map[string]*storeConn{}}
+	c.distant = map[string]uint64{}
 	c.sessions = &sessionPool{c: c, slots: make(chan struct{}, cfg.SessionsMax)}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c, nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -21,9 +22,13 @@ import (
 
 // discovery is one request to all stores, shared by all callers that wait for it.
 type discovery struct {
-	done   chan struct{}
-	err    error
-	stores []storeDescription
+	done      chan struct{}
+	addresses []string // that were asked
+	err       error
+	stores    []storeDescription
+	// later is the same discovery with one more store, which has missed discoverGrace. It is nil once
+	// all stores have answered or failed.
+	later *discovery
 }
 
 // storeDescription is a store's response to Describe, or why there is none.
@@ -41,6 +46,9 @@ func (s storeDescription) refusal() error {
 	return nil
 }
 
+// isUsable reports whether the store has responded, and is not refused.
+func (s storeDescription) isUsable() bool { return s.err == nil && s.refusal() == nil }
+
 // factsOf returns the facts that a store of any version has reported.
 func factsOf(d *rpcpb.DescribeResponse) *rpcpb.StoreFacts {
 	if d == nil || d.GetFacts() != nil {
@@ -49,7 +57,8 @@ func factsOf(d *rpcpb.DescribeResponse) *rpcpb.StoreFacts {
 	return health.FactsOfOlderStore(d.GetProblems())
 }
 
-// discoverGrace is how long the other stores may take once one has responded.
+// discoverGrace is how long callers wait for the other stores once one has responded. What a store
+// says later still reaches the cache, because it may be the only one that knows a region.
 const discoverGrace = 300 * time.Millisecond
 
 // Discover asks every known store for its regions and for the addresses of other stores. It fails if no store responds
@@ -60,6 +69,35 @@ func (c *Client) Discover(ctx context.Context) error {
 }
 
 func (c *Client) discover(ctx context.Context) ([]storeDescription, error) {
+	return c.discoverUntil(ctx, func([]storeDescription) bool { return true })
+}
+
+// discoverUntil is a discovery that goes on until the descriptions are enough for the caller. It
+// waits for slow stores, and asks those that the others have only just named. If that is in vain,
+// it returns what it has.
+func (c *Client) discoverUntil(ctx context.Context, isEnough func([]storeDescription) bool) ([]storeDescription, error) {
+	d, err := c.joinDiscovery(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !isEnough(d.stores) && !slices.Equal(d.addresses, c.regions.addresses(c.cfg.Endpoints)) {
+		if d, err = c.joinDiscovery(ctx); err != nil {
+			return nil, err
+		}
+	}
+	for d.later != nil && !isEnough(d.stores) {
+		select {
+		case <-d.later.done:
+			d = d.later
+		case <-ctx.Done():
+			return d.stores, nil
+		}
+	}
+	return d.stores, nil
+}
+
+// joinDiscovery waits for the discovery in progress, or for a new one.
+func (c *Client) joinDiscovery(ctx context.Context) (*discovery, error) {
 	c.mu.Lock()
 	d := c.discovery
 	if d == nil {
@@ -74,7 +112,7 @@ func (c *Client) discover(ctx context.Context) ([]storeDescription, error) {
 	c.mu.Unlock()
 	select {
 	case <-d.done:
-		return d.stores, d.err
+		return d, d.err
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -82,6 +120,7 @@ func (c *Client) discover(ctx context.Context) ([]storeDescription, error) {
 
 func (c *Client) describeStores(d *discovery) {
 	addresses := c.regions.addresses(c.cfg.Endpoints)
+	d.addresses = addresses
 	ctx, cancel := context.WithTimeout(c.ctx, c.cfg.ConnectTimeout)
 	defer cancel()
 	responses := make(chan storeDescription, len(addresses))
@@ -100,7 +139,7 @@ func (c *Client) describeStores(d *discovery) {
 		select {
 		case description := <-responses:
 			d.stores = append(d.stores, description)
-			if description.err == nil && description.refusal() == nil && graceOver == nil {
+			if description.isUsable() && graceOver == nil {
 				graceOver = time.After(discoverGrace)
 			}
 		case <-graceOver:
@@ -109,16 +148,42 @@ func (c *Client) describeStores(d *discovery) {
 	}
 	d.err = c.discoveryError(d.stores)
 	c.clusterMismatch.Store(errors.As(d.err, new(*ClusterMismatch)))
-	var answered []uint64
-	for _, s := range d.stores {
-		if s.err == nil && s.refusal() == nil {
-			answered = append(answered, s.response.GetStoreId())
+	c.endGrace(d.stores)
+	for len(d.stores) < len(addresses) {
+		later := &discovery{done: make(chan struct{}), addresses: addresses}
+		d.later = later
+		close(d.done)
+		description := <-responses
+		c.noteLate(description)
+		later.stores = append(slices.Clone(d.stores), description)
+		d = later
+	}
+	close(d.done)
+}
+
+// endGrace records the stores that have answered in time, and lets the next discovery begin.
+func (c *Client) endGrace(stores []storeDescription) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.discovery = nil
+	c.answered = nil
+	for _, s := range stores {
+		delete(c.distant, s.address)
+		if s.isUsable() {
+			c.answered = append(c.answered, s.response.GetStoreId())
 		}
 	}
+}
+
+// noteLate records whether a store that has missed discoverGrace is only far away.
+func (c *Client) noteLate(s storeDescription) {
 	c.mu.Lock()
-	c.discovery, c.answered = nil, answered
-	c.mu.Unlock()
-	close(d.done)
+	defer c.mu.Unlock()
+	if s.isUsable() {
+		c.distant[s.address] = s.response.GetStoreId()
+	} else {
+		delete(c.distant, s.address)
+	}
 }
 
 // addressesInterval is how often a client asks a store that it uses for the addresses of the others.
@@ -153,7 +218,7 @@ func (c *Client) discoveryError(stores []storeDescription) error {
 			return mismatch
 		}
 		refused = cmp.Or(refused, s.refusal())
-		responded = responded || s.err == nil && s.refusal() == nil
+		responded = responded || s.isUsable()
 		if s.err != nil && (failed == nil || isPermanent(s.err)) {
 			failed = s.err
 		}
@@ -187,7 +252,7 @@ const reasonsMax = 3
 // explainNoLeader returns why a region has no leader if too many of its voters did not answer the last discovery, and otherwise nil.
 func (c *Client) explainNoLeader(r *metapb.Region) error {
 	c.mu.Lock()
-	answered := c.answered
+	answered := slices.AppendSeq(slices.Clone(c.answered), maps.Values(c.distant))
 	c.mu.Unlock()
 	isDown := func(storeID uint64) bool { return !slices.Contains(answered, storeID) }
 	if _, needed, _ := health.LostVoters(r, isDown); needed == 0 || len(answered) == 0 {
@@ -200,7 +265,8 @@ func (c *Client) storeAddress(ctx context.Context, storeID uint64) (string, erro
 	if address := c.regions.address(storeID); address != "" {
 		return address, nil
 	}
-	if err := c.Discover(ctx); err != nil {
+	isKnown := func([]storeDescription) bool { return c.regions.address(storeID) != "" }
+	if _, err := c.discoverUntil(ctx, isKnown); err != nil {
 		return "", err
 	}
 	address := c.regions.address(storeID)
@@ -302,11 +368,7 @@ type RegionInfo struct {
 
 // Regions asks every store, and returns the regions in key order.
 func (c *Client) Regions(ctx context.Context) ([]RegionInfo, error) {
-	err := c.Discover(ctx)
-	if err == nil && !c.regions.coverAllKeys() {
-		err = c.Discover(ctx) // the rest may be on stores that the endpoints have only just named
-	}
-	if err != nil {
+	if _, err := c.discoverUntil(ctx, c.describeAllRegions); err != nil {
 		return nil, err
 	}
 	var regions []RegionInfo
@@ -314,4 +376,17 @@ func (c *Client) Regions(ctx context.Context) ([]RegionInfo, error) {
 		regions = append(regions, RegionInfo{Region: route.region, Leader: region.PeerOn(route.region, route.leader), Term: route.term})
 	}
 	return regions, nil
+}
+
+// describeAllRegions reports whether every key lies in a region of which a member has answered.
+func (c *Client) describeAllRegions(stores []storeDescription) bool {
+	for _, route := range c.regions.all() {
+		isMember := func(s storeDescription) bool {
+			return s.isUsable() && region.PeerOn(route.region, s.response.GetStoreId()) != nil
+		}
+		if !slices.ContainsFunc(stores, isMember) {
+			return false
+		}
+	}
+	return c.regions.coverAllKeys()
 }

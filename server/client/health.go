@@ -136,11 +136,13 @@ func (c *Client) awaitStores(ctx context.Context) ([]StoreInfo, error) {
 		return nil, err
 	}
 	regions := c.knownRegions()
+	// A store that is in no known region may have one that is still unknown.
+	lacksRegions := !c.regions.coverAllKeys()
 	var awaited []*StoreInfo
 	for i, s := range infos {
 		// An empty store that another one reaches is new, and may be about to get replicas. Older stores do not say whom they reach.
 		isReached := slices.ContainsFunc(infos, func(other StoreInfo) bool { return other.Err == nil && health.Reaches(other.Facts, s.ID) })
-		if s.Err != nil && (isReached || !health.IsRetired(s.forJudging(), regions)) {
+		if s.Err != nil && (isReached || lacksRegions || !health.IsRetired(s.forJudging(), regions)) {
 			awaited = append(awaited, &infos[i])
 		}
 	}
