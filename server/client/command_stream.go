@@ -74,6 +74,9 @@ func (s *commandStream) call(ctx context.Context, req *raftcmdpb.RaftCommandRequ
 	if c.encoded, err = proto.Marshal(request); err != nil {
 		return nil, false, err
 	}
+	if len(c.encoded) > messageBytesMax {
+		return nil, false, errMessageTooLarge
+	}
 	if err := s.submit(id, c, time.Now().Add(timeout+storeReplyGrace)); err != nil {
 		return nil, false, err
 	}

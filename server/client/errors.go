@@ -18,7 +18,8 @@ import (
 
 // NotApplied is the error of a command that was not applied and never will be, or of a read without a result.
 type NotApplied struct {
-	// StoreError is the error that the last store returned, or nil if no store responded.
+	// StoreError is the error that the last store returned, or nil if no store responded. For a command that
+	// is too large to be sent, it is the error that a store would return.
 	StoreError *errorpb.Error
 	// Cause is why no attempt succeeded. It wraps the context's error if that ended the retries.
 	Cause error
@@ -59,7 +60,7 @@ var ErrSeveralRegions = errors.New("the keys lie in different regions")
 
 var (
 	errClosed = errors.New("the client is closed")
-	// errRegionChanged: the region's range has changed since this part of a scan was planned.
+	// errRegionChanged: the region's range has changed since the read was planned.
 	errRegionChanged = errors.New("the region has changed")
 )
 
@@ -113,7 +114,10 @@ func (e *rpcError) Error() string { return e.message }
 
 // isPermanent reports whether every further attempt would fail with the same error.
 func isPermanent(err error) bool {
-	if errors.Is(err, errClosed) || errors.As(err, new(*ClusterMismatch)) || errors.As(err, new(*onlyRefusedError)) {
+	if errors.Is(err, errClosed) || errors.Is(err, errMessageTooLarge) {
+		return true
+	}
+	if errors.As(err, new(*ClusterMismatch)) || errors.As(err, new(*onlyRefusedError)) {
 		return true
 	}
 	f, is := errors.AsType[*rpcError](err)

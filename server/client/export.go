@@ -81,6 +81,7 @@ func (c *Client) exportOnce(
 		case err != nil:
 			return false, describeRPCError(address, err)
 		}
+		restoreEmptyPairs(response.GetPairs())
 		if err := receive(response); err != nil {
 			return true, err
 		}

@@ -3,17 +3,15 @@ package client
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"math"
-	"slices"
 
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
 )
 
-// Get returns the value of a key, and whether the key exists.
+// Get returns the value of a key, and whether the key exists. The value is nil only if it does not.
 func (c *Client) Get(ctx context.Context, key []byte, mode raftcmdpb.ReadMode) (value []byte, found bool, err error) {
 	response, err := c.doOne(ctx, mode, &raftcmdpb.Request{Request: &raftcmdpb.Request_Get{Get: &raftcmdpb.GetRequest{Key: key}}})
 	return response.GetGet().GetValue(), response.GetGet().GetFound(), err
@@ -32,7 +30,8 @@ func (c *Client) Delete(ctx context.Context, key []byte) (found bool, err error)
 }
 
 // PutIf sets a key to a value if its current value is expected; nil means that the key must not exist. Otherwise nothing
-// changes, and failed holds the current value.
+// changes, and failed holds the current value. An empty value that the client has returned is not nil,
+// so whatever was read can be passed as expected.
 func (c *Client) PutIf(ctx context.Context, key, value, expected []byte) (failed *raftcmdpb.CompareFailed, err error) {
 	compare := &raftcmdpb.Compare{Key: key, Expect: &raftcmdpb.Compare_Value{Value: expected}}
 	if expected == nil {
@@ -87,7 +86,8 @@ type Range struct {
 const scanPageMax = 256
 
 // Scan returns the pairs of a range, and whether there are more. It reads regions, and pages of 256 pairs, one after the
-// other: each page is consistent, but the whole scan is not a snapshot.
+// other: each page is consistent, but the whole scan is not a snapshot. To get more, continue at
+// [region.KeyAfter] of the last key or, with Reverse, make the last key the End.
 func (c *Client) Scan(ctx context.Context, r Range, mode raftcmdpb.ReadMode) (pairs []*raftcmdpb.Pair, more bool, err error) {
 	switch {
 	case r.Limit < 1:
@@ -115,20 +115,17 @@ func (c *Client) ScanRegion(ctx context.Context, start, end []byte, limit int) (
 func (c *Client) readRange(ctx context.Context, given *raftcmdpb.RequestHeader, read *region.RangeRead) (*raftcmdpb.RaftCommandResponse, error) {
 	header := &raftcmdpb.RequestHeader{ReadMode: given.GetReadMode(), Interactive: given.GetInteractive()}
 	for {
-		var planned *metapb.Region
+		runner := requestRunner{c: c, req: &raftcmdpb.RaftCommandRequest{
+			Header: header, Requests: []*raftcmdpb.Request{read.Next(nil)},
+		}}
 		if read.Reverse() {
-			// Commands are routed by their first key, but this scan begins at the other end.
-			var err error
-			if planned, err = c.lastRegionBefore(ctx, read.End()); err != nil {
-				return nil, err
-			}
+			runner.reverseScan = read
 		}
-		response, region, err := c.readRegion(ctx, header, planned, read.Next(planned))
-		switch {
-		case errors.Is(err, errRegionChanged):
-		case err != nil:
+		response, served, err := runner.runRead(ctx)
+		if err != nil {
 			return nil, err
-		case read.Add(response, region):
+		}
+		if read.Add(response, served) {
 			return read.Response(), nil
 		}
 	}
@@ -139,11 +136,16 @@ func (c *Client) readRegion(ctx context.Context, header *raftcmdpb.RequestHeader
 	runner := requestRunner{c: c, plannedRegion: planned, req: &raftcmdpb.RaftCommandRequest{
 		Header: header, Requests: []*raftcmdpb.Request{request},
 	}}
-	response, err := runner.run(ctx)
+	return runner.runRead(ctx)
+}
+
+// runRead is run for a command of one read. It also returns the region of the last attempt.
+func (r *requestRunner) runRead(ctx context.Context) (*raftcmdpb.RaftCommandResponse, *metapb.Region, error) {
+	response, err := r.run(ctx)
 	if err == nil {
 		_, err = onlyResponse(response)
 	}
-	return response, runner.region, err
+	return response, r.region, err
 }
 
 // shortKeyBytesMax is a length that every store allows for a key.
@@ -152,21 +154,38 @@ const shortKeyBytesMax = 1 << 10
 // smallRead returns a read that shows whether the region of a key has a leader. It asks for a key that is unlikely to exist, because a large
 // value could take long on a slow link. The region may be nil.
 func smallRead(r *metapb.Region, key []byte) *raftcmdpb.Request {
-	if next := slices.Concat(key, []byte{0}); len(next) <= shortKeyBytesMax && region.Contains(r, next) {
+	if next := region.KeyAfter(key); len(key) < shortKeyBytesMax && region.Contains(r, next) {
 		return &raftcmdpb.Request{Request: &raftcmdpb.Request_Get{Get: &raftcmdpb.GetRequest{Key: next}}}
 	}
 	return &raftcmdpb.Request{Request: &raftcmdpb.Request_Seek{Seek: &raftcmdpb.SeekRequest{Key: key}}}
 }
 
-func (c *Client) lastRegionBefore(ctx context.Context, end []byte) (*metapb.Region, error) {
-	route, found := c.regions.lastBefore(end)
-	if !found {
-		if err := c.Discover(ctx); err != nil {
-			return nil, &NotApplied{Cause: err}
-		}
-		if route, found = c.regions.lastBefore(end); !found {
-			return nil, &NotApplied{Cause: fmt.Errorf("no store that responds knows the region before key %q", end)}
-		}
+// restoreEmptyValues makes the value of every key that exists non-nil. Protobuf decodes an empty
+// value as nil, which means "absent" to PutIf.
+func restoreEmptyValues(response *raftcmdpb.RaftCommandResponse) {
+	if failed := response.GetCompareFailed(); failed.GetFound() {
+		failed.Value = notNil(failed.Value)
 	}
-	return route.region, nil
+	for _, r := range response.GetResponses() {
+		if get := r.GetGet(); get.GetFound() {
+			get.Value = notNil(get.Value)
+		}
+		if seek := r.GetSeek(); seek.GetFound() {
+			seek.Value = notNil(seek.Value)
+		}
+		restoreEmptyPairs(r.GetScan().GetPairs())
+	}
+}
+
+func restoreEmptyPairs(pairs []*raftcmdpb.Pair) {
+	for _, pair := range pairs {
+		pair.Value = notNil(pair.Value)
+	}
+}
+
+func notNil(value []byte) []byte {
+	if value == nil {
+		return []byte{}
+	}
+	return value
 }

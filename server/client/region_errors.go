@@ -32,6 +32,9 @@ func (r *requestRunner) handleError(route regionRoute, storeID uint64, e *errorp
 		} else {
 			cache.remove(route.region.GetId())
 		}
+		if r.req.GetHeader().GetRegionId() != 0 {
+			return giveUp // the caller has chosen the region, and regions never grow
+		}
 		return r.handleRegionChange()
 	case *errorpb.Error_RegionNotFound:
 		r.markStoreFailed(route, storeID)

@@ -44,6 +44,9 @@ func (c *Client) Do(ctx context.Context, req *raftcmdpb.RaftCommandRequest) (*ra
 // sets no request id, because nothing is retried. An error of the store is in the response. The returned error means that
 // there is no response; it is *NotApplied if the command was not sent.
 func (c *Client) DoOnStore(ctx context.Context, storeID uint64, req *raftcmdpb.RaftCommandRequest) (*raftcmdpb.RaftCommandResponse, error) {
+	if err := checkSizes(req); err != nil {
+		return nil, err
+	}
 	r := requestRunner{c: c, req: req}
 	route, _, err := r.target(ctx)
 	if err != nil {
@@ -76,6 +79,9 @@ type requestRunner struct {
 	session *Session // provides the request id; nil: the header's own, if any
 	// plannedRegion, if set, is the region that the command was made for. If its range has changed, the command fails.
 	plannedRegion *metapb.Region
+	// reverseScan, if set, is the scan of which req is the next part. That part is routed by its end,
+	// and each attempt cuts it to the region that it is sent to.
+	reverseScan *region.RangeRead
 
 	started  time.Time
 	response *raftcmdpb.RaftCommandResponse
@@ -170,7 +176,10 @@ func (r *requestRunner) target(ctx context.Context) (regionRoute, uint64, error)
 	route, found := r.route()
 	if members := len(route.region.GetPeers()); !found || r.guesses > members || r.c.clusterMismatch.Load() {
 		r.guesses = 0
-		stores, err := r.c.discover(ctx)
+		stores, err := r.c.discoverUntil(ctx, func([]storeDescription) bool {
+			_, known := r.route()
+			return known
+		})
 		if err != nil {
 			return regionRoute{}, 0, err
 		}
@@ -181,6 +190,9 @@ func (r *requestRunner) target(ctx context.Context) (regionRoute, uint64, error)
 	if r.plannedRegion != nil && route.region.GetRegionEpoch().GetVersion() != r.plannedRegion.GetRegionEpoch().GetVersion() {
 		return regionRoute{}, 0, errRegionChanged
 	}
+	if r.reverseScan != nil {
+		r.req.Requests[0] = r.reverseScan.Next(route.region)
+	}
 	if err := r.checkKeys(route.region); err != nil {
 		return regionRoute{}, 0, err
 	}
@@ -188,6 +200,9 @@ func (r *requestRunner) target(ctx context.Context) (regionRoute, uint64, error)
 }
 
 func (r *requestRunner) route() (regionRoute, bool) {
+	if r.reverseScan != nil {
+		return r.c.regions.lastBefore(r.reverseScan.End())
+	}
 	if id := r.regionID(); id != 0 {
 		return r.c.regions.byID(id)
 	}
@@ -203,6 +218,9 @@ func (r *requestRunner) regionID() uint64 {
 
 // unknownRegionError returns the error for a region that no store has described.
 func (r *requestRunner) unknownRegionError(stores []storeDescription) error {
+	if r.reverseScan != nil {
+		return fmt.Errorf("no store that responds knows the region before key %q", r.reverseScan.End())
+	}
 	id := r.regionID()
 	if id == 0 {
 		return fmt.Errorf("no store that responds knows the region of key %q", raftcmdpb.RoutingKey(r.req))

@@ -29,6 +29,9 @@ const soonDivisor = 8
 
 // run executes the command: it repeats attempts until one is final or ctx ends.
 func (r *requestRunner) run(ctx context.Context) (*raftcmdpb.RaftCommandResponse, error) {
+	if err := checkSizes(r.req); err != nil {
+		return nil, err
+	}
 	r.started = time.Now()
 	backoff, immediateRetries := wait.Backoff{Min: r.c.cfg.BackoffMin, Max: r.c.cfg.BackoffMax}, 0
 	for first := true; ; {
@@ -93,6 +96,15 @@ func (r *requestRunner) markStoreFailed(route regionRoute, storeID uint64) {
 // handleResponse updates the region cache from a response and decides whether to retry.
 func (r *requestRunner) handleResponse(route regionRoute, storeID uint64, response *raftcmdpb.RaftCommandResponse) retryDecision {
 	e := response.GetHeader().GetError()
+	if e != nil {
+		r.lastErr, r.storeErr = &storeError{e}, e
+	}
+	// If no earlier attempt can have been applied, a repeated response is another client's, and it is
+	// safe to continue under a new request id.
+	if r.session != nil && !r.uncertain && isRequestIDSpent(response.GetHeader()) {
+		r.session.renew(e.GetClientForgotten().GetFloor())
+		return retryNow
+	}
 	if e == nil {
 		if route.leader != storeID && r.req.GetHeader().GetReadMode() != raftcmdpb.ReadMode_READ_MODE_STALE && r.req.GetStatus() == nil {
 			r.c.regions.setLeader(route.region.GetId(), storeID)
@@ -104,13 +116,6 @@ func (r *requestRunner) handleResponse(route regionRoute, storeID uint64, respon
 		}
 		r.response = response
 		return done
-	}
-	r.lastErr, r.storeErr = &storeError{e}, e
-	// If the region has forgotten the client, or remembers a later request of it, this attempt has changed nothing. If no earlier one can
-	// have, the command is retried under a new request id.
-	if (e.GetClientForgotten() != nil || e.GetStaleSequence() != nil) && r.session != nil && !r.uncertain {
-		r.session.renew(e.GetClientForgotten().GetFloor())
-		return retryNow
 	}
 	if e.GetOutcome() == errorpb.Outcome_OUTCOME_MAY_APPLY && raftcmdpb.IsWriteOrAdmin(r.req) {
 		r.uncertain = true

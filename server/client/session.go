@@ -21,7 +21,9 @@ type Session struct {
 
 // NewSession returns a new session. Client.Do uses sessions from a pool.
 func (c *Client) NewSession() *Session {
-	return &Session{c: c, writing: make(chan struct{}, 1), id: c.ids.next(0)}
+	s := &Session{c: c, writing: make(chan struct{}, 1)}
+	s.renew(0)
+	return s
 }
 
 // Do is Client.Do with a request id of this session for writes.
@@ -32,16 +34,34 @@ func (s *Session) Do(ctx context.Context, req *raftcmdpb.RaftCommandRequest) (*r
 	case <-ctx.Done():
 		return nil, &NotApplied{Cause: ctx.Err()}
 	}
-	r := requestRunner{c: s.c, req: req}
-	if raftcmdpb.IsWrite(req) {
-		s.sequence++
-		r.session = s
+	if !raftcmdpb.IsWrite(req) {
+		return s.c.Do(ctx, req)
 	}
+	s.sequence++
+	r := requestRunner{c: s.c, req: req, session: s}
 	return r.run(ctx)
 }
 
+// firstSequenceMax bounds the random number at which a session's sequence begins. Sequence numbers
+// then fit into 7 bytes on the wire, and stay exact as numbers in JSON.
+const firstSequenceMax = 1 << 48
+
 // renew gives the session a new client id, above floor.
-func (s *Session) renew(floor uint64) { s.id, s.sequence = s.c.ids.next(floor), 1 }
+//
+// Two clients can draw the same id, above all when both are told the same floor. If both counted
+// from 1, one would get the other's response, and after a lost attempt it could not notice. With a
+// random start, their request ids differ. The region then refuses the lower sequence as stale.
+func (s *Session) renew(floor uint64) {
+	s.id = s.c.ids.next(floor)
+	s.sequence = 1 + rand.Uint64N(firstSequenceMax)
+}
+
+// isRequestIDSpent reports whether a region has not executed an attempt because of its request id:
+// it has forgotten the client, or has already applied this sequence number or a later one.
+func isRequestIDSpent(h *raftcmdpb.ResponseHeader) bool {
+	e := h.GetError()
+	return h.GetRepeatedResponse() || e.GetClientForgotten() != nil || e.GetStaleSequence() != nil
+}
 
 // sessionPool holds the sessions for Client.Do. The most recently used one is reused first, so that as few client ids as
 // possible are in use: a region remembers a limited number.
@@ -75,7 +95,7 @@ func (p *sessionPool) put(s *Session) {
 	<-p.slots
 }
 
-// clientIDs generates client ids that increase with time and are almost certainly unique. The bits above randomBits count
+// clientIDs generates client ids that increase with time and are rarely the same. The bits above randomBits count
 // 1/16 s since 1970, which lasts for 136 years. The lower ones start at a random number, and the ids of the same 1/16 s are
 // consecutive.
 type clientIDs struct {

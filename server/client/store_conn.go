@@ -200,6 +200,7 @@ func (s *storeConn) call(ctx context.Context, req *raftcmdpb.RaftCommandRequest,
 	if err != nil && stream.isBroken() {
 		s.forgetStream(stream)
 	}
+	restoreEmptyValues(response)
 	return response, sent, err
 }
 
