@@ -28,6 +28,7 @@ import (
 	"io"
 	"time"
 
+	"raftplay/internal/sizes"
 	"raftplay/server/internal/input"
 )
 
@@ -113,12 +114,8 @@ func writeLine(out io.Writer, l line) error {
 	return errors.Join(s.lines.Encode(l), s.gzip.Close())
 }
 
-// What a store accepts, and what a line may have. One with the largest key and value has 1.34 MiB.
-const (
-	keyBytesMax   = 4 << 10
-	valueBytesMax = 1 << 20
-	lineBytesMax  = 2 << 20
-)
+// lineBytesMax bounds a line. One with the largest key and value has 1.34 MiB.
+const lineBytesMax = 2 << 20
 
 // Errors of Read, for errors.Is. The messages are complete sentences about the file.
 var (
@@ -298,7 +295,7 @@ func (r *reader) beginRegion(region *Region, text []byte) error {
 
 func (r *reader) pair(key, value []byte) error {
 	switch {
-	case len(key) == 0 || len(key) > keyBytesMax || len(value) > valueBytesMax:
+	case len(key) == 0 || len(key) > sizes.KeyBytesMax || len(value) > sizes.ValueBytesMax:
 		return r.damaged("has a key or value of an invalid size")
 	case bytes.Compare(key, r.last) <= 0 || bytes.Compare(key, r.region.Start) < 0 || r.next != nil && bytes.Compare(key, r.next) >= 0:
 		return r.damaged("has a key that is out of order")

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/sizes"
 	"raftplay/server/client"
 )
 
@@ -30,12 +31,12 @@ type Imported struct {
 func (i Imported) Total() uint64 { return i.Written + i.Unchanged + i.Kept }
 
 const (
-	batchKeysMax  = 128 // requests in one command
+	batchKeysMax  = sizes.RequestsMax
 	batchBytesMax = 1 << 20
 	// batchesMax is how many commands are in progress at a time.
 	batchesMax = 8
 	// readKeysMax is how many keys one command reads. With the largest values, its response has half the size that a store allows.
-	readKeysMax = 16
+	readKeysMax = sizes.ResponseBytesMax / 2 / sizes.ValueBytesMax
 )
 
 // Import writes the pairs of a file to a cluster, in any order. A key that exists keeps its value unless overwrite is set. Import can be

@@ -12,6 +12,7 @@ import (
 
 	"raftplay/core/event"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/sizes"
 	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -228,9 +229,9 @@ func (w *watch) unreachable() []*sessionpb.StoreUnreachable {
 
 // The default limits of core/store. A test compares them.
 const (
-	keyBytesMax   = 4 << 10
-	valueBytesMax = 1 << 20
-	requestsMax   = 128
+	keyBytesMax   = sizes.KeyBytesMax
+	valueBytesMax = sizes.ValueBytesMax
+	requestsMax   = sizes.RequestsMax
 )
 
 // updateHello rebuilds the hello, and notifies the viewers if it has changed. The caller holds the mutex.
