@@ -2,6 +2,8 @@ package region
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -107,10 +109,45 @@ func (r *pageReader) add(pair *raftcmdpb.Pair, holder *metapb.Region) bool {
 	}
 	r.pageBytes += rowBytes
 	r.readBytes += len(key) + len(value)
-	r.page.Rows = append(r.page.Rows, &sessionpb.KeyRow{Key: key, Value: cut, ValueSizeBytes: uint32(len(value)), RegionId: holder.GetId()})
+	r.page.Rows = append(r.page.Rows, &sessionpb.KeyRow{
+		Key:            key,
+		Value:          cut,
+		ValueSizeBytes: uint32(len(value)),
+		ValueDigest:    digest(value),
+		RegionId:       holder.GetId(),
+	})
 	return true
 }
 
 func (r *pageReader) isBeforeEnd(key []byte) bool {
 	return len(r.end) == 0 || bytes.Compare(key, r.end) < 0
+}
+
+func digest(value []byte) []byte {
+	sum := sha256.Sum256(value)
+	return sum[:]
+}
+
+// ResolveListedValue replaces a proposal's IfUnchanged by a compare with the whole value. It fails if
+// the value has changed already. The compare catches a change from now on.
+func ResolveListedValue(p *sessionpb.Propose, scan ScanFunc) error {
+	if p.GetRequest() == nil {
+		return errors.New("the proposal has no command")
+	}
+	key := p.GetIfUnchanged().GetKey()
+	scanned, _, err := scan(key, KeyAfter(key), 1)
+	if err != nil {
+		return err
+	}
+	if len(scanned.GetPairs()) == 0 {
+		return errors.New("the key has been deleted since it was listed")
+	}
+	value := scanned.GetPairs()[0].GetValue()
+	if !bytes.Equal(digest(value), p.GetIfUnchanged().GetValueDigest()) {
+		return errors.New("the value has changed since it was listed")
+	}
+	compare := &raftcmdpb.Compare{Key: key, Expect: &raftcmdpb.Compare_Value{Value: value}}
+	p.Request.Compares = append(p.Request.Compares, compare)
+	p.IfUnchanged = nil
+	return nil
 }

@@ -62,6 +62,11 @@ func (s *Session) act(given *sessionpb.Action) error {
 		return errTooManyBranches
 	}
 	a := proto.Clone(given).(*sessionpb.Action)
+	if p := a.GetPropose(); p.GetIfUnchanged() != nil {
+		if err := w.ResolveListedValue(p); err != nil {
+			return err
+		}
+	}
 	a.AfterStep, a.AtMicros, a.ByTime = w.Steps(), w.Now(), false
 	forkSeq := w.Seq()
 	operation, err := w.Act(a)

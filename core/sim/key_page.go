@@ -17,12 +17,7 @@ import (
 
 // KeyPage returns a page of the keys that the stores have applied. It sends no command, so it needs no leader and does not change the run.
 func (w *World) KeyPage(query *sessionpb.GetKeys) (*sessionpb.KeyPage, error) {
-	r := keyReader{w: w, regions: w.newestRegions(), stores: map[uint64]*store.Store{}}
-	for _, m := range w.machines {
-		if opened, err := m.openReadOnly(); err == nil {
-			r.stores[m.id] = opened
-		}
-	}
+	r := w.newKeyReader()
 	page, err := region.ReadKeyPage(query, storeLimits().KeyBytesMax, r.scan)
 	if err != nil {
 		return nil, err
@@ -33,6 +28,12 @@ func (w *World) KeyPage(query *sessionpb.GetKeys) (*sessionpb.KeyPage, error) {
 	return page, nil
 }
 
+// ResolveListedValue is region.ResolveListedValue for the keys that KeyPage lists. It does not change
+// the run either.
+func (w *World) ResolveListedValue(p *sessionpb.Propose) error {
+	return region.ResolveListedValue(p, w.newKeyReader().scan)
+}
+
 // keyReader reads each region from its most advanced replica.
 type keyReader struct {
 	w       *World
@@ -40,6 +41,16 @@ type keyReader struct {
 	stores  map[uint64]*store.Store // by id; those that are down are opened from their disks
 	// replicas are those that have been read.
 	replicas []*sessionpb.KeyReplica
+}
+
+func (w *World) newKeyReader() *keyReader {
+	r := &keyReader{w: w, regions: w.newestRegions(), stores: map[uint64]*store.Store{}}
+	for _, m := range w.machines {
+		if opened, err := m.openReadOnly(); err == nil {
+			r.stores[m.id] = opened
+		}
+	}
+	return r
 }
 
 // scan is a region.ScanFunc.

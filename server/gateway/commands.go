@@ -160,7 +160,13 @@ func (s *Session) propose(ctx context.Context, p *sessionpb.Propose) (*sessionpb
 		return nil, errors.New("the proposal contains no command")
 	}
 	// The proposal belongs to the caller of Handle, which may have returned by now.
-	request := proto.CloneOf(p.GetRequest())
+	p = proto.CloneOf(p)
+	if p.GetIfUnchanged() != nil {
+		if err := s.resolveListedValue(ctx, p); err != nil {
+			return nil, err
+		}
+	}
+	request := p.GetRequest()
 	request.Header = cmp.Or(request.Header, &raftcmdpb.RequestHeader{})
 	request.Header.Interactive = true
 	s.prepareWhole(ctx)

@@ -39,6 +39,13 @@ func (s *Session) keySource(hello *sessionpb.Hello) (scannable, error) {
 	return cluster, nil
 }
 
+func (s *Session) currentKeySource() (scannable, error) {
+	s.w.mu.Lock()
+	hello := s.w.hello
+	s.w.mu.Unlock()
+	return s.keySource(hello)
+}
+
 // offerKeys adds the capability to the viewer's own hello, if it may list the keys.
 func (s *Session) offerKeys(hello *sessionpb.Hello) {
 	if _, err := s.keySource(hello); err == nil {
@@ -48,10 +55,7 @@ func (s *Session) offerKeys(hello *sessionpb.Hello) {
 
 // getKeys reads a page of keys from the leaders. Its scans are not interactive, so no page takes them for a user's commands.
 func (s *Session) getKeys(id uint64, query *sessionpb.GetKeys) {
-	s.w.mu.Lock()
-	hello := s.w.hello
-	s.w.mu.Unlock()
-	cluster, err := s.keySource(hello)
+	cluster, err := s.currentKeySource()
 	if err != nil {
 		s.refuse(id, "%s", err)
 		return
@@ -62,6 +66,15 @@ func (s *Session) getKeys(id uint64, query *sessionpb.GetKeys) {
 		page, err := region.ReadKeyPage(query, keyBytesMax, scanWithin(ctx, cluster))
 		return &sessionpb.Reply{Result: &sessionpb.Reply_Keys{Keys: page}}, err
 	})
+}
+
+// resolveListedValue is region.ResolveListedValue for the keys that getKeys lists.
+func (s *Session) resolveListedValue(ctx context.Context, p *sessionpb.Propose) error {
+	cluster, err := s.currentKeySource()
+	if err != nil {
+		return err
+	}
+	return region.ResolveListedValue(p, scanWithin(ctx, cluster))
 }
 
 func scanWithin(ctx context.Context, cluster scannable) region.ScanFunc {

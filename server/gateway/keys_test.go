@@ -10,7 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/sizes"
 	"raftplay/server/client"
 )
 
@@ -196,6 +198,41 @@ func TestOnlyThoseWhoMayReadGetKeys(t *testing.T) {
 			if mayRead := each.failure == ""; reply.GetFailure() != each.failure || isOffered != mayRead || hasKeys != mayRead {
 				t.Errorf("%s gets %v, with the capabilities %v", each.who, reply, each.v.hello.GetCapabilities())
 			}
+		}
+	})
+}
+
+func TestAListedValueIsDeletedOnlyIfItIsUnchanged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, cl := startLiveStores(t).open()
+		v := attach(t, g, operator, nil)
+		wantDeletion := func(row *sessionpb.KeyRow, failure string, remains bool) {
+			t.Helper()
+			deletion := &raftcmdpb.Request_Delete{Delete: &raftcmdpb.DeleteRequest{Key: row.GetKey()}}
+			propose := &sessionpb.Propose{
+				Request:     &raftcmdpb.RaftCommandRequest{Requests: []*raftcmdpb.Request{{Request: deletion}}},
+				IfUnchanged: &sessionpb.ListedValue{Key: row.GetKey(), ValueDigest: row.GetValueDigest()},
+			}
+			id := uint64(len(v.replies) + 1)
+			v.request(actCommand(id, &sessionpb.Action{Action: &sessionpb.Action_Propose{Propose: propose}}))
+			v.until("the reply", func() bool { return v.replies[id] != nil })
+			_, found, err := cl.Get(t.Context(), row.GetKey(), 0)
+			if got := v.replies[id].GetFailure(); got != failure || found != remains || err != nil {
+				t.Errorf("the failure is %q, want %q; the key remains: %v, %v", got, failure, found, err)
+			}
+		}
+		value := make([]byte, sizes.ValueBytesMax)
+		changed := bytes.Clone(value)
+		changed[len(changed)-1]++
+		keys := []string{"k", "k\x00", strings.Repeat("\xff", sizes.KeyBytesMax)}
+		putKeys(t, cl, value, keys...)
+		rows := v.keyPages("", 10)[0].GetRows()
+		for i, key := range keys {
+			putKeys(t, cl, changed, key)
+			wantDeletion(rows[i], "the value has changed since it was listed", true)
+			putKeys(t, cl, value, key)
+			wantDeletion(rows[i], "", false)
+			wantDeletion(rows[i], "the key has been deleted since it was listed", false)
 		}
 	})
 }

@@ -1,6 +1,6 @@
 /** Tests with the live cluster of three real stores that the server runs. */
 import { readFileSync } from "node:fs";
-import { expect, test, violations, type Playground } from "./playground";
+import { expect, Playground, test, violations } from "./playground";
 
 // They share one cluster, so they run one after the other.
 test.describe.configure({ mode: "default" });
@@ -34,6 +34,29 @@ test("the key table pages, finds a key, deletes it and restores it", async ({ pl
   await button("Undo").click();
   await expect(dialog.getByRole("row", { name: /^zz-150 50 / })).toBeVisible();
 });
+
+for (const bytes of [300, 30_000]) {
+  test(`the key table keeps a value of ${bytes} bytes whose end somebody has changed`, async ({ playground, context }) => {
+    const key = `zy-${bytes}`;
+    const putEndingIn = (end: string) => `put ${key} ${end.padStart(bytes, "x")}`;
+    const other = new Playground(await context.newPage());
+    await attach(other);
+    await other.ask(putEndingIn("1"), "ok");
+    await attach(playground);
+    await playground.button("Keys").click();
+    const dialog = playground.page.getByRole("dialog", { name: "Keys" });
+    const button = (name: string) => dialog.getByRole("button", { name, exact: true });
+    await dialog.getByRole("textbox").fill(key);
+    await expect(button(`Delete ${key}`)).toBeVisible();
+    await other.ask(putEndingIn("2"), "ok");
+    await button(`Change ${key}`).press("Enter");
+    await expect(dialog.getByText("The value has changed since it was listed.")).toBeVisible();
+    await playground.page.keyboard.press("Escape");
+    await button(`Delete ${key}`).press("Enter");
+    await expect(dialog.getByText(`Did not delete ${key}. Its value has become`)).toBeVisible();
+    await other.ask(`get ${key}`, /xxx/);
+  });
+}
 
 test("shows the leader, and a put is answered and applied by all three stores", { tag: "@main" }, async ({ playground }) => {
   await attach(playground);

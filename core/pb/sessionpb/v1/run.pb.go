@@ -1041,7 +1041,10 @@ type Propose struct {
 	Retry bool `protobuf:"varint,3,opt,name=retry,proto3" json:"retry,omitempty"`
 	// With retry, for a command that has a key and names no region: it waits until a running store has its key, and a split
 	// costs it neither a backoff nor its time. Runs of version 0.2 lack this. A live cluster ignores it.
-	FollowKey     bool `protobuf:"varint,4,opt,name=follow_key,json=followKey,proto3" json:"follow_key,omitempty"`
+	FollowKey bool `protobuf:"varint,4,opt,name=follow_key,json=followKey,proto3" json:"follow_key,omitempty"`
+	// Only in Act: a condition on a value that is too large for the viewer to send. The action is refused if the value has
+	// changed. Otherwise the request gets a compare with the whole value, which a run records in place of this field.
+	IfUnchanged   *ListedValue `protobuf:"bytes,5,opt,name=if_unchanged,json=ifUnchanged,proto3" json:"if_unchanged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1090,6 +1093,52 @@ func (x *Propose) GetFollowKey() bool {
 	return false
 }
 
+func (x *Propose) GetIfUnchanged() *ListedValue {
+	if x != nil {
+		return x.IfUnchanged
+	}
+	return nil
+}
+
+// ListedValue stands for the value of a KeyRow.
+type ListedValue struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	ValueDigest   []byte                 `protobuf:"bytes,2,opt,name=value_digest,json=valueDigest,proto3" json:"value_digest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListedValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *ListedValue) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_run_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *ListedValue) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *ListedValue) GetValueDigest() []byte {
+	if x != nil {
+		return x.ValueDigest
+	}
+	return nil
+}
+
 // AddStore starts another store, without any peers. It gets the next free id.
 type AddStore struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1102,7 +1151,7 @@ func (x *AddStore) String() string {
 }
 
 func (x *AddStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[6]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1127,7 +1176,7 @@ func (x *CrashStore) String() string {
 }
 
 func (x *CrashStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[7]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1174,7 +1223,7 @@ func (x *RestartStore) String() string {
 }
 
 func (x *RestartStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[8]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1211,7 +1260,7 @@ func (x *DropMessage) String() string {
 }
 
 func (x *DropMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[9]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1241,7 +1290,7 @@ func (x *DeliverMessage) String() string {
 }
 
 func (x *DeliverMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[10]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1273,7 +1322,7 @@ func (x *TimeOutStore) String() string {
 }
 
 func (x *TimeOutStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[11]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1310,7 +1359,7 @@ func (x *SetNetwork) String() string {
 }
 
 func (x *SetNetwork) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[12]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1343,7 +1392,7 @@ func (x *SetDisk) String() string {
 }
 
 func (x *SetDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[13]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1383,7 +1432,7 @@ func (x *SetElectionTimeout) String() string {
 }
 
 func (x *SetElectionTimeout) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[14]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1428,7 +1477,7 @@ func (x *HoldMessage) String() string {
 }
 
 func (x *HoldMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[15]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1459,7 +1508,7 @@ func (x *ReleaseMessage) String() string {
 }
 
 func (x *ReleaseMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[16]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1490,7 +1539,7 @@ func (x *DelayMessage) String() string {
 }
 
 func (x *DelayMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[17]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1528,7 +1577,7 @@ func (x *DuplicateMessage) String() string {
 }
 
 func (x *DuplicateMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[18]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1560,7 +1609,7 @@ func (x *ReverseVote) String() string {
 }
 
 func (x *ReverseVote) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[19]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1591,7 +1640,7 @@ func (x *SetLinks) String() string {
 }
 
 func (x *SetLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[20]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1623,7 +1672,7 @@ func (x *Partition) String() string {
 }
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[21]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1661,7 +1710,7 @@ func (x *SetFilters) String() string {
 }
 
 func (x *SetFilters) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[22]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +1742,7 @@ func (x *FailDisk) String() string {
 }
 
 func (x *FailDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[23]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1780,7 @@ func (x *CorruptDisk) String() string {
 }
 
 func (x *CorruptDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[24]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1763,7 +1812,7 @@ func (x *PauseStore) String() string {
 }
 
 func (x *PauseStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[25]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1793,7 +1842,7 @@ func (x *ResumeStore) String() string {
 }
 
 func (x *ResumeStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[26]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1826,7 +1875,7 @@ func (x *SetClock) String() string {
 }
 
 func (x *SetClock) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[27]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1871,7 +1920,7 @@ func (x *SetWorkloads) String() string {
 }
 
 func (x *SetWorkloads) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[28]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1903,7 +1952,7 @@ func (x *Heal) String() string {
 }
 
 func (x *Heal) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[29]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1936,7 +1985,7 @@ func (x *ReplaceStore) String() string {
 }
 
 func (x *ReplaceStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[30]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1986,7 +2035,7 @@ func (x *Balance) String() string {
 }
 
 func (x *Balance) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[31]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2131,13 +2180,17 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\rreplace_store\x18\x1c \x01(\v2\x1a.sessionpb.v1.ReplaceStoreH\x00R\freplaceStore\x12>\n" +
 	"\freverse_vote\x18\x1d \x01(\v2\x19.sessionpb.v1.ReverseVoteH\x00R\vreverseVote\x121\n" +
 	"\abalance\x18\x1e \x01(\v2\x15.sessionpb.v1.BalanceH\x00R\abalanceB\b\n" +
-	"\x06action\"\x95\x01\n" +
+	"\x06action\"\xd3\x01\n" +
 	"\aPropose\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12:\n" +
 	"\arequest\x18\x02 \x01(\v2 .raftcmdpb.v1.RaftCommandRequestR\arequest\x12\x14\n" +
 	"\x05retry\x18\x03 \x01(\bR\x05retry\x12\x1d\n" +
 	"\n" +
-	"follow_key\x18\x04 \x01(\bR\tfollowKey\"\n" +
+	"follow_key\x18\x04 \x01(\bR\tfollowKey\x12<\n" +
+	"\fif_unchanged\x18\x05 \x01(\v2\x19.sessionpb.v1.ListedValueR\vifUnchanged\"B\n" +
+	"\vListedValue\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\fR\x03key\x12!\n" +
+	"\fvalue_digest\x18\x02 \x01(\fR\vvalueDigest\"\n" +
 	"\n" +
 	"\bAddStore\"\x99\x01\n" +
 	"\n" +
@@ -2235,7 +2288,7 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x1eOPTIMIZATION_TRANSPORT_REPORTS\x10\tB)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_run_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_sessionpb_v1_run_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_sessionpb_v1_run_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_sessionpb_v1_run_proto_goTypes = []any{
 	(Optimization)(0),             // 0: sessionpb.v1.Optimization
 	(*Config)(nil),                // 1: sessionpb.v1.Config
@@ -2244,106 +2297,108 @@ var file_sessionpb_v1_run_proto_goTypes = []any{
 	(*Run)(nil),                   // 4: sessionpb.v1.Run
 	(*Action)(nil),                // 5: sessionpb.v1.Action
 	(*Propose)(nil),               // 6: sessionpb.v1.Propose
-	(*AddStore)(nil),              // 7: sessionpb.v1.AddStore
-	(*CrashStore)(nil),            // 8: sessionpb.v1.CrashStore
-	(*RestartStore)(nil),          // 9: sessionpb.v1.RestartStore
-	(*DropMessage)(nil),           // 10: sessionpb.v1.DropMessage
-	(*DeliverMessage)(nil),        // 11: sessionpb.v1.DeliverMessage
-	(*TimeOutStore)(nil),          // 12: sessionpb.v1.TimeOutStore
-	(*SetNetwork)(nil),            // 13: sessionpb.v1.SetNetwork
-	(*SetDisk)(nil),               // 14: sessionpb.v1.SetDisk
-	(*SetElectionTimeout)(nil),    // 15: sessionpb.v1.SetElectionTimeout
-	(*HoldMessage)(nil),           // 16: sessionpb.v1.HoldMessage
-	(*ReleaseMessage)(nil),        // 17: sessionpb.v1.ReleaseMessage
-	(*DelayMessage)(nil),          // 18: sessionpb.v1.DelayMessage
-	(*DuplicateMessage)(nil),      // 19: sessionpb.v1.DuplicateMessage
-	(*ReverseVote)(nil),           // 20: sessionpb.v1.ReverseVote
-	(*SetLinks)(nil),              // 21: sessionpb.v1.SetLinks
-	(*Partition)(nil),             // 22: sessionpb.v1.Partition
-	(*SetFilters)(nil),            // 23: sessionpb.v1.SetFilters
-	(*FailDisk)(nil),              // 24: sessionpb.v1.FailDisk
-	(*CorruptDisk)(nil),           // 25: sessionpb.v1.CorruptDisk
-	(*PauseStore)(nil),            // 26: sessionpb.v1.PauseStore
-	(*ResumeStore)(nil),           // 27: sessionpb.v1.ResumeStore
-	(*SetClock)(nil),              // 28: sessionpb.v1.SetClock
-	(*SetWorkloads)(nil),          // 29: sessionpb.v1.SetWorkloads
-	(*Heal)(nil),                  // 30: sessionpb.v1.Heal
-	(*ReplaceStore)(nil),          // 31: sessionpb.v1.ReplaceStore
-	(*Balance)(nil),               // 32: sessionpb.v1.Balance
-	(*Network)(nil),               // 33: sessionpb.v1.Network
-	(*Disk)(nil),                  // 34: sessionpb.v1.Disk
-	(*Link)(nil),                  // 35: sessionpb.v1.Link
-	(*Filter)(nil),                // 36: sessionpb.v1.Filter
-	(*StoreDisk)(nil),             // 37: sessionpb.v1.StoreDisk
-	(*StoreClock)(nil),            // 38: sessionpb.v1.StoreClock
-	(*Workload)(nil),              // 39: sessionpb.v1.Workload
-	(Bug)(0),                      // 40: sessionpb.v1.Bug
-	(*v1.RaftCommandRequest)(nil), // 41: raftcmdpb.v1.RaftCommandRequest
-	(CrashDurability)(0),          // 42: sessionpb.v1.CrashDurability
-	(CrashMoment)(0),              // 43: sessionpb.v1.CrashMoment
-	(PartitionKind)(0),            // 44: sessionpb.v1.PartitionKind
-	(*PartitionGroup)(nil),        // 45: sessionpb.v1.PartitionGroup
-	(DiskFault)(0),                // 46: sessionpb.v1.DiskFault
-	(*Clock)(nil),                 // 47: sessionpb.v1.Clock
+	(*ListedValue)(nil),           // 7: sessionpb.v1.ListedValue
+	(*AddStore)(nil),              // 8: sessionpb.v1.AddStore
+	(*CrashStore)(nil),            // 9: sessionpb.v1.CrashStore
+	(*RestartStore)(nil),          // 10: sessionpb.v1.RestartStore
+	(*DropMessage)(nil),           // 11: sessionpb.v1.DropMessage
+	(*DeliverMessage)(nil),        // 12: sessionpb.v1.DeliverMessage
+	(*TimeOutStore)(nil),          // 13: sessionpb.v1.TimeOutStore
+	(*SetNetwork)(nil),            // 14: sessionpb.v1.SetNetwork
+	(*SetDisk)(nil),               // 15: sessionpb.v1.SetDisk
+	(*SetElectionTimeout)(nil),    // 16: sessionpb.v1.SetElectionTimeout
+	(*HoldMessage)(nil),           // 17: sessionpb.v1.HoldMessage
+	(*ReleaseMessage)(nil),        // 18: sessionpb.v1.ReleaseMessage
+	(*DelayMessage)(nil),          // 19: sessionpb.v1.DelayMessage
+	(*DuplicateMessage)(nil),      // 20: sessionpb.v1.DuplicateMessage
+	(*ReverseVote)(nil),           // 21: sessionpb.v1.ReverseVote
+	(*SetLinks)(nil),              // 22: sessionpb.v1.SetLinks
+	(*Partition)(nil),             // 23: sessionpb.v1.Partition
+	(*SetFilters)(nil),            // 24: sessionpb.v1.SetFilters
+	(*FailDisk)(nil),              // 25: sessionpb.v1.FailDisk
+	(*CorruptDisk)(nil),           // 26: sessionpb.v1.CorruptDisk
+	(*PauseStore)(nil),            // 27: sessionpb.v1.PauseStore
+	(*ResumeStore)(nil),           // 28: sessionpb.v1.ResumeStore
+	(*SetClock)(nil),              // 29: sessionpb.v1.SetClock
+	(*SetWorkloads)(nil),          // 30: sessionpb.v1.SetWorkloads
+	(*Heal)(nil),                  // 31: sessionpb.v1.Heal
+	(*ReplaceStore)(nil),          // 32: sessionpb.v1.ReplaceStore
+	(*Balance)(nil),               // 33: sessionpb.v1.Balance
+	(*Network)(nil),               // 34: sessionpb.v1.Network
+	(*Disk)(nil),                  // 35: sessionpb.v1.Disk
+	(*Link)(nil),                  // 36: sessionpb.v1.Link
+	(*Filter)(nil),                // 37: sessionpb.v1.Filter
+	(*StoreDisk)(nil),             // 38: sessionpb.v1.StoreDisk
+	(*StoreClock)(nil),            // 39: sessionpb.v1.StoreClock
+	(*Workload)(nil),              // 40: sessionpb.v1.Workload
+	(Bug)(0),                      // 41: sessionpb.v1.Bug
+	(*v1.RaftCommandRequest)(nil), // 42: raftcmdpb.v1.RaftCommandRequest
+	(CrashDurability)(0),          // 43: sessionpb.v1.CrashDurability
+	(CrashMoment)(0),              // 44: sessionpb.v1.CrashMoment
+	(PartitionKind)(0),            // 45: sessionpb.v1.PartitionKind
+	(*PartitionGroup)(nil),        // 46: sessionpb.v1.PartitionGroup
+	(DiskFault)(0),                // 47: sessionpb.v1.DiskFault
+	(*Clock)(nil),                 // 48: sessionpb.v1.Clock
 }
 var file_sessionpb_v1_run_proto_depIdxs = []int32{
 	3,  // 0: sessionpb.v1.Config.raft:type_name -> sessionpb.v1.RaftOptions
-	33, // 1: sessionpb.v1.Config.network:type_name -> sessionpb.v1.Network
-	34, // 2: sessionpb.v1.Config.disk:type_name -> sessionpb.v1.Disk
-	35, // 3: sessionpb.v1.Config.links:type_name -> sessionpb.v1.Link
-	36, // 4: sessionpb.v1.Config.filters:type_name -> sessionpb.v1.Filter
-	37, // 5: sessionpb.v1.Config.disks:type_name -> sessionpb.v1.StoreDisk
-	38, // 6: sessionpb.v1.Config.clocks:type_name -> sessionpb.v1.StoreClock
-	39, // 7: sessionpb.v1.Config.workloads:type_name -> sessionpb.v1.Workload
-	40, // 8: sessionpb.v1.Config.bugs:type_name -> sessionpb.v1.Bug
+	34, // 1: sessionpb.v1.Config.network:type_name -> sessionpb.v1.Network
+	35, // 2: sessionpb.v1.Config.disk:type_name -> sessionpb.v1.Disk
+	36, // 3: sessionpb.v1.Config.links:type_name -> sessionpb.v1.Link
+	37, // 4: sessionpb.v1.Config.filters:type_name -> sessionpb.v1.Filter
+	38, // 5: sessionpb.v1.Config.disks:type_name -> sessionpb.v1.StoreDisk
+	39, // 6: sessionpb.v1.Config.clocks:type_name -> sessionpb.v1.StoreClock
+	40, // 7: sessionpb.v1.Config.workloads:type_name -> sessionpb.v1.Workload
+	41, // 8: sessionpb.v1.Config.bugs:type_name -> sessionpb.v1.Bug
 	2,  // 9: sessionpb.v1.Config.given_logs:type_name -> sessionpb.v1.GivenLog
 	0,  // 10: sessionpb.v1.RaftOptions.optimizations:type_name -> sessionpb.v1.Optimization
 	1,  // 11: sessionpb.v1.Run.config:type_name -> sessionpb.v1.Config
 	5,  // 12: sessionpb.v1.Run.actions:type_name -> sessionpb.v1.Action
 	6,  // 13: sessionpb.v1.Action.propose:type_name -> sessionpb.v1.Propose
-	8,  // 14: sessionpb.v1.Action.crash_store:type_name -> sessionpb.v1.CrashStore
-	9,  // 15: sessionpb.v1.Action.restart_store:type_name -> sessionpb.v1.RestartStore
-	10, // 16: sessionpb.v1.Action.drop_message:type_name -> sessionpb.v1.DropMessage
-	11, // 17: sessionpb.v1.Action.deliver_message:type_name -> sessionpb.v1.DeliverMessage
-	12, // 18: sessionpb.v1.Action.time_out_store:type_name -> sessionpb.v1.TimeOutStore
-	13, // 19: sessionpb.v1.Action.set_network:type_name -> sessionpb.v1.SetNetwork
-	14, // 20: sessionpb.v1.Action.set_disk:type_name -> sessionpb.v1.SetDisk
-	15, // 21: sessionpb.v1.Action.set_election_timeout:type_name -> sessionpb.v1.SetElectionTimeout
-	7,  // 22: sessionpb.v1.Action.add_store:type_name -> sessionpb.v1.AddStore
-	16, // 23: sessionpb.v1.Action.hold_message:type_name -> sessionpb.v1.HoldMessage
-	17, // 24: sessionpb.v1.Action.release_message:type_name -> sessionpb.v1.ReleaseMessage
-	18, // 25: sessionpb.v1.Action.delay_message:type_name -> sessionpb.v1.DelayMessage
-	19, // 26: sessionpb.v1.Action.duplicate_message:type_name -> sessionpb.v1.DuplicateMessage
-	21, // 27: sessionpb.v1.Action.set_links:type_name -> sessionpb.v1.SetLinks
-	22, // 28: sessionpb.v1.Action.partition:type_name -> sessionpb.v1.Partition
-	23, // 29: sessionpb.v1.Action.set_filters:type_name -> sessionpb.v1.SetFilters
-	24, // 30: sessionpb.v1.Action.fail_disk:type_name -> sessionpb.v1.FailDisk
-	25, // 31: sessionpb.v1.Action.corrupt_disk:type_name -> sessionpb.v1.CorruptDisk
-	26, // 32: sessionpb.v1.Action.pause_store:type_name -> sessionpb.v1.PauseStore
-	27, // 33: sessionpb.v1.Action.resume_store:type_name -> sessionpb.v1.ResumeStore
-	28, // 34: sessionpb.v1.Action.set_clock:type_name -> sessionpb.v1.SetClock
-	29, // 35: sessionpb.v1.Action.set_workloads:type_name -> sessionpb.v1.SetWorkloads
-	30, // 36: sessionpb.v1.Action.heal:type_name -> sessionpb.v1.Heal
-	31, // 37: sessionpb.v1.Action.replace_store:type_name -> sessionpb.v1.ReplaceStore
-	20, // 38: sessionpb.v1.Action.reverse_vote:type_name -> sessionpb.v1.ReverseVote
-	32, // 39: sessionpb.v1.Action.balance:type_name -> sessionpb.v1.Balance
-	41, // 40: sessionpb.v1.Propose.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	42, // 41: sessionpb.v1.CrashStore.durability:type_name -> sessionpb.v1.CrashDurability
-	43, // 42: sessionpb.v1.CrashStore.moment:type_name -> sessionpb.v1.CrashMoment
-	33, // 43: sessionpb.v1.SetNetwork.network:type_name -> sessionpb.v1.Network
-	34, // 44: sessionpb.v1.SetDisk.disk:type_name -> sessionpb.v1.Disk
-	35, // 45: sessionpb.v1.SetLinks.links:type_name -> sessionpb.v1.Link
-	44, // 46: sessionpb.v1.Partition.kind:type_name -> sessionpb.v1.PartitionKind
-	45, // 47: sessionpb.v1.Partition.groups:type_name -> sessionpb.v1.PartitionGroup
-	36, // 48: sessionpb.v1.SetFilters.filters:type_name -> sessionpb.v1.Filter
-	46, // 49: sessionpb.v1.FailDisk.fault:type_name -> sessionpb.v1.DiskFault
-	47, // 50: sessionpb.v1.SetClock.clock:type_name -> sessionpb.v1.Clock
-	39, // 51: sessionpb.v1.SetWorkloads.workloads:type_name -> sessionpb.v1.Workload
-	52, // [52:52] is the sub-list for method output_type
-	52, // [52:52] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	9,  // 14: sessionpb.v1.Action.crash_store:type_name -> sessionpb.v1.CrashStore
+	10, // 15: sessionpb.v1.Action.restart_store:type_name -> sessionpb.v1.RestartStore
+	11, // 16: sessionpb.v1.Action.drop_message:type_name -> sessionpb.v1.DropMessage
+	12, // 17: sessionpb.v1.Action.deliver_message:type_name -> sessionpb.v1.DeliverMessage
+	13, // 18: sessionpb.v1.Action.time_out_store:type_name -> sessionpb.v1.TimeOutStore
+	14, // 19: sessionpb.v1.Action.set_network:type_name -> sessionpb.v1.SetNetwork
+	15, // 20: sessionpb.v1.Action.set_disk:type_name -> sessionpb.v1.SetDisk
+	16, // 21: sessionpb.v1.Action.set_election_timeout:type_name -> sessionpb.v1.SetElectionTimeout
+	8,  // 22: sessionpb.v1.Action.add_store:type_name -> sessionpb.v1.AddStore
+	17, // 23: sessionpb.v1.Action.hold_message:type_name -> sessionpb.v1.HoldMessage
+	18, // 24: sessionpb.v1.Action.release_message:type_name -> sessionpb.v1.ReleaseMessage
+	19, // 25: sessionpb.v1.Action.delay_message:type_name -> sessionpb.v1.DelayMessage
+	20, // 26: sessionpb.v1.Action.duplicate_message:type_name -> sessionpb.v1.DuplicateMessage
+	22, // 27: sessionpb.v1.Action.set_links:type_name -> sessionpb.v1.SetLinks
+	23, // 28: sessionpb.v1.Action.partition:type_name -> sessionpb.v1.Partition
+	24, // 29: sessionpb.v1.Action.set_filters:type_name -> sessionpb.v1.SetFilters
+	25, // 30: sessionpb.v1.Action.fail_disk:type_name -> sessionpb.v1.FailDisk
+	26, // 31: sessionpb.v1.Action.corrupt_disk:type_name -> sessionpb.v1.CorruptDisk
+	27, // 32: sessionpb.v1.Action.pause_store:type_name -> sessionpb.v1.PauseStore
+	28, // 33: sessionpb.v1.Action.resume_store:type_name -> sessionpb.v1.ResumeStore
+	29, // 34: sessionpb.v1.Action.set_clock:type_name -> sessionpb.v1.SetClock
+	30, // 35: sessionpb.v1.Action.set_workloads:type_name -> sessionpb.v1.SetWorkloads
+	31, // 36: sessionpb.v1.Action.heal:type_name -> sessionpb.v1.Heal
+	32, // 37: sessionpb.v1.Action.replace_store:type_name -> sessionpb.v1.ReplaceStore
+	21, // 38: sessionpb.v1.Action.reverse_vote:type_name -> sessionpb.v1.ReverseVote
+	33, // 39: sessionpb.v1.Action.balance:type_name -> sessionpb.v1.Balance
+	42, // 40: sessionpb.v1.Propose.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	7,  // 41: sessionpb.v1.Propose.if_unchanged:type_name -> sessionpb.v1.ListedValue
+	43, // 42: sessionpb.v1.CrashStore.durability:type_name -> sessionpb.v1.CrashDurability
+	44, // 43: sessionpb.v1.CrashStore.moment:type_name -> sessionpb.v1.CrashMoment
+	34, // 44: sessionpb.v1.SetNetwork.network:type_name -> sessionpb.v1.Network
+	35, // 45: sessionpb.v1.SetDisk.disk:type_name -> sessionpb.v1.Disk
+	36, // 46: sessionpb.v1.SetLinks.links:type_name -> sessionpb.v1.Link
+	45, // 47: sessionpb.v1.Partition.kind:type_name -> sessionpb.v1.PartitionKind
+	46, // 48: sessionpb.v1.Partition.groups:type_name -> sessionpb.v1.PartitionGroup
+	37, // 49: sessionpb.v1.SetFilters.filters:type_name -> sessionpb.v1.Filter
+	47, // 50: sessionpb.v1.FailDisk.fault:type_name -> sessionpb.v1.DiskFault
+	48, // 51: sessionpb.v1.SetClock.clock:type_name -> sessionpb.v1.Clock
+	40, // 52: sessionpb.v1.SetWorkloads.workloads:type_name -> sessionpb.v1.Workload
+	53, // [53:53] is the sub-list for method output_type
+	53, // [53:53] is the sub-list for method input_type
+	53, // [53:53] is the sub-list for extension type_name
+	53, // [53:53] is the sub-list for extension extendee
+	0,  // [0:53] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_run_proto_init() }
@@ -2387,7 +2442,7 @@ func file_sessionpb_v1_run_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_run_proto_rawDesc), len(file_sessionpb_v1_run_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   32,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -2947,8 +2947,10 @@ type KeyRow struct {
 	Value          []byte `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
 	ValueSizeBytes uint32 `protobuf:"varint,3,opt,name=value_size_bytes,json=valueSizeBytes,proto3" json:"value_size_bytes,omitempty"`
 	RegionId       uint64 `protobuf:"varint,4,opt,name=region_id,json=regionId,proto3" json:"region_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The SHA-256 of the whole value. Version 0.3 sends none.
+	ValueDigest   []byte `protobuf:"bytes,5,opt,name=value_digest,json=valueDigest,proto3" json:"value_digest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *KeyRow) String() string {
@@ -2993,6 +2995,13 @@ func (x *KeyRow) GetRegionId() uint64 {
 		return x.RegionId
 	}
 	return 0
+}
+
+func (x *KeyRow) GetValueDigest() []byte {
+	if x != nil {
+		return x.ValueDigest
+	}
+	return nil
 }
 
 // KeyReplica is the replica of a region that has applied most entries. Of several, it is the leader, or else one that runs.
@@ -4617,12 +4626,13 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\breplicas\x18\x04 \x03(\v2\x18.sessionpb.v1.KeyReplicaR\breplicas\x12\x10\n" +
 	"\x03seq\x18\x05 \x01(\x04R\x03seq\x12\x1d\n" +
 	"\n" +
-	"now_micros\x18\x06 \x01(\x03R\tnowMicros\"w\n" +
+	"now_micros\x18\x06 \x01(\x03R\tnowMicros\"\x9a\x01\n" +
 	"\x06KeyRow\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\fR\x05value\x12(\n" +
 	"\x10value_size_bytes\x18\x03 \x01(\rR\x0evalueSizeBytes\x12\x1b\n" +
-	"\tregion_id\x18\x04 \x01(\x04R\bregionId\"\x80\x01\n" +
+	"\tregion_id\x18\x04 \x01(\x04R\bregionId\x12!\n" +
+	"\fvalue_digest\x18\x05 \x01(\fR\vvalueDigest\"\x80\x01\n" +
 	"\n" +
 	"KeyReplica\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x19\n" +

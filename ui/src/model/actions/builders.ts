@@ -23,9 +23,10 @@ function action(init: MessageInitShape<typeof ActionSchema>["action"]): Action {
 }
 
 /** With store 0, the client looks for the leader and retries; otherwise the command is sent once. */
-export function propose(storeId: number, request: RaftCommandRequest): Action {
+export function propose(storeId: number, request: RaftCommandRequest, ifUnchanged?: { key: Uint8Array; valueDigest: Uint8Array }): Action {
   const retry = storeId === 0;
-  return action({ case: "propose", value: { storeId: BigInt(storeId), request, retry, followKey: retry && !request.header?.regionId } });
+  const followKey = retry && !request.header?.regionId;
+  return action({ case: "propose", value: { storeId: BigInt(storeId), request, retry, followKey, ifUnchanged } });
 }
 
 export interface Crash {

@@ -4,12 +4,13 @@
   import { t } from "../../i18n";
   import { formatBytes, formatSize } from "../../model/format";
   import type { KeyRow } from "../../pb/sessionpb/v1/session_pb";
-  import { isWhole, type KeyPager } from "./keyPager.svelte";
+  import { isUnchanged, isWhole, type KeyPager } from "./keyPager.svelte";
   import type { KeyChange, KeyWrites } from "./keyWrites.svelte";
   import { draftOf, editedBytesMax, parseDraft, type Draft } from "./typedBytes";
 
   interface Props {
-    key: Uint8Array;
+    /** The row as the table showed it. */
+    listed: KeyRow;
     pager: KeyPager;
     writes: KeyWrites;
     canWrite: boolean;
@@ -18,7 +19,7 @@
     onclose: (hasWritten: boolean) => void;
   }
 
-  const { key, pager, writes, canWrite, valueBytesMax, onclose }: Props = $props();
+  const { listed, pager, writes, canWrite, valueBytesMax, onclose }: Props = $props();
   const id = $props.id();
   /** How much of a value is shown that is not known whole. */
   const beginningLength = 2_000;
@@ -32,6 +33,7 @@
   let form: HTMLFormElement | undefined = $state();
   let field: HTMLTextAreaElement | undefined = $state();
 
+  const key = $derived(listed.key);
   const isEditable = $derived(canWrite && row !== null && isWhole(row));
 
   onMount(() => void load());
@@ -70,6 +72,14 @@
     else if (found === null || (found && found.length <= editedBytesMax)) before = found;
   }
 
+  /** The editor shows only the beginning, where a change may not be visible. So the listed value counts. */
+  function deletePermanently(): void {
+    if (isSending) return;
+    isSending = true;
+    void writes.send({ key, beforeDigest: listed.valueDigest, after: null });
+    onclose(true);
+  }
+
   function onkeydown(event: KeyboardEvent): void {
     if (event.isComposing) return;
     if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) save(event);
@@ -85,6 +95,9 @@
   <span class="muted">{t("Key")}</span>
   <p id="{id}-key" class="mono key" translate="no">{formatBytes(key, Infinity)}</p>
   {#if row}
+    {#if !isUnchanged(listed, row)}
+      <p class="wait" role="alert">{t("The value has changed since it was listed. This is the new one.")}</p>
+    {/if}
     <label class="muted" for="{id}-value">
       {t("Value ({size}, region {region})", { size: formatSize(row.valueSizeBytes), region: row.regionId })}
     </label>
@@ -121,7 +134,7 @@
     {#if isEditable}
       <button class="btn primary" type="submit">{t("Save")}</button>
     {:else if canWrite && row}
-      <button class="btn" type="button" onclick={() => void send({ key, after: null })}>{t("Delete permanently")}</button>
+      <button class="btn" type="button" onclick={deletePermanently}>{t("Delete permanently")}</button>
     {/if}
   </div>
 </form>

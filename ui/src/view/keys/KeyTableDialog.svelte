@@ -10,7 +10,7 @@
   import Dialog from "../widgets/Dialog.svelte";
   import { isSmallScreen } from "../widgets/smallScreen";
   import KeyEditor from "./KeyEditor.svelte";
-  import { isWhole, KeyPager } from "./keyPager.svelte";
+  import { isUnchanged, isWhole, KeyPager } from "./keyPager.svelte";
   import KeyRows from "./KeyRows.svelte";
   import { KeyWrites } from "./keyWrites.svelte";
   import { describeLiveOrigin, describeProblem, describeShortPage, describeSimulatedOrigin } from "./pageText";
@@ -22,7 +22,7 @@
   const id = $props.id();
 
   let typed = $state("");
-  let openedKey = $state.raw<Uint8Array | null>(null);
+  let openedRow = $state.raw<KeyRow | null>(null);
   /** The button that gets the focus back from the editor. */
   let opener: Element | null = null;
   let writeList: WriteList | undefined = $state();
@@ -66,16 +66,16 @@
 
   $effect(() => {
     void [pager, dialogs.keyTable];
-    openedKey = null;
+    openedRow = null;
   });
 
-  function open({ key }: KeyRow): void {
+  function open(row: KeyRow): void {
     opener = document.activeElement;
-    openedKey = key;
+    openedRow = row;
   }
 
   async function closeEditor(hasWritten: boolean): Promise<void> {
-    openedKey = null;
+    openedRow = null;
     await tick();
     if (hasWritten) await writeList?.focus();
     else if (opener instanceof HTMLElement) opener.focus();
@@ -86,8 +86,11 @@
     const asked = pager;
     const read = isWhole(row) ? row : await asked.readRow(row.key);
     if (asked !== pager) return;
-    if (typeof read === "string" || !isWhole(read)) return open(row);
-    void writes.send({ key: row.key, before: read.value, after: null });
+    if (typeof read === "string") return open(row);
+    const deletion = { key: row.key, after: null };
+    if (!isUnchanged(row, read)) writes.refuse(deletion, read.value);
+    else if (isWhole(read)) void writes.send({ ...deletion, before: read.value });
+    else return open(row);
     await writeList?.focus();
   }
 </script>
@@ -99,7 +102,7 @@
         {onScreen.condition.kind === "running" ? t("The keys cannot be listed here.") : t("Waiting for the cluster…")}
       </p>
     {:else}
-      <div class="browser column" hidden={openedKey !== null}>
+      <div class="browser column" hidden={openedRow !== null}>
         <div class="search">
           <label for="{id}-prefix">{t("Keys that begin with")}</label>
           <!-- On a phone, the keyboard would cover the table. -->
@@ -142,8 +145,8 @@
           <p class="muted">{onScreen.isSimulated ? describeSimulatedOrigin(page) : describeLiveOrigin(pager.readMicros)}</p>
         {/if}
       </div>
-      {#if openedKey}
-        <KeyEditor key={openedKey} {pager} {writes} {canWrite} valueBytesMax={limits?.valueBytesMax ?? 0} onclose={closeEditor} />
+      {#if openedRow}
+        <KeyEditor listed={openedRow} {pager} {writes} {canWrite} valueBytesMax={limits?.valueBytesMax ?? 0} onclose={closeEditor} />
       {/if}
       <WriteList bind:this={writeList} {writes} {canWrite} />
     {/if}

@@ -98,3 +98,34 @@ test("a value that is too large to load is neither written back nor deleted with
   await finishWrites();
   expect([rows(), findAll("button", "Undo", dialog())]).toEqual([[], []]);
 });
+
+test.each([
+  { when: "before", reason: "The value has changed since it was listed." },
+  { when: "after", reason: "Its value has become" },
+])("a value that is too large to load stays if its end changes just $when the deletion is sent", async ({ when, reason }) => {
+  const beginning = "x".repeat(30 << 10);
+  await elect();
+  await ask(`put huge ${beginning}1`);
+  await openTable();
+  await click("Delete huge");
+  await (when === "before" ? ask : send)(`put huge ${beginning}2`);
+  await click("Delete permanently");
+  if (when === "after") await finishWrites();
+  expect(textOf(dialog())).toContain(`Did not delete huge. ${reason}`);
+  expect(rows()).toHaveLength(1);
+});
+
+test("an empty value is not absent, in a condition or in an undo", async () => {
+  await elect();
+  await ask(`put empty ""`);
+  await ask(`put empty wrong if absent empty`);
+  await ask(`put missing wrong if missing = ""`);
+  await ask(`put other right if empty = $''`);
+  await openTable();
+  await click("Delete empty");
+  await finishWrites();
+  expect(rows()).toEqual(["other | right | #1"]);
+  await click(find("button", "Undo", dialog()));
+  await finishWrites();
+  expect(rows()).toEqual(['empty | "" | #1', "other | right | #1"]);
+});

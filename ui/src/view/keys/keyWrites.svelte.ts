@@ -21,8 +21,10 @@ import { onScreen } from "../session/onScreen.svelte";
 /** null stands for a key that does not exist. */
 export interface KeyChange {
   readonly key: Uint8Array;
-  /** Left out if the value is too large to be known. The write then has no condition, and cannot be undone. */
+  /** Left out if the value is too large to be known. The write then cannot be undone. */
   readonly before?: Uint8Array | null;
+  /** Stands for a value that is left out. */
+  readonly beforeDigest?: Uint8Array;
   readonly after: Uint8Array | null;
 }
 
@@ -90,10 +92,14 @@ export class KeyWrites {
 
   /** Resolves when a live cluster has responded, or a simulation has taken the command. */
   async send(change: KeyChange): Promise<KeyWrite> {
-    const write = new KeyWrite(change, null);
-    this.all = [write, ...this.all].slice(0, writesMax);
+    const write = this.#add(change);
     await this.#carryOut(write);
     return write;
+  }
+
+  /** Lists a change as refused, without sending it, because the key is known to have another value. */
+  refuse(change: KeyChange, found: Uint8Array): void {
+    this.#endWithConflict(this.#add(change), found);
   }
 
   /** Takes a write back, or tries that again. */
@@ -115,11 +121,19 @@ export class KeyWrites {
     }
   }
 
+  #add(change: KeyChange): KeyWrite {
+    const write = new KeyWrite(change, null);
+    this.all = [write, ...this.all].slice(0, writesMax);
+    return write;
+  }
+
   async #carryOut(write: KeyWrite): Promise<void> {
     const request = requestFor(write.change);
+    const { key, beforeDigest } = write.change;
+    const ifUnchanged = beforeDigest?.length ? { key, valueDigest: beforeDigest } : undefined;
     const { signal } = onScreen;
     // The table shows this run, and not one that is compared with it.
-    const operationId = await commands.act(propose(0, request), true);
+    const operationId = await commands.act(propose(0, request, ifUnchanged), true);
     if (signal.aborted) return;
     if (operationId === null) return this.#endWithRefusal(write);
     const response = contributions.of("operations")?.findLast((operation) => operation.request === request)?.response;
@@ -132,9 +146,13 @@ export class KeyWrites {
     const { tone, text } = describeResponse(response, onScreen.cluster.peerStores);
     const failed = response.compareFailed;
     if (!failed) return this.#end(write, tone, toSentence(text));
-    write.found = failed.found ? failed.value : null;
-    if (failed.found) this.#end(write, tone, t("Its value has become {value} meanwhile.", { value: quoteBytes(failed.value) }));
-    else this.#end(write, tone, t("It has been deleted meanwhile."));
+    this.#endWithConflict(write, failed.found ? failed.value : null);
+  }
+
+  #endWithConflict(write: KeyWrite, found: Uint8Array | null): void {
+    write.found = found;
+    if (found) this.#end(write, "bad", t("Its value has become {value} meanwhile.", { value: quoteBytes(found) }));
+    else this.#end(write, "bad", t("It has been deleted meanwhile."));
   }
 
   /** The reason is in a notice, which the dialog would cover. Without one, the connection was lost before the reply. */

@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file sessionpb/v1/run.proto.
  */
 export const file_sessionpb_v1_run: GenFile = /*@__PURE__*/
-  fileDesc("ChZzZXNzaW9ucGIvdjEvcnVuLnByb3RvEgxzZXNzaW9ucGIudjEiigQKBkNvbmZpZxIMCgRzZWVkGAEgASgEEg4KBnN0b3JlcxgCIAEoDRInCgRyYWZ0GAMgASgLMhkuc2Vzc2lvbnBiLnYxLlJhZnRPcHRpb25zEiYKB25ldHdvcmsYBCABKAsyFS5zZXNzaW9ucGIudjEuTmV0d29yaxIgCgRkaXNrGAUgASgLMhIuc2Vzc2lvbnBiLnYxLkRpc2sSHQoVY2xpZW50X3RpbWVvdXRfbWljcm9zGAYgASgDEhkKEXN0b3BfYXRfdmlvbGF0aW9uGAcgASgIEg8KB21lbWJlcnMYCCABKA0SIQoFbGlua3MYCSADKAsyEi5zZXNzaW9ucGIudjEuTGluaxIlCgdmaWx0ZXJzGAogAygLMhQuc2Vzc2lvbnBiLnYxLkZpbHRlchImCgVkaXNrcxgLIAMoCzIXLnNlc3Npb25wYi52MS5TdG9yZURpc2sSKAoGY2xvY2tzGAwgAygLMhguc2Vzc2lvbnBiLnYxLlN0b3JlQ2xvY2sSKQoJd29ya2xvYWRzGA0gAygLMhYuc2Vzc2lvbnBiLnYxLldvcmtsb2FkEh8KBGJ1Z3MYDiADKA4yES5zZXNzaW9ucGIudjEuQnVnEhAKCHJldmlzaW9uGA8gASgNEioKCmdpdmVuX2xvZ3MYECADKAsyFi5zZXNzaW9ucGIudjEuR2l2ZW5Mb2ciNQoIR2l2ZW5Mb2cSDAoEbmFtZRgBIAEoCRINCgV0ZXJtcxgCIAMoDRIMCgRkb3duGAMgASgIIpoDCgtSYWZ0T3B0aW9ucxIYChBiYXNlX3RpY2tfbWljcm9zGAEgASgDEhcKD2hlYXJ0YmVhdF90aWNrcxgCIAEoDRIaChJlbGVjdGlvbl90aWNrc19taW4YAyABKA0SEAoIcHJlX3ZvdGUYBCABKAgSFAoMY2hlY2tfcXVvcnVtGAUgASgIEhMKC2xlYXNlX3JlYWRzGAYgASgIEhgKEHJlZ2lvbl9ieXRlc19tYXgYByABKAQSFwoPbG9nX2VudHJpZXNfbWF4GAggASgNEhgKEGxvZ19lbnRyaWVzX2tlcHQYCSABKA0SIAoYc25hcHNob3RfY2h1bmtfYnl0ZXNfbWF4GAogASgNEhcKD2hpYmVybmF0ZV90aWNrcxgLIAEoDRIMCgRsaXZlGAwgASgIEjEKDW9wdGltaXphdGlvbnMYDSADKA4yGi5zZXNzaW9ucGIudjEuT3B0aW1pemF0aW9uEhgKEGFuc3dlcl9vbGRfdGVybXMYDiABKAgSHAoUb25lX2VudHJ5X3Blcl9hcHBlbmQYDyABKAgirQEKA1J1bhIPCgd2ZXJzaW9uGAEgASgJEiQKBmNvbmZpZxgCIAEoCzIULnNlc3Npb25wYi52MS5Db25maWcSJQoHYWN0aW9ucxgDIAMoCzIULnNlc3Npb25wYi52MS5BY3Rpb24SDQoFc3RlcHMYBCABKAQSEgoKbm93X21pY3JvcxgFIAEoAxIUCgxhY3Rpb25zX2RvbmUYBiABKA0SDwoHYnlfdGltZRgHIAEoCCKNCwoGQWN0aW9uEhIKCmFmdGVyX3N0ZXAYASABKAQSEQoJYXRfbWljcm9zGAIgASgDEg8KB2J5X3RpbWUYAyABKAgSKAoHcHJvcG9zZRgEIAEoCzIVLnNlc3Npb25wYi52MS5Qcm9wb3NlSAASLwoLY3Jhc2hfc3RvcmUYBSABKAsyGC5zZXNzaW9ucGIudjEuQ3Jhc2hTdG9yZUgAEjMKDXJlc3RhcnRfc3RvcmUYBiABKAsyGi5zZXNzaW9ucGIudjEuUmVzdGFydFN0b3JlSAASMQoMZHJvcF9tZXNzYWdlGAcgASgLMhkuc2Vzc2lvbnBiLnYxLkRyb3BNZXNzYWdlSAASNwoPZGVsaXZlcl9tZXNzYWdlGAggASgLMhwuc2Vzc2lvbnBiLnYxLkRlbGl2ZXJNZXNzYWdlSAASNAoOdGltZV9vdXRfc3RvcmUYCSABKAsyGi5zZXNzaW9ucGIudjEuVGltZU91dFN0b3JlSAASLwoLc2V0X25ldHdvcmsYCiABKAsyGC5zZXNzaW9ucGIudjEuU2V0TmV0d29ya0gAEikKCHNldF9kaXNrGAsgASgLMhUuc2Vzc2lvbnBiLnYxLlNldERpc2tIABJAChRzZXRfZWxlY3Rpb25fdGltZW91dBgMIAEoCzIgLnNlc3Npb25wYi52MS5TZXRFbGVjdGlvblRpbWVvdXRIABIrCglhZGRfc3RvcmUYDSABKAsyFi5zZXNzaW9ucGIudjEuQWRkU3RvcmVIABIxCgxob2xkX21lc3NhZ2UYDiABKAsyGS5zZXNzaW9ucGIudjEuSG9sZE1lc3NhZ2VIABI3Cg9yZWxlYXNlX21lc3NhZ2UYDyABKAsyHC5zZXNzaW9ucGIudjEuUmVsZWFzZU1lc3NhZ2VIABIzCg1kZWxheV9tZXNzYWdlGBAgASgLMhouc2Vzc2lvbnBiLnYxLkRlbGF5TWVzc2FnZUgAEjsKEWR1cGxpY2F0ZV9tZXNzYWdlGBEgASgLMh4uc2Vzc2lvbnBiLnYxLkR1cGxpY2F0ZU1lc3NhZ2VIABIrCglzZXRfbGlua3MYEiABKAsyFi5zZXNzaW9ucGIudjEuU2V0TGlua3NIABIsCglwYXJ0aXRpb24YEyABKAsyFy5zZXNzaW9ucGIudjEuUGFydGl0aW9uSAASLwoLc2V0X2ZpbHRlcnMYFCABKAsyGC5zZXNzaW9ucGIudjEuU2V0RmlsdGVyc0gAEisKCWZhaWxfZGlzaxgVIAEoCzIWLnNlc3Npb25wYi52MS5GYWlsRGlza0gAEjEKDGNvcnJ1cHRfZGlzaxgWIAEoCzIZLnNlc3Npb25wYi52MS5Db3JydXB0RGlza0gAEi8KC3BhdXNlX3N0b3JlGBcgASgLMhguc2Vzc2lvbnBiLnYxLlBhdXNlU3RvcmVIABIxCgxyZXN1bWVfc3RvcmUYGCABKAsyGS5zZXNzaW9ucGIudjEuUmVzdW1lU3RvcmVIABIrCglzZXRfY2xvY2sYGSABKAsyFi5zZXNzaW9ucGIudjEuU2V0Q2xvY2tIABIzCg1zZXRfd29ya2xvYWRzGBogASgLMhouc2Vzc2lvbnBiLnYxLlNldFdvcmtsb2Fkc0gAEiIKBGhlYWwYGyABKAsyEi5zZXNzaW9ucGIudjEuSGVhbEgAEjMKDXJlcGxhY2Vfc3RvcmUYHCABKAsyGi5zZXNzaW9ucGIudjEuUmVwbGFjZVN0b3JlSAASMQoMcmV2ZXJzZV92b3RlGB0gASgLMhkuc2Vzc2lvbnBiLnYxLlJldmVyc2VWb3RlSAASKAoHYmFsYW5jZRgeIAEoCzIVLnNlc3Npb25wYi52MS5CYWxhbmNlSABCCAoGYWN0aW9uInEKB1Byb3Bvc2USEAoIc3RvcmVfaWQYASABKAQSMQoHcmVxdWVzdBgCIAEoCzIgLnJhZnRjbWRwYi52MS5SYWZ0Q29tbWFuZFJlcXVlc3QSDQoFcmV0cnkYAyABKAgSEgoKZm9sbG93X2tleRgEIAEoCCIKCghBZGRTdG9yZSJ8CgpDcmFzaFN0b3JlEhAKCHN0b3JlX2lkGAEgASgEEjEKCmR1cmFiaWxpdHkYAiABKA4yHS5zZXNzaW9ucGIudjEuQ3Jhc2hEdXJhYmlsaXR5EikKBm1vbWVudBgDIAEoDjIZLnNlc3Npb25wYi52MS5DcmFzaE1vbWVudCIvCgxSZXN0YXJ0U3RvcmUSEAoIc3RvcmVfaWQYASABKAQSDQoFd2lwZWQYAiABKAgiIQoLRHJvcE1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBCIkCg5EZWxpdmVyTWVzc2FnZRISCgptZXNzYWdlX2lkGAEgASgEIjMKDFRpbWVPdXRTdG9yZRIQCghzdG9yZV9pZBgBIAEoBBIRCglyZWdpb25faWQYAiABKAQiNAoKU2V0TmV0d29yaxImCgduZXR3b3JrGAEgASgLMhUuc2Vzc2lvbnBiLnYxLk5ldHdvcmsiPQoHU2V0RGlzaxIgCgRkaXNrGAEgASgLMhIuc2Vzc2lvbnBiLnYxLkRpc2sSEAoIc3RvcmVfaWQYAiABKAQiUAoSU2V0RWxlY3Rpb25UaW1lb3V0EhAKCHN0b3JlX2lkGAEgASgEEhEKCXJlZ2lvbl9pZBgCIAEoBBIVCg10aW1lb3V0X3RpY2tzGAMgASgNIiEKC0hvbGRNZXNzYWdlEhIKCm1lc3NhZ2VfaWQYASABKAQiJAoOUmVsZWFzZU1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBCI4CgxEZWxheU1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBBIUCgxkZWxheV9taWNyb3MYAiABKAMiJgoQRHVwbGljYXRlTWVzc2FnZRISCgptZXNzYWdlX2lkGAEgASgEIiEKC1JldmVyc2VWb3RlEhIKCm1lc3NhZ2VfaWQYASABKAQiLQoIU2V0TGlua3MSIQoFbGlua3MYASADKAsyEi5zZXNzaW9ucGIudjEuTGluayJkCglQYXJ0aXRpb24SKQoEa2luZBgBIAEoDjIbLnNlc3Npb25wYi52MS5QYXJ0aXRpb25LaW5kEiwKBmdyb3VwcxgCIAMoCzIcLnNlc3Npb25wYi52MS5QYXJ0aXRpb25Hcm91cCIzCgpTZXRGaWx0ZXJzEiUKB2ZpbHRlcnMYASADKAsyFC5zZXNzaW9ucGIudjEuRmlsdGVyIkQKCEZhaWxEaXNrEhAKCHN0b3JlX2lkGAEgASgEEiYKBWZhdWx0GAIgASgOMhcuc2Vzc2lvbnBiLnYxLkRpc2tGYXVsdCIfCgtDb3JydXB0RGlzaxIQCghzdG9yZV9pZBgBIAEoBCIeCgpQYXVzZVN0b3JlEhAKCHN0b3JlX2lkGAEgASgEIh8KC1Jlc3VtZVN0b3JlEhAKCHN0b3JlX2lkGAEgASgEIlUKCFNldENsb2NrEhAKCHN0b3JlX2lkGAEgASgEEiIKBWNsb2NrGAIgASgLMhMuc2Vzc2lvbnBiLnYxLkNsb2NrEhMKC2p1bXBfbWljcm9zGAMgASgDIjkKDFNldFdvcmtsb2FkcxIpCgl3b3JrbG9hZHMYASADKAsyFi5zZXNzaW9ucGIudjEuV29ya2xvYWQiGQoESGVhbBIRCglzdG9yZV9pZHMYASADKAQiNwoMUmVwbGFjZVN0b3JlEhAKCHN0b3JlX2lkGAEgASgEEhUKDXdpdGhfc3RvcmVfaWQYAiABKAQieQoHQmFsYW5jZRIWCg53aXRoX3N0b3JlX2lkcxgBIAMoBBIZChF3aXRob3V0X3N0b3JlX2lkcxgCIAMoBBIPCgdkcnlfcnVuGAMgASgIEgwKBGtlZXAYBCABKAgSDAoEc3RvcBgFIAEoCBIOCgZ2b3RlcnMYBiABKA0q2gIKDE9wdGltaXphdGlvbhIcChhPUFRJTUlaQVRJT05fVU5TUEVDSUZJRUQQABIgChxPUFRJTUlaQVRJT05fSk9JTkVEX01FU1NBR0VTEAESHQoZT1BUSU1JWkFUSU9OX0ZMT1dfQ09OVFJPTBACEh0KGU9QVElNSVpBVElPTl9XUklURV9CRUhJTkQQAxIjCh9PUFRJTUlaQVRJT05fQ09NUEFDVElPTl9CWV9TSVpFEAQSIAocT1BUSU1JWkFUSU9OX1NOQVBTSE9UX1dJTkRPVxAFEh8KG09QVElNSVpBVElPTl9TTkFQU0hPVF9UVVJOUxAGEh4KGk9QVElNSVpBVElPTl9TTkFQU0hPVF9DT1BZEAcSIAocT1BUSU1JWkFUSU9OX0VBUkxZX1JFU1BPTlNFUxAIEiIKHk9QVElNSVpBVElPTl9UUkFOU1BPUlRfUkVQT1JUUxAJQilaJ3JhZnRwbGF5L2NvcmUvcGIvc2Vzc2lvbnBiL3YxO3Nlc3Npb25wYmIGcHJvdG8z", [file_raftcmdpb_v1_raftcmdpb, file_sessionpb_v1_fault]);
+  fileDesc("ChZzZXNzaW9ucGIvdjEvcnVuLnByb3RvEgxzZXNzaW9ucGIudjEiigQKBkNvbmZpZxIMCgRzZWVkGAEgASgEEg4KBnN0b3JlcxgCIAEoDRInCgRyYWZ0GAMgASgLMhkuc2Vzc2lvbnBiLnYxLlJhZnRPcHRpb25zEiYKB25ldHdvcmsYBCABKAsyFS5zZXNzaW9ucGIudjEuTmV0d29yaxIgCgRkaXNrGAUgASgLMhIuc2Vzc2lvbnBiLnYxLkRpc2sSHQoVY2xpZW50X3RpbWVvdXRfbWljcm9zGAYgASgDEhkKEXN0b3BfYXRfdmlvbGF0aW9uGAcgASgIEg8KB21lbWJlcnMYCCABKA0SIQoFbGlua3MYCSADKAsyEi5zZXNzaW9ucGIudjEuTGluaxIlCgdmaWx0ZXJzGAogAygLMhQuc2Vzc2lvbnBiLnYxLkZpbHRlchImCgVkaXNrcxgLIAMoCzIXLnNlc3Npb25wYi52MS5TdG9yZURpc2sSKAoGY2xvY2tzGAwgAygLMhguc2Vzc2lvbnBiLnYxLlN0b3JlQ2xvY2sSKQoJd29ya2xvYWRzGA0gAygLMhYuc2Vzc2lvbnBiLnYxLldvcmtsb2FkEh8KBGJ1Z3MYDiADKA4yES5zZXNzaW9ucGIudjEuQnVnEhAKCHJldmlzaW9uGA8gASgNEioKCmdpdmVuX2xvZ3MYECADKAsyFi5zZXNzaW9ucGIudjEuR2l2ZW5Mb2ciNQoIR2l2ZW5Mb2cSDAoEbmFtZRgBIAEoCRINCgV0ZXJtcxgCIAMoDRIMCgRkb3duGAMgASgIIpoDCgtSYWZ0T3B0aW9ucxIYChBiYXNlX3RpY2tfbWljcm9zGAEgASgDEhcKD2hlYXJ0YmVhdF90aWNrcxgCIAEoDRIaChJlbGVjdGlvbl90aWNrc19taW4YAyABKA0SEAoIcHJlX3ZvdGUYBCABKAgSFAoMY2hlY2tfcXVvcnVtGAUgASgIEhMKC2xlYXNlX3JlYWRzGAYgASgIEhgKEHJlZ2lvbl9ieXRlc19tYXgYByABKAQSFwoPbG9nX2VudHJpZXNfbWF4GAggASgNEhgKEGxvZ19lbnRyaWVzX2tlcHQYCSABKA0SIAoYc25hcHNob3RfY2h1bmtfYnl0ZXNfbWF4GAogASgNEhcKD2hpYmVybmF0ZV90aWNrcxgLIAEoDRIMCgRsaXZlGAwgASgIEjEKDW9wdGltaXphdGlvbnMYDSADKA4yGi5zZXNzaW9ucGIudjEuT3B0aW1pemF0aW9uEhgKEGFuc3dlcl9vbGRfdGVybXMYDiABKAgSHAoUb25lX2VudHJ5X3Blcl9hcHBlbmQYDyABKAgirQEKA1J1bhIPCgd2ZXJzaW9uGAEgASgJEiQKBmNvbmZpZxgCIAEoCzIULnNlc3Npb25wYi52MS5Db25maWcSJQoHYWN0aW9ucxgDIAMoCzIULnNlc3Npb25wYi52MS5BY3Rpb24SDQoFc3RlcHMYBCABKAQSEgoKbm93X21pY3JvcxgFIAEoAxIUCgxhY3Rpb25zX2RvbmUYBiABKA0SDwoHYnlfdGltZRgHIAEoCCKNCwoGQWN0aW9uEhIKCmFmdGVyX3N0ZXAYASABKAQSEQoJYXRfbWljcm9zGAIgASgDEg8KB2J5X3RpbWUYAyABKAgSKAoHcHJvcG9zZRgEIAEoCzIVLnNlc3Npb25wYi52MS5Qcm9wb3NlSAASLwoLY3Jhc2hfc3RvcmUYBSABKAsyGC5zZXNzaW9ucGIudjEuQ3Jhc2hTdG9yZUgAEjMKDXJlc3RhcnRfc3RvcmUYBiABKAsyGi5zZXNzaW9ucGIudjEuUmVzdGFydFN0b3JlSAASMQoMZHJvcF9tZXNzYWdlGAcgASgLMhkuc2Vzc2lvbnBiLnYxLkRyb3BNZXNzYWdlSAASNwoPZGVsaXZlcl9tZXNzYWdlGAggASgLMhwuc2Vzc2lvbnBiLnYxLkRlbGl2ZXJNZXNzYWdlSAASNAoOdGltZV9vdXRfc3RvcmUYCSABKAsyGi5zZXNzaW9ucGIudjEuVGltZU91dFN0b3JlSAASLwoLc2V0X25ldHdvcmsYCiABKAsyGC5zZXNzaW9ucGIudjEuU2V0TmV0d29ya0gAEikKCHNldF9kaXNrGAsgASgLMhUuc2Vzc2lvbnBiLnYxLlNldERpc2tIABJAChRzZXRfZWxlY3Rpb25fdGltZW91dBgMIAEoCzIgLnNlc3Npb25wYi52MS5TZXRFbGVjdGlvblRpbWVvdXRIABIrCglhZGRfc3RvcmUYDSABKAsyFi5zZXNzaW9ucGIudjEuQWRkU3RvcmVIABIxCgxob2xkX21lc3NhZ2UYDiABKAsyGS5zZXNzaW9ucGIudjEuSG9sZE1lc3NhZ2VIABI3Cg9yZWxlYXNlX21lc3NhZ2UYDyABKAsyHC5zZXNzaW9ucGIudjEuUmVsZWFzZU1lc3NhZ2VIABIzCg1kZWxheV9tZXNzYWdlGBAgASgLMhouc2Vzc2lvbnBiLnYxLkRlbGF5TWVzc2FnZUgAEjsKEWR1cGxpY2F0ZV9tZXNzYWdlGBEgASgLMh4uc2Vzc2lvbnBiLnYxLkR1cGxpY2F0ZU1lc3NhZ2VIABIrCglzZXRfbGlua3MYEiABKAsyFi5zZXNzaW9ucGIudjEuU2V0TGlua3NIABIsCglwYXJ0aXRpb24YEyABKAsyFy5zZXNzaW9ucGIudjEuUGFydGl0aW9uSAASLwoLc2V0X2ZpbHRlcnMYFCABKAsyGC5zZXNzaW9ucGIudjEuU2V0RmlsdGVyc0gAEisKCWZhaWxfZGlzaxgVIAEoCzIWLnNlc3Npb25wYi52MS5GYWlsRGlza0gAEjEKDGNvcnJ1cHRfZGlzaxgWIAEoCzIZLnNlc3Npb25wYi52MS5Db3JydXB0RGlza0gAEi8KC3BhdXNlX3N0b3JlGBcgASgLMhguc2Vzc2lvbnBiLnYxLlBhdXNlU3RvcmVIABIxCgxyZXN1bWVfc3RvcmUYGCABKAsyGS5zZXNzaW9ucGIudjEuUmVzdW1lU3RvcmVIABIrCglzZXRfY2xvY2sYGSABKAsyFi5zZXNzaW9ucGIudjEuU2V0Q2xvY2tIABIzCg1zZXRfd29ya2xvYWRzGBogASgLMhouc2Vzc2lvbnBiLnYxLlNldFdvcmtsb2Fkc0gAEiIKBGhlYWwYGyABKAsyEi5zZXNzaW9ucGIudjEuSGVhbEgAEjMKDXJlcGxhY2Vfc3RvcmUYHCABKAsyGi5zZXNzaW9ucGIudjEuUmVwbGFjZVN0b3JlSAASMQoMcmV2ZXJzZV92b3RlGB0gASgLMhkuc2Vzc2lvbnBiLnYxLlJldmVyc2VWb3RlSAASKAoHYmFsYW5jZRgeIAEoCzIVLnNlc3Npb25wYi52MS5CYWxhbmNlSABCCAoGYWN0aW9uIqIBCgdQcm9wb3NlEhAKCHN0b3JlX2lkGAEgASgEEjEKB3JlcXVlc3QYAiABKAsyIC5yYWZ0Y21kcGIudjEuUmFmdENvbW1hbmRSZXF1ZXN0Eg0KBXJldHJ5GAMgASgIEhIKCmZvbGxvd19rZXkYBCABKAgSLwoMaWZfdW5jaGFuZ2VkGAUgASgLMhkuc2Vzc2lvbnBiLnYxLkxpc3RlZFZhbHVlIjAKC0xpc3RlZFZhbHVlEgsKA2tleRgBIAEoDBIUCgx2YWx1ZV9kaWdlc3QYAiABKAwiCgoIQWRkU3RvcmUifAoKQ3Jhc2hTdG9yZRIQCghzdG9yZV9pZBgBIAEoBBIxCgpkdXJhYmlsaXR5GAIgASgOMh0uc2Vzc2lvbnBiLnYxLkNyYXNoRHVyYWJpbGl0eRIpCgZtb21lbnQYAyABKA4yGS5zZXNzaW9ucGIudjEuQ3Jhc2hNb21lbnQiLwoMUmVzdGFydFN0b3JlEhAKCHN0b3JlX2lkGAEgASgEEg0KBXdpcGVkGAIgASgIIiEKC0Ryb3BNZXNzYWdlEhIKCm1lc3NhZ2VfaWQYASABKAQiJAoORGVsaXZlck1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBCIzCgxUaW1lT3V0U3RvcmUSEAoIc3RvcmVfaWQYASABKAQSEQoJcmVnaW9uX2lkGAIgASgEIjQKClNldE5ldHdvcmsSJgoHbmV0d29yaxgBIAEoCzIVLnNlc3Npb25wYi52MS5OZXR3b3JrIj0KB1NldERpc2sSIAoEZGlzaxgBIAEoCzISLnNlc3Npb25wYi52MS5EaXNrEhAKCHN0b3JlX2lkGAIgASgEIlAKElNldEVsZWN0aW9uVGltZW91dBIQCghzdG9yZV9pZBgBIAEoBBIRCglyZWdpb25faWQYAiABKAQSFQoNdGltZW91dF90aWNrcxgDIAEoDSIhCgtIb2xkTWVzc2FnZRISCgptZXNzYWdlX2lkGAEgASgEIiQKDlJlbGVhc2VNZXNzYWdlEhIKCm1lc3NhZ2VfaWQYASABKAQiOAoMRGVsYXlNZXNzYWdlEhIKCm1lc3NhZ2VfaWQYASABKAQSFAoMZGVsYXlfbWljcm9zGAIgASgDIiYKEER1cGxpY2F0ZU1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBCIhCgtSZXZlcnNlVm90ZRISCgptZXNzYWdlX2lkGAEgASgEIi0KCFNldExpbmtzEiEKBWxpbmtzGAEgAygLMhIuc2Vzc2lvbnBiLnYxLkxpbmsiZAoJUGFydGl0aW9uEikKBGtpbmQYASABKA4yGy5zZXNzaW9ucGIudjEuUGFydGl0aW9uS2luZBIsCgZncm91cHMYAiADKAsyHC5zZXNzaW9ucGIudjEuUGFydGl0aW9uR3JvdXAiMwoKU2V0RmlsdGVycxIlCgdmaWx0ZXJzGAEgAygLMhQuc2Vzc2lvbnBiLnYxLkZpbHRlciJECghGYWlsRGlzaxIQCghzdG9yZV9pZBgBIAEoBBImCgVmYXVsdBgCIAEoDjIXLnNlc3Npb25wYi52MS5EaXNrRmF1bHQiHwoLQ29ycnVwdERpc2sSEAoIc3RvcmVfaWQYASABKAQiHgoKUGF1c2VTdG9yZRIQCghzdG9yZV9pZBgBIAEoBCIfCgtSZXN1bWVTdG9yZRIQCghzdG9yZV9pZBgBIAEoBCJVCghTZXRDbG9jaxIQCghzdG9yZV9pZBgBIAEoBBIiCgVjbG9jaxgCIAEoCzITLnNlc3Npb25wYi52MS5DbG9jaxITCgtqdW1wX21pY3JvcxgDIAEoAyI5CgxTZXRXb3JrbG9hZHMSKQoJd29ya2xvYWRzGAEgAygLMhYuc2Vzc2lvbnBiLnYxLldvcmtsb2FkIhkKBEhlYWwSEQoJc3RvcmVfaWRzGAEgAygEIjcKDFJlcGxhY2VTdG9yZRIQCghzdG9yZV9pZBgBIAEoBBIVCg13aXRoX3N0b3JlX2lkGAIgASgEInkKB0JhbGFuY2USFgoOd2l0aF9zdG9yZV9pZHMYASADKAQSGQoRd2l0aG91dF9zdG9yZV9pZHMYAiADKAQSDwoHZHJ5X3J1bhgDIAEoCBIMCgRrZWVwGAQgASgIEgwKBHN0b3AYBSABKAgSDgoGdm90ZXJzGAYgASgNKtoCCgxPcHRpbWl6YXRpb24SHAoYT1BUSU1JWkFUSU9OX1VOU1BFQ0lGSUVEEAASIAocT1BUSU1JWkFUSU9OX0pPSU5FRF9NRVNTQUdFUxABEh0KGU9QVElNSVpBVElPTl9GTE9XX0NPTlRST0wQAhIdChlPUFRJTUlaQVRJT05fV1JJVEVfQkVISU5EEAMSIwofT1BUSU1JWkFUSU9OX0NPTVBBQ1RJT05fQllfU0laRRAEEiAKHE9QVElNSVpBVElPTl9TTkFQU0hPVF9XSU5ET1cQBRIfChtPUFRJTUlaQVRJT05fU05BUFNIT1RfVFVSTlMQBhIeChpPUFRJTUlaQVRJT05fU05BUFNIT1RfQ09QWRAHEiAKHE9QVElNSVpBVElPTl9FQVJMWV9SRVNQT05TRVMQCBIiCh5PUFRJTUlaQVRJT05fVFJBTlNQT1JUX1JFUE9SVFMQCUIpWidyYWZ0cGxheS9jb3JlL3BiL3Nlc3Npb25wYi92MTtzZXNzaW9ucGJiBnByb3RvMw", [file_raftcmdpb_v1_raftcmdpb, file_sessionpb_v1_fault]);
 
 /**
  * Config has no implicit defaults: zero means zero. Hello carries the default configuration and the limits.
@@ -556,6 +556,14 @@ export type Propose = Message<"sessionpb.v1.Propose"> & {
    * @generated from field: bool follow_key = 4;
    */
   followKey: boolean;
+
+  /**
+   * Only in Act: a condition on a value that is too large for the viewer to send. The action is refused if the value has
+   * changed. Otherwise the request gets a compare with the whole value, which a run records in place of this field.
+   *
+   * @generated from field: sessionpb.v1.ListedValue if_unchanged = 5;
+   */
+  ifUnchanged?: ListedValue | undefined;
 };
 
 /**
@@ -564,6 +572,30 @@ export type Propose = Message<"sessionpb.v1.Propose"> & {
  */
 export const ProposeSchema: GenMessage<Propose> = /*@__PURE__*/
   messageDesc(file_sessionpb_v1_run, 5);
+
+/**
+ * ListedValue stands for the value of a KeyRow.
+ *
+ * @generated from message sessionpb.v1.ListedValue
+ */
+export type ListedValue = Message<"sessionpb.v1.ListedValue"> & {
+  /**
+   * @generated from field: bytes key = 1;
+   */
+  key: Uint8Array;
+
+  /**
+   * @generated from field: bytes value_digest = 2;
+   */
+  valueDigest: Uint8Array;
+};
+
+/**
+ * Describes the message sessionpb.v1.ListedValue.
+ * Use `create(ListedValueSchema)` to create a new message.
+ */
+export const ListedValueSchema: GenMessage<ListedValue> = /*@__PURE__*/
+  messageDesc(file_sessionpb_v1_run, 6);
 
 /**
  * AddStore starts another store, without any peers. It gets the next free id.
@@ -578,7 +610,7 @@ export type AddStore = Message<"sessionpb.v1.AddStore"> & {
  * Use `create(AddStoreSchema)` to create a new message.
  */
 export const AddStoreSchema: GenMessage<AddStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 6);
+  messageDesc(file_sessionpb_v1_run, 7);
 
 /**
  * @generated from message sessionpb.v1.CrashStore
@@ -605,7 +637,7 @@ export type CrashStore = Message<"sessionpb.v1.CrashStore"> & {
  * Use `create(CrashStoreSchema)` to create a new message.
  */
 export const CrashStoreSchema: GenMessage<CrashStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 7);
+  messageDesc(file_sessionpb_v1_run, 8);
 
 /**
  * RestartStore starts a store from what its disk holds. If wiped, the disk is empty: the store has lost its votes and
@@ -630,7 +662,7 @@ export type RestartStore = Message<"sessionpb.v1.RestartStore"> & {
  * Use `create(RestartStoreSchema)` to create a new message.
  */
 export const RestartStoreSchema: GenMessage<RestartStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 8);
+  messageDesc(file_sessionpb_v1_run, 9);
 
 /**
  * @generated from message sessionpb.v1.DropMessage
@@ -647,7 +679,7 @@ export type DropMessage = Message<"sessionpb.v1.DropMessage"> & {
  * Use `create(DropMessageSchema)` to create a new message.
  */
 export const DropMessageSchema: GenMessage<DropMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 9);
+  messageDesc(file_sessionpb_v1_run, 10);
 
 /**
  * @generated from message sessionpb.v1.DeliverMessage
@@ -664,7 +696,7 @@ export type DeliverMessage = Message<"sessionpb.v1.DeliverMessage"> & {
  * Use `create(DeliverMessageSchema)` to create a new message.
  */
 export const DeliverMessageSchema: GenMessage<DeliverMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 10);
+  messageDesc(file_sessionpb_v1_run, 11);
 
 /**
  * TimeOutStore makes the election timer of a store's peer fire immediately. Region 0 is the first region.
@@ -688,7 +720,7 @@ export type TimeOutStore = Message<"sessionpb.v1.TimeOutStore"> & {
  * Use `create(TimeOutStoreSchema)` to create a new message.
  */
 export const TimeOutStoreSchema: GenMessage<TimeOutStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 11);
+  messageDesc(file_sessionpb_v1_run, 12);
 
 /**
  * @generated from message sessionpb.v1.SetNetwork
@@ -705,7 +737,7 @@ export type SetNetwork = Message<"sessionpb.v1.SetNetwork"> & {
  * Use `create(SetNetworkSchema)` to create a new message.
  */
 export const SetNetworkSchema: GenMessage<SetNetwork> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 12);
+  messageDesc(file_sessionpb_v1_run, 13);
 
 /**
  * SetDisk changes the settings of one store's disk, or of all with store 0. If disk is unset, the store uses the
@@ -730,7 +762,7 @@ export type SetDisk = Message<"sessionpb.v1.SetDisk"> & {
  * Use `create(SetDiskSchema)` to create a new message.
  */
 export const SetDiskSchema: GenMessage<SetDisk> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 13);
+  messageDesc(file_sessionpb_v1_run, 14);
 
 /**
  * SetElectionTimeout changes the current election timeout of a store's peer, until raft draws the next one.
@@ -759,7 +791,7 @@ export type SetElectionTimeout = Message<"sessionpb.v1.SetElectionTimeout"> & {
  * Use `create(SetElectionTimeoutSchema)` to create a new message.
  */
 export const SetElectionTimeoutSchema: GenMessage<SetElectionTimeout> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 14);
+  messageDesc(file_sessionpb_v1_run, 15);
 
 /**
  * HoldMessage keeps a message in flight until it is released, delivered or dropped.
@@ -778,7 +810,7 @@ export type HoldMessage = Message<"sessionpb.v1.HoldMessage"> & {
  * Use `create(HoldMessageSchema)` to create a new message.
  */
 export const HoldMessageSchema: GenMessage<HoldMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 15);
+  messageDesc(file_sessionpb_v1_run, 16);
 
 /**
  * ReleaseMessage lets a held message continue, with the flight time it had left when it was held.
@@ -797,7 +829,7 @@ export type ReleaseMessage = Message<"sessionpb.v1.ReleaseMessage"> & {
  * Use `create(ReleaseMessageSchema)` to create a new message.
  */
 export const ReleaseMessageSchema: GenMessage<ReleaseMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 16);
+  messageDesc(file_sessionpb_v1_run, 17);
 
 /**
  * @generated from message sessionpb.v1.DelayMessage
@@ -819,7 +851,7 @@ export type DelayMessage = Message<"sessionpb.v1.DelayMessage"> & {
  * Use `create(DelayMessageSchema)` to create a new message.
  */
 export const DelayMessageSchema: GenMessage<DelayMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 17);
+  messageDesc(file_sessionpb_v1_run, 18);
 
 /**
  * DuplicateMessage sends a copy of a message that is in flight.
@@ -838,7 +870,7 @@ export type DuplicateMessage = Message<"sessionpb.v1.DuplicateMessage"> & {
  * Use `create(DuplicateMessageSchema)` to create a new message.
  */
 export const DuplicateMessageSchema: GenMessage<DuplicateMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 18);
+  messageDesc(file_sessionpb_v1_run, 19);
 
 /**
  * ReverseVote replaces the response to a request for a vote, while it is in flight, by the opposite one. The store that has sent it does
@@ -858,7 +890,7 @@ export type ReverseVote = Message<"sessionpb.v1.ReverseVote"> & {
  * Use `create(ReverseVoteSchema)` to create a new message.
  */
 export const ReverseVoteSchema: GenMessage<ReverseVote> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 19);
+  messageDesc(file_sessionpb_v1_run, 20);
 
 /**
  * SetLinks changes the given links only. A link without any settings uses the run's network again.
@@ -877,7 +909,7 @@ export type SetLinks = Message<"sessionpb.v1.SetLinks"> & {
  * Use `create(SetLinksSchema)` to create a new message.
  */
 export const SetLinksSchema: GenMessage<SetLinks> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 20);
+  messageDesc(file_sessionpb_v1_run, 21);
 
 /**
  * Partition cuts the links between the groups and restores all others.
@@ -901,7 +933,7 @@ export type Partition = Message<"sessionpb.v1.Partition"> & {
  * Use `create(PartitionSchema)` to create a new message.
  */
 export const PartitionSchema: GenMessage<Partition> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 21);
+  messageDesc(file_sessionpb_v1_run, 22);
 
 /**
  * SetFilters replaces all filters.
@@ -920,7 +952,7 @@ export type SetFilters = Message<"sessionpb.v1.SetFilters"> & {
  * Use `create(SetFiltersSchema)` to create a new message.
  */
 export const SetFiltersSchema: GenMessage<SetFilters> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 22);
+  messageDesc(file_sessionpb_v1_run, 23);
 
 /**
  * FailDisk schedules a fault of a store's disk, or removes it.
@@ -944,7 +976,7 @@ export type FailDisk = Message<"sessionpb.v1.FailDisk"> & {
  * Use `create(FailDiskSchema)` to create a new message.
  */
 export const FailDiskSchema: GenMessage<FailDisk> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 23);
+  messageDesc(file_sessionpb_v1_run, 24);
 
 /**
  * CorruptDisk silently changes a byte of a value on a store's disk, which violates Raft's assumptions.
@@ -963,7 +995,7 @@ export type CorruptDisk = Message<"sessionpb.v1.CorruptDisk"> & {
  * Use `create(CorruptDiskSchema)` to create a new message.
  */
 export const CorruptDiskSchema: GenMessage<CorruptDisk> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 24);
+  messageDesc(file_sessionpb_v1_run, 25);
 
 /**
  * PauseStore suspends a store's process, as a long garbage collection or a VM migration does: it neither ticks nor
@@ -983,7 +1015,7 @@ export type PauseStore = Message<"sessionpb.v1.PauseStore"> & {
  * Use `create(PauseStoreSchema)` to create a new message.
  */
 export const PauseStoreSchema: GenMessage<PauseStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 25);
+  messageDesc(file_sessionpb_v1_run, 26);
 
 /**
  * @generated from message sessionpb.v1.ResumeStore
@@ -1000,7 +1032,7 @@ export type ResumeStore = Message<"sessionpb.v1.ResumeStore"> & {
  * Use `create(ResumeStoreSchema)` to create a new message.
  */
 export const ResumeStoreSchema: GenMessage<ResumeStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 26);
+  messageDesc(file_sessionpb_v1_run, 27);
 
 /**
  * SetClock changes how a store's clock runs, and moves it by jump_micros.
@@ -1029,7 +1061,7 @@ export type SetClock = Message<"sessionpb.v1.SetClock"> & {
  * Use `create(SetClockSchema)` to create a new message.
  */
 export const SetClockSchema: GenMessage<SetClock> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 27);
+  messageDesc(file_sessionpb_v1_run, 28);
 
 /**
  * SetWorkloads replaces all workloads. Operations in progress continue.
@@ -1048,7 +1080,7 @@ export type SetWorkloads = Message<"sessionpb.v1.SetWorkloads"> & {
  * Use `create(SetWorkloadsSchema)` to create a new message.
  */
 export const SetWorkloadsSchema: GenMessage<SetWorkloads> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 28);
+  messageDesc(file_sessionpb_v1_run, 29);
 
 /**
  * Heal removes all faults of the given stores and of the links between them, restarts crashed ones and resumes paused
@@ -1068,7 +1100,7 @@ export type Heal = Message<"sessionpb.v1.Heal"> & {
  * Use `create(HealSchema)` to create a new message.
  */
 export const HealSchema: GenMessage<Heal> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 29);
+  messageDesc(file_sessionpb_v1_run, 30);
 
 /**
  * ReplaceStore starts to move the replicas of all regions from a store, which may be down, to another one. With store 0 as the new
@@ -1093,7 +1125,7 @@ export type ReplaceStore = Message<"sessionpb.v1.ReplaceStore"> & {
  * Use `create(ReplaceStoreSchema)` to create a new message.
  */
 export const ReplaceStoreSchema: GenMessage<ReplaceStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 30);
+  messageDesc(file_sessionpb_v1_run, 31);
 
 /**
  * Balance spreads replicas and leaders over the stores that are up; see core/balance. It takes over from a balance in progress, and
@@ -1150,7 +1182,7 @@ export type Balance = Message<"sessionpb.v1.Balance"> & {
  * Use `create(BalanceSchema)` to create a new message.
  */
 export const BalanceSchema: GenMessage<Balance> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 31);
+  messageDesc(file_sessionpb_v1_run, 32);
 
 /**
  * Optimization is something that live stores do, and simulated ones only on request. Its sizes are multiples of that of a snapshot
