@@ -204,7 +204,7 @@ var importRules = []importRule{
 	{folder: "server/api", own: []string{"core/pb", "server/rpc", "server/auth", wait, bounds, cmderr}, others: []string{protobuf, grpc, "golang.org/x/sync"}},
 	// Only for tests: real stores behind real sockets.
 	{folder: "server/client/clienttest", own: []string{"core", "server/api", "server/loopback", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},
-	{folder: "server/client", own: []string{"core/balance", "core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait, errtext, words, journal}, others: []string{protobuf, grpc}},
+	{folder: "server/client", own: []string{cmderr, "core/balance", "core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait, errtext, words, journal}, others: []string{protobuf, grpc}},
 	// Decides whether a cluster is healthy, for clients and stores.
 	{folder: "server/health", own: []string{"core/pb", "core/region", "server/rpc", words}},
 	// The file that `raftplay ctl export` writes.

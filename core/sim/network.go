@@ -104,7 +104,8 @@ func (w *World) transmit(l *link, m *store.Message, bytesPerSecond uint64) (sent
 	}
 	bytes := uint64(w.messageBytes(m))
 	l.sendingUntil = start + int64((bytes*1_000_000+bytesPerSecond-1)/bytesPerSecond)
-	if chunk, _ := m.Extra.(*raftserverpb.SnapshotChunk); len(chunk.GetPairs()) > 0 {
+	chunk, _ := m.Extra.(*raftserverpb.SnapshotChunk)
+	if len(chunk.GetPairs()) > 0 && (chunk.GetNumber() > 0 || w.oldFirstChunksAreTraffic()) {
 		l.sendingChunkUntil = l.sendingUntil
 	}
 	return l.sendingUntil, true

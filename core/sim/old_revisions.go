@@ -38,6 +38,9 @@ func (w *World) oldRangeRead(read *region.RangeRead) *region.RangeRead {
 	return read
 }
 
+// oldFirstChunksAreTraffic: a snapshot that repeats its first chunk keeps the broken transfer in its way from timing out.
+func (w *World) oldFirstChunksAreTraffic() bool { return w.before(core.Revision04) }
+
 // oldSentencesCount: the wording of reasons and errors is part of the hash, and of the sizes of messages.
 func oldSentencesCount(revision uint32) bool { return revision < core.Revision03 }
 

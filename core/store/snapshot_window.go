@@ -130,7 +130,7 @@ func (o *snapshotSender) probeWindow() {
 }
 
 // ReportSnapshotTraffic notifies the store that parts of chunks are crossing the link to or from another store. On a slow link, one
-// chunk can take longer than any timeout.
+// chunk can take longer than any timeout. First chunks must not be reported, because they may be repeated forever.
 func (s *Store) ReportSnapshotTraffic(storeID uint64, outgoing bool) {
 	for _, o := range s.snapshots.active {
 		if outgoing && o.to.GetStoreId() == storeID {

@@ -26,6 +26,9 @@ const (
 	// EntryBytesMax bounds an encoded command, with any fields that the store does not know. An
 	// entry travels in one message.
 	EntryBytesMax = MessageBytesMax - OverheadBytes
+	// FirstChunkBytesMax bounds the first chunk of a snapshot: the two keys of its region's range,
+	// and as much again for the members and a few small pairs.
+	FirstChunkBytesMax = 4 * KeyBytesMax
 	// LinkBytesMax bounds the messages that wait for the link to one store.
 	LinkBytesMax = 2 * MessageBytesMax
 )

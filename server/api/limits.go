@@ -104,32 +104,17 @@ func (l *Limits) check(granted auth.Role, req *raftcmdpb.RaftCommandRequest) (re
 		return cmderr.Invalidf(req, "the request has no command")
 	case granted < auth.Operate && raftcmdpb.IsWriteOrAdmin(req):
 		return cmderr.Invalidf(req, "a viewer's token allows only reading and watching: changes need an operator's token")
-	case len(req.GetRequests()) > l.RequestsMax:
-		return cmderr.Invalidf(req, "the command has %d requests; the limit is %d", len(req.GetRequests()), l.RequestsMax)
-	case len(req.GetCompares()) > l.RequestsMax:
-		return cmderr.Invalidf(req, "the command has %d compares; the limit is %d", len(req.GetCompares()), l.RequestsMax)
 	}
-	checkPair := func(key, value []byte) {
-		switch {
-		case refusal != nil:
-		case len(key) > l.KeyBytesMax:
-			refusal = cmderr.Invalidf(req, "the key has %d bytes; the limit is %d", len(key), l.KeyBytesMax)
-		case len(value) > l.ValueBytesMax:
-			refusal = cmderr.Invalidf(req, "the value has %d bytes; the limit is %d", len(value), l.ValueBytesMax)
-		}
+	limits := cmderr.Limits{
+		RequestsMax:     l.RequestsMax,
+		KeyBytesMax:     l.KeyBytesMax,
+		ValueBytesMax:   l.ValueBytesMax,
+		CommandBytesMax: l.CommandBytesMax,
 	}
-	for _, c := range req.GetCompares() {
-		checkPair(c.GetKey(), c.GetValue())
+	if err := limits.Check(req); err != nil {
+		return cmderr.Invalidf(req, "%v", err)
 	}
-	for _, r := range req.GetRequests() {
-		checkPair(raftcmdpb.RequestKey(r), r.GetPut().GetValue())
-		checkPair(r.GetScan().GetEndKey(), nil)
-	}
-	checkPair(req.GetAdmin().GetSplit().GetSplitKey(), nil)
-	if total := raftcmdpb.CommandBytes(req); refusal == nil && total > l.CommandBytesMax {
-		return cmderr.Invalidf(req, "the command has %d bytes of keys and values; the limit is %d", total, l.CommandBytesMax)
-	}
-	return refusal
+	return nil
 }
 
 // limitResponseSize returns the response, or an error response if it is too large.

@@ -37,7 +37,14 @@ type UnknownOutcome struct {
 	Cause error
 }
 
+// ErrResponseNotKept is wrapped by the UnknownOutcome of a write that has been applied, once, but whose response is unknown: it was
+// lost, and the values that the command has read were too large to keep for the retry.
+var ErrResponseNotKept = errors.New("the command has been applied, but its response is lost")
+
 func (e *UnknownOutcome) Error() string {
+	if errors.Is(e.Cause, ErrResponseNotKept) {
+		return e.Cause.Error()
+	}
 	return fmt.Sprintf("the outcome is unknown after %v: the command may have been applied, or may be yet (%v)",
 		e.Waited.Round(time.Millisecond), e.Cause)
 }

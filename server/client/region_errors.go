@@ -6,6 +6,7 @@ import (
 
 	errorpb "raftplay/core/pb/errorpb/v1"
 	"raftplay/core/region"
+	"raftplay/server/internal/errtext"
 )
 
 // handleError decides how to go on after a store's error.
@@ -46,6 +47,8 @@ func (r *requestRunner) handleError(route regionRoute, storeID uint64, e *errorp
 	case *errorpb.Error_StoreStopped, *errorpb.Error_Timeout, *errorpb.Error_StoreNotMatch:
 		r.markStoreFailed(route, storeID)
 		return retryNow
+	case *errorpb.Error_ResponseNotKept:
+		return r.handleResponseNotKept(reason.ResponseNotKept.GetApplied())
 	case *errorpb.Error_StaleCommand:
 		return retryNow
 	case *errorpb.Error_LeaderTransferring:
@@ -63,6 +66,21 @@ func (r *requestRunner) handleError(route regionRoute, storeID uint64, e *errorp
 		}
 	}
 	return giveUp
+}
+
+// handleResponseNotKept goes on after a retry has learned only its outcome. If a compare has failed, no attempt with this
+// request id can change anything, so the command is executed anew.
+func (r *requestRunner) handleResponseNotKept(applied bool) retryDecision {
+	if applied {
+		r.lastErr = errtext.New(r.lastErr.Error(), ErrResponseNotKept)
+		return giveUp
+	}
+	r.uncertain = false
+	if r.session == nil {
+		return giveUp
+	}
+	r.session.sequence++
+	return retryNow
 }
 
 // handleRegionChange decides how to go on when the region's range or members have changed. An admin command that may have

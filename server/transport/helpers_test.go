@@ -122,6 +122,8 @@ func (b *inbox) has(from, id uint64) bool {
 
 // testStore is the transport and the server of a store.
 type testStore struct {
+	sawSnapshotTraffic atomic.Bool
+
 	t                testing.TB
 	id               uint64
 	address          string
@@ -191,7 +193,8 @@ func newTestStore(t testing.TB, id uint64, s setup) *testStore {
 		s.address = st.address
 	}
 	config := Config{
-		ClusterID: s.cluster, StoreID: id, Incarnation: s.incarnation, Address: s.address, Addresses: s.known, TLS: s.client,
+		SnapshotTraffic: func(uint64, bool) { st.sawSnapshotTraffic.Store(true) },
+		ClusterID:       s.cluster, StoreID: id, Incarnation: s.incarnation, Address: s.address, Addresses: s.known, TLS: s.client,
 		Unreachable: func(storeID uint64) { st.unreachable <- storeID }, Logger: slog.New(st.log), Limits: patient(s.limits),
 	}
 	if s.memory != nil {
@@ -227,7 +230,8 @@ func (st *testStore) serve(s setup) {
 		cluster = testCluster
 	}
 	st.server = NewServer(ServerConfig{
-		ClusterID: cluster, StoreID: st.id, Inbox: st.inbox, OnAddress: st.setAddress, Logger: slog.New(st.log), Limits: s.serverLimits,
+		SnapshotTraffic: func(uint64, bool) { st.sawSnapshotTraffic.Store(true) },
+		ClusterID:       cluster, StoreID: st.id, Inbox: st.inbox, OnAddress: st.setAddress, Logger: slog.New(st.log), Limits: s.serverLimits,
 	})
 	options := append(ServerOptions(s.serverLimits), s.options...)
 	if s.serverTLS != nil {

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
+	"raftplay/internal/sizes"
 	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -26,6 +27,8 @@ type pacedStream struct {
 	// equally: appendsAhead is how many more bytes of appends were sent while there were both.
 	restOfAppend, restOfChunk []byte
 	appendsAhead              int
+	// chunkBytes is the whole size of that chunk.
+	chunkBytes int
 }
 
 // overtakingBytes is how far appends may exceed the window, so that small commands do not wait for a transfer that fills it. Without
@@ -125,7 +128,7 @@ func (p *pacedStream) sendFragment() (sent bool, err error) {
 			p.backlog.removeFirst()
 		}
 	}
-	if isPartOfLargeChunk(f) && p.t.cfg.SnapshotTraffic != nil {
+	if isPartOfLargeChunk(f, p.chunkBytes) && p.t.cfg.SnapshotTraffic != nil {
 		p.t.cfg.SnapshotTraffic(p.storeID, true) // there is room only as long as earlier fragments arrive
 	}
 	if f.Last {
@@ -142,6 +145,7 @@ func (p *pacedStream) encodeNext() (err error) {
 	if p.restOfChunk == nil && err == nil {
 		if next := p.snapshots.take(1, 0); len(next) > 0 {
 			p.restOfChunk, err = proto.Marshal(next[0])
+			p.chunkBytes = len(p.restOfChunk)
 		}
 	}
 	return err
@@ -169,6 +173,9 @@ func (s *Server) Carry(stream grpc.BidiStreamingServer[rpcpb.CarryRequest, rpcpb
 			if len(data) > s.cfg.Limits.MessageBytesMax {
 				return s.refuse(from.storeID, "the fragments of a message have more than %d bytes", s.cfg.Limits.MessageBytesMax)
 			}
+			if isPartOfLargeChunk(f, len(data)) && s.cfg.SnapshotTraffic != nil {
+				s.cfg.SnapshotTraffic(from.storeID, false)
+			}
 			if f.Last {
 				whole := &rpcpb.MessageEnvelope{}
 				if proto.Unmarshal(data, whole) != nil {
@@ -178,9 +185,6 @@ func (s *Server) Carry(stream grpc.BidiStreamingServer[rpcpb.CarryRequest, rpcpb
 			}
 			incomplete[f.OfSnapshot] = data
 		}
-		if isPartOfLargeChunk(f) && s.cfg.SnapshotTraffic != nil {
-			s.cfg.SnapshotTraffic(from.storeID, false)
-		}
 		if err := s.deliver(from, messages); err != nil || !request.GetAcknowledge() {
 			return err
 		}
@@ -188,7 +192,8 @@ func (s *Server) Carry(stream grpc.BidiStreamingServer[rpcpb.CarryRequest, rpcpb
 	})
 }
 
-// isPartOfLargeChunk reports whether a fragment shows that a snapshot moves. What a store repeats while it gets no answer does not.
-func isPartOfLargeChunk(f *rpcpb.Fragment) bool {
-	return f.GetOfSnapshot() && len(f.GetData()) >= fragmentBytesMin
+// isPartOfLargeChunk reports whether a fragment of a chunk with at least so many bytes shows that a snapshot moves. A first chunk does
+// not. It is repeated for as long as another transfer is in its way, and must not keep that one from timing out.
+func isPartOfLargeChunk(f *rpcpb.Fragment, chunkBytes int) bool {
+	return f.GetOfSnapshot() && chunkBytes > sizes.FirstChunkBytesMax
 }

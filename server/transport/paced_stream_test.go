@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
+	"raftplay/internal/sizes"
 	"raftplay/internal/skip"
 	"raftplay/server/internal/slowlink"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
@@ -138,4 +139,18 @@ func TestFragmentsBeyondTheLimitOfAMessageEndTheStream(t *testing.T) {
 	one.awaitConnected(2)
 	must(t, one.transport.Send(2, chunk(1, 2, 1, 200_000)))
 	eventually(t, "the stream has ended", func() bool { return strings.Contains(one.status(2).LastError, "more than 100000 bytes") })
+}
+
+func TestAFirstChunkWithTheLongestKeysIsNoSignThatSnapshotsMove(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		one, two, _ := connectSlowly(t, 20_000_000)
+		delayOf(t, one, two, chunk(1, 2, 1, 3*sizes.KeyBytesMax))
+		if one.sawSnapshotTraffic.Load() || two.sawSnapshotTraffic.Load() {
+			t.Error("a first chunk is reported")
+		}
+		delayOf(t, one, two, chunk(1, 2, 2, 256<<10))
+		if !one.sawSnapshotTraffic.Load() || !two.sawSnapshotTraffic.Load() {
+			t.Error("a whole chunk is not reported on both sides")
+		}
+	})
 }
