@@ -187,6 +187,12 @@ func (s *Store) oldIdleRegionFinishesNothing() bool { return s.before(core.Revis
 // oldReceiverKeepsItsTurn: a late chunk gives a hibernating peer one of the store's turns for snapshots, for good.
 func (s *Store) oldReceiverKeepsItsTurn() bool { return s.before(core.Revision04) }
 
+// oldStallLosesSnapshot: if a write of the leader takes an election timeout, a follower may never get its snapshot.
+func (s *Store) oldStallLosesSnapshot() bool { return s.before(core.Revision04) }
+
+// oldRemovedPeerAcknowledges: a peer confirms entries in the Ready in which it deletes its log.
+func (s *Store) oldRemovedPeerAcknowledges() bool { return s.before(core.Revision04) }
+
 // oldRegionIDsAreNotReserved: two splits can name the same new region, and the keys of the second are deleted.
 func (s *Store) oldRegionIDsAreNotReserved() bool { return s.before(core.Revision04) }
 

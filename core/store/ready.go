@@ -226,12 +226,24 @@ func (p *peer) appendToReady(ready *Ready) bool {
 	p.queueMessages(rd.Messages, ready)
 	p.settleIncomingSnapshot()
 	if p.applyCommitted(rd, ready); p.destroyed() {
+		p.withdrawAcknowledgements(ready)
 		return true // an entry removed this peer: there is nothing left to write
 	}
 	p.writeRaftState(ready)
 	p.confirmReads(rd.ReadStates)
 	ready.MustSync = ready.MustSync || rd.MustSync || !raft.IsEmptySnap(rd.Snapshot)
 	return true
+}
+
+// withdrawAcknowledgements keeps a peer that has applied its removal from confirming the entries after it,
+// which it never stores. A leader that is behind with applying would still count them.
+func (p *peer) withdrawAcknowledgements(ready *Ready) {
+	if p.s.oldRemovedPeerAcknowledges() {
+		return
+	}
+	ready.MessagesAfterSync = slices.DeleteFunc(ready.MessagesAfterSync, func(m Message) bool {
+		return m.RegionID == p.region.GetId() && m.Raft.GetType() == raftpb.MsgAppResp && m.Raft.GetIndex() > p.applied.index
+	})
 }
 
 // queueMessages sorts raft's messages. A leader's appends and heartbeats may be sent while its disk writes. Responses and

@@ -252,11 +252,22 @@ func (r *Recovery) findMissing() {
 // createMissing creates an empty region for each of Missing.
 func (r *Recovery) createMissing(storeID uint64, allocateID func(IDKind) uint64) {
 	for _, missing := range r.Missing {
-		missing.Id, missing.RegionEpoch = allocateID(RegionID), &metapb.RegionEpoch{ConfVer: 1, Version: 1}
+		missing.Id = r.unusedRegionID(allocateID)
+		missing.RegionEpoch = &metapb.RegionEpoch{ConfVer: 1, Version: 1}
 		missing.Peers = []*metapb.Peer{{Id: allocateID(PeerID), StoreId: storeID, Role: metapb.PeerRole_PEER_ROLE_VOTER}}
 		putNewRegion(r.Batch, storeID, missing)
 		r.Regions = append(r.Regions, RecoveredRegion{Region: missing, Created: true})
 	}
 	r.Missing = nil
 	r.sort()
+}
+
+// unusedRegionID skips the ids that splits have named.
+func (r *Recovery) unusedRegionID(allocateID func(IDKind) uint64) uint64 {
+	for {
+		id := allocateID(RegionID)
+		if !slices.ContainsFunc(r.Regions, func(kept RecoveredRegion) bool { return !kept.Created && kept.Region.GetId() == id }) {
+			return id
+		}
+	}
 }

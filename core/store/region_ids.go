@@ -1,8 +1,12 @@
 package store
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"slices"
+
+	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/engine"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
@@ -10,24 +14,21 @@ import (
 
 // If two splits gave their new regions the same id, the keys of the second would belong to no region.
 // That cannot be refused when it is applied: stores apply the logs of two regions in any order, and
-// would decide differently. So an id is reserved for the region that is split, before the proposal.
+// would decide differently. So an id is reserved before the proposal, for its split key. No two
+// splits at the same key are ever applied.
 //
 // An allocated id is unique among those of all stores, and is reserved only on its own. An id that a
-// command names is reserved on all stores, durably. One store may be silent, if it is not the one that
-// could allocate the id and at least two others have it: any two such reservations meet on some store.
-// If more are silent, as are those of earlier versions, the split gets an allocated id instead.
+// command names is reserved on all stores, durably. If too many are silent, as are those of earlier
+// versions, the split gets an allocated id instead.
 
 // idReservation is a split that waits until the other stores have reserved the id which it names.
 type idReservation struct {
-	split *command // nil if there is none; only a leader has one
+	split   *command // nil if there is none; only a leader has one
+	request *raftserverpb.ReserveRegionId
 	// Of the other stores, confirmed have reserved the id, and silent have not replied.
 	confirmed int
 	silent    []uint64
 	ticks     int
-}
-
-func (r *idReservation) regionID() uint64 {
-	return r.split.request.GetAdmin().GetSplit().GetNewRegionId()
 }
 
 // take ends the reservation, and returns its split or nil.
@@ -37,24 +38,26 @@ func (r *idReservation) take() *command {
 	return split
 }
 
-// reserveRegionID keeps an id for a split of the parent region, and reports whether it was free for that.
-func (s *Store) reserveRegionID(id, parent uint64) (free bool, err error) {
+// reserveRegionID keeps an id for a split at a key, and reports whether it was free for that.
+func (s *Store) reserveRegionID(id uint64, key []byte) (free bool, err error) {
 	tombstone, err := s.tombstone(id)
 	if err != nil || tombstone != nil || s.peers[id] != nil {
 		return false, err
 	}
+	digest := sha256.Sum256(key)
+	wanted := max(binary.BigEndian.Uint64(digest[:]), 1)
 	holder, err := s.number(reservedKey(id))
 	if err != nil || holder != 0 {
-		return holder == parent, err
+		return holder == wanted, err
 	}
 	if !s.oldRegionIDsAreNotReserved() {
-		s.putNumber(reservedKey(id), parent)
+		s.putNumber(reservedKey(id), wanted)
 	}
 	return true, nil
 }
 
-func (p *peer) reserveRegionID(id uint64) (free bool) {
-	free, err := p.s.reserveRegionID(id, p.region.GetId())
+func (p *peer) reserveRegionID(id uint64, key []byte) (free bool) {
+	free, err := p.s.reserveRegionID(id, key)
 	p.must(err)
 	return free
 }
@@ -72,15 +75,10 @@ func (p *peer) dropReservation(id uint64, batch *engine.Batch) {
 const allocationAttemptsMax = 1 << 10
 
 // allocateRegionID skips the ids that commands have named. It returns 0 if it finds no other.
-func (p *peer) allocateRegionID() uint64 {
+func (p *peer) allocateRegionID(key []byte) uint64 {
 	for range allocationAttemptsMax {
 		id := p.s.cfg.AllocateID(RegionID)
-		if id == 0 || p.s.oldRegionIDsAreNotReserved() {
-			return id
-		}
-		holder, err := p.s.number(reservedKey(id))
-		p.must(err)
-		if holder == 0 && p.reserveRegionID(id) {
+		if id == 0 || p.s.oldRegionIDsAreNotReserved() || p.reserveRegionID(id, key) {
 			return id
 		}
 	}
@@ -92,16 +90,18 @@ func (p *peer) reserveOnOtherStores(split command) *response {
 	if p.reservation.split != nil {
 		return serverIsBusy("Splits", 1)
 	}
+	named := split.request.GetAdmin().GetSplit()
+	request := &raftserverpb.ReserveRegionId{NewRegionId: named.GetNewRegionId(), SplitKey: named.GetSplitKey()}
 	others := p.s.knownStores(p)
 	if p.s.cfg.Stores != nil {
 		others = append(others, p.s.cfg.Stores()...)
 	}
-	others = append(others, p.s.allocatorOf(split.request.GetAdmin().GetSplit().GetNewRegionId()))
+	others = append(others, p.s.allocatorOf(request.GetNewRegionId()))
 	others = p.s.otherStores(others)
 	if len(others) == 0 {
 		return p.proposeAdminEntry(split)
 	}
-	p.reservation = idReservation{split: &split, silent: others}
+	p.reservation = idReservation{split: &split, request: request, silent: others}
 	p.askSilentStores()
 	return nil
 }
@@ -115,9 +115,8 @@ func (s *Store) allocatorOf(regionID uint64) (storeID uint64) {
 
 // askSilentStores asks once this store's own reservation is durable.
 func (p *peer) askSilentStores() {
-	request := &raftserverpb.ReserveRegionId{NewRegionId: p.reservation.regionID()}
 	for _, storeID := range p.reservation.silent {
-		p.s.queueStoreMessageAfterSync(newMessage(p.s, p.region, p.id, 0, storeID), request)
+		p.s.queueStoreMessageAfterSync(newMessage(p.s, p.region, p.id, 0, storeID), p.reservation.request)
 	}
 }
 
@@ -133,12 +132,12 @@ func (s *Store) stepReserveRegionID(m Message, request *raftserverpb.ReserveRegi
 	if err := s.checkReservationMessage(m); err != nil {
 		return err
 	}
-	free, err := s.reserveRegionID(request.GetNewRegionId(), m.RegionID)
+	free, err := s.reserveRegionID(request.GetNewRegionId(), request.GetSplitKey())
 	if err != nil {
 		return err
 	}
-	reply := Message{RegionID: m.RegionID, FromStore: s.cfg.StoreID, ToStore: m.FromStore, ToPeer: m.FromPeer, Version: m.Version}
-	s.queueStoreMessageAfterSync(reply, &raftserverpb.RegionIdReply{NewRegionId: request.GetNewRegionId(), Taken: !free})
+	reply := Message{RegionID: m.RegionID, FromStore: s.cfg.StoreID, ToStore: m.FromStore, ToPeer: m.FromPeer}
+	s.queueStoreMessageAfterSync(reply, &raftserverpb.RegionIdReply{Request: request, Taken: !free})
 	return nil
 }
 
@@ -150,10 +149,10 @@ func (s *Store) stepRegionIDReply(m Message, reply *raftserverpb.RegionIdReply) 
 	r := &p.reservation
 	at := slices.Index(r.silent, m.FromStore)
 	switch {
-	case at < 0 || r.regionID() != reply.GetNewRegionId() || m.Version != p.region.GetRegionEpoch().GetVersion():
+	case at < 0 || !proto.Equal(r.request, reply.GetRequest()):
 		// It is a duplicate, or for an earlier split.
 	case reply.GetTaken():
-		s.queueResponse(*r.take(), regionIDTaken(reply.GetNewRegionId()))
+		s.queueResponse(*r.take(), regionIDTaken(reply.GetRequest().GetNewRegionId()))
 	default:
 		r.confirmed++
 		r.silent = slices.Delete(r.silent, at, at+1)
@@ -179,12 +178,15 @@ func (p *peer) tickReservation() {
 	}
 }
 
-// isReserved reports whether no other split can get the id.
+// isReserved reports whether no other region has the id or can get it. One store may be silent, unless it
+// could allocate the id, or hold a region that this store does not know. Any two reservations on at least
+// two stores, and on all but one, meet somewhere.
 func (p *peer) isReserved(r *idReservation) bool {
-	if len(r.silent) == 1 {
-		return r.confirmed > 0 && r.silent[0] != p.s.allocatorOf(r.regionID())
+	if len(r.silent) != 1 {
+		return len(r.silent) == 0
 	}
-	return len(r.silent) == 0
+	mayAllocate := r.silent[0] == p.s.allocatorOf(r.request.GetNewRegionId())
+	return r.confirmed > 0 && !mayAllocate && p.s.coversAllKeys()
 }
 
 // proposeReservedSplit ends the reservation. Without an AllocateID, unique ids are the driver's task.
@@ -193,7 +195,8 @@ func (p *peer) proposeReservedSplit() {
 	split := *p.reservation.take()
 	if !keepsID {
 		split.request = cloneCommand(split.request)
-		split.request.GetAdmin().GetSplit().NewRegionId = p.allocateRegionID()
+		named := split.request.GetAdmin().GetSplit()
+		named.NewRegionId = p.allocateRegionID(named.GetSplitKey())
 	}
 	// Epoch and ids are checked again when the entry is applied.
 	if resp := p.proposeAdminEntry(split); resp != nil {

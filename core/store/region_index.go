@@ -66,6 +66,15 @@ func (s *Store) peerForKey(key []byte) *peer {
 	return found
 }
 
+// coversAllKeys reports whether this store has a region for every key.
+func (s *Store) coversAllKeys() bool {
+	p := s.peerForKey(nil)
+	for p != nil && len(p.region.GetEndKey()) > 0 {
+		p = s.peerForKey(p.region.GetEndKey())
+	}
+	return p != nil
+}
+
 // RegionForKey returns the region that contains a key, or nil if this store has no peer of it. Read only.
 func (s *Store) RegionForKey(key []byte) *metapb.Region {
 	if p := s.peerForKey(key); p != nil {

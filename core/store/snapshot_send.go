@@ -121,6 +121,11 @@ func (p *peer) startSnapshot(m *raftpb.Message, toStore uint64) {
 			return
 		}
 	}
+	// The sender has timed out while the message waited for a slow disk. Raft would wait for it forever.
+	if p.role == raft.StateLeader && m.GetTerm() == p.term && !p.s.oldStallLosesSnapshot() {
+		p.rn.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
+		p.afterStep()
+	}
 }
 
 // ranges returns the engine's ranges in a snapshot, in order: client records and user pairs.

@@ -60,7 +60,7 @@ func (p *peer) proposeSplit(cmd command) *response {
 		}
 		cmd.request = cloneCommand(cmd.request)
 		split = cmd.request.GetAdmin().GetSplit()
-		split.NewRegionId = p.allocateRegionID()
+		split.NewRegionId = p.allocateRegionID(split.GetSplitKey())
 		for range p.region.GetPeers() {
 			split.NewPeerIds = append(split.NewPeerIds, p.s.cfg.AllocateID(PeerID))
 		}
@@ -68,7 +68,7 @@ func (p *peer) proposeSplit(cmd command) *response {
 	if refusal := checkSplit(p.region, split); refusal != nil {
 		return refusal
 	}
-	if !p.reserveRegionID(split.GetNewRegionId()) {
+	if !p.reserveRegionID(split.GetNewRegionId(), split.GetSplitKey()) {
 		return regionIDTaken(split.GetNewRegionId())
 	}
 	if namesRegion && !p.s.oldRegionIDsAreNotReserved() {

@@ -28,7 +28,7 @@ const formatVersion = 2
 //	0x01 0x03 <region>                   RegionLocalState
 //	0x01 0x04 <region> <engine key>      a staged pair of a snapshot being received, before its final engine key
 //	0x01 0x05                            how long this store's promises last, in microseconds
-//	0x01 0x06 <region>                   the region for whose split this id is reserved
+//	0x01 0x06 <region>                   a digest of the split key for which this id is reserved
 //	'z' <key>                            a user's key; its value is <revision> <value>
 //
 // Numbers are 8 bytes, big-endian, so that binary order is numeric order.

@@ -59,22 +59,31 @@ func (c *caller) newCall(req *raftcmdpb.RaftCommandRequest, now time.Time, timeo
 
 // execute passes the command to the store.
 func (c *call) execute() {
-	pairs := raftcmdpb.PairsRead(c.request)
-	mustReserve := pairs > 0 && raftcmdpb.IsWrite(c.request)
-	if mustReserve || pairs > 1 {
-		// Reads of several pairs are often large, and are not tried in vain while memory is short.
+	requests, mustReserve := c.request.GetRequests(), c.mustReserve()
+	if mustReserve || len(requests) > 0 && requests[0].GetScan() != nil {
+		// Scans are often large, and are not tried in vain while memory is short.
 		r := c.caller.memory.tryReserve(c.responseBytesMax())
 		switch {
 		case r == nil:
 			go c.executeInTurn()
 			return
-		case mustReserve || c.request.GetHeader().GetReadMode() == raftcmdpb.ReadMode_READ_MODE_LOG:
-			c.executeWith(r) // the store must execute whatever is in its log
+		case mustReserve:
+			c.executeWith(r)
 			return
 		}
 		r.release()
 	}
 	c.caller.server.store.Propose(c.request, c.respond)
+}
+
+// mustReserve reports whether the command gets its memory first. That includes a read of several pairs through the log: once
+// it is there, the store must execute it, however busy it is.
+func (c *call) mustReserve() bool {
+	pairs := raftcmdpb.PairsRead(c.request)
+	if raftcmdpb.IsWrite(c.request) {
+		return pairs > 0
+	}
+	return pairs > 1 && c.request.GetHeader().GetReadMode() == raftcmdpb.ReadMode_READ_MODE_LOG
 }
 
 // respond is the store's callback for a command without a reservation. It never blocks.

@@ -305,11 +305,12 @@ func (*RaftMessage_ReserveRegionId) isRaftMessage_Extra() {}
 
 func (*RaftMessage_RegionIdReply) isRaftMessage_Extra() {}
 
-// ReserveRegionId asks a store to keep an id for a split of the region in the RaftMessage. It is addressed to the
+// ReserveRegionId asks a store to keep an id for the region that will begin at a key. It is addressed to the
 // store, not a peer.
 type ReserveRegionId struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	NewRegionId   uint64                 `protobuf:"varint,1,opt,name=new_region_id,json=newRegionId,proto3" json:"new_region_id,omitempty"`
+	SplitKey      []byte                 `protobuf:"bytes,2,opt,name=split_key,json=splitKey,proto3" json:"split_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -337,11 +338,18 @@ func (x *ReserveRegionId) GetNewRegionId() uint64 {
 	return 0
 }
 
+func (x *ReserveRegionId) GetSplitKey() []byte {
+	if x != nil {
+		return x.SplitKey
+	}
+	return nil
+}
+
 // RegionIdReply answers ReserveRegionId.
 type RegionIdReply struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	NewRegionId uint64                 `protobuf:"varint,1,opt,name=new_region_id,json=newRegionId,proto3" json:"new_region_id,omitempty"`
-	// The store knows a region with this id, or keeps the id for another region's split.
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Request *ReserveRegionId       `protobuf:"bytes,1,opt,name=request,proto3" json:"request,omitempty"`
+	// The store knows a region with this id, or keeps the id for another key.
 	Taken         bool `protobuf:"varint,2,opt,name=taken,proto3" json:"taken,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -363,11 +371,11 @@ func (x *RegionIdReply) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-func (x *RegionIdReply) GetNewRegionId() uint64 {
+func (x *RegionIdReply) GetRequest() *ReserveRegionId {
 	if x != nil {
-		return x.NewRegionId
+		return x.Request
 	}
-	return 0
+	return nil
 }
 
 func (x *RegionIdReply) GetTaken() bool {
@@ -1178,11 +1186,12 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\x11reserve_region_id\x18\x0e \x01(\v2 .raftserverpb.v1.ReserveRegionIdH\x00R\x0freserveRegionId\x12H\n" +
 	"\x0fregion_id_reply\x18\x0f \x01(\v2\x1e.raftserverpb.v1.RegionIdReplyH\x00R\rregionIdReply\x12%\n" +
 	"\x0epromise_micros\x18\r \x01(\x03R\rpromiseMicrosB\a\n" +
-	"\x05extra\"5\n" +
+	"\x05extra\"R\n" +
 	"\x0fReserveRegionId\x12\"\n" +
-	"\rnew_region_id\x18\x01 \x01(\x04R\vnewRegionId\"I\n" +
-	"\rRegionIdReply\x12\"\n" +
-	"\rnew_region_id\x18\x01 \x01(\x04R\vnewRegionId\x12\x14\n" +
+	"\rnew_region_id\x18\x01 \x01(\x04R\vnewRegionId\x12\x1b\n" +
+	"\tsplit_key\x18\x02 \x01(\fR\bsplitKey\"a\n" +
+	"\rRegionIdReply\x12:\n" +
+	"\arequest\x18\x01 \x01(\v2 .raftserverpb.v1.ReserveRegionIdR\arequest\x12\x14\n" +
 	"\x05taken\x18\x02 \x01(\bR\x05taken\"4\n" +
 	"\bPeerGone\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
@@ -1310,17 +1319,18 @@ var file_raftserverpb_v1_raftserverpb_proto_depIdxs = []int32{
 	6,  // 9: raftserverpb.v1.RaftMessage.peer_removed:type_name -> raftserverpb.v1.PeerRemoved
 	2,  // 10: raftserverpb.v1.RaftMessage.reserve_region_id:type_name -> raftserverpb.v1.ReserveRegionId
 	3,  // 11: raftserverpb.v1.RaftMessage.region_id_reply:type_name -> raftserverpb.v1.RegionIdReply
-	19, // 12: raftserverpb.v1.SnapshotChunk.pairs:type_name -> raftcmdpb.v1.Pair
-	0,  // 13: raftserverpb.v1.RegionLocalState.state:type_name -> raftserverpb.v1.PeerState
-	20, // 14: raftserverpb.v1.RegionLocalState.region:type_name -> metapb.v1.Region
-	17, // 15: raftserverpb.v1.RegionLocalState.created_by:type_name -> metapb.v1.Peer
-	21, // 16: raftserverpb.v1.ClientRecord.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	20, // 17: raftserverpb.v1.RegionSnapshot.region:type_name -> metapb.v1.Region
-	18, // [18:18] is the sub-list for method output_type
-	18, // [18:18] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	2,  // 12: raftserverpb.v1.RegionIdReply.request:type_name -> raftserverpb.v1.ReserveRegionId
+	19, // 13: raftserverpb.v1.SnapshotChunk.pairs:type_name -> raftcmdpb.v1.Pair
+	0,  // 14: raftserverpb.v1.RegionLocalState.state:type_name -> raftserverpb.v1.PeerState
+	20, // 15: raftserverpb.v1.RegionLocalState.region:type_name -> metapb.v1.Region
+	17, // 16: raftserverpb.v1.RegionLocalState.created_by:type_name -> metapb.v1.Peer
+	21, // 17: raftserverpb.v1.ClientRecord.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	20, // 18: raftserverpb.v1.RegionSnapshot.region:type_name -> metapb.v1.Region
+	19, // [19:19] is the sub-list for method output_type
+	19, // [19:19] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_raftserverpb_v1_raftserverpb_proto_init() }
