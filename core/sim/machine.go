@@ -94,7 +94,8 @@ func (m *machine) storeConfig(reader engine.Reader) store.Config {
 	}
 	cfg.AllocateID = m.w.newID
 	cfg.Stores = m.w.storeIDs
-	cfg.CanReach = func(other uint64) bool { return m.w.machine(other) != nil && m.w.canReach(m.id, other) }
+	cfg.CanReach = m.hasConnectionTo
+	cfg.ProbesMembers = options.Live
 	cfg.FixedTimers = true
 	cfg.Incarnation = m.starts
 	cfg.NeverRan = m.starts == 1

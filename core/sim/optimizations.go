@@ -82,3 +82,8 @@ func (m *machine) reportLinks() {
 		}
 	}
 }
+
+// hasConnectionTo is store.Config.CanReach. A crash closes a connection, and a live transport also notices a broken link.
+func (m *machine) hasConnectionTo(storeID uint64) bool {
+	return m.w.Store(storeID) != nil && (!m.w.uses(transportReports) || m.w.canReach(m.id, storeID))
+}

@@ -56,8 +56,7 @@ func (p *peer) proposeConfChange(cmd requestedChange) *response {
 	if !change.GetForce() && !change.GetLeaveJoint() {
 		waits, refusal := p.guardQuorum(cmd)
 		if waits {
-			cmd.waitsForMembers = true
-			p.proposals.deferConfChange(cmd)
+			p.waitForMembers(cmd)
 			return nil
 		}
 		if refusal = cmp.Or(refusal, p.checkAdmitted(cmd.request)); refusal != nil {
@@ -81,7 +80,7 @@ func (p *peer) checkNoOtherConfChange(change *raftcmdpb.ChangePeersRequest) *res
 	switch joint := p.region.GetJoint(); {
 	case !joint && !change.GetLeaveJoint() && !p.changesMembersOneAtATime():
 	case p.proposals.confChangePending || joint && (!change.GetLeaveJoint() || p.log.confState.GetAutoLeave()):
-		return confChangePending(p.region, joint)
+		return confChangePending(p.region, joint && !p.leavesJointByItself())
 	case !joint && change.GetLeaveJoint():
 		return confChangeRefused(nil, p.region, "the configuration is not joint")
 	case !p.appliedOwnTerm():
@@ -89,6 +88,11 @@ func (p *peer) checkNoOtherConfChange(change *raftcmdpb.ChangePeersRequest) *res
 		return confChangePending(p.region, false)
 	}
 	return nil
+}
+
+// leavesJointByItself reports whether the configuration is joint only for a moment, so that clients should try again.
+func (p *peer) leavesJointByItself() bool {
+	return p.region.GetJoint() && p.log.confState.GetAutoLeave() && !p.s.oldClientsGiveUpWhileJoint()
 }
 
 // proposeDeferredConfChange tries again with the membership change that had to wait.

@@ -191,18 +191,46 @@ func TestANoticeCommitsNoEntryThatHasJustBeenReplaced(t *testing.T) {
 	})
 }
 
-func TestLateChunksLeaveNoTurnsWithHibernatingPeers(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, asLive, func(c *cluster) bool {
-		l := c.leaveBehind(2)
-		late := []Message{l.waiting[0], l.waiting[1]}
-		l.finish()
-		c.heal()
-		c.tick(100)
-		c.wantHibernating(3)
-		for _, m := range late {
-			must(c.t, c.stores[3].Step(m))
+func TestAProbeFindsAMemberThatHasJustFailed(t *testing.T) {
+	wantCorrectedAfter(t, core.Revision03, func(cfg *Config) { cfg.ProbesMembers = true }, func(c *cluster) bool {
+		c.stores[2] = nil
+		c.now++
+		if c.accepts(change(remove, 3), "quorum_at_risk") {
+			return true
 		}
-		c.tick(2)
-		return len(c.stores[3].receivers.peers) > 0
+		c.now++
+		c.changeMember(1, remove, 2) // without waiting for a tick
+		return false
+	})
+}
+
+func TestClientsAreToldToWaitForAJointConfigurationThatEndsByItself(t *testing.T) {
+	for _, admin := range []*raftcmdpb.AdminRequest{splitAt("m"), changes(change(remove, 2))} {
+		wantCorrectedAfter(t, core.Revision03, asDefault, func(c *cluster) bool {
+			c.startSwap()
+			c.drop = func(Message) bool { return c.stores[1].Region(1).GetJoint() }
+			c.settle()
+			r := c.admin(1, admin)
+			wantFailure(c.t, r, "conf_change_pending", notApplied)
+			return r.GetHeader().GetError().GetConfChangePending().GetJoint()
+		})
+	}
+}
+
+func TestARemovedPeerAcknowledgesNoEntryThatItDoesNotStore(t *testing.T) {
+	wantCorrectedAfter(t, core.Revision03, asDefault, func(c *cluster) bool {
+		c.startAdmin(1, changes(change(remove, 3)))
+		removal := c.stores[1].peers[1].lastIndexInRaft()
+		c.handleReady(1)
+		c.deliverTo(2, 3)
+		c.deliverTo(1)
+		c.start(1, routedByKey(put("a", "1")))
+		acknowledged := false
+		c.drop = func(m Message) bool {
+			acknowledged = acknowledged || m.FromStore == 3 && m.Raft.GetIndex() > removal
+			return m.Extra != nil
+		}
+		c.settle()
+		return acknowledged
 	})
 }

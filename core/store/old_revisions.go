@@ -184,6 +184,9 @@ func (s *Store) oldPromotionStaysUnknown() bool { return s.before(core.Revision0
 // can all wait forever.
 func (s *Store) oldIdleRegionFinishesNothing() bool { return s.before(core.Revision04) }
 
+// oldClientsGiveUpWhileJoint: a split, a change or a simulated replacement ends at a joint configuration that raft is about to leave.
+func (s *Store) oldClientsGiveUpWhileJoint() bool { return s.before(core.Revision04) }
+
 // oldReceiverKeepsItsTurn: a late chunk gives a hibernating peer one of the store's turns for snapshots, for good.
 func (s *Store) oldReceiverKeepsItsTurn() bool { return s.before(core.Revision04) }
 

@@ -128,6 +128,7 @@ func (p *peer) step(m Message) error {
 	err := p.rn.Step(m.Raft)
 	p.addToBacklog(entryBytes(m.Raft) + p.log.bytesRead - readBefore)
 	p.afterStep()
+	p.reviewWaitingChange()
 	if err != nil && !errors.Is(err, raft.ErrProposalDropped) {
 		return fmt.Errorf("raft rejected the message: %w", err)
 	}

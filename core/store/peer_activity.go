@@ -73,10 +73,10 @@ func (p *peer) recordAnswer(m Message) {
 	}
 }
 
-// hasAnsweredLately reports whether a peer has responded to this leader within an election timeout.
-func (p *peer) hasAnsweredLately(peerID uint64) bool {
+// hasAnsweredSince reports whether a peer has responded to this leader at a time or later.
+func (p *peer) hasAnsweredSince(peerID uint64, since int64) bool {
 	a := p.activityOf(peerID)
-	return a != nil && a.hasAnswered && p.s.cfg.Now()-a.answeredAt <= p.s.electionMicros()
+	return a != nil && a.hasAnswered && a.answeredAt >= since
 }
 
 // resetActivity treats members that were never heard from as active now, so that their inactivity is counted from here.

@@ -3,6 +3,8 @@ package store
 import (
 	"slices"
 
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 
 	metapb "raftplay/core/pb/metapb/v1"
@@ -12,7 +14,7 @@ import (
 // A membership change is committed by the old voters, but only the new ones can undo it. So a leader
 // proposes it only once it has evidence that a quorum of the new voters works. A voter
 //
-//   - works if it has lately answered this leader, and has all that was committed when the change arrived;
+//   - works if it has just answered this leader, and has all that was committed when the change arrived;
 //   - is inactive if the leader has not heard from it for an election timeout;
 //   - is in doubt otherwise, as after an election or during a snapshot.
 //
@@ -30,7 +32,7 @@ func (p *peer) guardQuorum(c requestedChange) (waits bool, refusal *response) {
 		switch {
 		case p.isInactive(member):
 			inactive = append(inactive, member)
-		case keepsVoters || p.works(member, c.committed):
+		case keepsVoters || p.works(member, c):
 			working++
 		default:
 			inDoubt = append(inDoubt, member)
@@ -57,14 +59,39 @@ func (p *peer) guardQuorum(c requestedChange) (waits bool, refusal *response) {
 	return true, nil
 }
 
-// works reports whether a member answers this leader, and has its log up to an index.
-func (p *peer) works(member *metapb.Peer, index uint64) bool {
+// waitForMembers defers a change. The first time, it sends heartbeats, so that healthy members cost one round trip.
+func (p *peer) waitForMembers(c requestedChange) {
+	if !c.waitsForMembers && p.s.cfg.ProbesMembers {
+		// Raft takes a local message only with one of its own threads as the sender.
+		_ = p.rn.Step(&raftpb.Message{Type: raftpb.MsgBeat.Enum(), From: new(raft.LocalAppendThread)})
+		p.afterStep()
+	}
+	c.waitsForMembers = true
+	p.proposals.deferConfChange(c)
+}
+
+// reviewWaitingChange follows each message to raft, which may be the evidence that a change waits for.
+func (p *peer) reviewWaitingChange() {
+	if c := p.proposals.deferred; c != nil && c.waitsForMembers {
+		p.proposeDeferredConfChange()
+	}
+}
+
+// answerHeartbeatsMax is how many heartbeat intervals old an answer may be, without Config.ProbesMembers.
+const answerHeartbeatsMax = 2
+
+// works reports whether a change can count on a member.
+func (p *peer) works(member *metapb.Peer, c requestedChange) bool {
 	if member.GetId() == p.id || p.s.oldSilenceCountsAsWorking() {
 		return true
 	}
+	since := c.arrivedAt
+	if cfg := &p.s.cfg; !cfg.ProbesMembers {
+		since -= answerHeartbeatsMax * int64(cfg.HeartbeatTicks) * cfg.TickMicros
+	}
 	progress := p.progress(member.GetId())
-	hasCaughtUp := progress != nil && progress.State == tracker.StateReplicate && progress.Match >= index
-	return hasCaughtUp && p.hasAnsweredLately(member.GetId())
+	hasCaughtUp := progress != nil && progress.State == tracker.StateReplicate && progress.Match >= c.committed
+	return hasCaughtUp && p.hasAnsweredSince(member.GetId(), since) && p.s.canReach(member.GetStoreId())
 }
 
 func (s *Store) canReach(storeID uint64) bool {

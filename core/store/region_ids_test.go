@@ -91,3 +91,39 @@ func TestASplitKeepsItsIDOnlyIfEnoughStoresReserveIt(t *testing.T) {
 		})
 	}
 }
+
+func TestASplitGetsNoIDOfARegionThatOnlyASilentStoreHas(t *testing.T) {
+	c := newRegions(t, 1)
+	c.allowsRefusals = true
+	right := wantDone(t, c.admin(1, splitAt("m"))).GetSplit().GetRight().GetId()
+	for id := uint64(2); id <= 3; id++ {
+		c.addStore(id)
+		c.changeMember(right, addVoter, id)
+		c.pass(10)
+	}
+	wantDone(t, c.admin(right, transferTo(2)))
+	c.cutOff(1)
+	created := wantDone(t, c.await(c.startAdmin(right, splitInto("t", 1)))).GetSplit().GetRight()
+	wantEqual(t, "there is a second region 1", created.GetId() == 1, false)
+}
+
+func TestASplitKeepsItsIDWhenAnotherHasMovedItsKey(t *testing.T) {
+	c := newRegions(t, 3)
+	overtaken := c.startAdmin(1, splitInto("t", 50))
+	right := wantDone(t, c.admin(1, splitAt("m"))).GetSplit().GetRight().GetId()
+	wantFailure(t, c.await(overtaken), "stale_epoch", notApplied)
+	wantEqual(t, "id", wantDone(t, c.admin(right, splitInto("t", 50))).GetSplit().GetRight().GetId(), uint64(50))
+}
+
+func TestARecoveryGivesNoMissingRangeTheIDOfASurvivingRegion(t *testing.T) {
+	c := newRegions(t, 3)
+	c.allowsRefusals = true
+	wantDone(t, c.admin(1, splitInto("m", 50)))
+	c.changeMember(1, remove, 3)
+	lastID := uint64(49)
+	recovery, err := Recover(c.engines[3], 9, func(IDKind) uint64 { lastID++; return lastID })
+	must(t, err)
+	must(t, c.engines[3].Write(recovery.Batch))
+	c.open(3)
+	wantEqual(t, "keys are lost", c.hasLostKeys("a", "x"), false)
+}

@@ -52,6 +52,9 @@ func checkSplit(region *metapb.Region, split *raftcmdpb.SplitRequest) *response 
 
 func (p *peer) proposeSplit(cmd command) *response {
 	split := cmd.request.GetAdmin().GetSplit()
+	if p.leavesJointByItself() {
+		return confChangePending(p.region, false)
+	}
 	namesRegion := split.GetNewRegionId() != 0
 	if !namesRegion && len(split.GetNewPeerIds()) == 0 && p.s.cfg.AllocateID != nil {
 		// Check first, so that a refused split uses up no ids.

@@ -66,6 +66,7 @@ func newLoop(n *Node) (*loop, error) {
 	cfg := n.cfg.Store
 	cfg.Engine, cfg.Now, cfg.Observer, cfg.CommandCache = n.cfg.Disk, n.now, nil, nil
 	cfg.Admit, cfg.Limits.ReadBytesMax = l.admit, readBytesMax
+	cfg.ProbesMembers = true
 	cfg.RareObserver = l.journal.init(l)
 	s, err := openStore(cfg)
 	if err != nil {
