@@ -69,6 +69,8 @@ type readyRound struct {
 	ready Ready
 	batch engine.Batch
 	peers []*peer
+	// These are the lengths of its Messages and Writes, until the next Ready is complete.
+	messagesBefore, writesBefore int
 	// readsServed is set once Respond has served the reads of these peers. More can become due only with the next Ready.
 	readsServed bool
 }
@@ -152,8 +154,6 @@ func (s *Store) Ready() (Ready, bool) {
 	}
 	r.stage, r.peers, r.readsServed = buildingReady, r.peers[:0], false
 	r.batch.Reset()
-	clear(ready.Messages) // they would keep their entries in memory
-	clear(ready.Writes)
 	*ready = Ready{Batch: &r.batch, Messages: ready.Messages[:0], MessagesAfterSync: ready.MessagesAfterSync[:0], Writes: ready.Writes[:0]}
 	for _, w := range r.numbers {
 		s.put(ready.Batch, w.key, encodeNumber(w.number))
@@ -168,10 +168,19 @@ func (s *Store) Ready() (Ready, bool) {
 	}
 	ready.Messages = append(ready.Messages, r.messages...)
 	ready.MessagesAfterSync = append(ready.MessagesAfterSync, r.messagesAfterSync...)
+	r.releaseLeftovers()
 	clear(r.messages)
 	clear(r.messagesAfterSync)
 	r.stage, r.messages, r.messagesAfterSync = awaitingAdvance, r.messages[:0], r.messagesAfterSync[:0]
 	return *ready, true
+}
+
+// releaseLeftovers clears what a longer Ready has left in the slices that this one reuses. It would keep entries in memory.
+func (r *readyRound) releaseLeftovers() {
+	messages, writes := r.ready.Messages, r.ready.Writes
+	clear(messages[len(messages):max(len(messages), r.messagesBefore)])
+	clear(writes[len(writes):max(len(writes), r.writesBefore)])
+	r.messagesBefore, r.writesBefore = len(messages), len(writes)
 }
 
 // appendDirtyPeers adds the work of peers until the Ready is full. The others come first in the next one.
