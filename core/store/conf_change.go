@@ -55,7 +55,7 @@ func (p *peer) proposeConfChange(cmd requestedChange) *response {
 	}
 	if !change.GetForce() && !change.GetLeaveJoint() {
 		waits, refusal := p.guardQuorum(cmd)
-		if waits {
+		if waits && p.changesMembersOneAtATime() {
 			p.waitForMembers(cmd)
 			return nil
 		}
