@@ -59,8 +59,8 @@ type Config struct {
 	// all stores of the cluster, and AllocatorOf the one whose AllocateID could return an id, or 0.
 	Stores      func() []uint64
 	AllocatorOf func(regionID uint64) (storeID uint64)
-	// CanReach may be nil. It reports whether the driver has a connection to another store. A membership
-	// change counts on no store without one.
+	// CanReach may be nil. It reports whether the driver has a connection to another store, which is all
+	// that a leader can know about a store before it is a member.
 	CanReach func(storeID uint64) bool
 	// ProbesMembers lets a membership change count only on members that answer after it has arrived. That
 	// takes a round of heartbeats, and also finds a store that has hung or lost its power a moment ago.

@@ -91,7 +91,7 @@ func (p *peer) works(member *metapb.Peer, c requestedChange) bool {
 	}
 	progress := p.progress(member.GetId())
 	hasCaughtUp := progress != nil && progress.State == tracker.StateReplicate && progress.Match >= c.committed
-	return hasCaughtUp && p.hasAnsweredSince(member.GetId(), since) && p.s.canReach(member.GetStoreId())
+	return hasCaughtUp && p.hasAnsweredSince(member.GetId(), since)
 }
 
 func (s *Store) canReach(storeID uint64) bool {
