@@ -89,6 +89,10 @@ func compareWithEtcd(ctx context.Context, p plan) error {
 // earlierShareMin is how much of an earlier version's speed puts and gets are to keep.
 const earlierShareMin = 0.97
 
+// roundsPerCluster lets each version go first once. Two clusters of one program can differ by several percent for as long as they run, so
+// further rounds get new ones.
+const roundsPerCluster = 2
+
 // compareWithEarlier looks for differences of a few percent, and the machine's speed drifts by more within seconds. So both clusters keep
 // running, and each measurement is followed at once by the same one on the other.
 func compareWithEarlier(ctx context.Context, p plan) error {
@@ -97,6 +101,23 @@ func compareWithEarlier(ctx context.Context, p plan) error {
 		fmt.Println("Without -earlier, no earlier version is measured.")
 		return nil
 	}
+	var c comparison
+	for left := p.rounds; left > 0; left -= roundsPerCluster {
+		if err := c.takeTurnsWithEarlier(ctx, p, min(left, roundsPerCluster)); err != nil {
+			return err
+		}
+	}
+	if err := c.print(p.rounds, "earlier"); err != nil {
+		return err
+	}
+	lowest := c.lowestRatio()
+	verdict := unless(lowest >= earlierShareMin)
+	fmt.Printf("lowest ratio %.3f; target at least %v%s\n", lowest, earlierShareMin, verdict)
+	return nil
+}
+
+// takeTurnsWithEarlier starts a cluster of each version, and measures some rounds on them.
+func (c *comparison) takeTurnsWithEarlier(ctx context.Context, p plan, rounds int) error {
 	earlier := p
 	earlier.raftplay = p.earlier
 	ourStores, err := openStores(ctx, p.raftplay)
@@ -109,22 +130,15 @@ func compareWithEarlier(ctx context.Context, p plan) error {
 		return err
 	}
 	defer theirStores.close()
-	var c comparison
 	for _, reads := range []string{"0", "100"} {
 		for clients := range strings.SplitSeq(p.clients, ",") {
 			ours := func() ([]result, error) { return p.load(ctx, ourStores.endpoints, clients, reads) }
 			theirs := func() ([]result, error) { return earlier.load(ctx, theirStores.endpoints, clients, reads) }
-			if err := c.takeTurns(p.rounds, ours, theirs); err != nil {
+			if err := c.takeTurns(rounds, ours, theirs); err != nil {
 				return err
 			}
 		}
 	}
-	if err := c.print(p.rounds, "earlier"); err != nil {
-		return err
-	}
-	lowest := c.lowestRatio()
-	verdict := unless(lowest >= earlierShareMin)
-	fmt.Printf("lowest ratio %.3f; target at least %v%s\n", lowest, earlierShareMin, verdict)
 	return nil
 }
 
