@@ -48,7 +48,11 @@ const (
 	// BacklogBytesMax bounds the commands without a response, and also what messages have left
 	// for the next batch.
 	BacklogBytesMax = 4 * CommandBytesMax
-	// QueueBytesMax bounds the commands that wait for the store, and also the messages.
+	// CommandQueueBytesMax bounds the commands that wait for the store's loop. More of them would
+	// only wait to be refused.
+	CommandQueueBytesMax = BacklogBytesMax
+	// QueueBytesMax bounds each other queue, such as the messages that wait for the loop, or the
+	// commands of one stream.
 	QueueBytesMax = 2 * BacklogBytesMax
 	// ReadBytesMax bounds what is read for clients between two rounds of responses.
 	ReadBytesMax = ResponseBytesMax / 2

@@ -86,7 +86,7 @@ func DefaultLimits() Limits {
 		MessagesMax:           8_192,
 		MessageBytesMax:       sizes.QueueBytesMax,
 		CommandsMax:           16_384,
-		CommandBytesMax:       sizes.QueueBytesMax,
+		CommandBytesMax:       sizes.CommandQueueBytesMax,
 		CommandTimeout:        10 * time.Second,
 		StepsPerIterationMax:  1_024,
 		StepsPerWriteMax:      16_384,
