@@ -87,9 +87,6 @@ func (p *peer) allocateRegionID(key []byte) uint64 {
 
 // reserveOnOtherStores lets a split wait for their replies.
 func (p *peer) reserveOnOtherStores(split command) *response {
-	if p.reservation.split != nil {
-		return serverIsBusy("Splits", 1)
-	}
 	named := split.request.GetAdmin().GetSplit()
 	request := &raftserverpb.ReserveRegionId{NewRegionId: named.GetNewRegionId(), SplitKey: named.GetSplitKey()}
 	others := p.s.knownStores(p)
@@ -182,6 +179,9 @@ func (p *peer) tickReservation() {
 // could allocate the id, or hold a region that this store does not know. Any two reservations on at least
 // two stores, and on all but one, meet somewhere.
 func (p *peer) isReserved(r *idReservation) bool {
+	if !p.reserveRegionID(r.request.GetNewRegionId(), r.request.GetSplitKey()) {
+		return false // meanwhile, a store of an earlier version has used the id without asking
+	}
 	if len(r.silent) != 1 {
 		return len(r.silent) == 0
 	}

@@ -5,6 +5,7 @@ import (
 
 	"raftplay/core"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
 
 func splitInto(key string, regionID uint64) *raftcmdpb.AdminRequest {
@@ -126,4 +127,28 @@ func TestARecoveryGivesNoMissingRangeTheIDOfASurvivingRegion(t *testing.T) {
 	must(t, c.engines[3].Write(recovery.Batch))
 	c.open(3)
 	wantEqual(t, "keys are lost", c.hasLostKeys("a", "x"), false)
+}
+
+func TestASplitGivesUpAnIDThatAnEarlierVersionUsesMeanwhile(t *testing.T) {
+	c := newRegions(t, 3)
+	c.allowsRefusals = true
+	right := wantDone(t, c.admin(1, splitAt("m"))).GetSplit().GetRight().GetId()
+	wantDone(t, c.admin(right, transferTo(3)))
+	c.stores[3].cfg.Revision = new(uint32(core.Revision03))
+	c.drop = func(m Message) bool {
+		_, reserves := m.Extra.(*raftserverpb.ReserveRegionId)
+		return reserves && m.ToStore == 3
+	}
+	waiting := c.startAdmin(1, splitInto("f", 50))
+	wantDone(t, c.admin(right, splitInto("t", 50)))
+	wantDone(t, c.await(waiting))
+	wantEqual(t, "keys are lost", c.hasLostKeys("g", "x"), false)
+}
+
+func TestASplitThatIsRefusedAsBusyLeavesItsIDFree(t *testing.T) {
+	c := newRegions(t, 3)
+	first, second := c.startAdmin(1, splitInto("t", 50)), c.startAdmin(1, splitInto("f", 51))
+	wantDone(t, c.await(first))
+	wantFailure(t, c.await(second), "server_is_busy", notApplied)
+	wantDone(t, c.admin(1, splitInto("g", 51)))
 }

@@ -71,6 +71,9 @@ func (p *peer) proposeSplit(cmd command) *response {
 	if refusal := checkSplit(p.region, split); refusal != nil {
 		return refusal
 	}
+	if namesRegion && p.reservation.split != nil {
+		return serverIsBusy("Splits", 1)
+	}
 	if !p.reserveRegionID(split.GetNewRegionId(), split.GetSplitKey()) {
 		return regionIDTaken(split.GetNewRegionId())
 	}
