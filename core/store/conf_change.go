@@ -20,17 +20,14 @@ import (
 // requestedChange is a membership change that raft has not been given yet.
 type requestedChange struct {
 	command
-	// These are the time and the commit index when the leader got it.
+	// These are the time and the commit index when the leader got it. A retry has the index of the first attempt.
 	arrivedAt int64
 	committed uint64
+	isRetry   bool
 	// While it waits for its members, splits and compactions line up behind it. They keep their order
 	// that way, and no split outdates the change.
 	waitsForMembers bool
 	behind          []command
-}
-
-func (p *peer) newRequestedChange(cmd command) requestedChange {
-	return requestedChange{command: cmd, arrivedAt: p.s.cfg.Now(), committed: p.commitIndex()}
 }
 
 // proposeConfChange checks and proposes a membership change. There is only one at a time, and none that puts the quorum at

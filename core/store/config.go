@@ -62,7 +62,7 @@ type Config struct {
 	// CanReach may be nil. It reports whether the driver has a connection to another store, which is all
 	// that a leader can know about a store before it is a member.
 	CanReach func(storeID uint64) bool
-	// ProbesMembers lets a membership change count only on members that answer after it has arrived. That
+	// ProbesMembers lets a membership change count only on members whose answers arrive after it. That
 	// takes a round of heartbeats, and also finds a store that has hung or lost its power a moment ago.
 	ProbesMembers bool
 	// Admit may be nil. A leader calls it before it proposes a new command, and responds with its error instead, if there is one. A driver

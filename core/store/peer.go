@@ -46,6 +46,7 @@ type peer struct {
 	incoming    incomingSnapshot
 	tracked     trackedPeers
 	reservation idReservation
+	postponed   postponedChange
 	old         oldPeer
 }
 

@@ -19,7 +19,31 @@ import (
 //   - is in doubt otherwise, as after an election or during a snapshot.
 //
 // A change that depends on a voter in doubt waits, for at most an election timeout. After that its
-// client is told to try again.
+// client is told to try again, and the wait goes on through its retries.
+
+const (
+	// changeWaitMicrosMax lets a response arrive within the 2 s that clients allow for an attempt.
+	changeWaitMicrosMax = 1_500_000
+	// retryMicrosMax is how soon after that response a change counts as the retry.
+	retryMicrosMax = 2_000_000
+)
+
+// postponedChange is the last change whose client was told to try again. A retry keeps its commit
+// index, because a member that lags steadily would never reach a new one in time.
+type postponedChange struct {
+	term, confVer, committed uint64
+	at                       int64
+}
+
+func (p *peer) newRequestedChange(cmd command) requestedChange {
+	c := requestedChange{command: cmd, arrivedAt: p.s.cfg.Now(), committed: p.commitIndex()}
+	last := p.postponed
+	c.isRetry = last.term == p.term && last.confVer == p.confVer() && c.arrivedAt-last.at <= retryMicrosMax
+	if c.isRetry {
+		c.committed = last.committed
+	}
+	return c
+}
 
 // guardQuorum reports whether a change has to wait, or else returns an error response if it is refused.
 func (p *peer) guardQuorum(c requestedChange) (waits bool, refusal *response) {
@@ -53,10 +77,21 @@ func (p *peer) guardQuorum(c requestedChange) (waits bool, refusal *response) {
 		return false, nil
 	case working+len(inDoubt) < quorum:
 		return false, quorumAtRisk(p.region, total, working, inactive)
-	case p.s.cfg.Now()-c.arrivedAt > p.s.electionMicros():
-		return false, memberIsBehind(p.region, inDoubt[0])
+	case p.mayWait(c, inDoubt):
+		return true, nil
 	}
-	return true, nil
+	p.postponed = postponedChange{term: p.term, confVer: p.confVer(), committed: c.committed, at: p.s.cfg.Now()}
+	return false, memberIsBehind(p.region, inDoubt[0])
+}
+
+// mayWait reports whether a change stays with the leader. A retry waits only for answers: if its
+// client's deadline passed meanwhile, the client could not know that nothing has changed.
+func (p *peer) mayWait(c requestedChange, inDoubt []*metapb.Peer) bool {
+	if p.s.cfg.Now()-c.arrivedAt > min(p.s.electionMicros(), changeWaitMicrosMax) {
+		return false
+	}
+	lacksOnlyAnswer := func(member *metapb.Peer) bool { return p.hasCaughtUp(member, c) }
+	return !c.isRetry || slices.ContainsFunc(inDoubt, lacksOnlyAnswer)
 }
 
 // waitForMembers defers a change. The first time, it sends heartbeats, so that healthy members cost one round trip.
@@ -89,9 +124,12 @@ func (p *peer) works(member *metapb.Peer, c requestedChange) bool {
 	if cfg := &p.s.cfg; !cfg.ProbesMembers {
 		since -= answerHeartbeatsMax * int64(cfg.HeartbeatTicks) * cfg.TickMicros
 	}
+	return p.hasCaughtUp(member, c) && p.hasAnsweredSince(member.GetId(), since)
+}
+
+func (p *peer) hasCaughtUp(member *metapb.Peer, c requestedChange) bool {
 	progress := p.progress(member.GetId())
-	hasCaughtUp := progress != nil && progress.State == tracker.StateReplicate && progress.Match >= c.committed
-	return hasCaughtUp && p.hasAnsweredSince(member.GetId(), since)
+	return progress != nil && progress.State == tracker.StateReplicate && progress.Match >= c.committed
 }
 
 func (s *Store) canReach(storeID uint64) bool {
