@@ -181,6 +181,8 @@ var importRules = []importRule{
 	{folder: ownraft + "rules", own: []string{ownraft + "trace", words}, others: []string{"github.com/anishathalye/porcupine"}},
 	// The page as static files.
 	{folder: "server/internal/site", own: []string{"server/internal/lessons"}},
+	// Checks that the swarm and the tests of the live loop share.
+	{folder: "server/internal/oracle", own: []string{"core/pb", "core/store"}, others: []string{raft, protobuf}},
 	// Contains only tests.
 	{folder: "server/internal/disttest"},
 	{folder: "server/internal/citest"},

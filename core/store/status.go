@@ -66,6 +66,8 @@ type PeerStatus struct {
 	LeaseExpiresAt int64
 	// SizeBytes is the approximate size of the region's keys and values.
 	SizeBytes uint64
+	// AutoLeave means that the configuration is joint, and needs no command to end.
+	AutoLeave bool
 }
 
 // PeerStatus returns the status of a region's peer.
@@ -78,8 +80,14 @@ func (s *Store) PeerStatus(regionID uint64) (PeerStatus, bool) {
 		PeerID: p.id, Role: p.role, Term: p.term, Vote: p.vote, Leader: p.lead, Commit: p.commitIndex(),
 		Applied: p.applied.index, FirstIndex: p.log.truncatedIndex + 1, LastIndex: p.log.raftState.LastIndex, SyncedIndex: p.log.syncedIndex,
 		Timer: p.electionTimer(), Votes: slices.Clone(p.votes), Uninitialized: !p.initialized(), SizeBytes: p.size.approximate(),
-		LeaseExpiresAt: p.leaseExpiry(),
+		LeaseExpiresAt: p.leaseExpiry(), AutoLeave: p.log.confState.GetAutoLeave(),
 	}, true
+}
+
+// HoldsLease reports whether a region's peer would serve a lease read now without asking anybody.
+func (s *Store) HoldsLease(regionID uint64) bool {
+	p := s.peers[regionID]
+	return p != nil && p.leaseExpiry() != 0 && p.lease.valid(s.leaseNow())
 }
 
 // LogEnd returns the index and the term of the last entry that Ready has returned for a region, or zeros.
@@ -319,8 +327,12 @@ func boolToUint32(is bool) uint32 {
 	return 0
 }
 
-// storeStats responds with the number of peers in each state.
 func (s *Store) storeStats() *response {
+	return &response{Header: &raftcmdpb.ResponseHeader{}, Status: &raftcmdpb.StatusResponse{Stats: s.Stats()}}
+}
+
+// Stats returns the number of peers in each state.
+func (s *Store) Stats() *raftcmdpb.StoreStats {
 	st := &raftcmdpb.StoreStats{
 		StoreId: s.cfg.StoreID, Regions: uint32(len(s.regionIDs)), SnapshotsSending: uint32(len(s.snapshots.active)),
 	}
@@ -332,5 +344,5 @@ func (s *Store) storeStats() *response {
 		st.Uninitialized += boolToUint32(!p.initialized())
 		st.SnapshotsReceiving += boolToUint32(p.incoming.receiver != nil)
 	}
-	return &response{Header: &raftcmdpb.ResponseHeader{}, Status: &raftcmdpb.StatusResponse{Stats: st}}
+	return st
 }

@@ -1,0 +1,8 @@
+// Package oracle has the checks that random tests add to those of core/check. They need all events
+// of a run, or look into the stores. The swarm and the tests of the live loop share them.
+//
+//	Ranges   seeks and scans return what a sorted map would
+//	Leases   no lease overlaps the commit of a newer leader
+//	Quorums  no membership change hands a region to voters that have long been silent
+//	Rest     a cluster without faults and commands finishes all its work
+package oracle
