@@ -262,6 +262,8 @@ var importRules = []importRule{
 	{folder: "internal/skip"},
 	// The limits in bytes, which every package may use.
 	{folder: "internal/sizes"},
+	// The names of the bugs that released revisions had.
+	{folder: "internal/knownbug"},
 }
 
 func TestGoFilesFollowImportRules(t *testing.T) {
@@ -347,7 +349,7 @@ func checkImport(file, imported string) string {
 		return "its folder is in no row of the import table in core/imports_test.go: add a row"
 	}
 	if own, ok := strings.CutPrefix(imported, "raftplay/"); ok {
-		hasOnlyConstants := own == "core" || own == "internal/sizes"
+		hasOnlyConstants := own == "core" || own == "internal/sizes" || own == "internal/knownbug"
 		if hasOnlyConstants || within(own, r.folder) || withinAny(own, r.own) {
 			return ""
 		}

@@ -25,6 +25,8 @@ type clients struct {
 	recent   []*operation
 	lastID   uint64
 	sequence uint64
+	// userID is userClientID until a region evicts that session.
+	userID uint64
 	// waiting are the user's commands that no store has at present, in the order in which they are sent.
 	waiting  []*userCommand
 	sessions []*userSession
@@ -166,7 +168,7 @@ func (w *World) propose(p *sessionpb.Propose) (operationID uint64, err error) {
 	}
 	needsID := h.Client == 0 && request.GetAdmin() == nil && raftcmdpb.IsWrite(request)
 	if needsID {
-		h.Client, h.Sequence = userClientID, w.clients.sequence+1
+		h.Client, h.Sequence = w.clients.userID, w.clients.sequence+1
 	}
 	if err := store.CheckRequest(request, storeLimits()); err != nil {
 		return 0, err
@@ -223,6 +225,7 @@ func (m *machine) deliverCommand(op *operation) {
 				RegionId: op.request.GetHeader().GetRegionId(), StoreIds: []uint64{m.id}})
 			return
 		}
+		m.unanswered--
 		m.inspector.called(op, response)
 		w.endOperation(op, response)
 	}
@@ -231,6 +234,7 @@ func (m *machine) deliverCommand(op *operation) {
 		if m.outbox != nil {
 			m.outbox.Proposed()
 		}
+		m.unanswered++
 		m.store.Propose(op.request, callback)
 		m.inspector.amend()
 		m.processReady()
@@ -248,6 +252,9 @@ func (w *World) endOperation(op *operation, response *raftcmdpb.RaftCommandRespo
 		return
 	}
 	w.clients.end(op, w.now, response)
+	if evicted := op.failure().GetClientForgotten(); evicted.GetClient() == w.clients.userID && !w.oldUserKeepsEvictedID() {
+		w.clients.userID = w.newClientID(evicted.GetFloor())
+	}
 	w.counts.OperationsEnded++
 	if w.observed {
 		w.emit(op.toStore, &sessionpb.Event{Body: &sessionpb.Event_OperationEnded{

@@ -104,6 +104,7 @@ func Validate(cfg *sessionpb.Config) error {
 	stores := int(cfg.GetStores())
 	return cmp.Or(
 		validateGivenLogs(cfg),
+		validateStoreLimits(cfg),
 		validateBugs(cfg.GetBugs()),
 		validateRaft(cfg.GetRaft(), bugsOf(cfg)),
 		validateNetwork(cfg.GetNetwork()),

@@ -46,11 +46,9 @@ func (m *machine) writeDone() {
 	if m.writeFails() {
 		return
 	}
-	if batch := m.write.ready.Batch; batch != nil {
-		if err := m.engine.Write(batch); err != nil {
-			m.stopWithReason(fmt.Sprintf("the disk failed to write: %v", err))
-			return
-		}
+	if err := m.writeBatch(); err != nil {
+		m.stopWithReason(fmt.Sprintf("the disk failed to write: %v", err))
+		return
 	}
 	m.write.written = true
 	if m.w.observed {

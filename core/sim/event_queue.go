@@ -13,6 +13,7 @@ const (
 	eventQueuedCommand                      // a store that was paused receives a command
 	eventCommandRetry                       // the backoff of one of the user's commands ends
 	eventPeriodEnds                         // an outbox looks at the messages that it holds back
+	eventReadyDue                           // a store has collected its inputs
 )
 
 // scheduledEvent is something that will happen at a given time. Events that are due at the same time happen in the order in

@@ -31,6 +31,10 @@ type machine struct {
 
 	// write is the batch that the disk works on; there is at most one.
 	write write
+	// collectsInputs is set while an eventReadyDue is scheduled.
+	collectsInputs bool
+	// unanswered counts the commands whose callbacks the running store has yet to call.
+	unanswered int
 	// recorder turns what happens in the store into events while the world is observed.
 	recorder record.Recorder
 	// inspector is nil unless somebody looks inside the store.
@@ -87,11 +91,7 @@ func (m *machine) storeConfig(reader engine.Reader) store.Config {
 	cfg.HibernateAfterTicks = int(options.HibernateTicks)
 	cfg.RegionBytesMax = options.RegionBytesMax
 	cfg.LogEntriesMax, cfg.LogEntriesKept = int(options.LogEntriesMax), int(options.LogEntriesKept)
-	cfg.Limits.SnapshotChunkBytes = cmp.Or(int(options.SnapshotChunkBytesMax), chunkBytesDefault)
-	m.w.optimizeLimits(&cfg.Limits)
-	if sendsOneEntryPerAppend(m.w.config) {
-		cfg.Limits.MessageBytesMax = 1
-	}
+	cfg.Limits = m.w.limits()
 	cfg.AllocateID = m.w.newID
 	cfg.Stores = m.w.storeIDs
 	cfg.CanReach = m.hasConnectionTo
@@ -183,9 +183,25 @@ func (m *machine) step(message store.Message) error {
 	return m.store.Step(message)
 }
 
-// processReady does the work that the store has after an input. If there is nothing to write, it completes at once;
-// otherwise it continues in finishWrite.
+// processReady follows every input. In a run with a delay before each Ready, further inputs can come first.
 func (m *machine) processReady() {
+	switch delay := m.w.config.Raft.ReadyDelayMicros; {
+	case delay == 0:
+		m.handleReadies()
+	case !m.collectsInputs:
+		m.collectsInputs = true
+		m.w.queue.add(scheduledEvent{due: m.w.now + delay, kind: eventReadyDue, store: uint32(m.id - 1)})
+	}
+}
+
+func (m *machine) readyDue() {
+	m.collectsInputs = false
+	m.runGuarded(m.handleReadies)
+}
+
+// handleReadies does the work that the store has after its inputs. If there is nothing to write, it completes at once;
+// otherwise it continues in finishWrite.
+func (m *machine) handleReadies() {
 	for !m.write.busy {
 		rd, ok := m.store.Ready()
 		if m.inspector.ready(&rd, ok); !ok {
@@ -250,6 +266,8 @@ func (m *machine) advance() {
 // pending crash ends, too.
 func (m *machine) stopProcess() {
 	m.store, m.outbox, m.write = nil, nil, write{}
+	m.collectsInputs = false
+	m.unanswered = 0
 	m.inspector.stopped()
 	m.paused, m.queuedCommands = false, nil
 	m.pending.crashMoment, m.pending.crashDurability = 0, 0
@@ -259,7 +277,7 @@ func (m *machine) stopProcess() {
 // isOwnEvent reports whether an event ends with the store's process.
 func (m *machine) isOwnEvent(e *scheduledEvent) bool {
 	switch e.kind {
-	case eventTick, eventWritten, eventSynced, eventQueuedCommand, eventPeriodEnds:
+	case eventTick, eventWritten, eventSynced, eventQueuedCommand, eventPeriodEnds, eventReadyDue:
 		return uint64(e.store)+1 == m.id
 	}
 	return false

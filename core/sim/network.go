@@ -146,6 +146,8 @@ func (w *World) sendMessage(m *store.Message) {
 func (w *World) enqueueMessage(f inFlightMessage, l *link, filter *sessionpb.Filter, lost bool) {
 	f.sent = w.now
 	switch {
+	case w.checkMessageSize(&f.message) != nil:
+		f.loss = sessionpb.LossReason_LOSS_REASON_UNSENT
 	case l.cut:
 		f.loss = sessionpb.LossReason_LOSS_REASON_CUT
 	case filter.GetAction() == sessionpb.FilterAction_FILTER_ACTION_DROP:
@@ -182,6 +184,8 @@ func (w *World) deliverOrLose(slot uint32, byUser bool) {
 	f := w.network.remove(slot)
 	to := w.machines[f.message.ToStore-1]
 	switch {
+	case loss == sessionpb.LossReason_LOSS_REASON_UNSENT:
+		w.loseMessage(&f, loss, w.checkMessageSize(&f.message).Error())
 	case loss != 0 && !byUser:
 		w.loseMessage(&f, loss, "")
 	case to.store == nil:

@@ -10,8 +10,8 @@ import (
 	"raftplay/core/store"
 )
 
-// Observer receives every event, in the order of the sequence numbers. It may keep an event but must not change it. It must
-// not call the world's methods, except Report.
+// Observer receives every event, in the order of the sequence numbers. It may keep an event but must not change it. It may
+// read the world, which is then at the end of the step, and must not change it except with Report.
 type Observer interface {
 	Event(*sessionpb.Event)
 }

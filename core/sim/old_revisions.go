@@ -7,6 +7,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/region"
 	"raftplay/core/store"
+	"raftplay/internal/knownbug"
 )
 
 // This file has all that the simulator of earlier revisions did differently, as core/store/old_revisions.go has for the store. In the latest
@@ -17,6 +18,7 @@ func (w *World) before(revision uint32) bool { return w.config.Revision < revisi
 // setRevision makes a store that of the run's revision.
 func (w *World) setRevision(cfg *store.Config) {
 	cfg.Revision = new(w.config.Revision)
+	cfg.KnownBug = w.knownBug
 	if w.before(core.Revision03) {
 		cfg.Repeats02 = func() bool { return w.balanceProgress == nil && !w.config.Raft.Live }
 	}
@@ -32,7 +34,7 @@ func (w *World) oldReplacementLeavesNoRecord() bool { return w.before(core.Revis
 
 // oldRangeRead: a scan appends a zero byte even to a key of the greatest length, and is refused.
 func (w *World) oldRangeRead(read *region.RangeRead) *region.RangeRead {
-	if read != nil && w.before(core.Revision04) {
+	if w.before(core.Revision04) || w.knownBug == knownbug.ScanKeyTooLong {
 		read.KeyBytesMax++
 	}
 	return read
@@ -40,6 +42,12 @@ func (w *World) oldRangeRead(read *region.RangeRead) *region.RangeRead {
 
 // oldFirstChunksAreTraffic: a snapshot that repeats its first chunk keeps the broken transfer in its way from timing out.
 func (w *World) oldFirstChunksAreTraffic() bool { return w.before(core.Revision04) }
+
+// oldAnySizeIsTaken: the network carries messages, and the disks write batches, that live ones refuse.
+func (w *World) oldAnySizeIsTaken() bool { return w.before(core.Revision04) }
+
+// oldUserKeepsEvictedID: once a region has evicted the user's session, it refuses all writes that are sent without retries.
+func (w *World) oldUserKeepsEvictedID() bool { return w.before(core.Revision04) }
 
 // oldSentencesCount: the wording of reasons and errors is part of the hash, and of the sizes of messages.
 func oldSentencesCount(revision uint32) bool { return revision < core.Revision03 }

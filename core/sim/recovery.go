@@ -171,6 +171,9 @@ func (r *Recovery) tryWrite(region *metapb.Region, p *probe) {
 		return
 	}
 	key := probeKey(region)
+	if len(key) > r.w.limits().KeyBytesMax {
+		key = region.GetStartKey()
+	}
 	id, err := r.w.Act(NewAction(&sessionpb.Propose{Request: NewCommand(Put(key, nil))}))
 	p.retryAt = r.w.now + r.w.config.Raft.BaseTickMicros
 	if err == nil {

@@ -71,7 +71,7 @@ func (w *World) startUserCommand(given *raftcmdpb.RaftCommandRequest, followKey 
 	if err := w.checkPeerChanges(given.GetAdmin()); err != nil {
 		return 0, err
 	}
-	c := &userCommand{given: given, read: w.oldRangeRead(region.NewRangeRead(given, storeLimits().ScanPairsMax))}
+	c := &userCommand{given: given, read: w.newRangeRead(given)}
 	hasKey := len(given.GetRequests()) > 0 || given.GetAdmin().GetSplit() != nil
 	c.followsKey = followKey && hasKey && given.GetHeader().GetRegionId() == 0
 	if raftcmdpb.IsWrite(given) {
@@ -93,6 +93,17 @@ func (w *World) startUserCommand(given *raftcmdpb.RaftCommandRequest, followKey 
 		c.send(w, m, request)
 	}
 	return c.op.id, nil
+}
+
+// newRangeRead returns nil unless a command is one seek or scan.
+func (w *World) newRangeRead(command *raftcmdpb.RaftCommandRequest) *region.RangeRead {
+	limits := w.limits()
+	read := region.NewRangeRead(command, limits.ScanPairsMax)
+	if read == nil {
+		return nil
+	}
+	read.KeyBytesMax = limits.KeyBytesMax
+	return w.oldRangeRead(read)
 }
 
 // commandTimeoutMicros returns how long the client tries: at least for two elections, of which the first may fail.

@@ -290,7 +290,7 @@ func isRetryable(e *errorpb.Error) bool {
 
 // newClientID returns an unused client id above floor.
 func (w *World) newClientID(floor uint64) uint64 {
-	highest := max(floor, workloadClientIDsAfter+workloadClientsMax)
+	highest := max(floor, w.clients.userID, workloadClientIDsAfter+workloadClientsMax)
 	for _, k := range w.workloadClients {
 		highest = max(highest, k.client)
 	}

@@ -12,6 +12,7 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/store"
+	"raftplay/internal/knownbug"
 )
 
 // FirstRegionID is the id of the region that holds all keys when a run starts.
@@ -60,6 +61,8 @@ type World struct {
 	inspector     *Inspector // or nil
 
 	violatedAssumptions []string
+	// knownBug is store.Config.KnownBug.
+	knownBug knownbug.Bug
 	// traceRaft is store.Config.TraceRaft.
 	traceRaft func(regionID uint64, e *raft.TracingEvent)
 	// logRaft is store.Config.LogRaft.
@@ -86,9 +89,13 @@ func New(cfg *sessionpb.Config, observers ...Observer) (*World, error) {
 		if reader, is := o.(RaftLogObserver); is {
 			w.logRaft = reader.LogRaft
 		}
+		if hunt, is := o.(knownbug.Switch); is {
+			w.knownBug = hunt.KnownBug()
+		}
 	}
 	stores := int(cfg.GetStores())
 	members := cmp.Or(int(cfg.GetMembers()), stores)
+	w.clients.userID = userClientID
 	w.network.init(cfg.GetSeed())
 	w.applyLinkSettings()
 	w.lastIDs[store.RegionID], w.lastIDs[store.PeerID] = FirstRegionID, newPeerIDsAfter
@@ -176,6 +183,14 @@ func (w *World) Store(id uint64) *store.Store {
 	return nil
 }
 
+// Unanswered returns the number of commands that a store has taken since its start, and not responded to.
+func (w *World) Unanswered(storeID uint64) int {
+	if m := w.machine(storeID); m != nil {
+		return m.unanswered
+	}
+	return 0
+}
+
 // Leader returns the store of the first region's leader, or 0.
 func (w *World) Leader() uint64 { return w.LeaderOf(FirstRegionID) }
 
@@ -254,6 +269,8 @@ func (w *World) Step() bool {
 		w.workloadClients[w.last.slot-1].wake(w)
 	case eventPeriodEnds:
 		w.machines[w.last.store].endPeriod()
+	case eventReadyDue:
+		w.machines[w.last.store].readyDue()
 	case eventQueuedCommand:
 		w.machines[w.last.store].deliverNextCommand()
 	}
@@ -270,7 +287,7 @@ func (w *World) Busy() bool {
 		return true
 	}
 	for _, m := range w.machines {
-		if m.write.busy && !m.paused {
+		if (m.write.busy || m.collectsInputs) && !m.paused {
 			return true
 		}
 	}

@@ -28,7 +28,7 @@ func TestTheLimitsAddUpToABatchAndAMessageThatAreLegal(t *testing.T) {
 	fromCommands := 2 * int(l.UncommittedBytesMax)
 	fromMessages := 2 * (l.BacklogBytesMax + sizes.MessageBytesMax)
 	sessions := l.ClientSessionsMax * (l.SessionBytesMax + logKeyBytes)
-	deletedRange := deletedKeysMax * (stagedPrefixBytes + 1 + l.KeyBytesMax)
+	deletedRange := l.StepPairsMax * (stagedPrefixBytes + 1 + l.KeyBytesMax)
 	snapshot := l.SnapshotBatchBytesMax + sessions + 4*deletedRange
 	lastApplied := max(sizes.EntryBytesMax, sessions+4*deletedRange)
 	applied := l.WriteBehindBytesMax + int(l.ApplyBytesMax) + lastApplied

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -11,6 +12,7 @@ import (
 	errorpb "raftplay/core/pb/errorpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/knownbug"
 	"raftplay/internal/sizes"
 )
 
@@ -85,6 +87,8 @@ type Config struct {
 	// Repeats02 may be nil. If it returns true when the store is opened, Revision is that of version 0.2. For as long as it
 	// returns true, the store also lacks four corrections of membership changes that live stores of 0.2 had.
 	Repeats02 func() bool
+	// KnownBug is for raftplay's own tests. It turns on a single bug of an older revision.
+	KnownBug knownbug.Bug
 
 	// CommandCache may be shared by stores that run in one goroutine; see there. It may be nil.
 	CommandCache *CommandCache
@@ -145,6 +149,10 @@ type Limits struct {
 	BacklogBytesMax         int // commands without a response, and also the work of messages; see backlog.go
 	ReadyBytesMax           int // a Ready that has written and read this much takes no further region
 
+	// These have their defaults if they are 0.
+	ScanBytesMax int // keys and values after which the scans of a command end, and say that there are more
+	StepPairsMax int // pairs that one call measures, or deletes one by one
+
 	// The rest is for real networks and disks; see Live. Each is off if it is 0.
 
 	InflightBytesMax      uint64 // entries in unacknowledged MsgApps, per peer
@@ -154,6 +162,13 @@ type Limits struct {
 	SnapshotBatchBytesMax int    // a snapshot that is installed through memory, if the engine is an engine.Copier
 	WriteBehindBytesMax   int    // results of applied commands that are not written yet, per region; see write_behind.go
 	ReadBytesMax          int    // keys and values that reads return between two rounds of callbacks; later reads are refused as busy
+}
+
+const stepPairsDefault = 1 << 10
+
+func (l *Limits) fillDefaults() {
+	l.ScanBytesMax = cmp.Or(l.ScanBytesMax, sizes.ScanBytesMax)
+	l.StepPairsMax = cmp.Or(l.StepPairsMax, stepPairsDefault)
 }
 
 // LiveChunkBytes is the size of a live store's chunks.
@@ -221,6 +236,9 @@ func DefaultConfig() Config {
 			RecentResponsesBytesMax: sizes.RecentResponsesBytesMax,
 			BacklogBytesMax:         sizes.BacklogBytesMax,
 			ReadyBytesMax:           sizes.ReadyBytesMax,
+
+			ScanBytesMax: sizes.ScanBytesMax,
+			StepPairsMax: stepPairsDefault,
 		},
 	}
 }
@@ -254,6 +272,7 @@ func (c *Config) validate() error {
 		"RegionsMax": int64(l.RegionsMax), "SnapshotBytesMax": int64(l.SnapshotBytesMax),
 		"SnapshotChunkBytes": int64(l.SnapshotChunkBytes), "SnapshotsSendingMax": int64(l.SnapshotsSendingMax),
 		"ProposalBytesMax": int64(l.ProposalBytesMax), "ApplyBacklogMax": int64(l.ApplyBacklogMax),
+		"ScanBytesMax": int64(l.ScanBytesMax), "StepPairsMax": int64(l.StepPairsMax),
 	} {
 		if value < 1 {
 			return fmt.Errorf("limit %s must be at least 1, not %d", name, value)

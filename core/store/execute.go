@@ -6,7 +6,6 @@ import (
 
 	"raftplay/core/engine"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/internal/sizes"
 )
 
 // This file is the state machine: gets, seeks, scans, puts, deletes and compares on the keys of one region. It reads through the
@@ -20,7 +19,7 @@ func (p *peer) execute(req *raftcmdpb.RaftCommandRequest, index uint64, batch *e
 	// The response to a write is stored, and must be the same on stores of all versions. Its scans are short.
 	var scanBytes *int
 	if !raftcmdpb.IsWrite(req) {
-		scanBytes = new(scanBytesMax)
+		scanBytes = new(p.s.cfg.Limits.ScanBytesMax)
 	}
 	for _, r := range req.GetRequests() {
 		switch r := r.GetRequest().(type) {
@@ -73,10 +72,6 @@ func (p *peer) failedCompare(compares []*raftcmdpb.Compare) *raftcmdpb.CompareFa
 	}
 	return nil
 }
-
-// scanBytesMax is how many bytes the scans of one command return. The response says that there is more, and the client
-// continues after the last pair.
-const scanBytesMax = sizes.ScanBytesMax
 
 // executeRead executes one get, seek or scan; r is the oneof of a raftcmdpb.Request. A scan ends once scanBytes is used up,
 // but returns at least one pair. If scanBytes is nil, only the scan's own limit counts.

@@ -41,6 +41,8 @@ type raftLog struct {
 	// readAhead is 0, unless the last Ready could not apply all its entries. Then Entries reads at most this
 	// many from the engine, and not megabytes of small ones for each few that are applied.
 	readAhead uint64
+	// deletedEntriesMax is how many entries are deleted one by one. More are deleted as a range.
+	deletedEntriesMax int
 }
 
 // readAheadMin leaves enough for a follower that catches up meanwhile.
@@ -52,7 +54,7 @@ var _ raft.Storage = (*raftLog)(nil)
 func newLog(reader engine.Reader, regionID uint64, bugs Bugs) *raftLog {
 	return &raftLog{
 		regionID: regionID, stateKey: raftKey(regionID, raftSuffix), reader: reader, bugs: bugs,
-		confState: &raftpb.ConfState{AutoLeave: new(false)}, cacheFirst: 1,
+		confState: &raftpb.ConfState{AutoLeave: new(false)}, cacheFirst: 1, deletedEntriesMax: stepPairsDefault,
 	}
 }
 
@@ -193,7 +195,7 @@ func (l *raftLog) compact(index uint64, batch *engine.Batch) error {
 
 // deleteTo deletes the entries up to index from the engine.
 func (l *raftLog) deleteTo(index uint64, batch *engine.Batch) {
-	if index > l.truncatedIndex+deletedKeysMax {
+	if index > l.truncatedIndex+uint64(l.deletedEntriesMax) {
 		batch.DeleteRange(logKey(l.regionID, l.truncatedIndex+1), logKey(l.regionID, index+1))
 		return
 	}

@@ -6,11 +6,12 @@ import (
 
 	"raftplay/core"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
+	"raftplay/internal/knownbug"
 )
 
 // A saved run repeats as its release played it, so this file has all that earlier revisions of the store did differently. Each
 // difference takes one line in the function that was corrected: a call of a function below. In the latest revision, and so in every live
-// store, such a function does nothing, and returns false or its argument. Nothing in this file may change once it is released.
+// store, such a function does nothing, and returns false or its argument. What a released revision does here may never change.
 
 // resolveRevision lets Repeats02 alone choose the revision.
 func (c *Config) resolveRevision() {
@@ -24,28 +25,43 @@ func (s *Store) before(revision uint32) bool {
 	return s.cfg.Revision != nil && *s.cfg.Revision < revision
 }
 
+// isHunted reports whether a test has put one old bug back into today's store.
+func (s *Store) isHunted(bug knownbug.Bug) bool { return s.cfg.KnownBug == bug }
+
 // Membership changes in version 0.2.
 
 // repeats02 reports whether the store lacks the corrections that a run of 0.2 only gets with its first balance, or with live stores.
 func (s *Store) repeats02() bool { return s.cfg.Repeats02 != nil && s.cfg.Repeats02() }
 
 // oldTombstoneKnowsAllMembers: a tombstone tells a peer that has joined after its time that it was removed, and that peer deletes its replica.
-func (s *Store) oldTombstoneKnowsAllMembers() bool { return s.repeats02() }
+func (s *Store) oldTombstoneKnowsAllMembers() bool {
+	return s.repeats02() || s.isHunted(knownbug.NewVoterDeleted)
+}
 
 // oldRemovalIsNotSynced: after a crash, the last of two voters waits forever for the vote of the one that it has removed.
-func (s *Store) oldRemovalIsNotSynced() bool { return s.repeats02() }
+func (s *Store) oldRemovalIsNotSynced() bool {
+	return s.repeats02() || s.isHunted(knownbug.RemovalNotSynced)
+}
 
 // oldCandidateNeverYields: without PreVote, a candidate's term stays ahead of that of a voter that it does not know.
-func (s *Store) oldCandidateNeverYields() bool { return s.repeats02() }
+func (s *Store) oldCandidateNeverYields() bool {
+	return s.repeats02() || s.isHunted(knownbug.StuckAfterChange)
+}
 
 // oldLeaderNeverAsks: without CheckQuorum, a removed leader keeps its replica.
-func (s *Store) oldLeaderNeverAsks() bool { return s.repeats02() }
+func (s *Store) oldLeaderNeverAsks() bool {
+	return s.repeats02() || s.isHunted(knownbug.StuckAfterChange)
+}
 
 // oldRequestsReachFormerMembers: a request for a removed peer can destroy its successor on the same store.
-func (s *Store) oldRequestsReachFormerMembers() bool { return s.before(core.Revision03) }
+func (s *Store) oldRequestsReachFormerMembers() bool {
+	return s.before(core.Revision03) || s.isHunted(knownbug.SuccessorDeleted)
+}
 
 // oldStalePeerBlocksForever: a removed peer that hibernates, or whose members are all gone, keeps other regions from its store.
-func (s *Store) oldStalePeerBlocksForever() bool { return s.before(core.Revision03) }
+func (s *Store) oldStalePeerBlocksForever() bool {
+	return s.before(core.Revision03) || s.isHunted(knownbug.StalePeerBlocks)
+}
 
 // oldLeasePromiseIsForgotten: after a split or a notice of a removal, a peer votes although its leader still has a lease.
 func (s *Store) oldLeasePromiseIsForgotten() bool { return s.before(core.Revision03) }
@@ -56,19 +72,26 @@ func (s *Store) oldStatusLacksBacklogs() bool { return s.before(core.Revision03)
 // Snapshots in version 0.2.
 
 // oldSenderMissesRestart: a sender with a window keeps repeating chunks that a receiver which has started over cannot use.
-func (s *Store) oldSenderMissesRestart() bool { return s.before(core.Revision03) }
+func (s *Store) oldSenderMissesRestart() bool {
+	return s.before(core.Revision03) || s.isHunted(knownbug.RestartMissed)
+}
 
 // oldLeftoversAreInstalled: the snapshot of an empty region gets the pairs of an unfinished transfer.
-func (s *Store) oldLeftoversAreInstalled() bool { return s.before(core.Revision03) }
+func (s *Store) oldLeftoversAreInstalled() bool {
+	return s.before(core.Revision03) || s.isHunted(knownbug.LeftoversInstalled)
+}
 
 // oldBytesAreNotCounted: a receiver does not notice that its sender has skipped a chunk.
-func (s *Store) oldBytesAreNotCounted() bool { return s.before(core.Revision03) }
+func (s *Store) oldBytesAreNotCounted() bool {
+	return s.before(core.Revision03) || s.isHunted(knownbug.ChunkSkipped)
+}
 
 // oldSnapshots reports whether the store uses the protocol that 0.2 had for stores without a window. The sender repeats one chunk until
 // it is acknowledged, and there are no probes. A newer transfer does not end an older one, transfers of overlapping regions are received
 // at the same time, and nothing is done to save bandwidth or reads.
 func (s *Store) oldSnapshots() bool {
-	return s.before(core.Revision03) && s.cfg.Limits.SnapshotWindowBytes == 0
+	isOld := s.before(core.Revision03) || s.isHunted(knownbug.ChunkSkipped)
+	return isOld && s.cfg.Limits.SnapshotWindowBytes == 0
 }
 
 // oldTransfer is the chunk in flight.
@@ -138,7 +161,7 @@ func (s *Store) oldIdleTimeouts(timeouts int) int {
 // oldForgetCompactionEarly: the next compaction may be proposed before the callback of this one, which then allows a third. If a log keeps
 // nearly as many entries as it may hold, compactions cause each other forever.
 func (p *peer) oldForgetCompactionEarly() {
-	if p.s.before(core.Revision03) {
+	if p.s.before(core.Revision03) || p.s.isHunted(knownbug.CompactionsOverlap) {
 		p.compaction.forgetProposal()
 	}
 }
@@ -146,23 +169,35 @@ func (p *peer) oldForgetCompactionEarly() {
 // Sizes in version 0.3.
 
 // oldSessionsKeepValues: a session has all that its command has read, so a split, a batch or a chunk can have any size.
-func (s *Store) oldSessionsKeepValues() bool { return s.before(core.Revision04) }
+func (s *Store) oldSessionsKeepValues() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.SessionsUnbounded)
+}
 
 // oldReadyIsUnbounded: a Ready has the work of all regions, however much their entries read and write.
-func (s *Store) oldReadyIsUnbounded() bool { return s.before(core.Revision04) }
+func (s *Store) oldReadyIsUnbounded() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.SessionsUnbounded)
+}
 
 // oldBacklogIsUnbounded: only each region bounds what waits for the disk, and every retry gets an entry.
-func (s *Store) oldBacklogIsUnbounded() bool { return s.before(core.Revision04) }
+func (s *Store) oldBacklogIsUnbounded() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.BacklogUnbounded)
+}
 
 // Leases in version 0.3.
 
 // oldPromiseIsLeftToRaft: a follower votes as soon as raft has counted its ticks or forgotten its leader, as it does at any message
 // of a later term. The leader assumes that all stores have its timers, and keeps its lease when the members change.
-func (s *Store) oldPromiseIsLeftToRaft() bool { return s.before(core.Revision04) }
+func (s *Store) oldPromiseIsLeftToRaft() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.PromiseLeftToRaft)
+}
 
 // oldKeepPromise delays votes in the two cases in which the store itself makes raft forget its leader, and reports whether that is
 // all to do. before has followed the leader: it is this peer, or the one that this peer replaces.
 func (p *peer) oldKeepPromise(before *peer) bool {
+	if p.s.isHunted(knownbug.PromiseForgotten) {
+		p.breakPromise()
+		return true
+	}
 	if cfg := &p.s.cfg; p.s.oldPromiseIsLeftToRaft() && !p.s.oldLeasePromiseIsForgotten() {
 		p.promise = before.promise
 		if before.lead != 0 && cfg.LeaseReads && cfg.CheckQuorum {
@@ -175,32 +210,48 @@ func (p *peer) oldKeepPromise(before *peer) bool {
 // Members and regions in version 0.3.
 
 // oldSilenceCountsAsWorking: a membership change counts on members that a new leader has never heard from, or that lack the log.
-func (s *Store) oldSilenceCountsAsWorking() bool { return s.before(core.Revision04) }
+func (s *Store) oldSilenceCountsAsWorking() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.SilentMembersCounted)
+}
 
 // oldPromotionStaysUnknown: a learner with the longest log that has missed its promotion blocks all elections.
-func (s *Store) oldPromotionStaysUnknown() bool { return s.before(core.Revision04) }
+func (s *Store) oldPromotionStaysUnknown() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.PromotionUnknown)
+}
 
 // oldIdleRegionFinishesNothing: a joint configuration, a change that raft has dropped, and a read whose followers have been removed
 // can all wait forever.
-func (s *Store) oldIdleRegionFinishesNothing() bool { return s.before(core.Revision04) }
+func (s *Store) oldIdleRegionFinishesNothing() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.IdleRegionUnfinished)
+}
 
 // oldClientsGiveUpWhileJoint: a split, a change or a simulated replacement ends at a joint configuration that raft is about to leave.
 func (s *Store) oldClientsGiveUpWhileJoint() bool { return s.before(core.Revision04) }
 
 // oldReceiverKeepsItsTurn: a late chunk gives a hibernating peer one of the store's turns for snapshots, for good.
-func (s *Store) oldReceiverKeepsItsTurn() bool { return s.before(core.Revision04) }
+func (s *Store) oldReceiverKeepsItsTurn() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.ReceiverKeepsTurn)
+}
 
 // oldStallLosesSnapshot: if a write of the leader takes an election timeout, a follower may never get its snapshot.
-func (s *Store) oldStallLosesSnapshot() bool { return s.before(core.Revision04) }
+func (s *Store) oldStallLosesSnapshot() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.StallLosesSnapshot)
+}
 
 // oldRemovedPeerAcknowledges: a peer confirms entries in the Ready in which it deletes its log.
-func (s *Store) oldRemovedPeerAcknowledges() bool { return s.before(core.Revision04) }
+func (s *Store) oldRemovedPeerAcknowledges() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.RemovedPeerConfirms)
+}
 
 // oldRegionIDsAreNotReserved: two splits can name the same new region, and the keys of the second are deleted.
-func (s *Store) oldRegionIDsAreNotReserved() bool { return s.before(core.Revision04) }
+func (s *Store) oldRegionIDsAreNotReserved() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.RegionIDUsedTwice)
+}
 
 // oldStoredLogDecides: a notice of a removal commits an entry by the stored log, although raft has replaced it.
-func (s *Store) oldStoredLogDecides() bool { return s.before(core.Revision04) }
+func (s *Store) oldStoredLogDecides() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.WrongEntryCommitted)
+}
 
 // oldPeer is all that such a peer knows of raft's own log.
 type oldPeer struct {

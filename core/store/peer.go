@@ -67,6 +67,7 @@ func openPeer(s *Store, state *raftserverpb.RegionLocalState) (*peer, error) {
 func newPeer(s *Store, r *metapb.Region, id uint64, life lifeCycle, log *raftLog, apply *raftserverpb.RaftApplyState) (*peer, error) {
 	p := &peer{s: s, id: id, region: r, life: life, log: log, logSize: logSize{uncounted: apply.GetAppliedIndex()}}
 	log.createSnapshot = p.createSnapshot
+	log.deletedEntriesMax = s.cfg.Limits.StepPairsMax
 	p.openWriteBehind()
 	err := p.openApplyState(apply)
 	if err != nil {

@@ -236,21 +236,18 @@ func (p *peer) deletePairs(batch *engine.Batch, r *metapb.Region) {
 	p.deleteRange(batch, from, to)
 }
 
-// Ranges with more keys or bytes than these are deleted as ranges, without reading them.
-const deletedKeysMax, deletedBytesMax = 1 << 10, 1 << 20
-
 // deleteRange deletes a range from the engine and the overlay. A small one is deleted key by key, because many range deletions
-// make Pebble's reads slower.
+// make Pebble's reads slower. A large one is deleted as a range, without reading it.
 func (p *peer) deleteRange(batch *engine.Batch, from, to []byte) {
 	var keys [][]byte
 	sizeBytes := 0
 	err := p.s.overlay.Ascend(from, to, func(key, value []byte) bool {
 		keys = append(keys, key)
 		sizeBytes += len(value)
-		return len(keys) <= deletedKeysMax && sizeBytes <= deletedBytesMax
+		return len(keys) <= p.s.cfg.Limits.StepPairsMax && sizeBytes <= stepBytesMax
 	})
 	p.must(err)
-	if len(keys) > deletedKeysMax || sizeBytes > deletedBytesMax {
+	if len(keys) > p.s.cfg.Limits.StepPairsMax || sizeBytes > stepBytesMax {
 		p.s.overlay.DeleteRange(from, to)
 		batch.DeleteRange(from, to)
 		return

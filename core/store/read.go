@@ -229,7 +229,7 @@ func (p *peer) serveRead(req *raftcmdpb.RaftCommandRequest, mode raftcmdpb.ReadM
 	if resp.CompareFailed != nil {
 		return resp
 	}
-	scanBytes := scanBytesMax
+	scanBytes := p.s.cfg.Limits.ScanBytesMax
 	for _, r := range req.GetRequests() {
 		resp.Responses = append(resp.Responses, p.executeRead(r.GetRequest(), &scanBytes))
 	}

@@ -324,7 +324,7 @@ func (s *Store) Advance() {
 	for _, written := range r.batch.Copies() {
 		written.Source.Close()
 	}
-	s.scanBudget = scanBudgetFull
+	s.refillScanBudget()
 	s.pinSnapshots()
 	for _, p := range r.peers {
 		p.advance()

@@ -49,7 +49,12 @@ type regionScan struct {
 // scanBudget is how much the scans of all regions may still read until the next tick or Advance.
 type scanBudget struct{ pairs, bytes int }
 
-var scanBudgetFull = scanBudget{pairs: 1 << 10, bytes: 1 << 20}
+// stepBytesMax is to bytes what Limits.StepPairsMax is to pairs.
+const stepBytesMax = 1 << 20
+
+func (s *Store) refillScanBudget() {
+	s.scanBudget = scanBudget{pairs: s.cfg.Limits.StepPairsMax, bytes: stepBytesMax}
+}
 
 // spend takes one pair from the budget, and reports whether anything was left.
 func (b *scanBudget) spend(bytes int) bool {

@@ -87,7 +87,7 @@ func (p *peer) moveStagedPairs(batch *engine.Batch) {
 	}
 	moved := 0
 	err := p.s.cfg.Engine.Ascend(from, to, func(staged, value []byte) bool {
-		if moved++; moved <= deletedKeysMax {
+		if moved++; moved <= p.s.cfg.Limits.StepPairsMax {
 			batch.Delete(staged)
 		}
 		if key := staged[stagedPrefixBytes:]; key[0] == dataPrefix {
@@ -98,7 +98,7 @@ func (p *peer) moveStagedPairs(batch *engine.Batch) {
 		return true
 	})
 	p.must(err)
-	if moved > deletedKeysMax {
+	if moved > p.s.cfg.Limits.StepPairsMax {
 		batch.DeleteRange(from, to)
 	}
 }

@@ -141,12 +141,13 @@ func (o *snapshotSender) rangesToSend() [2][2][]byte {
 }
 
 // These bound what is read to determine a snapshot's size.
-const measuredPairsMax, measuredBytesMax = 1 << 12, 2 << 20
+const measuredStepsMax, measuredBytesMax = 4, 2 << 20
 
 // measureBytes returns the snapshot's size, or the peer's estimate if the snapshot is large.
 func (o *snapshotSender) measureBytes() uint64 {
 	var bytes uint64
 	pairs := 0
+	measuredPairsMax := measuredStepsMax * o.peer.s.cfg.Limits.StepPairsMax
 	for _, r := range o.ranges() {
 		_ = o.engineSnapshot.Ascend(r[0], r[1], func(key, value []byte) bool {
 			bytes += uint64(len(key) + len(value))

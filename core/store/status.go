@@ -231,7 +231,7 @@ func (p *peer) status(req *raftcmdpb.RaftCommandRequest) *response {
 	}
 	resp.Status.Detail = p.detail()
 	if req.GetStatus().GetContinueMeasuring() {
-		p.s.scanBudget = scanBudgetFull
+		p.s.refillScanBudget()
 		_, done := p.s.MeasureSize(p.region.GetId(), false)
 		resp.Status.Detail.Measuring = !done
 	} else if len(p.s.snapshots.active) == 0 || p.size.stale || p.size.bytes == 0 || p.s.oldSnapshots() {

@@ -101,6 +101,7 @@ type Store struct {
 // Open starts a store from the state in its engine. It fails if the engine is empty, belongs to another store, has an
 // unknown format or is inconsistent, and if the raft library no longer has the fields that control the election timer.
 func Open(cfg Config) (*Store, error) {
+	cfg.Limits.fillDefaults()
 	if err := cfg.validate(); err != nil {
 		return nil, fmt.Errorf("store configuration: %w", err)
 	}
@@ -119,7 +120,8 @@ func Open(cfg Config) (*Store, error) {
 			cfg.StoreID, ident.GetFormatVersion(), formatVersion)
 	}
 	cfg.resolveRevision()
-	s := &Store{cfg: cfg, peers: map[uint64]*peer{}, overlay: engine.NewOverlay(cfg.Engine), scanBudget: scanBudgetFull}
+	s := &Store{cfg: cfg, peers: map[uint64]*peer{}, overlay: engine.NewOverlay(cfg.Engine)}
+	s.refillScanBudget()
 	s.observers = cfg.listObservers()
 	s.snapshots = newSnapshotSenders(cfg.Incarnation)
 	if err := s.openPeers(); err != nil {
@@ -206,7 +208,8 @@ func (s *Store) admit(m Message) (*peer, error) {
 // Tick advances the timers of all regions that do not hibernate by one tick.
 func (s *Store) Tick() {
 	s.tickHibernated()
-	s.scanBudget, s.memberStores = scanBudgetFull, nil
+	s.refillScanBudget()
+	s.memberStores = nil
 	for _, p := range s.hibernation.awakePeers() {
 		p.tick()
 	}

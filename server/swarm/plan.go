@@ -19,8 +19,39 @@ const (
 	electionSeed       = 5
 )
 
+// isShort reports whether a seed stands for a short run.
+func (o *Options) isShort(seed uint64) bool {
+	isReleased := o.Revision != nil && *o.Revision < core.Revision04
+	return o.Short && !isReleased && !o.Unsafe && !o.Balance
+}
+
 // Plan returns the run of a seed.
 func (o *Options) Plan(seed uint64) *sessionpb.Run {
+	run, _ := o.plan(seed)
+	return run
+}
+
+// plan also returns the world at the end of the run, if it had to play it.
+func (o *Options) plan(seed uint64, observers ...sim.Observer) (*sessionpb.Run, *sim.World) {
+	if !o.isShort(seed) {
+		run := o.longRun(seed)
+		o.configure(run.Config)
+		return run, nil
+	}
+	cfg := generate.ShortConfig(seed)
+	o.configure(cfg)
+	if len(cfg.Raft.Optimizations) == len(sessionpb.Optimizations()) {
+		// A live store also asks its members before it changes them.
+		cfg.Raft.Live, cfg.Raft.Optimizations = true, nil
+	}
+	run, end, err := generate.ShortRun(cfg, observers...)
+	if err != nil {
+		return &sessionpb.Run{Config: cfg}, nil // Playing it gives the same error.
+	}
+	return run, end
+}
+
+func (o *Options) longRun(seed uint64) *sessionpb.Run {
 	plan := generators[seed%uint64(len(generators))]
 	if seed%electionSeedsEvery == electionSeed && (o.Revision == nil || *o.Revision >= core.Revision03) {
 		plan = generate.ElectionRun
@@ -28,8 +59,10 @@ func (o *Options) Plan(seed uint64) *sessionpb.Run {
 	if o.Balance {
 		plan = generate.BalanceRun
 	}
-	run := plan(seed, o.Unsafe)
-	cfg := run.Config
+	return plan(seed, o.Unsafe)
+}
+
+func (o *Options) configure(cfg *sessionpb.Config) {
 	cfg.Bugs, cfg.Raft.Live = o.Bugs, o.Live
 	if o.Paper {
 		sim.FollowThePaper(cfg.Raft)
@@ -38,9 +71,8 @@ func (o *Options) Plan(seed uint64) *sessionpb.Run {
 		cfg.Revision = *o.Revision
 	}
 	if !o.Live && cfg.Revision >= core.Revision03 {
-		cfg.Raft.Optimizations = drawOptimizations(seed)
+		cfg.Raft.Optimizations = drawOptimizations(cfg.Seed)
 	}
-	return run
 }
 
 // drawOptimizations gives a quarter of the seeds the playground's store, a quarter the live one, and the rest a mix of the two.

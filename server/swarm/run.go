@@ -20,6 +20,8 @@ type Options struct {
 	Live bool
 	// Balance adds balances to the faults. A seed then stands for another run.
 	Balance bool
+	// Short makes every seed a short run; see generate.ShortRun. It has no effect with Unsafe or Balance, or before revision 2.
+	Short bool
 	// Paper makes the stores follow the Raft paper where etcd's raft differs from it; see sim.FollowThePaper.
 	Paper bool
 	// Bugs are planted in every store. They may be changed rules.
@@ -100,12 +102,17 @@ func startWorkers(ctx context.Context, o Options, workers int) (<-chan *Result, 
 				select {
 				case <-ctx.Done():
 					return
-				case results <- RunOne(ctx, o.Plan(seed)):
+				case results <- o.runSeed(ctx, seed):
 				}
 			}
 		})
 	}
 	return results, working
+}
+
+func (o *Options) runSeed(ctx context.Context, seed uint64) *Result {
+	run, end := o.plan(seed, switchOf(ctx))
+	return runOne(ctx, run, end)
 }
 
 func (s *Summary) add(r *Result) {

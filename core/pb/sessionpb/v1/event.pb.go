@@ -138,7 +138,7 @@ const (
 	LossReason_LOSS_REASON_REFUSED LossReason = 4
 	LossReason_LOSS_REASON_CUT     LossReason = 5
 	LossReason_LOSS_REASON_FILTER  LossReason = 6
-	// Live clusters only: it was not sent, for the reason in detail.
+	// It was not sent, for the reason in detail.
 	LossReason_LOSS_REASON_UNSENT LossReason = 7
 	// Live clusters only: no store reported its arrival.
 	LossReason_LOSS_REASON_UNCONFIRMED LossReason = 8

@@ -326,8 +326,12 @@ type RaftOptions struct {
 	AnswerOldTerms bool `protobuf:"varint,14,opt,name=answer_old_terms,json=answerOldTerms,proto3" json:"answer_old_terms,omitempty"`
 	// An append carries at most one entry, and none while the leader looks for the place where the logs match.
 	OneEntryPerAppend bool `protobuf:"varint,15,opt,name=one_entry_per_append,json=oneEntryPerAppend,proto3" json:"one_entry_per_append,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// From revision 2 on.
+	Limits *StoreLimits `protobuf:"bytes,16,opt,name=limits,proto3" json:"limits,omitempty"`
+	// From revision 2 on: a store collects its inputs for this long, and then handles them together, as a busy live one does.
+	ReadyDelayMicros int64 `protobuf:"varint,17,opt,name=ready_delay_micros,json=readyDelayMicros,proto3" json:"ready_delay_micros,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *RaftOptions) String() string {
@@ -451,6 +455,223 @@ func (x *RaftOptions) GetOneEntryPerAppend() bool {
 	return false
 }
 
+func (x *RaftOptions) GetLimits() *StoreLimits {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+func (x *RaftOptions) GetReadyDelayMicros() int64 {
+	if x != nil {
+		return x.ReadyDelayMicros
+	}
+	return 0
+}
+
+// StoreLimits lowers the limits of all stores, so that a small run reaches them. 0 keeps the usual one.
+type StoreLimits struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	KeyBytes   int32                  `protobuf:"varint,1,opt,name=key_bytes,json=keyBytes,proto3" json:"key_bytes,omitempty"`
+	ValueBytes int32                  `protobuf:"varint,2,opt,name=value_bytes,json=valueBytes,proto3" json:"value_bytes,omitempty"`
+	// An encoded command.
+	EntryBytes int32 `protobuf:"varint,3,opt,name=entry_bytes,json=entryBytes,proto3" json:"entry_bytes,omitempty"`
+	// The pairs in one response to a scan.
+	ScanPairs int32 `protobuf:"varint,4,opt,name=scan_pairs,json=scanPairs,proto3" json:"scan_pairs,omitempty"`
+	// What the scans of one command return, and what a store reads for one round of responses.
+	ReadBytes int32 `protobuf:"varint,5,opt,name=read_bytes,json=readBytes,proto3" json:"read_bytes,omitempty"`
+	// The client sessions of a region, and the size of each.
+	Sessions     int32 `protobuf:"varint,6,opt,name=sessions,proto3" json:"sessions,omitempty"`
+	SessionBytes int32 `protobuf:"varint,7,opt,name=session_bytes,json=sessionBytes,proto3" json:"session_bytes,omitempty"`
+	// The cache of entries, and that of responses which are too large for their sessions.
+	CacheBytes int32 `protobuf:"varint,8,opt,name=cache_bytes,json=cacheBytes,proto3" json:"cache_bytes,omitempty"`
+	// The commands that wait in one region.
+	Proposals     int32 `protobuf:"varint,9,opt,name=proposals,proto3" json:"proposals,omitempty"`
+	ProposalBytes int32 `protobuf:"varint,10,opt,name=proposal_bytes,json=proposalBytes,proto3" json:"proposal_bytes,omitempty"`
+	// What waits for the disk in all regions of a store.
+	BacklogBytes int32 `protobuf:"varint,11,opt,name=backlog_bytes,json=backlogBytes,proto3" json:"backlog_bytes,omitempty"`
+	// The entries in one append, and the appends to one follower that it has not acknowledged.
+	AppendBytes     int32 `protobuf:"varint,12,opt,name=append_bytes,json=appendBytes,proto3" json:"append_bytes,omitempty"`
+	AppendsInFlight int32 `protobuf:"varint,13,opt,name=appends_in_flight,json=appendsInFlight,proto3" json:"appends_in_flight,omitempty"`
+	// What a region applies at once, and how far it may fall behind with that.
+	ApplyBytes       int32 `protobuf:"varint,14,opt,name=apply_bytes,json=applyBytes,proto3" json:"apply_bytes,omitempty"`
+	UnappliedEntries int32 `protobuf:"varint,15,opt,name=unapplied_entries,json=unappliedEntries,proto3" json:"unapplied_entries,omitempty"`
+	// A batch of this size takes no further region.
+	ReadyBytes int32 `protobuf:"varint,16,opt,name=ready_bytes,json=readyBytes,proto3" json:"ready_bytes,omitempty"`
+	// The pairs that a store measures or deletes one by one in a step.
+	StepPairs          int32 `protobuf:"varint,17,opt,name=step_pairs,json=stepPairs,proto3" json:"step_pairs,omitempty"`
+	SnapshotsSending   int32 `protobuf:"varint,18,opt,name=snapshots_sending,json=snapshotsSending,proto3" json:"snapshots_sending,omitempty"`
+	SnapshotsReceiving int32 `protobuf:"varint,19,opt,name=snapshots_receiving,json=snapshotsReceiving,proto3" json:"snapshots_receiving,omitempty"`
+	// The network drops a larger message, and a disk fails at a larger batch.
+	MessageBytes  int32 `protobuf:"varint,20,opt,name=message_bytes,json=messageBytes,proto3" json:"message_bytes,omitempty"`
+	BatchBytes    int32 `protobuf:"varint,21,opt,name=batch_bytes,json=batchBytes,proto3" json:"batch_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoreLimits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *StoreLimits) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_run_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *StoreLimits) GetKeyBytes() int32 {
+	if x != nil {
+		return x.KeyBytes
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetValueBytes() int32 {
+	if x != nil {
+		return x.ValueBytes
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetEntryBytes() int32 {
+	if x != nil {
+		return x.EntryBytes
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetScanPairs() int32 {
+	if x != nil {
+		return x.ScanPairs
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetReadBytes() int32 {
+	if x != nil {
+		return x.ReadBytes
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetSessions() int32 {
+	if x != nil {
+		return x.Sessions
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetSessionBytes() int32 {
+	if x != nil {
+		return x.SessionBytes
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetCacheBytes() int32 {
+	if x != nil {
+		return x.CacheBytes
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetProposals() int32 {
+	if x != nil {
+		return x.Proposals
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetProposalBytes() int32 {
+	if x != nil {
+		return x.ProposalBytes
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetBacklogBytes() int32 {
+	if x != nil {
+		return x.BacklogBytes
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetAppendBytes() int32 {
+	if x != nil {
+		return x.AppendBytes
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetAppendsInFlight() int32 {
+	if x != nil {
+		return x.AppendsInFlight
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetApplyBytes() int32 {
+	if x != nil {
+		return x.ApplyBytes
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetUnappliedEntries() int32 {
+	if x != nil {
+		return x.UnappliedEntries
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetReadyBytes() int32 {
+	if x != nil {
+		return x.ReadyBytes
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetStepPairs() int32 {
+	if x != nil {
+		return x.StepPairs
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetSnapshotsSending() int32 {
+	if x != nil {
+		return x.SnapshotsSending
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetSnapshotsReceiving() int32 {
+	if x != nil {
+		return x.SnapshotsReceiving
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetMessageBytes() int32 {
+	if x != nil {
+		return x.MessageBytes
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetBatchBytes() int32 {
+	if x != nil {
+		return x.BatchBytes
+	}
+	return 0
+}
+
 // Run is the content of a share link and of an exported run.
 type Run struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -474,7 +695,7 @@ func (x *Run) String() string {
 }
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[3]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -580,7 +801,7 @@ func (x *Action) String() string {
 }
 
 func (x *Action) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[4]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1054,7 +1275,7 @@ func (x *Propose) String() string {
 }
 
 func (x *Propose) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[5]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1114,7 +1335,7 @@ func (x *ListedValue) String() string {
 }
 
 func (x *ListedValue) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[6]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,7 +1372,7 @@ func (x *AddStore) String() string {
 }
 
 func (x *AddStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[7]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1176,7 +1397,7 @@ func (x *CrashStore) String() string {
 }
 
 func (x *CrashStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[8]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1223,7 +1444,7 @@ func (x *RestartStore) String() string {
 }
 
 func (x *RestartStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[9]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1260,7 +1481,7 @@ func (x *DropMessage) String() string {
 }
 
 func (x *DropMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[10]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1290,7 +1511,7 @@ func (x *DeliverMessage) String() string {
 }
 
 func (x *DeliverMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[11]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1322,7 +1543,7 @@ func (x *TimeOutStore) String() string {
 }
 
 func (x *TimeOutStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[12]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1359,7 +1580,7 @@ func (x *SetNetwork) String() string {
 }
 
 func (x *SetNetwork) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[13]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1392,7 +1613,7 @@ func (x *SetDisk) String() string {
 }
 
 func (x *SetDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[14]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1432,7 +1653,7 @@ func (x *SetElectionTimeout) String() string {
 }
 
 func (x *SetElectionTimeout) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[15]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1477,7 +1698,7 @@ func (x *HoldMessage) String() string {
 }
 
 func (x *HoldMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[16]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1508,7 +1729,7 @@ func (x *ReleaseMessage) String() string {
 }
 
 func (x *ReleaseMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[17]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1539,7 +1760,7 @@ func (x *DelayMessage) String() string {
 }
 
 func (x *DelayMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[18]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1577,7 +1798,7 @@ func (x *DuplicateMessage) String() string {
 }
 
 func (x *DuplicateMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[19]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1609,7 +1830,7 @@ func (x *ReverseVote) String() string {
 }
 
 func (x *ReverseVote) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[20]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1640,7 +1861,7 @@ func (x *SetLinks) String() string {
 }
 
 func (x *SetLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[21]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1672,7 +1893,7 @@ func (x *Partition) String() string {
 }
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[22]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1710,7 +1931,7 @@ func (x *SetFilters) String() string {
 }
 
 func (x *SetFilters) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[23]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1742,7 +1963,7 @@ func (x *FailDisk) String() string {
 }
 
 func (x *FailDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[24]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1780,7 +2001,7 @@ func (x *CorruptDisk) String() string {
 }
 
 func (x *CorruptDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[25]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1812,7 +2033,7 @@ func (x *PauseStore) String() string {
 }
 
 func (x *PauseStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[26]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1842,7 +2063,7 @@ func (x *ResumeStore) String() string {
 }
 
 func (x *ResumeStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[27]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1875,7 +2096,7 @@ func (x *SetClock) String() string {
 }
 
 func (x *SetClock) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[28]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1920,7 +2141,7 @@ func (x *SetWorkloads) String() string {
 }
 
 func (x *SetWorkloads) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[29]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1952,7 +2173,7 @@ func (x *Heal) String() string {
 }
 
 func (x *Heal) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[30]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1985,7 +2206,7 @@ func (x *ReplaceStore) String() string {
 }
 
 func (x *ReplaceStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[31]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2035,7 +2256,7 @@ func (x *Balance) String() string {
 }
 
 func (x *Balance) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[32]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2115,7 +2336,7 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\bGivenLog\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05terms\x18\x02 \x03(\rR\x05terms\x12\x12\n" +
-	"\x04down\x18\x03 \x01(\bR\x04down\"\xfc\x04\n" +
+	"\x04down\x18\x03 \x01(\bR\x04down\"\xdd\x05\n" +
 	"\vRaftOptions\x12(\n" +
 	"\x10base_tick_micros\x18\x01 \x01(\x03R\x0ebaseTickMicros\x12'\n" +
 	"\x0fheartbeat_ticks\x18\x02 \x01(\rR\x0eheartbeatTicks\x12,\n" +
@@ -2133,7 +2354,41 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x04live\x18\f \x01(\bR\x04live\x12@\n" +
 	"\roptimizations\x18\r \x03(\x0e2\x1a.sessionpb.v1.OptimizationR\roptimizations\x12(\n" +
 	"\x10answer_old_terms\x18\x0e \x01(\bR\x0eanswerOldTerms\x12/\n" +
-	"\x14one_entry_per_append\x18\x0f \x01(\bR\x11oneEntryPerAppend\"\xee\x01\n" +
+	"\x14one_entry_per_append\x18\x0f \x01(\bR\x11oneEntryPerAppend\x121\n" +
+	"\x06limits\x18\x10 \x01(\v2\x19.sessionpb.v1.StoreLimitsR\x06limits\x12,\n" +
+	"\x12ready_delay_micros\x18\x11 \x01(\x03R\x10readyDelayMicros\"\xf7\x05\n" +
+	"\vStoreLimits\x12\x1b\n" +
+	"\tkey_bytes\x18\x01 \x01(\x05R\bkeyBytes\x12\x1f\n" +
+	"\vvalue_bytes\x18\x02 \x01(\x05R\n" +
+	"valueBytes\x12\x1f\n" +
+	"\ventry_bytes\x18\x03 \x01(\x05R\n" +
+	"entryBytes\x12\x1d\n" +
+	"\n" +
+	"scan_pairs\x18\x04 \x01(\x05R\tscanPairs\x12\x1d\n" +
+	"\n" +
+	"read_bytes\x18\x05 \x01(\x05R\treadBytes\x12\x1a\n" +
+	"\bsessions\x18\x06 \x01(\x05R\bsessions\x12#\n" +
+	"\rsession_bytes\x18\a \x01(\x05R\fsessionBytes\x12\x1f\n" +
+	"\vcache_bytes\x18\b \x01(\x05R\n" +
+	"cacheBytes\x12\x1c\n" +
+	"\tproposals\x18\t \x01(\x05R\tproposals\x12%\n" +
+	"\x0eproposal_bytes\x18\n" +
+	" \x01(\x05R\rproposalBytes\x12#\n" +
+	"\rbacklog_bytes\x18\v \x01(\x05R\fbacklogBytes\x12!\n" +
+	"\fappend_bytes\x18\f \x01(\x05R\vappendBytes\x12*\n" +
+	"\x11appends_in_flight\x18\r \x01(\x05R\x0fappendsInFlight\x12\x1f\n" +
+	"\vapply_bytes\x18\x0e \x01(\x05R\n" +
+	"applyBytes\x12+\n" +
+	"\x11unapplied_entries\x18\x0f \x01(\x05R\x10unappliedEntries\x12\x1f\n" +
+	"\vready_bytes\x18\x10 \x01(\x05R\n" +
+	"readyBytes\x12\x1d\n" +
+	"\n" +
+	"step_pairs\x18\x11 \x01(\x05R\tstepPairs\x12+\n" +
+	"\x11snapshots_sending\x18\x12 \x01(\x05R\x10snapshotsSending\x12/\n" +
+	"\x13snapshots_receiving\x18\x13 \x01(\x05R\x12snapshotsReceiving\x12#\n" +
+	"\rmessage_bytes\x18\x14 \x01(\x05R\fmessageBytes\x12\x1f\n" +
+	"\vbatch_bytes\x18\x15 \x01(\x05R\n" +
+	"batchBytes\"\xee\x01\n" +
 	"\x03Run\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12,\n" +
 	"\x06config\x18\x02 \x01(\v2\x14.sessionpb.v1.ConfigR\x06config\x12.\n" +
@@ -2288,117 +2543,119 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x1eOPTIMIZATION_TRANSPORT_REPORTS\x10\tB)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_run_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_sessionpb_v1_run_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_sessionpb_v1_run_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_sessionpb_v1_run_proto_goTypes = []any{
 	(Optimization)(0),             // 0: sessionpb.v1.Optimization
 	(*Config)(nil),                // 1: sessionpb.v1.Config
 	(*GivenLog)(nil),              // 2: sessionpb.v1.GivenLog
 	(*RaftOptions)(nil),           // 3: sessionpb.v1.RaftOptions
-	(*Run)(nil),                   // 4: sessionpb.v1.Run
-	(*Action)(nil),                // 5: sessionpb.v1.Action
-	(*Propose)(nil),               // 6: sessionpb.v1.Propose
-	(*ListedValue)(nil),           // 7: sessionpb.v1.ListedValue
-	(*AddStore)(nil),              // 8: sessionpb.v1.AddStore
-	(*CrashStore)(nil),            // 9: sessionpb.v1.CrashStore
-	(*RestartStore)(nil),          // 10: sessionpb.v1.RestartStore
-	(*DropMessage)(nil),           // 11: sessionpb.v1.DropMessage
-	(*DeliverMessage)(nil),        // 12: sessionpb.v1.DeliverMessage
-	(*TimeOutStore)(nil),          // 13: sessionpb.v1.TimeOutStore
-	(*SetNetwork)(nil),            // 14: sessionpb.v1.SetNetwork
-	(*SetDisk)(nil),               // 15: sessionpb.v1.SetDisk
-	(*SetElectionTimeout)(nil),    // 16: sessionpb.v1.SetElectionTimeout
-	(*HoldMessage)(nil),           // 17: sessionpb.v1.HoldMessage
-	(*ReleaseMessage)(nil),        // 18: sessionpb.v1.ReleaseMessage
-	(*DelayMessage)(nil),          // 19: sessionpb.v1.DelayMessage
-	(*DuplicateMessage)(nil),      // 20: sessionpb.v1.DuplicateMessage
-	(*ReverseVote)(nil),           // 21: sessionpb.v1.ReverseVote
-	(*SetLinks)(nil),              // 22: sessionpb.v1.SetLinks
-	(*Partition)(nil),             // 23: sessionpb.v1.Partition
-	(*SetFilters)(nil),            // 24: sessionpb.v1.SetFilters
-	(*FailDisk)(nil),              // 25: sessionpb.v1.FailDisk
-	(*CorruptDisk)(nil),           // 26: sessionpb.v1.CorruptDisk
-	(*PauseStore)(nil),            // 27: sessionpb.v1.PauseStore
-	(*ResumeStore)(nil),           // 28: sessionpb.v1.ResumeStore
-	(*SetClock)(nil),              // 29: sessionpb.v1.SetClock
-	(*SetWorkloads)(nil),          // 30: sessionpb.v1.SetWorkloads
-	(*Heal)(nil),                  // 31: sessionpb.v1.Heal
-	(*ReplaceStore)(nil),          // 32: sessionpb.v1.ReplaceStore
-	(*Balance)(nil),               // 33: sessionpb.v1.Balance
-	(*Network)(nil),               // 34: sessionpb.v1.Network
-	(*Disk)(nil),                  // 35: sessionpb.v1.Disk
-	(*Link)(nil),                  // 36: sessionpb.v1.Link
-	(*Filter)(nil),                // 37: sessionpb.v1.Filter
-	(*StoreDisk)(nil),             // 38: sessionpb.v1.StoreDisk
-	(*StoreClock)(nil),            // 39: sessionpb.v1.StoreClock
-	(*Workload)(nil),              // 40: sessionpb.v1.Workload
-	(Bug)(0),                      // 41: sessionpb.v1.Bug
-	(*v1.RaftCommandRequest)(nil), // 42: raftcmdpb.v1.RaftCommandRequest
-	(CrashDurability)(0),          // 43: sessionpb.v1.CrashDurability
-	(CrashMoment)(0),              // 44: sessionpb.v1.CrashMoment
-	(PartitionKind)(0),            // 45: sessionpb.v1.PartitionKind
-	(*PartitionGroup)(nil),        // 46: sessionpb.v1.PartitionGroup
-	(DiskFault)(0),                // 47: sessionpb.v1.DiskFault
-	(*Clock)(nil),                 // 48: sessionpb.v1.Clock
+	(*StoreLimits)(nil),           // 4: sessionpb.v1.StoreLimits
+	(*Run)(nil),                   // 5: sessionpb.v1.Run
+	(*Action)(nil),                // 6: sessionpb.v1.Action
+	(*Propose)(nil),               // 7: sessionpb.v1.Propose
+	(*ListedValue)(nil),           // 8: sessionpb.v1.ListedValue
+	(*AddStore)(nil),              // 9: sessionpb.v1.AddStore
+	(*CrashStore)(nil),            // 10: sessionpb.v1.CrashStore
+	(*RestartStore)(nil),          // 11: sessionpb.v1.RestartStore
+	(*DropMessage)(nil),           // 12: sessionpb.v1.DropMessage
+	(*DeliverMessage)(nil),        // 13: sessionpb.v1.DeliverMessage
+	(*TimeOutStore)(nil),          // 14: sessionpb.v1.TimeOutStore
+	(*SetNetwork)(nil),            // 15: sessionpb.v1.SetNetwork
+	(*SetDisk)(nil),               // 16: sessionpb.v1.SetDisk
+	(*SetElectionTimeout)(nil),    // 17: sessionpb.v1.SetElectionTimeout
+	(*HoldMessage)(nil),           // 18: sessionpb.v1.HoldMessage
+	(*ReleaseMessage)(nil),        // 19: sessionpb.v1.ReleaseMessage
+	(*DelayMessage)(nil),          // 20: sessionpb.v1.DelayMessage
+	(*DuplicateMessage)(nil),      // 21: sessionpb.v1.DuplicateMessage
+	(*ReverseVote)(nil),           // 22: sessionpb.v1.ReverseVote
+	(*SetLinks)(nil),              // 23: sessionpb.v1.SetLinks
+	(*Partition)(nil),             // 24: sessionpb.v1.Partition
+	(*SetFilters)(nil),            // 25: sessionpb.v1.SetFilters
+	(*FailDisk)(nil),              // 26: sessionpb.v1.FailDisk
+	(*CorruptDisk)(nil),           // 27: sessionpb.v1.CorruptDisk
+	(*PauseStore)(nil),            // 28: sessionpb.v1.PauseStore
+	(*ResumeStore)(nil),           // 29: sessionpb.v1.ResumeStore
+	(*SetClock)(nil),              // 30: sessionpb.v1.SetClock
+	(*SetWorkloads)(nil),          // 31: sessionpb.v1.SetWorkloads
+	(*Heal)(nil),                  // 32: sessionpb.v1.Heal
+	(*ReplaceStore)(nil),          // 33: sessionpb.v1.ReplaceStore
+	(*Balance)(nil),               // 34: sessionpb.v1.Balance
+	(*Network)(nil),               // 35: sessionpb.v1.Network
+	(*Disk)(nil),                  // 36: sessionpb.v1.Disk
+	(*Link)(nil),                  // 37: sessionpb.v1.Link
+	(*Filter)(nil),                // 38: sessionpb.v1.Filter
+	(*StoreDisk)(nil),             // 39: sessionpb.v1.StoreDisk
+	(*StoreClock)(nil),            // 40: sessionpb.v1.StoreClock
+	(*Workload)(nil),              // 41: sessionpb.v1.Workload
+	(Bug)(0),                      // 42: sessionpb.v1.Bug
+	(*v1.RaftCommandRequest)(nil), // 43: raftcmdpb.v1.RaftCommandRequest
+	(CrashDurability)(0),          // 44: sessionpb.v1.CrashDurability
+	(CrashMoment)(0),              // 45: sessionpb.v1.CrashMoment
+	(PartitionKind)(0),            // 46: sessionpb.v1.PartitionKind
+	(*PartitionGroup)(nil),        // 47: sessionpb.v1.PartitionGroup
+	(DiskFault)(0),                // 48: sessionpb.v1.DiskFault
+	(*Clock)(nil),                 // 49: sessionpb.v1.Clock
 }
 var file_sessionpb_v1_run_proto_depIdxs = []int32{
 	3,  // 0: sessionpb.v1.Config.raft:type_name -> sessionpb.v1.RaftOptions
-	34, // 1: sessionpb.v1.Config.network:type_name -> sessionpb.v1.Network
-	35, // 2: sessionpb.v1.Config.disk:type_name -> sessionpb.v1.Disk
-	36, // 3: sessionpb.v1.Config.links:type_name -> sessionpb.v1.Link
-	37, // 4: sessionpb.v1.Config.filters:type_name -> sessionpb.v1.Filter
-	38, // 5: sessionpb.v1.Config.disks:type_name -> sessionpb.v1.StoreDisk
-	39, // 6: sessionpb.v1.Config.clocks:type_name -> sessionpb.v1.StoreClock
-	40, // 7: sessionpb.v1.Config.workloads:type_name -> sessionpb.v1.Workload
-	41, // 8: sessionpb.v1.Config.bugs:type_name -> sessionpb.v1.Bug
+	35, // 1: sessionpb.v1.Config.network:type_name -> sessionpb.v1.Network
+	36, // 2: sessionpb.v1.Config.disk:type_name -> sessionpb.v1.Disk
+	37, // 3: sessionpb.v1.Config.links:type_name -> sessionpb.v1.Link
+	38, // 4: sessionpb.v1.Config.filters:type_name -> sessionpb.v1.Filter
+	39, // 5: sessionpb.v1.Config.disks:type_name -> sessionpb.v1.StoreDisk
+	40, // 6: sessionpb.v1.Config.clocks:type_name -> sessionpb.v1.StoreClock
+	41, // 7: sessionpb.v1.Config.workloads:type_name -> sessionpb.v1.Workload
+	42, // 8: sessionpb.v1.Config.bugs:type_name -> sessionpb.v1.Bug
 	2,  // 9: sessionpb.v1.Config.given_logs:type_name -> sessionpb.v1.GivenLog
 	0,  // 10: sessionpb.v1.RaftOptions.optimizations:type_name -> sessionpb.v1.Optimization
-	1,  // 11: sessionpb.v1.Run.config:type_name -> sessionpb.v1.Config
-	5,  // 12: sessionpb.v1.Run.actions:type_name -> sessionpb.v1.Action
-	6,  // 13: sessionpb.v1.Action.propose:type_name -> sessionpb.v1.Propose
-	9,  // 14: sessionpb.v1.Action.crash_store:type_name -> sessionpb.v1.CrashStore
-	10, // 15: sessionpb.v1.Action.restart_store:type_name -> sessionpb.v1.RestartStore
-	11, // 16: sessionpb.v1.Action.drop_message:type_name -> sessionpb.v1.DropMessage
-	12, // 17: sessionpb.v1.Action.deliver_message:type_name -> sessionpb.v1.DeliverMessage
-	13, // 18: sessionpb.v1.Action.time_out_store:type_name -> sessionpb.v1.TimeOutStore
-	14, // 19: sessionpb.v1.Action.set_network:type_name -> sessionpb.v1.SetNetwork
-	15, // 20: sessionpb.v1.Action.set_disk:type_name -> sessionpb.v1.SetDisk
-	16, // 21: sessionpb.v1.Action.set_election_timeout:type_name -> sessionpb.v1.SetElectionTimeout
-	8,  // 22: sessionpb.v1.Action.add_store:type_name -> sessionpb.v1.AddStore
-	17, // 23: sessionpb.v1.Action.hold_message:type_name -> sessionpb.v1.HoldMessage
-	18, // 24: sessionpb.v1.Action.release_message:type_name -> sessionpb.v1.ReleaseMessage
-	19, // 25: sessionpb.v1.Action.delay_message:type_name -> sessionpb.v1.DelayMessage
-	20, // 26: sessionpb.v1.Action.duplicate_message:type_name -> sessionpb.v1.DuplicateMessage
-	22, // 27: sessionpb.v1.Action.set_links:type_name -> sessionpb.v1.SetLinks
-	23, // 28: sessionpb.v1.Action.partition:type_name -> sessionpb.v1.Partition
-	24, // 29: sessionpb.v1.Action.set_filters:type_name -> sessionpb.v1.SetFilters
-	25, // 30: sessionpb.v1.Action.fail_disk:type_name -> sessionpb.v1.FailDisk
-	26, // 31: sessionpb.v1.Action.corrupt_disk:type_name -> sessionpb.v1.CorruptDisk
-	27, // 32: sessionpb.v1.Action.pause_store:type_name -> sessionpb.v1.PauseStore
-	28, // 33: sessionpb.v1.Action.resume_store:type_name -> sessionpb.v1.ResumeStore
-	29, // 34: sessionpb.v1.Action.set_clock:type_name -> sessionpb.v1.SetClock
-	30, // 35: sessionpb.v1.Action.set_workloads:type_name -> sessionpb.v1.SetWorkloads
-	31, // 36: sessionpb.v1.Action.heal:type_name -> sessionpb.v1.Heal
-	32, // 37: sessionpb.v1.Action.replace_store:type_name -> sessionpb.v1.ReplaceStore
-	21, // 38: sessionpb.v1.Action.reverse_vote:type_name -> sessionpb.v1.ReverseVote
-	33, // 39: sessionpb.v1.Action.balance:type_name -> sessionpb.v1.Balance
-	42, // 40: sessionpb.v1.Propose.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	7,  // 41: sessionpb.v1.Propose.if_unchanged:type_name -> sessionpb.v1.ListedValue
-	43, // 42: sessionpb.v1.CrashStore.durability:type_name -> sessionpb.v1.CrashDurability
-	44, // 43: sessionpb.v1.CrashStore.moment:type_name -> sessionpb.v1.CrashMoment
-	34, // 44: sessionpb.v1.SetNetwork.network:type_name -> sessionpb.v1.Network
-	35, // 45: sessionpb.v1.SetDisk.disk:type_name -> sessionpb.v1.Disk
-	36, // 46: sessionpb.v1.SetLinks.links:type_name -> sessionpb.v1.Link
-	45, // 47: sessionpb.v1.Partition.kind:type_name -> sessionpb.v1.PartitionKind
-	46, // 48: sessionpb.v1.Partition.groups:type_name -> sessionpb.v1.PartitionGroup
-	37, // 49: sessionpb.v1.SetFilters.filters:type_name -> sessionpb.v1.Filter
-	47, // 50: sessionpb.v1.FailDisk.fault:type_name -> sessionpb.v1.DiskFault
-	48, // 51: sessionpb.v1.SetClock.clock:type_name -> sessionpb.v1.Clock
-	40, // 52: sessionpb.v1.SetWorkloads.workloads:type_name -> sessionpb.v1.Workload
-	53, // [53:53] is the sub-list for method output_type
-	53, // [53:53] is the sub-list for method input_type
-	53, // [53:53] is the sub-list for extension type_name
-	53, // [53:53] is the sub-list for extension extendee
-	0,  // [0:53] is the sub-list for field type_name
+	4,  // 11: sessionpb.v1.RaftOptions.limits:type_name -> sessionpb.v1.StoreLimits
+	1,  // 12: sessionpb.v1.Run.config:type_name -> sessionpb.v1.Config
+	6,  // 13: sessionpb.v1.Run.actions:type_name -> sessionpb.v1.Action
+	7,  // 14: sessionpb.v1.Action.propose:type_name -> sessionpb.v1.Propose
+	10, // 15: sessionpb.v1.Action.crash_store:type_name -> sessionpb.v1.CrashStore
+	11, // 16: sessionpb.v1.Action.restart_store:type_name -> sessionpb.v1.RestartStore
+	12, // 17: sessionpb.v1.Action.drop_message:type_name -> sessionpb.v1.DropMessage
+	13, // 18: sessionpb.v1.Action.deliver_message:type_name -> sessionpb.v1.DeliverMessage
+	14, // 19: sessionpb.v1.Action.time_out_store:type_name -> sessionpb.v1.TimeOutStore
+	15, // 20: sessionpb.v1.Action.set_network:type_name -> sessionpb.v1.SetNetwork
+	16, // 21: sessionpb.v1.Action.set_disk:type_name -> sessionpb.v1.SetDisk
+	17, // 22: sessionpb.v1.Action.set_election_timeout:type_name -> sessionpb.v1.SetElectionTimeout
+	9,  // 23: sessionpb.v1.Action.add_store:type_name -> sessionpb.v1.AddStore
+	18, // 24: sessionpb.v1.Action.hold_message:type_name -> sessionpb.v1.HoldMessage
+	19, // 25: sessionpb.v1.Action.release_message:type_name -> sessionpb.v1.ReleaseMessage
+	20, // 26: sessionpb.v1.Action.delay_message:type_name -> sessionpb.v1.DelayMessage
+	21, // 27: sessionpb.v1.Action.duplicate_message:type_name -> sessionpb.v1.DuplicateMessage
+	23, // 28: sessionpb.v1.Action.set_links:type_name -> sessionpb.v1.SetLinks
+	24, // 29: sessionpb.v1.Action.partition:type_name -> sessionpb.v1.Partition
+	25, // 30: sessionpb.v1.Action.set_filters:type_name -> sessionpb.v1.SetFilters
+	26, // 31: sessionpb.v1.Action.fail_disk:type_name -> sessionpb.v1.FailDisk
+	27, // 32: sessionpb.v1.Action.corrupt_disk:type_name -> sessionpb.v1.CorruptDisk
+	28, // 33: sessionpb.v1.Action.pause_store:type_name -> sessionpb.v1.PauseStore
+	29, // 34: sessionpb.v1.Action.resume_store:type_name -> sessionpb.v1.ResumeStore
+	30, // 35: sessionpb.v1.Action.set_clock:type_name -> sessionpb.v1.SetClock
+	31, // 36: sessionpb.v1.Action.set_workloads:type_name -> sessionpb.v1.SetWorkloads
+	32, // 37: sessionpb.v1.Action.heal:type_name -> sessionpb.v1.Heal
+	33, // 38: sessionpb.v1.Action.replace_store:type_name -> sessionpb.v1.ReplaceStore
+	22, // 39: sessionpb.v1.Action.reverse_vote:type_name -> sessionpb.v1.ReverseVote
+	34, // 40: sessionpb.v1.Action.balance:type_name -> sessionpb.v1.Balance
+	43, // 41: sessionpb.v1.Propose.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	8,  // 42: sessionpb.v1.Propose.if_unchanged:type_name -> sessionpb.v1.ListedValue
+	44, // 43: sessionpb.v1.CrashStore.durability:type_name -> sessionpb.v1.CrashDurability
+	45, // 44: sessionpb.v1.CrashStore.moment:type_name -> sessionpb.v1.CrashMoment
+	35, // 45: sessionpb.v1.SetNetwork.network:type_name -> sessionpb.v1.Network
+	36, // 46: sessionpb.v1.SetDisk.disk:type_name -> sessionpb.v1.Disk
+	37, // 47: sessionpb.v1.SetLinks.links:type_name -> sessionpb.v1.Link
+	46, // 48: sessionpb.v1.Partition.kind:type_name -> sessionpb.v1.PartitionKind
+	47, // 49: sessionpb.v1.Partition.groups:type_name -> sessionpb.v1.PartitionGroup
+	38, // 50: sessionpb.v1.SetFilters.filters:type_name -> sessionpb.v1.Filter
+	48, // 51: sessionpb.v1.FailDisk.fault:type_name -> sessionpb.v1.DiskFault
+	49, // 52: sessionpb.v1.SetClock.clock:type_name -> sessionpb.v1.Clock
+	41, // 53: sessionpb.v1.SetWorkloads.workloads:type_name -> sessionpb.v1.Workload
+	54, // [54:54] is the sub-list for method output_type
+	54, // [54:54] is the sub-list for method input_type
+	54, // [54:54] is the sub-list for extension type_name
+	54, // [54:54] is the sub-list for extension extendee
+	0,  // [0:54] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_run_proto_init() }
@@ -2407,7 +2664,7 @@ func file_sessionpb_v1_run_proto_init() {
 		return
 	}
 	file_sessionpb_v1_fault_proto_init()
-	file_sessionpb_v1_run_proto_msgTypes[4].OneofWrappers = []any{
+	file_sessionpb_v1_run_proto_msgTypes[5].OneofWrappers = []any{
 		(*Action_Propose)(nil),
 		(*Action_CrashStore)(nil),
 		(*Action_RestartStore)(nil),
@@ -2442,7 +2699,7 @@ func file_sessionpb_v1_run_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_run_proto_rawDesc), len(file_sessionpb_v1_run_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   33,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

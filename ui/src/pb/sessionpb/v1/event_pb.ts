@@ -2642,7 +2642,7 @@ export enum LossReason {
   FILTER = 6,
 
   /**
-   * Live clusters only: it was not sent, for the reason in detail.
+   * It was not sent, for the reason in detail.
    *
    * @generated from enum value: LOSS_REASON_UNSENT = 7;
    */

@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file sessionpb/v1/run.proto.
  */
 export const file_sessionpb_v1_run: GenFile = /*@__PURE__*/
-  fileDesc("ChZzZXNzaW9ucGIvdjEvcnVuLnByb3RvEgxzZXNzaW9ucGIudjEiigQKBkNvbmZpZxIMCgRzZWVkGAEgASgEEg4KBnN0b3JlcxgCIAEoDRInCgRyYWZ0GAMgASgLMhkuc2Vzc2lvbnBiLnYxLlJhZnRPcHRpb25zEiYKB25ldHdvcmsYBCABKAsyFS5zZXNzaW9ucGIudjEuTmV0d29yaxIgCgRkaXNrGAUgASgLMhIuc2Vzc2lvbnBiLnYxLkRpc2sSHQoVY2xpZW50X3RpbWVvdXRfbWljcm9zGAYgASgDEhkKEXN0b3BfYXRfdmlvbGF0aW9uGAcgASgIEg8KB21lbWJlcnMYCCABKA0SIQoFbGlua3MYCSADKAsyEi5zZXNzaW9ucGIudjEuTGluaxIlCgdmaWx0ZXJzGAogAygLMhQuc2Vzc2lvbnBiLnYxLkZpbHRlchImCgVkaXNrcxgLIAMoCzIXLnNlc3Npb25wYi52MS5TdG9yZURpc2sSKAoGY2xvY2tzGAwgAygLMhguc2Vzc2lvbnBiLnYxLlN0b3JlQ2xvY2sSKQoJd29ya2xvYWRzGA0gAygLMhYuc2Vzc2lvbnBiLnYxLldvcmtsb2FkEh8KBGJ1Z3MYDiADKA4yES5zZXNzaW9ucGIudjEuQnVnEhAKCHJldmlzaW9uGA8gASgNEioKCmdpdmVuX2xvZ3MYECADKAsyFi5zZXNzaW9ucGIudjEuR2l2ZW5Mb2ciNQoIR2l2ZW5Mb2cSDAoEbmFtZRgBIAEoCRINCgV0ZXJtcxgCIAMoDRIMCgRkb3duGAMgASgIIpoDCgtSYWZ0T3B0aW9ucxIYChBiYXNlX3RpY2tfbWljcm9zGAEgASgDEhcKD2hlYXJ0YmVhdF90aWNrcxgCIAEoDRIaChJlbGVjdGlvbl90aWNrc19taW4YAyABKA0SEAoIcHJlX3ZvdGUYBCABKAgSFAoMY2hlY2tfcXVvcnVtGAUgASgIEhMKC2xlYXNlX3JlYWRzGAYgASgIEhgKEHJlZ2lvbl9ieXRlc19tYXgYByABKAQSFwoPbG9nX2VudHJpZXNfbWF4GAggASgNEhgKEGxvZ19lbnRyaWVzX2tlcHQYCSABKA0SIAoYc25hcHNob3RfY2h1bmtfYnl0ZXNfbWF4GAogASgNEhcKD2hpYmVybmF0ZV90aWNrcxgLIAEoDRIMCgRsaXZlGAwgASgIEjEKDW9wdGltaXphdGlvbnMYDSADKA4yGi5zZXNzaW9ucGIudjEuT3B0aW1pemF0aW9uEhgKEGFuc3dlcl9vbGRfdGVybXMYDiABKAgSHAoUb25lX2VudHJ5X3Blcl9hcHBlbmQYDyABKAgirQEKA1J1bhIPCgd2ZXJzaW9uGAEgASgJEiQKBmNvbmZpZxgCIAEoCzIULnNlc3Npb25wYi52MS5Db25maWcSJQoHYWN0aW9ucxgDIAMoCzIULnNlc3Npb25wYi52MS5BY3Rpb24SDQoFc3RlcHMYBCABKAQSEgoKbm93X21pY3JvcxgFIAEoAxIUCgxhY3Rpb25zX2RvbmUYBiABKA0SDwoHYnlfdGltZRgHIAEoCCKNCwoGQWN0aW9uEhIKCmFmdGVyX3N0ZXAYASABKAQSEQoJYXRfbWljcm9zGAIgASgDEg8KB2J5X3RpbWUYAyABKAgSKAoHcHJvcG9zZRgEIAEoCzIVLnNlc3Npb25wYi52MS5Qcm9wb3NlSAASLwoLY3Jhc2hfc3RvcmUYBSABKAsyGC5zZXNzaW9ucGIudjEuQ3Jhc2hTdG9yZUgAEjMKDXJlc3RhcnRfc3RvcmUYBiABKAsyGi5zZXNzaW9ucGIudjEuUmVzdGFydFN0b3JlSAASMQoMZHJvcF9tZXNzYWdlGAcgASgLMhkuc2Vzc2lvbnBiLnYxLkRyb3BNZXNzYWdlSAASNwoPZGVsaXZlcl9tZXNzYWdlGAggASgLMhwuc2Vzc2lvbnBiLnYxLkRlbGl2ZXJNZXNzYWdlSAASNAoOdGltZV9vdXRfc3RvcmUYCSABKAsyGi5zZXNzaW9ucGIudjEuVGltZU91dFN0b3JlSAASLwoLc2V0X25ldHdvcmsYCiABKAsyGC5zZXNzaW9ucGIudjEuU2V0TmV0d29ya0gAEikKCHNldF9kaXNrGAsgASgLMhUuc2Vzc2lvbnBiLnYxLlNldERpc2tIABJAChRzZXRfZWxlY3Rpb25fdGltZW91dBgMIAEoCzIgLnNlc3Npb25wYi52MS5TZXRFbGVjdGlvblRpbWVvdXRIABIrCglhZGRfc3RvcmUYDSABKAsyFi5zZXNzaW9ucGIudjEuQWRkU3RvcmVIABIxCgxob2xkX21lc3NhZ2UYDiABKAsyGS5zZXNzaW9ucGIudjEuSG9sZE1lc3NhZ2VIABI3Cg9yZWxlYXNlX21lc3NhZ2UYDyABKAsyHC5zZXNzaW9ucGIudjEuUmVsZWFzZU1lc3NhZ2VIABIzCg1kZWxheV9tZXNzYWdlGBAgASgLMhouc2Vzc2lvbnBiLnYxLkRlbGF5TWVzc2FnZUgAEjsKEWR1cGxpY2F0ZV9tZXNzYWdlGBEgASgLMh4uc2Vzc2lvbnBiLnYxLkR1cGxpY2F0ZU1lc3NhZ2VIABIrCglzZXRfbGlua3MYEiABKAsyFi5zZXNzaW9ucGIudjEuU2V0TGlua3NIABIsCglwYXJ0aXRpb24YEyABKAsyFy5zZXNzaW9ucGIudjEuUGFydGl0aW9uSAASLwoLc2V0X2ZpbHRlcnMYFCABKAsyGC5zZXNzaW9ucGIudjEuU2V0RmlsdGVyc0gAEisKCWZhaWxfZGlzaxgVIAEoCzIWLnNlc3Npb25wYi52MS5GYWlsRGlza0gAEjEKDGNvcnJ1cHRfZGlzaxgWIAEoCzIZLnNlc3Npb25wYi52MS5Db3JydXB0RGlza0gAEi8KC3BhdXNlX3N0b3JlGBcgASgLMhguc2Vzc2lvbnBiLnYxLlBhdXNlU3RvcmVIABIxCgxyZXN1bWVfc3RvcmUYGCABKAsyGS5zZXNzaW9ucGIudjEuUmVzdW1lU3RvcmVIABIrCglzZXRfY2xvY2sYGSABKAsyFi5zZXNzaW9ucGIudjEuU2V0Q2xvY2tIABIzCg1zZXRfd29ya2xvYWRzGBogASgLMhouc2Vzc2lvbnBiLnYxLlNldFdvcmtsb2Fkc0gAEiIKBGhlYWwYGyABKAsyEi5zZXNzaW9ucGIudjEuSGVhbEgAEjMKDXJlcGxhY2Vfc3RvcmUYHCABKAsyGi5zZXNzaW9ucGIudjEuUmVwbGFjZVN0b3JlSAASMQoMcmV2ZXJzZV92b3RlGB0gASgLMhkuc2Vzc2lvbnBiLnYxLlJldmVyc2VWb3RlSAASKAoHYmFsYW5jZRgeIAEoCzIVLnNlc3Npb25wYi52MS5CYWxhbmNlSABCCAoGYWN0aW9uIqIBCgdQcm9wb3NlEhAKCHN0b3JlX2lkGAEgASgEEjEKB3JlcXVlc3QYAiABKAsyIC5yYWZ0Y21kcGIudjEuUmFmdENvbW1hbmRSZXF1ZXN0Eg0KBXJldHJ5GAMgASgIEhIKCmZvbGxvd19rZXkYBCABKAgSLwoMaWZfdW5jaGFuZ2VkGAUgASgLMhkuc2Vzc2lvbnBiLnYxLkxpc3RlZFZhbHVlIjAKC0xpc3RlZFZhbHVlEgsKA2tleRgBIAEoDBIUCgx2YWx1ZV9kaWdlc3QYAiABKAwiCgoIQWRkU3RvcmUifAoKQ3Jhc2hTdG9yZRIQCghzdG9yZV9pZBgBIAEoBBIxCgpkdXJhYmlsaXR5GAIgASgOMh0uc2Vzc2lvbnBiLnYxLkNyYXNoRHVyYWJpbGl0eRIpCgZtb21lbnQYAyABKA4yGS5zZXNzaW9ucGIudjEuQ3Jhc2hNb21lbnQiLwoMUmVzdGFydFN0b3JlEhAKCHN0b3JlX2lkGAEgASgEEg0KBXdpcGVkGAIgASgIIiEKC0Ryb3BNZXNzYWdlEhIKCm1lc3NhZ2VfaWQYASABKAQiJAoORGVsaXZlck1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBCIzCgxUaW1lT3V0U3RvcmUSEAoIc3RvcmVfaWQYASABKAQSEQoJcmVnaW9uX2lkGAIgASgEIjQKClNldE5ldHdvcmsSJgoHbmV0d29yaxgBIAEoCzIVLnNlc3Npb25wYi52MS5OZXR3b3JrIj0KB1NldERpc2sSIAoEZGlzaxgBIAEoCzISLnNlc3Npb25wYi52MS5EaXNrEhAKCHN0b3JlX2lkGAIgASgEIlAKElNldEVsZWN0aW9uVGltZW91dBIQCghzdG9yZV9pZBgBIAEoBBIRCglyZWdpb25faWQYAiABKAQSFQoNdGltZW91dF90aWNrcxgDIAEoDSIhCgtIb2xkTWVzc2FnZRISCgptZXNzYWdlX2lkGAEgASgEIiQKDlJlbGVhc2VNZXNzYWdlEhIKCm1lc3NhZ2VfaWQYASABKAQiOAoMRGVsYXlNZXNzYWdlEhIKCm1lc3NhZ2VfaWQYASABKAQSFAoMZGVsYXlfbWljcm9zGAIgASgDIiYKEER1cGxpY2F0ZU1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBCIhCgtSZXZlcnNlVm90ZRISCgptZXNzYWdlX2lkGAEgASgEIi0KCFNldExpbmtzEiEKBWxpbmtzGAEgAygLMhIuc2Vzc2lvbnBiLnYxLkxpbmsiZAoJUGFydGl0aW9uEikKBGtpbmQYASABKA4yGy5zZXNzaW9ucGIudjEuUGFydGl0aW9uS2luZBIsCgZncm91cHMYAiADKAsyHC5zZXNzaW9ucGIudjEuUGFydGl0aW9uR3JvdXAiMwoKU2V0RmlsdGVycxIlCgdmaWx0ZXJzGAEgAygLMhQuc2Vzc2lvbnBiLnYxLkZpbHRlciJECghGYWlsRGlzaxIQCghzdG9yZV9pZBgBIAEoBBImCgVmYXVsdBgCIAEoDjIXLnNlc3Npb25wYi52MS5EaXNrRmF1bHQiHwoLQ29ycnVwdERpc2sSEAoIc3RvcmVfaWQYASABKAQiHgoKUGF1c2VTdG9yZRIQCghzdG9yZV9pZBgBIAEoBCIfCgtSZXN1bWVTdG9yZRIQCghzdG9yZV9pZBgBIAEoBCJVCghTZXRDbG9jaxIQCghzdG9yZV9pZBgBIAEoBBIiCgVjbG9jaxgCIAEoCzITLnNlc3Npb25wYi52MS5DbG9jaxITCgtqdW1wX21pY3JvcxgDIAEoAyI5CgxTZXRXb3JrbG9hZHMSKQoJd29ya2xvYWRzGAEgAygLMhYuc2Vzc2lvbnBiLnYxLldvcmtsb2FkIhkKBEhlYWwSEQoJc3RvcmVfaWRzGAEgAygEIjcKDFJlcGxhY2VTdG9yZRIQCghzdG9yZV9pZBgBIAEoBBIVCg13aXRoX3N0b3JlX2lkGAIgASgEInkKB0JhbGFuY2USFgoOd2l0aF9zdG9yZV9pZHMYASADKAQSGQoRd2l0aG91dF9zdG9yZV9pZHMYAiADKAQSDwoHZHJ5X3J1bhgDIAEoCBIMCgRrZWVwGAQgASgIEgwKBHN0b3AYBSABKAgSDgoGdm90ZXJzGAYgASgNKtoCCgxPcHRpbWl6YXRpb24SHAoYT1BUSU1JWkFUSU9OX1VOU1BFQ0lGSUVEEAASIAocT1BUSU1JWkFUSU9OX0pPSU5FRF9NRVNTQUdFUxABEh0KGU9QVElNSVpBVElPTl9GTE9XX0NPTlRST0wQAhIdChlPUFRJTUlaQVRJT05fV1JJVEVfQkVISU5EEAMSIwofT1BUSU1JWkFUSU9OX0NPTVBBQ1RJT05fQllfU0laRRAEEiAKHE9QVElNSVpBVElPTl9TTkFQU0hPVF9XSU5ET1cQBRIfChtPUFRJTUlaQVRJT05fU05BUFNIT1RfVFVSTlMQBhIeChpPUFRJTUlaQVRJT05fU05BUFNIT1RfQ09QWRAHEiAKHE9QVElNSVpBVElPTl9FQVJMWV9SRVNQT05TRVMQCBIiCh5PUFRJTUlaQVRJT05fVFJBTlNQT1JUX1JFUE9SVFMQCUIpWidyYWZ0cGxheS9jb3JlL3BiL3Nlc3Npb25wYi92MTtzZXNzaW9ucGJiBnByb3RvMw", [file_raftcmdpb_v1_raftcmdpb, file_sessionpb_v1_fault]);
+  fileDesc("ChZzZXNzaW9ucGIvdjEvcnVuLnByb3RvEgxzZXNzaW9ucGIudjEiigQKBkNvbmZpZxIMCgRzZWVkGAEgASgEEg4KBnN0b3JlcxgCIAEoDRInCgRyYWZ0GAMgASgLMhkuc2Vzc2lvbnBiLnYxLlJhZnRPcHRpb25zEiYKB25ldHdvcmsYBCABKAsyFS5zZXNzaW9ucGIudjEuTmV0d29yaxIgCgRkaXNrGAUgASgLMhIuc2Vzc2lvbnBiLnYxLkRpc2sSHQoVY2xpZW50X3RpbWVvdXRfbWljcm9zGAYgASgDEhkKEXN0b3BfYXRfdmlvbGF0aW9uGAcgASgIEg8KB21lbWJlcnMYCCABKA0SIQoFbGlua3MYCSADKAsyEi5zZXNzaW9ucGIudjEuTGluaxIlCgdmaWx0ZXJzGAogAygLMhQuc2Vzc2lvbnBiLnYxLkZpbHRlchImCgVkaXNrcxgLIAMoCzIXLnNlc3Npb25wYi52MS5TdG9yZURpc2sSKAoGY2xvY2tzGAwgAygLMhguc2Vzc2lvbnBiLnYxLlN0b3JlQ2xvY2sSKQoJd29ya2xvYWRzGA0gAygLMhYuc2Vzc2lvbnBiLnYxLldvcmtsb2FkEh8KBGJ1Z3MYDiADKA4yES5zZXNzaW9ucGIudjEuQnVnEhAKCHJldmlzaW9uGA8gASgNEioKCmdpdmVuX2xvZ3MYECADKAsyFi5zZXNzaW9ucGIudjEuR2l2ZW5Mb2ciNQoIR2l2ZW5Mb2cSDAoEbmFtZRgBIAEoCRINCgV0ZXJtcxgCIAMoDRIMCgRkb3duGAMgASgIIuEDCgtSYWZ0T3B0aW9ucxIYChBiYXNlX3RpY2tfbWljcm9zGAEgASgDEhcKD2hlYXJ0YmVhdF90aWNrcxgCIAEoDRIaChJlbGVjdGlvbl90aWNrc19taW4YAyABKA0SEAoIcHJlX3ZvdGUYBCABKAgSFAoMY2hlY2tfcXVvcnVtGAUgASgIEhMKC2xlYXNlX3JlYWRzGAYgASgIEhgKEHJlZ2lvbl9ieXRlc19tYXgYByABKAQSFwoPbG9nX2VudHJpZXNfbWF4GAggASgNEhgKEGxvZ19lbnRyaWVzX2tlcHQYCSABKA0SIAoYc25hcHNob3RfY2h1bmtfYnl0ZXNfbWF4GAogASgNEhcKD2hpYmVybmF0ZV90aWNrcxgLIAEoDRIMCgRsaXZlGAwgASgIEjEKDW9wdGltaXphdGlvbnMYDSADKA4yGi5zZXNzaW9ucGIudjEuT3B0aW1pemF0aW9uEhgKEGFuc3dlcl9vbGRfdGVybXMYDiABKAgSHAoUb25lX2VudHJ5X3Blcl9hcHBlbmQYDyABKAgSKQoGbGltaXRzGBAgASgLMhkuc2Vzc2lvbnBiLnYxLlN0b3JlTGltaXRzEhoKEnJlYWR5X2RlbGF5X21pY3JvcxgRIAEoAyLgAwoLU3RvcmVMaW1pdHMSEQoJa2V5X2J5dGVzGAEgASgFEhMKC3ZhbHVlX2J5dGVzGAIgASgFEhMKC2VudHJ5X2J5dGVzGAMgASgFEhIKCnNjYW5fcGFpcnMYBCABKAUSEgoKcmVhZF9ieXRlcxgFIAEoBRIQCghzZXNzaW9ucxgGIAEoBRIVCg1zZXNzaW9uX2J5dGVzGAcgASgFEhMKC2NhY2hlX2J5dGVzGAggASgFEhEKCXByb3Bvc2FscxgJIAEoBRIWCg5wcm9wb3NhbF9ieXRlcxgKIAEoBRIVCg1iYWNrbG9nX2J5dGVzGAsgASgFEhQKDGFwcGVuZF9ieXRlcxgMIAEoBRIZChFhcHBlbmRzX2luX2ZsaWdodBgNIAEoBRITCgthcHBseV9ieXRlcxgOIAEoBRIZChF1bmFwcGxpZWRfZW50cmllcxgPIAEoBRITCgtyZWFkeV9ieXRlcxgQIAEoBRISCgpzdGVwX3BhaXJzGBEgASgFEhkKEXNuYXBzaG90c19zZW5kaW5nGBIgASgFEhsKE3NuYXBzaG90c19yZWNlaXZpbmcYEyABKAUSFQoNbWVzc2FnZV9ieXRlcxgUIAEoBRITCgtiYXRjaF9ieXRlcxgVIAEoBSKtAQoDUnVuEg8KB3ZlcnNpb24YASABKAkSJAoGY29uZmlnGAIgASgLMhQuc2Vzc2lvbnBiLnYxLkNvbmZpZxIlCgdhY3Rpb25zGAMgAygLMhQuc2Vzc2lvbnBiLnYxLkFjdGlvbhINCgVzdGVwcxgEIAEoBBISCgpub3dfbWljcm9zGAUgASgDEhQKDGFjdGlvbnNfZG9uZRgGIAEoDRIPCgdieV90aW1lGAcgASgIIo0LCgZBY3Rpb24SEgoKYWZ0ZXJfc3RlcBgBIAEoBBIRCglhdF9taWNyb3MYAiABKAMSDwoHYnlfdGltZRgDIAEoCBIoCgdwcm9wb3NlGAQgASgLMhUuc2Vzc2lvbnBiLnYxLlByb3Bvc2VIABIvCgtjcmFzaF9zdG9yZRgFIAEoCzIYLnNlc3Npb25wYi52MS5DcmFzaFN0b3JlSAASMwoNcmVzdGFydF9zdG9yZRgGIAEoCzIaLnNlc3Npb25wYi52MS5SZXN0YXJ0U3RvcmVIABIxCgxkcm9wX21lc3NhZ2UYByABKAsyGS5zZXNzaW9ucGIudjEuRHJvcE1lc3NhZ2VIABI3Cg9kZWxpdmVyX21lc3NhZ2UYCCABKAsyHC5zZXNzaW9ucGIudjEuRGVsaXZlck1lc3NhZ2VIABI0Cg50aW1lX291dF9zdG9yZRgJIAEoCzIaLnNlc3Npb25wYi52MS5UaW1lT3V0U3RvcmVIABIvCgtzZXRfbmV0d29yaxgKIAEoCzIYLnNlc3Npb25wYi52MS5TZXROZXR3b3JrSAASKQoIc2V0X2Rpc2sYCyABKAsyFS5zZXNzaW9ucGIudjEuU2V0RGlza0gAEkAKFHNldF9lbGVjdGlvbl90aW1lb3V0GAwgASgLMiAuc2Vzc2lvbnBiLnYxLlNldEVsZWN0aW9uVGltZW91dEgAEisKCWFkZF9zdG9yZRgNIAEoCzIWLnNlc3Npb25wYi52MS5BZGRTdG9yZUgAEjEKDGhvbGRfbWVzc2FnZRgOIAEoCzIZLnNlc3Npb25wYi52MS5Ib2xkTWVzc2FnZUgAEjcKD3JlbGVhc2VfbWVzc2FnZRgPIAEoCzIcLnNlc3Npb25wYi52MS5SZWxlYXNlTWVzc2FnZUgAEjMKDWRlbGF5X21lc3NhZ2UYECABKAsyGi5zZXNzaW9ucGIudjEuRGVsYXlNZXNzYWdlSAASOwoRZHVwbGljYXRlX21lc3NhZ2UYESABKAsyHi5zZXNzaW9ucGIudjEuRHVwbGljYXRlTWVzc2FnZUgAEisKCXNldF9saW5rcxgSIAEoCzIWLnNlc3Npb25wYi52MS5TZXRMaW5rc0gAEiwKCXBhcnRpdGlvbhgTIAEoCzIXLnNlc3Npb25wYi52MS5QYXJ0aXRpb25IABIvCgtzZXRfZmlsdGVycxgUIAEoCzIYLnNlc3Npb25wYi52MS5TZXRGaWx0ZXJzSAASKwoJZmFpbF9kaXNrGBUgASgLMhYuc2Vzc2lvbnBiLnYxLkZhaWxEaXNrSAASMQoMY29ycnVwdF9kaXNrGBYgASgLMhkuc2Vzc2lvbnBiLnYxLkNvcnJ1cHREaXNrSAASLwoLcGF1c2Vfc3RvcmUYFyABKAsyGC5zZXNzaW9ucGIudjEuUGF1c2VTdG9yZUgAEjEKDHJlc3VtZV9zdG9yZRgYIAEoCzIZLnNlc3Npb25wYi52MS5SZXN1bWVTdG9yZUgAEisKCXNldF9jbG9jaxgZIAEoCzIWLnNlc3Npb25wYi52MS5TZXRDbG9ja0gAEjMKDXNldF93b3JrbG9hZHMYGiABKAsyGi5zZXNzaW9ucGIudjEuU2V0V29ya2xvYWRzSAASIgoEaGVhbBgbIAEoCzISLnNlc3Npb25wYi52MS5IZWFsSAASMwoNcmVwbGFjZV9zdG9yZRgcIAEoCzIaLnNlc3Npb25wYi52MS5SZXBsYWNlU3RvcmVIABIxCgxyZXZlcnNlX3ZvdGUYHSABKAsyGS5zZXNzaW9ucGIudjEuUmV2ZXJzZVZvdGVIABIoCgdiYWxhbmNlGB4gASgLMhUuc2Vzc2lvbnBiLnYxLkJhbGFuY2VIAEIICgZhY3Rpb24iogEKB1Byb3Bvc2USEAoIc3RvcmVfaWQYASABKAQSMQoHcmVxdWVzdBgCIAEoCzIgLnJhZnRjbWRwYi52MS5SYWZ0Q29tbWFuZFJlcXVlc3QSDQoFcmV0cnkYAyABKAgSEgoKZm9sbG93X2tleRgEIAEoCBIvCgxpZl91bmNoYW5nZWQYBSABKAsyGS5zZXNzaW9ucGIudjEuTGlzdGVkVmFsdWUiMAoLTGlzdGVkVmFsdWUSCwoDa2V5GAEgASgMEhQKDHZhbHVlX2RpZ2VzdBgCIAEoDCIKCghBZGRTdG9yZSJ8CgpDcmFzaFN0b3JlEhAKCHN0b3JlX2lkGAEgASgEEjEKCmR1cmFiaWxpdHkYAiABKA4yHS5zZXNzaW9ucGIudjEuQ3Jhc2hEdXJhYmlsaXR5EikKBm1vbWVudBgDIAEoDjIZLnNlc3Npb25wYi52MS5DcmFzaE1vbWVudCIvCgxSZXN0YXJ0U3RvcmUSEAoIc3RvcmVfaWQYASABKAQSDQoFd2lwZWQYAiABKAgiIQoLRHJvcE1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBCIkCg5EZWxpdmVyTWVzc2FnZRISCgptZXNzYWdlX2lkGAEgASgEIjMKDFRpbWVPdXRTdG9yZRIQCghzdG9yZV9pZBgBIAEoBBIRCglyZWdpb25faWQYAiABKAQiNAoKU2V0TmV0d29yaxImCgduZXR3b3JrGAEgASgLMhUuc2Vzc2lvbnBiLnYxLk5ldHdvcmsiPQoHU2V0RGlzaxIgCgRkaXNrGAEgASgLMhIuc2Vzc2lvbnBiLnYxLkRpc2sSEAoIc3RvcmVfaWQYAiABKAQiUAoSU2V0RWxlY3Rpb25UaW1lb3V0EhAKCHN0b3JlX2lkGAEgASgEEhEKCXJlZ2lvbl9pZBgCIAEoBBIVCg10aW1lb3V0X3RpY2tzGAMgASgNIiEKC0hvbGRNZXNzYWdlEhIKCm1lc3NhZ2VfaWQYASABKAQiJAoOUmVsZWFzZU1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBCI4CgxEZWxheU1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBBIUCgxkZWxheV9taWNyb3MYAiABKAMiJgoQRHVwbGljYXRlTWVzc2FnZRISCgptZXNzYWdlX2lkGAEgASgEIiEKC1JldmVyc2VWb3RlEhIKCm1lc3NhZ2VfaWQYASABKAQiLQoIU2V0TGlua3MSIQoFbGlua3MYASADKAsyEi5zZXNzaW9ucGIudjEuTGluayJkCglQYXJ0aXRpb24SKQoEa2luZBgBIAEoDjIbLnNlc3Npb25wYi52MS5QYXJ0aXRpb25LaW5kEiwKBmdyb3VwcxgCIAMoCzIcLnNlc3Npb25wYi52MS5QYXJ0aXRpb25Hcm91cCIzCgpTZXRGaWx0ZXJzEiUKB2ZpbHRlcnMYASADKAsyFC5zZXNzaW9ucGIudjEuRmlsdGVyIkQKCEZhaWxEaXNrEhAKCHN0b3JlX2lkGAEgASgEEiYKBWZhdWx0GAIgASgOMhcuc2Vzc2lvbnBiLnYxLkRpc2tGYXVsdCIfCgtDb3JydXB0RGlzaxIQCghzdG9yZV9pZBgBIAEoBCIeCgpQYXVzZVN0b3JlEhAKCHN0b3JlX2lkGAEgASgEIh8KC1Jlc3VtZVN0b3JlEhAKCHN0b3JlX2lkGAEgASgEIlUKCFNldENsb2NrEhAKCHN0b3JlX2lkGAEgASgEEiIKBWNsb2NrGAIgASgLMhMuc2Vzc2lvbnBiLnYxLkNsb2NrEhMKC2p1bXBfbWljcm9zGAMgASgDIjkKDFNldFdvcmtsb2FkcxIpCgl3b3JrbG9hZHMYASADKAsyFi5zZXNzaW9ucGIudjEuV29ya2xvYWQiGQoESGVhbBIRCglzdG9yZV9pZHMYASADKAQiNwoMUmVwbGFjZVN0b3JlEhAKCHN0b3JlX2lkGAEgASgEEhUKDXdpdGhfc3RvcmVfaWQYAiABKAQieQoHQmFsYW5jZRIWCg53aXRoX3N0b3JlX2lkcxgBIAMoBBIZChF3aXRob3V0X3N0b3JlX2lkcxgCIAMoBBIPCgdkcnlfcnVuGAMgASgIEgwKBGtlZXAYBCABKAgSDAoEc3RvcBgFIAEoCBIOCgZ2b3RlcnMYBiABKA0q2gIKDE9wdGltaXphdGlvbhIcChhPUFRJTUlaQVRJT05fVU5TUEVDSUZJRUQQABIgChxPUFRJTUlaQVRJT05fSk9JTkVEX01FU1NBR0VTEAESHQoZT1BUSU1JWkFUSU9OX0ZMT1dfQ09OVFJPTBACEh0KGU9QVElNSVpBVElPTl9XUklURV9CRUhJTkQQAxIjCh9PUFRJTUlaQVRJT05fQ09NUEFDVElPTl9CWV9TSVpFEAQSIAocT1BUSU1JWkFUSU9OX1NOQVBTSE9UX1dJTkRPVxAFEh8KG09QVElNSVpBVElPTl9TTkFQU0hPVF9UVVJOUxAGEh4KGk9QVElNSVpBVElPTl9TTkFQU0hPVF9DT1BZEAcSIAocT1BUSU1JWkFUSU9OX0VBUkxZX1JFU1BPTlNFUxAIEiIKHk9QVElNSVpBVElPTl9UUkFOU1BPUlRfUkVQT1JUUxAJQilaJ3JhZnRwbGF5L2NvcmUvcGIvc2Vzc2lvbnBiL3YxO3Nlc3Npb25wYmIGcHJvdG8z", [file_raftcmdpb_v1_raftcmdpb, file_sessionpb_v1_fault]);
 
 /**
  * Config has no implicit defaults: zero means zero. Hello carries the default configuration and the limits.
@@ -258,6 +258,20 @@ export type RaftOptions = Message<"sessionpb.v1.RaftOptions"> & {
    * @generated from field: bool one_entry_per_append = 15;
    */
   oneEntryPerAppend: boolean;
+
+  /**
+   * From revision 2 on.
+   *
+   * @generated from field: sessionpb.v1.StoreLimits limits = 16;
+   */
+  limits?: StoreLimits | undefined;
+
+  /**
+   * From revision 2 on: a store collects its inputs for this long, and then handles them together, as a busy live one does.
+   *
+   * @generated from field: int64 ready_delay_micros = 17;
+   */
+  readyDelayMicros: bigint;
 };
 
 /**
@@ -266,6 +280,149 @@ export type RaftOptions = Message<"sessionpb.v1.RaftOptions"> & {
  */
 export const RaftOptionsSchema: GenMessage<RaftOptions> = /*@__PURE__*/
   messageDesc(file_sessionpb_v1_run, 2);
+
+/**
+ * StoreLimits lowers the limits of all stores, so that a small run reaches them. 0 keeps the usual one.
+ *
+ * @generated from message sessionpb.v1.StoreLimits
+ */
+export type StoreLimits = Message<"sessionpb.v1.StoreLimits"> & {
+  /**
+   * @generated from field: int32 key_bytes = 1;
+   */
+  keyBytes: number;
+
+  /**
+   * @generated from field: int32 value_bytes = 2;
+   */
+  valueBytes: number;
+
+  /**
+   * An encoded command.
+   *
+   * @generated from field: int32 entry_bytes = 3;
+   */
+  entryBytes: number;
+
+  /**
+   * The pairs in one response to a scan.
+   *
+   * @generated from field: int32 scan_pairs = 4;
+   */
+  scanPairs: number;
+
+  /**
+   * What the scans of one command return, and what a store reads for one round of responses.
+   *
+   * @generated from field: int32 read_bytes = 5;
+   */
+  readBytes: number;
+
+  /**
+   * The client sessions of a region, and the size of each.
+   *
+   * @generated from field: int32 sessions = 6;
+   */
+  sessions: number;
+
+  /**
+   * @generated from field: int32 session_bytes = 7;
+   */
+  sessionBytes: number;
+
+  /**
+   * The cache of entries, and that of responses which are too large for their sessions.
+   *
+   * @generated from field: int32 cache_bytes = 8;
+   */
+  cacheBytes: number;
+
+  /**
+   * The commands that wait in one region.
+   *
+   * @generated from field: int32 proposals = 9;
+   */
+  proposals: number;
+
+  /**
+   * @generated from field: int32 proposal_bytes = 10;
+   */
+  proposalBytes: number;
+
+  /**
+   * What waits for the disk in all regions of a store.
+   *
+   * @generated from field: int32 backlog_bytes = 11;
+   */
+  backlogBytes: number;
+
+  /**
+   * The entries in one append, and the appends to one follower that it has not acknowledged.
+   *
+   * @generated from field: int32 append_bytes = 12;
+   */
+  appendBytes: number;
+
+  /**
+   * @generated from field: int32 appends_in_flight = 13;
+   */
+  appendsInFlight: number;
+
+  /**
+   * What a region applies at once, and how far it may fall behind with that.
+   *
+   * @generated from field: int32 apply_bytes = 14;
+   */
+  applyBytes: number;
+
+  /**
+   * @generated from field: int32 unapplied_entries = 15;
+   */
+  unappliedEntries: number;
+
+  /**
+   * A batch of this size takes no further region.
+   *
+   * @generated from field: int32 ready_bytes = 16;
+   */
+  readyBytes: number;
+
+  /**
+   * The pairs that a store measures or deletes one by one in a step.
+   *
+   * @generated from field: int32 step_pairs = 17;
+   */
+  stepPairs: number;
+
+  /**
+   * @generated from field: int32 snapshots_sending = 18;
+   */
+  snapshotsSending: number;
+
+  /**
+   * @generated from field: int32 snapshots_receiving = 19;
+   */
+  snapshotsReceiving: number;
+
+  /**
+   * The network drops a larger message, and a disk fails at a larger batch.
+   *
+   * @generated from field: int32 message_bytes = 20;
+   */
+  messageBytes: number;
+
+  /**
+   * @generated from field: int32 batch_bytes = 21;
+   */
+  batchBytes: number;
+};
+
+/**
+ * Describes the message sessionpb.v1.StoreLimits.
+ * Use `create(StoreLimitsSchema)` to create a new message.
+ */
+export const StoreLimitsSchema: GenMessage<StoreLimits> = /*@__PURE__*/
+  messageDesc(file_sessionpb_v1_run, 3);
 
 /**
  * Run is the content of a share link and of an exported run.
@@ -321,7 +478,7 @@ export type Run = Message<"sessionpb.v1.Run"> & {
  * Use `create(RunSchema)` to create a new message.
  */
 export const RunSchema: GenMessage<Run> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 3);
+  messageDesc(file_sessionpb_v1_run, 4);
 
 /**
  * Action is an intervention in the cluster by a user or a script.
@@ -519,7 +676,7 @@ export type Action = Message<"sessionpb.v1.Action"> & {
  * Use `create(ActionSchema)` to create a new message.
  */
 export const ActionSchema: GenMessage<Action> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 4);
+  messageDesc(file_sessionpb_v1_run, 5);
 
 /**
  * Propose sends a command to a store. If the header has no request id, the run's client assigns one to commands that
@@ -571,7 +728,7 @@ export type Propose = Message<"sessionpb.v1.Propose"> & {
  * Use `create(ProposeSchema)` to create a new message.
  */
 export const ProposeSchema: GenMessage<Propose> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 5);
+  messageDesc(file_sessionpb_v1_run, 6);
 
 /**
  * ListedValue stands for the value of a KeyRow.
@@ -595,7 +752,7 @@ export type ListedValue = Message<"sessionpb.v1.ListedValue"> & {
  * Use `create(ListedValueSchema)` to create a new message.
  */
 export const ListedValueSchema: GenMessage<ListedValue> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 6);
+  messageDesc(file_sessionpb_v1_run, 7);
 
 /**
  * AddStore starts another store, without any peers. It gets the next free id.
@@ -610,7 +767,7 @@ export type AddStore = Message<"sessionpb.v1.AddStore"> & {
  * Use `create(AddStoreSchema)` to create a new message.
  */
 export const AddStoreSchema: GenMessage<AddStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 7);
+  messageDesc(file_sessionpb_v1_run, 8);
 
 /**
  * @generated from message sessionpb.v1.CrashStore
@@ -637,7 +794,7 @@ export type CrashStore = Message<"sessionpb.v1.CrashStore"> & {
  * Use `create(CrashStoreSchema)` to create a new message.
  */
 export const CrashStoreSchema: GenMessage<CrashStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 8);
+  messageDesc(file_sessionpb_v1_run, 9);
 
 /**
  * RestartStore starts a store from what its disk holds. If wiped, the disk is empty: the store has lost its votes and
@@ -662,7 +819,7 @@ export type RestartStore = Message<"sessionpb.v1.RestartStore"> & {
  * Use `create(RestartStoreSchema)` to create a new message.
  */
 export const RestartStoreSchema: GenMessage<RestartStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 9);
+  messageDesc(file_sessionpb_v1_run, 10);
 
 /**
  * @generated from message sessionpb.v1.DropMessage
@@ -679,7 +836,7 @@ export type DropMessage = Message<"sessionpb.v1.DropMessage"> & {
  * Use `create(DropMessageSchema)` to create a new message.
  */
 export const DropMessageSchema: GenMessage<DropMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 10);
+  messageDesc(file_sessionpb_v1_run, 11);
 
 /**
  * @generated from message sessionpb.v1.DeliverMessage
@@ -696,7 +853,7 @@ export type DeliverMessage = Message<"sessionpb.v1.DeliverMessage"> & {
  * Use `create(DeliverMessageSchema)` to create a new message.
  */
 export const DeliverMessageSchema: GenMessage<DeliverMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 11);
+  messageDesc(file_sessionpb_v1_run, 12);
 
 /**
  * TimeOutStore makes the election timer of a store's peer fire immediately. Region 0 is the first region.
@@ -720,7 +877,7 @@ export type TimeOutStore = Message<"sessionpb.v1.TimeOutStore"> & {
  * Use `create(TimeOutStoreSchema)` to create a new message.
  */
 export const TimeOutStoreSchema: GenMessage<TimeOutStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 12);
+  messageDesc(file_sessionpb_v1_run, 13);
 
 /**
  * @generated from message sessionpb.v1.SetNetwork
@@ -737,7 +894,7 @@ export type SetNetwork = Message<"sessionpb.v1.SetNetwork"> & {
  * Use `create(SetNetworkSchema)` to create a new message.
  */
 export const SetNetworkSchema: GenMessage<SetNetwork> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 13);
+  messageDesc(file_sessionpb_v1_run, 14);
 
 /**
  * SetDisk changes the settings of one store's disk, or of all with store 0. If disk is unset, the store uses the
@@ -762,7 +919,7 @@ export type SetDisk = Message<"sessionpb.v1.SetDisk"> & {
  * Use `create(SetDiskSchema)` to create a new message.
  */
 export const SetDiskSchema: GenMessage<SetDisk> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 14);
+  messageDesc(file_sessionpb_v1_run, 15);
 
 /**
  * SetElectionTimeout changes the current election timeout of a store's peer, until raft draws the next one.
@@ -791,7 +948,7 @@ export type SetElectionTimeout = Message<"sessionpb.v1.SetElectionTimeout"> & {
  * Use `create(SetElectionTimeoutSchema)` to create a new message.
  */
 export const SetElectionTimeoutSchema: GenMessage<SetElectionTimeout> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 15);
+  messageDesc(file_sessionpb_v1_run, 16);
 
 /**
  * HoldMessage keeps a message in flight until it is released, delivered or dropped.
@@ -810,7 +967,7 @@ export type HoldMessage = Message<"sessionpb.v1.HoldMessage"> & {
  * Use `create(HoldMessageSchema)` to create a new message.
  */
 export const HoldMessageSchema: GenMessage<HoldMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 16);
+  messageDesc(file_sessionpb_v1_run, 17);
 
 /**
  * ReleaseMessage lets a held message continue, with the flight time it had left when it was held.
@@ -829,7 +986,7 @@ export type ReleaseMessage = Message<"sessionpb.v1.ReleaseMessage"> & {
  * Use `create(ReleaseMessageSchema)` to create a new message.
  */
 export const ReleaseMessageSchema: GenMessage<ReleaseMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 17);
+  messageDesc(file_sessionpb_v1_run, 18);
 
 /**
  * @generated from message sessionpb.v1.DelayMessage
@@ -851,7 +1008,7 @@ export type DelayMessage = Message<"sessionpb.v1.DelayMessage"> & {
  * Use `create(DelayMessageSchema)` to create a new message.
  */
 export const DelayMessageSchema: GenMessage<DelayMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 18);
+  messageDesc(file_sessionpb_v1_run, 19);
 
 /**
  * DuplicateMessage sends a copy of a message that is in flight.
@@ -870,7 +1027,7 @@ export type DuplicateMessage = Message<"sessionpb.v1.DuplicateMessage"> & {
  * Use `create(DuplicateMessageSchema)` to create a new message.
  */
 export const DuplicateMessageSchema: GenMessage<DuplicateMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 19);
+  messageDesc(file_sessionpb_v1_run, 20);
 
 /**
  * ReverseVote replaces the response to a request for a vote, while it is in flight, by the opposite one. The store that has sent it does
@@ -890,7 +1047,7 @@ export type ReverseVote = Message<"sessionpb.v1.ReverseVote"> & {
  * Use `create(ReverseVoteSchema)` to create a new message.
  */
 export const ReverseVoteSchema: GenMessage<ReverseVote> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 20);
+  messageDesc(file_sessionpb_v1_run, 21);
 
 /**
  * SetLinks changes the given links only. A link without any settings uses the run's network again.
@@ -909,7 +1066,7 @@ export type SetLinks = Message<"sessionpb.v1.SetLinks"> & {
  * Use `create(SetLinksSchema)` to create a new message.
  */
 export const SetLinksSchema: GenMessage<SetLinks> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 21);
+  messageDesc(file_sessionpb_v1_run, 22);
 
 /**
  * Partition cuts the links between the groups and restores all others.
@@ -933,7 +1090,7 @@ export type Partition = Message<"sessionpb.v1.Partition"> & {
  * Use `create(PartitionSchema)` to create a new message.
  */
 export const PartitionSchema: GenMessage<Partition> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 22);
+  messageDesc(file_sessionpb_v1_run, 23);
 
 /**
  * SetFilters replaces all filters.
@@ -952,7 +1109,7 @@ export type SetFilters = Message<"sessionpb.v1.SetFilters"> & {
  * Use `create(SetFiltersSchema)` to create a new message.
  */
 export const SetFiltersSchema: GenMessage<SetFilters> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 23);
+  messageDesc(file_sessionpb_v1_run, 24);
 
 /**
  * FailDisk schedules a fault of a store's disk, or removes it.
@@ -976,7 +1133,7 @@ export type FailDisk = Message<"sessionpb.v1.FailDisk"> & {
  * Use `create(FailDiskSchema)` to create a new message.
  */
 export const FailDiskSchema: GenMessage<FailDisk> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 24);
+  messageDesc(file_sessionpb_v1_run, 25);
 
 /**
  * CorruptDisk silently changes a byte of a value on a store's disk, which violates Raft's assumptions.
@@ -995,7 +1152,7 @@ export type CorruptDisk = Message<"sessionpb.v1.CorruptDisk"> & {
  * Use `create(CorruptDiskSchema)` to create a new message.
  */
 export const CorruptDiskSchema: GenMessage<CorruptDisk> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 25);
+  messageDesc(file_sessionpb_v1_run, 26);
 
 /**
  * PauseStore suspends a store's process, as a long garbage collection or a VM migration does: it neither ticks nor
@@ -1015,7 +1172,7 @@ export type PauseStore = Message<"sessionpb.v1.PauseStore"> & {
  * Use `create(PauseStoreSchema)` to create a new message.
  */
 export const PauseStoreSchema: GenMessage<PauseStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 26);
+  messageDesc(file_sessionpb_v1_run, 27);
 
 /**
  * @generated from message sessionpb.v1.ResumeStore
@@ -1032,7 +1189,7 @@ export type ResumeStore = Message<"sessionpb.v1.ResumeStore"> & {
  * Use `create(ResumeStoreSchema)` to create a new message.
  */
 export const ResumeStoreSchema: GenMessage<ResumeStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 27);
+  messageDesc(file_sessionpb_v1_run, 28);
 
 /**
  * SetClock changes how a store's clock runs, and moves it by jump_micros.
@@ -1061,7 +1218,7 @@ export type SetClock = Message<"sessionpb.v1.SetClock"> & {
  * Use `create(SetClockSchema)` to create a new message.
  */
 export const SetClockSchema: GenMessage<SetClock> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 28);
+  messageDesc(file_sessionpb_v1_run, 29);
 
 /**
  * SetWorkloads replaces all workloads. Operations in progress continue.
@@ -1080,7 +1237,7 @@ export type SetWorkloads = Message<"sessionpb.v1.SetWorkloads"> & {
  * Use `create(SetWorkloadsSchema)` to create a new message.
  */
 export const SetWorkloadsSchema: GenMessage<SetWorkloads> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 29);
+  messageDesc(file_sessionpb_v1_run, 30);
 
 /**
  * Heal removes all faults of the given stores and of the links between them, restarts crashed ones and resumes paused
@@ -1100,7 +1257,7 @@ export type Heal = Message<"sessionpb.v1.Heal"> & {
  * Use `create(HealSchema)` to create a new message.
  */
 export const HealSchema: GenMessage<Heal> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 30);
+  messageDesc(file_sessionpb_v1_run, 31);
 
 /**
  * ReplaceStore starts to move the replicas of all regions from a store, which may be down, to another one. With store 0 as the new
@@ -1125,7 +1282,7 @@ export type ReplaceStore = Message<"sessionpb.v1.ReplaceStore"> & {
  * Use `create(ReplaceStoreSchema)` to create a new message.
  */
 export const ReplaceStoreSchema: GenMessage<ReplaceStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 31);
+  messageDesc(file_sessionpb_v1_run, 32);
 
 /**
  * Balance spreads replicas and leaders over the stores that are up; see core/balance. It takes over from a balance in progress, and
@@ -1182,7 +1339,7 @@ export type Balance = Message<"sessionpb.v1.Balance"> & {
  * Use `create(BalanceSchema)` to create a new message.
  */
 export const BalanceSchema: GenMessage<Balance> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 32);
+  messageDesc(file_sessionpb_v1_run, 33);
 
 /**
  * Optimization is something that live stores do, and simulated ones only on request. Its sizes are multiples of that of a snapshot

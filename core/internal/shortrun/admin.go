@@ -1,0 +1,98 @@
+package shortrun
+
+import (
+	"slices"
+
+	metapb "raftplay/core/pb/metapb/v1"
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/region"
+)
+
+// Administrative commands mostly fit the region as it is when they are drawn. None waits for
+// another, so they race.
+
+const (
+	// regionsMax keeps runs quick.
+	regionsMax = 4
+	// peerIDStep keeps the ids that commands name ahead of those that stores allocate.
+	peerIDStep = 1 << 16
+)
+
+const (
+	addVoter   = raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER
+	addLearner = raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_LEARNER
+	remove     = raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_REMOVE
+)
+
+func (g *generator) sendAdmin(t target, admin *raftcmdpb.AdminRequest) {
+	command := &raftcmdpb.RaftCommandRequest{Header: &raftcmdpb.RequestHeader{RegionId: t.region}, Admin: admin}
+	p := &sessionpb.Propose{Request: command, Retry: g.OneIn(2)}
+	if !p.Retry && g.OneIn(6) {
+		p.StoreId = t.store
+	}
+	g.act(p)
+}
+
+func (g *generator) split(t target) {
+	if len(g.cues.regions) >= regionsMax {
+		return
+	}
+	split := &raftcmdpb.SplitRequest{SplitKey: g.keyIn(t, keys[:])}
+	if g.OneIn(3) {
+		// So few ids are often taken, or are about to be.
+		split.NewRegionId = uint64(len(g.cues.regions)) + g.Below(3)
+		for range g.regionOf(t).GetPeers() {
+			g.lastPeerID += peerIDStep
+			split.NewPeerIds = append(split.NewPeerIds, g.lastPeerID)
+		}
+	}
+	g.sendAdmin(t, &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_Split{Split: split}})
+}
+
+func (g *generator) compact(t target) {
+	compact := &raftcmdpb.CompactLogRequest{CompactIndex: uint64(oneOf(&g.dice, 0, 0, 0, g.scale(1, 64)))}
+	g.sendAdmin(t, &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_CompactLog{CompactLog: compact}})
+}
+
+func (g *generator) transfer(t target) {
+	to := &metapb.Peer{StoreId: t.store}
+	if t.store == g.w.LeaderOf(t.region) {
+		to.StoreId = t.other
+	}
+	transfer := &raftcmdpb.TransferLeaderRequest{Peer: to}
+	g.sendAdmin(t, &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_TransferLeader{TransferLeader: transfer}})
+}
+
+func (g *generator) changeMembers(t target) {
+	r := g.regionOf(t)
+	change := &raftcmdpb.ChangePeersRequest{LeaveJoint: r.GetJoint() != g.OneIn(16)}
+	if !change.LeaveJoint {
+		change.Force = g.OneIn(3)
+		change.Transition = oneOf[raftcmdpb.ConfTransition](&g.dice, 0, 0, 0, 0, 1, 2)
+		stores := []uint64{t.store, t.other, g.anyStore()}
+		for _, id := range slices.Compact(stores[:oneOf(&g.dice, 1, 1, 1, 1, 2, 2, 3)]) {
+			change.Changes = append(change.Changes, g.changeOf(r, id))
+		}
+	}
+	g.sendAdmin(t, &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_ChangePeers{ChangePeers: change}})
+}
+
+// changeOf gives a store another part in a region than it has.
+func (g *generator) changeOf(r *metapb.Region, storeID uint64) *raftcmdpb.PeerChange {
+	change := &raftcmdpb.PeerChange{Peer: &metapb.Peer{StoreId: storeID}}
+	member := region.PeerOn(r, storeID)
+	switch {
+	case member == nil:
+		change.Type = oneOf(&g.dice, addVoter, addVoter, addLearner)
+	case member.GetRole() == metapb.PeerRole_PEER_ROLE_LEARNER:
+		change.Type = oneOf(&g.dice, addVoter, addVoter, addVoter, remove)
+	default:
+		change.Type = oneOf(&g.dice, remove, remove, addLearner)
+	}
+	if change.Type == remove && g.OneIn(4) {
+		change.Peer = &metapb.Peer{Id: member.GetId()}
+		change.Drains = true
+	}
+	return change
+}

@@ -1,0 +1,184 @@
+package shortrun
+
+import (
+	"bytes"
+	"slices"
+	"strconv"
+
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/region"
+	"raftplay/core/sim"
+)
+
+// keys has the first and the last key that a store takes, neighbours with nothing between them, and
+// keys of the greatest length. Regions are split at the same keys.
+var keys = [...]string{
+	"\x00", "a", "a\x00", "azzzzz", "b", "c", "c\xff\xff\xff\xff\xff", "d", "e", "\xff\xff\xff\xff\xff\xff",
+}
+
+const (
+	keysMax = len(keys)
+	// requestsMax bounds the requests of a command, and burstMax the commands in the bursts of a run.
+	requestsMax = 5
+	burstMax    = 64
+	// clientIDStep leaves room for the ids that the simulator's own client takes after an eviction.
+	clientIDStep = 1 << 20
+)
+
+// clients has what the commands of a run depend on.
+type clients struct {
+	// keys are those that the run writes.
+	keys []string
+	// kinds has each kind of request as often as its weight says, and likewise readModes.
+	kinds     []requestKind
+	readModes []raftcmdpb.ReadMode
+	// valueSizes are all small in most runs. Size 0 is the empty value.
+	valueSizes []int
+	// sequences has the last one of each client.
+	sequences []uint64
+	// writes can be sent again, and written has the last value that was sent for each key.
+	writes  []*raftcmdpb.RaftCommandRequest
+	written map[string][]byte
+	// values and inBursts count what the run has sent.
+	values, inBursts int64
+}
+
+type requestKind func(key []byte) *raftcmdpb.Request
+
+func (g *generator) beginClients() {
+	c := &g.clients
+	c.written = map[string][]byte{}
+	c.keys = oneOf(&g.dice, keys[:], weigh(&g.dice, keys[:]...), []string{oneOf(&g.dice, keys[:]...)})
+	c.kinds = weigh[requestKind](&g.dice, g.put, g.put, sim.Delete, sim.Get, seek, g.scan)
+	c.readModes = weigh(&g.dice,
+		raftcmdpb.ReadMode_READ_MODE_READ_INDEX, raftcmdpb.ReadMode_READ_MODE_LEASE,
+		raftcmdpb.ReadMode_READ_MODE_LOG, raftcmdpb.ReadMode_READ_MODE_STALE)
+	c.valueSizes = []int{oneOf(&g.dice, 1, 40)}
+	if g.OneIn(3) {
+		c.valueSizes = weigh(&g.dice, 0, 1, sessionBytesMax/2, valueBytesMax, valueBytesMax)
+	}
+	c.sequences = make([]uint64, g.scale(1, 2*sessionsMax))
+}
+
+// fillKeys gives most runs something to read, and snapshots of several chunks.
+func (g *generator) fillKeys() {
+	if g.OneIn(3) {
+		return
+	}
+	for _, key := range slices.Compact(slices.Clone(g.clients.keys)) {
+		g.act(&sessionpb.Propose{Request: sim.NewCommand(g.put([]byte(key)))})
+	}
+}
+
+// command sends a new command, or an earlier write once more.
+func (g *generator) command(t target) {
+	c := &g.clients
+	switch {
+	case g.OneIn(16):
+		g.askForStatus(t)
+	case len(c.writes) > 0 && g.OneIn(6):
+		earlier := c.writes[len(c.writes)-int(g.scale(1, int64(len(c.writes))))]
+		g.act(&sessionpb.Propose{Request: earlier})
+	default:
+		g.send(t, g.drawCommand(t))
+	}
+}
+
+// burst sends many commands before the store can finish any.
+func (g *generator) burst(t target) {
+	count := min(g.scale(2, 2*burstMax), burstMax-g.clients.inBursts)
+	g.clients.inBursts += count
+	for range count {
+		g.command(t)
+	}
+}
+
+// send sends a command once, to the leader or to the target, or lets a client see it through.
+func (g *generator) send(t target, command *raftcmdpb.RaftCommandRequest) {
+	if g.OneIn(3) {
+		g.act(&sessionpb.Propose{Request: command, Retry: true, FollowKey: true})
+		return
+	}
+	if c := &g.clients; raftcmdpb.IsWrite(command) {
+		client := g.Below(uint64(len(c.sequences)))
+		c.sequences[client]++
+		command.Header.Client = (client + 1) * clientIDStep
+		command.Header.Sequence = c.sequences[client]
+		c.writes = append(c.writes, command)
+	}
+	g.act(&sessionpb.Propose{Request: command, StoreId: oneOf(&g.dice, 0, 0, t.store)})
+}
+
+func (g *generator) drawCommand(t target) *raftcmdpb.RaftCommandRequest {
+	c := &g.clients
+	command := &raftcmdpb.RaftCommandRequest{Header: &raftcmdpb.RequestHeader{ReadMode: oneOf(&g.dice, c.readModes...)}}
+	key := g.keyIn(t, c.keys)
+	if g.OneIn(5) {
+		command.Compares = []*raftcmdpb.Compare{g.compare(key)}
+	}
+	for range oneOf(&g.dice, 1, 1, 1, g.Between(2, requestsMax)) {
+		command.Requests = append(command.Requests, oneOf(&g.dice, c.kinds...)(key))
+		// Keys that share a command are checked together, which is slow for many.
+		if g.OneIn(4) {
+			key = g.keyIn(t, c.keys)
+		}
+	}
+	return command
+}
+
+// keyIn returns one of some keys, mostly from the target's region.
+func (g *generator) keyIn(t target, choices []string) (key []byte) {
+	const tries = 4
+	for range tries {
+		key = []byte(oneOf(&g.dice, choices...))
+		if region.Contains(g.regionOf(t), key) {
+			break
+		}
+	}
+	return key
+}
+
+func (g *generator) compare(key []byte) *raftcmdpb.Compare {
+	if value, found := g.clients.written[string(key)]; found && !g.OneIn(3) {
+		return &raftcmdpb.Compare{Key: key, Expect: &raftcmdpb.Compare_Value{Value: value}}
+	}
+	return &raftcmdpb.Compare{Key: key, Expect: &raftcmdpb.Compare_Absent{Absent: true}}
+}
+
+// put writes a value that is unique, unless it is empty.
+func (g *generator) put(key []byte) *raftcmdpb.Request {
+	c := &g.clients
+	value := []byte{}
+	if size := oneOf(&g.dice, c.valueSizes...); size > 0 {
+		c.values++
+		value = strconv.AppendInt(value, c.values, 10)
+		value = append(value, bytes.Repeat([]byte{'.'}, max(size-len(value), 0))...)
+	}
+	c.written[string(key)] = value
+	return sim.Put(key, value)
+}
+
+func seek(key []byte) *raftcmdpb.Request {
+	return &raftcmdpb.Request{Request: &raftcmdpb.Request_Seek{Seek: &raftcmdpb.SeekRequest{Key: key}}}
+}
+
+func (g *generator) scan(key []byte) *raftcmdpb.Request {
+	scan := &raftcmdpb.ScanRequest{
+		StartKey: oneOf(&g.dice, key, key, nil),
+		Limit:    uint32(g.scale(1, int64(keysMax)+1)),
+		Reverse:  g.OneIn(2),
+	}
+	if end := oneOf(&g.dice, keys[:]...); end > string(scan.StartKey) {
+		scan.EndKey = []byte(end)
+	}
+	return &raftcmdpb.Request{Request: &raftcmdpb.Request_Scan{Scan: scan}}
+}
+
+func (g *generator) askForStatus(t target) {
+	status := &raftcmdpb.StatusRequest{
+		Type:              raftcmdpb.StatusType(g.Between(1, int64(raftcmdpb.StatusType_STATUS_TYPE_PEER))),
+		ContinueMeasuring: g.OneIn(2),
+	}
+	g.send(t, &raftcmdpb.RaftCommandRequest{Header: &raftcmdpb.RequestHeader{RegionId: t.region}, Status: status})
+}

@@ -1,0 +1,209 @@
+package shortrun
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/sim"
+	"raftplay/core/store"
+)
+
+// faults are those that Raft and the leases tolerate; see docs/decisions/simulated-faults.md.
+type faults struct {
+	kinds []move
+	// A cluster with many faults at once does nothing, so active stays within activeMax.
+	active, activeMax int
+	// A fault lasts at least this long, unless a cue ends it.
+	microsMin int64
+	filters   []*sessionpb.Filter
+}
+
+// faultElectionsMax is for how many election timeouts a fault lasts. The store's own timeouts are shorter.
+const faultElectionsMax = 16
+
+func (g *generator) beginFaults() {
+	g.faults.activeMax = oneOf(&g.dice, 1, 2, 2, 3, 4)
+	g.faults.microsMin = oneOf(&g.dice, g.latencyMicros()/2, g.electionMicros()/8, g.electionMicros())
+	g.faults.kinds = weigh[move](&g.dice,
+		g.crash, g.crash, g.reboot, g.failPower, g.failDisk, g.stallDisk, g.stallDisk, g.pause, g.skewClock, g.hurryElection,
+		g.blockLinks, g.blockLinks, g.blockLinks, g.filterMessages, g.disturbNetwork)
+}
+
+func (g *generator) fault(t target) {
+	if g.faults.active < g.faults.activeMax {
+		oneOf(&g.dice, g.faults.kinds...)(t)
+	}
+}
+
+// lasting begins a fault, which ends after some time or at a cue. It may outlast the run.
+func (g *generator) lasting(t target, begin proto.Message, end func()) {
+	if !g.act(begin) {
+		return
+	}
+	g.faults.active++
+	finish := func() {
+		g.faults.active--
+		end()
+	}
+	if g.OneIn(2) {
+		finish = g.awaitCue(oneOf(&g.dice, t.store, t.other, g.anyStore()), finish)
+	}
+	most := oneOf[int64](&g.dice, 4, 4, faultElectionsMax) * g.electionMicros()
+	g.after(g.scale(g.faults.microsMin, most), finish)
+}
+
+func (g *generator) then(actions ...proto.Message) func() {
+	return func() {
+		for _, a := range actions {
+			g.act(a)
+		}
+	}
+}
+
+// Processes, disks and clocks.
+
+func (g *generator) crashOf(storeID uint64) *sessionpb.CrashStore {
+	return &sessionpb.CrashStore{StoreId: storeID, Durability: oneOf[sessionpb.CrashDurability](&g.dice, 0, 0, 1, 2)}
+}
+
+func (g *generator) crash(t target) {
+	crash, restart := g.crashOf(t.store), &sessionpb.RestartStore{StoreId: t.store}
+	if !g.OneIn(4) {
+		g.lasting(t, crash, g.then(restart))
+		return
+	}
+	crash.Moment = sessionpb.CrashMoment_CRASH_MOMENT_BEFORE_SYNC
+	// If nothing has to be synced, the store is still up at the end.
+	g.lasting(t, crash, g.then(g.crashOf(t.store), restart))
+}
+
+// reboot is so quick that the store gets the messages which were on their way.
+func (g *generator) reboot(t target) {
+	if g.act(g.crashOf(t.store)) {
+		g.act(&sessionpb.RestartStore{StoreId: t.store})
+	}
+}
+
+func (g *generator) failPower(target) {
+	for id := range uint64(g.w.Stores()) {
+		g.reboot(target{store: id + 1})
+	}
+}
+
+func (g *generator) failDisk(t target) {
+	fault := &sessionpb.FailDisk{StoreId: t.store, Fault: sessionpb.DiskFault(g.Between(1, 3))}
+	g.lasting(t, fault, g.then(&sessionpb.FailDisk{StoreId: t.store}, &sessionpb.RestartStore{StoreId: t.store}))
+}
+
+func (g *generator) stallDisk(t target) {
+	micros := min(g.scale(2*g.latencyMicros(), 4*g.electionMicros()), sim.Limits().GetDiskMicrosMax())
+	disk := &sessionpb.Disk{WriteMicros: oneOf(&g.dice, 0, micros), FsyncMicros: micros}
+	g.lasting(t, &sessionpb.SetDisk{StoreId: t.store, Disk: disk}, g.then(&sessionpb.SetDisk{StoreId: t.store}))
+}
+
+func (g *generator) pause(t target) {
+	g.lasting(t, &sessionpb.PauseStore{StoreId: t.store}, g.then(&sessionpb.ResumeStore{StoreId: t.store}))
+}
+
+const million = 1_000_000
+
+func (g *generator) skewClock(t target) {
+	skew := &sessionpb.SetClock{StoreId: t.store}
+	driftPPM := store.DefaultConfig().ClockDriftPPMMax
+	if !g.run.Config.Raft.LeaseReads {
+		driftPPM = million / 2
+		skew.JumpMicros = oneOf(&g.dice, 0, g.Between(0, 4*g.electionMicros()))
+	}
+	skew.Clock = &sessionpb.Clock{
+		RatePpm:          uint32(million + oneOf(&g.dice, -driftPPM, driftPPM)),
+		TickJitterMicros: oneOf(&g.dice, 0, g.Between(0, g.electionMicros())),
+	}
+	g.lasting(t, skew, g.then(&sessionpb.SetClock{StoreId: t.store, Clock: &sessionpb.Clock{}}))
+}
+
+// hurryElection lets a peer campaign as early as the leases allow.
+func (g *generator) hurryElection(t target) {
+	if raft := g.run.Config.Raft; raft.LeaseReads {
+		g.act(&sessionpb.SetElectionTimeout{StoreId: t.store, RegionId: t.region, TimeoutTicks: raft.ElectionTicksMin})
+		return
+	}
+	g.act(&sessionpb.TimeOutStore{StoreId: t.store, RegionId: t.region})
+}
+
+// The network.
+
+// blockLinks cuts or clogs the links between two sides, in one direction or in both.
+func (g *generator) blockLinks(t target) {
+	inside := oneOf(&g.dice, []uint64{t.store}, []uint64{t.store}, []uint64{t.store, t.other})
+	isOneLink := len(inside) == 1 && g.OneIn(3)
+	isOneWay, isInward := g.OneIn(3), g.OneIn(2)
+	clogs := g.OneIn(4)
+	blocked, restored := &sessionpb.SetLinks{}, &sessionpb.SetLinks{}
+	block := func(from, to uint64) {
+		blocked.Links = append(blocked.Links, &sessionpb.Link{FromStore: from, ToStore: to, Cut: !clogs, Clogged: clogs})
+		restored.Links = append(restored.Links, &sessionpb.Link{FromStore: from, ToStore: to})
+	}
+	for outer := uint64(1); outer <= uint64(g.w.Stores()); outer++ {
+		if slices.Contains(inside, outer) || isOneLink && outer != t.other {
+			continue
+		}
+		for _, inner := range inside {
+			if !isOneWay || isInward {
+				block(outer, inner)
+			}
+			if !isOneWay || !isInward {
+				block(inner, outer)
+			}
+		}
+	}
+	g.lasting(t, blocked, g.then(restored))
+}
+
+// filterMessages drops or delays what a store gets of one region, or of one type.
+func (g *generator) filterMessages(t target) {
+	filter := &sessionpb.Filter{ToStore: t.store, Action: sessionpb.FilterAction_FILTER_ACTION_DROP}
+	if g.OneIn(2) {
+		filter.RegionId = t.region
+	} else {
+		filter.Type = oneOf(&g.dice, t.messageType, sessionpb.MessageType_MESSAGE_TYPE_APPEND)
+	}
+	if g.OneIn(3) {
+		filter.Action = sessionpb.FilterAction_FILTER_ACTION_DELAY
+		filter.DelayMicros = g.scale(g.latencyMicros(), 2*g.electionMicros())
+	}
+	f := &g.faults
+	f.filters = append(f.filters, filter)
+	g.lasting(t, &sessionpb.SetFilters{Filters: slices.Clone(f.filters)}, func() {
+		f.filters = slices.DeleteFunc(f.filters, func(other *sessionpb.Filter) bool { return other == filter })
+		g.act(&sessionpb.SetFilters{Filters: slices.Clone(f.filters)})
+	})
+}
+
+func (g *generator) disturbNetwork(t target) {
+	usual := g.run.Config.Network
+	sometimes := func(mostPPM int64) uint32 { return uint32(oneOf(&g.dice, 0, g.Between(0, mostPPM))) }
+	disturbed := &sessionpb.Network{
+		LatencyMicros:        usual.LatencyMicros,
+		JitterMicros:         usual.JitterMicros,
+		LossPpm:              sometimes(million / 3),
+		ReorderPpm:           sometimes(million / 2),
+		DuplicatePpm:         sometimes(million),
+		DuplicateDelayMicros: g.scale(g.latencyMicros(), 2*g.electionMicros()),
+		BytesPerSecond:       uint64(oneOf(&g.dice, 0, 0, g.scale(2*valueBytesMax, 32*valueBytesMax))),
+	}
+	g.lasting(t, &sessionpb.SetNetwork{Network: disturbed}, g.then(&sessionpb.SetNetwork{Network: usual}))
+}
+
+// deliverLate holds a message, or a copy of it, until a later cue for its receiver. It then arrives
+// together with whatever has caused that cue.
+func (g *generator) deliverLate(sent cue) {
+	id := sent.messageID
+	if g.OneIn(2) {
+		g.act(&sessionpb.DuplicateMessage{MessageId: id})
+	}
+	if g.act(&sessionpb.HoldMessage{MessageId: id}) {
+		g.awaitCue(sent.other, g.then(&sessionpb.DeliverMessage{MessageId: id}))
+	}
+}

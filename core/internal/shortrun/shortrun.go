@@ -1,0 +1,230 @@
+// Package shortrun generates short runs on small clusters. It plays a run while it draws it, so a
+// fault can wait for an election or a first chunk, and then hit the store concerned. The result is
+// an ordinary run, which repeats without this package.
+//
+// It has no script for any bug, and three mechanisms:
+//
+//   - A move is a command (commands.go, admin.go) or a fault (faults.go). Each seed gives the moves
+//     other weights, and leaves many out, because faults mask each other.
+//   - A cue is an event that starts a move or ends a fault (cues.go). Rare events are preferred.
+//   - A seed lowers the limits of the stores (config.go).
+package shortrun
+
+import (
+	"math/bits"
+	"slices"
+	"sort"
+
+	"google.golang.org/protobuf/proto"
+
+	"raftplay/core"
+	metapb "raftplay/core/pb/metapb/v1"
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/random"
+	"raftplay/core/sim"
+)
+
+const (
+	// A run lasts this many election timeouts.
+	electionsMin, electionsMax = 6, 40
+	// actionsMax ends a run in which moves and cues keep causing each other.
+	actionsMax = 600
+)
+
+// generator draws one run.
+type generator struct {
+	dice
+	w   *sim.World
+	run *sessionpb.Run
+	// hasPanicked means that the world must not go on.
+	hasPanicked bool
+
+	// agenda is in the order of the times.
+	agenda    []plannedStep
+	endMicros int64
+	// moves has each move as often as its weight says.
+	moves []move
+	// focus is the target of the last move. The next one often has the same.
+	focus target
+
+	cues    cues
+	clients clients
+	faults  faults
+	// lastPeerID is the last one that a command has named.
+	lastPeerID uint64
+}
+
+type plannedStep struct {
+	micros int64
+	do     func()
+}
+
+// target is what a move aims at. Its other store is at the far end of a link or a message.
+type target struct {
+	store, other, region uint64
+	messageType          sessionpb.MessageType
+}
+
+type move func(target)
+
+// Generate returns the run for a configuration's seed, and the world at its end. If a store
+// panics, the run ends there, and the world is nil.
+func Generate(cfg *sessionpb.Config, observers ...sim.Observer) (*sessionpb.Run, *sim.World, error) {
+	g := &generator{
+		dice: dice{random.New(cfg.GetSeed(), "short run")},
+		run:  &sessionpb.Run{Version: core.Version, Config: cfg, ByTime: true},
+	}
+	var err error
+	if g.w, err = sim.New(cfg, append(slices.Clip(observers), &g.cues)...); err != nil {
+		return nil, nil, err
+	}
+	g.begin()
+	isComplete := g.play()
+	g.run.NowMicros = g.w.Now()
+	if !isComplete {
+		return g.run, nil, nil
+	}
+	g.w.Observe(observers...)
+	return g.run, g.w, nil
+}
+
+// begin plans what needs no cue: a leader, some data and regions, and then steady traffic and moves.
+func (g *generator) begin() {
+	election := g.electionMicros()
+	g.endMicros = g.Between(electionsMin*election, electionsMax*election)
+	g.beginClients()
+	g.beginFaults()
+	g.moves = weigh[move](&g.dice, g.command, g.burst, g.split, g.compact, g.transfer, g.changeMembers, g.changeMembers, g.changeMembers)
+	g.moves = append(g.moves, weigh[move](&g.dice, g.fault, g.fault, g.fault, g.fault)...)
+	g.focus = g.anyTarget()
+
+	g.after(0, func() { g.act(&sessionpb.TimeOutStore{StoreId: 1}) })
+	g.after(election/4, g.fillKeys)
+	for range oneOf(&g.dice, 0, 0, 0, 1, 2, 3) {
+		g.after(g.Between(election/2, election), func() { g.split(g.anyTarget()) })
+	}
+	g.after(election, g.beginCues)
+	g.every(g.scale(election/8, 16*election), func() { g.command(g.anyTarget()) })
+	g.every(g.scale(election/4, 2*election), func() { oneOf(&g.dice, g.moves...)(g.near(g.focus)) })
+}
+
+// play reports whether the run has reached its end without a panic, which its replay will show.
+func (g *generator) play() (isComplete bool) {
+	for len(g.run.Actions) < actionsMax {
+		next := min(g.agenda[0].micros, g.endMicros)
+		if !g.guarded(func() { g.w.RunWhile(next, g.cues.isEmpty) }) {
+			return false
+		}
+		if !g.cues.isEmpty() {
+			g.reactToCues()
+			continue
+		}
+		g.w.RunUntil(next)
+		if next == g.endMicros {
+			break
+		}
+		step := g.agenda[0]
+		g.agenda = g.agenda[1:]
+		step.do()
+	}
+	return g.guarded(func() { g.w.RunUntil(g.w.Now()) })
+}
+
+// guarded calls into the world, unless that has panicked. A panic of the generator is not caught.
+func (g *generator) guarded(call func()) (isIntact bool) {
+	if g.hasPanicked {
+		return false
+	}
+	defer func() { g.hasPanicked = recover() != nil }()
+	call()
+	return true
+}
+
+// act takes an action now, and reports whether the world has accepted it.
+func (g *generator) act(body proto.Message) (isAccepted bool) {
+	action := sim.NewAction(body)
+	action.ByTime, action.AtMicros = true, g.w.Now()
+	g.guarded(func() {
+		// A replay takes the action after all that is due at its time.
+		g.w.RunUntil(g.w.Now())
+		g.run.Actions = append(g.run.Actions, action)
+		_, err := g.w.Act(action)
+		isAccepted = err == nil
+		if sim.ValidateAction(action) != nil {
+			g.run.Actions = g.run.Actions[:len(g.run.Actions)-1]
+		}
+	})
+	return isAccepted
+}
+
+func (g *generator) after(micros int64, do func()) {
+	due := g.w.Now() + micros
+	at := sort.Search(len(g.agenda), func(i int) bool { return g.agenda[i].micros > due })
+	g.agenda = slices.Insert(g.agenda, at, plannedStep{due, do})
+}
+
+func (g *generator) every(meanMicros int64, do func()) {
+	g.after(g.Between(1, 2*meanMicros), func() {
+		do()
+		g.every(meanMicros, do)
+	})
+}
+
+func (g *generator) electionMicros() int64 {
+	raft := g.run.Config.Raft
+	return int64(raft.ElectionTicksMin) * raft.BaseTickMicros
+}
+
+func (g *generator) latencyMicros() int64 { return g.run.Config.Network.LatencyMicros }
+
+func (g *generator) anyStore() uint64 { return 1 + g.Below(uint64(g.w.Stores())) }
+
+func (g *generator) anyTarget() target {
+	return target{store: g.anyStore(), other: g.anyStore(), region: oneOf(&g.dice, g.cues.regions...).GetId()}
+}
+
+// near returns a target that is mostly the given one, and makes it the focus.
+func (g *generator) near(t target) target {
+	fallback := g.anyTarget()
+	if g.cues.region(t.region) == nil || g.OneIn(8) {
+		t.region = fallback.region
+	}
+	leader := g.w.LeaderOf(t.region)
+	if t.other == 0 || t.other == t.store {
+		t.other = oneOf(&g.dice, leader, fallback.other)
+	}
+	if chosen := oneOf(&g.dice, t.store, t.store, t.store, t.other, leader, fallback.store); chosen != 0 && chosen != t.store {
+		t.store, t.other = chosen, t.store
+	}
+	if t.other == 0 || t.other == t.store {
+		t.other = 1 + t.store%uint64(g.w.Stores())
+	}
+	g.focus = t
+	return t
+}
+
+func (g *generator) regionOf(t target) *metapb.Region { return g.cues.region(t.region) }
+
+// dice adds to a random stream the draws that this package needs.
+type dice struct{ random.Stream }
+
+// scale returns a number in [least, most], least > 0. Each order of magnitude is equally likely.
+func (d *dice) scale(least, most int64) int64 {
+	doublings := bits.Len64(uint64(max(most-1, least) / least))
+	from := least << d.Below(uint64(doublings))
+	return d.Between(from, max(from, min(2*from, most)))
+}
+
+func oneOf[T any](d *dice, choices ...T) T { return choices[d.Below(uint64(len(choices)))] }
+
+// weigh returns some of the choices, and some of those several times.
+func weigh[T any](d *dice, choices ...T) (weighted []T) {
+	for len(weighted) == 0 {
+		for _, choice := range choices {
+			for range oneOf(d, 0, 0, 1, 1, 4) {
+				weighted = append(weighted, choice)
+			}
+		}
+	}
+	return weighted
+}

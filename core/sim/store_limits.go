@@ -1,0 +1,111 @@
+package sim
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"raftplay/core"
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/store"
+	"raftplay/internal/sizes"
+)
+
+// A run can lower the limits of its stores, disks and network, so that a few small commands meet
+// what takes gigabytes in a live cluster. It can raise none.
+
+func validateStoreLimits(cfg *sessionpb.Config) (err error) {
+	limits := cfg.GetRaft().GetLimits()
+	if limits == nil && cfg.GetRaft().GetReadyDelayMicros() == 0 {
+		return nil
+	}
+	if cfg.GetRevision() < core.Revision04 {
+		return errors.New("a run with lower limits or a delay before each Ready needs revision 2 or a later one")
+	}
+	limits.ProtoReflect().Range(func(_ protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+		if value.Int() < 0 {
+			err = errors.New("a limit of the stores must not be negative")
+		}
+		return err == nil
+	})
+	return cmp.Or(err, within("the delay before a Ready", cfg.GetRaft().GetReadyDelayMicros(), 0, diskMicrosMax))
+}
+
+// lower replaces a limit by a lower one. Both are off if they are 0.
+func lower[T int | uint64](limit *T, to int32) {
+	if to > 0 && (*limit == 0 || T(to) < *limit) {
+		*limit = T(to)
+	}
+}
+
+// limits returns those of the run's stores.
+func (w *World) limits() store.Limits {
+	l, own := storeLimits(), w.config.Raft.GetLimits()
+	l.SnapshotChunkBytes = cmp.Or(int(w.config.Raft.SnapshotChunkBytesMax), chunkBytesDefault)
+	w.optimizeLimits(&l)
+	if sendsOneEntryPerAppend(w.config) {
+		l.MessageBytesMax = 1
+	}
+	if !w.oldAnySizeIsTaken() {
+		l.EntryBytesMax = sizes.EntryBytesMax
+	}
+	lower(&l.KeyBytesMax, own.GetKeyBytes())
+	lower(&l.ValueBytesMax, own.GetValueBytes())
+	lower(&l.EntryBytesMax, own.GetEntryBytes())
+	lower(&l.ScanPairsMax, own.GetScanPairs())
+	lower(&l.ScanBytesMax, own.GetReadBytes())
+	lower(&l.ReadBytesMax, own.GetReadBytes())
+	lower(&l.ClientSessionsMax, own.GetSessions())
+	lower(&l.SessionBytesMax, own.GetSessionBytes())
+	lower(&l.RecentResponsesBytesMax, own.GetCacheBytes())
+	lower(&l.EntryCacheBytesMax, own.GetCacheBytes())
+	lower(&l.ProposalsMax, own.GetProposals())
+	lower(&l.ProposalBytesMax, own.GetProposalBytes())
+	lower(&l.UncommittedBytesMax, own.GetProposalBytes())
+	lower(&l.BacklogBytesMax, own.GetBacklogBytes())
+	lower(&l.MessageBytesMax, own.GetAppendBytes())
+	lower(&l.InflightMessagesMax, own.GetAppendsInFlight())
+	lower(&l.ApplyBytesMax, own.GetApplyBytes())
+	lower(&l.ApplyBacklogMax, own.GetUnappliedEntries())
+	lower(&l.ReadyBytesMax, own.GetReadyBytes())
+	lower(&l.StepPairsMax, own.GetStepPairs())
+	lower(&l.SnapshotsSendingMax, own.GetSnapshotsSending())
+	lower(&l.SnapshotsReceivingMax, own.GetSnapshotsReceiving())
+	return l
+}
+
+func (w *World) bytesMax(live int, own int32) int {
+	if w.oldAnySizeIsTaken() {
+		return math.MaxInt
+	}
+	lower(&live, own)
+	return live
+}
+
+// checkMessageSize returns the error with which a live transport would drop a message.
+func (w *World) checkMessageSize(m *store.Message) error {
+	if m.Extra == nil && len(m.Raft.GetEntries()) == 0 {
+		return nil
+	}
+	limit := w.bytesMax(sizes.MessageBytesMax, w.config.Raft.GetLimits().GetMessageBytes())
+	if size := w.messageBytes(m); size > limit {
+		return fmt.Errorf("the message has %d bytes; the limit is %d", size, limit)
+	}
+	return nil
+}
+
+// writeBatch writes to the engine what a live disk would take.
+func (m *machine) writeBatch() error {
+	batch := m.write.ready.Batch
+	if batch == nil {
+		return nil
+	}
+	limit := m.w.bytesMax(sizes.CommitBytesMax, m.w.config.Raft.GetLimits().GetBatchBytes())
+	if size := batch.SizeBytes(); size > limit {
+		return fmt.Errorf("the batch has %d bytes; the limit is %d", size, limit)
+	}
+	return m.engine.Write(batch)
+}

@@ -1,0 +1,85 @@
+package swarm
+
+import (
+	"fmt"
+	"slices"
+
+	"go.etcd.io/raft/v3"
+
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/sim"
+	"raftplay/server/internal/oracle"
+)
+
+// Oracles is an observer with the checks of the swarm that are no events of a run, and so leave its
+// hash alone: seeks and scans, leases, the quorum after a membership change, and the sizes of
+// messages and batches.
+type Oracles struct {
+	// World must be set before the first step.
+	World *sim.World
+	// Failures has the first one of each check.
+	Failures []Failure
+
+	ranges  *oracle.Ranges
+	quorums *oracle.Quorums
+	leases  oracle.Leases
+	// hasBadDisk is set for the stores that are meant to stop.
+	hasBadDisk map[uint64]bool
+}
+
+// NewOracles returns the checks for a run.
+func NewOracles(cfg *sessionpb.Config) *Oracles {
+	o := &Oracles{ranges: oracle.NewRanges(), quorums: oracle.NewQuorums(cfg), hasBadDisk: map[uint64]bool{}}
+	o.ranges.KeyBytesMax = int(cfg.GetRaft().GetLimits().GetKeyBytes())
+	o.ranges.ScanBytesMax = int(cfg.GetRaft().GetLimits().GetReadBytes())
+	return o
+}
+
+// Event implements sim.Observer.
+func (o *Oracles) Event(e *sessionpb.Event) {
+	o.record(e, checkRanges, o.ranges.Event(e))
+	o.record(e, checkQuorum, o.quorums.Event(e))
+	switch b := e.GetBody().(type) {
+	case *sessionpb.Event_Committed:
+		o.committed(e)
+	case *sessionpb.Event_MessageDelivered, *sessionpb.Event_OperationEnded:
+		// Late responses may give a lease to a leader that has been replaced.
+		o.checkLeases(e, e.GetStoreId())
+	case *sessionpb.Event_MessageLost:
+		if b.MessageLost.GetReason() == sessionpb.LossReason_LOSS_REASON_UNSENT {
+			o.record(e, checkSize, fmt.Errorf("no link to S%d carries a message: %s", e.GetStoreId(), b.MessageLost.GetDetail()))
+		}
+	case *sessionpb.Event_FaultScheduled:
+		o.hasBadDisk[e.GetStoreId()] = b.FaultScheduled.GetDiskFault() != sessionpb.DiskFault_DISK_FAULT_UNSPECIFIED
+	case *sessionpb.Event_StoreStopped:
+		if !o.hasBadDisk[e.GetStoreId()] {
+			o.record(e, checkStop, fmt.Errorf("S%d stops without a fault: %s", e.GetStoreId(), b.StoreStopped.GetReason()))
+		}
+	}
+}
+
+func (o *Oracles) committed(e *sessionpb.Event) {
+	s, regionID := o.World.Store(e.GetStoreId()), e.GetCommitted().GetRegionId()
+	if s == nil {
+		return
+	}
+	role, term, _ := s.Role(regionID)
+	if role == raft.StateLeader && o.leases.Committed(e.GetStoreId(), regionID, term) {
+		for id := range uint64(o.World.Stores()) {
+			o.checkLeases(e, id+1)
+		}
+	}
+}
+
+func (o *Oracles) checkLeases(e *sessionpb.Event, storeID uint64) {
+	if s := o.World.Store(storeID); s != nil {
+		o.record(e, checkLease, o.leases.Check(storeID, s))
+	}
+}
+
+func (o *Oracles) record(e *sessionpb.Event, check string, err error) {
+	if err == nil || slices.ContainsFunc(o.Failures, func(f Failure) bool { return f.Check == check }) {
+		return
+	}
+	o.Failures = append(o.Failures, Failure{Check: check, Message: err.Error(), Seq: e.GetSeq(), Micros: e.GetTimeMicros()})
+}

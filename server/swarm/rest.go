@@ -1,0 +1,85 @@
+package swarm
+
+import (
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/sim"
+	"raftplay/core/store"
+	"raftplay/server/internal/oracle"
+)
+
+// restTimeoutsMax is how many of the shortest election timeouts a cluster may take to come to rest.
+// They begin anew while a snapshot makes progress, because a large region may take any time.
+const restTimeoutsMax = 80
+
+// Rest ends all faults and clients, and sends no command. It returns a clause for everything that the
+// cluster does not finish by itself. It changes the world, and Recover would spoil it with its
+// writes, so each of the two needs a replay of its own.
+func Rest(w *sim.World) (unfinished []string, err error) {
+	stopMoves(w)
+	for _, action := range []proto.Message{&sessionpb.SetWorkloads{}, &sessionpb.Heal{}} {
+		if _, err := w.Act(sim.NewAction(action)); err != nil {
+			return nil, err
+		}
+	}
+	raft := w.Config().GetRaft()
+	var rest oracle.Rest
+	copied := copiedBytes{}
+	for timeouts := 0; timeouts < restTimeoutsMax; timeouts++ {
+		w.RunUntil(w.Now() + int64(raft.GetElectionTicksMin())*raft.GetBaseTickMicros())
+		stores := runningStores(w)
+		unfinished = append(rest.Unfinished(stores), unansweredCommands(w)...)
+		if len(unfinished) == 0 {
+			break
+		}
+		if copied.grows(stores) {
+			timeouts = 0
+		}
+	}
+	return unfinished, nil
+}
+
+// stopMoves ends a balance or a replacement, which would send commands. There may be none.
+func stopMoves(w *sim.World) {
+	_, _ = w.Act(sim.NewAction(&sessionpb.Balance{Stop: true}))
+	for id := range uint64(w.Stores()) {
+		_, _ = w.Act(sim.NewAction(&sessionpb.ReplaceStore{StoreId: id + 1}))
+	}
+}
+
+func runningStores(w *sim.World) map[uint64]*store.Store {
+	stores := map[uint64]*store.Store{}
+	for id := uint64(1); id <= uint64(w.Stores()); id++ {
+		if s := w.Store(id); s != nil {
+			stores[id] = s
+		}
+	}
+	return stores
+}
+
+func unansweredCommands(w *sim.World) (clauses []string) {
+	for id := uint64(1); id <= uint64(w.Stores()); id++ {
+		if w.Unanswered(id) > 0 {
+			clauses = append(clauses, fmt.Sprintf("S%d never answers a command", id))
+		}
+	}
+	return clauses
+}
+
+// copiedBytes has the most that a snapshot has brought to each peer.
+type copiedBytes map[uint64]uint64
+
+func (c copiedBytes) grows(stores map[uint64]*store.Store) (hasGrown bool) {
+	for _, s := range stores {
+		for _, sent := range s.OutgoingSnapshots() {
+			if to := sent.To.GetId(); sent.BytesDone > c[to] {
+				c[to] = sent.BytesDone
+				hasGrown = true
+			}
+		}
+	}
+	return hasGrown
+}
