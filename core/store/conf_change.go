@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -11,7 +12,6 @@ import (
 	"raftplay/core/engine"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
 
 // A membership change is raft's ConfChangeV2 with the command as its context. What is applied derives only from the command
@@ -47,7 +47,7 @@ func (p *peer) proposeConfChange(cmd requestedChange) *response {
 	}
 	change := cmd.request.GetAdmin().GetChangePeers()
 	raftChange, refusal := raftConfChange(p.region, change)
-	if refusal != nil {
+	if refusal = cmp.Or(refusal, p.checkNewPeerIDs(change)); refusal != nil {
 		return refusal
 	}
 	if !change.GetForce() && !change.GetLeaveJoint() {
@@ -162,6 +162,23 @@ func (p *peer) allocatePeerIDs(req *raftcmdpb.RaftCommandRequest) (filled *raftc
 	return filled, false
 }
 
+// checkNewPeerIDs returns an error response if a command names an id that is known not to be new. Raft would take two peers for one, or
+// a tombstone would keep the peer out for good.
+func (p *peer) checkNewPeerIDs(change *raftcmdpb.ChangePeersRequest) *response {
+	var named []uint64
+	for _, c := range change.GetChanges() {
+		if findMember(p.region, c.GetPeer()) != nil || p.s.oldPeerIDsAreTrusted() {
+			continue
+		}
+		id := c.GetPeer().GetId()
+		if slices.Contains(named, id) || p.hasRemoved(id) {
+			return confChangeRefused(c.GetPeer(), p.region, fmt.Sprintf("peer id %d is or was already in use: a new peer needs a new id", id))
+		}
+		named = append(named, id)
+	}
+	return nil
+}
+
 // applyConfChange applies a membership change. What it means for this peer itself is left to afterConfChange.
 func (p *peer) applyConfChange(e *raftpb.Entry, ready *Ready) (resp *response) {
 	req, change, refusal := p.decodeConfChange(e)
@@ -182,7 +199,7 @@ func (p *peer) applyConfChange(e *raftpb.Entry, ready *Ready) (resp *response) {
 	for _, o := range p.s.observers {
 		o.RegionChanged(RegionChange{Region: p.region, Before: before, Index: e.GetIndex()})
 	}
-	p.storeMembers(ready.Batch)
+	p.storeMembers(before, ready.Batch)
 	p.resetActivity()
 	p.endLeaseForNewMembers()
 	p.requeueReadsOfSoleVoter()
@@ -194,8 +211,8 @@ func (p *peer) applyConfChange(e *raftpb.Entry, ready *Ready) (resp *response) {
 
 // storeMembers stores the new members in the region, and for raft in the apply state, so that it counts the same voters after a
 // restart.
-func (p *peer) storeMembers(batch *engine.Batch) {
-	p.putRegionState(batch, raftserverpb.PeerState_PEER_STATE_NORMAL)
+func (p *peer) storeMembers(before *metapb.Region, batch *engine.Batch) {
+	p.putChangedRegion(before, batch)
 	if !p.has(BugStaleConfState) {
 		p.refreshApplyState()
 	}

@@ -27,10 +27,10 @@ func raftConfChange(r *metapb.Region, req *raftcmdpb.ChangePeersRequest) (*raftp
 	case raftcmdpb.ConfTransition_CONF_TRANSITION_EXPLICIT:
 		change.Transition = raftpb.ConfChangeTransitionJointExplicit.Enum()
 	}
-	voters := 0
+	voters := map[uint64]bool{}
 	for _, member := range r.GetPeers() {
 		if isVoter(member) {
-			voters++
+			voters[member.GetId()] = true
 		}
 	}
 	var stores []uint64 // changed so far
@@ -44,14 +44,13 @@ func raftConfChange(r *metapb.Region, req *raftcmdpb.ChangePeersRequest) (*raftp
 		}
 		stores = append(stores, peer.GetStoreId())
 		change.Changes = append(change.Changes, single)
-		switch member := region.PeerOn(r, peer.GetStoreId()); {
-		case single.GetType() == raftpb.ConfChangeAddNode:
-			voters++
-		case member != nil && isVoter(member):
-			voters--
+		if single.GetType() == raftpb.ConfChangeAddNode {
+			voters[single.GetNodeId()] = true
+		} else {
+			delete(voters, single.GetNodeId())
 		}
 	}
-	if voters < 1 {
+	if len(voters) == 0 {
 		return nil, confChangeRefused(nil, r, "the region would have no voters left")
 	}
 	return change, nil

@@ -183,7 +183,7 @@ func (s *Store) routeMessage(m Message) (*peer, error) {
 	}
 	if m.ToPeer != p.id {
 		if canCreatePeer(m) && isNewerPeer(m, p.id, p.confVer()+1) {
-			p.scheduleDestroy(fmt.Sprintf("it was replaced by peer %d", m.ToPeer))
+			p.makeWayForSuccessor(m)
 			return nil, fmt.Errorf("the message is for peer %d, which cannot be created before peer %d is destroyed", m.ToPeer, p.id)
 		}
 		return nil, fmt.Errorf("the message is for peer %d, but this is peer %d", m.ToPeer, p.id)

@@ -248,6 +248,53 @@ func (s *Store) oldRegionIDsAreNotReserved() bool {
 	return s.before(core.Revision04) || s.isHunted(knownbug.RegionIDUsedTwice)
 }
 
+// oldSplitIsDiscarded: a snapshot or a removal deletes a committed split that the peer has not applied, and the keys of its right region.
+func (s *Store) oldSplitIsDiscarded() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.SplitDiscarded)
+}
+
+// oldEmptyPeerRefusesOlderSnapshot: a peer without data refuses the snapshots of a leader that knows less than the one which created it.
+func (s *Store) oldEmptyPeerRefusesOlderSnapshot() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.OlderSnapshotRefused)
+}
+
+// oldTombstoneRefusesSuccessor: a tombstone keeps the next peer out until the sender has reached the epoch of the notice.
+func (s *Store) oldTombstoneRefusesSuccessor() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.SuccessorRefused)
+}
+
+// oldSnapshotsHaveNoQueue: snapshots that are always refused can take all slots from the one that they wait for.
+func (s *Store) oldSnapshotsHaveNoQueue() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.SnapshotStarved)
+}
+
+// oldPeerIDsAreTrusted: a membership change may name one id for two new peers, or that of a removed peer.
+func (s *Store) oldPeerIDsAreTrusted() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.PeerIDUsedTwice)
+}
+
+// oldJointSoleVoterWaits: the only voter of a joint configuration never answers a read.
+func (s *Store) oldJointSoleVoterWaits() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.JointSoleVoterWaits)
+}
+
+// oldPeersKeepNoLandmarks: all three cases of landmarks.go go wrong.
+func (s *Store) oldPeersKeepNoLandmarks() bool { return s.before(core.Revision04) }
+
+// oldLandmarkIsIgnored lets a test bring back one of those cases.
+func (s *Store) oldLandmarkIsIgnored(m Message, l *landmark) bool {
+	switch m.Extra.(type) {
+	case *raftserverpb.PeerRemoved:
+		return s.isHunted(knownbug.TombstoneKnowsNoEntry)
+	case *raftserverpb.SnapshotAck:
+		return s.isHunted(knownbug.HalvesBlockEachOther)
+	}
+	if l.GetRegionId() != m.RegionID {
+		return s.isHunted(knownbug.HalvesBlockEachOther)
+	}
+	return s.isHunted(knownbug.SplitDiscarded)
+}
+
 // oldStoredLogDecides: a notice of a removal commits an entry by the stored log, although raft has replaced it.
 func (s *Store) oldStoredLogDecides() bool {
 	return s.before(core.Revision04) || s.isHunted(knownbug.WrongEntryCommitted)

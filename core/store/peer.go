@@ -44,6 +44,7 @@ type peer struct {
 	logSize     logSize
 	compaction  logCompaction
 	incoming    incomingSnapshot
+	slot        slotRequest
 	tracked     trackedPeers
 	reservation idReservation
 	postponed   postponedChange

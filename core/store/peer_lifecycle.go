@@ -46,6 +46,9 @@ type lifeCycle struct {
 	removedBy     removalEntry
 	removedAt     *metapb.RegionEpoch
 	membersAt     uint64 // the conf_ver of the members that the peer knew last
+	lastMemberAt  uint64 // likewise, if the peer was one of them
+	// landmarks are those of the notice, if there was one.
+	landmarks []*landmark
 }
 
 // removalEntry identifies the conf change entry that removed a peer; zero if unknown.
@@ -85,7 +88,7 @@ func (s *Store) maybeCreatePeer(m Message) (*peer, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case tombstone != nil && !isNewerPeer(m, tombstone.GetPeerId(), tombstone.GetRegion().GetRegionEpoch().GetConfVer()):
+	case tombstone != nil && !isNewerPeer(m, tombstone.GetPeerId(), successorConfVer(tombstone)):
 		s.replyToStalePeer(tombstone.GetRegion(), tombstone.GetPeerId(), tombstone, m)
 		return nil, fmt.Errorf("peer %d of region %d was removed from S%d", tombstone.GetPeerId(), regionID, s.cfg.StoreID)
 	case regionID == 0 || !isValidPeerID(m.ToPeer) || !isValidPeerID(m.FromPeer) || m.ConfVer == 0 || !canCreatePeer(m):
@@ -99,6 +102,15 @@ func (s *Store) maybeCreatePeer(m Message) (*peer, error) {
 	}
 	life := lifeCycle{state: peerCreated, createdBy: &metapb.Peer{Id: m.FromPeer, StoreId: m.FromStore}}
 	return newPeer(s, region, m.ToPeer, life, newLog(s.overlay, regionID, s.cfg.Bugs), &raftserverpb.RaftApplyState{})
+}
+
+// successorConfVer returns the first conf_ver at which a tombstone's store can have had another peer. The tombstone's own epoch is that
+// of a notice, which may have come much later.
+func successorConfVer(tombstone *raftserverpb.RegionLocalState) uint64 {
+	if last := tombstone.GetLastMemberConfVer(); last > 0 {
+		return last + 1
+	}
+	return tombstone.GetRegion().GetRegionEpoch().GetConfVer()
 }
 
 // isNewerPeer reports whether a message is for a later peer than the one that this store has or had: its sender knows the
@@ -145,17 +157,18 @@ func (p *peer) writeInitialState(ready *Ready) bool {
 		return false
 	}
 	p.life.moveTo(peerUninitialized)
-	p.putRegionState(ready.Batch, raftserverpb.PeerState_PEER_STATE_UNINITIALIZED)
+	p.putRegionState(ready.Batch, raftserverpb.PeerState_PEER_STATE_UNINITIALIZED, nil)
 	p.putApplyState(ready.Batch)
 	p.putRaftState(ready, nil)
 	return true
 }
 
 // putRegionState writes the peer's RegionLocalState.
-func (p *peer) putRegionState(batch *engine.Batch, state raftserverpb.PeerState) {
+func (p *peer) putRegionState(batch *engine.Batch, state raftserverpb.PeerState, landmarks []*landmark) {
 	p.s.put(batch, regionKey(p.region.GetId()), encode(&raftserverpb.RegionLocalState{
 		State: state, Region: p.region, PeerId: p.id,
 		CreatedBy: p.life.createdBy, RemovedIndex: p.life.removedBy.index, RemovedTerm: p.life.removedBy.term, MembersConfVer: p.life.membersAt,
+		Landmarks: p.s.latestLandmarks(landmarks), LastMemberConfVer: p.life.lastMemberAt,
 	}))
 }
 
@@ -177,6 +190,16 @@ func (l *lifeCycle) recordRemoval(by removalEntry, at *metapb.RegionEpoch) {
 	l.removedBy, l.removedAt = by, at
 }
 
+func (l *lifeCycle) recordLandmarks(landmarks []*landmark) { l.landmarks = landmarks }
+
+// lastLandmarks returns those for the peer's tombstone.
+func (p *peer) lastLandmarks() []*landmark {
+	if len(p.life.landmarks) > 0 {
+		return p.life.landmarks
+	}
+	return p.s.landmarks(p.region.GetId())
+}
+
 // destroyIfRemoved does what scheduleDestroy has put off, and reports whether there was anything to do.
 func (p *peer) destroyIfRemoved(batch *engine.Batch) bool {
 	removed := p.life.state == peerRemoved || p.life.state == peerRemovedUninitialized
@@ -191,6 +214,9 @@ func (p *peer) destroy(batch *engine.Batch, reason string) {
 	s, regionID := p.s, p.region.GetId()
 	if p.initialized() && !s.oldTombstoneKnowsAllMembers() {
 		p.life.membersAt = p.confVer()
+	}
+	if p.member(p.id) != nil && !s.oldTombstoneRefusesSuccessor() {
+		p.life.lastMemberAt = p.confVer()
 	}
 	p.deleteState(batch)
 	s.remove(p)
@@ -211,7 +237,7 @@ func (p *peer) destroy(batch *engine.Batch, reason string) {
 // record of its votes.
 func (p *peer) leaveTombstone(batch *engine.Batch) {
 	if !p.bugTombstoneForgotten(batch) {
-		p.putRegionState(batch, raftserverpb.PeerState_PEER_STATE_TOMBSTONE)
+		p.putRegionState(batch, raftserverpb.PeerState_PEER_STATE_TOMBSTONE, p.lastLandmarks())
 	}
 }
 
@@ -260,6 +286,15 @@ func (p *peer) deleteRange(batch *engine.Batch, from, to []byte) {
 
 // tombstone returns the tombstone of a region's peer, or nil.
 func (s *Store) tombstone(regionID uint64) (*raftserverpb.RegionLocalState, error) {
+	state, err := s.regionState(regionID)
+	if state.GetState() != raftserverpb.PeerState_PEER_STATE_TOMBSTONE {
+		return nil, err
+	}
+	return state, nil
+}
+
+// regionState returns what is stored about a region's peer, or nil.
+func (s *Store) regionState(regionID uint64) (*raftserverpb.RegionLocalState, error) {
 	stored, found, err := s.overlay.Get(regionKey(regionID))
 	if err != nil || !found {
 		return nil, err
@@ -267,9 +302,6 @@ func (s *Store) tombstone(regionID uint64) (*raftserverpb.RegionLocalState, erro
 	state := &raftserverpb.RegionLocalState{}
 	if err := proto.Unmarshal(stored, state); err != nil {
 		return nil, fmt.Errorf("read the state of region %d: %w", regionID, err)
-	}
-	if state.GetState() != raftserverpb.PeerState_PEER_STATE_TOMBSTONE {
-		return nil, nil
 	}
 	return state, nil
 }

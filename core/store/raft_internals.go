@@ -26,7 +26,7 @@ type raftInternals struct {
 	// progress is the leader's view of its peers. In a correct store, only peer.replicateAgain modifies it.
 	progress *tracker.ProgressTracker
 
-	// committed is modified only by a changed rule.
+	// committed is modified only for a landmark, and by a changed rule.
 	committed *uint64
 	// These have what raft has added to its log, and whose Ready has not been advanced yet.
 	unstable         *[]*raftpb.Entry

@@ -139,13 +139,36 @@ func (p *peer) requestReadIndex() {
 	if !p.internals.progress.IsSingleton() {
 		q.lastContext++
 	}
-	soleVoter := !slices.ContainsFunc(p.region.GetPeers(), func(m *metapb.Peer) bool { return m.GetId() != p.id && isVoter(m) })
+	soleVoter := p.isSoleVoter()
 	for _, r := range q.queued {
 		r.round, r.soleVoter = q.lastRound, soleVoter
 		q.pending = append(q.pending, r)
 	}
 	q.queued = nil
 	p.rn.ReadIndex(binary.LittleEndian.AppendUint64(nil, q.lastRound))
+}
+
+func (p *peer) isSoleVoter() bool {
+	return !slices.ContainsFunc(p.region.GetPeers(), func(m *metapb.Peer) bool { return m.GetId() != p.id && isVoter(m) })
+}
+
+// isJointAlone reports whether this peer is the only voter of a joint configuration. Raft does not
+// see that this is a quorum, and would wait for a response to its heartbeats.
+func (p *peer) isJointAlone() bool {
+	return p.region.GetJoint() && p.isSoleVoter() && !p.s.oldJointSoleVoterWaits()
+}
+
+// confirmReadsAlone stands in for steps 2 and 3 if isJointAlone, and reports whether there were reads.
+func (p *peer) confirmReadsAlone() bool {
+	q := &p.reads
+	if len(q.queued) == 0 || !p.isJointAlone() || !p.appliedOwnTerm() {
+		return false
+	}
+	for _, r := range q.queued {
+		q.pending = append(q.pending, read{command: r.command, mode: r.mode, confirmed: true, index: p.commitIndex(), soleVoter: true})
+	}
+	q.queued = nil
+	return true
 }
 
 // requeueReadsOfSoleVoter follows a membership change. Raft looks at a round again only when a follower

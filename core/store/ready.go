@@ -217,6 +217,7 @@ func (p *peer) appendToReady(ready *Ready) bool {
 	hasWork = p.writeStagedPairs(ready) || hasWork
 	hasWork = p.removeFirstEntry(ready) || hasWork
 	hasWork = p.flushIfDue(ready.Batch) || hasWork
+	hasWork = p.confirmReadsAlone() || hasWork
 	p.requestReadIndex()
 	p.oldForgetConflict()
 	if !p.rn.HasReady() {

@@ -54,7 +54,8 @@ type snapshotReceiver struct {
 const snapshotIndexMax = 1 << 62
 
 // checkSnapshot validates a raft message with a snapshot: it is of this region at the same or a newer epoch, this peer is
-// among its members, and its range overlaps no other region on this store. It returns the snapshot's metadata.
+// among its members, and its range overlaps no other region on this store. It returns the snapshot's metadata, also if
+// only the overlap is wrong.
 func (p *peer) checkSnapshot(r *raftpb.Message) (*raftserverpb.RegionSnapshot, error) {
 	s := r.GetSnapshot()
 	meta := s.GetMetadata()
@@ -72,13 +73,15 @@ func (p *peer) checkSnapshot(r *raftpb.Message) (*raftserverpb.RegionSnapshot, e
 	}
 	received := state.GetRegion()
 	epoch, ours := received.GetRegionEpoch(), p.region.GetRegionEpoch()
+	// A peer without data has the epoch of the message that created it. The next leader may not have applied as much.
+	knowsEpoch := p.initialized() || p.s.oldEmptyPeerRefusesOlderSnapshot()
 	member := region.PeerOn(received, p.s.cfg.StoreID)
 	switch {
 	case received.GetId() != p.region.GetId():
 		return nil, fmt.Errorf("the snapshot is of region %d", received.GetId())
 	case member.GetId() != p.id:
 		return nil, fmt.Errorf("peer %d is missing from its snapshot", p.id)
-	case epoch.GetVersion() < ours.GetVersion() || epoch.GetConfVer() < ours.GetConfVer():
+	case knowsEpoch && (epoch.GetVersion() < ours.GetVersion() || epoch.GetConfVer() < ours.GetConfVer()):
 		return nil, fmt.Errorf("the snapshot's epoch %d.%d is older than this peer's %d.%d",
 			epoch.GetConfVer(), epoch.GetVersion(), ours.GetConfVer(), ours.GetVersion())
 	case !isValidRegion(received):
@@ -91,7 +94,7 @@ func (p *peer) checkSnapshot(r *raftpb.Message) (*raftserverpb.RegionSnapshot, e
 	}
 	if other := p.s.overlapping(received); other != nil {
 		other.suspectStale()
-		return nil, fmt.Errorf("the snapshot contains keys of region %d, which S%d also holds", other.region.GetId(), p.s.cfg.StoreID)
+		return state, fmt.Errorf("the snapshot contains keys of region %d, which S%d also holds", other.region.GetId(), p.s.cfg.StoreID)
 	}
 	return state, nil
 }
@@ -150,11 +153,13 @@ func (s *Store) beginIncomingSnapshot(p *peer, m Message, chunk *raftserverpb.Sn
 	if err := p.validateForm(r); err != nil {
 		return err
 	}
+	refusal := &raftserverpb.SnapshotAck{SnapshotId: chunk.GetSnapshotId()}
 	refuse := func(reason string) error {
 		if s.peers[m.RegionID] != p {
 			return errors.New(reason) // the peer is not in the store
 		}
-		p.ackSnapshot(m, &raftserverpb.SnapshotAck{SnapshotId: chunk.GetSnapshotId(), Refused: reason})
+		refusal.Refused = reason
+		p.ackSnapshot(m, refusal)
 		return nil
 	}
 	if r.GetTerm() < p.term {
@@ -162,6 +167,7 @@ func (s *Store) beginIncomingSnapshot(p *peer, m Message, chunk *raftserverpb.Sn
 	}
 	state, err := p.checkSnapshot(r)
 	if err != nil {
+		refusal.Landmarks = s.exchangeLandmarks(m, state)
 		return refuse(err.Error())
 	}
 	if p.idle.hibernating && p.hasOutgrown(r) {
@@ -190,6 +196,16 @@ func (s *Store) beginIncomingSnapshot(p *peer, m Message, chunk *raftserverpb.Sn
 	}
 	p.afterStep()
 	return nil
+}
+
+// exchangeLandmarks follows the refusal of a snapshot, which is nil unless it overlaps another region. One of the two has missed a split.
+// This store takes the snapshot's landmarks, and returns those for the sender.
+func (s *Store) exchangeLandmarks(m Message, refused *raftserverpb.RegionSnapshot) []*landmark {
+	if refused == nil {
+		return nil
+	}
+	s.commitLandmarks(m, refused.GetLandmarks())
+	return s.landmarks(s.overlapping(refused.GetRegion()).region.GetId())
 }
 
 // hasOutgrown reports whether the peer has applied all that is in a snapshot.
@@ -302,6 +318,9 @@ func (p *peer) writeStagedPairs(ready *Ready) bool {
 func (p *peer) stepIncomingSnapshot() {
 	in := p.incoming.receiver
 	if in == nil || in.stage != snapshotComplete || !p.isStaged(in) || !p.prepareInstall(in) {
+		return
+	}
+	if p.appliesSplitsFirst(in.envelope, in.state.GetRegion().GetRegionEpoch().GetVersion(), in.state.GetLandmarks()) {
 		return
 	}
 	in.stage = snapshotStepped

@@ -24,6 +24,8 @@ type snapshotSenders struct {
 	// active has at most SnapshotsSendingMax, in the order in which they began, which is that of their ids.
 	active []*snapshotSender
 	lastID uint64
+	// waiting are the peers that found no free slot, in the order of their first requests.
+	waiting []*peer
 }
 
 // snapshotIDsPerIncarnation keeps snapshot ids distinct from those used before a restart, which a receiver may remember.
@@ -68,12 +70,46 @@ type snapshotSender struct {
 	old        oldTransfer
 }
 
+// slotRequest is a peer's part in snapshotSenders.waiting.
+type slotRequest struct {
+	waits bool
+	ticks int // since raft has last asked
+}
+
+// takeSnapshotSlot reports whether the peer may begin a snapshot. Slots go to those who have waited longest. Otherwise the right regions
+// of splits could take them all, and be refused forever because their left region never gets one.
+func (p *peer) takeSnapshotSlot() bool {
+	all := &p.s.snapshots
+	free := p.s.cfg.Limits.SnapshotsSendingMax - len(all.active)
+	if p.s.oldSnapshotsHaveNoQueue() {
+		return free > 0
+	}
+	if !p.slot.waits {
+		all.waiting = append(all.waiting, p)
+	}
+	at := slices.Index(all.waiting[:min(free, len(all.waiting))], p)
+	p.slot = slotRequest{waits: at < 0}
+	if at >= 0 {
+		all.waiting = slices.Delete(all.waiting, at, at+1)
+	}
+	return at >= 0
+}
+
+// tickSlotRequests forgets the peers that no longer ask. Raft does so after each heartbeat that the follower answers.
+func (s *Store) tickSlotRequests() {
+	s.snapshots.waiting = slices.DeleteFunc(s.snapshots.waiting, func(p *peer) bool {
+		p.slot.ticks++
+		p.slot.waits = p.slot.ticks <= s.cfg.ElectionTicksMin
+		return !p.slot.waits
+	})
+}
+
 // createSnapshot implements raft's Storage.Snapshot. It is unavailable while a Ready is being built; raft tries again.
 // While a Ready is outstanding, the peer is ahead of the engine by its batch, and the engine's snapshot is taken in
 // Advance.
 func (p *peer) createSnapshot() (*raftpb.Snapshot, error) {
 	_, freezes := p.s.cfg.Engine.(engine.Snapshotter)
-	if !freezes || p.s.round.stage == buildingReady || len(p.s.snapshots.active) >= p.s.cfg.Limits.SnapshotsSendingMax {
+	if !freezes || p.s.round.stage == buildingReady || !p.takeSnapshotSlot() {
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
 	p.s.snapshots.lastID++
@@ -83,7 +119,9 @@ func (p *peer) createSnapshot() (*raftpb.Snapshot, error) {
 		p.s.pinSnapshots()
 	}
 	return &raftpb.Snapshot{
-		Data: encode(&raftserverpb.RegionSnapshot{Region: p.region, ClientFloor: p.sessions.floor, SnapshotId: o.id}),
+		Data: encode(&raftserverpb.RegionSnapshot{
+			Region: p.region, ClientFloor: p.sessions.floor, SnapshotId: o.id, Landmarks: p.s.landmarks(p.region.GetId()),
+		}),
 		Metadata: &raftpb.SnapshotMetadata{
 			Index: new(p.applied.index), Term: new(p.applied.term), ConfState: proto.Clone(p.log.confState).(*raftpb.ConfState),
 		},
@@ -231,6 +269,7 @@ func (p *peer) stepSnapshotAck(m Message, ack *raftserverpb.SnapshotAck) error {
 	switch {
 	case ack.GetRefused() != "":
 		s.endSnapshot(o, ack.GetRefused())
+		s.commitLandmarks(m, ack.GetLandmarks())
 	case ack.GetDone():
 		o.bytesAcked = o.bytesTotal
 		s.endSnapshot(o, "")
@@ -260,6 +299,7 @@ func (p *peer) replicateAgain(to uint64) {
 
 // tickSnapshots asks receivers that have gone silent, and finally gives up.
 func (s *Store) tickSnapshots() {
+	s.tickSlotRequests()
 	for _, o := range slices.Clone(s.snapshots.active) {
 		if o.idleTicks++; o.idleTicks < s.cfg.ElectionTicksMin {
 			continue

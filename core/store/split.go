@@ -98,7 +98,9 @@ func (p *peer) applySplit(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry, re
 	left, right := p.splitRegion(split)
 	p.region = left
 	p.size.invalidate()
-	p.putRegionState(ready.Batch, raftserverpb.PeerState_PEER_STATE_NORMAL)
+	p.putChangedRegion(before, ready.Batch)
+	// A snapshot of the left region must not leave this store while a crash could still take the right one from it.
+	ready.MustSync = ready.MustSync || !p.s.oldSplitIsDiscarded()
 	for _, o := range p.s.observers {
 		o.RegionChanged(RegionChange{Region: left, Before: before, Split: true, Index: e.GetIndex()})
 	}
@@ -151,6 +153,7 @@ func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
 	}
 	regionID := right.GetId()
 	state := normalState(right, id)
+	state.Landmarks = s.landmarks(p.region.GetId())
 	s.put(batch, regionKey(regionID), encode(state))
 	s.put(batch, raftKey(regionID, raftSuffix), encodeRaftState(hard))
 	apply := newApplyState(newConfState(right), splitIndex, splitTerm)

@@ -37,9 +37,9 @@ func (s *Store) replyToStalePeer(r *metapb.Region, from uint64, tombstone *rafts
 	switch {
 	case region.Peer(r, m.FromPeer) == nil && knowsLaterMembers:
 		s.sendPeerGone(r, from, m.FromPeer, m.FromStore, removalEntry{})
-	case tombstone.GetRemovedIndex() > 0:
+	case tombstone.GetRemovedIndex() > 0 || len(tombstone.GetLandmarks()) > 0:
 		s.queueStoreMessage(newMessage(s, r, from, m.FromPeer, m.FromStore),
-			&raftserverpb.PeerRemoved{Index: tombstone.GetRemovedIndex(), Term: tombstone.GetRemovedTerm()})
+			&raftserverpb.PeerRemoved{Index: tombstone.GetRemovedIndex(), Term: tombstone.GetRemovedTerm(), Landmarks: tombstone.GetLandmarks()})
 	}
 }
 
@@ -71,7 +71,22 @@ func (p *peer) yieldToNewerVoter(m Message) {
 
 // sendPeerGone notifies a peer of its own removal.
 func (s *Store) sendPeerGone(region *metapb.Region, from, to, toStore uint64, by removalEntry) {
-	s.queueStoreMessage(newMessage(s, region, from, to, toStore), &raftserverpb.PeerGone{Index: by.index, Term: by.term})
+	gone := &raftserverpb.PeerGone{Index: by.index, Term: by.term, Landmarks: s.landmarks(region.GetId())}
+	s.queueStoreMessage(newMessage(s, region, from, to, toStore), gone)
+}
+
+// makeWayForSuccessor handles a message for a later peer on this store. If the log may have a split, the peer asks for a notice of its
+// removal instead, which has the landmarks.
+func (p *peer) makeWayForSuccessor(m Message) {
+	if p.mayOweSplit(m.Version, p.lastIndexInRaft()) {
+		p.askWhetherRemoved(m.FromStore)
+		return
+	}
+	p.scheduleDestroy(fmt.Sprintf("it was replaced by peer %d", m.ToPeer))
+}
+
+func (p *peer) askWhetherRemoved(storeID uint64) {
+	p.s.queueStoreMessage(newMessage(p.s, p.region, p.id, 0, storeID), &raftserverpb.CheckPeer{})
 }
 
 // stepPeerGone handles the notice that this peer was removed. All that is known about the region is an epoch at which this
@@ -80,6 +95,12 @@ func (p *peer) stepPeerGone(m Message, gone *raftserverpb.PeerGone) error {
 	if m.ConfVer <= p.confVer() {
 		return fmt.Errorf("the removal notice has configuration version %d, but this peer already has version %d", m.ConfVer, p.confVer())
 	}
+	if p.appliesSplitsFirst(m, m.Version, gone.GetLandmarks()) {
+		// The answer is another notice, by which time the peer has applied more.
+		p.askWhetherRemoved(m.FromStore)
+		return nil
+	}
+	p.life.recordLandmarks(gone.GetLandmarks())
 	p.scheduleDestroy(fmt.Sprintf("S%d reported that it was removed from the region", m.FromStore))
 	p.life.recordRemoval(removalEntry{gone.GetIndex(), gone.GetTerm()}, &metapb.RegionEpoch{ConfVer: m.ConfVer, Version: m.Version})
 	return nil
@@ -115,8 +136,9 @@ func refusesVote(m *raftpb.Message) bool {
 
 // stepPeerRemoved handles the notice that an entry is committed: the one that removed the sender, or one that the
 // sender has applied. If this log has the entry, everything before it is committed as well (log matching), whoever sent
-// the notice. Raft accepts it as a heartbeat from a leader that it forgets at once.
+// the notice.
 func (p *peer) stepPeerRemoved(m Message, removed *raftserverpb.PeerRemoved) error {
+	defer p.s.commitLandmarks(m, removed.GetLandmarks())
 	index := removed.GetIndex()
 	canFollow := p.initialized() && p.role != raft.StateLeader && p.term > 0
 	isNews := index > p.commitIndex() && m.ConfVer > p.confVer()
@@ -126,13 +148,7 @@ func (p *peer) stepPeerRemoved(m Message, removed *raftserverpb.PeerRemoved) err
 	p.wake()
 	p.oldKeepPromise(p)
 	p.ready.ignoreLeader(m.FromPeer)
-	err := p.rn.Step(&raftpb.Message{
-		Type: raftpb.MsgHeartbeat.Enum(), From: new(m.FromPeer), To: new(p.id), Term: new(p.term), Commit: new(index)})
-	if err == nil {
-		err = p.rn.ForgetLeader()
-	}
-	p.afterStep()
-	return err
+	return p.commitAsFollowerOf(m.FromPeer, index)
 }
 
 // mayBeRemoved reports whether a peer that hears no leader has reason to ask. Without CheckQuorum, so has a leader whose members are
@@ -155,7 +171,7 @@ func (p *peer) suspectStale() {
 // checkStalePeer asks all known stores whether this peer is still a member of its region.
 func (p *peer) checkStalePeer() {
 	for _, store := range p.s.knownStores(p) {
-		p.s.queueStoreMessage(newMessage(p.s, p.region, p.id, 0, store), &raftserverpb.CheckPeer{})
+		p.askWhetherRemoved(store)
 	}
 }
 

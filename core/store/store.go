@@ -37,7 +37,7 @@
 // The other files can be read in any order:
 //
 //   - Roles: election.go, transfer_leader.go, peer_activity.go, hibernate.go.
-//   - Peers that come and go: peer_lifecycle.go, conf_change.go, quorum_guard.go, members.go, stale_peer.go.
+//   - Peers that come and go: peer_lifecycle.go, conf_change.go, quorum_guard.go, members.go, stale_peer.go, landmarks.go.
 //   - Many regions: region_index.go, split.go, region_ids.go, region_size.go.
 //   - The log: log.go, log_compaction.go, snapshot_send.go, snapshot_window.go, snapshot_receive.go, snapshot_install.go.
 //   - Bounded memory: backlog.go, large_responses.go.

@@ -37,6 +37,18 @@ const (
 	StallLosesSnapshot   Bug = "stall-loses-snapshot"
 )
 
+// The bugs of both revisions that were found with the short runs, or while those were reviewed.
+const (
+	SplitDiscarded        Bug = "split-discarded"
+	HalvesBlockEachOther  Bug = "halves-block-each-other"
+	TombstoneKnowsNoEntry Bug = "tombstone-knows-no-entry"
+	OlderSnapshotRefused  Bug = "older-snapshot-refused"
+	SuccessorRefused      Bug = "successor-refused"
+	SnapshotStarved       Bug = "snapshot-starved"
+	PeerIDUsedTwice       Bug = "peer-id-used-twice"
+	JointSoleVoterWaits   Bug = "joint-sole-voter-waits"
+)
+
 // All returns every bug.
 func All() []Bug {
 	return []Bug{
@@ -46,6 +58,9 @@ func All() []Bug {
 		SessionsUnbounded, BacklogUnbounded, WrongEntryCommitted, PromiseLeftToRaft, RegionIDUsedTwice,
 		SilentMembersCounted, PromotionUnknown, IdleRegionUnfinished, ReceiverKeepsTurn, ScanKeyTooLong,
 		RemovedPeerConfirms, StallLosesSnapshot,
+
+		SplitDiscarded, HalvesBlockEachOther, TombstoneKnowsNoEntry, OlderSnapshotRefused,
+		SuccessorRefused, SnapshotStarved, PeerIDUsedTwice, JointSoleVoterWaits,
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // Oracles is an observer with the checks of the swarm that are no events of a run, and so leave its
-// hash alone: seeks and scans, leases, the quorum after a membership change, and the sizes of
+// hash alone: seeks and scans, leases, the quorum after a membership change or a split, and the sizes of
 // messages and batches.
 type Oracles struct {
 	// World must be set before the first step.
@@ -22,6 +22,7 @@ type Oracles struct {
 
 	ranges  *oracle.Ranges
 	quorums *oracle.Quorums
+	splits  *oracle.Splits
 	leases  oracle.Leases
 	// hasBadDisk is set for the stores that are meant to stop.
 	hasBadDisk map[uint64]bool
@@ -29,7 +30,7 @@ type Oracles struct {
 
 // NewOracles returns the checks for a run.
 func NewOracles(cfg *sessionpb.Config) *Oracles {
-	o := &Oracles{ranges: oracle.NewRanges(), quorums: oracle.NewQuorums(cfg), hasBadDisk: map[uint64]bool{}}
+	o := &Oracles{ranges: oracle.NewRanges(), quorums: oracle.NewQuorums(cfg), splits: oracle.NewSplits(), hasBadDisk: map[uint64]bool{}}
 	o.ranges.KeyBytesMax = int(cfg.GetRaft().GetLimits().GetKeyBytes())
 	o.ranges.ScanBytesMax = int(cfg.GetRaft().GetLimits().GetReadBytes())
 	return o
@@ -39,6 +40,7 @@ func NewOracles(cfg *sessionpb.Config) *Oracles {
 func (o *Oracles) Event(e *sessionpb.Event) {
 	o.record(e, checkRanges, o.ranges.Event(e))
 	o.record(e, checkQuorum, o.quorums.Event(e))
+	o.record(e, checkSplit, o.splits.Event(e))
 	switch b := e.GetBody().(type) {
 	case *sessionpb.Event_Committed:
 		o.committed(e)

@@ -27,28 +27,28 @@ func (o *Options) isShort(seed uint64) bool {
 
 // Plan returns the run of a seed.
 func (o *Options) Plan(seed uint64) *sessionpb.Run {
-	run, _ := o.plan(seed)
-	return run
-}
-
-// plan also returns the world at the end of the run, if it had to play it.
-func (o *Options) plan(seed uint64, observers ...sim.Observer) (*sessionpb.Run, *sim.World) {
 	if !o.isShort(seed) {
 		run := o.longRun(seed)
 		o.configure(run.Config)
-		return run, nil
+		return run
 	}
+	cfg := o.shortConfig(seed)
+	w, err := sim.New(cfg)
+	if err != nil {
+		return &sessionpb.Run{Config: cfg} // Playing it gives the same error.
+	}
+	run, _ := generate.ShortRun(w)
+	return run
+}
+
+func (o *Options) shortConfig(seed uint64) *sessionpb.Config {
 	cfg := generate.ShortConfig(seed)
 	o.configure(cfg)
 	if len(cfg.Raft.Optimizations) == len(sessionpb.Optimizations()) {
 		// A live store also asks its members before it changes them.
 		cfg.Raft.Live, cfg.Raft.Optimizations = true, nil
 	}
-	run, end, err := generate.ShortRun(cfg, observers...)
-	if err != nil {
-		return &sessionpb.Run{Config: cfg}, nil // Playing it gives the same error.
-	}
-	return run, end
+	return cfg
 }
 
 func (o *Options) longRun(seed uint64) *sessionpb.Run {

@@ -1,6 +1,7 @@
 package swarm
 
 import (
+	"context"
 	"fmt"
 
 	"google.golang.org/protobuf/proto"
@@ -15,10 +16,22 @@ import (
 // They begin anew while a snapshot makes progress, because a large region may take any time.
 const restTimeoutsMax = 80
 
-// Rest ends all faults and clients, and sends no command. It returns a clause for everything that the
-// cluster does not finish by itself. It changes the world, and Recover would spoil it with its
-// writes, so each of the two needs a replay of its own.
-func Rest(w *sim.World) (unfinished []string, err error) {
+// Rest replays a run, ends all its faults and clients, and sends no command. It returns a clause for
+// everything that the cluster does not finish by itself. The writes of Recover would hide that.
+func Rest(ctx context.Context, run *sessionpb.Run) (unfinished []string, err error) {
+	player, err := sim.NewPlayer(run, switchOf(ctx))
+	if err != nil {
+		return nil, err
+	}
+	player.OtherVersion = sim.PredatesRevisions(run)
+	player.World.Observe() // Without events, it takes half the time.
+	if err := playToEnd(ctx, player); err != nil {
+		return nil, err
+	}
+	return comeToRest(player.World)
+}
+
+func comeToRest(w *sim.World) (unfinished []string, err error) {
 	stopMoves(w)
 	for _, action := range []proto.Message{&sessionpb.SetWorkloads{}, &sessionpb.Heal{}} {
 		if _, err := w.Act(sim.NewAction(action)); err != nil {

@@ -111,8 +111,10 @@ func startWorkers(ctx context.Context, o Options, workers int) (<-chan *Result, 
 }
 
 func (o *Options) runSeed(ctx context.Context, seed uint64) *Result {
-	run, end := o.plan(seed, switchOf(ctx))
-	return runOne(ctx, run, end)
+	if o.isShort(seed) {
+		return runShort(ctx, o.shortConfig(seed))
+	}
+	return RunOne(ctx, o.Plan(seed))
 }
 
 func (s *Summary) add(r *Result) {

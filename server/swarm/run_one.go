@@ -9,6 +9,7 @@ import (
 	"raftplay/core/check/history"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/core/sim/generate"
 	"raftplay/internal/knownbug"
 )
 
@@ -17,6 +18,8 @@ type Result struct {
 	Seed uint64
 	// Failures is empty if the run passed.
 	Failures []Failure
+	// FailedRun is nil if it passed.
+	FailedRun *sessionpb.Run
 	// Undecided means that checking the clients' history took too long.
 	Undecided bool
 	// Acknowledged counts successful operations, Faults those that took effect.
@@ -30,7 +33,7 @@ type Result struct {
 // Failure is one violation that was found.
 type Failure struct {
 	// Check is the name of a check of core/check, or "linearizability", "range read", "lease", "quorum guard", "message size",
-	// "store stopped", "recovery", "rest", "balance", "panic" or "run".
+	// "split retention", "store stopped", "recovery", "rest", "balance", "panic" or "run".
 	Check   string
 	Message string
 	// Seq and Micros are the event at which the failure was found and its time, or 0 if it was found after the end.
@@ -46,6 +49,7 @@ const (
 	checkRanges   = "range read"
 	checkLease    = "lease"
 	checkQuorum   = "quorum guard"
+	checkSplit    = "split retention"
 	checkSize     = "message size"
 	checkStop     = "store stopped"
 	checkRest     = "rest"
@@ -56,34 +60,75 @@ const (
 
 // RunOne performs a run with all checks. If the run breaks off because of a panic or because ctx is done, that is a failure
 // of its own.
-func RunOne(ctx context.Context, run *sessionpb.Run) (result *Result) { return runOne(ctx, run, nil) }
+func RunOne(ctx context.Context, run *sessionpb.Run) (result *Result) {
+	t := newSeedRun(ctx, run.GetConfig())
+	return t.check(ctx, run, func() error { return t.play(ctx, run) })
+}
 
-// runOne takes a world that has played the run, which saves a replay, or nil.
-func runOne(ctx context.Context, run *sessionpb.Run, end *sim.World) (result *Result) {
-	t := &seedRun{Result: Result{Seed: run.GetConfig().GetSeed(), Coverage: Coverage{}}, recorder: history.NewCollector()}
+// runShort has the result of RunOne for the short run of a configuration. It checks the run while that is drawn, which saves a replay.
+func runShort(ctx context.Context, cfg *sessionpb.Config) *Result {
+	t := newSeedRun(ctx, cfg)
+	w, err := sim.New(cfg, t.observers...)
+	if err != nil {
+		return RunOne(ctx, &sessionpb.Run{Config: cfg})
+	}
+	t.oracles.World = w
+	run, hasPanicked := generate.ShortRun(w, t.observers...)
+	if hasPanicked {
+		return RunOne(ctx, run)
+	}
+	for _, a := range run.GetActions() {
+		t.countAction(a)
+	}
+	return t.check(ctx, run, ctx.Err)
+}
+
+func newSeedRun(ctx context.Context, cfg *sessionpb.Config) *seedRun {
+	t := &seedRun{
+		Result:   Result{Seed: cfg.GetSeed(), Coverage: Coverage{}},
+		recorder: history.NewCollector(),
+		oracles:  NewOracles(cfg),
+		leaders:  map[uint64]uint64{},
+	}
+	t.checks = check.New(func(v *sessionpb.Violation) { t.oracles.World.Report(v) })
+	t.checks.DisableRewind()
+	t.observers = []sim.Observer{t.checks, t, &t.balances, t.oracles, switchOf(ctx)}
+	return t
+}
+
+// check lets a function bring the world to the end of the run, and then goes through the run's two endings.
+func (t *seedRun) check(ctx context.Context, run *sessionpb.Run, play func() error) (result *Result) {
 	defer func() {
-		result = &t.Result
 		if p := recover(); p != nil {
 			t.fail(checkPanic, fmt.Sprint(p))
 		}
+		if len(t.Failures) > 0 {
+			t.FailedRun = run
+		}
+		result = new(t.Result) // A copy does not keep the world in memory.
 	}()
-	err := t.play(ctx, run)
+	err := play()
+	if err == nil {
+		err = t.finish(run)
+	}
 	if err == nil && len(t.Failures) == 0 {
-		err = t.checkRests(ctx, run, end)
+		err = t.checkRests(ctx, run)
 	}
 	if err != nil {
 		t.fail(checkRun, err.Error())
 	}
-	return &t.Result
+	return nil
 }
 
 // seedRun is a run in progress, and one of its observers.
 type seedRun struct {
 	Result
-	player   *sim.Player
-	recorder *history.Collector
-	balances BalanceCheck
-	leaders  map[uint64]uint64 // by region, the store of the last leader
+	observers []sim.Observer
+	checks    *check.Checker
+	oracles   *Oracles
+	recorder  *history.Collector
+	balances  BalanceCheck
+	leaders   map[uint64]uint64 // by region, the store of the last leader
 }
 
 // fail records a failure that was found after the end of the run.
@@ -105,38 +150,37 @@ func (t *seedRun) insert(failure Failure) {
 	t.Failures = slices.Insert(t.Failures, at, failure)
 }
 
-func (t *seedRun) play(ctx context.Context, run *sessionpb.Run) (err error) {
-	t.leaders = map[uint64]uint64{}
-	checks := check.New(func(v *sessionpb.Violation) { t.player.World.Report(v) })
-	checks.DisableRewind()
-	oracles := NewOracles(run.GetConfig())
-	if t.player, err = sim.NewPlayer(run, checks, t, &t.balances, oracles, switchOf(ctx)); err != nil {
+func (t *seedRun) play(ctx context.Context, run *sessionpb.Run) error {
+	player, err := sim.NewPlayer(run, t.observers...)
+	if err != nil {
 		return err
 	}
-	oracles.World = t.player.World
-	t.player.OnAction = func(a *sessionpb.Action, err error) {
+	t.oracles.World = player.World
+	player.OnAction = func(a *sessionpb.Action, err error) {
 		if err == nil {
 			t.countAction(a)
 		}
 	}
-	if err := playToEnd(ctx, t.player); err != nil {
-		return err
-	}
-	w := t.player.World
+	return playToEnd(ctx, player)
+}
+
+// finish lets the cluster recover, and collects what the checks have found.
+func (t *seedRun) finish(run *sessionpb.Run) error {
+	w := t.oracles.World
 	if err := t.checkRecovers(w, run.GetConfig().GetSeed()); err != nil {
 		return err
 	}
 	if failure := t.balances.Finish(w); failure != nil {
 		t.Failures = append(t.Failures, *failure)
 	}
-	for _, e := range checks.Unhashed(w.Seq()) {
+	for _, e := range t.checks.Unhashed(w.Seq()) {
 		t.addViolation(e)
 	}
-	for _, failure := range oracles.Failures {
+	for _, failure := range t.oracles.Failures {
 		t.insert(failure)
 	}
 	t.Events, t.Micros = w.Seq(), w.Now()
-	for _, c := range checks.Cases() {
+	for _, c := range t.checks.Cases() {
 		t.Coverage[c.Name] += c.Count
 	}
 	t.checkLinearizability()
@@ -152,21 +196,8 @@ func (t *seedRun) checkRecovers(w *sim.World, seed uint64) error {
 	return err
 }
 
-// checkRests gives the run a second ending, in which everything is healed at once and no command is sent.
-func (t *seedRun) checkRests(ctx context.Context, run *sessionpb.Run, end *sim.World) error {
-	if end == nil {
-		player, err := sim.NewPlayer(run, switchOf(ctx))
-		if err != nil {
-			return err
-		}
-		end = player.World
-		end.Observe()
-		if err := playToEnd(ctx, player); err != nil {
-			return err
-		}
-	}
-	end.Observe()
-	unfinished, err := Rest(end)
+func (t *seedRun) checkRests(ctx context.Context, run *sessionpb.Run) error {
+	unfinished, err := Rest(ctx, run)
 	for _, clause := range unfinished {
 		t.fail(checkRest, clause)
 	}
@@ -194,7 +225,7 @@ func (s bugSwitch) KnownBug() knownbug.Bug { return knownbug.Bug(s) }
 func (bugSwitch) Event(*sessionpb.Event) {}
 
 func (t *seedRun) checkLinearizability() {
-	switch verdict := history.Check(t.recorder.History(t.player.World.Now())); verdict.GetKind() {
+	switch verdict := history.Check(t.recorder.History(t.oracles.World.Now())); verdict.GetKind() {
 	case sessionpb.VerdictKind_VERDICT_KIND_VIOLATED:
 		t.fail(checkHistory, verdict.GetMessage())
 	case sessionpb.VerdictKind_VERDICT_KIND_UNDECIDED:

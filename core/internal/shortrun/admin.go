@@ -31,7 +31,9 @@ func (g *generator) sendAdmin(t target, admin *raftcmdpb.AdminRequest) {
 	if !p.Retry && g.OneIn(6) {
 		p.StoreId = t.store
 	}
-	g.act(p)
+	if g.cues.operations < operationsMax {
+		g.act(p)
+	}
 }
 
 func (g *generator) split(t target) {
@@ -70,6 +72,7 @@ func (g *generator) changeMembers(t target) {
 	if !change.LeaveJoint {
 		change.Force = g.OneIn(3)
 		change.Transition = oneOf[raftcmdpb.ConfTransition](&g.dice, 0, 0, 0, 0, 1, 2)
+		g.lastPeerID += peerIDStep
 		stores := []uint64{t.store, t.other, g.anyStore()}
 		for _, id := range slices.Compact(stores[:oneOf(&g.dice, 1, 1, 1, 1, 2, 2, 3)]) {
 			change.Changes = append(change.Changes, g.changeOf(r, id))
@@ -85,6 +88,9 @@ func (g *generator) changeOf(r *metapb.Region, storeID uint64) *raftcmdpb.PeerCh
 	switch {
 	case member == nil:
 		change.Type = oneOf(&g.dice, addVoter, addVoter, addLearner)
+		if g.OneIn(8) {
+			change.Peer.Id = g.namePeer(r, storeID)
+		}
 	case member.GetRole() == metapb.PeerRole_PEER_ROLE_LEARNER:
 		change.Type = oneOf(&g.dice, addVoter, addVoter, addVoter, remove)
 	default:
@@ -95,4 +101,13 @@ func (g *generator) changeOf(r *metapb.Region, storeID uint64) *raftcmdpb.PeerCh
 		change.Drains = true
 	}
 	return change
+}
+
+// namePeer returns an id that an operator might choose: the one that the store has just had, or a
+// new one, which is the same for the whole command.
+func (g *generator) namePeer(r *metapb.Region, storeID uint64) uint64 {
+	if former := region.PeerOn(g.cues.before, storeID); former != nil && g.cues.before.GetId() == r.GetId() {
+		return former.GetId()
+	}
+	return g.lastPeerID
 }

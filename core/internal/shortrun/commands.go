@@ -19,9 +19,11 @@ var keys = [...]string{
 
 const (
 	keysMax = len(keys)
-	// requestsMax bounds the requests of a command, and burstMax the commands in the bursts of a run.
+	// requestsMax bounds the requests of a command, and burstMax the attempts in the bursts of a run.
 	requestsMax = 5
 	burstMax    = 64
+	// operationsMax bounds concurrent commands. The history of more takes too long to check.
+	operationsMax = 10
 	// clientIDStep leaves room for the ids that the simulator's own client takes after an eviction.
 	clientIDStep = 1 << 20
 )
@@ -75,6 +77,7 @@ func (g *generator) fillKeys() {
 func (g *generator) command(t target) {
 	c := &g.clients
 	switch {
+	case g.cues.operations >= operationsMax:
 	case g.OneIn(16):
 		g.askForStatus(t)
 	case len(c.writes) > 0 && g.OneIn(6):
@@ -85,12 +88,19 @@ func (g *generator) command(t target) {
 	}
 }
 
-// burst sends many commands before the store can finish any.
+// burst sends several commands before the store can finish any. Sometimes a client then repeats
+// its write many times, which fills the queues and is still one operation in the history.
 func (g *generator) burst(t target) {
-	count := min(g.scale(2, 2*burstMax), burstMax-g.clients.inBursts)
-	g.clients.inBursts += count
-	for range count {
+	c := &g.clients
+	for range g.Between(2, operationsMax/2) {
 		g.command(t)
+	}
+	if len(c.writes) == 0 || c.inBursts >= burstMax || !g.OneIn(4) {
+		return
+	}
+	for range g.scale(2, burstMax) {
+		c.inBursts++
+		g.act(&sessionpb.Propose{Request: c.writes[len(c.writes)-1]})
 	}
 }
 

@@ -45,6 +45,10 @@ type cues struct {
 	inFlight map[uint64]*sessionpb.Message
 	// regions has each one at its newest epoch.
 	regions []*metapb.Region
+	// before is a region as the latest change has found it.
+	before *metapb.Region
+	// operations counts those without a response.
+	operations int
 
 	// habits is nil until the cluster is set up.
 	habits map[cueKind]*habit
@@ -79,9 +83,10 @@ func (c *cues) Event(e *sessionpb.Event) {
 		c.fresh = append(c.fresh, cue{kind: kind, target: target{store: e.GetStoreId(), region: regionID}})
 	}
 	switch b := e.GetBody().(type) {
-	case *sessionpb.Event_RunStarted:
-		c.inFlight = map[uint64]*sessionpb.Message{}
-		c.learn(b.RunStarted.GetStores()[0].GetPeers()[0].GetRegion())
+	case *sessionpb.Event_OperationStarted:
+		c.operations++
+	case *sessionpb.Event_OperationEnded:
+		c.operations--
 	case *sessionpb.Event_MessageSent:
 		m := b.MessageSent.GetMessage()
 		c.inFlight[m.GetId()] = m
@@ -146,6 +151,7 @@ func (c *cues) learn(r *metapb.Region) bool {
 	case known == nil:
 		c.regions = append(c.regions, r)
 	case region.CompareEpochs(r, known) > 0:
+		c.before = known
 		c.regions[slices.Index(c.regions, known)] = r
 	default:
 		return false

@@ -67,25 +67,23 @@ type target struct {
 
 type move func(target)
 
-// Generate returns the run for a configuration's seed, and the world at its end. If a store
-// panics, the run ends there, and the world is nil.
-func Generate(cfg *sessionpb.Config, observers ...sim.Observer) (*sessionpb.Run, *sim.World, error) {
+// Generate plays a new world, and returns the run that it has drawn from its seed. The observers are
+// those of the world. If a store panics, the run ends there, and the world must not go on.
+func Generate(w *sim.World, observers ...sim.Observer) (run *sessionpb.Run, hasPanicked bool) {
+	cfg := w.Config()
 	g := &generator{
 		dice: dice{random.New(cfg.GetSeed(), "short run")},
+		w:    w,
 		run:  &sessionpb.Run{Version: core.Version, Config: cfg, ByTime: true},
 	}
-	var err error
-	if g.w, err = sim.New(cfg, append(slices.Clip(observers), &g.cues)...); err != nil {
-		return nil, nil, err
-	}
+	g.cues.inFlight = map[uint64]*sessionpb.Message{}
+	g.cues.learn(w.Store(1).Region(sim.FirstRegionID))
+	w.Observe(append(slices.Clip(observers), &g.cues)...)
 	g.begin()
-	isComplete := g.play()
-	g.run.NowMicros = g.w.Now()
-	if !isComplete {
-		return g.run, nil, nil
-	}
-	g.w.Observe(observers...)
-	return g.run, g.w, nil
+	g.play()
+	g.run.NowMicros = w.Now()
+	g.guarded(func() { w.Observe(observers...) })
+	return g.run, g.hasPanicked
 }
 
 // begin plans what needs no cue: a leader, some data and regions, and then steady traffic and moves.
@@ -108,12 +106,11 @@ func (g *generator) begin() {
 	g.every(g.scale(election/4, 2*election), func() { oneOf(&g.dice, g.moves...)(g.near(g.focus)) })
 }
 
-// play reports whether the run has reached its end without a panic, which its replay will show.
-func (g *generator) play() (isComplete bool) {
+func (g *generator) play() {
 	for len(g.run.Actions) < actionsMax {
 		next := min(g.agenda[0].micros, g.endMicros)
 		if !g.guarded(func() { g.w.RunWhile(next, g.cues.isEmpty) }) {
-			return false
+			return
 		}
 		if !g.cues.isEmpty() {
 			g.reactToCues()
@@ -127,7 +124,7 @@ func (g *generator) play() (isComplete bool) {
 		g.agenda = g.agenda[1:]
 		step.do()
 	}
-	return g.guarded(func() { g.w.RunUntil(g.w.Now()) })
+	g.guarded(func() { g.w.RunUntil(g.w.Now()) })
 }
 
 // guarded calls into the world, unless that has panicked. A panic of the generator is not caught.
@@ -150,7 +147,7 @@ func (g *generator) act(body proto.Message) (isAccepted bool) {
 		g.run.Actions = append(g.run.Actions, action)
 		_, err := g.w.Act(action)
 		isAccepted = err == nil
-		if sim.ValidateAction(action) != nil {
+		if !isAccepted {
 			g.run.Actions = g.run.Actions[:len(g.run.Actions)-1]
 		}
 	})

@@ -10,12 +10,12 @@ import (
 // ShortConfig returns a small cluster with low limits, for ShortRun. It needs revision 2 or a later one.
 func ShortConfig(seed uint64) *sessionpb.Config { return shortrun.Config(seed) }
 
-// ShortRun returns a run of a few seconds, whose faults and commands react to what happens in the
-// cluster. So it depends on all of the configuration, which must be that of ShortConfig with other
-// options or bugs. The run is played while it is drawn: end is the world after it, or nil if a
-// store has panicked.
-func ShortRun(cfg *sessionpb.Config, observers ...sim.Observer) (run *sessionpb.Run, end *sim.World, err error) {
-	return shortrun.Generate(cfg, observers...)
+// ShortRun plays a new world for a few seconds, with faults and commands that react to what happens
+// in it, and returns that run. The world's configuration is that of ShortConfig, perhaps with other
+// options or bugs, and the observers are its own. If a store panics, the run ends there, and the world
+// must not go on.
+func ShortRun(w *sim.World, observers ...sim.Observer) (run *sessionpb.Run, hasPanicked bool) {
+	return shortrun.Generate(w, observers...)
 }
 
 // Shrink returns the smallest run that it finds for which keeps is true, as it must be for the given

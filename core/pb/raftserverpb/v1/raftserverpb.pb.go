@@ -390,8 +390,9 @@ func (x *RegionIdReply) GetTaken() bool {
 type PeerGone struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Log index and term of the entry that led to the epoch, if the sender knows it.
-	Index         uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	Term          uint64 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	Index         uint64      `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Term          uint64      `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	Landmarks     []*Landmark `protobuf:"bytes,3,rep,name=landmarks,proto3" json:"landmarks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -426,6 +427,68 @@ func (x *PeerGone) GetTerm() uint64 {
 	return 0
 }
 
+func (x *PeerGone) GetLandmarks() []*Landmark {
+	if x != nil {
+		return x.Landmarks
+	}
+	return nil
+}
+
+// Landmark is a committed entry that has split a region or changed its members; see core/store/landmarks.go.
+type Landmark struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	RegionId       uint64                 `protobuf:"varint,1,opt,name=region_id,json=regionId,proto3" json:"region_id,omitempty"`
+	Index          uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	Term           uint64                 `protobuf:"varint,3,opt,name=term,proto3" json:"term,omitempty"`
+	RemovedPeerIds []uint64               `protobuf:"varint,4,rep,packed,name=removed_peer_ids,json=removedPeerIds,proto3" json:"removed_peer_ids,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *Landmark) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *Landmark) ProtoReflect() protoreflect.Message {
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *Landmark) GetRegionId() uint64 {
+	if x != nil {
+		return x.RegionId
+	}
+	return 0
+}
+
+func (x *Landmark) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *Landmark) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *Landmark) GetRemovedPeerIds() []uint64 {
+	if x != nil {
+		return x.RemovedPeerIds
+	}
+	return nil
+}
+
 // CheckPeer asks a store whether the sender still belongs to the region. It is addressed to the store, not a peer
 // (to_peer 0), and answered with PeerGone if the sender was removed (TiKV's MsgCheckStalePeer).
 type CheckPeer struct {
@@ -439,7 +502,7 @@ func (x *CheckPeer) String() string {
 }
 
 func (x *CheckPeer) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[4]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -453,9 +516,11 @@ func (x *CheckPeer) ProtoReflect() protoreflect.Message {
 // PeerRemoved tells a member that the entry at index and term is committed: the entry that removed the sender, or one
 // that the sender has applied. No leader may be elected as long as the member does not know of a membership change.
 type PeerRemoved struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Index uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Term  uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	// Further entries that are committed.
+	Landmarks     []*Landmark `protobuf:"bytes,3,rep,name=landmarks,proto3" json:"landmarks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -465,7 +530,7 @@ func (x *PeerRemoved) String() string {
 }
 
 func (x *PeerRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[5]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -488,6 +553,13 @@ func (x *PeerRemoved) GetTerm() uint64 {
 		return x.Term
 	}
 	return 0
+}
+
+func (x *PeerRemoved) GetLandmarks() []*Landmark {
+	if x != nil {
+		return x.Landmarks
+	}
+	return nil
 }
 
 // SnapshotChunk is a part of a region's snapshot. The first chunk carries the raft message.
@@ -521,7 +593,7 @@ func (x *SnapshotChunk) String() string {
 }
 
 func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[6]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -625,8 +697,10 @@ type SnapshotAck struct {
 	// The receiver understands probes and sets gap, so several chunks may be in flight.
 	ReportsGaps bool `protobuf:"varint,6,opt,name=reports_gaps,json=reportsGaps,proto3" json:"reports_gaps,omitempty"`
 	// A chunk or probe of this round has arrived before the chunk `next`, and was dropped.
-	Gap           bool   `protobuf:"varint,7,opt,name=gap,proto3" json:"gap,omitempty"`
-	Round         uint32 `protobuf:"varint,8,opt,name=round,proto3" json:"round,omitempty"`
+	Gap   bool   `protobuf:"varint,7,opt,name=gap,proto3" json:"gap,omitempty"`
+	Round uint32 `protobuf:"varint,8,opt,name=round,proto3" json:"round,omitempty"`
+	// With refused: those of the region that is in the way.
+	Landmarks     []*Landmark `protobuf:"bytes,9,rep,name=landmarks,proto3" json:"landmarks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -636,7 +710,7 @@ func (x *SnapshotAck) String() string {
 }
 
 func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[7]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -703,6 +777,13 @@ func (x *SnapshotAck) GetRound() uint32 {
 	return 0
 }
 
+func (x *SnapshotAck) GetLandmarks() []*Landmark {
+	if x != nil {
+		return x.Landmarks
+	}
+	return nil
+}
+
 // Hibernate: the leader of an idle region stops its timers, and so do followers that hold its complete log (TiKV's
 // hibernate regions, CockroachDB's quiescence).
 type Hibernate struct {
@@ -719,7 +800,7 @@ func (x *Hibernate) String() string {
 }
 
 func (x *Hibernate) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[8]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -765,7 +846,7 @@ func (x *StoreHeartbeat) String() string {
 }
 
 func (x *StoreHeartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[9]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -798,7 +879,7 @@ func (x *StoreIdent) String() string {
 }
 
 func (x *StoreIdent) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[10]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -846,7 +927,7 @@ func (x *RaftLocalState) String() string {
 }
 
 func (x *RaftLocalState) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[11]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -908,7 +989,7 @@ func (x *RaftApplyState) String() string {
 }
 
 func (x *RaftApplyState) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[12]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -996,8 +1077,12 @@ type RegionLocalState struct {
 	// Of a tombstone: the conf_ver at which the region had these other members. It is below the region's if a message has
 	// reported the removal. 0 if unknown.
 	MembersConfVer uint64 `protobuf:"varint,7,opt,name=members_conf_ver,json=membersConfVer,proto3" json:"members_conf_ver,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The latest ones, oldest first.
+	Landmarks []*Landmark `protobuf:"bytes,8,rep,name=landmarks,proto3" json:"landmarks,omitempty"`
+	// Of a tombstone: a conf_ver at which the peer was still a member. 0 if unknown.
+	LastMemberConfVer uint64 `protobuf:"varint,9,opt,name=last_member_conf_ver,json=lastMemberConfVer,proto3" json:"last_member_conf_ver,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *RegionLocalState) String() string {
@@ -1005,7 +1090,7 @@ func (x *RegionLocalState) String() string {
 }
 
 func (x *RegionLocalState) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[13]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1065,6 +1150,20 @@ func (x *RegionLocalState) GetMembersConfVer() uint64 {
 	return 0
 }
 
+func (x *RegionLocalState) GetLandmarks() []*Landmark {
+	if x != nil {
+		return x.Landmarks
+	}
+	return nil
+}
+
+func (x *RegionLocalState) GetLastMemberConfVer() uint64 {
+	if x != nil {
+		return x.LastMemberConfVer
+	}
+	return 0
+}
+
 // ClientRecord holds the highest applied sequence number of a client session and the response to it (Raft
 // dissertation, 6.3).
 type ClientRecord struct {
@@ -1083,7 +1182,7 @@ func (x *ClientRecord) String() string {
 }
 
 func (x *ClientRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[14]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1121,7 +1220,8 @@ type RegionSnapshot struct {
 	Region      *v1.Region             `protobuf:"bytes,1,opt,name=region,proto3" json:"region,omitempty"`
 	ClientFloor uint64                 `protobuf:"varint,2,opt,name=client_floor,json=clientFloor,proto3" json:"client_floor,omitempty"`
 	// As in SnapshotChunk.
-	SnapshotId    uint64 `protobuf:"varint,3,opt,name=snapshot_id,json=snapshotId,proto3" json:"snapshot_id,omitempty"`
+	SnapshotId    uint64      `protobuf:"varint,3,opt,name=snapshot_id,json=snapshotId,proto3" json:"snapshot_id,omitempty"`
+	Landmarks     []*Landmark `protobuf:"bytes,4,rep,name=landmarks,proto3" json:"landmarks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1131,7 +1231,7 @@ func (x *RegionSnapshot) String() string {
 }
 
 func (x *RegionSnapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[15]
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1163,6 +1263,13 @@ func (x *RegionSnapshot) GetSnapshotId() uint64 {
 	return 0
 }
 
+func (x *RegionSnapshot) GetLandmarks() []*Landmark {
+	if x != nil {
+		return x.Landmarks
+	}
+	return nil
+}
+
 var File_raftserverpb_v1_raftserverpb_proto protoreflect.FileDescriptor
 
 const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
@@ -1192,14 +1299,21 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\tsplit_key\x18\x02 \x01(\fR\bsplitKey\"a\n" +
 	"\rRegionIdReply\x12:\n" +
 	"\arequest\x18\x01 \x01(\v2 .raftserverpb.v1.ReserveRegionIdR\arequest\x12\x14\n" +
-	"\x05taken\x18\x02 \x01(\bR\x05taken\"4\n" +
+	"\x05taken\x18\x02 \x01(\bR\x05taken\"m\n" +
 	"\bPeerGone\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\v\n" +
-	"\tCheckPeer\"7\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x127\n" +
+	"\tlandmarks\x18\x03 \x03(\v2\x19.raftserverpb.v1.LandmarkR\tlandmarks\"{\n" +
+	"\bLandmark\x12\x1b\n" +
+	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x12\n" +
+	"\x04term\x18\x03 \x01(\x04R\x04term\x12(\n" +
+	"\x10removed_peer_ids\x18\x04 \x03(\x04R\x0eremovedPeerIds\"\v\n" +
+	"\tCheckPeer\"p\n" +
 	"\vPeerRemoved\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\xb6\x02\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x127\n" +
+	"\tlandmarks\x18\x03 \x03(\v2\x19.raftserverpb.v1.LandmarkR\tlandmarks\"\xb6\x02\n" +
 	"\rSnapshotChunk\x12\x1f\n" +
 	"\vsnapshot_id\x18\x01 \x01(\x04R\n" +
 	"snapshotId\x12\x16\n" +
@@ -1215,7 +1329,7 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\x04term\x18\t \x01(\x04R\x04term\x12\x14\n" +
 	"\x05round\x18\n" +
 	" \x01(\rR\x05round\x12\x14\n" +
-	"\x05probe\x18\v \x01(\bR\x05probe\"\xcf\x01\n" +
+	"\x05probe\x18\v \x01(\bR\x05probe\"\x88\x02\n" +
 	"\vSnapshotAck\x12\x1f\n" +
 	"\vsnapshot_id\x18\x01 \x01(\x04R\n" +
 	"snapshotId\x12\x12\n" +
@@ -1225,7 +1339,8 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\x04busy\x18\x05 \x01(\bR\x04busy\x12!\n" +
 	"\freports_gaps\x18\x06 \x01(\bR\vreportsGaps\x12\x10\n" +
 	"\x03gap\x18\a \x01(\bR\x03gap\x12\x14\n" +
-	"\x05round\x18\b \x01(\rR\x05round\"V\n" +
+	"\x05round\x18\b \x01(\rR\x05round\x127\n" +
+	"\tlandmarks\x18\t \x03(\v2\x19.raftserverpb.v1.LandmarkR\tlandmarks\"V\n" +
 	"\tHibernate\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x1d\n" +
 	"\n" +
@@ -1255,7 +1370,7 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\rlearners_next\x18\a \x03(\x04R\flearnersNext\x12\x1d\n" +
 	"\n" +
 	"auto_leave\x18\b \x01(\bR\tautoLeave\x12!\n" +
-	"\fclient_floor\x18\t \x01(\x04R\vclientFloor\"\xaa\x02\n" +
+	"\fclient_floor\x18\t \x01(\x04R\vclientFloor\"\x94\x03\n" +
 	"\x10RegionLocalState\x120\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1a.raftserverpb.v1.PeerStateR\x05state\x12)\n" +
 	"\x06region\x18\x02 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12\x17\n" +
@@ -1264,16 +1379,19 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"created_by\x18\x04 \x01(\v2\x0f.metapb.v1.PeerR\tcreatedBy\x12#\n" +
 	"\rremoved_index\x18\x05 \x01(\x04R\fremovedIndex\x12!\n" +
 	"\fremoved_term\x18\x06 \x01(\x04R\vremovedTerm\x12(\n" +
-	"\x10members_conf_ver\x18\a \x01(\x04R\x0emembersConfVer\"\x92\x01\n" +
+	"\x10members_conf_ver\x18\a \x01(\x04R\x0emembersConfVer\x127\n" +
+	"\tlandmarks\x18\b \x03(\v2\x19.raftserverpb.v1.LandmarkR\tlandmarks\x12/\n" +
+	"\x14last_member_conf_ver\x18\t \x01(\x04R\x11lastMemberConfVer\"\x92\x01\n" +
 	"\fClientRecord\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12=\n" +
 	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\x12'\n" +
-	"\x0fresponse_digest\x18\x03 \x01(\fR\x0eresponseDigest\"\x7f\n" +
+	"\x0fresponse_digest\x18\x03 \x01(\fR\x0eresponseDigest\"\xb8\x01\n" +
 	"\x0eRegionSnapshot\x12)\n" +
 	"\x06region\x18\x01 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12!\n" +
 	"\fclient_floor\x18\x02 \x01(\x04R\vclientFloor\x12\x1f\n" +
 	"\vsnapshot_id\x18\x03 \x01(\x04R\n" +
-	"snapshotId*v\n" +
+	"snapshotId\x127\n" +
+	"\tlandmarks\x18\x04 \x03(\v2\x19.raftserverpb.v1.LandmarkR\tlandmarks*v\n" +
 	"\tPeerState\x12\x1a\n" +
 	"\x16PEER_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11PEER_STATE_NORMAL\x10\x01\x12\x18\n" +
@@ -1281,56 +1399,62 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\x18PEER_STATE_UNINITIALIZED\x10\x03B/Z-raftplay/core/pb/raftserverpb/v1;raftserverpbb\x06proto3"
 
 var file_raftserverpb_v1_raftserverpb_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_raftserverpb_v1_raftserverpb_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_raftserverpb_v1_raftserverpb_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_raftserverpb_v1_raftserverpb_proto_goTypes = []any{
 	(PeerState)(0),                  // 0: raftserverpb.v1.PeerState
 	(*RaftMessage)(nil),             // 1: raftserverpb.v1.RaftMessage
 	(*ReserveRegionId)(nil),         // 2: raftserverpb.v1.ReserveRegionId
 	(*RegionIdReply)(nil),           // 3: raftserverpb.v1.RegionIdReply
 	(*PeerGone)(nil),                // 4: raftserverpb.v1.PeerGone
-	(*CheckPeer)(nil),               // 5: raftserverpb.v1.CheckPeer
-	(*PeerRemoved)(nil),             // 6: raftserverpb.v1.PeerRemoved
-	(*SnapshotChunk)(nil),           // 7: raftserverpb.v1.SnapshotChunk
-	(*SnapshotAck)(nil),             // 8: raftserverpb.v1.SnapshotAck
-	(*Hibernate)(nil),               // 9: raftserverpb.v1.Hibernate
-	(*StoreHeartbeat)(nil),          // 10: raftserverpb.v1.StoreHeartbeat
-	(*StoreIdent)(nil),              // 11: raftserverpb.v1.StoreIdent
-	(*RaftLocalState)(nil),          // 12: raftserverpb.v1.RaftLocalState
-	(*RaftApplyState)(nil),          // 13: raftserverpb.v1.RaftApplyState
-	(*RegionLocalState)(nil),        // 14: raftserverpb.v1.RegionLocalState
-	(*ClientRecord)(nil),            // 15: raftserverpb.v1.ClientRecord
-	(*RegionSnapshot)(nil),          // 16: raftserverpb.v1.RegionSnapshot
-	(*v1.Peer)(nil),                 // 17: metapb.v1.Peer
-	(*v1.RegionEpoch)(nil),          // 18: metapb.v1.RegionEpoch
-	(*v11.Pair)(nil),                // 19: raftcmdpb.v1.Pair
-	(*v1.Region)(nil),               // 20: metapb.v1.Region
-	(*v11.RaftCommandResponse)(nil), // 21: raftcmdpb.v1.RaftCommandResponse
+	(*Landmark)(nil),                // 5: raftserverpb.v1.Landmark
+	(*CheckPeer)(nil),               // 6: raftserverpb.v1.CheckPeer
+	(*PeerRemoved)(nil),             // 7: raftserverpb.v1.PeerRemoved
+	(*SnapshotChunk)(nil),           // 8: raftserverpb.v1.SnapshotChunk
+	(*SnapshotAck)(nil),             // 9: raftserverpb.v1.SnapshotAck
+	(*Hibernate)(nil),               // 10: raftserverpb.v1.Hibernate
+	(*StoreHeartbeat)(nil),          // 11: raftserverpb.v1.StoreHeartbeat
+	(*StoreIdent)(nil),              // 12: raftserverpb.v1.StoreIdent
+	(*RaftLocalState)(nil),          // 13: raftserverpb.v1.RaftLocalState
+	(*RaftApplyState)(nil),          // 14: raftserverpb.v1.RaftApplyState
+	(*RegionLocalState)(nil),        // 15: raftserverpb.v1.RegionLocalState
+	(*ClientRecord)(nil),            // 16: raftserverpb.v1.ClientRecord
+	(*RegionSnapshot)(nil),          // 17: raftserverpb.v1.RegionSnapshot
+	(*v1.Peer)(nil),                 // 18: metapb.v1.Peer
+	(*v1.RegionEpoch)(nil),          // 19: metapb.v1.RegionEpoch
+	(*v11.Pair)(nil),                // 20: raftcmdpb.v1.Pair
+	(*v1.Region)(nil),               // 21: metapb.v1.Region
+	(*v11.RaftCommandResponse)(nil), // 22: raftcmdpb.v1.RaftCommandResponse
 }
 var file_raftserverpb_v1_raftserverpb_proto_depIdxs = []int32{
-	17, // 0: raftserverpb.v1.RaftMessage.from_peer:type_name -> metapb.v1.Peer
-	17, // 1: raftserverpb.v1.RaftMessage.to_peer:type_name -> metapb.v1.Peer
-	18, // 2: raftserverpb.v1.RaftMessage.region_epoch:type_name -> metapb.v1.RegionEpoch
+	18, // 0: raftserverpb.v1.RaftMessage.from_peer:type_name -> metapb.v1.Peer
+	18, // 1: raftserverpb.v1.RaftMessage.to_peer:type_name -> metapb.v1.Peer
+	19, // 2: raftserverpb.v1.RaftMessage.region_epoch:type_name -> metapb.v1.RegionEpoch
 	4,  // 3: raftserverpb.v1.RaftMessage.peer_gone:type_name -> raftserverpb.v1.PeerGone
-	5,  // 4: raftserverpb.v1.RaftMessage.check_peer:type_name -> raftserverpb.v1.CheckPeer
-	7,  // 5: raftserverpb.v1.RaftMessage.snapshot_chunk:type_name -> raftserverpb.v1.SnapshotChunk
-	8,  // 6: raftserverpb.v1.RaftMessage.snapshot_ack:type_name -> raftserverpb.v1.SnapshotAck
-	9,  // 7: raftserverpb.v1.RaftMessage.hibernate:type_name -> raftserverpb.v1.Hibernate
-	10, // 8: raftserverpb.v1.RaftMessage.store_heartbeat:type_name -> raftserverpb.v1.StoreHeartbeat
-	6,  // 9: raftserverpb.v1.RaftMessage.peer_removed:type_name -> raftserverpb.v1.PeerRemoved
+	6,  // 4: raftserverpb.v1.RaftMessage.check_peer:type_name -> raftserverpb.v1.CheckPeer
+	8,  // 5: raftserverpb.v1.RaftMessage.snapshot_chunk:type_name -> raftserverpb.v1.SnapshotChunk
+	9,  // 6: raftserverpb.v1.RaftMessage.snapshot_ack:type_name -> raftserverpb.v1.SnapshotAck
+	10, // 7: raftserverpb.v1.RaftMessage.hibernate:type_name -> raftserverpb.v1.Hibernate
+	11, // 8: raftserverpb.v1.RaftMessage.store_heartbeat:type_name -> raftserverpb.v1.StoreHeartbeat
+	7,  // 9: raftserverpb.v1.RaftMessage.peer_removed:type_name -> raftserverpb.v1.PeerRemoved
 	2,  // 10: raftserverpb.v1.RaftMessage.reserve_region_id:type_name -> raftserverpb.v1.ReserveRegionId
 	3,  // 11: raftserverpb.v1.RaftMessage.region_id_reply:type_name -> raftserverpb.v1.RegionIdReply
 	2,  // 12: raftserverpb.v1.RegionIdReply.request:type_name -> raftserverpb.v1.ReserveRegionId
-	19, // 13: raftserverpb.v1.SnapshotChunk.pairs:type_name -> raftcmdpb.v1.Pair
-	0,  // 14: raftserverpb.v1.RegionLocalState.state:type_name -> raftserverpb.v1.PeerState
-	20, // 15: raftserverpb.v1.RegionLocalState.region:type_name -> metapb.v1.Region
-	17, // 16: raftserverpb.v1.RegionLocalState.created_by:type_name -> metapb.v1.Peer
-	21, // 17: raftserverpb.v1.ClientRecord.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	20, // 18: raftserverpb.v1.RegionSnapshot.region:type_name -> metapb.v1.Region
-	19, // [19:19] is the sub-list for method output_type
-	19, // [19:19] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	5,  // 13: raftserverpb.v1.PeerGone.landmarks:type_name -> raftserverpb.v1.Landmark
+	5,  // 14: raftserverpb.v1.PeerRemoved.landmarks:type_name -> raftserverpb.v1.Landmark
+	20, // 15: raftserverpb.v1.SnapshotChunk.pairs:type_name -> raftcmdpb.v1.Pair
+	5,  // 16: raftserverpb.v1.SnapshotAck.landmarks:type_name -> raftserverpb.v1.Landmark
+	0,  // 17: raftserverpb.v1.RegionLocalState.state:type_name -> raftserverpb.v1.PeerState
+	21, // 18: raftserverpb.v1.RegionLocalState.region:type_name -> metapb.v1.Region
+	18, // 19: raftserverpb.v1.RegionLocalState.created_by:type_name -> metapb.v1.Peer
+	5,  // 20: raftserverpb.v1.RegionLocalState.landmarks:type_name -> raftserverpb.v1.Landmark
+	22, // 21: raftserverpb.v1.ClientRecord.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	21, // 22: raftserverpb.v1.RegionSnapshot.region:type_name -> metapb.v1.Region
+	5,  // 23: raftserverpb.v1.RegionSnapshot.landmarks:type_name -> raftserverpb.v1.Landmark
+	24, // [24:24] is the sub-list for method output_type
+	24, // [24:24] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_raftserverpb_v1_raftserverpb_proto_init() }
@@ -1355,7 +1479,7 @@ func file_raftserverpb_v1_raftserverpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftserverpb_v1_raftserverpb_proto_rawDesc), len(file_raftserverpb_v1_raftserverpb_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file raftserverpb/v1/raftserverpb.proto.
  */
 export const file_raftserverpb_v1_raftserverpb: GenFile = /*@__PURE__*/
-  fileDesc("CiJyYWZ0c2VydmVycGIvdjEvcmFmdHNlcnZlcnBiLnByb3RvEg9yYWZ0c2VydmVycGIudjEitQUKC1JhZnRNZXNzYWdlEhEKCXJlZ2lvbl9pZBgBIAEoBBIiCglmcm9tX3BlZXIYAiABKAsyDy5tZXRhcGIudjEuUGVlchIgCgd0b19wZWVyGAMgASgLMg8ubWV0YXBiLnYxLlBlZXISLAoMcmVnaW9uX2Vwb2NoGAQgASgLMhYubWV0YXBiLnYxLlJlZ2lvbkVwb2NoEg8KB21lc3NhZ2UYBSABKAwSLgoJcGVlcl9nb25lGAYgASgLMhkucmFmdHNlcnZlcnBiLnYxLlBlZXJHb25lSAASMAoKY2hlY2tfcGVlchgHIAEoCzIaLnJhZnRzZXJ2ZXJwYi52MS5DaGVja1BlZXJIABI4Cg5zbmFwc2hvdF9jaHVuaxgIIAEoCzIeLnJhZnRzZXJ2ZXJwYi52MS5TbmFwc2hvdENodW5rSAASNAoMc25hcHNob3RfYWNrGAkgASgLMhwucmFmdHNlcnZlcnBiLnYxLlNuYXBzaG90QWNrSAASLwoJaGliZXJuYXRlGAogASgLMhoucmFmdHNlcnZlcnBiLnYxLkhpYmVybmF0ZUgAEjoKD3N0b3JlX2hlYXJ0YmVhdBgLIAEoCzIfLnJhZnRzZXJ2ZXJwYi52MS5TdG9yZUhlYXJ0YmVhdEgAEjQKDHBlZXJfcmVtb3ZlZBgMIAEoCzIcLnJhZnRzZXJ2ZXJwYi52MS5QZWVyUmVtb3ZlZEgAEj0KEXJlc2VydmVfcmVnaW9uX2lkGA4gASgLMiAucmFmdHNlcnZlcnBiLnYxLlJlc2VydmVSZWdpb25JZEgAEjkKD3JlZ2lvbl9pZF9yZXBseRgPIAEoCzIeLnJhZnRzZXJ2ZXJwYi52MS5SZWdpb25JZFJlcGx5SAASFgoOcHJvbWlzZV9taWNyb3MYDSABKANCBwoFZXh0cmEiOwoPUmVzZXJ2ZVJlZ2lvbklkEhUKDW5ld19yZWdpb25faWQYASABKAQSEQoJc3BsaXRfa2V5GAIgASgMIlEKDVJlZ2lvbklkUmVwbHkSMQoHcmVxdWVzdBgBIAEoCzIgLnJhZnRzZXJ2ZXJwYi52MS5SZXNlcnZlUmVnaW9uSWQSDQoFdGFrZW4YAiABKAgiJwoIUGVlckdvbmUSDQoFaW5kZXgYASABKAQSDAoEdGVybRgCIAEoBCILCglDaGVja1BlZXIiKgoLUGVlclJlbW92ZWQSDQoFaW5kZXgYASABKAQSDAoEdGVybRgCIAEoBCLaAQoNU25hcHNob3RDaHVuaxITCgtzbmFwc2hvdF9pZBgBIAEoBBIOCgZudW1iZXIYAiABKA0SIQoFcGFpcnMYAyADKAsyEi5yYWZ0Y21kcGIudjEuUGFpchIPCgdtZXNzYWdlGAQgASgMEgwKBGxhc3QYBSABKAgSEgoKYnl0ZXNfZG9uZRgGIAEoBBITCgtieXRlc190b3RhbBgHIAEoBBINCgVpbmRleBgIIAEoBBIMCgR0ZXJtGAkgASgEEg0KBXJvdW5kGAogASgNEg0KBXByb2JlGAsgASgIIo8BCgtTbmFwc2hvdEFjaxITCgtzbmFwc2hvdF9pZBgBIAEoBBIMCgRuZXh0GAIgASgNEgwKBGRvbmUYAyABKAgSDwoHcmVmdXNlZBgEIAEoCRIMCgRidXN5GAUgASgIEhQKDHJlcG9ydHNfZ2FwcxgGIAEoCBILCgNnYXAYByABKAgSDQoFcm91bmQYCCABKA0iPQoJSGliZXJuYXRlEgwKBHRlcm0YASABKAQSEgoKbGFzdF9pbmRleBgCIAEoBBIOCgZjb21taXQYAyABKAQiJQoOU3RvcmVIZWFydGJlYXQSEwoLaW5jYXJuYXRpb24YASABKAQiSgoKU3RvcmVJZGVudBISCgpjbHVzdGVyX2lkGAEgASgEEhAKCHN0b3JlX2lkGAIgASgEEhYKDmZvcm1hdF92ZXJzaW9uGAMgASgNIlAKDlJhZnRMb2NhbFN0YXRlEgwKBHRlcm0YASABKAQSDAoEdm90ZRgCIAEoBBIOCgZjb21taXQYAyABKAQSEgoKbGFzdF9pbmRleBgEIAEoBCLUAQoOUmFmdEFwcGx5U3RhdGUSFQoNYXBwbGllZF9pbmRleBgBIAEoBBIXCg90cnVuY2F0ZWRfaW5kZXgYAiABKAQSFgoOdHJ1bmNhdGVkX3Rlcm0YAyABKAQSDgoGdm90ZXJzGAQgAygEEhAKCGxlYXJuZXJzGAUgAygEEhcKD3ZvdGVyc19vdXRnb2luZxgGIAMoBBIVCg1sZWFybmVyc19uZXh0GAcgAygEEhIKCmF1dG9fbGVhdmUYCCABKAgSFAoMY2xpZW50X2Zsb29yGAkgASgEIt0BChBSZWdpb25Mb2NhbFN0YXRlEikKBXN0YXRlGAEgASgOMhoucmFmdHNlcnZlcnBiLnYxLlBlZXJTdGF0ZRIhCgZyZWdpb24YAiABKAsyES5tZXRhcGIudjEuUmVnaW9uEg8KB3BlZXJfaWQYAyABKAQSIwoKY3JlYXRlZF9ieRgEIAEoCzIPLm1ldGFwYi52MS5QZWVyEhUKDXJlbW92ZWRfaW5kZXgYBSABKAQSFAoMcmVtb3ZlZF90ZXJtGAYgASgEEhgKEG1lbWJlcnNfY29uZl92ZXIYByABKAQibgoMQ2xpZW50UmVjb3JkEhAKCHNlcXVlbmNlGAEgASgEEjMKCHJlc3BvbnNlGAIgASgLMiEucmFmdGNtZHBiLnYxLlJhZnRDb21tYW5kUmVzcG9uc2USFwoPcmVzcG9uc2VfZGlnZXN0GAMgASgMIl4KDlJlZ2lvblNuYXBzaG90EiEKBnJlZ2lvbhgBIAEoCzIRLm1ldGFwYi52MS5SZWdpb24SFAoMY2xpZW50X2Zsb29yGAIgASgEEhMKC3NuYXBzaG90X2lkGAMgASgEKnYKCVBlZXJTdGF0ZRIaChZQRUVSX1NUQVRFX1VOU1BFQ0lGSUVEEAASFQoRUEVFUl9TVEFURV9OT1JNQUwQARIYChRQRUVSX1NUQVRFX1RPTUJTVE9ORRACEhwKGFBFRVJfU1RBVEVfVU5JTklUSUFMSVpFRBADQi9aLXJhZnRwbGF5L2NvcmUvcGIvcmFmdHNlcnZlcnBiL3YxO3JhZnRzZXJ2ZXJwYmIGcHJvdG8z", [file_metapb_v1_metapb, file_raftcmdpb_v1_raftcmdpb]);
+  fileDesc("CiJyYWZ0c2VydmVycGIvdjEvcmFmdHNlcnZlcnBiLnByb3RvEg9yYWZ0c2VydmVycGIudjEitQUKC1JhZnRNZXNzYWdlEhEKCXJlZ2lvbl9pZBgBIAEoBBIiCglmcm9tX3BlZXIYAiABKAsyDy5tZXRhcGIudjEuUGVlchIgCgd0b19wZWVyGAMgASgLMg8ubWV0YXBiLnYxLlBlZXISLAoMcmVnaW9uX2Vwb2NoGAQgASgLMhYubWV0YXBiLnYxLlJlZ2lvbkVwb2NoEg8KB21lc3NhZ2UYBSABKAwSLgoJcGVlcl9nb25lGAYgASgLMhkucmFmdHNlcnZlcnBiLnYxLlBlZXJHb25lSAASMAoKY2hlY2tfcGVlchgHIAEoCzIaLnJhZnRzZXJ2ZXJwYi52MS5DaGVja1BlZXJIABI4Cg5zbmFwc2hvdF9jaHVuaxgIIAEoCzIeLnJhZnRzZXJ2ZXJwYi52MS5TbmFwc2hvdENodW5rSAASNAoMc25hcHNob3RfYWNrGAkgASgLMhwucmFmdHNlcnZlcnBiLnYxLlNuYXBzaG90QWNrSAASLwoJaGliZXJuYXRlGAogASgLMhoucmFmdHNlcnZlcnBiLnYxLkhpYmVybmF0ZUgAEjoKD3N0b3JlX2hlYXJ0YmVhdBgLIAEoCzIfLnJhZnRzZXJ2ZXJwYi52MS5TdG9yZUhlYXJ0YmVhdEgAEjQKDHBlZXJfcmVtb3ZlZBgMIAEoCzIcLnJhZnRzZXJ2ZXJwYi52MS5QZWVyUmVtb3ZlZEgAEj0KEXJlc2VydmVfcmVnaW9uX2lkGA4gASgLMiAucmFmdHNlcnZlcnBiLnYxLlJlc2VydmVSZWdpb25JZEgAEjkKD3JlZ2lvbl9pZF9yZXBseRgPIAEoCzIeLnJhZnRzZXJ2ZXJwYi52MS5SZWdpb25JZFJlcGx5SAASFgoOcHJvbWlzZV9taWNyb3MYDSABKANCBwoFZXh0cmEiOwoPUmVzZXJ2ZVJlZ2lvbklkEhUKDW5ld19yZWdpb25faWQYASABKAQSEQoJc3BsaXRfa2V5GAIgASgMIlEKDVJlZ2lvbklkUmVwbHkSMQoHcmVxdWVzdBgBIAEoCzIgLnJhZnRzZXJ2ZXJwYi52MS5SZXNlcnZlUmVnaW9uSWQSDQoFdGFrZW4YAiABKAgiVQoIUGVlckdvbmUSDQoFaW5kZXgYASABKAQSDAoEdGVybRgCIAEoBBIsCglsYW5kbWFya3MYAyADKAsyGS5yYWZ0c2VydmVycGIudjEuTGFuZG1hcmsiVAoITGFuZG1hcmsSEQoJcmVnaW9uX2lkGAEgASgEEg0KBWluZGV4GAIgASgEEgwKBHRlcm0YAyABKAQSGAoQcmVtb3ZlZF9wZWVyX2lkcxgEIAMoBCILCglDaGVja1BlZXIiWAoLUGVlclJlbW92ZWQSDQoFaW5kZXgYASABKAQSDAoEdGVybRgCIAEoBBIsCglsYW5kbWFya3MYAyADKAsyGS5yYWZ0c2VydmVycGIudjEuTGFuZG1hcmsi2gEKDVNuYXBzaG90Q2h1bmsSEwoLc25hcHNob3RfaWQYASABKAQSDgoGbnVtYmVyGAIgASgNEiEKBXBhaXJzGAMgAygLMhIucmFmdGNtZHBiLnYxLlBhaXISDwoHbWVzc2FnZRgEIAEoDBIMCgRsYXN0GAUgASgIEhIKCmJ5dGVzX2RvbmUYBiABKAQSEwoLYnl0ZXNfdG90YWwYByABKAQSDQoFaW5kZXgYCCABKAQSDAoEdGVybRgJIAEoBBINCgVyb3VuZBgKIAEoDRINCgVwcm9iZRgLIAEoCCK9AQoLU25hcHNob3RBY2sSEwoLc25hcHNob3RfaWQYASABKAQSDAoEbmV4dBgCIAEoDRIMCgRkb25lGAMgASgIEg8KB3JlZnVzZWQYBCABKAkSDAoEYnVzeRgFIAEoCBIUCgxyZXBvcnRzX2dhcHMYBiABKAgSCwoDZ2FwGAcgASgIEg0KBXJvdW5kGAggASgNEiwKCWxhbmRtYXJrcxgJIAMoCzIZLnJhZnRzZXJ2ZXJwYi52MS5MYW5kbWFyayI9CglIaWJlcm5hdGUSDAoEdGVybRgBIAEoBBISCgpsYXN0X2luZGV4GAIgASgEEg4KBmNvbW1pdBgDIAEoBCIlCg5TdG9yZUhlYXJ0YmVhdBITCgtpbmNhcm5hdGlvbhgBIAEoBCJKCgpTdG9yZUlkZW50EhIKCmNsdXN0ZXJfaWQYASABKAQSEAoIc3RvcmVfaWQYAiABKAQSFgoOZm9ybWF0X3ZlcnNpb24YAyABKA0iUAoOUmFmdExvY2FsU3RhdGUSDAoEdGVybRgBIAEoBBIMCgR2b3RlGAIgASgEEg4KBmNvbW1pdBgDIAEoBBISCgpsYXN0X2luZGV4GAQgASgEItQBCg5SYWZ0QXBwbHlTdGF0ZRIVCg1hcHBsaWVkX2luZGV4GAEgASgEEhcKD3RydW5jYXRlZF9pbmRleBgCIAEoBBIWCg50cnVuY2F0ZWRfdGVybRgDIAEoBBIOCgZ2b3RlcnMYBCADKAQSEAoIbGVhcm5lcnMYBSADKAQSFwoPdm90ZXJzX291dGdvaW5nGAYgAygEEhUKDWxlYXJuZXJzX25leHQYByADKAQSEgoKYXV0b19sZWF2ZRgIIAEoCBIUCgxjbGllbnRfZmxvb3IYCSABKAQiqQIKEFJlZ2lvbkxvY2FsU3RhdGUSKQoFc3RhdGUYASABKA4yGi5yYWZ0c2VydmVycGIudjEuUGVlclN0YXRlEiEKBnJlZ2lvbhgCIAEoCzIRLm1ldGFwYi52MS5SZWdpb24SDwoHcGVlcl9pZBgDIAEoBBIjCgpjcmVhdGVkX2J5GAQgASgLMg8ubWV0YXBiLnYxLlBlZXISFQoNcmVtb3ZlZF9pbmRleBgFIAEoBBIUCgxyZW1vdmVkX3Rlcm0YBiABKAQSGAoQbWVtYmVyc19jb25mX3ZlchgHIAEoBBIsCglsYW5kbWFya3MYCCADKAsyGS5yYWZ0c2VydmVycGIudjEuTGFuZG1hcmsSHAoUbGFzdF9tZW1iZXJfY29uZl92ZXIYCSABKAQibgoMQ2xpZW50UmVjb3JkEhAKCHNlcXVlbmNlGAEgASgEEjMKCHJlc3BvbnNlGAIgASgLMiEucmFmdGNtZHBiLnYxLlJhZnRDb21tYW5kUmVzcG9uc2USFwoPcmVzcG9uc2VfZGlnZXN0GAMgASgMIowBCg5SZWdpb25TbmFwc2hvdBIhCgZyZWdpb24YASABKAsyES5tZXRhcGIudjEuUmVnaW9uEhQKDGNsaWVudF9mbG9vchgCIAEoBBITCgtzbmFwc2hvdF9pZBgDIAEoBBIsCglsYW5kbWFya3MYBCADKAsyGS5yYWZ0c2VydmVycGIudjEuTGFuZG1hcmsqdgoJUGVlclN0YXRlEhoKFlBFRVJfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFQRUVSX1NUQVRFX05PUk1BTBABEhgKFFBFRVJfU1RBVEVfVE9NQlNUT05FEAISHAoYUEVFUl9TVEFURV9VTklOSVRJQUxJWkVEEANCL1otcmFmdHBsYXkvY29yZS9wYi9yYWZ0c2VydmVycGIvdjE7cmFmdHNlcnZlcnBiYgZwcm90bzM", [file_metapb_v1_metapb, file_raftcmdpb_v1_raftcmdpb]);
 
 /**
  * RaftMessage carries a raft message between two peers of a region, or a message between stores that is not raft's.
@@ -195,6 +195,11 @@ export type PeerGone = Message<"raftserverpb.v1.PeerGone"> & {
    * @generated from field: uint64 term = 2;
    */
   term: bigint;
+
+  /**
+   * @generated from field: repeated raftserverpb.v1.Landmark landmarks = 3;
+   */
+  landmarks: Landmark[];
 };
 
 /**
@@ -203,6 +208,40 @@ export type PeerGone = Message<"raftserverpb.v1.PeerGone"> & {
  */
 export const PeerGoneSchema: GenMessage<PeerGone> = /*@__PURE__*/
   messageDesc(file_raftserverpb_v1_raftserverpb, 3);
+
+/**
+ * Landmark is a committed entry that has split a region or changed its members; see core/store/landmarks.go.
+ *
+ * @generated from message raftserverpb.v1.Landmark
+ */
+export type Landmark = Message<"raftserverpb.v1.Landmark"> & {
+  /**
+   * @generated from field: uint64 region_id = 1;
+   */
+  regionId: bigint;
+
+  /**
+   * @generated from field: uint64 index = 2;
+   */
+  index: bigint;
+
+  /**
+   * @generated from field: uint64 term = 3;
+   */
+  term: bigint;
+
+  /**
+   * @generated from field: repeated uint64 removed_peer_ids = 4;
+   */
+  removedPeerIds: bigint[];
+};
+
+/**
+ * Describes the message raftserverpb.v1.Landmark.
+ * Use `create(LandmarkSchema)` to create a new message.
+ */
+export const LandmarkSchema: GenMessage<Landmark> = /*@__PURE__*/
+  messageDesc(file_raftserverpb_v1_raftserverpb, 4);
 
 /**
  * CheckPeer asks a store whether the sender still belongs to the region. It is addressed to the store, not a peer
@@ -218,7 +257,7 @@ export type CheckPeer = Message<"raftserverpb.v1.CheckPeer"> & {
  * Use `create(CheckPeerSchema)` to create a new message.
  */
 export const CheckPeerSchema: GenMessage<CheckPeer> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 4);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 5);
 
 /**
  * PeerRemoved tells a member that the entry at index and term is committed: the entry that removed the sender, or one
@@ -236,6 +275,13 @@ export type PeerRemoved = Message<"raftserverpb.v1.PeerRemoved"> & {
    * @generated from field: uint64 term = 2;
    */
   term: bigint;
+
+  /**
+   * Further entries that are committed.
+   *
+   * @generated from field: repeated raftserverpb.v1.Landmark landmarks = 3;
+   */
+  landmarks: Landmark[];
 };
 
 /**
@@ -243,7 +289,7 @@ export type PeerRemoved = Message<"raftserverpb.v1.PeerRemoved"> & {
  * Use `create(PeerRemovedSchema)` to create a new message.
  */
 export const PeerRemovedSchema: GenMessage<PeerRemoved> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 5);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 6);
 
 /**
  * SnapshotChunk is a part of a region's snapshot. The first chunk carries the raft message.
@@ -327,7 +373,7 @@ export type SnapshotChunk = Message<"raftserverpb.v1.SnapshotChunk"> & {
  * Use `create(SnapshotChunkSchema)` to create a new message.
  */
 export const SnapshotChunkSchema: GenMessage<SnapshotChunk> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 6);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 7);
 
 /**
  * SnapshotAck acknowledges a chunk. Without a snapshot_id, it tells the leader that the sender has lost data which it had
@@ -387,6 +433,13 @@ export type SnapshotAck = Message<"raftserverpb.v1.SnapshotAck"> & {
    * @generated from field: uint32 round = 8;
    */
   round: number;
+
+  /**
+   * With refused: those of the region that is in the way.
+   *
+   * @generated from field: repeated raftserverpb.v1.Landmark landmarks = 9;
+   */
+  landmarks: Landmark[];
 };
 
 /**
@@ -394,7 +447,7 @@ export type SnapshotAck = Message<"raftserverpb.v1.SnapshotAck"> & {
  * Use `create(SnapshotAckSchema)` to create a new message.
  */
 export const SnapshotAckSchema: GenMessage<SnapshotAck> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 7);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 8);
 
 /**
  * Hibernate: the leader of an idle region stops its timers, and so do followers that hold its complete log (TiKV's
@@ -424,7 +477,7 @@ export type Hibernate = Message<"raftserverpb.v1.Hibernate"> & {
  * Use `create(HibernateSchema)` to create a new message.
  */
 export const HibernateSchema: GenMessage<Hibernate> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 8);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 9);
 
 /**
  * StoreHeartbeat replaces the heartbeats of all hibernating regions between two stores. If a store falls silent or
@@ -444,7 +497,7 @@ export type StoreHeartbeat = Message<"raftserverpb.v1.StoreHeartbeat"> & {
  * Use `create(StoreHeartbeatSchema)` to create a new message.
  */
 export const StoreHeartbeatSchema: GenMessage<StoreHeartbeat> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 9);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 10);
 
 /**
  * StoreIdent identifies a store. It is written once, at bootstrap.
@@ -473,7 +526,7 @@ export type StoreIdent = Message<"raftserverpb.v1.StoreIdent"> & {
  * Use `create(StoreIdentSchema)` to create a new message.
  */
 export const StoreIdentSchema: GenMessage<StoreIdent> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 10);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 11);
 
 /**
  * RaftLocalState is raft's HardState and the last log index.
@@ -507,7 +560,7 @@ export type RaftLocalState = Message<"raftserverpb.v1.RaftLocalState"> & {
  * Use `create(RaftLocalStateSchema)` to create a new message.
  */
 export const RaftLocalStateSchema: GenMessage<RaftLocalState> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 11);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 12);
 
 /**
  * RaftApplyState describes the applied entries and the compacted part of the log.
@@ -570,7 +623,7 @@ export type RaftApplyState = Message<"raftserverpb.v1.RaftApplyState"> & {
  * Use `create(RaftApplyStateSchema)` to create a new message.
  */
 export const RaftApplyStateSchema: GenMessage<RaftApplyState> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 12);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 13);
 
 /**
  * @generated from message raftserverpb.v1.RegionLocalState
@@ -619,6 +672,20 @@ export type RegionLocalState = Message<"raftserverpb.v1.RegionLocalState"> & {
    * @generated from field: uint64 members_conf_ver = 7;
    */
   membersConfVer: bigint;
+
+  /**
+   * The latest ones, oldest first.
+   *
+   * @generated from field: repeated raftserverpb.v1.Landmark landmarks = 8;
+   */
+  landmarks: Landmark[];
+
+  /**
+   * Of a tombstone: a conf_ver at which the peer was still a member. 0 if unknown.
+   *
+   * @generated from field: uint64 last_member_conf_ver = 9;
+   */
+  lastMemberConfVer: bigint;
 };
 
 /**
@@ -626,7 +693,7 @@ export type RegionLocalState = Message<"raftserverpb.v1.RegionLocalState"> & {
  * Use `create(RegionLocalStateSchema)` to create a new message.
  */
 export const RegionLocalStateSchema: GenMessage<RegionLocalState> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 13);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 14);
 
 /**
  * ClientRecord holds the highest applied sequence number of a client session and the response to it (Raft
@@ -659,7 +726,7 @@ export type ClientRecord = Message<"raftserverpb.v1.ClientRecord"> & {
  * Use `create(ClientRecordSchema)` to create a new message.
  */
 export const ClientRecordSchema: GenMessage<ClientRecord> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 14);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 15);
 
 /**
  * RegionSnapshot is the data field of a raft snapshot. The key-value pairs are sent before it, in chunks.
@@ -683,6 +750,11 @@ export type RegionSnapshot = Message<"raftserverpb.v1.RegionSnapshot"> & {
    * @generated from field: uint64 snapshot_id = 3;
    */
   snapshotId: bigint;
+
+  /**
+   * @generated from field: repeated raftserverpb.v1.Landmark landmarks = 4;
+   */
+  landmarks: Landmark[];
 };
 
 /**
@@ -690,7 +762,7 @@ export type RegionSnapshot = Message<"raftserverpb.v1.RegionSnapshot"> & {
  * Use `create(RegionSnapshotSchema)` to create a new message.
  */
 export const RegionSnapshotSchema: GenMessage<RegionSnapshot> = /*@__PURE__*/
-  messageDesc(file_raftserverpb_v1_raftserverpb, 15);
+  messageDesc(file_raftserverpb_v1_raftserverpb, 16);
 
 /**
  * @generated from enum raftserverpb.v1.PeerState

@@ -1,0 +1,144 @@
+package oracle
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	metapb "raftplay/core/pb/metapb/v1"
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+)
+
+// Splits checks that the new region of a split never has fewer copies than a quorum. At first, most
+// of those are only a split in the log of the old region, which a snapshot or a removal may delete.
+// The keys are then lost with a single store, which a run would have to hit by chance. Splits needs
+// the events of a simulation.
+type Splits struct {
+	replicas map[replicaID]*replicaLog
+	// young has the regions that still have the members with which a split has created them.
+	young map[uint64]*split
+	// seen has all splits by their new region, and latest is the one that is being applied.
+	seen   map[uint64]bool
+	latest *split
+}
+
+type replicaID struct{ storeID, regionID uint64 }
+
+// replicaLog has the terms of the entries that a peer with data has yet to apply, by index.
+type replicaLog struct{ terms map[uint64]uint64 }
+
+type split struct {
+	parentID, index, term uint64
+	right                 *metapb.Region
+}
+
+// NewSplits returns the check for a run.
+func NewSplits() *Splits {
+	return &Splits{replicas: map[replicaID]*replicaLog{}, young: map[uint64]*split{}, seen: map[uint64]bool{}}
+}
+
+// Event returns an error if an event deletes a copy that a new region needs.
+func (s *Splits) Event(e *sessionpb.Event) error {
+	storeID := e.GetStoreId()
+	switch b := e.GetBody().(type) {
+	case *sessionpb.Event_RunStarted:
+		for _, state := range b.RunStarted.GetStores() {
+			s.setStore(state)
+		}
+	case *sessionpb.Event_StoreStarted:
+		s.setStore(b.StoreStarted.GetStore())
+	case *sessionpb.Event_WriteStarted:
+		for _, w := range b.WriteStarted.GetPeers() {
+			s.replicas[replicaID{storeID, w.GetRegionId()}].add(w.GetEntries())
+		}
+	case *sessionpb.Event_PeerCreated:
+		s.peerCreated(storeID, b.PeerCreated)
+	case *sessionpb.Event_Applied:
+		s.applied(storeID, b.Applied)
+	case *sessionpb.Event_RegionChanged:
+		if b.RegionChanged.GetReason() == sessionpb.RegionChangeReason_REGION_CHANGE_REASON_CONF_CHANGE {
+			delete(s.young, b.RegionChanged.GetRegion().GetId())
+		}
+	case *sessionpb.Event_SnapshotRestored:
+		peer := b.SnapshotRestored.GetPeer()
+		err := s.discardLog(replicaID{storeID, peer.GetRegion().GetId()})
+		s.setPeer(storeID, peer)
+		return err
+	case *sessionpb.Event_PeerDestroyed:
+		return s.discardLog(replicaID{storeID, b.PeerDestroyed.GetRegionId()})
+	}
+	return nil
+}
+
+func (s *Splits) setStore(state *sessionpb.StoreState) {
+	maps.DeleteFunc(s.replicas, func(id replicaID, _ *replicaLog) bool { return id.storeID == state.GetId() })
+	for _, peer := range state.GetPeers() {
+		s.setPeer(state.GetId(), peer)
+	}
+}
+
+func (s *Splits) setPeer(storeID uint64, peer *sessionpb.PeerState) {
+	if !peer.GetUninitialized() {
+		log := &replicaLog{terms: map[uint64]uint64{}}
+		log.add(peer.GetEntries())
+		s.replicas[replicaID{storeID, peer.GetRegion().GetId()}] = log
+	}
+}
+
+func (l *replicaLog) add(entries []*sessionpb.LogEntry) {
+	if l == nil {
+		return
+	}
+	for _, e := range entries {
+		l.terms[e.GetIndex()] = e.GetTerm()
+	}
+}
+
+func (l *replicaLog) has(made *split) bool { return l != nil && l.terms[made.index] == made.term }
+
+func (s *Splits) peerCreated(storeID uint64, created *sessionpb.PeerCreated) {
+	s.setPeer(storeID, created.GetPeer())
+	if right := created.GetPeer().GetRegion(); created.GetParentRegionId() != 0 && !s.seen[right.GetId()] {
+		s.seen[right.GetId()] = true
+		s.latest = &split{parentID: created.GetParentRegionId(), right: right}
+	}
+}
+
+// applied follows the other events of its entry.
+func (s *Splits) applied(storeID uint64, a *sessionpb.Applied) {
+	if made := s.latest; made != nil {
+		made.index, made.term = a.GetIndex(), a.GetTerm()
+		s.young[made.right.GetId()] = made
+		s.latest = nil
+	}
+	if log := s.replicas[replicaID{storeID, a.GetRegionId()}]; log != nil {
+		delete(log.terms, a.GetIndex())
+	}
+}
+
+func (s *Splits) discardLog(id replicaID) error {
+	log := s.replicas[id]
+	delete(s.replicas, id)
+	for _, rightID := range slices.Sorted(maps.Keys(s.young)) {
+		made := s.young[rightID]
+		if made.parentID != id.regionID || !log.has(made) || s.hasCopy(id.storeID, made) {
+			continue
+		}
+		voters := votingStores(made.right)
+		copies := 0
+		for _, storeID := range voters {
+			if s.hasCopy(storeID, made) {
+				copies++
+			}
+		}
+		if 2*copies <= len(voters) {
+			return fmt.Errorf("S%d deletes the split that creates region %d, and only %d of its %d voters keep the keys",
+				id.storeID, rightID, copies, len(voters))
+		}
+	}
+	return nil
+}
+
+func (s *Splits) hasCopy(storeID uint64, made *split) bool {
+	return s.replicas[replicaID{storeID, made.right.GetId()}] != nil || s.replicas[replicaID{storeID, made.parentID}].has(made)
+}
