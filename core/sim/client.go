@@ -166,7 +166,7 @@ func (w *World) propose(p *sessionpb.Propose) (operationID uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	needsID := h.Client == 0 && request.GetAdmin() == nil && raftcmdpb.IsWrite(request)
+	needsID := h.Client == 0 && request.GetAdmin() == nil && raftcmdpb.IsWrite(request) && !p.GetWithoutSession()
 	if needsID {
 		h.Client, h.Sequence = w.clients.userID, w.clients.sequence+1
 	}

@@ -313,6 +313,7 @@ func (w *World) drawQuorum(seed uint64, regions []*metapb.Region, given []uint64
 			j := draw.Below(uint64(i) + 1)
 			order[i], order[j] = order[j], order[i]
 		}
+		order = w.downStoresFirst(order)
 	}
 	for _, id := range order {
 		rest := slices.DeleteFunc(slices.Clone(chosen), func(other uint64) bool { return other == id })
@@ -321,6 +322,20 @@ func (w *World) drawQuorum(seed uint64, regions []*metapb.Region, given []uint64
 		}
 	}
 	return chosen
+}
+
+// downStoresFirst lets the quorum do without the stores that are down. One that returns may know what the others lack, and hide that they
+// could not have gone on.
+func (w *World) downStoresFirst(order []uint64) []uint64 {
+	var down, up []uint64
+	for _, id := range order {
+		if w.Store(id) == nil && !w.oldQuorumIgnoresCrashes() {
+			down = append(down, id)
+		} else {
+			up = append(up, id)
+		}
+	}
+	return append(down, up...)
 }
 
 // unservedReason describes why a region does not serve.

@@ -90,6 +90,12 @@ func (s *Store) HoldsLease(regionID uint64) bool {
 	return p != nil && p.leaseExpiry() != 0 && p.lease.valid(s.leaseNow())
 }
 
+// WithholdsVote reports whether a region's peer would now ignore a candidate that no leader has chosen as its successor.
+func (s *Store) WithholdsVote(regionID uint64) bool {
+	p := s.peers[regionID]
+	return p != nil && (!p.mayVote() || p.checksQuorum() && p.raftWithholdsVote())
+}
+
 // LogEnd returns the index and the term of the last entry that Ready has returned for a region, or zeros.
 func (s *Store) LogEnd(regionID uint64) (index, term uint64) {
 	p := s.peers[regionID]

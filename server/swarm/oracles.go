@@ -8,6 +8,7 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/core/store"
 	"raftplay/server/internal/oracle"
 )
 
@@ -20,10 +21,13 @@ type Oracles struct {
 	// Failures has the first one of each check.
 	Failures []Failure
 
-	ranges  *oracle.Ranges
-	quorums *oracle.Quorums
-	splits  *oracle.Splits
-	leases  oracle.Leases
+	ranges   *oracle.Ranges
+	quorums  *oracle.Quorums
+	splits   *oracle.Splits
+	leases   oracle.Leases
+	promises *oracle.Promises
+	// isExcused is set once an action has violated an assumption, and breaksLeases once a timer was fired or shortened by hand.
+	isExcused, breaksLeases bool
 	// hasBadDisk is set for the stores that are meant to stop.
 	hasBadDisk map[uint64]bool
 }
@@ -31,6 +35,7 @@ type Oracles struct {
 // NewOracles returns the checks for a run.
 func NewOracles(cfg *sessionpb.Config) *Oracles {
 	o := &Oracles{ranges: oracle.NewRanges(), quorums: oracle.NewQuorums(cfg), splits: oracle.NewSplits(), hasBadDisk: map[uint64]bool{}}
+	o.promises = oracle.NewPromises(cfg, func(id uint64) *store.Store { return o.World.Store(id) })
 	o.ranges.KeyBytesMax = int(cfg.GetRaft().GetLimits().GetKeyBytes())
 	o.ranges.ScanBytesMax = int(cfg.GetRaft().GetLimits().GetReadBytes())
 	return o
@@ -41,7 +46,17 @@ func (o *Oracles) Event(e *sessionpb.Event) {
 	o.record(e, checkRanges, o.ranges.Event(e))
 	o.record(e, checkQuorum, o.quorums.Event(e))
 	o.record(e, checkSplit, o.splits.Event(e))
+	o.record(e, checkLease, o.promises.Event(e))
 	switch b := e.GetBody().(type) {
+	case *sessionpb.Event_AssumptionViolated:
+		// Planted bugs are announced before there is a world, and are meant to be found.
+		o.isExcused = o.World != nil
+	case *sessionpb.Event_TimedOut:
+		o.breaksLeases = e.GetTimeMicros() > 0
+	case *sessionpb.Event_ElectionTimeoutSet:
+		if b.ElectionTimeoutSet.GetTimer().GetTimeoutTicks() < o.World.Config().GetRaft().GetElectionTicksMin() {
+			o.breaksLeases = true
+		}
 	case *sessionpb.Event_Committed:
 		o.committed(e)
 	case *sessionpb.Event_MessageDelivered, *sessionpb.Event_OperationEnded:
@@ -80,7 +95,10 @@ func (o *Oracles) checkLeases(e *sessionpb.Event, storeID uint64) {
 }
 
 func (o *Oracles) record(e *sessionpb.Event, check string, err error) {
-	if err == nil || slices.ContainsFunc(o.Failures, func(f Failure) bool { return f.Check == check }) {
+	if err == nil || o.isExcused || o.breaksLeases && check == checkLease {
+		return
+	}
+	if slices.ContainsFunc(o.Failures, func(f Failure) bool { return f.Check == check }) {
 		return
 	}
 	o.Failures = append(o.Failures, Failure{Check: check, Message: err.Error(), Seq: e.GetSeq(), Micros: e.GetTimeMicros()})

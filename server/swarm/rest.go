@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/store"
@@ -16,9 +17,15 @@ import (
 // They begin anew while a snapshot makes progress, because a large region may take any time.
 const restTimeoutsMax = 80
 
-// Rest replays a run, ends all its faults and clients, and sends no command. It returns a clause for
-// everything that the cluster does not finish by itself. The writes of Recover would hide that.
-func Rest(ctx context.Context, run *sessionpb.Run) (unfinished []string, err error) {
+// Rest ends all faults and clients of a run, and sends no command. It returns a clause for everything
+// that the cluster does not finish by itself, which the writes of Recover would hide.
+//
+// It comes before Recover, and takes the world at the end of the run. If that has faults left for
+// Recover to heal, Rest leaves it alone and uses a replay.
+func Rest(ctx context.Context, run *sessionpb.Run, end *sim.World) (unfinished []string, err error) {
+	if endsHealed(run) {
+		return comeToRest(end)
+	}
 	player, err := sim.NewPlayer(run, switchOf(ctx))
 	if err != nil {
 		return nil, err
@@ -29,6 +36,16 @@ func Rest(ctx context.Context, run *sessionpb.Run) (unfinished []string, err err
 		return nil, err
 	}
 	return comeToRest(player.World)
+}
+
+// endsHealed is false in released revisions, whose recovery must stay as it was.
+func endsHealed(run *sessionpb.Run) bool {
+	actions := run.GetActions()
+	if len(actions) == 0 || run.GetConfig().GetRevision() < core.Revision04 {
+		return false
+	}
+	last := actions[len(actions)-1]
+	return last.GetHeal() != nil && len(last.GetHeal().GetStoreIds()) == 0 && last.GetAtMicros() == run.GetNowMicros()
 }
 
 func comeToRest(w *sim.World) (unfinished []string, err error) {

@@ -109,10 +109,7 @@ func (t *seedRun) check(ctx context.Context, run *sessionpb.Run, play func() err
 	}()
 	err := play()
 	if err == nil {
-		err = t.finish(run)
-	}
-	if err == nil && len(t.Failures) == 0 {
-		err = t.checkRests(ctx, run)
+		err = t.finish(ctx, run)
 	}
 	if err != nil {
 		t.fail(checkRun, err.Error())
@@ -165,8 +162,12 @@ func (t *seedRun) play(ctx context.Context, run *sessionpb.Run) error {
 }
 
 // finish lets the cluster recover, and collects what the checks have found.
-func (t *seedRun) finish(run *sessionpb.Run) error {
+func (t *seedRun) finish(ctx context.Context, run *sessionpb.Run) error {
 	w := t.oracles.World
+	unfinished, err := Rest(ctx, run, w)
+	if err != nil {
+		return err
+	}
 	if err := t.checkRecovers(w, run.GetConfig().GetSeed()); err != nil {
 		return err
 	}
@@ -184,6 +185,12 @@ func (t *seedRun) finish(run *sessionpb.Run) error {
 		t.Coverage[c.Name] += c.Count
 	}
 	t.checkLinearizability()
+	// A cluster that has failed in another way rarely comes to rest, which then is no news.
+	if len(t.Failures) == 0 {
+		for _, clause := range unfinished {
+			t.fail(checkRest, clause)
+		}
+	}
 	return nil
 }
 
@@ -192,14 +199,6 @@ func (t *seedRun) checkRecovers(w *sim.World, seed uint64) error {
 	_, unserved, err := RecoverFully(w, seed)
 	for _, reason := range unserved {
 		t.fail(checkRecovery, reason)
-	}
-	return err
-}
-
-func (t *seedRun) checkRests(ctx context.Context, run *sessionpb.Run) error {
-	unfinished, err := Rest(ctx, run)
-	for _, clause := range unfinished {
-		t.fail(checkRest, clause)
 	}
 	return err
 }

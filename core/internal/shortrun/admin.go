@@ -14,7 +14,7 @@ import (
 
 const (
 	// regionsMax keeps runs quick.
-	regionsMax = 4
+	regionsMax = 5
 	// peerIDStep keeps the ids that commands name ahead of those that stores allocate.
 	peerIDStep = 1 << 16
 )
@@ -27,11 +27,12 @@ const (
 
 func (g *generator) sendAdmin(t target, admin *raftcmdpb.AdminRequest) {
 	command := &raftcmdpb.RaftCommandRequest{Header: &raftcmdpb.RequestHeader{RegionId: t.region}, Admin: admin}
-	p := &sessionpb.Propose{Request: command, Retry: g.OneIn(2)}
-	if !p.Retry && g.OneIn(6) {
+	p := &sessionpb.Propose{Request: command, Retry: g.mayRetry()}
+	if !p.Retry && g.OneIn(12) {
 		p.StoreId = t.store
 	}
-	if g.cues.operations < operationsMax {
+	// Without a leader, nearly all would be refused at once.
+	if p.Retry || g.w.LeaderOf(t.region) != 0 {
 		g.act(p)
 	}
 }

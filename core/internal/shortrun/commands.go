@@ -37,7 +37,7 @@ type clients struct {
 	readModes []raftcmdpb.ReadMode
 	// valueSizes are all small in most runs. Size 0 is the empty value.
 	valueSizes []int
-	// sequences has the last one of each client.
+	// sequences has the last one of each client. Without any, writes have no sessions.
 	sequences []uint64
 	// writes can be sent again, and written has the last value that was sent for each key.
 	writes  []*raftcmdpb.RaftCommandRequest
@@ -60,7 +60,7 @@ func (g *generator) beginClients() {
 	if g.OneIn(3) {
 		c.valueSizes = weigh(&g.dice, 0, 1, sessionBytesMax/2, valueBytesMax, valueBytesMax)
 	}
-	c.sequences = make([]uint64, g.scale(1, 2*sessionsMax))
+	c.sequences = make([]uint64, oneOf(&g.dice, 0, 2, g.scale(1, 2*sessionsMax)))
 }
 
 // fillKeys gives most runs something to read, and snapshots of several chunks.
@@ -69,7 +69,7 @@ func (g *generator) fillKeys() {
 		return
 	}
 	for _, key := range slices.Compact(slices.Clone(g.clients.keys)) {
-		g.act(&sessionpb.Propose{Request: sim.NewCommand(g.put([]byte(key)))})
+		g.act(&sessionpb.Propose{Request: sim.NewCommand(g.put([]byte(key))), WithoutSession: true})
 	}
 }
 
@@ -106,7 +106,11 @@ func (g *generator) burst(t target) {
 
 // send sends a command once, to the leader or to the target, or lets a client see it through.
 func (g *generator) send(t target, command *raftcmdpb.RaftCommandRequest) {
-	if g.OneIn(3) {
+	if len(g.clients.sequences) == 0 && raftcmdpb.IsWrite(command) {
+		g.act(&sessionpb.Propose{Request: command, WithoutSession: true})
+		return
+	}
+	if g.mayRetry() {
 		g.act(&sessionpb.Propose{Request: command, Retry: true, FollowKey: true})
 		return
 	}
@@ -119,6 +123,9 @@ func (g *generator) send(t target, command *raftcmdpb.RaftCommandRequest) {
 	}
 	g.act(&sessionpb.Propose{Request: command, StoreId: oneOf(&g.dice, 0, 0, t.store)})
 }
+
+// mayRetry draws whether a client sees a command through. Many that wait make a run slow.
+func (g *generator) mayRetry() bool { return g.cues.operations < operationsMax/3 && g.OneIn(2) }
 
 func (g *generator) drawCommand(t target) *raftcmdpb.RaftCommandRequest {
 	c := &g.clients

@@ -170,7 +170,7 @@ func (c *cues) region(id uint64) *metapb.Region {
 
 func (g *generator) beginCues() {
 	g.cues.habits = map[cueKind]*habit{}
-	g.cues.movingKinds = uint64(g.scale(3, 16))
+	g.cues.movingKinds = uint64(g.scale(1, 4))
 	g.cues.lateKinds = uint64(g.scale(1, 16))
 }
 
@@ -194,17 +194,24 @@ func (g *generator) reactTo(c cue) {
 		g.after(0, func() { g.deliverLate(c) })
 	}
 	if h.move != nil && !g.OneIn(3) {
-		delay := oneOf(&g.dice, 0, g.scale(g.latencyMicros()/4, 8*g.latencyMicros()))
+		delay := oneOf(&g.dice, 0, g.scale(g.latencyMicros()/2, 2*g.roundTripMicros()))
 		g.after(delay, func() { h.move(g.near(c.target)) })
 	}
 }
+
+// commonKindsFactor makes up for there being many more kinds of messages and roles than of other cues.
+const commonKindsFactor = 3
 
 func (g *generator) habitFor(kind cueKind) *habit {
 	h := g.cues.habits[kind]
 	if h == nil {
 		h = &habit{comesLate: g.OneIn(g.cues.lateKinds)}
-		if g.OneIn(g.cues.movingKinds) {
-			h.move = oneOf(&g.dice, g.moves...)
+		kinds := g.cues.movingKinds
+		if kind.event <= roleChanged {
+			kinds *= commonKindsFactor
+		}
+		if g.OneIn(kinds) {
+			h.move = oneOf(&g.dice, g.fault, g.fault, g.change, g.command)
 		}
 		g.cues.habits[kind] = h
 	}

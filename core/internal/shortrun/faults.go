@@ -1,6 +1,7 @@
 package shortrun
 
 import (
+	"maps"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -13,8 +14,14 @@ import (
 // faults are those that Raft and the leases tolerate; see docs/decisions/simulated-faults.md.
 type faults struct {
 	kinds []move
-	// A cluster with many faults at once does nothing, so active stays within activeMax.
-	active, activeMax int
+	// A cluster with many faults at once does nothing, so there are at most activeMax. victims has the
+	// store of each.
+	victims   []uint64
+	activeMax int
+	// missedMax bounds the changes that are made because a fault has begun.
+	missedMax int64
+	// network is what the run has between its faults.
+	network *sessionpb.Network
 	// A fault lasts at least this long, unless a cue ends it.
 	microsMin int64
 	filters   []*sessionpb.Filter
@@ -27,12 +34,25 @@ func (g *generator) beginFaults() {
 	g.faults.activeMax = oneOf(&g.dice, 1, 2, 2, 3, 4)
 	g.faults.microsMin = oneOf(&g.dice, g.latencyMicros()/2, g.electionMicros()/8, g.electionMicros())
 	g.faults.kinds = weigh[move](&g.dice,
-		g.crash, g.crash, g.reboot, g.failPower, g.failDisk, g.stallDisk, g.stallDisk, g.pause, g.skewClock, g.hurryElection,
-		g.blockLinks, g.blockLinks, g.blockLinks, g.filterMessages, g.disturbNetwork)
+		g.crash, g.crash, g.crash, g.reboot, g.reboot, g.failPower, g.failDisk, g.stallDisk, g.stallDisk, g.pause, g.skewClock, g.hurryElection,
+		g.blockLinks, g.blockLinks, g.blockLinks, g.filterMessages, g.filterMessages, g.disturbNetwork)
+	g.faults.missedMax = oneOf[int64](&g.dice, 0, 1, 3, 6)
+	g.faults.network = g.run.Config.Network
+	// Duplicates and a slow disk hardly hinder a cluster, so they can last for the whole run.
+	if g.OneIn(4) {
+		g.faults.network = proto.CloneOf(g.faults.network)
+		g.faults.network.DuplicatePpm = uint32(g.Between(million/8, million))
+		g.faults.network.DuplicateDelayMicros = g.scale(g.roundTripMicros(), 4*g.electionMicros())
+		g.act(&sessionpb.SetNetwork{Network: g.faults.network})
+	}
+	if g.OneIn(4) {
+		micros := g.scale(g.latencyMicros(), g.electionMicros()/6)
+		g.act(&sessionpb.SetDisk{StoreId: g.anyStore(), Disk: &sessionpb.Disk{WriteMicros: micros, FsyncMicros: micros}})
+	}
 }
 
 func (g *generator) fault(t target) {
-	if g.faults.active < g.faults.activeMax {
+	if len(g.faults.victims) < g.faults.activeMax {
 		oneOf(&g.dice, g.faults.kinds...)(t)
 	}
 }
@@ -42,16 +62,31 @@ func (g *generator) lasting(t target, begin proto.Message, end func()) {
 	if !g.act(begin) {
 		return
 	}
-	g.faults.active++
+	g.faults.victims = append(g.faults.victims, t.store)
 	finish := func() {
-		g.faults.active--
+		at := slices.Index(g.faults.victims, t.store)
+		g.faults.victims = slices.Delete(g.faults.victims, at, at+1)
 		end()
 	}
 	if g.OneIn(2) {
 		finish = g.awaitCue(oneOf(&g.dice, t.store, t.other, g.anyStore()), finish)
 	}
 	most := oneOf[int64](&g.dice, 4, 4, faultElectionsMax) * g.electionMicros()
-	g.after(g.scale(g.faults.microsMin, most), finish)
+	g.after(g.changeWithout(t)+g.scale(g.faults.microsMin, most), finish)
+}
+
+// changeWithout plans changes that the victim of a fault misses, and returns how long they take. If
+// the logs are then compacted, only a snapshot can tell it.
+func (g *generator) changeWithout(victim target) (micros int64) {
+	for range g.Between(0, g.faults.missedMax) {
+		micros += g.Between(1, 4) * g.roundTripMicros()
+		g.after(micros, func() { g.change(g.near(victim)) })
+	}
+	if g.faults.missedMax > 0 && g.OneIn(2) {
+		micros += 2 * g.roundTripMicros()
+		g.after(micros, func() { g.inAllRegions(g.compact, victim) })
+	}
+	return micros
 }
 
 func (g *generator) then(actions ...proto.Message) func() {
@@ -72,6 +107,7 @@ func (g *generator) crash(t target) {
 	crash, restart := g.crashOf(t.store), &sessionpb.RestartStore{StoreId: t.store}
 	if !g.OneIn(4) {
 		g.lasting(t, crash, g.then(restart))
+		g.maybeLoseMessagesFrom(t.store)
 		return
 	}
 	crash.Moment = sessionpb.CrashMoment_CRASH_MOMENT_BEFORE_SYNC
@@ -79,9 +115,25 @@ func (g *generator) crash(t target) {
 	g.lasting(t, crash, g.then(g.crashOf(t.store), restart))
 }
 
+// maybeLoseMessagesFrom follows a crash: what a store has sent may not have left its machine.
+func (g *generator) maybeLoseMessagesFrom(storeID uint64) {
+	spared := g.Below(2 * uint64(g.w.Stores()))
+	if g.OneIn(3) {
+		return
+	}
+	for _, id := range slices.Sorted(maps.Keys(g.cues.inFlight)) {
+		m := g.cues.inFlight[id]
+		isRecent := m.GetSentMicros()+2*g.latencyMicros() >= g.w.Now()
+		if m.GetFromStore() == storeID && m.GetToStore() != spared && isRecent {
+			g.act(&sessionpb.DropMessage{MessageId: id})
+		}
+	}
+}
+
 // reboot is so quick that the store gets the messages which were on their way.
 func (g *generator) reboot(t target) {
 	if g.act(g.crashOf(t.store)) {
+		g.maybeLoseMessagesFrom(t.store)
 		g.act(&sessionpb.RestartStore{StoreId: t.store})
 	}
 }
@@ -182,7 +234,7 @@ func (g *generator) filterMessages(t target) {
 }
 
 func (g *generator) disturbNetwork(t target) {
-	usual := g.run.Config.Network
+	usual := g.faults.network
 	sometimes := func(mostPPM int64) uint32 { return uint32(oneOf(&g.dice, 0, g.Between(0, mostPPM))) }
 	disturbed := &sessionpb.Network{
 		LatencyMicros:        usual.LatencyMicros,

@@ -2,12 +2,13 @@
 // fault can wait for an election or a first chunk, and then hit the store concerned. The result is
 // an ordinary run, which repeats without this package.
 //
-// It has no script for any bug, and three mechanisms:
+// It has no script for any bug, and four mechanisms:
 //
 //   - A move is a command (commands.go, admin.go) or a fault (faults.go). Each seed gives the moves
 //     other weights, and leaves many out, because faults mask each other.
 //   - A cue is an event that starts a move or ends a fault (cues.go). Rare events are preferred.
 //   - A seed lowers the limits of the stores (config.go).
+//   - The generator holds still while the cluster seems stuck (stalls.go).
 package shortrun
 
 import (
@@ -26,7 +27,7 @@ import (
 
 const (
 	// A run lasts this many election timeouts.
-	electionsMin, electionsMax = 6, 40
+	electionsMin, electionsMax = 6, 30
 	// actionsMax ends a run in which moves and cues keep causing each other.
 	actionsMax = 600
 )
@@ -38,12 +39,15 @@ type generator struct {
 	run *sessionpb.Run
 	// hasPanicked means that the world must not go on.
 	hasPanicked bool
+	// isStalled ends the run early. A stall counts once it has lasted for stallPatienceMicros.
+	isStalled           bool
+	stallPatienceMicros int64
 
 	// agenda is in the order of the times.
 	agenda    []plannedStep
 	endMicros int64
-	// moves has each move as often as its weight says.
-	moves []move
+	// changes are the moves that are no faults, each as often as its weight says.
+	changes []move
 	// focus is the target of the last move. The next one often has the same.
 	focus target
 
@@ -92,8 +96,7 @@ func (g *generator) begin() {
 	g.endMicros = g.Between(electionsMin*election, electionsMax*election)
 	g.beginClients()
 	g.beginFaults()
-	g.moves = weigh[move](&g.dice, g.command, g.burst, g.split, g.compact, g.transfer, g.changeMembers, g.changeMembers, g.changeMembers)
-	g.moves = append(g.moves, weigh[move](&g.dice, g.fault, g.fault, g.fault, g.fault)...)
+	g.changes = weigh[move](&g.dice, g.burst, g.split, g.split, g.compact, g.transfer, g.changeMembers, g.changeMembers, g.changeMembers)
 	g.focus = g.anyTarget()
 
 	g.after(0, func() { g.act(&sessionpb.TimeOutStore{StoreId: 1}) })
@@ -102,12 +105,32 @@ func (g *generator) begin() {
 		g.after(g.Between(election/2, election), func() { g.split(g.anyTarget()) })
 	}
 	g.after(election, g.beginCues)
-	g.every(g.scale(election/8, 16*election), func() { g.command(g.anyTarget()) })
-	g.every(g.scale(election/4, 2*election), func() { oneOf(&g.dice, g.moves...)(g.near(g.focus)) })
+	g.every(g.scale(election/4, 16*election), func() { g.command(g.anyTarget()) })
+	g.every(g.scale(election/4, 2*election), func() { g.change(g.near(g.focus)) })
+	g.every(g.scale(election, 8*election), func() { g.fault(g.near(g.anyTarget())) })
+	g.stallPatienceMicros = g.Between(election, 3*election)
+	g.watchForStalls(nil)
+}
+
+// change sends one of the run's changes to the target's region, or to all regions at once.
+func (g *generator) change(t target) {
+	chosen := oneOf(&g.dice, g.changes...)
+	if !g.OneIn(4) {
+		chosen(t)
+		return
+	}
+	g.inAllRegions(chosen, t)
+}
+
+func (g *generator) inAllRegions(m move, t target) {
+	for _, r := range slices.Clone(g.cues.regions) {
+		t.region = r.GetId()
+		m(t)
+	}
 }
 
 func (g *generator) play() {
-	for len(g.run.Actions) < actionsMax {
+	for len(g.run.Actions) < actionsMax && !g.isStalled {
 		next := min(g.agenda[0].micros, g.endMicros)
 		if !g.guarded(func() { g.w.RunWhile(next, g.cues.isEmpty) }) {
 			return
@@ -123,6 +146,10 @@ func (g *generator) play() {
 		step := g.agenda[0]
 		g.agenda = g.agenda[1:]
 		step.do()
+	}
+	// A run that ends without faults is quicker to check.
+	if !g.isStalled && !g.OneIn(8) {
+		g.act(&sessionpb.Heal{})
 	}
 	g.guarded(func() { g.w.RunUntil(g.w.Now()) })
 }
@@ -173,6 +200,12 @@ func (g *generator) electionMicros() int64 {
 }
 
 func (g *generator) latencyMicros() int64 { return g.run.Config.Network.LatencyMicros }
+
+// roundTripMicros is about how long an entry takes to be committed.
+func (g *generator) roundTripMicros() int64 {
+	cfg := g.run.Config
+	return 2*(g.latencyMicros()+cfg.Raft.ReadyDelayMicros) + cfg.Disk.WriteMicros + cfg.Disk.FsyncMicros + cfg.Disk.JitterMicros
+}
 
 func (g *generator) anyStore() uint64 { return 1 + g.Below(uint64(g.w.Stores())) }
 

@@ -3,6 +3,7 @@
 //
 //	Ranges   seeks and scans return what a sorted map would
 //	Leases   no lease overlaps the commit of a newer leader
+//	Promises no follower forgets that it has confirmed a lease
 //	Quorums  no membership change hands a region to voters that have long been silent
 //	Splits   the new region of a split keeps a quorum of copies
 //	Rest     a cluster without faults and commands finishes all its work

@@ -1265,9 +1265,11 @@ type Propose struct {
 	FollowKey bool `protobuf:"varint,4,opt,name=follow_key,json=followKey,proto3" json:"follow_key,omitempty"`
 	// Only in Act: a condition on a value that is too large for the viewer to send. The action is refused if the value has
 	// changed. Otherwise the request gets a compare with the whole value, which a run records in place of this field.
-	IfUnchanged   *ListedValue `protobuf:"bytes,5,opt,name=if_unchanged,json=ifUnchanged,proto3" json:"if_unchanged,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	IfUnchanged *ListedValue `protobuf:"bytes,5,opt,name=if_unchanged,json=ifUnchanged,proto3" json:"if_unchanged,omitempty"`
+	// In a simulation, and without retry: a write that has no request id does not get one.
+	WithoutSession bool `protobuf:"varint,6,opt,name=without_session,json=withoutSession,proto3" json:"without_session,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Propose) String() string {
@@ -1319,6 +1321,13 @@ func (x *Propose) GetIfUnchanged() *ListedValue {
 		return x.IfUnchanged
 	}
 	return nil
+}
+
+func (x *Propose) GetWithoutSession() bool {
+	if x != nil {
+		return x.WithoutSession
+	}
+	return false
 }
 
 // ListedValue stands for the value of a KeyRow.
@@ -2435,14 +2444,15 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\rreplace_store\x18\x1c \x01(\v2\x1a.sessionpb.v1.ReplaceStoreH\x00R\freplaceStore\x12>\n" +
 	"\freverse_vote\x18\x1d \x01(\v2\x19.sessionpb.v1.ReverseVoteH\x00R\vreverseVote\x121\n" +
 	"\abalance\x18\x1e \x01(\v2\x15.sessionpb.v1.BalanceH\x00R\abalanceB\b\n" +
-	"\x06action\"\xd3\x01\n" +
+	"\x06action\"\xfc\x01\n" +
 	"\aPropose\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12:\n" +
 	"\arequest\x18\x02 \x01(\v2 .raftcmdpb.v1.RaftCommandRequestR\arequest\x12\x14\n" +
 	"\x05retry\x18\x03 \x01(\bR\x05retry\x12\x1d\n" +
 	"\n" +
 	"follow_key\x18\x04 \x01(\bR\tfollowKey\x12<\n" +
-	"\fif_unchanged\x18\x05 \x01(\v2\x19.sessionpb.v1.ListedValueR\vifUnchanged\"B\n" +
+	"\fif_unchanged\x18\x05 \x01(\v2\x19.sessionpb.v1.ListedValueR\vifUnchanged\x12'\n" +
+	"\x0fwithout_session\x18\x06 \x01(\bR\x0ewithoutSession\"B\n" +
 	"\vListedValue\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12!\n" +
 	"\fvalue_digest\x18\x02 \x01(\fR\vvalueDigest\"\n" +

@@ -1,0 +1,84 @@
+package shortrun
+
+import (
+	"slices"
+
+	metapb "raftplay/core/pb/metapb/v1"
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/region"
+)
+
+// A region that is stuck is often repaired by the next move, or by the return of a store. The checks
+// at the end would then see nothing. So the generator holds still while healthy stores make no
+// progress, and ends the run if that lasts. It only suspects: the checks decide.
+
+// stallElectionsMax is longer than the store's timeout for a silent snapshot.
+const stallElectionsMax = 12
+
+// lag is a healthy member that has not applied its region's whole log.
+type lag struct{ region, store, applied uint64 }
+
+// watchForStalls looks from time to time, and gets what it saw the last time.
+func (g *generator) watchForStalls(before []lag) {
+	began := g.w.Now()
+	lags := g.lags()
+	for range stallElectionsMax {
+		before = slices.DeleteFunc(before, func(l lag) bool { return !slices.Contains(lags, l) })
+		if len(before) == 0 {
+			g.postpone(g.w.Now() - began)
+			g.after(g.stallPatienceMicros, func() { g.watchForStalls(lags) })
+			return
+		}
+		if !g.guarded(func() { g.w.RunUntil(g.w.Now() + g.electionMicros()) }) {
+			return
+		}
+		g.cues.fresh = nil
+		lags = g.lags()
+	}
+	g.isStalled = true
+	// The check of recovery does without the stores that are down, if it can.
+	for id := uint64(1); id <= uint64(g.w.Stores()); id++ {
+		if !g.isHealthy(id) {
+			g.act(&sessionpb.CrashStore{StoreId: id})
+		}
+	}
+}
+
+func (g *generator) postpone(micros int64) {
+	for i := range g.agenda {
+		g.agenda[i].micros += micros
+	}
+	g.endMicros = max(g.endMicros, g.w.Now())
+}
+
+func (g *generator) isHealthy(storeID uint64) bool {
+	return g.w.Store(storeID) != nil && !slices.Contains(g.faults.victims, storeID)
+}
+
+func (g *generator) lags() (all []lag) {
+	for _, r := range g.cues.regions {
+		if region.HasQuorum(r, g.isHealthy) {
+			all = append(all, g.lagsIn(r)...)
+		}
+	}
+	return all
+}
+
+func (g *generator) lagsIn(r *metapb.Region) (lags []lag) {
+	var lastIndex uint64
+	if leader := g.w.LeaderOf(r.GetId()); leader != 0 {
+		if !g.isHealthy(leader) {
+			return nil
+		}
+		lastIndex, _ = g.w.Store(leader).LogEnd(r.GetId())
+	}
+	for _, member := range r.GetPeers() {
+		if id := member.GetStoreId(); g.isHealthy(id) {
+			status, _ := g.w.Store(id).PeerStatus(r.GetId())
+			if lastIndex == 0 || status.Applied < lastIndex {
+				lags = append(lags, lag{r.GetId(), id, status.Applied})
+			}
+		}
+	}
+	return lags
+}
