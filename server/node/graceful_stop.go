@@ -53,6 +53,8 @@ type gracefulStop struct {
 	transfers map[uint64]*leaderTransfer // by region
 	// transferringStores have transferred a region to this store meanwhile. They are stopping too, and cannot take over any.
 	transferringStores map[uint64]bool
+	// finalWriteID is the last batch that the store may write, once it is quitting.
+	finalWriteID uint64
 }
 
 type stopPhase uint8
@@ -90,8 +92,20 @@ func (l *loop) abortGracefulStop() {
 		return
 	}
 	l.beginGracefulStop()
-	l.stopping.phase = quitting
+	l.stopping.quitAfter(l.lastWriteID)
 	l.continueGracefulStop()
+}
+
+func (s *gracefulStop) quitAfter(writeID uint64) {
+	s.phase, s.finalWriteID = quitting, writeID
+}
+
+// mayStartWrite reports whether the disk may get another batch. A quitting store must not wait until
+// it has nothing to write, because under steady load there is always a next batch.
+func (l *loop) mayStartWrite() bool {
+	s := l.stopping
+	isFinished := s != nil && s.phase == quitting && l.lastWriteID >= s.finalWriteID
+	return !l.write.busy && !isFinished
 }
 
 // continueGracefulStop runs at the end of each iteration of the loop.
@@ -105,10 +119,12 @@ func (l *loop) continueGracefulStop() {
 		s.phase, s.deadline = transferring, now+l.n.cfg.Limits.LeaderTransferTimeout.Microseconds()
 	}
 	if s.phase == transferring {
+		// The batch that is being written may be older than PrepareStop.
+		flushID := l.lastWriteID + 1
 		if l.transferLeaderships(now) {
-			s.phase = quitting
+			s.quitAfter(flushID)
 		} else if now >= s.deadline {
-			s.phase = quitting
+			s.quitAfter(flushID)
 			l.n.log.Warn("the store stops although it still leads regions: they elect new leaders after an election timeout",
 				"leads", len(l.leadership.led))
 		}

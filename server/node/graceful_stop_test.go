@@ -293,3 +293,27 @@ func (c *cluster) stopAll() map[uint64]time.Duration {
 	work.Wait()
 	return took
 }
+
+func TestAFollowerStopsAlthoughItsDiskIsNeverIdle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3, nil)
+		defer c.close()
+		leader := c.leader()
+		follower := leader%3 + 1
+		const syncTime = 10 * time.Millisecond
+		c.disks[follower].update(func(d *memoryDisk) { d.syncTime = syncTime })
+		keepWriting := func() {
+			for range 20 {
+				propose(c.nodes[leader], put("k", "v"))
+				time.Sleep(syncTime / 3)
+			}
+		}
+		keepWriting()
+		stopped := make(chan error, 1)
+		go func() { stopped <- c.nodes[follower].Stop(context.Background()) }()
+		keepWriting()
+		if len(stopped) == 0 {
+			t.Error("the follower still runs")
+		}
+	})
+}

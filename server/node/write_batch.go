@@ -14,7 +14,7 @@ const inlineBytesMax = 64 << 10
 
 // handleReady carries out the store's Readies. After a full one, the loop first takes its input again.
 func (l *loop) handleReady() error {
-	for !l.write.busy {
+	for l.mayStartWrite() {
 		ready, ok := l.store.Ready()
 		if !ok {
 			return nil
@@ -58,7 +58,7 @@ type pendingWrite struct {
 
 // probeDisk syncs an empty batch if the disk has to be measured.
 func (l *loop) probeDisk() {
-	if l.write.busy || !l.n.slowDisk.wantsProbe() {
+	if !l.mayStartWrite() || !l.n.slowDisk.wantsProbe() {
 		return
 	}
 	l.startWrite(store.Ready{Batch: &engine.Batch{}, MustSync: true})
