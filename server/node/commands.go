@@ -89,12 +89,32 @@ func (l *loop) respond(c *command, response *raftcmdpb.RaftCommandResponse) {
 func (l *loop) timeOutCommands(now int64) {
 	for e := l.pending.Front(); e != nil; e = l.pending.Front() {
 		c := e.Value.(*command)
-		if now-c.started < l.n.cfg.Limits.CommandTimeout.Microseconds() {
-			return
+		if !l.isOverdue(c, now) {
+			break
 		}
 		l.n.stats.timedOut.Add(1)
 		l.respond(c, timeoutResponse(c.request, now-c.started))
 	}
+	l.timeOutQueuedCommands(now)
+}
+
+// timeOutQueuedCommands is for a disk that hangs: after Limits.StepsPerWriteMax, the loop takes no
+// more commands from the queue.
+func (l *loop) timeOutQueuedCommands(now int64) {
+	for {
+		c, found := l.n.commands.peek()
+		if !found || !l.isOverdue(c, now) {
+			return
+		}
+		l.n.commands.take(nil, 1)
+		l.n.stats.timedOut.Add(1)
+		l.n.commandsPending.Add(-1)
+		c.callback(timeoutResponse(c.request, now-c.started))
+	}
+}
+
+func (l *loop) isOverdue(c *command, now int64) bool {
+	return now-c.started >= l.n.cfg.Limits.CommandTimeout.Microseconds()
 }
 
 // waitingMicrosMin is how long a command may take before watchers are told that it waits.

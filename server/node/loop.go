@@ -274,7 +274,10 @@ func (l *loop) shutDown(err error) {
 		outcome, suffix := outcomeWithoutResponse(c.request)
 		l.respond(c, cmderr.Stopped(c.request, outcome, message+suffix))
 	}
-	for _, c := range n.commands.close() {
+	// After a panic, the iteration may have left commands that it had taken from the queue.
+	wasProposed := func(c *command) bool { return c == nil || c.operation != 0 }
+	taken := slices.DeleteFunc(l.commands, wasProposed)
+	for _, c := range append(taken, n.commands.close()...) {
 		n.commandsPending.Add(-1)
 		c.callback(cmderr.Stopped(c.request, notApplied, message))
 	}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -132,6 +133,49 @@ func TestACommandWithoutAResponseTimesOutWithAnUnknownOutcome(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		if answers != 1 {
 			t.Errorf("the callback was called %d times", answers)
+		}
+	})
+}
+
+func TestACommandTimesOutInTheQueueWhileTheDiskHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 1, func(cfg *Config) { cfg.Limits.StepsPerWriteMax = 1 })
+		defer c.close()
+		c.mustPut("k", "v")
+		c.disks[1].update(func(d *memoryDisk) { d.syncTime = time.Minute })
+		// The first is being written, the second is in the store, and the third stays in the queue.
+		for i := range 3 {
+			resp := propose(c.nodes[1], put("k", "v"))
+			waited := resp.GetHeader().GetError().GetTimeout().GetWaitedMicros()
+			if waited == 0 || waited > (DefaultLimits().CommandTimeout+time.Second).Microseconds() {
+				t.Errorf("command %d gets the response %v", i, resp)
+			}
+		}
+		if pending := c.nodes[1].commandsPending.Load(); pending != 0 {
+			t.Errorf("%d commands still count as pending", pending)
+		}
+	})
+}
+
+func TestAReadErrorLeavesNoCommandOfItsIterationUnanswered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 1, nil)
+		defer c.close()
+		n := c.nodes[c.leader()]
+		resume := n.Pause()
+		synctest.Wait()
+		broken := errors.New("checksum mismatch")
+		c.disks[1].readError.Store(&broken)
+		read := get("k")
+		read.Header.ReadMode = raftcmdpb.ReadMode_READ_MODE_STALE // reads the disk at once
+		answers := 0
+		for _, req := range []*raftcmdpb.RaftCommandRequest{read, put("k", "v")} {
+			n.Propose(req, func(*raftcmdpb.RaftCommandResponse) { answers++ })
+		}
+		resume()
+		<-n.Done()
+		if answers != 2 {
+			t.Errorf("2 commands have got %d responses", answers)
 		}
 	})
 }

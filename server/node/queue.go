@@ -62,6 +62,16 @@ func (q *queue[T]) take(buffer []T, limit int) (taken []T, more bool) {
 	return buffer, q.head < len(q.items)
 }
 
+// peek returns the item that take would return first.
+func (q *queue[T]) peek() (item T, found bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.head == len(q.items) {
+		return item, false
+	}
+	return q.items[q.head].item, true
+}
+
 // close makes every later push fail, and returns the items in the queue.
 func (q *queue[T]) close() []T {
 	q.mu.Lock()
