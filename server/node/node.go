@@ -66,6 +66,16 @@ const tasksMax = 1_024
 // Open starts a store on its disk, and bootstraps it if the disk is empty. It fails if the disk belongs to another store or
 // cluster, or if its data cannot be read.
 func Open(cfg Config) (*Node, error) {
+	l, err := prepare(cfg)
+	if err != nil {
+		return nil, err
+	}
+	go l.run()
+	return l.n, nil
+}
+
+// prepare returns the loop of a new node, which does not run yet.
+func prepare(cfg Config) (*loop, error) {
 	if err := cfg.complete(); err != nil {
 		return nil, fmt.Errorf("node configuration: %w", err)
 	}
@@ -93,8 +103,7 @@ func Open(cfg Config) (*Node, error) {
 	}
 	n.log.Info("the store starts", "cluster", cfg.ClusterID, "incarnation", cfg.Store.Incarnation,
 		"address", cfg.Address, "regions", len(lo.store.RegionIDs()))
-	go lo.run()
-	return n, nil
+	return lo, nil
 }
 
 // bootstrap writes the store's identity, and its first region if there is one, to an empty disk. On any other disk it syncs what

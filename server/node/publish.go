@@ -33,6 +33,9 @@ type eventPublisher struct {
 	hidesWrite bool
 	replicas   *replicaReporter // while watched
 	whole      wholeCommands
+	// onBuilt is nil except in tests, which need the events of all stores in their causal order.
+	// Watchers get an event only after the messages and responses that follow from it have left.
+	onBuilt func(*sessionpb.Event)
 
 	ticker      *time.Ticker // runs while watched
 	nextState   int64        // on the node's clock: the earliest time
@@ -81,6 +84,9 @@ func (p *eventPublisher) add(e *sessionpb.Event) *rpcpb.ObservedEvent {
 	e.TimeMicros = p.wall()
 	observed := &rpcpb.ObservedEvent{Event: e}
 	p.built = append(p.built, builtEvent{observed, eventBytes(e), p.regionID})
+	if p.onBuilt != nil {
+		p.onBuilt(e)
+	}
 	return observed
 }
 

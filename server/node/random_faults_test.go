@@ -15,7 +15,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
 
-var randomFaultsSeed = flag.Uint64("faults.seed", 0, "the only seed for TestAcknowledgedWritesSurviveRandomFaults; 0: several")
+var randomFaultsSeed = flag.Uint64("faults.seed", 0, "the seed of the random tests; 0: several")
 
 // While clients write and watchers watch, stores crash and lose what they did not sync, stop, restart and are partitioned. In the
 // end every acknowledged write can be read, every command got exactly one response, and every watcher's events add up.
