@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 
+	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
 
@@ -89,6 +90,10 @@ func (c *Checker) storeStarted(store *sessionpb.StoreState, wiped bool) {
 func (c *Checker) peerMissing(p *peer, wiped bool) {
 	s := p.state
 	switch {
+	case s.destroyed && s.durable != nil && !c.repeatsRevisionBefore(core.Revision04):
+		// A crash may have undone both its creation and its tombstone. Only what it had synced still binds it.
+		kept := c.modify(p)
+		kept.term, kept.vote, kept.termSeq = s.durable.term, s.durable.vote, s.durable.termSeq
 	case s.destroyed || s == (peerState{}):
 	case wiped:
 		*c.modify(p) = peerState{peerID: s.peerID, downSeq: c.seq, wiped: true}.withEmptyDisk(c.seq)

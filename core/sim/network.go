@@ -124,6 +124,9 @@ func (w *World) messageBytes(m *store.Message) int {
 // sendMessage determines when a message arrives, or whether it is lost, and does the same for its duplicate if there is one.
 // The duplicate arrives after the original and delays no other message. Filters and cuts apply to both.
 func (w *World) sendMessage(m *store.Message) {
+	if w.sending != nil {
+		w.sending(m)
+	}
 	l := w.network.link(m.FromStore, m.ToStore)
 	settings := l.settings(w.config.Network)
 	drawn := l.drawMessage(settings)

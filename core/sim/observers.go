@@ -30,6 +30,13 @@ type RaftLogObserver interface {
 	LogRaft(storeID, regionID, peerID uint64) store.RaftLogger
 }
 
+// MessageObserver is an Observer that also receives each message as the store has made it, before the event of its sending.
+type MessageObserver interface {
+	Observer
+	// Sending must not keep or change the message.
+	Sending(*store.Message)
+}
+
 // Observe replaces the observers. Without any, no event is built or counted from now on; SetSeq then sets the number that
 // later events continue from.
 func (w *World) Observe(observers ...Observer) {

@@ -61,6 +61,8 @@ type World struct {
 	inspector     *Inspector // or nil
 
 	violatedAssumptions []string
+	// sending is that of a MessageObserver, or nil.
+	sending func(*store.Message)
 	// knownBug is store.Config.KnownBug.
 	knownBug knownbug.Bug
 	// traceRaft is store.Config.TraceRaft.
@@ -88,6 +90,9 @@ func New(cfg *sessionpb.Config, observers ...Observer) (*World, error) {
 		}
 		if reader, is := o.(RaftLogObserver); is {
 			w.logRaft = reader.LogRaft
+		}
+		if reader, is := o.(MessageObserver); is {
+			w.sending = reader.Sending
 		}
 		if hunt, is := o.(knownbug.Switch); is {
 			w.knownBug = hunt.KnownBug()

@@ -278,6 +278,11 @@ func (s *Store) oldJointSoleVoterWaits() bool {
 	return s.before(core.Revision04) || s.isHunted(knownbug.JointSoleVoterWaits)
 }
 
+// oldLearnerKeepsItsTerm: without PreVote and CheckQuorum, a learner with a higher term than its leader never catches up.
+func (s *Store) oldLearnerKeepsItsTerm() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.LearnerKeepsTerm)
+}
+
 // oldPeersKeepNoLandmarks: all three cases of landmarks.go go wrong.
 func (s *Store) oldPeersKeepNoLandmarks() bool { return s.before(core.Revision04) }
 
@@ -285,7 +290,8 @@ func (s *Store) oldPeersKeepNoLandmarks() bool { return s.before(core.Revision04
 func (s *Store) oldLandmarkIsIgnored(m Message, l *landmark) bool {
 	switch m.Extra.(type) {
 	case *raftserverpb.PeerRemoved:
-		return s.isHunted(knownbug.TombstoneKnowsNoEntry)
+		// These landmarks would also make up for a removal that is not synced.
+		return s.isHunted(knownbug.TombstoneKnowsNoEntry) || s.isHunted(knownbug.RemovalNotSynced)
 	case *raftserverpb.SnapshotAck:
 		return s.isHunted(knownbug.HalvesBlockEachOther)
 	}

@@ -53,7 +53,7 @@ func isTombstoneOf02(state *raftserverpb.RegionLocalState, storeID uint64) bool 
 
 // yieldToNewerVoter lets a voter that this candidate does not know as one catch up with its term. The candidate sends that voter no
 // requests, and raft ignores messages of an old term, so without PreVote their terms might never meet. It therefore restarts its timer,
-// and tells a leader its term, as raft does with PreVote or CheckQuorum.
+// and tells a leader its term.
 func (p *peer) yieldToNewerVoter(m Message) {
 	if p.role != raft.StateCandidate || m.Raft.GetTerm() > p.term || m.ConfVer <= p.confVer() || !canCreatePeer(m) {
 		return
@@ -62,6 +62,19 @@ func (p *peer) yieldToNewerVoter(m Message) {
 		return
 	}
 	*p.internals.elapsed = 0
+	p.tellLeaderTerm(m)
+}
+
+// answerOldLeaderAsLearner keeps a learner from ignoring its leader for good. A candidate that takes it for a voter can raise its term,
+// and only a voter would pass that term on, with its own campaign.
+func (p *peer) answerOldLeaderAsLearner(m Message) {
+	if m.Raft.GetTerm() < p.term && p.isLearner() && !p.s.oldLearnerKeepsItsTerm() {
+		p.tellLeaderTerm(m)
+	}
+}
+
+// tellLeaderTerm answers a heartbeat of an older term, as raft itself does only with PreVote or CheckQuorum.
+func (p *peer) tellLeaderTerm(m Message) {
 	if m.Raft.GetType() == raftpb.MsgHeartbeat && m.Raft.GetTerm() < p.term && !p.s.cfg.PreVote && !p.s.cfg.CheckQuorum {
 		reply := newMessage(p.s, p.region, p.id, m.FromPeer, m.FromStore)
 		reply.Raft = &raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(p.id), To: new(m.FromPeer), Term: new(p.term)}

@@ -202,6 +202,7 @@ func (s *Store) admit(m Message) (*peer, error) {
 	s.registerPeer(p)
 	p.sendCommitHint(m)
 	p.yieldToNewerVoter(m)
+	p.answerOldLeaderAsLearner(m)
 	return p, nil
 }
 

@@ -47,6 +47,7 @@ const (
 	SnapshotStarved       Bug = "snapshot-starved"
 	PeerIDUsedTwice       Bug = "peer-id-used-twice"
 	JointSoleVoterWaits   Bug = "joint-sole-voter-waits"
+	LearnerKeepsTerm      Bug = "learner-keeps-term"
 )
 
 // All returns every bug.
@@ -60,7 +61,7 @@ func All() []Bug {
 		RemovedPeerConfirms, StallLosesSnapshot,
 
 		SplitDiscarded, HalvesBlockEachOther, TombstoneKnowsNoEntry, OlderSnapshotRefused,
-		SuccessorRefused, SnapshotStarved, PeerIDUsedTwice, JointSoleVoterWaits,
+		SuccessorRefused, SnapshotStarved, PeerIDUsedTwice, JointSoleVoterWaits, LearnerKeepsTerm,
 	}
 }
 

@@ -13,40 +13,58 @@ import (
 )
 
 // Oracles is an observer with the checks of the swarm that are no events of a run, and so leave its
-// hash alone: seeks and scans, leases, the quorum after a membership change or a split, and the sizes of
-// messages and batches.
+// hash alone. docs/bugs.md lists them.
 type Oracles struct {
 	// World must be set before the first step.
 	World *sim.World
 	// Failures has the first one of each check.
 	Failures []Failure
 
-	ranges   *oracle.Ranges
-	quorums  *oracle.Quorums
-	splits   *oracle.Splits
+	onEvents []eventOracle
+	messages *oracle.Messages
 	leases   oracle.Leases
-	promises *oracle.Promises
 	// isExcused is set once an action has violated an assumption, and breaksLeases once a timer was fired or shortened by hand.
 	isExcused, breaksLeases bool
 	// hasBadDisk is set for the stores that are meant to stop.
 	hasBadDisk map[uint64]bool
 }
 
+// eventOracle is a check that only needs each event.
+type eventOracle struct {
+	name  string
+	event func(*sessionpb.Event) error
+}
+
 // NewOracles returns the checks for a run.
 func NewOracles(cfg *sessionpb.Config) *Oracles {
-	o := &Oracles{ranges: oracle.NewRanges(), quorums: oracle.NewQuorums(cfg), splits: oracle.NewSplits(), hasBadDisk: map[uint64]bool{}}
-	o.promises = oracle.NewPromises(cfg, func(id uint64) *store.Store { return o.World.Store(id) })
-	o.ranges.KeyBytesMax = int(cfg.GetRaft().GetLimits().GetKeyBytes())
-	o.ranges.ScanBytesMax = int(cfg.GetRaft().GetLimits().GetReadBytes())
+	o := &Oracles{messages: oracle.NewMessages(), hasBadDisk: map[uint64]bool{}}
+	ranges := oracle.NewRanges()
+	ranges.KeyBytesMax = int(cfg.GetRaft().GetLimits().GetKeyBytes())
+	ranges.ScanBytesMax = int(cfg.GetRaft().GetLimits().GetReadBytes())
+	running := func(id uint64) *store.Store { return o.World.Store(id) }
+	o.onEvents = []eventOracle{
+		{checkRanges, ranges.Event},
+		{checkLease, oracle.NewPromises(cfg, running).Event},
+		{checkQuorum, oracle.NewQuorums(cfg).Event},
+		{checkSplit, oracle.NewSplits().Event},
+		{checkMessage, o.messages.Event},
+		{checkTransfer, oracle.NewTransfers().Event},
+	}
 	return o
+}
+
+// Sending implements sim.MessageObserver.
+func (o *Oracles) Sending(m *store.Message) {
+	if err := o.messages.Sending(m); err != nil {
+		o.record(&sessionpb.Event{Seq: o.World.Seq() + 1, TimeMicros: o.World.Now()}, checkMessage, err)
+	}
 }
 
 // Event implements sim.Observer.
 func (o *Oracles) Event(e *sessionpb.Event) {
-	o.record(e, checkRanges, o.ranges.Event(e))
-	o.record(e, checkQuorum, o.quorums.Event(e))
-	o.record(e, checkSplit, o.splits.Event(e))
-	o.record(e, checkLease, o.promises.Event(e))
+	for _, check := range o.onEvents {
+		o.record(e, check.name, check.event(e))
+	}
 	switch b := e.GetBody().(type) {
 	case *sessionpb.Event_AssumptionViolated:
 		// Planted bugs are announced before there is a world, and are meant to be found.

@@ -32,8 +32,8 @@ type Result struct {
 
 // Failure is one violation that was found.
 type Failure struct {
-	// Check is the name of a check of core/check, or "linearizability", "range read", "lease", "quorum guard", "message size",
-	// "split retention", "store stopped", "recovery", "rest", "balance", "panic" or "run".
+	// Check is the name of a check of core/check, or of Oracles, or "linearizability", "recovery", "rest", "balance", "panic"
+	// or "run".
 	Check   string
 	Message string
 	// Seq and Micros are the event at which the failure was found and its time, or 0 if it was found after the end.
@@ -50,6 +50,8 @@ const (
 	checkLease    = "lease"
 	checkQuorum   = "quorum guard"
 	checkSplit    = "split retention"
+	checkMessage  = "untrue message"
+	checkTransfer = "snapshot progress"
 	checkSize     = "message size"
 	checkStop     = "store stopped"
 	checkRest     = "rest"

@@ -38,6 +38,9 @@ const (
 	storeStarted
 )
 
+// isCommon is false for what changes a region, or the peers of a store.
+func (k cueKind) isCommon() bool { return k.event <= roleChanged }
+
 // cues observes the run.
 type cues struct {
 	// fresh have not been looked at yet.
@@ -62,7 +65,7 @@ type cues struct {
 type habit struct {
 	move      move // or nil
 	comesLate bool
-	// recent counts the cues, and is halved with each election timeout after countedAt.
+	// recent counts the cues, and is halved with each period after countedAt.
 	recent    uint64
 	countedAt int64
 }
@@ -171,7 +174,7 @@ func (c *cues) region(id uint64) *metapb.Region {
 func (g *generator) beginCues() {
 	g.cues.habits = map[cueKind]*habit{}
 	g.cues.movingKinds = uint64(g.scale(1, 4))
-	g.cues.lateKinds = uint64(g.scale(1, 16))
+	g.cues.lateKinds = uint64(oneOf(&g.dice, 1, 2, 4, 64))
 }
 
 // reactToCues only plans, so it causes no further cue.
@@ -189,7 +192,7 @@ func (g *generator) reactTo(c cue) {
 	if !g.isRare(h) {
 		return
 	}
-	g.wakeWaiters(c.store)
+	g.wakeWaiters(c)
 	if h.comesLate && c.messageID != 0 && g.OneIn(2) {
 		g.after(0, func() { g.deliverLate(c) })
 	}
@@ -200,14 +203,14 @@ func (g *generator) reactTo(c cue) {
 }
 
 // commonKindsFactor makes up for there being many more kinds of messages and roles than of other cues.
-const commonKindsFactor = 3
+const commonKindsFactor = 2
 
 func (g *generator) habitFor(kind cueKind) *habit {
 	h := g.cues.habits[kind]
 	if h == nil {
 		h = &habit{comesLate: g.OneIn(g.cues.lateKinds)}
 		kinds := g.cues.movingKinds
-		if kind.event <= roleChanged {
+		if kind.isCommon() {
 			kinds *= commonKindsFactor
 		}
 		if g.OneIn(kinds) {
@@ -219,11 +222,14 @@ func (g *generator) habitFor(kind cueKind) *habit {
 }
 
 // commonCues is the recent count at which every other cue of a kind is ignored.
-const commonCues = 4
+const commonCues = 8
+
+// cuePeriodElections is the length of a period, in election timeouts.
+const cuePeriodElections = 4
 
 // isRare counts a cue, and draws whether it stands out. Otherwise heartbeats would get all faults.
 func (g *generator) isRare(h *habit) bool {
-	now := g.w.Now() / g.electionMicros()
+	now := g.w.Now() / (cuePeriodElections * g.electionMicros())
 	before := h.recent >> (now - h.countedAt)
 	h.recent, h.countedAt = before+1, now
 	return g.Below(commonCues*commonCues+before*before) < commonCues*commonCues
@@ -232,7 +238,7 @@ func (g *generator) isRare(h *habit) bool {
 // awaitCue lets something happen at one of the next cues for a store. The result makes it happen
 // at once, unless it has.
 func (g *generator) awaitCue(storeID uint64, do func()) (hurry func()) {
-	w := &waiter{store: storeID, cuesLeft: g.scale(1, 64), do: do}
+	w := &waiter{store: storeID, cuesLeft: g.scale(1, 256), do: do}
 	g.cues.waiters = append(g.cues.waiters, w)
 	return func() {
 		if w.cuesLeft > 0 {
@@ -242,13 +248,16 @@ func (g *generator) awaitCue(storeID uint64, do func()) (hurry func()) {
 	}
 }
 
-func (g *generator) wakeWaiters(storeID uint64) {
+func (g *generator) wakeWaiters(c cue) {
 	g.cues.waiters = slices.DeleteFunc(g.cues.waiters, func(w *waiter) bool { return w.cuesLeft == 0 })
 	for _, w := range g.cues.waiters {
-		if w.store != storeID {
+		if w.store != c.store {
 			continue
 		}
 		w.cuesLeft--
+		if !c.kind.isCommon() && g.OneIn(2) {
+			w.cuesLeft = 0
+		}
 		if w.cuesLeft == 0 {
 			g.after(0, w.do)
 		}

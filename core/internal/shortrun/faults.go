@@ -252,7 +252,7 @@ func (g *generator) disturbNetwork(t target) {
 // together with whatever has caused that cue.
 func (g *generator) deliverLate(sent cue) {
 	id := sent.messageID
-	if g.OneIn(2) {
+	if !g.OneIn(4) {
 		g.act(&sessionpb.DuplicateMessage{MessageId: id})
 	}
 	if g.act(&sessionpb.HoldMessage{MessageId: id}) {

@@ -108,7 +108,7 @@ func (g *generator) begin() {
 	g.every(g.scale(election/4, 16*election), func() { g.command(g.anyTarget()) })
 	g.every(g.scale(election/4, 2*election), func() { g.change(g.near(g.focus)) })
 	g.every(g.scale(election, 8*election), func() { g.fault(g.near(g.anyTarget())) })
-	g.stallPatienceMicros = g.Between(election, 3*election)
+	g.stallPatienceMicros = g.scale(election/2, 3*election)
 	g.watchForStalls(nil)
 }
 
