@@ -12,7 +12,6 @@ import (
 	"raftplay/core/random"
 	"raftplay/core/region"
 	"raftplay/core/store"
-	"raftplay/internal/sizes"
 )
 
 // recoveryElectionTimeouts is how many of the longest election timeouts a cluster may take to recover. Elections may fail,
@@ -170,9 +169,10 @@ func (r *Recovery) tryWrite(region *metapb.Region, p *probe) {
 	if r.w.now < p.retryAt {
 		return
 	}
-	key := probeKey(region)
-	if len(key) > r.w.limits().KeyBytesMax {
-		key = region.GetStartKey()
+	key := r.w.probeKey(region)
+	if len(key) == 0 {
+		p.servedAfter = 1 // The region ends at the very first key, so there is nothing to serve.
+		return
 	}
 	id, err := r.w.Act(NewAction(&sessionpb.Propose{Request: NewCommand(Put(key, nil))}))
 	p.retryAt = r.w.now + r.w.config.Raft.BaseTickMicros
@@ -181,11 +181,11 @@ func (r *Recovery) tryWrite(region *metapb.Region, p *probe) {
 	}
 }
 
-// probeKey returns a key that no workload writes.
-func probeKey(r *metapb.Region) []byte {
+// probeKey returns a key that no workload writes, or else the first one of the region.
+func (w *World) probeKey(r *metapb.Region) []byte {
 	start := r.GetStartKey()
 	next := region.KeyAfter(start)
-	if len(start) == sizes.KeyBytesMax && !region.Contains(r, next) {
+	if len(next) > w.limits().KeyBytesMax || !region.Contains(r, next) {
 		return start
 	}
 	return next

@@ -283,6 +283,11 @@ func (s *Store) oldLearnerKeepsItsTerm() bool {
 	return s.before(core.Revision04) || s.isHunted(knownbug.LearnerKeepsTerm)
 }
 
+// oldEmptiedAppendsMultiply: after a late rejection, a leader and a follower can flood each other with empty appends and rejections.
+func (s *Store) oldEmptiedAppendsMultiply() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.AppendsMultiply)
+}
+
 // oldPeersKeepNoLandmarks: all three cases of landmarks.go go wrong.
 func (s *Store) oldPeersKeepNoLandmarks() bool { return s.before(core.Revision04) }
 

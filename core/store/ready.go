@@ -260,12 +260,12 @@ func (p *peer) withdrawAcknowledgements(ready *Ready) {
 // vote requests wait, because they promise what the batch contains (Raft dissertation, 10.2.1). A snapshot is sent in
 // chunks.
 func (p *peer) queueMessages(messages []*raftpb.Message, ready *Ready) {
-	for _, m := range messages {
+	for _, m := range p.withoutLargeProbes(messages) {
 		out := p.newMessage(m.GetTo())
 		if out.ToStore == 0 || m.GetTo() == p.ready.transientLeader && m.GetType() == raftpb.MsgHeartbeatResp {
 			continue
 		}
-		out.Raft = p.withoutLargeProbe(m)
+		out.Raft = m
 		out.PromiseMicros = p.promisedIn(m)
 		if p.isRequestToFormerMember(out) {
 			continue

@@ -144,6 +144,27 @@ func (s *Store) ReportSnapshotTraffic(storeID uint64, outgoing bool) {
 	}
 }
 
+// withoutLargeProbes applies withoutLargeProbe to raft's messages of one Ready, in place.
+//
+// Raft may have made a series of appends just before a rejection has sent it back to probing. Once one of them is empty, the follower
+// would reject all others, and each rejection could cause the next series. So those are dropped.
+func (p *peer) withoutLargeProbes(messages []*raftpb.Message) []*raftpb.Message {
+	var emptiedFor []uint64
+	kept := messages[:0]
+	for _, m := range messages {
+		followsGap := m.GetType() == raftpb.MsgApp && slices.Contains(emptiedFor, m.GetTo())
+		if followsGap && m.GetIndex() >= p.progress(m.GetTo()).Next {
+			continue
+		}
+		sent := p.withoutLargeProbe(m)
+		if sent != m && !followsGap && !p.s.oldEmptiedAppendsMultiply() {
+			emptiedFor = append(emptiedFor, m.GetTo())
+		}
+		kept = append(kept, sent)
+	}
+	return kept
+}
+
 // withoutLargeProbe takes the entries out of a large append with which raft looks for the end of a follower's log. Raft repeats it after
 // each heartbeat, and an empty one gets the same answer.
 func (p *peer) withoutLargeProbe(m *raftpb.Message) *raftpb.Message {

@@ -48,6 +48,7 @@ const (
 	PeerIDUsedTwice       Bug = "peer-id-used-twice"
 	JointSoleVoterWaits   Bug = "joint-sole-voter-waits"
 	LearnerKeepsTerm      Bug = "learner-keeps-term"
+	AppendsMultiply       Bug = "appends-multiply"
 )
 
 // All returns every bug.
@@ -61,7 +62,8 @@ func All() []Bug {
 		RemovedPeerConfirms, StallLosesSnapshot,
 
 		SplitDiscarded, HalvesBlockEachOther, TombstoneKnowsNoEntry, OlderSnapshotRefused,
-		SuccessorRefused, SnapshotStarved, PeerIDUsedTwice, JointSoleVoterWaits, LearnerKeepsTerm,
+		SuccessorRefused, SnapshotStarved, PeerIDUsedTwice, JointSoleVoterWaits,
+		LearnerKeepsTerm, AppendsMultiply,
 	}
 }
 

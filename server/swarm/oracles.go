@@ -8,6 +8,7 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/core/sim/generate"
 	"raftplay/core/store"
 	"raftplay/server/internal/oracle"
 )
@@ -75,6 +76,8 @@ func (o *Oracles) Event(e *sessionpb.Event) {
 		if b.ElectionTimeoutSet.GetTimer().GetTimeoutTicks() < o.World.Config().GetRaft().GetElectionTicksMin() {
 			o.breaksLeases = true
 		}
+	case *sessionpb.Event_MessageSent:
+		o.checkFlood(e)
 	case *sessionpb.Event_Committed:
 		o.committed(e)
 	case *sessionpb.Event_MessageDelivered, *sessionpb.Event_OperationEnded:
@@ -91,6 +94,20 @@ func (o *Oracles) Event(e *sessionpb.Event) {
 			o.record(e, checkStop, fmt.Errorf("S%d stops without a fault: %s", e.GetStoreId(), b.StoreStopped.GetReason()))
 		}
 	}
+}
+
+// checkFlood is for runs with low limits. In others, many clients and a paused store may pile up any number of messages.
+func (o *Oracles) checkFlood(e *sessionpb.Event) {
+	if n := o.World.MessagesInFlight(); n > generate.ShortMessagesMax && o.World.Config().GetRaft().GetLimits() != nil {
+		o.record(e, checkFlood, fmt.Errorf("messages keep causing more messages: %d are in flight", n))
+	}
+}
+
+// IsFlooded reports whether the run has failed in a way that would make the check of its recovery endless.
+func (o *Oracles) IsFlooded() bool { return o.hasFailed(checkFlood) }
+
+func (o *Oracles) hasFailed(check string) bool {
+	return slices.ContainsFunc(o.Failures, func(f Failure) bool { return f.Check == check })
 }
 
 func (o *Oracles) committed(e *sessionpb.Event) {
@@ -116,7 +133,7 @@ func (o *Oracles) record(e *sessionpb.Event, check string, err error) {
 	if err == nil || o.isExcused || o.breaksLeases && check == checkLease {
 		return
 	}
-	if slices.ContainsFunc(o.Failures, func(f Failure) bool { return f.Check == check }) {
+	if o.hasFailed(check) {
 		return
 	}
 	o.Failures = append(o.Failures, Failure{Check: check, Message: err.Error(), Seq: e.GetSeq(), Micros: e.GetTimeMicros()})

@@ -52,6 +52,7 @@ const (
 	checkSplit    = "split retention"
 	checkMessage  = "untrue message"
 	checkTransfer = "snapshot progress"
+	checkFlood    = "message flood"
 	checkSize     = "message size"
 	checkStop     = "store stopped"
 	checkRest     = "rest"
@@ -165,6 +166,10 @@ func (t *seedRun) play(ctx context.Context, run *sessionpb.Run) error {
 
 // finish lets the cluster recover, and collects what the checks have found.
 func (t *seedRun) finish(ctx context.Context, run *sessionpb.Run) error {
+	if t.oracles.IsFlooded() {
+		t.Failures = append(t.Failures, t.oracles.Failures...)
+		return nil
+	}
 	w := t.oracles.World
 	unfinished, err := Rest(ctx, run, w)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"raftplay/core/region"
 )
 
-// Administrative commands mostly fit the region as it is when they are drawn. None waits for
-// another, so they race.
+// Administrative commands mostly fit the region as it is when they are drawn. Some wait for the
+// one before them, and the others race.
 
 const (
 	// regionsMax keeps runs quick.
@@ -24,6 +24,32 @@ const (
 	addLearner = raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_LEARNER
 	remove     = raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_REMOVE
 )
+
+// settleElectionsMax is how long a change waits for its region.
+const settleElectionsMax = 2
+
+// whenSettled waits until a region would take a change: it has a leader, which has applied its log.
+func (g *generator) whenSettled(t target, do func()) {
+	deadline := g.w.Now() + settleElectionsMax*g.electionMicros()
+	var look func()
+	look = func() {
+		if g.isSettled(t.region) || g.w.Now() >= deadline {
+			do()
+			return
+		}
+		g.after(g.roundTripMicros()/2, look)
+	}
+	look()
+}
+
+func (g *generator) isSettled(regionID uint64) bool {
+	leader := g.w.Store(g.w.LeaderOf(regionID))
+	if leader == nil {
+		return false
+	}
+	status, _ := leader.PeerStatus(regionID)
+	return status.Applied == status.LastIndex && !status.AutoLeave
+}
 
 func (g *generator) sendAdmin(t target, admin *raftcmdpb.AdminRequest) {
 	command := &raftcmdpb.RaftCommandRequest{Header: &raftcmdpb.RequestHeader{RegionId: t.region}, Admin: admin}
@@ -41,7 +67,7 @@ func (g *generator) split(t target) {
 	if len(g.cues.regions) >= regionsMax {
 		return
 	}
-	split := &raftcmdpb.SplitRequest{SplitKey: g.keyIn(t, keys[:])}
+	split := &raftcmdpb.SplitRequest{SplitKey: g.keyIn(t, keys[1:])}
 	if g.OneIn(3) {
 		// So few ids are often taken, or are about to be.
 		split.NewRegionId = uint64(len(g.cues.regions)) + g.Below(3)
@@ -74,12 +100,25 @@ func (g *generator) changeMembers(t target) {
 		change.Force = g.OneIn(3)
 		change.Transition = oneOf[raftcmdpb.ConfTransition](&g.dice, 0, 0, 0, 0, 1, 2)
 		g.lastPeerID += peerIDStep
-		stores := []uint64{t.store, t.other, g.anyStore()}
-		for _, id := range slices.Compact(stores[:oneOf(&g.dice, 1, 1, 1, 1, 2, 2, 3)]) {
+		stores := []uint64{g.movingStore(t), t.other, g.anyStore()}
+		for _, id := range slices.Compact(stores[:oneOf(&g.dice, 1, 1, 1, 1, 1, 1, 2, 2, 3)]) {
 			change.Changes = append(change.Changes, g.changeOf(r, id))
 		}
 	}
 	g.sendAdmin(t, &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_ChangePeers{ChangePeers: change}})
+}
+
+// movingStore returns the target, unless its region needs a voter first. Regions would otherwise
+// shrink until any fault stops them.
+func (g *generator) movingStore(t target) uint64 {
+	voters := region.Voters(g.regionOf(t))[0]
+	id := t.store
+	for range g.w.Stores() {
+		if len(voters) < g.votersWanted && slices.Contains(voters, id) {
+			id = g.anyStore()
+		}
+	}
+	return id
 }
 
 // changeOf gives a store another part in a region than it has.

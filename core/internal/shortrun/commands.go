@@ -95,7 +95,7 @@ func (g *generator) burst(t target) {
 	for range g.Between(2, operationsMax/2) {
 		g.command(t)
 	}
-	if len(c.writes) == 0 || c.inBursts >= burstMax || !g.OneIn(4) {
+	if len(c.writes) == 0 || c.inBursts >= burstMax || !g.OneIn(4) || g.w.LeaderOf(t.region) == 0 {
 		return
 	}
 	for range g.scale(2, burstMax) {

@@ -33,9 +33,9 @@ func Config(seed uint64) *sessionpb.Config {
 	d := &dice{random.New(seed, "short run's configuration")}
 	cfg := sim.DefaultConfig()
 	cfg.Seed = seed
-	cfg.Stores = oneOf[uint32](d, 2, 3, 3, 3, 3, 4, 4, 4, 5)
-	cfg.Members = min(cfg.Stores, oneOf[uint32](d, 1, 2, 2, 3, 3, 3, 3, 5))
-	cfg.Raft = drawRaft(d)
+	cfg.Stores = oneOf[uint32](d, 2, 3, 3, 3, 3, 4, 4, 4, 4, 5)
+	cfg.Members = min(cfg.Stores, oneOf[uint32](d, 1, 2, 3, 3, 3, 3, 3, 5))
+	cfg.Raft = drawRaft(d, themeOf(seed))
 	// A round trip with its syncs stays shorter than a tick, or a healed cluster might elect nobody.
 	latency := d.scale(1_000, tickMicros/5)
 	cfg.Network = &sessionpb.Network{LatencyMicros: latency, JitterMicros: d.Between(0, latency)}
@@ -48,7 +48,7 @@ func Config(seed uint64) *sessionpb.Config {
 	return cfg
 }
 
-func drawRaft(d *dice) *sessionpb.RaftOptions {
+func drawRaft(d *dice, t theme) *sessionpb.RaftOptions {
 	raft := &sessionpb.RaftOptions{
 		BaseTickMicros:        tickMicros,
 		ElectionTicksMin:      uint32(d.Between(6, 9)),
@@ -59,7 +59,6 @@ func drawRaft(d *dice) *sessionpb.RaftOptions {
 		ReadyDelayMicros:      oneOf(d, 0, d.scale(100, tickMicros/10)),
 		Limits:                drawLimits(d),
 	}
-	raft.LeaseReads = raft.CheckQuorum && !d.OneIn(3)
 	if d.OneIn(8) {
 		raft.RegionBytesMax = uint64(d.scale(64, 4*valueBytesMax))
 	}
@@ -70,6 +69,17 @@ func drawRaft(d *dice) *sessionpb.RaftOptions {
 	if d.OneIn(2) {
 		raft.HibernateTicks = uint32(d.scale(1, 2*int64(raft.ElectionTicksMin)))
 	}
+	switch t {
+	case mixed:
+	case snapshots:
+		raft.SnapshotChunkBytesMax = sim.Limits().GetSnapshotChunkBytesMin()
+	case membership:
+		// Both help a region over much that a change leaves behind.
+		raft.PreVote, raft.CheckQuorum = d.OneIn(2), d.OneIn(2)
+	case hibernation:
+		raft.HibernateTicks = uint32(d.Between(1, 3))
+	}
+	raft.LeaseReads = raft.CheckQuorum && (t == mixed || d.OneIn(3))
 	return raft
 }
 

@@ -54,10 +54,8 @@ type cues struct {
 	operations int
 
 	// habits is nil until the cluster is set up.
-	habits map[cueKind]*habit
-	// One kind of cue in movingKinds starts moves, and one kind of message in lateKinds comes late.
-	movingKinds, lateKinds uint64
-	waiters                []*waiter
+	habits  map[cueKind]*habit
+	waiters []*waiter
 }
 
 // habit is how a run reacts to one kind of cue. It stays the same, so that a run tries one race
@@ -173,8 +171,6 @@ func (c *cues) region(id uint64) *metapb.Region {
 
 func (g *generator) beginCues() {
 	g.cues.habits = map[cueKind]*habit{}
-	g.cues.movingKinds = uint64(g.scale(1, 4))
-	g.cues.lateKinds = uint64(oneOf(&g.dice, 1, 2, 4, 64))
 }
 
 // reactToCues only plans, so it causes no further cue.
@@ -208,13 +204,13 @@ const commonKindsFactor = 2
 func (g *generator) habitFor(kind cueKind) *habit {
 	h := g.cues.habits[kind]
 	if h == nil {
-		h = &habit{comesLate: g.OneIn(g.cues.lateKinds)}
-		kinds := g.cues.movingKinds
+		h = &habit{comesLate: g.OneIn(g.mix.lateKinds)}
+		kinds := g.mix.movingKinds
 		if kind.isCommon() {
 			kinds *= commonKindsFactor
 		}
 		if g.OneIn(kinds) {
-			h.move = oneOf(&g.dice, g.fault, g.fault, g.change, g.command)
+			h.move = oneOf(&g.dice, g.fault, g.fault, g.change, g.command, g.reboot, g.hurryElection)
 		}
 		g.cues.habits[kind] = h
 	}

@@ -6,46 +6,35 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/region"
 	"raftplay/core/sim"
 	"raftplay/core/store"
 )
 
 // faults are those that Raft and the leases tolerate; see docs/decisions/simulated-faults.md.
 type faults struct {
-	kinds []move
 	// A cluster with many faults at once does nothing, so there are at most activeMax. victims has the
 	// store of each.
 	victims   []uint64
 	activeMax int
-	// missedMax bounds the changes that are made because a fault has begun.
-	missedMax int64
 	// network is what the run has between its faults.
 	network *sessionpb.Network
-	// A fault lasts at least this long, unless a cue ends it.
-	microsMin int64
-	filters   []*sessionpb.Filter
+	filters []*sessionpb.Filter
 }
-
-// faultElectionsMax is for how many election timeouts a fault lasts. The store's own timeouts are shorter.
-const faultElectionsMax = 16
 
 func (g *generator) beginFaults() {
 	g.faults.activeMax = oneOf(&g.dice, 1, 2, 2, 3, 4)
-	g.faults.microsMin = oneOf(&g.dice, g.latencyMicros()/2, g.electionMicros()/8, g.electionMicros())
-	g.faults.kinds = weigh[move](&g.dice,
-		g.crash, g.crash, g.crash, g.reboot, g.reboot, g.failPower, g.failDisk, g.stallDisk, g.stallDisk, g.pause, g.skewClock, g.hurryElection,
-		g.blockLinks, g.blockLinks, g.blockLinks, g.filterMessages, g.filterMessages, g.disturbNetwork)
-	g.faults.missedMax = oneOf[int64](&g.dice, 0, 1, 3, 6)
 	g.faults.network = g.run.Config.Network
 	// Duplicates and a slow disk hardly hinder a cluster, so they can last for the whole run.
-	if g.OneIn(4) {
+	if g.OneIn(3) {
 		g.faults.network = proto.CloneOf(g.faults.network)
 		g.faults.network.DuplicatePpm = uint32(g.Between(million/8, million))
 		g.faults.network.DuplicateDelayMicros = g.scale(g.roundTripMicros(), 4*g.electionMicros())
 		g.act(&sessionpb.SetNetwork{Network: g.faults.network})
 	}
-	if g.OneIn(4) {
+	if g.OneIn(3) {
 		micros := g.scale(g.latencyMicros(), g.electionMicros()/6)
 		g.act(&sessionpb.SetDisk{StoreId: g.anyStore(), Disk: &sessionpb.Disk{WriteMicros: micros, FsyncMicros: micros}})
 	}
@@ -53,7 +42,7 @@ func (g *generator) beginFaults() {
 
 func (g *generator) fault(t target) {
 	if len(g.faults.victims) < g.faults.activeMax {
-		oneOf(&g.dice, g.faults.kinds...)(t)
+		oneOf(&g.dice, g.mix.faults...)(t)
 	}
 }
 
@@ -67,26 +56,53 @@ func (g *generator) lasting(t target, begin proto.Message, end func()) {
 		at := slices.Index(g.faults.victims, t.store)
 		g.faults.victims = slices.Delete(g.faults.victims, at, at+1)
 		end()
+		if g.OneIn(4) {
+			g.after(g.scale(g.latencyMicros(), g.electionMicros()), func() { g.hitLeader(t) })
+		}
 	}
-	if g.OneIn(2) {
-		finish = g.awaitCue(oneOf(&g.dice, t.store, t.other, g.anyStore()), finish)
+	if !g.hasQuorums() && !g.OneIn(4) {
+		// Little happens without a quorum.
+		g.endLater(t, min(g.mix.faultMicrosMax, 2*g.electionMicros()), finish)
+		return
 	}
-	most := oneOf[int64](&g.dice, 4, 4, faultElectionsMax) * g.electionMicros()
-	g.after(g.changeWithout(t)+g.scale(g.faults.microsMin, most), finish)
+	g.changeWithout(t, g.Between(g.mix.missedMin, g.mix.missedMax), func() {
+		g.endLater(t, g.mix.faultMicrosMax, finish)
+	})
 }
 
-// changeWithout plans changes that the victim of a fault misses, and returns how long they take. If
-// the logs are then compacted, only a snapshot can tell it.
-func (g *generator) changeWithout(victim target) (micros int64) {
-	for range g.Between(0, g.faults.missedMax) {
-		micros += g.Between(1, 4) * g.roundTripMicros()
-		g.after(micros, func() { g.change(g.near(victim)) })
+// hitLeader follows the end of a fault, so that its victim is needed before it has caught up.
+func (g *generator) hitLeader(t target) {
+	if leader := g.w.LeaderOf(t.region); leader != 0 && leader != t.store {
+		g.fault(target{store: leader, other: t.store, region: t.region})
 	}
-	if g.faults.missedMax > 0 && g.OneIn(2) {
-		micros += 2 * g.roundTripMicros()
-		g.after(micros, func() { g.inAllRegions(g.compact, victim) })
+}
+
+func (g *generator) hasQuorums() bool {
+	return slices.ContainsFunc(g.cues.regions, func(r *metapb.Region) bool { return region.HasQuorum(r, g.isHealthy) })
+}
+
+func (g *generator) endLater(t target, microsMax int64, end func()) {
+	if g.OneIn(2) {
+		end = g.awaitCue(oneOf(&g.dice, t.store, t.other, g.anyStore()), end)
 	}
-	return micros
+	g.after(g.scale(g.mix.faultMicrosMin, microsMax), end)
+}
+
+// changeWithout makes some changes, one after the other, that the victim of a fault misses. If the
+// logs are then compacted, only a snapshot can tell it.
+func (g *generator) changeWithout(victim target, changes int64, done func()) {
+	if changes == 0 {
+		done()
+		return
+	}
+	g.whenSettled(victim, func() {
+		if changes == 1 && (g.mix.compacts || g.OneIn(2)) {
+			g.inAllRegions(g.compact, victim)
+		} else {
+			g.change(g.near(victim))
+		}
+		g.after(g.roundTripMicros(), func() { g.changeWithout(victim, changes-1, done) })
+	})
 }
 
 func (g *generator) then(actions ...proto.Message) func() {

@@ -5,7 +5,7 @@
 // It has no script for any bug, and four mechanisms:
 //
 //   - A move is a command (commands.go, admin.go) or a fault (faults.go). Each seed gives the moves
-//     other weights, and leaves many out, because faults mask each other.
+//     other weights, and leaves many out, because faults mask each other (themes.go).
 //   - A cue is an event that starts a move or ends a fault (cues.go). Rare events are preferred.
 //   - A seed lowers the limits of the stores (config.go).
 //   - The generator holds still while the cluster seems stuck (stalls.go).
@@ -30,6 +30,8 @@ const (
 	electionsMin, electionsMax = 6, 30
 	// actionsMax ends a run in which moves and cues keep causing each other.
 	actionsMax = 600
+	// MessagesMax in flight end a run in which messages keep causing more of them.
+	MessagesMax = 4_000
 )
 
 // generator draws one run.
@@ -46,14 +48,15 @@ type generator struct {
 	// agenda is in the order of the times.
 	agenda    []plannedStep
 	endMicros int64
-	// changes are the moves that are no faults, each as often as its weight says.
-	changes []move
+	mix       mix
 	// focus is the target of the last move. The next one often has the same.
 	focus target
 
 	cues    cues
 	clients clients
 	faults  faults
+	// votersWanted is the size near which regions stay.
+	votersWanted int
 	// lastPeerID is the last one that a command has named.
 	lastPeerID uint64
 }
@@ -94,27 +97,31 @@ func Generate(w *sim.World, observers ...sim.Observer) (run *sessionpb.Run, hasP
 func (g *generator) begin() {
 	election := g.electionMicros()
 	g.endMicros = g.Between(electionsMin*election, electionsMax*election)
+	g.mix = g.drawMix()
 	g.beginClients()
 	g.beginFaults()
-	g.changes = weigh[move](&g.dice, g.burst, g.split, g.split, g.compact, g.transfer, g.changeMembers, g.changeMembers, g.changeMembers)
+	g.votersWanted = oneOf(&g.dice, 2, 3, 3, 3, 4)
 	g.focus = g.anyTarget()
 
 	g.after(0, func() { g.act(&sessionpb.TimeOutStore{StoreId: 1}) })
 	g.after(election/4, g.fillKeys)
-	for range oneOf(&g.dice, 0, 0, 0, 1, 2, 3) {
+	for range g.mix.splits {
 		g.after(g.Between(election/2, election), func() { g.split(g.anyTarget()) })
 	}
 	g.after(election, g.beginCues)
-	g.every(g.scale(election/4, 16*election), func() { g.command(g.anyTarget()) })
-	g.every(g.scale(election/4, 2*election), func() { g.change(g.near(g.focus)) })
-	g.every(g.scale(election, 8*election), func() { g.fault(g.near(g.anyTarget())) })
+	g.every(g.mix.commandMicros, func() { g.command(g.anyTarget()) })
+	g.every(g.mix.changeMicros, func() {
+		t := g.near(g.focus)
+		g.whenSettled(t, func() { g.change(t) })
+	})
+	g.every(g.mix.faultMicros, func() { g.fault(g.near(g.anyTarget())) })
 	g.stallPatienceMicros = g.scale(election/2, 3*election)
 	g.watchForStalls(nil)
 }
 
 // change sends one of the run's changes to the target's region, or to all regions at once.
 func (g *generator) change(t target) {
-	chosen := oneOf(&g.dice, g.changes...)
+	chosen := oneOf(&g.dice, g.mix.changes...)
 	if !g.OneIn(4) {
 		chosen(t)
 		return
@@ -130,7 +137,7 @@ func (g *generator) inAllRegions(m move, t target) {
 }
 
 func (g *generator) play() {
-	for len(g.run.Actions) < actionsMax && !g.isStalled {
+	for len(g.run.Actions) < actionsMax && !g.isStalled && g.isCalm() {
 		next := min(g.agenda[0].micros, g.endMicros)
 		if !g.guarded(func() { g.w.RunWhile(next, g.cues.isEmpty) }) {
 			return
@@ -153,6 +160,8 @@ func (g *generator) play() {
 	}
 	g.guarded(func() { g.w.RunUntil(g.w.Now()) })
 }
+
+func (g *generator) isCalm() bool { return g.w.MessagesInFlight() <= MessagesMax }
 
 // guarded calls into the world, unless that has panicked. A panic of the generator is not caught.
 func (g *generator) guarded(call func()) (isIntact bool) {

@@ -21,6 +21,7 @@ type lag struct{ region, store, applied uint64 }
 // watchForStalls looks from time to time, and gets what it saw the last time.
 func (g *generator) watchForStalls(before []lag) {
 	began := g.w.Now()
+	until := began
 	lags := g.lags()
 	for range stallElectionsMax {
 		before = slices.DeleteFunc(before, func(l lag) bool { return !slices.Contains(lags, l) })
@@ -29,7 +30,8 @@ func (g *generator) watchForStalls(before []lag) {
 			g.after(g.stallPatienceMicros, func() { g.watchForStalls(lags) })
 			return
 		}
-		if !g.guarded(func() { g.w.RunUntil(g.w.Now() + g.electionMicros()) }) {
+		until += g.electionMicros()
+		if !g.guarded(func() { g.w.RunWhile(until, g.isCalm) }) || !g.isCalm() {
 			return
 		}
 		g.cues.fresh = nil

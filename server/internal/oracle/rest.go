@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/raft/v3"
 
 	metapb "raftplay/core/pb/metapb/v1"
+	"raftplay/core/region"
 	"raftplay/core/store"
 )
 
@@ -42,6 +43,7 @@ func (r *Rest) Unfinished(stores map[uint64]*store.Store) (left []string) {
 			left = append(left, fmt.Sprintf("region %d stays in a joint configuration", id))
 		default:
 			left = append(left, laggingMembers(stores, leader)...)
+			left = append(left, formerLeaders(stores, leader)...)
 		}
 	}
 	r.logEnds = logEnds
@@ -108,4 +110,20 @@ func laggingMembers(stores map[uint64]*store.Store, leader replica) (lagging []s
 		}
 	}
 	return lagging
+}
+
+// formerLeaders are those that have missed their removal, and would take commands forever. It leaves
+// out one that hibernates, or knows none of today's members.
+func formerLeaders(stores map[uint64]*store.Store, leader replica) (former []string) {
+	regionID := leader.region.GetId()
+	isMember := func(p *metapb.Peer) bool { return region.PeerOn(leader.region, p.GetStoreId()) != nil }
+	for _, id := range slices.Sorted(maps.Keys(stores)) {
+		s := stores[id]
+		role, term, _ := s.Role(regionID)
+		canAsk := slices.ContainsFunc(s.Region(regionID).GetPeers(), isMember)
+		if role == raft.StateLeader && term < leader.Term && canAsk && s.Stats().GetHibernating() == 0 {
+			former = append(former, fmt.Sprintf("S%d still takes itself for the leader of region %d", id, regionID))
+		}
+	}
+	return former
 }
