@@ -149,8 +149,12 @@ hash: bin/seeds bin/seeds.wasm ## print a busy run's hash, natively and in wasm:
 	@echo "wasm $$(.ci/exec-wasm bin/seeds.wasm $(revision) $(ABOUT) $(SEED) $(SEED) | cut -d' ' -f2)"
 
 .PHONY: swarm
-swarm: $(raftplay) ## simulate many runs with random faults: make swarm SEEDS=1000 [START=1] [LIVE=1] [BALANCE=1] [REVISION=0]
-	@$(raftplay) sim swarm --seeds $(or $(SEEDS),1000) --start $(or $(START),1) --coverage $(if $(LIVE),--live) $(if $(BALANCE),--balance) $(revision)
+swarm: $(raftplay) ## simulate many runs with random faults: make swarm SEEDS=1000 [START=1] [SHORT=1] [LIVE=1] [BALANCE=1] [REVISION=0]
+	@$(raftplay) sim swarm --seeds $(or $(SEEDS),1000) --start $(or $(START),1) $(if $(SHORT),--short,--coverage) $(if $(LIVE),--live) $(if $(BALANCE),--balance) $(revision)
+
+.PHONY: hunt
+hunt: need-go ## time how soon the swarm finds each real bug of the releases, and list what it never reaches: make hunt [BUG=name|none] [LIMIT=5m] [START=seed] [SAVE=1]
+	@.ci/hunt "$${BUG:-}" $(if $(LIMIT),-limit "$$LIMIT") $(if $(START),-start "$$START") $(if $(SAVE),-save server/swarm/testdata/known-bugs)
 
 .PHONY: claims
 claims: bin/claims $(checker) ## compare what the page says in random situations with the truth: make claims RUNS=2000 [SEED=7]
@@ -282,10 +286,10 @@ $(brotli): $(site)
 	bin/precompress
 	@touch $@
 
-bin/seeds: $(core_files) $(wildcard server/bench/runhash/*.go server/swarm/*.go) go.mod go.sum | need-go
+bin/seeds: $(core_files) $(wildcard server/bench/runhash/*.go server/swarm/*.go server/internal/oracle/*.go) go.mod go.sum | need-go
 	$(go_build) -o $@ ./server/bench/runhash
 
-bin/seeds.wasm: $(core_files) $(wildcard server/bench/runhash/*.go server/swarm/*.go) go.mod go.sum | need-go need-node
+bin/seeds.wasm: $(core_files) $(wildcard server/bench/runhash/*.go server/swarm/*.go server/internal/oracle/*.go) go.mod go.sum | need-go need-node
 	.ci/wasm $(go_build) -o $@ ./server/bench/runhash
 
 bin/claims: $(core_files) $(wildcard server/claims/*.go) go.mod go.sum | need-go

@@ -69,7 +69,9 @@ var importRules = []importRule{
 	// The simulator and its generated runs draw from the same kind of streams.
 	{folder: "core/random"},
 	{folder: "core/givenlogs", own: []string{"core/givenlogs", "core/random"}},
-	{folder: "core/sim/generate", own: []string{"core/sim", "core/random", "core/pb"}, others: []string{protobuf}},
+	{folder: "core/internal/shortrun", own: []string{"core/sim", "core/random", "core/region", "core/store", "core/pb"}, others: []string{raft, protobuf}},
+	{folder: "core/internal/shrink", own: []string{"core/sim", "core/pb"}, others: []string{protobuf}},
+	{folder: "core/sim/generate", own: []string{"core/internal/shortrun", "core/internal/shrink", "core/sim", "core/random", "core/pb"}, others: []string{protobuf}},
 	{folder: "core/sim", own: []string{"core/balance", "core/givenlogs", "core/random", "core/event/record", "core/store", "core/engine", "core/region", "core/pb"}, others: []string{raft, protobuf}},
 	{folder: "core/check/history", own: []string{"core/pb"}, others: []string{protobuf, "github.com/anishathalye/porcupine"}},
 	{folder: "core/check", own: []string{"core/pb"}, others: []string{protobuf}},
@@ -182,7 +184,7 @@ var importRules = []importRule{
 	// The page as static files.
 	{folder: "server/internal/site", own: []string{"server/internal/lessons"}},
 	// Checks that the swarm and the tests of the live loop share.
-	{folder: "server/internal/oracle", own: []string{"core/pb", "core/store"}, others: []string{raft, protobuf}},
+	{folder: "server/internal/oracle", own: []string{"core/pb", "core/region", "core/store"}, others: []string{raft, protobuf}},
 	// Contains only tests.
 	{folder: "server/internal/disttest"},
 	{folder: "server/internal/citest"},
@@ -233,7 +235,8 @@ var importRules = []importRule{
 	}, others: []string{protobuf, grpc, prometheus, "github.com/cockroachdb/pebble/v2/vfs"}},
 	// Random situations for the claims checker in ui/tools/claims.
 	{folder: "server/claims", own: []string{"core"}, others: []string{protobuf, raft}},
-	{folder: "server/swarm", own: []string{"core"}, others: []string{protobuf}},
+	{folder: "server/swarm/internal/hunt", own: []string{"core/pb", "server/swarm"}, others: []string{protobuf, "golang.org/x/tools/cover"}},
+	{folder: "server/swarm", own: []string{"core", "server/internal/oracle"}, others: []string{raft, protobuf}},
 	// Contains only tests.
 	{folder: "server/torture"},
 	// Measures core natively and in wasm, and compares it with bare raft.

@@ -111,6 +111,14 @@ func (p *Player) Next() (more bool, err error) {
 	return true, nil
 }
 
+// Played returns the run up to the player's position. It shares its configuration and actions with the whole run.
+func (p *Player) Played() *sessionpb.Run {
+	return &sessionpb.Run{
+		Version: p.run.GetVersion(), Config: p.run.GetConfig(), Actions: p.actions[:p.actionsDone],
+		Steps: p.World.Steps(), NowMicros: p.World.Now(), ActionsDone: uint32(p.actionsDone),
+	}
+}
+
 // NextDue returns when the next step or action is due. ok is false if nothing will happen.
 func (p *Player) NextDue() (micros int64, ok bool) {
 	micros, ok = p.World.NextDue()

@@ -63,6 +63,8 @@ type readyRound struct {
 
 	// numbers are the store's own writes for the next Ready, which syncs them.
 	numbers []numberWrite
+	// holdsMessages makes all of raft's messages in the next Ready wait for that sync.
+	holdsMessages bool
 	// readBytes is what the last Ready has read to apply its entries.
 	readBytes int
 	// ready is the last Ready, batch is its batch, and peers have contributed to it. The next one reuses their memory.
@@ -84,6 +86,9 @@ type numberWrite struct {
 func (s *Store) putNumber(key []byte, number uint64) {
 	s.round.numbers = append(s.round.numbers, numberWrite{key, number})
 }
+
+// holdMessages keeps even the appends of the next Ready back until its numbers are durable.
+func (r *readyRound) holdMessages() { r.holdsMessages = true }
 
 // number returns what putNumber has last been given for a key, or 0.
 func (s *Store) number(key []byte) (uint64, error) {
@@ -161,6 +166,11 @@ func (s *Store) Ready() (Ready, bool) {
 	}
 	r.numbers = nil
 	s.appendDirtyPeers(ready)
+	if r.holdsMessages {
+		r.holdsMessages = false
+		ready.MessagesAfterSync = append(ready.MessagesAfterSync, ready.Messages...)
+		ready.Messages = slices.Delete(ready.Messages, 0, len(ready.Messages))
+	}
 	s.sendSnapshotChunks()
 	if len(r.peers) == 0 && !ready.MustSync && !s.hasOwnWork() {
 		r.stage = takingInputs

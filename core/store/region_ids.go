@@ -76,6 +76,10 @@ const allocationAttemptsMax = 1 << 10
 
 // allocateRegionID skips the ids that commands have named. It returns 0 if it finds no other.
 func (p *peer) allocateRegionID(key []byte) uint64 {
+	if !p.s.oldRegionIDsAreNotReserved() {
+		// Otherwise a follower could commit the split after a crash has taken the only reservation.
+		p.s.round.holdMessages()
+	}
 	for range allocationAttemptsMax {
 		id := p.s.cfg.AllocateID(RegionID)
 		if id == 0 || p.s.oldRegionIDsAreNotReserved() || p.reserveRegionID(id, key) {

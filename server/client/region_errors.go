@@ -6,6 +6,7 @@ import (
 
 	errorpb "raftplay/core/pb/errorpb/v1"
 	"raftplay/core/region"
+	"raftplay/server/internal/cmderr"
 	"raftplay/server/internal/errtext"
 )
 
@@ -54,6 +55,10 @@ func (r *requestRunner) handleError(route regionRoute, storeID uint64, e *errorp
 	case *errorpb.Error_LeaderTransferring:
 		return retrySoon
 	case *errorpb.Error_ServerIsBusy:
+		// A store with a full queue says so before it looks at its role, and may have stopped leading long ago.
+		if limit := reason.ServerIsBusy.GetLimit(); limit == cmderr.CommandsLimit || limit == cmderr.CommandBytesLimit {
+			r.markStoreFailed(route, storeID)
+		}
 		return retryLater
 	case *errorpb.Error_ConfChangePending:
 		if reason.ConfChangePending.GetJoint() {

@@ -108,6 +108,10 @@ func (r *requestRunner) attempt(ctx context.Context) retryDecision {
 	if err != nil {
 		return r.handleAttemptError(ctx, err)
 	}
+	// Only its old epoch keeps a membership change from being applied twice, and the cache may have learned a newer one.
+	if r.uncertain && r.req.GetAdmin().GetChangePeers() != nil && region.CompareEpochs(route.region, r.region) != 0 {
+		return r.handleRegionChange()
+	}
 	r.region = route.region
 	if r.uncertain && r.isSplitByKey() && bytes.Equal(route.region.GetStartKey(), raftcmdpb.RoutingKey(r.req)) {
 		return r.completeSplit(ctx, route.region)

@@ -8,7 +8,7 @@ import (
 	"raftplay/core/sim/generate"
 )
 
-// generators take turns by seed. Odd seeds mix all faults, and even ones aim at moments that such a mix rarely hits.
+// generators take turns by seed in long runs. Odd seeds mix all faults, and even ones aim at moments that such a mix rarely hits.
 var generators = [...]func(seed uint64, unsafe bool) *sessionpb.Run{
 	generate.SnapshotRun, generate.SwarmRun, generate.MembershipRun, generate.SwarmRun,
 }
@@ -19,10 +19,20 @@ const (
 	electionSeed       = 5
 )
 
+// The seeds come in blocks, each of which begins with long runs. Those take ten times as long as short ones, and so a sixth of the time.
+// They come first because they find every planted bug within a few dozen seeds.
+const (
+	seedsPerBlock     = 2_000
+	longSeedsPerBlock = 40
+)
+
 // isShort reports whether a seed stands for a short run.
 func (o *Options) isShort(seed uint64) bool {
 	isReleased := o.Revision != nil && *o.Revision < core.Revision04
-	return o.Short && !isReleased && !o.Unsafe && !o.Balance
+	if o.Long || isReleased || o.Unsafe || o.Balance {
+		return false
+	}
+	return o.Short || seed%seedsPerBlock >= longSeedsPerBlock
 }
 
 // Plan returns the run of a seed.

@@ -20,8 +20,9 @@ type Options struct {
 	Live bool
 	// Balance adds balances to the faults. A seed then stands for another run.
 	Balance bool
-	// Short makes every seed a short run; see generate.ShortRun. It has no effect with Unsafe or Balance, or before revision 2.
-	Short bool
+	// Short makes every run a short one (generate.ShortRun), and Long none. By default, most are short. With Unsafe or Balance, and
+	// before revision 2, there are only long ones.
+	Short, Long bool
 	// Paper makes the stores follow the Raft paper where etcd's raft differs from it; see sim.FollowThePaper.
 	Paper bool
 	// Bugs are planted in every store. They may be changed rules.

@@ -67,8 +67,8 @@ func (g *generator) split(t target) {
 	if len(g.cues.regions) >= regionsMax {
 		return
 	}
-	split := &raftcmdpb.SplitRequest{SplitKey: g.keyIn(t, keys[1:])}
-	if g.OneIn(3) {
+	split := &raftcmdpb.SplitRequest{SplitKey: g.splitKey(g.regionOf(t))}
+	if g.OneIn(6) {
 		// So few ids are often taken, or are about to be.
 		split.NewRegionId = uint64(len(g.cues.regions)) + g.Below(3)
 		for range g.regionOf(t).GetPeers() {
@@ -77,6 +77,17 @@ func (g *generator) split(t target) {
 		}
 	}
 	g.sendAdmin(t, &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_Split{Split: split}})
+}
+
+// splitKey mostly returns a key at which a region can be split.
+func (g *generator) splitKey(r *metapb.Region) []byte {
+	inside := slices.DeleteFunc(slices.Clone(keys[:]), func(key string) bool {
+		return key == string(r.GetStartKey()) || !region.Contains(r, []byte(key))
+	})
+	if len(inside) == 0 || g.OneIn(16) {
+		inside = keys[:]
+	}
+	return []byte(oneOf(&g.dice, inside...))
 }
 
 func (g *generator) compact(t target) {
@@ -114,7 +125,7 @@ func (g *generator) movingStore(t target) uint64 {
 	voters := region.Voters(g.regionOf(t))[0]
 	id := t.store
 	for range g.w.Stores() {
-		if len(voters) < g.votersWanted && slices.Contains(voters, id) {
+		if len(voters) < g.mix.voters && slices.Contains(voters, id) {
 			id = g.anyStore()
 		}
 	}

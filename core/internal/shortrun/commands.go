@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 
+	"go.etcd.io/raft/v3"
+
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/region"
@@ -51,7 +53,7 @@ type requestKind func(key []byte) *raftcmdpb.Request
 func (g *generator) beginClients() {
 	c := &g.clients
 	c.written = map[string][]byte{}
-	c.keys = oneOf(&g.dice, keys[:], weigh(&g.dice, keys[:]...), []string{oneOf(&g.dice, keys[:]...)})
+	c.keys = oneOf(&g.dice, keys[:], weigh(&g.dice, keys[:]...))
 	c.kinds = weigh[requestKind](&g.dice, g.put, g.put, sim.Delete, sim.Get, seek, g.scan)
 	c.readModes = weigh(&g.dice,
 		raftcmdpb.ReadMode_READ_MODE_READ_INDEX, raftcmdpb.ReadMode_READ_MODE_LEASE,
@@ -60,7 +62,19 @@ func (g *generator) beginClients() {
 	if g.OneIn(3) {
 		c.valueSizes = weigh(&g.dice, 0, 1, sessionBytesMax/2, valueBytesMax, valueBytesMax)
 	}
-	c.sequences = make([]uint64, oneOf(&g.dice, 0, 2, g.scale(1, 2*sessionsMax)))
+	c.sequences = make([]uint64, oneOf(&g.dice, 2, g.scale(1, 2*sessionsMax)))
+	switch {
+	case themeOf(g.run.Config.Seed) == leadership:
+		// A stale read shows only if its key has just been written.
+		c.keys = c.keys[:1]
+		c.kinds = []requestKind{g.put, sim.Get, oneOf(&g.dice, c.kinds...)}
+		c.readModes = []raftcmdpb.ReadMode{raftcmdpb.ReadMode_READ_MODE_READ_INDEX, raftcmdpb.ReadMode_READ_MODE_LEASE}
+	case g.OneIn(3):
+		// The other edge of a region's size: it keeps becoming empty, which sessions would prevent.
+		c.sequences = nil
+		c.keys = c.keys[:1]
+		c.kinds = []requestKind{g.put, sim.Delete}
+	}
 }
 
 // fillKeys gives most runs something to read, and snapshots of several chunks.
@@ -121,7 +135,20 @@ func (g *generator) send(t target, command *raftcmdpb.RaftCommandRequest) {
 		command.Header.Sequence = c.sequences[client]
 		c.writes = append(c.writes, command)
 	}
-	g.act(&sessionpb.Propose{Request: command, StoreId: oneOf(&g.dice, 0, 0, t.store)})
+	g.act(&sessionpb.Propose{Request: command, StoreId: oneOf(&g.dice, g.recipients(t)...)})
+}
+
+// recipients returns 0 for the newest leader, the target, and twice each store that takes itself for the leader.
+func (g *generator) recipients(t target) []uint64 {
+	ids := []uint64{0, t.store}
+	for id := uint64(1); id <= uint64(g.w.Stores()); id++ {
+		if s := g.w.Store(id); s != nil {
+			if role, _, _ := s.Role(t.region); role == raft.StateLeader {
+				ids = append(ids, id, id)
+			}
+		}
+	}
+	return ids
 }
 
 // mayRetry draws whether a client sees a command through. Many that wait make a run slow.

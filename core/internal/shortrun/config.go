@@ -35,6 +35,11 @@ func Config(seed uint64) *sessionpb.Config {
 	cfg.Seed = seed
 	cfg.Stores = oneOf[uint32](d, 2, 3, 3, 3, 3, 4, 4, 4, 4, 5)
 	cfg.Members = min(cfg.Stores, oneOf[uint32](d, 1, 2, 3, 3, 3, 3, 3, 5))
+	if t := themeOf(seed); t == snapshots || t == hibernation || t == leadership {
+		// A member must be able to fall behind, and another one to leave meanwhile.
+		cfg.Stores = oneOf[uint32](d, 3, 4)
+		cfg.Members = cfg.Stores
+	}
 	cfg.Raft = drawRaft(d, themeOf(seed))
 	// A round trip with its syncs stays shorter than a tick, or a healed cluster might elect nobody.
 	latency := d.scale(1_000, tickMicros/5)
@@ -73,13 +78,16 @@ func drawRaft(d *dice, t theme) *sessionpb.RaftOptions {
 	case mixed:
 	case snapshots:
 		raft.SnapshotChunkBytesMax = sim.Limits().GetSnapshotChunkBytesMin()
+		raft.PreVote = true // or each store that returns would depose the leader
 	case membership:
 		// Both help a region over much that a change leaves behind.
 		raft.PreVote, raft.CheckQuorum = d.OneIn(2), d.OneIn(2)
+	case leadership:
+		raft.PreVote = d.OneIn(2)
 	case hibernation:
 		raft.HibernateTicks = uint32(d.Between(1, 3))
 	}
-	raft.LeaseReads = raft.CheckQuorum && (t == mixed || d.OneIn(3))
+	raft.LeaseReads = raft.CheckQuorum && (t == mixed || t == leadership || d.OneIn(4))
 	return raft
 }
 

@@ -38,8 +38,12 @@ const (
 	storeStarted
 )
 
-// isCommon is false for what changes a region, or the peers of a store.
-func (k cueKind) isCommon() bool { return k.event <= roleChanged }
+// isCommon is false for what changes a region, or the peers of a store and their data.
+func (k cueKind) isCommon() bool {
+	isMessage := k.event == messageSent || k.event == messageDelivered
+	isChunk := isMessage && sessionpb.MessageType(k.detail) == sessionpb.MessageType_MESSAGE_TYPE_SNAPSHOT
+	return isMessage && !isChunk || k.event == roleChanged
+}
 
 // cues observes the run.
 type cues struct {
@@ -73,6 +77,8 @@ type waiter struct {
 	store uint64
 	// cuesLeft counts down. At 0, the waiter has had its turn.
 	cuesLeft int64
+	// One uncommon cue in patience ends the wait early.
+	patience uint64
 	do       func()
 }
 
@@ -188,12 +194,18 @@ func (g *generator) reactTo(c cue) {
 	if !g.isRare(h) {
 		return
 	}
-	g.wakeWaiters(c)
+	if m := g.cues.inFlight[c.messageID]; m != nil {
+		// What waits for the receiver happens just before this message arrives.
+		lead := g.Between(1, g.run.Config.Disk.WriteMicros+g.run.Config.Raft.ReadyDelayMicros)
+		g.wakeWaiters(c.other, c.kind, max(m.GetDueMicros()-lead-g.w.Now(), 0))
+	} else {
+		g.wakeWaiters(c.store, c.kind, 0)
+	}
 	if h.comesLate && c.messageID != 0 && g.OneIn(2) {
 		g.after(0, func() { g.deliverLate(c) })
 	}
 	if h.move != nil && !g.OneIn(3) {
-		delay := oneOf(&g.dice, 0, g.scale(g.latencyMicros()/2, 2*g.roundTripMicros()))
+		delay := oneOf(&g.dice, 0, 0, g.scale(g.latencyMicros()/2, 2*g.roundTripMicros()))
 		g.after(delay, func() { h.move(g.near(c.target)) })
 	}
 }
@@ -210,7 +222,7 @@ func (g *generator) habitFor(kind cueKind) *habit {
 			kinds *= commonKindsFactor
 		}
 		if g.OneIn(kinds) {
-			h.move = oneOf(&g.dice, g.fault, g.fault, g.change, g.command, g.reboot, g.hurryElection)
+			h.move = oneOf(&g.dice, g.mix.reactions...)
 		}
 		g.cues.habits[kind] = h
 	}
@@ -234,7 +246,7 @@ func (g *generator) isRare(h *habit) bool {
 // awaitCue lets something happen at one of the next cues for a store. The result makes it happen
 // at once, unless it has.
 func (g *generator) awaitCue(storeID uint64, do func()) (hurry func()) {
-	w := &waiter{store: storeID, cuesLeft: g.scale(1, 256), do: do}
+	w := &waiter{store: storeID, cuesLeft: g.scale(1, 1024), patience: uint64(g.scale(1, 16)), do: do}
 	g.cues.waiters = append(g.cues.waiters, w)
 	return func() {
 		if w.cuesLeft > 0 {
@@ -244,18 +256,18 @@ func (g *generator) awaitCue(storeID uint64, do func()) (hurry func()) {
 	}
 }
 
-func (g *generator) wakeWaiters(c cue) {
+func (g *generator) wakeWaiters(storeID uint64, kind cueKind, delayMicros int64) {
 	g.cues.waiters = slices.DeleteFunc(g.cues.waiters, func(w *waiter) bool { return w.cuesLeft == 0 })
 	for _, w := range g.cues.waiters {
-		if w.store != c.store {
+		if w.store != storeID {
 			continue
 		}
 		w.cuesLeft--
-		if !c.kind.isCommon() && g.OneIn(2) {
+		if !kind.isCommon() && g.OneIn(w.patience) {
 			w.cuesLeft = 0
 		}
 		if w.cuesLeft == 0 {
-			g.after(0, w.do)
+			g.after(delayMicros, w.do)
 		}
 	}
 }

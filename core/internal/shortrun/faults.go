@@ -19,6 +19,10 @@ type faults struct {
 	// store of each.
 	victims   []uint64
 	activeMax int
+	// credit grows with each tick in which all regions work, and falls by outageCost with each other
+	// one. Without credit, no fault may stop a region. Most runs would otherwise spend most of their
+	// time without a leader.
+	credit, outageCost int
 	// network is what the run has between its faults.
 	network *sessionpb.Network
 	filters []*sessionpb.Filter
@@ -26,6 +30,8 @@ type faults struct {
 
 func (g *generator) beginFaults() {
 	g.faults.activeMax = oneOf(&g.dice, 1, 2, 2, 3, 4)
+	g.faults.outageCost = oneOf(&g.dice, 1, 3, 3, 8)
+	g.after(g.electionMicros()/4, g.countCredit)
 	g.faults.network = g.run.Config.Network
 	// Duplicates and a slow disk hardly hinder a cluster, so they can last for the whole run.
 	if g.OneIn(3) {
@@ -41,9 +47,34 @@ func (g *generator) beginFaults() {
 }
 
 func (g *generator) fault(t target) {
-	if len(g.faults.victims) < g.faults.activeMax {
+	if len(g.faults.victims) < g.faults.activeMax && g.mayHit(t.store) {
 		oneOf(&g.dice, g.mix.faults...)(t)
 	}
+}
+
+func (g *generator) countCredit() {
+	if g.worksWithout(0) {
+		g.faults.credit++
+	} else {
+		g.faults.credit -= g.faults.outageCost
+	}
+	g.after(tickMicros, g.countCredit)
+}
+
+// hasCredit requires enough for an outage of half an election timeout, or that one has begun.
+func (g *generator) hasCredit() bool {
+	needed := g.faults.outageCost * int(g.run.Config.Raft.ElectionTicksMin) / 2
+	return g.faults.credit >= needed || g.faults.credit > 0 && !g.worksWithout(0)
+}
+
+func (g *generator) mayHit(storeID uint64) bool { return g.hasCredit() || g.worksWithout(storeID) }
+
+// worksWithout reports whether every region has a leader and a quorum among the other healthy stores.
+func (g *generator) worksWithout(storeID uint64) bool {
+	remains := func(id uint64) bool { return id != storeID && g.isHealthy(id) }
+	return !slices.ContainsFunc(g.cues.regions, func(r *metapb.Region) bool {
+		return !remains(g.w.LeaderOf(r.GetId())) || !region.HasQuorum(r, remains)
+	})
 }
 
 // lasting begins a fault, which ends after some time or at a cue. It may outlast the run.
@@ -99,10 +130,18 @@ func (g *generator) changeWithout(victim target, changes int64, done func()) {
 		if changes == 1 && (g.mix.compacts || g.OneIn(2)) {
 			g.inAllRegions(g.compact, victim)
 		} else {
-			g.change(g.near(victim))
+			g.change(g.missedBy(victim))
 		}
 		g.after(g.roundTripMicros(), func() { g.changeWithout(victim, changes-1, done) })
 	})
+}
+
+// missedBy returns the target of a change during a fault. A victim that is to get a snapshot mostly stays a member.
+func (g *generator) missedBy(victim target) target {
+	if g.mix.compacts {
+		return target{store: g.anyStore(), other: victim.other, region: victim.region}
+	}
+	return oneOf(&g.dice, victim, g.near(victim))
 }
 
 func (g *generator) then(actions ...proto.Message) func() {
@@ -148,7 +187,7 @@ func (g *generator) maybeLoseMessagesFrom(storeID uint64) {
 
 // reboot is so quick that the store gets the messages which were on their way.
 func (g *generator) reboot(t target) {
-	if g.act(g.crashOf(t.store)) {
+	if g.mayHit(t.store) && g.act(g.crashOf(t.store)) {
 		g.maybeLoseMessagesFrom(t.store)
 		g.act(&sessionpb.RestartStore{StoreId: t.store})
 	}
@@ -197,17 +236,22 @@ func (g *generator) hurryElection(t target) {
 		g.act(&sessionpb.SetElectionTimeout{StoreId: t.store, RegionId: t.region, TimeoutTicks: raft.ElectionTicksMin})
 		return
 	}
-	g.act(&sessionpb.TimeOutStore{StoreId: t.store, RegionId: t.region})
+	if g.run.Config.Raft.PreVote || g.hasCredit() {
+		g.act(&sessionpb.TimeOutStore{StoreId: t.store, RegionId: t.region})
+	}
 }
 
 // The network.
 
 // blockLinks cuts or clogs the links between two sides, in one direction or in both.
 func (g *generator) blockLinks(t target) {
-	inside := oneOf(&g.dice, []uint64{t.store}, []uint64{t.store}, []uint64{t.store, t.other})
-	isOneLink := len(inside) == 1 && g.OneIn(3)
-	isOneWay, isInward := g.OneIn(3), g.OneIn(2)
-	clogs := g.OneIn(4)
+	inside := []uint64{t.store}
+	if g.hasCredit() && g.OneIn(3) {
+		inside = append(inside, t.other)
+	}
+	isOneLink := len(inside) == 1 && g.OneIn(6)
+	isOneWay, isInward := g.OneIn(4), g.OneIn(2)
+	clogs := g.OneIn(6)
 	blocked, restored := &sessionpb.SetLinks{}, &sessionpb.SetLinks{}
 	block := func(from, to uint64) {
 		blocked.Links = append(blocked.Links, &sessionpb.Link{FromStore: from, ToStore: to, Cut: !clogs, Clogged: clogs})
@@ -229,18 +273,33 @@ func (g *generator) blockLinks(t target) {
 	g.lasting(t, blocked, g.then(restored))
 }
 
-// filterMessages drops or delays what a store gets of one region, or of one type.
+// cutFromLeader lets a store miss its leader, while it still reaches the others.
+func (g *generator) cutFromLeader(t target) {
+	leader := g.w.LeaderOf(t.region)
+	if t.store == leader {
+		t.store, t.other = t.other, t.store
+	}
+	cut := &sessionpb.SetLinks{Links: []*sessionpb.Link{{FromStore: leader, ToStore: t.store, Cut: true}}}
+	g.lasting(t, cut, g.then(&sessionpb.SetLinks{Links: []*sessionpb.Link{{FromStore: leader, ToStore: t.store}}}))
+}
+
+// cutRegion hides one region from a store.
+func (g *generator) cutRegion(t target) {
+	g.addFilter(t, &sessionpb.Filter{ToStore: t.store, RegionId: t.region, Action: sessionpb.FilterAction_FILTER_ACTION_DROP})
+}
+
+// filterMessages drops or delays what a store gets of one type.
 func (g *generator) filterMessages(t target) {
 	filter := &sessionpb.Filter{ToStore: t.store, Action: sessionpb.FilterAction_FILTER_ACTION_DROP}
-	if g.OneIn(2) {
-		filter.RegionId = t.region
-	} else {
-		filter.Type = oneOf(&g.dice, t.messageType, sessionpb.MessageType_MESSAGE_TYPE_APPEND)
-	}
+	filter.Type = oneOf(&g.dice, t.messageType, sessionpb.MessageType_MESSAGE_TYPE_APPEND)
 	if g.OneIn(3) {
 		filter.Action = sessionpb.FilterAction_FILTER_ACTION_DELAY
 		filter.DelayMicros = g.scale(g.latencyMicros(), 2*g.electionMicros())
 	}
+	g.addFilter(t, filter)
+}
+
+func (g *generator) addFilter(t target, filter *sessionpb.Filter) {
 	f := &g.faults
 	f.filters = append(f.filters, filter)
 	g.lasting(t, &sessionpb.SetFilters{Filters: slices.Clone(f.filters)}, func() {

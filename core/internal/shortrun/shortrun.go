@@ -55,8 +55,6 @@ type generator struct {
 	cues    cues
 	clients clients
 	faults  faults
-	// votersWanted is the size near which regions stay.
-	votersWanted int
 	// lastPeerID is the last one that a command has named.
 	lastPeerID uint64
 }
@@ -100,7 +98,6 @@ func (g *generator) begin() {
 	g.mix = g.drawMix()
 	g.beginClients()
 	g.beginFaults()
-	g.votersWanted = oneOf(&g.dice, 2, 3, 3, 3, 4)
 	g.focus = g.anyTarget()
 
 	g.after(0, func() { g.act(&sessionpb.TimeOutStore{StoreId: 1}) })

@@ -1,6 +1,7 @@
 package shortrun
 
 import (
+	"maps"
 	"slices"
 
 	metapb "raftplay/core/pb/metapb/v1"
@@ -38,6 +39,9 @@ func (g *generator) watchForStalls(before []lag) {
 		lags = g.lags()
 	}
 	g.isStalled = true
+	for _, id := range slices.Sorted(maps.Keys(g.cues.inFlight)) {
+		g.act(&sessionpb.DropMessage{MessageId: id}) // Healing would deliver those that are held.
+	}
 	// The check of recovery does without the stores that are down, if it can.
 	for id := uint64(1); id <= uint64(g.w.Stores()); id++ {
 		if !g.isHealthy(id) {

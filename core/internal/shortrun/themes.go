@@ -11,20 +11,25 @@ const (
 	snapshots
 	membership
 	hibernation
+	leadership
 )
 
 func themeOf(seed uint64) theme {
 	d := &dice{random.New(seed, "short run's theme")}
-	return oneOf(d, mixed, mixed, snapshots, snapshots, snapshots, membership, membership, hibernation)
+	return oneOf(d, mixed, snapshots, snapshots, snapshots, membership, membership, hibernation, leadership)
 }
 
 // mix is what a run consists of. A move is in a list as often as its weight says.
 type mix struct {
 	changes, faults []move
+	// reactions follow cues.
+	reactions []move
 	// These are the mean times between the moves that need no cue.
 	commandMicros, changeMicros, faultMicros int64
 	// splits come at the beginning.
 	splits int
+	// voters is the number below which regions rarely shrink further.
+	voters int
 	// These bound the changes that the victim of a fault misses. With compacts, it always needs
 	// a snapshot afterwards.
 	missedMin, missedMax int64
@@ -43,10 +48,12 @@ func (g *generator) drawMix() mix {
 	m := mix{
 		changes: weigh[move](d, g.burst, g.burst, g.split, g.compact, g.transfer, g.changeMembers, g.changeMembers),
 		faults: weigh[move](d, g.crash, g.crash, g.failPower, g.failDisk, g.stallDisk, g.stallDisk, g.pause,
-			g.skewClock, g.blockLinks, g.blockLinks, g.filterMessages, g.disturbNetwork),
+			g.skewClock, g.blockLinks, g.blockLinks, g.cutFromLeader, g.filterMessages, g.cutRegion, g.disturbNetwork),
+		reactions:      weigh[move](d, g.fault, g.fault, g.change, g.command, g.reboot, g.hurryElection),
 		commandMicros:  g.scale(election/8, 2*election),
 		changeMicros:   g.scale(election/4, 2*election),
 		faultMicros:    g.scale(election, 8*election),
+		voters:         oneOf(d, 2, 3, 3, 4),
 		splits:         oneOf(d, 0, 0, 0, 1, 2, 3),
 		missedMax:      oneOf[int64](d, 0, 2, 4, 8),
 		faultMicrosMin: oneOf(d, g.latencyMicros(), election/8, election),
@@ -57,27 +64,40 @@ func (g *generator) drawMix() mix {
 	switch themeOf(g.run.Config.Seed) {
 	case mixed:
 	case snapshots:
-		m.changes = weigh[move](d, g.command, g.split, g.compact, g.transfer, g.changeMembers, g.changeMembers)
-		m.faults = append(weigh[move](d, g.crash, g.stallDisk, g.filterMessages), g.blockLinks, g.blockLinks)
+		m.changes = weigh[move](d, g.command, g.split, g.compact, g.transfer, g.changeMembers, g.changeMembers, g.changeMembers)
+		m.faults = append(weigh[move](d, g.crash, g.stallDisk, g.filterMessages, g.cutRegion), g.blockLinks, g.blockLinks)
 		m.faultMicros = g.scale(election/4, election)
 		m.missedMin, m.missedMax = 2, 3
 		m.compacts = true
+		m.splits = oneOf(d, 0, 0, 0, 2)
+		m.voters = oneOf(d, 3, 4)
+		m.reactions = weigh[move](d, g.fault, g.command, g.reboot, g.hurryElection, g.hurryElection)
+		m.movingKinds = oneOf[uint64](d, 1, 2)
 		m.faultMicrosMin, m.faultMicrosMax = g.latencyMicros(), oneOf(d, election/8, election)
 		m.lateKinds = oneOf[uint64](d, 1, 2)
 	case membership:
 		m.changes = append(weigh[move](d, g.changeMembers, g.split, g.transfer, g.command), g.changeMembers, g.changeMembers)
-		m.faults = weigh[move](d, g.crash, g.crash, g.blockLinks, g.blockLinks, g.filterMessages)
+		m.faults = weigh[move](d, g.crash, g.crash, g.blockLinks, g.blockLinks, g.filterMessages, g.cutRegion)
 		m.commandMicros = g.scale(election, electionsMax*election)
 		m.faultMicrosMin, m.faultMicrosMax = election/2, 8*election
 		m.splits = 0
+	case leadership:
+		m.changes = append(weigh[move](d, g.transfer, g.burst, g.split, g.changeMembers), g.transfer, g.transfer)
+		m.faults = append(weigh[move](d, g.crash, g.pause, g.stallDisk, g.blockLinks), g.blockLinks, g.cutFromLeader, g.cutFromLeader)
+		m.reactions = append(m.reactions, g.command, g.command)
+		m.commandMicros = g.scale(election/12, election/3)
+		m.faultMicros = g.scale(election, 3*election)
+		m.faultMicrosMin, m.faultMicrosMax = 2*election, 6*election
+		m.splits, m.missedMax = 0, 0
+		m.lateKinds = oneOf[uint64](d, 1, 2)
 	case hibernation:
-		m.changes = append(weigh[move](d, g.split, g.compact, g.transfer, g.changeMembers), g.changeMembers, g.split)
-		m.faults = append(weigh[move](d, g.crash, g.pause, g.blockLinks, g.filterMessages), g.blockLinks)
+		m.changes = append(weigh[move](d, g.split, g.transfer, g.changeMembers), g.changeMembers, g.changeMembers, g.split, g.split)
+		m.faults = weigh[move](d, g.crash, g.pause, g.blockLinks, g.cutRegion, g.cutRegion, g.cutRegion)
 		m.commandMicros, m.changeMicros = electionsMax*election, g.scale(2*election, 8*election)
 		m.faultMicros = g.scale(election, 3*election)
 		m.faultMicrosMin, m.faultMicrosMax = g.latencyMicros(), oneOf(d, election/2, 4*election)
-		m.splits = 2
-		m.missedMin, m.missedMax = 1, 4
+		m.splits, m.voters = 1, 2
+		m.missedMin, m.missedMax = 2, 5
 		m.movingKinds *= 8
 	}
 	return m

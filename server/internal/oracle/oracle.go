@@ -5,7 +5,7 @@
 //	Leases     no lease overlaps the commit of a newer leader
 //	Promises   no follower forgets that it has confirmed a lease
 //	Quorums    no membership change hands a region to voters that have long been silent
-//	Splits     the new region of a split keeps a quorum of copies
+//	Splits     no member deletes a committed split that it has not applied
 //	Messages   no message claims something untrue about the members
 //	Transfers  no snapshot goes in circles
 //	Rest       a cluster without faults and commands finishes all its work

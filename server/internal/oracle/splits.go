@@ -7,12 +7,12 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/region"
 )
 
-// Splits checks that the new region of a split never has fewer copies than a quorum. At first, most
-// of those are only a split in the log of the old region, which a snapshot or a removal may delete.
-// The keys are then lost with a single store, which a run would have to hit by chance. Splits needs
-// the events of a simulation.
+// Splits checks that a member never deletes a committed split without applying it. That entry and the
+// old region's keys are a copy of the new region. The store cannot know that the others have one,
+// and if only one does, a single failure loses the keys. Splits needs the events of a simulation.
 type Splits struct {
 	replicas map[replicaID]*replicaLog
 	// young has the regions that still have the members with which a split has created them.
@@ -20,21 +20,37 @@ type Splits struct {
 	// seen has all splits by their new region, and latest is the one that is being applied.
 	seen   map[uint64]bool
 	latest *split
+	// changes has the sum of both parts of each region's newest epoch.
+	changes map[uint64]uint64
 }
 
 type replicaID struct{ storeID, regionID uint64 }
 
 // replicaLog has the terms of the entries that a peer with data has yet to apply, by index.
-type replicaLog struct{ terms map[uint64]uint64 }
+type replicaLog struct {
+	applied uint64
+	terms   map[uint64]uint64
+}
 
 type split struct {
 	parentID, index, term uint64
+	changes               uint64
 	right                 *metapb.Region
+}
+
+// changesMax is how many changes of a region a member may miss, as docs/limits.md says.
+const changesMax = 32
+
+func changesOf(r *metapb.Region) uint64 {
+	return r.GetRegionEpoch().GetConfVer() + r.GetRegionEpoch().GetVersion()
 }
 
 // NewSplits returns the check for a run.
 func NewSplits() *Splits {
-	return &Splits{replicas: map[replicaID]*replicaLog{}, young: map[uint64]*split{}, seen: map[uint64]bool{}}
+	return &Splits{
+		replicas: map[replicaID]*replicaLog{}, young: map[uint64]*split{}, seen: map[uint64]bool{},
+		changes: map[uint64]uint64{},
+	}
 }
 
 // Event returns an error if an event deletes a copy that a new region needs.
@@ -49,15 +65,17 @@ func (s *Splits) Event(e *sessionpb.Event) error {
 		s.setStore(b.StoreStarted.GetStore())
 	case *sessionpb.Event_WriteStarted:
 		for _, w := range b.WriteStarted.GetPeers() {
-			s.replicas[replicaID{storeID, w.GetRegionId()}].add(w.GetEntries())
+			s.replicas[replicaID{storeID, w.GetRegionId()}].add(w.GetEntries(), w.GetLastIndex())
 		}
 	case *sessionpb.Event_PeerCreated:
 		s.peerCreated(storeID, b.PeerCreated)
 	case *sessionpb.Event_Applied:
 		s.applied(storeID, b.Applied)
 	case *sessionpb.Event_RegionChanged:
+		r := b.RegionChanged.GetRegion()
+		s.changes[r.GetId()] = max(s.changes[r.GetId()], changesOf(r))
 		if b.RegionChanged.GetReason() == sessionpb.RegionChangeReason_REGION_CHANGE_REASON_CONF_CHANGE {
-			delete(s.young, b.RegionChanged.GetRegion().GetId())
+			delete(s.young, r.GetId())
 		}
 	case *sessionpb.Event_SnapshotRestored:
 		peer := b.SnapshotRestored.GetPeer()
@@ -79,18 +97,21 @@ func (s *Splits) setStore(state *sessionpb.StoreState) {
 
 func (s *Splits) setPeer(storeID uint64, peer *sessionpb.PeerState) {
 	if !peer.GetUninitialized() {
-		log := &replicaLog{terms: map[uint64]uint64{}}
-		log.add(peer.GetEntries())
+		log := &replicaLog{applied: peer.GetApplied(), terms: map[uint64]uint64{}}
+		log.add(peer.GetEntries(), peer.GetLastIndex())
 		s.replicas[replicaID{storeID, peer.GetRegion().GetId()}] = log
 	}
 }
 
-func (l *replicaLog) add(entries []*sessionpb.LogEntry) {
+func (l *replicaLog) add(entries []*sessionpb.LogEntry, lastIndex uint64) {
 	if l == nil {
 		return
 	}
+	maps.DeleteFunc(l.terms, func(index, _ uint64) bool { return index > lastIndex })
 	for _, e := range entries {
-		l.terms[e.GetIndex()] = e.GetTerm()
+		if e.GetIndex() > l.applied {
+			l.terms[e.GetIndex()] = e.GetTerm()
+		}
 	}
 }
 
@@ -100,7 +121,7 @@ func (s *Splits) peerCreated(storeID uint64, created *sessionpb.PeerCreated) {
 	s.setPeer(storeID, created.GetPeer())
 	if right := created.GetPeer().GetRegion(); created.GetParentRegionId() != 0 && !s.seen[right.GetId()] {
 		s.seen[right.GetId()] = true
-		s.latest = &split{parentID: created.GetParentRegionId(), right: right}
+		s.latest = &split{parentID: created.GetParentRegionId(), changes: changesOf(right), right: right}
 	}
 }
 
@@ -112,6 +133,7 @@ func (s *Splits) applied(storeID uint64, a *sessionpb.Applied) {
 		s.latest = nil
 	}
 	if log := s.replicas[replicaID{storeID, a.GetRegionId()}]; log != nil {
+		log.applied = a.GetIndex()
 		delete(log.terms, a.GetIndex())
 	}
 }
@@ -121,24 +143,10 @@ func (s *Splits) discardLog(id replicaID) error {
 	delete(s.replicas, id)
 	for _, rightID := range slices.Sorted(maps.Keys(s.young)) {
 		made := s.young[rightID]
-		if made.parentID != id.regionID || !log.has(made) || s.hasCopy(id.storeID, made) {
-			continue
-		}
-		voters := votingStores(made.right)
-		copies := 0
-		for _, storeID := range voters {
-			if s.hasCopy(storeID, made) {
-				copies++
-			}
-		}
-		if 2*copies <= len(voters) {
-			return fmt.Errorf("S%d deletes the split that creates region %d, and only %d of its %d voters keep the keys",
-				id.storeID, rightID, copies, len(voters))
+		isMember := region.PeerOn(made.right, id.storeID) != nil
+		if made.parentID == id.regionID && isMember && log.has(made) && s.changes[id.regionID]-made.changes < changesMax {
+			return fmt.Errorf("S%d deletes the committed split that creates region %d, and its copy of those keys", id.storeID, rightID)
 		}
 	}
 	return nil
-}
-
-func (s *Splits) hasCopy(storeID uint64, made *split) bool {
-	return s.replicas[replicaID{storeID, made.right.GetId()}] != nil || s.replicas[replicaID{storeID, made.parentID}].has(made)
 }

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -94,6 +95,7 @@ type simResult struct {
 	LinearizableWhy    string   `json:"linearizableWhy"`
 	Recovery           string   `json:"recovery,omitempty"` // set if recovery was checked
 	Unserved           []string `json:"unserved,omitempty"`
+	Unfinished         []string `json:"unfinished,omitempty"`
 	Until              string   `json:"until,omitempty"`      // the condition at which the run was to end
 	UntilEvent         uint64   `json:"untilEvent,omitempty"` // the last event when it was true; 0 if it never was
 	Hash               string   `json:"hash"`
@@ -111,11 +113,20 @@ func (t *runStats) result(run *sessionpb.Run, player *sim.Player, hash string) *
 }
 
 // recover heals a random quorum, and then the rest, and records which regions do not work again.
-func (s *simResult) recover(w *sim.World, seed uint64) error {
-	result, unserved, err := swarm.RecoverFully(w, seed)
+// It also records what the cluster would not finish by itself.
+func (s *simResult) recover(ctx context.Context, played *sessionpb.Run, w *sim.World) error {
+	unfinished, err := swarm.Rest(ctx, played, w)
+	if err != nil {
+		return err
+	}
+	result, unserved, err := swarm.RecoverFully(w, played.GetConfig().GetSeed())
 	s.Recovery, s.Unserved = result.GetMessage(), unserved
 	if lagging := result.GetLagging(); len(lagging) > 0 {
 		s.Recovery += "; after healing the rest, " + lagging[0]
+	}
+	if len(unserved) == 0 && len(unfinished) > 0 {
+		s.Unfinished = unfinished
+		s.Recovery += "; but without further commands, " + unfinished[0]
 	}
 	return err
 }
@@ -143,6 +154,9 @@ func (s *simResult) failure() error {
 	}
 	if s.Linearizable == "no" {
 		return fmt.Errorf("the history of the clients is not linearizable: %s", s.LinearizableWhy)
+	}
+	if len(s.Unfinished) > 0 {
+		return fmt.Errorf("the cluster did not come to rest: %s", s.Unfinished[0])
 	}
 	if s.Until != "" && s.UntilEvent == 0 {
 		return fmt.Errorf("this was not true within %v: %s", time.Duration(s.TimeMicros)*time.Microsecond, s.Until)

@@ -4,6 +4,7 @@ package sim
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,6 +49,8 @@ type runFlags struct {
 	swarm    bool
 	recover  bool
 	unsafe   bool
+	short    bool
+	long     bool
 	live     bool
 	balance  bool
 	paper    bool
@@ -91,6 +94,9 @@ func runCommand(p *cli.Program) *cobra.Command {
 			if o.live && !o.swarm {
 				return errors.New("--live requires --swarm")
 			}
+			if (o.short || o.long) && !o.swarm {
+				return errors.New("--short and --long require --swarm")
+			}
 			if o.unsafe && !o.swarm {
 				return errors.New("--unsafe requires --swarm")
 			}
@@ -111,8 +117,10 @@ func runCommand(p *cli.Program) *cobra.Command {
 	flags.BoolVar(&o.exercise, "exercise", false, "run with random crashes, message losses, elections and traffic")
 	flags.BoolVar(&o.regions, "regions", false, "run with random splits, membership changes and snapshots")
 	flags.BoolVar(&o.swarm, "swarm", false, "replay the run that raftplay sim swarm simulates for the seed; implies --recover")
-	flags.BoolVar(&o.recover, "recover", false, "at the end, heal a random quorum of stores and check that every region works again; then heal the rest, and check that every member catches up")
+	flags.BoolVar(&o.recover, "recover", false, "at the end, heal a random quorum of stores and check that every region works again; then heal the rest, and check that every member catches up. Adds all other checks of the swarm")
 	flags.BoolVar(&o.unsafe, "unsafe", false, "with --swarm: include faults that Raft does not tolerate")
+	flags.BoolVar(&o.short, "short", false, "with --swarm: "+shortUsage)
+	flags.BoolVar(&o.long, "long", false, "with --swarm: "+longUsage)
 	flags.BoolVar(&o.live, "live", false, "with --swarm: "+liveUsage)
 	flags.BoolVar(&o.balance, "balance", false, "with --swarm: "+balanceUsage)
 	flags.StringSliceVar(&o.bugs, "bug", nil, "add a `bug` to every store; raftplay sim swarm --help lists them")
@@ -150,7 +158,7 @@ func (o *runFlags) run(stdin io.Reader, revision *uint32) (*sessionpb.Run, error
 	case o.regions:
 		run = generate.RegionRun(o.seed)
 	case o.swarm:
-		return (&swarm.Options{Unsafe: o.unsafe, Live: o.live, Balance: o.balance, Revision: revision}).Plan(o.seed), nil
+		return o.swarmRun(revision)
 	default:
 		run = &sessionpb.Run{Config: sim.DefaultConfig(), NowMicros: o.duration.Microseconds(), ByTime: true}
 		run.Config.Seed, run.Config.Stores = o.seed, o.stores
@@ -160,6 +168,19 @@ func (o *runFlags) run(stdin io.Reader, revision *uint32) (*sessionpb.Run, error
 	}
 	run.Config.Workloads = workloads
 	return run, nil
+}
+
+// swarmRun needs all options, because a short run reacts to what the stores do.
+func (o *runFlags) swarmRun(revision *uint32) (*sessionpb.Run, error) {
+	bugs, err := parseBugs(o.bugs, o.changes)
+	options := &swarm.Options{
+		Unsafe: o.unsafe, Live: o.live, Balance: o.balance, Short: o.short, Long: o.long,
+		Paper: o.paper, Bugs: bugs, Revision: revision,
+	}
+	if err := cmp.Or(err, checkShort(options)); err != nil {
+		return nil, err
+	}
+	return options.Plan(o.seed), nil
 }
 
 func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
@@ -196,6 +217,10 @@ func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
 	t, hasher, recorder := newRunStats(), sim.NewHasher(), history.NewCollector()
 	var balances swarm.BalanceCheck
 	observers := []sim.Observer{hasher, t, recorder, &balances}
+	oracles := swarm.NewOracles(run.GetConfig())
+	if o.recover || o.swarm {
+		observers = append(observers, oracles)
+	}
 	if until != nil {
 		observers = append(observers, until)
 	}
@@ -218,6 +243,7 @@ func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
 	if err != nil {
 		return err
 	}
+	oracles.World = player.World
 	if o.actions != "" && run.GetConfig().GetRevision() != ownRevision {
 		player.Converted = true
 	}
@@ -231,8 +257,8 @@ func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
 	if until != nil {
 		s.Until, s.UntilEvent = until.text, until.metSeq
 	}
-	if o.recover || o.swarm {
-		if err := s.recover(player.World, run.GetConfig().GetSeed()); err != nil {
+	if (o.recover || o.swarm) && !oracles.IsFlooded() {
+		if err := s.recover(ctx, player.Played(), player.World); err != nil {
 			return errors.Join(err, out.Flush())
 		}
 		if failure := balances.Finish(player.World); failure != nil {
@@ -242,6 +268,9 @@ func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
 	}
 	for _, e := range player.Checks.Unhashed(player.World.Seq()) {
 		s.Violations = append(s.Violations, describeViolation(e))
+	}
+	for _, f := range oracles.Failures {
+		s.Violations = append(s.Violations, fmt.Sprintf("%s, at event %d: %s", f.Check, f.Seq, f.Message))
 	}
 	if traces != nil {
 		if err := traces.commit(); err != nil {

@@ -26,6 +26,23 @@ const balanceUsage = "split the regions and balance them during the faults"
 
 const liveUsage = "use all optimizations of live stores, instead of those that the seed chooses"
 
+const (
+	shortUsage = "only short runs, on small clusters with low limits"
+	longUsage  = "only runs of a minute"
+)
+
+// checkShort refuses --short where there are no short runs.
+func checkShort(o *swarm.Options) error {
+	switch {
+	case !o.Short:
+	case o.Long || o.Unsafe || o.Balance:
+		return errors.New("--short cannot be combined with --long, --unsafe or --balance, which have only long runs")
+	case o.Revision != nil && *o.Revision < core.Revision04:
+		return fmt.Errorf("--short needs revision %d or a later one", core.Revision04)
+	}
+	return nil
+}
+
 // swarmFlags holds the flags of `raftplay sim swarm`.
 type swarmFlags struct {
 	swarm.Options
@@ -43,10 +60,11 @@ func swarmCommand(p *cli.Program) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "swarm",
 		Short: "Run many simulated clusters with random faults, and check each of them",
-		Long: "swarm simulates one run for each seed. A run takes a minute of virtual time, in which clients work while a random\n" +
-			"selection of faults affects the network, disks, processes and clocks. Checks verify the invariants of Raft after every\n" +
-			"step. Then a random quorum of stores is healed, and the cluster must work again. When the rest is healed, too, every\n" +
-			"member must catch up. At the end, the history of the clients must be linearizable.\n\n" +
+		Long: "swarm simulates one run for each seed, in which clients work while random faults affect the network, disks, processes and\n" +
+			"clocks. Most runs take a few seconds of virtual time, have low limits, and aim their faults at events such as elections. Some\n" +
+			"take a minute. Checks verify the invariants of Raft after every step.\n\n" +
+			"Once all faults have ended, the cluster must finish its work without any further command. It must also serve if only a\n" +
+			"quorum of stores is healed. At the end, the history of the clients must be linearizable.\n\n" +
 			"For each failed run, swarm prints one line with the command that replays it. The exit code is 1 if a run failed.",
 		Example: "  raftplay sim swarm --seeds 1000\n" +
 			"  raftplay sim swarm --seeds 300 --start 5000 --coverage\n" +
@@ -67,6 +85,8 @@ func swarmCommand(p *cli.Program) *cobra.Command {
 	flags.Uint64Var(&o.Start, "start", o.Start, "first `seed`; the others follow")
 	flags.IntVar(&o.Workers, "workers", 0, "`number` of concurrent runs; 0 means one for each core, which is also the most")
 	flags.BoolVar(&o.Unsafe, "unsafe", false, "include faults that Raft does not tolerate")
+	flags.BoolVar(&o.Short, "short", false, shortUsage)
+	flags.BoolVar(&o.Long, "long", false, longUsage)
 	flags.BoolVar(&o.Live, "live", false, liveUsage)
 	flags.BoolVar(&o.Balance, "balance", false, balanceUsage)
 	flags.StringSliceVar(&o.bugs, "bug", nil, "add a `bug` to every store; can be repeated: "+strings.Join(bugNames(false), ", "))
@@ -91,6 +111,9 @@ func (o *swarmFlags) check() (err error) {
 		return fmt.Errorf("--workers must be 0 to 1024, not %d", o.Workers)
 	}
 	if o.Revision, err = parseRevision(o.revision); err != nil {
+		return err
+	}
+	if err := checkShort(&o.Options); err != nil {
 		return err
 	}
 	o.Bugs, err = parseBugs(o.bugs, o.changes)
@@ -161,6 +184,12 @@ func (o *swarmFlags) simulate(ctx context.Context, p *cli.Program) error {
 // replay returns the command that replays the run of a seed.
 func (o *swarmFlags) replay(seed uint64) string {
 	command := fmt.Sprintf("raftplay sim run --swarm --seed %d", seed)
+	if o.Short {
+		command += " --short"
+	}
+	if o.Long {
+		command += " --long"
+	}
 	if o.Unsafe {
 		command += " --unsafe"
 	}
