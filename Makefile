@@ -154,7 +154,7 @@ swarm: $(raftplay) ## simulate many runs with random faults: make swarm SEEDS=10
 
 .PHONY: hunt
 hunt: need-go ## time how soon the swarm finds each real bug of the releases, and list what it never reaches: make hunt [BUG=name|none] [LIMIT=5m] [START=seed] [SAVE=1]
-	@.ci/hunt "$${BUG:-}" $(if $(LIMIT),-limit "$$LIMIT") $(if $(START),-start "$$START") $(if $(SAVE),-save server/swarm/testdata/known-bugs)
+	@.ci/hunt "$${BUG:-}" $(if $(LIMIT),-limit "$$LIMIT") $(if $(START),-start "$$START") $(if $(filter-out 0,$(SAVE)),-save server/swarm/testdata/known-bugs)
 
 .PHONY: claims
 claims: bin/claims $(checker) ## compare what the page says in random situations with the truth: make claims RUNS=2000 [SEED=7]

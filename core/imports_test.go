@@ -69,9 +69,7 @@ var importRules = []importRule{
 	// The simulator and its generated runs draw from the same kind of streams.
 	{folder: "core/random"},
 	{folder: "core/givenlogs", own: []string{"core/givenlogs", "core/random"}},
-	{folder: "core/internal/shortrun", own: []string{"core/sim", "core/random", "core/region", "core/store", "core/pb"}, others: []string{raft, protobuf}},
-	{folder: "core/internal/shrink", own: []string{"core/sim", "core/pb"}, others: []string{protobuf}},
-	{folder: "core/sim/generate", own: []string{"core/internal/shortrun", "core/internal/shrink", "core/sim", "core/random", "core/pb"}, others: []string{protobuf}},
+	{folder: "core/sim/generate", own: []string{"core/sim", "core/random", "core/region", "core/store", "core/pb"}, others: []string{raft, protobuf}},
 	{folder: "core/sim", own: []string{"core/balance", "core/givenlogs", "core/random", "core/event/record", "core/store", "core/engine", "core/region", "core/pb"}, others: []string{raft, protobuf}},
 	{folder: "core/check/history", own: []string{"core/pb"}, others: []string{protobuf, "github.com/anishathalye/porcupine"}},
 	{folder: "core/check", own: []string{"core/pb"}, others: []string{protobuf}},

@@ -49,8 +49,8 @@ func (w *World) oldAnySizeIsTaken() bool { return w.before(core.Revision04) }
 // oldUserKeepsEvictedID: once a region has evicted the user's session, it refuses all writes that are sent without retries.
 func (w *World) oldUserKeepsEvictedID() bool { return w.before(core.Revision04) }
 
-// oldQuorumIgnoresCrashes: a recovery restarts stores that it could do without.
-func (w *World) oldQuorumIgnoresCrashes() bool { return w.before(core.Revision04) }
+// oldOnlyLeadersTell: a voter learns of a committed membership change from no other member, so a recovery must heal the old quorum.
+func (w *World) oldOnlyLeadersTell() bool { return w.before(core.Revision04) }
 
 // oldSentencesCount: the wording of reasons and errors is part of the hash, and of the sizes of messages.
 func oldSentencesCount(revision uint32) bool { return revision < core.Revision03 }

@@ -250,7 +250,7 @@ func (w *World) newestRegions() []*metapb.Region {
 
 // canServeWith reports whether some stores suffice for regions to serve. They must be a quorum of each region, and also of
 // the region as each of these stores that could become its leader knows it: a store that has not applied a change of members
-// needs votes from the old members, even if the change is committed. And at least one of them must have the region's data,
+// needs votes from the old members, unless one of the others can tell it. And at least one of them must have the region's data,
 // or have yet to apply the split that creates the region.
 func (w *World) canServeWith(regions []*metapb.Region, stores []uint64) bool {
 	in := func(id uint64) bool { return slices.Contains(stores, id) }
@@ -269,7 +269,7 @@ func (w *World) canServeWith(regions []*metapb.Region, stores []uint64) bool {
 			if own == nil || !w.canElect(s, own, r) {
 				continue
 			}
-			if !region.HasQuorum(own, in) {
+			if !region.HasQuorum(own, in) && !w.canBeTold(s, r, stores) {
 				return false
 			}
 		}
@@ -278,6 +278,22 @@ func (w *World) canServeWith(regions []*metapb.Region, stores []uint64) bool {
 		}
 	}
 	return true
+}
+
+// canBeTold reports whether a store's log has a region's newest members, and a member that it knows among some stores has applied them.
+func (w *World) canBeTold(s *store.Store, newest *metapb.Region, stores []uint64) bool {
+	regionID := newest.GetId()
+	lastIndex, lastTerm := s.LogEnd(regionID)
+	return !w.oldOnlyLeadersTell() && slices.ContainsFunc(stores, func(id uint64) bool {
+		other, err := w.machines[id-1].openReadOnly()
+		if err != nil || region.CompareEpochs(other.Region(regionID), newest) != 0 {
+			return false
+		}
+		status, _ := other.PeerStatus(regionID)
+		_, othersTerm := other.LogEnd(regionID)
+		isKnown := region.Peer(s.Region(regionID), status.PeerID) != nil
+		return isKnown && !status.Uninitialized && othersTerm == lastTerm && status.Applied <= lastIndex
+	})
 }
 
 // canElect reports whether a store's peer may start an election, and is still a member at the newest epoch.
@@ -313,7 +329,9 @@ func (w *World) drawQuorum(seed uint64, regions []*metapb.Region, given []uint64
 			j := draw.Below(uint64(i) + 1)
 			order[i], order[j] = order[j], order[i]
 		}
-		order = w.downStoresFirst(order)
+		if w.config.Raft.Limits != nil {
+			order = w.downStoresFirst(order)
+		}
 	}
 	for _, id := range order {
 		rest := slices.DeleteFunc(slices.Clone(chosen), func(other uint64) bool { return other == id })
@@ -324,12 +342,12 @@ func (w *World) drawQuorum(seed uint64, regions []*metapb.Region, given []uint64
 	return chosen
 }
 
-// downStoresFirst lets the quorum do without the stores that are down. One that returns may know what the others lack, and hide that they
-// could not have gone on.
+// downStoresFirst lets the quorum do without the stores that are down. It is for the swarm's short runs, which end when the others seem
+// stuck. A store that returns may know what they lack, and hide that.
 func (w *World) downStoresFirst(order []uint64) []uint64 {
 	var down, up []uint64
 	for _, id := range order {
-		if w.Store(id) == nil && !w.oldQuorumIgnoresCrashes() {
+		if w.Store(id) == nil {
 			down = append(down, id)
 		} else {
 			up = append(up, id)

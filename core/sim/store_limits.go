@@ -17,6 +17,9 @@ import (
 // A run can lower the limits of its stores, disks and network, so that a few small commands meet
 // what takes gigabytes in a live cluster. It can raise none.
 
+// carriedBytesMin leaves room for what the stores write and send without any command.
+const carriedBytesMin = 4 << 10
+
 func validateStoreLimits(cfg *sessionpb.Config) (err error) {
 	limits := cfg.GetRaft().GetLimits()
 	if limits == nil && cfg.GetRaft().GetReadyDelayMicros() == 0 {
@@ -24,6 +27,11 @@ func validateStoreLimits(cfg *sessionpb.Config) (err error) {
 	}
 	if cfg.GetRevision() < core.Revision04 {
 		return errors.New("a run with lower limits or a delay before each Ready needs revision 2 or a later one")
+	}
+	for _, size := range []int32{limits.GetEntryBytes(), limits.GetMessageBytes(), limits.GetBatchBytes()} {
+		if size > 0 && size < carriedBytesMin {
+			return fmt.Errorf("the limit of an entry, a message or a batch must be at least %d bytes, not %d", carriedBytesMin, size)
+		}
 	}
 	limits.ProtoReflect().Range(func(_ protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		if value.Int() < 0 {

@@ -8,6 +8,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/region"
+	"raftplay/core/store"
 )
 
 // userCommand is a command of the user that the client sees through, as server/client does for live clusters: it waits for a
@@ -72,6 +73,10 @@ func (w *World) startUserCommand(given *raftcmdpb.RaftCommandRequest, followKey 
 		return 0, err
 	}
 	c := &userCommand{given: given, read: w.newRangeRead(given)}
+	// Only a read that the client continues may ask for more than one response can hold.
+	if err := store.CheckRequest(given, w.limits()); err != nil && c.read == nil {
+		return 0, err
+	}
 	hasKey := len(given.GetRequests()) > 0 || given.GetAdmin().GetSplit() != nil
 	c.followsKey = followKey && hasKey && given.GetHeader().GetRegionId() == 0
 	if raftcmdpb.IsWrite(given) {

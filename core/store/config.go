@@ -57,7 +57,7 @@ type Config struct {
 	// AllocateID returns an id that is unique in the cluster. If nil, commands must name all ids, and regions are not split
 	// by size.
 	AllocateID func(IDKind) uint64
-	// Stores and AllocatorOf may be nil. They are for splits that name their new region. Stores returns
+	// Stores and AllocatorOf may be nil. They are for splits that name their new region, and for stale peers. Stores returns
 	// all stores of the cluster, and AllocatorOf the one whose AllocateID could return an id, or 0.
 	Stores      func() []uint64
 	AllocatorOf func(regionID uint64) (storeID uint64)

@@ -136,6 +136,14 @@ func (p *peer) wakeFor(m *raftpb.Message) {
 	}
 }
 
+// wakeForAskingMember follows a peer's question whether it was removed. A learner that has missed the last commit hears nothing more from
+// a hibernating leader, and cannot wake it with a campaign.
+func (p *peer) wakeForAskingMember(m Message) {
+	if p.role == raft.StateLeader && p.member(m.FromPeer) != nil && !p.s.oldLearnerWakesNobody() {
+		p.wake()
+	}
+}
+
 // wakeRegionsOn wakes the regions that have a member on a store.
 func (s *Store) wakeRegionsOn(storeID uint64) {
 	for _, id := range s.regionIDs {

@@ -18,7 +18,7 @@ import (
 //     one of the copies that the right region counts on.
 //   - A peer that has missed a split refuses snapshots of the right region. A store with the right
 //     region refuses those of that peer. Then neither region can commit.
-//   - A peer that has missed a removal waits for the vote of a tombstone.
+//   - A peer that has missed a removal waits for the vote of a store that has left.
 //
 // So each peer stores its latest landmarks, and names them in snapshots, refusals and notices of a
 // removal. The right region of a split begins with those of the left one. Nothing else depends on
@@ -64,6 +64,14 @@ func (p *peer) hasRemoved(peerID uint64) bool {
 	})
 }
 
+// tellLandmarks answers a member that has no leader, and has missed a change. This peer may be a
+// learner, which no candidate asks for a vote.
+func (p *peer) tellLandmarks(m Message) {
+	if m.ConfVer < p.confVer() && p.member(m.FromPeer) != nil && !p.s.oldMembersTellNobody() {
+		p.s.queueStoreMessage(p.newMessage(m.FromPeer), &raftserverpb.PeerRemoved{Landmarks: p.s.landmarks(p.region.GetId())})
+	}
+}
+
 // commitLandmarks commits those that this store's logs have, and so all before them (log matching).
 func (s *Store) commitLandmarks(m Message, landmarks []*landmark) {
 	for _, l := range slices.Backward(s.latestLandmarks(landmarks)) {
@@ -71,7 +79,7 @@ func (s *Store) commitLandmarks(m Message, landmarks []*landmark) {
 		if p == nil || !p.initialized() || l.GetIndex() <= p.commitIndex() {
 			continue
 		}
-		if p.hasEntryInRaft(entryID{l.GetIndex(), l.GetTerm()}) && !s.oldLandmarkIsIgnored(m, l) {
+		if p.hasEntryInRaft(entryID{l.GetIndex(), l.GetTerm()}) && !p.oldLandmarkIsIgnored(m) {
 			p.commitTo(l.GetIndex())
 		}
 	}

@@ -233,7 +233,9 @@ func (s *Store) stepStoreMessage(p *peer, m Message) error {
 	case *raftserverpb.CheckPeer:
 		if p.initialized() {
 			s.replyToStalePeer(p.region, p.id, nil, m)
+			p.tellLandmarks(m)
 		}
+		p.wakeForAskingMember(m)
 		return nil
 	case *raftserverpb.SnapshotChunk:
 		return s.stepSnapshotChunk(p, m, extra)

@@ -288,22 +288,43 @@ func (s *Store) oldEmptiedAppendsMultiply() bool {
 	return s.before(core.Revision04) || s.isHunted(knownbug.AppendsMultiply)
 }
 
+// oldLearnerWakesNobody: a learner that has missed the last commit stays behind for as long as its leader hibernates.
+func (s *Store) oldLearnerWakesNobody() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.LearnerLeftBehind)
+}
+
 // oldPeersKeepNoLandmarks: all three cases of landmarks.go go wrong.
 func (s *Store) oldPeersKeepNoLandmarks() bool { return s.before(core.Revision04) }
 
-// oldLandmarkIsIgnored lets a test bring back one of those cases.
-func (s *Store) oldLandmarkIsIgnored(m Message, l *landmark) bool {
-	switch m.Extra.(type) {
-	case *raftserverpb.PeerRemoved:
-		// These landmarks would also make up for a removal that is not synced.
-		return s.isHunted(knownbug.TombstoneKnowsNoEntry) || s.isHunted(knownbug.RemovalNotSynced)
-	case *raftserverpb.SnapshotAck:
-		return s.isHunted(knownbug.HalvesBlockEachOther)
+// oldMembersTellNobody: if only a learner knows that a membership change is committed, the voters wait for the old members.
+func (s *Store) oldMembersTellNobody() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.LearnerTellsNobody)
+}
+
+// oldStalePeerAsksTooFew: a removed peer keeps another region from its store if none of the stores that it knows has its own region.
+func (s *Store) oldStalePeerAsksTooFew() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.StalePeerAsksTooFew)
+}
+
+// The next two functions bring back a single case of landmarks.go. They also keep landmarks from making up for an older bug.
+
+func (s *Store) oldTombstoneLandmarks(landmarks []*landmark) []*landmark {
+	if s.isHunted(knownbug.TombstoneKnowsNoEntry) || s.isHunted(knownbug.RemovalNotSynced) {
+		return nil
 	}
-	if l.GetRegionId() != m.RegionID {
-		return s.isHunted(knownbug.HalvesBlockEachOther)
+	return landmarks
+}
+
+func (p *peer) oldLandmarkIsIgnored(m Message) bool {
+	_, isHint := m.Extra.(*raftserverpb.PeerRemoved)
+	_, isRefusal := m.Extra.(*raftserverpb.SnapshotAck)
+	switch {
+	case isHint:
+		return p.isLearner() && p.s.isHunted(knownbug.PromotionUnknown)
+	case isRefusal || m.RegionID != p.region.GetId():
+		return p.s.isHunted(knownbug.HalvesBlockEachOther)
 	}
-	return s.isHunted(knownbug.SplitDiscarded)
+	return p.s.isHunted(knownbug.SplitDiscarded)
 }
 
 // oldStoredLogDecides: a notice of a removal commits an entry by the stored log, although raft has replaced it.

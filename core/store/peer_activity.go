@@ -12,9 +12,13 @@ import (
 type activity struct {
 	peers            []peerActivity // one for each peer, oldest first
 	ticksSinceLeader int            // since the last message from the leader
+	// isInTheWay is set if the peer has kept another region's snapshot out since then.
+	isInTheWay bool
 }
 
 func (a *activity) forget() { a.peers = a.peers[:0] }
+
+func (a *activity) markInTheWay() { a.isInTheWay = true }
 
 // tickActivity lets a peer without a leader ask from time to time whether it was removed: a learner never campaigns, and would not
 // find out otherwise.
@@ -52,6 +56,7 @@ func (p *peer) activityOf(peerID uint64) *peerActivity {
 func (p *peer) recordActivity(peerID, storeID uint64) {
 	if peerID == p.lead {
 		p.activity.ticksSinceLeader = 0
+		p.activity.isInTheWay = false
 	}
 	now := p.s.cfg.Now()
 	if a := p.activityOf(peerID); a != nil {

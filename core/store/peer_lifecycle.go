@@ -88,7 +88,7 @@ func (s *Store) maybeCreatePeer(m Message) (*peer, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case tombstone != nil && !isNewerPeer(m, tombstone.GetPeerId(), successorConfVer(tombstone)):
+	case tombstone != nil && !isForSuccessor(m, tombstone):
 		s.replyToStalePeer(tombstone.GetRegion(), tombstone.GetPeerId(), tombstone, m)
 		return nil, fmt.Errorf("peer %d of region %d was removed from S%d", tombstone.GetPeerId(), regionID, s.cfg.StoreID)
 	case regionID == 0 || !isValidPeerID(m.ToPeer) || !isValidPeerID(m.FromPeer) || m.ConfVer == 0 || !canCreatePeer(m):
@@ -104,13 +104,14 @@ func (s *Store) maybeCreatePeer(m Message) (*peer, error) {
 	return newPeer(s, region, m.ToPeer, life, newLog(s.overlay, regionID, s.cfg.Bugs), &raftserverpb.RaftApplyState{})
 }
 
-// successorConfVer returns the first conf_ver at which a tombstone's store can have had another peer. The tombstone's own epoch is that
-// of a notice, which may have come much later.
-func successorConfVer(tombstone *raftserverpb.RegionLocalState) uint64 {
-	if last := tombstone.GetLastMemberConfVer(); last > 0 {
-		return last + 1
+// isForSuccessor is isNewerPeer for a tombstone. Its own epoch is that of a notice, which may have come long after the next peer has joined.
+// A CheckPeer names no peer.
+func isForSuccessor(m Message, tombstone *raftserverpb.RegionLocalState) bool {
+	confVer := tombstone.GetRegion().GetRegionEpoch().GetConfVer()
+	if last := tombstone.GetLastMemberConfVer(); last > 0 && m.ToPeer != 0 {
+		confVer = last + 1
 	}
-	return tombstone.GetRegion().GetRegionEpoch().GetConfVer()
+	return isNewerPeer(m, tombstone.GetPeerId(), confVer)
 }
 
 // isNewerPeer reports whether a message is for a later peer than the one that this store has or had: its sender knows the

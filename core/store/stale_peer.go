@@ -39,7 +39,7 @@ func (s *Store) replyToStalePeer(r *metapb.Region, from uint64, tombstone *rafts
 		s.sendPeerGone(r, from, m.FromPeer, m.FromStore, removalEntry{})
 	case tombstone.GetRemovedIndex() > 0 || len(tombstone.GetLandmarks()) > 0:
 		s.queueStoreMessage(newMessage(s, r, from, m.FromPeer, m.FromStore),
-			&raftserverpb.PeerRemoved{Index: tombstone.GetRemovedIndex(), Term: tombstone.GetRemovedTerm(), Landmarks: tombstone.GetLandmarks()})
+			&raftserverpb.PeerRemoved{Index: tombstone.GetRemovedIndex(), Term: tombstone.GetRemovedTerm(), Landmarks: s.oldTombstoneLandmarks(tombstone.GetLandmarks())})
 	}
 }
 
@@ -178,12 +178,18 @@ func (p *peer) mayBeRemoved() bool {
 func (p *peer) suspectStale() {
 	if !p.s.oldStalePeerBlocksForever() {
 		p.wake()
+		p.activity.markInTheWay()
 	}
 }
 
-// checkStalePeer asks all known stores whether this peer is still a member of its region.
+// checkStalePeer asks all known stores whether this peer is still a member of its region. One that keeps a snapshot out asks the whole
+// cluster, because its region may have moved to stores that share nothing with this one.
 func (p *peer) checkStalePeer() {
-	for _, store := range p.s.knownStores(p) {
+	stores := p.s.knownStores(p)
+	if p.activity.isInTheWay && p.s.cfg.Stores != nil && !p.s.oldStalePeerAsksTooFew() {
+		stores = p.s.otherStores(append(stores, p.s.cfg.Stores()...))
+	}
+	for _, store := range stores {
 		p.askWhetherRemoved(store)
 	}
 }

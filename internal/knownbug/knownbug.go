@@ -37,7 +37,7 @@ const (
 	StallLosesSnapshot   Bug = "stall-loses-snapshot"
 )
 
-// The bugs of both revisions that were found with the short runs, or while those were reviewed.
+// Further bugs of revision 1, most of which need two faults at once.
 const (
 	SplitDiscarded        Bug = "split-discarded"
 	HalvesBlockEachOther  Bug = "halves-block-each-other"
@@ -49,6 +49,9 @@ const (
 	JointSoleVoterWaits   Bug = "joint-sole-voter-waits"
 	LearnerKeepsTerm      Bug = "learner-keeps-term"
 	AppendsMultiply       Bug = "appends-multiply"
+	LearnerLeftBehind     Bug = "learner-left-behind"
+	LearnerTellsNobody    Bug = "learner-tells-nobody"
+	StalePeerAsksTooFew   Bug = "stale-peer-asks-too-few"
 )
 
 // All returns every bug.
@@ -63,7 +66,7 @@ func All() []Bug {
 
 		SplitDiscarded, HalvesBlockEachOther, TombstoneKnowsNoEntry, OlderSnapshotRefused,
 		SuccessorRefused, SnapshotStarved, PeerIDUsedTwice, JointSoleVoterWaits,
-		LearnerKeepsTerm, AppendsMultiply,
+		LearnerKeepsTerm, AppendsMultiply, LearnerLeftBehind, LearnerTellsNobody, StalePeerAsksTooFew,
 	}
 }
 

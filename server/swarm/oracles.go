@@ -44,12 +44,13 @@ func NewOracles(cfg *sessionpb.Config) *Oracles {
 	ranges.KeyBytesMax = int(cfg.GetRaft().GetLimits().GetKeyBytes())
 	ranges.ScanBytesMax = int(cfg.GetRaft().GetLimits().GetReadBytes())
 	running := func(id uint64) *store.Store { return o.World.Store(id) }
-	o.onEvents = []eventOracle{{checkRanges, ranges.Event}, {checkQuorum, oracle.NewQuorums(cfg).Event}}
+	o.onEvents = []eventOracle{{checkRanges, ranges.Event}}
 	// The others report a mistake before it does harm. Released revisions make those mistakes, and a
 	// saved run in which they do no harm must still pass.
 	if cfg.GetRevision() >= core.Revision04 {
 		o.onEvents = append(o.onEvents,
 			eventOracle{checkLease, oracle.NewPromises(cfg, running).Event},
+			eventOracle{checkQuorum, oracle.NewQuorums(cfg).Event},
 			eventOracle{checkSplit, oracle.NewSplits().Event},
 			eventOracle{checkMessage, o.messages.Event},
 			eventOracle{checkTransfer, oracle.NewTransfers().Event})
@@ -99,9 +100,9 @@ func (o *Oracles) Event(e *sessionpb.Event) {
 	}
 }
 
-// checkFlood is for runs with low limits. In others, many clients and a paused store may pile up any number of messages.
+// checkFlood is for runs with low limits. In others, many clients and a slow network may pile up any number of messages.
 func (o *Oracles) checkFlood(e *sessionpb.Event) {
-	if n := o.World.MessagesInFlight(); n > generate.ShortMessagesMax && o.World.Config().GetRaft().GetLimits() != nil {
+	if n := o.World.MessagesMoving(); n > generate.ShortMessagesMax && o.World.Config().GetRaft().GetLimits() != nil {
 		o.record(e, checkFlood, fmt.Errorf("messages keep causing more messages: %d are in flight", n))
 	}
 }

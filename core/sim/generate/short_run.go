@@ -1,8 +1,8 @@
 package generate
 
 import (
-	"raftplay/core/internal/shortrun"
-	"raftplay/core/internal/shrink"
+	"raftplay/core/sim/generate/internal/shortrun"
+	"raftplay/core/sim/generate/internal/shrink"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 )

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	swarmSeeds = 100
+	// These seeds are long runs in every version.
+	swarmSeeds = 39
 	// swarmShareMin is how much of an earlier version's speed the swarm is to keep when it gets more checks.
 	swarmShareMin = 0.9
 )

@@ -19,6 +19,8 @@ import (
 	"raftplay/server/swarm"
 )
 
+var errFailsToday = errors.New("today's store fails")
+
 type hunt struct {
 	out    io.Writer
 	limit  time.Duration
@@ -54,7 +56,7 @@ func (h *hunt) huntToday(ctx context.Context) error {
 
 func (h *hunt) todaysFailures() error {
 	if h.failsToday > 0 {
-		return fmt.Errorf("today's store fails in %d of the runs", h.failsToday)
+		return fmt.Errorf("%w in %d of the runs", errFailsToday, h.failsToday)
 	}
 	return nil
 }

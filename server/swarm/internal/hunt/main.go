@@ -4,6 +4,8 @@
 //
 //	hunt [-bug NAME] [-limit 5m] [-start SEED] [-save FOLDER]
 //	hunt -unreached PROFILE
+//
+// It exits with 1 if today's store fails, and with 2 if it cannot hunt.
 package main
 
 import (
@@ -16,6 +18,7 @@ import (
 	"os"
 	"runtime/debug"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -35,17 +38,24 @@ func main() {
 	debug.SetGCPercent(gcPercent)
 	if err := run(context.Background(), os.Args[1:], os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "hunt:", err)
-		os.Exit(1)
+		if errors.Is(err, errFailsToday) {
+			os.Exit(1)
+		}
+		os.Exit(2)
 	}
 }
 
 func run(ctx context.Context, args []string, out io.Writer) error {
-	h := hunt{out: out}
+	h := hunt{out: out, start: freshSeedMin + rand.Uint64N(freshSeedMin)}
 	flags := flag.NewFlagSet("hunt", flag.ContinueOnError)
 	names := flags.String("bug", "", "the bugs to hunt, or none for today's store; by default all")
 	profile := flags.String("unreached", "", "only list what this coverage `profile` has not reached of the store's protocol")
 	flags.DurationVar(&h.limit, "limit", 5*time.Minute, "the time for each bug")
-	flags.Uint64Var(&h.start, "start", freshSeedMin+rand.Uint64N(freshSeedMin), "the first seed; by default a random one")
+	flags.Func("start", "the first `seed`; by default a random one", func(text string) (err error) {
+		const seedBitsMax = 63 // leaves enough seeds after it
+		h.start, err = strconv.ParseUint(text, 10, seedBitsMax)
+		return err
+	})
 	flags.StringVar(&h.folder, "save", "", "shrink each find, and write it to this `folder`")
 	if err := flags.Parse(args); err != nil {
 		return err
@@ -55,7 +65,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return printUnreached(out, *profile, os.DirFS("."))
 	case h.limit <= 0:
 		return errors.New("the time limit must be positive, such as 5m")
-	case *names == noBug:
+	case strings.EqualFold(*names, noBug):
 		return h.huntToday(ctx)
 	}
 	bugs, err := parseBugs(*names)

@@ -158,7 +158,7 @@ func (g *generator) play() {
 	g.guarded(func() { g.w.RunUntil(g.w.Now()) })
 }
 
-func (g *generator) isCalm() bool { return g.w.MessagesInFlight() <= MessagesMax }
+func (g *generator) isCalm() bool { return g.w.MessagesMoving() <= MessagesMax }
 
 // guarded calls into the world, unless that has panicked. A panic of the generator is not caught.
 func (g *generator) guarded(call func()) (isIntact bool) {

@@ -1,0 +1,156 @@
+package store
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.etcd.io/raft/v3/raftpb"
+
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+)
+
+func TestRefusedSnapshotsLeaveASlotForTheOneThatTheyWaitFor(t *testing.T) {
+	// The right regions get smaller ids than their left one, and so tick first.
+	descendingIDs := func(cfg *Config) {
+		next := cfg.AllocateID
+		cfg.AllocateID = func(kind IDKind) uint64 { return 5000 - next(kind) }
+	}
+	wantCorrectedIn04(t, descendingIDs, func(c *cluster) bool {
+		left := wantDone(c.t, c.admin(1, splitAt("m"))).GetSplit().GetRight().GetId()
+		c.pass(20)
+		c.stores[3] = nil
+		for i := c.limits.SnapshotsSendingMax + 1; i > 0; i-- {
+			wantDone(c.t, c.admin(left, splitAt(fmt.Sprint("n", i))))
+		}
+		wantDone(c.t, c.admin(left, compactAll()))
+		c.pass(20)
+		c.restart(1)
+		c.restart(2)
+		c.pass(40)
+		c.restart(3)
+		c.pass(100)
+		return c.stores[3].RegionForKey([]byte("n5")).GetId() != c.stores[1].RegionForKey([]byte("n5")).GetId()
+	})
+}
+
+func TestANewPeerCannotHaveTheIDOfARemovedOne(t *testing.T) {
+	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+		c.changeMember(1, remove, 3)
+		c.changeMember(1, remove, 2)
+		again := change(addVoter, 2)
+		again.Peer.Id = 102
+		c.admin(1, changes(again))
+		return c.staysDown("a")
+	})
+}
+
+func TestTwoNewPeersCannotShareAnID(t *testing.T) {
+	c := newRegions(t, 1)
+	voter, learner := change(addVoter, 2), change(addLearner, 3)
+	voter.Peer.Id, learner.Peer.Id = 7, 7
+	wantFailure(t, c.admin(1, changes(voter, learner)), "conf_change_refused", notApplied)
+	// An earlier version may have left this entry in the log, and raft would panic at it.
+	_, refusal := raftConfChange(c.stores[1].Region(1), changes(voter, learner, change(remove, 1)).GetChangePeers())
+	wantFailure(t, refusal, "conf_change_refused", notApplied)
+}
+
+func TestTheOnlyVoterOfAJointConfigurationAnswersReads(t *testing.T) {
+	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+		c.changeMember(1, remove, 3)
+		c.changeMember(1, addLearner, 2)
+		joint := changes(change(remove, 2))
+		joint.GetChangePeers().Transition = raftcmdpb.ConfTransition_CONF_TRANSITION_EXPLICIT
+		wantDone(c.t, c.admin(1, joint))
+		answers := c.start(1, routedByKey(get("a")))
+		c.pass(5)
+		return len(*answers) == 0 || !(*answers)[0].GetResponses()[0].GetGet().GetFound()
+	})
+}
+
+func TestALearnerWithAHigherTermThanItsLeaderCatchesUp(t *testing.T) {
+	asInThePaper := func(cfg *Config) { cfg.PreVote, cfg.CheckQuorum = false, false }
+	wantCorrectedIn04(t, asInThePaper, func(c *cluster) bool {
+		c.changeMember(1, addLearner, 3)
+		request := c.stores[2].peers[1].newMessage(103)
+		request.Raft = &raftpb.Message{Type: raftpb.MsgVote.Enum(), From: new(uint64(102)), To: new(uint64(103)), Term: new(uint64(9))}
+		c.cutOff(3)
+		must(c.t, c.stores[3].Step(request))
+		c.mustCall(routedByKey(put("b", "1")))
+		c.heal()
+		c.pass(60)
+		return c.data(3) != c.data(1)
+	})
+}
+
+func TestALearnerThatHasMissedTheLastCommitWakesItsLeader(t *testing.T) {
+	wantCorrectedIn04(t, func(cfg *Config) { cfg.HibernateAfterTicks = 5 }, func(c *cluster) bool {
+		wantDone(c.t, c.admin(1, splitAt("m"))) // This region keeps up the stores' heartbeats.
+		c.changeMember(1, addLearner, 3)
+		c.pass(20)
+		c.drop = func(m Message) bool { return m.RegionID == 1 && m.ToStore == 3 && len(m.Raft.GetEntries()) == 0 }
+		c.mustCall(routedByKey(put("b", "1")))
+		c.pass(6)
+		c.heal()
+		c.pass(100)
+		return c.data(3) != c.data(1)
+	})
+}
+
+func TestALateRejectionCausesOneProbeInsteadOfManyEmptyAppends(t *testing.T) {
+	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+		putLarge := func() {
+			for range 8 {
+				c.start(1, routedByKey(put("a", strings.Repeat("v", probeBytesMax))))
+			}
+		}
+		putLarge()
+		c.handleReady(1)
+		appends := slices.DeleteFunc(c.takeInFlight(), func(m Message) bool { return m.ToStore != 3 })
+		must(c.t, c.stores[3].Step(appends[1]))
+		c.handleReady(3)
+		putLarge()
+		c.deliverTo(1)
+		c.handleReady(1)
+		return len(slices.DeleteFunc(c.inFlight, func(m Message) bool { return m.ToStore != 3 })) > 2
+	})
+}
+
+func TestASplitIsSentOnlyOnceItsRegionIDIsDurablyReserved(t *testing.T) {
+	c := newRegions(t, 3)
+	c.startAdmin(1, splitAt("m"))
+	rd, _ := c.stores[1].Ready()
+	wantEqual(t, "the batch is synced", rd.MustSync, true)
+	wantEqual(t, "the messages before that", len(rd.Messages), 0)
+	wantEqual(t, "the appends after it", len(rd.MessagesAfterSync), 2)
+}
+
+// moveRegion gives a region a voter on a new store, and takes it from others.
+func (c *cluster) moveRegion(regionID, to uint64, from ...uint64) {
+	c.addStore(to)
+	c.changeMember(regionID, addLearner, to)
+	c.pass(10)
+	c.changeMember(regionID, addVoter, to)
+	wantDone(c.t, c.admin(regionID, transferTo(to)))
+	for _, id := range from {
+		c.pass(5)
+		c.changeMember(regionID, remove, id)
+	}
+}
+
+func TestAStalePeerThatIsInTheWayAsksStoresThatItHasNeverMet(t *testing.T) {
+	knowsCluster := func(cfg *Config) { cfg.Stores = func() []uint64 { return []uint64{1, 2, 3, 4, 5, 6} } }
+	wantCorrectedIn04(t, knowsCluster, func(c *cluster) bool {
+		c.stores[3] = nil
+		right := wantDone(c.t, c.admin(1, splitAt("m"))).GetSplit().GetRight().GetId()
+		c.pass(20)
+		c.moveRegion(1, 4, 3, 2, 1)
+		c.moveRegion(right, 5, 2)
+		c.moveRegion(right, 6, 1)
+		c.stores[1], c.stores[2] = nil, nil
+		c.restart(3)
+		c.pass(200)
+		return c.stores[3].RegionForKey([]byte("z")).GetId() != right
+	})
+}
