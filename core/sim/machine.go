@@ -199,9 +199,13 @@ func (m *machine) readyDue() {
 	m.runGuarded(m.handleReadies)
 }
 
+// roundsMax is far more Readies than one input causes, apart from those that write or are full.
+const roundsMax = 100_000
+
 // handleReadies does the work that the store has after its inputs. If there is nothing to write, it completes at once;
 // otherwise it continues in finishWrite.
 func (m *machine) handleReadies() {
+	rounds := 0
 	for !m.write.busy {
 		rd, ok := m.store.Ready()
 		if m.inspector.ready(&rd, ok); !ok {
@@ -218,6 +222,12 @@ func (m *machine) handleReadies() {
 		}
 		m.send(rd.MessagesAfterSync)
 		m.advance()
+		if !rd.Full {
+			rounds++
+		}
+		if rounds > roundsMax {
+			panic(fmt.Sprintf("S%d has one Ready after the other without any input", m.id))
+		}
 	}
 	if m.w.uses(earlyResponses) {
 		m.store.Respond()

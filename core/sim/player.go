@@ -86,11 +86,14 @@ func NewPlayer(run *sessionpb.Run, observers ...Observer) (*Player, error) {
 	return &Player{World: w, run: run, actions: actionsUntilNow(run)}, nil
 }
 
-// Next performs the next step or action. It returns false at the end of the run, and an error if the run does not fit this
+// Next performs the next step or action. It returns false at the end of the run or at a flood, and an error if the run does not fit this
 // version because a position is never reached, or if it goes past a limit.
 func (p *Player) Next() (more bool, err error) {
 	if err := p.World.CheckReplay(p.run); err != nil {
 		return false, err
+	}
+	if p.World.IsFlooded() {
+		return false, nil
 	}
 	if p.actionsDone == len(p.actions) {
 		return p.stepTowards(p.run.GetSteps(), p.run.GetNowMicros(), p.run.GetByTime())

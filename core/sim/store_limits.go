@@ -117,3 +117,12 @@ func (m *machine) writeBatch() error {
 	}
 	return m.engine.Write(batch)
 }
+
+// floodMessages is far more than a small cluster has in flight, unless messages keep causing more of them.
+const floodMessages = 4_000
+
+// IsFlooded reports whether a run with lower limits has too many moving messages. It cannot go on,
+// because their number may double with each round trip.
+func (w *World) IsFlooded() bool {
+	return w.config.Raft.Limits != nil && w.network.count()-w.network.heldNow > floodMessages
+}

@@ -177,9 +177,6 @@ func (w *World) Counts() Counts {
 // MessagesInFlight returns the number of messages in flight, including held ones and those that will be lost.
 func (w *World) MessagesInFlight() int { return w.network.count() }
 
-// MessagesMoving returns the number of messages in flight that are not held.
-func (w *World) MessagesMoving() int { return w.network.count() - w.network.heldNow }
-
 // Stores returns the number of stores, running or not. Their ids start at 1 without gaps.
 func (w *World) Stores() int { return len(w.machines) }
 

@@ -154,3 +154,14 @@ func TestAStalePeerThatIsInTheWayAsksStoresThatItHasNeverMet(t *testing.T) {
 		return c.stores[3].RegionForKey([]byte("z")).GetId() != right
 	})
 }
+
+func TestACompactionThatRaftDropsCausesNoFurtherReady(t *testing.T) {
+	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+		c.cutOff(2)
+		wantDone(c.t, c.admin(1, transferTo(2)))
+		s := c.stores[1]
+		s.cfg.LogEntriesMax, s.cfg.LogEntriesKept = 1, 0
+		s.peers[1].maybeCompactLog()
+		return len(s.round.dirty) > 0
+	})
+}

@@ -293,6 +293,11 @@ func (s *Store) oldLearnerWakesNobody() bool {
 	return s.before(core.Revision04) || s.isHunted(knownbug.LearnerLeftBehind)
 }
 
+// oldDroppedProposalIsWork: a leader that still has part of a snapshot never ends its Readies if it compacts during a transfer.
+func (s *Store) oldDroppedProposalIsWork() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.EndlessReadies)
+}
+
 // oldPeersKeepNoLandmarks: all three cases of landmarks.go go wrong.
 func (s *Store) oldPeersKeepNoLandmarks() bool { return s.before(core.Revision04) }
 

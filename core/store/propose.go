@@ -124,7 +124,10 @@ func (p *peer) checkEntrySize(data []byte) *response {
 
 // afterProposal lets a command wait for its entry, unless raft has dropped it with an error.
 func (p *peer) afterProposal(cmd command, sizeBytes int, dropped error) *response {
-	p.afterStep()
+	// A dropped proposal is no work. If it caused a Ready, the store's own compactions could be dropped in an endless loop.
+	if dropped == nil || p.s.oldDroppedProposalIsWork() {
+		p.afterStep()
+	}
 	switch {
 	case dropped == nil:
 		p.proposals.add(proposal{command: cmd, term: p.term, sizeBytes: sizeBytes})

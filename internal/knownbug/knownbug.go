@@ -52,6 +52,7 @@ const (
 	LearnerLeftBehind     Bug = "learner-left-behind"
 	LearnerTellsNobody    Bug = "learner-tells-nobody"
 	StalePeerAsksTooFew   Bug = "stale-peer-asks-too-few"
+	EndlessReadies        Bug = "endless-readies"
 )
 
 // All returns every bug.
@@ -67,6 +68,7 @@ func All() []Bug {
 		SplitDiscarded, HalvesBlockEachOther, TombstoneKnowsNoEntry, OlderSnapshotRefused,
 		SuccessorRefused, SnapshotStarved, PeerIDUsedTwice, JointSoleVoterWaits,
 		LearnerKeepsTerm, AppendsMultiply, LearnerLeftBehind, LearnerTellsNobody, StalePeerAsksTooFew,
+		EndlessReadies,
 	}
 }
 

@@ -1,6 +1,7 @@
 package swarm
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -9,7 +10,6 @@ import (
 	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
 	"raftplay/core/store"
 	"raftplay/server/internal/oracle"
 )
@@ -80,8 +80,10 @@ func (o *Oracles) Event(e *sessionpb.Event) {
 		if b.ElectionTimeoutSet.GetTimer().GetTimeoutTicks() < o.World.Config().GetRaft().GetElectionTicksMin() {
 			o.breaksLeases = true
 		}
-	case *sessionpb.Event_MessageSent:
-		o.checkFlood(e)
+	case *sessionpb.Event_MessageSent, *sessionpb.Event_MessageRescheduled:
+		if o.World.IsFlooded() {
+			o.record(e, checkFlood, errors.New("thousands of messages are in flight"))
+		}
 	case *sessionpb.Event_Committed:
 		o.committed(e)
 	case *sessionpb.Event_MessageDelivered, *sessionpb.Event_OperationEnded:
@@ -97,13 +99,6 @@ func (o *Oracles) Event(e *sessionpb.Event) {
 		if !o.hasBadDisk[e.GetStoreId()] {
 			o.record(e, checkStop, fmt.Errorf("S%d stops without a fault: %s", e.GetStoreId(), b.StoreStopped.GetReason()))
 		}
-	}
-}
-
-// checkFlood is for runs with low limits. In others, many clients and a slow network may pile up any number of messages.
-func (o *Oracles) checkFlood(e *sessionpb.Event) {
-	if n := o.World.MessagesMoving(); n > generate.ShortMessagesMax && o.World.Config().GetRaft().GetLimits() != nil {
-		o.record(e, checkFlood, fmt.Errorf("messages keep causing more messages: %d are in flight", n))
 	}
 }
 

@@ -7,9 +7,6 @@ import (
 	"raftplay/core/sim"
 )
 
-// ShortMessagesMax is the number of messages in flight above which a short run ends. A sound cluster stays far below it.
-const ShortMessagesMax = shortrun.MessagesMax
-
 // ShortConfig returns a small cluster with low limits, for ShortRun. It needs revision 2 or a later one.
 func ShortConfig(seed uint64) *sessionpb.Config { return shortrun.Config(seed) }
 

@@ -28,7 +28,7 @@ const (
 // settleElectionsMax is how long a change waits for its region.
 const settleElectionsMax = 2
 
-// whenSettled waits until a region would take a change: it has a leader, which has applied its log.
+// whenSettled waits until a region would take a change: it has a healthy leader, which has applied its log.
 func (g *generator) whenSettled(t target, do func()) {
 	deadline := g.w.Now() + settleElectionsMax*g.electionMicros()
 	var look func()
@@ -43,11 +43,11 @@ func (g *generator) whenSettled(t target, do func()) {
 }
 
 func (g *generator) isSettled(regionID uint64) bool {
-	leader := g.w.Store(g.w.LeaderOf(regionID))
-	if leader == nil {
+	leader := g.w.LeaderOf(regionID)
+	if !g.isHealthy(leader) {
 		return false
 	}
-	status, _ := leader.PeerStatus(regionID)
+	status, _ := g.w.Store(leader).PeerStatus(regionID)
 	return status.Applied == status.LastIndex && !status.AutoLeave
 }
 
@@ -138,7 +138,7 @@ func (g *generator) changeOf(r *metapb.Region, storeID uint64) *raftcmdpb.PeerCh
 	member := region.PeerOn(r, storeID)
 	switch {
 	case member == nil:
-		change.Type = oneOf(&g.dice, addVoter, addVoter, addLearner)
+		change.Type = oneOf(&g.dice, addVoter, addLearner)
 		if g.OneIn(8) {
 			change.Peer.Id = g.namePeer(r, storeID)
 		}

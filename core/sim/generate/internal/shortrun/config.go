@@ -35,10 +35,10 @@ func Config(seed uint64) *sessionpb.Config {
 	cfg.Seed = seed
 	cfg.Stores = oneOf[uint32](d, 2, 3, 3, 3, 3, 4, 4, 4, 4, 5)
 	cfg.Members = min(cfg.Stores, oneOf[uint32](d, 1, 2, 3, 3, 3, 3, 3, 5))
-	if t := themeOf(seed); t == snapshots || t == hibernation || t == leadership {
+	if t := themeOf(seed); t != mixed && t != membership {
 		// A member must be able to fall behind, and another one to leave meanwhile.
 		cfg.Stores = oneOf[uint32](d, 3, 4)
-		cfg.Members = cfg.Stores
+		cfg.Members = oneOf(d, 3, cfg.Stores)
 	}
 	cfg.Raft = drawRaft(d, themeOf(seed))
 	// A round trip with its syncs stays shorter than a tick, or a healed cluster might elect nobody.
@@ -75,7 +75,7 @@ func drawRaft(d *dice, t theme) *sessionpb.RaftOptions {
 		raft.HibernateTicks = uint32(d.scale(1, 2*int64(raft.ElectionTicksMin)))
 	}
 	switch t {
-	case mixed:
+	case mixed, failovers:
 	case snapshots:
 		raft.SnapshotChunkBytesMax = sim.Limits().GetSnapshotChunkBytesMin()
 		raft.PreVote = true // or each store that returns would depose the leader

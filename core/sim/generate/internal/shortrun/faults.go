@@ -15,9 +15,8 @@ import (
 
 // faults are those that Raft and the leases tolerate; see docs/decisions/simulated-faults.md.
 type faults struct {
-	// A cluster with many faults at once does nothing, so there are at most activeMax. victims has the
-	// store of each.
-	victims   []uint64
+	// A cluster with many faults at once does nothing, so there are at most activeMax.
+	active    []*activeFault
 	activeMax int
 	// credit grows with each tick in which all regions work, and falls by outageCost with each other
 	// one. Without credit, no fault may stop a region. Most runs would otherwise spend most of their
@@ -26,6 +25,13 @@ type faults struct {
 	// network is what the run has between its faults.
 	network *sessionpb.Network
 	filters []*sessionpb.Filter
+	// No other fault begins during a failOver.
+	isFailingOver bool
+}
+
+type activeFault struct {
+	victim uint64
+	undo   func()
 }
 
 func (g *generator) beginFaults() {
@@ -47,7 +53,7 @@ func (g *generator) beginFaults() {
 }
 
 func (g *generator) fault(t target) {
-	if len(g.faults.victims) < g.faults.activeMax && g.mayHit(t.store) {
+	if !g.faults.isFailingOver && len(g.faults.active) < g.faults.activeMax && g.mayHit(t.store) {
 		oneOf(&g.dice, g.mix.faults...)(t)
 	}
 }
@@ -82,12 +88,10 @@ func (g *generator) lasting(t target, begin proto.Message, end func()) {
 	if !g.act(begin) {
 		return
 	}
-	g.faults.victims = append(g.faults.victims, t.store)
+	f := &activeFault{victim: t.store, undo: end}
+	g.faults.active = append(g.faults.active, f)
 	finish := func() {
-		at := slices.Index(g.faults.victims, t.store)
-		g.faults.victims = slices.Delete(g.faults.victims, at, at+1)
-		end()
-		if g.OneIn(4) {
+		if g.end(f) && g.OneIn(4) {
 			g.after(g.scale(g.latencyMicros(), g.electionMicros()), func() { g.hitLeader(t) })
 		}
 	}
@@ -99,6 +103,16 @@ func (g *generator) lasting(t target, begin proto.Message, end func()) {
 	g.changeWithout(t, g.Between(g.mix.missedMin, g.mix.missedMax), func() {
 		g.endLater(t, g.mix.faultMicrosMax, finish)
 	})
+}
+
+// end reports whether a fault was still active.
+func (g *generator) end(f *activeFault) bool {
+	at := slices.Index(g.faults.active, f)
+	if at >= 0 {
+		g.faults.active = slices.Delete(g.faults.active, at, at+1)
+		f.undo()
+	}
+	return at >= 0
 }
 
 // hitLeader follows the end of a fault, so that its victim is needed before it has caught up.

@@ -4,7 +4,7 @@
 //
 // It has no script for any bug, and four mechanisms:
 //
-//   - A move is a command (commands.go, admin.go) or a fault (faults.go). Each seed gives the moves
+//   - A move is a command (commands.go, admin.go) or a fault (faults.go, failover.go). Each seed gives the moves
 //     other weights, and leaves many out, because faults mask each other (themes.go).
 //   - A cue is an event that starts a move or ends a fault (cues.go). Rare events are preferred.
 //   - A seed lowers the limits of the stores (config.go).
@@ -30,8 +30,6 @@ const (
 	electionsMin, electionsMax = 6, 30
 	// actionsMax ends a run in which moves and cues keep causing each other.
 	actionsMax = 600
-	// MessagesMax in flight end a run in which messages keep causing more of them.
-	MessagesMax = 4_000
 )
 
 // generator draws one run.
@@ -94,8 +92,8 @@ func Generate(w *sim.World, observers ...sim.Observer) (run *sessionpb.Run, hasP
 // begin plans what needs no cue: a leader, some data and regions, and then steady traffic and moves.
 func (g *generator) begin() {
 	election := g.electionMicros()
-	g.endMicros = g.Between(electionsMin*election, electionsMax*election)
 	g.mix = g.drawMix()
+	g.endMicros = g.mix.elections * election
 	g.beginClients()
 	g.beginFaults()
 	g.focus = g.anyTarget()
@@ -152,13 +150,13 @@ func (g *generator) play() {
 		step.do()
 	}
 	// A run that ends without faults is quicker to check.
-	if !g.isStalled && !g.OneIn(8) {
+	if !g.isStalled && g.isCalm() && !g.OneIn(8) {
 		g.act(&sessionpb.Heal{})
 	}
 	g.guarded(func() { g.w.RunUntil(g.w.Now()) })
 }
 
-func (g *generator) isCalm() bool { return g.w.MessagesMoving() <= MessagesMax }
+func (g *generator) isCalm() bool { return !g.w.IsFlooded() }
 
 // guarded calls into the world, unless that has panicked. A panic of the generator is not caught.
 func (g *generator) guarded(call func()) (isIntact bool) {

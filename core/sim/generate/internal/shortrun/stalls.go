@@ -16,28 +16,43 @@ import (
 // stallElectionsMax is longer than the store's timeout for a silent snapshot.
 const stallElectionsMax = 12
 
+// looksPerElection lets the run go on soon after a stall has ended.
+const looksPerElection = 3
+
 // lag is a healthy member that has not applied its region's whole log.
 type lag struct{ region, store, applied uint64 }
 
 // watchForStalls looks from time to time, and gets what it saw the last time.
 func (g *generator) watchForStalls(before []lag) {
+	if g.outwait(before) {
+		lags := g.lags()
+		g.after(g.stallPatienceMicros, func() { g.watchForStalls(lags) })
+	}
+}
+
+// outwait holds still until each of some members has made progress, and reports whether the run goes on.
+func (g *generator) outwait(before []lag) bool {
 	began := g.w.Now()
 	until := began
 	lags := g.lags()
-	for range stallElectionsMax {
+	for range stallElectionsMax * looksPerElection {
 		before = slices.DeleteFunc(before, func(l lag) bool { return !slices.Contains(lags, l) })
 		if len(before) == 0 {
 			g.postpone(g.w.Now() - began)
-			g.after(g.stallPatienceMicros, func() { g.watchForStalls(lags) })
-			return
+			return true
 		}
-		until += g.electionMicros()
+		until += g.electionMicros() / looksPerElection
 		if !g.guarded(func() { g.w.RunWhile(until, g.isCalm) }) || !g.isCalm() {
-			return
+			return false
 		}
 		g.cues.fresh = nil
 		lags = g.lags()
 	}
+	g.endStalled()
+	return false
+}
+
+func (g *generator) endStalled() {
 	g.isStalled = true
 	for _, id := range slices.Sorted(maps.Keys(g.cues.inFlight)) {
 		g.act(&sessionpb.DropMessage{MessageId: id}) // Healing would deliver those that are held.
@@ -58,7 +73,8 @@ func (g *generator) postpone(micros int64) {
 }
 
 func (g *generator) isHealthy(storeID uint64) bool {
-	return g.w.Store(storeID) != nil && !slices.Contains(g.faults.victims, storeID)
+	hits := func(f *activeFault) bool { return f.victim == storeID }
+	return g.w.Store(storeID) != nil && !slices.ContainsFunc(g.faults.active, hits)
 }
 
 func (g *generator) lags() (all []lag) {

@@ -12,11 +12,12 @@ const (
 	membership
 	hibernation
 	leadership
+	failovers
 )
 
 func themeOf(seed uint64) theme {
 	d := &dice{random.New(seed, "short run's theme")}
-	return oneOf(d, mixed, snapshots, snapshots, snapshots, membership, membership, hibernation, leadership)
+	return oneOf(d, mixed, snapshots, snapshots, failovers, membership, hibernation, hibernation, leadership)
 }
 
 // mix is what a run consists of. A move is in a list as often as its weight says.
@@ -26,6 +27,8 @@ type mix struct {
 	reactions []move
 	// These are the mean times between the moves that need no cue.
 	commandMicros, changeMicros, faultMicros int64
+	// elections is the length of the run, in election timeouts.
+	elections int64
 	// splits come at the beginning.
 	splits int
 	// voters is the number below which regions rarely shrink further.
@@ -54,6 +57,7 @@ func (g *generator) drawMix() mix {
 		changeMicros:   g.scale(election/4, 2*election),
 		faultMicros:    g.scale(election, 8*election),
 		voters:         oneOf(d, 2, 3, 3, 4),
+		elections:      g.Between(electionsMin, electionsMax),
 		splits:         oneOf(d, 0, 0, 0, 1, 2, 3),
 		missedMax:      oneOf[int64](d, 0, 2, 4, 8),
 		faultMicrosMin: oneOf(d, g.latencyMicros(), election/8, election),
@@ -81,6 +85,14 @@ func (g *generator) drawMix() mix {
 		m.commandMicros = g.scale(election, electionsMax*election)
 		m.faultMicrosMin, m.faultMicrosMax = election/2, 8*election
 		m.splits = 0
+	case failovers:
+		m.changes = append(weigh[move](d, g.failOver, g.changeMembers, g.compact), g.failOver, g.failOver)
+		m.faults = []move{g.crash, g.cutRegion}
+		m.commandMicros, m.changeMicros = electionsMax*election, election/4
+		m.faultMicros = g.scale(election/4, 4*election)
+		m.splits = 0
+		m.movingKinds, m.lateKinds = 64, 64
+		m.elections = electionsMax
 	case leadership:
 		m.changes = append(weigh[move](d, g.transfer, g.burst, g.split, g.changeMembers), g.transfer, g.transfer)
 		m.faults = append(weigh[move](d, g.crash, g.pause, g.stallDisk, g.blockLinks), g.blockLinks, g.cutFromLeader, g.cutFromLeader)
@@ -99,6 +111,8 @@ func (g *generator) drawMix() mix {
 		m.splits, m.voters = 1, 2
 		m.missedMin, m.missedMax = 2, 5
 		m.movingKinds *= 8
+		m.lateKinds = oneOf[uint64](d, 2, 64, 64)
+		m.elections = 2 * electionsMin // by then, it has all the regions that it can get
 	}
 	return m
 }

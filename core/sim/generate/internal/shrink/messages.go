@@ -49,6 +49,9 @@ func followMessages(run *sessionpb.Run, earlier messagesByID, observers []sim.Ob
 	defer func() { _ = recover() }()
 	named = messagesByID{}
 	for _, a := range run.GetActions() {
+		if w.RunWhile(a.GetAtMicros(), func() bool { return !w.IsFlooded() }) {
+			break
+		}
 		w.RunUntil(a.GetAtMicros())
 		if id := messageID(a); id != nil {
 			if earlier != nil {
