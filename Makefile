@@ -150,7 +150,7 @@ hash: bin/seeds bin/seeds.wasm ## print a busy run's hash, natively and in wasm:
 
 .PHONY: swarm
 swarm: $(raftplay) ## simulate many runs with random faults: make swarm SEEDS=1000 [START=1] [SHORT=1] [LIVE=1] [BALANCE=1] [REVISION=0]
-	@$(raftplay) sim swarm --seeds $(or $(SEEDS),1000) --start $(or $(START),1) $(if $(SHORT),--short,--coverage) $(if $(LIVE),--live) $(if $(BALANCE),--balance) $(revision)
+	@$(raftplay) sim swarm --seeds $(or $(SEEDS),1000) --start $(or $(START),1) --coverage $(if $(SHORT),--short) $(if $(LIVE),--live) $(if $(BALANCE),--balance) $(revision)
 
 .PHONY: hunt
 hunt: need-go ## time how soon the swarm finds each real bug of the releases, and list what it never reaches: make hunt [BUG=name|none] [LIMIT=5m] [START=seed] [SAVE=1]

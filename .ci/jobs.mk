@@ -66,8 +66,8 @@ rest/seeds: bin/seeds bin/seeds.wasm
 
 swarm := $(raftplay) sim swarm --workers 1
 rest/swarm: $(raftplay)
-	$(computing_job) '$(swarm) --seeds 1000; \
-		$(swarm) --seeds 150 --start 41 --long --coverage; \
+	$(computing_job) '$(swarm) --seeds 1000 --short --coverage; \
+		$(swarm) --seeds 150 --long --coverage; \
 		$(swarm) --seeds 30 --start 301 --long --live; \
 		$(swarm) --seeds 15 --balance; \
 		$(swarm) --seeds 10 --start 16 --balance --live'

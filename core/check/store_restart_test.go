@@ -152,3 +152,16 @@ func TestNewPeerIsNotBoundByItsPredecessor(t *testing.T) {
 	c.applies(3, 2, 6, 6)
 	c.expectNone()
 }
+
+func TestACrashMayUndoAPeerThatWasCreatedAndDestroyedWithoutASync(t *testing.T) {
+	c := threeLatestStores(t)
+	empty := peerStateOf(4, regionOf(1, 2, 1, "", "", 4))
+	empty.Uninitialized = true
+	c.creates(4, empty)
+	c.role(4, 2, 0, sessionpb.Role_ROLE_FOLLOWER)
+	c.destroys(4, 104)
+	c.crashes(4)
+	c.starts(4)
+	c.creates(4, empty)
+	c.expectNone()
+}

@@ -200,7 +200,7 @@ func (m *machine) readyDue() {
 }
 
 // roundsMax is far more Readies than one input causes, apart from those that write or are full.
-const roundsMax = 100_000
+const roundsMax = 10_000
 
 // handleReadies does the work that the store has after its inputs. If there is nothing to write, it completes at once;
 // otherwise it continues in finishWrite.

@@ -447,6 +447,21 @@ func (r *Recovery) DisturbedBy(regionID uint64) (storeID uint64) {
 	return storeID
 }
 
+// WaitsForSplit reports whether a healed member cannot get a region, because it has missed the split, and the old region's leader was not
+// healed. That leader may serve with other followers, so nobody replaces it.
+func (r *Recovery) WaitsForSplit(regionID uint64) bool {
+	wanted := r.w.newestRegion(func(known *metapb.Region) bool { return known.GetId() == regionID })
+	return slices.ContainsFunc(r.healed, func(id uint64) bool {
+		s := r.w.Store(id)
+		if s == nil || region.PeerOn(wanted, id) == nil {
+			return false
+		}
+		old := s.RegionForKey(wanted.GetStartKey()).GetId()
+		leader := r.w.LeaderOf(old)
+		return old != regionID && leader != 0 && !slices.Contains(r.healed, leader)
+	})
+}
+
 // canReach reports whether two running stores can exchange messages.
 func (w *World) canReach(a, b uint64) bool {
 	up := func(id uint64) bool { m := w.machines[id-1]; return m.store != nil && !m.paused }

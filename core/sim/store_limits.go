@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"math"
 
-	"google.golang.org/protobuf/reflect/protoreflect"
-
 	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/store"
@@ -20,7 +18,7 @@ import (
 // carriedBytesMin leaves room for what the stores write and send without any command.
 const carriedBytesMin = 4 << 10
 
-func validateStoreLimits(cfg *sessionpb.Config) (err error) {
+func validateStoreLimits(cfg *sessionpb.Config) error {
 	limits := cfg.GetRaft().GetLimits()
 	if limits == nil && cfg.GetRaft().GetReadyDelayMicros() == 0 {
 		return nil
@@ -28,22 +26,17 @@ func validateStoreLimits(cfg *sessionpb.Config) (err error) {
 	if cfg.GetRevision() < core.Revision04 {
 		return errors.New("a run with lower limits or a delay before each Ready needs revision 2 or a later one")
 	}
-	for _, size := range []int32{limits.GetEntryBytes(), limits.GetMessageBytes(), limits.GetBatchBytes()} {
+	for _, size := range []uint32{limits.GetEntryBytes(), limits.GetMessageBytes(), limits.GetBatchBytes()} {
 		if size > 0 && size < carriedBytesMin {
 			return fmt.Errorf("the limit of an entry, a message or a batch must be at least %d bytes, not %d", carriedBytesMin, size)
 		}
 	}
-	limits.ProtoReflect().Range(func(_ protoreflect.FieldDescriptor, value protoreflect.Value) bool {
-		if value.Int() < 0 {
-			err = errors.New("a limit of the stores must not be negative")
-		}
-		return err == nil
-	})
-	return cmp.Or(err, within("the delay before a Ready", cfg.GetRaft().GetReadyDelayMicros(), 0, diskMicrosMax))
+	return within("the delay before a Ready", cfg.GetRaft().GetReadyDelayMicros(), 0, diskMicrosMax)
 }
 
 // lower replaces a limit by a lower one. Both are off if they are 0.
-func lower[T int | uint64](limit *T, to int32) {
+func lower[T int | uint64](limit *T, to uint32) {
+	to = min(to, math.MaxInt32)
 	if to > 0 && (*limit == 0 || T(to) < *limit) {
 		*limit = T(to)
 	}
@@ -85,7 +78,7 @@ func (w *World) limits() store.Limits {
 	return l
 }
 
-func (w *World) bytesMax(live int, own int32) int {
+func (w *World) bytesMax(live int, own uint32) int {
 	if w.oldAnySizeIsTaken() {
 		return math.MaxInt
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"raftplay/core/check"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
@@ -34,6 +35,9 @@ func (c Coverage) Lines(unsafe bool) []Line {
 		names = slices.AppendSeq(append(names, balanceName), maps.Values(moveNames))
 		slices.Sort(names)
 	}
+	if c[shortRunName] > 0 {
+		names = slices.DeleteFunc(names, func(name string) bool { return c[name] == 0 && isOfLongRuns(name) })
+	}
 	for _, name := range names {
 		lines = append(lines, Line{name, c[name]})
 	}
@@ -41,9 +45,24 @@ func (c Coverage) Lines(unsafe bool) []Line {
 	return lines
 }
 
+const shortRunName = "short run"
+
+// isOfLongRuns reports whether short runs do something in other ways, or not at all. A swarm that has short runs may have few long ones,
+// or none.
+func isOfLongRuns(name string) bool {
+	return slices.ContainsFunc([]string{
+		"partition", "network", "link slow", "filter that holds", "filter that duplicates", "message held by a filter", "store added",
+		"operation tried again",
+	}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}
+
 // countEvent counts what actually happened, as opposed to what was requested.
 func (c Coverage) countEvent(e *sessionpb.Event) {
 	switch b := e.GetBody().(type) {
+	case *sessionpb.Event_RunStarted:
+		if b.RunStarted.GetConfig().GetRaft().GetLimits() != nil {
+			c[shortRunName]++
+		}
 	case *sessionpb.Event_MessageSent:
 		if b.MessageSent.GetMessage().GetCopyOf() != 0 {
 			c["message sent twice"]++
@@ -116,7 +135,7 @@ func expectedNames(unsafe bool) []string {
 	names = slices.AppendSeq(names, maps.Values(holdNames))
 	names = slices.AppendSeq(names, maps.Values(regionChangeNames))
 	for seed := uint64(1); seed <= sampleRuns; seed++ {
-		for _, a := range (&Options{Unsafe: unsafe}).Plan(seed).GetActions() {
+		for _, a := range (&Options{Unsafe: unsafe, Long: true}).Plan(seed).GetActions() {
 			if name, _ := actionName(a); name != "" {
 				names = append(names, name)
 			}

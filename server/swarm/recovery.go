@@ -70,7 +70,7 @@ func unservedOf(r *sim.Recovery, result *sessionpb.RecoveryResult) (sentences []
 	for _, region := range result.GetRegions() {
 		switch {
 		case region.GetServes():
-		case r.DisturbedBy(region.GetRegionId()) != 0:
+		case r.DisturbedBy(region.GetRegionId()) != 0 || r.WaitsForSplit(region.GetRegionId()):
 			disturbed = true
 		default:
 			sentences = append(sentences, fmt.Sprintf("region %d: %s", region.GetRegionId(), region.GetReason()))

@@ -1,5 +1,5 @@
 // Package generate returns random runs for tests, comparisons and the swarm. A run depends only on its seed, and never
-// changes: hashes of these runs are recorded.
+// changes: hashes of these runs are recorded. The exception is ShortRun, which reacts to the store.
 package generate
 
 import (

@@ -1,10 +1,10 @@
 package generate
 
 import (
-	"raftplay/core/sim/generate/internal/shortrun"
-	"raftplay/core/sim/generate/internal/shrink"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/core/sim/generate/internal/shortrun"
+	"raftplay/core/sim/generate/internal/shrink"
 )
 
 // ShortConfig returns a small cluster with low limits, for ShortRun. It needs revision 2 or a later one.

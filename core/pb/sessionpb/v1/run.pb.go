@@ -472,39 +472,39 @@ func (x *RaftOptions) GetReadyDelayMicros() int64 {
 // StoreLimits lowers the limits of all stores, so that a small run reaches them. 0 keeps the usual one.
 type StoreLimits struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
-	KeyBytes   int32                  `protobuf:"varint,1,opt,name=key_bytes,json=keyBytes,proto3" json:"key_bytes,omitempty"`
-	ValueBytes int32                  `protobuf:"varint,2,opt,name=value_bytes,json=valueBytes,proto3" json:"value_bytes,omitempty"`
+	KeyBytes   uint32                 `protobuf:"varint,1,opt,name=key_bytes,json=keyBytes,proto3" json:"key_bytes,omitempty"`
+	ValueBytes uint32                 `protobuf:"varint,2,opt,name=value_bytes,json=valueBytes,proto3" json:"value_bytes,omitempty"`
 	// An encoded command.
-	EntryBytes int32 `protobuf:"varint,3,opt,name=entry_bytes,json=entryBytes,proto3" json:"entry_bytes,omitempty"`
+	EntryBytes uint32 `protobuf:"varint,3,opt,name=entry_bytes,json=entryBytes,proto3" json:"entry_bytes,omitempty"`
 	// The pairs in one response to a scan.
-	ScanPairs int32 `protobuf:"varint,4,opt,name=scan_pairs,json=scanPairs,proto3" json:"scan_pairs,omitempty"`
+	ScanPairs uint32 `protobuf:"varint,4,opt,name=scan_pairs,json=scanPairs,proto3" json:"scan_pairs,omitempty"`
 	// What the scans of one command return, and what a store reads for one round of responses.
-	ReadBytes int32 `protobuf:"varint,5,opt,name=read_bytes,json=readBytes,proto3" json:"read_bytes,omitempty"`
+	ReadBytes uint32 `protobuf:"varint,5,opt,name=read_bytes,json=readBytes,proto3" json:"read_bytes,omitempty"`
 	// The client sessions of a region, and the size of each.
-	Sessions     int32 `protobuf:"varint,6,opt,name=sessions,proto3" json:"sessions,omitempty"`
-	SessionBytes int32 `protobuf:"varint,7,opt,name=session_bytes,json=sessionBytes,proto3" json:"session_bytes,omitempty"`
+	Sessions     uint32 `protobuf:"varint,6,opt,name=sessions,proto3" json:"sessions,omitempty"`
+	SessionBytes uint32 `protobuf:"varint,7,opt,name=session_bytes,json=sessionBytes,proto3" json:"session_bytes,omitempty"`
 	// The cache of entries, and that of responses which are too large for their sessions.
-	CacheBytes int32 `protobuf:"varint,8,opt,name=cache_bytes,json=cacheBytes,proto3" json:"cache_bytes,omitempty"`
+	CacheBytes uint32 `protobuf:"varint,8,opt,name=cache_bytes,json=cacheBytes,proto3" json:"cache_bytes,omitempty"`
 	// The commands that wait in one region.
-	Proposals     int32 `protobuf:"varint,9,opt,name=proposals,proto3" json:"proposals,omitempty"`
-	ProposalBytes int32 `protobuf:"varint,10,opt,name=proposal_bytes,json=proposalBytes,proto3" json:"proposal_bytes,omitempty"`
+	Proposals     uint32 `protobuf:"varint,9,opt,name=proposals,proto3" json:"proposals,omitempty"`
+	ProposalBytes uint32 `protobuf:"varint,10,opt,name=proposal_bytes,json=proposalBytes,proto3" json:"proposal_bytes,omitempty"`
 	// What waits for the disk in all regions of a store.
-	BacklogBytes int32 `protobuf:"varint,11,opt,name=backlog_bytes,json=backlogBytes,proto3" json:"backlog_bytes,omitempty"`
+	BacklogBytes uint32 `protobuf:"varint,11,opt,name=backlog_bytes,json=backlogBytes,proto3" json:"backlog_bytes,omitempty"`
 	// The entries in one append, and the appends to one follower that it has not acknowledged.
-	AppendBytes     int32 `protobuf:"varint,12,opt,name=append_bytes,json=appendBytes,proto3" json:"append_bytes,omitempty"`
-	AppendsInFlight int32 `protobuf:"varint,13,opt,name=appends_in_flight,json=appendsInFlight,proto3" json:"appends_in_flight,omitempty"`
+	AppendBytes     uint32 `protobuf:"varint,12,opt,name=append_bytes,json=appendBytes,proto3" json:"append_bytes,omitempty"`
+	AppendsInFlight uint32 `protobuf:"varint,13,opt,name=appends_in_flight,json=appendsInFlight,proto3" json:"appends_in_flight,omitempty"`
 	// What a region applies at once, and how far it may fall behind with that.
-	ApplyBytes       int32 `protobuf:"varint,14,opt,name=apply_bytes,json=applyBytes,proto3" json:"apply_bytes,omitempty"`
-	UnappliedEntries int32 `protobuf:"varint,15,opt,name=unapplied_entries,json=unappliedEntries,proto3" json:"unapplied_entries,omitempty"`
+	ApplyBytes       uint32 `protobuf:"varint,14,opt,name=apply_bytes,json=applyBytes,proto3" json:"apply_bytes,omitempty"`
+	UnappliedEntries uint32 `protobuf:"varint,15,opt,name=unapplied_entries,json=unappliedEntries,proto3" json:"unapplied_entries,omitempty"`
 	// A batch of this size takes no further region.
-	ReadyBytes int32 `protobuf:"varint,16,opt,name=ready_bytes,json=readyBytes,proto3" json:"ready_bytes,omitempty"`
+	ReadyBytes uint32 `protobuf:"varint,16,opt,name=ready_bytes,json=readyBytes,proto3" json:"ready_bytes,omitempty"`
 	// The pairs that a store measures or deletes one by one in a step.
-	StepPairs          int32 `protobuf:"varint,17,opt,name=step_pairs,json=stepPairs,proto3" json:"step_pairs,omitempty"`
-	SnapshotsSending   int32 `protobuf:"varint,18,opt,name=snapshots_sending,json=snapshotsSending,proto3" json:"snapshots_sending,omitempty"`
-	SnapshotsReceiving int32 `protobuf:"varint,19,opt,name=snapshots_receiving,json=snapshotsReceiving,proto3" json:"snapshots_receiving,omitempty"`
+	StepPairs          uint32 `protobuf:"varint,17,opt,name=step_pairs,json=stepPairs,proto3" json:"step_pairs,omitempty"`
+	SnapshotsSending   uint32 `protobuf:"varint,18,opt,name=snapshots_sending,json=snapshotsSending,proto3" json:"snapshots_sending,omitempty"`
+	SnapshotsReceiving uint32 `protobuf:"varint,19,opt,name=snapshots_receiving,json=snapshotsReceiving,proto3" json:"snapshots_receiving,omitempty"`
 	// The network drops a larger message, and a disk fails at a larger batch.
-	MessageBytes  int32 `protobuf:"varint,20,opt,name=message_bytes,json=messageBytes,proto3" json:"message_bytes,omitempty"`
-	BatchBytes    int32 `protobuf:"varint,21,opt,name=batch_bytes,json=batchBytes,proto3" json:"batch_bytes,omitempty"`
+	MessageBytes  uint32 `protobuf:"varint,20,opt,name=message_bytes,json=messageBytes,proto3" json:"message_bytes,omitempty"`
+	BatchBytes    uint32 `protobuf:"varint,21,opt,name=batch_bytes,json=batchBytes,proto3" json:"batch_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -525,147 +525,147 @@ func (x *StoreLimits) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-func (x *StoreLimits) GetKeyBytes() int32 {
+func (x *StoreLimits) GetKeyBytes() uint32 {
 	if x != nil {
 		return x.KeyBytes
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetValueBytes() int32 {
+func (x *StoreLimits) GetValueBytes() uint32 {
 	if x != nil {
 		return x.ValueBytes
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetEntryBytes() int32 {
+func (x *StoreLimits) GetEntryBytes() uint32 {
 	if x != nil {
 		return x.EntryBytes
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetScanPairs() int32 {
+func (x *StoreLimits) GetScanPairs() uint32 {
 	if x != nil {
 		return x.ScanPairs
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetReadBytes() int32 {
+func (x *StoreLimits) GetReadBytes() uint32 {
 	if x != nil {
 		return x.ReadBytes
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetSessions() int32 {
+func (x *StoreLimits) GetSessions() uint32 {
 	if x != nil {
 		return x.Sessions
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetSessionBytes() int32 {
+func (x *StoreLimits) GetSessionBytes() uint32 {
 	if x != nil {
 		return x.SessionBytes
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetCacheBytes() int32 {
+func (x *StoreLimits) GetCacheBytes() uint32 {
 	if x != nil {
 		return x.CacheBytes
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetProposals() int32 {
+func (x *StoreLimits) GetProposals() uint32 {
 	if x != nil {
 		return x.Proposals
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetProposalBytes() int32 {
+func (x *StoreLimits) GetProposalBytes() uint32 {
 	if x != nil {
 		return x.ProposalBytes
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetBacklogBytes() int32 {
+func (x *StoreLimits) GetBacklogBytes() uint32 {
 	if x != nil {
 		return x.BacklogBytes
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetAppendBytes() int32 {
+func (x *StoreLimits) GetAppendBytes() uint32 {
 	if x != nil {
 		return x.AppendBytes
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetAppendsInFlight() int32 {
+func (x *StoreLimits) GetAppendsInFlight() uint32 {
 	if x != nil {
 		return x.AppendsInFlight
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetApplyBytes() int32 {
+func (x *StoreLimits) GetApplyBytes() uint32 {
 	if x != nil {
 		return x.ApplyBytes
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetUnappliedEntries() int32 {
+func (x *StoreLimits) GetUnappliedEntries() uint32 {
 	if x != nil {
 		return x.UnappliedEntries
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetReadyBytes() int32 {
+func (x *StoreLimits) GetReadyBytes() uint32 {
 	if x != nil {
 		return x.ReadyBytes
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetStepPairs() int32 {
+func (x *StoreLimits) GetStepPairs() uint32 {
 	if x != nil {
 		return x.StepPairs
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetSnapshotsSending() int32 {
+func (x *StoreLimits) GetSnapshotsSending() uint32 {
 	if x != nil {
 		return x.SnapshotsSending
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetSnapshotsReceiving() int32 {
+func (x *StoreLimits) GetSnapshotsReceiving() uint32 {
 	if x != nil {
 		return x.SnapshotsReceiving
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetMessageBytes() int32 {
+func (x *StoreLimits) GetMessageBytes() uint32 {
 	if x != nil {
 		return x.MessageBytes
 	}
 	return 0
 }
 
-func (x *StoreLimits) GetBatchBytes() int32 {
+func (x *StoreLimits) GetBatchBytes() uint32 {
 	if x != nil {
 		return x.BatchBytes
 	}
@@ -2367,36 +2367,36 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x06limits\x18\x10 \x01(\v2\x19.sessionpb.v1.StoreLimitsR\x06limits\x12,\n" +
 	"\x12ready_delay_micros\x18\x11 \x01(\x03R\x10readyDelayMicros\"\xf7\x05\n" +
 	"\vStoreLimits\x12\x1b\n" +
-	"\tkey_bytes\x18\x01 \x01(\x05R\bkeyBytes\x12\x1f\n" +
-	"\vvalue_bytes\x18\x02 \x01(\x05R\n" +
+	"\tkey_bytes\x18\x01 \x01(\rR\bkeyBytes\x12\x1f\n" +
+	"\vvalue_bytes\x18\x02 \x01(\rR\n" +
 	"valueBytes\x12\x1f\n" +
-	"\ventry_bytes\x18\x03 \x01(\x05R\n" +
+	"\ventry_bytes\x18\x03 \x01(\rR\n" +
 	"entryBytes\x12\x1d\n" +
 	"\n" +
-	"scan_pairs\x18\x04 \x01(\x05R\tscanPairs\x12\x1d\n" +
+	"scan_pairs\x18\x04 \x01(\rR\tscanPairs\x12\x1d\n" +
 	"\n" +
-	"read_bytes\x18\x05 \x01(\x05R\treadBytes\x12\x1a\n" +
-	"\bsessions\x18\x06 \x01(\x05R\bsessions\x12#\n" +
-	"\rsession_bytes\x18\a \x01(\x05R\fsessionBytes\x12\x1f\n" +
-	"\vcache_bytes\x18\b \x01(\x05R\n" +
+	"read_bytes\x18\x05 \x01(\rR\treadBytes\x12\x1a\n" +
+	"\bsessions\x18\x06 \x01(\rR\bsessions\x12#\n" +
+	"\rsession_bytes\x18\a \x01(\rR\fsessionBytes\x12\x1f\n" +
+	"\vcache_bytes\x18\b \x01(\rR\n" +
 	"cacheBytes\x12\x1c\n" +
-	"\tproposals\x18\t \x01(\x05R\tproposals\x12%\n" +
+	"\tproposals\x18\t \x01(\rR\tproposals\x12%\n" +
 	"\x0eproposal_bytes\x18\n" +
-	" \x01(\x05R\rproposalBytes\x12#\n" +
-	"\rbacklog_bytes\x18\v \x01(\x05R\fbacklogBytes\x12!\n" +
-	"\fappend_bytes\x18\f \x01(\x05R\vappendBytes\x12*\n" +
-	"\x11appends_in_flight\x18\r \x01(\x05R\x0fappendsInFlight\x12\x1f\n" +
-	"\vapply_bytes\x18\x0e \x01(\x05R\n" +
+	" \x01(\rR\rproposalBytes\x12#\n" +
+	"\rbacklog_bytes\x18\v \x01(\rR\fbacklogBytes\x12!\n" +
+	"\fappend_bytes\x18\f \x01(\rR\vappendBytes\x12*\n" +
+	"\x11appends_in_flight\x18\r \x01(\rR\x0fappendsInFlight\x12\x1f\n" +
+	"\vapply_bytes\x18\x0e \x01(\rR\n" +
 	"applyBytes\x12+\n" +
-	"\x11unapplied_entries\x18\x0f \x01(\x05R\x10unappliedEntries\x12\x1f\n" +
-	"\vready_bytes\x18\x10 \x01(\x05R\n" +
+	"\x11unapplied_entries\x18\x0f \x01(\rR\x10unappliedEntries\x12\x1f\n" +
+	"\vready_bytes\x18\x10 \x01(\rR\n" +
 	"readyBytes\x12\x1d\n" +
 	"\n" +
-	"step_pairs\x18\x11 \x01(\x05R\tstepPairs\x12+\n" +
-	"\x11snapshots_sending\x18\x12 \x01(\x05R\x10snapshotsSending\x12/\n" +
-	"\x13snapshots_receiving\x18\x13 \x01(\x05R\x12snapshotsReceiving\x12#\n" +
-	"\rmessage_bytes\x18\x14 \x01(\x05R\fmessageBytes\x12\x1f\n" +
-	"\vbatch_bytes\x18\x15 \x01(\x05R\n" +
+	"step_pairs\x18\x11 \x01(\rR\tstepPairs\x12+\n" +
+	"\x11snapshots_sending\x18\x12 \x01(\rR\x10snapshotsSending\x12/\n" +
+	"\x13snapshots_receiving\x18\x13 \x01(\rR\x12snapshotsReceiving\x12#\n" +
+	"\rmessage_bytes\x18\x14 \x01(\rR\fmessageBytes\x12\x1f\n" +
+	"\vbatch_bytes\x18\x15 \x01(\rR\n" +
 	"batchBytes\"\xee\x01\n" +
 	"\x03Run\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12,\n" +

@@ -74,6 +74,8 @@ func TestInvalidSwarmOptionsAreReportedInOneSentence(t *testing.T) {
 		{"--start 18446744073709551615", "is too large for"},
 		{"--workers -2", "--workers must be"},
 		{"--bug nonsense", "there is no bug"},
+		{"--short --balance", "--short cannot be combined"},
+		{"--short --revision 0.3", "--short needs revision 2"},
 		{"extra", "unknown command"},
 	} {
 		code, stdout, stderr := program.Run(t, append([]string{"sim", "swarm"}, strings.Fields(c.args)...)...)
@@ -95,5 +97,18 @@ func TestAChangedRuleIsNamedInAnySpellingAndReplayed(t *testing.T) {
 	code, _, stderr := program.Run(t, "sim", "run", "--change-rule", "longest")
 	if code != cli.ExitUsage || !strings.Contains(stderr, `no rule change "longest": choose from accept-old-replies, `) {
 		t.Errorf("code %d, stderr %q", code, stderr)
+	}
+}
+
+func TestAShortRunWithAPlantedBugIsReplayedWithTheSameFailure(t *testing.T) {
+	_, stdout, _ := program.Run(t, "sim", "swarm", "--short", "--seeds", "8", "--bug", "no-fsync", "--json")
+	var failed swarmLine
+	if err := json.NewDecoder(strings.NewReader(stdout)).Decode(&failed); err != nil || len(failed.Failures) == 0 {
+		t.Fatalf("%v: %s", err, stdout)
+	}
+	_, message, _ := strings.Cut(failed.Failures[0], ": ")
+	code, stdout, _ := program.Run(t, strings.Fields(failed.Replay)[1:]...)
+	if code != cli.ExitFailed || !strings.Contains(stdout, message) {
+		t.Errorf("%s: code %d, and no %q in\n%s", failed.Replay, code, message, stdout)
 	}
 }

@@ -93,15 +93,15 @@ func drawRaft(d *dice, t theme) *sessionpb.RaftOptions {
 
 func drawLimits(d *dice) *sessionpb.StoreLimits {
 	// Most stay as they are, because the lowest limit keeps a run from reaching the others.
-	sometimes := func(least, most int64) int32 { return int32(oneOf(d, 0, 0, 0, d.scale(least, most))) }
-	always := func(least, most int64) int32 { return int32(oneOf(d, most, most, d.scale(least, most))) }
+	sometimes := func(least, most int64) uint32 { return uint32(oneOf(d, 0, 0, 0, d.scale(least, most))) }
+	always := func(least, most int64) uint32 { return uint32(oneOf(d, most, most, d.scale(least, most))) }
 	return &sessionpb.StoreLimits{
 		KeyBytes:     keyBytesMax,
 		ValueBytes:   valueBytesMax,
 		EntryBytes:   entryBytesMax,
 		SessionBytes: sessionBytesMax,
 		MessageBytes: messageBytesMax,
-		BatchBytes:   int32(batchBytesMax),
+		BatchBytes:   uint32(batchBytesMax),
 
 		Sessions:     always(1, sessionsMax),
 		BacklogBytes: always(64, queueBytesMax),
