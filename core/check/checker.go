@@ -173,7 +173,9 @@ var firstRevisions = map[string]uint32{
 }
 
 // repeatsRevisionBefore reports whether the events are those of an older run, whose hash includes even false reports.
-func (c *Checker) repeatsRevisionBefore(revision uint32) bool { return c.runStartedSeq != 0 && c.revision < revision }
+func (c *Checker) repeatsRevisionBefore(revision uint32) bool {
+	return c.runStartedSeq != 0 && c.revision < revision
+}
 
 // Unhashed returns the violations up to an event that were found by checks which the run's revision did not have. They are not reported,
 // because as events they would change the run's hash. Each has the number and the time of the event that revealed it.

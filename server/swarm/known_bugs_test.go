@@ -16,7 +16,17 @@ import (
 )
 
 // withoutRun are the bugs for which no run is saved. They have direct tests in core/store.
-var withoutRun = []knownbug.Bug{}
+var withoutRun = []knownbug.Bug{
+	knownbug.RemovalNotSynced,
+	knownbug.HalvesBlockEachOther,
+	knownbug.TombstoneKnowsNoEntry,
+	knownbug.SuccessorRefused,
+	knownbug.SnapshotStarved,
+	knownbug.LearnerKeepsTerm,
+	knownbug.AppendsMultiply,
+	knownbug.LearnerLeftBehind,
+	knownbug.StalePeerAsksTooFew,
+}
 
 func readRun(t *testing.T, name string) *sessionpb.Run {
 	text, err := os.ReadFile(name)
@@ -30,6 +40,7 @@ func readRun(t *testing.T, name string) *sessionpb.Run {
 	return run
 }
 
+// The runs are shrunk finds of the swarm, except for that of wrong-entry-committed, which is a script.
 // A run depends on its timing, so a change to the store may keep it from reaching its bug.
 func TestEachKnownBugFailsItsRunAndTodaysStorePassesIt(t *testing.T) {
 	skip.UnderRace(t)

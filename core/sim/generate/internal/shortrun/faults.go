@@ -219,7 +219,9 @@ func (g *generator) failDisk(t target) {
 }
 
 func (g *generator) stallDisk(t target) {
-	micros := min(g.scale(2*g.latencyMicros(), 4*g.electionMicros()), sim.Limits().GetDiskMicrosMax())
+	// Half of the stalls outlast the store's timers.
+	least := oneOf(&g.dice, 2*g.latencyMicros(), g.electionMicros())
+	micros := g.scale(least, sim.Limits().GetDiskMicrosMax())
 	disk := &sessionpb.Disk{WriteMicros: oneOf(&g.dice, 0, micros), FsyncMicros: micros}
 	g.lasting(t, &sessionpb.SetDisk{StoreId: t.store, Disk: disk}, g.then(&sessionpb.SetDisk{StoreId: t.store}))
 }

@@ -81,7 +81,7 @@ func (g *generator) drawMix() mix {
 		m.lateKinds = oneOf[uint64](d, 1, 2)
 	case membership:
 		m.changes = append(weigh[move](d, g.changeMembers, g.split, g.transfer, g.command), g.changeMembers, g.changeMembers)
-		m.faults = weigh[move](d, g.crash, g.crash, g.blockLinks, g.blockLinks, g.filterMessages, g.cutRegion)
+		m.faults = weigh[move](d, g.crash, g.crash, g.failPower, g.stallDisk, g.blockLinks, g.blockLinks, g.filterMessages, g.cutRegion)
 		m.commandMicros = g.scale(election, electionsMax*election)
 		m.faultMicrosMin, m.faultMicrosMax = election/2, 8*election
 		m.splits = 0
