@@ -17,6 +17,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/internal/sizes"
+	"raftplay/internal/skip"
 	"raftplay/server/backup"
 	"raftplay/server/client"
 	"raftplay/server/cluster"
@@ -37,6 +38,7 @@ const (
 // The seed fixes the operations and the faults. How they interleave within a round is up to the
 // machine, and changes no expected result.
 func TestALiveClusterBehavesLikeASortedMap(t *testing.T) {
+	skip.UnderRace(t) // The detector takes so long over each large value that the stores keep electing leaders.
 	t.Logf("to repeat: .ci/go-test ./server/client -run %s -map-seed %d -map-rounds %d",
 		t.Name(), *mapSeed, *mapRounds)
 	stores, err := cluster.OpenEmbedded(cluster.EmbeddedConfig{
@@ -84,7 +86,14 @@ type mapComparison struct {
 
 func oneOf[T any](m *mapComparison, all ...T) T { return all[m.random.IntN(len(all))] }
 
-func (m *mapComparison) ctx() context.Context { return testContext(m.t) }
+// operationTimeout only ends a test that hangs. A scan reads megabytes, which takes long on a busy machine.
+const operationTimeout = 3 * time.Minute
+
+func (m *mapComparison) ctx() context.Context {
+	ctx, cancel := context.WithTimeout(m.t.Context(), operationTimeout)
+	m.t.Cleanup(cancel)
+	return ctx
+}
 
 // key draws from few keys, so that operations meet, and many of which are neighbours.
 func (m *mapComparison) key() string {
