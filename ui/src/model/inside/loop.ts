@@ -80,7 +80,10 @@ const typesAtOnce = [
 
 /** The part of the loop that sends a message. */
 export function sendingPart(type: MessageType, ready: Ready | null): "network" | "held" {
-  return typesAtOnce.includes(type) || ready?.atOnce.items.some((m) => m.type === type) ? "network" : "held";
+  if (ready?.atOnce.items.some((m) => m.type === type)) return "network";
+  // Even appends wait if the batch reserves the region id of a split.
+  if (ready?.afterSync.items.some((m) => m.type === type)) return "held";
+  return typesAtOnce.includes(type) ? "network" : "held";
 }
 
 /** From the core's answer. */
