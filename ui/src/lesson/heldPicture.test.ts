@@ -13,6 +13,7 @@ const steps = [
   `${block("scene", "seed 1", "stores 3", "5 s", "crash S1", "2 s", "restart S1", "1 s")}\n\nThe scene has ended at 8 s.`,
   `Two more seconds are skipped.\n\n${block("", "skip 1 s", "crash S2", "skip 1 s")}`,
   `One is skipped, and one is shown.\n\n${block("", "skip 1 s", "1 s")}`,
+  `Two are shown.\n\n${block("", "1 s", "restart S2", "1 s")}`,
 ];
 const lesson = parseLesson(`# Title\n\nSummary.\n\n${steps.join("\n\n---\n\n")}`);
 
@@ -56,6 +57,13 @@ test("a lesson that opens at a later step shows nothing before that step begins 
   const { player, seconds } = await open();
   await player.start(2);
   expect([seconds().at(0), seconds().at(-1)]).toEqual([11, 12]);
+});
+
+test("a reader who skips ahead sees only the end of the step", async () => {
+  const { player, seconds } = await open();
+  await player.start(2);
+  await Promise.all([player.next(), player.next()]);
+  expect(seconds().filter((second) => second > 12)).toEqual([14]);
 });
 
 test("a reader who goes back while time is skipped sees the cluster again", async () => {

@@ -403,7 +403,8 @@ export class LessonPlayer {
   }
 
   async #runUntil({ line }: ScriptLine, condition: string, microsMax: number, unseen: boolean): Promise<void> {
-    this.#cluster.holdPicture?.(unseen);
+    const instantly = unseen || this.#hurried;
+    this.#cluster.holdPicture?.(instantly);
     // While a solution is shown, the task is watched, too.
     const check = this.taskAttempt?.verdicts ?? [];
     const turn = this.#turn;
@@ -411,7 +412,6 @@ export class LessonPlayer {
     const watch = { id: scriptWatch, condition, pause: true, microsMax: BigInt(microsMax) };
     const watching = this.#send(line, { case: "setWatches", value: { watches: [...check, watch] } });
     // Without a watch, this would be refused, so both can be sent together.
-    const instantly = unseen || this.#hurried;
     if (instantly) void this.#playInstantly();
     const reply = await watching;
     if (!reply || reply.failure || turn !== this.#turn) return;
@@ -424,7 +424,10 @@ export class LessonPlayer {
 
   async #hurry(): Promise<void> {
     this.#hurried = true;
-    if (this.#waiting) await this.#playInstantly();
+    if (!this.#waiting) return;
+    // To draw what is skipped would take much longer than to compute it.
+    this.#cluster.holdPicture?.(true);
+    await this.#playInstantly();
   }
 
   async #playInstantly(): Promise<void> {
