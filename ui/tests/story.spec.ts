@@ -5,6 +5,17 @@ test.use({ everythingOpen: true, contextOptions: { reducedMotion: "no-preference
 const position = ({ page }: Playground) => page.getByText(/^event [\d,]+ of /);
 const seq = async (playground: Playground) => Number(/event ([\d,]+)/.exec((await position(playground).textContent()) ?? "")![1].replace(",", ""));
 
+/** Runs in the page, and counts the branches that the browser has stored for its tab. */
+async function storedBranches(): Promise<number> {
+  const result = <T>(request: IDBRequest<T>) => new Promise<T>((resolve) => (request.onsuccess = () => resolve(request.result)));
+  const name = (await indexedDB.databases()).find((d) => d.name?.startsWith("raftplay run"))?.name;
+  if (!name) return 0;
+  const db = await result(indexedDB.open(name));
+  const record = await result<{ actionSeqs: Map<number, unknown> } | undefined>(db.transaction("run").objectStore("run").get("run"));
+  db.close();
+  return record?.actionSeqs.size ?? 0;
+}
+
 test("a split vote is compared with what could have been, explained, and shown to a friend", async ({ playground, page, otherBrowser }) => {
   // Two stores ask for votes at the same moment, and nobody wins.
   await playground.open();
@@ -38,6 +49,8 @@ test("a split vote is compared with what could have been, explained, and shown t
   const tree = page.getByRole("dialog", { name: "Branches" });
   await playground.button("Branches").click();
   await tree.getByRole("button", { name: /^S2 becomes leader/ }).waitFor();
+  // session.spec.ts has the reload that does not wait.
+  await expect.poll(() => page.evaluate(storedBranches)).toBe(2);
   await page.reload();
   await expect(page.getByText("Your run continues after the reload.")).toBeVisible();
   await expect(playground.leader()).toHaveCount(0);

@@ -45,7 +45,8 @@ export const partDescriptions: Readonly<Record<PartName, PartDescription>> = {
   }),
   network: lazyTexts({
     title: () => tc("part of a store", "Send at once"),
-    sentence: () => t("A leader's appends and heartbeats promise nothing about its disk, so they are sent before the batch is written."),
+    sentence: () =>
+      t("A leader's appends and heartbeats promise nothing about its disk, so they do not wait for it, unless the batch begins a split."),
     here: ["peer.queueMessages"],
     files: ["core/store/ready.go"],
     first: ["Peer::send_raft_message"],
