@@ -15,9 +15,7 @@ type CatchUp struct {
 	w                *World
 	deadline, lookAt int64
 	lagging          []string
-	// copied has the most that a snapshot has brought to each peer. The time limit starts again while that grows, because a large region
-	// may take any time.
-	copied map[uint64]uint64
+	copied           SnapshotProgress
 }
 
 // StartCatchUp ends all faults and workloads, and starts the check. It changes the world: use a copy to leave the original alone.
@@ -29,7 +27,7 @@ func (w *World) StartCatchUp() (*CatchUp, error) {
 	}
 	// Messages that were held until now may still do harm.
 	lookAt := w.now + w.electionMicros()
-	return &CatchUp{w: w, deadline: w.now + w.recoveryMicros(), lookAt: lookAt, copied: map[uint64]uint64{}}, nil
+	return &CatchUp{w: w, deadline: w.now + w.recoveryMicros(), lookAt: lookAt, copied: SnapshotProgress{}}, nil
 }
 
 // Next does one step. It returns false when every member has caught up or the time is up.
@@ -43,25 +41,33 @@ func (c *CatchUp) Next() (more bool) {
 	for _, r := range w.newestRegions() {
 		c.lagging = append(c.lagging, w.laggingMembers(r)...)
 	}
-	c.allowForSnapshots()
+	if c.copied.Grows(w) {
+		c.deadline = w.now + w.recoveryMicros()
+	}
 	return len(c.lagging) > 0 && c.lookAt <= c.deadline
 }
 
 // Lagging returns a clause for each member that has not caught up, after Next has returned false.
 func (c *CatchUp) Lagging() []string { return c.lagging }
 
-func (c *CatchUp) allowForSnapshots() {
-	for _, m := range c.w.machines {
+// SnapshotProgress has the most bytes that a snapshot has brought to each peer. A check of liveness starts its time limit again while
+// that grows, because a large region may take any time.
+type SnapshotProgress map[uint64]uint64
+
+// Grows reports whether a snapshot has come further than at any earlier call.
+func (p SnapshotProgress) Grows(w *World) (hasGrown bool) {
+	for _, m := range w.machines {
 		if m.store == nil {
 			continue
 		}
 		for _, sent := range m.store.OutgoingSnapshots() {
-			if to := sent.To.GetId(); sent.BytesDone > c.copied[to] {
-				c.copied[to] = sent.BytesDone
-				c.deadline = c.w.now + c.w.recoveryMicros()
+			if to := sent.To.GetId(); sent.BytesDone > p[to] {
+				p[to] = sent.BytesDone
+				hasGrown = true
 			}
 		}
 	}
+	return hasGrown
 }
 
 func (w *World) laggingMembers(r *metapb.Region) (lagging []string) {

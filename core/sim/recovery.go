@@ -329,7 +329,7 @@ func (w *World) drawQuorum(seed uint64, regions []*metapb.Region, given []uint64
 			j := draw.Below(uint64(i) + 1)
 			order[i], order[j] = order[j], order[i]
 		}
-		if w.config.Raft.Limits != nil {
+		if IsShortRun(w.config) {
 			order = w.downStoresFirst(order)
 		}
 	}

@@ -111,11 +111,14 @@ func (m *machine) writeBatch() error {
 	return m.engine.Write(batch)
 }
 
+// IsShortRun reports whether a configuration is that of one of the swarm's short runs. Only those lower the limits of the stores.
+func IsShortRun(cfg *sessionpb.Config) bool { return cfg.GetRaft().GetLimits() != nil }
+
 // floodMessages is far more than a small cluster has in flight, unless messages keep causing more of them.
 const floodMessages = 4_000
 
-// IsFlooded reports whether a run with lower limits has too many moving messages. It cannot go on,
+// IsFlooded reports whether a short run has too many moving messages. It cannot go on,
 // because their number may double with each round trip.
 func (w *World) IsFlooded() bool {
-	return w.config.Raft.Limits != nil && w.network.count()-w.network.heldNow > floodMessages
+	return IsShortRun(w.config) && w.network.count()-w.network.heldNow > floodMessages
 }

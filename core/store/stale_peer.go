@@ -149,7 +149,7 @@ func refusesVote(m *raftpb.Message) bool {
 
 // stepPeerRemoved handles the notice that an entry is committed: the one that removed the sender, or one that the
 // sender has applied. If this log has the entry, everything before it is committed as well (log matching), whoever sent
-// the notice.
+// the notice. Stores of 0.3 name only that one entry, and no landmarks.
 func (p *peer) stepPeerRemoved(m Message, removed *raftserverpb.PeerRemoved) error {
 	defer p.s.commitLandmarks(m, removed.GetLandmarks())
 	index := removed.GetIndex()

@@ -8,6 +8,7 @@ import (
 
 	"raftplay/core/check"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/sim"
 )
 
 // Coverage counts, by name, how often each kind of fault, each change, and each case of the checks occurred.
@@ -60,7 +61,7 @@ func isOfLongRuns(name string) bool {
 func (c Coverage) countEvent(e *sessionpb.Event) {
 	switch b := e.GetBody().(type) {
 	case *sessionpb.Event_RunStarted:
-		if b.RunStarted.GetConfig().GetRaft().GetLimits() != nil {
+		if sim.IsShortRun(b.RunStarted.GetConfig()) {
 			c[shortRunName]++
 		}
 	case *sessionpb.Event_MessageSent:

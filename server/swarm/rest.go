@@ -14,15 +14,14 @@ import (
 )
 
 // restTimeoutsMax is how many of the shortest election timeouts a cluster may take to come to rest.
-// They begin anew while a snapshot makes progress, because a large region may take any time.
 const restTimeoutsMax = 80
 
-// Rest ends all faults and clients of a run, and sends no command. It returns a clause for everything
+// checkComesToRest ends all faults and clients of a run, and sends no command. It returns a clause for everything
 // that the cluster does not finish by itself, which the writes of Recover would hide.
 //
 // It comes before Recover, and takes the world at the end of the run. If that has faults left for
-// Recover to heal, Rest leaves it alone and uses a replay.
-func Rest(ctx context.Context, run *sessionpb.Run, end *sim.World) (unfinished []string, err error) {
+// Recover to heal, the check leaves it alone and uses a replay.
+func checkComesToRest(ctx context.Context, run *sessionpb.Run, end *sim.World) (unfinished []string, err error) {
 	if endsHealed(run) {
 		return comeToRest(end)
 	}
@@ -57,15 +56,14 @@ func comeToRest(w *sim.World) (unfinished []string, err error) {
 	}
 	raft := w.Config().GetRaft()
 	var rest oracle.Rest
-	copied := copiedBytes{}
+	copied := sim.SnapshotProgress{}
 	for timeouts := 0; timeouts < restTimeoutsMax; timeouts++ {
 		w.RunUntil(w.Now() + int64(raft.GetElectionTicksMin())*raft.GetBaseTickMicros())
-		stores := runningStores(w)
-		unfinished = append(rest.Unfinished(stores), unansweredCommands(w)...)
+		unfinished = append(rest.Unfinished(runningStores(w)), unansweredCommands(w)...)
 		if len(unfinished) == 0 {
 			break
 		}
-		if copied.grows(stores) {
+		if copied.Grows(w) {
 			timeouts = 0
 		}
 	}
@@ -97,19 +95,4 @@ func unansweredCommands(w *sim.World) (clauses []string) {
 		}
 	}
 	return clauses
-}
-
-// copiedBytes has the most that a snapshot has brought to each peer.
-type copiedBytes map[uint64]uint64
-
-func (c copiedBytes) grows(stores map[uint64]*store.Store) (hasGrown bool) {
-	for _, s := range stores {
-		for _, sent := range s.OutgoingSnapshots() {
-			if to := sent.To.GetId(); sent.BytesDone > c[to] {
-				c[to] = sent.BytesDone
-				hasGrown = true
-			}
-		}
-	}
-	return hasGrown
 }

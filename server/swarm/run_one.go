@@ -171,12 +171,12 @@ func (t *seedRun) finish(ctx context.Context, run *sessionpb.Run) error {
 		return nil
 	}
 	w := t.oracles.World
-	unfinished, err := Rest(ctx, run, w)
+	endings, err := End(ctx, run, w)
 	if err != nil {
 		return err
 	}
-	if err := t.checkRecovers(w, run.GetConfig().GetSeed()); err != nil {
-		return err
+	for _, reason := range endings.Unserved {
+		t.fail(checkRecovery, reason)
 	}
 	if failure := t.balances.Finish(w); failure != nil {
 		t.Failures = append(t.Failures, *failure)
@@ -194,20 +194,11 @@ func (t *seedRun) finish(ctx context.Context, run *sessionpb.Run) error {
 	t.checkLinearizability()
 	// A cluster that has failed in another way rarely comes to rest, which then is no news.
 	if len(t.Failures) == 0 {
-		for _, clause := range unfinished {
+		for _, clause := range endings.Unfinished {
 			t.fail(checkRest, clause)
 		}
 	}
 	return nil
-}
-
-// checkRecovers requires that the cluster serves once a quorum is healed, and that all members catch up once the rest is.
-func (t *seedRun) checkRecovers(w *sim.World, seed uint64) error {
-	_, unserved, err := RecoverFully(w, seed)
-	for _, reason := range unserved {
-		t.fail(checkRecovery, reason)
-	}
-	return err
 }
 
 func playToEnd(ctx context.Context, player *sim.Player) error {

@@ -115,18 +115,13 @@ func (t *runStats) result(run *sessionpb.Run, player *sim.Player, hash string) *
 // recover heals a random quorum, and then the rest, and records which regions do not work again.
 // It also records what the cluster would not finish by itself.
 func (s *simResult) recover(ctx context.Context, played *sessionpb.Run, w *sim.World) error {
-	unfinished, err := swarm.Rest(ctx, played, w)
-	if err != nil {
-		return err
-	}
-	result, unserved, err := swarm.RecoverFully(w, played.GetConfig().GetSeed())
-	s.Recovery, s.Unserved = result.GetMessage(), unserved
-	if lagging := result.GetLagging(); len(lagging) > 0 {
+	endings, err := swarm.End(ctx, played, w)
+	s.Recovery, s.Unserved, s.Unfinished = endings.Recovery.GetMessage(), endings.Unserved, endings.Unfinished
+	if lagging := endings.Recovery.GetLagging(); len(lagging) > 0 {
 		s.Recovery += "; after healing the rest, " + lagging[0]
 	}
-	if len(unserved) == 0 && len(unfinished) > 0 {
-		s.Unfinished = unfinished
-		s.Recovery += "; but without further commands, " + unfinished[0]
+	if len(s.Unfinished) > 0 {
+		s.Recovery += "; but without further commands, " + s.Unfinished[0]
 	}
 	return err
 }
