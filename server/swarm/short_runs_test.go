@@ -66,3 +66,10 @@ func TestAStoreIsNotBlamedForASplitThatABrokenLinkKeepsFromIt(t *testing.T) {
 		t.Errorf("with S2: %s; without it: %q; error %v", result.GetMessage(), unserved, err)
 	}
 }
+
+// A follower has applied the first attempt before the retry begins. The leader answers both with that entry.
+func TestARetryMayHaveScannedBeforeItBegan(t *testing.T) {
+	if failures := swarm.RunOne(t.Context(), readRun(t, "testdata/retry-joins-its-entry.json")).Failures; len(failures) > 0 {
+		t.Error(failures)
+	}
+}

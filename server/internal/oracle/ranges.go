@@ -28,7 +28,11 @@ type Ranges struct {
 	timeline
 	applied map[uint64]uint64 // by region, the highest index on any store
 	running map[uint64]rangeCommand
+	// firstAttempts has when each write with a session began. A retry may get the response of any attempt.
+	firstAttempts map[writeID]moment
 }
+
+type writeID struct{ client, sequence uint64 }
 
 type rangeCommand struct {
 	*sessionpb.Operation
@@ -41,6 +45,8 @@ func NewRanges() *Ranges {
 		timeline: timeline{versions: map[string][]version{}, borders: map[string]moment{}},
 		applied:  map[uint64]uint64{},
 		running:  map[uint64]rangeCommand{},
+
+		firstAttempts: map[writeID]moment{},
 	}
 }
 
@@ -60,7 +66,7 @@ func (r *Ranges) Event(e *sessionpb.Event) error {
 	case *sessionpb.Event_OperationStarted:
 		op := b.OperationStarted.GetOperation()
 		if slices.ContainsFunc(op.GetRequest().GetRequests(), readsRange) {
-			r.running[op.GetId()] = rangeCommand{op, r.now}
+			r.running[op.GetId()] = rangeCommand{op, r.beginningOf(op.GetRequest())}
 		}
 	case *sessionpb.Event_OperationEnded:
 		if c, found := r.running[b.OperationEnded.GetId()]; found {
@@ -69,6 +75,17 @@ func (r *Ranges) Event(e *sessionpb.Event) error {
 		}
 	}
 	return nil
+}
+
+func (r *Ranges) beginningOf(command *raftcmdpb.RaftCommandRequest) moment {
+	id := writeID{command.GetHeader().GetClient(), command.GetHeader().GetSequence()}
+	if id.client == 0 || !raftcmdpb.IsWrite(command) {
+		return r.now
+	}
+	if _, isRetry := r.firstAttempts[id]; !isRetry {
+		r.firstAttempts[id] = r.now
+	}
+	return r.firstAttempts[id]
 }
 
 func readsRange(r *raftcmdpb.Request) bool { return r.GetSeek() != nil || r.GetScan() != nil }
