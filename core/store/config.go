@@ -136,7 +136,7 @@ type Limits struct {
 	ClientSessionsMax   int    // client sessions, per region
 	TermJumpMax         uint64 // how far a message's term may be ahead of the peer's
 	SnapshotBytesMax    int    // a region's keys and values in one snapshot
-	RegionsMax          int    // peers that messages may create on a store
+	RegionsMax          int    // peers that messages, and the splits that it proposes, may create on a store
 	SnapshotChunkBytes  int    // keys and values in one chunk, approximately
 	SnapshotsSendingMax int    // snapshots that a store sends at the same time
 	ProposalBytesMax    int    // pending commands, per region

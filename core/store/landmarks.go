@@ -25,7 +25,8 @@ import (
 // them, so stores of earlier versions may drop them.
 type landmark = raftserverpb.Landmark
 
-// landmarksMax is how many changes a peer can miss, and still be told of the first.
+// landmarksMax is how many splits a peer can miss, and still be told of the first. Membership changes
+// are counted apart, so that they displace no split.
 const landmarksMax = 32
 
 // landmarks returns those of a region's peer or tombstone, oldest first. They are rarely needed,
@@ -41,6 +42,7 @@ func (s *Store) landmarks(regionID uint64) []*landmark {
 // putChangedRegion writes the region as the entry that is being applied has left it.
 func (p *peer) putChangedRegion(before *metapb.Region, batch *engine.Batch) {
 	added := &landmark{RegionId: before.GetId(), Index: p.applied.index, Term: p.applied.term}
+	added.Split = p.region.GetRegionEpoch().GetVersion() != before.GetRegionEpoch().GetVersion()
 	for _, member := range before.GetPeers() {
 		if p.member(member.GetId()) == nil {
 			added.RemovedPeerIds = append(added.RemovedPeerIds, member.GetId())
@@ -54,7 +56,24 @@ func (s *Store) latestLandmarks(all []*landmark) []*landmark {
 	if s.oldPeersKeepNoLandmarks() {
 		return nil
 	}
-	return all[max(len(all)-landmarksMax, 0):]
+	var latest []*landmark
+	counts := map[bool]int{}
+	for _, l := range slices.Backward(all) {
+		counts[l.GetSplit()]++
+		if counts[l.GetSplit()] <= landmarksMax {
+			latest = append(latest, l)
+		}
+	}
+	slices.Reverse(latest)
+	return latest
+}
+
+// toldOrOwnLandmarks returns those of a notice or a snapshot. If that has none, as from a store of 0.3, the peer keeps its own.
+func (p *peer) toldOrOwnLandmarks(told []*landmark) []*landmark {
+	if len(told) > 0 {
+		return told
+	}
+	return p.s.landmarks(p.region.GetId())
 }
 
 // hasRemoved reports whether one of the region's latest changes has removed a peer.

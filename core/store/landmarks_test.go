@@ -215,3 +215,30 @@ func TestATombstoneTellsOfAChangeAfterItsOwnRemoval(t *testing.T) {
 		return c.staysDown("a")
 	})
 }
+
+func TestManyMembershipChangesDisplaceNoSplit(t *testing.T) {
+	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+		c.addStore(4)
+		c.splitWithOneRunningCopy()
+		for range landmarksMax {
+			c.changeMember(1, addLearner, 4)
+			c.changeMember(1, remove, 4)
+		}
+		wantDone(c.t, c.admin(1, compactAll()))
+		c.swapS1ForS2()
+		return c.staysDown("z")
+	})
+}
+
+func TestASnapshotFrom03LeavesTheReceiversLandmarks(t *testing.T) {
+	c := newRegions(t, 3)
+	c.stores[1].cfg.Revision = new(core.Revision03)
+	wantDone(t, c.admin(1, splitAt("m")))
+	c.cutOff(3)
+	c.mustCall(routedByKey(put("b", "1")))
+	wantDone(t, c.admin(1, compactAll()))
+	c.heal()
+	c.pass(20)
+	wantEqual(t, "the keys", c.data(3), c.data(1))
+	wantEqual(t, "the landmarks", len(c.stores[3].landmarks(1)), 1)
+}

@@ -35,6 +35,45 @@ func TestRefusedSnapshotsLeaveASlotForTheOneThatTheyWaitFor(t *testing.T) {
 	})
 }
 
+// S2 has missed the splits of a region that has since lost its quorum, so it refuses all right regions. They need S3.
+func TestAFollowerThatRefusesSnapshotsLeavesSlotsForAnother(t *testing.T) {
+	wantCorrectedIn04(t, func(cfg *Config) { cfg.Limits.SnapshotsSendingMax = 1 }, func(c *cluster) bool {
+		c.moveRegion(1, 4)
+		c.moveRegion(1, 5)
+		wantDone(c.t, c.admin(1, transferTo(1)))
+		c.pass(5)
+		c.stores[2], c.stores[3] = nil, nil
+		keys := []string{"q", "p", "o"}
+		for _, key := range keys {
+			wantDone(c.t, c.admin(1, splitAt(key)))
+		}
+		c.pass(20)
+		c.moveRegion(1, 6, 3)
+		c.moveRegion(1, 7, 1, 4)
+		c.stores[5], c.stores[6], c.stores[7] = nil, nil, nil
+		c.restart(2)
+		c.restart(3)
+		return slices.ContainsFunc(keys, c.staysDown)
+	})
+}
+
+func TestAFreeSlotForSnapshotsDoesNotWaitForAHeartbeat(t *testing.T) {
+	const regions = 20
+	c := newRegions(t, 3)
+	for _, s := range c.stores {
+		s.cfg.Limits.SnapshotsSendingMax = 1
+	}
+	c.allowsRefusals = true
+	c.stores[3] = nil
+	for i := regions; i > 1; i-- {
+		wantDone(t, c.admin(1, splitAt(fmt.Sprintf("n%02d", i))))
+	}
+	wantDone(t, c.admin(1, compactAll()))
+	c.restart(3)
+	c.pass(2 * regions)
+	wantEqual(t, "the regions that S3 has", c.stores[3].peersByStartKey.Len(), regions)
+}
+
 func TestANewPeerCannotHaveTheIDOfARemovedOne(t *testing.T) {
 	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
 		c.changeMember(1, remove, 3)
@@ -152,6 +191,56 @@ func TestAStalePeerThatIsInTheWayAsksStoresThatItHasNeverMet(t *testing.T) {
 		c.restart(3)
 		c.pass(200)
 		return c.stores[3].RegionForKey([]byte("z")).GetId() != right
+	})
+}
+
+// S1 and S2 are removed while they are cut off together. Without CheckQuorum, S1 goes on leading S2.
+func TestAFollowerOfARemovedLeaderGetsOutOfTheWay(t *testing.T) {
+	configure := func(cfg *Config) {
+		cfg.CheckQuorum = false
+		cfg.Stores = func() []uint64 { return []uint64{1, 2, 3, 4, 5, 6, 7, 8} }
+	}
+	wantCorrectedIn04(t, configure, func(c *cluster) bool {
+		c.moveRegion(1, 4)
+		c.moveRegion(1, 5)
+		wantDone(c.t, c.admin(1, transferTo(1)))
+		c.pass(5)
+		c.drop = func(m Message) bool { return (m.FromStore <= 2) != (m.ToStore <= 2) }
+		c.pass(60)
+		c.changeMember(1, remove, 1)
+		right := wantDone(c.t, c.admin(1, splitAt("m"))).GetSplit().GetRight().GetId()
+		c.pass(20)
+		c.moveRegion(1, 6, 2, 3, 4, 5)
+		c.moveRegion(right, 7, 3)
+		c.moveRegion(right, 8, 4, 5)
+		c.stores[3], c.stores[4], c.stores[5], c.stores[7] = nil, nil, nil, nil
+		return c.staysDown("z")
+	})
+}
+
+func TestSplitsMakeNoMoreRegionsThanAStoreAccepts(t *testing.T) {
+	wantCorrectedIn04(t, func(cfg *Config) { cfg.Limits.RegionsMax = 4 }, func(c *cluster) bool {
+		c.stores[3] = nil
+		for i := 5; i > 0; i-- {
+			c.admin(1, splitAt(fmt.Sprint("n", i)))
+		}
+		wantDone(c.t, c.admin(1, compactAll()))
+		c.restart(3)
+		c.pass(200)
+		c.stores[1] = nil
+		return c.staysDown("n1")
+	})
+}
+
+func TestASplitBySizeUsesUpNoIDsDuringATransfer(t *testing.T) {
+	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+		c.cutOff(2)
+		wantDone(c.t, c.admin(1, transferTo(2)))
+		cfg := &c.stores[1].cfg
+		cfg.RegionBytesMax = 25
+		before := cfg.AllocateID(RegionID)
+		c.call(1, routedByKey(get("a")))
+		return cfg.AllocateID(RegionID) > before+1
 	})
 }
 

@@ -298,6 +298,9 @@ func (s *Store) oldDroppedProposalIsWork() bool {
 	return s.before(core.Revision04) || s.isHunted(knownbug.EndlessReadies)
 }
 
+// oldSplitsAreCheckedLate: a split uses up ids although it is refused, and may exceed RegionsMax.
+func (s *Store) oldSplitsAreCheckedLate() bool { return s.before(core.Revision04) }
+
 // oldPeersKeepNoLandmarks: all three cases of landmarks.go go wrong.
 func (s *Store) oldPeersKeepNoLandmarks() bool { return s.before(core.Revision04) }
 

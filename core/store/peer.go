@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 
 	metapb "raftplay/core/pb/metapb/v1"
@@ -44,7 +45,6 @@ type peer struct {
 	logSize     logSize
 	compaction  logCompaction
 	incoming    incomingSnapshot
-	slot        slotRequest
 	tracked     trackedPeers
 	reservation idReservation
 	postponed   postponedChange
@@ -128,7 +128,9 @@ func (p *peer) step(m Message) error {
 		p.logger.Receiving(m.Raft)
 	}
 	readBefore := p.log.bytesRead
+	p.s.snapshots.queue.beginStep(m)
 	err := p.rn.Step(m.Raft)
+	p.s.snapshots.queue.endStep()
 	p.addToBacklog(entryBytes(m.Raft) + p.log.bytesRead - readBefore)
 	p.afterStep()
 	p.reviewWaitingChange()
@@ -150,6 +152,13 @@ func (p *peer) tick() {
 	p.afterStep()
 	p.tickConfChange()
 	p.tickReservation()
+}
+
+// sendHeartbeats lets a leader send them out of turn.
+func (p *peer) sendHeartbeats() {
+	// Raft takes a local message only with one of its own threads as the sender.
+	_ = p.rn.Step(&raftpb.Message{Type: raftpb.MsgBeat.Enum(), From: new(raft.LocalAppendThread)})
+	p.afterStep()
 }
 
 // afterStep must follow every call into raft, and whatever else gives the peer work. It reacts to what has changed, and marks the

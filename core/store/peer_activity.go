@@ -12,20 +12,34 @@ import (
 type activity struct {
 	peers            []peerActivity // one for each peer, oldest first
 	ticksSinceLeader int            // since the last message from the leader
-	// isInTheWay is set if the peer has kept another region's snapshot out since then.
-	isInTheWay bool
+	// asksAllAt is set once the peer has kept another region's snapshot out. It is on the clock of Config.Now.
+	asksAllAt int64
 }
 
 func (a *activity) forget() { a.peers = a.peers[:0] }
 
-func (a *activity) markInTheWay() { a.isInTheWay = true }
+// staleCheckElections is after how many election timeouts a peer asks whether it was removed.
+const staleCheckElections = 3
+
+// staysInTheWay follows each snapshot that the peer has kept out, and reports whether it is time to ask.
+func (p *peer) staysInTheWay() bool {
+	now, a := p.s.cfg.Now(), &p.activity
+	switch {
+	case a.asksAllAt == 0:
+		a.asksAllAt = now + staleCheckElections*p.s.electionMicros()
+	case now >= a.asksAllAt:
+		a.asksAllAt = 0
+		return true
+	}
+	return false
+}
 
 // tickActivity lets a peer without a leader ask from time to time whether it was removed: a learner never campaigns, and would not
 // find out otherwise.
 func (p *peer) tickActivity() {
 	p.activity.ticksSinceLeader++
-	if p.activity.ticksSinceLeader%(3*p.s.cfg.ElectionTicksMin) == 0 && p.mayBeRemoved() {
-		p.checkStalePeer()
+	if p.activity.ticksSinceLeader%(staleCheckElections*p.s.cfg.ElectionTicksMin) == 0 && p.mayBeRemoved() {
+		p.askWhetherRemoved(p.s.knownStores(p)...)
 	}
 }
 
@@ -56,7 +70,6 @@ func (p *peer) activityOf(peerID uint64) *peerActivity {
 func (p *peer) recordActivity(peerID, storeID uint64) {
 	if peerID == p.lead {
 		p.activity.ticksSinceLeader = 0
-		p.activity.isInTheWay = false
 	}
 	now := p.s.cfg.Now()
 	if a := p.activityOf(peerID); a != nil {

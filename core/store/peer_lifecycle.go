@@ -93,8 +93,9 @@ func (s *Store) maybeCreatePeer(m Message) (*peer, error) {
 		return nil, fmt.Errorf("peer %d of region %d was removed from S%d", tombstone.GetPeerId(), regionID, s.cfg.StoreID)
 	case regionID == 0 || !isValidPeerID(m.ToPeer) || !isValidPeerID(m.FromPeer) || m.ConfVer == 0 || !canCreatePeer(m):
 		return nil, fmt.Errorf("S%d has no peer of region %d", s.cfg.StoreID, regionID)
-	case len(s.regionIDs) >= s.cfg.Limits.RegionsMax:
-		return nil, fmt.Errorf("S%d already has %d peers, which is the limit", s.cfg.StoreID, len(s.regionIDs))
+	}
+	if err := s.checkRoomForPeer(); err != nil {
+		return nil, err
 	}
 	region := &metapb.Region{
 		Id: regionID, RegionEpoch: &metapb.RegionEpoch{ConfVer: m.ConfVer, Version: m.Version},
@@ -102,6 +103,13 @@ func (s *Store) maybeCreatePeer(m Message) (*peer, error) {
 	}
 	life := lifeCycle{state: peerCreated, createdBy: &metapb.Peer{Id: m.FromPeer, StoreId: m.FromStore}}
 	return newPeer(s, region, m.ToPeer, life, newLog(s.overlay, regionID, s.cfg.Bugs), &raftserverpb.RaftApplyState{})
+}
+
+func (s *Store) checkRoomForPeer() error {
+	if len(s.regionIDs) >= s.cfg.Limits.RegionsMax {
+		return fmt.Errorf("S%d already has %d peers, which is the limit", s.cfg.StoreID, len(s.regionIDs))
+	}
+	return nil
 }
 
 // isForSuccessor is isNewerPeer for a tombstone. Its own epoch is that of a notice, which may have come long after the next peer has joined.
@@ -193,14 +201,6 @@ func (l *lifeCycle) recordRemoval(by removalEntry, at *metapb.RegionEpoch) {
 
 func (l *lifeCycle) recordLandmarks(landmarks []*landmark) { l.landmarks = landmarks }
 
-// lastLandmarks returns those for the peer's tombstone.
-func (p *peer) lastLandmarks() []*landmark {
-	if len(p.life.landmarks) > 0 {
-		return p.life.landmarks
-	}
-	return p.s.landmarks(p.region.GetId())
-}
-
 // destroyIfRemoved does what scheduleDestroy has put off, and reports whether there was anything to do.
 func (p *peer) destroyIfRemoved(batch *engine.Batch) bool {
 	removed := p.life.state == peerRemoved || p.life.state == peerRemovedUninitialized
@@ -238,7 +238,7 @@ func (p *peer) destroy(batch *engine.Batch, reason string) {
 // record of its votes.
 func (p *peer) leaveTombstone(batch *engine.Batch) {
 	if !p.bugTombstoneForgotten(batch) {
-		p.putRegionState(batch, raftserverpb.PeerState_PEER_STATE_TOMBSTONE, p.lastLandmarks())
+		p.putRegionState(batch, raftserverpb.PeerState_PEER_STATE_TOMBSTONE, p.toldOrOwnLandmarks(p.life.landmarks))
 	}
 }
 

@@ -3,8 +3,6 @@ package store
 import (
 	"slices"
 
-	"go.etcd.io/raft/v3"
-	"go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 
 	metapb "raftplay/core/pb/metapb/v1"
@@ -97,9 +95,7 @@ func (p *peer) mayWait(c requestedChange, inDoubt []*metapb.Peer) bool {
 // waitForMembers defers a change. The first time, it sends heartbeats, so that healthy members cost one round trip.
 func (p *peer) waitForMembers(c requestedChange) {
 	if !c.waitsForMembers && p.s.cfg.ProbesMembers {
-		// Raft takes a local message only with one of its own threads as the sender.
-		_ = p.rn.Step(&raftpb.Message{Type: raftpb.MsgBeat.Enum(), From: new(raft.LocalAppendThread)})
-		p.afterStep()
+		p.sendHeartbeats()
 	}
 	c.waitsForMembers = true
 	p.proposals.deferConfChange(c)

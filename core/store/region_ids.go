@@ -93,11 +93,7 @@ func (p *peer) allocateRegionID(key []byte) uint64 {
 func (p *peer) reserveOnOtherStores(split command) *response {
 	named := split.request.GetAdmin().GetSplit()
 	request := &raftserverpb.ReserveRegionId{NewRegionId: named.GetNewRegionId(), SplitKey: named.GetSplitKey()}
-	others := p.s.knownStores(p)
-	if p.s.cfg.Stores != nil {
-		others = append(others, p.s.cfg.Stores()...)
-	}
-	others = append(others, p.s.allocatorOf(request.GetNewRegionId()))
+	others := append(p.s.allOtherStores(p), p.s.allocatorOf(request.GetNewRegionId()))
 	others = p.s.otherStores(others)
 	if len(others) == 0 {
 		return p.proposeAdminEntry(split)

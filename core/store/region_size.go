@@ -90,6 +90,9 @@ func (p *peer) maybeSplitBySize() {
 	if limit == 0 || p.s.cfg.AllocateID == nil || p.role != raft.StateLeader || size.splitProposed || p.region.GetJoint() {
 		return
 	}
+	if !size.scanning() && p.s.checkRoomForPeer() != nil {
+		return // It would read the region after each Ready, only to be refused.
+	}
 	if size.halving == nil || size.stale {
 		if !size.stale && size.measuring == nil && !size.mayExceed(limit) {
 			return

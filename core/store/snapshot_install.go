@@ -47,7 +47,7 @@ func (p *peer) restoreSnapshot(s *raftpb.Snapshot, ready *Ready) {
 	p.applied.moveTo(meta.GetIndex(), meta.GetTerm())
 	p.refreshApplyState()
 	p.putApplyState(batch)
-	p.putRegionState(batch, raftserverpb.PeerState_PEER_STATE_NORMAL, state.GetLandmarks())
+	p.putRegionState(batch, raftserverpb.PeerState_PEER_STATE_NORMAL, p.toldOrOwnLandmarks(state.GetLandmarks()))
 	p.size.invalidate()
 	p.incoming.receiver.stage = snapshotRestored
 	for _, o := range p.s.observers {

@@ -24,15 +24,14 @@ type snapshotSenders struct {
 	// active has at most SnapshotsSendingMax, in the order in which they began, which is that of their ids.
 	active []*snapshotSender
 	lastID uint64
-	// waiting are the peers that found no free slot, in the order of their first requests.
-	waiting []*peer
+	queue  slotQueue
 }
 
 // snapshotIDsPerIncarnation keeps snapshot ids distinct from those used before a restart, which a receiver may remember.
 const snapshotIDsPerIncarnation = 1_000_000
 
 func newSnapshotSenders(incarnation uint64) snapshotSenders {
-	return snapshotSenders{lastID: incarnation * snapshotIDsPerIncarnation}
+	return snapshotSenders{lastID: incarnation * snapshotIDsPerIncarnation, queue: slotQueue{silentTicks: map[slotRequest]int{}}}
 }
 
 func (all *snapshotSenders) remove(o *snapshotSender) {
@@ -68,40 +67,6 @@ type snapshotSender struct {
 	idleTicks  int
 	attempts   int
 	old        oldTransfer
-}
-
-// slotRequest is a peer's part in snapshotSenders.waiting.
-type slotRequest struct {
-	waits bool
-	ticks int // since raft has last asked
-}
-
-// takeSnapshotSlot reports whether the peer may begin a snapshot. Slots go to those who have waited longest. Otherwise the right regions
-// of splits could take them all, and be refused forever because their left region never gets one.
-func (p *peer) takeSnapshotSlot() bool {
-	all := &p.s.snapshots
-	free := p.s.cfg.Limits.SnapshotsSendingMax - len(all.active)
-	if p.s.oldSnapshotsHaveNoQueue() {
-		return free > 0
-	}
-	if !p.slot.waits {
-		all.waiting = append(all.waiting, p)
-	}
-	at := slices.Index(all.waiting[:min(free, len(all.waiting))], p)
-	p.slot = slotRequest{waits: at < 0}
-	if at >= 0 {
-		all.waiting = slices.Delete(all.waiting, at, at+1)
-	}
-	return at >= 0
-}
-
-// tickSlotRequests forgets the peers that no longer ask. Raft does so after each heartbeat that the follower answers.
-func (s *Store) tickSlotRequests() {
-	s.snapshots.waiting = slices.DeleteFunc(s.snapshots.waiting, func(p *peer) bool {
-		p.slot.ticks++
-		p.slot.waits = p.slot.ticks <= s.cfg.ElectionTicksMin
-		return !p.slot.waits
-	})
 }
 
 // createSnapshot implements raft's Storage.Snapshot. It is unavailable while a Ready is being built; raft tries again.

@@ -50,10 +50,29 @@ func checkSplit(region *metapb.Region, split *raftcmdpb.SplitRequest) *response 
 	return nil
 }
 
+// checkTakesSplit returns an error response if the leader takes no split now, at whatever key. It comes before an id is reserved,
+// which costs a sync and lasts forever.
+func (p *peer) checkTakesSplit(cmd command) *response {
+	if p.s.oldSplitsAreCheckedLate() {
+		return nil
+	}
+	// A member that misses the split would refuse the new region at this limit. The leader knows only its own store.
+	if err := p.s.checkRoomForPeer(); err != nil {
+		return invalidRequest(err)
+	}
+	if p.transferee() != 0 {
+		return leaderTransferring(p.member(p.transferee()))
+	}
+	return p.checkOverload(cmd)
+}
+
 func (p *peer) proposeSplit(cmd command) *response {
 	split := cmd.request.GetAdmin().GetSplit()
 	if p.leavesJointByItself() {
 		return confChangePending(p.region, false)
+	}
+	if refusal := p.checkTakesSplit(cmd); refusal != nil {
+		return refusal
 	}
 	namesRegion := split.GetNewRegionId() != 0
 	if !namesRegion && len(split.GetNewPeerIds()) == 0 && p.s.cfg.AllocateID != nil {

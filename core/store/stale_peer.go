@@ -98,8 +98,10 @@ func (p *peer) makeWayForSuccessor(m Message) {
 	p.scheduleDestroy(fmt.Sprintf("it was replaced by peer %d", m.ToPeer))
 }
 
-func (p *peer) askWhetherRemoved(storeID uint64) {
-	p.s.queueStoreMessage(newMessage(p.s, p.region, p.id, 0, storeID), &raftserverpb.CheckPeer{})
+func (p *peer) askWhetherRemoved(stores ...uint64) {
+	for _, storeID := range stores {
+		p.s.queueStoreMessage(newMessage(p.s, p.region, p.id, 0, storeID), &raftserverpb.CheckPeer{})
+	}
 }
 
 // stepPeerGone handles the notice that this peer was removed. All that is known about the region is an epoch at which this
@@ -174,24 +176,24 @@ func (p *peer) mayBeRemoved() bool {
 }
 
 // suspectStale wakes a peer whose keys keep a snapshot of another region out. It may have been removed while it hibernated, and would
-// never ask.
+// never ask. If that goes on, the peer asks the whole cluster: its region may have moved to stores that share nothing with this one,
+// and the leader that it follows may have been removed, too.
 func (p *peer) suspectStale() {
-	if !p.s.oldStalePeerBlocksForever() {
-		p.wake()
-		p.activity.markInTheWay()
+	if p.s.oldStalePeerBlocksForever() {
+		return
+	}
+	p.wake()
+	if !p.s.oldStalePeerAsksTooFew() && p.staysInTheWay() {
+		p.askWhetherRemoved(p.s.allOtherStores(p)...)
 	}
 }
 
-// checkStalePeer asks all known stores whether this peer is still a member of its region. One that keeps a snapshot out asks the whole
-// cluster, because its region may have moved to stores that share nothing with this one.
-func (p *peer) checkStalePeer() {
-	stores := p.s.knownStores(p)
-	if p.activity.isInTheWay && p.s.cfg.Stores != nil && !p.s.oldStalePeerAsksTooFew() {
-		stores = p.s.otherStores(append(stores, p.s.cfg.Stores()...))
+// allOtherStores adds to knownStores those that the driver knows.
+func (s *Store) allOtherStores(p *peer) []uint64 {
+	if s.cfg.Stores == nil {
+		return s.knownStores(p)
 	}
-	for _, store := range stores {
-		p.askWhetherRemoved(store)
-	}
+	return s.otherStores(append(s.knownStores(p), s.cfg.Stores()...))
 }
 
 // knownStores returns, in ascending order, the stores that have sent messages to the peer or hold members of any of this

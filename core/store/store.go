@@ -39,7 +39,7 @@
 //   - Roles: election.go, transfer_leader.go, peer_activity.go, hibernate.go.
 //   - Peers that come and go: peer_lifecycle.go, conf_change.go, quorum_guard.go, members.go, stale_peer.go, landmarks.go.
 //   - Many regions: region_index.go, split.go, region_ids.go, region_size.go.
-//   - The log: log.go, log_compaction.go, snapshot_send.go, snapshot_window.go, snapshot_receive.go, snapshot_install.go.
+//   - The log: log.go, log_compaction.go, snapshot_send.go, snapshot_slots.go, snapshot_window.go, snapshot_receive.go, snapshot_install.go.
 //   - Bounded memory: backlog.go, large_responses.go.
 //   - Real networks and disks: outbox.go, quickest_follower.go, log_size.go, write_behind.go.
 //   - What comes from outside: message.go, wire_format.go, message_validation.go, request_validation.go, errors.go, config.go.

@@ -441,6 +441,7 @@ type Landmark struct {
 	Index          uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
 	Term           uint64                 `protobuf:"varint,3,opt,name=term,proto3" json:"term,omitempty"`
 	RemovedPeerIds []uint64               `protobuf:"varint,4,rep,packed,name=removed_peer_ids,json=removedPeerIds,proto3" json:"removed_peer_ids,omitempty"`
+	Split          bool                   `protobuf:"varint,5,opt,name=split,proto3" json:"split,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -487,6 +488,13 @@ func (x *Landmark) GetRemovedPeerIds() []uint64 {
 		return x.RemovedPeerIds
 	}
 	return nil
+}
+
+func (x *Landmark) GetSplit() bool {
+	if x != nil {
+		return x.Split
+	}
+	return false
 }
 
 // CheckPeer asks a store whether the sender still belongs to the region. It is addressed to the store, not a peer
@@ -1303,12 +1311,13 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\bPeerGone\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x127\n" +
-	"\tlandmarks\x18\x03 \x03(\v2\x19.raftserverpb.v1.LandmarkR\tlandmarks\"{\n" +
+	"\tlandmarks\x18\x03 \x03(\v2\x19.raftserverpb.v1.LandmarkR\tlandmarks\"\x91\x01\n" +
 	"\bLandmark\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x03 \x01(\x04R\x04term\x12(\n" +
-	"\x10removed_peer_ids\x18\x04 \x03(\x04R\x0eremovedPeerIds\"\v\n" +
+	"\x10removed_peer_ids\x18\x04 \x03(\x04R\x0eremovedPeerIds\x12\x14\n" +
+	"\x05split\x18\x05 \x01(\bR\x05split\"\v\n" +
 	"\tCheckPeer\"p\n" +
 	"\vPeerRemoved\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
