@@ -8,8 +8,9 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
 
-// Admin commands carry the region's current epoch. A repetition of one that has been applied is refused because the epoch
-// has changed, so they are never applied twice.
+// Admin commands carry the region's current epoch. Splits and membership changes raise it, so they are never
+// applied twice. A leader transfer or a compaction does not, and may be repeated after a lost response. The
+// repetition has the same target, but may undo a change of leader that has happened in between.
 
 // Split splits the region that holds a key. The key becomes the start of the right region. If a response is lost, the regions show whether
 // the split has happened, so the outcome is only unknown if ctx ends first or a later attempt is refused.

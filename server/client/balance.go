@@ -30,6 +30,8 @@ const (
 	regionsPerMove = 64
 )
 
+var errRegionsUnseen = errors.New("some regions are only on stores that do not answer")
+
 // Balance spreads replicas and leaders over the stores that are up; see package balance. It can be interrupted and repeated, and run
 // beside another one.
 //
@@ -93,7 +95,7 @@ func (b *balancing) look(ctx context.Context) error {
 		changed, err = b.survey(ctx)
 	}
 	if err == nil && !b.seesAllKeys() && !b.c.regions.coverAllKeys() && slices.ContainsFunc(b.seen.Stores, func(s balance.Store) bool { return !s.Up }) {
-		err = errors.New("some regions are only on stores that do not answer")
+		err = errRegionsUnseen
 	}
 	if err == nil && changed {
 		b.measure(ctx)

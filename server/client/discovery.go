@@ -147,7 +147,7 @@ func (c *Client) describeStores(d *discovery) {
 		}
 	}
 	d.err = c.discoveryError(d.stores)
-	c.clusterMismatch.Store(errors.As(d.err, new(*ClusterMismatch)))
+	c.clusterMismatch.Store(isPermanent(d.err) && errors.As(d.err, new(*ClusterMismatch)))
 	c.endGrace(d.stores)
 	for len(d.stores) < len(addresses) {
 		later := &discovery{done: make(chan struct{}), addresses: addresses}
@@ -366,25 +366,70 @@ type RegionInfo struct {
 	Term   uint64
 }
 
-// Regions asks every store, and returns the regions in key order.
+// Regions asks every store, and returns the regions in key order. Each is the newest version that
+// the client has seen, which may be older than its leader's. If some keys are still in no known region
+// after ConnectTimeout, it returns the known regions and an error.
 func (c *Client) Regions(ctx context.Context) ([]RegionInfo, error) {
-	if _, err := c.discoverUntil(ctx, c.describeAllRegions); err != nil {
-		return nil, err
+	for began := time.Now(); ; {
+		if _, err := c.discoverUntil(ctx, c.describeAllRegions); err != nil {
+			return nil, err
+		}
+		regions := c.cachedRegions()
+		if coverAllKeys(regions, func(r RegionInfo) *metapb.Region { return r.Region }) {
+			return regions, nil
+		}
+		if time.Since(began) >= c.cfg.ConnectTimeout {
+			return regions, errRegionsUnseen
+		}
+		if err := c.sleep(ctx, pollInterval); err != nil {
+			return regions, errtext.New(errRegionsUnseen.Error(), err)
+		}
 	}
+}
+
+func (c *Client) cachedRegions() []RegionInfo {
 	var regions []RegionInfo
 	for _, route := range c.regions.all() {
 		regions = append(regions, RegionInfo{Region: route.region, Leader: region.PeerOn(route.region, route.leader), Term: route.term})
 	}
-	return regions, nil
+	return regions
 }
 
-// describeAllRegions reports whether every key lies in a region of which a member has answered.
-func (c *Client) describeAllRegions(stores []storeDescription) bool {
-	for _, route := range c.regions.all() {
-		isMember := func(s storeDescription) bool {
-			return s.isUsable() && region.PeerOn(route.region, s.response.GetStoreId()) != nil
+// describers returns the stores that have described each region, by its id. A store that hangs or has
+// stopped still answers, but without regions. So an answer alone proves nothing about a region.
+func describers(stores []storeDescription) map[uint64][]uint64 {
+	byRegion := map[uint64][]uint64{}
+	for _, s := range stores {
+		if !s.isUsable() {
+			continue
 		}
-		if !slices.ContainsFunc(stores, isMember) {
+		for _, info := range s.response.GetRegions() {
+			id := info.GetRegion().GetId()
+			byRegion[id] = append(byRegion[id], s.response.GetStoreId())
+		}
+	}
+	return byRegion
+}
+
+// describeAllRegions reports whether every key lies in a region that a member has described.
+func (c *Client) describeAllRegions(stores []storeDescription) bool {
+	byRegion := describers(stores)
+	for _, route := range c.regions.all() {
+		isMember := func(storeID uint64) bool { return region.PeerOn(route.region, storeID) != nil }
+		if !slices.ContainsFunc(byRegion[route.region.GetId()], isMember) {
+			return false
+		}
+	}
+	return c.regions.coverAllKeys()
+}
+
+// ruleOutOtherRegions reports whether every key lies in a region that a quorum has described. Fewer
+// members may all have missed a split.
+func (c *Client) ruleOutOtherRegions(stores []storeDescription) bool {
+	byRegion := describers(stores)
+	for _, route := range c.regions.all() {
+		storeIDs := byRegion[route.region.GetId()]
+		if !region.HasQuorum(route.region, func(id uint64) bool { return slices.Contains(storeIDs, id) }) {
 			return false
 		}
 	}

@@ -62,6 +62,12 @@ func (e *ClusterMismatch) Error() string {
 		e.Address, e.ClusterID, e.Expected)
 }
 
+// learnedAddressError is why an address that is not an endpoint has given no description. It is never
+// permanent: the store may be gone, and another cluster or service may have its address now.
+type learnedAddressError struct{ error }
+
+func (e *learnedAddressError) Unwrap() error { return e.error }
+
 // ErrSeveralRegions is wrapped by the error of a command whose keys lie in different regions.
 var ErrSeveralRegions = errors.New("the keys lie in different regions")
 
@@ -123,6 +129,9 @@ func (e *rpcError) Error() string { return e.message }
 func isPermanent(err error) bool {
 	if errors.Is(err, errClosed) || errors.Is(err, errMessageTooLarge) {
 		return true
+	}
+	if errors.As(err, new(*learnedAddressError)) {
+		return false
 	}
 	if errors.As(err, new(*ClusterMismatch)) || errors.As(err, new(*onlyRefusedError)) {
 		return true

@@ -6,7 +6,6 @@ import (
 
 	errorpb "raftplay/core/pb/errorpb/v1"
 	"raftplay/core/region"
-	"raftplay/server/internal/cmderr"
 	"raftplay/server/internal/errtext"
 )
 
@@ -55,8 +54,7 @@ func (r *requestRunner) handleError(route regionRoute, storeID uint64, e *errorp
 	case *errorpb.Error_LeaderTransferring:
 		return retrySoon
 	case *errorpb.Error_ServerIsBusy:
-		// A store with a full queue says so before it looks at its role, and may have stopped leading long ago.
-		if limit := reason.ServerIsBusy.GetLimit(); limit == cmderr.CommandsLimit || limit == cmderr.CommandBytesLimit {
+		if !isLeaderLimit(reason.ServerIsBusy.GetLimit()) {
 			r.markStoreFailed(route, storeID)
 		}
 		return retryLater
@@ -71,6 +69,17 @@ func (r *requestRunner) handleError(route regionRoute, storeID uint64, e *errorp
 		}
 	}
 	return giveUp
+}
+
+// isLeaderLimit reports whether a store checks its role before this limit. A store that names any
+// other limit may have stopped leading long ago. One that is missing here only costs a redirect.
+func isLeaderLimit(limit string) bool {
+	switch limit {
+	case "ProposalsMax", "ProposalBytesMax", "UncommittedBytesMax", "ApplyBacklogMax",
+		"BacklogBytesMax", "Splits", "CatchUp", "Room":
+		return true
+	}
+	return false
 }
 
 // handleResponseNotKept goes on after a retry has learned only its outcome. If a compare has failed, no attempt with this

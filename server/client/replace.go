@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
 	"raftplay/server/internal/errtext"
@@ -50,8 +51,9 @@ const (
 	bytesReportInterval = time.Second
 )
 
-// ReplaceStore moves the replicas of all regions from one store, which may be down, to another one. It returns when no region
-// lists the old store any more, or with an error when ctx ends. The result is the number of regions that have been moved.
+// ReplaceStore moves the replicas of all regions from one store, which may be down, to another one. It returns when the leaders
+// of all regions confirm that they do not list the old store, or with an error when ctx ends.
+// The result is the number of regions that have been moved.
 //
 // In each region, it takes the steps of region.Replacement. The regions themselves show what is left to do. So the call can be interrupted
 // and repeated, and leaders, members and key ranges may change meanwhile: each change names the epoch for which it was made.
@@ -243,7 +245,9 @@ func (r *replacement) run(ctx context.Context) error {
 		case err != nil:
 			r.say(0, true, fmt.Sprintf("waiting for the cluster: %v", err))
 		case complete && len(remaining) == 0:
-			return nil
+			if r.confirmFinished(ctx) {
+				return nil
+			}
 		case !answers:
 			r.say(0, true, fmt.Sprintf("waiting for S%d, which does not answer", r.to))
 		case !complete:
@@ -263,6 +267,25 @@ func (r *replacement) run(ctx context.Context) error {
 			}
 		}
 	}
+}
+
+// confirmFinished reports whether the leaders of all regions say that the old store is no member. The
+// cache cannot show that, because it may have a region from a follower that is behind. It learns what the
+// leaders say.
+func (r *replacement) confirmFinished(ctx context.Context) bool {
+	stores, err := r.c.awaitStores(ctx)
+	if err != nil {
+		return false // the next round reports it
+	}
+	regions := r.c.surveyRegions(ctx, r.c.addLoads(ctx, stores))
+	for _, surveyed := range regions {
+		if !surveyed.HasLeader {
+			r.say(0, true, fmt.Sprintf("waiting for the cluster: %v", surveyed.Err))
+			return false
+		}
+	}
+	complete := coverAllKeys(regions, func(h RegionHealth) *metapb.Region { return h.Region.Region })
+	return complete && len(r.remaining()) == 0
 }
 
 // moveRegions tries to move each of some regions once. It returns an error if there is no point in trying again.
@@ -322,6 +345,9 @@ func (r *replacement) unfinished(cause error) error {
 			text += ": " + m.last.Message
 			break
 		}
+	}
+	if last := r.moves[0].last; len(remaining) == 0 && last.Waiting {
+		text = last.Message // whether replicas are left is unknown
 	}
 	if cause == nil {
 		return errors.New(text)

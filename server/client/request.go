@@ -231,7 +231,8 @@ func (r *requestRunner) unknownRegionError(stores []storeDescription) error {
 	}
 	// A store is missing if it is slow, or if the others have only just named it.
 	missing := len(stores) < len(r.c.regions.addresses(r.c.cfg.Endpoints))
-	if missing || slices.ContainsFunc(stores, func(s storeDescription) bool { return s.err != nil }) {
+	failed := slices.ContainsFunc(stores, func(s storeDescription) bool { return s.err != nil })
+	if missing || failed || !r.c.ruleOutOtherRegions(stores) {
 		return fmt.Errorf("no store that responds knows region %d", id)
 	}
 	return &unroutableError{message: fmt.Sprintf("there is no region %d", id)}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -324,11 +325,12 @@ func (s *storeConn) forgetStream(stream *commandStream) {
 	}
 }
 
-// describe adds what the store knows to the region cache. It fails if the store belongs to another cluster. The result has the first regions.
+// describe adds what the store knows to the region cache. It fails if the store belongs to another cluster. The result has the regions of all pages.
 func (s *storeConn) describe(ctx context.Context) (*rpcpb.DescribeResponse, error) {
 	first, err := s.describeFrom(ctx, 0)
 	for d := first; err == nil && d.GetNextRegionId() != 0; {
 		d, err = s.describeFrom(ctx, d.GetNextRegionId())
+		first.Regions = append(first.Regions, d.GetRegions()...)
 	}
 	return first, err
 }
@@ -339,12 +341,17 @@ func (s *storeConn) describeFrom(ctx context.Context, regionID uint64) (*rpcpb.D
 	defer cancel()
 	d, err := rpcpb.NewCommandServiceClient(s.conn).Describe(ctx, &rpcpb.DescribeRequest{FromRegionId: regionID})
 	if err != nil {
+		err = describeRPCError(s.address, err)
+	} else {
+		err = s.c.checkCluster(s.address, d.GetClusterId())
+	}
+	if err != nil {
 		if !errors.Is(ctx.Err(), context.Canceled) { // not if the caller gave up early
 			s.c.regions.forgetAddress(s.address)
 		}
-		return nil, describeRPCError(s.address, err)
-	}
-	if err := s.c.checkCluster(s.address, d.GetClusterId()); err != nil {
+		if !slices.Contains(s.c.cfg.Endpoints, s.address) {
+			err = &learnedAddressError{err}
+		}
 		return nil, err
 	}
 	// What a refused store knows is about the cluster of its original, or of an earlier one.
