@@ -86,14 +86,13 @@ func (l *loop) beginGracefulStop() {
 		"leads", len(l.leadership.led), "pending", l.n.commandsPending.Load())
 }
 
-// abortGracefulStop stops the store as soon as no batch is being written.
+// abortGracefulStop has the store stop at the end of the first iteration in which no batch is being written.
 func (l *loop) abortGracefulStop() {
 	if l == nil {
 		return
 	}
 	l.beginGracefulStop()
 	l.stopping.quitAfter(l.lastWriteID)
-	l.continueGracefulStop()
 }
 
 func (s *gracefulStop) quitAfter(writeID uint64) {
@@ -111,7 +110,7 @@ func (l *loop) mayStartWrite() bool {
 // continueGracefulStop runs at the end of each iteration of the loop.
 func (l *loop) continueGracefulStop() {
 	s := l.stopping
-	if s == nil || l.stopped {
+	if s == nil {
 		return
 	}
 	now := l.n.now()

@@ -19,7 +19,8 @@ type leadershipTracker struct {
 
 	changed    []uint64
 	allChanged bool
-	lastTicked int // index of the region that a tick checked last
+	ticked     bool // since the last update
+	lastTicked int  // index of the region that a tick checked last
 }
 
 const (
@@ -59,9 +60,11 @@ func (t *leadershipTracker) update() {
 		t.l.events.progressChanged(id)
 	}
 	t.changed, t.allChanged = t.changed[:0], false
+	t.ticked = false
 }
 
 func (t *leadershipTracker) tick() {
+	t.ticked = true
 	ids := t.l.store.RegionIDs()
 	if len(ids) <= regionsPerTick {
 		t.allChanged = true
@@ -98,11 +101,12 @@ func (t *leadershipTracker) updateLeadership(regionID uint64) {
 	t.l.n.log.Log(context.Background(), level, message, "region", regionID, "term", term)
 }
 
-// updateRegions finds peers that were created or destroyed.
+// updateRegions finds peers that were created or destroyed. Comparing all ids in each iteration would
+// cost too much, so a change that keeps their number is found at the next tick.
 func (t *leadershipTracker) updateRegions() {
 	ids := t.l.store.RegionIDs()
 	t.l.n.stats.regions.Store(int64(len(ids)))
-	if len(ids) == len(t.regions) && (len(ids) == 0 || ids[0] == t.regions[0] && ids[len(ids)-1] == t.regions[len(ids)-1]) {
+	if len(ids) == len(t.regions) && (!t.ticked || slices.Equal(ids, t.regions)) {
 		return
 	}
 	t.l.description = nil
