@@ -27,6 +27,9 @@ type command struct {
 // Propose hands a command to the store; nobody may change it afterwards. The callback receives the response exactly once: at once
 // if the store is busy or has stopped, otherwise on the store's loop, which it must not hold up. The response is read-only. After
 // Limits.CommandTimeout the response is a Timeout, and the command may still be applied.
+//
+// The loop sends that Timeout, also while a sync hangs. But it reads the disk itself, and writes small
+// batches that need no sync. While one of those hangs, no command times out, so callers need their own deadline.
 func (n *Node) Propose(req *raftcmdpb.RaftCommandRequest, callback func(*raftcmdpb.RaftCommandResponse)) {
 	if n.stopping.Load() {
 		callback(cmderr.Stopped(req, notApplied, fmt.Sprintf("S%d is stopping", n.cfg.Store.StoreID)))

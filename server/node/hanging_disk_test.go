@@ -71,7 +71,9 @@ func TestAClientLeavesAFormerLeaderWhoseQueueIsFull(t *testing.T) {
 func writeBesideHangingDisk(t *testing.T, draw *rand.Rand) {
 	const patience, stall = 30 * time.Second, time.Minute
 	commandsMax := 4 + draw.IntN(60)
+	var disks []*frozenDisk
 	c := newCluster(t, 3, func(cfg *Config) {
+		disks = append(disks, useFrozenDisk(cfg))
 		cfg.Limits.CommandsMax = commandsMax
 		cfg.Limits.StepsPerWriteMax = 1 + draw.IntN(commandsMax)
 		cfg.Limits.CommandTimeout = stall
@@ -96,4 +98,20 @@ func writeBesideHangingDisk(t *testing.T, draw *rand.Rand) {
 	}
 	write()
 	time.Sleep(stall)
+	write()
+	askBesideBlockedLoops(t, c, disks, draw)
+}
+
+// askBesideBlockedLoops requires that a new client finds the region, whichever loops are blocked.
+func askBesideBlockedLoops(t *testing.T, c *cluster, disks []*frozenDisk, draw *rand.Rand) {
+	const freezeMax = 10 * time.Second
+	time.Sleep(time.Duration(draw.IntN(200)) * time.Millisecond)
+	for _, d := range disks {
+		d.freeze(time.Duration(draw.Int64N(int64(freezeMax))))
+	}
+	defer time.Sleep(freezeMax)
+	time.Sleep(time.Second)
+	if _, err := openGoClient(t, c).Status(t.Context(), 1); err != nil {
+		t.Error(err)
+	}
 }
