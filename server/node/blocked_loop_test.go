@@ -117,16 +117,3 @@ func TestARegionExistsWhileItsStoresStall(t *testing.T) {
 		}
 	})
 }
-
-func TestAPageThatTimesOutIsNotTheLast(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, 1, func(*Config) {})
-		n := c.nodes[c.leader()]
-		resume := make(chan struct{})
-		defer close(resume)
-		n.runOnLoop(func(*loop) { <-resume })
-		if next := n.Describe(7).GetNextRegionId(); next != 7 {
-			t.Errorf("the description continues at region %d", next)
-		}
-	})
-}

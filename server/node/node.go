@@ -176,8 +176,8 @@ const (
 )
 
 // Describe returns the store's identity, its regions from an id on, and the addresses of all stores it knows. If there are too many
-// regions for one response, it has the id from which to continue. A store that has stopped or hangs describes no regions. If a page after the
-// first times out, it names its own id as the one from which to continue. The response is read-only.
+// regions for one response, it has the id from which to continue. A store that has stopped or hangs describes no regions. The response is
+// read-only.
 func (n *Node) Describe(fromRegion uint64) *rpcpb.DescribeResponse {
 	response := make(chan *rpcpb.DescribeResponse, 1)
 	accepted := n.runOnLoop(func(l *loop) {
@@ -192,9 +192,6 @@ func (n *Node) Describe(fromRegion uint64) *rpcpb.DescribeResponse {
 		case d := <-response:
 			return d
 		case <-time.After(describeTimeout):
-			d := n.describeWithoutRegions()
-			d.NextRegionId = fromRegion
-			return d
 		}
 	}
 	return n.describeWithoutRegions()
