@@ -17,7 +17,6 @@ import (
 
 // withoutRun are the bugs for which no run is saved. They have direct tests in core/store.
 var withoutRun = []knownbug.Bug{
-	knownbug.RemovalNotSynced,
 	knownbug.HalvesBlockEachOther,
 	knownbug.TombstoneKnowsNoEntry,
 	knownbug.SuccessorRefused,
