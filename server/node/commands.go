@@ -40,7 +40,7 @@ func (n *Node) Propose(req *raftcmdpb.RaftCommandRequest, callback func(*raftcmd
 		callback(response)
 	}
 	if n.commandsPending.Add(1) > int64(n.cfg.Limits.CommandsMax) {
-		reject(n.busyResponse(req, cmderr.CommandsLimit, n.cfg.Limits.CommandsMax))
+		reject(n.busyResponse(req, "CommandsMax", n.cfg.Limits.CommandsMax))
 		return
 	}
 	c := &command{request: req, callback: callback, bytes: proto.Size(req), started: n.now()}
@@ -48,7 +48,7 @@ func (n *Node) Propose(req *raftcmdpb.RaftCommandRequest, callback func(*raftcmd
 	case accepted:
 		n.wake()
 	case full:
-		reject(n.busyResponse(req, cmderr.CommandBytesLimit, n.cfg.Limits.CommandBytesMax))
+		reject(n.busyResponse(req, "CommandBytesMax", n.cfg.Limits.CommandBytesMax))
 	case closed:
 		reject(cmderr.Stopped(req, notApplied, fmt.Sprintf("S%d has stopped", n.cfg.Store.StoreID)))
 	}

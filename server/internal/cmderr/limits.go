@@ -41,9 +41,3 @@ func (l Limits) Check(req *raftcmdpb.RaftCommandRequest) error {
 	}
 	return nil
 }
-
-// A store names one of these in ServerIsBusy if the queue before its loop is full.
-const (
-	CommandsLimit     = "CommandsMax"
-	CommandBytesLimit = "CommandBytesMax"
-)
