@@ -298,6 +298,11 @@ func (s *Store) oldDroppedProposalIsWork() bool {
 	return s.before(core.Revision04) || s.isHunted(knownbug.EndlessReadies)
 }
 
+// oldOutgrownSnapshotIsRefused: a leader that has applied fewer changes than a follower can send it snapshots forever.
+func (s *Store) oldOutgrownSnapshotIsRefused() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.OutgrownSnapshotLoops)
+}
+
 // oldSplitsAreCheckedLate: a split uses up ids although it is refused, and may exceed RegionsMax.
 func (s *Store) oldSplitsAreCheckedLate() bool { return s.before(core.Revision04) }
 

@@ -166,12 +166,14 @@ func (s *Store) beginIncomingSnapshot(p *peer, m Message, chunk *raftserverpb.Sn
 		return refuse(fmt.Sprintf("term %d is outdated: this is term %d", r.GetTerm(), p.term))
 	}
 	state, err := p.checkSnapshot(r)
-	if err != nil {
+	// A new leader may have applied less than this peer. After a refusal, it would send the same snapshot forever, and no entries.
+	isOutgrown := p.hasOutgrown(r)
+	if err != nil && (!isOutgrown || s.oldOutgrownSnapshotIsRefused()) {
 		refusal.Landmarks = s.exchangeLandmarks(m, state)
 		return refuse(err.Error())
 	}
-	if p.idle.hibernating && p.hasOutgrown(r) {
-		// Awake, the peer would miss the heartbeats of its hibernating leader, and campaign.
+	// A peer that woke up for it would miss the heartbeats of its hibernating leader, and campaign.
+	if isOutgrown && (err != nil || p.idle.hibernating) {
 		p.ackSnapshot(m, &raftserverpb.SnapshotAck{SnapshotId: chunk.GetSnapshotId(), Done: true})
 		return nil
 	}
@@ -211,7 +213,7 @@ func (s *Store) exchangeLandmarks(m Message, refused *raftserverpb.RegionSnapsho
 // hasOutgrown reports whether the peer has applied all that is in a snapshot.
 func (p *peer) hasOutgrown(snapshot *raftpb.Message) bool {
 	index := snapshot.GetSnapshot().GetMetadata().GetIndex()
-	return p.applied.index >= index && !p.s.oldReceiverKeepsItsTurn()
+	return index > 0 && p.applied.index >= index && !p.s.oldReceiverKeepsItsTurn()
 }
 
 // acceptChunk validates a chunk's pairs and keeps them for the next batch. They must be in order, and either user pairs

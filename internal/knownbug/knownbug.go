@@ -53,6 +53,7 @@ const (
 	LearnerTellsNobody    Bug = "learner-tells-nobody"
 	StalePeerAsksTooFew   Bug = "stale-peer-asks-too-few"
 	EndlessReadies        Bug = "endless-readies"
+	OutgrownSnapshotLoops Bug = "outgrown-snapshot-loops"
 )
 
 // All returns every bug.
@@ -68,7 +69,7 @@ func All() []Bug {
 		SplitDiscarded, HalvesBlockEachOther, TombstoneKnowsNoEntry, OlderSnapshotRefused,
 		SuccessorRefused, SnapshotStarved, PeerIDUsedTwice, JointSoleVoterWaits,
 		LearnerKeepsTerm, AppendsMultiply, LearnerLeftBehind, LearnerTellsNobody, StalePeerAsksTooFew,
-		EndlessReadies,
+		EndlessReadies, OutgrownSnapshotLoops,
 	}
 }
 
