@@ -254,3 +254,22 @@ func TestACompactionThatRaftDropsCausesNoFurtherReady(t *testing.T) {
 		return len(s.round.dirty) > 0
 	})
 }
+
+func TestAFollowerThatHasAppliedMoreThanItsLeaderGetsEntriesAgain(t *testing.T) {
+	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+		c.changeMember(1, remove, 3)
+		wantDone(c.t, c.admin(1, compactAll()))
+		c.startAdmin(1, splitAt("m"))
+		c.commitAndStopS2()
+		c.open(1)
+		c.restart(2)
+		c.drop = func(m Message) bool { return m.Raft.GetType() == raftpb.MsgApp }
+		c.elect(2)
+		// This is how raft answers a late message of an earlier term. The leader takes it for the acknowledgement of an empty log.
+		follower := c.stores[1].peers[1]
+		late := follower.newMessage(102)
+		late.Raft = &raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(follower.id), To: new(uint64(102)), Term: new(follower.term)}
+		must(c.t, c.stores[2].Step(late))
+		return c.staysDown("a")
+	})
+}
