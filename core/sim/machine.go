@@ -92,7 +92,8 @@ func (m *machine) storeConfig(reader engine.Reader) store.Config {
 	cfg.RegionBytesMax = options.RegionBytesMax
 	cfg.LogEntriesMax, cfg.LogEntriesKept = int(options.LogEntriesMax), int(options.LogEntriesKept)
 	cfg.Limits = m.w.limits()
-	cfg.AllocateID = m.w.newID
+	cfg.AllocateID = m.newID
+	cfg.AllocatorOf = m.w.allocatorOf
 	cfg.Stores = m.w.storeIDs
 	cfg.CanReach = m.hasConnectionTo
 	cfg.ProbesMembers = options.Live

@@ -48,7 +48,9 @@ type World struct {
 	lastWriteID     uint64
 	// lastIDs are the largest region and peer ids in use.
 	lastIDs [store.PeerID + 1]uint64
-	counts  Counts
+	// allocators has the store that has allocated each region id.
+	allocators map[uint64]uint64
+	counts     Counts
 
 	observers     []Observer
 	observed      bool
@@ -104,6 +106,7 @@ func New(cfg *sessionpb.Config, observers ...Observer) (*World, error) {
 	w.network.init(cfg.GetSeed())
 	w.applyLinkSettings()
 	w.lastIDs[store.RegionID], w.lastIDs[store.PeerID] = FirstRegionID, newPeerIDsAfter
+	w.allocators = map[uint64]uint64{}
 	region := firstRegion(members)
 	w.entries.Given = GivenEntries(cfg)
 	for id := uint64(1); id <= uint64(stores); id++ {
@@ -136,10 +139,17 @@ func New(cfg *sessionpb.Config, observers ...Observer) (*World, error) {
 }
 
 // newID is store.Config.AllocateID.
-func (w *World) newID(kind store.IDKind) uint64 {
-	w.lastIDs[kind]++
-	return w.lastIDs[kind]
+func (m *machine) newID(kind store.IDKind) uint64 {
+	m.w.lastIDs[kind]++
+	id := m.w.lastIDs[kind]
+	if kind == store.RegionID {
+		m.w.allocators[id] = m.id
+	}
+	return id
 }
+
+// allocatorOf is store.Config.AllocatorOf. Only the past matters, because no store gets an id once a command has named it.
+func (w *World) allocatorOf(regionID uint64) uint64 { return w.allocators[regionID] }
 
 // storeIDs is store.Config.Stores.
 func (w *World) storeIDs() (ids []uint64) {

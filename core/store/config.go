@@ -58,7 +58,8 @@ type Config struct {
 	// by size.
 	AllocateID func(IDKind) uint64
 	// Stores and AllocatorOf may be nil. They are for splits that name their new region, and for stale peers. Stores returns
-	// all stores of the cluster, and AllocatorOf the one whose AllocateID could return an id, or 0.
+	// all stores of the cluster, and AllocatorOf the one whose AllocateID could return an id, or 0. Without AllocatorOf, commands
+	// must name no such id.
 	Stores      func() []uint64
 	AllocatorOf func(regionID uint64) (storeID uint64)
 	// CanReach may be nil. It reports whether the driver has a connection to another store, which is all

@@ -73,3 +73,10 @@ func TestARetryMayHaveScannedBeforeItBegan(t *testing.T) {
 		t.Error(failures)
 	}
 }
+
+// S1 allocates the id 6 for a split while it is cut off, and a command names the same id for another split.
+func TestASimulatedSplitGetsNoIDThatASilentStoreHasAllocated(t *testing.T) {
+	if failures := swarm.RunOne(t.Context(), readRun(t, "testdata/named-id-of-silent-store.json")).Failures; len(failures) > 0 {
+		t.Error(failures)
+	}
+}

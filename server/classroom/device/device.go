@@ -204,6 +204,7 @@ func (d *Device) start(welcome *rpcpb.DeviceWelcome) error {
 	cfg := store.DefaultConfig()
 	cfg.Limits.LogBytesMax = cfg.Limits.Live(store.LiveChunkBytes).LogBytesMax
 	cfg.StoreID, cfg.Incarnation, cfg.AllocateID = welcome.GetStoreId(), welcome.GetStart(), r.allocateID
+	cfg.AllocatorOf = allocatorOf
 	timing := welcome.GetTiming()
 	cfg.TickMicros = timing.GetBaseTickMicros()
 	cfg.HeartbeatTicks, cfg.ElectionTicksMin = int(timing.GetHeartbeatTicks()), int(timing.GetElectionTicksMin())

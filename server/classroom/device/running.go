@@ -61,6 +61,14 @@ func (r *running) allocateID(kind store.IDKind) uint64 {
 	return ((r.welcome.GetStart()-1)*idsPerStart+n)*storeIDsMax + r.welcome.GetStoreId()
 }
 
+// allocatorOf returns the store whose allocateID could return an id, or 0.
+func allocatorOf(id uint64) (storeID uint64) {
+	if id < storeIDsMax {
+		return 0
+	}
+	return id % storeIDsMax
+}
+
 var errNotConnected = errors.New("the device is not connected, or sends too much")
 
 // Send implements node.Transport.
