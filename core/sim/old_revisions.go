@@ -52,6 +52,9 @@ func (w *World) oldUserKeepsEvictedID() bool { return w.before(core.Revision04) 
 // oldOnlyLeadersTell: a voter learns of a committed membership change from no other member, so a recovery must heal the old quorum.
 func (w *World) oldOnlyLeadersTell() bool { return w.before(core.Revision04) }
 
+// oldRecoveryCountsTombstones: a recovery may count on the vote of a removed store, if only that store knows of its removal.
+func (w *World) oldRecoveryCountsTombstones() bool { return w.before(core.Revision04) }
+
 // oldSentencesCount: the wording of reasons and errors is part of the hash, and of the sizes of messages.
 func oldSentencesCount(revision uint32) bool { return revision < core.Revision03 }
 

@@ -255,7 +255,9 @@ func (w *World) newestRegions() []*metapb.Region {
 func (w *World) canServeWith(regions []*metapb.Region, stores []uint64) bool {
 	in := func(id uint64) bool { return slices.Contains(stores, id) }
 	for _, r := range regions {
-		if !region.HasQuorum(r, in) {
+		// Once all stores are healed, the region must serve, whatever they know.
+		votes := func(id uint64) bool { return in(id) && (len(stores) == len(w.machines) || !w.hasLeft(id, r)) }
+		if !region.HasQuorum(r, votes) {
 			return false
 		}
 		hasData := false
@@ -278,6 +280,13 @@ func (w *World) canServeWith(regions []*metapb.Region, stores []uint64) bool {
 		}
 	}
 	return true
+}
+
+// hasLeft reports whether a store was removed after the newest epoch that any member has. The leader has told it, and has then lost
+// that epoch in a crash.
+func (w *World) hasLeft(storeID uint64, newest *metapb.Region) bool {
+	s, err := w.machines[storeID-1].openReadOnly()
+	return err == nil && s.RemovedAt(newest.GetId()) > newest.GetRegionEpoch().GetConfVer() && !w.oldRecoveryCountsTombstones()
 }
 
 // canBeTold reports whether a store's log has a region's newest members, and a member that it knows among some stores has applied them.

@@ -352,3 +352,9 @@ func (s *Store) Stats() *raftcmdpb.StoreStats {
 	}
 	return st
 }
+
+// RemovedAt returns a conf_ver at which the store's last peer of a region was no member. It is 0 unless that peer has left a tombstone.
+func (s *Store) RemovedAt(regionID uint64) (confVer uint64) {
+	tombstone, _ := s.tombstone(regionID)
+	return tombstone.GetRegion().GetRegionEpoch().GetConfVer()
+}
