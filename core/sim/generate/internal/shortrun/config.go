@@ -40,6 +40,10 @@ func Config(seed uint64) *sessionpb.Config {
 		cfg.Stores = oneOf[uint32](d, 3, 4)
 		cfg.Members = oneOf(d, 3, cfg.Stores)
 	}
+	if themeOf(seed) == failovers && d.OneIn(6) {
+		// No third store can make up for what one of them has missed.
+		cfg.Stores, cfg.Members = 2, 2
+	}
 	cfg.Raft = drawRaft(d, themeOf(seed))
 	// A round trip with its syncs stays shorter than a tick, or a healed cluster might elect nobody.
 	latency := d.scale(1_000, tickMicros/5)

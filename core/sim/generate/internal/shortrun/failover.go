@@ -16,18 +16,23 @@ func (g *generator) failOver(t target) {
 		return
 	}
 	g.faults.isFailingOver = true
+	// Of two stores, the other one can rarely take over. So the leader fails later, when that store has
+	// acted on what it was told, and no command has made it sync.
+	lingers := g.w.Stores() == 2 && !g.OneIn(4)
 	oneOf(&g.dice, g.changeMembers, g.changeMembers, g.changeMembers, g.split)(t)
 	span := oneOf[int64](&g.dice, 1, 1, 2, 3) * g.roundTripMicros()
-	g.after(g.Between(0, span), func() {
-		g.act(&sessionpb.Propose{Request: sim.NewCommand(g.put(g.keyIn(t, g.clients.keys))), WithoutSession: true})
-	})
+	if !lingers {
+		g.after(g.Between(0, span), func() {
+			g.act(&sessionpb.Propose{Request: sim.NewCommand(g.put(g.keyIn(t, g.clients.keys))), WithoutSession: true})
+		})
+	}
 	for id := uint64(1); id <= uint64(g.w.Stores()); id++ {
 		if id != leader && !g.OneIn(4) {
 			g.after(g.Between(0, span), func() { g.muffle(leader, id) })
 		}
 	}
 	heartbeatMicros := int64(g.run.Config.Raft.HeartbeatTicks) * tickMicros
-	g.after(span+oneOf(&g.dice, g.roundTripMicros(), 2*heartbeatMicros), func() { g.replaceLeader(leader) })
+	g.after(span+oneOf(&g.dice, g.roundTripMicros(), 2*heartbeatMicros), func() { g.replaceLeader(leader, lingers) })
 }
 
 // muffle drops what one store sends another, or only its appends, as a link does that loses large packets.
@@ -38,13 +43,23 @@ func (g *generator) muffle(from, to uint64) {
 	g.act(&sessionpb.SetFilters{Filters: slices.Clone(g.faults.filters)})
 }
 
-func (g *generator) replaceLeader(leader uint64) {
+// lingerElections is long enough for every voter to campaign.
+const lingerElections = 2
+
+func (g *generator) replaceLeader(leader uint64, lingers bool) {
 	for _, f := range slices.Clone(g.faults.active) {
 		g.end(f)
 	}
-	g.act(g.crashOf(leader))
 	g.faults.filters = nil
 	g.act(&sessionpb.SetFilters{})
+	if lingers {
+		began := g.w.Now()
+		if !g.holdStill(began + lingerElections*g.electionMicros()) {
+			return
+		}
+		g.postpone(g.w.Now() - began)
+	}
+	g.act(g.crashOf(leader))
 	// Followers that still apply what has arrived would look like progress.
 	g.after(2*g.roundTripMicros(), func() {
 		if g.outwait(g.lags()) {

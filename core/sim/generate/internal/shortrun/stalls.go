@@ -42,14 +42,20 @@ func (g *generator) outwait(before []lag) bool {
 			return true
 		}
 		until += g.electionMicros() / looksPerElection
-		if !g.guarded(func() { g.w.RunWhile(until, g.isCalm) }) || !g.isCalm() {
+		if !g.holdStill(until) {
 			return false
 		}
-		g.cues.fresh = nil
 		lags = g.lags()
 	}
 	g.endStalled()
 	return false
+}
+
+// holdStill lets time pass without any move, and reports whether the run can go on.
+func (g *generator) holdStill(untilMicros int64) bool {
+	isIntact := g.guarded(func() { g.w.RunWhile(untilMicros, g.isCalm) })
+	g.cues.fresh = nil
+	return isIntact && g.isCalm()
 }
 
 func (g *generator) endStalled() {

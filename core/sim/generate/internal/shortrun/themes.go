@@ -90,7 +90,7 @@ func (g *generator) drawMix() mix {
 		m.faults = []move{g.crash, g.cutRegion}
 		m.commandMicros, m.changeMicros = electionsMax*election, election/4
 		m.faultMicros = g.scale(election/4, 4*election)
-		m.splits = 0
+		m.splits, m.voters = 0, oneOf(d, 2, 2, 2, 3, 4)
 		m.movingKinds, m.lateKinds = 64, 64
 		m.elections = electionsMax
 	case leadership:
