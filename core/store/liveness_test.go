@@ -273,3 +273,17 @@ func TestAFollowerThatHasAppliedMoreThanItsLeaderGetsEntriesAgain(t *testing.T) 
 		return c.staysDown("a")
 	})
 }
+
+func TestACompactionForASlowFollowerFreesMoreThanItAdds(t *testing.T) {
+	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+		wantDone(c.t, c.admin(1, compactAll()))
+		c.cutOff(3) // It has one entry of the log.
+		s := c.stores[1]
+		s.cfg.LogEntriesMax, s.cfg.LogEntriesKept = 2, 0
+		before := s.peers[1].log.truncatedIndex
+		for range 3 {
+			c.mustCall(routedByKey(put("b", "1")))
+		}
+		return s.peers[1].log.truncatedIndex == before+1
+	})
+}

@@ -121,6 +121,10 @@ func (p *peer) compactionByCount() uint64 {
 			}
 		})
 	}
+	// The compaction is an entry itself. If it freed only one, a follower that takes one at a time would never catch up.
+	if index == p.log.truncatedIndex+1 && !p.s.oldCompactionFreesOneEntry() {
+		return 0
+	}
 	return index
 }
 

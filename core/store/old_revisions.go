@@ -303,6 +303,11 @@ func (s *Store) oldOutgrownSnapshotIsRefused() bool {
 	return s.before(core.Revision04) || s.isHunted(knownbug.OutgrownSnapshotLoops)
 }
 
+// oldCompactionFreesOneEntry: each entry that a slow follower acknowledges causes a compaction, which it then lacks.
+func (s *Store) oldCompactionFreesOneEntry() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.CompactionsKeepPace)
+}
+
 // oldSplitsAreCheckedLate: a split uses up ids although it is refused, and may exceed RegionsMax.
 func (s *Store) oldSplitsAreCheckedLate() bool { return s.before(core.Revision04) }
 

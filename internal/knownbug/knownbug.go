@@ -54,6 +54,7 @@ const (
 	StalePeerAsksTooFew   Bug = "stale-peer-asks-too-few"
 	EndlessReadies        Bug = "endless-readies"
 	OutgrownSnapshotLoops Bug = "outgrown-snapshot-loops"
+	CompactionsKeepPace   Bug = "compactions-keep-pace"
 )
 
 // All returns every bug.
@@ -69,7 +70,7 @@ func All() []Bug {
 		SplitDiscarded, HalvesBlockEachOther, TombstoneKnowsNoEntry, OlderSnapshotRefused,
 		SuccessorRefused, SnapshotStarved, PeerIDUsedTwice, JointSoleVoterWaits,
 		LearnerKeepsTerm, AppendsMultiply, LearnerLeftBehind, LearnerTellsNobody, StalePeerAsksTooFew,
-		EndlessReadies, OutgrownSnapshotLoops,
+		EndlessReadies, OutgrownSnapshotLoops, CompactionsKeepPace,
 	}
 }
 
