@@ -44,7 +44,7 @@ func (s *Store) checkBacklog(cmd command) *response {
 		limit *= 2
 	}
 	if s.boundsBacklog() && s.backlog.commandBytes-cmd.bytes >= limit {
-		return serverIsBusy("BacklogBytesMax", limit)
+		return serverIsBusy(raftcmdpb.BacklogBytesLimit, limit)
 	}
 	return nil
 }

@@ -130,7 +130,8 @@ func quorumAtRisk(region *metapb.Region, voters, active int, inactive []*metapb.
 
 // memberIsBehind lets the client try a membership change again.
 func memberIsBehind(region *metapb.Region, member *metapb.Peer) *response {
-	return newError(notApplied, &errorpb.Error{Reason: &errorpb.Error_ServerIsBusy{ServerIsBusy: &errorpb.ServerIsBusy{Limit: "CatchUp"}}},
+	busy := &errorpb.ServerIsBusy{Limit: raftcmdpb.CatchUpLimit}
+	return newError(notApplied, &errorpb.Error{Reason: &errorpb.Error_ServerIsBusy{ServerIsBusy: busy}},
 		"region %d would need S%d for a quorum, but that store has not answered or caught up yet: wait, or force the change",
 		region.GetId(), member.GetStoreId())
 }

@@ -135,7 +135,7 @@ func (p *peer) afterProposal(cmd command, sizeBytes int, dropped error) *respons
 	case p.transferee() != 0:
 		return leaderTransferring(p.member(p.transferee()))
 	}
-	return serverIsBusy("UncommittedBytesMax", int(p.s.cfg.Limits.UncommittedBytesMax))
+	return serverIsBusy(raftcmdpb.UncommittedBytesLimit, int(p.s.cfg.Limits.UncommittedBytesMax))
 }
 
 // checkOverload returns an error response if a queue has reached its limit.
@@ -143,11 +143,11 @@ func (p *peer) checkOverload(cmd command) *response {
 	l := &p.s.cfg.Limits
 	switch {
 	case p.pendingCommands() >= l.ProposalsMax:
-		return serverIsBusy("ProposalsMax", l.ProposalsMax)
+		return serverIsBusy(raftcmdpb.ProposalsLimit, l.ProposalsMax)
 	case p.proposals.bytes >= l.ProposalBytesMax:
-		return serverIsBusy("ProposalBytesMax", l.ProposalBytesMax)
+		return serverIsBusy(raftcmdpb.ProposalBytesLimit, l.ProposalBytesMax)
 	case p.log.raftState.Commit > p.applied.index+uint64(l.ApplyBacklogMax):
-		return serverIsBusy("ApplyBacklogMax", l.ApplyBacklogMax)
+		return serverIsBusy(raftcmdpb.ApplyBacklogLimit, l.ApplyBacklogMax)
 	}
 	return p.s.checkBacklog(cmd)
 }

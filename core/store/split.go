@@ -91,7 +91,7 @@ func (p *peer) proposeSplit(cmd command) *response {
 		return refusal
 	}
 	if namesRegion && p.reservation.split != nil {
-		return serverIsBusy("Splits", 1)
+		return serverIsBusy(raftcmdpb.SplitsLimit, 1)
 	}
 	if !p.reserveRegionID(split.GetNewRegionId(), split.GetSplitKey()) {
 		return regionIDTaken(split.GetNewRegionId())

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
 	"raftplay/server/internal/errtext"
 )
@@ -54,7 +55,7 @@ func (r *requestRunner) handleError(route regionRoute, storeID uint64, e *errorp
 	case *errorpb.Error_LeaderTransferring:
 		return retrySoon
 	case *errorpb.Error_ServerIsBusy:
-		if !isLeaderLimit(reason.ServerIsBusy.GetLimit()) {
+		if !raftcmdpb.IsLeaderLimit(reason.ServerIsBusy.GetLimit()) {
 			r.markStoreFailed(route, storeID)
 		}
 		return retryLater
@@ -69,17 +70,6 @@ func (r *requestRunner) handleError(route regionRoute, storeID uint64, e *errorp
 		}
 	}
 	return giveUp
-}
-
-// isLeaderLimit reports whether a store checks its role before this limit. A store that names any
-// other limit may have stopped leading long ago. One that is missing here only costs a redirect.
-func isLeaderLimit(limit string) bool {
-	switch limit {
-	case "ProposalsMax", "ProposalBytesMax", "UncommittedBytesMax", "ApplyBacklogMax",
-		"BacklogBytesMax", "Splits", "CatchUp", "Room":
-		return true
-	}
-	return false
 }
 
 // handleResponseNotKept goes on after a retry has learned only its outcome. If a compare has failed, no attempt with this

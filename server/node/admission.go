@@ -120,7 +120,8 @@ func (l *loop) admitPeers(r *metapb.Region, change *raftcmdpb.ChangePeersRequest
 
 // shortOfRoom makes the client try again.
 func shortOfRoom(message string) *errorpb.Error {
-	return &errorpb.Error{Message: message, Outcome: notApplied, Reason: &errorpb.Error_ServerIsBusy{ServerIsBusy: &errorpb.ServerIsBusy{Limit: "Room"}}}
+	busy := &errorpb.ServerIsBusy{Limit: raftcmdpb.RoomLimit}
+	return &errorpb.Error{Message: message, Outcome: notApplied, Reason: &errorpb.Error_ServerIsBusy{ServerIsBusy: busy}}
 }
 
 func diskFull(message string, storeIDs ...uint64) *errorpb.Error {

@@ -1,8 +1,5 @@
 package raftcmdpb
 
-// ReadBytesLimit is the limit in the ServerIsBusy of a read that came after too many large ones. It can be repeated at once.
-const ReadBytesLimit = "ReadBytesMax"
-
 // ResponseBytes returns the size of the keys and values in a response.
 func ResponseBytes(response *RaftCommandResponse) int {
 	bytes := len(response.GetCompareFailed().GetValue())
