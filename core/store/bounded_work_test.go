@@ -182,6 +182,27 @@ func TestOverwritingARegionJustBelowItsLimitDoesNotReadItAgainAndAgain(t *testin
 	}
 }
 
+func TestARegionIsNotReadWhileItsSplitWouldBeRefused(t *testing.T) {
+	l := newLargeRegion(t, func(*Config) {})
+	l.run(100)
+	s := l.stores[1]
+	s.cfg.RegionBytesMax = largeRegionBytes * 3 / 4
+	others := command{bytes: 2 * s.cfg.Limits.BacklogBytesMax}
+	s.backlog.hold(others)
+	before := *l.read[1]
+	s.peers[1].maybeSplitBySize()
+	l.run(100)
+	if read := *l.read[1] - before; read > 0 {
+		t.Errorf("an overloaded store has read %d bytes", read)
+	}
+	s.backlog.release(others)
+	l.propose(commandOf(put("a", "1")))
+	l.run(100)
+	if n := len(s.RegionIDs()); n != 2 {
+		t.Errorf("after the overload, there are %d regions", n)
+	}
+}
+
 func TestTheStatusOfALargeRegionDoesNotReadItAtOnce(t *testing.T) {
 	l := newLargeRegion(t, func(*Config) {})
 	l.run(40)

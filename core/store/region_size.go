@@ -90,13 +90,10 @@ func (p *peer) maybeSplitBySize() {
 	if limit == 0 || p.s.cfg.AllocateID == nil || p.role != raft.StateLeader || size.splitProposed || p.region.GetJoint() {
 		return
 	}
-	if !size.scanning() && p.s.checkRoomForPeer() != nil {
-		return // It would read the region after each Ready, only to be refused.
+	if !size.scanning() && !p.hasReasonToMeasure(limit) {
+		return
 	}
 	if size.halving == nil || size.stale {
-		if !size.stale && size.measuring == nil && !size.mayExceed(limit) {
-			return
-		}
 		if !p.measureSize() || size.bytes <= limit {
 			return
 		}
@@ -116,6 +113,11 @@ func (p *peer) maybeSplitBySize() {
 	if p.proposeAdmin(command{request: req, callback: finished}) != nil {
 		size.splitProposed = false
 	}
+}
+
+// hasReasonToMeasure is false while a split would be refused. The region would otherwise be read again after each Ready.
+func (p *peer) hasReasonToMeasure(limit uint64) bool {
+	return (p.size.stale || p.size.mayExceed(limit)) && p.checkTakesSplit(command{}) == nil
 }
 
 // tickSize continues to read a large region.
