@@ -8,6 +8,7 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
+	"raftplay/core"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
 
@@ -256,22 +257,33 @@ func TestACompactionThatRaftDropsCausesNoFurtherReady(t *testing.T) {
 }
 
 func TestAFollowerThatHasAppliedMoreThanItsLeaderGetsEntriesAgain(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
-		c.changeMember(1, remove, 3)
-		wantDone(c.t, c.admin(1, compactAll()))
-		c.startAdmin(1, splitAt("m"))
-		c.commitAndStopS2()
-		c.open(1)
-		c.restart(2)
-		c.drop = func(m Message) bool { return m.Raft.GetType() == raftpb.MsgApp }
-		c.elect(2)
-		// This is how raft answers a late message of an earlier term. The leader takes it for the acknowledgement of an empty log.
-		follower := c.stores[1].peers[1]
-		late := follower.newMessage(102)
-		late.Raft = &raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(follower.id), To: new(uint64(102)), Term: new(follower.term)}
-		must(c.t, c.stores[2].Step(late))
-		return c.staysDown("a")
-	})
+	for name, oldStore := range map[string]uint64{"same version": 0, "old follower": 1, "old leader": 2} {
+		configure := func(cfg *Config) {
+			if cfg.StoreID == oldStore {
+				cfg.Revision = new(core.Revision03)
+			}
+		}
+		t.Run(name, func(t *testing.T) { wantCorrectedIn04(t, configure, staysDownWithAFollowerAhead) })
+	}
+}
+
+// staysDownWithAFollowerAhead lets S2 lead twice. A heartbeat of its first term arrives in its second.
+func staysDownWithAFollowerAhead(c *cluster) bool {
+	c.changeMember(1, remove, 3)
+	wantDone(c.t, c.admin(1, transferTo(2)))
+	c.stores[2].peers[1].sendHeartbeats()
+	c.handleReady(2)
+	late := c.takeInFlight()
+	wantDone(c.t, c.admin(1, transferTo(1)))
+	wantDone(c.t, c.admin(1, compactAll()))
+	c.startAdmin(1, splitAt("m"))
+	c.commitAndStopS2()
+	c.open(1)
+	c.restart(2)
+	c.drop = func(m Message) bool { return m.Raft.GetType() == raftpb.MsgApp }
+	c.elect(2)
+	c.inFlight = late
+	return c.staysDown("a")
 }
 
 func TestACompactionForASlowFollowerFreesMoreThanItAdds(t *testing.T) {
@@ -286,4 +298,43 @@ func TestACompactionForASlowFollowerFreesMoreThanItAdds(t *testing.T) {
 		}
 		return s.peers[1].log.truncatedIndex == before+1
 	})
+}
+
+func TestCompactionsEndIfALogKeepsAsManyEntriesAsItsLimit(t *testing.T) {
+	for _, kept := range []int{3, 4, 9} {
+		c := newCluster(t, 3)
+		c.configure = func(cfg *Config) {
+			cfg.Limits.LogBytesMax = 1 << 20
+			cfg.LogEntriesMax, cfg.LogEntriesKept = 4, kept
+		}
+		c.open(1)
+		c.elect(1)
+		for range 20 {
+			c.start(1, routedByKey(put("a", "1")))
+		}
+		for range 100 {
+			c.handleReady(1)
+			c.deliverTo(1, 2, 3)
+		}
+		leader := c.stores[1].peers[1]
+		wantEqual(t, "messages in flight", len(c.inFlight), 0)
+		wantEqual(t, "entries", leader.applied.index-leader.log.truncatedIndex, uint64(kept+1))
+	}
+}
+
+// The swarm's check of recovery heals S1 in this state, so it would not notice an outage.
+func TestFourVotersServeIfOnlyTheRemovedOneKnowsOfItsRemoval(t *testing.T) {
+	c := newCluster(t, 4)
+	c.allowsRefusals = true
+	c.elect(1)
+	c.pass(3)
+	c.startAdmin(1, changes(change(remove, 4)))
+	c.handleReady(1)
+	c.deliverTo(2, 3, 4)
+	c.drop = func(m Message) bool { return m.ToStore == 2 || m.ToStore == 3 }
+	c.settle()
+	c.stores[1] = nil
+	known := max(c.stores[2].peers[1].confVer(), c.stores[3].peers[1].confVer())
+	wantEqual(t, "S4 knows more", c.stores[4].RemovedAt(1) > known, true)
+	wantEqual(t, "the region is down", c.staysDown("a"), false)
 }

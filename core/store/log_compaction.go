@@ -97,10 +97,12 @@ func (p *peer) tickCompaction() {
 // excessEntries returns the index before the newest LogEntriesKept if the log has more than LogEntriesMax applied entries, or 0.
 func (p *peer) excessEntries() uint64 {
 	limit, held := uint64(p.s.cfg.LogEntriesMax), p.applied.index-p.log.truncatedIndex
-	if limit == 0 || held <= limit {
+	kept := uint64(p.s.cfg.LogEntriesKept)
+	// A compaction leaves the kept entries and its own, which must not cause the next one.
+	if limit == 0 || held <= max(limit, kept+1) {
 		return 0
 	}
-	return p.applied.index - min(held, uint64(p.s.cfg.LogEntriesKept))
+	return p.applied.index - kept
 }
 
 // slowFollowerLogFactor limits a log that is kept for a slow follower, as a multiple of LogEntriesMax.

@@ -104,6 +104,10 @@ func (p *peer) checkAppendResponse(r *raftpb.Message) error {
 	switch {
 	case p.role != raft.StateLeader || r.GetTerm() != p.term:
 		return nil // raft ignores it or learns of a newer term
+	case r.GetIndex() == 0 && !r.GetReject() && p.log.truncatedIndex > 0 && !p.s.oldOutgrownSnapshotIsRefused():
+		// This is how raft answers a late message of an earlier term. It would take that for an empty log and send a snapshot,
+		// which a follower of version 0.3 refuses forever if it is ahead.
+		return errors.New("the response acknowledges no entry")
 	case r.GetIndex() > p.lastSharedIndex():
 		return fmt.Errorf("the response acknowledges entry %d, but the leader's log ends at entry %d", r.GetIndex(), p.lastSharedIndex())
 	case r.GetReject() && r.GetRejectHint() > r.GetIndex():
