@@ -42,6 +42,7 @@ const (
 	bounds     = "server/internal/bounds"
 	errtext    = "server/internal/errtext"
 	cmderr     = "server/internal/cmderr"
+	ids        = "server/internal/ids"
 	words      = "server/internal/words"
 	tempdir    = "server/internal/tempdir"
 	jsbytes    = "wasm/internal/jsbytes"
@@ -146,6 +147,7 @@ var importRules = []importRule{
 	{folder: dialer, others: []string{"golang.org/x/net/http/httpproxy", grpc}},
 	{folder: "server/internal/output"},
 	{folder: "server/internal/slowlink"},
+	{folder: ids},
 	{folder: tempdir, own: []string{platform}},
 	{folder: "server/internal/leaktest", others: []string{"go.uber.org/goleak"}},
 	// The folder of --lessons.
@@ -188,7 +190,7 @@ var importRules = []importRule{
 	{folder: "server/internal/citest"},
 	// The services between processes: their schema and its generated code, which core must not carry into wasm.
 	{folder: "server/rpc", own: []string{"core/pb", oserr}, others: []string{protobuf, grpc}},
-	{folder: "server/disk", own: []string{"core/engine", "core/pb", oserr, errtext, wait, words}, others: []string{"github.com/cockroachdb/pebble/v2", protobuf}},
+	{folder: "server/disk", own: []string{"core/engine", "core/pb", oserr, errtext, ids, wait, words}, others: []string{"github.com/cockroachdb/pebble/v2", protobuf}},
 	{folder: "server/transport", own: []string{"core/pb", "server/rpc", "server/reload", input, dialer, wait, bounds}, others: []string{protobuf, grpc, prometheus}},
 	// Follows files that change, such as certificates and tokens.
 	{folder: "server/reload"},
@@ -247,7 +249,7 @@ var importRules = []importRule{
 		protobuf, "github.com/gorilla/websocket", prometheus, timeRate,
 	}},
 	// One store of a class's cluster, on a student's device.
-	{folder: "server/classroom/device", own: []string{"core", "server/node", "server/rpc", wait}, others: []string{protobuf}},
+	{folder: "server/classroom/device", own: []string{"core", "server/node", "server/rpc", ids, wait}, others: []string{protobuf}},
 	// The three parts of classes, each of which imports only those before it.
 	{folder: classes + "clusters", own: []string{
 		"core", "server/api", "server/auth", "server/classroom/device", "server/client", "server/gateway", "server/rpc", wait, cmderr,

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"math"
+
+	"raftplay/server/internal/ids"
 )
 
 const (
@@ -12,8 +14,6 @@ const (
 	// idsMax is how many ids can be reserved at once.
 	idsMax     = 1 << 20
 	idKindsMax = 16
-	// idStep is the distance between two ids of a store.
-	idStep = StoreIDMax + 1
 )
 
 // idRange has the unused numbers of a reservation, [next, end).
@@ -35,7 +35,7 @@ func (e *Engine) AllocateID(kind uint8) uint64 {
 	}
 	n := b.next
 	e.idRanges[kind] = idRange{n + 1, b.end}
-	return n*idStep + e.identity.StoreID
+	return ids.Nth(n, e.identity.StoreID)
 }
 
 // allocationsMax is more ids of one kind than a store can use up.
@@ -43,10 +43,10 @@ const allocationsMax = 1 << 30
 
 // AllocatorOf returns the store whose AllocateID could return an id, whether or not it exists yet, or 0.
 func AllocatorOf(id uint64) (storeID uint64) {
-	if n := id / idStep; n == 0 || n > allocationsMax {
+	if id/ids.Step > allocationsMax {
 		return 0
 	}
-	return id % idStep
+	return ids.AllocatorOf(id)
 }
 
 // reserveIDs takes the numbers in [first, first+n), which start at 1, for a kind. No later call, not even after a restart, returns them
@@ -59,7 +59,7 @@ func (e *Engine) reserveIDs(kind uint8, n uint64) (first uint64, err error) {
 		return 0, fmt.Errorf("%d ids cannot be reserved at once: 1 to %d can", n, idsMax)
 	}
 	taken := e.identity.Reserved[kind]
-	if taken+n > math.MaxUint64/idStep-1 {
+	if taken+n > math.MaxUint64/ids.Step-1 {
 		return 0, fmt.Errorf("store %d has no ids of kind %d left", e.identity.StoreID, kind)
 	}
 	if err := e.acquire(); err != nil {

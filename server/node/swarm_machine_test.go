@@ -8,12 +8,11 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/store"
+	"raftplay/server/internal/ids"
 )
 
 const (
 	swarmStoresMax = 5
-	// idStep is the distance between the ids that one store allocates, as in package disk.
-	idStep = 1_000
 )
 
 // machine runs one store of the swarm, again and again.
@@ -74,13 +73,8 @@ func (m *machine) drawStoreConfig() store.Config {
 		micros := time.Since(began).Microseconds()
 		return micros - micros*slowPPM/1_000_000
 	}
-	c.AllocateID = func(store.IDKind) uint64 { return m.allocated.Add(1)*idStep + m.id }
-	c.AllocatorOf = func(id uint64) uint64 {
-		if id < idStep {
-			return 0
-		}
-		return id % idStep
-	}
+	c.AllocateID = func(store.IDKind) uint64 { return ids.Nth(m.allocated.Add(1), m.id) }
+	c.AllocatorOf = ids.AllocatorOf
 	c.Stores, c.CanReach = m.run.storeIDs, m.reaches
 	return c
 }

@@ -17,6 +17,7 @@ import (
 	"raftplay/core"
 	"raftplay/core/engine"
 	"raftplay/core/store"
+	"raftplay/server/internal/ids"
 	"raftplay/server/internal/wait"
 	"raftplay/server/node"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
@@ -204,7 +205,7 @@ func (d *Device) start(welcome *rpcpb.DeviceWelcome) error {
 	cfg := store.DefaultConfig()
 	cfg.Limits.LogBytesMax = cfg.Limits.Live(store.LiveChunkBytes).LogBytesMax
 	cfg.StoreID, cfg.Incarnation, cfg.AllocateID = welcome.GetStoreId(), welcome.GetStart(), r.allocateID
-	cfg.AllocatorOf = allocatorOf
+	cfg.AllocatorOf = ids.AllocatorOf
 	timing := welcome.GetTiming()
 	cfg.TickMicros = timing.GetBaseTickMicros()
 	cfg.HeartbeatTicks, cfg.ElectionTicksMin = int(timing.GetHeartbeatTicks()), int(timing.GetElectionTicksMin())

@@ -9,6 +9,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/store"
+	"raftplay/server/internal/ids"
 	"raftplay/server/node"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -46,11 +47,7 @@ func (r *running) is(w *rpcpb.DeviceWelcome) bool {
 	return r.welcome.GetClusterId() == w.GetClusterId() && r.welcome.GetStoreId() == w.GetStoreId() && r.welcome.GetStart() == w.GetStart()
 }
 
-const (
-	idsPerStart = 1 << 20
-	// storeIDsMax is the distance between two ids of a store, as in server/disk.
-	storeIDsMax = 1_000
-)
+const idsPerStart = 1 << 20
 
 // allocateID returns an id that no other store and no other start uses.
 func (r *running) allocateID(kind store.IDKind) uint64 {
@@ -58,15 +55,7 @@ func (r *running) allocateID(kind store.IDKind) uint64 {
 	if n >= idsPerStart {
 		return 0
 	}
-	return ((r.welcome.GetStart()-1)*idsPerStart+n)*storeIDsMax + r.welcome.GetStoreId()
-}
-
-// allocatorOf returns the store whose allocateID could return an id, or 0.
-func allocatorOf(id uint64) (storeID uint64) {
-	if id < storeIDsMax {
-		return 0
-	}
-	return id % storeIDsMax
+	return ids.Nth((r.welcome.GetStart()-1)*idsPerStart+n, r.welcome.GetStoreId())
 }
 
 var errNotConnected = errors.New("the device is not connected, or sends too much")
