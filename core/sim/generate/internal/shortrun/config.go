@@ -35,14 +35,10 @@ func Config(seed uint64) *sessionpb.Config {
 	cfg.Seed = seed
 	cfg.Stores = oneOf[uint32](d, 2, 3, 3, 3, 3, 4, 4, 4, 4, 5)
 	cfg.Members = min(cfg.Stores, oneOf[uint32](d, 1, 2, 3, 3, 3, 3, 3, 5))
-	if t := themeOf(seed); t != mixed && t != membership {
+	if t := themeOf(seed); t != mixed && t != membership && t != failovers {
 		// A member must be able to fall behind, and another one to leave meanwhile.
 		cfg.Stores = oneOf[uint32](d, 3, 4)
 		cfg.Members = oneOf(d, 3, cfg.Stores)
-	}
-	if themeOf(seed) == failovers && d.OneIn(6) {
-		// No third store can make up for what one of them has missed.
-		cfg.Stores, cfg.Members = 2, 2
 	}
 	cfg.Raft = drawRaft(d, themeOf(seed))
 	// A round trip with its syncs stays shorter than a tick, or a healed cluster might elect nobody.

@@ -8,31 +8,28 @@ import (
 )
 
 // failOver lets a leader fail in the middle of a change, so that each member knows something else of
-// it. All other faults end at that moment, and the leader returns only once the rest works again. A
-// crash alone rarely tests that: the leader has told everybody the same, or is back too soon.
+// it. All other faults end, and the leader crashes at once or after a lull. It returns only once the rest
+// works again. A crash alone rarely tests that: the leader has told everybody the same, or is back too soon.
 func (g *generator) failOver(t target) {
 	leader := g.w.LeaderOf(t.region)
 	if g.faults.isFailingOver || !g.isSettled(t.region) {
 		return
 	}
 	g.faults.isFailingOver = true
-	// Of two stores, the other one can rarely take over. So the leader fails later, when that store has
-	// acted on what it was told, and no command has made it sync.
-	lingers := g.w.Stores() == 2 && !g.OneIn(4)
 	oneOf(&g.dice, g.changeMembers, g.changeMembers, g.changeMembers, g.split)(t)
-	span := oneOf[int64](&g.dice, 1, 1, 2, 3) * g.roundTripMicros()
-	if !lingers {
+	span := oneOf[int64](&g.dice, 1, 1, 1, 2, 3) * g.roundTripMicros()
+	for range oneOf(&g.dice, 0, 1, 2, 3) {
 		g.after(g.Between(0, span), func() {
 			g.act(&sessionpb.Propose{Request: sim.NewCommand(g.put(g.keyIn(t, g.clients.keys))), WithoutSession: true})
 		})
 	}
 	for id := uint64(1); id <= uint64(g.w.Stores()); id++ {
-		if id != leader && !g.OneIn(4) {
+		if id != leader && !g.OneIn(8) {
 			g.after(g.Between(0, span), func() { g.muffle(leader, id) })
 		}
 	}
 	heartbeatMicros := int64(g.run.Config.Raft.HeartbeatTicks) * tickMicros
-	g.after(span+oneOf(&g.dice, g.roundTripMicros(), 2*heartbeatMicros), func() { g.replaceLeader(leader, lingers) })
+	g.after(span+g.Between(0, 4*heartbeatMicros), func() { g.replaceLeader(leader) })
 }
 
 // muffle drops what one store sends another, or only its appends, as a link does that loses large packets.
@@ -43,21 +40,14 @@ func (g *generator) muffle(from, to uint64) {
 	g.act(&sessionpb.SetFilters{Filters: slices.Clone(g.faults.filters)})
 }
 
-// lingerElections is long enough for every voter to campaign.
-const lingerElections = 2
-
-func (g *generator) replaceLeader(leader uint64, lingers bool) {
+func (g *generator) replaceLeader(leader uint64) {
 	for _, f := range slices.Clone(g.faults.active) {
 		g.end(f)
 	}
 	g.faults.filters = nil
 	g.act(&sessionpb.SetFilters{})
-	if lingers {
-		began := g.w.Now()
-		if !g.holdStill(began + lingerElections*g.electionMicros()) {
-			return
-		}
-		g.postpone(g.w.Now() - began)
+	if g.OneIn(3) && !g.lull() {
+		return
 	}
 	g.act(g.crashOf(leader))
 	// Followers that still apply what has arrived would look like progress.

@@ -25,6 +25,8 @@ type faults struct {
 	// network is what the run has between its faults.
 	network *sessionpb.Network
 	filters []*sessionpb.Filter
+	// atReturn has, by store, the actions that wait for the end of its next fault.
+	atReturn map[uint64][]proto.Message
 	// No other fault begins during a failOver.
 	isFailingOver bool
 }
@@ -35,6 +37,7 @@ type activeFault struct {
 }
 
 func (g *generator) beginFaults() {
+	g.faults.atReturn = map[uint64][]proto.Message{}
 	g.faults.activeMax = oneOf(&g.dice, 1, 2, 2, 3, 4)
 	g.faults.outageCost = oneOf(&g.dice, 1, 3, 3, 8)
 	g.after(g.electionMicros()/4, g.countCredit)
@@ -111,6 +114,8 @@ func (g *generator) end(f *activeFault) bool {
 	if at >= 0 {
 		g.faults.active = slices.Delete(g.faults.active, at, at+1)
 		f.undo()
+		g.then(g.faults.atReturn[f.victim]...)()
+		delete(g.faults.atReturn, f.victim)
 	}
 	return at >= 0
 }
@@ -339,14 +344,20 @@ func (g *generator) disturbNetwork(t target) {
 	g.lasting(t, &sessionpb.SetNetwork{Network: disturbed}, g.then(&sessionpb.SetNetwork{Network: usual}))
 }
 
-// deliverLate holds a message, or a copy of it, until a later cue for its receiver. It then arrives
-// together with whatever has caused that cue.
+// deliverLate holds a message, or a copy of it, until a later cue for its receiver, or until that
+// returns from a fault. It then arrives together with other news.
 func (g *generator) deliverLate(sent cue) {
 	id := sent.messageID
 	if !g.OneIn(4) {
 		g.act(&sessionpb.DuplicateMessage{MessageId: id})
 	}
-	if g.act(&sessionpb.HoldMessage{MessageId: id}) {
-		g.awaitCue(sent.other, g.then(&sessionpb.DeliverMessage{MessageId: id}))
+	if !g.act(&sessionpb.HoldMessage{MessageId: id}) {
+		return
+	}
+	deliver := &sessionpb.DeliverMessage{MessageId: id}
+	if g.OneIn(4) {
+		g.faults.atReturn[sent.other] = append(g.faults.atReturn[sent.other], deliver)
+	} else {
+		g.awaitCue(sent.other, g.then(deliver))
 	}
 }

@@ -58,6 +58,17 @@ func (g *generator) holdStill(untilMicros int64) bool {
 	return isIntact && g.isCalm()
 }
 
+// lullElectionsMax is enough for an election, and for the region to hibernate afterwards.
+const lullElectionsMax = 4
+
+// lull leaves the cluster to its timers for a while, and reports whether the run can go on.
+func (g *generator) lull() bool {
+	began := g.w.Now()
+	goesOn := g.holdStill(began + g.Between(0, lullElectionsMax*g.electionMicros()))
+	g.postpone(g.w.Now() - began)
+	return goesOn
+}
+
 func (g *generator) endStalled() {
 	g.isStalled = true
 	for _, id := range slices.Sorted(maps.Keys(g.cues.inFlight)) {

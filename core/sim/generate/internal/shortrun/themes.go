@@ -17,7 +17,7 @@ const (
 
 func themeOf(seed uint64) theme {
 	d := &dice{random.New(seed, "short run's theme")}
-	return oneOf(d, mixed, snapshots, snapshots, failovers, membership, hibernation, hibernation, leadership)
+	return oneOf(d, mixed, snapshots, snapshots, failovers, failovers, membership, hibernation, hibernation, leadership)
 }
 
 // mix is what a run consists of. A move is in a list as often as its weight says.
