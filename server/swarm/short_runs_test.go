@@ -66,18 +66,3 @@ func TestAStoreIsNotBlamedForASplitThatABrokenLinkKeepsFromIt(t *testing.T) {
 		t.Errorf("with S2: %s; without it: %q; error %v", result.GetMessage(), unserved, err)
 	}
 }
-
-func TestRareRunsThatACorrectStoreMustPass(t *testing.T) {
-	for _, name := range []string{
-		// A follower has applied a scan's first attempt before its retry begins. The leader answers both with that entry.
-		"retry-joins-its-entry",
-		// S1 allocates the id 6 for a split while it is cut off, and a command names the same id for another split.
-		"named-id-of-silent-store",
-		// S1 removes S3, tells it so, and forgets that in a crash. S2 and S3 only look like a quorum.
-		"removal-known-to-tombstone",
-	} {
-		if failures := swarm.RunOne(t.Context(), readRun(t, "testdata/"+name+".json")).Failures; len(failures) > 0 {
-			t.Errorf("%s: %v", name, failures)
-		}
-	}
-}

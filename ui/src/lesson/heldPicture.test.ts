@@ -20,7 +20,7 @@ const lesson = parseLesson(`# Title\n\nSummary.\n\n${steps.join("\n\n---\n\n")}`
 beforeAll(() => imitateBrowser());
 
 /** seconds: the times of the run that the page has shown, in order. */
-async function open(): Promise<{ player: LessonPlayer; viewer: StateViewer; seconds: () => number[] }> {
+async function open(): Promise<{ player: LessonPlayer; cluster: LessonCluster; viewer: StateViewer; seconds: () => number[] }> {
   const viewer = new StateViewer();
   const simulation = new Simulation(viewer);
   const cluster: LessonCluster = {
@@ -41,7 +41,7 @@ async function open(): Promise<{ player: LessonPlayer; viewer: StateViewer; seco
   simulation.start();
   onTestFinished(() => simulation.stop());
   await until(() => viewer.state.hello);
-  return { player, viewer, seconds: () => [...shown] };
+  return { player, cluster, viewer, seconds: () => [...shown] };
 }
 
 test("of a scene, and of what a step skips, only the end is shown", async () => {
@@ -63,6 +63,17 @@ test("a reader who skips ahead sees only the end of the step", async () => {
   const { player, seconds } = await open();
   await player.start(2);
   await Promise.all([player.next(), player.next()]);
+  expect(seconds().filter((second) => second > 12)).toEqual([14]);
+});
+
+test("a reader who skips ahead while the step waits for the cluster sees only its end", async () => {
+  const { player, cluster, seconds } = await open();
+  await player.start(2);
+  // The run stands still, as if it played very slowly.
+  const play = vi.spyOn(cluster, "play").mockResolvedValue(null);
+  const step = player.next();
+  await until(() => play.mock.calls.length > 0);
+  await Promise.all([step, player.next()]);
   expect(seconds().filter((second) => second > 12)).toEqual([14]);
 });
 
