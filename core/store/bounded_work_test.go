@@ -187,16 +187,16 @@ func TestARegionIsNotReadWhileItsSplitWouldBeRefused(t *testing.T) {
 	l.run(100)
 	s := l.stores[1]
 	s.cfg.RegionBytesMax = largeRegionBytes * 3 / 4
+	s.cfg.HibernateAfterTicks = 10
+	s.Propose(commandOf(put("a", "1")), func(r *response) { wantDone(t, r) })
 	others := command{bytes: 2 * s.cfg.Limits.BacklogBytesMax}
 	s.backlog.hold(others)
 	before := *l.read[1]
-	s.peers[1].maybeSplitBySize()
 	l.run(100)
 	if read := *l.read[1] - before; read > 0 {
 		t.Errorf("an overloaded store has read %d bytes", read)
 	}
 	s.backlog.release(others)
-	l.propose(commandOf(put("a", "1")))
 	l.run(100)
 	if n := len(s.RegionIDs()); n != 2 {
 		t.Errorf("after the overload, there are %d regions", n)

@@ -220,7 +220,7 @@ func (p *peer) tickIdleness() {
 // canHibernate reports whether the region has no pending work, and every member is active and has the whole log.
 func (p *peer) canHibernate() bool {
 	last := p.log.raftState.LastIndex
-	if p.ready.outstanding || p.size.scanning() || p.applied.index != last || p.pendingCommands() > 0 || p.proposals.confChangePending ||
+	if p.ready.outstanding || p.size.needsTicks() || p.applied.index != last || p.pendingCommands() > 0 || p.proposals.confChangePending ||
 		p.region.GetJoint() || p.transferee() != 0 || p.mustCountLog() || p.reservation.split != nil || p.rn.HasReady() {
 		return false
 	}

@@ -312,12 +312,11 @@ func TestCompactionsEndIfALogKeepsAsManyEntriesAsItsLimit(t *testing.T) {
 		for range 20 {
 			c.start(1, routedByKey(put("a", "1")))
 		}
-		for range 100 {
-			c.handleReady(1)
-			c.deliverTo(1, 2, 3)
-		}
+		c.pass(5)
 		leader := c.stores[1].peers[1]
-		wantEqual(t, "messages in flight", len(c.inFlight), 0)
+		applied := leader.applied.index
+		c.pass(20)
+		wantEqual(t, "applied index of the idle region", leader.applied.index, applied)
 		wantEqual(t, "entries", leader.applied.index-leader.log.truncatedIndex, uint64(kept+1))
 	}
 }

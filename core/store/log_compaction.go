@@ -94,7 +94,7 @@ func (p *peer) tickCompaction() {
 	}
 }
 
-// excessEntries returns the index before the newest LogEntriesKept if the log has more than LogEntriesMax applied entries, or 0.
+// excessEntries returns the index before the newest LogEntriesKept if the log has too many applied entries, or 0.
 func (p *peer) excessEntries() uint64 {
 	limit, held := uint64(p.s.cfg.LogEntriesMax), p.applied.index-p.log.truncatedIndex
 	kept := uint64(p.s.cfg.LogEntriesKept)

@@ -105,8 +105,8 @@ func (p *peer) checkAppendResponse(r *raftpb.Message) error {
 	case p.role != raft.StateLeader || r.GetTerm() != p.term:
 		return nil // raft ignores it or learns of a newer term
 	case r.GetIndex() == 0 && !r.GetReject() && p.log.truncatedIndex > 0 && !p.s.oldOutgrownSnapshotIsRefused():
-		// This is how raft answers a late message of an earlier term. It would take that for an empty log and send a snapshot,
-		// which a follower of version 0.3 refuses forever if it is ahead.
+		// This is how raft answers a late message of an earlier term. The leader would take it for an empty log and send a
+		// snapshot, which a follower of version 0.3 refuses forever if it is ahead.
 		return errors.New("the response acknowledges no entry")
 	case r.GetIndex() > p.lastSharedIndex():
 		return fmt.Errorf("the response acknowledges entry %d, but the leader's log ends at entry %d", r.GetIndex(), p.lastSharedIndex())

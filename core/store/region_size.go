@@ -12,6 +12,7 @@ type sizeEstimate struct {
 	bytes         uint64 // when last measured
 	bytesAdded    uint64 // written since then
 	stale         bool   // measure again, from the beginning
+	postponed     bool   // see postponeSplit
 	splitProposed bool   // by size, and not yet completed
 	// measuring and halving read the region: first to measure it, then to find the key in the middle. They are nil if they
 	// are not in progress.
@@ -25,6 +26,8 @@ func (s *sizeEstimate) invalidate() { s.stale = true }
 func (s *sizeEstimate) approximate() uint64 { return s.bytes + s.bytesAdded }
 
 func (s *sizeEstimate) scanning() bool { return s.measuring != nil || s.halving != nil }
+
+func (s *sizeEstimate) needsTicks() bool { return s.scanning() || s.postponed }
 
 // costlyRegionBytes is the size from which a region takes long to measure.
 const costlyRegionBytes = 16 << 20
@@ -87,10 +90,12 @@ func (p *peer) scanRegion(scan *regionScan, visit func(key []byte) bool) (done b
 // measures the region only after enough writes.
 func (p *peer) maybeSplitBySize() {
 	limit, size := p.s.cfg.RegionBytesMax, &p.size
+	size.postponed = false
 	if limit == 0 || p.s.cfg.AllocateID == nil || p.role != raft.StateLeader || size.splitProposed || p.region.GetJoint() {
 		return
 	}
-	if !size.scanning() && !p.hasReasonToMeasure(limit) {
+	isDue := size.stale || size.mayExceed(limit)
+	if !size.scanning() && (!isDue || p.postponeSplit()) {
 		return
 	}
 	if size.halving == nil || size.stale {
@@ -104,7 +109,7 @@ func (p *peer) maybeSplitBySize() {
 		return
 	}
 	size.halving = nil
-	if key == nil {
+	if key == nil || p.postponeSplit() {
 		return
 	}
 	size.splitProposed = true
@@ -115,14 +120,20 @@ func (p *peer) maybeSplitBySize() {
 	}
 }
 
-// hasReasonToMeasure is false while a split would be refused. The region would otherwise be read again after each Ready.
-func (p *peer) hasReasonToMeasure(limit uint64) bool {
-	return (p.size.stale || p.size.mayExceed(limit)) && p.checkTakesSplit(command{}) == nil
+// postponeSplit reports whether a split would be refused now, and then lets the next tick try again. Without
+// it, the region would be read again after each Ready.
+func (p *peer) postponeSplit() bool {
+	if p.checkTakesSplit(command{}) == nil {
+		return false
+	}
+	// A store may stay at RegionsMax for good, which must not keep its regions awake.
+	p.size.postponed = p.s.checkRoomForPeer() == nil
+	return true
 }
 
-// tickSize continues to read a large region.
+// tickSize continues to read a large region, or tries a postponed split.
 func (p *peer) tickSize() {
-	if p.size.scanning() {
+	if p.size.needsTicks() {
 		p.maybeSplitBySize()
 	}
 	if p.size.measuring != nil {
