@@ -54,6 +54,7 @@ func (g *generator) replaceLeader(leader uint64) {
 	g.after(2*g.roundTripMicros(), func() {
 		if g.outwait(g.lags()) {
 			g.act(&sessionpb.RestartStore{StoreId: leader})
+			g.returned(leader)
 			g.faults.isFailingOver = false
 		}
 	})

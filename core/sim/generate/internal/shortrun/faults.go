@@ -114,10 +114,17 @@ func (g *generator) end(f *activeFault) bool {
 	if at >= 0 {
 		g.faults.active = slices.Delete(g.faults.active, at, at+1)
 		f.undo()
-		g.then(g.faults.atReturn[f.victim]...)()
-		delete(g.faults.atReturn, f.victim)
+		g.returned(f.victim)
 	}
 	return at >= 0
+}
+
+// returned takes the actions that have waited for the end of a store's fault.
+func (g *generator) returned(storeID uint64) {
+	for _, action := range g.faults.atReturn[storeID] {
+		g.act(action)
+	}
+	delete(g.faults.atReturn, storeID)
 }
 
 // hitLeader follows the end of a fault, so that its victim is needed before it has caught up.
