@@ -40,6 +40,8 @@ type inFlightMessages struct {
 	// ended counts the messages that were delivered or lost, everHeld those that were ever held, heldNow those that are.
 	ended, everHeld uint64
 	heldNow         int
+	// heldMost is the highest heldNow so far.
+	heldMost int
 }
 
 // at returns the message in a slot. The pointer is valid until a message is added.
@@ -75,6 +77,7 @@ func (n *inFlightMessages) hold(slot uint32, reason sessionpb.HoldReason, now in
 	f := &n.slots[slot]
 	n.everHeld++
 	n.heldNow++
+	n.heldMost = max(n.heldMost, n.heldNow)
 	f.held, f.heldOrder, f.remaining = reason, n.everHeld, max(f.due-now, 0)
 	f.queuedAtStore = f.queuedAtStore || reason == sessionpb.HoldReason_HOLD_REASON_PAUSED
 }

@@ -117,8 +117,8 @@ func IsShortRun(cfg *sessionpb.Config) bool { return cfg.GetRaft().GetLimits() !
 // floodMessages is far more than a small cluster has in flight, unless messages keep causing more of them.
 const floodMessages = 4_000
 
-// IsFlooded reports whether a short run has too many moving messages. It cannot go on,
-// because their number may double with each round trip.
+// IsFlooded reports whether a short run has too many messages in flight. It cannot go on, because their number
+// may double with each round trip. What has piled up behind a fault does not count, even once it is released.
 func (w *World) IsFlooded() bool {
-	return IsShortRun(w.config) && w.network.count()-w.network.heldNow > floodMessages
+	return IsShortRun(w.config) && w.network.count()-w.network.heldMost > floodMessages
 }

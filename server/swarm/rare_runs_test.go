@@ -105,3 +105,26 @@ func TestAStoreThatAloneKnowsOfItsRemovalIsNoPartOfAQuorum(t *testing.T) {
 		}
 	}
 }
+
+// The links to S1 stay clogged while the check of recovery waits in vain, and then release all their messages at once.
+func TestWhatPilesUpBehindACloggedLinkIsNoFlood(t *testing.T) {
+	var events runEvents
+	w := passRun(t, "long-clogged-link", &events)
+	if _, _, err := swarm.RecoverFully(w, w.Config().GetSeed()); err != nil {
+		t.Fatal(err)
+	}
+	inFlight, most := 0, 0
+	for _, e := range events {
+		switch e.GetBody().(type) {
+		case *sessionpb.Event_MessageSent:
+			inFlight++
+		case *sessionpb.Event_MessageDelivered, *sessionpb.Event_MessageLost:
+			inFlight--
+		}
+		most = max(most, inFlight)
+	}
+	const floodMessages = 4_000
+	if most <= floodMessages {
+		t.Errorf("only %d messages pile up", most)
+	}
+}
