@@ -337,3 +337,24 @@ func TestFourVotersServeIfOnlyTheRemovedOneKnowsOfItsRemoval(t *testing.T) {
 	wantEqual(t, "S4 knows more", c.stores[4].RemovedAt(1) > known, true)
 	wantEqual(t, "the region is down", c.staysDown("a"), false)
 }
+
+func TestAVoterThatLosesEachElectionLetsANewerVoterCatchUp(t *testing.T) {
+	plainRaft := func(cfg *Config) { cfg.PreVote, cfg.CheckQuorum, cfg.LeaseReads = false, false, false }
+	wantCorrectedIn04(t, plainRaft, func(c *cluster) bool {
+		c.addStore(4)
+		c.ticks[4] = c.ticks[3] - 1
+		c.cutOff(3)
+		for _, next := range []*raftcmdpb.PeerChange{change(addVoter, 4), change(addLearner, 2), change(addLearner, 1)} {
+			forced := changes(next)
+			forced.GetChangePeers().Force = true
+			wantDone(c.t, c.admin(1, forced))
+			c.pass(5)
+		}
+		// The voters are S3 and S4, but S3 asks only S1 and S2. It gets many terms ahead.
+		for range 200 {
+			c.stores[3].Tick()
+			c.settle()
+		}
+		return c.staysDown("a")
+	})
+}

@@ -308,6 +308,11 @@ func (s *Store) oldCompactionFreesOneEntry() bool {
 	return s.before(core.Revision04) || s.isHunted(knownbug.CompactionsKeepPace)
 }
 
+// oldOnlyCandidatesYield: without PreVote, a voter that loses each election at once stays ahead of the term of the one that could win.
+func (s *Store) oldOnlyCandidatesYield() bool {
+	return s.before(core.Revision04) || s.isHunted(knownbug.LoserStaysAhead)
+}
+
 // oldSplitsAreCheckedLate: a split uses up ids although it is refused, and may exceed RegionsMax.
 func (s *Store) oldSplitsAreCheckedLate() bool { return s.before(core.Revision04) }
 

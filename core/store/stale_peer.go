@@ -53,16 +53,27 @@ func isTombstoneOf02(state *raftserverpb.RegionLocalState, storeID uint64) bool 
 
 // yieldToNewerVoter lets a voter that this candidate does not know as one catch up with its term. The candidate sends that voter no
 // requests, and raft ignores messages of an old term, so without PreVote their terms might never meet. It therefore restarts its timer,
-// and tells a leader its term.
+// and tells a leader its term. So does a voter between two campaigns: one that is rejected at once is hardly ever a candidate.
 func (p *peer) yieldToNewerVoter(m Message) {
-	if p.role != raft.StateCandidate || m.Raft.GetTerm() > p.term || m.ConfVer <= p.confVer() || !canCreatePeer(m) {
+	if m.Raft.GetTerm() > p.term || m.ConfVer <= p.confVer() || !canCreatePeer(m) {
+		return
+	}
+	isCandidate := p.role == raft.StateCandidate
+	if !isCandidate && (!p.waitsToCampaign() || p.s.oldOnlyCandidatesYield()) {
 		return
 	}
 	if sender := p.member(m.FromPeer); sender != nil && isVoter(sender) || p.s.oldCandidateNeverYields() {
 		return
 	}
-	*p.internals.elapsed = 0
+	// Each request for votes has a higher term, so these cannot put off a campaign forever.
+	if isCandidate || m.Raft.GetType() == raftpb.MsgVote {
+		*p.internals.elapsed = 0
+	}
 	p.tellLeaderTerm(m)
+}
+
+func (p *peer) waitsToCampaign() bool {
+	return p.role == raft.StateFollower && p.lead == raft.None && p.initialized() && !p.isLearner()
 }
 
 // answerOldLeaderAsLearner keeps a learner from ignoring its leader for good. A candidate that takes it for a voter can raise its term,

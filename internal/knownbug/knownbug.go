@@ -55,6 +55,7 @@ const (
 	EndlessReadies        Bug = "endless-readies"
 	OutgrownSnapshotLoops Bug = "outgrown-snapshot-loops"
 	CompactionsKeepPace   Bug = "compactions-keep-pace"
+	LoserStaysAhead       Bug = "loser-stays-ahead"
 )
 
 // All returns every bug.
@@ -70,7 +71,7 @@ func All() []Bug {
 		SplitDiscarded, HalvesBlockEachOther, TombstoneKnowsNoEntry, OlderSnapshotRefused,
 		SuccessorRefused, SnapshotStarved, PeerIDUsedTwice, JointSoleVoterWaits,
 		LearnerKeepsTerm, AppendsMultiply, LearnerLeftBehind, LearnerTellsNobody, StalePeerAsksTooFew,
-		EndlessReadies, OutgrownSnapshotLoops, CompactionsKeepPace,
+		EndlessReadies, OutgrownSnapshotLoops, CompactionsKeepPace, LoserStaysAhead,
 	}
 }
 
