@@ -358,3 +358,24 @@ func TestAVoterThatLosesEachElectionLetsANewerVoterCatchUp(t *testing.T) {
 		return c.staysDown("a")
 	})
 }
+
+func TestAFollowerWaitsOnlyForANewerVoterThatCanGetItsVote(t *testing.T) {
+	for missing, wantElapsed := range []int{0, 1} {
+		c := newCluster(t, 3)
+		c.elect(1)
+		c.mustCall(routedByKey(put("a", "1")))
+		c.restart(2)
+		c.stores[2].Tick()
+		follower := c.stores[2].peers[1]
+		last := follower.lastEntryInRaft()
+		m := c.stores[3].peers[1].newMessage(follower.id)
+		m.FromStore, m.FromPeer = 4, 104
+		m.ConfVer++
+		m.Raft = &raftpb.Message{
+			Type: raftpb.MsgVote.Enum(), From: new(m.FromPeer), To: new(m.ToPeer), Term: new(follower.term),
+			LogTerm: new(last.term), Index: new(last.index - uint64(missing)),
+		}
+		must(t, c.stores[2].Step(m))
+		wantEqual(t, fmt.Sprintf("elapsed ticks if %d entries are missing", missing), follower.electionTimer().Elapsed, wantElapsed)
+	}
+}

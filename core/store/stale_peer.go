@@ -65,11 +65,17 @@ func (p *peer) yieldToNewerVoter(m Message) {
 	if sender := p.member(m.FromPeer); sender != nil && isVoter(sender) || p.s.oldCandidateNeverYields() {
 		return
 	}
-	// Each request for votes has a higher term, so these cannot put off a campaign forever.
-	if isCandidate || m.Raft.GetType() == raftpb.MsgVote {
+	// A follower waits only for a candidate that can get its vote. Otherwise it may be the one that has to win.
+	if isCandidate || m.Raft.GetType() == raftpb.MsgVote && p.isUpToDate(m.Raft) {
 		*p.internals.elapsed = 0
 	}
 	p.tellLeaderTerm(m)
+}
+
+// isUpToDate reports whether the log of a candidate is at least as up to date as this peer's.
+func (p *peer) isUpToDate(request *raftpb.Message) bool {
+	last := p.lastEntryInRaft()
+	return request.GetLogTerm() > last.term || request.GetLogTerm() == last.term && request.GetIndex() >= last.index
 }
 
 func (p *peer) waitsToCampaign() bool {
