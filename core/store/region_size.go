@@ -12,7 +12,7 @@ type sizeEstimate struct {
 	bytes         uint64 // when last measured
 	bytesAdded    uint64 // written since then
 	stale         bool   // measure again, from the beginning
-	postponed     bool   // see postponeSplit
+	postponed     bool   // a split would have been refused, so the next tick tries again
 	splitProposed bool   // by size, and not yet completed
 	// measuring and halving read the region: first to measure it, then to find the key in the middle. They are nil if they
 	// are not in progress.

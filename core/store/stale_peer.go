@@ -53,7 +53,8 @@ func isTombstoneOf02(state *raftserverpb.RegionLocalState, storeID uint64) bool 
 
 // yieldToNewerVoter lets a voter that this candidate does not know as one catch up with its term. The candidate sends that voter no
 // requests, and raft ignores messages of an old term, so without PreVote their terms might never meet. It therefore restarts its timer,
-// and tells a leader its term. So does a voter between two campaigns: one that is rejected at once is hardly ever a candidate.
+// and tells a leader its term. A follower without a leader does the same, because a candidate that a quorum rejects
+// becomes a follower until its next timeout.
 func (p *peer) yieldToNewerVoter(m Message) {
 	if m.Raft.GetTerm() > p.term || m.ConfVer <= p.confVer() || !canCreatePeer(m) {
 		return

@@ -52,7 +52,7 @@ func TestARetryMayScanWhatItsFirstAttemptSaw(t *testing.T) {
 		}
 	}
 	put := retry.GetRequest().GetRequests()[1].GetPut()
-	if !before.apply(put.GetValue()) {
+	if !before.hasApplied(put.GetValue()) {
 		t.Error("no store has applied the put before its retry")
 	}
 	results := responses[retry.GetId()].GetResponses()
@@ -64,7 +64,7 @@ func TestARetryMayScanWhatItsFirstAttemptSaw(t *testing.T) {
 	}
 }
 
-func (r *runEvents) apply(value []byte) bool {
+func (r *runEvents) hasApplied(value []byte) bool {
 	for _, e := range *r {
 		for _, change := range e.GetApplied().GetChanges() {
 			if bytes.Equal(change.GetValue(), value) {

@@ -15,7 +15,7 @@ const (
 	RoomLimit             = "Room"
 )
 
-// IsLeaderLimit reports whether a store checks its role before this limit. A store that names any
+// IsLeaderLimit reports whether only a leader refuses commands with this limit. A store that names any
 // other limit may have stopped leading long ago.
 func IsLeaderLimit(limit string) bool {
 	switch limit {
