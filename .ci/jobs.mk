@@ -1,6 +1,7 @@
 # Included by the Makefile: the jobs of the tests, which .ci/test runs side by side.
 #
 # quick/PART belongs to `make test`, and needs only Go and Node. rest/PART is what `make test-all` adds, and needs the tools in tools.PART.
+# `make test-all` ends with alone/browser, whose tests need all cores to keep up with real time.
 # The jobs of a level start in the order of this file, so the longest come first.
 
 # Runs the quoted commands that follow. It records a failure instead of returning it, so that the other jobs still run.
@@ -32,7 +33,7 @@ quick/seeds: bin/seeds bin/seeds.wasm
 
 tools.browser := chromium cjk_fonts etcd nginx
 rest/browser: $(raftplay)
-	$(job) 'npm --prefix ui run --silent e2e -- --grep-invert @main'
+	$(job) 'npm --prefix ui run --silent e2e -- --grep-invert "@main|@alone"'
 
 # Only the server gets the race detector. core starts no goroutines, which core/imports_test.go enforces. The commands' tests simulate
 # whole runs, and would take three times as long; what they start in a live cluster has tests of its own.
@@ -85,3 +86,7 @@ rest/claims: bin/claims $(checker)
 
 rest/lessons: $(raftplay) $(lessons) $(pictures)
 	$(computing_job) '.ci/lessons'
+
+# Playwright empties its output folder, so this job has its own.
+alone/browser: $(raftplay)
+	$(job) 'npm --prefix ui run --silent e2e -- --grep @alone --workers 1 --output test-results/alone'

@@ -301,7 +301,8 @@ test("a teacher asks, and decides about the devices", async ({ device }) => {
   await expect(bar(again)).toContainText("1 device");
 });
 
-test("a class predicts, and becomes a cluster whose leader crashes when its tab is closed", async ({ device, server }) => {
+// Five pages and three stores fill two cores. Beside other tests, the stores can lag by more than an election timeout, and writes fail.
+test("a class predicts, and becomes a cluster whose leader crashes when its tab is closed", { tag: "@alone" }, async ({ device, server }) => {
   const teacher = await device();
   await teacher.goto("./#learn/06-missed-write/2");
   const code = await openClass(teacher);
