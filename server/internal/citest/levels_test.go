@@ -110,7 +110,9 @@ func TestEachLevelRunsItsJobsAndReportsWhatItHasNotChecked(t *testing.T) {
 	module := newModule(t)
 	addFiles(t, module, map[string]string{
 		"Makefile": "include .ci/jobs.mk\ntest-tools:\n\t@echo ran tools\nbroken:\n\t@false\n",
-		".ci/jobs.mk": `quick/both:
+		".ci/jobs.mk": `alone/both:
+	@.ci/job $@ 'echo ran alone'
+quick/both:
 	@.ci/job $@ 'echo ran quick'
 quick/optional:
 	@.ci/job $@ 'echo "left out: a check without its tool"'
@@ -127,8 +129,8 @@ quick/unbuilt: $(BROKEN)
 		code               int
 	}{
 		{".ci/test --quick", "ran quick", "2 passed, 0 failed\n\nLeft out:\n- a check without its tool\n", 0},
-		{".ci/test both", "ran tools, ran quick, ran rest1", "2 passed, 0 failed", 0},
-		{".ci/test --rest", "ran tools, ran rest1", "1 passed, 1 failed\nfailed: rest:failing\nrepeat: make test PARTS=failing", 1},
+		{".ci/test both", "ran tools, ran quick, ran rest1, ran alone", "3 passed, 0 failed", 0},
+		{".ci/test --rest", "ran tools, ran rest1, ran alone", "2 passed, 1 failed\nfailed: rest:failing\nrepeat: make test PARTS=failing", 1},
 		{"BROKEN=broken .ci/test both unbuilt", "ran tools", "0 passed, 1 failed\nfailed: build\n", 1},
 	} {
 		if out, code := shell(t, module, c.command); testsThatRan(out) != c.ran || !strings.Contains(out, c.says) || code != c.code {

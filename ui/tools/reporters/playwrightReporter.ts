@@ -24,9 +24,11 @@ export default class RepeatReporter implements Reporter {
     for (const test of this.#suite?.allTests().filter((test) => test.outcome() === "unexpected") ?? []) {
       // The titles begin with the root, the project and the file.
       const [, , file, ...titles] = test.titlePath();
+      // Playwright appends a test's tags to its name before it searches.
+      const tags = test.tags.filter((tag) => !titles.some((title) => title.includes(tag)));
 
       console.log(firstError(test));
-      console.log(repeatLine("e2e", [file, "-g", namePattern(titles), "--trace", "on"]));
+      console.log(repeatLine("e2e", [file, "-g", namePattern([...titles, ...tags]), "--trace", "on"]));
     }
   }
 }
