@@ -111,6 +111,15 @@ func DescribeRefusal(regionID uint64, full []uint64, factsOf func(storeID uint64
 	return describeRefusal([]uint64{regionID}, 1, describeFull(full, factsOf))
 }
 
+// WithSilentVoters adds a region's voters that are down to the reason for a refusal, because full disks alone may not explain it.
+func WithSilentVoters(reason string, r *metapb.Region, isDown func(storeID uint64) bool) string {
+	silent := slices.DeleteFunc(allVoters(r), func(storeID uint64) bool { return !isDown(storeID) })
+	if len(silent) == 0 {
+		return reason
+	}
+	return fmt.Sprintf("%s; also, there is no answer from %s", reason, words.List(words.Stores(silent)))
+}
+
 func describeRefusal(regionIDs []uint64, total int, cause string) string {
 	return fmt.Sprintf("%s: %s", subject(regionIDs, total, "refuses writes that add data", "refuse writes that add data"), cause)
 }
@@ -133,7 +142,7 @@ func (r *Report) checkRoom(c *cluster) {
 	for i := range c.regions {
 		of := &c.regions[i]
 		if full := FullVoters(of.Region, of.isDown, c.factsOf, 0); of.HasLeader && full != nil {
-			refusing.add(describeFull(full, c.factsOf), of)
+			refusing.add(WithSilentVoters(describeFull(full, c.factsOf), of.Region, of.isDown), of)
 		}
 	}
 	for cause, ids := range refusing.all {

@@ -85,7 +85,13 @@ func (l *loop) checkRoom(r *metapb.Region, bytes int) *errorpb.Error {
 	inactive := l.store.InactiveStores(r.GetId())
 	isDown := func(storeID uint64) bool { return !l.isReachable(storeID) || slices.Contains(inactive, storeID) }
 	if full := health.FullVoters(r, isDown, facts.of, cost(bytes)); full != nil {
-		return diskFull(health.DescribeRefusal(r.GetId(), full, facts.of), full...)
+		message := health.WithSilentVoters(health.DescribeRefusal(r.GetId(), full, facts.of), r, isDown)
+		// Clients do not retry after diskFull, and a voter that has just fallen silent may only be slow.
+		staysDown := func(storeID uint64) bool { return isDown(storeID) && l.monitor.staysDown(r.GetId(), storeID) }
+		if health.FullVoters(r, staysDown, facts.of, cost(bytes)) == nil {
+			return shortOfRoom(message)
+		}
+		return diskFull(message, full...)
 	}
 	hasRoom := func(storeID uint64) bool {
 		return !isDown(storeID) && health.WriteRoom(facts.of(storeID).GetSpace()) >= cost(unreported+bytes)

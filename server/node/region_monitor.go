@@ -3,6 +3,7 @@ package node
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync/atomic"
 
@@ -34,6 +35,8 @@ type regionMonitor struct {
 type troubledRegion struct {
 	health.Region
 	since int64
+	// downSince has, for each store in Down, when it was first found to be down.
+	downSince map[uint64]int64
 }
 
 func (r *troubledRegion) votes(storeID uint64) bool {
@@ -44,7 +47,8 @@ const (
 	// handoverMicros is how long a region may be without a leader before watchers are told. A transfer of leadership takes less.
 	handoverMicros     = 500_000
 	regionReportMicros = 1_000_000
-	// regionPatienceMicros is how long something may be wrong before it is logged. An election takes less.
+	// regionPatienceMicros is how long something may be wrong before it is logged, or lets a put be refused for good. An
+	// election takes less.
 	regionPatienceMicros = 5_000_000
 	// repeatedLogMicros keeps problems that come and go from flooding the log.
 	repeatedLogMicros = 60_000_000
@@ -105,15 +109,34 @@ func (m *regionMonitor) check(regionID uint64) {
 	m.l.lags.check(&r, &view)
 	m.passing.add(r.Region, r.HasLeader)
 	m.passed++
-	before, known := m.troubled[regionID]
-	switch {
-	case r.HasLeader && len(r.Down) == 0 && len(r.Receiving) == 0:
+	if r.HasLeader && len(r.Down) == 0 && len(r.Receiving) == 0 {
 		delete(m.troubled, regionID)
-	case known && before.HasLeader == r.HasLeader:
-		m.troubled[regionID] = troubledRegion{r, before.since}
-	default:
-		m.troubled[regionID] = troubledRegion{r, m.l.n.now()}
+		return
 	}
+	m.recordTrouble(regionID, r)
+}
+
+// recordTrouble stores the state of a troubled region. Each problem that goes on keeps the time at which it began.
+func (m *regionMonitor) recordTrouble(regionID uint64, r health.Region) {
+	now := m.l.n.now()
+	trouble, known := m.troubled[regionID]
+	if !known || trouble.HasLeader != r.HasLeader {
+		trouble = troubledRegion{since: now, downSince: map[uint64]int64{}}
+	}
+	maps.DeleteFunc(trouble.downSince, func(storeID uint64, _ int64) bool { return !slices.Contains(r.Down, storeID) })
+	for _, storeID := range r.Down {
+		if !slices.Contains(trouble.Down, storeID) {
+			trouble.downSince[storeID] = now
+		}
+	}
+	trouble.Region = r
+	m.troubled[regionID] = trouble
+}
+
+// staysDown reports whether a region's member on a store has been down for regionPatienceMicros.
+func (m *regionMonitor) staysDown(regionID, storeID uint64) bool {
+	since, isDown := m.troubled[regionID].downSince[storeID]
+	return isDown && m.l.n.now()-since >= regionPatienceMicros
 }
 
 // regionReport has the troubled regions at a time, and those that have been troubled for long enough to be logged.

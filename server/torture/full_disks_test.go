@@ -103,6 +103,23 @@ func TestAStoreWithAFullDiskStopsWithAnError(t *testing.T) {
 	mustHaveLargeValues(t, c, written)
 }
 
+func TestAPutBesideAFullDiskNamesTheVoterThatIsMissing(t *testing.T) {
+	skip.Long(t)
+	t.Parallel()
+	g := newProcessCluster(t, 3)
+	g.mountSmallDisk(1, 256*mebibyte).leave(16 * mebibyte)
+	g.startAll()
+	g.awaitPrint("ctl health", 0, "S1: the disk is full: it has ")
+	must(t, g.kill(3))
+	c := open(t, g.endpoints())
+	eventually(t, "a put is refused for good", func() bool { return isRefusedAsFull(c.Put(within(t), []byte("a"), nil)) })
+	const bothCauses = "or delete keys; also, there is no answer from S3"
+	g.awaitPrint("ctl put a 1", exitFailed, bothCauses)
+	g.awaitPrint("ctl health", 0, bothCauses)
+	must(t, g.start(3))
+	g.awaitPrint("ctl put a 2", 0, "ok")
+}
+
 func TestDisksThatAnotherProgramHasFilledRefuseWritesUntilThereIsRoom(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
