@@ -6,6 +6,9 @@ import { namePattern, repeatLine } from "./repeatCommand";
 /** Enough for what was expected and what was found, without the call log. */
 const errorLinesMax = 6;
 
+/** In the name that Playwright searches, the title of each group and of the test is followed by its own tags. */
+const tagsPattern = "( @\\S+)*";
+
 /** Playwright prints the errors before its list of attachments, so the end of a log would not have them. */
 function firstError(test: TestCase): string {
   const message = stripVTControlCharacters(test.results.at(-1)?.error?.message ?? "");
@@ -24,11 +27,10 @@ export default class RepeatReporter implements Reporter {
     for (const test of this.#suite?.allTests().filter((test) => test.outcome() === "unexpected") ?? []) {
       // The titles begin with the root, the project and the file.
       const [, , file, ...titles] = test.titlePath();
-      // Playwright appends a test's tags to its name before it searches.
-      const tags = test.tags.filter((tag) => !titles.some((title) => title.includes(tag)));
+      const pattern = namePattern(titles, test.tags.length > 0 ? tagsPattern : "");
 
       console.log(firstError(test));
-      console.log(repeatLine("e2e", [file, "-g", namePattern([...titles, ...tags]), "--trace", "on"]));
+      console.log(repeatLine("e2e", [file, "-g", pattern, "--trace", "on"]));
     }
   }
 }
