@@ -1,8 +1,8 @@
 # Included by the Makefile: the jobs of the tests, which .ci/test runs side by side.
 #
 # quick/PART belongs to `make test`, and needs only Go and Node. rest/PART is what `make test-all` adds, and needs the tools in tools.PART.
-# `make test-all` ends with alone/browser, whose tests need all cores to keep up with real time.
-# The jobs of a level start in the order of this file, so the longest come first.
+# alone/PART is like rest/PART, but needs all cores to keep up with real time, so these jobs run last and one at a time.
+# Within each of these three stages, the jobs start in the order of this file, so the longest come first.
 
 # Runs the quoted commands that follow. It records a failure instead of returning it, so that the other jobs still run.
 job = @.ci/job $@

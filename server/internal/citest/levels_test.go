@@ -138,3 +138,17 @@ quick/unbuilt: $(BROKEN)
 		}
 	}
 }
+
+func TestJobsThatNeedAllCoresRunOneAtATime(t *testing.T) {
+	skip.WithoutTool(t, "make")
+	module := newModule(t)
+	// make has a job server only if it may run several jobs at once.
+	const recipe = "\n\t@.ci/job $@ 'echo ran $(if $(findstring jobserver,$(MAKEFLAGS)),together,alone)'\n"
+	addFiles(t, module, map[string]string{
+		"Makefile":    "include .ci/jobs.mk\ntest-tools:\n",
+		".ci/jobs.mk": "alone/first:" + recipe + "alone/second:" + recipe + "rest/first:" + recipe,
+	})
+	if out, code := shell(t, module, ".ci/test --rest"); testsThatRan(out) != "ran together, ran alone, ran alone" || code != 0 {
+		t.Errorf("exit code %d after:\n%s", code, out)
+	}
+}
