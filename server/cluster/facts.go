@@ -19,7 +19,7 @@ const (
 	// factsInterval is how often a store looks at its disk, its links and its certificate.
 	factsInterval = 250 * time.Millisecond
 	// ampleRoomBytes is more than a store writes in a factsInterval. With less room, it also measures its disk after writes, and tells the
-	// others whenever the room has changed by one part in roomChangeDivisor.
+	// others whenever the room has grown, or has shrunk by one part in roomChangeDivisor.
 	ampleRoomBytes    = 1 << 30
 	roomChangeDivisor = 4
 )
@@ -124,7 +124,8 @@ func (s *Store) publishFacts() *rpcpb.StoreFacts {
 func isNews(known, now *rpcpb.StoreFacts) bool {
 	knownRoom := min(health.WriteRoom(known.GetSpace()), ampleRoomBytes)
 	room := min(health.WriteRoom(now.GetSpace()), ampleRoomBytes)
-	roomHasChanged := max(room, knownRoom)-min(room, knownRoom) > knownRoom/roomChangeDivisor
+	// Any gain counts: a leader that missed it would refuse a replica for which clients see enough room.
+	roomHasChanged := room > knownRoom || knownRoom-room > knownRoom/roomChangeDivisor
 	return known == nil || roomHasChanged || !proto.Equal(withoutMeasurements(known), withoutMeasurements(now))
 }
 
