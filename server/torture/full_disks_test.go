@@ -71,6 +71,10 @@ func TestAnIdleStoreExitsWhenItsDiskFailsInTheBackground(t *testing.T) {
 	follower := leaderOf(t, c)%3 + 1
 	awaitValue(t, c, follower, largeKey(last), largeValue(last))
 	g.store(follower).expectEnd()
+	// Filling a disk can take seconds, and the store must not flush its log before the disk is full.
+	must(t, g.freeze(follower))
+	disks[follower].leave(0)
+	must(t, g.thaw(follower))
 	eventually(t, "the store has exited", func() bool {
 		disks[follower].leave(0)
 		return g.store(follower).hasEnded()
@@ -224,16 +228,17 @@ func TestAStartOnAFullDiskSaysHowMuchItNeedsAndUsesUpNothing(t *testing.T) {
 func TestNothingMovesToAStoreWithoutRoom(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
-	const regions, regionBytes = 6, 3 * mebibyte
+	const regions, regionBytes = 8, 3 * mebibyte
 	g := startProcessCluster(t, 3)
 	c := open(t, g.endpoints())
 	for r := 1; r < regions; r++ {
 		mustSplit(t, c, largeKey(r*regionBytes/largeValueBytes))
 	}
 	count := putLargeValues(t, c, regions*regionBytes)
-	// S4 has room for no region, and S5 for some.
+	// S4 has room for no region, and S5 for less than its share. One region fits on S5 even if elections
+	// interrupt its copy, whose remains take up space for some seconds.
 	g.mountSmallDisk(4, 12*mebibyte)
-	g.mountSmallDisk(5, 32*mebibyte)
+	g.mountSmallDisk(5, 48*mebibyte)
 	for _, id := range []uint64{4, 5} {
 		g.join(id)
 		eventually(t, "the new store has introduced itself to the others", func() bool {
@@ -252,7 +257,8 @@ func TestNothingMovesToAStoreWithoutRoom(t *testing.T) {
 			replicas[member.GetStoreId()]++
 		}
 	}
-	if replicas[4] != 0 || replicas[5] == 0 {
+	const evenShare = regions * 3 / 4 // three replicas of each region, on the four stores with room
+	if replicas[4] != 0 || replicas[5] == 0 || replicas[5] >= evenShare {
 		t.Errorf("replicas by store: %v", replicas)
 	}
 	g.awaitPrint("ctl status", 0, "the cluster is healthy")
