@@ -111,22 +111,24 @@ func (s *Store) publishFacts() *rpcpb.StoreFacts {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	previous := b.byStore[s.cfg.StoreID]
 	b.byStore[s.cfg.StoreID] = own
 	s.node.SetFacts(maps.Clone(b.byStore))
-	if isNews(b.announced, own) {
+	if isNews(b.announced, previous, own) {
 		b.announced = own
 		s.transport.Announce()
 	}
 	return own
 }
 
-// isNews reports whether other stores may act differently on some facts than on those that they know.
-func isNews(known, now *rpcpb.StoreFacts) bool {
-	knownRoom := min(health.WriteRoom(known.GetSpace()), ampleRoomBytes)
-	room := min(health.WriteRoom(now.GetSpace()), ampleRoomBytes)
+// isNews reports whether other stores may act differently on some facts than on those that they know. They know the
+// announced ones or, if they have asked since, any up to the previous ones.
+func isNews(announced, previous, now *rpcpb.StoreFacts) bool {
+	room := func(facts *rpcpb.StoreFacts) uint64 { return min(health.WriteRoom(facts.GetSpace()), ampleRoomBytes) }
 	// Any gain counts: a leader that missed it would refuse a replica for which clients see enough room.
-	roomHasChanged := room > knownRoom || knownRoom-room > knownRoom/roomChangeDivisor
-	return known == nil || roomHasChanged || !proto.Equal(withoutMeasurements(known), withoutMeasurements(now))
+	hasGrown := room(now) > room(previous)
+	hasShrunk := room(now) < room(announced)-room(announced)/roomChangeDivisor
+	return announced == nil || hasGrown || hasShrunk || !proto.Equal(withoutMeasurements(announced), withoutMeasurements(now))
 }
 
 // withoutMeasurements returns the facts without the numbers that change all the time, of which problems have some.

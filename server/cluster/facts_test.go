@@ -11,11 +11,18 @@ func TestAStoreWithLittleRoomAnnouncesEveryGainButOnlyLargeLosses(t *testing.T) 
 		return &rpcpb.StoreFacts{Space: &rpcpb.DiskSpace{FreeBytes: mebibytes << 20}}
 	}
 	for _, c := range []struct {
-		known, now uint64
-		want       bool
-	}{{100, 100, false}, {100, 101, true}, {100, 80, false}, {100, 70, true}, {2000, 4000, false}} {
-		if got := isNews(withRoom(c.known), withRoom(c.now)); got != c.want {
-			t.Errorf("from %d to %d MiB: news is %v", c.known, c.now, got)
+		announced, previous, now uint64
+		want                     bool
+	}{
+		{100, 100, 100, false},
+		{100, 100, 101, true},
+		{100, 100, 80, false},
+		{100, 80, 90, true},
+		{100, 80, 70, true},
+		{2000, 2000, 4000, false},
+	} {
+		if got := isNews(withRoom(c.announced), withRoom(c.previous), withRoom(c.now)); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
 		}
 	}
 }

@@ -235,10 +235,10 @@ func TestNothingMovesToAStoreWithoutRoom(t *testing.T) {
 		mustSplit(t, c, largeKey(r*regionBytes/largeValueBytes))
 	}
 	count := putLargeValues(t, c, regions*regionBytes)
-	// S4 has room for no region, and S5 for less than its share. One region fits on S5 even if elections
-	// interrupt its copy, whose remains take up space for some seconds.
+	// S4 has room for no region, and S5 for less than its share. One region fits on S5 even if an election
+	// interrupts its copy, whose remains take up space for some seconds.
 	g.mountSmallDisk(4, 12*mebibyte)
-	g.mountSmallDisk(5, 48*mebibyte)
+	g.mountSmallDisk(5, 44*mebibyte)
 	for _, id := range []uint64{4, 5} {
 		g.join(id)
 		eventually(t, "the new store has introduced itself to the others", func() bool {
