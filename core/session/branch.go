@@ -132,31 +132,15 @@ func (s *Session) fork(seq uint64) *branch {
 // setBranches gives a session whose memory was taken back to an earlier state what has become known since. The session continues on a
 // branch that shares its past. A seek must follow, which also brings the watches there.
 func (s *Session) setBranches(list *sessionpb.BranchList) error {
-	w, given, id := s.world, list.GetBranches(), int(list.GetBranchId())
-	if len(given) > branchesMax || id < 1 || id > len(given) {
-		return errors.New("the list of branches is incomplete")
-	}
-	branches := make([]*branch, len(given))
-	for i, b := range given {
-		actions, err := s.completeActions(b, branches[:i])
-		if err != nil {
-			return err
-		}
-		branches[i] = &branch{
-			id: b.GetId(), parent: b.GetParentId(), forkSeq: b.GetForkSeq(), forkMicros: b.GetForkMicros(),
-			version: b.GetRun().GetVersion(), config: b.GetRun().GetConfig(), actions: actions,
-			positions: w.branch.positions[:1:1], headSeq: b.GetHeadSeq(),
-		}
-	}
-	to := branches[id-1]
-	if !w.sharesPast(to) || len(to.actions) > w.action && to.actions[w.action].GetAtMicros() < w.Now() {
-		return fmt.Errorf("branch %d has another past", id)
+	w := s.world
+	branches, to, err := w.readBranches(list)
+	if err != nil {
+		return err
 	}
 	watches, err := newWatches(s, list.GetWatches())
 	if err != nil {
 		return err
 	}
-	to.positions, to.headSeq = w.branch.positions, max(to.headSeq, w.Seq())
 	s.branches, w.branch, s.watches, s.play, s.playNothing = branches, to, watches, nil, false
 	s.markListed()
 	return nil
@@ -220,10 +204,11 @@ func (w *branchWorld) start(observers ...sim.Observer) (err error) {
 
 // sharesPast reports whether a branch begins with what the world has done.
 func (w *branchWorld) sharesPast(b *branch) bool {
-	isSame := func(a, b *sessionpb.Action) bool { return a == b || proto.Equal(a, b) }
 	return len(b.actions) >= w.action && proto.Equal(b.config, w.branch.config) &&
-		slices.EqualFunc(b.actions[:w.action], w.branch.actions[:w.action], isSame)
+		slices.EqualFunc(b.actions[:w.action], w.branch.actions[:w.action], isSameAction)
 }
+
+func isSameAction(a, b *sessionpb.Action) bool { return a == b || proto.Equal(a, b) }
 
 // Event implements sim.Observer.
 func (w *branchWorld) Event(e *sessionpb.Event) { w.events = append(w.events, e) }

@@ -1,8 +1,11 @@
 package session
 
 import (
+	"errors"
 	"fmt"
 	"slices"
+
+	"google.golang.org/protobuf/proto"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
@@ -77,15 +80,63 @@ func sharedActions(a, b []*sessionpb.Action) int {
 	return n
 }
 
+// readBranches returns the branches of a viewer's list, and the one on which the world can continue. It changes nothing.
+func (w *branchWorld) readBranches(list *sessionpb.BranchList) (branches []*branch, to *branch, err error) {
+	given, id := list.GetBranches(), int(list.GetBranchId())
+	if len(given) > branchesMax || id < 1 || id > len(given) {
+		return nil, nil, errors.New("the list of branches is incomplete")
+	}
+	branches = make([]*branch, len(given))
+	for i, b := range given {
+		actions, err := w.completeActions(b, branches[:i])
+		if err != nil {
+			return nil, nil, err
+		}
+		branches[i] = &branch{
+			id: b.GetId(), parent: b.GetParentId(), forkSeq: b.GetForkSeq(), forkMicros: b.GetForkMicros(),
+			version: b.GetRun().GetVersion(), config: b.GetRun().GetConfig(), actions: actions,
+			positions: w.branch.positions[:1:1], headSeq: b.GetHeadSeq(),
+		}
+	}
+	to = branches[id-1]
+	if !w.sharesPast(to) || len(to.actions) > w.action && to.actions[w.action].GetAtMicros() < w.Now() {
+		return nil, nil, fmt.Errorf("branch %d has another past", id)
+	}
+	to.positions, to.headSeq = w.branch.positions, max(to.headSeq, w.Seq())
+	return branches, to, nil
+}
+
+// restoreBranches returns the branches of a list whose current one is the run that the world has just begun, and puts the world on it.
+// Without a list, that run is the only branch.
+func (w *branchWorld) restoreBranches(list *sessionpb.BranchList) ([]*branch, error) {
+	if list == nil {
+		return []*branch{w.branch}, nil
+	}
+	branches, current, err := w.readBranches(list)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.EqualFunc(current.actions, w.branch.actions, isSameAction) {
+		return nil, fmt.Errorf("branch %d does not match the run", current.id)
+	}
+	for _, b := range branches {
+		if !proto.Equal(b.config, current.config) {
+			return nil, fmt.Errorf("branch %d does not match the run", b.id)
+		}
+	}
+	w.branch = current
+	return branches, nil
+}
+
 // completeActions checks a branch of a viewer's list, and returns its actions together with those that the list leaves out. earlier are
 // the branches before it in the list.
-func (s *Session) completeActions(b *sessionpb.Branch, earlier []*branch) ([]*sessionpb.Action, error) {
+func (w *branchWorld) completeActions(b *sessionpb.Branch, earlier []*branch) ([]*sessionpb.Action, error) {
 	damaged := func() error { return fmt.Errorf("branch %d of the list is damaged", len(earlier)+1) }
 	parent := uint64(b.GetParentId())
 	if int(b.GetId()) != len(earlier)+1 || parent > uint64(len(earlier)) || len(earlier) > 0 && parent == 0 {
 		return nil, damaged()
 	}
-	from, omitted := s.world.branch.actions, b.GetActionsKnown()
+	from, omitted := w.branch.actions, b.GetActionsKnown()
 	if b.GetActionsOfParent() > 0 {
 		if omitted > 0 || parent == 0 {
 			return nil, damaged()

@@ -135,3 +135,67 @@ func TestAViewersListMayOnlyReferToActionsThatTheParentOrTheSessionHas(t *testin
 		t.Errorf("the session is on branch %d with %d actions", s.world.branch.id, len(s.Run().GetActions()))
 	}
 }
+
+func switchTo(id uint32) *sessionpb.Command {
+	return &sessionpb.Command{Command: &sessionpb.Command_SwitchBranch{SwitchBranch: &sessionpb.SwitchBranch{BranchId: id}}}
+}
+
+// viewerWithBranches has three branches, each of which begins in the one before it.
+func viewerWithBranches(t *testing.T) *viewer {
+	v := newViewer(t)
+	leader := v.elect()
+	for i, city := range []string{"Kyoto", "Oslo", "Lima"} {
+		if i > 0 {
+			v.must(seek(uint64(len(v.events)) - 20))
+		}
+		v.must(put(leader, "city", city))
+		v.must(playAt(ppm))
+		v.play(300_000)
+	}
+	return v
+}
+
+// resetTo returns the command that takes another session to where a viewer is.
+func resetTo(v *viewer) *sessionpb.Command {
+	reset := &sessionpb.Reset{Run: v.run(), RestorePosition: true, Branches: v.s.branchList()}
+	return proto.CloneOf(&sessionpb.Command{Command: &sessionpb.Command_Reset_{Reset_: reset}})
+}
+
+func TestARunThatIsResetWithItsBranchesRepeatsEachOfThem(t *testing.T) {
+	v := viewerWithBranches(t)
+	for current := uint32(1); current <= 3; current++ {
+		v.must(switchTo(current))
+		other := newViewer(t)
+		other.must(resetTo(v))
+		if got, want := other.frame.GetBranchList(), v.s.branchList(); !proto.Equal(got, want) {
+			t.Fatalf("the branches are\n%v\nand should be\n%v", got, want)
+		}
+		for _, id := range []uint32{current, 1, 3, 2} {
+			v.must(switchTo(id))
+			other.must(switchTo(id))
+			if v.hash() != other.hash() {
+				t.Errorf("after a reset on branch %d, branch %d has another hash", current, id)
+			}
+		}
+	}
+}
+
+func TestAResetWithBranchesOfAnotherRunChangesNothing(t *testing.T) {
+	v := viewerWithBranches(t)
+	before := v.s.branchList()
+	for want, damage := range map[string]func(*sessionpb.BranchList){
+		"the list of branches is incomplete": func(l *sessionpb.BranchList) { l.BranchId = 4 },
+		"branch 1 does not match the run":    func(l *sessionpb.BranchList) { l.BranchId = 1 },
+		"branch 2 of the list is damaged":    func(l *sessionpb.BranchList) { l.Branches[1].ParentId = 2 },
+		"branch 2 does not match the run":    func(l *sessionpb.BranchList) { l.Branches[1].Run.Config.Seed++ },
+	} {
+		reset := resetTo(v)
+		damage(reset.GetReset_().GetBranches())
+		if got := v.try(reset).GetFailure(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		if !proto.Equal(v.s.branchList(), before) {
+			t.Fatalf("the branches have changed, although %s", want)
+		}
+	}
+}

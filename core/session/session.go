@@ -288,9 +288,13 @@ func (s *Session) reset(r *sessionpb.Reset) error {
 		return err
 	}
 	w.recordPosition()
+	branches, err := w.restoreBranches(r.GetBranches())
+	if err != nil {
+		return err
+	}
 	j := &resumeRunJob{run: run, otherVersion: sim.PredatesRevisions(run)}
 	j.before.branches, j.before.world = s.branches, s.world
-	s.branches, s.branchesChanged = []*branch{b}, true
+	s.branches, s.branchesChanged = branches, true
 	s.world, s.memory = w, memoryWatch{hadCopy: true}
 	s.play, s.pending, s.watches = nil, nil, nil
 	s.frame.Events, s.frame.Keyframe, s.frame.ActionSeqs = nil, nil, nil

@@ -1933,8 +1933,10 @@ type Reset struct {
 	RestorePosition bool                   `protobuf:"varint,2,opt,name=restore_position,json=restorePosition,proto3" json:"restore_position,omitempty"`
 	// A run of an older revision is repeated with the latest one. Its actions keep their times.
 	LatestRevision bool `protobuf:"varint,3,opt,name=latest_revision,json=latestRevision,proto3" json:"latest_revision,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The branches that the run has had. The current one must be `run`. The watches in the list are ignored.
+	Branches      *BranchList `protobuf:"bytes,4,opt,name=branches,proto3" json:"branches,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Reset) String() string {
@@ -1972,6 +1974,13 @@ func (x *Reset) GetLatestRevision() bool {
 		return x.LatestRevision
 	}
 	return false
+}
+
+func (x *Reset) GetBranches() *BranchList {
+	if x != nil {
+		return x.Branches
+	}
+	return nil
 }
 
 // Step advances the simulation to the next event of a kind.
@@ -4539,11 +4548,12 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x12find_corrected_bug\x18\x13 \x01(\v2\x1e.sessionpb.v1.FindCorrectedBugH\x00R\x10findCorrectedBug\x122\n" +
 	"\bget_past\x18\x14 \x01(\v2\x15.sessionpb.v1.GetPastH\x00R\agetPast\x122\n" +
 	"\bget_keys\x18\x15 \x01(\v2\x15.sessionpb.v1.GetKeysH\x00R\agetKeysB\t\n" +
-	"\acommand\"\x80\x01\n" +
+	"\acommand\"\xb6\x01\n" +
 	"\x05Reset\x12#\n" +
 	"\x03run\x18\x01 \x01(\v2\x11.sessionpb.v1.RunR\x03run\x12)\n" +
 	"\x10restore_position\x18\x02 \x01(\bR\x0frestorePosition\x12'\n" +
-	"\x0flatest_revision\x18\x03 \x01(\bR\x0elatestRevision\"l\n" +
+	"\x0flatest_revision\x18\x03 \x01(\bR\x0elatestRevision\x124\n" +
+	"\bbranches\x18\x04 \x01(\v2\x18.sessionpb.v1.BranchListR\bbranches\"l\n" +
 	"\x04Step\x12*\n" +
 	"\x04unit\x18\x01 \x01(\x0e2\x16.sessionpb.v1.StepUnitR\x04unit\x12\x19\n" +
 	"\bstore_id\x18\x02 \x01(\x04R\astoreId\x12\x1d\n" +
@@ -4985,50 +4995,51 @@ var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	38, // 42: sessionpb.v1.Command.get_past:type_name -> sessionpb.v1.GetPast
 	41, // 43: sessionpb.v1.Command.get_keys:type_name -> sessionpb.v1.GetKeys
 	70, // 44: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
-	3,  // 45: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
-	4,  // 46: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
-	27, // 47: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
-	71, // 48: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
-	5,  // 49: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
-	50, // 50: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
-	70, // 51: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
-	51, // 52: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
-	45, // 53: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
-	46, // 54: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
-	42, // 55: sessionpb.v1.Reply.keys:type_name -> sessionpb.v1.KeyPage
-	43, // 56: sessionpb.v1.KeyPage.rows:type_name -> sessionpb.v1.KeyRow
-	44, // 57: sessionpb.v1.KeyPage.replicas:type_name -> sessionpb.v1.KeyReplica
-	72, // 58: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
-	47, // 59: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
-	6,  // 60: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
-	49, // 61: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
-	6,  // 62: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
-	73, // 63: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	61, // 64: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
-	53, // 65: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
-	66, // 66: sessionpb.v1.Status.unhashed_violations:type_name -> sessionpb.v1.Event
-	58, // 67: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
-	57, // 68: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
-	56, // 69: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	74, // 70: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
-	55, // 71: sessionpb.v1.LiveStatus.health:type_name -> sessionpb.v1.Health
-	54, // 72: sessionpb.v1.LiveStatus.stores:type_name -> sessionpb.v1.StoreStatus
-	7,  // 73: sessionpb.v1.Health.state:type_name -> sessionpb.v1.HealthState
-	17, // 74: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
-	60, // 75: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
-	14, // 76: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
-	65, // 77: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
-	66, // 78: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
-	13, // 79: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
-	12, // 80: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
-	70, // 81: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
-	62, // 82: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
-	27, // 83: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
-	84, // [84:84] is the sub-list for method output_type
-	84, // [84:84] is the sub-list for method input_type
-	84, // [84:84] is the sub-list for extension type_name
-	84, // [84:84] is the sub-list for extension extendee
-	0,  // [0:84] is the sub-list for field type_name
+	63, // 45: sessionpb.v1.Reset.branches:type_name -> sessionpb.v1.BranchList
+	3,  // 46: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
+	4,  // 47: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
+	27, // 48: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
+	71, // 49: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
+	5,  // 50: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
+	50, // 51: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
+	70, // 52: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
+	51, // 53: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
+	45, // 54: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
+	46, // 55: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
+	42, // 56: sessionpb.v1.Reply.keys:type_name -> sessionpb.v1.KeyPage
+	43, // 57: sessionpb.v1.KeyPage.rows:type_name -> sessionpb.v1.KeyRow
+	44, // 58: sessionpb.v1.KeyPage.replicas:type_name -> sessionpb.v1.KeyReplica
+	72, // 59: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
+	47, // 60: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
+	6,  // 61: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
+	49, // 62: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
+	6,  // 63: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
+	73, // 64: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	61, // 65: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
+	53, // 66: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
+	66, // 67: sessionpb.v1.Status.unhashed_violations:type_name -> sessionpb.v1.Event
+	58, // 68: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
+	57, // 69: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
+	56, // 70: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	74, // 71: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
+	55, // 72: sessionpb.v1.LiveStatus.health:type_name -> sessionpb.v1.Health
+	54, // 73: sessionpb.v1.LiveStatus.stores:type_name -> sessionpb.v1.StoreStatus
+	7,  // 74: sessionpb.v1.Health.state:type_name -> sessionpb.v1.HealthState
+	17, // 75: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
+	60, // 76: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
+	14, // 77: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
+	65, // 78: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
+	66, // 79: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
+	13, // 80: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
+	12, // 81: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
+	70, // 82: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
+	62, // 83: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
+	27, // 84: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
+	85, // [85:85] is the sub-list for method output_type
+	85, // [85:85] is the sub-list for method input_type
+	85, // [85:85] is the sub-list for extension type_name
+	85, // [85:85] is the sub-list for extension extendee
+	0,  // [0:85] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_session_proto_init() }
