@@ -31,12 +31,12 @@ test("a run, its position and its responses are there again after a reload", asy
 });
 
 test("branches that were made just before a reload are kept, also just after another one", async ({ playground, page }) => {
-  // A busy browser may drop what a page stores once it is hidden.
-  await page.addInitScript(() => addEventListener("visibilitychange", (event) => event.stopPropagation(), { capture: true }));
   await playground.open();
   await playground.until("a store leads");
   await expect.poll(() => page.evaluate(async () => (await indexedDB.databases()).map((d) => d.name).join())).toContain("raftplay run");
   for (const [i, store] of ["S4", "S5"].entries()) {
+    // A busy browser may drop what a page has written to IndexedDB just before it ends.
+    await page.evaluate(() => void (IDBTransaction.prototype.commit = IDBTransaction.prototype.abort));
     await playground.until("0.1 s pass");
     await playground.button("First event").click();
     await playground.order(`crash ${store}`);
@@ -44,6 +44,14 @@ test("branches that were made just before a reload are kept, also just after ano
     await page.getByText("Your run continues after the reload.").waitFor();
     await expect(playground.button("Branches")).toHaveText(`${i + 2}`);
   }
+  // The first run has no actions, but it is not the untouched default run, which a reload would start anew.
+  await playground.button("Branches").click();
+  await page.evaluate(() => void (IDBTransaction.prototype.commit = IDBTransaction.prototype.abort));
+  await page.getByRole("button", { name: /^The first run/ }).click();
+  await expect(playground.leader()).toHaveCount(1);
+  await page.reload();
+  await expect(playground.button("Branches")).toHaveText("3");
+  await expect(playground.leader()).toHaveCount(1);
 });
 
 test("the browser asks before a run is lost that it cannot save", async ({ playground, page }) => {

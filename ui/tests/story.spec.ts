@@ -49,7 +49,8 @@ test("a split vote is compared with what could have been, explained, and shown t
   const tree = page.getByRole("dialog", { name: "Branches" });
   await playground.button("Branches").click();
   await tree.getByRole("button", { name: /^S2 becomes leader/ }).waitFor();
-  // session.spec.ts has the reload that does not wait.
+  // The branch is named after its events, so these must be stored. session.spec.ts has the reloads that come too early for that.
+  await page.evaluate(() => dispatchEvent(new Event("beforeunload")));
   await expect.poll(() => page.evaluate(storedBranches)).toBe(2);
   await page.reload();
   await expect(page.getByText("Your run continues after the reload.")).toBeVisible();

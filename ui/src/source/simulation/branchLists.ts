@@ -31,6 +31,11 @@ export function continues(run: Run, before: Run): boolean {
   return isSameStart && sharedActions(before.actions, run.actions) === before.actions.length;
 }
 
+/** Reports whether two runs have the same events, wherever they have got to. */
+export function isSameRun(a: Run, b: Run): boolean {
+  return a.actions.length === b.actions.length && continues(a, b);
+}
+
 /** With their length in front. */
 const encodedActions = new WeakMap<Action, Uint8Array>();
 

@@ -1,6 +1,7 @@
 /** What the page knows of a simulated run: the events of all branches, and where actions were carried out. */
 import { create } from "@bufbuild/protobuf";
 import { firstIndexWhere } from "../../model/binarySearch";
+import { lastSharedSeq } from "../../model/history/sessionState";
 import type { CheckResults } from "../../model/history/violations";
 import { clusterFromKeyframe } from "../../model/reducer/clusterReducer";
 import { noCluster, type Cluster } from "../../model/state";
@@ -8,7 +9,7 @@ import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { BranchListSchema, BranchSchema, StatusSchema, type Branch, type BranchList, type Frame, type Status } from "../../pb/sessionpb/v1/session_pb";
 import type { EncodedEvents } from "../events/encodedEvents";
 import { EventLog } from "../events/eventLog";
-import { sharedActions } from "./branchLists";
+import { isSameRun, sharedActions } from "./branchLists";
 
 /** A snapshot of the core's memory; see snapshots.ts. */
 export interface SnapshotMark {
@@ -138,6 +139,20 @@ export class KnownRun {
     return branch;
   }
 
+  /**
+   * Gives the branches their events, after the core has repeated one of them. Each gets those that it shares with that one, and those
+   * that were stored. The core sends the rest when the user goes there.
+   */
+  fillBranches(repeatedId: number, stored: KnownRun | undefined): void {
+    for (const { id, run, headSeq } of this.branches) {
+      const branch = this.#branchOrFork(id);
+      branch.headSeq = Math.max(branch.headSeq, Number(headSeq));
+      copyPast(this.branch(repeatedId)!, branch, lastSharedSeq(this.branches, repeatedId, id));
+      const storedRun = stored?.run(id);
+      if (storedRun && isSameRun(storedRun, run!)) copyPast(stored!.branch(id)!, branch, branch.headSeq);
+    }
+  }
+
   /** Takes over what the core says about the branches. */
   update({ branchList, status }: Frame): void {
     if (branchList) this.#list = branchList;
@@ -162,7 +177,8 @@ export class KnownRun {
     if (parent) {
       // One at the fork itself may already contain the other branch's next action.
       branch.snapshots = parent.snapshots.filter((s) => s.seq < forkSeq);
-      branch.log = parent.log.fork(forkSeq);
+      // A long parent may have dropped all events that the two share.
+      if (forkSeq >= parent.log.startSeq) branch.log = parent.log.fork(forkSeq);
       branch.actionSeqs = parent.actionSeqs.slice(0, sharedActions(listed?.run?.actions ?? [], this.run(parent.id)?.actions ?? []));
     }
     this.#branches.set(id, branch);
@@ -197,6 +213,15 @@ export class KnownRun {
       messagesInFlight: messages.length,
     });
   }
+}
+
+/** Adds to a branch what another one knows. Both are the same up to the event `through`. */
+function copyPast(from: KnownBranch, to: KnownBranch, through: number): void {
+  for (const events of from.log.encodedAfter(to.log.lastSeq)) {
+    if (events.seq <= through) to.log.add(events.between(0, through));
+  }
+  const actionSeqs = from.actionSeqs.filter((seq) => seq < through);
+  if (actionSeqs.length > to.actionSeqs.length) to.actionSeqs = actionSeqs;
 }
 
 /** The last instant that the page showed. */

@@ -3,20 +3,19 @@
  * a database of its own. It holds a lock as long as it is open, so that the others can tell which runs nobody uses any more.
  */
 import { create, equals, fromBinary } from "@bufbuild/protobuf";
-import { clear, createStore, entries, get, promisifyRequest, set, type UseStore } from "idb-keyval";
+import { createStore, entries, get, promisifyRequest, set, type UseStore } from "idb-keyval";
 import type { CheckResults } from "../../model/history/violations";
 import type { SessionState } from "../../model/history/sessionState";
 import { isUntouched, latestRevision, predatesRevisions } from "../../model/revision";
 import type { Cluster } from "../../model/state";
-import { ConfigSchema, RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import { ConfigSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { BranchListSchema, type Hello } from "../../pb/sessionpb/v1/session_pb";
 import { readEvents } from "../events/encodedEvents";
 import { keepFiles } from "../files/keptFiles";
-import { encodeBranchList } from "./branchLists";
+import { encodeBranchList, isSameRun } from "./branchLists";
 import { KnownRun, type Shown, type StoredRun } from "./knownRun";
-import { tabKey } from "./savedRun";
+import { tabKey, type SavedBranches, type SavedRun } from "./savedRun";
 import type { Simulation } from "./simulation";
-import type { RunPosition } from "../source";
 import { tabStorage } from "../storage";
 import { lock, lockedNames } from "../tabs";
 
@@ -53,6 +52,10 @@ interface StateRecord {
   readonly checkResults: CheckResults;
 }
 
+interface LoadedRun extends StoredRun {
+  readonly savedMillis: number;
+}
+
 export class RunStore {
   readonly #store: UseStore;
   #records = 0;
@@ -74,11 +77,11 @@ export class RunStore {
     if ((state === this.#lastSaved && run.labels === this.#lastLabels) || !status?.branchId || !hello) return;
     this.#lastSaved = state;
     this.#lastLabels = run.labels;
-    if (run.runs !== this.#runs) {
+    const isNewRun = run.runs !== this.#runs;
+    if (isNewRun) {
       this.#runs = run.runs;
       this.#records = this.#bytes = 0;
       this.#state = null;
-      await clear(this.#store);
     }
     const { branchId, seq, nowMicros, playing } = status;
     const record: RunRecord = {
@@ -105,6 +108,7 @@ export class RunStore {
       changed.push(["state", copy(this.#state)]);
     }
     await this.#store("readwrite", (store) => {
+      if (isNewRun) store.clear();
       for (const [key, value] of changed) store.put(value, key);
       // Otherwise, the browser would drop the transaction of a page that is being left.
       store.transaction.commit();
@@ -119,7 +123,7 @@ export class RunStore {
   }
 
   /** Returns null if nothing usable is stored. */
-  async load(hello: Hello): Promise<StoredRun | null> {
+  async load(hello: Hello): Promise<LoadedRun | null> {
     const stored = new Map<IDBValidKey, unknown>(await entries(this.#store));
     const record = stored.get("run") as RunRecord | undefined;
     const state = stored.get("state") as StateRecord | undefined;
@@ -136,7 +140,7 @@ export class RunStore {
       run.restore(id, record.actionSeqs.get(id) ?? [], own.map(({ seq, bytes }) => readEvents(seq, bytes)));
     }
     run.branch(state.branchId)?.log.save(withNewSettings(state.cluster));
-    return { run, shown: record.shown, checkResults: state.checkResults };
+    return { run, shown: record.shown, checkResults: state.checkResults, savedMillis: record.savedMillis };
   }
 }
 
@@ -209,23 +213,38 @@ export class RunKeeper {
     this.#store = null;
   }
 
-  /** Continues the stored run. saved: where it was, if the page could still save that. Resolves with null if its events are not stored. */
-  async continue(saved: RunPosition | null): Promise<{ run: Run; playing: boolean } | null> {
+  /** Resolves with null if nothing usable is stored. */
+  async load(): Promise<LoadedRun | null> {
     try {
       if (await (await this.#open()).hasFutureRun(this.#hello)) this.#abandon();
-      // Only the saved position says which link the stored run belongs to.
-      const stored = saved || !this.#link ? await (await this.#open()).load(this.#hello) : null;
-      const run = stored?.run.run(stored.shown.branchId);
-      if (!stored || !run || (saved && !isSameRun(run, saved.run))) return null;
-      const { log } = stored.run.branch(stored.shown.branchId)!;
-      // The last events may not have been stored in time. Then the core repeats the run up to where it was.
-      if (saved && !log.has(Number(saved.seq))) return null;
-      const shown = saved ? { ...stored.shown, seq: Number(saved.seq), nowMicros: saved.run.nowMicros, playing: saved.playing } : stored.shown;
-      return (await this.#simulation.resume({ ...stored, shown })) ? { run, playing: shown.playing } : null;
+      return await (await this.#open()).load(this.#hello);
     } catch {
       // Storage is forbidden or damaged.
       return null;
     }
+  }
+
+  /** Continues the stored run. saved: where it was, if the page could still save that. Resolves with null if the core has to repeat it. */
+  async continue(stored: LoadedRun, saved: SavedRun | null): Promise<{ run: Run; playing: boolean } | null> {
+    try {
+      const run = stored.run.run(stored.shown.branchId);
+      const shown = this.#instantToShow(stored, saved);
+      return run && shown && (await this.#simulation.resume({ ...stored, shown })) ? { run, playing: shown.playing } : null;
+    } catch {
+      // The stored run is damaged.
+      return null;
+    }
+  }
+
+  #instantToShow(stored: LoadedRun, saved: SavedRun | null): Shown | null {
+    // Only the saved position says which link the stored run belongs to.
+    if (!saved) return this.#link ? null : stored.shown;
+    // A tab saves its run whenever it is hidden. It may have been used again, and have crashed since.
+    const hasGoneOn = stored.savedMillis > (saved.savedMillis ?? Infinity) + saveMillis;
+    if (hasGoneOn && !this.#link) return stored.shown;
+    if (!isSameRun(stored.run.run(stored.shown.branchId)!, saved.run)) return null;
+    if (!hasGoneOn && saved.branches && !hasBranches(stored, saved.branches)) return null;
+    return { ...stored.shown, seq: Number(saved.seq), nowMicros: saved.run.nowMicros, playing: saved.playing };
   }
 
   /** If a closed tab has left a run, calls offer with a function that continues it in this tab. offer reports whether the user sees it. */
@@ -237,7 +256,8 @@ export class RunKeeper {
       if (!(await lock(found.name))) return false;
       tabStorage.set(tabKey(""), found.name);
       this.#store = Promise.resolve(new RunStore(found.name));
-      return (await this.continue(null)) !== null;
+      const stored = await this.load();
+      return stored !== null && (await this.continue(stored, null)) !== null;
     };
     if (offer(adopt)) await found.markOffered().catch(() => {});
   }
@@ -271,9 +291,10 @@ export class RunKeeper {
   }
 }
 
-function isSameRun(a: Run, b: Run): boolean {
-  const parts = ({ config, actions }: Run) => create(RunSchema, { config, actions });
-  return equals(RunSchema, parts(a), parts(b));
+/** Reports whether the last changes to the branches were stored in time. */
+function hasBranches({ run, shown }: StoredRun, { list, labels }: SavedBranches): boolean {
+  const hasLabels = JSON.stringify([...run.labels]) === JSON.stringify([...labels]);
+  return hasLabels && equals(BranchListSchema, run.branchList(shown.branchId), list);
 }
 
 /** The newest run of a closed tab that has not been offered; null if there is none. It is deleted later, unless it is continued. */

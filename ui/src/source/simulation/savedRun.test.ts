@@ -1,6 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { RunSchema } from "../../pb/sessionpb/v1/run_pb";
+import { BranchListSchema } from "../../pb/sessionpb/v1/session_pb";
 import { saveRun, takeSavedRun } from "./savedRun";
 
 const position = { run: create(RunSchema, { version: "1", config: { seed: 7n, stores: 5 }, steps: 99n }), seq: 12n, playing: true };
@@ -24,6 +25,28 @@ test("a run is restored once", () => {
   expect(saveRun(position, "")).toBe(true);
   expect(takeSavedRun("")).toEqual(position);
   expect(takeSavedRun("")).toBeNull();
+});
+
+function withBranches(version: string) {
+  const list = create(BranchListSchema, { branchId: 1, branches: [{ id: 1, run: {} }, { id: 2, parentId: 1, run: { version } }] });
+  return { ...position, branches: { list, labels: new Map([[2, { name: "分支", deleted: true }]]) } };
+}
+
+test("a run is saved with its branches, their labels and the time", () => {
+  const saved = { ...withBranches("1"), savedMillis: 5 };
+  saveRun(saved, "");
+  expect(takeSavedRun("")).toEqual(saved);
+});
+
+test("if the branches are too large or the storage is nearly full, the run is saved without them", () => {
+  expect(saveRun(withBranches("1".repeat(1 << 20)), "")).toBe(true);
+  expect(takeSavedRun("")).toEqual(position);
+  vi.spyOn(sessionStorage, "setItem").mockImplementation((key, value) => {
+    if (value.length > 500) throw new Error("full");
+    stored.set(key, value);
+  });
+  expect(saveRun(withBranches("1".repeat(500)), "")).toBe(true);
+  expect(takeSavedRun("")).toEqual(position);
 });
 
 test("the user's own run and that of each link are kept apart", () => {

@@ -5,6 +5,7 @@
  */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { fromCore, t } from "../../i18n";
+import { predatesRevisions } from "../../model/revision";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import {
   CommandSchema,
@@ -13,6 +14,7 @@ import {
   RequestSchema,
   StepUnit,
   type Branch,
+  type BranchList,
   type Command,
   type Hello,
   type Reply,
@@ -21,7 +23,8 @@ import {
 import { loadWasm } from "./loadWasm";
 import { millisPerUpdate, showUpdate, whenVisible } from "../pageUpdates";
 import type { CommandInit, KnownEvents, RunPosition, Source, Viewer } from "../source";
-import type { StoredRun } from "./knownRun";
+import type { KnownRun, StoredRun } from "./knownRun";
+import type { SavedRun } from "./savedRun";
 import type { SnapshotCopy } from "./snapshots";
 import type { TimeTravel } from "./timeTravel";
 import type { CoreWorker, CreateStandIn, FromWorker, ToWorker } from "./workerMessages";
@@ -54,6 +57,7 @@ export class Simulation implements Source {
   #shownMillis = 0;
   /** Loaded after the first frames, which it gets then. */
   #travel: TimeTravel | null = null;
+  #travelLoaded = Promise.resolve();
   #firstFrames: Parameters<TimeTravel["record"]>[] = [];
   /** What the core starts from, if not from an empty session. */
   #snapshot: Promise<SnapshotCopy | null> | null = null;
@@ -77,6 +81,8 @@ export class Simulation implements Source {
   #branches: readonly Branch[] = [];
   /** The run of the last Reset, with its position, until the core has replied. */
   #newRun: Run | null = null;
+  /** The branches that it has brought. */
+  #newBranches: BranchList | undefined;
   #resetId = 0n;
   #replaying = false;
   #playAfterReplay = false;
@@ -121,7 +127,7 @@ export class Simulation implements Source {
     this.#queued.push(queued);
     if (command.case === "play") this.#lastPlay = command;
     this.#isMoving = command.case === "step" && command.value.unit === StepUnit.TIME;
-    if (command.case === "reset" && command.value.run) this.#beginRun(id, create(RunSchema, command.value.run));
+    this.#noteReset(queued);
     this.#showInstants();
     this.#schedule();
     // Pause does not wait for the next animation frame, nor does a command for which the core has to go elsewhere first. Other queued
@@ -140,6 +146,28 @@ export class Simulation implements Source {
     if (!status || !known) return null;
     const { steps, nowMicros, actions, actionsAhead, seq, playing } = status;
     return { run: create(RunSchema, { ...known, steps, nowMicros, actionsDone: actions - actionsAhead }), seq, playing };
+  }
+
+  /** What a reload needs; null if no run has begun. */
+  toSavedRun(): SavedRun | null {
+    const position = this.knownPosition;
+    if (!position) return null;
+    const run = this.known?.run;
+    const hasBranches = run && run.branches.length > 1 && !this.#newRun;
+    const branches = hasBranches ? { list: run.branchList(this.#status!.branchId), labels: run.labels } : undefined;
+    return { ...position, savedMillis: Date.now(), branches };
+  }
+
+  /** Adds what a Reset with a saved run and its branches cannot restore. stored: may have the events of these branches. */
+  async completeRestore({ run, seq, branches }: SavedRun, stored: KnownRun | undefined): Promise<void> {
+    await this.#travelLoaded;
+    const reached = this.knownPosition;
+    if (!reached) return;
+    if (branches) this.#travel?.restoreBranches(branches.labels, stored);
+    const userHasMoved = !this.isIdle || reached.run.steps !== run.steps || reached.run.actionsDone !== run.actionsDone;
+    // A version without revisions may number the events differently.
+    const wasWithinStep = seq > 0n && seq < reached.seq && !predatesRevisions(run.version);
+    if (wasWithinStep && !userHasMoved) await this.send({ case: "seek", value: { seq } });
   }
 
   /** Starts a new worker after a failure. The caller then sends Reset. */
@@ -255,9 +283,11 @@ export class Simulation implements Source {
     }
   }
 
-  #beginRun(resetId: bigint, run: Run): void {
-    this.#resetId = resetId;
-    this.#newRun = run;
+  #noteReset({ id, command }: Command): void {
+    if (command.case !== "reset" || !command.value.run) return;
+    this.#resetId = id;
+    this.#newRun = command.value.run;
+    this.#newBranches = command.value.branches;
   }
 
   #reply(reply: Reply): void {
@@ -363,7 +393,7 @@ export class Simulation implements Source {
   #keepFirstFrame(frame: Parameters<TimeTravel["record"]>): void {
     if (this.#firstFrames.push(frame) > 1) return;
     const frames = this.#firstFrames;
-    void import("./timeTravel").then(({ TimeTravel }) => {
+    this.#travelLoaded = import("./timeTravel").then(({ TimeTravel }) => {
       // Another run has begun after a failure.
       if (frames !== this.#firstFrames) return;
       this.#travel = new TimeTravel(this.#viewer);
@@ -487,9 +517,10 @@ export class Simulation implements Source {
       return;
     }
     const { run, seq } = this.knownPosition!;
-    const commands = [this.#command({ case: "reset", value: { run, restorePosition: true } })];
+    const branches = this.#newRun ? this.#newBranches : undefined;
+    const commands = [this.#command({ case: "reset", value: { run, restorePosition: true, branches } })];
     if (seq > 0n) commands.push(this.#command({ case: "seek", value: { seq } }));
-    this.#beginRun(commands[0].id, run);
+    this.#noteReset(commands[0]);
     this.#request([...commands, ...this.#queued.splice(0)]);
   }
 

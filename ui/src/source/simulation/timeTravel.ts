@@ -295,6 +295,14 @@ export class TimeTravel {
     this.#target = this.#shownTarget();
   }
 
+  /** See Simulation.completeRestore. */
+  restoreBranches(labels: KnownRun["labels"], stored: KnownRun | undefined): void {
+    const { branchId } = this.#state.status!;
+    this.#run.labels = labels;
+    this.#run.fillBranches(branchId, stored);
+    this.#show(create(FrameSchema, { branchList: this.#run.branchList(branchId) }));
+  }
+
   /** The core has been replaced by a new one, or no longer knows the run. */
   coreLost(): void {
     this.#core = this.#reached = null;

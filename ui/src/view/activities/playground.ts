@@ -5,14 +5,13 @@
 import { create } from "@bufbuild/protobuf";
 import { fromCore, msg, say, t, type Message } from "../../i18n";
 import { joinSentences, toSentence } from "../../model/format";
-import { isUntouched, predatesRevisions, revisionRefusal } from "../../model/revision";
+import { isUntouched, revisionRefusal } from "../../model/revision";
 import { ownRun, teachersRun } from "../../model/route";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { decodeShareLink, ShareLinkError } from "../../source/runs/shareLink";
 import type { RunKeeper } from "../../source/simulation/runStore";
-import { hasStoredRun, saveRun, takeSavedRun } from "../../source/simulation/savedRun";
+import { hasStoredRun, saveRun, takeSavedRun, type SavedRun } from "../../source/simulation/savedRun";
 import { Simulation } from "../../source/simulation/simulation";
-import type { RunPosition } from "../../source/source";
 import { StateViewer } from "../../source/stateViewer";
 import { router, type Place } from "../navigation/router.svelte";
 import type { Activity } from "../session/activity";
@@ -40,7 +39,7 @@ class Playground implements Activity {
   begun: Promise<void> | undefined;
   readonly #sent: Run | null;
   /** Where the run was before the reload, until it is there again. */
-  #saved: RunPosition | null = null;
+  #saved: SavedRun | null = null;
   #keeper: RunKeeper | undefined;
   #played = false;
   #waitingNotice: Notice | null = null;
@@ -81,7 +80,7 @@ class Playground implements Activity {
 
   /** Saves the run for a reload. Returns false if the user's actions would be lost. */
   save(): boolean {
-    const position = this.#saved ?? this.source.knownPosition;
+    const position = this.#saved ?? this.source.toSavedRun();
     if (!position || this.viewer.lastCondition.kind === "failed") return true;
     return saveRun({ ...position, playing: position.playing || this.#played }, this.link) || !this.viewer.state.status?.actions;
   }
@@ -114,26 +113,26 @@ class Playground implements Activity {
     const { configDefault } = hello;
     const first = this.#sent ?? create(RunSchema, { config: configDefault });
     const last = (this.#saved = takeSavedRun(this.link));
-    const stored = hasStoredRun(this.link) ? await (await this.#loadKeeper())?.continue(last) : null;
+    const stored = hasStoredRun(this.link) ? await (await this.#loadKeeper())?.load() : null;
+    const resumed = stored && (await this.#keeper!.continue(stored, last));
     await this.#shown();
-    const isDefault = !this.link && last !== null && isUntouched(last.run, hello);
-    const continued = stored ?? (isDefault ? null : last);
+    const isDefault = !this.link && last !== null && !last.branches && isUntouched(last.run, hello);
+    const continued = resumed ?? (isDefault ? null : last);
     const run = continued?.run ?? first;
     // A shared moment starts paused.
     const play = continued?.playing ?? !this.link;
-    // A version without revisions may number the events differently.
-    const seq = continued && last && !predatesRevisions(last.run.version) ? last.seq : 0n;
-    const reply = stored ? null : await runs.replaceRun(run, run !== first || !play, play, seq);
+    const reply = resumed ? null : await runs.replaceRun(run, run !== first || !play, play, last?.branches?.list);
+    if (last && continued === last && !reply?.failure) await this.source.completeRestore(last, stored?.run);
     this.#saved = null;
     await this.#shown();
     if (this.link === teachersRun.link) return;
-    if (stored?.playing) playback.play();
+    if (resumed?.playing) playback.play();
     if (reply?.failure) {
       await runs.replaceRun(create(RunSchema, { config: configDefault }), false, true);
       await this.#shown();
       notices.error(joinSentences([toSentence(fromCore(reply.failure)), t("The default run was started instead.")]));
     } else this.#greet(run, first);
-    // A stored run must stay current, or the next reload would lose its branches. A first visit has other files to load first.
+    // A stored run must stay current, or a crash would bring back an old one. A first visit has other files to load first.
     void this.#keeper?.keep();
     setTimeout(() => void this.#keep(), storeAfterMillis);
   }

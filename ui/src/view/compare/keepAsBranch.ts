@@ -1,5 +1,6 @@
 /** Keeps what has happened in a second simulation as a branch of the run that it was forked from. */
 import type { EventLog } from "../../source/events/eventLog";
+import { isSameRun } from "../../source/simulation/branchLists";
 import type { Simulation } from "../../source/simulation/simulation";
 
 /** The events of the branch that a simulation is on. */
@@ -26,12 +27,11 @@ async function keepWhenIdle(main: Simulation, other: Simulation, keptId: number)
   } while (!(main.isIdle && other.isIdle) && --attempts > 0);
   if (attempts === 0) return 0;
   const there = logOf(other)!;
-  const actionsOf = (simulation: Simulation, branchId: number): number => simulation.known!.run.run(branchId)!.actions.length;
-  const actions = actionsOf(other, other.known!.state.status!.branchId);
+  const run = other.known!.run.run(other.known!.state.status!.branchId)!;
   const same = main.known!.run.known.find((b) => {
     const common = b.log.lastCommonSeq(there, there.startSeq);
     // One of them may have gone on for longer, but only without other actions.
-    return b.id !== keptId && (common >= there.lastSeq || (common >= b.log.lastSeq && actionsOf(main, b.id) >= actions));
+    return b.id !== keptId && (common >= there.lastSeq || isSameRun(main.known!.run.run(b.id)!, run));
   });
   return same?.id ?? main.adopt(other, keptId);
 }

@@ -5,7 +5,7 @@ import { joinSentences } from "../../model/format";
 import { noSessionState } from "../../model/history/sessionState";
 import { latestRevision } from "../../model/revision";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
-import type { Reply } from "../../pb/sessionpb/v1/session_pb";
+import type { BranchList, Reply } from "../../pb/sessionpb/v1/session_pb";
 import { describeNote, describeOtherVersion } from "../../source/runs/runFile";
 import type { BranchLabel } from "../../source/simulation/knownRun";
 import type { Simulation } from "../../source/simulation/simulation";
@@ -101,12 +101,11 @@ class Runs {
     return joinSentences([describeOtherVersion(run), current.skipped, describeNote(run)]);
   }
 
-  /** seq: the last event to show, if the run's position is in the middle of a step. */
-  async replaceRun(run: Run, restorePosition: boolean, play: boolean, seq = 0n): Promise<Reply | null> {
+  /** branches: those that the run had before a reload. */
+  async replaceRun(run: Run, restorePosition: boolean, play: boolean, branches?: BranchList): Promise<Reply | null> {
     current.skipped = "";
     current.runRequestedByUser = true;
-    const commands: CommandInit[] = [{ case: "reset", value: { run, restorePosition } }];
-    if (seq > 0n) commands.push({ case: "seek", value: { seq } });
+    const commands: CommandInit[] = [{ case: "reset", value: { run, restorePosition, branches } }];
     if (play) commands.push(...watches(), playCommand());
     const { signal } = onScreen;
     let stopped = false;
