@@ -54,6 +54,26 @@ test("branches that were made just before a reload are kept, also just after ano
   await expect(playground.leader()).toHaveCount(1);
 });
 
+test("after a reload in the past, Try both continues into a future whose events were not stored", async ({ playground, page }) => {
+  await page.addInitScript(() => (IDBTransaction.prototype.commit = IDBTransaction.prototype.abort));
+  await playground.open();
+  await playground.until("0.1 s pass");
+  await playground.button("First event").click();
+  await playground.order("crash S4");
+  await playground.until("a store leads");
+  await playground.button("First event").click();
+  await page.getByText(/^event 1 of /).waitFor();
+  await page.reload();
+  await page.getByText("Your run continues after the reload.").waitFor();
+  await playground.button("Branches").click();
+  await playground.button("Try both").click();
+  const same = page.getByText("Both runs are the same so far.");
+  await same.waitFor();
+  await playground.until("a store leads");
+  await expect(page.getByRole("region", { name: "The other run" }).getByRole("button", { name: /^S\d.*, leader/ })).toBeVisible();
+  await expect(same).toBeVisible();
+});
+
 test("the browser asks before a run is lost that it cannot save", async ({ playground, page }) => {
   await page.addInitScript(() => {
     Storage.prototype.setItem = () => {

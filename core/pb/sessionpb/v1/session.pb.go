@@ -1933,7 +1933,7 @@ type Reset struct {
 	RestorePosition bool                   `protobuf:"varint,2,opt,name=restore_position,json=restorePosition,proto3" json:"restore_position,omitempty"`
 	// A run of an older revision is repeated with the latest one. Its actions keep their times.
 	LatestRevision bool `protobuf:"varint,3,opt,name=latest_revision,json=latestRevision,proto3" json:"latest_revision,omitempty"`
-	// The branches that the run has had. The current one must be `run`. The watches in the list are ignored.
+	// The branches to restore. The current one must be `run`. The watches in the list are ignored.
 	Branches      *BranchList `protobuf:"bytes,4,opt,name=branches,proto3" json:"branches,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -31,7 +31,7 @@ export function continues(run: Run, before: Run): boolean {
   return isSameStart && sharedActions(before.actions, run.actions) === before.actions.length;
 }
 
-/** Reports whether two runs have the same events, wherever they have got to. */
+/** Reports whether two runs have the same version, configuration and actions. Their positions may differ. */
 export function isSameRun(a: Run, b: Run): boolean {
   return a.actions.length === b.actions.length && continues(a, b);
 }

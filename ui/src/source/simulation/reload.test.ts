@@ -76,9 +76,12 @@ class Page {
     const stored = await new RunStore(this.#storeName).load(hello);
     const isRepeated = !stored || !(await new RunKeeper(page.simulation, hello, "").continue(stored, saved));
     if (isRepeated) {
-      await page.send({ case: "reset", value: { run: saved.run, restorePosition: true, branches: saved.branches?.list } });
+      const repeating = page.send({ case: "reset", value: { run: saved.run, restorePosition: true, branches: saved.branches?.list } });
+      expect(page.simulation.isRestoringBranches).toBe(true);
+      await repeating;
       await page.simulation.completeRestore(saved, stored?.run);
     }
+    expect(page.simulation.isRestoringBranches).toBe(false);
     return { page, isRepeated };
   }
 

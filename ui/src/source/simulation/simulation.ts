@@ -81,7 +81,7 @@ export class Simulation implements Source {
   #branches: readonly Branch[] = [];
   /** The run of the last Reset, with its position, until the core has replied. */
   #newRun: Run | null = null;
-  /** The branches that it has brought. */
+  /** The branches of that Reset. */
   #newBranches: BranchList | undefined;
   #resetId = 0n;
   #replaying = false;
@@ -156,6 +156,11 @@ export class Simulation implements Source {
     const hasBranches = run && run.branches.length > 1 && !this.#newRun;
     const branches = hasBranches ? { list: run.branchList(this.#status!.branchId), labels: run.labels } : undefined;
     return { ...position, savedMillis: Date.now(), branches };
+  }
+
+  /** The core still repeats a saved run, so its branches lack their labels and events. */
+  get isRestoringBranches(): boolean {
+    return this.#newRun !== null && this.#newBranches !== undefined;
   }
 
   /** Adds what a Reset with a saved run and its branches cannot restore. stored: may have the events of these branches. */

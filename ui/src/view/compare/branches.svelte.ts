@@ -45,7 +45,7 @@ export function listBranches(): readonly ListedBranch[] {
     }
   };
   add(0, 0);
-  return listed;
+  return runs.simulation?.isRestoringBranches ? [] : listed;
 }
 
 /** The list is made anew for every frame, so an event is only searched again if there are other events to search. */

@@ -200,7 +200,7 @@ export class Comparison {
       const micros = this.#wantedMicros;
       const nowMicros = BigInt(Math.round(micros));
       const seq = other.events?.seqAt(micros) ?? 0;
-      const isKnown = seq > 0 && (micros < this.nowMicros || seq < Number(this.state.status!.headSeq));
+      const isKnown = seq > 0 && (micros < this.nowMicros || seq < other.events!.lastSeq);
       const reply = await other.send(isKnown ? { case: "seek", value: { seq: BigInt(seq), nowMicros } } : { case: "step", value: { unit: StepUnit.TIME, nowMicros } });
       if (!reply || reply.failure) break;
       this.#updateDifference();

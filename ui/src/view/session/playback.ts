@@ -157,8 +157,8 @@ class Playback {
     const seq = onScreen.knownEvents?.seqAt(micros);
     if (!seq) return;
     current.steppedFrom = Infinity;
-    // Nobody knows how much time can pass after the newest event.
-    const nowMicros = seq < onScreen.headSeq ? BigInt(Math.round(micros)) : 0n;
+    // Nobody knows how much time can pass after the last event that the page has.
+    const nowMicros = seq < Math.min(onScreen.headSeq, onScreen.knownEvents!.lastSeq) ? BigInt(Math.round(micros)) : 0n;
     void pauseAndSend({ case: "seek", value: { seq: BigInt(seq), nowMicros } });
   }
 

@@ -145,7 +145,8 @@ class Runs {
   /** How many branches the user has not deleted. */
   get branchesTotal(): number {
     const labels = current.simulation?.known?.run.labels;
-    return onScreen.branches.filter((b) => b.id === onScreen.status?.branchId || !labels?.get(b.id)?.deleted).length;
+    const kept = onScreen.branches.filter((b) => b.id === onScreen.status?.branchId || !labels?.get(b.id)?.deleted);
+    return current.simulation?.isRestoringBranches ? 1 : kept.length;
   }
 
   labelBranch(id: number, label: BranchLabel): void {

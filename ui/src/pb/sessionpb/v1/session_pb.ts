@@ -896,7 +896,7 @@ export type Reset = Message<"sessionpb.v1.Reset"> & {
   latestRevision: boolean;
 
   /**
-   * The branches that the run has had. The current one must be `run`. The watches in the list are ignored.
+   * The branches to restore. The current one must be `run`. The watches in the list are ignored.
    *
    * @generated from field: sessionpb.v1.BranchList branches = 4;
    */
