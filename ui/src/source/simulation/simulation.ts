@@ -165,7 +165,8 @@ export class Simulation implements Source {
 
   /** Adds what a Reset with a saved run and its branches cannot restore. stored: may have the events of these branches. */
   async completeRestore({ run, seq, branches }: SavedRun, stored: KnownRun | undefined): Promise<void> {
-    await this.#travelLoaded;
+    // Without a network, the run continues without that part of the page.
+    await this.#travelLoaded.catch(() => {});
     const reached = this.knownPosition;
     if (!reached) return;
     if (branches) this.#travel?.restoreBranches(branches.labels, stored);
