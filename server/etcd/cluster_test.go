@@ -78,7 +78,7 @@ func (p *page) await(what string, isTrue func() bool) {
 	p.t.Helper()
 	for end := time.Now().Add(time.Minute); !isTrue(); {
 		if time.Now().After(end) {
-			p.t.Fatalf("the page does not show within a minute that %s: %v", what, p.cluster.Stores)
+			p.t.Fatalf("the page does not show within a minute that %s: %v\nmetrics: %v", what, p.cluster.Stores, p.metrics)
 		}
 		own, shared := p.session.Handle(p.t.Context(), &sessionpb.Request{}).Append(nil)
 		frame := &sessionpb.Frame{}
@@ -194,6 +194,7 @@ func TestThePageFollowsARealCluster(t *testing.T) {
 		return len(progress) == 3 && progress[0].GetMatch() >= before+20
 	})
 	p.await("the members report their disks", func() bool {
+		c.Put(first, "city", "Oslo") // Latencies cover only the last few measurements, so an idle member soon has none.
 		return len(p.metrics.GetMembers()) == 3 && p.metrics.Members[0].GetDatabaseBytes() > 0 && p.metrics.Members[0].GetSyncP99Micros() > 0
 	})
 
