@@ -4,6 +4,7 @@
   import { t, tn } from "../../../i18n";
   import { formatSeconds, joinClauses, joinFacts } from "../../../model/format";
   import { RunSummary } from "../../../model/history/runSummary";
+  import { findLeader } from "../../../model/regions";
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { millisPerUpdate } from "../../../source/pageUpdates";
   import { preferences } from "../../session/preferences.svelte";
@@ -52,7 +53,7 @@
   const scene = $derived.by(() => {
     const summary = run.events?.summary ?? new RunSummary({ seq: 0, timeMicros: 0 });
     paintedSeq = summary.lastSeq;
-    return buildOverview(summary, onScreen.regionId, frame, isSample);
+    return { ...buildOverview(summary, onScreen.regionId, frame, isSample), lastEventMicros: summary.endMicros };
   });
   const picture = $derived(drawOverview(scene, frame, zoom, (text) => canvasTheme.widthOf(text)));
 
@@ -83,13 +84,14 @@
     return isChartOpen() && (contributions.activity.guided || shownChart() !== "logs") && timelineWindow.canZoomOut ? { left: x(fromMicros), width: Math.max(3, x(toMicros) - x(fromMicros)) } : null;
   });
 
-  const leader = $derived(leaderAt(scene, onScreen.nowMicros));
+  const leader = $derived(findLeader(onScreen.cluster, onScreen.regionId));
   const leadership = $derived(leader ? t("{store} leads term {term}", { store: storeName(leader.storeId), term: leader.term }) : t("no leader"));
 
   const tooltip = $derived.by(() => {
     if (pointerX === null || dragging) return null;
     const micros = xToTime(frame, scene.window, pointerX);
-    if (micros > (run.events?.summary.endMicros ?? 0)) return null;
+    // The scene does not know who leads from its last event on, even if the run has continued since it was painted.
+    if (micros >= scene.lastEventMicros) return null;
     const leads = leaderAt(scene, micros);
     const slot = scene.slots.get(Math.floor(pointerX / slotPixels)) ?? scene.slots.get(Math.floor(pointerX / slotPixels) - 1);
     const events = [...(slot?.violations ?? []), ...(slot?.faults ?? [])];
