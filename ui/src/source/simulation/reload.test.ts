@@ -6,7 +6,7 @@ import { StepUnit, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../source";
 import { StateViewer } from "../stateViewer";
 import { RunKeeper, RunStore } from "./runStore";
-import type { SavedRun } from "./savedRun";
+import type { RunAtExit } from "./savedRun";
 import { Simulation } from "./simulation";
 
 vi.hoisted(() => vi.stubGlobal("navigator", { deviceMemory: 8 }));
@@ -70,16 +70,16 @@ class Page {
   }
 
   /** Opens another page as the playground does, with only those events that store has written. */
-  async reload(saved: SavedRun = this.simulation.toSavedRun()!) {
+  async reload(atExit: RunAtExit = this.simulation.toRunAtExit()!) {
     const page = await Page.open();
     const hello = page.viewer.state.hello!;
     const stored = await new RunStore(this.#storeName).load(hello);
-    const isRepeated = !stored || !(await new RunKeeper(page.simulation, hello, "").continue(stored, saved));
+    const isRepeated = !stored || !(await new RunKeeper(page.simulation, hello, "").continue(stored, atExit));
     if (isRepeated) {
-      const repeating = page.send({ case: "reset", value: { run: saved.run, restorePosition: true, branches: saved.branches?.list } });
+      const repeating = page.send({ case: "reset", value: { run: atExit.run, restorePosition: true, branches: atExit.branches?.list } });
       expect(page.simulation.isRestoringBranches).toBe(true);
       await repeating;
-      await page.simulation.completeRestore(saved, stored?.run);
+      await page.simulation.completeRestore(atExit, stored?.run);
     }
     expect(page.simulation.isRestoringBranches).toBe(false);
     return { page, isRepeated };
@@ -143,7 +143,7 @@ test("branches whose events were never stored are still there after a second rel
 
 test("a tab that crashes long after it was hidden continues with what it has stored since", async () => {
   const before = await Page.withBranches();
-  const whenHidden = { ...before.simulation.toSavedRun()!, savedMillis: Date.now() - 60_000 };
+  const whenHidden = { ...before.simulation.toRunAtExit()!, savedMillis: Date.now() - 60_000 };
   await before.goBack(10);
   await before.crash(3n);
   await before.store();
@@ -159,9 +159,9 @@ test("a run is repeated to any instant of its past, also within a step and betwe
     const [event, next] = log.eventsBetween(seq - 1, seq + 1);
     const instant = { seq: event.seq, nowMicros: (event.timeMicros + next.timeMicros) / 2n };
     await before.send({ case: "seek", value: instant });
-    const saved = before.simulation.toSavedRun()!;
-    await page.send({ case: "reset", value: { run: saved.run, restorePosition: true, branches: saved.branches!.list } });
-    await page.simulation.completeRestore(saved, undefined);
+    const atExit = before.simulation.toRunAtExit()!;
+    await page.send({ case: "reset", value: { run: atExit.run, restorePosition: true, branches: atExit.branches!.list } });
+    await page.simulation.completeRestore(atExit, undefined);
     expect(page.viewer.state.status).toMatchObject({ ...instant, branchId: 2 });
   }
 });

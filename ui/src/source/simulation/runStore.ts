@@ -14,7 +14,7 @@ import { readEvents } from "../events/encodedEvents";
 import { keepFiles } from "../files/keptFiles";
 import { encodeBranchList, isSameRun } from "./branchLists";
 import { KnownRun, type Shown, type StoredRun } from "./knownRun";
-import { tabKey, type SavedBranches, type SavedRun } from "./savedRun";
+import { tabKey, type BranchesAtExit, type RunAtExit } from "./savedRun";
 import type { Simulation } from "./simulation";
 import { tabStorage } from "../storage";
 import { lock, lockedNames } from "../tabs";
@@ -224,11 +224,11 @@ export class RunKeeper {
     }
   }
 
-  /** Continues the stored run. saved: where it was, if the page could still save that. Resolves with null if the core has to repeat it. */
-  async continue(stored: LoadedRun, saved: SavedRun | null): Promise<{ run: Run; playing: boolean } | null> {
+  /** Continues the stored run. atExit: where it was, if the page could still save that. Resolves with null if the core has to repeat it. */
+  async continue(stored: LoadedRun, atExit: RunAtExit | null): Promise<{ run: Run; playing: boolean } | null> {
     try {
       const run = stored.run.run(stored.shown.branchId);
-      const shown = this.#instantToShow(stored, saved);
+      const shown = this.#instantToShow(stored, atExit);
       return run && shown && (await this.#simulation.resume({ ...stored, shown })) ? { run, playing: shown.playing } : null;
     } catch {
       // The stored run is damaged.
@@ -236,15 +236,15 @@ export class RunKeeper {
     }
   }
 
-  #instantToShow(stored: LoadedRun, saved: SavedRun | null): Shown | null {
-    // Only the saved position says which link the stored run belongs to.
-    if (!saved) return this.#link ? null : stored.shown;
-    // A tab saves its run whenever it is hidden. It may have been used again, and have crashed since.
-    const hasGoneOn = stored.savedMillis > (saved.savedMillis ?? Infinity) + saveMillis;
+  #instantToShow(stored: LoadedRun, atExit: RunAtExit | null): Shown | null {
+    // Only atExit says which link the stored run belongs to.
+    if (!atExit) return this.#link ? null : stored.shown;
+    // Hiding a tab counts as an exit. The tab may have been used again after that, and then have crashed.
+    const hasGoneOn = stored.savedMillis > (atExit.savedMillis ?? Infinity) + saveMillis;
     if (hasGoneOn && !this.#link) return stored.shown;
-    if (!isSameRun(stored.run.run(stored.shown.branchId)!, saved.run)) return null;
-    if (!hasGoneOn && saved.branches && !hasBranches(stored, saved.branches)) return null;
-    return { ...stored.shown, seq: Number(saved.seq), nowMicros: saved.run.nowMicros, playing: saved.playing };
+    if (!isSameRun(stored.run.run(stored.shown.branchId)!, atExit.run)) return null;
+    if (!hasGoneOn && atExit.branches && !hasSameBranches(stored, atExit.branches)) return null;
+    return { ...stored.shown, seq: Number(atExit.seq), nowMicros: atExit.run.nowMicros, playing: atExit.playing };
   }
 
   /** If a closed tab has left a run, calls offer with a function that continues it in this tab. offer reports whether the user sees it. */
@@ -292,7 +292,7 @@ export class RunKeeper {
 }
 
 /** Reports whether the last changes to the branches were stored in time. */
-function hasBranches({ run, shown }: StoredRun, { list, labels }: SavedBranches): boolean {
+function hasSameBranches({ run, shown }: StoredRun, { list, labels }: BranchesAtExit): boolean {
   const hasLabels = JSON.stringify([...run.labels]) === JSON.stringify([...labels]);
   return hasLabels && equals(BranchListSchema, run.branchList(shown.branchId), list);
 }

@@ -1,7 +1,8 @@
 /**
- * The simulated run, kept by the browser while the page reloads. Each tab has its own: session storage is not shared, and is
- * copied when a tab is duplicated. A write to it is done at once, whereas the browser may drop the last write of runStore.ts. So all that the
- * user has made is saved here, and the core can compute the rest.
+ * The simulated run as it was when the user left the page: its actions, branches and position, but no events. It is in session storage,
+ * which is written at once, belongs to one tab, and is copied when that tab is duplicated.
+ *
+ * runStore.ts keeps a second copy, with the events. That copy may be behind; the core then computes the events from this one.
  */
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { RunSchema } from "../../pb/sessionpb/v1/run_pb";
@@ -12,16 +13,16 @@ import { tabStorage } from "../storage";
 import { encodeBranchList } from "./branchLists";
 import type { BranchLabel } from "./knownRun";
 
-export interface SavedBranches {
+export interface BranchesAtExit {
   readonly list: BranchList;
   readonly labels: ReadonlyMap<number, BranchLabel>;
 }
 
-export interface SavedRun extends RunPosition {
+export interface RunAtExit extends RunPosition {
   /** Versions before 0.4 do not save it. */
   readonly savedMillis?: number;
   /** Absent if there is only one, or if they did not fit. */
-  readonly branches?: SavedBranches;
+  readonly branches?: BranchesAtExit;
 }
 
 /** Session storage holds about 5 MB, and the tab's other runs need room, too. */
@@ -35,7 +36,7 @@ export const tabKey = (link: string): string => (link ? "raftplay.tab.linked" : 
 export const hasStoredRun = (link: string): boolean => tabStorage.get(tabKey(link)) + tabStorage.get(key + link) !== "";
 
 /** Returns false if the browser does not store it. */
-export function saveRun({ run, seq, playing, savedMillis, branches }: SavedRun, link: string): boolean {
+export function saveRun({ run, seq, playing, savedMillis, branches }: RunAtExit, link: string): boolean {
   const position = { run: base64url(toBinary(RunSchema, run)), seq: String(seq), playing, savedMillis };
   const set = (entry: object): boolean => tabStorage.set(key + link, JSON.stringify(entry));
   return set({ ...position, branches: branches && encodeBranches(branches) }) || set(position);
@@ -46,17 +47,17 @@ interface EncodedBranches {
   readonly labels: [number, BranchLabel][];
 }
 
-function encodeBranches({ list, labels }: SavedBranches): EncodedBranches | undefined {
+function encodeBranches({ list, labels }: BranchesAtExit): EncodedBranches | undefined {
   const bytes = encodeBranchList(list);
   return bytes.length <= savedBranchesBytesMax ? { list: base64url(bytes), labels: [...labels] } : undefined;
 }
 
-function decodeBranches({ list, labels }: EncodedBranches): SavedBranches {
+function decodeBranches({ list, labels }: EncodedBranches): BranchesAtExit {
   return { list: fromBinary(BranchListSchema, fromBase64url(list)), labels: new Map(labels) };
 }
 
 /** Returns the saved run and removes it, so that a run that cannot be restored is not tried again. null if there is none. */
-export function takeSavedRun(link: string): SavedRun | null {
+export function takeSavedRun(link: string): RunAtExit | null {
   // Version 0.2 has one entry for all runs, with the link in it.
   const name = tabStorage.json<{ link: string }>(key).link === link ? key : key + link;
   const text = tabStorage.get(name);

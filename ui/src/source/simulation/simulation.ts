@@ -24,7 +24,7 @@ import { loadWasm } from "./loadWasm";
 import { millisPerUpdate, showUpdate, whenVisible } from "../pageUpdates";
 import type { CommandInit, KnownEvents, RunPosition, Source, Viewer } from "../source";
 import type { KnownRun, StoredRun } from "./knownRun";
-import type { SavedRun } from "./savedRun";
+import type { RunAtExit } from "./savedRun";
 import type { SnapshotCopy } from "./snapshots";
 import type { TimeTravel } from "./timeTravel";
 import type { CoreWorker, CreateStandIn, FromWorker, ToWorker } from "./workerMessages";
@@ -149,7 +149,7 @@ export class Simulation implements Source {
   }
 
   /** What a reload needs; null if no run has begun. */
-  toSavedRun(): SavedRun | null {
+  toRunAtExit(): RunAtExit | null {
     const position = this.knownPosition;
     if (!position) return null;
     const run = this.known?.run;
@@ -158,13 +158,13 @@ export class Simulation implements Source {
     return { ...position, savedMillis: Date.now(), branches };
   }
 
-  /** The core still repeats a saved run, so its branches lack their labels and events. */
+  /** The core still repeats the run after a reload, so its branches lack their labels and events. */
   get isRestoringBranches(): boolean {
     return this.#newRun !== null && this.#newBranches !== undefined;
   }
 
-  /** Adds what a Reset with a saved run and its branches cannot restore. stored: may have the events of these branches. */
-  async completeRestore({ run, seq, branches }: SavedRun, stored: KnownRun | undefined): Promise<void> {
+  /** Restores what a Reset cannot: the labels, the events of other branches (from `stored`), and a position within a step. */
+  async completeRestore({ run, seq, branches }: RunAtExit, stored: KnownRun | undefined): Promise<void> {
     // Without a network, the run continues without that part of the page.
     await this.#travelLoaded.catch(() => {});
     const reached = this.knownPosition;

@@ -10,7 +10,7 @@ import { ownRun, teachersRun } from "../../model/route";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { decodeShareLink, ShareLinkError } from "../../source/runs/shareLink";
 import type { RunKeeper } from "../../source/simulation/runStore";
-import { hasStoredRun, saveRun, takeSavedRun, type SavedRun } from "../../source/simulation/savedRun";
+import { hasStoredRun, saveRun, takeSavedRun, type RunAtExit } from "../../source/simulation/savedRun";
 import { Simulation } from "../../source/simulation/simulation";
 import { StateViewer } from "../../source/stateViewer";
 import { router, type Place } from "../navigation/router.svelte";
@@ -39,7 +39,7 @@ class Playground implements Activity {
   begun: Promise<void> | undefined;
   readonly #sent: Run | null;
   /** Where the run was before the reload, until it is there again. */
-  #saved: SavedRun | null = null;
+  #atExit: RunAtExit | null = null;
   #keeper: RunKeeper | undefined;
   #played = false;
   #waitingNotice: Notice | null = null;
@@ -80,7 +80,7 @@ class Playground implements Activity {
 
   /** Saves the run for a reload. Returns false if the user's actions would be lost. */
   save(): boolean {
-    const position = this.#saved ?? this.source.toSavedRun();
+    const position = this.#atExit ?? this.source.toRunAtExit();
     if (!position || this.viewer.lastCondition.kind === "failed") return true;
     return saveRun({ ...position, playing: position.playing || this.#played }, this.link) || !this.viewer.state.status?.actions;
   }
@@ -112,18 +112,18 @@ class Playground implements Activity {
     if (refusal) return this.#refuse(refusal);
     const { configDefault } = hello;
     const first = this.#sent ?? create(RunSchema, { config: configDefault });
-    const last = (this.#saved = takeSavedRun(this.link));
+    const atExit = (this.#atExit = takeSavedRun(this.link));
     const stored = hasStoredRun(this.link) ? await (await this.#loadKeeper())?.load() : null;
-    const resumed = stored && (await this.#keeper!.continue(stored, last));
+    // If its events were stored in time, the run is resumed at once. Otherwise, the core repeats it.
+    const resumed = stored && (await this.#keeper!.continue(stored, atExit));
     await this.#shown();
-    const isDefault = !this.link && last !== null && !last.branches && isUntouched(last.run, hello);
-    const continued = resumed ?? (isDefault ? null : last);
-    const run = continued?.run ?? first;
+    const isDefault = !this.link && atExit !== null && !atExit.branches && isUntouched(atExit.run, hello);
+    const toRepeat = resumed || isDefault ? null : atExit;
     // A shared moment starts paused.
-    const play = continued?.playing ?? !this.link;
-    const reply = resumed ? null : await runs.replaceRun(run, run !== first || !play, play, last?.branches?.list);
-    if (last && continued === last && !reply?.failure) await this.source.completeRestore(last, stored?.run);
-    this.#saved = null;
+    const { run, playing } = resumed ?? toRepeat ?? { run: first, playing: !this.link };
+    const reply = resumed ? null : await runs.replaceRun(run, run !== first || !playing, playing, toRepeat?.branches?.list);
+    if (toRepeat && !reply?.failure) await this.source.completeRestore(toRepeat, stored?.run);
+    this.#atExit = null;
     await this.#shown();
     if (this.link === teachersRun.link) return;
     if (resumed?.playing) playback.play();
