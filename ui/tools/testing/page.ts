@@ -130,6 +130,20 @@ export const position = (): string => textOf(screen.getByText(/^event [\d,]+ of 
 
 export const commandLine = (): HTMLInputElement => find("textbox", "Command") as HTMLInputElement;
 
+/** Looks at the page after every frame of an action. Returns each text that `look` has found, once. */
+export async function seenDuring(action: () => Promise<void>, look: () => string): Promise<string[]> {
+  const { viewer } = current.activity;
+  const { changed } = viewer;
+  const seen = new Set<string>();
+  viewer.changed = (change) => {
+    changed(change);
+    flushSync();
+    seen.add(look());
+  };
+  await action().finally(() => (viewer.changed = changed));
+  return [...seen];
+}
+
 /** Clicks an element, or the button with a name. */
 export async function click(target: HTMLElement | string | RegExp): Promise<void> {
   (target instanceof HTMLElement ? target : find("button", target)).click();

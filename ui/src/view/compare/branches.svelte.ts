@@ -24,12 +24,13 @@ export interface ListedBranch {
 export function listBranches(): readonly ListedBranch[] {
   const run = runs.simulation?.known?.run;
   const current = onScreen.status?.branchId ?? 0;
+  const { shownBranches } = runs;
   const listed: ListedBranch[] = [];
   const add = (parentId: number, depth: number) => {
     for (const branch of onScreen.branches.filter((b) => b.parentId === parentId && b.id !== parentId)) {
       const { id, forkMicros } = branch;
       const label = run?.labels.get(id);
-      const isShown = id === current || !label?.deleted;
+      const isShown = shownBranches.includes(branch);
       if (isShown) {
         listed.push({
           id,
@@ -45,7 +46,7 @@ export function listBranches(): readonly ListedBranch[] {
     }
   };
   add(0, 0);
-  return runs.simulation?.isRestoringBranches ? [] : listed;
+  return listed;
 }
 
 /** The list is made anew for every frame, so an event is only searched again if there are other events to search. */

@@ -5,7 +5,7 @@ import { joinSentences } from "../../model/format";
 import { noSessionState } from "../../model/history/sessionState";
 import { latestRevision } from "../../model/revision";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
-import type { BranchList, Reply } from "../../pb/sessionpb/v1/session_pb";
+import type { Branch, BranchList, Reply } from "../../pb/sessionpb/v1/session_pb";
 import { describeNote, describeOtherVersion } from "../../source/runs/runFile";
 import type { BranchLabel } from "../../source/simulation/knownRun";
 import type { Simulation } from "../../source/simulation/simulation";
@@ -142,11 +142,11 @@ class Runs {
     sharedSelection.hover({ kind: "none" });
   }
 
-  /** How many branches the user has not deleted. */
-  get branchesTotal(): number {
-    const labels = current.simulation?.known?.run.labels;
-    const kept = onScreen.branches.filter((b) => b.id === onScreen.status?.branchId || !labels?.get(b.id)?.deleted);
-    return current.simulation?.isRestoringBranches ? 1 : kept.length;
+  /** The current branch, and all others that the user has not deleted. While a reload restores the others, they are hidden. */
+  get shownBranches(): readonly Branch[] {
+    const { simulation } = current;
+    const isHidden = (id: number): boolean | undefined => simulation?.isRestoringBranches || simulation?.known?.run.labels.get(id)?.deleted;
+    return onScreen.branches.filter(({ id }) => id === onScreen.status?.branchId || !isHidden(id));
   }
 
   labelBranch(id: number, label: BranchLabel): void {

@@ -31,6 +31,7 @@
   /** What is rarely used is folded away until it is asked for, or is the way back from the past or to another branch. */
   const showsAll = $derived(preferences.panels.more === true);
 
+  const branchesTotal = $derived(runs.shownBranches.length);
   let branchesOpen = $state(false);
   /** A press outside the panel closes it before the button is clicked. */
   let wasOpen = false;
@@ -75,7 +76,7 @@
     <!-- Its place is kept, so that the strip does not change its width while the user drags into the past. -->
     <div class="newest">{#if showsAll || onScreen.inPast}<button class="btn icon compact" type="button" aria-label={t("Newest event")} title={t("Newest event")} disabled={!canGoBack || atHead} onclick={() => void playback.newest()}><ChevronLast aria-hidden="true" /></button>{/if}</div>
     {#if showsAll && !onScreen.lacks(Capability.RESET)}<button class="btn icon compact" type="button" aria-label={t("Reset")} title={t("Reset: restart with the same seed")} disabled={onScreen.condition.kind === "loading" || onScreen.condition.kind === "replaying"} onclick={() => void runs.restartRun()}><RotateCcw aria-hidden="true" /></button>{/if}
-    {#if contributions.activity.ownsRun && (showsAll || branchesOpen || runs.branchesTotal > 1)}
+    {#if contributions.activity.ownsRun && (showsAll || branchesOpen || branchesTotal > 1)}
       <button
         class="btn icon compact"
         type="button"
@@ -87,7 +88,7 @@
         bind:this={branchesButton}
         onpointerdown={() => (wasOpen = branchesOpen)}
         onkeydown={() => (wasOpen = branchesOpen)}
-        onclick={() => (branchesOpen = !wasOpen)}><GitBranch aria-hidden="true" />{#if runs.branchesTotal > 1}{runs.branchesTotal}{/if}</button
+        onclick={() => (branchesOpen = !wasOpen)}><GitBranch aria-hidden="true" />{#if branchesTotal > 1}{branchesTotal}{/if}</button
       >
     {/if}
   </div>

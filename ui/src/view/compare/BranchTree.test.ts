@@ -1,0 +1,73 @@
+/** The branches after a reload for which the browser has stored no events. */
+import { expect, test } from "vitest";
+import { click, find, findAll, seenDuring, select, send, settle, stores, textOf, until, usePage } from "../../../tools/testing/page";
+import { onScreen } from "../session/onScreen.svelte";
+import { playback } from "../session/playback";
+import { runs } from "../session/runs";
+
+usePage();
+
+/** The number on the button; 0 if it has none. */
+const counted = (): number => Number(textOf(find("button", "Branches")));
+const listed = (): string[] => findAll("listitem", undefined, find("dialog", "Branches")).map(textOf);
+
+async function branchAtStart(command: string): Promise<void> {
+  await until("0.1 s pass");
+  await click("First event");
+  await send(command);
+}
+
+/** Repeats the run as the playground does after such a reload. */
+async function reload(): Promise<void> {
+  const simulation = runs.simulation!;
+  const atExit = simulation.toRunAtExit()!;
+  await runs.replaceRun(atExit.run, true, false, atExit.branches!.list);
+  await simulation.completeRestore(atExit, undefined);
+  await settle();
+}
+
+test("a deleted branch is neither counted nor listed, not even while the run is repeated", async () => {
+  await branchAtStart("crash S4");
+  await branchAtStart("crash S5");
+  await until("a store leads");
+  await click("Branches");
+  await click(/^Delete.*S4 crashes/);
+  const before = listed();
+  expect([counted(), before.length]).toEqual([2, 2]);
+  const seen = await seenDuring(reload, () => `${counted()} counted, ${listed().length} listed`);
+  expect(seen).toEqual(["0 counted, 0 listed", "2 counted, 2 listed"]);
+  expect(listed()).toEqual(before);
+});
+
+test.each([
+  ["other actions is kept as a new branch", "S5", 3],
+  ["the actions of a branch that lacks its events is not kept twice", "S4", 2],
+])("a run of Try both with %s", async (_, store, branches) => {
+  await branchAtStart("crash S4");
+  await playback.switchBranch(1);
+  await reload();
+  await click("First event");
+  await click("Branches");
+  await click("Try both");
+  await select("Commands go to", "To the other run");
+  await send(`crash ${store}`);
+  await click("Continue with this one");
+  expect(stores().filter((text) => text.includes(", down"))).toEqual([expect.stringContaining(store)]);
+  expect(counted()).toBe(branches);
+});
+
+test("a seek to a time after the last event that the page has stops at that event", async () => {
+  await branchAtStart("crash S4");
+  await until("0.1 s pass");
+  const { seq } = onScreen;
+  await until("a store leads");
+  const electedMicros = onScreen.nowMicros;
+  await playback.seek(seq);
+  await reload();
+  const { lastSeq, endMicros } = onScreen.knownEvents!.summary;
+  expect(lastSeq).toBeLessThan(onScreen.headSeq);
+  await click("First event");
+  playback.seekTime(electedMicros);
+  await settle();
+  expect([onScreen.seq, onScreen.nowMicros]).toEqual([lastSeq, endMicros]);
+});
