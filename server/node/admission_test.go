@@ -47,6 +47,11 @@ func (c fullFollower) putAfter(d time.Duration) *errorpb.Error {
 	return propose(c.nodes[c.leaderID], put("a", "2")).GetHeader().GetError()
 }
 
+func (c fullFollower) leaderHibernates() bool {
+	result := make(chan bool, 1)
+	return c.nodes[c.leaderID].waitToRunOnLoop(func(l *loop) { result <- l.store.Hibernates(1) }) && <-result
+}
+
 func TestBesideAFullDiskOnlyALongSilenceRefusesAPutForGood(t *testing.T) {
 	for name, idle := range map[string]time.Duration{"awake": 0, "hibernating": time.Minute} {
 		t.Run(name, func(t *testing.T) {
@@ -58,6 +63,9 @@ func TestBesideAFullDiskOnlyALongSilenceRefusesAPutForGood(t *testing.T) {
 					"free some space, or delete keys; also, there is no answer from S%d", c.fullID, silent)
 				for range 2 { // Each silence is counted from its own start.
 					time.Sleep(idle)
+					if hibernates := c.leaderHibernates(); hibernates != (idle > 0) {
+						t.Fatalf("after %v without a command, the leader hibernates: %t", idle, hibernates)
+					}
 					c.kill(silent)
 					e := c.putAfter(shortSilence)
 					if e.GetServerIsBusy().GetLimit() != "Room" || e.GetOutcome() != notApplied || e.GetMessage() != want {
