@@ -106,8 +106,8 @@ func (w *branchWorld) readBranches(list *sessionpb.BranchList) (branches []*bran
 	return branches, to, nil
 }
 
-// restoreBranches returns the branches of a list whose current one is the run that the world has just begun, and puts the world on it.
-// Without a list, that run is the only branch.
+// restoreBranches returns the branches for a world that has just begun a run. Without a list, that run is the only branch.
+// With a list, the world moves to the list's current branch, which must be the same run.
 func (w *branchWorld) restoreBranches(list *sessionpb.BranchList) ([]*branch, error) {
 	if list == nil {
 		return []*branch{w.branch}, nil

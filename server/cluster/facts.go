@@ -121,8 +121,8 @@ func (s *Store) publishFacts() *rpcpb.StoreFacts {
 	return own
 }
 
-// isNews reports whether other stores may act differently on some facts than on those that they know. They know the
-// announced ones or, if they have asked since, any up to the previous ones.
+// isNews reports whether this store's facts have changed enough to announce them. It also compares with the previous
+// measurement, because other stores may have asked for the facts since the last announcement.
 func isNews(announced, previous, now *rpcpb.StoreFacts) bool {
 	room := func(facts *rpcpb.StoreFacts) uint64 { return min(health.WriteRoom(facts.GetSpace()), ampleRoomBytes) }
 	// Any gain counts: a leader that missed it would refuse a replica for which clients see enough room.
