@@ -4,7 +4,6 @@
   import { t, tn } from "../../../i18n";
   import { formatSeconds, joinClauses, joinFacts } from "../../../model/format";
   import { RunSummary } from "../../../model/history/runSummary";
-  import { findLeader } from "../../../model/regions";
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { millisPerUpdate } from "../../../source/pageUpdates";
   import { preferences } from "../../session/preferences.svelte";
@@ -20,7 +19,7 @@
   import { timeToX, xToTime, type ChartFrame } from "../chart/timeAxis";
   import { timelineWindow } from "../chart/timeWindow.svelte";
   import { storeName } from "../../../model/describe";
-  import { buildOverview, describeOverview, leaderAt, slotPixels } from "./overviewScene";
+  import { buildOverview, describeLeaderAt, describeOverview, slotPixels } from "./overviewScene";
   import { drawOverview, overviewHeight } from "./overviewPicture";
 
   /** While a run plays, the strip is painted this often. */
@@ -53,7 +52,7 @@
   const scene = $derived.by(() => {
     const summary = run.events?.summary ?? new RunSummary({ seq: 0, timeMicros: 0 });
     paintedSeq = summary.lastSeq;
-    return { ...buildOverview(summary, onScreen.regionId, frame, isSample), lastEventMicros: summary.endMicros };
+    return buildOverview(summary, onScreen.regionId, frame, isSample);
   });
   const picture = $derived(drawOverview(scene, frame, zoom, (text) => canvasTheme.widthOf(text)));
 
@@ -84,22 +83,21 @@
     return isChartOpen() && (contributions.activity.guided || shownChart() !== "logs") && timelineWindow.canZoomOut ? { left: x(fromMicros), width: Math.max(3, x(toMicros) - x(fromMicros)) } : null;
   });
 
-  const leader = $derived(findLeader(onScreen.cluster, onScreen.regionId));
+  const leader = $derived(onScreen.region?.leader);
   const leadership = $derived(leader ? t("{store} leads term {term}", { store: storeName(leader.storeId), term: leader.term }) : t("no leader"));
 
   const tooltip = $derived.by(() => {
     if (pointerX === null || dragging) return null;
     const micros = xToTime(frame, scene.window, pointerX);
-    // The scene does not know who leads from its last event on, even if the run has continued since it was painted.
-    if (micros >= scene.lastEventMicros) return null;
-    const leads = leaderAt(scene, micros);
+    const title = describeLeaderAt(scene, micros, onScreen.isSimulated);
+    if (title === null) return null;
     const slot = scene.slots.get(Math.floor(pointerX / slotPixels)) ?? scene.slots.get(Math.floor(pointerX / slotPixels) - 1);
     const events = [...(slot?.violations ?? []), ...(slot?.faults ?? [])];
     const requests = slot?.requests ? joinFacts([tn(slot.requests, "{count} request", "{count} requests"), slot.failed > 0 && tn(slot.failed, "{count} failed", "{count} failed")]) : "";
     const more = events.length > 2 ? tn(events.length - 2, "and {count} more", "and {count} more") : "";
     return {
       micros,
-      title: leads ? t("{store} leads term {term}", { store: storeName(leads.storeId), term: leads.term }) : t("No leader"),
+      title,
       detail: joinClauses([...events.slice(0, 2).map((e) => e.description), more, requests]),
     };
   });

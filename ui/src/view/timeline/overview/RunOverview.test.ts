@@ -33,7 +33,7 @@ test("the tooltip does not take the end of the run for the end of a leadership",
   await send("crash S5");
   await expect.poll(texts, { timeout: 120_000 }).toContain("1 change of leader, 1 fault");
   await pointAt(1);
-  expect(texts()).toContain("No leader");
+  expect(texts()).toMatch(/No leader(?! is known)/);
   await pointAt(width - 1);
   expect(texts()).toContain("S1 leads term 1");
   await pointAt(width);

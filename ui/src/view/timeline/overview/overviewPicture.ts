@@ -26,7 +26,12 @@ function rect(x: number, y: number, width: number, height: number): string {
   return `M${pixels(x)} ${pixels(y)}h${pixels(width)}v${pixels(height)}h${-pixels(width)}z`;
 }
 
-export function drawOverview(scene: OverviewScene, frame: ChartFrame, zoom: number, widthOf: (text: string) => number): OverviewPicture {
+export function drawOverview(
+  scene: Omit<OverviewScene, "endMicros">,
+  frame: ChartFrame,
+  zoom: number,
+  widthOf: (text: string) => number,
+): OverviewPicture {
   const [top, height] = [bandTop * zoom, bandHeight * zoom];
   const x = (micros: number): number => timeToX(frame, scene.window, micros);
   const labels: OverviewPicture["labels"][number][] = [];

@@ -6,7 +6,7 @@ import { noCluster } from "../../../model/state";
 import { electLeader, EventScript, put } from "../../../../tools/testing/eventScript";
 import { Outcome } from "../../../pb/errorpb/v1/errorpb_pb";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
-import { buildOverview, describeOverview, leaderAt, overviewWindow } from "./overviewScene";
+import { buildOverview, describeLeaderAt, describeOverview, leaderAt, overviewWindow } from "./overviewScene";
 
 const frame = { width: 1000, height: 32, left: 0, right: 0, top: 0, bottom: 0 };
 
@@ -30,6 +30,16 @@ test("shows who led when, also if two stores lead at once", () => {
     { storeId: 2, term: 2, fromMicros: 3000, toMicros: 7000 },
   ]);
   expect([1500, 2500, 3500, 6500, 7500].map((micros) => leaderAt(scene, micros)?.storeId)).toEqual([undefined, 1, 2, 2, undefined]);
+});
+
+test("says that there is no leader only in a simulation, and nothing about times after the scene", () => {
+  const script = new EventScript();
+  script.changeRole(1, Role.LEADER, 1, { before: Role.CANDIDATE });
+  script.add(3, { case: "ticked", value: {} });
+  const scene = overview(script);
+  const describe = (isSimulated: boolean) => [1500, 2500, 3000, 3500].map((micros) => describeLeaderAt(scene, micros, isSimulated));
+  expect(describe(true)).toEqual(["No leader", "S1 leads term 1", null, null]);
+  expect(describe(false)).toEqual(["No leader is known", "S1 leads term 1", null, null]);
 });
 
 test("counts all requests, and those that failed, like the faults and violations", () => {

@@ -1,5 +1,6 @@
 /** The overview of a whole run as a list of things to draw: a pure function of its summary, a region and a width. */
 import { t, tn } from "../../../i18n";
+import { storeName } from "../../../model/describe";
 import { joinFacts } from "../../../model/format";
 import type { HistoryEvent } from "../../../model/history/history";
 import type { RunSummary } from "../../../model/history/runSummary";
@@ -26,6 +27,8 @@ interface OverviewSlot {
 
 export interface OverviewScene {
   readonly window: TimeWindow;
+  /** The time of the last event in the scene. A run that plays may already be further. */
+  readonly endMicros: number;
   /** In ascending order of terms. Two stores can lead at once if one of them does not know of the newer term. */
   readonly leaderships: readonly Leadership[];
   /** By their position in units of slotPixels. */
@@ -65,6 +68,7 @@ export function buildOverview(run: RunSummary, regionId: number, frame: ChartFra
   }
   return {
     window,
+    endMicros: run.endMicros,
     leaderships: findLeaderships(run, regionId),
     slots,
     requestsMax: Math.max(1, ...[...slots.values()].map((s) => s.requests)),
@@ -89,6 +93,15 @@ export function findLeaderships(run: RunSummary, regionId: number): readonly Lea
 /** Who leads at a time: the store with the newest term. */
 export function leaderAt({ leaderships }: OverviewScene, micros: number): Leadership | undefined {
   return leaderships.findLast((l) => l.fromMicros <= micros && micros < l.toMicros);
+}
+
+/** Says who leads at a time. Returns null from the end of the scene on, where all leaderships are cut off. */
+export function describeLeaderAt(scene: OverviewScene, micros: number, isSimulated: boolean): string | null {
+  if (micros >= scene.endMicros) return null;
+  const leader = leaderAt(scene, micros);
+  if (leader) return t("{store} leads term {term}", { store: storeName(leader.storeId), term: leader.term });
+  // Only a simulation reports every role. A live cluster leaves out regions, and logs may lack a member.
+  return isSimulated ? t("No leader") : t("No leader is known");
 }
 
 /** Describes the run for screen readers. */
