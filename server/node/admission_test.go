@@ -63,8 +63,8 @@ func TestBesideAFullDiskOnlyALongSilenceRefusesAPutForGood(t *testing.T) {
 					"free some space, or delete keys; also, there is no answer from S%d", c.fullID, silent)
 				for range 2 { // Each silence is counted from its own start.
 					time.Sleep(idle)
-					if hibernates := c.leaderHibernates(); hibernates != (idle > 0) {
-						t.Fatalf("after %v without a command, the leader hibernates: %t", idle, hibernates)
+					if c.leaderHibernates() != (idle > 0) {
+						t.Fatalf("after %v without a command, the leader should be %s", idle, name)
 					}
 					c.kill(silent)
 					e := c.putAfter(shortSilence)

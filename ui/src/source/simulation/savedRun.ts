@@ -1,6 +1,6 @@
 /**
- * The simulated run as it was when the user left the page: its actions, branches and position, but no events. It is in session storage,
- * which is written at once, belongs to one tab, and is copied when that tab is duplicated.
+ * The simulated run as it was when the user last left or hid the page: its actions, branches and position, but no events. It is in
+ * session storage, which is written at once, belongs to one tab, and is copied when that tab is duplicated.
  *
  * runStore.ts keeps a second copy, with the events. That copy may be behind; the core then computes the events from this one.
  */

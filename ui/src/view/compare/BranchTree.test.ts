@@ -40,9 +40,9 @@ test("a deleted branch is neither counted nor listed, not even while the run is 
 });
 
 test.each([
-  ["other actions is kept as a new branch", "S5", 3],
-  ["the actions of a branch that lacks its events is not kept twice", "S4", 2],
-])("a run of Try both with %s", async (_, store, branches) => {
+  ["Try both adds a branch for new actions", "S5", 3],
+  ["Try both adds no branch for actions that one already has", "S4", 2],
+])("%s", async (_, store, branches) => {
   await branchAtStart("crash S4");
   await playback.switchBranch(1);
   await reload();
