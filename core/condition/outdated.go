@@ -14,7 +14,7 @@ type content struct {
 
 // missesWrite reports whether the answer to a read is older than a write that had been confirmed before the read began. The indexes in the
 // responses decide. If the user is the only client, the order in time is enough, for example across a split or after a write was lost.
-// findMissedWrite in ui/src/model/staleRead.ts has the same rule; testdata/outdated.json tests both.
+// findMissedWrite in ui/src/model/state/staleRead.ts has the same rule; testdata/outdated.json tests both.
 func (s *State) missesWrite(read *operation, answer content) bool {
 	var sources, confirmed []*operation
 	for _, op := range s.operations {

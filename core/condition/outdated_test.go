@@ -21,7 +21,7 @@ type access struct {
 	Outcome string
 }
 
-// ui/src/model/describe/client.test.ts has the same test.
+// ui/src/model/words/describe/client.test.ts has the same test.
 func TestThePageAgreesOnWhichAnswersAreOutdated(t *testing.T) {
 	var cases []struct {
 		Name         string

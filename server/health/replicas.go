@@ -32,7 +32,7 @@ type shortage struct {
 }
 
 // shortages returns the regions that lack a replica: all voters should work, and a region should survive as many failures as most others.
-// Learners do not count, because they do not help when a store is lost. lackingReplicas in ui/src/model/describe/redundancy.ts has the same
+// Learners do not count, because they do not help when a store is lost. lackingReplicas in ui/src/model/words/describe/redundancy.ts has the same
 // rule; testdata/redundancy.json tests both.
 func shortages(regions []Region) (all []shortage, usual int) {
 	var counts []int

@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { create } from "@bufbuild/protobuf";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { crashStore, restartStore } from "./model/actions/builders";
-import { parseRoute } from "./model/route";
+import { parseRoute } from "./model/navigation/route";
 import { RunSchema } from "./pb/sessionpb/v1/run_pb";
 import { FakeSocket } from "../tools/testing/fakeSocket";
 import { encodeShareLink } from "./source/runs/shareLink";

@@ -1,6 +1,6 @@
 /** Which activity a route leads to. All but the playground are loaded when they are first needed. */
 import { t } from "./i18n";
-import { lessonRoute, ownRun } from "./model/route";
+import { lessonRoute, ownRun } from "./model/navigation/route";
 import { hasStoredRun } from "./source/simulation/savedRun";
 import { isStaticSite, loadAdvice } from "./source/staticSite";
 import { router, type FindPlace } from "./view/navigation/router.svelte";

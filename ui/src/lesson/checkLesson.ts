@@ -1,6 +1,6 @@
 /** Plays a lesson and lists its mistakes, for `make lessons` and for the page. */
 import { t } from "../i18n";
-import { toSentence } from "../model/format";
+import { toSentence } from "../model/words/format";
 import type { WatchMet } from "../pb/sessionpb/v1/session_pb";
 import type { Lesson, Mistake, ScriptLine, Task } from "./lesson";
 import { LessonPlayer, type LessonCluster } from "./lessonPlayer";

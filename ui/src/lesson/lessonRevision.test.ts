@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { WasmCluster } from "../../tools/lessons/wasmCluster";
-import { latestRevision, revision02, revision03 } from "../model/revision";
+import { latestRevision, revision02, revision03 } from "../model/runs/revision";
 import { checkWithFallback, pinIfBuiltIn, type CheckedLesson } from "./lessonRevision";
 import { parseLesson } from "./parseLesson";
 import { parseRevision } from "./scene";

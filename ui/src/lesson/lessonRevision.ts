@@ -1,5 +1,5 @@
 /** Chooses the revision on which a lesson plays. One that names none may have been written for any release. */
-import { latestRevision, releasedVersions, revision02, revision03, revisionRefusal } from "../model/revision";
+import { latestRevision, releasedVersions, revision02, revision03, revisionRefusal } from "../model/runs/revision";
 import type { Hello } from "../pb/sessionpb/v1/session_pb";
 import { checkLesson, type UnseenCluster } from "./checkLesson";
 import { hashText } from "./hashText";

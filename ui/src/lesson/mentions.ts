@@ -1,7 +1,7 @@
 /** Finds the stores, entries and values that a lesson's text names. Authors need no syntax for them. */
 import { hangul, unspaced } from "../i18n/scripts";
 import { tokenize } from "../model/command/tokenizer";
-import { encodeText, formatBytes } from "../model/format";
+import { encodeText, formatBytes } from "../model/state/bytes";
 import type { Named } from "./lesson";
 import type { RichNode } from "./richText";
 

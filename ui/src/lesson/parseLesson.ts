@@ -1,7 +1,7 @@
 /** Reads a lesson from its file. docs/lessons.md describes the format. */
 import { t } from "../i18n";
 import { plainCondition } from "../model/command/plainCondition";
-import { formatSeries } from "../model/format";
+import { formatSeries } from "../model/words/format";
 import { panelNames, storeParts, type Answer, type Failure, type Lesson, type Mistake, type NamedRevision, type Note, type Panel, type Part, type Scene, type ScriptLine, type Step, type Task } from "./lesson";
 import { splitMarkdown, type MarkdownBlock, type MarkdownLine } from "./markdown";
 import { isSetting, parseRevision } from "./scene";

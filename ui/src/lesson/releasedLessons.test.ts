@@ -10,7 +10,7 @@ import { messageTypes } from "../model/command/linkCommands";
 import { changeFlags } from "../model/command/regionCommands";
 import { clockStates, diskStates } from "../model/command/storeCommands";
 import { workloadNames } from "../model/command/workloadCommands";
-import { bugDescriptions } from "../model/describe/plantedBugs";
+import { bugDescriptions } from "../model/words/describe/plantedBugs";
 import { panelNames, storeParts, type Part, type ScriptLine } from "./lesson";
 import { parseLesson } from "./parseLesson";
 

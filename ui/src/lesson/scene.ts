@@ -1,9 +1,9 @@
 /** The settings with which a lesson starts its cluster: "seed 68", "pre-vote off", "bug Forget the vote". */
 import { clone, create } from "@bufbuild/protobuf";
 import { t } from "../i18n";
-import { findBug } from "../model/describe/plantedBugs";
-import { paperOptions } from "../model/paperSettings";
-import { releasedVersions } from "../model/revision";
+import { findBug } from "../model/words/describe/plantedBugs";
+import { paperOptions } from "../model/state/paperSettings";
+import { releasedVersions } from "../model/runs/revision";
 import { Bug } from "../pb/sessionpb/v1/fault_pb";
 import { ConfigSchema, type Config } from "../pb/sessionpb/v1/run_pb";
 import type { MarkdownLine } from "./markdown";

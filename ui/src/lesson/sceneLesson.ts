@@ -1,5 +1,5 @@
 /** Turns some steps of a lesson into a scene: a run that is paused just before something happens, with the actions that bring it about. */
-import { eventsOfHistory, momentMicrosMax, MomentReader } from "../model/moments/moments";
+import { eventsOfHistory, momentMicrosMax, MomentReader } from "../model/words/moments/moments";
 import type { Run } from "../pb/sessionpb/v1/run_pb";
 import { StepUnit } from "../pb/sessionpb/v1/session_pb";
 import type { KnownEvents } from "../source/source";

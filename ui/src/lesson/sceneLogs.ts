@@ -1,6 +1,6 @@
 /** Starts a scene with the logs in its ```logs block. */
 import { t } from "../i18n";
-import { joinSentences } from "../model/format";
+import { joinSentences } from "../model/words/format";
 import { refuseStart, wordSentence } from "../model/givenLogs/analysis";
 import { withGivenLogs } from "../model/givenLogs/givenConfig";
 import type { Config } from "../pb/sessionpb/v1/run_pb";

@@ -1,9 +1,9 @@
 /** What the page shows at a step of a lesson: its panels, and the things that its words name. None of this needs a browser. */
-import { displayRole, type DisplayRole } from "../model/members";
-import { formatBytes } from "../model/format";
+import { formatBytes } from "../model/state/bytes";
+import { displayRole, type DisplayRole } from "../model/state/members";
 import { writesValue } from "../model/logTable/storeLogs";
-import { findEntry, findPeer } from "../model/regions";
-import type { Cluster } from "../model/state";
+import { findEntry, findPeer } from "../model/state/regions";
+import type { Cluster } from "../model/state/state";
 import type { Lesson, Named, PanelName, Part, Step } from "./lesson";
 import { linkedWords, linkMentions, nameOf, writtenBy, type Written } from "./mentions";
 import { parseBlocks, plainText } from "./richText";

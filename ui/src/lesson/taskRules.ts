@@ -1,7 +1,7 @@
 /** The rules of a task: which commands it allows, and how many. */
 import { t, tn } from "../i18n";
-import { readModeFlags } from "../model/describe/requests";
-import { formatSeries } from "../model/format";
+import { readModeFlags } from "../model/state/requests";
+import { formatSeries } from "../model/words/format";
 import type { Action } from "../pb/sessionpb/v1/run_pb";
 import type { TaskRules } from "./lesson";
 

@@ -2,7 +2,7 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { RunSummary } from "../model/history/runSummary";
 import type { SessionState } from "../model/history/sessionState";
-import type { Cluster } from "../model/state";
+import type { Cluster } from "../model/state/state";
 import type { Event } from "../pb/sessionpb/v1/event_pb";
 import type { Run } from "../pb/sessionpb/v1/run_pb";
 import type { CommandSchema, Frame, Reply } from "../pb/sessionpb/v1/session_pb";

@@ -1,8 +1,8 @@
 /** The clauses about a balance (model/describe/balance.ts). */
-import { formatSize } from "../../src/model/format";
-import { memberOn } from "../../src/model/members";
-import { listPeers } from "../../src/model/regions";
-import type { Cluster } from "../../src/model/state";
+import { formatSize } from "../../src/model/words/format";
+import { memberOn } from "../../src/model/state/members";
+import { listPeers } from "../../src/model/state/regions";
+import type { Cluster } from "../../src/model/state/state";
 import {
   BalanceMoveKind as Kind,
   BalanceReason as Reason,

@@ -1,12 +1,15 @@
 /** The captions of Present, the votes on the stage, and the elections that the page says have no winner. */
-import { shownVote } from "../../src/model/election";
-import { cutText, formatBytes, withFullStop } from "../../src/model/format";
+import { shownVote } from "../../src/model/decisions/election";
+import { cutText, formatBytes } from "../../src/model/state/bytes";
+import { describeEntry } from "../../src/model/words/describe/entries";
+import { eventSentence } from "../../src/model/words/describe/events";
+import { withFullStop } from "../../src/model/words/format";
 import type { HistoryEvent } from "../../src/model/history/history";
-import { linkState } from "../../src/model/linkState";
-import { hasQuorum, isJoint, majorities, quorum, voters } from "../../src/model/members";
-import { momentMicrosMax } from "../../src/model/moments/moments";
-import { findEntry, findPeerOn, listPeers } from "../../src/model/regions";
-import type { Cluster, Peer } from "../../src/model/state";
+import { linkState } from "../../src/model/state/linkState";
+import { hasQuorum, isJoint, majorities, quorum, voters } from "../../src/model/state/members";
+import { momentMicrosMax } from "../../src/model/words/moments/moments";
+import { findEntry, findPeerOn, listPeers } from "../../src/model/state/regions";
+import type { Cluster, Peer } from "../../src/model/state/state";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { parseStores, wrong, type Form } from "./forms";
@@ -54,7 +57,7 @@ export class CaptionContext {
 
   /** Reports whether a sentence is that of the list of events, which has claims of its own. */
   isListed(sentence: string): boolean {
-    return this.has(({ event }) => withFullStop(cutText(event.description, 200)) === sentence);
+    return this.has(({ event }) => withFullStop(cutText(eventSentence(event), 200)) === sentence);
   }
 
   disks(index: number, term: number | undefined, cluster = this.end): number[] {
@@ -92,7 +95,7 @@ function hasNamed(peer: Peer | undefined, name: string, context: CaptionContext)
   const entry = findEntry(peer, parseInt(name));
   const content = /\((.*?)…?\)$/s.exec(name)?.[1] ?? "";
   if (entry) context.named = { storeId: peer!.storeId, index: entry.index, term: entry.term };
-  return entry !== undefined && [entry.description, entry.puts?.[0].value].some((text) => text?.startsWith(content));
+  return entry !== undefined && [describeEntry(entry), entry.puts?.[0].value].some((text) => text?.startsWith(content));
 }
 
 const stands: Test = ({ is }, [term]) => is.role === Role.CANDIDATE && is.term === Number(term);
@@ -275,7 +278,7 @@ const isOn = ([disks, total]: readonly string[], c: CaptionContext): boolean =>
       c.disks(c.named.index, c.named.term).filter((store) => voters(region).includes(store)).length === count(disks),
   );
 const ended = (c: CaptionContext, test: (sentence: string) => boolean): boolean =>
-  c.has(({ event }) => event.kind === "operationEnded" && event.group === "client" && test(event.description));
+  c.has(({ event }) => event.kind === "operationEnded" && event.group === "client" && test(eventSentence(event)));
 const uncut = (text: string): string => text.replace(/…$/, "");
 const isAnswer = ([command, answer]: readonly string[], c: CaptionContext): boolean =>
   ended(c, (said) => said.includes(uncut(command)) && said.includes(uncut(answer.slice(0, -1))));
@@ -353,7 +356,7 @@ const replicationForms = [
     ({ is }, [index]) => is.applied === Number(index),
   ),
   forms("The client sends “{…}”, and waits for an answer.", ([command], c) =>
-    c.has(({ event }) => event.kind === "operationStarted" && event.description.includes(uncut(command))),
+    c.has(({ event }) => event.kind === "operationStarted" && eventSentence(event).includes(uncut(command))),
   ),
   forms("The client gives up on “{…}”: it never got an answer.", ([command], c) =>
     ended(c, (said) => said.includes(uncut(command)) && /no response|timeout|timed out/.test(said)),

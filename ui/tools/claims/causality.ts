@@ -3,7 +3,7 @@
  * follows from it immediately. Steps are connected by messages and by writes.
  */
 import type { EventKind, HistoryEvent } from "../../src/model/history/historyEvent";
-import { bodyOf } from "../../src/model/why/past";
+import { bodyOf } from "../../src/model/words/why/past";
 import type { Moment } from "./whyClaims";
 
 /** Whether an event matters by a rule, not by what it has set in motion: a fault prevents something, and an error has its own reason. */

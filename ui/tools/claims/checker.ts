@@ -12,25 +12,26 @@ import {
   messageDetail,
   messageStatus,
   storeName,
-} from "../../src/model/describe";
-import { listBalanceDetails } from "../../src/model/describe/balance";
-import { findCommitBlockers } from "../../src/model/describe/commitBlockers";
-import { describeLoss, describeVoter } from "../../src/model/describe/quorum";
-import { redundancy } from "../../src/model/describe/redundancy";
-import type { Predict } from "../../src/model/forecast";
+} from "../../src/model/words/describe";
+import { listBalanceDetails } from "../../src/model/words/describe/balance";
+import { findCommitBlockers } from "../../src/model/words/describe/commitBlockers";
+import { eventSentence } from "../../src/model/words/describe/events";
+import { describeLoss, describeVoter } from "../../src/model/words/describe/quorum";
+import { redundancy } from "../../src/model/words/describe/redundancy";
+import type { Predict } from "../../src/model/decisions/forecast";
 import { extendHistory, startHistory, type History } from "../../src/model/history/history";
 import { eventContext, HistoryEvent } from "../../src/model/history/historyEvent";
-import { applyEvent, clusterFromKeyframe } from "../../src/model/reducer/clusterReducer";
+import { applyEvent, clusterFromKeyframe } from "../../src/model/state/reducer/clusterReducer";
 import { isInteresting } from "../../src/model/history/interestingEvents";
-import { votersAll } from "../../src/model/members";
-import { eventsOfHistory, MomentReader } from "../../src/model/moments/moments";
-import { findEntry, findPeer, listRegions } from "../../src/model/regions";
-import { RuleReader } from "../../src/model/rules/ruleReader";
-import type { Selection } from "../../src/model/selection";
-import { noCluster, type Cluster, type Peer } from "../../src/model/state";
-import type { Question, Step } from "../../src/model/why/answer";
-import { eventsOf, Past } from "../../src/model/why/past";
-import { questionsAbout } from "../../src/model/why/questions";
+import { votersAll } from "../../src/model/state/members";
+import { eventsOfHistory, MomentReader } from "../../src/model/words/moments/moments";
+import { findEntry, findPeer, listRegions } from "../../src/model/state/regions";
+import { RuleReader } from "../../src/model/words/rules/ruleReader";
+import type { Selection } from "../../src/model/navigation/selection";
+import { noCluster, type Cluster, type Peer } from "../../src/model/state/state";
+import type { Question, Step } from "../../src/model/words/why/answer";
+import { eventsOf, Past } from "../../src/model/words/why/past";
+import { questionsAbout } from "../../src/model/words/why/questions";
 import type { BalanceProgress, Event } from "../../src/pb/sessionpb/v1/event_pb";
 import { describeCrashLoss } from "../../src/view/stage/menuActions";
 import { storeLines } from "../../src/view/stage/tooltip/tooltipText";
@@ -133,7 +134,7 @@ export class Checker {
       this.#log.push({ event: shown, before });
       this.#causality.add({ event: shown, before });
       if (event.body.case === "balanceProgress") this.#checkBalance(shown, event.body.value, after);
-      else this.#checkSentences("events", `event ${event.seq}`, [shown.description], forms, { truth, event, before, message: context.message, applied: applied.get(Number(event.seq)), sameStep });
+      else this.#checkSentences("events", `event ${event.seq}`, [eventSentence(shown)], forms, { truth, event, before, message: context.message, applied: applied.get(Number(event.seq)), sameStep });
       const confirmation = confirmationOf(before, event);
       if (confirmation) this.#confirmations.push(confirmation);
       if (event.body.case === "operationEnded" && event.body.value.response && context.operation && context.operation.startedMicros >= this.#joinedMicros) {
@@ -233,9 +234,10 @@ export class Checker {
     }
   }
 
-  #checkBalance({ seq, description }: HistoryEvent, progress: BalanceProgress, cluster: Cluster): void {
+  #checkBalance(event: HistoryEvent, progress: BalanceProgress, cluster: Cluster): void {
+    const { seq } = event;
     // A problem is in the core's own words.
-    const clauses = [...description.split("; "), ...listBalanceDetails(progress)].filter((clause) => !progress.problem.includes(clause));
+    const clauses = [...eventSentence(event).split("; "), ...listBalanceDetails(progress)].filter((clause) => !progress.problem.includes(clause));
     this.#checkSentences("balance", `event ${seq}`, [...new Set(clauses)], balanceForms, { progress, cluster });
   }
 
@@ -293,7 +295,7 @@ export class Checker {
     const story = steps.map((s) => `${s.seq} ${s.sentence}`).join(" ");
     const what = `"${question.text}" ${story}`;
     const eventOf = (step: Step) => this.#log[step.seq - this.#log[0].event.seq].event;
-    const isDescription = (step: Step) => step.sentence === `${eventOf(step).description}.`;
+    const isDescription = (step: Step) => step.sentence === `${eventSentence(eventOf(step))}.`;
     // Without a sentence of its own, each event must really have led to the last one.
     const last = steps.length > 0 ? eventOf(steps[steps.length - 1]) : undefined;
     const isAboutEvent = !/^Why (did nothing happen|is there no)/.test(question.text);

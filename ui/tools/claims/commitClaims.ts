@@ -1,7 +1,7 @@
 /** Why an entry is committed or not (model/describe/commitBlockers.ts). */
-import { hasQuorum, learners, majorities, quorum, voters, votersAll, votersOld } from "../../src/model/members";
-import { findEntry, findLeader, findPeer, findPeerOn, findSnapshotTo } from "../../src/model/regions";
-import type { Entry, Message, Peer, Store } from "../../src/model/state";
+import { hasQuorum, learners, majorities, quorum, voters, votersAll, votersOld } from "../../src/model/state/members";
+import { findEntry, findLeader, findPeer, findPeerOn, findSnapshotTo } from "../../src/model/state/regions";
+import type { Entry, Message, Peer, Store } from "../../src/model/state/state";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { FilterAction, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, parseStores, sameDelay, sameStores, wrong, type Form } from "./forms";

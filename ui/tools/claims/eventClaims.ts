@@ -1,11 +1,12 @@
 /** The sentences in the list of events (model/describe/events.ts). */
-import { describeEntry } from "../../src/model/describe";
 import type { EventKind } from "../../src/model/history/historyEvent";
-import { isLearner } from "../../src/model/members";
-import { findEntry, findPeer, findPeerOn } from "../../src/model/regions";
-import { applyEvent } from "../../src/model/reducer/clusterReducer";
-import type { Cluster, Message } from "../../src/model/state";
-import type { Body } from "../../src/model/why/past";
+import { isLearner } from "../../src/model/state/members";
+import { entryFromProto } from "../../src/model/state/reducer/fromProto";
+import { findEntry, findPeer, findPeerOn } from "../../src/model/state/regions";
+import { applyEvent } from "../../src/model/state/reducer/clusterReducer";
+import type { Cluster, Message } from "../../src/model/state/state";
+import { describeEntry } from "../../src/model/words/describe/entries";
+import type { Body } from "../../src/model/words/why/past";
 import { LossReason, Role, type Event, type LogEntry } from "../../src/pb/sessionpb/v1/event_pb";
 import { firstWrong, matchForms, parseStores, wrong, type Form } from "./forms";
 import { contentForms } from "./messageClaims";
@@ -84,7 +85,7 @@ function appliedForms(when: string, isAppended: boolean): EventForm[] {
   return [
     of("applied", `${form}: {…}`, facts, ([what], c, b) => {
       const command = b.refused ? what.slice(0, what.lastIndexOf(" (no change: ")) : what;
-      const actual = c.applied ? describeEntry(c.applied) : command;
+      const actual = c.applied ? describeEntry(entryFromProto(c.applied)) : command;
       return firstWrong(wrong(command === actual, `the entry is "${actual}"`), order(c, b));
     }),
     ...["", " (no change: {…})"].map((refused) =>
@@ -149,7 +150,7 @@ export const eventForms: readonly EventForm[] = [
   }),
   of("writeStarted", "{store} appends {…}", storeOf, ([what], _c, b) => {
     const [first] = b.peers[0].entries;
-    return wrong(!first || what.startsWith("entries") || what.startsWith(`entry ${first.index} of term ${first.term}: ${describeEntry(first)}`), `the first entry is ${first?.index}`);
+    return wrong(!first || what.startsWith("entries") || what.startsWith(`entry ${first.index} of term ${first.term}: ${describeEntry(entryFromProto(first))}`), `the first entry is ${first?.index}`);
   }),
   of("written", "{store}'s disk has finished a write that needs no sync", storeOf),
   of("written", "{store}'s disk has finished a write, which a crash before the sync would lose", storeOf, (_, c) => wrong(c.before.stores.find((s) => s.id === Number(c.event.storeId))!.writes[0].syncedDueMicros > 0, "no sync follows")),

@@ -1,5 +1,5 @@
 /** The known forms of sentences. Each has a pattern and a function that compares the claim with the truth. */
-import { formatDuration } from "../../src/model/format";
+import { formatDuration } from "../../src/model/words/format";
 
 export interface Form<Context> {
   /** Text with placeholders: {stores} is "S1, S2 and S3", {store} is "S1", {n} a number, {time} a duration,

@@ -3,7 +3,8 @@
  * and the clients, which know nothing of the query.
  */
 import { isDeepStrictEqual } from "node:util";
-import { formatRequest, messageTypeLabel } from "../../src/model/describe";
+import { formatRequest } from "../../src/model/state/requests";
+import { messageTypeLabel } from "../../src/model/words/describe";
 import { insideModel } from "../../src/model/inside/insideModel";
 import {
   envelope,
@@ -19,9 +20,9 @@ import { itemsAt, positionOf, type PastEvents } from "../../src/model/inside/pos
 import { latestRound } from "../../src/model/inside/round";
 import { rowText } from "../../src/model/inside/rows";
 import type { Status } from "../../src/model/inside/status";
-import { applyEvent, clusterFromKeyframe } from "../../src/model/reducer/clusterReducer";
-import { findEntry, findPeer } from "../../src/model/regions";
-import type { Cluster, Operation, Store } from "../../src/model/state";
+import { applyEvent, clusterFromKeyframe } from "../../src/model/state/reducer/clusterReducer";
+import { findEntry, findPeer } from "../../src/model/state/regions";
+import type { Cluster, Operation, Store } from "../../src/model/state/state";
 import { EntryType, HoldReason, Role, type Event } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import type { Situation } from "./situation";

@@ -1,17 +1,18 @@
 /** Plays a run with many kinds of faults, and puts all of it into words: first in English, and then in the pseudo-language. */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { eventSentence } from "../../src/model/words/describe/events";
 import { readCatalog } from "../gettext/catalogs";
 import { activate, english } from "../../src/i18n";
 import { WasmCluster } from "../lessons/wasmCluster";
 import { commandActions } from "../../src/model/command/commandActions";
 import { parseCommand } from "../../src/model/command/parseCommand";
-import * as words from "../../src/model/describe";
-import { findCommitBlockers } from "../../src/model/describe/commitBlockers";
-import { describeLoss, describeVoter } from "../../src/model/describe/quorum";
-import { describeRegionRecovery, recoveryTitle } from "../../src/model/describe/recovery";
-import { redundancy } from "../../src/model/describe/redundancy";
-import { describeCluster } from "../../src/model/describe/summary";
+import * as words from "../../src/model/words/describe";
+import { findCommitBlockers } from "../../src/model/words/describe/commitBlockers";
+import { describeLoss, describeVoter } from "../../src/model/words/describe/quorum";
+import { describeRegionRecovery, recoveryTitle } from "../../src/model/words/describe/recovery";
+import { redundancy } from "../../src/model/words/describe/redundancy";
+import { describeCluster } from "../../src/model/words/describe/summary";
 import { eventContext, HistoryEvent } from "../../src/model/history/historyEvent";
 import { describePart, insideModel } from "../../src/model/inside/insideModel";
 import { loopFromItems } from "../../src/model/inside/loop";
@@ -19,12 +20,12 @@ import { partNames } from "../../src/model/inside/parts";
 import { itemsAt, positionOf, type PastEvents } from "../../src/model/inside/position";
 import { latestRound } from "../../src/model/inside/round";
 import { readLogs } from "../../src/model/logTable/storeLogs";
-import { applyEvent } from "../../src/model/reducer/clusterReducer";
-import { listRegions } from "../../src/model/regions";
-import { noCluster, type Cluster } from "../../src/model/state";
-import type { Answer } from "../../src/model/why/answer";
-import { Past } from "../../src/model/why/past";
-import { questionsAbout } from "../../src/model/why/questions";
+import { applyEvent } from "../../src/model/state/reducer/clusterReducer";
+import { listRegions } from "../../src/model/state/regions";
+import { noCluster, type Cluster } from "../../src/model/state/state";
+import type { Answer } from "../../src/model/words/why/answer";
+import { Past } from "../../src/model/words/why/past";
+import { questionsAbout } from "../../src/model/words/why/questions";
 import { InsideSchema, type Inside } from "../../src/pb/insidepb/v1/insidepb_pb";
 import { Bug } from "../../src/pb/sessionpb/v1/fault_pb";
 import { ConfigSchema } from "../../src/pb/sessionpb/v1/run_pb";
@@ -199,7 +200,7 @@ test("the run has the events that users can cause, and is not linearizable", () 
 });
 
 test.each<[string, () => (string | undefined)[]]>([
-  ["events", () => events.map((e) => e.description)],
+  ["events", () => events.map((e) => eventSentence(e))],
   ["messages, responses, stores, quorums and logs", () => moments.flatMap(describeMoment)],
   ["the inside of a store", () => states.slice(1, moments[5].seq).flatMap(describeInside)],
   ["answers to why", () => answers().flatMap((answer) => [answer.question, ...answer.steps.map((step) => step.sentence)])],

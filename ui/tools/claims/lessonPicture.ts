@@ -2,13 +2,13 @@
 import type { Named, Part, PanelName } from "../../src/lesson/lesson";
 import { nameOf } from "../../src/lesson/mentions";
 import { lookOf } from "../../src/lesson/stepFocus";
-import { describeClient } from "../../src/model/describe/client";
+import { describeClient } from "../../src/model/words/describe/client";
 import type { InsideModel } from "../../src/model/inside/insideModel";
 import { partNames } from "../../src/model/inside/parts";
 import { readLogs } from "../../src/model/logTable/storeLogs";
-import { findPeerOn, listPeers, listRegions, messagesOfRegion } from "../../src/model/regions";
-import { chooseKeys, isValue, valueAt } from "../../src/model/shownKeys";
-import type { Cluster, Peer } from "../../src/model/state";
+import { findPeerOn, listPeers, listRegions, messagesOfRegion } from "../../src/model/state/regions";
+import { chooseKeys, isValue, valueAt } from "../../src/model/state/shownKeys";
+import type { Cluster, Peer } from "../../src/model/state/state";
 import { labelCell, layoutTable, needsOfLesson } from "../../src/view/logTable/tableLayout";
 import { stageFocus } from "../../src/view/stage/layout/stageFocus";
 

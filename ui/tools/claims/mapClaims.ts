@@ -1,8 +1,8 @@
 /** Compares the map with the simulated stores. Quorums are found by trying every crash, and not with the page's rules. */
-import { compareBytes } from "../../src/model/format";
 import { describeTroubles } from "../../src/model/regionMap/mapWords";
 import { buildMap } from "../../src/model/regionMap/regionMap";
-import type { Cluster, Health, Peer, Region, RegionStatus, ReplicaState } from "../../src/model/state";
+import { compareBytes } from "../../src/model/state/bytes";
+import type { Cluster, Health, Peer, Region, RegionStatus, ReplicaState } from "../../src/model/state/state";
 import { PeerRole } from "../../src/pb/metapb/v1/metapb_pb";
 import { ProgressState } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";

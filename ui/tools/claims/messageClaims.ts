@@ -1,6 +1,6 @@
 /** What a message says and what becomes of it (messageDetail and messageStatus in model/describe/messages.ts). */
-import { findEntry, findPeerOn } from "../../src/model/regions";
-import type { Message } from "../../src/model/state";
+import { findEntry, findPeerOn } from "../../src/model/state/regions";
+import type { Message } from "../../src/model/state/state";
 import { HoldReason, SnapshotSignal } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, sameDelay, wrong, type Form } from "./forms";

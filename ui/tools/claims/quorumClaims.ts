@@ -1,7 +1,7 @@
 /** What the voters of a region can do, and what would survive the loss of some (model/describe/quorum.ts). */
-import { hasQuorum, isJoint, majorities, votersAll } from "../../src/model/members";
-import { findEntry, findLeader, findPeer, listPeers, listRegions } from "../../src/model/regions";
-import type { Cluster, Peer } from "../../src/model/state";
+import { hasQuorum, isJoint, majorities, votersAll } from "../../src/model/state/members";
+import { findEntry, findLeader, findPeer, listPeers, listRegions } from "../../src/model/state/regions";
+import type { Cluster, Peer } from "../../src/model/state/state";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, parseStores, wrong, type Form } from "./forms";
 import { hasEntry, type Truth } from "./situation";

@@ -1,7 +1,7 @@
 /** How a read was served (readDetail in model/describe/responses.ts). */
-import { hasQuorum, majorities, votersAll } from "../../src/model/members";
-import { findPeerOn } from "../../src/model/regions";
-import type { Cluster, Operation } from "../../src/model/state";
+import { hasQuorum, majorities, votersAll } from "../../src/model/state/members";
+import { findPeerOn } from "../../src/model/state/regions";
+import type { Cluster, Operation } from "../../src/model/state/state";
 import { ReadMode, type RaftCommandResponse } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role, type Event } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";

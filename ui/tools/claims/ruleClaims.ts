@@ -2,10 +2,10 @@
  * The rules that the panel marks, and their values (model/rules). A decision is compared with the line in which raft itself has logged it.
  * What raft does not log is compared with the event, or with the state at the end of the step.
  */
-import { findEntry, findPeerOn } from "../../src/model/regions";
-import type { RuleId } from "../../src/model/ruleId";
-import type { Application } from "../../src/model/rules/ruleReader";
-import type { Cluster, Message, Peer } from "../../src/model/state";
+import { findEntry, findPeerOn } from "../../src/model/state/regions";
+import type { RuleId } from "../../src/model/decisions/ruleId";
+import type { Application } from "../../src/model/words/rules/ruleReader";
+import type { Cluster, Message, Peer } from "../../src/model/state/state";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, parseStores, wrong, type Form } from "./forms";

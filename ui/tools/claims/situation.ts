@@ -5,9 +5,9 @@ import { InsideSchema, type Inside } from "../../src/pb/insidepb/v1/insidepb_pb"
 import { decodeFrame } from "../../src/pb/sessionpb/v1/decoder_pb";
 import { KeyframeSchema, LogEntrySchema, type Event, type Keyframe, type LogEntry } from "../../src/pb/sessionpb/v1/event_pb";
 import { FrameSchema, type Frame } from "../../src/pb/sessionpb/v1/session_pb";
-import { clusterFromKeyframe } from "../../src/model/reducer/clusterReducer";
-import { findEntry, findPeer } from "../../src/model/regions";
-import type { Cluster, Entry, Peer, Store } from "../../src/model/state";
+import { clusterFromKeyframe } from "../../src/model/state/reducer/clusterReducer";
+import { findEntry, findPeer } from "../../src/model/state/regions";
+import type { Cluster, Entry, Peer, Store } from "../../src/model/state/state";
 import { parseDuration } from "./forms";
 
 /** One line of the output of server/claims, where the fields are explained. */

@@ -1,9 +1,9 @@
 /** What the stage shows of the data: the values at the stores, and the client's answers that it calls stale. */
-import { formatBytes } from "../../src/model/format";
-import { listPeers, listRegions } from "../../src/model/regions";
-import { chooseKeys, valueAt } from "../../src/model/shownKeys";
-import { findMissedWrite } from "../../src/model/staleRead";
-import type { Cluster, Operation } from "../../src/model/state";
+import { formatBytes } from "../../src/model/state/bytes";
+import { listPeers, listRegions } from "../../src/model/state/regions";
+import { chooseKeys, valueAt } from "../../src/model/state/shownKeys";
+import { findMissedWrite } from "../../src/model/state/staleRead";
+import type { Cluster, Operation } from "../../src/model/state/state";
 import { ReadMode } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
 import type { Truth } from "./situation";
 import type { Note } from "./stateClaims";

@@ -1,8 +1,8 @@
 /** Compares the state that the page has reduced from events with the state of the simulated stores. */
-import { localMicros } from "../../src/model/clock";
+import { localMicros } from "../../src/model/state/clock";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
-import { findEntry, findPeer } from "../../src/model/regions";
-import type { Cluster, Peer } from "../../src/model/state";
+import { findEntry, findPeer } from "../../src/model/state/regions";
+import type { Cluster, Peer } from "../../src/model/state/state";
 import type { Truth } from "./situation";
 
 export type Note = (form: string, holds: boolean, detail: () => string) => void;

@@ -1,8 +1,9 @@
 /** A store's tooltip (view/stage/tooltip/tooltipText.ts), its description, and whether the regions have all their replicas. */
-import { hasQuorum, isLearner, majorities, voters } from "../../src/model/members";
-import { describeMembers } from "../../src/model/describe";
-import { describeKeyRange, findEntry, findPeer, findPeerOn, listRegions, type RegionView } from "../../src/model/regions";
-import type { Peer, Store } from "../../src/model/state";
+import { hasQuorum, isLearner, majorities, voters } from "../../src/model/state/members";
+import { describeMembers } from "../../src/model/words/describe";
+import { findEntry, findPeer, findPeerOn, listRegions, type RegionView } from "../../src/model/state/regions";
+import type { Peer, Store } from "../../src/model/state/state";
+import { describeKeyRange } from "../../src/model/words/describe/names";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { Bug, CrashMoment, DiskFault } from "../../src/pb/sessionpb/v1/fault_pb";
 import type { Config } from "../../src/pb/sessionpb/v1/run_pb";

@@ -2,8 +2,9 @@
 import { turnPage } from "../../src/model/logTable/logColumns";
 import type { Cell, LogTable, Row } from "../../src/model/logTable/logTable";
 import { readLogs } from "../../src/model/logTable/storeLogs";
-import { findEntry, findPeerOn, listPeers, listRegions } from "../../src/model/regions";
-import type { Cluster, Peer } from "../../src/model/state";
+import { findEntry, findPeerOn, listPeers, listRegions } from "../../src/model/state/regions";
+import type { Cluster, Peer } from "../../src/model/state/state";
+import { describeEntry } from "../../src/model/words/describe/entries";
 import { ProgressState } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { layoutTable } from "../../src/view/logTable/tableLayout";
@@ -89,7 +90,7 @@ function compareColumns({ columns, leaders, rows }: LogTable, truth: Truth, regi
     let differs = false;
     for (let index = first; index <= last && !differs; index++) {
       differs =
-        new Set(peers.flatMap((peer) => findEntry(peer, index) ?? []).map((entry) => `${entry.term} ${entry.description}`)).size > 1;
+        new Set(peers.flatMap((peer) => findEntry(peer, index) ?? []).map((entry) => `${entry.term} ${describeEntry(entry)}`)).size > 1;
     }
     note(conflict ? "the logs differ in a column" : "the logs agree in a column", conflict === differs, detail);
   }
@@ -174,7 +175,7 @@ const isInLog = (peer: Peer, first: number, last: number): boolean => first >= p
 function isCommittedSomewhere({ truth, regionId, peer, index }: Context): boolean {
   const entry = findEntry(peer, index)!;
   return truePeers(truth, regionId).some(
-    (other) => other.commit >= index && hasEntry(other, entry) && (findEntry(other, index) ?? entry).description === entry.description,
+    (other) => other.commit >= index && hasEntry(other, entry) && describeEntry(findEntry(other, index) ?? entry) === describeEntry(entry),
   );
 }
 
@@ -183,7 +184,8 @@ const cellForms: readonly Form<Context>[] = [
     form: "Entry {n} on {store}, term {n}: {…}",
     check: ([index, store, term, command], c) => {
       const entry = findEntry(c.peer, Number(index));
-      const isCommand = command === entry?.description || command === `empty (${entry?.description})`;
+      const content = entry && describeEntry(entry);
+      const isCommand = command === content || command === `empty (${content})`;
       return wrong(
         Number(index) === c.index && store === `S${c.storeId}` && Number(term) === entry?.term && isCommand,
         `it is ${JSON.stringify(entry)}`,

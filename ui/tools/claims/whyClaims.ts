@@ -1,10 +1,11 @@
 /** The steps of the answers to "Why?" (model/why), each compared with its event and with what happened around it. */
-import { bodyOf, delivered, type Body } from "../../src/model/why/past";
-import type { Step } from "../../src/model/why/answer";
+import { eventSentence } from "../../src/model/words/describe/events";
+import { bodyOf, delivered, type Body } from "../../src/model/words/why/past";
+import type { Step } from "../../src/model/words/why/answer";
 import type { EventKind, HistoryEvent } from "../../src/model/history/historyEvent";
-import { hasQuorum, majorities, votersAll } from "../../src/model/members";
-import { findPeer, findPeerOn } from "../../src/model/regions";
-import type { Cluster, Message, Peer } from "../../src/model/state";
+import { hasQuorum, majorities, votersAll } from "../../src/model/state/members";
+import { findPeer, findPeerOn } from "../../src/model/state/regions";
+import type { Cluster, Message, Peer } from "../../src/model/state/state";
 import { ReadMode } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
@@ -36,7 +37,7 @@ const peerOf = (c: WhyContext, store: string): Peer | undefined => findPeerOn(mo
 function is<K extends EventKind>(c: WhyContext, kind: K, store: string, holds: (body: Body<K>) => boolean = () => true): string | null {
   const { event } = momentOf(c);
   const body = bodyOf(event, kind);
-  return firstWrong(wrong(body !== undefined && event.storeId === number(store), `the event is "${event.description}"`), wrong(body !== undefined && holds(body), "the event has other content"));
+  return firstWrong(wrong(body !== undefined && event.storeId === number(store), `the event is "${eventSentence(event)}"`), wrong(body !== undefined && holds(body), "the event has other content"));
 }
 
 function leads(c: WhyContext, store: string, term: string): string | null {

@@ -1,14 +1,14 @@
 /** The panel of rules and the paper's names, in real runs. ui/tools/claims checks the marks in random ones. */
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { findIgnoredLeader } from "../../src/model/describe/oldLeader";
-import { messageFields, storeFields } from "../../src/model/describe/paperFields";
+import { findIgnoredLeader } from "../../src/model/words/describe/oldLeader";
+import { messageFields, storeFields } from "../../src/model/words/describe/paperFields";
 import type { SessionState } from "../../src/model/history/sessionState";
-import { eventsOfHistory, type Events } from "../../src/model/moments/moments";
-import { findPeerOn } from "../../src/model/regions";
-import { formatRoute, parseRoute } from "../../src/model/route";
-import { findRule, rulesOfFindings } from "../../src/model/rules/figure2";
-import { RuleReader } from "../../src/model/rules/ruleReader";
+import { eventsOfHistory, type Events } from "../../src/model/words/moments/moments";
+import { findPeerOn } from "../../src/model/state/regions";
+import { formatRoute, parseRoute } from "../../src/model/navigation/route";
+import { findRule, rulesOfFindings } from "../../src/model/words/rules/figure2";
+import { RuleReader } from "../../src/model/words/rules/ruleReader";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { simulate } from "./simulatedRun";

@@ -3,11 +3,11 @@ import { beforeAll, expect, it } from "vitest";
 import { parseCatalog } from "../../src/lesson/catalog";
 import { parseLesson } from "../../src/lesson/parseLesson";
 import { playScene } from "../../src/lesson/sceneLesson";
-import { describeFailedElection } from "../../src/model/describe/failedElection";
-import { shownVote } from "../../src/model/election";
+import { describeFailedElection } from "../../src/model/words/describe/failedElection";
+import { shownVote } from "../../src/model/decisions/election";
 import { filterEventsBefore } from "../../src/model/history/eventFilter";
-import { eventsOfHistory, momentBefore, MomentReader } from "../../src/model/moments/moments";
-import { listPeers } from "../../src/model/regions";
+import { eventsOfHistory, momentBefore, MomentReader } from "../../src/model/words/moments/moments";
+import { listPeers } from "../../src/model/state/regions";
 import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
 import { WasmCluster } from "./wasmCluster";
 

@@ -1,10 +1,10 @@
 /** Builds event sequences for tests. */
 import { create, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
+import { encodeText } from "../../src/model/state/bytes";
 import { PeerRole, type RegionSchema } from "../../src/pb/metapb/v1/metapb_pb";
 import { RaftCommandRequestSchema, type RaftCommandRequest } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType, EventSchema, KeyframeSchema, LogEntrySchema, MessageSchema, Role, type Event, type Keyframe, type LogEntry, type Message, type RegionChangeReason } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
-import { encodeText } from "../../src/model/format";
 
 type Body = Exclude<MessageInitShape<typeof EventSchema>["body"], undefined>;
 

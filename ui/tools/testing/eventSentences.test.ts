@@ -1,5 +1,6 @@
 import { beforeAll, expect, test } from "vitest";
-import { findPeer } from "../../src/model/regions";
+import { findPeer } from "../../src/model/state/regions";
+import { eventSentence } from "../../src/model/words/describe/events";
 import { Bug } from "../../src/pb/sessionpb/v1/fault_pb";
 import type { Config } from "../../src/pb/sessionpb/v1/run_pb";
 import { storeLines } from "../../src/view/stage/tooltip/tooltipText";
@@ -20,7 +21,7 @@ async function sentencesOf(store: string, lines: readonly string[], micros: numb
   for (const line of lines) await run.type(line);
   await run.pass(micros);
   const events = run.core.state.history.events.filter(({ seq }) => seq > after);
-  return events.map(({ description }) => description).filter((sentence) => sentence.startsWith(`${store} `));
+  return events.map((e) => eventSentence(e)).filter((sentence) => sentence.startsWith(`${store} `));
 }
 
 function tooltipOf(storeId: number): string {

@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { reverseVote } from "../../src/model/actions/builders";
-import { leaderStillHeard } from "../../src/model/outcome/campaign";
-import { describeOutcome, type Intervention } from "../../src/model/outcome/outcome";
+import { leaderStillHeard } from "../../src/model/words/outcome/campaign";
+import { describeOutcome, type Intervention } from "../../src/model/words/outcome/outcome";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
 import { TypedRun } from "./typedRun";

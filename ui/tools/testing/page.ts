@@ -6,7 +6,7 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { fireEvent, screen, within, type ByRoleMatcher } from "@testing-library/dom";
 import { flushSync, mount, unmount } from "svelte";
 import { afterEach, beforeEach, vi } from "vitest";
-import { ownRun } from "../../src/model/route";
+import { ownRun } from "../../src/model/navigation/route";
 import { RunSchema } from "../../src/pb/sessionpb/v1/run_pb";
 import { RequestSchema } from "../../src/pb/sessionpb/v1/session_pb";
 import { analyzer } from "./analyzer";

@@ -1,9 +1,10 @@
 import { beforeAll, beforeEach, expect, test } from "vitest";
 import type { HistoryEvent } from "../../src/model/history/historyEvent";
-import type { Selection } from "../../src/model/selection";
-import type { Answer } from "../../src/model/why/answer";
-import { eventsOf, Past } from "../../src/model/why/past";
-import { questionsAbout } from "../../src/model/why/questions";
+import type { Selection } from "../../src/model/navigation/selection";
+import { eventSentence } from "../../src/model/words/describe/events";
+import type { Answer } from "../../src/model/words/why/answer";
+import { eventsOf, Past } from "../../src/model/words/why/past";
+import { questionsAbout } from "../../src/model/words/why/questions";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { TypedRun } from "./typedRun";
 
@@ -53,9 +54,12 @@ test.each([
   const types = [MessageType.VOTE, MessageType.VOTE_RESPONSE];
   const sent = events().filter(({ kind, message }) => kind === "messageSent" && types.includes(message!.type) && message!.term > 1);
   expect(new Set(sent.map(({ message }) => message!.term))).toEqual(new Set([2, 3]));
-  for (const { seq, message, description } of sent) {
+  for (const event of sent) {
+    const { seq, message } = event;
     const timeouts = sentencesOf(ask({ kind: "event", seq })).filter((sentence) => sentence.includes("fired manually"));
-    expect(timeouts, description).toEqual([`S2's election timer is fired manually, and it asks for votes in term ${message!.term}.`]);
+    expect(timeouts, eventSentence(event)).toEqual([
+      `S2's election timer is fired manually, and it asks for votes in term ${message!.term}.`,
+    ]);
   }
 });
 

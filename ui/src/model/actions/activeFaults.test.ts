@@ -4,15 +4,16 @@ import { HoldReason, KeyframeSchema, LossReason, MessageSchema } from "../../pb/
 import { CrashDurability, CrashMoment, DiskFault, FilterAction, MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { ActionSchema } from "../../pb/sessionpb/v1/run_pb";
 import { FrameSchema } from "../../pb/sessionpb/v1/session_pb";
-import { localMicros, skewMicros } from "../clock";
-import { describeFilter, describePartition } from "../describe";
+import { localMicros, skewMicros } from "../state/clock";
+import { describeFilter, describePartition } from "../words/describe";
 import { extendHistory, startHistory } from "../history/history";
 import { applyFrame, noSessionState } from "../history/sessionState";
-import { changedLinks, findPartition, type LinkState } from "../linkState";
-import { positionOnLink } from "../messagePosition";
-import { applyEvent, clusterFromKeyframe } from "../reducer/clusterReducer";
-import { noCluster, type Cluster } from "../state";
+import { changedLinks, findPartition, type LinkState } from "../state/linkState";
+import { positionOnLink } from "../state/messagePosition";
+import { applyEvent, clusterFromKeyframe } from "../state/reducer/clusterReducer";
+import { noCluster, type Cluster } from "../state/state";
 import { keyframe, message, EventScript } from "../../../tools/testing/eventScript";
+import { eventSentence } from "../words/describe/events";
 import { listActiveFaults } from "./activeFaults";
 import { heal, releaseMessage, resumeStore, setClock, setLinks } from "./builders";
 
@@ -21,7 +22,7 @@ function clusterAfter(script: EventScript): Cluster {
 }
 
 function transcript(script: EventScript): string[] {
-  return extendHistory(startHistory(noCluster), script.events).events.map((e) => e.description).slice(1);
+  return extendHistory(startHistory(noCluster), script.events).events.map((e) => eventSentence(e)).slice(1);
 }
 
 const link = (from: number, to: number, more: object = { cut: true }) => ({ fromStore: BigInt(from), toStore: BigInt(to), ...more });

@@ -3,12 +3,12 @@ import { create } from "@bufbuild/protobuf";
 import { fromCore, t, tc, tn } from "../../i18n";
 import { HoldReason } from "../../pb/sessionpb/v1/event_pb";
 import { CrashMoment, DiskFault, NetworkSchema } from "../../pb/sessionpb/v1/fault_pb";
-import { skewMicros } from "../clock";
-import { describeScheduledCrash, describeStoreClock, describeDiskFault, describeDisk, describeFilter, describeNetwork, describePartition, linkLabel } from "../describe/faults";
-import { formatPercent, storeName } from "../describe/names";
-import { capitalize, formatDuration, formatList } from "../format";
-import { changedLinks, findPartition, type LinkState } from "../linkState";
-import type { Cluster, Store } from "../state";
+import { skewMicros } from "../state/clock";
+import { describeScheduledCrash, describeStoreClock, describeDiskFault, describeDisk, describeFilter, describeNetwork, describePartition, linkLabel } from "../words/describe/faults";
+import { formatPercent, storeName } from "../words/describe/names";
+import { capitalize, formatDuration, formatList } from "../words/format";
+import { changedLinks, findPartition, type LinkState } from "../state/linkState";
+import type { Cluster, Store } from "../state/state";
 import {
   failDisk,
   heal,

@@ -3,12 +3,12 @@ import { t, tc } from "../../i18n";
 import { HoldReason } from "../../pb/sessionpb/v1/event_pb";
 import { CrashDurability, CrashMoment, DiskFault, MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
-import { formatClockRate, runsOnTrueTime, skewMicros } from "../clock";
-import { describeClock, describeDisk, describeNetwork, linkLabel } from "../describe/faults";
-import { storeName } from "../describe/names";
-import { formatDuration } from "../format";
-import { linkState, type LinkState } from "../linkState";
-import type { Cluster, Message, Store } from "../state";
+import { formatClockRate, runsOnTrueTime, skewMicros } from "../state/clock";
+import { describeClock, describeDisk, describeNetwork, linkLabel } from "../words/describe/faults";
+import { storeName } from "../words/describe/names";
+import { formatDuration } from "../words/format";
+import { linkState, type LinkState } from "../state/linkState";
+import type { Cluster, Message, Store } from "../state/state";
 import { linkToProto, storeFaults } from "./activeFaults";
 import {
   corruptDisk,

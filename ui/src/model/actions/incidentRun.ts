@@ -4,7 +4,7 @@ import type { LeaderChange } from "../../pb/etcdpb/v1/etcdpb_pb";
 import { RaftCommandRequestSchema } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { PartitionKind } from "../../pb/sessionpb/v1/fault_pb";
 import { ConfigSchema, RunSchema, type Config, type Run } from "../../pb/sessionpb/v1/run_pb";
-import { encodeText } from "../format";
+import { encodeText } from "../state/bytes";
 import { crashStore, heal, partition, pauseStore, propose, resumeStore, setDisk, slowDisk, timeOutStore, type Action } from "./builders";
 import { changePeers, removePeer, transferLeader } from "./regionRequests";
 

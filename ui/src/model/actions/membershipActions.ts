@@ -3,11 +3,11 @@ import { t, tn } from "../../i18n";
 import { PeerRole } from "../../pb/metapb/v1/metapb_pb";
 import type { RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType } from "../../pb/sessionpb/v1/event_pb";
-import { storeName } from "../describe/names";
-import { isJoint, memberOn, voters } from "../members";
-import { findLeader, listRegions } from "../regions";
-import type { Cluster, Peer } from "../state";
-import { forRegion } from "../commandRouting";
+import { storeName } from "../words/describe/names";
+import { isJoint, memberOn, voters } from "../state/members";
+import { findLeader, listRegions } from "../state/regions";
+import type { Cluster, Peer } from "../state/state";
+import { forRegion } from "../state/commandRouting";
 import { propose, replaceStore, type Action } from "./builders";
 import { addLearner, addVoter, changePeers, compactLog, demotePeer, leaveJoint, promotePeer, removePeer, transferLeader } from "./regionRequests";
 

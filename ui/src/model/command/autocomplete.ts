@@ -1,6 +1,6 @@
 /** Completions for a partly typed command line. */
-import { bugSlug } from "../describe/plantedBugs";
-import { ruleChanges } from "../ruleId";
+import { bugSlug } from "../words/describe/plantedBugs";
+import { ruleChanges } from "../decisions/ruleId";
 import { completeBalance } from "./balanceCommand";
 import { completeCondition } from "./conditions";
 import { readFlags } from "./keyCommands";

@@ -1,8 +1,8 @@
 /** Turns a parsed command into the actions that carry it out. */
 import { addStore, propose, setWorkloads, type Action } from "../actions/builders";
 import { workloadsAfter } from "../actions/workloadSettings";
-import { addressed } from "../commandRouting";
-import type { Cluster } from "../state";
+import { addressed } from "../state/commandRouting";
+import type { Cluster } from "../state/state";
 import type { ParsedCommand } from "./parseCommand";
 
 /** regionSelected: the region of commands that name none and have no key. Commands that are no actions give an empty list. */

@@ -5,11 +5,11 @@
 import { t } from "../../i18n";
 import { CrashMoment, DiskFault } from "../../pb/sessionpb/v1/fault_pb";
 import { changeRefusal, compactRefusal, leaveRefusal } from "../actions/membershipActions";
-import { formatBytes } from "../format";
-import { learners, memberOn, voters } from "../members";
-import { messageFate } from "../messageFate";
-import { findLeader, listRegions, messagesOfRegion } from "../regions";
-import type { Cluster, Peer, Region } from "../state";
+import { formatBytes } from "../state/bytes";
+import { learners, memberOn, voters } from "../state/members";
+import { messageFate } from "../state/messageFate";
+import { findLeader, listRegions, messagesOfRegion } from "../state/regions";
+import type { Cluster, Peer, Region } from "../state/state";
 
 export interface ExampleSituation {
   readonly cluster: Cluster;

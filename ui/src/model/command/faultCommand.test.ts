@@ -2,8 +2,8 @@ import { toJson } from "@bufbuild/protobuf";
 import { describe, expect, test } from "vitest";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { ActionSchema } from "../../pb/sessionpb/v1/run_pb";
-import { applyEvent } from "../reducer/clusterReducer";
-import { noCluster } from "../state";
+import { applyEvent } from "../state/reducer/clusterReducer";
+import { noCluster } from "../state/state";
 import { EventScript } from "../../../tools/testing/eventScript";
 import { completeCommand, parseCommand, type CommandLimits } from "./parseCommand";
 

@@ -1,7 +1,7 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { ActionSchema } from "../../pb/sessionpb/v1/run_pb";
-import { noCluster } from "../state";
+import { noCluster } from "../state/state";
 import { commandActions } from "./commandActions";
 import { commandManual } from "./help";
 import { parseCommand, type CommandLimits } from "./parseCommand";

@@ -9,8 +9,8 @@ import {
   type RaftCommandRequest,
   type Request,
 } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { readModeFlags } from "../describe/requests";
-import { formatList } from "../format";
+import { readModeFlags } from "../state/requests";
+import { formatList } from "../words/format";
 import { encodeWithin, parseKey, parseValue, type CommandLimits } from "./limits";
 import { CommandSyntaxError, isWord, splitAt, takeFlags, type Token } from "./tokenizer";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { encodeText } from "../format";
+import { encodeText } from "../state/bytes";
 import { commandLineOf } from "./keyForm";
 import { parseCommand, type CommandLimits } from "./parseCommand";
 

@@ -1,7 +1,7 @@
 /** A command on one key as a form has it, and the line that the user could have typed. */
-import { encodeText, formatBytes } from "../format";
-import type { Operation } from "../state";
-import { writtenPairs } from "../staleRead";
+import { encodeText, formatBytes } from "../state/bytes";
+import type { Operation } from "../state/state";
+import { writtenPairs } from "../state/staleRead";
 
 export const keyVerbs = ["put", "get", "seek", "delete"] as const;
 export type KeyVerb = (typeof keyVerbs)[number];

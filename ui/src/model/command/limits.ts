@@ -3,8 +3,9 @@ import { t } from "../../i18n";
 import type { LiveStore } from "../../pb/sessionpb/v1/session_pb";
 import type { HasCapability } from "../actions/capabilities";
 import { joinCommand } from "../actions/joinCommand";
-import { formatSeries, formatSize, encodeText } from "../format";
-import type { Cluster } from "../state";
+import { encodeText } from "../state/bytes";
+import { formatSeries, formatSize } from "../words/format";
+import type { Cluster } from "../state/state";
 import { CommandSyntaxError, type Token } from "./tokenizer";
 
 export interface CommandLimits {

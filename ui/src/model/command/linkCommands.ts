@@ -11,11 +11,11 @@ import {
 } from "../../pb/sessionpb/v1/fault_pb";
 import { linkToProto } from "../actions/activeFaults";
 import { partition, setFilters, setLinks, setNetwork } from "../actions/builders";
-import { describeFilter, describeNetwork, describePartition, linkLabel } from "../describe/faults";
-import { storeName } from "../describe/names";
-import { capitalize, formatList, formatSeries } from "../format";
-import { linkState, changedLinks, type LinkState } from "../linkState";
-import { noCluster } from "../state";
+import { describeFilter, describeNetwork, describePartition, linkLabel } from "../words/describe/faults";
+import { storeName } from "../words/describe/names";
+import { capitalize, formatList, formatSeries } from "../words/format";
+import { linkState, changedLinks, type LinkState } from "../state/linkState";
+import { noCluster } from "../state/state";
 import { newFaultCommand, type FaultCommand } from "./faultCommand";
 import { parseRegionId, parseStoreId, type CommandLimits } from "./limits";
 import { CommandSyntaxError, splitAt, type Token } from "./tokenizer";

@@ -6,7 +6,7 @@ import { listActiveFaults } from "../actions/activeFaults";
 import { refusalReason, type HasCapability } from "../actions/capabilities";
 import { joinableStores, joinCommand } from "../actions/joinCommand";
 import { commandsPerSecond, workloadsAfter } from "../actions/workloadSettings";
-import { noCluster } from "../state";
+import { noCluster } from "../state/state";
 import { commandActions } from "./commandActions";
 import type { CommandLimits } from "./limits";
 import { nearestCommand } from "./nearMiss";

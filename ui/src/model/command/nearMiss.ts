@@ -1,6 +1,6 @@
 /** Finds the command that a refused line probably means: after a typo, a habit from another tool, or forgotten quotes. */
-import { encodeText, formatBytes } from "../format";
-import { findLeader } from "../regions";
+import { encodeText, formatBytes } from "../state/bytes";
+import { findLeader } from "../state/regions";
 import { commandNames, completeCommand } from "./autocomplete";
 import { readFlags } from "./keyCommands";
 import type { CommandLimits } from "./limits";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { ReadMode } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { WorkloadKind } from "../../pb/sessionpb/v1/fault_pb";
-import { formatRequest } from "../describe";
+import { formatRequest } from "../state/requests";
 import { completeCommand, parseCommand, type CommandLimits } from "./parseCommand";
 
 const limits: CommandLimits = {

@@ -21,10 +21,10 @@
  *   disk S2 full|write-error|sync-error|slow|ok · clock S2 2x|+5s|late 50ms|ok
  */
 import { create } from "@bufbuild/protobuf";
-import { storeName } from "../describe/names";
-import { findBug } from "../describe/plantedBugs";
-import { cutText } from "../format";
-import { changesARule } from "../ruleId";
+import { cutText } from "../state/bytes";
+import { storeName } from "../words/describe/names";
+import { findBug } from "../words/describe/plantedBugs";
+import { changesARule } from "../decisions/ruleId";
 import { t } from "../../i18n";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import { RaftCommandRequestSchema, StatusType, type RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";

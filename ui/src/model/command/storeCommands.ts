@@ -22,12 +22,12 @@ import {
   slowDisk,
   type Action,
 } from "../actions/builders";
-import { formatClockRate } from "../clock";
-import { describeScheduledCrash, describeDiskFault, describeDisk } from "../describe/faults";
-import { storeName, storeNames } from "../describe/names";
-import { describeReplacing } from "../describe/stores";
-import { formatAlternatives, formatDuration, joinClauses } from "../format";
-import { noCluster } from "../state";
+import { formatClockRate } from "../state/clock";
+import { describeScheduledCrash, describeDiskFault, describeDisk } from "../words/describe/faults";
+import { storeName, storeNames } from "../words/describe/names";
+import { describeReplacing } from "../words/describe/stores";
+import { formatAlternatives, formatDuration, joinClauses } from "../words/format";
+import { noCluster } from "../state/state";
 import { newFaultCommand, type FaultCommand } from "./faultCommand";
 import { exampleStore, parseNewStoreId, parseSingleStore, parseStoreId, type CommandLimits } from "./limits";
 import { splitAtArrows, parseFilter } from "./linkCommands";

@@ -1,11 +1,11 @@
 /** What the user could try next while nothing is happening. */
 import { t } from "../../i18n";
-import { storeName } from "../describe/names";
-import { formatRequest } from "../describe/requests";
+import { storeName } from "../words/describe/names";
+import { formatRequest } from "../state/requests";
 import type { History } from "../history/history";
-import { changedLinks } from "../linkState";
-import { findLeader } from "../regions";
-import type { Cluster } from "../state";
+import { changedLinks } from "../state/linkState";
+import { findLeader } from "../state/regions";
+import type { Cluster } from "../state/state";
 
 export interface Suggestion {
   readonly sentence: string;

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { describe, expect, test } from "vitest";
-import { encodeText, formatBytes } from "../format";
+import { encodeText, formatBytes } from "../state/bytes";
 import type { CommandLimits } from "./limits";
 import { parseCommand } from "./parseCommand";
 

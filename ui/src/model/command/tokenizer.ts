@@ -9,7 +9,8 @@
  * After the word if, = is a token of its own. formatBytes writes keys and values in the same notation.
  */
 import { t } from "../../i18n";
-import { encodeText, formatSeries } from "../format";
+import { encodeText } from "../state/bytes";
+import { formatSeries } from "../words/format";
 import { plainText, readQuotation } from "./typedText";
 
 export interface Token {

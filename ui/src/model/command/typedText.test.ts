@@ -1,7 +1,7 @@
 import { equals } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { RaftCommandRequestSchema } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { formatRequest } from "../describe";
+import { formatRequest } from "../state/requests";
 import { parseCommand, type CommandLimits } from "./parseCommand";
 import { classCode } from "./typedText";
 import { parseDuration, parsePercent } from "./units";

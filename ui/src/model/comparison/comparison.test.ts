@@ -2,7 +2,7 @@ import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import { ConfigSchema, type Config } from "../../pb/sessionpb/v1/run_pb";
-import type { Peer } from "../state";
+import type { Peer } from "../state/state";
 import { describeOutcomes, describeOwnSettings, type Outcome } from "./comparison";
 
 const outcome = (storeId: number, term: number, others: Partial<Outcome> = {}): Outcome => ({

@@ -2,13 +2,14 @@
 import { fromCore, t, tc, tn } from "../../i18n";
 import type { HistoryEvent } from "../history/historyEvent";
 import { countAllClients } from "../actions/workloadSettings";
-import { formatCount, formatDuration, formatList, formatSeconds, formatSize } from "../format";
-import { operationOutcome } from "../operationOutcome";
-import { listPeers, listRegions } from "../regions";
+import { eventSentence } from "../words/describe/events";
+import { formatCount, formatDuration, formatList, formatSeconds, formatSize } from "../words/format";
+import { operationOutcome } from "../state/operationOutcome";
+import { listPeers, listRegions } from "../state/regions";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
-import type { Cluster, Operation, Peer } from "../state";
-import { storeName } from "../describe/names";
-import { bugDescriptions, changedRulesLabel, isExamChange } from "../describe/plantedBugs";
+import type { Cluster, Operation, Peer } from "../state/state";
+import { storeName } from "../words/describe/names";
+import { bugDescriptions, changedRulesLabel, isExamChange } from "../words/describe/plantedBugs";
 
 /** What one of the two runs has come to. */
 export interface Outcome {
@@ -75,8 +76,8 @@ function describeCommitted({ committed: index }: Outcome, { committed: otherInde
 export function describeFirstDifference(here: HistoryEvent | undefined, there: HistoryEvent | undefined): string {
   const first = !there || (here && here.timeMicros <= there.timeMicros) ? here : there;
   if (!first) return "";
-  const values = { time: formatSeconds(first.timeMicros), event: first.description };
-  if (here?.timeMicros === there?.timeMicros) return t("First difference, at {time}: {event}. In the other run: {otherEvent}.", { ...values, otherEvent: there!.description });
+  const values = { time: formatSeconds(first.timeMicros), event: eventSentence(first) };
+  if (here?.timeMicros === there?.timeMicros) return t("First difference, at {time}: {event}. In the other run: {otherEvent}.", { ...values, otherEvent: eventSentence(there!) });
   return first === here ? t("First difference, at {time}, in this run: {event}.", values) : t("First difference, at {time}, in the other run: {event}.", values);
 }
 

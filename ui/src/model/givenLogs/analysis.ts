@@ -1,7 +1,7 @@
 /** The answers about given logs, as wasm/givenlogs returns them. core/givenlogs says what they mean. */
 import { catalog, fill, t } from "../../i18n";
-import type { Log, Predict } from "../forecast";
-import { formatList, joinSentences } from "../format";
+import type { Log, Predict } from "../decisions/forecast";
+import { formatList, joinSentences } from "../words/format";
 
 export interface Server {
   readonly name: string;

@@ -1,6 +1,6 @@
 /** What somebody expects before the answers are shown, and how it compares with them. */
 import { t } from "../../i18n";
-import { formatList } from "../format";
+import { formatList } from "../words/format";
 import type { Analysis } from "./analysis";
 
 export interface Guess {

@@ -1,9 +1,9 @@
 /** Logs as text for the editor: those on the stage, and those that clicks have changed. */
 import { t } from "../../i18n";
-import { storeName } from "../describe/names";
-import { votersAll } from "../members";
-import { findPeer, listRegions } from "../regions";
-import type { Cluster } from "../state";
+import { storeName } from "../words/describe/names";
+import { votersAll } from "../state/members";
+import { findPeer, listRegions } from "../state/regions";
+import type { Cluster } from "../state/state";
 import type { Server } from "./analysis";
 
 export function writeLogs(servers: readonly Server[]): string {

@@ -1,7 +1,7 @@
 /** A history, or the two futures of open entries, as pictures of the logs that one steps through. */
 import { t } from "../../i18n";
-import type { Log } from "../forecast";
-import { joinSentences } from "../format";
+import type { Log } from "../decisions/forecast";
+import { joinSentences } from "../words/format";
 import { nameRun, wordSentences, type Analysis, type EntryRun, type Step } from "./analysis";
 
 export interface WalkFrame {

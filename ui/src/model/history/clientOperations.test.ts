@@ -4,11 +4,12 @@ import { RaftCommandResponseSchema } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Bug, WorkloadKind } from "../../pb/sessionpb/v1/fault_pb";
 import { KeyVerdictSchema, VerdictKind, VerdictSchema } from "../../pb/sessionpb/v1/session_pb";
 import { countClients, workloadTiming, withClients, withTiming } from "../actions/workloadSettings";
-import { describeDestination, formatCommand, sortBySeverity, formatKeys, splitAtOperations, describeScope, describeWorkloads } from "../describe";
-import { bugGroups, bugDescriptions } from "../describe/plantedBugs";
-import { encodeText } from "../format";
-import { applyEvent, operationsMax } from "../reducer/clusterReducer";
-import { noCluster, type Operation } from "../state";
+import { encodeText } from "../state/bytes";
+import { describeDestination, formatCommand, sortBySeverity, formatKeys, splitAtOperations, describeScope, describeWorkloads } from "../words/describe";
+import { eventSentence } from "../words/describe/events";
+import { bugGroups, bugDescriptions } from "../words/describe/plantedBugs";
+import { applyEvent, operationsMax } from "../state/reducer/clusterReducer";
+import { noCluster, type Operation } from "../state/state";
 import { put, EventScript } from "../../../tools/testing/eventScript";
 import { truncateHistory, extendHistory, startHistory } from "./history";
 import { mergeOperations } from "./knownOperations";
@@ -47,7 +48,7 @@ describe("operations", () => {
     expect([describeDestination(waiting), describeDestination(sent)]).toEqual(["waiting for a leader", "at S2"]);
     const history = extendHistory(startHistory(noCluster), script.events);
     expect(history.operations[0].operation.toStore).toBe(2);
-    expect(history.events.slice(1).map((e) => `${e.group}: ${e.description}`)).toEqual([
+    expect(history.events.slice(1).map((e) => `${e.group}: ${eventSentence(e)}`)).toEqual([
       "client: Client waits for a leader: put k v",
       "client: Client sends S2: put k v",
     ]);
@@ -73,7 +74,7 @@ describe("operations", () => {
     ask(script, 2, 4);
     ask(script, 3, 4, 2);
     const { events } = extendHistory(startHistory(noCluster), script.events);
-    expect(events.slice(1).map((e) => `${e.group}: ${e.description}`)).toEqual([
+    expect(events.slice(1).map((e) => `${e.group}: ${eventSentence(e)}`)).toEqual([
       "client: Client sends S1: put k1 v",
       "workloads: Client 4 sends S1: put k2 v",
       "workloads: Client 4 retries at S1: put k3 v",

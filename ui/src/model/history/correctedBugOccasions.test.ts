@@ -1,7 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { StatusSchema } from "../../pb/sessionpb/v1/session_pb";
-import type { Operation } from "../state";
+import type { Operation } from "../state/state";
 import { CorrectedBugOccasions } from "./correctedBugOccasions";
 
 const failed = (endedMicros: number, workloadClient = 0): Operation =>

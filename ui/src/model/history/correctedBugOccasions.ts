@@ -1,7 +1,7 @@
 /** Decides when to ask whether a run of an older revision has met a corrected bug. Each question costs a replay of the run. */
 import type { Status } from "../../pb/sessionpb/v1/session_pb";
-import { operationOutcome } from "../operationOutcome";
-import type { Operation } from "../state";
+import { operationOutcome } from "../state/operationOutcome";
+import type { Operation } from "../state/state";
 
 /** For one branch of one run. */
 export class CorrectedBugOccasions {

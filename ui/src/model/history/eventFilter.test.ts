@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import { noCluster } from "../state";
+import { noCluster } from "../state/state";
 import { electLeader, EventScript } from "../../../tools/testing/eventScript";
 import { countFilteredEvents, groupsInDetail, matchesFilter, type EventFilter } from "./eventFilter";
 import { extendHistory, startHistory } from "./history";

@@ -6,9 +6,9 @@
  */
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
-import { replaceById } from "../binarySearch";
-import { applyEvent } from "../reducer/clusterReducer";
-import type { Cluster } from "../state";
+import { replaceById } from "../collections/binarySearch";
+import { applyEvent } from "../state/reducer/clusterReducer";
+import type { Cluster } from "../state/state";
 import { eventContext, HistoryEvent, type EventKind } from "./historyEvent";
 import { flightsAt, newFlight, withNewPath, type Flight } from "./messageFlights";
 import { newOperationSpan, operationsAt, withoutAbandoned, type OperationSpan } from "./operationSpans";

@@ -1,12 +1,13 @@
-/** An event with its group, its subject and its description. */
-import { catalog, msg, type Catalog } from "../../i18n";
+/** An event with its group, its subject and what it refers to. */
+import { msg } from "../../i18n";
 import type { Applied, Event } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import { describeEvent, isHeartbeat, type EventContext } from "../describe";
-import { findFailedElection, type FailedElection } from "../election";
-import { findEntry, findPeer } from "../regions";
-import { isChanged } from "../ruleId";
-import type { Cluster, Entry, Message, Store } from "../state";
+import type { Config } from "../../pb/sessionpb/v1/run_pb";
+import { findFailedElection, type FailedElection } from "../decisions/election";
+import { isHeartbeat } from "../state/messageFate";
+import { findEntry, findPeer } from "../state/regions";
+import { isChanged } from "../decisions/ruleId";
+import type { Cluster, Entry, Message, Operation, Store } from "../state/state";
 
 export type EventKind = NonNullable<Event["body"]["case"]>;
 
@@ -29,7 +30,23 @@ export type EventGroup = (typeof eventGroups)[number];
 /** The description of a delivery that only takes a message off the stage. */
 export const unseenEnd = msg("What became of a message is among the events that were left out").text;
 
-interface Context extends EventContext {
+/** What an event refers to but does not contain. */
+export interface EventContext {
+  readonly message: Message | null;
+  /** The store just before the event. */
+  readonly store: Store | null;
+  readonly operation: Operation | null;
+  /** The entry that the event applies. */
+  readonly entry: Entry | null;
+  /** That entry is not in the store's log yet: the batch that applies it also appends it. */
+  readonly isEntryInSameBatch?: boolean;
+  readonly peerStores: ReadonlyMap<number, number>;
+  /** The configuration before the event, if the event changes it or is a tick. */
+  readonly config: Config | null;
+  /** All stores, if the event changes the settings. */
+  readonly storeIds: readonly number[];
+  /** If a live store answers again: for how long it was shown as down; 0 if that is not known. */
+  readonly silentMicros?: number;
   /** The election that has no winner from this event on. */
   readonly failedElection?: FailedElection;
 }
@@ -47,11 +64,9 @@ export class HistoryEvent {
   readonly regionId: number;
   /** The message that the event is about, if any. */
   readonly message: Message | null;
-  readonly context: Context;
-  #description = "";
-  #describedIn: Catalog | null = null;
+  readonly context: EventContext;
 
-  constructor(event: Event, context: Context) {
+  constructor(event: Event, context: EventContext) {
     this.seq = Number(event.seq);
     this.step = Number(event.step);
     this.timeMicros = Number(event.timeMicros);
@@ -66,16 +81,6 @@ export class HistoryEvent {
 
   get messageId(): number {
     return this.message?.id ?? 0;
-  }
-
-  /** One sentence, created on first use in each language. */
-  get description(): string {
-    const current = catalog();
-    if (this.#describedIn !== current) {
-      this.#description = describeEvent(this.event, this.context);
-      this.#describedIn = current;
-    }
-    return this.#description;
   }
 }
 
@@ -93,7 +98,7 @@ const kindsThatNeedTheStore: ReadonlySet<EventKind> = new Set<EventKind>([
 const noStores: readonly number[] = [];
 
 /** What an event refers to, taken from the states before and after it. */
-export function eventContext(before: Cluster, event: Event, after: Cluster): Context {
+export function eventContext(before: Cluster, event: Event, after: Cluster): EventContext {
   let message: Message | null = null;
   const body = event.body;
   if (

@@ -1,5 +1,5 @@
 /** All known operations: those in the history, and older ones that a check has returned. */
-import type { Operation } from "../state";
+import type { Operation } from "../state/state";
 import type { OperationSpan } from "./history";
 
 /** In ascending order of start, as both lists are. Remembered operations are newer than checked ones. */

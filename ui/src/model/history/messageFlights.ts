@@ -1,8 +1,8 @@
 /** Messages as the diagram draws them, from sending to delivery or loss. */
 import type { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import { findById } from "../binarySearch";
-import { currentSegment, withSegment, type PathSegment } from "../messagePosition";
-import type { Cluster, Message } from "../state";
+import { findById } from "../collections/binarySearch";
+import { currentSegment, withSegment, type PathSegment } from "../state/messagePosition";
+import type { Cluster, Message } from "../state/state";
 
 export interface Flight {
   readonly id: number;

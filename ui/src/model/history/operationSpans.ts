@@ -1,5 +1,5 @@
 /** Client operations, each from start to response. */
-import type { Cluster, Operation } from "../state";
+import type { Cluster, Operation } from "../state/state";
 
 /** An operation as an interval from start to response. */
 export interface OperationSpan {

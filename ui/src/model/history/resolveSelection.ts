@@ -1,4 +1,4 @@
-import { noSelection, type Selection } from "../selection";
+import { noSelection, type Selection } from "../navigation/selection";
 import { eventAt, type History } from "./history";
 
 /** Maps a selected event to the message, entry or store that it is about, which is then highlighted. */

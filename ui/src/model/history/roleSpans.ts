@@ -1,8 +1,8 @@
 /** The roles of peers over time. A span ends when any part of the role changes. */
 import type { Role } from "../../pb/sessionpb/v1/event_pb";
-import { isLearner } from "../members";
-import { findPeer } from "../regions";
-import type { Peer, Store } from "../state";
+import { isLearner } from "../state/members";
+import { findPeer } from "../state/regions";
+import type { Peer, Store } from "../state/state";
 
 export interface RoleSpan {
   readonly storeId: number;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { LossReason, Role, type Event } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import { noCluster } from "../state";
+import { noCluster } from "../state/state";
 import { electLeader, EventScript, put } from "../../../tools/testing/eventScript";
 import { extendHistory, roleSpanKey, startHistory, stateAt } from "./history";
 import { RunSummary, summarize as summarizeHistory } from "./runSummary";

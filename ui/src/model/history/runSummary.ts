@@ -3,8 +3,8 @@
  * History, it never drops anything that its source still has.
  */
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
-import { findById, firstIndexWhere } from "../binarySearch";
-import type { Message } from "../state";
+import { findById, firstIndexWhere } from "../collections/binarySearch";
+import type { Message } from "../state/state";
 import { firstSeq, lastSeq, type History, type HistoryEvent } from "./history";
 import { operationsAt, type OperationSpan } from "./operationSpans";
 import { roleSpansAfter, roleSpansAt, type RoleSpan, type RoleSpans } from "./roleSpans";

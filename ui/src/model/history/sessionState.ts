@@ -3,8 +3,8 @@
  * state.
  */
 import type { Branch, Frame, Hello, Status } from "../../pb/sessionpb/v1/session_pb";
-import { applyEvent, clusterFromKeyframe } from "../reducer/clusterReducer";
-import { noCluster, type Cluster } from "../state";
+import { applyEvent, clusterFromKeyframe } from "../state/reducer/clusterReducer";
+import { noCluster, type Cluster } from "../state/state";
 import { truncateHistory, extendHistory, firstSeq, lastSeq, startHistory, type History } from "./history";
 import { withPathSegments } from "./messageFlights";
 import { updateCheckResults, noCheckResults, type CheckResults } from "./violations";

@@ -3,8 +3,8 @@
  * kept apart from the cluster's state, because they stay known after going back in time to look at the evidence.
  */
 import type { Frame } from "../../pb/sessionpb/v1/session_pb";
-import { violationFromProto } from "../reducer/fromProto";
-import type { Violation } from "../state";
+import { violationFromProto } from "../state/reducer/fromProto";
+import type { Violation } from "../state/state";
 
 export interface AssumptionViolated {
   /** The event that reported it, or, if a keyframe did, a time by which it had happened. */

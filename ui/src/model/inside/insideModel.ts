@@ -2,22 +2,15 @@
 import { fromCore, msg, t, tc, tn } from "../../i18n";
 import { LossReason } from "../../pb/sessionpb/v1/event_pb";
 import type { RaftCommandRequest, RaftCommandResponse } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { describeMoreKeys, describeResponse, displayRoleLabel, formatRequest, messageKindLabel, storeName, storeNames } from "../describe";
-import {
-  cutText,
-  formatBytes,
-  formatCount,
-  formatSeconds,
-  formatSize,
-  joinClauses,
-  joinFacts,
-  joinSentences,
-  toSentence,
-  withDetail,
-} from "../format";
-import { displayRole, type DisplayRole } from "../members";
-import { describeKeyRange, findEntry, findPeer, formatEpoch } from "../regions";
-import type { Cluster } from "../state";
+import { cutText, formatBytes } from "../state/bytes";
+import { formatRequest } from "../state/requests";
+import { describeMoreKeys, describeResponse, displayRoleLabel, messageKindLabel, storeName, storeNames } from "../words/describe";
+import { describeEntry } from "../words/describe/entries";
+import { describeKeyRange, formatEpoch } from "../words/describe/names";
+import { formatCount, formatSeconds, formatSize, joinClauses, joinFacts, joinSentences, toSentence, withDetail } from "../words/format";
+import { displayRole, type DisplayRole } from "../state/members";
+import { findEntry, findPeer } from "../state/regions";
+import type { Cluster } from "../state/state";
 import { envelope, isInput, sendingPart, type Callback, type Envelope, type Input, type Ready, type Some } from "./loop";
 import { countMessages } from "./messageCounts";
 import { partDescriptions, type PartName } from "./parts";
@@ -314,7 +307,7 @@ function applyRows({ store, regionId: shownRegionId, round, missing }: InsideIns
         spans: sentence(msg("{entry} is refused: {reason}", { reason: shortReason(refused) }), { entry: cell }),
         tone: "bad",
       };
-    return { spans: known?.term === Number(term) ? spans`${cell} ${code(known.description)}` : [cell], brief: [cell] };
+    return { spans: known?.term === Number(term) ? spans`${cell} ${code(describeEntry(known))}` : [cell], brief: [cell] };
   });
   const progress = t("committed up to {commit}, applied up to {applied}", { commit, applied: peer.applied });
   rows.push({

@@ -4,7 +4,7 @@ import { LossReason } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import type { RaftCommandRequest, RaftCommandResponse } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { InsideKind, type InsideItem } from "../../pb/insidepb/v1/insidepb_pb";
-import type { Cluster, Message, Store } from "../state";
+import type { Cluster, Message, Store } from "../state/state";
 
 /** The first items of a list, and how many more there are. */
 export interface Some<Item> {

@@ -1,7 +1,7 @@
 /** Counts the messages of a Ready in words. */
 import { tn } from "../../i18n";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import { isSnapshotProbe } from "../describe/messages";
+import { isSnapshotProbe } from "../words/describe/messages";
 import type { Envelope, Some } from "./loop";
 
 const counted: Partial<Record<MessageType, (count: number) => string>> = {

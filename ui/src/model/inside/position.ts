@@ -1,7 +1,7 @@
 /** The core names an instant by its step, because it does not count the events of the steps that it skips. */
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
 import type { Inside, InsideItem } from "../../pb/insidepb/v1/insidepb_pb";
-import { firstIndexWhere } from "../binarySearch";
+import { firstIndexWhere } from "../collections/binarySearch";
 
 export interface StepPosition {
   readonly step: number;

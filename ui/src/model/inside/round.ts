@@ -1,7 +1,7 @@
 /** The latest round of a store's loop according to its events: what woke it, and what it has done since. */
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
 import type { EventKind } from "../history/historyEvent";
-import type { Cluster, Store } from "../state";
+import type { Cluster, Store } from "../state/state";
 import { isInput, type Loop } from "./loop";
 import type { PastEvents } from "./position";
 

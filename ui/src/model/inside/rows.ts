@@ -1,9 +1,9 @@
 /** Rows of text in which entries, values and messages have their own look. */
 import { fill, t, translateMessage, type Message } from "../../i18n";
 import type { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import type { DisplayRole } from "../members";
-import { findEntry, findPeer } from "../regions";
-import type { Store } from "../state";
+import type { DisplayRole } from "../state/members";
+import { findEntry, findPeer } from "../state/regions";
+import type { Store } from "../state/state";
 
 export type Span =
   | { readonly kind: "words" | "code"; readonly text: string }

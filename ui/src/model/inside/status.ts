@@ -2,9 +2,9 @@
 import { t } from "../../i18n";
 import { Role, type Event } from "../../pb/sessionpb/v1/event_pb";
 import type { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import { storeName } from "../describe";
-import { hasQuorum, majorities, votersAll } from "../members";
-import type { Peer, Store } from "../state";
+import { storeName } from "../words/describe";
+import { hasQuorum, majorities, votersAll } from "../state/members";
+import type { Peer, Store } from "../state/state";
 import { isInput, sendingPart, type Input, type Loop } from "./loop";
 import type { PartName } from "./parts";
 import type { InsideInstant } from "./round";

@@ -2,13 +2,14 @@
 import { t, tc } from "../../i18n";
 import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType } from "../../pb/sessionpb/v1/event_pb";
-import { storeName, isInferred, shownIndex } from "../describe/names";
-import { reuseEqual } from "../keepEqual";
-import { entriesMax } from "../reducer/logEvents";
-import type { Entry } from "../state";
+import { describeEntry } from "../words/describe/entries";
+import { storeName, isInferred, shownIndex } from "../words/describe/names";
+import { reuseEqual } from "../collections/keepEqual";
+import { entriesMax } from "../state/reducer/logEvents";
+import type { Entry } from "../state/state";
 import type { Column } from "./logColumns";
 import { entryAt, firstKept, isSameEntry, type StoreLog } from "./storeLogs";
-import { joinFacts, joinSentences, withRemark } from "../format";
+import { joinFacts, joinSentences, withRemark } from "../words/format";
 
 export interface LogTable {
   readonly columns: readonly Column[];
@@ -212,7 +213,7 @@ function describeEntryCell(logs: readonly StoreLog[], { storeId, hidesCommit }: 
         applied && t("applied"),
         synced ? t("synced") : t("not synced: a crash would lose it"),
       ]);
-  const command = entry.type === EntryType.EMPTY ? withRemark(tc("entry", "empty"), entry.description) : entry.description;
+  const command = entry.type === EntryType.EMPTY ? withRemark(tc("entry", "empty"), describeEntry(entry)) : describeEntry(entry);
   return t("Entry {index} on {store}, term {term}: {command}; {state}", {
     index: shownIndex(entry.index),
     store: storeName(storeId),

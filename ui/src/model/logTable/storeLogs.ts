@@ -1,9 +1,9 @@
 /** The logs of one region, reduced to what the table of logs shows. Ticks and messages change nothing in them. */
-import { reuseEqual } from "../keepEqual";
-import { displayRole, type DisplayRole } from "../members";
-import { findPeer } from "../regions";
-import { isValue } from "../shownKeys";
-import type { Cluster, Entry, Peer, Store } from "../state";
+import { reuseEqual } from "../collections/keepEqual";
+import { displayRole, type DisplayRole } from "../state/members";
+import { findPeer } from "../state/regions";
+import { isValue } from "../state/shownKeys";
+import type { Cluster, Entry, Peer, Store } from "../state/state";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 
 type LogState = Pick<Peer, "term" | "leader" | "entries" | "firstIndex" | "lastIndex" | "syncedIndex" | "commit" | "applied" | "progress">;
@@ -91,7 +91,7 @@ export function nearestKept(logs: readonly StoreLog[], index: number, direction:
 
 /** With a planted bug, two entries can have the same index and term, and different commands. */
 export function isSameEntry(a: Entry, b: Entry): boolean {
-  return a.term === b.term && a.description === b.description;
+  return a.term === b.term && a.type === b.type && a.description === b.description && a.sourceText === b.sourceText;
 }
 
 /** The first index from `first` to `last` at which two stores have different entries; 0 if there is none. */

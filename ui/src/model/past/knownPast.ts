@@ -1,8 +1,8 @@
 /** The history of a live cluster, as the journals of its stores tell it. Its times are microseconds since 1970. */
 import { fromCore } from "../../i18n";
 import type { Entry, Leadership, Past, Sentence } from "../../pb/journalpb/v1/past_pb";
-import { storeName } from "../describe/names";
-import { formatMoment, joinSentences, withFullStop } from "../format";
+import { storeName } from "../words/describe/names";
+import { formatMoment, joinSentences, withFullStop } from "../words/format";
 
 export interface KnownPast {
   /** Oldest first. */

@@ -1,10 +1,10 @@
 /** What the map says in words. */
 import { t, tc, tn } from "../../i18n";
-import { describeRegion, storeName } from "../describe";
-import { formatCount, formatSize, joinFacts, joinSentences, toSentence, withDetail, withFullStop, withRemark } from "../format";
-import { describeKeyRange } from "../regions";
+import { describeRegion, storeName } from "../words/describe";
+import { describeKeyRange } from "../words/describe/names";
+import { formatCount, formatSize, joinFacts, joinSentences, toSentence, withDetail, withFullStop, withRemark } from "../words/format";
 import type { MapCell, MapColumn, MapRow, RegionMap } from "./regionMap";
-import { healths, type Health, type ReplicaState } from "../state";
+import { healths, type Health, type ReplicaState } from "../state/state";
 
 export const stateNames: Readonly<Record<ReplicaState, () => string>> = {
   leader: () => tc("glossary", "leader"),

@@ -2,10 +2,10 @@
 import { create } from "@bufbuild/protobuf";
 import { PeerRole, type Region as PbRegion } from "../../pb/metapb/v1/metapb_pb";
 import { PeerStateSchema, Role } from "../../pb/sessionpb/v1/event_pb";
-import { memberOn } from "../members";
-import { peerFromProto } from "../reducer/fromProto";
-import { findLeader, findPeer, type RegionView } from "../regions";
-import type { Cluster, Peer, Region, RegionStatus, ReplicaState, Store } from "../state";
+import { memberOn } from "../state/members";
+import { peerFromProto } from "../state/reducer/fromProto";
+import { findLeader, findPeer, type RegionView } from "../state/regions";
+import type { Cluster, Peer, Region, RegionStatus, ReplicaState, Store } from "../state/state";
 import { findFaults, healthOf } from "./regionStatus";
 
 export interface ListedRegion {

@@ -5,7 +5,7 @@ import { PeerRole } from "../../pb/metapb/v1/metapb_pb";
 import { KeyframeSchema, OperationSchema, Role, SnapshotProgressSchema, type Keyframe } from "../../pb/sessionpb/v1/event_pb";
 import { PeerProgressSchema, ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { ConfigSchema } from "../../pb/sessionpb/v1/run_pb";
-import { clusterFromKeyframe } from "../reducer/clusterReducer";
+import { clusterFromKeyframe } from "../state/reducer/clusterReducer";
 import { describeCell, describeColumn } from "./mapWords";
 import { buildMap, type RegionMap } from "./regionMap";
 

@@ -1,6 +1,6 @@
 /** The map: a row for each store, and columns of regions in key order. The page, Present and exported pictures all draw it. */
-import { compareBytes } from "../format";
-import { healths, replicaStates, type Cluster, type Health, type RegionStatus, type ReplicaState, type Store } from "../state";
+import { compareBytes } from "../state/bytes";
+import { healths, replicaStates, type Cluster, type Health, type RegionStatus, type ReplicaState, type Store } from "../state/state";
 import { mayOmitPeers, readRegions } from "./regionStatus";
 
 export interface RegionMap {

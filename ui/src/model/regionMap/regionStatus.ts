@@ -3,11 +3,11 @@ import { PeerRole } from "../../pb/metapb/v1/metapb_pb";
 import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { HoldReason } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import { firstKey } from "../commandRouting";
-import { changedLinks, linkKey } from "../linkState";
-import { quorum } from "../members";
-import { findRegionByKey, listRegions, peerSizeBytes, replicatesTo, type RegionView } from "../regions";
-import type { Cluster, Health, Member, Peer, Region, RegionStatus, ReplicaState, Store } from "../state";
+import { firstKey } from "../state/commandRouting";
+import { changedLinks, linkKey } from "../state/linkState";
+import { quorum } from "../state/members";
+import { findRegionByKey, listRegions, peerSizeBytes, replicatesTo, type RegionView } from "../state/regions";
+import type { Cluster, Health, Member, Peer, Region, RegionStatus, ReplicaState, Store } from "../state/state";
 
 /** A keyframe has this many, so the count is the same after a jump in time. */
 const recentCommands = 100;

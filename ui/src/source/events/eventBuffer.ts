@@ -4,11 +4,11 @@
  * oldest events are dropped.
  */
 import { clone, create, toBinary } from "@bufbuild/protobuf";
-import { firstIndexWhere } from "../../model/binarySearch";
+import { firstIndexWhere } from "../../model/collections/binarySearch";
 import { withoutAbandoned } from "../../model/history/operationSpans";
 import { RunSummary } from "../../model/history/runSummary";
-import { clusterFromKeyframe } from "../../model/reducer/clusterReducer";
-import { noCluster, type Cluster } from "../../model/state";
+import { clusterFromKeyframe } from "../../model/state/reducer/clusterReducer";
+import { noCluster, type Cluster } from "../../model/state/state";
 import { KeyframeSchema, LossReason, type Event, type Keyframe, type Message } from "../../pb/sessionpb/v1/event_pb";
 import { FrameSchema, type Gap, type RecordingSegment, type RegionOverview } from "../../pb/sessionpb/v1/session_pb";
 import { createGapEvents } from "./gapEvents";

@@ -1,7 +1,7 @@
 /** The events of one branch of a simulated run, and the cluster's state at any of them. */
-import { firstIndexWhere } from "../../model/binarySearch";
+import { firstIndexWhere } from "../../model/collections/binarySearch";
 import { RunSummary } from "../../model/history/runSummary";
-import type { Cluster } from "../../model/state";
+import type { Cluster } from "../../model/state/state";
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
 import type { EncodedEvents } from "./encodedEvents";
 import { SavedStates } from "./savedStates";

@@ -2,7 +2,7 @@
 import { create, equals, type MessageInitShape } from "@bufbuild/protobuf";
 import { msg } from "../../i18n";
 import { unseenEnd } from "../../model/history/historyEvent";
-import type { Cluster } from "../../model/state";
+import type { Cluster } from "../../model/state/state";
 import { EventSchema, SettingsChangedSchema, type Event, type Keyframe, type SettingsChanged } from "../../pb/sessionpb/v1/event_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import type { Gap } from "../../pb/sessionpb/v1/session_pb";

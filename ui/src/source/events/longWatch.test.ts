@@ -1,7 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { extendHistory, startHistory } from "../../model/history/history";
-import { operationsMax } from "../../model/reducer/clusterReducer";
+import { operationsMax } from "../../model/state/reducer/clusterReducer";
 import { EventSchema } from "../../pb/sessionpb/v1/event_pb";
 import { GapSchema } from "../../pb/sessionpb/v1/session_pb";
 import { EventBuffer, keyframesMax } from "./eventBuffer";

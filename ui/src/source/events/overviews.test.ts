@@ -1,10 +1,10 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { keyframe, region } from "../../../tools/testing/eventScript";
-import { redundancy } from "../../model/describe/redundancy";
+import { redundancy } from "../../model/words/describe/redundancy";
 import { buildMap } from "../../model/regionMap/regionMap";
-import { findLeader, listRegions } from "../../model/regions";
-import type { Cluster } from "../../model/state";
+import { findLeader, listRegions } from "../../model/state/regions";
+import type { Cluster } from "../../model/state/state";
 import { RecordingSchema, RegionOverviewSchema } from "../../pb/sessionpb/v1/session_pb";
 import { EventBuffer } from "./eventBuffer";
 

@@ -1,9 +1,9 @@
 /** The overviews of a live cluster's regions over time. They share the regions that have not changed, and only one is decoded. */
 import { create } from "@bufbuild/protobuf";
-import { firstIndexWhere } from "../../model/binarySearch";
-import { compareBytes } from "../../model/format";
+import { firstIndexWhere } from "../../model/collections/binarySearch";
 import { Overview, type EncodedOverview, type ListedRegion } from "../../model/regionMap/overview";
-import { regionFromProto } from "../../model/regions";
+import { compareBytes } from "../../model/state/bytes";
+import { regionFromProto } from "../../model/state/regions";
 import { RegionOverviewSchema, type RegionOverview } from "../../pb/sessionpb/v1/session_pb";
 
 /** Four numbers, and one for each member. */

@@ -1,6 +1,6 @@
 /** States of a cluster along a sequence of events. Only some are kept; the others are computed from the one before. */
-import { applyEvent } from "../../model/reducer/clusterReducer";
-import type { Cluster } from "../../model/state";
+import { applyEvent } from "../../model/state/reducer/clusterReducer";
+import type { Cluster } from "../../model/state/state";
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
 
 /** The distance between saved states, and so the maximum number of events to apply again after a seek. */

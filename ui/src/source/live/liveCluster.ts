@@ -1,9 +1,9 @@
 /** A live cluster as a source: events come over a websocket, a playback shows them at a readable pace, and actions go to the server. */
 import { clone, create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { msg, t } from "../../i18n";
-import { formatSize } from "../../model/format";
+import { formatSize } from "../../model/words/format";
 import { applyPast, type KnownPast } from "../../model/past/knownPast";
-import { mergePoints } from "../../model/metricsPoints";
+import { mergePoints } from "../../model/state/metricsPoints";
 import { PastSchema, type Past } from "../../pb/journalpb/v1/past_pb";
 import {
   CommandSchema,

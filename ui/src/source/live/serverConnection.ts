@@ -10,7 +10,7 @@ import { connectionProblem, hasNoCluster } from "./connectionProblem";
 import { steadyTimeout } from "./steadyTimer";
 import { WatchedSocket } from "./watchedSocket";
 import { protocolVersion } from "../source";
-import { toSentence } from "../../model/format";
+import { toSentence } from "../../model/words/format";
 
 const subprotocol = "raftplay.v1";
 const waitSecondsMax = 15;

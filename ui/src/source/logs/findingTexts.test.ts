@@ -5,7 +5,7 @@ import { create, fromBinary } from "@bufbuild/protobuf";
 import { afterEach, beforeAll, expect, test } from "vitest";
 import { readCatalog } from "../../../tools/gettext/catalogs";
 import { activate, english } from "../../i18n";
-import { describeChange, headlineOfChange, wordAnswer } from "../../model/phrase";
+import { describeChange, headlineOfChange, wordAnswer } from "../../model/words/phrase";
 import { AnswerSchema, type Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
 import { RecordingSchema, type Recording } from "../../pb/sessionpb/v1/session_pb";
 import { answerWithoutNames } from "../recording/anonymousRecording";

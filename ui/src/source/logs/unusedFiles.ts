@@ -1,6 +1,6 @@
 /** Says in a few sentences which files were of no use, however many there are. */
 import { fromCore, t, tn, type Message } from "../../i18n";
-import { formatList, joinSentences } from "../../model/format";
+import { formatList, joinSentences } from "../../model/words/format";
 import { describeProblem } from "../files/fileProblem";
 
 export interface UnusedFiles {

@@ -6,7 +6,7 @@
  */
 import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
-import type { Cluster } from "../../model/state";
+import type { Cluster } from "../../model/state/state";
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
 import {
   Capability,

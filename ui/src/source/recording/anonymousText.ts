@@ -1,5 +1,5 @@
 /** Replaces names and addresses in text from logs. The same thing gets the same placeholder everywhere, so the text still makes sense. */
-import { isTrustedLink } from "../../model/adviceText";
+import { isTrustedLink } from "../../model/words/adviceText";
 
 const ipv4 = String.raw`(?<!\d|\d\.)(?:\d{1,3}\.){3}\d{1,3}(?!\d)`;
 const hostWithPort = String.raw`(?<![\w.@-])[a-z][\w.-]*:(?:\d?23(?:77|79|80)|201[68]\d)\b|(?<=\bdial tcp )[a-z][\w.-]*:\d+`;

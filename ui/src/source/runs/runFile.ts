@@ -1,7 +1,7 @@
 import { fromJson } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
 import renamed from "../../../../core/pb/sessionpb/v1/renamed_fields.txt?raw";
-import { predatesRevisions, revision02 } from "../../model/revision";
+import { predatesRevisions, revision02 } from "../../model/runs/revision";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { noteOf, withNote } from "./runNote";
 

@@ -3,7 +3,7 @@
  * versions ignore it. In a file, it is next to the run's fields.
  */
 import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
-import { cutText } from "../../model/format";
+import { cutText } from "../../model/state/bytes";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
 
 export const noteCharactersMax = 200;

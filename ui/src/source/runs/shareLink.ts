@@ -3,7 +3,7 @@ import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { readStream, TooLargeError } from "../files/readStream";
-import { joinSentences } from "../../model/format";
+import { joinSentences } from "../../model/words/format";
 
 const prefix = "#run=";
 /** A run that packs into more is shared as a file. */

@@ -6,7 +6,7 @@ import { movesLoop } from "../../model/inside/movesLoop";
 import { positionOf } from "../../model/inside/position";
 import { latestRound } from "../../model/inside/round";
 import { rowText } from "../../model/inside/rows";
-import { findLeader } from "../../model/regions";
+import { findLeader } from "../../model/state/regions";
 import { ActionSchema } from "../../pb/sessionpb/v1/run_pb";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import { StateViewer } from "../stateViewer";

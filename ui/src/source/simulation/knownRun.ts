@@ -1,10 +1,10 @@
 /** What the page knows of a simulated run: the events of all branches, and where actions were carried out. */
 import { create } from "@bufbuild/protobuf";
-import { firstIndexWhere } from "../../model/binarySearch";
+import { firstIndexWhere } from "../../model/collections/binarySearch";
 import { lastSharedSeq } from "../../model/history/sessionState";
 import type { CheckResults } from "../../model/history/violations";
-import { clusterFromKeyframe } from "../../model/reducer/clusterReducer";
-import { noCluster, type Cluster } from "../../model/state";
+import { clusterFromKeyframe } from "../../model/state/reducer/clusterReducer";
+import { noCluster, type Cluster } from "../../model/state/state";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { BranchListSchema, BranchSchema, StatusSchema, type Branch, type BranchList, type Frame, type Status } from "../../pb/sessionpb/v1/session_pb";
 import type { EncodedEvents } from "../events/encodedEvents";

@@ -5,7 +5,7 @@
  */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { fromCore, t } from "../../i18n";
-import { predatesRevisions } from "../../model/revision";
+import { predatesRevisions } from "../../model/runs/revision";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import {
   CommandSchema,

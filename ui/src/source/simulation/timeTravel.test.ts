@@ -4,7 +4,7 @@ import { beforeAll, expect, test, vi } from "vitest";
 import { extendHistory, startHistory } from "../../model/history/history";
 import { RunSummary } from "../../model/history/runSummary";
 import { applyFrame, noSessionState } from "../../model/history/sessionState";
-import { noCluster } from "../../model/state";
+import { noCluster } from "../../model/state/state";
 import { EventSchema, KeyframeSchema, type Event, type Keyframe } from "../../pb/sessionpb/v1/event_pb";
 import { WorkloadKind, WorkloadSchema } from "../../pb/sessionpb/v1/fault_pb";
 import { ActionSchema, ConfigSchema, type Action, type Config, type Run } from "../../pb/sessionpb/v1/run_pb";

@@ -6,8 +6,8 @@ import { create } from "@bufbuild/protobuf";
 import { extendHistory, firstSeq, lastSeq, startHistory, type History } from "../../model/history/history";
 import { lastSharedSeq, noSessionState, type SessionState } from "../../model/history/sessionState";
 import { updateCheckResults } from "../../model/history/violations";
-import { applyEvent } from "../../model/reducer/clusterReducer";
-import type { Cluster } from "../../model/state";
+import { applyEvent } from "../../model/state/reducer/clusterReducer";
+import type { Cluster } from "../../model/state/state";
 import {
   CommandSchema,
   FrameSchema,

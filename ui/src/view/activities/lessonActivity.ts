@@ -2,7 +2,7 @@
 import { t } from "../../i18n";
 import { canonicalName, decodeName, meantName, withoutExtension } from "../../lesson/lessonAddress";
 import { parseInline, plainText } from "../../lesson/richText";
-import { lessonRoute, type Route } from "../../model/route";
+import { lessonRoute, type Route } from "../../model/navigation/route";
 import { isLessonFile } from "../../source/files/chosenFiles";
 import { filesGone, findFiles, keepFiles } from "../../source/files/keptFiles";
 import { loadOpening } from "../../source/simulation/loadOpening";

@@ -1,8 +1,8 @@
 /** A live cluster as an activity. */
 import { t, tc } from "../../i18n";
-import { describeLeaderChangesWith } from "../../model/describe/events";
-import { trafficAt, type Traffic } from "../../model/metricsPoints";
-import { headlineOfChange } from "../../model/phrase";
+import { describeLeaderChangesWith } from "../../model/words/describe/events";
+import { trafficAt, type Traffic } from "../../model/state/metricsPoints";
+import { headlineOfChange } from "../../model/words/phrase";
 import type { Recording } from "../../pb/sessionpb/v1/session_pb";
 import { liveArchive } from "../../source/pastArchive";
 import { Replays } from "../../source/recording/replays";

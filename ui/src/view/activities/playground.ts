@@ -4,9 +4,9 @@
  */
 import { create } from "@bufbuild/protobuf";
 import { fromCore, msg, say, t, type Message } from "../../i18n";
-import { joinSentences, toSentence } from "../../model/format";
-import { isUntouched, revisionRefusal } from "../../model/revision";
-import { ownRun, teachersRun } from "../../model/route";
+import { joinSentences, toSentence } from "../../model/words/format";
+import { isUntouched, revisionRefusal } from "../../model/runs/revision";
+import { ownRun, teachersRun } from "../../model/navigation/route";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { decodeShareLink, ShareLinkError } from "../../source/runs/shareLink";
 import type { RunKeeper } from "../../source/simulation/runStore";

@@ -1,10 +1,10 @@
 /** A recording as an activity, from its file or from logs. The file of a run leads to the playground. */
 import { fromCore, msg, t, tc, type Message } from "../../i18n";
 import { withUnseenSimulation } from "../../lesson/unseenSimulation";
-import { joinSentences, showClockTimes, toSentence } from "../../model/format";
+import { joinSentences, showClockTimes, toSentence } from "../../model/words/format";
 import { applyPast } from "../../model/past/knownPast";
-import { revision02, revisionRefusal } from "../../model/revision";
-import type { Route } from "../../model/route";
+import { revision02, revisionRefusal } from "../../model/runs/revision";
+import type { Route } from "../../model/navigation/route";
 import type { Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
 import type { Recording } from "../../pb/sessionpb/v1/session_pb";
 import { pastedName } from "../../source/files/chosenFiles";

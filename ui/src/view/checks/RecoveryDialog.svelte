@@ -2,8 +2,8 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { fromCore, t } from "../../i18n";
-  import { recoveryTitle, describeRegionRecovery } from "../../model/describe/recovery";
-  import { capitalize, toSentence } from "../../model/format";
+  import { recoveryTitle, describeRegionRecovery } from "../../model/words/describe/recovery";
+  import { capitalize, toSentence } from "../../model/words/format";
   import type { RecoveryResult } from "../../pb/sessionpb/v1/session_pb";
   import { dialogs } from "../session/dialogs.svelte";
   import { commands } from "../session/commands";

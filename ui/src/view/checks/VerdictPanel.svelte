@@ -2,19 +2,9 @@
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
   import { say, t } from "../../i18n";
-  import {
-    clientShortName,
-    describeKeyVerdict,
-    describeOperation,
-    describeScope,
-    formatKeys,
-    formatRequest,
-    sortBySeverity,
-    splitAtOperations,
-    verdictTitle,
-    verdictTone,
-  } from "../../model/describe";
-  import { formatSeconds, joinSentences, toSentence } from "../../model/format";
+  import { formatRequest } from "../../model/state/requests";
+  import { clientShortName, describeKeyVerdict, describeOperation, describeScope, formatKeys, sortBySeverity, splitAtOperations, verdictTitle, verdictTone } from "../../model/words/describe";
+  import { formatSeconds, joinSentences, toSentence } from "../../model/words/format";
   import { VerdictKind } from "../../pb/sessionpb/v1/session_pb";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { historyCheck } from "./historyCheck.svelte";

@@ -5,8 +5,9 @@
   import TriangleAlert from "@lucide/svelte/icons/triangle-alert";
   import X from "@lucide/svelte/icons/x";
   import { fromCore, msg, t } from "../../i18n";
-  import { storeName } from "../../model/describe";
-  import { formatCount, formatSeconds, toSentence } from "../../model/format";
+  import { storeName } from "../../model/words/describe";
+  import { eventSentence } from "../../model/words/describe/events";
+  import { formatCount, formatSeconds, toSentence } from "../../model/words/format";
   import { eventAt } from "../../model/history/history";
   import { findViolatedAssumption } from "../../model/history/violations";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
@@ -77,7 +78,7 @@
                 onclick={() => shownViolation.goTo(violation, seq)}
               >
                 <span class="mono muted nowrap">{event ? formatSeconds(event.timeMicros) : ""}</span>
-                <span>{event ? event.description : t("event {number}", { number: formatCount(seq) })}</span>
+                <span>{event ? eventSentence(event) : t("event {number}", { number: formatCount(seq) })}</span>
               </button>
             </li>
           {/each}

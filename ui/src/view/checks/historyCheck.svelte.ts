@@ -1,9 +1,9 @@
 /** The linearizability check that the user started: its progress and its result. */
 import { fromCore, msg, msgn, t, type Message } from "../../i18n";
-import { verdictTitle } from "../../model/describe";
-import { joinSentences, toSentence } from "../../model/format";
-import { operationFromProto } from "../../model/reducer/fromProto";
-import type { Operation } from "../../model/state";
+import { verdictTitle } from "../../model/words/describe";
+import { joinSentences, toSentence } from "../../model/words/format";
+import { operationFromProto } from "../../model/state/reducer/fromProto";
+import type { Operation } from "../../model/state/state";
 import { VerdictKind, type Verdict } from "../../pb/sessionpb/v1/session_pb";
 import { checkHistory, type CheckRun } from "../../source/simulation/linearizabilityCheck";
 import { announcer } from "../session/announcer.svelte";

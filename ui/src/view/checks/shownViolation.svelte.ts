@@ -1,5 +1,5 @@
 /** Which violation the banner shows, and which ones the user has dismissed. */
-import type { Violation } from "../../model/state";
+import type { Violation } from "../../model/state/state";
 import { contributions } from "../session/contributions.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";

@@ -27,7 +27,7 @@
   import Tools from "./Tools.svelte";
   import { openToolsWindow } from "./toolsWindow";
   import { versionNotice } from "./versions";
-  import { toSentence } from "../../model/format";
+  import { toSentence } from "../../model/words/format";
 
   let code = $state("");
   let toolsOpen = $state(false);

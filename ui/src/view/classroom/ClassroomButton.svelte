@@ -21,8 +21,8 @@
 <script lang="ts">
   import { onMount } from "svelte";
   import { router } from "../navigation/router.svelte";
-  import { joinSentences } from "../../model/format";
-  import { formatRoute, lessonRoute } from "../../model/route";
+  import { joinSentences } from "../../model/words/format";
+  import { formatRoute, lessonRoute } from "../../model/navigation/route";
   import { serverClasses } from "./serverClasses";
 
   let allowed = $state<boolean>();

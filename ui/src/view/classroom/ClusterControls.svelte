@@ -2,10 +2,10 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { fromCore, t, tn } from "../../i18n";
-  import { storeName } from "../../model/describe";
-  import { toSentence } from "../../model/format";
-  import { findPeer } from "../../model/regions";
-  import type { Peer } from "../../model/state";
+  import { storeName } from "../../model/words/describe";
+  import { toSentence } from "../../model/words/format";
+  import { findPeer } from "../../model/state/regions";
+  import type { Peer } from "../../model/state/state";
   import { liveActivity } from "../activities/liveActivity";
   import { router } from "../navigation/router.svelte";
   import { extensions } from "../session/extensions";

@@ -1,8 +1,8 @@
 <!-- What this device is while the class is a cluster, beside what its store sees, or what a client sees. -->
 <script lang="ts">
   import { fromCore, t } from "../../i18n";
-  import { storeName } from "../../model/describe";
-  import { toSentence } from "../../model/format";
+  import { storeName } from "../../model/words/describe";
+  import { toSentence } from "../../model/words/format";
   import { address } from "../navigation/address";
   import ClientForm from "./ClientForm.svelte";
   import { device, isPhone } from "./device.svelte";

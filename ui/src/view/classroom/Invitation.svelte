@@ -5,7 +5,7 @@
   import { t, tc } from "../../i18n";
   import { address } from "../navigation/address";
   import { invitationAddress } from "./invitationAddress";
-  import { formatAlternatives } from "../../model/format";
+  import { formatAlternatives } from "../../model/words/format";
 
   interface Props {
     code: string;

@@ -16,7 +16,7 @@
 </script>
 
 <script lang="ts">
-  import { parseRoute } from "../../model/route";
+  import { parseRoute } from "../../model/navigation/route";
   import { router } from "../navigation/router.svelte";
   import { classroom } from "./classroom.svelte";
 

@@ -1,13 +1,15 @@
 <!-- What the store on this device knows: its term, whom it believes to be the leader, its log, and the messages that have reached it. -->
 <script lang="ts">
   import { t, tc } from "../../i18n";
-  import { describeEntryState, displayRoleLabel, isHeartbeat, messageDetail, messageTypeLabel, storeName, storeNames } from "../../model/describe";
-  import { displayRole } from "../../model/members";
-  import { findPeer } from "../../model/regions";
+  import { isHeartbeat } from "../../model/state/messageFate";
+  import { describeEntryState, displayRoleLabel, messageDetail, messageTypeLabel, storeName, storeNames } from "../../model/words/describe";
+  import { displayRole } from "../../model/state/members";
+  import { findPeer } from "../../model/state/regions";
+  import { describeEntry } from "../../model/words/describe/entries";
   import { onScreen } from "../session/onScreen.svelte";
   import { termColour } from "../widgets/termColour";
   import PropertyList, { termRow } from "../widgets/PropertyList.svelte";
-  import { messagesLabel } from "../../model/describe/messages";
+  import { messagesLabel } from "../../model/words/describe/messages";
 
   const shownMax = 6;
   const searchedMax = 500;
@@ -43,7 +45,7 @@
           <tr>
             <td>{entry.index}</td>
             <td style:color={termColour(entry.term)}>{entry.term}</td>
-            <td>{entry.description}</td>
+            <td>{describeEntry(entry)}</td>
             <td class="{state.tone} nowrap">{state.label}</td>
           </tr>
         {/each}

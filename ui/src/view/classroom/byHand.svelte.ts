@@ -2,9 +2,9 @@
 import { untrack } from "svelte";
 import { t } from "../../i18n";
 import { deliverMessage, reverseVote } from "../../model/actions/builders";
-import { isVoteRequest, storeName } from "../../model/describe";
-import { findPeer } from "../../model/regions";
-import type { Message } from "../../model/state";
+import { isVoteRequest, storeName } from "../../model/words/describe";
+import { findPeer } from "../../model/state/regions";
+import type { Message } from "../../model/state/state";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import { commands } from "../session/commands";

@@ -1,7 +1,7 @@
 /** Shows what the teacher shows. Runs repeat exactly, so the page computes them itself and only needs actions and positions. */
 import { untrack } from "svelte";
 import { t } from "../../i18n";
-import { ownRun } from "../../model/route";
+import { ownRun } from "../../model/navigation/route";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import { followRun } from "../../source/simulation/followRun";
 import { learn } from "../learn/learn.svelte";

@@ -4,7 +4,7 @@
  */
 import { untrack } from "svelte";
 import { t } from "../../i18n";
-import { fileOf, lessonRoute, teachersRun } from "../../model/route";
+import { fileOf, lessonRoute, teachersRun } from "../../model/navigation/route";
 import { addFiles } from "../../source/files/keptFiles";
 import { learn } from "../learn/learn.svelte";
 import type { Excerpt } from "../../source/live/liveCluster";

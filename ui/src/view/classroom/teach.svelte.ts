@@ -2,7 +2,7 @@
 import { create } from "@bufbuild/protobuf";
 import { untrack } from "svelte";
 import { t } from "../../i18n";
-import { formatRoute } from "../../model/route";
+import { formatRoute } from "../../model/navigation/route";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { continues } from "../../source/simulation/branchLists";
 import { encodeShareLink } from "../../source/runs/shareLink";

@@ -1,7 +1,7 @@
 /** The question that a class gets when a store is asked for its vote. */
 import { msg, say, fill, type Message } from "../../i18n";
-import { storeName } from "../../model/describe";
-import { joinSentences } from "../../model/format";
+import { storeName } from "../../model/words/describe";
+import { joinSentences } from "../../model/words/format";
 import type { Question, VoteRequest } from "./news";
 
 type OwnQuestion = NonNullable<Question["own"]>;

@@ -7,11 +7,11 @@
   import { joinableStores } from "../../model/actions/joinCommand";
   import { workloadsAfter } from "../../model/actions/workloadSettings";
   import type { CommandLimits, ParsedCommand } from "../../model/command/parseCommand";
-  import { addressed, onlyReads, routeCommand, type CommandTarget } from "../../model/commandRouting";
-  import { storeName, describeWorkloads } from "../../model/describe";
-  import { joinSentences, toSentence, withFullStop } from "../../model/format";
+  import { addressed, onlyReads, routeCommand, type CommandTarget } from "../../model/state/commandRouting";
+  import { storeName, describeWorkloads } from "../../model/words/describe";
+  import { joinSentences, toSentence, withFullStop } from "../../model/words/format";
   import { suggestCommand } from "../../model/command/suggestion";
-  import { listRegions } from "../../model/regions";
+  import { listRegions } from "../../model/state/regions";
   import type { RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { loadAdvice } from "../../source/staticSite";

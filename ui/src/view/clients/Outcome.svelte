@@ -1,7 +1,7 @@
 <!-- What has come of the user's latest step or action, and while the run is paused, what to try next. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import { describeOutcome, type Intervention } from "../../model/outcome/outcome";
+  import { describeOutcome, type Intervention } from "../../model/words/outcome/outcome";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { stepHint } from "./stepHint";

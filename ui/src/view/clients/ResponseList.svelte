@@ -4,10 +4,10 @@
   import { create } from "@bufbuild/protobuf";
   import { untrack } from "svelte";
   import { t } from "../../i18n";
-  import { addressed, type CommandTarget } from "../../model/commandRouting";
-  import { describeResponse, formatCommand, storeName, type ResponseDescription } from "../../model/describe";
-  import { formatDuration } from "../../model/format";
-  import type { Operation } from "../../model/state";
+  import { addressed, type CommandTarget } from "../../model/state/commandRouting";
+  import { describeResponse, formatCommand, storeName, type ResponseDescription } from "../../model/words/describe";
+  import { formatDuration } from "../../model/words/format";
+  import type { Operation } from "../../model/state/state";
   import { RequestHeaderSchema, type RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { contributions } from "../session/contributions.svelte";

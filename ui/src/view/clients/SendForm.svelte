@@ -4,8 +4,8 @@
   import { t, tc } from "../../i18n";
   import { commandLineOf, keyVerbs, suggestPair, writes, type KeyVerb } from "../../model/command/keyForm";
   import { parseCommand, type CommandLimits } from "../../model/command/parseCommand";
-  import { formatCommand, storeName } from "../../model/describe";
-  import { cutText } from "../../model/format";
+  import { cutText } from "../../model/state/bytes";
+  import { formatCommand, storeName } from "../../model/words/describe";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";

@@ -4,8 +4,8 @@
   import Plus from "@lucide/svelte/icons/plus";
   import { t } from "../../i18n";
   import { commandsPerSecond, countClients, countAllClients, workloadTiming, withClients, withRate, withTiming, workloadKinds, type WorkloadTiming } from "../../model/actions/workloadSettings";
-  import { workloadDescriptions } from "../../model/describe";
-  import { formatDuration } from "../../model/format";
+  import { workloadDescriptions } from "../../model/words/describe";
+  import { formatDuration } from "../../model/words/format";
   import type { Workload, WorkloadKind } from "../../pb/sessionpb/v1/fault_pb";
   import { onScreen } from "../session/onScreen.svelte";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";

@@ -4,8 +4,8 @@
   import { t, tc, tn } from "../../i18n";
   import { setWorkloads } from "../../model/actions/builders";
   import { unsupportedReason } from "../../model/actions/capabilities";
-  import { toSentence } from "../../model/format";
-  import { operationOutcome } from "../../model/operationOutcome";
+  import { toSentence } from "../../model/words/format";
+  import { operationOutcome } from "../../model/state/operationOutcome";
   import type { Workload } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { preferences } from "../session/preferences.svelte";

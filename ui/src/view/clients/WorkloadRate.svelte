@@ -6,8 +6,8 @@
   import { commandsPerSecond, withRate } from "../../model/actions/workloadSettings";
   import { CommandSyntaxError } from "../../model/command/tokenizer";
   import { parseRate } from "../../model/command/units";
-  import { toSentence } from "../../model/format";
-  import { countedRate, observedRate } from "../../model/reachedRate";
+  import { toSentence } from "../../model/words/format";
+  import { countedRate, observedRate } from "../../model/state/reachedRate";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { commands } from "../session/commands";
   import { contributions } from "../session/contributions.svelte";

@@ -1,9 +1,9 @@
 /** What a user who steps through a run can do next, where the controls do not show it. */
 import { t } from "../../i18n";
-import { isVoteRequest } from "../../model/describe";
-import { runningTimer } from "../../model/election";
-import { findLeader, messagesOfRegion } from "../../model/regions";
-import type { Cluster } from "../../model/state";
+import { isVoteRequest } from "../../model/words/describe";
+import { runningTimer } from "../../model/decisions/election";
+import { findLeader, messagesOfRegion } from "../../model/state/regions";
+import type { Cluster } from "../../model/state/state";
 
 /** hasTicked: the user's latest step was a tick. */
 export function stepHint(cluster: Cluster, regionId: number, hasTicked: boolean): string {

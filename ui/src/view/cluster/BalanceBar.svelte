@@ -2,8 +2,8 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { balance } from "../../model/actions/builders";
-  import { isBalancing, listBalanceDetails, summarizeBalance, warnOfSingleReplicas } from "../../model/describe/balance";
-  import { toSentence } from "../../model/format";
+  import { isBalancing, listBalanceDetails, summarizeBalance, warnOfSingleReplicas } from "../../model/words/describe/balance";
+  import { toSentence } from "../../model/words/format";
   import { BalanceStage } from "../../pb/sessionpb/v1/event_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { commands } from "../session/commands";

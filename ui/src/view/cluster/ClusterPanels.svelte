@@ -5,7 +5,7 @@
   import { partition, setWorkloads } from "../../model/actions/builders";
   import { refusalReason } from "../../model/actions/capabilities";
   import { countAllClients, workloadsDefault } from "../../model/actions/workloadSettings";
-  import { formatDuration } from "../../model/format";
+  import { formatDuration } from "../../model/words/format";
   import { PartitionKind, type Workload } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { commands } from "../session/commands";

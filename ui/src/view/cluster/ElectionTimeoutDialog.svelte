@@ -2,9 +2,9 @@
   import { untrack } from "svelte";
   import { t, tn } from "../../i18n";
   import { setElectionTimeout } from "../../model/actions/builders";
-  import { storeName } from "../../model/describe";
-  import { formatDuration, joinSentences } from "../../model/format";
-  import { findPeer } from "../../model/regions";
+  import { storeName } from "../../model/words/describe";
+  import { formatDuration, joinSentences } from "../../model/words/format";
+  import { findPeer } from "../../model/state/regions";
   import { dialogs } from "../session/dialogs.svelte";
   import { commands } from "../session/commands";
   import { onScreen } from "../session/onScreen.svelte";

@@ -3,8 +3,8 @@
   import { t } from "../../i18n";
   import { balance } from "../../model/actions/builders";
   import { memberActions, type MenuAction } from "../../model/actions/membershipActions";
-  import { storeName } from "../../model/describe";
-  import { toSentence } from "../../model/format";
+  import { storeName } from "../../model/words/describe";
+  import { toSentence } from "../../model/words/format";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { onScreen } from "../session/onScreen.svelte";
   import type { MenuItem } from "../widgets/Menu.svelte";

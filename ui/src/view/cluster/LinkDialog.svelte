@@ -7,9 +7,9 @@
   import { setLinks } from "../../model/actions/builders";
   import { CommandSyntaxError } from "../../model/command/tokenizer";
   import { parseBandwidth, parseDuration, parsePercent } from "../../model/command/units";
-  import { formatPercent, linkLabel } from "../../model/describe";
-  import { formatDuration, formatSeries, formatSize, toSentence } from "../../model/format";
-  import { linkState } from "../../model/linkState";
+  import { formatPercent, linkLabel } from "../../model/words/describe";
+  import { formatDuration, formatSeries, formatSize, toSentence } from "../../model/words/format";
+  import { linkState } from "../../model/state/linkState";
   import { NetworkSchema, type Network } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { dialogs } from "../session/dialogs.svelte";

@@ -1,8 +1,8 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { setDisk, setNetwork, type Action } from "../../model/actions/builders";
-  import { formatPercent } from "../../model/describe";
-  import { formatDuration } from "../../model/format";
+  import { formatPercent } from "../../model/words/describe";
+  import { formatDuration } from "../../model/words/format";
   import type { Network } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { commands } from "../session/commands";

@@ -2,10 +2,10 @@
   import { t } from "../../i18n";
   import { addStore } from "../../model/actions/builders";
   import { joinableStores } from "../../model/actions/joinCommand";
-  import { describeRole, describeStore, storeName } from "../../model/describe";
-  import { displayRole, memberOn, type DisplayRole } from "../../model/members";
-  import { findPeer } from "../../model/regions";
-  import type { Store } from "../../model/state";
+  import { describeRole, describeStore, storeName } from "../../model/words/describe";
+  import { displayRole, memberOn, type DisplayRole } from "../../model/state/members";
+  import { findPeer } from "../../model/state/regions";
+  import type { Store } from "../../model/state/state";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { commands } from "../session/commands";
   import { contributions } from "../session/contributions.svelte";

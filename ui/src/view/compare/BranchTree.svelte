@@ -5,7 +5,7 @@
   import Trash2 from "@lucide/svelte/icons/trash-2";
   import { onMount, tick } from "svelte";
   import { t } from "../../i18n";
-  import { formatSeconds } from "../../model/format";
+  import { formatSeconds } from "../../model/words/format";
   import { notices } from "../session/notices.svelte";
   import { playback } from "../session/playback";
   import { runs } from "../session/runs";

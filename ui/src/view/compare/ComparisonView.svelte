@@ -9,8 +9,8 @@
   import { msg, t } from "../../i18n";
   import type { Action } from "../../model/actions/builders";
   import { describeFirstDifference } from "../../model/comparison/comparison";
-  import { formatSeconds } from "../../model/format";
-  import { listRegions } from "../../model/regions";
+  import { formatSeconds } from "../../model/words/format";
+  import { listRegions } from "../../model/state/regions";
   import { preferences } from "../session/preferences.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";

@@ -1,7 +1,8 @@
 /** The branches of the run as the user knows them: with names, and without deleted ones. */
 import { t } from "../../i18n";
-import { clientName, storeName } from "../../model/describe";
+import { clientName, storeName } from "../../model/words/describe";
 import type { HistoryEvent } from "../../model/history/historyEvent";
+import { eventSentence } from "../../model/words/describe/events";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import type { Branch } from "../../pb/sessionpb/v1/session_pb";
 import type { KnownRun } from "../../source/simulation/knownRun";
@@ -80,9 +81,9 @@ function describeBriefly(event: HistoryEvent): string {
     case "settingsChanged":
       return t("Settings change");
     case "operationStarted":
-      if (!operation?.toStore) return event.description;
+      if (!operation?.toStore) return eventSentence(event);
       return t("{client} sends {store} a command", { client: clientName(operation.workloadClient), store: storeName(operation.toStore) });
     default:
-      return event.description;
+      return eventSentence(event);
   }
 }

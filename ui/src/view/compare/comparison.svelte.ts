@@ -4,7 +4,8 @@ import { untrack } from "svelte";
 import { fromCore, say, t } from "../../i18n";
 import type { Action } from "../../model/actions/builders";
 import { describeOutcomes, describeOwnSettings, outcomeOf } from "../../model/comparison/comparison";
-import { capitalize, formatList, joinSentences, toSentence } from "../../model/format";
+import { eventSentence } from "../../model/words/describe/events";
+import { capitalize, formatList, joinSentences, toSentence } from "../../model/words/format";
 import type { HistoryEvent } from "../../model/history/historyEvent";
 import { noSessionState, type SessionState } from "../../model/history/sessionState";
 import { ConfigSchema, RunSchema, type Config, type Run } from "../../pb/sessionpb/v1/run_pb";
@@ -313,7 +314,7 @@ export class Comparison {
       // The session's run can stop between events that happen at the same time.
       const hasSameActions = onScreen.status?.actions === this.state.status?.actions;
       if ((!a || !b) && hasSameActions && (a ?? b)!.timeMicros === this.nowMicros) return;
-      if (a && b && a.timeMicros === b.timeMicros && a.description === b.description) {
+      if (a && b && a.timeMicros === b.timeMicros && eventSentence(a) === eventSentence(b)) {
         for (const reading of this.#reading) reading.skip();
         continue;
       }

@@ -1,6 +1,6 @@
 /** Loads what shows two runs side by side when it is first needed. */
 import { t } from "../../i18n";
-import { joinSentences } from "../../model/format";
+import { joinSentences } from "../../model/words/format";
 import { loadAdvice } from "../../source/staticSite";
 import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";

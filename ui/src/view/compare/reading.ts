@@ -1,7 +1,6 @@
-import type { EventContext } from "../../model/describe";
 import { matters } from "../../model/history/eventFilter";
-import { eventContext, HistoryEvent } from "../../model/history/historyEvent";
-import { applyEvent } from "../../model/reducer/clusterReducer";
+import { eventContext, HistoryEvent, type EventContext } from "../../model/history/historyEvent";
+import { applyEvent } from "../../model/state/reducer/clusterReducer";
 import type { EventLog } from "../../source/events/eventLog";
 
 /** Looks for the events of a log that matter to a reader. */

@@ -1,8 +1,8 @@
 <!-- An animation of a stretch of the run. -->
 <script lang="ts">
   import { t, tc } from "../../i18n";
-  import { describeLeadership } from "../../model/describe/summary";
-  import { formatDuration } from "../../model/format";
+  import { describeLeadership } from "../../model/words/describe/summary";
+  import { formatDuration } from "../../model/words/format";
   import { speedLabel, speeds } from "../session/playbackSpeeds";
   import { preferences, type Theme } from "../session/preferences.svelte";
   import { onScreen } from "../session/onScreen.svelte";

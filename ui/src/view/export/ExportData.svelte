@@ -1,7 +1,7 @@
 <!-- What happened until now, for another tool. -->
 <script lang="ts">
   import { fromCore, msg, say, t, type Message } from "../../i18n";
-  import { formatSeconds, joinSentences, toSentence } from "../../model/format";
+  import { formatSeconds, joinSentences, toSentence } from "../../model/words/format";
   import { exportData, type DataFormat } from "../../source/export/exportData";
   import { onScreen } from "../session/onScreen.svelte";
   import { download } from "../widgets/download";

@@ -2,8 +2,8 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { t, tc } from "../../i18n";
-  import { describeLeadership } from "../../model/describe/summary";
-  import { formatDecimal, joinFacts } from "../../model/format";
+  import { describeLeadership } from "../../model/words/describe/summary";
+  import { formatDecimal, joinFacts } from "../../model/words/format";
   import { serversOnStage } from "../../model/givenLogs/logText";
   import { readLogs } from "../../model/logTable/storeLogs";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";

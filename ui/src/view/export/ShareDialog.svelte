@@ -2,7 +2,7 @@
   import { untrack } from "svelte";
   import { toJson } from "@bufbuild/protobuf";
   import { msg, t, tc } from "../../i18n";
-  import { joinSentences } from "../../model/format";
+  import { joinSentences } from "../../model/words/format";
   import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
   import { noteCharactersMax, withNote } from "../../source/runs/runNote";
   import { encodeShareLink } from "../../source/runs/shareLink";
@@ -11,7 +11,7 @@
   import ExportData from "./ExportData.svelte";
   import ExportPicture from "./ExportPicture.svelte";
   import type { StageComponent } from "./stageFigure.svelte";
-  import { withInside } from "../../model/route";
+  import { withInside } from "../../model/navigation/route";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { address } from "../navigation/address";
   import { openFiles } from "../navigation/openFiles";

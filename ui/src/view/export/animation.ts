@@ -1,7 +1,7 @@
 /** An animation of the stage, drawn frame by frame next to the one on the page. */
-import { formatSeconds } from "../../model/format";
+import { formatSeconds } from "../../model/words/format";
 import { readLogs } from "../../model/logTable/storeLogs";
-import { listRegions } from "../../model/regions";
+import { listRegions } from "../../model/state/regions";
 import type { Theme } from "../session/preferences.svelte";
 import { prepareInsideFigures } from "./insideFigures";
 import { drawLogs, readTheme, stackFigures } from "./logsFigure";

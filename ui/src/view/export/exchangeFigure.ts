@@ -1,6 +1,6 @@
 /** Draws the message diagram for pictures, with its title and with what it cannot show. */
-import { joinSentences, withFullStop } from "../../model/format";
-import type { Cluster } from "../../model/state";
+import { joinSentences, withFullStop } from "../../model/words/format";
+import type { Cluster } from "../../model/state/state";
 import type { KnownEvents } from "../../source/source";
 import type { Theme } from "../session/preferences.svelte";
 import { buildExchangeScene, margin } from "../timeline/exchange/exchangeScene";

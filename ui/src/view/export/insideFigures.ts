@@ -1,11 +1,11 @@
 /** Draws the inside of a store for pictures and animations. */
 import { flushSync, mount, unmount } from "svelte";
 import { t } from "../../i18n";
-import { describeStore } from "../../model/describe";
-import { joinSentences, toSentence } from "../../model/format";
+import { describeStore } from "../../model/words/describe";
+import { joinSentences, toSentence } from "../../model/words/format";
 import { describePart, type InsideModel } from "../../model/inside/insideModel";
 import { partNames } from "../../model/inside/parts";
-import type { Cluster } from "../../model/state";
+import type { Cluster } from "../../model/state/state";
 import { insideAt } from "../stageArea/insideAt";
 import InsideFigure from "../inside/InsideFigure.svelte";
 import { layoutInside } from "../inside/insideLayout";

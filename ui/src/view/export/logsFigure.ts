@@ -1,7 +1,7 @@
 /** Draws the table of logs for pictures, with the same columns and labels as on the page. */
 import { t } from "../../i18n";
-import { shortStoreName, storeName } from "../../model/describe/names";
-import { joinSentences, withDetail, withFullStop } from "../../model/format";
+import { shortStoreName, storeName } from "../../model/words/describe/names";
+import { joinSentences, withDetail, withFullStop } from "../../model/words/format";
 import type { Cell, Row } from "../../model/logTable/logTable";
 import type { StoreLog } from "../../model/logTable/storeLogs";
 import {

@@ -1,7 +1,7 @@
 /** Draws the map for pictures, with the same columns and labels as on the page. */
-import { shortStoreName } from "../../model/describe/names";
+import { shortStoreName } from "../../model/words/describe/names";
 import { describeMap, formatTotals, totalNames } from "../../model/regionMap/mapWords";
-import type { Cluster } from "../../model/state";
+import type { Cluster } from "../../model/state/state";
 import { commandsName, healthLooks, isStopped, layoutMap, lookOfCell, totalWidths, type Look } from "../regionMap/mapLayout";
 import { canvasTheme } from "../widgets/canvasTheme.svelte";
 import type { ThemeValues } from "./logsFigure";

@@ -1,9 +1,9 @@
 /** Draws the stage for pictures, in a size and theme of its own, next to the one on the page. */
 import { flushSync, mount, unmount } from "svelte";
-import { describeCluster } from "../../model/describe/summary";
-import { noSelection, type Selection, type Trace } from "../../model/selection";
-import { listRegions } from "../../model/regions";
-import { noCluster, type Cluster } from "../../model/state";
+import { describeCluster } from "../../model/words/describe/summary";
+import { noSelection, type Selection, type Trace } from "../../model/navigation/selection";
+import { listRegions } from "../../model/state/regions";
+import { noCluster, type Cluster } from "../../model/state/state";
 import type Stage from "../stage/Stage.svelte";
 import { canvasTheme } from "../widgets/canvasTheme.svelte";
 import { contributions } from "../session/contributions.svelte";

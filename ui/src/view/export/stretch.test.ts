@@ -3,8 +3,8 @@ import { create } from "@bufbuild/protobuf";
 import { EventSchema, MessageSchema, type Event } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { RunSummary } from "../../model/history/runSummary";
-import { applyEvent } from "../../model/reducer/clusterReducer";
-import { noCluster } from "../../model/state";
+import { applyEvent } from "../../model/state/reducer/clusterReducer";
+import { noCluster } from "../../model/state/state";
 import type { KnownEvents } from "../../source/source";
 import { instantAt, playStretch } from "./stretch";
 

@@ -1,6 +1,6 @@
 /** Plays a stretch of known events: what an animation shows in each of its frames. */
-import { applyEvent } from "../../model/reducer/clusterReducer";
-import type { Cluster } from "../../model/state";
+import { applyEvent } from "../../model/state/reducer/clusterReducer";
+import type { Cluster } from "../../model/state/state";
 import { flightTimeShare, storyPlaybackRate } from "../../source/playback/playbackRate";
 import type { KnownEvents } from "../../source/source";
 import type { Speed } from "../session/playbackSpeeds";

@@ -1,6 +1,6 @@
 /** Draws logs for an exam sheet: every entry with its term, and nothing that would give an answer away. */
 import { t, tc } from "../../i18n";
-import { formatSeries, joinSentences, withDetail, withFullStop } from "../../model/format";
+import { formatSeries, joinSentences, withDetail, withFullStop } from "../../model/words/format";
 import type { Server } from "../../model/givenLogs/analysis";
 import { canvasTheme } from "../widgets/canvasTheme.svelte";
 import { download } from "../widgets/download";

@@ -1,10 +1,10 @@
 /** Draws the timeline for pictures: the messages in the time window that the page shows. */
 import { t } from "../../i18n";
-import { joinSentences } from "../../model/format";
+import { joinSentences } from "../../model/words/format";
 import type { History } from "../../model/history/history";
 import type { RunSummary } from "../../model/history/runSummary";
-import type { Selection, Trace } from "../../model/selection";
-import type { Cluster } from "../../model/state";
+import type { Selection, Trace } from "../../model/navigation/selection";
+import type { Cluster } from "../../model/state/state";
 import type { Theme } from "../session/preferences.svelte";
 import { timelineWindow } from "../timeline/chart/timeWindow.svelte";
 import { buildScene } from "../timeline/messages/diagramScene";

@@ -1,6 +1,6 @@
 <!-- Advice or a note about logs, with its commands as code. -->
 <script lang="ts">
-  import { textParts } from "../../model/adviceText";
+  import { textParts } from "../../model/words/adviceText";
   import WholeFlags from "../widgets/WholeFlags.svelte";
 
   const { text, hasLinks = false }: { text: string; hasLinks?: boolean } = $props();

@@ -1,11 +1,11 @@
 <!-- Gives the answer about logs as Markdown. The text is shown, so that it can be checked, and be had without the clipboard. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import { answerMarkdown } from "../../model/answerMarkdown";
+  import { answerMarkdown } from "../../model/words/answerMarkdown";
   import { answerWithoutNames } from "../../source/recording/anonymousRecording";
   import Dialog from "../widgets/Dialog.svelte";
   import { openedRecording } from "../recording/openedRecording.svelte";
-  import { wordAnswer } from "../../model/phrase";
+  import { wordAnswer } from "../../model/words/phrase";
 
   const { opened, shown, answer } = openedRecording;
   const recordings = shown ? [shown, ...(opened?.clusters ?? []).filter((other) => other !== shown)] : [];

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { t } from "../../i18n";
-  import { placeOf } from "../../model/answerMarkdown";
+  import { placeOf } from "../../model/words/answerMarkdown";
   import type { Evidence } from "../../pb/etcdpb/v1/etcdpb_pb";
   import { readExcerpt, shortLine, type LogExcerpt } from "../../source/logs/logExcerpt";
   import { playback } from "../session/playback";

@@ -1,8 +1,8 @@
 <!-- Each change of leader that the logs of a cluster show: a sentence, the lines that prove it, and what to do next. -->
 <script lang="ts">
   import { fromCore, t, tc } from "../../i18n";
-  import { storeName } from "../../model/describe";
-  import { formatDate, formatSeconds } from "../../model/format";
+  import { storeName } from "../../model/words/describe";
+  import { formatDate, formatSeconds } from "../../model/words/format";
   import type { Evidence } from "../../pb/etcdpb/v1/etcdpb_pb";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";

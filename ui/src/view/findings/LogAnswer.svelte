@@ -3,7 +3,7 @@
   import ChevronRight from "@lucide/svelte/icons/chevron-right";
   import { tick } from "svelte";
   import { t, tn } from "../../i18n";
-  import { formatCount } from "../../model/format";
+  import { formatCount } from "../../model/words/format";
   import type { Answer, Finding } from "../../pb/etcdpb/v1/etcdpb_pb";
   import { router } from "../navigation/router.svelte";
   import { contributions } from "../session/contributions.svelte";
@@ -14,7 +14,7 @@
   import FindingDetails from "./FindingDetails.svelte";
   import LeaderChanges from "./LeaderChanges.svelte";
   import { openedRecording } from "../recording/openedRecording.svelte";
-  import { wordAnswer, wordPhrase } from "../../model/phrase";
+  import { wordAnswer, wordPhrase } from "../../model/words/phrase";
   import { describeUnused } from "../../source/logs/unusedFiles";
 
   const { opened, answer, hasEvents, finding: first } = openedRecording;

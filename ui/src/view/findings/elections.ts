@@ -1,7 +1,7 @@
 /** The changes of leader that logs explain, and what the user can do with one. */
 import { fromCore, t } from "../../i18n";
 import { incidentRun } from "../../model/actions/incidentRun";
-import { storeName } from "../../model/describe";
+import { storeName } from "../../model/words/describe";
 import type { LeaderChange } from "../../pb/etcdpb/v1/etcdpb_pb";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { router } from "../navigation/router.svelte";
@@ -13,8 +13,8 @@ import { runs } from "../session/runs";
 import { spanMicrosDefault, spanMicrosMin } from "../timeline/chart/followPlayhead";
 import { timelineWindow } from "../timeline/chart/timeWindow.svelte";
 import { isSmallScreen } from "../widgets/smallScreen";
-import { describeChange, leaderChangeOf } from "../../model/phrase";
-import { joinFacts } from "../../model/format";
+import { describeChange, leaderChangeOf } from "../../model/words/phrase";
+import { joinFacts } from "../../model/words/format";
 
 export type Change = LeaderChange & { readonly sentence: string; readonly seq: number; readonly timeMicros: number };
 

@@ -1,7 +1,7 @@
 <!-- The three answers about given logs. -->
 <script lang="ts">
   import { t, tn } from "../../i18n";
-  import { formatList, formatSeries, toSentence } from "../../model/format";
+  import { formatList, formatSeries, toSentence } from "../../model/words/format";
   import {
     nameRun,
     runsOfFate,

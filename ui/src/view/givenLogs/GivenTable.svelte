@@ -1,7 +1,7 @@
 <!-- The log table of the editor: terms only, with the fate of each entry. Arrow keys move between its buttons. -->
 <script lang="ts">
   import { t, tc } from "../../i18n";
-  import { joinFacts } from "../../model/format";
+  import { joinFacts } from "../../model/words/format";
   import type { Fate, Place, Server } from "../../model/givenLogs/analysis";
   import type { WalkFrame } from "../../model/givenLogs/walk";
   import "../logTable/entryLooks.css";

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { tick } from "svelte";
   import { t, tc } from "../../i18n";
-  import { toSentence } from "../../model/format";
+  import { toSentence } from "../../model/words/format";
   import { findJudged, wordSentence, type Analysis, type EntryRun, type Place, type Server } from "../../model/givenLogs/analysis";
   import { figures } from "../../model/givenLogs/figures";
   import { judgeGuess, noGuess } from "../../model/givenLogs/guess";

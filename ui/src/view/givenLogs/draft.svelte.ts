@@ -1,6 +1,6 @@
 /** The logs in the editor, and the answers about them. They stay while the dialog is closed. */
 import { t } from "../../i18n";
-import { joinSentences } from "../../model/format";
+import { joinSentences } from "../../model/words/format";
 import type { Analysis, Problem, Server } from "../../model/givenLogs/analysis";
 import { writeLogs } from "../../model/givenLogs/logText";
 import { analyzeInBackground, makeExercise } from "../../source/givenLogs/backgroundAnalyzer";

@@ -5,7 +5,7 @@
   import { describePart, type InsideModel } from "../../model/inside/insideModel";
   import { partDescriptions, type PartName } from "../../model/inside/parts";
   import type { Glyph } from "../../model/inside/status";
-  import { noSelection, type Selection } from "../../model/selection";
+  import { noSelection, type Selection } from "../../model/navigation/selection";
   import InsideGlyph from "./InsideGlyph.svelte";
   import { glyphWidth, labelHeight, type InsideLayout } from "./insideLayout";
   import InsideSpan from "./InsideSpan.svelte";

@@ -25,8 +25,8 @@
 </script>
 
 <script lang="ts">
-  import { storeName } from "../../model/describe";
-  import { noSelection } from "../../model/selection";
+  import { storeName } from "../../model/words/describe";
+  import { noSelection } from "../../model/navigation/selection";
   import { messageShape, shapePath } from "../stage/messages/messageShape";
   import { glyphWidth } from "./insideLayout";
   import InsideSpan from "./InsideSpan.svelte";

@@ -1,6 +1,6 @@
 <!-- Some words, an entry, a value or the symbol of a message, as they look everywhere else. -->
 <script lang="ts">
-  import { noSelection, type Selection } from "../../model/selection";
+  import { noSelection, type Selection } from "../../model/navigation/selection";
   import { messageShape, shapePath } from "../stage/messages/messageShape";
   import { pointing } from "../widgets/pointing";
   import { termColour } from "../widgets/termColour";

@@ -1,7 +1,7 @@
 /** Breaks rows into lines, and shortens them until they fit their room. */
 import { closing, han, opening } from "../../i18n/scripts";
-import { cutText } from "../../model/format";
 import type { Row, Span } from "../../model/inside/rows";
+import { cutText } from "../../model/state/bytes";
 import type { Box } from "../stage/layout/geometry";
 
 /** x and y are within the row; y is the top of the line. */

@@ -6,7 +6,7 @@
   import { fitExamples } from "../../model/command/examples";
   import { commandManual, type CommandHelp } from "../../model/command/help";
   import { nextStoreId } from "../../model/command/limits";
-  import { withRemark } from "../../model/format";
+  import { withRemark } from "../../model/words/format";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";

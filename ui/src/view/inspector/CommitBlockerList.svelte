@@ -1,6 +1,6 @@
 <script lang="ts">
   import { t } from "../../i18n";
-  import { findCommitBlockers } from "../../model/describe/commitBlockers";
+  import { findCommitBlockers } from "../../model/words/describe/commitBlockers";
   import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
 

@@ -1,7 +1,8 @@
 <script lang="ts">
   import { msg, t, tc } from "../../i18n";
-  import { describeFailedElection } from "../../model/describe/failedElection";
-  import { formatSeconds } from "../../model/format";
+  import { eventSentence } from "../../model/words/describe/events";
+  import { describeFailedElection } from "../../model/words/describe/failedElection";
+  import { formatSeconds } from "../../model/words/format";
   import { groupsInDetail, matters } from "../../model/history/eventFilter";
   import { eventGroups, type EventGroup, type HistoryEvent } from "../../model/history/history";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
@@ -71,7 +72,7 @@
   const wanted = $derived(choosing ? text.trim().toLowerCase() : "");
   const found = $derived.by(() => {
     if (!wanted) return null;
-    return eventList.before(Number.MAX_SAFE_INTEGER, onScreen.playing ? steppedMax : searchedMax).filter(({ description, context: { failedElection } }) => (description + (failedElection ? describeFailedElection(failedElection) : "")).toLowerCase().includes(wanted));
+    return eventList.before(Number.MAX_SAFE_INTEGER, onScreen.playing ? steppedMax : searchedMax).filter((event) => (eventSentence(event) + (event.context.failedElection ? describeFailedElection(event.context.failedElection) : "")).toLowerCase().includes(wanted));
   });
   const items = $derived(found?.slice(0, shownMax) ?? listed);
   const total = $derived(found?.length ?? eventList.total(eventList.seq));
@@ -126,7 +127,7 @@
         {#if eventList.allRegions && onScreen.regions.length > 1 && event.regionId > 0}
           <span class="region">{t("region {region}", { region: event.regionId })}</span>
         {/if}
-        {#if !failed || groups || matters(event)}{event.description}{/if}
+        {#if !failed || groups || matters(event)}{eventSentence(event)}{/if}
         {#if failed}<b class="outcome">{describeFailedElection(failed)}</b>{/if}
       </span>
     </button>

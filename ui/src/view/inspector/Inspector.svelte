@@ -2,13 +2,15 @@
   import { t, tc } from "../../i18n";
   import { linkActions, messageActions } from "../../model/actions/faultActions";
   import type { MenuAction } from "../../model/actions/membershipActions";
-  import { describeMissingEntry, isSnapshotProbe, messageDetail, messageStatus, messageTitle, messageTypeName, storeName } from "../../model/describe";
-  import { messageFields } from "../../model/describe/paperFields";
-  import { formatCount, formatDuration, formatSeconds, formatSeries, formatSize } from "../../model/format";
+  import { describeMissingEntry, isSnapshotProbe, messageDetail, messageStatus, messageTitle, messageTypeName, storeName } from "../../model/words/describe";
+  import { describeEntry } from "../../model/words/describe/entries";
+  import { eventSentence } from "../../model/words/describe/events";
+  import { messageFields } from "../../model/words/describe/paperFields";
+  import { formatCount, formatDuration, formatSeconds, formatSeries, formatSize } from "../../model/words/format";
   import { eventAt } from "../../model/history/history";
   import { mergeOperations } from "../../model/history/knownOperations";
-  import { findEntry, findLeader, findPeer, findPeerOn, storesWithEntry } from "../../model/regions";
-  import type { Message } from "../../model/state";
+  import { findEntry, findLeader, findPeer, findPeerOn, storesWithEntry } from "../../model/state/regions";
+  import type { Message } from "../../model/state/state";
   import { HoldReason } from "../../pb/sessionpb/v1/event_pb";
   import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
@@ -96,7 +98,7 @@
     const entry = findEntry(peer, selected.index);
     if (!peer || !entry) return [];
     return [
-      [t("command"), entry.description],
+      [t("command"), describeEntry(entry)],
       termRow("term", entry.term),
       [t("size"), formatSize(entry.sizeBytes)],
       [t("synced here"), entry.index <= peer.syncedIndex ? t("yes") : t("not yet")],
@@ -133,7 +135,7 @@
       title={t("Event {number}", { number: formatCount(event.seq) })}
       more={why}
       rows={[
-        [t("description"), event.description],
+        [t("description"), eventSentence(event)],
         [t("time"), formatSeconds(event.timeMicros)],
         termRow("store", event.storeId > 0 ? storeName(event.storeId) : tc("no store", "none")),
         ...(event.regionId > 0 ? [termRow("region", event.regionId)] : []),

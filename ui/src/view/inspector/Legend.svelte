@@ -2,7 +2,7 @@
 <script lang="ts">
   import { say, t } from "../../i18n";
   import type { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-  import type { DisplayRole } from "../../model/members";
+  import type { DisplayRole } from "../../model/state/members";
   import { onScreen } from "../session/onScreen.svelte";
   import { termName } from "../widgets/termName";
   import RoleMark from "../stage/stores/RoleMark.svelte";

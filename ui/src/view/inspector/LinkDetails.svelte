@@ -2,9 +2,9 @@
 <script lang="ts">
   import type { Snippet } from "svelte";
   import { t, tc } from "../../i18n";
-  import { describeNetwork, describeRareSettings, formatPercent, isUndelayedLiveLink, storeName, linkLabel } from "../../model/describe";
-  import { formatDuration, joinFacts } from "../../model/format";
-  import { linkState, type LinkState } from "../../model/linkState";
+  import { describeNetwork, describeRareSettings, formatPercent, isUndelayedLiveLink, storeName, linkLabel } from "../../model/words/describe";
+  import { formatDuration, joinFacts } from "../../model/words/format";
+  import { linkState, type LinkState } from "../../model/state/linkState";
   import { type Network } from "../../pb/sessionpb/v1/fault_pb";
   import { onScreen } from "../session/onScreen.svelte";
   import PropertyList, { termRow, type Row } from "../widgets/PropertyList.svelte";

@@ -1,10 +1,10 @@
 <!-- The members of a region and their roles; for a leader also the replication progress of each. -->
 <script lang="ts">
   import { msg, t } from "../../i18n";
-  import { describeMemberProblem, memberRoleLabel, progressStateLabel, storeName } from "../../model/describe";
-  import { joinFacts } from "../../model/format";
-  import { isJoint } from "../../model/members";
-  import type { Peer } from "../../model/state";
+  import { describeMemberProblem, memberRoleLabel, progressStateLabel, storeName } from "../../model/words/describe";
+  import { joinFacts } from "../../model/words/format";
+  import { isJoint } from "../../model/state/members";
+  import type { Peer } from "../../model/state/state";
   import { PeerRole } from "../../pb/metapb/v1/metapb_pb";
   import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
   import { Role } from "../../pb/sessionpb/v1/event_pb";

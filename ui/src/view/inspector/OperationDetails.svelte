@@ -1,10 +1,12 @@
 <!-- One operation: its client, request and response, and whether a check found it in violation. -->
 <script lang="ts">
   import { t, tc } from "../../i18n";
-  import { describeResponse, clientName, formatRequest, storeName } from "../../model/describe";
-  import { formatCount, formatDuration, formatSeconds } from "../../model/format";
+  import { formatRequest } from "../../model/state/requests";
+  import { describeResponse, clientName, storeName } from "../../model/words/describe";
+  import { outcomeLabels } from "../../model/words/describe/operations";
+  import { formatCount, formatDuration, formatSeconds } from "../../model/words/format";
   import type { OperationSpan } from "../../model/history/history";
-  import { operationOutcome, outcomeLabels } from "../../model/operationOutcome";
+  import { operationOutcome } from "../../model/state/operationOutcome";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { historyCheck } from "../checks/historyCheck.svelte";
   import { eventList } from "../session/eventList.svelte";

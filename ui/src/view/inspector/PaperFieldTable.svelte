@@ -1,7 +1,7 @@
 <!-- Fields under the paper's names, beside etcd's. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import type { PaperFields } from "../../model/describe/paperFields";
+  import type { PaperFields } from "../../model/words/describe/paperFields";
 
   const { title, fields, difference }: PaperFields = $props();
 </script>

@@ -2,10 +2,10 @@
 <script lang="ts">
   import { tick } from "svelte";
   import { t, tc } from "../../i18n";
-  import { storeName } from "../../model/describe";
-  import { describeLoss, describeVoter } from "../../model/describe/quorum";
-  import { votersAll } from "../../model/members";
-  import { changesARule } from "../../model/ruleId";
+  import { storeName } from "../../model/words/describe";
+  import { describeLoss, describeVoter } from "../../model/words/describe/quorum";
+  import { votersAll } from "../../model/state/members";
+  import { changesARule } from "../../model/decisions/ruleId";
   import { loadAnalyzer } from "../../source/givenLogs/analyzer";
   import { loadAdvice } from "../../source/staticSite";
   import { onScreen } from "../session/onScreen.svelte";

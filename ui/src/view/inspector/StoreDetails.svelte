@@ -1,13 +1,15 @@
 <script lang="ts">
   import { msg, t, tc, tn } from "../../i18n";
-  import { describeEmptyLog, describeEntryState, describeMissingState, describeMoreKeys, describeStopped, describeSynced, displayRoleLabel, hasKnownTerm, storeName, storeNames, storeRoleLabel } from "../../model/describe";
-  import { firstUncommitted } from "../../model/describe/commitBlockers";
-  import { storeFields } from "../../model/describe/paperFields";
-  import { peerCountdown } from "../../model/election";
-  import { formatSize, joinFacts } from "../../model/format";
-  import { majorities, displayRole, isForeign, memberOn } from "../../model/members";
-  import { findPeer, describeKeyRange, formatEpoch } from "../../model/regions";
-  import type { Store } from "../../model/state";
+  import { describeEmptyLog, describeEntryState, describeMissingState, describeMoreKeys, describeStopped, describeSynced, displayRoleLabel, hasKnownTerm, storeName, storeNames, storeRoleLabel } from "../../model/words/describe";
+  import { firstUncommitted } from "../../model/words/describe/commitBlockers";
+  import { describeEntry } from "../../model/words/describe/entries";
+  import { describeKeyRange, formatEpoch } from "../../model/words/describe/names";
+  import { storeFields } from "../../model/words/describe/paperFields";
+  import { peerCountdown } from "../../model/decisions/election";
+  import { formatSize, joinFacts } from "../../model/words/format";
+  import { majorities, displayRole, isForeign, memberOn } from "../../model/state/members";
+  import { findPeer } from "../../model/state/regions";
+  import type { Store } from "../../model/state/state";
   import { Role } from "../../pb/sessionpb/v1/event_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { contributions } from "../session/contributions.svelte";
@@ -240,7 +242,7 @@
                 >
               </td>
               <td class="nowrap" style:color={termColour(entry.term)}>{entry.term}</td>
-              <td>{entry.description}</td>
+              <td>{describeEntry(entry)}</td>
               <td class="{s.tone} nowrap">{s.label}</td>
             </tr>
           {/each}

@@ -2,11 +2,11 @@
 <script lang="ts">
   import { tick, untrack } from "svelte";
   import { catalog, t } from "../../i18n";
-  import { formatDuration, formatSeconds } from "../../model/format";
-  import type { Selection } from "../../model/selection";
-  import type { Answer, Question } from "../../model/why/answer";
-  import { eventsOf, Past } from "../../model/why/past";
-  import { questionsAbout } from "../../model/why/questions";
+  import { formatDuration, formatSeconds } from "../../model/words/format";
+  import type { Selection } from "../../model/navigation/selection";
+  import type { Answer, Question } from "../../model/words/why/answer";
+  import { eventsOf, Past } from "../../model/words/why/past";
+  import { questionsAbout } from "../../model/words/why/questions";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";

@@ -1,7 +1,7 @@
 <!-- "Why?", at the end of a heading. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import type { Selection } from "../../model/selection";
+  import type { Selection } from "../../model/navigation/selection";
   import { sharedSelection } from "../session/sharedSelection.svelte";
 
   interface Props {

@@ -1,7 +1,7 @@
 /** Which symbols of the legend the stage shows, or has shown in this run. */
 import type { History } from "../../model/history/history";
-import { changedLinks } from "../../model/linkState";
-import type { Cluster } from "../../model/state";
+import { changedLinks } from "../../model/state/linkState";
+import type { Cluster } from "../../model/state/state";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import type { GlossaryKey } from "../widgets/glossary";

@@ -2,7 +2,8 @@
 <script lang="ts">
   import { onMount, tick } from "svelte";
   import { t } from "../../i18n";
-  import { formatBytes, formatSize } from "../../model/format";
+  import { formatBytes } from "../../model/state/bytes";
+  import { formatSize } from "../../model/words/format";
   import type { KeyRow } from "../../pb/sessionpb/v1/session_pb";
   import { isUnchanged, isWhole, type KeyPager } from "./keyPager.svelte";
   import type { KeyChange, KeyWrites } from "./keyWrites.svelte";

@@ -4,7 +4,8 @@
   import Pencil from "@lucide/svelte/icons/pencil";
   import Trash from "@lucide/svelte/icons/trash";
   import { t, tc } from "../../i18n";
-  import { formatBytes, formatSize } from "../../model/format";
+  import { formatBytes } from "../../model/state/bytes";
+  import { formatSize } from "../../model/words/format";
   import type { KeyRow } from "../../pb/sessionpb/v1/session_pb";
 
   interface Props {

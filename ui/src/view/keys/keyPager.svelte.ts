@@ -1,7 +1,8 @@
 /** Which page of keys is wanted, and what the source has answered for it. */
 import { create } from "@bufbuild/protobuf";
 import { fromCore, t } from "../../i18n";
-import { compareBytes, joinSentences, toSentence } from "../../model/format";
+import { compareBytes } from "../../model/state/bytes";
+import { joinSentences, toSentence } from "../../model/words/format";
 import { GetKeysSchema, type GetKeys, type KeyPage, type KeyRow, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import { editedBytesMax } from "./typedBytes";
 

@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { encodeText, formatBytes } from "../../model/format";
+import { encodeText, formatBytes } from "../../model/state/bytes";
 import { ReplySchema, type GetKeys, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import { KeyPager } from "./keyPager.svelte";
 

@@ -2,10 +2,10 @@
 import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
 import { propose } from "../../model/actions/builders";
-import { describeResponse } from "../../model/describe";
-import { quoteBytes } from "../../model/describe/requests";
-import { joinSentences, toSentence } from "../../model/format";
-import type { Operation } from "../../model/state";
+import { describeResponse } from "../../model/words/describe";
+import { quoteBytes } from "../../model/state/requests";
+import { joinSentences, toSentence } from "../../model/words/format";
+import type { Operation } from "../../model/state/state";
 import {
   CompareSchema,
   RaftCommandRequestSchema,

@@ -1,7 +1,8 @@
 /** What the key table says about a page: where its keys come from, and what it lacks. */
 import { fromCore, t } from "../../i18n";
-import { storeName } from "../../model/describe";
-import { formatBytes, formatMoment, formatSeconds, joinSentences, toSentence } from "../../model/format";
+import { formatBytes } from "../../model/state/bytes";
+import { storeName } from "../../model/words/describe";
+import { formatMoment, formatSeconds, joinSentences, toSentence } from "../../model/words/format";
 import type { KeyPage, KeyReplica } from "../../pb/sessionpb/v1/session_pb";
 import { pageKeys } from "./keyPager.svelte";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { encodeText } from "../../model/format";
+import { encodeText } from "../../model/state/bytes";
 import { draftOf, editedBytesMax, parseDraft, parsePrefix } from "./typedBytes";
 
 const bytesOf = (value: string | readonly number[]): number[] => [...(typeof value === "string" ? encodeText(value) : value)];

@@ -2,7 +2,8 @@
 import { t } from "../../i18n";
 import { encodeWithin } from "../../model/command/limits";
 import { CommandSyntaxError, readQuoted, type Token } from "../../model/command/tokenizer";
-import { formatBytes, formatSize, toSentence } from "../../model/format";
+import { formatBytes } from "../../model/state/bytes";
+import { formatSize, toSentence } from "../../model/words/format";
 
 /** A conditional write has the key and the value twice each, and must fit into the 64 KiB of a message to a server. */
 export const editedBytesMax = 24 << 10;

@@ -2,7 +2,7 @@
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
   import { t, tc } from "../../i18n";
-  import { storeName } from "../../model/describe";
+  import { storeName } from "../../model/words/describe";
   import EventList from "../inspector/EventList.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";

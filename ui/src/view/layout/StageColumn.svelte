@@ -1,9 +1,9 @@
 <!-- The middle of the page: the stage, with the region above it and the command line below. -->
 <script lang="ts">
   import { fromCore, t } from "../../i18n";
-  import { toSentence } from "../../model/format";
-  import { ignoresOldLeaders } from "../../model/paperSettings";
-  import { messagesOfRegion } from "../../model/regions";
+  import { toSentence } from "../../model/words/format";
+  import { ignoresOldLeaders } from "../../model/state/paperSettings";
+  import { messagesOfRegion } from "../../model/state/regions";
   import CommandPanel from "../clients/CommandPanel.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";

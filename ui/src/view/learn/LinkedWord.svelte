@@ -3,8 +3,8 @@
   import type { Named } from "../../lesson/lesson";
   import { nameOf } from "../../lesson/mentions";
   import { lookOf } from "../../lesson/stepFocus";
-  import { isSameSelection, noSelection, type Selection } from "../../model/selection";
-  import { isValue } from "../../model/shownKeys";
+  import { isSameSelection, noSelection, type Selection } from "../../model/navigation/selection";
+  import { isValue } from "../../model/state/shownKeys";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";

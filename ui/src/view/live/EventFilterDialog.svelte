@@ -2,9 +2,9 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { t, tc } from "../../i18n";
-  import { storeName } from "../../model/describe";
-  import { messageTypeName, messageTypeLabel } from "../../model/describe/messages";
-  import { describeKeyRange } from "../../model/regions";
+  import { storeName } from "../../model/words/describe";
+  import { messageTypeName, messageTypeLabel } from "../../model/words/describe/messages";
+  import { describeKeyRange } from "../../model/words/describe/names";
   import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
   import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";

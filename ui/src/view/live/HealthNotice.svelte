@@ -1,7 +1,7 @@
 <!-- What `raftplay ctl status` would say: the worst problem, which unfolds to all. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import { describeProblem } from "../../model/describe/health";
+  import { describeProblem } from "../../model/words/describe/health";
   import { HealthState, type Health } from "../../pb/sessionpb/v1/session_pb";
   import WholeFlags from "../widgets/WholeFlags.svelte";
 

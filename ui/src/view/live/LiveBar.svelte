@@ -2,9 +2,9 @@
 <script lang="ts">
   import { fromCore, t, tc, tn } from "../../i18n";
   import { replaceStore } from "../../model/actions/builders";
-  import { storeName } from "../../model/describe";
-  import { formatAge, withDetail } from "../../model/format";
-  import { memberOn } from "../../model/members";
+  import { storeName } from "../../model/words/describe";
+  import { formatAge, withDetail } from "../../model/words/format";
+  import { memberOn } from "../../model/state/members";
   import { Capability, HealthState, ViewerRole, type StoreUnreachable } from "../../pb/sessionpb/v1/session_pb";
   import { router } from "../navigation/router.svelte";
   import { shownPast } from "../past/shownPast.svelte";

@@ -1,7 +1,7 @@
 /** The state of the connection to a live cluster, beside the cluster itself. */
 import { t, locale } from "../../i18n";
-import { formatAge, formatCount } from "../../model/format";
-import type { Cluster } from "../../model/state";
+import { formatAge, formatCount } from "../../model/words/format";
+import type { Cluster } from "../../model/state/state";
 import { Capability, type Hello, type LiveStatus, type MetricsPoint, type Recording } from "../../pb/sessionpb/v1/session_pb";
 import { LiveCluster, type Excerpt, type RecordingStart } from "../../source/live/liveCluster";
 import { atPresent, type PlaybackPosition } from "../../source/playback/playback";

@@ -1,8 +1,9 @@
 /** Which events the server of a live cluster sends. The state of every store is always sent. */
 import { fromCore, t, tc, tn } from "../../i18n";
-import { isHeartbeat, messagesLabel } from "../../model/describe/messages";
-import { storeName } from "../../model/describe/names";
-import { formatList, formatSeries } from "../../model/format";
+import { isHeartbeat } from "../../model/state/messageFate";
+import { messagesLabel } from "../../model/words/describe/messages";
+import { storeName } from "../../model/words/describe/names";
+import { formatList, formatSeries } from "../../model/words/format";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import type { EventFilterInit } from "../../source/live/serverConnection";
 

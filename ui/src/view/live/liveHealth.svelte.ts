@@ -1,8 +1,8 @@
 /** How the live cluster is now, whatever the stage shows, and how well the page knows that. */
 import { t, tc } from "../../i18n";
-import { redundancy, type Redundancy } from "../../model/describe/redundancy";
-import { formatAge } from "../../model/format";
-import { listRegions } from "../../model/regions";
+import { redundancy, type Redundancy } from "../../model/words/describe/redundancy";
+import { formatAge } from "../../model/words/format";
+import { listRegions } from "../../model/state/regions";
 import { HealthState } from "../../pb/sessionpb/v1/session_pb";
 import { liveConnection } from "./liveConnection.svelte";
 import { formatTimeOfDay } from "../widgets/timeOfDay";

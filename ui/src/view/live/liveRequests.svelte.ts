@@ -3,7 +3,7 @@
  * covers all clients and does not say whose they are, so the page keeps its own.
  */
 import type { Action } from "../../model/actions/builders";
-import type { Operation } from "../../model/state";
+import type { Operation } from "../../model/state/state";
 import type { Reply } from "../../pb/sessionpb/v1/session_pb";
 
 const requestsMax = 200;

@@ -1,7 +1,7 @@
 /** Text for the live bar. */
 import { fromCore, t, tn } from "../../i18n";
-import { storeName } from "../../model/describe";
-import { formatSize, joinClauses } from "../../model/format";
+import { storeName } from "../../model/words/describe";
+import { formatSize, joinClauses } from "../../model/words/format";
 import type { Replacement } from "../../pb/sessionpb/v1/session_pb";
 
 /** "Replacing S3 with S4: 3 MiB done, 5 MiB left", "S4 has replaced S3 in 5 regions". */

@@ -5,7 +5,7 @@
   import { termColour } from "../widgets/termColour";
   import "./entryLooks.css";
   import { labelCell } from "./tableLayout";
-  import { joinClauses } from "../../model/format";
+  import { joinClauses } from "../../model/words/format";
 
   interface Props {
     cell: Cell;

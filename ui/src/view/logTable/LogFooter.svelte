@@ -8,7 +8,7 @@
   import Pencil from "@lucide/svelte/icons/pencil";
   import UnfoldHorizontal from "@lucide/svelte/icons/unfold-horizontal";
   import "./entryLooks.css";
-  import { isInferred } from "../../model/describe/names";
+  import { isInferred } from "../../model/words/describe/names";
 
   interface Props {
     explanation: string;

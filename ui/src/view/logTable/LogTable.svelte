@@ -2,17 +2,17 @@
 <script lang="ts">
   import { tick, untrack } from "svelte";
   import { t, tc } from "../../i18n";
-  import { shortStoreName, storeName, shownIndex } from "../../model/describe/names";
-  import { keepEqual } from "../../model/keepEqual";
+  import { shortStoreName, storeName, shownIndex } from "../../model/words/describe/names";
+  import { keepEqual } from "../../model/collections/keepEqual";
   import { turnPage, type Column } from "../../model/logTable/logColumns";
   import { nameEntries, reuseCells, type Cell, type Row } from "../../model/logTable/logTable";
   import { nearestKept, newestIndex, writesValue, type StoreLog } from "../../model/logTable/storeLogs";
   import type { Named, Part } from "../../lesson/lesson";
-  import { noSelection, type Selection } from "../../model/selection";
+  import { noSelection, type Selection } from "../../model/navigation/selection";
   import LogCell from "./LogCell.svelte";
   import LogFooter from "./LogFooter.svelte";
   import { isPointedAt, isNarrow, labelColumn, labelProgressColumn, labelStatus, layoutTable, needsOfLesson } from "./tableLayout";
-  import { joinFacts, joinSentences, withFullStop } from "../../model/format";
+  import { joinFacts, joinSentences, withFullStop } from "../../model/words/format";
 
   interface Props {
     logs: readonly StoreLog[];

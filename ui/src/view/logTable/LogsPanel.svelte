@@ -3,8 +3,8 @@
   import type { ComponentProps } from "svelte";
   import { t } from "../../i18n";
   import { readLogs, type StoreLog } from "../../model/logTable/storeLogs";
-  import { noSelection, type Selection } from "../../model/selection";
-  import { noCluster, type Cluster } from "../../model/state";
+  import { noSelection, type Selection } from "../../model/navigation/selection";
+  import { noCluster, type Cluster } from "../../model/state/state";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import LogTable from "./LogTable.svelte";
 

@@ -2,9 +2,9 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import type { Named, Part } from "../../lesson/lesson";
-  import { shortStoreName } from "../../model/describe/names";
+  import { shortStoreName } from "../../model/words/describe/names";
   import { readLogs, type StoreLog } from "../../model/logTable/storeLogs";
-  import type { Cluster } from "../../model/state";
+  import type { Cluster } from "../../model/state/state";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import { countColumns } from "../widgets/fitText";
   import { termColour } from "../widgets/termColour";

@@ -1,5 +1,5 @@
 /** The table of logs for a slide: few columns, each as wide as its words, in the largest font that fits. Widths are in em. */
-import { shortStoreName } from "../../model/describe/names";
+import { shortStoreName } from "../../model/words/describe/names";
 import { chooseColumns } from "../../model/logTable/logColumns";
 import { buildTable, type Cell, type LogTable } from "../../model/logTable/logTable";
 import { newestIndex, type StoreLog } from "../../model/logTable/storeLogs";

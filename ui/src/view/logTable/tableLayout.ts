@@ -1,11 +1,12 @@
 /** Fits the table of logs into a width, for the page and for exported pictures. Lengths are pixels at the normal text size. */
 import { t, tc } from "../../i18n";
 import type { Named, Part } from "../../lesson/lesson";
-import { displayRoleLabel, shortStoreName, isInferred, shownIndex } from "../../model/describe/names";
+import { describeEntry } from "../../model/words/describe/entries";
+import { displayRoleLabel, shortStoreName, isInferred, shownIndex } from "../../model/words/describe/names";
 import { chooseColumns, type Column, type Wanted } from "../../model/logTable/logColumns";
 import { buildTable, type Cell, type LogTable, type Row } from "../../model/logTable/logTable";
 import { indexesOfValue, newestIndex, type StoreLog } from "../../model/logTable/storeLogs";
-import type { Entry } from "../../model/state";
+import type { Entry } from "../../model/state/state";
 import { EntryType } from "../../pb/sessionpb/v1/event_pb";
 import { countColumns, fitText } from "../widgets/fitText";
 
@@ -158,8 +159,10 @@ function otherLabels({ kind, first, last, snapshotEnd, logEnd, hasEntries }: Cel
   return kind === "unknown" ? ["?"] : [];
 }
 
-function labelEntry({ term: number, type, description, puts }: Entry, characters: number): Label {
-  const term = `t${number}`;
+function labelEntry(entry: Entry, characters: number): Label {
+  const { type, puts } = entry;
+  const description = describeEntry(entry);
+  const term = `t${entry.term}`;
   const room = characters - term.length - 1;
   const put = puts?.[0];
   if (!put) {

@@ -1,8 +1,8 @@
 <!-- What a member of an etcd cluster reports about its database, its disk and its connections. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import { storeName } from "../../model/describe";
-  import { formatDuration, formatSize } from "../../model/format";
+  import { storeName } from "../../model/words/describe";
+  import { formatDuration, formatSize } from "../../model/words/format";
   import { onScreen } from "../session/onScreen.svelte";
   import { liveConnection } from "../live/liveConnection.svelte";
 

@@ -5,7 +5,7 @@
   import "uplot/dist/uPlot.min.css";
   import { preferences } from "../session/preferences.svelte";
   import { isolatedPoints, type Chart } from "./metrics";
-  import { formatMoment, joinFacts } from "../../model/format";
+  import { formatMoment, joinFacts } from "../../model/words/format";
 
   interface Props {
     chart: Chart;

@@ -1,8 +1,8 @@
 <!-- What is known of a real store beside its part in Raft: where it runs, since when, and how much room it has. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import { storeName } from "../../model/describe";
-  import { formatAge, formatSize } from "../../model/format";
+  import { storeName } from "../../model/words/describe";
+  import { formatAge, formatSize } from "../../model/words/format";
   import { liveConnection } from "../live/liveConnection.svelte";
   import { shownPast } from "../past/shownPast.svelte";
   import { onScreen } from "../session/onScreen.svelte";

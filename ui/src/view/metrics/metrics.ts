@@ -1,6 +1,6 @@
 /** The data and the text description of the charts of a live cluster's metrics. */
 import { t, tc, tn } from "../../i18n";
-import { formatAge, formatCount, formatDuration, joinClauses, withDetail, withFullStop } from "../../model/format";
+import { formatAge, formatCount, formatDuration, joinClauses, withDetail, withFullStop } from "../../model/words/format";
 import type { MetricsPoint } from "../../pb/sessionpb/v1/session_pb";
 
 /** If a point begins this long after the one before, the lines are broken between them. */

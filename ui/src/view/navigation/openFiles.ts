@@ -1,6 +1,6 @@
 /** Opens a lesson, a recording, a run or logs, wherever they were chosen, dropped or pasted. */
 import { t } from "../../i18n";
-import type { Route } from "../../model/route";
+import type { Route } from "../../model/navigation/route";
 import { asLesson, droppedFiles, pastedFile, type Dropped } from "../../source/files/chosenFiles";
 import { addFiles } from "../../source/files/keptFiles";
 import { extensions } from "../session/extensions";

@@ -1,7 +1,7 @@
 /** Takes the page from one place to another. The old one stays until the new one has loaded, and if that fails. */
 import { untrack } from "svelte";
 import { t } from "../../i18n";
-import { fileOf, formatRoute, ownRun, parseInside, parseRoute, withInside, type Route } from "../../model/route";
+import { fileOf, formatRoute, ownRun, parseInside, parseRoute, withInside, type Route } from "../../model/navigation/route";
 import { coreDownload } from "../../source/simulation/coreDownload";
 import { loadAdvice } from "../../source/staticSite";
 import type { Activity } from "../session/activity";

@@ -3,9 +3,9 @@
   import { clone, create } from "@bufbuild/protobuf";
   import { msg, t, tn, formatNumber } from "../../i18n";
   import { countAllClients } from "../../model/actions/workloadSettings";
-  import { formatSize } from "../../model/format";
-  import { followsThePaper, paperOptions } from "../../model/paperSettings";
-  import { parseTimers, timerMillis } from "../../model/timerSettings";
+  import { formatSize } from "../../model/words/format";
+  import { followsThePaper, paperOptions } from "../../model/state/paperSettings";
+  import { parseTimers, timerMillis } from "../../model/runs/timerSettings";
   import type { Bug, Workload } from "../../pb/sessionpb/v1/fault_pb";
   import { ConfigSchema, RaftOptionsSchema, RunSchema, type Config } from "../../pb/sessionpb/v1/run_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";

@@ -1,7 +1,7 @@
 <!-- Chooses bugs to plant in the stores of a new run. -->
 <script lang="ts">
   import { t, tn } from "../../i18n";
-  import { bugGroups, bugDescriptions } from "../../model/describe/plantedBugs";
+  import { bugGroups, bugDescriptions } from "../../model/words/describe/plantedBugs";
   import type { Bug } from "../../pb/sessionpb/v1/fault_pb";
 
   interface Props {

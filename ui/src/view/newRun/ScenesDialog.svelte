@@ -7,7 +7,7 @@
   import { parseLesson } from "../../lesson/parseLesson";
   import { playScene } from "../../lesson/sceneLesson";
   import { withUnseenSimulation } from "../../lesson/unseenSimulation";
-  import { joinSentences } from "../../model/format";
+  import { joinSentences } from "../../model/words/format";
   import { loadAdvice } from "../../source/staticSite";
   import { dialogs } from "../session/dialogs.svelte";
   import { onScreen } from "../session/onScreen.svelte";

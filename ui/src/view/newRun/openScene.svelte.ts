@@ -3,7 +3,7 @@ import { untrack } from "svelte";
 import { t } from "../../i18n";
 import { translateListed } from "../../lesson/catalog";
 import type { SceneRun } from "../../lesson/sceneLesson";
-import { joinSentences } from "../../model/format";
+import { joinSentences } from "../../model/words/format";
 import { presenting } from "../navigation/presenting.svelte";
 import { ShownMoment } from "../present/shownMoment.svelte";
 import { extensions } from "../session/extensions";

@@ -1,7 +1,7 @@
 <!-- Numbered events, each of which leads to its moment. -->
 <script lang="ts">
   import { fromTest, t } from "../../i18n";
-  import { formatSeconds } from "../../model/format";
+  import { formatSeconds } from "../../model/words/format";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";

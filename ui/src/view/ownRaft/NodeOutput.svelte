@@ -1,8 +1,8 @@
 <!-- What was printed up to a moment, as in a terminal. -->
 <script lang="ts">
   import { t, tn } from "../../i18n";
-  import { firstIndexWhere } from "../../model/binarySearch";
-  import { formatDecimal } from "../../model/format";
+  import { firstIndexWhere } from "../../model/collections/binarySearch";
+  import { formatDecimal } from "../../model/words/format";
   import type { Line, Output } from "../../pb/ownraftpb/v1/ownraftpb_pb";
 
   const { title, output, seq, nowMicros }: { title: string; output: Output | undefined; seq: number; nowMicros: number } = $props();

@@ -1,10 +1,10 @@
 <!-- The result of a test: the first broken rule, or else why a course's test has failed, or else how much the test proves. -->
 <script lang="ts">
   import { fromTest, t } from "../../i18n";
-  import { formatDuration } from "../../model/format";
-  import { formatRoute, lessonRoute } from "../../model/route";
-  import { rulesOfFindings } from "../../model/rules/figure2";
-  import { noSelection } from "../../model/selection";
+  import { formatDuration } from "../../model/words/format";
+  import { formatRoute, lessonRoute } from "../../model/navigation/route";
+  import { rulesOfFindings } from "../../model/words/rules/figure2";
+  import { noSelection } from "../../model/navigation/selection";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
   import { showRules } from "../session/reference.svelte";

@@ -1,6 +1,7 @@
 import { create, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { click, find, findAll, items, position, settle, textOf, usePage } from "../../../tools/testing/page";
+import { describeEntry } from "../../model/words/describe/entries";
 import { ReportSchema } from "../../pb/ownraftpb/v1/ownraftpb_pb";
 import { EventSchema, Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
@@ -74,7 +75,7 @@ test("nothing is said that messages cannot show", async () => {
   const logAt = async (seq: number) => {
     await playback.seek(seq);
     const [{ commit, lastIndex, entries }] = onScreen.cluster.stores[0].peers;
-    return [commit, lastIndex, entries.map(({ description }) => description).join("")];
+    return [commit, lastIndex, entries.map((entry) => describeEntry(entry)).join("")];
   };
   expect([await logAt(8), await logAt(9), await logAt(10)]).toEqual([
     [0, 2, "ab"],

@@ -1,7 +1,7 @@
 <!-- How much a test without a violation proves. What limits that comes first. -->
 <script lang="ts">
   import { fromTest, t } from "../../i18n";
-  import { toSentence } from "../../model/format";
+  import { toSentence } from "../../model/words/format";
   import type { Report } from "../../pb/ownraftpb/v1/ownraftpb_pb";
 
   const { report }: { report: Report } = $props();

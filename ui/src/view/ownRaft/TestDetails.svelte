@@ -1,10 +1,11 @@
 <!-- The selection, or else the event that is shown: a message as the program wrote it, the node, and what was printed. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import { messageDetail, messageTitle } from "../../model/describe/messages";
-  import { clientName, describeStore, shownIndex, storeName } from "../../model/describe/names";
-  import { formatSeconds, joinFacts, withRemark } from "../../model/format";
-  import { messageFromProto } from "../../model/reducer/fromProto";
+  import { describeEntry } from "../../model/words/describe/entries";
+  import { messageDetail, messageTitle } from "../../model/words/describe/messages";
+  import { clientName, describeStore, shownIndex, storeName } from "../../model/words/describe/names";
+  import { formatSeconds, joinFacts, withRemark } from "../../model/words/format";
+  import { messageFromProto } from "../../model/state/reducer/fromProto";
   import type { Event } from "../../pb/sessionpb/v1/event_pb";
   import { eventList } from "../session/eventList.svelte";
   import { onScreen } from "../session/onScreen.svelte";
@@ -69,7 +70,7 @@
   {:else if entry && store}
     <section>
       <h2>{withRemark(t("Entry {index} on {store}", { index: shownIndex(entry.index), store: storeName(store.id) }), t("inferred"))}</h2>
-      <p>{joinFacts([t("term {term}", { term: entry.term }), entry.description])}</p>
+      <p>{joinFacts([t("term {term}", { term: entry.term }), describeEntry(entry)])}</p>
     </section>
   {:else if event && Number(event.seq) !== eventList.seq}
     <p>{@render moment(event, t("Go to event"))}</p>

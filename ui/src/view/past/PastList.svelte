@@ -1,7 +1,7 @@
 <!-- The items of the list of events: the cluster's history among the page's own events, newest first, under their dates. -->
 <script lang="ts">
   import { locale, t } from "../../i18n";
-  import { localDate } from "../../model/format";
+  import { localDate } from "../../model/words/format";
   import { searchEntries, wordSentences } from "../../model/past/knownPast";
   import type { PastListProps } from "../session/activity";
   import PastEntry from "./PastEntry.svelte";

@@ -1,7 +1,7 @@
 <!-- An entry of the history, or one of its events: a time and some sentences. A click replays it. -->
 <script lang="ts">
   import { t, tc } from "../../i18n";
-  import { formatMoment } from "../../model/format";
+  import { formatMoment } from "../../model/words/format";
   import { wordSentences } from "../../model/past/knownPast";
   import type { ReplayKey, Sentence } from "../../pb/journalpb/v1/past_pb";
   import { shownPast } from "./shownPast.svelte";

@@ -1,7 +1,7 @@
 <!-- The cluster's history in one strip: who led when, and a mark for each entry. A click replays one. The list does the same by keyboard. -->
 <script lang="ts">
   import { t, tn } from "../../i18n";
-  import { storeName } from "../../model/describe";
+  import { storeName } from "../../model/words/describe";
   import { wordSentences } from "../../model/past/knownPast";
   import { onScreen } from "../session/onScreen.svelte";
   import ChartTooltip from "../timeline/chart/ChartTooltip.svelte";

@@ -1,11 +1,12 @@
 <!-- What the replay on the stage is about, what it lacks, and its steps. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import { storeName } from "../../model/describe";
-  import { formatDate, formatSeconds } from "../../model/format";
+  import { storeName } from "../../model/words/describe";
+  import { eventSentence } from "../../model/words/describe/events";
+  import { formatDate, formatSeconds } from "../../model/words/format";
   import type { HistoryEvent } from "../../model/history/history";
   import { wordSentences } from "../../model/past/knownPast";
-  import { becomes, isRefusal } from "../../model/why/past";
+  import { becomes, isRefusal } from "../../model/words/why/past";
   import { Role } from "../../pb/sessionpb/v1/event_pb";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
@@ -68,7 +69,7 @@
             onclick={() => void goTo(step)}
           >
             <span class="mono muted nowrap">{formatSeconds(step.timeMicros)}</span>
-            <span>{step.description}</span>
+            <span>{eventSentence(step)}</span>
           </button>
         </li>
       {/each}

@@ -1,5 +1,5 @@
 /** The strip of a cluster's history as a list of things to draw. Its times are microseconds since 1970. */
-import { formatMoment, localDate } from "../../model/format";
+import { formatMoment, localDate } from "../../model/words/format";
 import type { KnownPast } from "../../model/past/knownPast";
 import type { Entry } from "../../pb/journalpb/v1/past_pb";
 import { timeToX, type AxisTick, type ChartFrame, type TimeWindow } from "../timeline/chart/timeAxis";

@@ -1,6 +1,6 @@
 /** The history of the cluster that the page shows, and the replay from it that is on the stage. */
 import { fromCore, t } from "../../i18n";
-import { showClockTimes, toSentence } from "../../model/format";
+import { showClockTimes, toSentence } from "../../model/words/format";
 import type { KnownPast } from "../../model/past/knownPast";
 import type { PastEvent, Replay, ReplayKey } from "../../pb/journalpb/v1/past_pb";
 import type { PastArchive } from "../../source/pastArchive";

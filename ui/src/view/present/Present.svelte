@@ -4,9 +4,9 @@
   import { t } from "../../i18n";
   import { feedbackTo } from "../../lesson/stepFocus";
   import type { Action } from "../../model/actions/builders";
-  import { joinSentences } from "../../model/format";
-  import { listPeers } from "../../model/regions";
-  import type { Cluster } from "../../model/state";
+  import { joinSentences } from "../../model/words/format";
+  import { listPeers } from "../../model/state/regions";
+  import type { Cluster } from "../../model/state/state";
   import { learn } from "../learn/learn.svelte";
   import LessonText from "../learn/LessonText.svelte";
   import { liveConnection } from "../live/liveConnection.svelte";

@@ -5,7 +5,7 @@
   import X from "@lucide/svelte/icons/x";
   import { t, tc } from "../../i18n";
   import type { Action } from "../../model/actions/builders";
-  import { formatAge } from "../../model/format";
+  import { formatAge } from "../../model/words/format";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { learn } from "../learn/learn.svelte";
   import { liveConnection } from "../live/liveConnection.svelte";

@@ -1,9 +1,9 @@
 <!-- The one rule that a store follows at the instant on a slide. -->
 <script lang="ts">
   import { say, t } from "../../i18n";
-  import { storeName } from "../../model/describe/names";
-  import { joinFacts } from "../../model/format";
-  import { ruleOf } from "../../model/rules/figure2";
+  import { storeName } from "../../model/words/describe/names";
+  import { joinFacts } from "../../model/words/format";
+  import { ruleOf } from "../../model/words/rules/figure2";
   import { onScreen } from "../session/onScreen.svelte";
   import { fitFont } from "./fitFont";
   import { ShownRules } from "./shownRules.svelte";

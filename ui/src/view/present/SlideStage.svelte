@@ -1,9 +1,9 @@
 <!-- The stage on a slide, for the page's run or for one that it is compared with. -->
 <script lang="ts">
   import type { Action } from "../../model/actions/builders";
-  import { listRegions } from "../../model/regions";
-  import { noSelection } from "../../model/selection";
-  import type { Cluster } from "../../model/state";
+  import { listRegions } from "../../model/state/regions";
+  import { noSelection } from "../../model/navigation/selection";
+  import type { Cluster } from "../../model/state/state";
   import { violatingStores } from "../checks/shownViolation.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { dialogs } from "../session/dialogs.svelte";

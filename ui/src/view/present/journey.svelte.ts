@@ -1,6 +1,6 @@
 /** Finds the next event of some kind, and plays up to it. */
 import { t } from "../../i18n";
-import { momentMicrosMax } from "../../model/moments/moments";
+import { momentMicrosMax } from "../../model/words/moments/moments";
 import { SourceKind } from "../../pb/sessionpb/v1/session_pb";
 import { commands } from "../session/commands";
 import { notices } from "../session/notices.svelte";

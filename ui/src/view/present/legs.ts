@@ -1,6 +1,6 @@
 /** How the page plays to a moment: quickly over the wait for it, and slowly while the messages travel that bring it about. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { isHeartbeat } from "../../model/describe";
+import { isHeartbeat } from "../../model/state/messageFate";
 import { Pace, type PlaySchema } from "../../pb/sessionpb/v1/session_pb";
 import type { Destination } from "./lookAhead";
 

@@ -2,7 +2,7 @@
  * Finds the next moment, or the next use of a rule, before the page goes there, so that playback can stop exactly at its end. A copy of a simulation runs ahead
  * for this. If the simulation itself did, each action of the lecturer would be one in the past, and start a branch.
  */
-import type { Cluster } from "../../model/state";
+import type { Cluster } from "../../model/state/state";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import type { Simulation } from "../../source/simulation/simulation";
 import type { KnownEvents } from "../../source/source";

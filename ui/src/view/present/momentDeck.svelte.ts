@@ -1,7 +1,7 @@
 /** Forward and Back in a run without a lesson: from one moment that matters to the next. */
 import { t } from "../../i18n";
-import { storeName } from "../../model/describe/names";
-import { momentBefore, MomentReader } from "../../model/moments/moments";
+import { storeName } from "../../model/words/describe/names";
+import { momentBefore, MomentReader } from "../../model/words/moments/moments";
 import { contributions } from "../session/contributions.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";

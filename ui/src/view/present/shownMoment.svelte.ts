@@ -1,8 +1,8 @@
 /** The caption of the instant that the page shows. */
 import { translateListed } from "../../lesson/catalog";
 import type { Part } from "../../lesson/lesson";
-import { MomentReader, type Viewpoint } from "../../model/moments/moments";
-import { describeSituation } from "../../model/moments/situation";
+import { MomentReader, type Viewpoint } from "../../model/words/moments/moments";
+import { describeSituation } from "../../model/words/moments/situation";
 import { contributions } from "../session/contributions.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { sharedSelection } from "../session/sharedSelection.svelte";

@@ -1,5 +1,5 @@
 /** The rules that were followed last, at the instant that the page shows. */
-import { RuleReader, type RuleViewpoint, type Turn } from "../../model/rules/ruleReader";
+import { RuleReader, type RuleViewpoint, type Turn } from "../../model/words/rules/ruleReader";
 import { onScreen } from "../session/onScreen.svelte";
 
 /** After a longer jump, reading begins anew. */

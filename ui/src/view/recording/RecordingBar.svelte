@@ -1,8 +1,8 @@
 <!-- Information about the recording that is shown. -->
 <script lang="ts">
   import { t, tn, locale } from "../../i18n";
-  import { storeName, wordStoreName } from "../../model/describe";
-  import { formatDuration, formatSeries, joinClauses, joinFacts } from "../../model/format";
+  import { storeName, wordStoreName } from "../../model/words/describe";
+  import { formatDuration, formatSeries, joinClauses, joinFacts } from "../../model/words/format";
   import { withoutNames } from "../../source/recording/anonymousRecording";
   import { encodeRecording } from "../../source/recording/recording";
   import { router } from "../navigation/router.svelte";
@@ -13,7 +13,7 @@
   import Dialog from "../widgets/Dialog.svelte";
   import { downloadRecording } from "../live/liveConnection.svelte";
   import { openedRecording } from "./openedRecording.svelte";
-  import { wordPhrase } from "../../model/phrase";
+  import { wordPhrase } from "../../model/words/phrase";
 
   const { opened, shown, saved, isFromLogs, hasEvents, hasTimes, hasDate } = openedRecording;
   const { segments, wallMicros } = shown!;

@@ -2,9 +2,9 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import type { Named, Part } from "../../lesson/lesson";
-  import { shortStoreName } from "../../model/describe/names";
+  import { shortStoreName } from "../../model/words/describe/names";
   import { describeCell, describeColumn, describeCommands, formatTotals, stateNames, totalNames } from "../../model/regionMap/mapWords";
-  import type { Cluster } from "../../model/state";
+  import type { Cluster } from "../../model/state/state";
   import MapBox from "./MapBox.svelte";
   import { commandsName, healthLooks, isStopped, layoutMap, lookOfCell, totalWidths } from "./mapLayout";
 

@@ -1,10 +1,10 @@
 /** The sizes, labels and looks of the map, for the page and for pictures. Sizes are in pixels, for text of 12 px. */
 import { t, tc } from "../../i18n";
-import { shortStoreName } from "../../model/describe/names";
-import { formatBytes } from "../../model/format";
+import { formatBytes } from "../../model/state/bytes";
+import { shortStoreName } from "../../model/words/describe/names";
 import { describeTroubles, stateNames } from "../../model/regionMap/mapWords";
 import { buildMap, type MapCell, type MapColumn, type RegionMap } from "../../model/regionMap/regionMap";
-import { replicaStates, type Cluster, type Health, type ReplicaState } from "../../model/state";
+import { replicaStates, type Cluster, type Health, type ReplicaState } from "../../model/state/state";
 import { columnWidth as letterWidth, countColumns, fitText } from "../widgets/fitText";
 
 /** States differ in shape too, and not only in colour. */

@@ -1,7 +1,7 @@
 /** Repeats a run of an older revision with the latest one. It opens as a link does, so the original stays where it is. */
 import { t } from "../../i18n";
 import { withUnseenSimulation } from "../../lesson/unseenSimulation";
-import { joinSentences } from "../../model/format";
+import { joinSentences } from "../../model/words/format";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { encodeShareLink } from "../../source/runs/shareLink";
 import { router } from "../navigation/router.svelte";

@@ -1,8 +1,8 @@
 <!-- Explains a leader that never learns that its term is over. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import { findIgnoredLeader, whyLeadersAreIgnored } from "../../model/describe/oldLeader";
-  import { joinSentences } from "../../model/format";
+  import { findIgnoredLeader, whyLeadersAreIgnored } from "../../model/words/describe/oldLeader";
+  import { joinSentences } from "../../model/words/format";
   import { onScreen } from "../session/onScreen.svelte";
   import { canChangeRules, repeatAsInThePaper } from "./changeRules";
 

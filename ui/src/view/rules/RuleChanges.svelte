@@ -1,9 +1,9 @@
 <!-- The changes that can be made to one rule, each with its switch. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import { bugDescriptions } from "../../model/describe/plantedBugs";
-  import { formatRoute, lessonRoute } from "../../model/route";
-  import { lessonsOfChanges } from "../../model/rules/figure2";
+  import { bugDescriptions } from "../../model/words/describe/plantedBugs";
+  import { formatRoute, lessonRoute } from "../../model/navigation/route";
+  import { lessonsOfChanges } from "../../model/words/rules/figure2";
   import type { Bug } from "../../pb/sessionpb/v1/fault_pb";
   import { onScreen } from "../session/onScreen.svelte";
   import { canChangeRules, changeRule, tryBoth } from "./changeRules";

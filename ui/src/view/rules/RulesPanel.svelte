@@ -2,11 +2,11 @@
 <script lang="ts">
   import { tick, untrack } from "svelte";
   import { say, t } from "../../i18n";
-  import { storeName } from "../../model/describe/names";
-  import { formatDuration } from "../../model/format";
-  import { findRule, ruleGroups, rulesOfFindings, type Rule } from "../../model/rules/figure2";
-  import { isChanged, ruleChanges, type RuleId } from "../../model/ruleId";
-  import { RuleReader } from "../../model/rules/ruleReader";
+  import { storeName } from "../../model/words/describe/names";
+  import { formatDuration } from "../../model/words/format";
+  import { findRule, ruleGroups, rulesOfFindings, type Rule } from "../../model/words/rules/figure2";
+  import { isChanged, ruleChanges, type RuleId } from "../../model/decisions/ruleId";
+  import { RuleReader } from "../../model/words/rules/ruleReader";
   import { Journey } from "../present/journey.svelte";
   import { nameFuture, restSeconds, type Searcher } from "../present/lookAhead";
   import { ruleViewpoint, ShownRules } from "../present/shownRules.svelte";

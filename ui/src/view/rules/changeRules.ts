@@ -1,8 +1,8 @@
 /** Repeats the playground's run under other rules. A rule holds for a whole run, so that the run's link says all there is to say. */
 import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
-import { paperOptions } from "../../model/paperSettings";
-import { changesARule } from "../../model/ruleId";
+import { paperOptions } from "../../model/state/paperSettings";
+import { changesARule } from "../../model/decisions/ruleId";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import { RunSchema, type Config } from "../../pb/sessionpb/v1/run_pb";
 import { openComparison } from "../compare/openComparison";

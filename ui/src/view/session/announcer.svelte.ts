@@ -2,6 +2,7 @@
 import { t } from "../../i18n";
 import { matters } from "../../model/history/eventFilter";
 import { eventAt, type HistoryEvent } from "../../model/history/history";
+import { eventSentence } from "../../model/words/describe/events";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { isInteresting } from "../../model/history/interestingEvents";
 import { onScreen } from "./onScreen.svelte";
@@ -64,7 +65,9 @@ function eventImportance(shown: HistoryEvent): number {
 export const announcer = new Announcer();
 
 /** With several regions, the announcement names the region. */
-function announcementText({ regionId, description }: HistoryEvent): string {
+function announcementText(event: HistoryEvent): string {
+  const { regionId } = event;
+  const description = eventSentence(event);
   return onScreen.regions.length > 1 && regionId > 0 ? t("Region {region}: {description}", { region: regionId, description }) : description;
 }
 

@@ -1,7 +1,7 @@
 /** Acts on the cluster. It is for the controls with which the user crashes a store, changes the network or sends a command. */
 import { t } from "../../i18n";
 import type { Action } from "../../model/actions/builders";
-import { storeNames } from "../../model/describe";
+import { storeNames } from "../../model/words/describe";
 import { CrashMoment } from "../../pb/sessionpb/v1/fault_pb";
 import type { Reply } from "../../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../../source/source";

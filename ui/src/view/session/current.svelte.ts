@@ -3,7 +3,7 @@
  * it; everything else uses the parts that onScreen.svelte.ts lists.
  */
 import { fromCore } from "../../i18n";
-import { toSentence } from "../../model/format";
+import { toSentence } from "../../model/words/format";
 import { noSessionState } from "../../model/history/sessionState";
 import type { Reply } from "../../pb/sessionpb/v1/session_pb";
 import { Simulation } from "../../source/simulation/simulation";

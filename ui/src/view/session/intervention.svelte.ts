@@ -1,5 +1,5 @@
 /** The user's latest step or action, whose outcome the page describes. */
-import type { Intervention } from "../../model/outcome/outcome";
+import type { Intervention } from "../../model/words/outcome/outcome";
 import { notices } from "./notices.svelte";
 
 class LatestIntervention {

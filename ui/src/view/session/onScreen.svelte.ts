@@ -10,11 +10,11 @@
  * The stage, the table of logs, the inside of a store and the widgets import nothing from this folder: they get what they show as props.
  */
 import { withIncluded } from "../../model/actions/capabilities";
-import { nameStores, watchNames } from "../../model/describe/names";
+import { nameStores, watchNames } from "../../model/words/describe/names";
 import { noSessionState, type SessionState } from "../../model/history/sessionState";
-import { listRegions, type RegionView } from "../../model/regions";
-import { latestRevision } from "../../model/revision";
-import type { Cluster, Store } from "../../model/state";
+import { listRegions, type RegionView } from "../../model/state/regions";
+import { latestRevision } from "../../model/runs/revision";
+import type { Cluster, Store } from "../../model/state/state";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import type { Condition, KnownEvents } from "../../source/source";
 import { current } from "./current.svelte";

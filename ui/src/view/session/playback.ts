@@ -1,7 +1,7 @@
 /** Moves through the run: plays, pauses, steps and seeks. It is for the controls that do so; onScreen says where playback is. */
 import { fromCore, t } from "../../i18n";
-import type { Intervention } from "../../model/outcome/outcome";
-import { toSentence } from "../../model/format";
+import type { Intervention } from "../../model/words/outcome/outcome";
+import { toSentence } from "../../model/words/format";
 import { hasMessageEnded, matchesFilter } from "../../model/history/eventFilter";
 import { eventAt } from "../../model/history/history";
 import { Capability, StepUnit, type Reply } from "../../pb/sessionpb/v1/session_pb";

@@ -1,9 +1,9 @@
 /** Replaces or exports the run, and labels its branches. It is for activities, and for the dialogs that start or share a run. */
 import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
-import { joinSentences } from "../../model/format";
+import { joinSentences } from "../../model/words/format";
 import { noSessionState } from "../../model/history/sessionState";
-import { latestRevision } from "../../model/revision";
+import { latestRevision } from "../../model/runs/revision";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import type { Branch, BranchList, Reply } from "../../pb/sessionpb/v1/session_pb";
 import { describeNote, describeOtherVersion } from "../../source/runs/runFile";

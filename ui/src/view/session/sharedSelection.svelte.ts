@@ -1,4 +1,4 @@
-import { noSelection, isSameSelection, type Selection, type Trace } from "../../model/selection";
+import { noSelection, isSameSelection, type Selection, type Trace } from "../../model/navigation/selection";
 
 /** The one selection and the one hover that all views share. */
 class SharedSelection {

@@ -1,6 +1,6 @@
 /** Puts an activity on the screen, and from then on all that its source sends. Only the router may use it. */
 import { fromCore, t } from "../../i18n";
-import { toSentence } from "../../model/format";
+import { toSentence } from "../../model/words/format";
 import { lastSeq } from "../../model/history/history";
 import type { Change } from "../../source/stateViewer";
 import type { Activity } from "./activity";

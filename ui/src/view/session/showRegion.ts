@@ -1,6 +1,6 @@
 /** Chooses the region that stage, diagram and inspector show. It is for any control that leads to a region, and leaves the run as it is. */
 import { t } from "../../i18n";
-import { describeKeyRange } from "../../model/regions";
+import { describeKeyRange } from "../../model/words/describe/names";
 import { announcer } from "./announcer.svelte";
 import { current } from "./current.svelte";
 import { onScreen } from "./onScreen.svelte";

@@ -1,6 +1,6 @@
 <script lang="ts">
   import { msg, t } from "../../i18n";
-  import { joinSentences } from "../../model/format";
+  import { joinSentences } from "../../model/words/format";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { dialogs } from "../session/dialogs.svelte";
   import { preferences } from "../session/preferences.svelte";

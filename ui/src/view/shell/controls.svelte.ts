@@ -1,8 +1,8 @@
 /** What keys, menus, dropped files and pasted text do, wherever they come from. */
 import { t } from "../../i18n";
 import { crashStore, restartStore } from "../../model/actions/builders";
-import { joinSentences } from "../../model/format";
-import type { Selection } from "../../model/selection";
+import { joinSentences } from "../../model/words/format";
+import type { Selection } from "../../model/navigation/selection";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import type { Dropped } from "../../source/files/chosenFiles";
 import { loadAdvice } from "../../source/staticSite";

@@ -4,11 +4,11 @@ import { crashStore, restartStore, timeOutStore, type Action } from "../../model
 import type { HasCapability } from "../../model/actions/capabilities";
 import { linkActions, messageActions, storeFaultActions } from "../../model/actions/faultActions";
 import { memberActions, replaceAction, type MenuAction } from "../../model/actions/membershipActions";
-import { formatDuration, formatSize } from "../../model/format";
-import { isLearner } from "../../model/members";
-import { findPeer } from "../../model/regions";
-import type { Selection } from "../../model/selection";
-import type { Cluster, Store, Write } from "../../model/state";
+import { formatDuration, formatSize } from "../../model/words/format";
+import { isLearner } from "../../model/state/members";
+import { findPeer } from "../../model/state/regions";
+import type { Selection } from "../../model/navigation/selection";
+import type { Cluster, Store, Write } from "../../model/state/state";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 

@@ -2,7 +2,7 @@
  * Where everything is on the stage, computed in one step from plain data. Svelte follows each path from a changed signal to the elements,
  * even if no value on the way changes, so values that are derived from each other would make each update slower.
  */
-import type { Sides } from "../../model/linkState";
+import type { Sides } from "../../model/state/linkState";
 import { layoutLinks, type StageLink } from "./links/linkAppearance";
 import { LinkCurves } from "./links/linkCurves";
 import { layoutStage, type Layout, type StorePlacement } from "./layout/stageLayout";

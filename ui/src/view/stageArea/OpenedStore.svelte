@@ -1,7 +1,7 @@
 <!-- The store that the user has opened, in the place of the stage. -->
 <script lang="ts">
   import { untrack } from "svelte";
-  import { noSelection } from "../../model/selection";
+  import { noSelection } from "../../model/navigation/selection";
   import InsideStore from "../inside/InsideStore.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { contributions } from "../session/contributions.svelte";

@@ -2,10 +2,11 @@
 <script lang="ts">
   import { msg, t, tc } from "../../i18n";
   import { regionActions, type MenuAction } from "../../model/actions/membershipActions";
-  import { storeName, storeNames } from "../../model/describe";
-  import { formatSize } from "../../model/format";
-  import { isForeign, isJoint, learners, voters } from "../../model/members";
-  import { describeKeyRange, formatEpoch, peerSizeBytes } from "../../model/regions";
+  import { storeName, storeNames } from "../../model/words/describe";
+  import { describeKeyRange, formatEpoch } from "../../model/words/describe/names";
+  import { formatSize } from "../../model/words/format";
+  import { isForeign, isJoint, learners, voters } from "../../model/state/members";
+  import { peerSizeBytes } from "../../model/state/regions";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { reference, toggleReference } from "../session/reference.svelte";
   import { onScreen } from "../session/onScreen.svelte";

@@ -1,7 +1,7 @@
 <!-- Where playback is. It changes in every frame, so it is laid out and painted apart from everything else. -->
 <script lang="ts">
   import { fromCore, t, tc } from "../../i18n";
-  import { formatCount, formatSeconds } from "../../model/format";
+  import { formatCount, formatSeconds } from "../../model/words/format";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { speeds, speedLabel } from "../session/playbackSpeeds";
   import { contributions } from "../session/contributions.svelte";

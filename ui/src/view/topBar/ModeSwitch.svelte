@@ -1,7 +1,7 @@
 <!-- Chooses what the page shows: lessons, a simulation, a live cluster, or logs and recordings. -->
 <script lang="ts">
   import { t, tc } from "../../i18n";
-  import { formatRoute, lessonRoute, ownRun, type Route } from "../../model/route";
+  import { formatRoute, lessonRoute, ownRun, type Route } from "../../model/navigation/route";
   import { isStaticSite } from "../../source/staticSite";
   import { router } from "../navigation/router.svelte";
   import { contributions } from "../session/contributions.svelte";

@@ -1,8 +1,8 @@
 <!-- Badges for what is special about this run: an older revision, planted bugs, violated assumptions and violations. -->
 <script lang="ts">
   import { fromCore, msg, t, tn } from "../../i18n";
-  import { plantedBugsLabel, bugDescriptions, isExamChange } from "../../model/describe/plantedBugs";
-  import { formatCount, formatSeconds } from "../../model/format";
+  import { plantedBugsLabel, bugDescriptions, isExamChange } from "../../model/words/describe/plantedBugs";
+  import { formatCount, formatSeconds } from "../../model/words/format";
   import { shownViolation } from "../checks/shownViolation.svelte";
   import { repeatWithLatest } from "../revision/repeatWithLatest";
   import { contributions } from "../session/contributions.svelte";

@@ -1,5 +1,5 @@
 /** Times of real stores, which are counted from 1970, as the user reads them today. */
-import { formatMoment } from "../../model/format";
+import { formatMoment } from "../../model/words/format";
 
 export const todayMicros = (): number => Date.now() * 1000;
 

@@ -1,10 +1,11 @@
 /** Compares what the page says of a cluster that it has watched through the gateway with the truth. See server/gateway/claims_test.go. */
 import { fromBinary } from "@bufbuild/protobuf";
-import { withFullStop } from "../../../src/model/format";
+import { eventSentence } from "../../../src/model/words/describe/events";
+import { withFullStop } from "../../../src/model/words/format";
 import { extendHistory, startHistory, type History, type HistoryEvent } from "../../../src/model/history/history";
 import { applyPast, wordSentences, type KnownPast } from "../../../src/model/past/knownPast";
-import { bodyOf, eventsOf, isRefusal, Past } from "../../../src/model/why/past";
-import { questionsAbout } from "../../../src/model/why/questions";
+import { bodyOf, eventsOf, isRefusal, Past } from "../../../src/model/words/why/past";
+import { questionsAbout } from "../../../src/model/words/why/questions";
 import { PastSchema, type Entry, type Replay } from "../../../src/pb/journalpb/v1/past_pb";
 import { decodeFrame } from "../../../src/pb/sessionpb/v1/decoder_pb";
 import { Role } from "../../../src/pb/sessionpb/v1/event_pb";
@@ -132,7 +133,7 @@ export class LiveChecker {
         (question) => question.answer().steps,
       )) {
         const named = past.eventAt(step.seq)!;
-        if (step.sentence === withFullStop(named.description)) continue;
+        if (step.sentence === withFullStop(eventSentence(named))) continue;
         this.#findings.checkSentences("answers", `${what}, event ${step.seq}`, [step.sentence], sampleForms, {
           truth: this.#truth,
           event: named,
@@ -147,7 +148,7 @@ export class LiveChecker {
     const isTrue = event.event.description
       ? role !== Role.LEADER || this.#truth.leaderOf(event.regionId, Number(term))?.storeId === event.storeId
       : trueRolesOf({ truth: this.#truth, event }).length > 0;
-    this.#findings.note("events: each change of a role has happened", isTrue, () => `${what}, "${event.description}"`);
+    this.#findings.note("events: each change of a role has happened", isTrue, () => `${what}, "${eventSentence(event)}"`);
   }
 
   /** When the cluster has come to rest, the stage has the true roles, however many events were left out. */

@@ -2,10 +2,10 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { t } from "../../../i18n";
-  import type { Client } from "../../../model/describe/client";
-  import { joinFacts } from "../../../model/format";
-  import { noSelection, type Selection } from "../../../model/selection";
-  import { isValue } from "../../../model/shownKeys";
+  import type { Client } from "../../../model/words/describe/client";
+  import { joinFacts } from "../../../model/words/format";
+  import { noSelection, type Selection } from "../../../model/navigation/selection";
+  import { isValue } from "../../../model/state/shownKeys";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
   import { pointing } from "../../widgets/pointing";
   import { animateAlone } from "../../widgets/animateAlone";

@@ -1,6 +1,6 @@
 /** Finds the element that draws a selected item, to focus it or to open a menu there. */
-import type { Selection } from "../../../model/selection";
-import type { Message } from "../../../model/state";
+import type { Selection } from "../../../model/navigation/selection";
+import type { Message } from "../../../model/state/state";
 
 export function findElement(element: Element | undefined, of: Selection): HTMLElement | SVGElement | null {
   switch (of.kind) {

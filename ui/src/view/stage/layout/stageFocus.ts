@@ -1,6 +1,6 @@
 /** What a lesson or an explanation points at on the stage, and what is dimmed. Values, entries and the client never are. */
 import type { Named, Part } from "../../../lesson/lesson";
-import type { Trace } from "../../../model/selection";
+import type { Trace } from "../../../model/navigation/selection";
 
 export interface StageFocus {
   readonly dimsLinks: boolean;

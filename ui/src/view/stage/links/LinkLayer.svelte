@@ -4,8 +4,8 @@
 -->
 <script lang="ts">
   import { t } from "../../../i18n";
-  import type { LinkState } from "../../../model/linkState";
-  import type { Selection } from "../../../model/selection";
+  import type { LinkState } from "../../../model/state/linkState";
+  import type { Selection } from "../../../model/navigation/selection";
   import type { Config } from "../../../pb/sessionpb/v1/run_pb";
   import { figureEvents, figureKey, type FigureHandlers } from "../layout/figureEvents";
   import { curvePath, pointOnCurve, type Curve } from "../layout/geometry";

@@ -1,8 +1,8 @@
 <!-- An arrow from each voter to the store that it has chosen. It is dotted until that store has counted the vote. -->
 <script lang="ts">
-  import { shownVote } from "../../../model/election";
-  import { findPeerOn, listPeers } from "../../../model/regions";
-  import type { Cluster } from "../../../model/state";
+  import { shownVote } from "../../../model/decisions/election";
+  import { findPeerOn, listPeers } from "../../../model/state/regions";
+  import type { Cluster } from "../../../model/state/state";
   import { curvePath, pointOnCurve } from "../layout/geometry";
   import { subcurve } from "./linkAppearance";
   import type { LinkCurves } from "./linkCurves";

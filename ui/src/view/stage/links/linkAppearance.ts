@@ -1,8 +1,8 @@
 /** The appearance of links: their curves around other stores, their marks and their labels. */
 import { t } from "../../../i18n";
-import { describeNetwork, formatPercent, storeName, linkLabel } from "../../../model/describe";
-import { formatDuration, joinClauses, joinFacts, withDetail } from "../../../model/format";
-import { linkKey, linkState, type LinkState } from "../../../model/linkState";
+import { describeNetwork, formatPercent, storeName, linkLabel } from "../../../model/words/describe";
+import { formatDuration, joinClauses, joinFacts, withDetail } from "../../../model/words/format";
+import { linkKey, linkState, type LinkState } from "../../../model/state/linkState";
 import type { Config } from "../../../pb/sessionpb/v1/run_pb";
 import { termName } from "../../widgets/termName";
 import { pointOnCurve, detour, overlaps, linkCurve, type Box, type Point, type Curve } from "../layout/geometry";

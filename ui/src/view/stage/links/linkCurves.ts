@@ -1,6 +1,6 @@
 /** The curves along which messages travel, computed on first use. */
-import { linkKey } from "../../../model/linkState";
-import type { Message } from "../../../model/state";
+import { linkKey } from "../../../model/state/linkState";
+import type { Message } from "../../../model/state/state";
 import { pointOnCurve, linkCurve, overlaps, type Box, type Point, type Curve } from "../layout/geometry";
 import { subcurve, type StageLink } from "./linkAppearance";
 import { pathFraction } from "../messages/messageShape";

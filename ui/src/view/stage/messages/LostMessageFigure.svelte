@@ -1,7 +1,7 @@
 <!-- A lost message: it stops, is crossed out and fades. -->
 <script lang="ts">
   import { onMount } from "svelte";
-  import type { LostMessage } from "../../../model/state";
+  import type { LostMessage } from "../../../model/state/state";
   import { pointOnCurve, type Curve } from "../layout/geometry";
   import { messageShape, lossPosition, shapePath } from "./messageShape";
 

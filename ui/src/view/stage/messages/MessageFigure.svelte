@@ -4,9 +4,9 @@
 -->
 <script lang="ts">
   import { t, tc } from "../../../i18n";
-  import { holdReasonLabel, messageTypeName } from "../../../model/describe";
-  import { joinFacts } from "../../../model/format";
-  import type { Message } from "../../../model/state";
+  import { holdReasonLabel, messageTypeName } from "../../../model/words/describe";
+  import { joinFacts } from "../../../model/words/format";
+  import type { Message } from "../../../model/state/state";
   import { HoldReason } from "../../../pb/sessionpb/v1/event_pb";
   import { animateAlone } from "../../widgets/animateAlone";
   import { pointOnCurve, type Curve } from "../layout/geometry";

@@ -2,9 +2,9 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { t } from "../../../i18n";
-  import { messageTypeName, storeName } from "../../../model/describe";
-  import type { Selection } from "../../../model/selection";
-  import type { Cluster, LostMessage, Message } from "../../../model/state";
+  import { messageTypeName, storeName } from "../../../model/words/describe";
+  import type { Selection } from "../../../model/navigation/selection";
+  import type { Cluster, LostMessage, Message } from "../../../model/state/state";
   import { animateAlone } from "../../widgets/animateAlone";
   import LostMessageFigure from "./LostMessageFigure.svelte";
   import MessageFigure from "./MessageFigure.svelte";

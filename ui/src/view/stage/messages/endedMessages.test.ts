@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { Cluster, Message } from "../../../model/state";
+import type { Cluster, Message } from "../../../model/state/state";
 import { LossReason } from "../../../pb/sessionpb/v1/event_pb";
 import { findEndedMessages } from "./endedMessages";
 

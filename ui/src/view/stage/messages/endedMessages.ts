@@ -1,5 +1,5 @@
 /** Finds the messages that were lost or delivered since the previous state. */
-import type { Cluster, LostMessage, Message } from "../../../model/state";
+import type { Cluster, LostMessage, Message } from "../../../model/state/state";
 import type { MessageColour } from "./messageShape";
 
 /** A message that was just delivered, and where. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { Message } from "../../../model/state";
+import type { Message } from "../../../model/state/state";
 import { HoldReason } from "../../../pb/sessionpb/v1/event_pb";
 import { heldMessagesShownMax, layoutHeldMessages } from "./heldMessageLayout";
 

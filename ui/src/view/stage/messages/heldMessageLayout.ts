@@ -2,9 +2,9 @@
  * Positions of held messages: queued one behind the other from where each was held. Only the first few of many are
  * drawn.
  */
-import { linkKey } from "../../../model/linkState";
-import { positionOnLink } from "../../../model/messagePosition";
-import type { Message } from "../../../model/state";
+import { linkKey } from "../../../model/state/linkState";
+import { positionOnLink } from "../../../model/state/messagePosition";
+import type { Message } from "../../../model/state/state";
 import { HoldReason } from "../../../pb/sessionpb/v1/event_pb";
 import { pathFraction } from "./messageShape";
 

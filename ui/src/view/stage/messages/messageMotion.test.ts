@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Message } from "../../../model/state";
+import type { Message } from "../../../model/state/state";
 import { HoldReason } from "../../../pb/sessionpb/v1/event_pb";
 import { flightAt, keepTime, type RunningTime } from "./messageMotion";
 

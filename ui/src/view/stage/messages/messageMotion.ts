@@ -1,5 +1,5 @@
 /** While a run plays, the browser moves the messages. The page only says where to, when they are sent and when its time was wrong. */
-import type { Message } from "../../../model/state";
+import type { Message } from "../../../model/state/state";
 import { millisPerUpdate, updateMillisMin } from "../../../source/pageUpdates";
 import { messageProgress } from "./messageShape";
 

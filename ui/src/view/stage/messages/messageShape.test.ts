@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { Message } from "../../../model/state";
+import type { Message } from "../../../model/state/state";
 import { HoldReason, LossReason } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { messageShape, LaneAssigner, lossPosition, messageLabel, shapePath, messageProgress, pathFraction } from "./messageShape";

@@ -1,11 +1,11 @@
 /** The shape and the position of a message, as pure functions of the message and the time. */
 import { t, tc, fromTest } from "../../../i18n";
-import { isSnapshotProbe } from "../../../model/describe/messages";
-import { storeName } from "../../../model/describe/names";
-import { joinFacts } from "../../../model/format";
-import { linkKey } from "../../../model/linkState";
-import { positionOnLink } from "../../../model/messagePosition";
-import type { LostMessage, Message } from "../../../model/state";
+import { isSnapshotProbe } from "../../../model/words/describe/messages";
+import { storeName } from "../../../model/words/describe/names";
+import { joinFacts } from "../../../model/words/format";
+import { linkKey } from "../../../model/state/linkState";
+import { positionOnLink } from "../../../model/state/messagePosition";
+import type { LostMessage, Message } from "../../../model/state/state";
 import { LossReason } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 

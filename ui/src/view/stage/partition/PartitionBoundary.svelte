@@ -2,8 +2,8 @@
 <script lang="ts">
   import { t } from "../../../i18n";
   import { anyOf, han } from "../../../i18n/scripts";
-  import { storeNames } from "../../../model/describe";
-  import type { Sides } from "../../../model/linkState";
+  import { storeNames } from "../../../model/words/describe";
+  import type { Sides } from "../../../model/state/linkState";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
   import { squeeze } from "../../widgets/fitText";
   import type { Box } from "../layout/geometry";

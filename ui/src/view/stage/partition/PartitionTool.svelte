@@ -6,7 +6,7 @@
   import { onMount } from "svelte";
   import { t, tc } from "../../../i18n";
   import { partition, type Action } from "../../../model/actions/builders";
-  import { storeName, storeNames } from "../../../model/describe";
+  import { storeName, storeNames } from "../../../model/words/describe";
   import { PartitionKind } from "../../../pb/sessionpb/v1/fault_pb";
   import type { Point } from "../layout/geometry";
   import type { Layout } from "../layout/stageLayout";

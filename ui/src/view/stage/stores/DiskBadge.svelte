@@ -4,7 +4,7 @@
   bolt for a crash.
 -->
 <script lang="ts">
-  import type { Write } from "../../../model/state";
+  import type { Write } from "../../../model/state/state";
   import { CrashMoment, DiskFault } from "../../../pb/sessionpb/v1/fault_pb";
 
   interface Props {

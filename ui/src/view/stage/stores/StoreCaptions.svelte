@@ -3,10 +3,10 @@
   in front of links and messages, which would make it unreadable. Screen readers get it from StoreLayer.
 -->
 <script lang="ts">
-  import { runningTimer, shownVote } from "../../../model/election";
-  import { findPeer, findSnapshotTo } from "../../../model/regions";
-  import type { Selection } from "../../../model/selection";
-  import type { Cluster, KeyRecord } from "../../../model/state";
+  import { runningTimer, shownVote } from "../../../model/decisions/election";
+  import { findPeer, findSnapshotTo } from "../../../model/state/regions";
+  import type { Selection } from "../../../model/navigation/selection";
+  import type { Cluster, KeyRecord } from "../../../model/state/state";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
   import { centerInside, fitText, squeeze } from "../../widgets/fitText";
   import StoreTimer from "./StoreTimer.svelte";

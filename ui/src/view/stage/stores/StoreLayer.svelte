@@ -4,14 +4,14 @@
 -->
 <script lang="ts">
   import { t } from "../../../i18n";
-  import { skewMicros } from "../../../model/clock";
-  import { describeClock, describeStore, shortStoreName, storeName } from "../../../model/describe";
-  import { shownVote } from "../../../model/election";
-  import { joinFacts } from "../../../model/format";
-  import { findPeer, findSnapshotTo } from "../../../model/regions";
-  import { noSelection, type Selection } from "../../../model/selection";
-  import { valueAt } from "../../../model/shownKeys";
-  import type { Cluster, KeyRecord, Message, Peer, Store } from "../../../model/state";
+  import { skewMicros } from "../../../model/state/clock";
+  import { describeClock, describeStore, shortStoreName, storeName } from "../../../model/words/describe";
+  import { shownVote } from "../../../model/decisions/election";
+  import { joinFacts } from "../../../model/words/format";
+  import { findPeer, findSnapshotTo } from "../../../model/state/regions";
+  import { noSelection, type Selection } from "../../../model/navigation/selection";
+  import { valueAt } from "../../../model/state/shownKeys";
+  import type { Cluster, KeyRecord, Message, Peer, Store } from "../../../model/state/state";
   import { CrashMoment, DiskFault } from "../../../pb/sessionpb/v1/fault_pb";
   import type { Slide } from "../../widgets/animateAlone";
   import { figureEvents, figureKey, type FigureHandlers } from "../layout/figureEvents";

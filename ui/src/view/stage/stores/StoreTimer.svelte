@@ -1,7 +1,7 @@
 <!-- The count of a store's election timer, at the bottom of its ring. -->
 <script lang="ts">
   import { t } from "../../../i18n";
-  import type { Timer } from "../../../model/state";
+  import type { Timer } from "../../../model/state/state";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
 
   interface Props {

@@ -1,10 +1,10 @@
 <!-- A store's values, as it has applied them. Screen readers get them from StoreLayer. -->
 <script lang="ts">
   import { t, tn } from "../../../i18n";
-  import { joinFacts } from "../../../model/format";
-  import { isValue, valueAt } from "../../../model/shownKeys";
-  import { noSelection, type Selection } from "../../../model/selection";
-  import type { KeyRecord, Peer } from "../../../model/state";
+  import { joinFacts } from "../../../model/words/format";
+  import { isValue, valueAt } from "../../../model/state/shownKeys";
+  import { noSelection, type Selection } from "../../../model/navigation/selection";
+  import type { KeyRecord, Peer } from "../../../model/state/state";
   import { columnWidth, countColumns, fitText } from "../../widgets/fitText";
   import { pointing } from "../../widgets/pointing";
   import type { Box } from "../layout/geometry";

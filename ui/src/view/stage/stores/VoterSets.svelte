@@ -5,9 +5,9 @@
 
 <script lang="ts">
   import { t, tc, tn } from "../../../i18n";
-  import { shortStoreName, storeNames } from "../../../model/describe";
-  import { joinClauses, joinFacts, withDetail } from "../../../model/format";
-  import type { VoterSet } from "../../../model/voterSets";
+  import { shortStoreName, storeNames } from "../../../model/words/describe";
+  import { joinClauses, joinFacts, withDetail } from "../../../model/words/format";
+  import type { VoterSet } from "../../../model/decisions/voterSets";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
   import type { Point } from "../layout/geometry";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { applyEvent } from "../../../model/reducer/clusterReducer";
-import { noCluster, type Peer, type Store } from "../../../model/state";
+import { applyEvent } from "../../../model/state/reducer/clusterReducer";
+import { noCluster, type Peer, type Store } from "../../../model/state/state";
 import { PeerRole } from "../../../pb/metapb/v1/metapb_pb";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { EventScript } from "../../../../tools/testing/eventScript";

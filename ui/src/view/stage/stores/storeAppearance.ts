@@ -1,11 +1,11 @@
 /** How the stage shows a store: its role in the current region, as text and as parts of its ring. */
 import { t, tc } from "../../../i18n";
-import { formatClockRate } from "../../../model/clock";
-import { describeClock, roleLabel, displayRoleLabel, hasKnownTerm, shortStoreName, storeName } from "../../../model/describe";
-import { runningTimer } from "../../../model/election";
-import { joinFacts } from "../../../model/format";
-import { majorities, displayRole, type DisplayRole, type Majority } from "../../../model/members";
-import type { Peer, SnapshotTransfer, Store, Timer } from "../../../model/state";
+import { formatClockRate } from "../../../model/state/clock";
+import { describeClock, roleLabel, displayRoleLabel, hasKnownTerm, shortStoreName, storeName } from "../../../model/words/describe";
+import { runningTimer } from "../../../model/decisions/election";
+import { joinFacts } from "../../../model/words/format";
+import { majorities, displayRole, type DisplayRole, type Majority } from "../../../model/state/members";
+import type { Peer, SnapshotTransfer, Store, Timer } from "../../../model/state/state";
 import { termName } from "../../widgets/termName";
 import { describeTransfer, describeVoteCount, describeVotes, formatClock } from "../tooltip/tooltipText";
 

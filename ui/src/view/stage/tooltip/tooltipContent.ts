@@ -1,9 +1,9 @@
 /** The content and the anchor of the stage's tooltip. */
 import { t } from "../../../i18n";
-import { messageTypeName, paperRequestNames, describeStore, storeName } from "../../../model/describe";
-import { findPeer } from "../../../model/regions";
-import type { Selection } from "../../../model/selection";
-import type { Cluster, Message } from "../../../model/state";
+import { messageTypeName, paperRequestNames, describeStore, storeName } from "../../../model/words/describe";
+import { findPeer } from "../../../model/state/regions";
+import type { Selection } from "../../../model/navigation/selection";
+import type { Cluster, Message } from "../../../model/state/state";
 import type { Point } from "../layout/geometry";
 import type { Layout } from "../layout/stageLayout";
 import { linkAppearance, linkMidpoint, type StageLink } from "../links/linkAppearance";

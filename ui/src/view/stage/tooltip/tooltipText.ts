@@ -1,11 +1,11 @@
 /** Text for the stage's tooltips. */
 import { t, tc, tn } from "../../../i18n";
-import { formatClockRate, skewMicros } from "../../../model/clock";
-import { describeDiskFault, describeMissingState, describeScheduledCrash, describeStopped, describeStoreClock, messageDetail, messageStatus, storeName } from "../../../model/describe";
-import { peerCountdown, type PeerCountdown } from "../../../model/election";
-import { formatDecimal, formatDuration, formatSize, joinFacts } from "../../../model/format";
-import { isLearner, majorities, type Majority } from "../../../model/members";
-import type { Cluster, Message, Peer, SnapshotTransfer, Store, StoreClock } from "../../../model/state";
+import { formatClockRate, skewMicros } from "../../../model/state/clock";
+import { describeDiskFault, describeMissingState, describeScheduledCrash, describeStopped, describeStoreClock, messageDetail, messageStatus, storeName } from "../../../model/words/describe";
+import { peerCountdown, type PeerCountdown } from "../../../model/decisions/election";
+import { formatDecimal, formatDuration, formatSize, joinFacts } from "../../../model/words/format";
+import { isLearner, majorities, type Majority } from "../../../model/state/members";
+import type { Cluster, Message, Peer, SnapshotTransfer, Store, StoreClock } from "../../../model/state/state";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { CrashMoment, DiskFault } from "../../../pb/sessionpb/v1/fault_pb";
 import type { Config } from "../../../pb/sessionpb/v1/run_pb";

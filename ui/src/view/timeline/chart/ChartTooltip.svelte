@@ -1,6 +1,6 @@
 <!-- The tooltip of both charts, placed next to the pointer and inside the chart. -->
 <script lang="ts">
-  import { formatSeconds } from "../../../model/format";
+  import { formatSeconds } from "../../../model/words/format";
   import type { Point } from "./panZoom.svelte";
   import type { ChartFrame } from "./timeAxis";
   import { timelineWindow } from "./timeWindow.svelte";

@@ -1,6 +1,6 @@
 /** Converts between times and positions on the axis, and chooses which times get a label. */
 
-import { formatDate, formatSeconds, startMicros } from "../../../model/format";
+import { formatDate, formatSeconds, startMicros } from "../../../model/words/format";
 
 export interface TimeWindow {
   readonly fromMicros: number;

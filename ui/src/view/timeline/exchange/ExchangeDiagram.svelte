@@ -3,11 +3,11 @@
   import { untrack } from "svelte";
   import { innerHeight } from "svelte/reactivity/window";
   import { t } from "../../../i18n";
-  import { joinFacts } from "../../../model/format";
+  import { joinFacts } from "../../../model/words/format";
   import type { History } from "../../../model/history/history";
   import { resolveSelection } from "../../../model/history/resolveSelection";
-  import { isSameSelection, noSelection, type Selection } from "../../../model/selection";
-  import type { Cluster } from "../../../model/state";
+  import { isSameSelection, noSelection, type Selection } from "../../../model/navigation/selection";
+  import type { Cluster } from "../../../model/state/state";
   import type { KnownEvents } from "../../../source/source";
   import { playback } from "../../session/playback";
   import { sharedSelection } from "../../session/sharedSelection.svelte";

@@ -3,12 +3,14 @@
  * clients are left out, and a response is only taken if its request is.
  */
 import { fromBinary } from "@bufbuild/protobuf";
-import { onlyReads } from "../../../model/commandRouting";
-import { formatRequest, isHeartbeat, isVoteRequest, requestTypes } from "../../../model/describe";
+import { onlyReads } from "../../../model/state/commandRouting";
+import { isHeartbeat } from "../../../model/state/messageFate";
+import { formatRequest } from "../../../model/state/requests";
+import { isVoteRequest, requestTypes } from "../../../model/words/describe";
 import { unseenEnd } from "../../../model/history/historyEvent";
-import { messageFromProto } from "../../../model/reducer/fromProto";
-import type { Message, Operation } from "../../../model/state";
-import { requestId, requestIdOf } from "../../../model/why/causes";
+import { messageFromProto } from "../../../model/state/reducer/fromProto";
+import type { Message, Operation } from "../../../model/state/state";
+import { requestId, requestIdOf } from "../../../model/words/why/causes";
 import { RaftCommandRequestSchema, type RaftCommandResponse } from "../../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType, LossReason, Role, type Event, type LogEntry } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";

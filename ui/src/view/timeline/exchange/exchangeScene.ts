@@ -5,7 +5,7 @@
  */
 import { roleSpanKey } from "../../../model/history/history";
 import type { RoleSpans } from "../../../model/history/roleSpans";
-import type { Cluster } from "../../../model/state";
+import type { Cluster } from "../../../model/state/state";
 import { fitText } from "../../widgets/fitText";
 import { laneTone, lineStyle, type Lane, type LaneTone, type Stroke } from "../messages/diagramScene";
 import { clientId, type Arrow, type Exchange, type Milestone } from "./exchange";

@@ -1,9 +1,11 @@
 /** What the message diagram says: its title, the labels of its arrows, and what it cannot show. */
 import { t, tc } from "../../../i18n";
-import { describeResponse, formatRequest, messageKindLabel, storeName } from "../../../model/describe";
-import { cutText, formatDuration, joinFacts, joinSentences, withDetail, withRemark } from "../../../model/format";
-import { findLeader, listPeers, listRegions } from "../../../model/regions";
-import type { Cluster, Message } from "../../../model/state";
+import { cutText } from "../../../model/state/bytes";
+import { formatRequest } from "../../../model/state/requests";
+import { describeResponse, messageKindLabel, storeName } from "../../../model/words/describe";
+import { formatDuration, joinFacts, joinSentences, withDetail, withRemark } from "../../../model/words/format";
+import { findLeader, listPeers, listRegions } from "../../../model/state/regions";
+import type { Cluster, Message } from "../../../model/state/state";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { clientId, type Arrow, type Exchange, type Milestone } from "./exchange";
 

@@ -1,6 +1,6 @@
 /** The legend of the message diagram, which has only what is drawn. */
 import { t, tc } from "../../../i18n";
-import { displayRoleLabel } from "../../../model/describe";
+import { displayRoleLabel } from "../../../model/words/describe";
 import type { LaneTone, Stroke } from "../messages/diagramScene";
 
 /** An arrow, a piece of a lane, or nothing but words. */

@@ -1,7 +1,7 @@
 /** The exchange that belongs to the instant on the page. Nothing is computed until somebody asks for it. */
 import { contributions } from "../../session/contributions.svelte";
 import { onScreen } from "../../session/onScreen.svelte";
-import type { Cluster } from "../../../model/state";
+import type { Cluster } from "../../../model/state/state";
 import { ExchangeReader, type Exchange, type RunEvents } from "./exchange";
 import { explainAbsence, noteOn, titleOf } from "./exchangeWords";
 import { findCommand, findElection, laterOf, type Subject } from "./subject";

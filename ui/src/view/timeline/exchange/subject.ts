@@ -1,5 +1,5 @@
 /** Finds what the message diagram is about: the latest election of a region, or the user's latest command. */
-import { firstIndexWhere } from "../../../model/binarySearch";
+import { firstIndexWhere } from "../../../model/collections/binarySearch";
 import type { OperationSpan } from "../../../model/history/history";
 import type { RunSummary, SentMessages } from "../../../model/history/runSummary";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";

@@ -2,13 +2,14 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { catalog, t, tn } from "../../../i18n";
-  import { messageDetail, messageTitle, shortStoreName } from "../../../model/describe";
-  import { formatDuration, formatSeconds, joinClauses } from "../../../model/format";
+  import { messageDetail, messageTitle, shortStoreName } from "../../../model/words/describe";
+  import { eventSentence } from "../../../model/words/describe/events";
+  import { formatDuration, formatSeconds, joinClauses } from "../../../model/words/format";
   import { eventAt, HistoryEvent, type History } from "../../../model/history/history";
   import { summarize } from "../../../model/history/runSummary";
   import { resolveSelection } from "../../../model/history/resolveSelection";
-  import { noSelection, type Selection } from "../../../model/selection";
-  import type { Cluster } from "../../../model/state";
+  import { noSelection, type Selection } from "../../../model/navigation/selection";
+  import type { Cluster } from "../../../model/state/state";
   import type { KnownEvents } from "../../../source/source";
   import { violatingStores } from "../../checks/shownViolation.svelte";
   import { onScreen } from "../../session/onScreen.svelte";
@@ -122,8 +123,8 @@
     if (pointer.x < frame.left || time < 0) return null;
     if (hit === null) return { time, title: "", detail: "" };
     if ("counts" in hit) return { time: hit.fromMicros, ...describeSlot(hit) };
-    if ("more" in hit) return { time: hit.event.timeMicros, title: hit.event.description, detail: hit.more > 0 ? tn(hit.more, "and {count} more: zoom in to see it", "and {count} more: zoom in to see them") : "" };
-    if (hit instanceof HistoryEvent) return { time: hit.timeMicros, title: hit.description, detail: "" };
+    if ("more" in hit) return { time: hit.event.timeMicros, title: eventSentence(hit.event), detail: hit.more > 0 ? tn(hit.more, "and {count} more: zoom in to see it", "and {count} more: zoom in to see them") : "" };
+    if (hit instanceof HistoryEvent) return { time: hit.timeMicros, title: eventSentence(hit), detail: "" };
     const { flight } = hit;
     if (!flight) return { time, title: "", detail: "" };
     const took = flight.endMicros - flight.sentMicros;

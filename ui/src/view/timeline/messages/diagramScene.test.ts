@@ -2,7 +2,7 @@ import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "vitest";
 import { extendHistory, startHistory, type History } from "../../../model/history/history";
 import { summarize } from "../../../model/history/runSummary";
-import type { Cluster } from "../../../model/state";
+import type { Cluster } from "../../../model/state/state";
 import { EventSchema, HoldReason, LossReason, Role, type Event } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { axisTicks, xToTime, timeToX, type ChartFrame } from "../chart/timeAxis";

@@ -2,11 +2,11 @@
  * The space-time diagram as a list of things to draw: a pure function of what is known of the run, a time window and a size. It
  * knows nothing of canvases or colours.
  */
-import { firstIndexWhere } from "../../../model/binarySearch";
-import { isHeartbeat } from "../../../model/describe";
+import { firstIndexWhere } from "../../../model/collections/binarySearch";
 import { roleSpanKey, type Flight, type RoleSpan } from "../../../model/history/history";
 import type { RunSummary, SentMessages } from "../../../model/history/runSummary";
-import { withSegment } from "../../../model/messagePosition";
+import { isHeartbeat } from "../../../model/state/messageFate";
+import { withSegment } from "../../../model/state/messagePosition";
 import { HoldReason, Role } from "../../../pb/sessionpb/v1/event_pb";
 import type { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { messageShape, messageProgress, pathFraction, type MessageColour } from "../../stage/messages/messageShape";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { extendHistory, startHistory } from "../../../model/history/history";
-import { noCluster } from "../../../model/state";
+import { noCluster } from "../../../model/state/state";
 import { EventScript } from "../../../../tools/testing/eventScript";
 import { DiskFault, FilterAction } from "../../../pb/sessionpb/v1/fault_pb";
 import { isBadEvent } from "./eventMarks";

@@ -1,10 +1,10 @@
 /** Which events get a mark in the charts, with its label and tone. */
 import { equals, type DescMessage, type MessageShape } from "@bufbuild/protobuf";
 import { fromCore, t, tc, tn } from "../../../i18n";
-import { storeName, isInferred } from "../../../model/describe/names";
-import { formatBytes } from "../../../model/format";
+import { formatBytes } from "../../../model/state/bytes";
+import { storeName, isInferred } from "../../../model/words/describe/names";
 import type { HistoryEvent } from "../../../model/history/history";
-import { changedLinks, findNewPartition, findPartition, linkKey, type LinkState } from "../../../model/linkState";
+import { changedLinks, findNewPartition, findPartition, linkKey, type LinkState } from "../../../model/state/linkState";
 import { RegionChangeReason, type FaultScheduled } from "../../../pb/sessionpb/v1/event_pb";
 import { CrashMoment, DiskFault, FilterSchema, LinkSchema, NetworkSchema, StoreDiskSchema, WorkloadSchema } from "../../../pb/sessionpb/v1/fault_pb";
 import { cacheTexts } from "../../widgets/cacheTexts";

@@ -1,13 +1,13 @@
 /** Finds what is under the pointer, and describes the diagram for screen readers. */
 import { t, tn } from "../../../i18n";
-import { firstIndexWhere } from "../../../model/binarySearch";
-import { formatSeconds, joinFacts, joinSentences, toSentence } from "../../../model/format";
+import { firstIndexWhere } from "../../../model/collections/binarySearch";
+import { formatSeconds, joinFacts, joinSentences, toSentence } from "../../../model/words/format";
 import type { History, HistoryEvent } from "../../../model/history/history";
 import { xToTime, timeToX } from "../chart/timeAxis";
 import type { Line, DiagramScene, Stroke } from "./diagramScene";
 import type { Mark } from "./markLayout";
 import type { DensitySlot, MessageDensity } from "./messageDensity";
-import { shownIndex } from "../../../model/describe/names";
+import { shownIndex } from "../../../model/words/describe/names";
 
 /**
  * What is under the pointer: a message first, then a mark, then the nearest notable event. history: the events in the window, if they are

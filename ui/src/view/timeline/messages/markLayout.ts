@@ -1,10 +1,10 @@
 /** Places the diagram's marks for faults, elections and commits, with labels where there is room. */
-import { firstIndexWhere } from "../../../model/binarySearch";
+import { firstIndexWhere } from "../../../model/collections/binarySearch";
 import type { HistoryEvent } from "../../../model/history/history";
 import type { CommitMark, RunSummary } from "../../../model/history/runSummary";
 import { timeSlots, type ChartFrame, type TimeWindow } from "../chart/timeAxis";
 import { draftMark, type MarkDraft, type MarkTone } from "./eventMarks";
-import { shownIndex } from "../../../model/describe/names";
+import { shownIndex } from "../../../model/words/describe/names";
 
 export interface Mark {
   readonly seq: number;

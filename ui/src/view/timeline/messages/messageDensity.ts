@@ -3,9 +3,9 @@
  * one, so that none is left out.
  */
 import { t, tn } from "../../../i18n";
-import { firstIndexWhere } from "../../../model/binarySearch";
-import { storeName } from "../../../model/describe";
-import { formatDuration, joinClauses, joinFacts } from "../../../model/format";
+import { firstIndexWhere } from "../../../model/collections/binarySearch";
+import { storeName } from "../../../model/words/describe";
+import { formatDuration, joinClauses, joinFacts } from "../../../model/words/format";
 import type { RunSummary, SentMessages } from "../../../model/history/runSummary";
 import { messageShape, type MessageColour } from "../../stage/messages/messageShape";
 import { firstSlot, type Slots } from "../chart/timeAxis";

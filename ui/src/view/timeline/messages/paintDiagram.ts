@@ -1,5 +1,5 @@
 /** Paints the space-time diagram. */
-import { shortStoreName } from "../../../model/describe/names";
+import { shortStoreName } from "../../../model/words/describe/names";
 import type { Palette } from "../../widgets/canvasTheme.svelte";
 import { type Painter, type PaintOptions, paintPlayhead, paintTicks, strokeLine, traceCircle } from "../chart/paintAxis";
 import { timeToX } from "../chart/timeAxis";

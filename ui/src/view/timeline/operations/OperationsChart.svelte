@@ -5,11 +5,11 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { t, tn } from "../../../i18n";
-  import { operationTitle, describeOperation } from "../../../model/describe";
-  import { joinFacts, joinSentences } from "../../../model/format";
+  import { operationTitle, describeOperation } from "../../../model/words/describe";
+  import { joinFacts, joinSentences } from "../../../model/words/format";
   import type { OperationSpan } from "../../../model/history/history";
-  import { operationOutcome } from "../../../model/operationOutcome";
-  import type { Selection } from "../../../model/selection";
+  import { operationOutcome } from "../../../model/state/operationOutcome";
+  import type { Selection } from "../../../model/navigation/selection";
   import { historyCheck } from "../../checks/historyCheck.svelte";
   import { sharedSelection } from "../../session/sharedSelection.svelte";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";

@@ -1,7 +1,8 @@
 /** The label of a bar: the request and its response, as far as there is room. */
-import { describeResponse, formatRequest } from "../../../model/describe";
-import { cutText } from "../../../model/format";
-import type { Operation } from "../../../model/state";
+import { cutText } from "../../../model/state/bytes";
+import { formatRequest } from "../../../model/state/requests";
+import { describeResponse } from "../../../model/words/describe";
+import type { Operation } from "../../../model/state/state";
 import type { RaftCommandResponse } from "../../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { cacheTexts } from "../../widgets/cacheTexts";
 import { fitText } from "../../widgets/fitText";

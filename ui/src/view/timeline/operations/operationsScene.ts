@@ -3,13 +3,13 @@
  * client has a row, each operation a bar from its start to its response. It knows nothing of canvases or colours.
  */
 import { tn } from "../../../i18n";
-import { clientShortName } from "../../../model/describe";
-import { formatDuration, joinFacts } from "../../../model/format";
+import { clientShortName } from "../../../model/words/describe";
+import { formatDuration, joinFacts } from "../../../model/words/format";
 import type { OperationSpan } from "../../../model/history/history";
-import { operationOutcome, type OperationOutcome } from "../../../model/operationOutcome";
+import { operationOutcome, type OperationOutcome } from "../../../model/state/operationOutcome";
 import { axisTicks, timeSlots, timeToX, xToTime, type ChartFrame, type AxisTick, type TimeWindow } from "../chart/timeAxis";
 import { barLabel } from "./barLabel";
-import { isInferred } from "../../../model/describe/names";
+import { isInferred } from "../../../model/words/describe/names";
 
 export interface Bar {
   readonly id: number;

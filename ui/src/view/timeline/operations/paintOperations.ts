@@ -1,5 +1,5 @@
 /** Paints the operations chart on a canvas. Each outcome has its own shape and its own colour. */
-import type { OperationOutcome } from "../../../model/operationOutcome";
+import type { OperationOutcome } from "../../../model/state/operationOutcome";
 import { type PaintOptions, paintPlayhead, paintTicks, strokeLine } from "../chart/paintAxis";
 import { timeToX } from "../chart/timeAxis";
 import { besideMargin, labelMargin, type Bar, type OperationsScene } from "./operationsScene";

@@ -2,7 +2,8 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { t, tn } from "../../../i18n";
-  import { formatSeconds, joinClauses, joinFacts } from "../../../model/format";
+  import { eventSentence } from "../../../model/words/describe/events";
+  import { formatSeconds, joinClauses, joinFacts } from "../../../model/words/format";
   import { RunSummary } from "../../../model/history/runSummary";
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { millisPerUpdate } from "../../../source/pageUpdates";
@@ -18,7 +19,7 @@
   import { movePlayhead } from "../chart/movePlayhead";
   import { timeToX, xToTime, type ChartFrame } from "../chart/timeAxis";
   import { timelineWindow } from "../chart/timeWindow.svelte";
-  import { storeName } from "../../../model/describe";
+  import { storeName } from "../../../model/words/describe";
   import { buildOverview, describeLeaderAt, describeOverview, slotPixels } from "./overviewScene";
   import { drawOverview, overviewHeight } from "./overviewPicture";
 
@@ -98,7 +99,7 @@
     return {
       micros,
       title,
-      detail: joinClauses([...events.slice(0, 2).map((e) => e.description), more, requests]),
+      detail: joinClauses([...events.slice(0, 2).map((e) => eventSentence(e)), more, requests]),
     };
   });
 

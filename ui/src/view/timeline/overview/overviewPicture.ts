@@ -3,7 +3,7 @@
  * a long run needs no more elements than a short one.
  */
 import { t } from "../../../i18n";
-import { shortStoreName, storeName } from "../../../model/describe/names";
+import { shortStoreName, storeName } from "../../../model/words/describe/names";
 import { timeToX, type ChartFrame } from "../chart/timeAxis";
 import { slotPixels, type OverviewScene } from "./overviewScene";
 

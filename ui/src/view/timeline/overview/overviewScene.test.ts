@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { extendHistory, startHistory } from "../../../model/history/history";
 import { summarize } from "../../../model/history/runSummary";
-import { applyEvent } from "../../../model/reducer/clusterReducer";
-import { noCluster } from "../../../model/state";
+import { applyEvent } from "../../../model/state/reducer/clusterReducer";
+import { noCluster } from "../../../model/state/state";
 import { electLeader, EventScript, put } from "../../../../tools/testing/eventScript";
 import { Outcome } from "../../../pb/errorpb/v1/errorpb_pb";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";

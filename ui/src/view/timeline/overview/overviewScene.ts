@@ -1,10 +1,10 @@
 /** The overview of a whole run as a list of things to draw: a pure function of its summary, a region and a width. */
 import { t, tn } from "../../../i18n";
-import { storeName } from "../../../model/describe";
-import { joinFacts } from "../../../model/format";
+import { storeName } from "../../../model/words/describe";
+import { joinFacts } from "../../../model/words/format";
 import type { HistoryEvent } from "../../../model/history/history";
 import type { RunSummary } from "../../../model/history/runSummary";
-import { operationOutcome } from "../../../model/operationOutcome";
+import { operationOutcome } from "../../../model/state/operationOutcome";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { timeToX, type ChartFrame, type TimeWindow } from "../chart/timeAxis";
 import { isBadEvent } from "../messages/eventMarks";

@@ -1,0 +1,76 @@
+/** The names of the rules, as addresses have them, and the rule that each bug changes. Their texts load with the panel; see rules/figure2.ts. */
+import { Bug } from "../../pb/sessionpb/v1/fault_pb";
+
+export type RuleId =
+  | "persist"
+  | "append-term"
+  | "previous-entry"
+  | "conflict"
+  | "append"
+  | "leader-commit"
+  | "vote-term"
+  | "one-vote"
+  | "up-to-date"
+  | "apply"
+  | "higher-term"
+  | "respond"
+  | "timeout"
+  | "campaign"
+  | "win"
+  | "yield"
+  | "retry"
+  | "heartbeat"
+  | "command"
+  | "send"
+  | "acknowledged"
+  | "back-off"
+  | "commit"
+  | "pre-vote"
+  | "check-quorum"
+  | "loyalty"
+  | "give-up"
+  | "transfer"
+  | "empty-entry"
+  | "silence"
+  | "keep-committed"
+  | "election-safety"
+  | "leader-append-only"
+  | "log-matching"
+  | "leader-completeness"
+  | "state-machine-safety";
+
+/** A bug that is missing here breaks no rule of Figure 2. */
+export const rulesOfBugs: Readonly<Partial<Record<Bug, readonly RuleId[]>>> = {
+  [Bug.IGNORE_LOGS_IN_VOTES]: ["up-to-date"],
+  [Bug.PREFER_THE_LONGER_LOG]: ["up-to-date"],
+  [Bug.DEMAND_A_NEWER_LOG]: ["up-to-date"],
+  [Bug.COMMIT_OLDER_TERMS]: ["commit"],
+  [Bug.COMMIT_NEEDS_ALL]: ["commit"],
+  [Bug.IGNORE_PREV_LOG_TERM]: ["previous-entry"],
+  [Bug.APPEND_CLEARS_THE_VOTE]: ["one-vote"],
+  [Bug.ACCEPT_OLD_REPLIES]: ["acknowledged"],
+  [Bug.CORRUPT_NEXT_INDEX]: ["send"],
+  [Bug.RAISE_MATCH_INDEX]: ["acknowledged"],
+
+  [Bug.SEND_BEFORE_SYNC]: ["persist"],
+  [Bug.NO_FSYNC]: ["persist"],
+  [Bug.FORGET_VOTE]: ["persist"],
+  [Bug.FORGET_TERM]: ["persist"],
+  [Bug.KEEP_CONFLICTING_TAIL]: ["conflict"],
+  [Bug.FORGET_APPLIED]: ["apply"],
+  [Bug.APPLY_BEFORE_COMMIT]: ["apply"],
+  [Bug.ANSWER_BEFORE_COMMIT]: ["command"],
+  [Bug.WRONG_QUORUM]: ["win", "commit"],
+};
+
+export const changesARule = (bug: Bug): boolean => bug in rulesOfBugs;
+
+/** Reports whether one of some bugs changes a rule. */
+export function isChanged(rule: RuleId, bugs: readonly Bug[] = []): boolean {
+  return bugs.some((bug) => rulesOfBugs[bug]?.includes(rule));
+}
+
+/** The ten changes that exams ask about come first. */
+export const ruleChanges: readonly Bug[] = Object.keys(rulesOfBugs)
+  .map((number): Bug => Number(number))
+  .toSorted((a, b) => Number(a < Bug.IGNORE_LOGS_IN_VOTES) - Number(b < Bug.IGNORE_LOGS_IN_VOTES));

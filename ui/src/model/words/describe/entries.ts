@@ -1,0 +1,25 @@
+/** Says what a log entry contains. */
+import { fromCore, t } from "../../../i18n";
+import { EntryType } from "../../../pb/sessionpb/v1/event_pb";
+import type { Entry } from "../../state/state";
+import { formatSize } from "../format";
+
+/** Events leave out the commands of entries longer than this. */
+const commandBytesMax = 1024;
+
+/** "put city Kyoto", "new term". */
+export function describeEntry({ type, description, sourceText, sizeBytes }: Entry): string {
+  if (sourceText) return fromCore(sourceText);
+  if (description) return description;
+  switch (type) {
+    case EntryType.EMPTY:
+      return t("new term");
+    case EntryType.UNSPECIFIED:
+      return t("content unknown");
+    case EntryType.CONF_CHANGE:
+      // Only the entry that leaves a joint configuration has no command.
+      return sizeBytes > commandBytesMax ? t("membership change") : t("leave the joint configuration");
+    default:
+      return t("command of {size}", { size: formatSize(sizeBytes) });
+  }
+}

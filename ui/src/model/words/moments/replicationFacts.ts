@@ -1,0 +1,258 @@
+/** What an audience is told about a command's way: into the leader's log, onto other disks, to its commit, and back to the client. */
+import { t, tn } from "../../../i18n";
+import { EntryType, Role, SnapshotStage } from "../../../pb/sessionpb/v1/event_pb";
+import { cutText, formatBytes } from "../../state/bytes";
+import { formatRequest } from "../../state/requests";
+import { describeResponse, storeName } from "../describe";
+import { describeEntry } from "../describe/entries";
+import { spell } from "../describe/failedElection";
+import { runningPeers } from "../../decisions/election";
+import { formatList, joinSentences, withFullStop } from "../format";
+import { hasQuorum, majorities, type Majority } from "../../state/members";
+import { findEntry, findPeerOn, listPeers } from "../../state/regions";
+import { isChanged } from "../../decisions/ruleId";
+import { findMissedWrite } from "../../state/staleRead";
+import type { Cluster, Entry, Peer } from "../../state/state";
+import type { Change, Fact, FactFinder } from "./fact";
+
+const quotedLengthMax = 32;
+
+/** "entry 3 (Oslo)". */
+function nameEntry(entry: Entry): string {
+  const { index, type, puts } = entry;
+  if (type === EntryType.EMPTY || type === EntryType.UNSPECIFIED) return t("entry {index}", { index });
+  return t("entry {index} ({content})", {
+    index,
+    content: cutText(puts?.length === 1 ? puts[0].value : describeEntry(entry), quotedLengthMax),
+  });
+}
+
+const nameEntries = (entries: readonly Entry[]): string =>
+  entries.length > 2
+    ? t("entries {first} to {last}", { first: entries[0].index, last: entries.at(-1)!.index })
+    : formatList(entries.map(nameEntry));
+
+/** The entries with which a run has started have no commands to name, and many of them move at once. */
+const isGiven = ({ type }: Entry, { config }: Cluster): boolean => type === EntryType.UNSPECIFIED && (config?.givenLogs.length ?? 0) > 0;
+
+/** The voters whose disks have an entry, counted as a peer counts its voters. */
+function disksWith(cluster: Cluster, { region, regionId }: Peer, { index, term }: Entry): readonly Majority[] {
+  const holders = listPeers(cluster, regionId).filter((peer) => peer.syncedIndex >= index && findEntry(peer, index)?.term === term);
+  return majorities(
+    region,
+    holders.map(({ storeId }) => storeId),
+  );
+}
+
+/** While other clients keep writing, single entries are no news. */
+function isBusy({ config, operations, timeMicros }: Cluster): boolean {
+  return (
+    Boolean(config?.workloads.length) ||
+    operations.filter((o) => o.workloadClient > 0 && timeMicros - o.startedMicros < 2_000_000).length > 2
+  );
+}
+
+export function replicationFacts(everyEntry: boolean): FactFinder {
+  /** What each store has begun, and is told of when the picture shows all of it: after the sync, or once the entries are applied. */
+  const written = new Map<number, Fact | undefined>();
+  const committed = new Map<number, Fact | undefined>();
+  const take = (begun: typeof written, storeId: number): Fact | undefined => {
+    const fact = begun.get(storeId);
+    begun.delete(storeId);
+    return fact;
+  };
+  return ({ event: { event, storeId, group, kind }, before, after, regionId }) => {
+    if (kind === "storeCrashed" || kind === "storeStopped") for (const begun of [written, committed]) begun.delete(storeId);
+    if (group !== "disk" && group !== "log" && group !== "snapshots") return undefined;
+    const [was, is] = [before, after].map((cluster) => findPeerOn(cluster, storeId, regionId));
+    if (!was || !is) return undefined;
+    const { body } = event;
+    const isRoutine = !everyEntry && isBusy(after);
+    switch (body.case) {
+      case "writeStarted": {
+        const first = Number(body.value.peers.find((part) => Number(part.regionId) === regionId)?.entries[0]?.index ?? 0);
+        const entries = first > 0 ? is.entries.filter(({ index }) => index >= first) : [];
+        if (entries.length === 0) return undefined;
+        if (is.role === Role.LEADER)
+          return isRoutine
+            ? undefined
+            : append(entries, runningPeers(after, regionId).filter(({ role }) => role === Role.LEADER).length > 1);
+        const dropped = was.entries.find(({ index, term }) => index >= first && findEntry(is, index)?.term !== term);
+        written.set(storeId, dropped ? replace(is, dropped, after) : isRoutine ? undefined : copy(is, entries, after));
+        return undefined;
+      }
+      case "synced":
+        return is.syncedIndex >= is.lastIndex ? take(written, storeId) : undefined;
+      case "committed":
+        committed.set(storeId, isRoutine ? undefined : commit(was, is, after));
+        return undefined;
+      case "applied":
+        return is.applied >= is.commit ? take(committed, storeId) : undefined;
+      case "logCompacted": {
+        const index = is.firstIndex - 1;
+        const say: Fact["say"] = ({ count, stores }) =>
+          tn(
+            count,
+            "{stores} drops the entries up to {index}, and keeps only their result.",
+            "{stores} drop the entries up to {index}, and keep only their result.",
+            { stores, index },
+          );
+        return isRoutine ? undefined : { phase: is.role === Role.LEADER ? "commit" : "learn", topic: `compact ${index}`, say };
+      }
+      case "snapshotProgress": {
+        const to = Number(body.value.toStore);
+        const say: Fact["say"] = ({ stores }) =>
+          t("{receiver} cannot catch up from {store}'s log, so {store} sends it a snapshot.", { store: stores, receiver: storeName(to) });
+        return body.value.stage === SnapshotStage.STARTED ? { phase: "snapshot", topic: `snapshot ${to}`, say } : undefined;
+      }
+      case "snapshotRestored":
+        return {
+          phase: "copy",
+          topic: `restore ${storeId}`,
+          say: ({ stores }) =>
+            t("{store} takes the snapshot, and now has the result of all entries up to {index}.", { store: stores, index: is.applied }),
+        };
+      default:
+        return undefined;
+    }
+  };
+}
+
+function append(entries: readonly Entry[], hasRival: boolean): Fact | undefined {
+  const entry = entries.at(-1)!;
+  const { index, term, type } = entry;
+  const topic = `append ${term} ${index}`;
+  if (type === EntryType.EMPTY)
+    return {
+      phase: "outcome",
+      topic,
+      entry,
+      isMinor: hasRival,
+      say: ({ stores }) => t("{store} begins its term with an empty entry.", { store: stores }),
+    };
+  return {
+    phase: "request",
+    topic,
+    entry,
+    say: ({ stores }) => t("{store} leads, so it adds {entries} to its log.", { store: stores, entries: nameEntries(entries) }),
+  };
+}
+
+function copy(is: Peer, entries: readonly Entry[], cluster: Cluster): Fact | undefined {
+  const entry = entries.findLast(({ type }) => type !== EntryType.EMPTY);
+  if (!entry) return undefined;
+  if (isGiven(entry, cluster)) {
+    const say: Fact["say"] = ({ count, stores }) =>
+      tn(count, "{stores} copies what it lacks from the leader.", "{stores} copy what they lack from the leader.", { stores });
+    return { phase: "copy", topic: "copy given", say };
+  }
+  const say: Fact["say"] = ({ count, stores }, end) =>
+    joinSentences([
+      tn(count, "{stores} copies {entry} from the leader.", "{stores} copy {entry} from the leader.", { stores, entry: nameEntry(entry) }),
+      describeSpread(end, is, entry),
+    ]);
+  return { phase: "copy", topic: `copy ${entry.term} ${entry.index}`, entry, say };
+}
+
+/** How far an entry is from its commit; "" if it is committed. */
+function describeSpread(cluster: Cluster, follower: Peer, entry: Entry): string {
+  const leader = findPeerOn(cluster, follower.leader, follower.regionId) ?? follower;
+  const [{ half, got, needed, stores }] = disksWith(cluster, leader, entry);
+  if (isChanged("commit", cluster.config?.bugs)) return "";
+  if (half !== "only" || got.length === 0 || listPeers(cluster, follower.regionId).some(({ commit }) => commit >= entry.index)) return "";
+  const values = { disks: spell(got.length), total: spell(stores.length), needed: spell(needed) };
+  if (got.length < needed) return t("It is on {disks} of {total} disks, and needs {needed}.", values);
+  if (leader.role !== Role.LEADER) return "";
+  return entry.term < follower.term
+    ? t("It is on {disks} of {total} disks, but from an older term, so that does not commit it.", values)
+    : t("It is on {disks} of {total} disks, and the leader waits to hear so.", values);
+}
+
+function replace(peer: Peer, entry: Entry, cluster: Cluster): Fact {
+  const { index, term } = entry;
+  const fact = { phase: "copy", topic: `replace ${term} ${index}`, entry: findEntry(peer, index), highlightsOnlyNamed: true } as const;
+  if (isGiven(entry, cluster)) {
+    const say: Fact["say"] = ({ count, stores }) =>
+      tn(
+        count,
+        "{stores} differs from the leader at entry {index}, and replaces its log from there.",
+        "{stores} differ from the leader at entry {index}, and replace their logs from there.",
+        { stores, index },
+      );
+    return { ...fact, say };
+  }
+  // With a bug, a store may have committed it and forgotten that.
+  const isSafe = cluster.violations.length === 0 && !cluster.config?.bugs.length;
+  const wasCommitted =
+    !isSafe && listPeers(cluster, peer.regionId).some((other) => other.applied >= index && findEntry(other, index)?.term === term);
+  const say: Fact["say"] = ({ count, stores }) =>
+    joinSentences([
+      tn(
+        count,
+        "{stores} loses {entry}: where logs differ, the leader's wins.",
+        "{stores} lose {entry}: where logs differ, the leader's wins.",
+        { stores, entry: nameEntry(entry) },
+      ),
+      wasCommitted ? t("It was committed, so this must never happen.") : isSafe && t("The lost entry was never committed."),
+    ]);
+  return { ...fact, say };
+}
+
+function commit(was: Peer, is: Peer, cluster: Cluster): Fact | undefined {
+  const entry = findEntry(is, is.commit);
+  if (!entry) return undefined;
+  const { index, term } = entry;
+  if (is.role !== Role.LEADER) {
+    // Its log may still have another entry there, which its next write replaces.
+    if (findEntry(findPeerOn(cluster, is.leader, is.regionId), index)?.term !== term) return undefined;
+    const say: Fact["say"] = ({ count, stores }) =>
+      tn(
+        count,
+        "{stores} hears from the leader that {entry} is committed, and applies it.",
+        "{stores} hear from the leader that {entry} is committed, and apply it.",
+        { stores, entry: nameEntry(entry) },
+      );
+    return { phase: "learn", topic: `learn ${term} ${index}`, entry, say };
+  }
+  const say: Fact["say"] = ({ stores }) => {
+    const values = { store: stores, entry: nameEntry(entry) };
+    if (term < is.term || !hasQuorum(disksWith(cluster, is, entry))) return t("{store} commits {entry}.", values);
+    return (findEntry(is, was.commit + 1)?.term ?? term) < term
+      ? t("A majority has {entry}, which is from {store}'s own term. So {store} commits it, and all entries before it.", values)
+      : t("A majority has {entry}, which is from {store}'s own term. So {store} commits it.", values);
+  };
+  return { phase: "commit", topic: `commit ${is.storeId}`, entry, say };
+}
+
+/** The user's own commands. */
+export function clientFact({ event: { kind, group, context }, after, regionId }: Change): Fact | undefined {
+  const operation = group === "client" && kind !== "operationSent" && after.operations.findLast(({ id }) => id === context.operation?.id);
+  if (!operation) return undefined;
+  const { id, request, response, toStore } = operation;
+  // The steps of a move would seem to be about the region on the stage. The balance has its own captions.
+  if (request.admin && after.balance?.moves.some((m) => m.regionId === request.header?.regionId && Number(m.regionId) !== regionId))
+    return undefined;
+  const command = cutText(formatRequest(request), quotedLengthMax);
+  if (!response)
+    return {
+      phase: "request",
+      topic: `ask ${id}`,
+      isMinor: true,
+      say: () => t("The client sends “{command}”, and waits for an answer.", { command }),
+    };
+  const say = (): string => {
+    if (response.header?.error?.reason.case === "timeout")
+      return t("The client gives up on “{command}”: it never got an answer.", { command });
+    const missed = findMissedWrite(operation, after.operations, false)?.value;
+    const answer = cutText(describeResponse(response, after.peerStores).text, 3 * quotedLengthMax);
+    return joinSentences([
+      withFullStop(
+        toStore > 0 && !response.header?.error
+          ? t("{store} answers “{command}”: {answer}", { store: storeName(toStore), command, answer })
+          : t("“{command}” ends with: {answer}", { command, answer }),
+      ),
+      missed && t("That is stale: {value} was already confirmed.", { value: formatBytes(missed, quotedLengthMax) }),
+    ]);
+  };
+  return { phase: "commit", topic: `answer ${id}`, say };
+}

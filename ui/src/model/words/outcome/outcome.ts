@@ -1,0 +1,173 @@
+/** What has come of the user's latest step or action, in a sentence or two. There is one also if nothing has changed. */
+import { t, tn } from "../../../i18n";
+import { Role } from "../../../pb/sessionpb/v1/event_pb";
+import type { Action } from "../../actions/builders";
+import type { ActionKind } from "../../actions/capabilities";
+import { countAllClients } from "../../actions/workloadSettings";
+import { eventSentence } from "../describe/events";
+import { describeFailedElection } from "../describe/failedElection";
+import { isVoteRequest } from "../describe/messages";
+import { storeName } from "../describe/names";
+import { changesSettings } from "../describe/settingsChanges";
+import { describeReplacing } from "../describe/stores";
+import { runningTimer } from "../../decisions/election";
+import { joinSentences, withFullStop } from "../format";
+import { matters } from "../../history/eventFilter";
+import { firstSeq, type History, type HistoryEvent } from "../../history/history";
+import type { EventKind } from "../../history/historyEvent";
+import { findLeader } from "../../state/regions";
+import type { Cluster } from "../../state/state";
+import { describeCampaign, leaderStillHeard } from "./campaign";
+
+export interface Intervention {
+  /** A step of this kind, or an action. */
+  readonly what: "tick" | "message" | "event" | Action;
+  /** The last event before it, and the last one that was shown when it had been carried out. */
+  readonly afterSeq: number;
+  readonly throughSeq: number;
+  /** How the command line has described the action. */
+  readonly words?: string;
+}
+
+/** What the page shows. */
+export interface Situation {
+  readonly history: History;
+  readonly cluster: Cluster;
+  readonly regionId: number;
+}
+
+/** An action's events are looked for among so many. A live cluster reports them some time after its reply. */
+const followingEventsMax = 3_000;
+
+/** An election that follows a timeout has ended by then, unless messages are held. */
+const electionMicrosMax = 1_000_000;
+
+/** The events by which an action shows itself. The stores of a live cluster only report that they are down or back. */
+const kindsOfAction: Partial<Record<ActionKind, readonly EventKind[]>> = {
+  crashStore: ["storeCrashed", "faultScheduled", "storeStateReported"],
+  restartStore: ["storeStarted", "storeStateReported"],
+  pauseStore: ["storePaused"],
+  resumeStore: ["storeResumed"],
+  addStore: ["storeAdded"],
+  setElectionTimeout: ["electionTimeoutSet"],
+  setClock: ["clockSet"],
+  failDisk: ["faultScheduled"],
+  corruptDisk: ["diskCorrupted"],
+  dropMessage: ["messageLost"],
+  deliverMessage: ["messageDelivered", "messageLost", "messageHeld"],
+  holdMessage: ["messageHeld"],
+  releaseMessage: ["messageRescheduled", "messageHeld"],
+  delayMessage: ["messageRescheduled"],
+  duplicateMessage: ["messageSent"],
+  setNetwork: ["settingsChanged"],
+  setDisk: ["settingsChanged"],
+  setLinks: ["settingsChanged"],
+  partition: ["settingsChanged"],
+  setFilters: ["settingsChanged"],
+};
+
+/** null if the page shows another time than the intervention is about, and "" if none of its events has come yet. */
+export function describeOutcome(intervention: Intervention, situation: Situation): string | null {
+  const { what, afterSeq, throughSeq } = intervention;
+  const { history, cluster } = situation;
+  if (cluster.seq < throughSeq || afterSeq + 1 < firstSeq(history)) return null;
+  const from = afterSeq + 1 - firstSeq(history);
+  if (typeof what === "string") {
+    return cluster.seq === throughSeq ? describeStep(what, history.events.slice(from, from + throughSeq - afterSeq), situation) : null;
+  }
+  const events = history.events.slice(from, from + Math.min(followingEventsMax, cluster.seq - afterSeq));
+  return describeAction(what, intervention, events, situation);
+}
+
+function describeStep(unit: "tick" | "message" | "event", all: readonly HistoryEvent[], situation: Situation): string {
+  const { history, cluster, regionId } = situation;
+  if (unit === "event") return sentenceOf(all.at(-1));
+  const events = all.filter((event) => event.regionId === 0 || event.regionId === regionId);
+  const failed = events.findLast((event) => event.context.failedElection)?.context.failedElection;
+  const ignored = events.findLast((event) => leaderStillHeard(history, event) > 0);
+  const news =
+    sentenceOf(events.findLast(changesLeader)) ||
+    (failed && describeFailedElection(failed)) ||
+    (ignored && describeCampaign(history, ignored.message!, cluster.seq)) ||
+    sentenceOf(events.findLast(matters));
+  if (news) return news;
+  if (unit === "message") return sentenceOf(events.findLast(({ kind }) => kind === "messageDelivered" || kind === "messageLost"));
+  // A pause condition, or the end of what a live cluster has reported, can end the step early.
+  const ticked = new Set(all.filter(({ kind }) => kind === "ticked").map(({ storeId }) => storeId));
+  if (cluster.stores.some(({ id, up, paused }) => up && !paused && !ticked.has(id))) return sentenceOf(all.at(-1));
+  return joinSentences([t("Every running store has ticked."), describeTimers(cluster, regionId)]);
+}
+
+/** While no store leads, the timer that ends first is what the user waits for. */
+function describeTimers(cluster: Cluster, regionId: number): string {
+  const timers = cluster.stores.flatMap((store) => {
+    const timer = store.paused ? null : runningTimer(store, regionId);
+    return timer ? { storeId: store.id, ticksLeft: timer.timeoutTicks - timer.elapsedTicks, elapsed: timer.elapsedTicks } : [];
+  });
+  const [next] = timers.toSorted((a, b) => a.ticksLeft - b.ticksLeft);
+  const isHeard = timers.every(({ elapsed }) => elapsed <= (cluster.config?.raft?.heartbeatTicks ?? 1));
+  if (!next || (findLeader(cluster, regionId) && isHeard)) return "";
+  return tn(next.ticksLeft, "{store}’s election timer has {count} tick left.", "{store}’s election timer has {count} ticks left.", {
+    store: storeName(next.storeId),
+  });
+}
+
+function describeAction({ action }: Action, intervention: Intervention, events: readonly HistoryEvent[], situation: Situation): string {
+  if (action.case === "timeOutStore") return describeTimeout(events, situation);
+  const own = events.filter(({ seq, group }) => seq <= intervention.throughSeq && group === "faults");
+  if (own.length > 0 && own.every(changesNothing)) {
+    return action.case === "heal" ? t("There was nothing to repair.") : t("Nothing has changed: it was already so.");
+  }
+  if (intervention.words) return intervention.words;
+  const kinds = (action.case && kindsOfAction[action.case]) ?? [];
+  return describeWithoutEvents(action) || sentenceOf(events.find((event) => kinds.includes(event.kind) && isAbout(event, action.value)));
+}
+
+/** Describes an action that no single event stands for. "" for any other. */
+function describeWithoutEvents(action: Action["action"]): string {
+  switch (action.case) {
+    case "setWorkloads":
+      return countAllClients(action.value.workloads) > 0 ? t("Clients now send commands.") : t("The load has stopped.");
+    case "heal":
+      return t("The faults are repaired.");
+    case "reverseVote":
+      return t("The response now says the opposite. No correct store would do that.");
+    case "replaceStore":
+      return withFullStop(describeReplacing(Number(action.value.storeId), Number(action.value.withStoreId)));
+    case "balance":
+      if (action.value.stop) return t("No balance is in progress now.");
+      return action.value.dryRun ? t("This is only the plan: nothing has been moved.") : t("The balance has begun.");
+    default:
+      return "";
+  }
+}
+
+/** Reports whether an event concerns the message or the store that an action names, if it names one. */
+function isAbout(event: HistoryEvent, action: object | undefined): boolean {
+  const { messageId, storeId } = action as { messageId?: bigint; storeId?: bigint };
+  if (messageId && event.message) return [event.message.id, event.message.copyOf].includes(Number(messageId));
+  if (event.kind === "storeStateReported" && !matters(event)) return false;
+  return !storeId || event.storeId === 0 || event.storeId === Number(storeId);
+}
+
+function changesNothing({ event: { body }, context }: HistoryEvent): boolean {
+  return body.case === "settingsChanged" && !changesSettings(body.value, context.config, context.storeIds);
+}
+
+function describeTimeout(all: readonly HistoryEvent[], { history, cluster }: Situation): string {
+  const timedOut = all.find(({ kind }) => kind === "timedOut");
+  if (!timedOut) return "";
+  const events = all.filter((e) => e.seq > timedOut.seq && e.regionId === timedOut.regionId);
+  const soon = events.filter(({ timeMicros }) => timeMicros <= timedOut.timeMicros + electionMicrosMax);
+  const request = soon.find((e) => e.kind === "messageSent" && e.storeId === timedOut.storeId && isVoteRequest(e.message!))?.message;
+  const campaign = request ? describeCampaign(history, request, cluster.seq) : sentenceOf(timedOut);
+  return joinSentences([campaign, sentenceOf(soon.findLast(changesLeader))]);
+}
+
+function changesLeader({ event: { body } }: HistoryEvent): boolean {
+  return body.case === "roleChanged" && (body.value.role === Role.LEADER) !== (body.value.roleBefore === Role.LEADER);
+}
+
+function sentenceOf(event: HistoryEvent | undefined): string {
+  return event ? withFullStop(eventSentence(event)) : "";
+}

@@ -1,0 +1,89 @@
+/** Puts the findings about logs into the user's language. They come from core/etcdlog as data, beside their English. */
+import { fromBinary } from "@bufbuild/protobuf";
+import { catalog, fill, formatNumber, fromCore, locale, pluralForm } from "../../i18n";
+import { LeaderChangeSchema, ListKind, type Answer, type LeaderChange, type Phrase, type Template } from "../../pb/etcdpb/v1/etcdpb_pb";
+import type { FoundInLog } from "../../pb/sessionpb/v1/event_pb";
+import { formatAlternatives, formatList, formatSeries, joinClauses, joinSentences } from "./format";
+
+const joiners: Readonly<Partial<Record<ListKind, (items: readonly string[]) => string>>> = {
+  [ListKind.ALL]: formatList,
+  [ListKind.ANY]: formatAlternatives,
+  [ListKind.SERIES]: formatSeries,
+  [ListKind.CLAUSES]: joinClauses,
+  [ListKind.SENTENCES]: joinSentences,
+};
+
+/** Earlier versions wrote no phrases, and other versions may have other templates. Then all of the text stays English. */
+export function wordPhrase(phrase: Phrase | undefined, english: string): string {
+  return (phrase && catalog().tag !== "en" ? word(phrase) : null) ?? english;
+}
+
+function word({ form }: Phrase): string | null {
+  switch (form.case) {
+    case "verbatim":
+      return form.value;
+    case "message":
+      return fromCore(form.value);
+    case "tenths":
+      return formatNumber(Number(form.value) / 10);
+    case "dayMicros": {
+      const day = new Date(Number(form.value / 1000n));
+      return isNaN(day.getTime()) ? null : day.toLocaleDateString(locale(), { month: "short", day: "numeric", timeZone: "UTC" });
+    }
+    case "list": {
+      const items = wordAll(form.value.items);
+      return items && (joiners[form.value.kind]?.(items) ?? null);
+    }
+    case "template":
+      return wordTemplate(form.value);
+    default:
+      return null;
+  }
+}
+
+function wordAll(phrases: readonly Phrase[]): string[] | null {
+  const words = phrases.map(word);
+  return words.every((part) => part !== null) ? words : null;
+}
+
+/** No real finding is that long. A translation may repeat a value, so a file could otherwise double a text at each level. */
+const charactersMax = 10_000;
+
+function wordTemplate({ english, placeholders, values, count }: Template): string | null {
+  const found = catalog().core[`logs\u0004${english}`];
+  const words = wordAll(values);
+  if (found === undefined || !words) return null;
+  const named = Object.fromEntries(placeholders.map((name, at) => [name, words[at]]));
+  const text = fill(typeof found === "string" ? found : pluralForm(count, found), { ...named, count: formatNumber(count) });
+  return text.length > charactersMax ? null : text;
+}
+
+/** The answer with its texts in the user's language. */
+export function wordAnswer(answer: Answer): Answer {
+  return {
+    ...answer,
+    title: wordPhrase(answer.titlePhrase, answer.title),
+    notes: answer.notes.map((note, at) => wordPhrase(answer.notePhrases[at], note)),
+    findings: answer.findings.map((f) => ({ ...f, text: wordPhrase(f.phrase, f.text), advice: f.advice.map(fromCore) })),
+  };
+}
+
+const changes = new WeakMap<FoundInLog, LeaderChange>();
+
+export function leaderChangeOf(found: FoundInLog): LeaderChange {
+  const change = changes.get(found) ?? fromBinary(LeaderChangeSchema, found.leaderChange);
+  changes.set(found, change);
+  return change;
+}
+
+/** A server that watches etcd without its logs explains a change in a sentence that has no phrase. */
+export function describeChange(found: FoundInLog): string {
+  const { phrase } = leaderChangeOf(found);
+  return phrase ? wordPhrase(phrase, found.text) : fromCore(found.text);
+}
+
+/** The first sentence, without the time, for the list of events. */
+export function headlineOfChange(found: FoundInLog): string {
+  const { headline, headlineText } = leaderChangeOf(found);
+  return headline ? wordPhrase(headline, headlineText) : describeChange(found);
+}

@@ -1,0 +1,78 @@
+/** Why a store refuses its vote. */
+import { t } from "../../../i18n";
+import { Role } from "../../../pb/sessionpb/v1/event_pb";
+import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
+import { storeName } from "../describe";
+import type { HistoryEvent } from "../../history/historyEvent";
+import { findEntry } from "../../state/regions";
+import type { Explanation } from "./answer";
+import { becomes, delivered, roleChange, startsElectionOf } from "./past";
+import { withDetail, withFullStop } from "../format";
+
+/** event: a store sends a refusal. Raft has three reasons: the candidate's term, an earlier vote, and the candidate's log. */
+export function explainRefusal(x: Explanation, event: HistoryEvent): void {
+  const { past, regionId } = x;
+  const { from, to, type, term } = event.message!;
+  const isPreVote = type === MessageType.PRE_VOTE_RESPONSE;
+  const isRequest = (e: HistoryEvent) => {
+    const m = delivered(e);
+    return m?.from === to && m.to === from && m.regionId === regionId && m.type === (isPreVote ? MessageType.PRE_VOTE : MessageType.VOTE);
+  };
+  // While its disk was busy, the store may have received later requests, which it grants, or refuses in a later term.
+  const termAt = (e: HistoryEvent) => (isPreVote ? past.peerBefore(e.seq, from, regionId)?.term : e.message!.term);
+  const request = past.findLast(event.seq, (e) => isRequest(e) && termAt(e) === term && findReason(x, e) !== null) ?? past.findLast(event.seq, isRequest);
+  const reason = request && findReason(x, request);
+  x.add(event, describeRefusal(storeName(from), storeName(to), isPreVote, reason), request ? [request.message!] : []);
+  if (!request) return x.because(undefined);
+  if (reason?.decidedBy) x.because(past.findLast(request.seq, reason.decidedBy));
+  x.because(past.findLast(request.seq, (e) => startsElectionOf(e, request.message!)));
+}
+
+function describeRefusal(store: string, candidate: string, isPreVote: boolean, reason: Reason | null | undefined): string {
+  const values = { store, candidate, reason: reason?.text ?? "" };
+  if (reason?.isBehind) {
+    return isPreVote ? t("{store} refuses its pre-vote to {candidate}, whose log is behind: {reason}.", values) : t("{store} refuses its vote to {candidate}, whose log is behind: {reason}.", values);
+  }
+  return withFullStop(withDetail(isPreVote ? t("{store} refuses its pre-vote to {candidate}", values) : t("{store} refuses its vote to {candidate}", values), values.reason));
+}
+
+interface Reason {
+  readonly text: string;
+  /** The text compares the ends of the two logs. */
+  readonly isBehind?: boolean;
+  /** Finds the event since which the reason holds. */
+  readonly decidedBy?: (event: HistoryEvent) => boolean;
+}
+
+/** Why a store refuses a request for its vote when it arrives; null if it does not. */
+function findReason({ past, regionId }: Explanation, request: HistoryEvent): Reason | null {
+  const { from, to, term, index, logTerm } = request.message!;
+  const peer = past.peerBefore(request.seq, to, regionId);
+  if (!peer) return null;
+  const change = (e: HistoryEvent) => roleChange(e, regionId, to);
+  const ownTerm = findEntry(peer, peer.lastIndex)?.term;
+  if (term < peer.term) {
+    const text = t("it is already in term {ownTerm}, and {candidate} asks for term {term}", { ownTerm: peer.term, candidate: storeName(from), term });
+    return { text, decidedBy: (e) => Number(change(e)?.term) === peer.term && change(e)!.termBefore < peer.term };
+  }
+  if (term === peer.term && peer.vote > 0 && peer.vote !== from) {
+    const text = peer.vote === to ? t("in term {term}, it has already voted for itself", { term }) : t("in term {term}, it has already voted for {candidate}", { term, candidate: storeName(peer.vote) });
+    return { text, decidedBy: (e) => Number(change(e)?.term) === term && change(e)!.vote > 0n };
+  }
+  if (term === peer.term && peer.leader > 0 && peer.vote !== from) {
+    return { text: t("{leader} already leads term {term}", { leader: storeName(peer.leader), term }), decidedBy: (e) => becomes(e, Role.LEADER, regionId, peer.leader) };
+  }
+  const bugs = past.stateBefore(request.seq).config?.bugs ?? [];
+  if (bugs.includes(Bug.PREFER_THE_LONGER_LOG) && index < peer.lastIndex) {
+    return { text: t("its own log is longer, and the changed rule compares only lengths") };
+  }
+  if (ownTerm !== undefined && (logTerm < ownTerm || (logTerm === ownTerm && index < peer.lastIndex))) {
+    const values = { index, term: logTerm, store: storeName(to), ownIndex: peer.lastIndex, ownTerm };
+    // Translators: "it" is the log of the candidate that {store} refuses.
+    return { text: t("it ends at entry {index} of term {term}, and that of {store} at entry {ownIndex} of term {ownTerm}", values), isBehind: true };
+  }
+  if (bugs.includes(Bug.DEMAND_A_NEWER_LOG) && logTerm === ownTerm && index === peer.lastIndex) {
+    return { text: t("the two logs end alike, and the changed rule demands a newer one") };
+  }
+  return null;
+}
