@@ -18,8 +18,17 @@ import (
 var uiMayImport = map[string][]string{
 	"pb": {},
 	// Texts in the user's language.
-	"i18n":  {},
+	"i18n": {},
+
+	// Events become state, state leads to decisions, and only then come words.
+	"model/collections": {},
+	"model/state":       {"pb", "model/collections"},
+	"model/decisions":   {"pb", "model/collections", "model/state"},
+	"model/history":     {"pb", "i18n", "model/collections", "model/state", "model/decisions", "model/navigation"},
+	"model/navigation":  {},
+	// The words, and the parts that use them.
 	"model": {"pb", "i18n"},
+
 	// Playback of live clusters and recordings needs the state at any event; see docs/decisions/build.md.
 	"source": {"pb", "i18n", "model"},
 	// Lessons: their files, and how they are played.
@@ -166,6 +175,9 @@ func checkUI(name, source string) []string {
 	if path.Dir(name) == "src" {
 		return nil
 	}
+	if path.Dir(name) == "src/model" {
+		return []string{fmt.Sprintf("ui/%s: move it into a folder of the model, such as state, decisions or words", name)}
+	}
 	may, known := uiMayImport[folder]
 	if !known {
 		return []string{fmt.Sprintf("ui/%s: its folder is in no row of uiMayImport in core/imports_ui_test.go: add a row", name)}
@@ -189,7 +201,7 @@ func checkUI(name, source string) []string {
 		target, inside := strings.CutPrefix(path.Join(path.Dir(name), imported), "src/")
 		if !inside && !(within(name, "tools") && within(target, "tools")) {
 			// The model shares lists of names with Go.
-			if folder != "source" && !(folder == "model" && strings.HasSuffix(imported, ".txt?raw")) {
+			if folder != "source" && !(within(folder, "model") && strings.HasSuffix(imported, ".txt?raw")) {
 				report(m[2], "imports "+imported, "only ui/src/source may import files outside ui/src")
 			}
 			continue
@@ -203,7 +215,7 @@ func checkUI(name, source string) []string {
 	if m := uiWriter.FindStringIndex(code); m != nil && folder != "view/session" {
 		report(m[0], "uses "+code[m[0]:m[1]], "only view/session changes what is on the screen: use playback, commands or runs")
 	}
-	if folder == "model" {
+	if within(folder, "model") {
 		for _, m := range uiPackage.FindAllStringSubmatchIndex(code, -1) {
 			report(m[2], "imports "+code[m[2]:m[3]], "the model is plain TypeScript: keep components and reactivity in ui/src/view")
 		}

@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"sort"
 
 	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
@@ -19,6 +20,18 @@ type committedEntry struct {
 	// region is what the committing store had applied when it committed the entry. It is nil if the entry was not checked, or
 	// was found not to be durable.
 	region *metapb.Region
+}
+
+// CommitPoints returns the newest committed entry of each region in which a store has committed one, ordered by region.
+func (c *Checker) CommitPoints() []*sessionpb.CommitPoint {
+	var points []*sessionpb.CommitPoint
+	for id, r := range c.regions {
+		if r.commit != nil && r.commit.storeID != 0 {
+			points = append(points, &sessionpb.CommitPoint{RegionId: id, Index: r.commit.index, Term: r.commit.term})
+		}
+	}
+	sort.Slice(points, func(i, j int) bool { return points[i].RegionId < points[j].RegionId })
+	return points
 }
 
 // committed checks a peer's commit index, and the region's if this is the first peer to reach it.

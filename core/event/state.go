@@ -184,6 +184,7 @@ func (c *Cluster) applyToStore(s *sessionpb.StoreState, e *sessionpb.Event) {
 	case *sessionpb.Event_LogCompacted:
 		p, first := c.peer(s, b.LogCompacted.GetRegionId()), b.LogCompacted.GetFirstIndex()
 		p.Entries, p.FirstIndex = p.Entries[entryIndex(p.Entries, first):], first
+		p.SnapshotTerm = b.LogCompacted.GetSnapshotTerm()
 	case *sessionpb.Event_SnapshotProgress:
 		applySnapshotProgress(s, b.SnapshotProgress)
 	}

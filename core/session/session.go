@@ -316,6 +316,7 @@ func (s *Session) Run() *sessionpb.Run {
 // showKeyframe replaces everything in the frame by the current state.
 func (s *Session) showKeyframe() {
 	s.frame.Keyframe, s.frame.Events, s.frame.ActionSeqs = s.world.Keyframe(), nil, nil
+	s.frame.Keyframe.CommitPoints = s.world.checker.CommitPoints()
 }
 
 // show sends events to the viewer.

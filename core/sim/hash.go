@@ -66,7 +66,8 @@ func (h *Hasher) Event(e *sessionpb.Event) {
 	h.events.Write(buf[room-n:])
 }
 
-// hashedPart returns an event without what may change within a revision: the wording of sentences, warnings, and digests for the checks.
+// hashedPart returns an event without what may change within a revision: the wording of sentences, warnings, digests for the checks,
+// and the terms of snapshots.
 func (h *Hasher) hashedPart(e *sessionpb.Event) *sessionpb.Event {
 	if e.GetStateDigest() != 0 {
 		e = proto.CloneOf(e)
@@ -76,15 +77,15 @@ func (h *Hasher) hashedPart(e *sessionpb.Event) *sessionpb.Event {
 		e = proto.CloneOf(e)
 		e.GetBalanceProgress().SingleReplicas = 0
 	}
-	if mayHaveText(e) && !oldSentencesCount(h.revision) {
+	if needsMask(e) {
 		e = proto.CloneOf(e)
-		maskText(e.ProtoReflect())
+		h.mask(e.ProtoReflect())
 	}
 	return oldEvent(e, h.revision)
 }
 
-// mayHaveText spares the most frequent events a copy.
-func mayHaveText(e *sessionpb.Event) bool {
+// needsMask spares the most frequent events a copy.
+func needsMask(e *sessionpb.Event) bool {
 	switch body := e.GetBody().(type) {
 	case *sessionpb.Event_Ticked, *sessionpb.Event_MessageSent, *sessionpb.Event_MessageDelivered,
 		*sessionpb.Event_WriteStarted, *sessionpb.Event_Written, *sessionpb.Event_Synced,
@@ -100,11 +101,18 @@ func mayHaveText(e *sessionpb.Event) bool {
 	return true
 }
 
-// maskText replaces every text that is not empty by "*". Users' keys and values are bytes, and stay.
-func maskText(m protoreflect.Message) {
+// mask clears the terms of snapshots, and replaces every text that is not empty by "*". Users' keys and values are bytes, and stay.
+func (h *Hasher) mask(m protoreflect.Message) {
+	switch m := m.Interface().(type) {
+	case *sessionpb.PeerState:
+		m.SnapshotTerm = 0
+	case *sessionpb.LogCompacted:
+		m.SnapshotTerm = 0
+	}
 	mask := protoreflect.ValueOfString("*")
 	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
-		isText, isMessage := field.Kind() == protoreflect.StringKind, field.Kind() == protoreflect.MessageKind
+		isText := field.Kind() == protoreflect.StringKind && !oldSentencesCount(h.revision)
+		isMessage := field.Kind() == protoreflect.MessageKind
 		switch {
 		case field.IsList() && isText:
 			for i := range value.List().Len() {
@@ -112,12 +120,12 @@ func maskText(m protoreflect.Message) {
 			}
 		case field.IsList() && isMessage:
 			for i := range value.List().Len() {
-				maskText(value.List().Get(i).Message())
+				h.mask(value.List().Get(i).Message())
 			}
 		case isText:
 			m.Set(field, mask)
 		case isMessage:
-			maskText(value.Message())
+			h.mask(value.Message())
 		}
 		return true
 	})

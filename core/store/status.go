@@ -68,6 +68,8 @@ type PeerStatus struct {
 	SizeBytes uint64
 	// AutoLeave means that the configuration is joint, and needs no command to end.
 	AutoLeave bool
+	// SnapshotTerm is the term of the entry before FirstIndex.
+	SnapshotTerm uint64
 }
 
 // PeerStatus returns the status of a region's peer.
@@ -80,7 +82,7 @@ func (s *Store) PeerStatus(regionID uint64) (PeerStatus, bool) {
 		PeerID: p.id, Role: p.role, Term: p.term, Vote: p.vote, Leader: p.lead, Commit: p.commitIndex(),
 		Applied: p.applied.index, FirstIndex: p.log.truncatedIndex + 1, LastIndex: p.log.raftState.LastIndex, SyncedIndex: p.log.syncedIndex,
 		Timer: p.electionTimer(), Votes: slices.Clone(p.votes), Uninitialized: !p.initialized(), SizeBytes: p.size.approximate(),
-		LeaseExpiresAt: p.leaseExpiry(), AutoLeave: p.log.confState.GetAutoLeave(),
+		LeaseExpiresAt: p.leaseExpiry(), AutoLeave: p.log.confState.GetAutoLeave(), SnapshotTerm: p.log.truncatedTerm,
 	}, true
 }
 

@@ -144,8 +144,9 @@ func (r *Recorder) RegionChanged(c store.RegionChange) {
 // LogCompacted implements store.Observer.
 func (r *Recorder) LogCompacted(regionID, firstBefore, first uint64) {
 	if r.wantedIn(regionID) {
+		status, _ := r.store.PeerStatus(regionID)
 		r.Add(&sessionpb.Event{Body: &sessionpb.Event_LogCompacted{LogCompacted: &sessionpb.LogCompacted{
-			RegionId: regionID, FirstIndex: first, FirstIndexBefore: firstBefore}}})
+			RegionId: regionID, FirstIndex: first, FirstIndexBefore: firstBefore, SnapshotTerm: status.SnapshotTerm}}})
 	}
 }
 

@@ -32,7 +32,7 @@ func PeerState(s *store.Store, regionID uint64, entries *EntryCache, b Bounds) *
 		Region: s.Region(regionID), PeerId: v.PeerID, Role: roles[v.Role], Term: v.Term, Vote: v.Vote, Leader: v.Leader,
 		Commit: v.Commit, Applied: v.Applied, FirstIndex: v.FirstIndex, LastIndex: v.LastIndex,
 		SyncedIndex: v.SyncedIndex, Timer: Timer(regionID, v.Timer), Votes: v.Votes,
-		Uninitialized: v.Uninitialized, LeaseUntilMicros: v.LeaseExpiresAt, SizeBytes: v.SizeBytes,
+		Uninitialized: v.Uninitialized, LeaseUntilMicros: v.LeaseExpiresAt, SizeBytes: v.SizeBytes, SnapshotTerm: v.SnapshotTerm,
 	}
 	s.VisitProgress(regionID, func(of store.PeerProgress) { p.Progress = append(p.Progress, of.ToProto(&raftcmdpb.PeerProgress{})) })
 	from := v.FirstIndex

@@ -3831,8 +3831,10 @@ type LogCompacted struct {
 	RegionId         uint64                 `protobuf:"varint,1,opt,name=region_id,json=regionId,proto3" json:"region_id,omitempty"`
 	FirstIndex       uint64                 `protobuf:"varint,2,opt,name=first_index,json=firstIndex,proto3" json:"first_index,omitempty"`
 	FirstIndexBefore uint64                 `protobuf:"varint,3,opt,name=first_index_before,json=firstIndexBefore,proto3" json:"first_index_before,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// As in PeerState.
+	SnapshotTerm  uint64 `protobuf:"varint,4,opt,name=snapshot_term,json=snapshotTerm,proto3" json:"snapshot_term,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LogCompacted) String() string {
@@ -3868,6 +3870,13 @@ func (x *LogCompacted) GetFirstIndex() uint64 {
 func (x *LogCompacted) GetFirstIndexBefore() uint64 {
 	if x != nil {
 		return x.FirstIndexBefore
+	}
+	return 0
+}
+
+func (x *LogCompacted) GetSnapshotTerm() uint64 {
+	if x != nil {
+		return x.SnapshotTerm
 	}
 	return 0
 }
@@ -4517,7 +4526,9 @@ type PeerState struct {
 	// Total size of the region's keys and values.
 	SizeBytes uint64 `protobuf:"varint,20,opt,name=size_bytes,json=sizeBytes,proto3" json:"size_bytes,omitempty"`
 	// A live store has stopped counting at keys_total.
-	HasMoreKeys   bool `protobuf:"varint,21,opt,name=has_more_keys,json=hasMoreKeys,proto3" json:"has_more_keys,omitempty"`
+	HasMoreKeys bool `protobuf:"varint,21,opt,name=has_more_keys,json=hasMoreKeys,proto3" json:"has_more_keys,omitempty"`
+	// The term of the entry before first_index. 0: there is none, or it is not known. It is not part of a run's hash.
+	SnapshotTerm  uint64 `protobuf:"varint,22,opt,name=snapshot_term,json=snapshotTerm,proto3" json:"snapshot_term,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4685,6 +4696,13 @@ func (x *PeerState) GetHasMoreKeys() bool {
 	return false
 }
 
+func (x *PeerState) GetSnapshotTerm() uint64 {
+	if x != nil {
+		return x.SnapshotTerm
+	}
+	return 0
+}
+
 // Keyframe is the complete state after the event seq, from which a viewer can start.
 type Keyframe struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -4699,7 +4717,9 @@ type Keyframe struct {
 	// The reasons of all AssumptionViolated events so far.
 	ViolatedAssumptions []string `protobuf:"bytes,8,rep,name=violated_assumptions,json=violatedAssumptions,proto3" json:"violated_assumptions,omitempty"`
 	// Of a simulation: the last event of this kind.
-	Balance       *BalanceProgress `protobuf:"bytes,12,opt,name=balance,proto3" json:"balance,omitempty"`
+	Balance *BalanceProgress `protobuf:"bytes,12,opt,name=balance,proto3" json:"balance,omitempty"`
+	// Of a simulation, ordered by region. The stores' own commit indexes may be lower after a crash.
+	CommitPoints  []*CommitPoint `protobuf:"bytes,13,rep,name=commit_points,json=commitPoints,proto3" json:"commit_points,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4781,6 +4801,61 @@ func (x *Keyframe) GetBalance() *BalanceProgress {
 		return x.Balance
 	}
 	return nil
+}
+
+func (x *Keyframe) GetCommitPoints() []*CommitPoint {
+	if x != nil {
+		return x.CommitPoints
+	}
+	return nil
+}
+
+// CommitPoint is the entry with the highest index that has ever been committed in a region.
+type CommitPoint struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	RegionId uint64                 `protobuf:"varint,1,opt,name=region_id,json=regionId,proto3" json:"region_id,omitempty"`
+	Index    uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	// 0: not known.
+	Term          uint64 `protobuf:"varint,3,opt,name=term,proto3" json:"term,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CommitPoint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *CommitPoint) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_event_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *CommitPoint) GetRegionId() uint64 {
+	if x != nil {
+		return x.RegionId
+	}
+	return 0
+}
+
+func (x *CommitPoint) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *CommitPoint) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
 }
 
 var File_sessionpb_v1_event_proto protoreflect.FileDescriptor
@@ -5084,12 +5159,13 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x06region\x18\x01 \x01(\v2\x11.metapb.v1.RegionR\x06region\x126\n" +
 	"\rregion_before\x18\x02 \x01(\v2\x11.metapb.v1.RegionR\fregionBefore\x128\n" +
 	"\x06reason\x18\x03 \x01(\x0e2 .sessionpb.v1.RegionChangeReasonR\x06reason\x12\x14\n" +
-	"\x05index\x18\x04 \x01(\x04R\x05index\"z\n" +
+	"\x05index\x18\x04 \x01(\x04R\x05index\"\x9f\x01\n" +
 	"\fLogCompacted\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x1f\n" +
 	"\vfirst_index\x18\x02 \x01(\x04R\n" +
 	"firstIndex\x12,\n" +
-	"\x12first_index_before\x18\x03 \x01(\x04R\x10firstIndexBefore\"\xb9\x02\n" +
+	"\x12first_index_before\x18\x03 \x01(\x04R\x10firstIndexBefore\x12#\n" +
+	"\rsnapshot_term\x18\x04 \x01(\x04R\fsnapshotTerm\"\xb9\x02\n" +
 	"\x10SnapshotProgress\x12\x1f\n" +
 	"\vsnapshot_id\x18\x01 \x01(\x04R\n" +
 	"snapshotId\x12\x1b\n" +
@@ -5169,7 +5245,7 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\findex_offset\x18\x11 \x01(\x03R\vindexOffset\x123\n" +
 	"\x13silent_since_micros\x18\x12 \x01(\x03H\x00R\x11silentSinceMicros\x88\x01\x01\x12'\n" +
 	"\x0fjournal_missing\x18\x13 \x01(\bR\x0ejournalMissingB\x16\n" +
-	"\x14_silent_since_micros\"\xde\x05\n" +
+	"\x14_silent_since_micros\"\x83\x06\n" +
 	"\tPeerState\x12)\n" +
 	"\x06region\x18\x01 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12\x17\n" +
 	"\apeer_id\x18\x02 \x01(\x04R\x06peerId\x12&\n" +
@@ -5196,7 +5272,8 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x12lease_until_micros\x18\x13 \x01(\x03R\x10leaseUntilMicros\x12\x1d\n" +
 	"\n" +
 	"size_bytes\x18\x14 \x01(\x04R\tsizeBytes\x12\"\n" +
-	"\rhas_more_keys\x18\x15 \x01(\bR\vhasMoreKeys\"\x89\x03\n" +
+	"\rhas_more_keys\x18\x15 \x01(\bR\vhasMoreKeys\x12#\n" +
+	"\rsnapshot_term\x18\x16 \x01(\x04R\fsnapshotTerm\"\xc9\x03\n" +
 	"\bKeyframe\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x04R\x04step\x12\x1f\n" +
@@ -5209,7 +5286,12 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"operations\x18\a \x03(\v2\x17.sessionpb.v1.OperationR\n" +
 	"operations\x121\n" +
 	"\x14violated_assumptions\x18\b \x03(\tR\x13violatedAssumptions\x127\n" +
-	"\abalance\x18\f \x01(\v2\x1d.sessionpb.v1.BalanceProgressR\abalance*\x7f\n" +
+	"\abalance\x18\f \x01(\v2\x1d.sessionpb.v1.BalanceProgressR\abalance\x12>\n" +
+	"\rcommit_points\x18\r \x03(\v2\x19.sessionpb.v1.CommitPointR\fcommitPoints\"T\n" +
+	"\vCommitPoint\x12\x1b\n" +
+	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x12\n" +
+	"\x04term\x18\x03 \x01(\x04R\x04term*\x7f\n" +
 	"\x0eSnapshotSignal\x12\x1f\n" +
 	"\x1bSNAPSHOT_SIGNAL_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15SNAPSHOT_SIGNAL_PROBE\x10\x01\x12\x17\n" +
@@ -5291,7 +5373,7 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x19BALANCE_REASON_NO_LEADERS\x10\vB)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_event_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_sessionpb_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_sessionpb_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_sessionpb_v1_event_proto_goTypes = []any{
 	(SnapshotSignal)(0),            // 0: sessionpb.v1.SnapshotSignal
 	(HoldReason)(0),                // 1: sessionpb.v1.HoldReason
@@ -5359,23 +5441,24 @@ var file_sessionpb_v1_event_proto_goTypes = []any{
 	(*StoreState)(nil),             // 63: sessionpb.v1.StoreState
 	(*PeerState)(nil),              // 64: sessionpb.v1.PeerState
 	(*Keyframe)(nil),               // 65: sessionpb.v1.Keyframe
-	(*Config)(nil),                 // 66: sessionpb.v1.Config
-	(MessageType)(0),               // 67: sessionpb.v1.MessageType
-	(*v1.PeerProgress)(nil),        // 68: raftcmdpb.v1.PeerProgress
-	(*v1.RaftCommandRequest)(nil),  // 69: raftcmdpb.v1.RaftCommandRequest
-	(*v1.RaftCommandResponse)(nil), // 70: raftcmdpb.v1.RaftCommandResponse
-	(CrashDurability)(0),           // 71: sessionpb.v1.CrashDurability
-	(*Network)(nil),                // 72: sessionpb.v1.Network
-	(*Disk)(nil),                   // 73: sessionpb.v1.Disk
-	(*Link)(nil),                   // 74: sessionpb.v1.Link
-	(*Filter)(nil),                 // 75: sessionpb.v1.Filter
-	(*StoreDisk)(nil),              // 76: sessionpb.v1.StoreDisk
-	(*Workload)(nil),               // 77: sessionpb.v1.Workload
-	(DiskFault)(0),                 // 78: sessionpb.v1.DiskFault
-	(CrashMoment)(0),               // 79: sessionpb.v1.CrashMoment
-	(*Clock)(nil),                  // 80: sessionpb.v1.Clock
-	(*v11.Region)(nil),             // 81: metapb.v1.Region
-	(*Balance)(nil),                // 82: sessionpb.v1.Balance
+	(*CommitPoint)(nil),            // 66: sessionpb.v1.CommitPoint
+	(*Config)(nil),                 // 67: sessionpb.v1.Config
+	(MessageType)(0),               // 68: sessionpb.v1.MessageType
+	(*v1.PeerProgress)(nil),        // 69: raftcmdpb.v1.PeerProgress
+	(*v1.RaftCommandRequest)(nil),  // 70: raftcmdpb.v1.RaftCommandRequest
+	(*v1.RaftCommandResponse)(nil), // 71: raftcmdpb.v1.RaftCommandResponse
+	(CrashDurability)(0),           // 72: sessionpb.v1.CrashDurability
+	(*Network)(nil),                // 73: sessionpb.v1.Network
+	(*Disk)(nil),                   // 74: sessionpb.v1.Disk
+	(*Link)(nil),                   // 75: sessionpb.v1.Link
+	(*Filter)(nil),                 // 76: sessionpb.v1.Filter
+	(*StoreDisk)(nil),              // 77: sessionpb.v1.StoreDisk
+	(*Workload)(nil),               // 78: sessionpb.v1.Workload
+	(DiskFault)(0),                 // 79: sessionpb.v1.DiskFault
+	(CrashMoment)(0),               // 80: sessionpb.v1.CrashMoment
+	(*Clock)(nil),                  // 81: sessionpb.v1.Clock
+	(*v11.Region)(nil),             // 82: metapb.v1.Region
+	(*Balance)(nil),                // 83: sessionpb.v1.Balance
 }
 var file_sessionpb_v1_event_proto_depIdxs = []int32{
 	13,  // 0: sessionpb.v1.Event.run_started:type_name -> sessionpb.v1.RunStarted
@@ -5422,10 +5505,10 @@ var file_sessionpb_v1_event_proto_depIdxs = []int32{
 	25,  // 41: sessionpb.v1.Event.log_inferred:type_name -> sessionpb.v1.PeerWrite
 	12,  // 42: sessionpb.v1.Event.observed:type_name -> sessionpb.v1.Observed
 	32,  // 43: sessionpb.v1.Event.progress_corrupted:type_name -> sessionpb.v1.ProgressCorrupted
-	66,  // 44: sessionpb.v1.RunStarted.config:type_name -> sessionpb.v1.Config
+	67,  // 44: sessionpb.v1.RunStarted.config:type_name -> sessionpb.v1.Config
 	63,  // 45: sessionpb.v1.RunStarted.stores:type_name -> sessionpb.v1.StoreState
 	15,  // 46: sessionpb.v1.Ticked.timers:type_name -> sessionpb.v1.PeerTimer
-	67,  // 47: sessionpb.v1.Message.type:type_name -> sessionpb.v1.MessageType
+	68,  // 47: sessionpb.v1.Message.type:type_name -> sessionpb.v1.MessageType
 	1,   // 48: sessionpb.v1.Message.held:type_name -> sessionpb.v1.HoldReason
 	0,   // 49: sessionpb.v1.Message.snapshot_signal:type_name -> sessionpb.v1.SnapshotSignal
 	1,   // 50: sessionpb.v1.MessageHeld.reason:type_name -> sessionpb.v1.HoldReason
@@ -5439,36 +5522,36 @@ var file_sessionpb_v1_event_proto_depIdxs = []int32{
 	23,  // 58: sessionpb.v1.PeerWrite.entries:type_name -> sessionpb.v1.LogEntry
 	4,   // 59: sessionpb.v1.Applied.type:type_name -> sessionpb.v1.EntryType
 	30,  // 60: sessionpb.v1.Applied.changes:type_name -> sessionpb.v1.KeyChange
-	68,  // 61: sessionpb.v1.ProgressChanged.progress:type_name -> raftcmdpb.v1.PeerProgress
-	69,  // 62: sessionpb.v1.Operation.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	70,  // 63: sessionpb.v1.Operation.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	69,  // 61: sessionpb.v1.ProgressChanged.progress:type_name -> raftcmdpb.v1.PeerProgress
+	70,  // 62: sessionpb.v1.Operation.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	71,  // 63: sessionpb.v1.Operation.response:type_name -> raftcmdpb.v1.RaftCommandResponse
 	33,  // 64: sessionpb.v1.OperationStarted.operation:type_name -> sessionpb.v1.Operation
-	70,  // 65: sessionpb.v1.OperationEnded.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	71,  // 65: sessionpb.v1.OperationEnded.response:type_name -> raftcmdpb.v1.RaftCommandResponse
 	63,  // 66: sessionpb.v1.StoreCrashed.store:type_name -> sessionpb.v1.StoreState
-	71,  // 67: sessionpb.v1.StoreCrashed.durability:type_name -> sessionpb.v1.CrashDurability
+	72,  // 67: sessionpb.v1.StoreCrashed.durability:type_name -> sessionpb.v1.CrashDurability
 	63,  // 68: sessionpb.v1.StoreStarted.store:type_name -> sessionpb.v1.StoreState
 	15,  // 69: sessionpb.v1.ElectionTimeoutSet.timer:type_name -> sessionpb.v1.PeerTimer
-	72,  // 70: sessionpb.v1.SettingsChanged.network:type_name -> sessionpb.v1.Network
-	73,  // 71: sessionpb.v1.SettingsChanged.disk:type_name -> sessionpb.v1.Disk
-	74,  // 72: sessionpb.v1.SettingsChanged.links:type_name -> sessionpb.v1.Link
-	75,  // 73: sessionpb.v1.SettingsChanged.filters:type_name -> sessionpb.v1.Filter
-	76,  // 74: sessionpb.v1.SettingsChanged.disks:type_name -> sessionpb.v1.StoreDisk
-	77,  // 75: sessionpb.v1.SettingsChanged.workloads:type_name -> sessionpb.v1.Workload
-	78,  // 76: sessionpb.v1.FaultScheduled.disk_fault:type_name -> sessionpb.v1.DiskFault
-	79,  // 77: sessionpb.v1.FaultScheduled.crash_moment:type_name -> sessionpb.v1.CrashMoment
-	71,  // 78: sessionpb.v1.FaultScheduled.crash_durability:type_name -> sessionpb.v1.CrashDurability
-	80,  // 79: sessionpb.v1.ClockSet.clock:type_name -> sessionpb.v1.Clock
+	73,  // 70: sessionpb.v1.SettingsChanged.network:type_name -> sessionpb.v1.Network
+	74,  // 71: sessionpb.v1.SettingsChanged.disk:type_name -> sessionpb.v1.Disk
+	75,  // 72: sessionpb.v1.SettingsChanged.links:type_name -> sessionpb.v1.Link
+	76,  // 73: sessionpb.v1.SettingsChanged.filters:type_name -> sessionpb.v1.Filter
+	77,  // 74: sessionpb.v1.SettingsChanged.disks:type_name -> sessionpb.v1.StoreDisk
+	78,  // 75: sessionpb.v1.SettingsChanged.workloads:type_name -> sessionpb.v1.Workload
+	79,  // 76: sessionpb.v1.FaultScheduled.disk_fault:type_name -> sessionpb.v1.DiskFault
+	80,  // 77: sessionpb.v1.FaultScheduled.crash_moment:type_name -> sessionpb.v1.CrashMoment
+	72,  // 78: sessionpb.v1.FaultScheduled.crash_durability:type_name -> sessionpb.v1.CrashDurability
+	81,  // 79: sessionpb.v1.ClockSet.clock:type_name -> sessionpb.v1.Clock
 	63,  // 80: sessionpb.v1.StoreStopped.store:type_name -> sessionpb.v1.StoreState
 	63,  // 81: sessionpb.v1.StoreStateReported.store:type_name -> sessionpb.v1.StoreState
 	63,  // 82: sessionpb.v1.StoreAdded.store:type_name -> sessionpb.v1.StoreState
 	64,  // 83: sessionpb.v1.PeerCreated.peer:type_name -> sessionpb.v1.PeerState
 	5,   // 84: sessionpb.v1.PeerCreated.origin:type_name -> sessionpb.v1.PeerOrigin
-	81,  // 85: sessionpb.v1.RegionChanged.region:type_name -> metapb.v1.Region
-	81,  // 86: sessionpb.v1.RegionChanged.region_before:type_name -> metapb.v1.Region
+	82,  // 85: sessionpb.v1.RegionChanged.region:type_name -> metapb.v1.Region
+	82,  // 86: sessionpb.v1.RegionChanged.region_before:type_name -> metapb.v1.Region
 	6,   // 87: sessionpb.v1.RegionChanged.reason:type_name -> sessionpb.v1.RegionChangeReason
 	7,   // 88: sessionpb.v1.SnapshotProgress.stage:type_name -> sessionpb.v1.SnapshotStage
 	64,  // 89: sessionpb.v1.SnapshotRestored.peer:type_name -> sessionpb.v1.PeerState
-	82,  // 90: sessionpb.v1.BalanceProgress.request:type_name -> sessionpb.v1.Balance
+	83,  // 90: sessionpb.v1.BalanceProgress.request:type_name -> sessionpb.v1.Balance
 	8,   // 91: sessionpb.v1.BalanceProgress.stage:type_name -> sessionpb.v1.BalanceStage
 	61,  // 92: sessionpb.v1.BalanceProgress.moves:type_name -> sessionpb.v1.BalanceMove
 	62,  // 93: sessionpb.v1.BalanceProgress.notes:type_name -> sessionpb.v1.BalanceNote
@@ -5478,25 +5561,26 @@ var file_sessionpb_v1_event_proto_depIdxs = []int32{
 	64,  // 97: sessionpb.v1.StoreState.peers:type_name -> sessionpb.v1.PeerState
 	24,  // 98: sessionpb.v1.StoreState.writes:type_name -> sessionpb.v1.WriteStarted
 	57,  // 99: sessionpb.v1.StoreState.snapshots:type_name -> sessionpb.v1.SnapshotProgress
-	78,  // 100: sessionpb.v1.StoreState.disk_fault:type_name -> sessionpb.v1.DiskFault
-	79,  // 101: sessionpb.v1.StoreState.crash_moment:type_name -> sessionpb.v1.CrashMoment
-	71,  // 102: sessionpb.v1.StoreState.crash_durability:type_name -> sessionpb.v1.CrashDurability
-	81,  // 103: sessionpb.v1.PeerState.region:type_name -> metapb.v1.Region
+	79,  // 100: sessionpb.v1.StoreState.disk_fault:type_name -> sessionpb.v1.DiskFault
+	80,  // 101: sessionpb.v1.StoreState.crash_moment:type_name -> sessionpb.v1.CrashMoment
+	72,  // 102: sessionpb.v1.StoreState.crash_durability:type_name -> sessionpb.v1.CrashDurability
+	82,  // 103: sessionpb.v1.PeerState.region:type_name -> metapb.v1.Region
 	3,   // 104: sessionpb.v1.PeerState.role:type_name -> sessionpb.v1.Role
 	15,  // 105: sessionpb.v1.PeerState.timer:type_name -> sessionpb.v1.PeerTimer
-	68,  // 106: sessionpb.v1.PeerState.progress:type_name -> raftcmdpb.v1.PeerProgress
+	69,  // 106: sessionpb.v1.PeerState.progress:type_name -> raftcmdpb.v1.PeerProgress
 	23,  // 107: sessionpb.v1.PeerState.entries:type_name -> sessionpb.v1.LogEntry
 	30,  // 108: sessionpb.v1.PeerState.keys:type_name -> sessionpb.v1.KeyChange
-	66,  // 109: sessionpb.v1.Keyframe.config:type_name -> sessionpb.v1.Config
+	67,  // 109: sessionpb.v1.Keyframe.config:type_name -> sessionpb.v1.Config
 	63,  // 110: sessionpb.v1.Keyframe.stores:type_name -> sessionpb.v1.StoreState
 	16,  // 111: sessionpb.v1.Keyframe.messages:type_name -> sessionpb.v1.Message
 	33,  // 112: sessionpb.v1.Keyframe.operations:type_name -> sessionpb.v1.Operation
 	60,  // 113: sessionpb.v1.Keyframe.balance:type_name -> sessionpb.v1.BalanceProgress
-	114, // [114:114] is the sub-list for method output_type
-	114, // [114:114] is the sub-list for method input_type
-	114, // [114:114] is the sub-list for extension type_name
-	114, // [114:114] is the sub-list for extension extendee
-	0,   // [0:114] is the sub-list for field type_name
+	66,  // 114: sessionpb.v1.Keyframe.commit_points:type_name -> sessionpb.v1.CommitPoint
+	115, // [115:115] is the sub-list for method output_type
+	115, // [115:115] is the sub-list for method input_type
+	115, // [115:115] is the sub-list for extension type_name
+	115, // [115:115] is the sub-list for extension extendee
+	0,   // [0:115] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_event_proto_init() }
@@ -5559,7 +5643,7 @@ func file_sessionpb_v1_event_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_event_proto_rawDesc), len(file_sessionpb_v1_event_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   55,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -171,7 +171,7 @@ export function messageActions(message: Message, can: HasCapability, nowMicros: 
   const releaseRefusal = holdReason === HoldReason.CLOGGED ? t("its link is clogged: repair the link") : holdReason === HoldReason.PAUSED ? t("{store} is paused: resume it", { store: storeName(message.to) }) : "";
   const isHeld = holdReason !== HoldReason.UNSPECIFIED;
   const store = storeName(message.to);
-  const reversal = message.reject ? t("{store} gets a yes instead of a no, against Raft’s rules", { store }) : t("{store} gets a no instead of a yes, against Raft’s rules", { store });
+  const reversal = message.reject ? t("{store} gets a yes instead of a no", { store }) : t("{store} gets a no instead of a yes", { store });
   const isVote = message.type === MessageType.VOTE_RESPONSE || message.type === MessageType.PRE_VOTE_RESPONSE;
   return [
     menu.action(t("Deliver now"), isHeld ? t("even though it is held") : t("instead of in {duration}", { duration: wait }), deliverMessage(id)),

@@ -1,5 +1,6 @@
 /** What is different between two runs at the same time, for a reader who sees both. */
 import { fromCore, t, tc, tn } from "../../i18n";
+import { CommittedLog } from "../decisions/commit";
 import type { HistoryEvent } from "../history/historyEvent";
 import { countAllClients } from "../actions/workloadSettings";
 import { eventSentence } from "../words/describe/events";
@@ -29,7 +30,7 @@ export function outcomeOf(cluster: Cluster, regionId: number, operations: readon
   return {
     leader: listRegions(cluster).find((r) => r.id === regionId)?.leader,
     term: Math.max(0, ...peers.map((p) => p.term)),
-    committed: Math.max(0, ...peers.map((p) => p.commit)),
+    committed: new CommittedLog(cluster, regionId).index,
     succeeded: operations.filter((o) => operationOutcome(o) === "ok").length,
     violations: [...new Set(cluster.violations.map((v) => v.check))],
   };

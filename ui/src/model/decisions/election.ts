@@ -1,11 +1,13 @@
 /** Who has voted for whom, and when an election is over without a winner. No event says that, so it is derived from the stores' states. */
 import { Role, type Event } from "../../pb/sessionpb/v1/event_pb";
-import { Bug, MessageType } from "../../pb/sessionpb/v1/fault_pb";
+import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { linkState } from "../state/linkState";
 import { displayRole, hasQuorum, majorities, votersAll } from "../state/members";
 import { findPeer, findPeerOn, listPeers } from "../state/regions";
 import type { Cluster, Message, Peer, Store, Timer } from "../state/state";
+import { compareLogs } from "./logs";
+import { checksQuorum } from "./ruleId";
 
 export interface FailedElection {
   readonly regionId: number;
@@ -39,10 +41,9 @@ export function peerCountdown(store: Store, regionId: number, config: Config | n
     const timer = runningTimer(store, regionId);
     return timer && { kind: "election timer", ...timer };
   }
-  const checksQuorum = config?.raft?.checkQuorum && !config.bugs.includes(Bug.LEASE_WITHOUT_QUORUM);
   const isTimerKnown = peer.timer.timeoutTicks > 0;
-  if (!checksQuorum || !isTimerKnown) return null;
-  return { kind: "quorum check", elapsedTicks: peer.timer.elapsedTicks, timeoutTicks: config.raft!.electionTicksMin };
+  if (!checksQuorum(config) || !isTimerKnown) return null;
+  return { kind: "quorum check", elapsedTicks: peer.timer.elapsedTicks, timeoutTicks: config!.raft!.electionTicksMin };
 }
 
 /** The store that a follower has chosen, while its term has a candidate or nobody has heard from the winner; otherwise 0. */
@@ -52,14 +53,6 @@ export function shownVote(cluster: Cluster, peer: Peer | undefined): number {
   const isNews = ofTerm.every(({ role, leader }) => role === Role.LEADER || leader === 0);
   const matters = ofTerm.some(({ role }) => role === Role.CANDIDATE || (role === Role.LEADER && isNews));
   return matters && ofTerm.includes(peer) ? peer.vote : 0;
-}
-
-/** Above 0 if the first log is more up to date, as voters compare them; NaN if a last entry is not known. */
-export function compareLogs(a: Peer, b: Peer): number {
-  const [termA, termB] = [a, b].map(
-    ({ entries, firstIndex, lastIndex }) => entries.at(-1)?.term ?? (firstIndex === 1 && lastIndex === 0 ? 0 : NaN),
-  );
-  return termA === termB ? a.lastIndex - b.lastIndex : termA - termB;
 }
 
 /** Reports whether a voter has yet to decide about a candidate, or its vote has yet to arrive. */

@@ -1,5 +1,6 @@
-/** The names of the rules, as addresses have them, and the rule that each bug changes. Their texts load with the panel; see rules/figure2.ts. */
+/** The names of the rules, as addresses have them, and the rule that each bug changes. Their texts load with the panel; see words/rules/figure2.ts. */
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
+import type { Config } from "../../pb/sessionpb/v1/run_pb";
 
 export type RuleId =
   | "persist"
@@ -65,9 +66,18 @@ export const rulesOfBugs: Readonly<Partial<Record<Bug, readonly RuleId[]>>> = {
 
 export const changesARule = (bug: Bug): boolean => bug in rulesOfBugs;
 
+/** The first of some bugs that changes a rule. */
+export function findChange(rule: RuleId, bugs: readonly Bug[] = []): Bug | undefined {
+  return bugs.find((bug) => rulesOfBugs[bug]?.includes(rule));
+}
+
+export function checksQuorum(config: Config | null): boolean {
+  return config?.raft?.checkQuorum === true && !config.bugs.includes(Bug.LEASE_WITHOUT_QUORUM);
+}
+
 /** Reports whether one of some bugs changes a rule. */
 export function isChanged(rule: RuleId, bugs: readonly Bug[] = []): boolean {
-  return bugs.some((bug) => rulesOfBugs[bug]?.includes(rule));
+  return findChange(rule, bugs) !== undefined;
 }
 
 /** The ten changes that exams ask about come first. */

@@ -2,8 +2,9 @@
 import { t } from "../../i18n";
 import { Role, type Event } from "../../pb/sessionpb/v1/event_pb";
 import type { MessageType } from "../../pb/sessionpb/v1/fault_pb";
+import { countedVoters, decideCommit } from "../decisions/commit";
 import { storeName } from "../words/describe";
-import { hasQuorum, majorities, votersAll } from "../state/members";
+import { votersAll } from "../state/members";
 import type { Peer, Store } from "../state/state";
 import { isInput, sendingPart, type Input, type Loop } from "./loop";
 import type { PartName } from "./parts";
@@ -85,9 +86,8 @@ function awaitedAnswers({ store, regionId, loop }: InsideInstant): Status | unde
       return { at: "inputs", sentence, picture: tally(peer, peer.votes) };
     }
     if (role !== Role.LEADER || index <= peer.commit) continue;
-    const others = peer.progress.filter((p) => p.match >= index).map((p) => p.storeId);
-    const agreed = peer.syncedIndex >= index ? [store.id, ...others] : others;
-    if (hasQuorum(majorities(peer.region, agreed))) continue;
+    const agreed = countedVoters(peer, index);
+    if (decideCommit(peer, peer.term, agreed).commits) continue;
     return {
       at: "inputs",
       sentence: t("{store} waits for other stores to confirm entry {index}.", { ...names, index }),

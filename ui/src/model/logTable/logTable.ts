@@ -2,7 +2,8 @@
 import { t, tc } from "../../i18n";
 import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType } from "../../pb/sessionpb/v1/event_pb";
-import { describeEntry } from "../words/describe/entries";
+import { commitStatus, type CommitStatus } from "../decisions/commit";
+import { describeCommitStatus, describeEntry } from "../words/describe/entries";
 import { storeName, isInferred, shownIndex } from "../words/describe/names";
 import { reuseEqual } from "../collections/keepEqual";
 import { entriesMax } from "../state/reducer/logEvents";
@@ -50,6 +51,8 @@ export interface Cell {
   readonly synced: boolean;
   readonly committed: boolean;
   readonly applied: boolean;
+  /** The entry is committed, but this store does not know that. */
+  readonly unaware: boolean;
   /** The snapshot's last index, if it is in this cell; otherwise 0. */
   readonly snapshotEnd: number;
   /** The log's last index, if it is among this cell's elided entries; otherwise 0. */
@@ -71,7 +74,7 @@ export function buildTable(logs: readonly StoreLog[], columns: readonly Column[]
     const followed = progress.find((of) => of?.leaderId === log.leader) ?? progress.find((of) => of !== null) ?? null;
     const note = findNote(log, leaders);
     const own = note ? columns.filter((column) => column.first <= log.lastIndex) : columns;
-    const cells = own.map((column) => buildCell(logs, log, column, followed, isReported));
+    const cells = own.map((column) => buildCell(log, column, followed, isReported));
     const rest = columns.slice(own.length);
     if (note && (rest.length > 0 || columns.length === 0)) {
       cells.push({
@@ -133,6 +136,7 @@ const blank = {
   synced: false,
   committed: false,
   applied: false,
+  unaware: false,
   snapshotEnd: 0,
   logEnd: 0,
   hasEntries: false,
@@ -140,19 +144,14 @@ const blank = {
   nextAfter: false,
 };
 
-function buildCell(
-  logs: readonly StoreLog[],
-  log: StoreLog,
-  { first, last, elided }: Column,
-  progress: FollowerProgress | null,
-  isReported: boolean,
-): Cell {
+function buildCell(log: StoreLog, { first, last, elided }: Column, progress: FollowerProgress | null, isReported: boolean): Cell {
   const isHere = (index: number): boolean => index >= first && index <= last;
   const place = { ...blank, first, last, matchAfter: progress?.match === last, nextAfter: progress?.next === last + 1 };
   const entry = elided ? undefined : entryAt(log, first);
   if (entry) {
-    const state = { entry, synced: first <= log.syncedIndex, committed: first <= log.commit, applied: first <= log.applied };
-    return { ...place, ...state, kind: "entry", text: describeEntryCell(logs, log, state) };
+    const status = commitStatus(log, first);
+    const state = { entry, synced: first <= log.syncedIndex, committed: status === "known", applied: first <= log.applied };
+    return { ...place, ...state, kind: "entry", unaware: status === "unaware", text: describeEntryCell(log, state, status) };
   }
   const store = storeName(log.storeId);
   const isDropped = !isReported || log.entries.length >= entriesMax;
@@ -202,14 +201,12 @@ export function nameEntries(first: number, last: number): string {
 type EntryState = Pick<Cell, "synced" | "committed" | "applied"> & { readonly entry: Entry };
 
 /** "Entry 9 on S3, term 4: put city Kyoto; committed, applied, synced". */
-function describeEntryCell(logs: readonly StoreLog[], { storeId, hidesCommit }: StoreLog, state: EntryState): string {
+function describeEntryCell({ storeId, hidesCommit }: StoreLog, state: EntryState, status: CommitStatus): string {
   const { entry, synced, committed, applied } = state;
-  const mayBeCommitted = logs.some((log) => log.commit >= entry.index && isSameEntry(entryAt(log, entry.index) ?? entry, entry));
-  const uncommitted = mayBeCommitted ? t("not known here to be committed") : t("not committed");
   const facts = isInferred()
     ? joinFacts([t("inferred"), committed && t("committed, says this leader"), applied && t("applied")])
     : joinFacts([
-        !hidesCommit && (committed ? t("committed") : uncommitted),
+        !hidesCommit && describeCommitStatus(status),
         applied && t("applied"),
         synced ? t("synced") : t("not synced: a crash would lose it"),
       ]);

@@ -1,14 +1,15 @@
 /** The logs of one region, reduced to what the table of logs shows. Ticks and messages change nothing in them. */
 import { reuseEqual } from "../collections/keepEqual";
+import { CommittedLog, type CommitBounds, type CommitStatus } from "../decisions/commit";
 import { displayRole, type DisplayRole } from "../state/members";
 import { findPeer } from "../state/regions";
 import { isValue } from "../state/shownKeys";
 import type { Cluster, Entry, Peer, Store } from "../state/state";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 
-type LogState = Pick<Peer, "term" | "leader" | "entries" | "firstIndex" | "lastIndex" | "syncedIndex" | "commit" | "applied" | "progress">;
+type LogState = Pick<Peer, "term" | "leader" | "entries" | "firstIndex" | "lastIndex" | "syncedIndex" | "applied" | "progress">;
 
-export interface StoreLog extends LogState {
+export interface StoreLog extends LogState, CommitBounds {
   readonly storeId: number;
   readonly role: DisplayRole;
   /** What is to be said in place of the role. */
@@ -26,22 +27,26 @@ const noLog: LogState = {
   firstIndex: 1,
   lastIndex: 0,
   syncedIndex: 0,
-  commit: 0,
   applied: 0,
   progress: [],
 };
 
 /** Returns `before` if nothing has changed. */
 export function readLogs(cluster: Cluster, regionId: number, before: readonly StoreLog[] = [], hidesCommits = false): readonly StoreLog[] {
-  const logs = cluster.stores.map((store, i) => reuseEqual(before[i], readLog(store, findPeer(store, regionId), hidesCommits)));
+  const committed = hidesCommits ? null : new CommittedLog(cluster, regionId);
+  const logs = cluster.stores.map((store, i) => reuseEqual(before[i], readLog(store, findPeer(store, regionId), committed)));
   return logs.length === before.length && logs.every((log, i) => log === before[i]) ? before : logs;
 }
 
-function readLog(store: Store, peer: Peer | undefined, hidesCommit: boolean): StoreLog {
+const noCommits: CommitBounds = { commit: 0, committedThrough: 0, unknownThrough: 0 };
+
+/** committed: null if commits are hidden. */
+function readLog(store: Store, peer: Peer | undefined, committed: CommittedLog | null): StoreLog {
+  const hidesCommit = committed === null;
   const role = displayRole(store, peer);
   const running = store.paused ? "paused" : peer?.role === Role.UNSPECIFIED ? "unknown" : null;
   const lack = findLack(store, peer);
-  const { term, leader, entries, firstIndex, lastIndex, syncedIndex, commit, applied, progress } = peer && !lack ? peer : noLog;
+  const { term, leader, entries, firstIndex, lastIndex, syncedIndex, applied, progress } = peer && !lack ? peer : noLog;
   return {
     storeId: store.id,
     role,
@@ -53,7 +58,7 @@ function readLog(store: Store, peer: Peer | undefined, hidesCommit: boolean): St
     firstIndex,
     lastIndex,
     syncedIndex,
-    commit: hidesCommit ? 0 : commit,
+    ...(committed && peer && !lack ? committed.boundsOf(peer) : noCommits),
     applied: hidesCommit ? 0 : applied,
     hidesCommit,
     progress: role === "leader" ? progress : noLog.progress,
@@ -118,4 +123,14 @@ export function writesValue(entry: Entry | null | undefined, value: string): boo
 /** The newest entry of each log that writes a value. */
 export function indexesOfValue(logs: readonly StoreLog[], value: string): number[] {
   return logs.flatMap((log) => log.entries.findLast((entry) => writesValue(entry, value))?.index ?? []);
+}
+
+/** What can be said of all the entries that are drawn hollow. */
+export function hollowStatus(logs: readonly StoreLog[]): CommitStatus {
+  return logs.some((log) => log.unknownThrough > log.committedThrough) ? "unknown" : "uncommitted";
+}
+
+/** Reports whether a store has a committed entry without knowing that. */
+export function hasUnaware(logs: readonly StoreLog[]): boolean {
+  return logs.some((log) => log.committedThrough > log.commit);
 }

@@ -3,7 +3,7 @@ import { PeerRole, type Region as PbRegion } from "../../pb/metapb/v1/metapb_pb"
 import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { compareBytes } from "./bytes";
-import type { Cluster, Entry, Message, Peer, Region, RegionView, SnapshotTransfer, Store } from "./state";
+import type { Cluster, Entry, LogPosition, Message, Peer, Region, RegionView, SnapshotTransfer, Store } from "./state";
 
 export type { RegionView };
 
@@ -22,6 +22,21 @@ export function listPeers(cluster: Cluster, regionId: number): Peer[] {
 
 export function findEntry(peer: Peer | undefined, index: number): Entry | undefined {
   return peer?.entries[peer.entries.length - 1 - (peer.lastIndex - index)];
+}
+
+/** The term of an entry of a peer's log, or of the last one in its snapshot; undefined if it has none there, or that is not known. */
+export function termAt(peer: Peer, index: number): number | undefined {
+  if (index === 0) return 0;
+  return index === peer.firstIndex - 1 ? peer.snapshotTerm || undefined : findEntry(peer, index)?.term;
+}
+
+/** Where a peer's log ends; undefined if that is not known. A log that is only a snapshot ends where the snapshot does. */
+export function logEnd(peer: Peer): LogPosition | undefined {
+  const isUnreported = peer.firstIndex === 0 && peer.entries.length === 0;
+  // A store may have applied and compacted entries before it writes them.
+  const index = Math.max(peer.lastIndex, peer.firstIndex - 1);
+  const term = isUnreported ? undefined : termAt(peer, index);
+  return term === undefined ? undefined : { index, term };
 }
 
 export function storesWithEntry(cluster: Cluster, regionId: number, { index, term }: Entry): readonly Store[] {

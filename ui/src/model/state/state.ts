@@ -37,7 +37,21 @@ export interface Cluster {
   readonly lacksDetails?: boolean;
   /** A simulation's latest balance. That of a live cluster is in its status. */
   readonly balance?: BalanceProgress;
+  /** By region id, ascending. A region has none before the page has seen one of its commits. */
+  readonly commitPoints?: readonly CommitPoint[];
 }
+
+export interface LogPosition {
+  readonly index: number;
+  readonly term: number;
+}
+
+/** The entry with the highest index that has ever been committed in a region. Its term is 0 if that is not known. */
+export interface CommitPoint extends LogPosition {
+  readonly regionId: number;
+}
+
+export type Vote = Pick<Peer, "term" | "vote">;
 
 export const noCluster: Cluster = {
   seq: 0,
@@ -180,11 +194,15 @@ export interface Peer {
   readonly term: number;
   /** The store voted for in this term; 0 is none. */
   readonly vote: number;
+  /** In a run with bugs: the first vote that it has cleared or forgotten, in the latest term in which that has happened. */
+  readonly lostVote?: Vote;
   /** The store known as leader; 0 is none. */
   readonly leader: number;
   readonly commit: number;
   readonly applied: number;
   readonly firstIndex: number;
+  /** The term of the entry before firstIndex; 0 or absent if there is none, or it is not known. */
+  readonly snapshotTerm?: number;
   readonly lastIndex: number;
   /** The last entry that would survive a crash. */
   readonly syncedIndex: number;

@@ -75,6 +75,7 @@ export class EncodedEvents {
     const [event] = this.between(seq - 1, seq).decode();
     event.stateDigest = 0n;
     if (event.body.case === "messageSent") event.body.value.message!.snapshotSignal = SnapshotSignal.UNSPECIFIED;
+    for (const log of logsIn(event)) log.snapshotTerm = 0n;
     return event;
   }
 
@@ -112,4 +113,25 @@ export function splitFrame(bytes: Uint8Array): { frame: Frame; events: EncodedEv
   const frame = offsets[0] > 0 ? fromBinary(FrameSchema, bytes.subarray(0, offsets[0])) : create(FrameSchema);
   const lastSeq = Number(frame.status?.seq ?? 0n);
   return { frame, events: new EncodedEvents(lastSeq - offsets.length + 2, bytes, offsets) };
+}
+
+/** The parts of an event that say where a log begins. */
+function logsIn({ body }: Event): readonly { snapshotTerm: bigint }[] {
+  switch (body.case) {
+    case "logCompacted":
+      return [body.value];
+    case "peerCreated":
+    case "snapshotRestored":
+      return body.value.peer ? [body.value.peer] : [];
+    case "runStarted":
+      return body.value.stores.flatMap((store) => store.peers);
+    case "storeAdded":
+    case "storeStarted":
+    case "storeCrashed":
+    case "storeStopped":
+    case "storeStateReported":
+      return body.value.store?.peers ?? [];
+    default:
+      return [];
+  }
 }

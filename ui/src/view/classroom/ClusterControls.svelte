@@ -2,10 +2,10 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { fromCore, t, tn } from "../../i18n";
+  import { findNewestLog } from "../../model/decisions/logs";
   import { storeName } from "../../model/words/describe";
   import { toSentence } from "../../model/words/format";
   import { findPeer } from "../../model/state/regions";
-  import type { Peer } from "../../model/state/state";
   import { liveActivity } from "../activities/liveActivity";
   import { router } from "../navigation/router.svelte";
   import { extensions } from "../session/extensions";
@@ -60,8 +60,7 @@
   /** The store with the newest log, from which the cluster can be recovered. */
   const survivor = $derived.by(() => {
     const peers = connected.flatMap((s) => findPeer(onScreen.cluster.stores.find((known) => known.id === s.id), 1) ?? []);
-    const newer = (a: Peer, b: Peer) => (b.entries.at(-1)?.term ?? 0) - (a.entries.at(-1)?.term ?? 0) || b.lastIndex - a.lastIndex;
-    return connected.length * 2 <= stores.length ? peers.sort(newer)[0]?.storeId : undefined;
+    return connected.length * 2 <= stores.length ? findNewestLog(peers)?.storeId : undefined;
   });
   const selected = $derived(sharedSelection.selected.kind === "store" ? sharedSelection.selected.id : 0);
 

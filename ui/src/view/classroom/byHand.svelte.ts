@@ -1,10 +1,12 @@
-/** Lets the class answer requests for votes in place of a store. The store's own answer then says what would have been right. */
+/** Lets the class answer requests for votes in place of a store. The paper's rules then say what was right. */
 import { untrack } from "svelte";
 import { t } from "../../i18n";
 import { deliverMessage, reverseVote } from "../../model/actions/builders";
+import { answersVote } from "../../model/decisions/vote";
 import { isVoteRequest, storeName } from "../../model/words/describe";
-import { findPeer } from "../../model/state/regions";
-import type { Message } from "../../model/state/state";
+import { findPeer, logEnd } from "../../model/state/regions";
+import type { LogPosition, Message, Peer } from "../../model/state/state";
+import { judgeClassVote } from "../../model/words/outcome/reversedVote";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import { commands } from "../session/commands";
@@ -53,8 +55,9 @@ class ByHand {
     await playback.paused();
     const voter = onScreen.cluster.stores.find((s) => s.id === request.to);
     const peer = voter && findPeer(voter, request.regionId);
-    if (!voter?.up || !peer || !isInFlight(request)) this.request = null;
-    else classroom.ask(voteQuestion(voteRequestOf(request, peer)), 0);
+    const end = peer && logEnd(peer);
+    if (!voter?.up || !end || !isInFlight(request)) this.request = null;
+    else classroom.ask(voteQuestion(voteRequestOf(request, peer, end)), 0);
   }
 
   /** Lets the store answer as most of the class have. */
@@ -75,18 +78,13 @@ class ByHand {
     }
     // If the class cannot decide, the store does.
     const says = yes === no ? !own.reject : yes > no;
-    const isRight = says !== own.reject;
-    if (!isRight) await commands.act(reverseVote(own.id));
-    const asRules = says ? t("{voter} says yes, as Raft’s rules demand.", { voter }) : t("{voter} says no, as Raft’s rules demand.", { voter });
-    const asClass = says
-      ? t("{voter} says yes, as your class wanted. Raft’s rules say no. Play on to see what comes of it.", { voter })
-      : t("{voter} says no, as your class wanted. Raft’s rules say yes. Play on to see what comes of it.", { voter });
-    const sentence = isRight ? asRules : asClass;
-    notices.current = { tone: isRight ? "info" : "bad", sentence };
+    const { sentence, isWrong } = judgeClassVote(onScreen.history, own, says);
+    if (says === own.reject) await commands.act(reverseVote(own.id));
+    notices.current = { tone: isWrong ? "bad" : "info", sentence };
   }
 
   async #waitForAnswer(request: Message, runNumber: number): Promise<Message | null> {
-    const isAnswer = (m: Message) => m.id > request.id && m.from === request.to && m.to === request.from && isResponse(m);
+    const isAnswer = (m: Message) => m.id > request.id && answersVote(m, request);
     for (let i = 0; i < answerEventsMax && onScreen.runNumber === runNumber; i++) {
       const answer = onScreen.cluster.messages.find(isAnswer);
       if (answer) return answer;
@@ -94,10 +92,6 @@ class ByHand {
     }
     return null;
   }
-}
-
-function isResponse({ type }: Message): boolean {
-  return type === MessageType.VOTE_RESPONSE || type === MessageType.PRE_VOTE_RESPONSE;
 }
 
 function election({ from, term, type, regionId }: Message): string {
@@ -108,15 +102,17 @@ function isInFlight({ id }: Message): boolean {
   return onScreen.cluster.messages.some((m) => m.id === id);
 }
 
-function voteRequestOf(request: Message, peer: NonNullable<ReturnType<typeof findPeer>>): VoteRequest {
+function voteRequestOf(request: Message, peer: Peer, end: LogPosition): VoteRequest {
+  // The class is judged by the paper, in which no vote is forgotten.
+  const vote = [peer.lostVote, peer].find((of) => of?.term === request.term)?.vote;
   return {
     candidate: request.from,
     voter: request.to,
     preVote: request.type === MessageType.PRE_VOTE,
     term: request.term,
     candidateLog: [request.logTerm, request.index],
-    voterLog: [peer.entries.at(-1)?.term ?? 0, peer.lastIndex],
-    votedFor: peer.term === request.term ? peer.vote : 0,
+    voterLog: [end.term, end.index],
+    votedFor: vote ?? 0,
   };
 }
 

@@ -1,9 +1,10 @@
 /** Draws the table of logs for pictures, with the same columns and labels as on the page. */
 import { t } from "../../i18n";
+import { describeCommitStatus } from "../../model/words/describe/entries";
 import { shortStoreName, storeName } from "../../model/words/describe/names";
 import { joinSentences, withDetail, withFullStop } from "../../model/words/format";
 import type { Cell, Row } from "../../model/logTable/logTable";
-import type { StoreLog } from "../../model/logTable/storeLogs";
+import { hasUnaware, hollowStatus, type StoreLog } from "../../model/logTable/storeLogs";
 import {
   cellGap,
   compactGap,
@@ -92,7 +93,7 @@ export function drawLogs(
     { "font-family": portableFonts(theme("--font")), "font-size": 12 },
     line(0, ...header),
     ...rows.map((row, i) => line(i + 1, ...drawRow(row))),
-    ...(columns.length > 0 ? [line(Math.max(rows.length, rowsReserved) + 1, ...drawKey(theme))] : []),
+    ...(columns.length > 0 ? [line(Math.max(rows.length, rowsReserved) + 1, ...drawKey(logs, theme))] : []),
   );
   return {
     content,
@@ -138,8 +139,10 @@ function box(x: number, width: number, looks: Readonly<Record<string, unknown>>)
   return newElement("rect", { x, y: 2, width: Math.max(0, width), height: boxHeight, rx: 4, "stroke-width": 1.25, ...looks });
 }
 
+type EntryLook = Pick<Cell, "committed" | "unaware" | "applied" | "synced">;
+
 function drawEntry(
-  { committed, applied, synced }: Pick<Cell, "committed" | "applied" | "synced">,
+  { committed, unaware, applied, synced }: EntryLook,
   x: number,
   width: number,
   tint: string,
@@ -151,6 +154,7 @@ function drawEntry(
   );
   return [
     box(x, width, { fill: committed ? tint : theme("--panel"), stroke: tint }),
+    ...(unaware ? [newElement("path", { d: `M${x + width - 10} 2h6a4 4 0 0 1 4 4v6z`, fill: tint })] : []),
     ...(synced
       ? []
       : [newElement("path", { d: stripes.join(""), stroke: committed ? theme("--text") : tint, "stroke-width": 1.5, opacity: 0.35 })]),
@@ -167,16 +171,17 @@ function drawMarks({ matchAfter, nextAfter }: Pick<Cell, "matchAfter" | "nextAft
   return paths.map((d) => newElement("path", { d, fill: theme("--leader") }));
 }
 
-function drawKey(theme: ThemeValues): SVGElement[] {
+function drawKey(logs: readonly StoreLog[], theme: ThemeValues): SVGElement[] {
   const muted = theme("--muted");
-  const entry = (committed: boolean, applied: boolean, synced: boolean) => (x: number) =>
-    drawEntry({ committed, applied, synced }, x, 18, muted, theme);
+  const entry = (look: Partial<EntryLook>) => (x: number) =>
+    drawEntry({ committed: false, unaware: false, applied: false, synced: true, ...look }, x, 18, muted, theme);
   const mark = (matchAfter: boolean) => (x: number) => drawMarks({ matchAfter, nextAfter: !matchAfter }, x + 15, theme);
   const items = [
-    [t("not committed"), entry(false, false, true)],
-    [termName("committed"), entry(true, false, true)],
-    [termName("applied"), entry(true, true, true)],
-    [termName("not synced"), entry(false, false, false)],
+    [describeCommitStatus(hollowStatus(logs)), entry({})],
+    ...(hasUnaware(logs) ? [[describeCommitStatus("unaware"), entry({ unaware: true })] as const] : []),
+    [termName("committed"), entry({ committed: true })],
+    [termName("applied"), entry({ committed: true, applied: true })],
+    [termName("not synced"), entry({ synced: false })],
     [termName("match"), mark(true)],
     [termName("next"), mark(false)],
   ] as const;

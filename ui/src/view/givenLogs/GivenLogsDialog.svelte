@@ -3,6 +3,7 @@
   import { untrack } from "svelte";
   import { t } from "../../i18n";
   import { serversOnStage } from "../../model/givenLogs/logText";
+  import { changedRulesLabel } from "../../model/words/describe/plantedBugs";
   import { dialogs } from "../session/dialogs.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import Dialog from "../widgets/Dialog.svelte";
@@ -12,6 +13,11 @@
 
   let notice = $state("");
   let textBefore = $state("");
+  /** The bugs of the run on the stage, if the logs are its own, and of the run that Play starts. */
+  const bugs = $derived([
+    ...((dialogs.givenLogs?.fromStage && onScreen.cluster.config?.bugs) || []),
+    ...(dialogs.givenLogs?.settings?.bugs ?? []),
+  ]);
 
   $effect(() => {
     const { givenLogs } = dialogs;
@@ -29,6 +35,6 @@
 </script>
 
 <Dialog bind:open={() => dialogs.givenLogs !== null, (open) => open || (dialogs.givenLogs = null)} title={t("Enter logs")} isWide>
-  <LogEditor notice={draft.text === textBefore ? notice : ""} />
+  <LogEditor changes={changedRulesLabel([...new Set(bugs)])} notice={draft.text === textBefore ? notice : ""} />
   <StartBar settings={dialogs.givenLogs?.settings ?? null} />
 </Dialog>

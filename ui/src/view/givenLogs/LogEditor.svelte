@@ -16,8 +16,8 @@
   import GuessForm from "./GuessForm.svelte";
   import WalkBar from "./WalkBar.svelte";
 
-  /** notice: why the logs on the stage were not taken. */
-  const { notice }: { notice: string } = $props();
+  /** notice: why the logs on the stage were not taken. changes: names the run's changed rules; "" if it has none. */
+  const { notice, changes }: { notice: string; changes: string } = $props();
   const id = $props.id();
   const serversMax = 9;
   const example = "S1: 1 1 2\nS2: 1 1 (down)\nS3: -";
@@ -199,6 +199,11 @@
       tabindex="-1"
       bind:this={answers}
     >
+      {#if analysis && changes}
+        <p class="bad">
+          {t("{changes}. These answers assume the paper’s rules, so a run with changed rules may end otherwise.", { changes })}
+        </p>
+      {/if}
       {#if shown}
         <Answers analysis={shown} verdicts={draft.hidesAnswers ? judgeGuess(guess, shown) : {}} onwalk={startWalk} />
       {:else if analysis}

@@ -2,6 +2,7 @@
   import { t, tc } from "../../i18n";
   import { linkActions, messageActions } from "../../model/actions/faultActions";
   import type { MenuAction } from "../../model/actions/membershipActions";
+  import { findCommitStatus } from "../../model/decisions/commit";
   import { describeMissingEntry, isSnapshotProbe, messageDetail, messageStatus, messageTitle, messageTypeName, storeName } from "../../model/words/describe";
   import { describeEntry } from "../../model/words/describe/entries";
   import { eventSentence } from "../../model/words/describe/events";
@@ -97,12 +98,14 @@
     if (selected.kind !== "entry") return [];
     const entry = findEntry(peer, selected.index);
     if (!peer || !entry) return [];
+    const store = storeName(selected.storeId);
+    const answers = { known: t("yes"), unaware: t("yes, but {store} does not know", { store }), uncommitted: t("no"), unknown: t("not known to {store}", { store }) };
     return [
       [t("command"), describeEntry(entry)],
       termRow("term", entry.term),
       [t("size"), formatSize(entry.sizeBytes)],
       [t("synced here"), entry.index <= peer.syncedIndex ? t("yes") : t("not yet")],
-      termRow("committed", entry.index <= peer.commit ? t("yes") : t("not known to {store}", { store: storeName(selected.storeId) })),
+      termRow("committed", answers[findCommitStatus(cluster, peer, entry.index)]),
       termRow("applied", entry.index <= peer.applied ? t("yes") : t("not yet")),
       [t("held by"), formatSeries(storesWithEntry(cluster, selected.regionId, entry).map((s) => storeName(s.id)))],
     ];

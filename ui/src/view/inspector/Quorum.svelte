@@ -41,9 +41,6 @@
 
 <section aria-labelledby="quorum-title">
   <h2 id="quorum-title" tabindex="-1" bind:this={heading}>{t("Quorum of region {region}", { region: onScreen.regionId })}</h2>
-  {#if onScreen.cluster.config?.bugs.some(changesARule)}
-    <p class="bad">{t("This run changes a rule. The answers below hold only with the rule intact.")}</p>
-  {/if}
   <table>
     <thead>
       <tr><th>{t("Voter")}</th><th>{tc("state of a voter", "Now")}</th><th>{t("If lost")}</th></tr>
@@ -58,6 +55,9 @@
       {/each}
     </tbody>
   </table>
+  {#if onScreen.cluster.config?.bugs.some(changesARule)}
+    <p class="bad">{t("This run changes a rule. The answers below hold only with the rule intact.")}</p>
+  {/if}
   <div aria-live="polite" bind:this={outcome}>
     {#await loadAnalyzer()}
       <p class="muted">{t("Loading…")}</p>

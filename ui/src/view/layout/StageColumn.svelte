@@ -1,8 +1,8 @@
 <!-- The middle of the page: the stage, with the region above it and the command line below. -->
 <script lang="ts">
   import { fromCore, t } from "../../i18n";
+  import { ignoresOldLeaders } from "../../model/decisions/append";
   import { toSentence } from "../../model/words/format";
-  import { ignoresOldLeaders } from "../../model/state/paperSettings";
   import { messagesOfRegion } from "../../model/state/regions";
   import CommandPanel from "../clients/CommandPanel.svelte";
   import { contributions } from "../session/contributions.svelte";

@@ -1,4 +1,4 @@
-<!-- A cell of the table of logs. An entry is filled when committed, underlined when applied, and hatched while not synced. -->
+<!-- A cell of the table of logs. An entry is filled once its store knows of the commit, underlined when applied, and hatched while not synced. -->
 <script lang="ts">
   import { t } from "../../i18n";
   import type { Cell } from "../../model/logTable/logTable";
@@ -43,6 +43,7 @@
     <div
       class="log-box {kind}"
       class:committed={cell.committed}
+      class:unaware={cell.unaware}
       class:applied={cell.applied}
       class:unsynced={entry && !cell.synced}
       class:continued={kind === "snapshot" && cell.snapshotEnd === 0}

@@ -8,6 +8,8 @@
   import Pencil from "@lucide/svelte/icons/pencil";
   import UnfoldHorizontal from "@lucide/svelte/icons/unfold-horizontal";
   import "./entryLooks.css";
+  import { hasUnaware, hollowStatus, type StoreLog } from "../../model/logTable/storeLogs";
+  import { describeCommitStatus } from "../../model/words/describe/entries";
   import { isInferred } from "../../model/words/describe/names";
 
   interface Props {
@@ -15,8 +17,7 @@
     isNarrow: boolean;
     isCompact: boolean;
     hasEntries: boolean;
-    hasApplied: boolean;
-    hidesCommits: boolean;
+    logs: readonly StoreLog[];
     /** Where the buttons lead; null: nowhere. */
     older: number | null;
     newer: number | null;
@@ -25,8 +26,9 @@
     ontoggle?: () => void;
     onedit?: () => void;
   }
-  const { explanation, isNarrow, isCompact, hasEntries, hasApplied, hidesCommits, older, newer, onturn, ontoggle, onedit }: Props =
-    $props();
+  const { explanation, isNarrow, isCompact, hasEntries, logs, older, newer, onturn, ontoggle, onedit }: Props = $props();
+  const hasApplied = $derived(logs.some((log) => log.applied > 0));
+  const hidesCommits = $derived(logs.some((log) => log.hidesCommit));
   const termKey = $derived(isCompact ? t("Numbers are terms") : t("{label}: term 1", { label: "t1" }));
 </script>
 
@@ -60,7 +62,8 @@
     {:else if hasEntries}
       <div class="items">
         {#if isCompact}<span>{termKey}</span>{/if}
-        <span><i class="log-box entry"></i>{t("not committed")}</span>
+        <span><i class="log-box entry"></i>{describeCommitStatus(hollowStatus(logs))}</span>
+        {#if !isNarrow || hasUnaware(logs)}<span><i class="log-box entry unaware"></i>{describeCommitStatus("unaware")}</span>{/if}
         {#if !isNarrow}<span><i class="log-box entry committed"></i>{t("committed")}</span>{/if}
         <span><i class="log-box entry committed applied"></i>{t("applied")}</span>
         <span><i class="log-box entry unsynced"></i>{t("not synced")}</span>

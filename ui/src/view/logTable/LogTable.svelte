@@ -299,8 +299,7 @@
     {explanation}
     isNarrow={layout.isNarrow}
     hasEntries={columns.length > 0}
-    hidesCommits={logs.some((log) => log.hidesCommit)}
-    hasApplied={logs.some((log) => log.applied > 0)}
+    {logs}
     isCompact={layout.isCompact}
     ontoggle={layout.mayBeCompact ? () => (wantsCommands = layout.isCompact) : undefined}
     {onedit}

@@ -2,8 +2,9 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import type { Named, Part } from "../../lesson/lesson";
+  import { describeCommitStatus } from "../../model/words/describe/entries";
   import { shortStoreName } from "../../model/words/describe/names";
-  import { readLogs, type StoreLog } from "../../model/logTable/storeLogs";
+  import { hollowStatus, readLogs, type StoreLog } from "../../model/logTable/storeLogs";
   import type { Cluster } from "../../model/state/state";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import { countColumns } from "../widgets/fitText";
@@ -71,6 +72,7 @@
                 <div
                   class="log-box {cell.kind}"
                   class:committed={cell.committed}
+                  class:unaware={cell.unaware}
                   class:applied={cell.applied}
                   class:unsynced={cell.entry && !cell.synced}
                   style:--tint={cell.entry && termColour(cell.entry.term)}
@@ -93,7 +95,8 @@
         <span>{t("Commits are hidden until the answer.")}</span>
       {:else}
         <span><i class="log-box entry committed"></i>{t("committed")}</span>
-        <span><i class="log-box entry"></i>{t("not known here to be committed")}</span>
+        <span><i class="log-box entry unaware"></i>{describeCommitStatus("unaware")}</span>
+        <span><i class="log-box entry"></i>{describeCommitStatus(hollowStatus(logs))}</span>
       {/if}
     </p>
   {/if}

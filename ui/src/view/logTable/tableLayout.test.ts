@@ -23,7 +23,7 @@ function empty(index: number, term: number): Entry {
 
 function log(storeId: number, entries: readonly Entry[], more: Partial<StoreLog> = {}): StoreLog {
   const lastIndex = entries.at(-1)?.index ?? 0;
-  const indexes = { firstIndex: 1, lastIndex, syncedIndex: lastIndex, commit: 0, applied: 0 };
+  const indexes = { firstIndex: 1, lastIndex, syncedIndex: lastIndex, commit: 0, committedThrough: 0, unknownThrough: 0, applied: 0 };
   return { storeId, role: "follower", condition: null, lack: null, term: 1, leader: 0, entries, progress: [], ...indexes, ...more };
 }
 

@@ -1,16 +1,18 @@
 /** The reducer: (cluster, event) → cluster. A pure function; every view shows its result. */
-import type { Event, Keyframe, PeerTimer, RoleChanged, StoreState } from "../../../pb/sessionpb/v1/event_pb";
+import type { Committed, Event, Keyframe, PeerTimer, RoleChanged, StoreState } from "../../../pb/sessionpb/v1/event_pb";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import type { Config } from "../../../pb/sessionpb/v1/run_pb";
 import { clockAfterSet, clockFromProto } from "../clock";
 import { forRegion } from "../commandRouting";
 import { withHold, withDueTime } from "../messagePosition";
+import { findPeerOn } from "../regions";
 import type { Cluster, LostMessage, Message, Operation, Peer, Store, Timer } from "../state";
 import { mergeProgress, messageFromProto, operationFromProto, storeFromProto, timerFromProto, violationFromProto } from "./fromProto";
 import { replaceAt, withPeer, withStore } from "./immutableUpdates";
 import { applyKeyChanges, withCompactedLog, withCorruptedValue, withInferredLog, withSynced, withWriteStarted, withWritten } from "./logEvents";
 import { mapPeerStores, withChangedRegion, withCreatedPeer, withPeerState, withSnapshotProgress } from "./regionEvents";
+import { raiseCommitPoint, withLostVote } from "./remembered";
 
 export const lostMessagesMax = 32;
 export const operationsMax = 200;
@@ -30,6 +32,7 @@ export function clusterFromKeyframe(keyframe: Keyframe): Cluster {
       violations: [],
       peerStores: new Map(),
       balance: keyframe.balance,
+      commitPoints: keyframe.commitPoints.map(({ regionId, index, term }) => ({ regionId: Number(regionId), index: Number(index), term: Number(term) })),
     },
     keyframe.stores,
   );
@@ -52,7 +55,7 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
   switch (body.case) {
     case "runStarted":
       return withStores(
-        { ...cluster, config: body.value.config ?? null, messages: [], lost: [], operations: [], violations: [] },
+        { ...cluster, config: body.value.config ?? null, messages: [], lost: [], operations: [], violations: [], commitPoints: [] },
         body.value.stores,
       );
     case "ticked":
@@ -81,7 +84,7 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
       };
     }
     case "roleChanged":
-      return withPeer(cluster, storeId, body.value.regionId, (peer) => withRoleChange(cluster, peer, body.value));
+      return withPeer(cluster, storeId, body.value.regionId, (peer) => withLostVote(cluster, withRoleChange(cluster, peer, body.value)));
     case "writeStarted":
       return withStore(cluster, storeId, (store) => withWriteStarted(store, body.value, timeMicros));
     case "logInferred":
@@ -91,10 +94,7 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
     case "synced":
       return withStore(cluster, storeId, (store) => withSynced(store, Number(body.value.writeId)));
     case "committed":
-      return withPeer(cluster, storeId, body.value.regionId, (peer) => ({
-        ...peer,
-        commit: Number(body.value.index),
-      }));
+      return withCommit(cluster, storeId, body.value);
     case "applied":
       return withPeer(cluster, storeId, body.value.regionId, (peer) => {
         const { index, changes } = body.value;
@@ -189,7 +189,7 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
     case "regionChanged":
       return withChangedRegion(cluster, storeId, body.value);
     case "logCompacted":
-      return withPeer(cluster, storeId, body.value.regionId, (peer) => withCompactedLog(peer, Number(body.value.firstIndex)));
+      return withPeer(cluster, storeId, body.value.regionId, (peer) => withCompactedLog(peer, body.value));
     case "snapshotProgress":
       return withStore(cluster, storeId, (store) => withSnapshotProgress(store, body.value));
     case "snapshotRestored":
@@ -261,6 +261,15 @@ function withDelivery(cluster: Cluster, id: number): Cluster {
   });
 }
 
+function withCommit(cluster: Cluster, storeId: number, { regionId, index }: Committed): Cluster {
+  const peer = findPeerOn(cluster, storeId, Number(regionId));
+  if (!peer) return cluster;
+  const commit = Number(index);
+  const commitPoints = raiseCommitPoint(cluster, peer, commit);
+  const next = commitPoints === cluster.commitPoints ? cluster : { ...cluster, commitPoints };
+  return withPeer(next, storeId, regionId, () => ({ ...peer, commit }));
+}
+
 function withRoleChange(cluster: Cluster, peer: Peer, change: RoleChanged): Peer {
   const store = (id: bigint) => cluster.peerStores.get(Number(id)) ?? 0;
   const role = change.role;
@@ -315,7 +324,10 @@ function withStores(cluster: Cluster, states: readonly StoreState[]): Cluster {
 function withStoreState(cluster: Cluster, state: StoreState): Cluster {
   // The disk may hold a peer that was since replaced by another.
   const peerStores = mapPeerStores(cluster.peerStores, [state]);
-  return withStore({ ...cluster, peerStores }, Number(state.id), (store) => storeFromProto(state, peerStores, store.clock));
+  return withStore({ ...cluster, peerStores }, Number(state.id), ({ clock }) => {
+    const store = storeFromProto(state, peerStores, clock);
+    return { ...store, peers: store.peers.map((peer) => withLostVote(cluster, peer)) };
+  });
 }
 
 function withAddedStore(cluster: Cluster, state: StoreState, timeMicros: number): Cluster {

@@ -203,6 +203,7 @@ export function peerFromProto(p: PeerState, storeId: number, peerStores: Readonl
     commit: Number(p.commit),
     applied: Number(p.applied),
     firstIndex: Number(p.firstIndex),
+    snapshotTerm: Number(p.snapshotTerm),
     lastIndex: Number(p.lastIndex),
     syncedIndex: Number(p.syncedIndex),
     entries: p.entries.map(entryFromProto),

@@ -1,8 +1,8 @@
 /** Applies disk writes to logs, and log entries to keys. */
-import type { DiskCorrupted, KeyChange, LogEntry, PeerWrite, WriteStarted } from "../../../pb/sessionpb/v1/event_pb";
+import type { DiskCorrupted, KeyChange, LogCompacted, LogEntry, PeerWrite, WriteStarted } from "../../../pb/sessionpb/v1/event_pb";
 import { firstIndexWhere } from "../../collections/binarySearch";
 import { compareBytes, formatBytes } from "../bytes";
-import { listsAllKeys } from "../regions";
+import { listsAllKeys, termAt } from "../regions";
 import type { Entry, KeyRecord, Peer, Store } from "../state";
 import { entryFromProto, keyRecordFromProto, writeFromProto } from "./fromProto";
 import { replaceAt } from "./immutableUpdates";
@@ -117,7 +117,10 @@ export function keysBefore(peer: Peer, end: Uint8Array): Keys {
 }
 
 /** The log now begins at firstIndex. */
-export function withCompactedLog(peer: Peer, firstIndex: number): Peer {
+export function withCompactedLog(peer: Peer, compacted: LogCompacted): Peer {
+  const firstIndex = Number(compacted.firstIndex);
+  // Stores of version 0.3 and before do not report the term.
+  const snapshotTerm = Number(compacted.snapshotTerm) || termAt(peer, firstIndex - 1);
   const gone = peer.entries.length - (peer.lastIndex - (firstIndex - 1));
-  return { ...peer, firstIndex, entries: gone > 0 ? peer.entries.slice(gone) : peer.entries };
+  return { ...peer, firstIndex, snapshotTerm, entries: gone > 0 ? peer.entries.slice(gone) : peer.entries };
 }

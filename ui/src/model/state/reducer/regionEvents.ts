@@ -15,6 +15,7 @@ import type { Cluster, Store } from "../state";
 import { peerFromProto, snapshotTransferFromProto } from "./fromProto";
 import { replaceAt, withPeer, withStore } from "./immutableUpdates";
 import { keysBefore } from "./logEvents";
+import { withLostVote } from "./remembered";
 
 export function withCreatedPeer(cluster: Cluster, storeId: number, event: PeerCreated): Cluster {
   if (!event.peer) return cluster;
@@ -54,7 +55,7 @@ export function withSnapshotProgress(store: Store, event: SnapshotProgress): Sto
 
 export function withPeerState(cluster: Cluster, storeId: number, state: PeerState): Cluster {
   const peerStores = addPeerStores(cluster.peerStores, state.region ? [state.region] : [], [[state.peerId, storeId]]);
-  const peer = peerFromProto(state, storeId, peerStores);
+  const peer = withLostVote(cluster, peerFromProto(state, storeId, peerStores));
   return withStore({ ...cluster, peerStores }, storeId, (store) => ({
     ...store,
     peers: [...store.peers.filter((p) => p.regionId !== peer.regionId), peer].sort((a, b) => a.regionId - b.regionId),

@@ -1,14 +1,14 @@
-/** Explains why an entry is not committed yet, from the cluster's state alone. The claims checker verifies every sentence. */
+/** Explains why an entry is not committed yet, or its store does not know that it is. The claims checker verifies every sentence. */
 import { t, tc, tn } from "../../../i18n";
+import { commitStatus, CommittedLog, decideCommit, storesWithDurableEntry } from "../../decisions/commit";
+import { findCommitNews, findNextStep, findObstacle, progressKinds, type NextStep, type Obstacle } from "../../decisions/commitProgress";
 import { describeFilter, linkLabel, listStores, storeName } from ".";
-import { CrashMoment, DiskFault, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
+import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { formatDuration, joinSentences } from "../format";
-import { linkState } from "../../state/linkState";
 import { hasQuorum, learners, majorities, votersAll, type Majority } from "../../state/members";
-import { findBlockingFilter, messageFate } from "../../state/messageFate";
-import { findEntry, findLeader, findPeer, findPeerOn, findSnapshotTo, listPeers } from "../../state/regions";
-import { rulesOfBugs } from "../../decisions/ruleId";
-import type { Cluster, Entry, Message, Peer, Store, Write } from "../../state/state";
+import { findEntry, findLeader, findPeer, findPeerOn } from "../../state/regions";
+import { findChange } from "../../decisions/ruleId";
+import type { Cluster, Entry, Peer, Store } from "../../state/state";
 import { bugDescriptions } from "./plantedBugs";
 
 export interface CommitBlockers {
@@ -36,18 +36,23 @@ export function findCommitBlockers(cluster: Cluster, nowMicros: number, regionId
   const entry = findEntry(peer, index);
   if (!store || !peer || !entry) return null;
   const leader = findLeader(cluster, regionId);
-  const change = cluster.config?.bugs.find((bug) => rulesOfBugs[bug]?.some((rule) => rule === "commit" || rule === "acknowledged"));
-  if (change) {
-    const title = index <= peer.commit ? t("Why is entry {index} committed?", { index }) : t("Why is entry {index} not committed on {store}?", { index, store: storeName(storeId) });
-    return { title, sentences: [t("This run does not commit by Raft’s rule."), bugDescriptions[change].effect], messageIds: [], section: "§5.3" };
-  }
-  if (index <= peer.commit) {
-    return { title: t("Why is entry {index} committed?", { index }), sentences: [describeCommitted(cluster, leader ?? peer, entry)], messageIds: [], section: "§5.3" };
-  }
-  const committedBy = findCommittedPeer(cluster, regionId, index, leader);
-  if (committedBy) return explainUnawareStore(cluster, nowMicros, store, peer, entry, committedBy, leader);
+  const committed = new CommittedLog(cluster, regionId);
+  const status = commitStatus(committed.boundsOf(peer), index);
+  if (status === "unaware") return explainUnawareStore(cluster, nowMicros, store, peer, entry, leader);
 
-  const title = t("Why is entry {index} not committed?", { index });
+  const values = { index, store: storeName(storeId) };
+  const change = findChange("commit", cluster.config?.bugs) ?? findChange("acknowledged", cluster.config?.bugs);
+  const byChange = change && [t("This run does not commit by Raft’s rule."), bugDescriptions[change].effect];
+  const answer = (title: string, sentences: string[]): CommitBlockers => ({ title, sentences, messageIds: [], section: "§5.3" });
+  if (status === "known") return answer(t("Why is entry {index} committed?", values), byChange || [describeCommitted(cluster, leader ?? peer, entry)]);
+
+  const notOnStore = t("Why is entry {index} not committed on {store}?", values);
+  if (byChange) return answer(notOnStore, byChange);
+  const term = committed.termAt(index);
+  if (term !== undefined) return answer(notOnStore, [t("Another entry {index} is committed, of term {term}. {store} will drop this one.", { ...values, term })]);
+  if (index <= committed.index) return answer(notOnStore, [t("An entry {index} is committed, but {store} does not know yet whether its own is the same.", values)]);
+
+  const title = status === "unknown" ? notOnStore : t("Why is entry {index} not committed?", { index });
   if (!leader) return { title, sentences: [t("There is no leader, and only a leader can commit an entry."), ...describeMissingVoters(cluster, peer)], messageIds: [], section: "§5.2" };
   if (findEntry(leader, index)?.term !== entry.term) {
     const values = { leader: storeName(leader.storeId), term: leader.term, store: storeName(storeId) };
@@ -55,13 +60,6 @@ export function findCommitBlockers(cluster: Cluster, nowMicros: number, regionId
     return { title, sentences, messageIds: [], section: "§5.3" };
   }
   return { title, ...explainReplication(cluster, nowMicros, leader, entry) };
-}
-
-/** A peer that knows that the entry with this index is committed; the leader, if it does. */
-function findCommittedPeer(cluster: Cluster, regionId: number, index: number, leader: Peer | undefined): Peer | undefined {
-  if (leader && leader.commit >= index) return leader;
-  const peers = listPeers(cluster, regionId);
-  return peers.find((p) => p.commit >= index && findEntry(p, index)) ?? peers.find((p) => p.commit >= index);
 }
 
 /** "S1 and S3 have it on disk, which is a majority of the 3 voters." */
@@ -79,49 +77,30 @@ function describeCommitted(cluster: Cluster, { region }: Peer, entry: Entry): st
 }
 
 /** The entry is committed, but the store does not know that. */
-function explainUnawareStore(cluster: Cluster, nowMicros: number, store: Store, peer: Peer, entry: Entry, committedBy: Peer, leader: Peer | undefined): CommitBlockers {
+function explainUnawareStore(cluster: Cluster, nowMicros: number, store: Store, peer: Peer, entry: Entry, leader: Peer | undefined): CommitBlockers {
   const values = { store: storeName(store.id), index: entry.index };
   const result = { messageIds: [] as readonly number[], section: "§5.3" };
-  const committed = findEntry(committedBy, entry.index);
-  const notCommitted = t("Why is entry {index} not committed on {store}?", values);
-  if (!committed) {
-    return { ...result, title: notCommitted, sentences: [t("An entry {index} is committed, but {store} does not know yet whether its own is the same.", values)] };
-  }
-  if (committed.term !== entry.term) {
-    return { ...result, title: notCommitted, sentences: [t("Another entry {index} is committed, of term {term}. {store} will drop this one.", { ...values, term: committed.term })] };
-  }
   const title = t("Why does {store} not know that entry {index} is committed?", values);
   const with_ = (...sentences: string[]) => ({ ...result, title, sentences });
   if (!store.up) return with_(t("{store} is down, and stores do not have to save what is committed. A leader will tell it again.", values));
   if (store.paused) return with_(describeObstacle("paused", [store.id]));
   if (!leader) return with_(t("There is no leader that could tell it."));
+  if (leader.commit < entry.index) {
+    const names = { leader: storeName(leader.storeId), term: leader.term };
+    return with_(t("Another term’s leader has committed it. {leader} leads term {term}, and has not committed that far yet.", names));
+  }
   const obstacle = findObstacle(cluster, leader.storeId, store.id, [MessageType.APPEND, MessageType.HEARTBEAT], leader.regionId);
-  const messages = cluster.messages
-    .filter((m) => m.to === store.id && m.regionId === leader.regionId && m.term >= peer.term && informs(m, peer, entry.index) && messageFate(cluster, m) === "arrives")
-    .sort((a, b) => a.dueMicros - b.dueMicros);
-  const accepted = messages.find((m) => continuesLog(m, peer));
-  const message = accepted ?? messages[0];
-  if (message) {
+  const news = findCommitNews(cluster, peer, entry.index);
+  if (news) {
+    const { message, isAccepted } = news;
     const arrival = { store: values.store, duration: formatDelay(message.dueMicros, nowMicros), index: message.index, term: message.logTerm };
     // The entry before may be on its way, or have arrived and wait for the disk.
-    const sentence = accepted
+    const sentence = isAccepted
       ? t("A message that says so reaches {store} in {duration}.", arrival)
       : t("A message that says so reaches {store} in {duration}, and counts if {store} has entry {index} of term {term} by then.", arrival);
     return { ...with_(sentence), messageIds: [message.id] };
   }
   return with_(obstacle ? describeObstacle(obstacle, [store.id]) : t("{leader} will tell it with one of its next messages.", { leader: storeName(leader.storeId) }));
-}
-
-/** Whether a store that accepts the message learns from it that the entry with this index is committed. */
-function informs(m: Message, peer: Peer, index: number): boolean {
-  if (m.commit < index) return false;
-  // Raft ignores an append that begins before the commit index.
-  return m.type === MessageType.HEARTBEAT || (m.type === MessageType.APPEND && m.index >= peer.commit && m.index + m.entryTerms.length >= index);
-}
-
-/** Whether the store's log already has the entry before those in the message. */
-function continuesLog(m: Message, peer: Peer): boolean {
-  return m.type === MessageType.HEARTBEAT || m.index === peer.commit || findEntry(peer, m.index)?.term === m.logTerm;
 }
 
 /** Why an entry that the leader has is not committed. */
@@ -131,7 +110,8 @@ function explainReplication(cluster: Cluster, nowMicros: number, leader: Peer, e
   let goal: Entry | undefined = entry;
   // Translators: The entry in question. It takes the place of "entry 7" in "No voter has {entry} on disk yet" and the like.
   let it = tc("the entry, as an object", "it");
-  if (entry.term < leader.term) {
+  const isOlder = decideCommit(leader, entry.term, votersAll(leader.region)).reason === "older term";
+  if (isOlder) {
     goal = leader.entries.find((e) => e.term === leader.term);
     const rule = t("It is from term {term}, and a leader counts copies only for entries of its own term.", { term: entry.term });
     const values = { leader: name, term: leader.term };
@@ -143,9 +123,9 @@ function explainReplication(cluster: Cluster, nowMicros: number, leader: Peer, e
   const steps = votersAll(region).map((id) => findNextStep(cluster, leader, id, goal));
   const storesIn = (some: readonly NextStep[]) => some.map((s) => s.storeId);
   const counted = steps.filter((s) => s.kind === "counted");
-  const suffice = (some: readonly NextStep[]) => hasQuorum(majorities(region, storesIn(some)));
+  const suffice = (some: readonly NextStep[]) => decideCommit(leader, goal.term, storesIn(some)).commits;
   const copies = describeCopies(cluster, leader, goal, it);
-  const section = majorities(region, []).length > 1 ? "§6" : entry.term < leader.term ? "§5.4.2" : "§5.3";
+  const section = majorities(region, []).length > 1 ? "§6" : isOlder ? "§5.4.2" : "§5.3";
   if (cluster.stores.find((s) => s.id === leader.storeId)?.paused) return { sentences: [...sentences, t("The leader, {leader}, is paused.", { leader: name })], messageIds: [], section };
 
   if (!suffice(steps.filter((s) => s.kind !== "blocked"))) {
@@ -169,86 +149,6 @@ function explainReplication(cluster: Cluster, nowMicros: number, leader: Peer, e
     sentences.push(describeProgress(kind, same, name, it, nowMicros));
   }
   return { sentences, messageIds, section };
-}
-
-/** What must happen before the leader counts a voter's copy, the last step first. */
-const progressKinds = ["response", "writing", "sent", "busy", "snapshot", "rejected", "empty", "next"] as const;
-
-interface NextStep {
-  readonly storeId: number;
-  readonly kind: "counted" | "blocked" | (typeof progressKinds)[number];
-  readonly dueMicros: number;
-  readonly message?: Message;
-  readonly obstacle?: Obstacle;
-}
-
-function findNextStep(cluster: Cluster, leader: Peer, storeId: number, goal: Entry): NextStep {
-  const step = (kind: NextStep["kind"], dueMicros = 0, more: Partial<NextStep> = {}): NextStep => ({ storeId, kind, dueMicros, ...more });
-  const own = storeId === leader.storeId;
-  const store = cluster.stores.find((s) => s.id === storeId);
-  const peer = findPeer(store, leader.regionId);
-  const progress = leader.progress.find((p) => p.storeId === storeId);
-  if ((own ? leader.syncedIndex : (progress?.match ?? 0)) >= goal.index) return step("counted");
-  const write = findEntry(peer, goal.index)?.term === goal.term ? store?.writes.find((w) => w.logs.some((l) => l.regionId === leader.regionId && l.firstIndex > 0 && l.lastIndex >= goal.index)) : undefined;
-  const stops = store && failsBeforeSync(store, write) ? step("blocked", 0, { obstacle: "stopping" }) : null;
-  if (own) return stops ?? (write ? step("writing", write.syncedDueMicros) : step("busy"));
-
-  const messages = cluster.messages.filter((m) => m.regionId === leader.regionId && m.term === leader.term && (acknowledges(m, storeId, leader, goal) || carries(m, storeId, leader, goal)));
-  const arriving = messages.filter((m) => messageFate(cluster, m) === "arrives").sort((a, b) => a.dueMicros - b.dueMicros);
-  const response = arriving.find((m) => m.from === storeId);
-  if (response) return step("response", response.dueMicros, { message: response });
-  if (stops) return stops;
-  if (!store?.up) return step("blocked", 0, { obstacle: "down" });
-  if (store.paused) return step("blocked", 0, { obstacle: "paused" });
-  if (lacksAcknowledged(leader, peer)) {
-    const sentence = t("{store} acknowledged entry {index} but does not have it, so it rejects later ones.", { store: storeName(storeId), index: progress!.match });
-    return step("blocked", 0, { obstacle: { sentence } });
-  }
-  const back = findObstacle(cluster, storeId, leader.storeId, [MessageType.APPEND_RESPONSE], leader.regionId);
-  if (back) return step("blocked", 0, { obstacle: back });
-  if (write) return step("writing", write.syncedDueMicros);
-  // Raft ignores an append that begins before the commit index.
-  const sent = arriving.find((m) => m.to === storeId && m.index >= (peer?.commit ?? 0));
-  const isEmpty = !peer || peer.uninitialized;
-  if (sent && !isEmpty) return step("sent", sent.dueMicros, { message: sent });
-  const snapshot = findSnapshotTo(cluster, leader.regionId, storeId);
-  const there = findObstacle(cluster, leader.storeId, storeId, [snapshot ? MessageType.SNAPSHOT : MessageType.APPEND], leader.regionId);
-  if (there) return step("blocked", 0, { obstacle: there });
-  if (snapshot) return step("snapshot");
-  if (sent) return step("empty");
-  if (store.writes.length > 0 && (progress?.next ?? 0) > goal.index) return step("busy");
-  const rejection = cluster.messages.find((m) => m.regionId === leader.regionId && m.term === leader.term && rejects(m, storeId, leader) && messageFate(cluster, m) === "arrives");
-  if (rejection) return step("rejected", rejection.dueMicros, { message: rejection });
-  // A leader sends again what was lost once a heartbeat is answered.
-  const heartbeat = findObstacle(cluster, leader.storeId, storeId, [MessageType.HEARTBEAT], leader.regionId) ?? findObstacle(cluster, storeId, leader.storeId, [MessageType.HEARTBEAT_RESPONSE], leader.regionId);
-  return heartbeat ? step("blocked", 0, { obstacle: heartbeat }) : step("next");
-}
-
-/** A store lacks an entry that the leader counts on, after a fault that Raft does not promise to survive. A leader never sends such an entry again. */
-export function lacksAcknowledged(leader: Peer, peer: Peer | undefined): boolean {
-  const match = leader.progress.find((p) => p.storeId === peer?.storeId)?.match ?? 0;
-  if (!peer || peer.term !== leader.term || match < peer.firstIndex) return false;
-  const entry = findEntry(peer, match);
-  return !entry || entry.term !== (findEntry(leader, match) ?? entry).term;
-}
-
-/** A scheduled fault stops the store before it has another entry on disk. */
-export function failsBeforeSync(store: Store, write?: Write): boolean {
-  if (!store.up || store.paused) return false;
-  const failsToWrite = store.diskFault === DiskFault.WRITE_ERROR || store.diskFault === DiskFault.FULL || store.crashMoment === CrashMoment.BEFORE_SYNC;
-  return store.diskFault === DiskFault.SYNC_ERROR || (failsToWrite && !write?.written);
-}
-
-function carries(m: Message, to: number, leader: Peer, { index }: Entry): boolean {
-  return m.from === leader.storeId && m.to === to && m.type === MessageType.APPEND && m.index < index && index <= m.index + m.entryTerms.length;
-}
-
-function acknowledges(m: Message, from: number, leader: Peer, { index }: Entry): boolean {
-  return m.from === from && m.to === leader.storeId && m.type === MessageType.APPEND_RESPONSE && !m.reject && m.index >= index;
-}
-
-function rejects(m: Message, from: number, leader: Peer): boolean {
-  return m.from === from && m.to === leader.storeId && m.type === MessageType.APPEND_RESPONSE && m.reject;
 }
 
 function describeProgress(kind: (typeof progressKinds)[number], steps: readonly NextStep[], leader: string, entry: string, nowMicros: number): string {
@@ -276,18 +176,7 @@ function describeProgress(kind: (typeof progressKinds)[number], steps: readonly 
   }
 }
 
-/** What keeps a store from confirming an entry to the leader. Stores in the same state share a sentence. */
-type Obstacle = "down" | "paused" | "stopping" | { readonly sentence: string };
-
-/** The obstacle for all of these types of messages, if there is one. */
-function findObstacle(cluster: Cluster, from: number, to: number, types: readonly MessageType[], regionId: number): Obstacle | undefined {
-  const link = linkState(cluster.config, from, to);
-  const values = { link: linkLabel(from, to) };
-  if (link.cut || link.clogged) return { sentence: link.cut ? t("The link {link} is cut.", values) : t("The link {link} is clogged.", values) };
-  const filters = types.map((type) => findBlockingFilter(cluster.config, from, to, type, regionId));
-  return filters.every((f) => f !== undefined) ? { sentence: t("A filter is in the way: {filter}.", { filter: describeFilter(filters[0]!) }) } : undefined;
-}
-
+/** Stores in the same state share a sentence. */
 function describeObstacle(obstacle: Obstacle, ids: readonly number[]): string {
   const stores = listStores(ids);
   switch (obstacle) {
@@ -297,8 +186,16 @@ function describeObstacle(obstacle: Obstacle, ids: readonly number[]): string {
       return tn(ids.length, "{stores} is paused.", "{stores} are paused.", { stores });
     case "stopping":
       return tn(ids.length, "{stores} is about to stop, because of a scheduled fault.", "{stores} are about to stop, because of a scheduled fault.", { stores });
-    default:
-      return obstacle.sentence;
+  }
+  switch (obstacle.kind) {
+    case "cut":
+      return t("The link {link} is cut.", { link: linkLabel(obstacle.from, obstacle.to) });
+    case "clogged":
+      return t("The link {link} is clogged.", { link: linkLabel(obstacle.from, obstacle.to) });
+    case "filter":
+      return t("A filter is in the way: {filter}.", { filter: describeFilter(obstacle.filter) });
+    case "lost entry":
+      return t("{store} acknowledged entry {index} but does not have it, so it rejects later ones.", { store: stores, index: obstacle.index });
   }
 }
 
@@ -345,16 +242,6 @@ function describeMissingVoters(cluster: Cluster, { region }: Peer): string[] {
   const missing = votersAll(region).filter((id) => !running.includes(id));
   const stores = listStores(missing);
   return [tn(missing.length, "{stores} is not running, and without a majority of the voters there can be none.", "{stores} are not running, and without a majority of the voters there can be none.", { stores })];
-}
-
-/** Stores whose disk has the entry, or a snapshot that includes it. */
-function storesWithDurableEntry(cluster: Cluster, regionId: number, { index, term }: Entry): readonly number[] {
-  return cluster.stores
-    .filter((s) => {
-      const peer = findPeer(s, regionId);
-      return peer && !peer.uninitialized && peer.syncedIndex >= index && (index < peer.firstIndex || findEntry(peer, index)?.term === term);
-    })
-    .map((s) => s.id);
 }
 
 function formatDelay(dueMicros: number, nowMicros: number): string {

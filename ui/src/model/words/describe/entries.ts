@@ -1,6 +1,7 @@
-/** Says what a log entry contains. */
+/** Says what a log entry contains, and whether it is committed. */
 import { fromCore, t } from "../../../i18n";
 import { EntryType } from "../../../pb/sessionpb/v1/event_pb";
+import type { CommitStatus } from "../../decisions/commit";
 import type { Entry } from "../../state/state";
 import { formatSize } from "../format";
 
@@ -21,5 +22,18 @@ export function describeEntry({ type, description, sourceText, sizeBytes }: Entr
       return sizeBytes > commandBytesMax ? t("membership change") : t("leave the joint configuration");
     default:
       return t("command of {size}", { size: formatSize(sizeBytes) });
+  }
+}
+
+export function describeCommitStatus(status: CommitStatus): string {
+  switch (status) {
+    case "known":
+      return t("committed");
+    case "unaware":
+      return t("committed (not known here)");
+    case "uncommitted":
+      return t("not committed");
+    case "unknown":
+      return t("not known to be committed");
   }
 }

@@ -1,10 +1,10 @@
 /** A leader that does not learn that its term is over. No event shows it, because the stores that know better send nothing. */
 import { t, tn } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
+import { ignoresOldLeaders } from "../../decisions/append";
 import { runningPeers } from "../../decisions/election";
 import { linkState } from "../../state/linkState";
 import { isForeign } from "../../state/members";
-import { ignoresOldLeaders } from "../../state/paperSettings";
 import type { Cluster, Peer } from "../../state/state";
 import { listStores, storeName } from "./names";
 

@@ -1,140 +1,24 @@
-/** Which entries survive if some voters are lost. core/givenlogs decides that, from the logs and from all that may still reach them. */
+/** Says which entries survive if some voters are lost. */
 import { t, tn } from "../../../i18n";
-import { Role } from "../../../pb/sessionpb/v1/event_pb";
-import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import type { Log, Predict, Voter } from "../../decisions/forecast";
-import { findEntry } from "../../state/regions";
-import type { Cluster, Message, Peer } from "../../state/state";
+import type { Doubt, Survival } from "../../decisions/survival";
 import { listStores, storeName } from "./names";
 
-/** Raft's order of logs: by the term of the last entry, then by length. */
-export function compareLogs(a: Peer, b: Peer): number {
-  const term = (peer: Peer): number => peer.entries.at(-1)?.term ?? 0;
-  return term(a) - term(b) || a.lastIndex - b.lastIndex;
-}
-
-/** The index of the first entry of a log that another one has with a different term; 0 if there is none. */
-function conflictOf(peer: Peer, other: Peer): number {
-  return peer.entries.find(({ index, term }) => (findEntry(other, index)?.term ?? term) !== term)?.index ?? 0;
-}
-
-export const haveConflict = (peers: readonly Peer[]): boolean => peers.some((a) => peers.some((b) => conflictOf(a, b) > 0));
-
-/** The logs after the last entry that is known to be committed. What is before it needs no forecast, and may be compacted. */
-class Tails {
-  readonly commit: number;
-  /** One that has committed that entry, and that still has it if any does. */
-  readonly witness: Peer;
-  /** Undefined after a compaction. */
-  readonly #term: number | undefined;
-
-  constructor(peers: readonly Peer[]) {
-    this.commit = Math.max(...peers.map(({ commit }) => commit));
-    const witnesses = peers.filter(({ commit }) => commit === this.commit);
-    this.witness = witnesses.find((peer) => findEntry(peer, this.commit)) ?? witnesses[0];
-    this.#term = findEntry(this.witness, this.commit)?.term;
-  }
-
-  /** Whether a log with this term at the commit index has the committed entry; null if that is not known. */
-  matches(term: number | undefined): boolean | null {
-    return this.commit === 0 || (term === undefined || this.#term === undefined ? null : term === this.#term);
-  }
-
-  hasCommitted(peer: Peer): boolean | null {
-    if (peer.commit === this.commit) return true;
-    return peer.lastIndex < this.commit ? false : this.matches(findEntry(peer, this.commit)?.term);
-  }
-
-  /** A log without the committed entry can never lead, and counts as an empty one. */
-  of(peer: Peer): Log {
-    return this.hasCommitted(peer) === false ? [] : peer.entries.filter(({ index }) => index > this.commit).map(({ term }) => term);
-  }
-
-  /** The log that an append leaves at a follower. known: the logs in which it may continue. */
-  after({ index, logTerm, entryTerms }: Message, known: readonly Log[]): Log | undefined {
-    const kept = index - this.commit;
-    if (kept > 0) return known.find((log) => log[kept - 1] === logTerm)?.toSpliced(kept, Infinity, ...entryTerms);
-    return this.matches([logTerm, ...entryTerms][-kept]) === false ? undefined : entryTerms.slice(-kept);
-  }
-}
-
-/** What each of the remaining voters has, and may still receive without a new election. */
-function listVoters(cluster: Cluster, all: readonly Peer[], left: readonly Peer[], quorum: number, tails: Tails): Voter[] {
-  const storeOf = ({ storeId }: Peer) => cluster.stores.find(({ id }) => id === storeId)!;
-  // A candidate may already have the votes of lost stores.
-  const mayWin = (peer: Peer): boolean => all.filter((other) => compareLogs(peer, other) >= 0).length >= quorum;
-  const senders = left.filter((peer) => storeOf(peer).up && (peer.role === Role.LEADER || (peer.role === Role.CANDIDATE && mayWin(peer))));
-  const known = all.map((peer) => tails.of(peer));
-  const appends = cluster.messages
-    .filter(({ regionId, type }) => regionId === all[0].regionId && type === MessageType.APPEND)
-    .sort((a, b) => a.index - b.index)
-    .map((message) => {
-      const log = tails.after(message, known) ?? [];
-      known.push(log);
-      return { message, log };
-    });
-  return left.map((peer) => {
-    const isCertain = tails.hasCommitted(peer) !== null;
-    // While its disk is busy, a store may have received more than it has begun to write.
-    const unwritten = storeOf(peer).writes.length > 0 ? all.filter(({ storeId }) => storeId === peer.leader) : [];
-    const incoming = [
-      ...senders.filter((of) => of.term >= peer.term && tails.hasCommitted(of) !== false).map((of) => [...tails.of(of), of.term]),
-      ...appends.filter(({ message }) => message.to === peer.storeId && message.term >= peer.term).map(({ log }) => log),
-      ...[...unwritten, ...(isCertain ? [] : [peer])].map((of) => tails.of(of)),
-    ];
-    return { log: isCertain ? tails.of(peer) : [], incoming };
-  });
-}
-
-const countShared = (a: Log, b: Log): number => [...a, NaN].findIndex((term, at) => term !== b[at]);
-
-/** all: the voters of a region that have its data. left: those that are not lost, which are at least a quorum. */
-export function describeSurvival(
-  cluster: Cluster,
-  all: readonly Peer[],
-  left: readonly Peer[],
-  quorum: number,
-  predict: Predict,
-): string[] {
-  const tails = new Tails(all);
-  const { commit } = tails;
-  if (all.some((peer) => peer.lastIndex - peer.entries.length > commit)) {
-    return [t("Committed entries survive. The page does not know enough of the logs to judge the others.")];
-  }
-  const { safe, leaders } = predict(listVoters(cluster, all, left, quorum, tails), quorum);
-  // Where logs differ, an index alone does not say which entry is meant.
-  const isAmbiguous = haveConflict(all);
-  const doubts: string[] = [];
-  const described: Peer[] = [];
-  for (const peer of all.toSorted((a, b) => compareLogs(b, a))) {
-    const tail = tails.of(peer);
-    const conflict = tails.hasCommitted(peer) === false ? conflictOf(peer, tails.witness) : 0;
-    const sharedWith = (other: Peer): number => Math.min(other.lastIndex, (conflictOf(peer, other) || Infinity) - 1);
-    const lastOf = (log: Log): number => (conflict > 0 ? conflict - 1 : commit + countShared(tail, log));
-    const first = 1 + Math.max(lastOf(safe), ...described.map(sharedWith));
-    const firstLost = Math.max(first, 1 + Math.max(...leaders.map(lastOf)));
-    const owner = isAmbiguous ? storeName(peer.storeId) : "";
-    if (first < firstLost) doubts.push(describeOpen(first, firstLost - 1, owner));
-    if (firstLost <= peer.lastIndex) {
-      const holders = all.filter((other) => sharedWith(other) >= firstLost);
-      const isOnlyOnLost = !isAmbiguous && !holders.some((holder) => left.includes(holder));
-      const ids = holders.map(({ storeId }) => storeId);
-      doubts.push(
-        isOnlyOnLost ? describeLost(firstLost, peer.lastIndex, ids) : describeDoomed(firstLost, peer.lastIndex, storeName(peer.storeId)),
-      );
-    }
-    described.push(peer);
-  }
+/** survival: undefined if too little of the logs is known. */
+export function describeSurvival(survival: Survival | undefined): string[] {
+  if (!survival) return [t("Committed entries survive. The page does not know enough of the logs to judge the others.")];
+  const { safeIndex: index, holder } = survival;
+  const doubts = survival.doubts.map(describeDoubt);
   if (doubts.length === 0) return [t("All entries survive.")];
-  const index = commit + safe.length;
   if (index === 0) return [t("No entry is sure to survive."), ...doubts];
-  const holder =
-    isAmbiguous &&
-    left.find((peer) => peer.lastIndex >= index && tails.hasCommitted(peer) && countShared(safe, tails.of(peer)) === safe.length);
   const survivors = holder
-    ? t("The entries of {store} up to {index} survive.", { store: storeName(holder.storeId), index })
+    ? t("The entries of {store} up to {index} survive.", { store: storeName(holder), index })
     : t("Entries up to {index} survive.", { index });
   return [survivors, ...doubts];
+}
+
+function describeDoubt({ fate, first, last, storeIds }: Doubt): string {
+  if (fate === "lost") return describeLost(first, last, storeIds);
+  return fate === "open" ? describeOpen(first, last, listStores(storeIds)) : describeDoomed(first, last, listStores(storeIds));
 }
 
 function describeOpen(first: number, last: number, store: string): string {

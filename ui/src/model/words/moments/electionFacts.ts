@@ -1,16 +1,18 @@
-/** What an audience is told about elections: who asks, who votes and why, who wins, and who steps down. */
+/** What an audience is told about elections: who asks, who wins, and who steps down. */
 import { t, tn } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
+import { mayElectTwo } from "../../decisions/vote";
 import { storeName } from "../describe/names";
 import { describeFailedElection, spell } from "../describe/failedElection";
-import { compareLogs, runningPeers } from "../../decisions/election";
+import { runningPeers } from "../../decisions/election";
 import { joinSentences } from "../format";
 import type { HistoryEvent } from "../../history/history";
 import { hasQuorum, majorities } from "../../state/members";
-import { findPeerOn, listPeers } from "../../state/regions";
+import { findPeerOn, listPeers, logEnd } from "../../state/regions";
 import type { Cluster, Peer } from "../../state/state";
 import { subjectOf, type Change, type Fact, type FactFinder } from "./fact";
+import { grantFact, refusalFact } from "./voteFacts";
 
 export function failedElectionFact({ event, regionId }: Change): Fact | undefined {
   const failed = event.context.failedElection;
@@ -66,7 +68,7 @@ function campaign(was: Peer, is: Peer, input: HistoryEvent | undefined, cluster:
   const peers = listPeers(cluster, is.regionId).filter((peer) => peer.term === term && peer !== is);
   const votersOf = (id: number): number[] => peers.flatMap((peer) => (peer.vote === id ? peer.storeId : []));
   const winner = peers.find(({ vote }) => vote > 0 && hasQuorum(majorities(is.region, votersOf(vote))))?.vote;
-  if (winner) {
+  if (winner && !mayElectTwo(cluster.config?.bugs)) {
     return fact("late", ({ count, stores }) =>
       tn(
         count,
@@ -110,20 +112,12 @@ function campaign(was: Peer, is: Peer, input: HistoryEvent | undefined, cluster:
 }
 
 function follow(was: Peer, is: Peer, input: HistoryEvent | undefined, cluster: Cluster): Fact | undefined {
-  const { term, regionId } = is;
-  if (is.vote > 0 && is.vote !== is.storeId && (is.vote !== was.vote || term !== was.term)) return vote(was, is, cluster);
-  const asker = input?.message?.type === MessageType.VOTE ? findPeerOn(cluster, input.message.from, regionId) : undefined;
-  if (asker?.role === Role.CANDIDATE && asker.term === term && compareLogs(is, asker) > 0) {
-    return {
-      phase: "vote",
-      topic: `refuse ${asker.storeId}`,
-      say: ({ count, stores }) =>
-        tn(count, "{stores} has a newer log than {candidate}, and refuses.", "{stores} have newer logs than {candidate}, and refuse.", {
-          stores,
-          candidate: storeName(asker.storeId),
-        }),
-    };
-  }
+  const { term } = is;
+  const request = input?.message?.type === MessageType.VOTE && input.message.term === term ? input.message : undefined;
+  const hasVoted = is.vote > 0 && is.vote !== is.storeId && (is.vote !== was.vote || term !== was.term);
+  if (hasVoted) return grantFact(was, is, request, cluster);
+  const refusal = request && refusalFact(was, request, cluster);
+  if (refusal) return refusal;
   if (was.role === Role.PRE_CANDIDATE && input?.message?.type === MessageType.PRE_VOTE_RESPONSE) {
     return {
       phase: "outcome",
@@ -132,7 +126,7 @@ function follow(was: Peer, is: Peer, input: HistoryEvent | undefined, cluster: C
     };
   }
   // After an election, it goes without saying that the followers follow.
-  const returns = was.role !== Role.FOLLOWER || (was.leader === 0 && was.entries.at(-1)?.term === term);
+  const returns = was.role !== Role.FOLLOWER || (was.leader === 0 && logEnd(was)?.term === term);
   if (!returns || is.leader === 0) return undefined;
   return {
     phase: "copy",
@@ -145,47 +139,6 @@ function follow(was: Peer, is: Peer, input: HistoryEvent | undefined, cluster: C
         { stores, term, leader: storeName(is.leader) },
       ),
   };
-}
-
-function vote(was: Peer, voter: Peer, cluster: Cluster): Fact | undefined {
-  const { term, regionId } = voter;
-  const chosen = findPeerOn(cluster, voter.vote, regionId);
-  // A vote that comes after the victory changes nothing.
-  if (chosen?.role !== Role.CANDIDATE || chosen.term !== term) return undefined;
-  const lastTerm = chosen.entries.at(-1)?.term ?? 0;
-  const isNewer = lastTerm > (voter.entries.at(-1)?.term ?? Infinity);
-  const rivals = runningPeers(cluster, regionId).filter((peer) => peer.role === Role.CANDIDATE && peer.term === term && peer !== chosen);
-  const isFirst = was.term < term && rivals.length > 0 && rivals.every((rival) => compareLogs(rival, voter) >= 0);
-  const reason = isFirst ? "first" : isNewer ? "newer" : compareLogs(chosen, voter) >= 0 ? "complete" : "";
-  const say: Fact["say"] = ({ count, stores }) => {
-    const values = { stores, term, lastTerm, candidate: storeName(voter.vote) };
-    switch (reason) {
-      case "first":
-        return tn(
-          count,
-          "{stores} hears from {candidate} first, and votes for it.",
-          "{stores} hear from {candidate} first, and vote for it.",
-          values,
-        );
-      case "newer":
-        return tn(
-          count,
-          "{stores} votes for {candidate}, whose last entry (term {lastTerm}) is newer than its own.",
-          "{stores} vote for {candidate}, whose last entry (term {lastTerm}) is newer than theirs.",
-          values,
-        );
-      case "complete":
-        return tn(
-          count,
-          "{stores} votes for {candidate}: it has not voted in term {term} yet, and {candidate}'s log is not behind.",
-          "{stores} vote for {candidate}: they have not voted in term {term} yet, and {candidate}'s log is not behind.",
-          values,
-        );
-      default:
-        return tn(count, "{stores} votes for {candidate} in term {term}.", "{stores} vote for {candidate} in term {term}.", values);
-    }
-  };
-  return { phase: "vote", topic: `vote ${term} ${voter.vote} ${reason}`, say };
 }
 
 function win({ storeId, term, region, regionId, votes }: Peer, cluster: Cluster): Fact {

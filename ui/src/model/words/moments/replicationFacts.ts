@@ -1,6 +1,15 @@
 /** What an audience is told about a command's way: into the leader's log, onto other disks, to its commit, and back to the client. */
 import { t, tn } from "../../../i18n";
 import { EntryType, Role, SnapshotStage } from "../../../pb/sessionpb/v1/event_pb";
+import {
+  CommittedLog,
+  countsWrongly,
+  decideCommit,
+  keepsCommits,
+  storesWithDurableEntry,
+  wasEverCommitted,
+  type CommitDecision,
+} from "../../decisions/commit";
 import { cutText, formatBytes } from "../../state/bytes";
 import { formatRequest } from "../../state/requests";
 import { describeResponse, storeName } from "../describe";
@@ -8,8 +17,7 @@ import { describeEntry } from "../describe/entries";
 import { spell } from "../describe/failedElection";
 import { runningPeers } from "../../decisions/election";
 import { formatList, joinSentences, withFullStop } from "../format";
-import { hasQuorum, majorities, type Majority } from "../../state/members";
-import { findEntry, findPeerOn, listPeers } from "../../state/regions";
+import { findEntry, findPeerOn } from "../../state/regions";
 import { isChanged } from "../../decisions/ruleId";
 import { findMissedWrite } from "../../state/staleRead";
 import type { Cluster, Entry, Peer } from "../../state/state";
@@ -35,13 +43,9 @@ const nameEntries = (entries: readonly Entry[]): string =>
 /** The entries with which a run has started have no commands to name, and many of them move at once. */
 const isGiven = ({ type }: Entry, { config }: Cluster): boolean => type === EntryType.UNSPECIFIED && (config?.givenLogs.length ?? 0) > 0;
 
-/** The voters whose disks have an entry, counted as a peer counts its voters. */
-function disksWith(cluster: Cluster, { region, regionId }: Peer, { index, term }: Entry): readonly Majority[] {
-  const holders = listPeers(cluster, regionId).filter((peer) => peer.syncedIndex >= index && findEntry(peer, index)?.term === term);
-  return majorities(
-    region,
-    holders.map(({ storeId }) => storeId),
-  );
+/** What a leader decides about an entry once it has heard from all the disks that have it. */
+function decideByDisks(cluster: Cluster, leader: Peer, entry: Entry): CommitDecision {
+  return decideCommit(leader, entry.term, storesWithDurableEntry(cluster, leader.regionId, entry), cluster.config?.bugs);
 }
 
 /** While other clients keep writing, single entries are no news. */
@@ -78,7 +82,7 @@ export function replicationFacts(everyEntry: boolean): FactFinder {
             ? undefined
             : append(entries, runningPeers(after, regionId).filter(({ role }) => role === Role.LEADER).length > 1);
         const dropped = was.entries.find(({ index, term }) => index >= first && findEntry(is, index)?.term !== term);
-        written.set(storeId, dropped ? replace(is, dropped, after) : isRoutine ? undefined : copy(is, entries, after));
+        written.set(storeId, dropped ? replace(is, dropped, before) : isRoutine ? undefined : copy(is, entries, after));
         return undefined;
       }
       case "synced":
@@ -157,17 +161,21 @@ function copy(is: Peer, entries: readonly Entry[], cluster: Cluster): Fact | und
 /** How far an entry is from its commit; "" if it is committed. */
 function describeSpread(cluster: Cluster, follower: Peer, entry: Entry): string {
   const leader = findPeerOn(cluster, follower.leader, follower.regionId) ?? follower;
-  const [{ half, got, needed, stores }] = disksWith(cluster, leader, entry);
-  if (isChanged("commit", cluster.config?.bugs)) return "";
-  if (half !== "only" || got.length === 0 || listPeers(cluster, follower.regionId).some(({ commit }) => commit >= entry.index)) return "";
+  const { reason, commits, tallies } = decideByDisks(cluster, leader, entry);
+  const [{ half, got, needed, stores }] = tallies;
+  if (half !== "only" || got.length === 0 || new CommittedLog(cluster, follower.regionId).index >= entry.index) return "";
   const values = { disks: spell(got.length), total: spell(stores.length), needed: spell(needed) };
-  if (got.length < needed) return t("It is on {disks} of {total} disks, and needs {needed}.", values);
+  if (reason === "no majority") {
+    return isChanged("commit", cluster.config?.bugs) ? "" : t("It is on {disks} of {total} disks, and needs {needed}.", values);
+  }
   if (leader.role !== Role.LEADER) return "";
-  return entry.term < follower.term
-    ? t("It is on {disks} of {total} disks, but from an older term, so that does not commit it.", values)
-    : t("It is on {disks} of {total} disks, and the leader waits to hear so.", values);
+  if (commits) return t("It is on {disks} of {total} disks, and the leader waits to hear so.", values);
+  return reason === "not all"
+    ? t("It is on {disks} of {total} disks, a majority, but the changed rule needs all.", values)
+    : t("It is on {disks} of {total} disks, but from an older term, so that does not commit it.", values);
 }
 
+/** cluster: the state in which the peer still has the entry. */
 function replace(peer: Peer, entry: Entry, cluster: Cluster): Fact {
   const { index, term } = entry;
   const fact = { phase: "copy", topic: `replace ${term} ${index}`, entry: findEntry(peer, index), highlightsOnlyNamed: true } as const;
@@ -181,10 +189,8 @@ function replace(peer: Peer, entry: Entry, cluster: Cluster): Fact {
       );
     return { ...fact, say };
   }
-  // With a bug, a store may have committed it and forgotten that.
-  const isSafe = cluster.violations.length === 0 && !cluster.config?.bugs.length;
-  const wasCommitted =
-    !isSafe && listPeers(cluster, peer.regionId).some((other) => other.applied >= index && findEntry(other, index)?.term === term);
+  const isSafe = keepsCommits(cluster);
+  const wasCommitted = !isSafe && wasEverCommitted(cluster, peer, entry);
   const say: Fact["say"] = ({ count, stores }) =>
     joinSentences([
       tn(
@@ -216,7 +222,13 @@ function commit(was: Peer, is: Peer, cluster: Cluster): Fact | undefined {
   }
   const say: Fact["say"] = ({ stores }) => {
     const values = { store: stores, entry: nameEntry(entry) };
-    if (term < is.term || !hasQuorum(disksWith(cluster, is, entry))) return t("{store} commits {entry}.", values);
+    const { reason, change } = decideByDisks(cluster, is, entry);
+    if (reason === "all") return t("The changed rule needs every voter, and they all have {entry} now. So {store} commits it.", values);
+    if (reason === "older term" && change)
+      return t("{store} commits {entry}, which is from an older term. Only the changed rule allows that.", values);
+    if (reason === "no majority" && countsWrongly(cluster.config?.bugs))
+      return t("{store} commits {entry}, which no majority has on disk. Only the changed rule allows that.", values);
+    if (reason !== "majority") return t("{store} commits {entry}.", values);
     return (findEntry(is, was.commit + 1)?.term ?? term) < term
       ? t("A majority has {entry}, which is from {store}'s own term. So {store} commits it, and all entries before it.", values)
       : t("A majority has {entry}, which is from {store}'s own term. So {store} commits it.", values);

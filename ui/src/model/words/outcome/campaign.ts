@@ -2,6 +2,7 @@
 import { t, tn } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
+import { decideVote } from "../../decisions/vote";
 import { isVoteRequest, requestTypes } from "../describe/messages";
 import { listStores, storeName } from "../describe/names";
 import { joinSentences } from "../format";
@@ -12,20 +13,16 @@ import type { Message } from "../../state/state";
 /** Finding the state before an event is slow, and each update of the page asks about the same events. */
 const heardLeaders = new WeakMap<HistoryEvent, number>();
 
-/**
- * If the event delivers a request that its receiver ignores: the leader that the receiver still hears. Otherwise 0. With check quorum, a
- * store does so until the shortest election timeout has passed without a message from its leader.
- */
+/** If the event delivers a request that its receiver ignores: the leader that the receiver still hears. Otherwise 0. */
 export function leaderStillHeard(history: History, event: HistoryEvent): number {
   const { message, seq, kind } = event;
   if (kind !== "messageDelivered" || !message || !isVoteRequest(message)) return 0;
   if (!heardLeaders.has(event)) {
     const before = stateAt(history, seq - 1);
-    const raft = before?.config?.raft;
     const voter = before && findPeerOn(before, message.to, message.regionId);
-    if (!raft?.checkQuorum || !voter) return 0;
-    const isInLease = voter.timer.elapsedTicks < raft.electionTicksMin;
-    heardLeaders.set(event, isInLease && message.term > voter.term ? voter.leader : 0);
+    if (!voter) return 0;
+    const { answer, reason } = decideVote(message, voter, before.config);
+    heardLeaders.set(event, answer === "ignored" && reason?.rule === "loyalty" ? reason.leader : 0);
   }
   // A request that follows a transfer of the leadership is never ignored.
   return changesRole(history, event, message.to) ? 0 : heardLeaders.get(event)!;

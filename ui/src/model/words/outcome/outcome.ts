@@ -18,6 +18,7 @@ import type { EventKind } from "../../history/historyEvent";
 import { findLeader } from "../../state/regions";
 import type { Cluster } from "../../state/state";
 import { describeCampaign, leaderStillHeard } from "./campaign";
+import { describeReversal } from "./reversedVote";
 
 export interface Intervention {
   /** A step of this kind, or an action. */
@@ -114,6 +115,10 @@ function describeTimers(cluster: Cluster, regionId: number): string {
 
 function describeAction({ action }: Action, intervention: Intervention, events: readonly HistoryEvent[], situation: Situation): string {
   if (action.case === "timeOutStore") return describeTimeout(events, situation);
+  if (action.case === "reverseVote") {
+    const response = events.find(({ messageId }) => messageId === Number(action.value.messageId))?.message;
+    return response ? describeReversal(situation.history, response) : "";
+  }
   const own = events.filter(({ seq, group }) => seq <= intervention.throughSeq && group === "faults");
   if (own.length > 0 && own.every(changesNothing)) {
     return action.case === "heal" ? t("There was nothing to repair.") : t("Nothing has changed: it was already so.");
@@ -130,8 +135,6 @@ function describeWithoutEvents(action: Action["action"]): string {
       return countAllClients(action.value.workloads) > 0 ? t("Clients now send commands.") : t("The load has stopped.");
     case "heal":
       return t("The faults are repaired.");
-    case "reverseVote":
-      return t("The response now says the opposite. No correct store would do that.");
     case "replaceStore":
       return withFullStop(describeReplacing(Number(action.value.storeId), Number(action.value.withStoreId)));
     case "balance":

@@ -2,56 +2,47 @@
 import { t, tn } from "../../../i18n";
 import { Role, type RoleChanged } from "../../../pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
+import { decideAppend, isFromLeader } from "../../decisions/append";
+import type { LogDecision } from "../../decisions/logs";
+import { decideVote, type VoteDecision } from "../../decisions/vote";
+import { isVoteRequest } from "../describe/messages";
 import { listStores, storeName } from "../describe/names";
-import { hasQuorum, majorities, votersAll } from "../../state/members";
+import { hasQuorum, majorities } from "../../state/members";
 import type { Message } from "../../state/state";
-import { termAt, type Mark, type Request, type Step } from "./mark";
-
-const isFromLeader = ({ type }: Message): boolean => type === MessageType.APPEND || type === MessageType.HEARTBEAT;
+import type { Mark, Request, Step } from "./mark";
 
 /** A request that is not handled at all, because of its term or because the store is loyal to its leader. */
 export function markIgnoredRequest(step: Step, message: Message): Mark[] {
-  const isVote = message.type === MessageType.VOTE;
-  if (message.term >= step.was.term) return isVote || message.type === MessageType.PRE_VOTE ? markLoyalty(step, message) : [];
-  if (!isVote && !isFromLeader(message)) return [];
-  const values = { sender: storeName(message.from), term: message.term, currentTerm: step.was.term };
+  const { was, cluster, isSimulated } = step;
+  if (!isFromLeader(message) && !isVoteRequest(message)) return [];
+  const mayBeTransfer = step.memoryOf(message.from).transferTerms.get(message.term) !== false;
+  const { answer, reason } = isFromLeader(message)
+    ? decideAppend(message, was, cluster.config)
+    : decideVote(message, was, cluster.config, { mayBeTransfer });
+  const isSilent = answer === "ignored" && isSimulated;
+  if (reason?.rule === "loyalty") return isSilent ? [markLoyalty(message, reason.leader)] : [];
+  if (reason?.rule !== "vote-term" && reason?.rule !== "append-term") return [];
+  // Figure 2 has no pre-votes, so the reply is marked instead.
+  if (answer === "accepted" || message.type === MessageType.PRE_VOTE) return [];
+  const values = { sender: storeName(message.from), term: message.term, currentTerm: reason.currentTerm };
   const refusal: Mark = {
-    rule: isVote ? "vote-term" : "append-term",
+    rule: reason.rule,
     say: () => t("Refused: {sender}’s term is {term}, and currentTerm is {currentTerm}.", values),
   };
-  if (!staysSilent(step, message)) return [refusal];
+  if (!isSilent) return [refusal];
   return [
     refusal,
     { rule: "silence", say: () => t("It sends no reply, so {sender} does not learn of term {currentTerm} from it.", values) },
   ];
 }
 
-function checksQuorum({ cluster, has }: Step): boolean {
-  return cluster.config?.raft?.checkQuorum === true && !has(Bug.LEASE_WITHOUT_QUORUM);
-}
-
-function staysSilent(step: Step, message: Message): boolean {
-  const raft = step.cluster.config?.raft;
-  if (!step.isSimulated || !raft || raft.answerOldTerms) return false;
-  // A candidate does answer a leader whose vote it does not count yet.
-  const isStranger = step.was.role === Role.CANDIDATE && !votersAll(step.was.region).includes(message.from);
-  return message.type === MessageType.VOTE || !(raft.preVote || checksQuorum(step) || isStranger);
-}
-
-function markLoyalty(step: Step, message: Message): Mark[] {
-  const { was, cluster } = step;
-  const raft = cluster.config?.raft;
-  // A hibernating store sets its timer when it wakes.
-  if (!step.isSimulated || !raft || raft.hibernateTicks > 0 || !checksQuorum(step)) return [];
-  const hearsLeader = was.leader > 0 && was.timer.elapsedTicks < raft.electionTicksMin;
-  const mayBeTransfer = message.type === MessageType.VOTE && step.memoryOf(message.from).transferTerms.get(message.term) !== false;
-  if (message.term === was.term || !hearsLeader || mayBeTransfer) return [];
-  const values = { candidate: storeName(message.from), leader: storeName(was.leader) };
+function markLoyalty(request: Message, leader: number): Mark {
+  const values = { candidate: storeName(request.from), leader: storeName(leader) };
   const say = (): string =>
-    was.role === Role.LEADER
+    leader === request.to
       ? t("Ignores {candidate}’s request, because it leads itself.", values)
       : t("Ignores {candidate}’s request, because it has heard from {leader} within the election timeout.", values);
-  return [{ rule: "loyalty", say }];
+  return { rule: "loyalty", say };
 }
 
 export function markRoleChange(step: Step, change: RoleChanged): Mark[] {
@@ -133,8 +124,21 @@ function markVote(step: Step): Mark[] {
   const request = memory.requests.at(-1);
   if (!request || request.message !== memory.input?.message || request.message.type !== MessageType.VOTE) return [];
   if (is.vote !== request.message.from || term !== request.message.term) return [];
-  const say = (): string => t("votedFor was empty in term {term}, and is now {candidate}.", { term, candidate: storeName(is.vote) });
-  return [...markLogComparison(step, request, true), { rule: "one-vote", say }];
+  const decision = decideRequest(step, request, true);
+  const values = { term, candidate: storeName(is.vote) };
+  const { reason } = decision.paper;
+  const say = (): string =>
+    reason?.rule === "one-vote"
+      ? t("votedFor is now {candidate}, although it has already voted for {chosen} in term {term}.", {
+          ...values,
+          chosen: storeName(reason.votedFor),
+        })
+      : t("votedFor was empty in term {term}, and is now {candidate}.", values);
+  return [...markVoteDecision(request.message, decision), { rule: "one-vote", say, isBroken: reason?.rule === "one-vote" }];
+}
+
+function decideRequest({ cluster }: Step, { message, receiver, isLogSettled }: Request, isGranted: boolean): VoteDecision {
+  return decideVote(message, receiver, cluster.config, { isGranted, hasUnseenEntries: !isLogSettled });
 }
 
 export function markVoteMessage(step: Step, message: Message): Mark[] {
@@ -172,68 +176,60 @@ function markVoteReply(step: Step, reply: Message): Mark[] {
   if (!reply.reject) return [{ rule: "respond", topic: "vote", say: () => t("Sends {candidate} its vote for term {term}.", values) }];
   // Of two copies of a request, either may have been refused, and for different reasons.
   if (requests.length !== 1) return [];
-  const { receiver } = requests[0];
-  const isSameTerm = receiver.term === reply.term;
-  if (isSameTerm && receiver.vote > 0 && receiver.vote !== reply.to) {
-    const say = (): string => t("Refused: votedFor is already {chosen} in term {term}.", { ...values, chosen: storeName(receiver.vote) });
-    return [{ rule: "one-vote", say }];
-  }
-  if (isSameTerm && receiver.vote === 0 && receiver.leader > 0 && !step.has(Bug.APPEND_CLEARS_THE_VOTE)) {
-    const say = (): string => t("Refused: it knows that {leader} leads term {term}.", { ...values, leader: storeName(receiver.leader) });
-    return [{ rule: "loyalty", say }];
-  }
-  return markLogComparison(step, requests[0], false);
+  return markVoteDecision(requests[0].message, decideRequest(step, requests[0], false));
 }
 
-function markLogComparison(step: Step, { message, receiver, isLogSettled }: Request, isGranted: boolean): Mark[] {
-  const { index, logTerm } = message;
-  const ownIndex = receiver.lastIndex;
-  const ownTerm = isLogSettled ? termAt(receiver, ownIndex) : undefined;
-  const mark = (say: Mark["say"], isBroken = false): Mark[] => [{ rule: "up-to-date", say, isBroken }];
-  const byLength = step.has(Bug.PREFER_THE_LONGER_LOG);
-  const isChanged = byLength || step.has(Bug.IGNORE_LOGS_IN_VOTES) || step.has(Bug.DEMAND_A_NEWER_LOG);
-  if (ownTerm === undefined) {
-    if (isChanged) return [];
-    return mark(() =>
-      isGranted
-        ? t("Granted: a log with lastLogIndex {index} and lastLogTerm {logTerm} is not behind this one.", { index, logTerm })
-        : t("Refused: a log with lastLogIndex {index} and lastLogTerm {logTerm} is behind this one.", { index, logTerm }),
-    );
+function markVoteDecision({ term, index, logTerm }: Message, { answer, reason }: VoteDecision): Mark[] {
+  switch (reason?.rule) {
+    case "one-vote": {
+      const say = (): string => t("Refused: votedFor is already {chosen} in term {term}.", { term, chosen: storeName(reason.votedFor) });
+      return [{ rule: reason.rule, say }];
+    }
+    case "loyalty": {
+      const say = (): string => t("Refused: it knows that {leader} leads term {term}.", { term, leader: storeName(reason.leader) });
+      return [{ rule: reason.rule, say }];
+    }
+    case "up-to-date": {
+      const { rule, logs } = reason;
+      if (logs) return [{ rule, say: () => describeLogs(logs), isBroken: logs.change !== undefined }];
+      const say = (): string =>
+        answer === "granted"
+          ? t("Granted: a log with lastLogIndex {index} and lastLogTerm {logTerm} is not behind this one.", { index, logTerm })
+          : t("Refused: a log with lastLogIndex {index} and lastLogTerm {logTerm} is behind this one.", { index, logTerm });
+      return [{ rule, say }];
+    }
+    default:
+      return [];
   }
-  const values = { index, logTerm, ownIndex, ownTerm };
-  const isBehind = logTerm < ownTerm || (logTerm === ownTerm && index < ownIndex);
-  if (isGranted === isBehind) {
-    if (!isChanged) return [];
-    const say = (): string =>
-      isGranted
-        ? t(
-            "Granted, although the candidate is behind: its log ends at entry {index} of term {logTerm}, and this one at entry {ownIndex} of term {ownTerm}.",
-            values,
-          )
-        : t(
-            "Refused, although the candidate is not behind: its log ends at entry {index} of term {logTerm}, and this one at entry {ownIndex} of term {ownTerm}.",
-            values,
-          );
-    return mark(say, true);
+}
+
+function describeLogs({ candidate, voter, by, accepts, change }: LogDecision): string {
+  const values = { index: candidate.index, logTerm: candidate.term, ownIndex: voter.index, ownTerm: voter.term };
+  if (change) {
+    return accepts
+      ? t(
+          "Granted, although the candidate is behind: its log ends at entry {index} of term {logTerm}, and this one at entry {ownIndex} of term {ownTerm}.",
+          values,
+        )
+      : t(
+          "Refused, although the candidate is not behind: its log ends at entry {index} of term {logTerm}, and this one at entry {ownIndex} of term {ownTerm}.",
+          values,
+        );
   }
-  if (step.has(Bug.IGNORE_LOGS_IN_VOTES)) return mark(() => t("Granted without a look at the candidate’s log."));
-  if (byLength) {
-    return mark(() =>
-      isGranted
+  switch (by) {
+    case "nothing":
+      return t("Granted without a look at the candidate’s log.");
+    case "length":
+      return accepts
         ? t("Granted: lastLogIndex is {index}, and the log here ends at {ownIndex}.", values)
-        : t("Refused: lastLogIndex is {index}, and the log here ends at {ownIndex}.", values),
-    );
-  }
-  if (logTerm !== ownTerm) {
-    return mark(() =>
-      isGranted
+        : t("Refused: lastLogIndex is {index}, and the log here ends at {ownIndex}.", values);
+    case "term":
+      return accepts
         ? t("Granted: lastLogTerm is {logTerm}, and the last term here is only {ownTerm}.", values)
-        : t("Refused: lastLogTerm is {logTerm}, and the last term here is {ownTerm}.", values),
-    );
+        : t("Refused: lastLogTerm is {logTerm}, and the last term here is {ownTerm}.", values);
+    case "index":
+      return accepts
+        ? t("Granted: both last terms are {logTerm}, lastLogIndex is {index}, and the log here ends at {ownIndex}.", values)
+        : t("Refused: both last terms are {logTerm}, but lastLogIndex is {index}, and the log here ends at {ownIndex}.", values);
   }
-  return mark(() =>
-    isGranted
-      ? t("Granted: both last terms are {logTerm}, lastLogIndex is {index}, and the log here ends at {ownIndex}.", values)
-      : t("Refused: both last terms are {logTerm}, but lastLogIndex is {index}, and the log here ends at {ownIndex}.", values),
-  );
 }

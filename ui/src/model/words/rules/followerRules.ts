@@ -2,11 +2,11 @@
 import { t } from "../../../i18n";
 import type { Applied, PeerWrite, WriteStarted } from "../../../pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
+import { checkPreviousEntry, decideAppend, lastIndexOf, type AppendDecision } from "../../decisions/append";
+import { termAt } from "../../state/regions";
 import { storeName } from "../describe/names";
 import type { Message } from "../../state/state";
-import { termAt, type Mark, type Request, type Step } from "./mark";
-
-export const lastIndexOf = ({ index, entryTerms }: Message): number => index + entryTerms.length;
+import type { Mark, Request, Step } from "./mark";
 
 /** An append that brings new entries shows as accepted when they are written. */
 export function markFollowerWrite(step: Step, { firstIndex, entries }: PeerWrite): Mark[] {
@@ -20,7 +20,7 @@ export function markFollowerWrite(step: Step, { firstIndex, entries }: PeerWrite
   if (candidates.length === 1) {
     const [request] = candidates;
     request.isWritten = true;
-    marks.push(...markAccepted(step, request.message, termAt(is, request.message.index)));
+    marks.push(...markAccepted(request.message, checkPreviousEntry(request.message, is, step.cluster.config)));
   }
   const ownTerm = termAt(was, first);
   const values = { index: first, first, last, term: entries[0].term };
@@ -39,54 +39,56 @@ export function markFollowerWrite(step: Step, { firstIndex, entries }: PeerWrite
   return marks;
 }
 
-/** ownTerm: that of the receiver's entry at prevLogIndex, if it is known. */
-function markAccepted(step: Step, { index, logTerm }: Message, ownTerm: number | undefined): Mark[] {
-  const rule = "previous-entry";
-  if (index === 0) return [{ rule, say: () => t("Accepted: prevLogIndex is 0, so there is no entry to compare.") }];
-  if (ownTerm === logTerm)
-    return [{ rule, say: () => t("Accepted: prevLogIndex {index} has term {logTerm} here, as prevLogTerm says.", { index, logTerm }) }];
-  if (ownTerm === undefined || !step.has(Bug.IGNORE_PREV_LOG_TERM)) return [];
-  const say = (): string =>
-    t("Accepted, although prevLogIndex {index} has term {ownTerm} here, and prevLogTerm is {logTerm}.", { index, logTerm, ownTerm });
-  return [{ rule, say, isBroken: true }];
+function markAccepted({ index, logTerm }: Message, { answer, reason, change }: AppendDecision): Mark[] {
+  if (answer !== "accepted" || reason?.rule !== "previous-entry") return [];
+  const values = { index, logTerm, ownTerm: reason.ownTerm! };
+  const say = (): string => {
+    if (change) return t("Accepted, although prevLogIndex {index} has term {ownTerm} here, and prevLogTerm is {logTerm}.", values);
+    return index === 0
+      ? t("Accepted: prevLogIndex is 0, so there is no entry to compare.")
+      : t("Accepted: prevLogIndex {index} has term {logTerm} here, as prevLogTerm says.", values);
+  };
+  return [{ rule: reason.rule, say, isBroken: change !== undefined }];
 }
 
 export function markAppendReply(step: Step, reply: Message): Mark[] {
   const { memory } = step;
   const isEarlier = ({ message }: Request): boolean =>
     message.type === MessageType.APPEND && message.from === reply.to && message.term === reply.term;
-  const isAnswered = ({ message, receiver }: Request): boolean =>
-    reply.index === (reply.reject ? message.index : message.index < receiver.commit ? receiver.commit : lastIndexOf(message));
+  const decide = ({ message, receiver, isLogSettled }: Request): AppendDecision =>
+    decideAppend(message, receiver, step.cluster.config, !isLogSettled);
+  const isAnswered = (request: Request): boolean => {
+    if (reply.reject) return reply.index === request.message.index;
+    const { reason } = decide(request);
+    return reply.index === (reason?.rule === "keep-committed" ? reason.commit : lastIndexOf(request.message));
+  };
   const at = memory.requests.findIndex((request) => isEarlier(request) && isAnswered(request));
   if (at < 0) return [];
   const request = memory.requests[at];
   // A store replies in the order of the requests, and one reply may stand for several.
   memory.requests = memory.requests.filter((other, position) => position > at || !isEarlier(other));
-  if (reply.reject) return [markRefused(request)];
-  const { message, receiver } = request;
-  if (message.index < receiver.commit) {
-    const values = { index: message.index, commit: receiver.commit };
+  const { message } = request;
+  const decision = decide(request);
+  if (reply.reject) return [{ rule: "previous-entry", say: () => describeRefusal(message, decision) }];
+  if (decision.reason?.rule === "keep-committed") {
+    const values = { index: message.index, commit: decision.reason.commit };
     return [
       { rule: "keep-committed", say: () => t("prevLogIndex {index} is below commitIndex {commit}, so the log stays as it is.", values) },
     ];
   }
-  const accepted = request.isWritten || !request.isLogSettled ? [] : markAccepted(step, message, termAt(receiver, message.index));
+  const accepted = request.isWritten ? [] : markAccepted(message, decision);
   const values = { leader: storeName(reply.to), index: reply.index };
   return [...accepted, { rule: "respond", topic: "append", say: () => t("Tells {leader} that it has the entries up to {index}.", values) }];
 }
 
-function markRefused({ message: { index, logTerm }, receiver, isLogSettled }: Request): Mark {
-  const ownTerm = termAt(receiver, index);
-  const say = (): string => {
-    if (isLogSettled && index > receiver.lastIndex) {
-      return t("Refused: prevLogIndex is {index}, and the log here ends at {ownIndex}.", { index, ownIndex: receiver.lastIndex });
-    }
-    if (isLogSettled && ownTerm !== undefined && ownTerm !== logTerm) {
-      return t("Refused: prevLogIndex {index} has term {ownTerm} here, and prevLogTerm is {logTerm}.", { index, ownTerm, logTerm });
-    }
+function describeRefusal({ index, logTerm }: Message, { answer, reason }: AppendDecision): string {
+  if (answer !== "refused" || reason?.rule !== "previous-entry") {
     return t("Refused: it has no entry of prevLogTerm {logTerm} at prevLogIndex {index}.", { index, logTerm });
-  };
-  return { rule: "previous-entry", say };
+  }
+  const { ownIndex, ownTerm } = reason;
+  return ownTerm === undefined
+    ? t("Refused: prevLogIndex is {index}, and the log here ends at {ownIndex}.", { index, ownIndex })
+    : t("Refused: prevLogIndex {index} has term {ownTerm} here, and prevLogTerm is {logTerm}.", { index, ownTerm, logTerm });
 }
 
 export function markFollowerCommit({ was, is, memory: { input } }: Step): Mark[] {

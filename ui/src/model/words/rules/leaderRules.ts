@@ -3,13 +3,14 @@ import { t } from "../../../i18n";
 import { ProgressState } from "../../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType, Role, type PeerWrite, type ProgressCorrupted } from "../../../pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
+import { lastIndexOf } from "../../decisions/append";
+import { countedVoters, decideCommit } from "../../decisions/commit";
+import { termAt } from "../../state/regions";
 import { eventSentence } from "../describe/events";
 import { listStores, storeName } from "../describe/names";
 import { withFullStop } from "../format";
-import { hasQuorum, majorities, votersAll } from "../../state/members";
-import type { Message, Operation, Peer } from "../../state/state";
-import { lastIndexOf } from "./followerRules";
-import { termAt, type Mark, type Step } from "./mark";
+import type { Message, Operation } from "../../state/state";
+import type { Mark, Step } from "./mark";
 
 export function markLeaderWrite({ is: { term } }: Step, { entries }: PeerWrite): Mark[] {
   const own = entries.filter((entry) => Number(entry.term) === term);
@@ -97,42 +98,29 @@ export function markProgress(step: Step): Mark[] {
   return marks.length > 0 && step.has(Bug.COMMIT_NEEDS_ALL) ? [...marks, ...markWaitingForAll(step)] : marks;
 }
 
-/** The voters that the leader counts for an entry. It counts itself once its own disk has the entry. */
-function countedFor({ is, memory }: Step, index: number): number[] {
-  const matchOf = (id: number): number =>
-    Math.max(is.progress.find(({ storeId }) => storeId === id)?.match ?? 0, memory.newMatches.get(id) ?? 0);
-  return votersAll(is.region).filter((id) => (id === is.storeId ? is.syncedIndex : matchOf(id)) >= index);
+function markWaitingForAll({ is, memory, cluster }: Step): Mark[] {
+  for (const { index, term } of is.entries.filter((entry) => entry.index > is.commit).reverse()) {
+    const { paperCommits, commits, missing } = decideCommit(is, term, countedVoters(is, index, memory.newMatches), cluster.config?.bugs);
+    if (!paperCommits) continue;
+    const say = (): string =>
+      t("No commit, although a majority has entry {index}: it also waits for {stores}.", { index, stores: listStores(missing) });
+    return commits ? [] : [{ rule: "commit", say, isBroken: true }];
+  }
+  return [];
 }
 
-const isMajority = ({ region }: Peer, stores: readonly number[]): boolean => hasQuorum(majorities(region, stores));
-
-function markWaitingForAll(step: Step): Mark[] {
-  const { is } = step;
-  const index = is.entries.findLast(
-    (entry) => entry.index > is.commit && entry.term === is.term && isMajority(is, countedFor(step, entry.index)),
-  )?.index;
-  if (!index) return [];
-  const counted = countedFor(step, index);
-  const missing = votersAll(is.region).filter((id) => !counted.includes(id));
-  if (missing.length === 0) return [];
-  const say = (): string =>
-    t("No commit, although a majority has entry {index}: it also waits for {stores}.", { index, stores: listStores(missing) });
-  return [{ rule: "commit", say, isBroken: true }];
-}
-
-export function markLeaderCommit(step: Step): Mark[] {
-  const { was, is } = step;
+export function markLeaderCommit({ was, is, memory, cluster }: Step): Mark[] {
   const index = is.commit;
   const term = termAt(is, index);
   if (term === undefined) return [];
-  const counted = countedFor(step, index);
+  const counted = countedVoters(is, index, memory.newMatches);
+  const { reason, paperCommits, change } = decideCommit(is, term, counted, cluster.config?.bugs);
   const values = { index, term, currentTerm: is.term, commitBefore: was.commit, stores: listStores(counted) };
   const mark = (say: Mark["say"], isBroken = false): Mark[] => [{ rule: "commit", say, isBroken }];
-  if (term < is.term) {
-    if (!step.has(Bug.COMMIT_OLDER_TERMS)) return [];
+  if (reason === "older term" && change) {
     return mark(() => t("It commits entry {index}, although that is of term {term}, and currentTerm is {currentTerm}.", values), true);
   }
-  if (isMajority(is, counted)) {
+  if (paperCommits) {
     return mark(() =>
       t(
         "Entry {index} is of currentTerm {term}, and matchIndex has reached it for {stores}: commitIndex goes from {commitBefore} to {index}.",
@@ -140,7 +128,7 @@ export function markLeaderCommit(step: Step): Mark[] {
       ),
     );
   }
-  return step.has(Bug.WRONG_QUORUM)
+  return reason === "no majority" && change
     ? mark(() => t("It commits entry {index} without a majority. It has counted only {stores}.", values), true)
     : [];
 }

@@ -1,7 +1,6 @@
 /** A mark says that a store has followed a rule, and with which values. It rests on what the store was seen to do, not on a prediction. */
 import type { Bug } from "../../../pb/sessionpb/v1/fault_pb";
 import type { HistoryEvent } from "../../history/historyEvent";
-import { findEntry } from "../../state/regions";
 import type { Cluster, Message, Peer } from "../../state/state";
 import type { RuleId } from "../../decisions/ruleId";
 
@@ -53,9 +52,4 @@ export interface Step {
   readonly isSimulated: boolean;
   readonly has: (bug: Bug) => boolean;
   readonly memoryOf: (storeId: number) => PeerMemory;
-}
-
-/** The term of an entry that a peer has; undefined if it has none there, or if that is not known. */
-export function termAt(peer: Peer, index: number): number | undefined {
-  return index === 0 ? 0 : findEntry(peer, index)?.term;
 }

@@ -5,25 +5,18 @@
 import { fromCore, t } from "../../../i18n";
 import { Role, type Event } from "../../../pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
+import { checkPreviousEntry, lastIndexOf } from "../../decisions/append";
 import { onlyReads } from "../../state/commandRouting";
 import { listStores, storeName } from "../describe/names";
 import { toSentence } from "../format";
 import { eventContext, HistoryEvent, type EventKind } from "../../history/historyEvent";
 import type { Events } from "../moments/moments";
 import { applyEvent } from "../../state/reducer/clusterReducer";
-import { findPeerOn } from "../../state/regions";
+import { findPeerOn, termAt } from "../../state/regions";
 import type { Cluster, Message } from "../../state/state";
 import { markIgnoredRequest, markRoleChange, markVoteMessage } from "./electionRules";
 import { findRule } from "./figure2";
-import {
-  lastIndexOf,
-  markAppendReply,
-  markApplied,
-  markFollowerCommit,
-  markFollowerWrite,
-  markSynced,
-  rememberWrite,
-} from "./followerRules";
+import { markAppendReply, markApplied, markFollowerCommit, markFollowerWrite, markSynced, rememberWrite } from "./followerRules";
 import {
   markAnswer,
   markAppendReplyArrival,
@@ -33,7 +26,7 @@ import {
   markLeaderWrite,
   markProgress,
 } from "./leaderRules";
-import { PeerMemory, termAt, type Mark, type Step } from "./mark";
+import { PeerMemory, type Mark, type Step } from "./mark";
 import type { RuleId } from "../../decisions/ruleId";
 
 /** A rule that was followed, in words. */
@@ -281,12 +274,8 @@ function markArrival(step: Step, message: Message): Mark[] {
   const isLogSettled = was.firstIndex > 0 && !memory.hasUnseenEntries;
   memory.requests = [...memory.requests.slice(1 - requestsMax), { message, receiver: was, isLogSettled }];
   const bringsEntries = message.entryTerms.length > 0 && termAt(was, lastIndexOf(message)) !== message.entryTerms.at(-1);
-  memory.hasUnseenEntries ||= bringsEntries && message.index <= was.lastIndex && !isRefusedForCertain(step, message);
+  memory.hasUnseenEntries ||= bringsEntries && checkPreviousEntry(message, was, cluster.config).answer !== "refused";
   return [];
-}
-
-function isRefusedForCertain({ was, has }: Step, { index, logTerm }: Message): boolean {
-  return !has(Bug.IGNORE_PREV_LOG_TERM) && (termAt(was, index) ?? logTerm) !== logTerm;
 }
 
 function markSending(step: Step, message: Message): Mark[] {

@@ -2,9 +2,10 @@
 import { t } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
+import type { LogDecision } from "../../decisions/logs";
+import { answersVote, decideVote } from "../../decisions/vote";
 import { storeName } from "../describe";
 import type { HistoryEvent } from "../../history/historyEvent";
-import { findEntry } from "../../state/regions";
 import type { Explanation } from "./answer";
 import { becomes, delivered, roleChange, startsElectionOf } from "./past";
 import { withDetail, withFullStop } from "../format";
@@ -16,7 +17,7 @@ export function explainRefusal(x: Explanation, event: HistoryEvent): void {
   const isPreVote = type === MessageType.PRE_VOTE_RESPONSE;
   const isRequest = (e: HistoryEvent) => {
     const m = delivered(e);
-    return m?.from === to && m.to === from && m.regionId === regionId && m.type === (isPreVote ? MessageType.PRE_VOTE : MessageType.VOTE);
+    return m !== undefined && answersVote(event.message!, m);
   };
   // While its disk was busy, the store may have received later requests, which it grants, or refuses in a later term.
   const termAt = (e: HistoryEvent) => (isPreVote ? past.peerBefore(e.seq, from, regionId)?.term : e.message!.term);
@@ -46,33 +47,34 @@ interface Reason {
 
 /** Why a store refuses a request for its vote when it arrives; null if it does not. */
 function findReason({ past, regionId }: Explanation, request: HistoryEvent): Reason | null {
-  const { from, to, term, index, logTerm } = request.message!;
+  const { from, to, term } = request.message!;
   const peer = past.peerBefore(request.seq, to, regionId);
-  if (!peer) return null;
+  const reason = peer && decideVote(request.message!, peer, past.stateBefore(request.seq).config, { isGranted: false }).reason;
   const change = (e: HistoryEvent) => roleChange(e, regionId, to);
-  const ownTerm = findEntry(peer, peer.lastIndex)?.term;
-  if (term < peer.term) {
-    const text = t("it is already in term {ownTerm}, and {candidate} asks for term {term}", { ownTerm: peer.term, candidate: storeName(from), term });
-    return { text, decidedBy: (e) => Number(change(e)?.term) === peer.term && change(e)!.termBefore < peer.term };
+  switch (reason?.rule) {
+    case "vote-term": {
+      const ownTerm = reason.currentTerm;
+      const text = t("it is already in term {ownTerm}, and {candidate} asks for term {term}", { ownTerm, candidate: storeName(from), term });
+      return { text, decidedBy: (e) => Number(change(e)?.term) === ownTerm && change(e)!.termBefore < ownTerm };
+    }
+    case "one-vote": {
+      const text = reason.votedFor === to ? t("in term {term}, it has already voted for itself", { term }) : t("in term {term}, it has already voted for {candidate}", { term, candidate: storeName(reason.votedFor) });
+      return { text, decidedBy: (e) => Number(change(e)?.term) === term && change(e)!.vote > 0n };
+    }
+    case "loyalty":
+      return { text: t("{leader} already leads term {term}", { leader: storeName(reason.leader), term }), decidedBy: (e) => becomes(e, Role.LEADER, regionId, reason.leader) };
+    default:
+      return reason?.logs ? describeLogs(reason.logs, to) : null;
   }
-  if (term === peer.term && peer.vote > 0 && peer.vote !== from) {
-    const text = peer.vote === to ? t("in term {term}, it has already voted for itself", { term }) : t("in term {term}, it has already voted for {candidate}", { term, candidate: storeName(peer.vote) });
-    return { text, decidedBy: (e) => Number(change(e)?.term) === term && change(e)!.vote > 0n };
+}
+
+function describeLogs({ candidate, voter, by, change }: LogDecision, voterId: number): Reason {
+  if (change === Bug.DEMAND_A_NEWER_LOG) return { text: t("the two logs end alike, and the changed rule demands a newer one") };
+  if (by === "length") {
+    const isEqual = candidate.index === voter.index;
+    return { text: isEqual ? t("the two logs are equally long, and the changed rules demand a longer one") : t("its own log is longer, and the changed rule compares only lengths") };
   }
-  if (term === peer.term && peer.leader > 0 && peer.vote !== from) {
-    return { text: t("{leader} already leads term {term}", { leader: storeName(peer.leader), term }), decidedBy: (e) => becomes(e, Role.LEADER, regionId, peer.leader) };
-  }
-  const bugs = past.stateBefore(request.seq).config?.bugs ?? [];
-  if (bugs.includes(Bug.PREFER_THE_LONGER_LOG) && index < peer.lastIndex) {
-    return { text: t("its own log is longer, and the changed rule compares only lengths") };
-  }
-  if (ownTerm !== undefined && (logTerm < ownTerm || (logTerm === ownTerm && index < peer.lastIndex))) {
-    const values = { index, term: logTerm, store: storeName(to), ownIndex: peer.lastIndex, ownTerm };
-    // Translators: "it" is the log of the candidate that {store} refuses.
-    return { text: t("it ends at entry {index} of term {term}, and that of {store} at entry {ownIndex} of term {ownTerm}", values), isBehind: true };
-  }
-  if (bugs.includes(Bug.DEMAND_A_NEWER_LOG) && logTerm === ownTerm && index === peer.lastIndex) {
-    return { text: t("the two logs end alike, and the changed rule demands a newer one") };
-  }
-  return null;
+  const values = { index: candidate.index, term: candidate.term, store: storeName(voterId), ownIndex: voter.index, ownTerm: voter.term };
+  // Translators: "it" is the log of the candidate that {store} refuses.
+  return { text: t("it ends at entry {index} of term {term}, and that of {store} at entry {ownIndex} of term {ownTerm}", values), isBehind: true };
 }

@@ -1,0 +1,151 @@
+/** Why a leader commits an entry or not, which entries are committed, and which stores know that. */
+import { Bug } from "../../pb/sessionpb/v1/fault_pb";
+import { hasQuorum, majorities, votersAll, type Majority } from "../state/members";
+import { findLeader, listPeers, termAt } from "../state/regions";
+import type { Cluster, LogPosition, Peer } from "../state/state";
+import { comparePositions } from "./logs";
+import { isChanged } from "./ruleId";
+
+export interface CommitDecision {
+  /** What decides by the run's rule. "all" and "not all" are about every voter. */
+  readonly reason: "majority" | "no majority" | "older term" | "all" | "not all";
+  /** Undefined if that is not known: with a wrong quorum, only some of the voters count. */
+  readonly commits: boolean | undefined;
+  readonly paperCommits: boolean;
+  /** The changed rule, if it decides. */
+  readonly change?: Bug;
+  readonly tallies: readonly Majority[];
+  /** The voters that are not among the holders. */
+  readonly missing: readonly number[];
+}
+
+/** Whether a leader commits an entry of some term, once it has heard that these stores hold it. */
+export function decideCommit(leader: Peer, entryTerm: number, holders: readonly number[], bugs: readonly Bug[] = []): CommitDecision {
+  const tallies = majorities(leader.region, holders);
+  const missing = votersAll(leader.region).filter((id) => !holders.includes(id));
+  const isOlder = entryTerm < leader.term;
+  const facts = { tallies, missing, paperCommits: hasQuorum(tallies) && !isOlder };
+  const changed = (bug: Bug): Bug | undefined => (bugs.includes(bug) ? bug : undefined);
+  if (!hasQuorum(tallies)) {
+    const change = changed(Bug.WRONG_QUORUM);
+    return { ...facts, reason: "no majority", commits: change ? undefined : false, change };
+  }
+  const countsOlder = changed(Bug.COMMIT_OLDER_TERMS);
+  if (isOlder && !countsOlder) return { ...facts, reason: "older term", commits: false };
+  const needsAll = changed(Bug.COMMIT_NEEDS_ALL);
+  if (needsAll && missing.length > 0) return { ...facts, reason: "not all", commits: false, change: needsAll };
+  if (isOlder) return { ...facts, reason: "older term", commits: true, change: countsOlder };
+  return { ...facts, reason: needsAll ? "all" : "majority", commits: true, change: needsAll };
+}
+
+/**
+ * The voters that a leader counts for an entry. It counts itself once its own disk has the entry. newMatches: the match indexes that it
+ * has learned since its progress was last shown.
+ */
+export function countedVoters(leader: Peer, index: number, newMatches?: ReadonlyMap<number, number>): number[] {
+  const matchOf = (id: number): number =>
+    Math.max(leader.progress.find(({ storeId }) => storeId === id)?.match ?? 0, newMatches?.get(id) ?? 0);
+  return votersAll(leader.region).filter((id) => (id === leader.storeId ? leader.syncedIndex : matchOf(id)) >= index);
+}
+
+/** The stores whose disks have an entry, or a snapshot that covers its index. */
+export function storesWithDurableEntry(cluster: Cluster, regionId: number, { index, term }: LogPosition): number[] {
+  return listPeers(cluster, regionId)
+    .filter((peer) => !peer.uninitialized && peer.syncedIndex >= index && (index < peer.firstIndex || termAt(peer, index) === term))
+    .map(({ storeId }) => storeId);
+}
+
+/** known: the entry is committed, and its store knows that. unaware: it is committed, but its store does not know. */
+export type CommitStatus = "known" | "unaware" | "uncommitted" | "unknown";
+
+/** Where each status ends in one log. They follow each other in this order, and all later entries are uncommitted. */
+export interface CommitBounds {
+  /** The store's own commit index. */
+  readonly commit: number;
+  readonly committedThrough: number;
+  readonly unknownThrough: number;
+}
+
+export function commitStatus({ commit, committedThrough, unknownThrough }: CommitBounds, index: number): CommitStatus {
+  if (index <= commit) return "known";
+  if (index <= committedThrough) return "unaware";
+  return index <= unknownThrough ? "unknown" : "uncommitted";
+}
+
+/** The entries that a leader of a region has ever committed. They stay committed if a crash makes every store forget that. */
+export class CommittedLog {
+  /** The highest index that is known to be committed. */
+  readonly index: number;
+  readonly #cluster: Cluster;
+  /** The newest committed entry whose term is known, and the peers that have it. Their logs are the committed one up to there. */
+  readonly #end: LogPosition;
+  readonly #holders: readonly Peer[];
+  /** No commit can have been missed. */
+  readonly #isComplete: boolean;
+
+  constructor(cluster: Cluster, regionId: number) {
+    const peers = listPeers(cluster, regionId);
+    const point = cluster.commitPoints?.find((of) => of.regionId === regionId);
+    const ends = [point ?? { index: 0, term: 0 }, ...peers.map((peer) => ({ index: peer.commit, term: termAt(peer, peer.commit) ?? 0 }))];
+    this.#cluster = cluster;
+    this.index = Math.max(...ends.map(({ index }) => index));
+    // A follower's commit index may be ahead of the write that replaces its old entries. The leader's entry then has a newer term.
+    const end = ends.reduce((newest, other) => (comparePositions(other, newest) > 0 ? other : newest));
+    this.#end = end;
+    this.#holders = peers.filter((peer) => termAt(peer, end.index) === end.term);
+    this.#isComplete = point !== undefined && point.term > 0 && !cluster.hasGaps;
+  }
+
+  /** The term of the committed entry at an index; undefined if there is none, or it is not known. */
+  termAt(index: number): number | undefined {
+    if (index > this.#end.index || this.#end.term === 0) return undefined;
+    if (index === this.#end.index) return this.#end.term;
+    return this.#holders.map((peer) => termAt(peer, index)).find((term) => term !== undefined);
+  }
+
+  boundsOf(peer: Peer): CommitBounds {
+    // Another program's Raft may be wrong in any way, so one node's commit says nothing about another's log.
+    if (this.#cluster.stores[0].inferred) return { commit: peer.commit, committedThrough: peer.commit, unknownThrough: peer.lastIndex };
+    // Entries of one term come from one leader, which has committed all those before the end.
+    const isCommitted = ({ index, term }: LogPosition): boolean =>
+      index <= peer.commit || (index <= this.#end.index && (term === this.#end.term || term === this.termAt(index)));
+    const committedThrough = Math.max(peer.commit, peer.entries.findLast(isCommitted)?.index ?? 0);
+    const rest = peer.lastIndex > committedThrough ? peer.entries.slice(committedThrough - peer.lastIndex) : [];
+    const firstUncommitted = rest.find((entry) => this.#isUncommitted(peer, entry));
+    return { commit: peer.commit, committedThrough, unknownThrough: firstUncommitted ? firstUncommitted.index - 1 : peer.lastIndex };
+  }
+
+  /** Reports whether it is certain that nobody has committed an entry that is not known to be committed. */
+  #isUncommitted({ region, regionId }: Peer, entry: LogPosition): boolean {
+    const cluster = this.#cluster;
+    if (entry.index <= this.index) return keepsCommits(cluster) && this.termAt(entry.index) !== undefined;
+    if (this.#isComplete) return true;
+    // The leader that has created the entry would be the first to know.
+    if (findLeader(cluster, regionId)?.term === entry.term) return true;
+    const seesAllDisks = !cluster.hasGaps && cluster.stores.every(({ peers }) => peers.some(({ firstIndex }) => firstIndex > 0));
+    return seesAllDisks && keepsCommits(cluster) && !hasQuorum(majorities(region, storesWithDurableEntry(cluster, regionId, entry)));
+  }
+}
+
+/** Reports whether Raft's promise holds that no committed entry is ever replaced. */
+export function keepsCommits({ violations, config }: Cluster): boolean {
+  return violations.length === 0 && !config?.bugs.length;
+}
+
+/** The status of one entry of a peer's log. */
+export function findCommitStatus(cluster: Cluster, peer: Peer, index: number): CommitStatus {
+  return commitStatus(new CommittedLog(cluster, peer.regionId).boundsOf(peer), index);
+}
+
+/** Reports whether a leader may commit an entry that no majority has. */
+export function countsWrongly(bugs: readonly Bug[] = []): boolean {
+  return bugs.includes(Bug.WRONG_QUORUM) || isChanged("acknowledged", bugs);
+}
+
+/** Reports whether an entry that a peer is about to lose is known to have been committed. A later leader may have committed another. */
+export function wasEverCommitted(cluster: Cluster, { regionId, storeId }: Peer, { index, term }: LogPosition): boolean {
+  // The peer's own commit index may already be about the entry that replaces this one.
+  const others = listPeers(cluster, regionId).filter((peer) => peer.storeId !== storeId);
+  const isAppliedElsewhere = others.some((peer) => Math.min(peer.applied, peer.commit) >= index && termAt(peer, index) === term);
+  return isAppliedElsewhere || new CommittedLog(cluster, regionId).termAt(index) === term;
+}

@@ -1,0 +1,25 @@
+/** Keeps what the stores themselves can forget: how far their logs are committed, and for whom they have voted. */
+import { Role } from "../../../pb/sessionpb/v1/event_pb";
+import { firstIndexWhere } from "../../collections/binarySearch";
+import { findPeerOn, termAt } from "../regions";
+import type { Cluster, CommitPoint, Peer } from "../state";
+
+/** The commit points after a peer has raised its commit index. */
+export function raiseCommitPoint({ commitPoints = [] }: Cluster, peer: Peer, index: number): readonly CommitPoint[] {
+  const { regionId } = peer;
+  const at = firstIndexWhere(commitPoints, (point) => point.regionId >= regionId);
+  const exists = commitPoints.at(at)?.regionId === regionId;
+  if (exists && commitPoints[at].index >= index) return commitPoints;
+  // A follower's log may still have another entry there, which its next write replaces.
+  const term = peer.role === Role.LEADER ? (termAt(peer, index) ?? 0) : 0;
+  return commitPoints.toSpliced(at, exists ? 1 : 0, { regionId, index, term });
+}
+
+/** Adds to a peer's new state the vote that it has lost, now or earlier. Without a bug, it loses only votes that nobody has heard of. */
+export function withLostVote(before: Cluster, peer: Peer): Peer {
+  const was = before.config?.bugs.length ? findPeerOn(before, peer.storeId, peer.regionId) : undefined;
+  if (was?.peerId !== peer.peerId) return peer;
+  const losesVote = was.vote > 0 && (peer.term < was.term || (peer.term === was.term && peer.vote === 0));
+  const lostVote = losesVote && was.term > (was.lostVote?.term ?? 0) ? { term: was.term, vote: was.vote } : was.lostVote;
+  return lostVote ? { ...peer, lostVote } : peer;
+}
