@@ -269,6 +269,29 @@ func TestRequestedKeyframeShowsTheCurrentState(t *testing.T) {
 	}
 }
 
+func TestAKeyframeHasTheCommitThatAllStoresHaveForgotten(t *testing.T) {
+	v := newViewer(t)
+	leader := v.elect()
+	v.play(500_000)
+	v.must(put(leader, "city", "Kyoto"))
+	v.play(500_000)
+	for _, store := range v.s.world.Keyframe().GetStores() {
+		v.must(crash(store.GetId()))
+	}
+	v.must(&sessionpb.Command{Command: &sessionpb.Command_GetKeyframe{GetKeyframe: &sessionpb.GetKeyframe{}}})
+	keyframe := v.frame.GetKeyframe()
+	const putIndex = 2
+	for _, store := range keyframe.GetStores() {
+		if store.GetPeers()[0].GetCommit() >= putIndex {
+			t.Fatalf("S%d still knows of the commit", store.GetId())
+		}
+	}
+	points := keyframe.GetCommitPoints()
+	if len(points) != 1 || points[0].GetIndex() != putIndex || points[0].GetTerm() != 1 {
+		t.Errorf("the commit points are %v, want entry %d of term 1", points, putIndex)
+	}
+}
+
 func TestStepToTime(t *testing.T) {
 	toTime := func(micros int64) *sessionpb.Command {
 		return &sessionpb.Command{Command: &sessionpb.Command_Step{Step: &sessionpb.Step{Unit: sessionpb.StepUnit_STEP_UNIT_TIME, NowMicros: micros}}}

@@ -1,8 +1,8 @@
 import { create } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { movesLoop } from "../../model/history/movesLoop";
 import { insideModel, type InsideModel } from "../../model/inside/insideModel";
 import { loopFromEvents, loopFromItems } from "../../model/inside/loop";
-import { movesLoop } from "../../model/inside/movesLoop";
 import { positionOf } from "../../model/inside/position";
 import { latestRound } from "../../model/inside/round";
 import { rowText } from "../../model/inside/rows";

@@ -117,3 +117,13 @@ test("answers wait for a guess, which is then judged", async () => {
   await click(button("Check my guess"));
   expect(answers()).toMatch(/Your guess was right\..*Your guess was wrong: you said S5\..*S1, S2 and S3/);
 });
+
+test("in a run with a changed rule, the answers say which rules they assume", async () => {
+  await fill(field(), figures["7"]);
+  expect(answers()).not.toContain("assume");
+  await closeDialog("Enter logs");
+  await send("change rule ignore-logs-in-votes");
+  await click("New run");
+  await click("Enter logs");
+  expect(answers()).toContain("Changed rule: Ignore logs in votes. These answers assume the paper’s rules");
+});

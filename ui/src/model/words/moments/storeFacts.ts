@@ -1,12 +1,12 @@
 /** What an audience is told about the stores themselves: their faults, the network between them, their members, and the loop inside one. */
 import { fromCore, t, tn } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
+import { movesLoop } from "../../history/movesLoop";
 import { cutText } from "../../state/bytes";
 import { eventSentence } from "../describe/events";
 import { listStores } from "../describe/names";
 import { withFullStop } from "../format";
 import { isInteresting } from "../../history/interestingEvents";
-import { movesLoop } from "../../inside/movesLoop";
 import { changedLinks, findSides } from "../../state/linkState";
 import { findPeer, findPeerOn } from "../../state/regions";
 import type { Cluster } from "../../state/state";

@@ -1,9 +1,7 @@
 /** What has come of the user's latest step or action, in a sentence or two. There is one also if nothing has changed. */
 import { t, tn } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
-import type { Action } from "../../actions/builders";
-import type { ActionKind } from "../../actions/capabilities";
-import { countAllClients } from "../../actions/workloadSettings";
+import type { Action } from "../../../pb/sessionpb/v1/run_pb";
 import { eventSentence } from "../describe/events";
 import { describeFailedElection } from "../describe/failedElection";
 import { isVoteRequest } from "../describe/messages";
@@ -44,7 +42,7 @@ const followingEventsMax = 3_000;
 const electionMicrosMax = 1_000_000;
 
 /** The events by which an action shows itself. The stores of a live cluster only report that they are down or back. */
-const kindsOfAction: Partial<Record<ActionKind, readonly EventKind[]>> = {
+const kindsOfAction: Partial<Record<NonNullable<Action["action"]["case"]>, readonly EventKind[]>> = {
   crashStore: ["storeCrashed", "faultScheduled", "storeStateReported"],
   restartStore: ["storeStarted", "storeStateReported"],
   pauseStore: ["storePaused"],
@@ -132,7 +130,7 @@ function describeAction({ action }: Action, intervention: Intervention, events: 
 function describeWithoutEvents(action: Action["action"]): string {
   switch (action.case) {
     case "setWorkloads":
-      return countAllClients(action.value.workloads) > 0 ? t("Clients now send commands.") : t("The load has stopped.");
+      return action.value.workloads.some(({ clients }) => clients > 0) ? t("Clients now send commands.") : t("The load has stopped.");
     case "heal":
       return t("The faults are repaired.");
     case "replaceStore":

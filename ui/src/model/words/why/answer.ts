@@ -2,6 +2,7 @@
 import type { HistoryEvent } from "../../history/historyEvent";
 import type { Message } from "../../state/state";
 import { eventSentence } from "../describe/events";
+import { storeName } from "../describe/names";
 import type { Past } from "./past";
 import { withFullStop } from "../format";
 
@@ -54,6 +55,8 @@ export class Explanation {
     const { seq, timeMicros, message } = event;
     // Names are the same in every language.
     const named = [...sentence.matchAll(/\bS(\d+)\b/g)].map(([, id]) => Number(id));
+    // A name such as "a" cannot be told from a word, so only the event's own store is looked for.
+    if (event.storeId > 0 && !named.includes(event.storeId) && sentence.includes(storeName(event.storeId))) named.push(event.storeId);
     const all = message ? [message, ...messages] : messages;
     this.#steps.set(seq, { seq, timeMicros, sentence, storeIds: [...named, ...all.flatMap((m) => [m.from, m.to])], messageIds: all.map((m) => m.id) });
   }
