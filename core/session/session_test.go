@@ -272,6 +272,7 @@ func TestRequestedKeyframeShowsTheCurrentState(t *testing.T) {
 func TestAKeyframeHasTheCommitThatAllStoresHaveForgotten(t *testing.T) {
 	v := newViewer(t)
 	leader := v.elect()
+	v.must(playAt(1_000_000))
 	v.play(500_000)
 	v.must(put(leader, "city", "Kyoto"))
 	v.play(500_000)

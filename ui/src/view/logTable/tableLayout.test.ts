@@ -106,10 +106,10 @@ describe("the table of logs", () => {
     expect(rows[2].progress.map((of) => of?.next)).toEqual([3, 4]);
   });
 
-  it("does not call an entry committed because another one with its index is", () => {
-    const logs = [log(1, [empty(1, 2)], { commit: 1 }), log(2, [empty(1, 2)]), log(3, [empty(1, 1)])];
-    const states = layoutTable(logs, laptop).rows.map((row) => row.cells[0].text.split("; ")[1]);
-    expect(states).toEqual(["committed, synced", "not known here to be committed, synced", "not committed, synced"]);
+  it("says of each entry whether it is committed, and whether its store knows", () => {
+    const { rows } = layoutTable([log(1, upTo(4), { commit: 1, committedThrough: 2, unknownThrough: 3 })], laptop);
+    const states = rows[0].cells.slice(0, 4).map(({ text }) => text.split(/[;,] /).at(-2));
+    expect(states).toEqual(["committed", "committed (not known here)", "not known to be committed", "not committed"]);
   });
 
   it("says why a store has no log", () => {
