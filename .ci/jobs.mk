@@ -14,7 +14,7 @@ server_packages = $$(go list ./... | grep -Ev "^raftplay/(core|server/raftplay|s
 
 # It uses one core for most of the level's time, so it must not wait for the others.
 quick/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
-	$(job) 'npm --prefix ui test --silent'
+	$(job) 'npm --prefix ui test --silent -- --project shared --project isolated --project components'
 
 quick/core:
 	$(computing_job) '.ci/go-test ./core/...'
@@ -40,6 +40,9 @@ rest/browser: $(raftplay)
 tools.server := gcc etcd nats git
 rest/server: $(raftplay)
 	$(job) '.ci/go-test -race -short -p 3 -run . $(server_packages); .ci/marked Long,UnderRace $(server_packages)'
+
+rest/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
+	$(computing_job) 'npm --prefix ui test --silent -- --project long'
 
 rest/core:
 	$(computing_job) '.ci/marked Long ./core/...'

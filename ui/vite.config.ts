@@ -67,6 +67,15 @@ const chunkGroups = [
 
 /** These tests call vi.mock. */
 const replaceModules = ["src/lesson/heldPicture.test.ts", "src/lesson/openings.test.ts", "src/source/simulation/loadWasm.test.ts", "src/places.test.ts", "src/source/simulation/insideQuery.test.ts", "src/source/simulation/linearizabilityCheck.test.ts", "src/source/simulation/longSession.test.ts", "src/source/simulation/reload.test.ts", "src/source/simulation/timeTravel.test.ts"];
+/** These play random walks, long runs or all lessons, so `make test` leaves them to `make test-all`. */
+const longTests = [
+  "src/lesson/openings.test.ts",
+  "src/places.test.ts",
+  "src/source/simulation/longSession.test.ts",
+  "src/source/simulation/timeTravel.test.ts",
+  "tools/claims/language.test.ts",
+  "tools/lessons/tasks.test.ts",
+];
 /** Like components, their names begin with a capital. */
 const componentTests = "src/**/[A-Z]*.test.ts";
 
@@ -137,11 +146,12 @@ export default defineConfig(({ isSsrBuild, mode }) => ({
     execArgv: ["--max-semi-space-size=64"],
     // One process runs all tests, so that it loads every module once, except for tests that replace modules for others, too.
     projects: [
-      { extends: true, test: { name: "shared", include: ["{src,tools}/**/*.test.ts"], exclude: [...replaceModules, componentTests], isolate: false } },
-      { extends: true, test: { name: "isolated", include: replaceModules } },
+      { extends: true, test: { name: "shared", include: ["{src,tools}/**/*.test.ts"], exclude: [...replaceModules, ...longTests, componentTests], isolate: false } },
+      { extends: true, test: { name: "isolated", include: replaceModules, exclude: longTests } },
+      { extends: true, test: { name: "long", include: longTests } },
       {
         extends: true,
-        resolve: { conditions: ["browser", "production"] },
+        resolve: { conditions: ["browser", "production"], alias: { "esm-env": join(import.meta.dirname, "tools/testing/productionEnv.ts") } },
         test: { name: "components", include: [componentTests], environment: "happy-dom", isolate: false },
       },
     ],
