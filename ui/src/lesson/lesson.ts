@@ -9,6 +9,8 @@ export interface Lesson {
   readonly references: References;
   /** Of all its scenes. Without one, it plays on the latest, or falls back; see lessonRevision.ts. */
   readonly revision?: NamedRevision;
+  /** Each word after an `only` or a `without`, with its line. */
+  readonly ruleWords: readonly MarkdownLine[];
   /** Mistakes in the file. What they concern is left out. */
   readonly mistakes: readonly Mistake[];
 }
@@ -117,7 +119,10 @@ export interface Failure {
   readonly isFinal: boolean;
 }
 
-/** The first word of a command is its name. */
+/** Lets time pass. Only the reader of a task has this command. */
+export const waitCommand = "wait";
+
+/** The words are names of commands, or flags. */
 export interface TaskRules {
   readonly without: readonly string[];
   /** Empty: all commands are allowed. */

@@ -5,10 +5,10 @@
 import { create } from "@bufbuild/protobuf";
 import { fromCore, t } from "../i18n";
 import { commandActions } from "../model/command/commandActions";
-import type { CommandLimits } from "../model/command/limits";
+import { limitsOf, type CommandLimits } from "../model/command/limits";
 import { parseCommand } from "../model/command/parseCommand";
+import { noCluster } from "../model/state/state";
 import { toSentence } from "../model/words/format";
-import { listRegions } from "../model/state/regions";
 import { RunSchema, type Action, type Config, type Run } from "../pb/sessionpb/v1/run_pb";
 import { Future, Pace, type Reply, type WatchMet } from "../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../source/source";
@@ -16,7 +16,7 @@ import type { Lesson, Mistake, ScriptLine, Step, Task } from "./lesson";
 import { sceneConfig } from "./scene";
 import { addSceneLogs } from "./sceneLogs";
 import { TaskAttempt, type PlayedCluster } from "./taskAttempt";
-import { namesOf, taskRefusal } from "./taskRules";
+import { findExcluded, taskRefusal } from "./taskRules";
 
 /** The simulated cluster that the lesson is played on. */
 export interface LessonCluster extends PlayedCluster {
@@ -189,7 +189,7 @@ export class LessonPlayer {
 
   /** Why the current task does not allow an action, in a sentence; "" if it does. The caller then carries it out with act. */
   admit(action: Action): string {
-    return this.step.task ? taskRefusal(this.step.task.rules, action, this.taskAttempt ? this.actions : 0) : "";
+    return this.step.task ? taskRefusal(this.step.task.rules, action, this.taskAttempt ? this.actions : 0, this.#limits) : "";
   }
 
   /** Carries out an action of the reader, and shows what comes of it. send: gives it to the cluster. */
@@ -210,21 +210,15 @@ export class LessonPlayer {
     return reply;
   }
 
+  get #limits(): CommandLimits {
+    const { cluster, hello } = this.#cluster.state;
+    return limitsOf(cluster, hello);
+  }
+
   /** What a command would do now. mistake: why it would do nothing, in a sentence. */
   parse(command: string): { readonly actions: readonly Action[]; readonly mistake: string } {
-    const { cluster, hello } = this.#cluster.state;
-    const regions = listRegions(cluster);
-    const limits: CommandLimits = {
-      storeIds: cluster.stores.map((s) => s.id),
-      regionIds: regions.map((r) => r.id),
-      regionSelected: regions[0]?.id ?? 1,
-      storesMax: hello?.limits?.storesMax ?? 0,
-      keyBytesMax: hello?.limits?.keyBytesMax ?? 0,
-      valueBytesMax: hello?.limits?.valueBytesMax ?? 0,
-      requestsMax: hello?.limits?.requestsMax ?? 0,
-      clientsMax: hello?.limits?.clientsMax ?? 0,
-      cluster,
-    };
+    const { cluster } = this.#cluster.state;
+    const limits = this.#limits;
     const parsed = parseCommand(command, limits);
     const actions = commandActions(parsed, cluster, limits.regionSelected);
     if (parsed.kind === "invalid") return { actions, mistake: parsed.sentence };
@@ -392,7 +386,7 @@ export class LessonPlayer {
     const { actions, mistake } = this.parse(text);
     if (mistake) this.#report(line, mistake);
     for (const action of actions) {
-      const refusal = this.#attempting && this.step.task ? taskRefusal(this.step.task.rules, action, this.actions) : "";
+      const refusal = this.#attempting && this.step.task ? taskRefusal(this.step.task.rules, action, this.actions, this.#limits) : "";
       if (refusal) {
         this.refusal = refusal;
         return;
@@ -452,7 +446,9 @@ export class LessonPlayer {
 
 /** The same actions at the same times, up to the run's position. begin: the same run at the position at which the new one is shown. */
 function repeatRun({ version, actions, actionsDone }: Run, config: Config, without: readonly string[], begin: Run): Run {
-  const repeated = (count: number) => actions.slice(0, count).filter((a) => !namesOf(a).some((name) => without.includes(name)));
+  // An action that would bring back a setting of one that is left out differs from the start, too.
+  const start = { ...noCluster, config: begin.config ?? null };
+  const repeated = (count: number) => actions.slice(0, count).filter((a) => !findExcluded(without, a, start));
   const position = { actionsDone: repeated(begin.actionsDone).length, nowMicros: begin.nowMicros, byTime: true };
   return create(RunSchema, { version, config, actions: repeated(actionsDone).map((a) => ({ ...a, byTime: true })), ...position });
 }

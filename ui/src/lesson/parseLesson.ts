@@ -29,11 +29,12 @@ function parseBlocks({ blocks, references }: ReturnType<typeof splitMarkdown>): 
   const steps = parts.filter((p) => p.length > 0).map((p) => parser.step(p));
   if (steps.length === 0) parser.report(1, t("The lesson has no steps"));
   else if (!steps[0].scene) parser.report(steps[0].line, t("The first step needs a block that begins with ```scene and starts the cluster"));
-  return { title, promise, steps, references, revision: parser.revision, mistakes: parser.mistakes };
+  return { title, promise, steps, references, revision: parser.revision, ruleWords: parser.ruleWords, mistakes: parser.mistakes };
 }
 
 class Parser {
   readonly mistakes: Mistake[] = [];
+  readonly ruleWords: MarkdownLine[] = [];
   revision: NamedRevision | undefined;
 
   report(line: number, sentence: string): void {
@@ -115,7 +116,7 @@ class Parser {
     for (const line of block) if (revisionWord.test(line.text)) this.#revision(line);
     const lines = block.filter(({ text }) => !revisionWord.test(text));
     const [, step, from, commands = ""] = /^same as step (\d{1,3})(?: from step (\d{1,3}))?(?: without (.+))?$/i.exec(lines[0]?.text ?? "") ?? [];
-    const repeats = step ? { line: lines[0].line, step: Number(step), without: splitList(commands.toLowerCase()), ...(from && { from: Number(from) }) } : null;
+    const repeats = step ? { line: lines[0].line, step: Number(step), without: this.#rule(lines[0].line, commands), ...(from && { from: Number(from) }) } : null;
     const rest = repeats ? lines.slice(1) : lines;
     return { repeats, settings: rest.filter((l) => isSetting(l.text)), script: this.#script(rest.filter((l) => !isSetting(l.text))) };
   }
@@ -159,7 +160,7 @@ class Parser {
           break;
         case "without":
         case "only":
-          rules[directive.toLowerCase() as "without" | "only"].push(...items.map((item) => item.toLowerCase()));
+          rules[directive.toLowerCase() as "without" | "only"].push(...this.#rule(line, rest));
           break;
         case "at most":
           rules.commandsMax = Number(/^(\d+) commands?$/i.exec(rest)?.[1] ?? 0);
@@ -171,6 +172,12 @@ class Parser {
     }
     if (!check && offers.length + failures.length > 0) this.report(lines[0].line, t("This block belongs to a task, which needs a line such as: check two stores lead"));
     return { task: check && { check, hints, solution, wrong, rules, offers, failures }, script: this.#script(script), pointsAt, shows, button, typed };
+  }
+
+  #rule(line: number, list: string): string[] {
+    const words = splitList(list.toLowerCase());
+    for (const text of words) this.ruleWords.push({ line, text });
+    return words;
   }
 
   #script(lines: readonly MarkdownLine[]): readonly ScriptLine[] {

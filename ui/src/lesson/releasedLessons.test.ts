@@ -2,12 +2,10 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { commandNames } from "../model/command/autocomplete";
+import { commandNames, definitions } from "../model/command/definitions";
 import { parsePhrases } from "../model/command/conditionPhrases";
 import { commandManual } from "../model/command/help";
-import { readFlags } from "../model/command/keyCommands";
-import { messageTypes } from "../model/command/linkCommands";
-import { changeFlags } from "../model/command/regionCommands";
+import { messageTypes } from "../model/command/messageCommands";
 import { clockStates, diskStates } from "../model/command/storeCommands";
 import { workloadNames } from "../model/command/workloadCommands";
 import { bugDescriptions } from "../model/words/describe/plantedBugs";
@@ -96,7 +94,7 @@ test("every-directive.md has every command and every condition in the run whose 
     commands.map((command) => command.split(" ")[0]),
   );
   expectAll(
-    [...readFlags, ...changeFlags, ...diskStates, ...clockStates, ...workloadNames, ...messageTypes.keys()],
+    [...definitions.flatMap(({ flags = [] }) => flags), ...diskStates, ...clockStates, ...workloadNames, ...messageTypes.keys()],
     commands.flatMap((command) => command.split(" ")),
   );
   const phrases = parsePhrases(readFileSync("../core/condition/phrases.txt", "utf8"));

@@ -3,12 +3,13 @@
  * time pass, it stops again wherever a command may be due. The stops are watches in the core, so they hold for every way to play.
  */
 import { equals, type MessageInitShape } from "@bufbuild/protobuf";
+import { commandsCovering } from "../model/command/definitions";
 import type { SessionState } from "../model/history/sessionState";
+import { noCluster } from "../model/state/state";
 import { ActionSchema, type Action } from "../pb/sessionpb/v1/run_pb";
 import { Pace, type Reply, type WatchMet, type WatchSchema } from "../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../source/source";
 import type { ScriptLine, Task } from "./lesson";
-import { namesOf } from "./taskRules";
 
 type Watch = MessageInitShape<typeof WatchSchema> & { readonly id: number };
 
@@ -51,6 +52,12 @@ function turnsOf(solution: readonly ScriptLine[]): Turn[] {
     turn.microsMax += line.kind === "until" ? line.microsMax : line.micros;
   }
   return turns;
+}
+
+/** "partition" for a ring as well. */
+function generalCommand(action: Action): string | undefined {
+  const definition = commandsCovering(action, noCluster).at(0);
+  return definition?.kindOf ?? definition?.name;
 }
 
 export interface PlayedCluster {
@@ -176,7 +183,7 @@ export class TaskAttempt {
       const other = solution.get(command ?? "");
       return other !== undefined && test(other);
     };
-    const isAlike = matches((other) => namesOf(other)[0] === namesOf(action)[0]);
+    const isAlike = matches((other) => generalCommand(other) === generalCommand(action));
     const given = this.#missing[0]?.findIndex(matches((other) => equals(ActionSchema, other, action))) ?? -1;
     if (given >= 0) this.#missing[0].splice(given, 1);
     if (this.#missing[0]?.length === 0) this.#missing.shift();

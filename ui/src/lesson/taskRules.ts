@@ -1,73 +1,54 @@
 /** The rules of a task: which commands it allows, and how many. */
 import { t, tn } from "../i18n";
-import { readModeFlags } from "../model/state/requests";
+import type { CommandDefinition } from "../model/command/definition";
+import { commandsCovering, definitions, spellingsOf } from "../model/command/definitions";
+import type { CommandLimits } from "../model/command/limits";
+import { guessLines, printAction } from "../model/command/printAction";
+import { isWord, tokenize } from "../model/command/tokenizer";
+import { noCluster, type Cluster } from "../model/state/state";
 import { formatSeries } from "../model/words/format";
 import type { Action } from "../pb/sessionpb/v1/run_pb";
-import type { TaskRules } from "./lesson";
+import { waitCommand, type Lesson, type Mistake, type TaskRules } from "./lesson";
 
-type ActionCase = NonNullable<Action["action"]["case"]>;
-
-/** Buttons and menus lead to the same actions. */
-const commandNames: Readonly<Partial<Record<ActionCase, readonly string[]>>> = {
-  crashStore: ["crash"],
-  restartStore: ["restart"],
-  pauseStore: ["pause"],
-  resumeStore: ["resume"],
-  timeOutStore: ["timeout"],
-  setElectionTimeout: ["timeout"],
-  setClock: ["clock"],
-  partition: ["partition"],
-  setLinks: ["cut", "repair", "mend", "clog", "loss", "latency"],
-  setNetwork: ["loss", "latency"],
-  setFilters: ["lose", "hold", "delay", "duplicate", "filters"],
-  failDisk: ["disk"],
-  setDisk: ["disk"],
-  corruptDisk: ["disk"],
-  heal: ["heal"],
-  addStore: ["add"],
-  balance: ["balance"],
-  setWorkloads: ["clients"],
-  holdMessage: ["hold"],
-  releaseMessage: ["release"],
-  delayMessage: ["delay"],
-  duplicateMessage: ["duplicate"],
-  dropMessage: ["drop"],
-  deliverMessage: ["deliver"],
-};
-
-/** The flags that a rule can name, such as "without --stale". */
-function flagsOf({ action }: Action): readonly string[] {
-  if (action.case === "restartStore") return action.value.wiped ? ["--wiped"] : [];
-  if (action.case !== "propose") return [];
-  const { admin, header } = action.value.request ?? {};
-  if (admin?.request.case === "changePeers") return admin.request.value.force ? ["--force"] : [];
-  const flag = readModeFlags.get(header?.readMode);
-  return flag ? [flag] : [];
+/** The words by which a rule can name a command. */
+export function ruleWordsOf(definition: CommandDefinition): string[] {
+  return [...spellingsOf(definition), ...(definition.kindOf ? [definition.kindOf] : [])];
 }
 
-/** The commands that lead to an action. */
-export function namesOf({ action }: Action): readonly string[] {
-  if (action.case !== "propose") return action.case ? (commandNames[action.case] ?? []) : [];
-  const { request } = action.value;
-  switch (request?.admin?.request.case) {
-    case "changePeers":
-      return ["add", "remove", "promote", "demote", "change", "leave"];
-    case "transferLeader":
-      return ["transfer"];
-    case "compactLog":
-      return ["compact"];
-    case "split":
-      return ["split"];
-  }
-  return request?.status ? ["status"] : (request?.requests ?? []).flatMap((r) => (r.request.case ? [r.request.case] : []));
+/** The first of the words that names a command or a flag of the action. cluster: the state before the action. */
+export function findExcluded(without: readonly string[], action: Action, cluster: Cluster): string | undefined {
+  const used = commandsCovering(action, cluster).flatMap((definition) => {
+    const tokens = tokenize(guessLines(definition, action, cluster).at(-1) ?? "", true);
+    const flags = definition.flags?.filter((flag) => tokens.some((token) => isWord(token, flag)));
+    return [...ruleWordsOf(definition), ...(flags ?? [])];
+  });
+  return without.find((word) => used.includes(word));
+}
+
+function isAmong(only: readonly string[], action: Action, limits: CommandLimits): boolean {
+  const allowed = definitions.filter((definition) => ruleWordsOf(definition).some((word) => only.includes(word)));
+  if (action.action.case === "addStore" && allowed.some(({ addsStores }) => addsStores)) return true;
+  const used = commandsCovering(action, limits.cluster ?? noCluster);
+  // No command covers an action that changes nothing, such as the second cut of a link.
+  if (used.length === 0) return printAction(action, limits, allowed) !== "";
+  return used.every((definition) => allowed.includes(definition));
+}
+
+/** The words in a lesson's rules that are neither a command nor a flag. Earlier versions accepted them, so they are no mistakes. */
+export function ruleWarnings({ ruleWords }: Lesson): Mistake[] {
+  const known = [waitCommand, ...definitions.flatMap((definition) => [...spellingsOf(definition), ...(definition.flags ?? [])])];
+  const unknown = ruleWords.filter(({ text }) => !known.includes(text));
+  return unknown.map(({ line, text }) => ({
+    line,
+    sentence: t("“{text}” is neither a command nor a flag, so it matches nothing. Write names with commas between them, as in: without crash, --stale", { text }),
+  }));
 }
 
 /** Why a task does not allow an action, in a sentence; "" if it does. done: the number of actions since the task began. */
-export function taskRefusal(rules: TaskRules, action: Action, done: number): string {
-  const names = namesOf(action);
-  const excluded = [...names, ...flagsOf(action)].find((n) => rules.without.includes(n));
+export function taskRefusal(rules: TaskRules, action: Action, done: number, limits: CommandLimits): string {
+  const excluded = findExcluded(rules.without, action, limits.cluster ?? noCluster);
   if (excluded) return t("This task has to be solved without {command}.", { command: excluded });
-  if (rules.only.length > 0 && !names.some((n) => rules.only.includes(n))) return t("This task allows only {commands}.", { commands: formatSeries(rules.only) });
+  if (rules.only.length > 0 && !isAmong(rules.only, action, limits)) return t("This task allows only {commands}.", { commands: formatSeries(rules.only) });
   if (rules.commandsMax > 0 && done >= rules.commandsMax) {
     return tn(rules.commandsMax, "This task allows one command. Start it again to try something else.", "This task allows {count} commands. Start it again to try something else.");
   }

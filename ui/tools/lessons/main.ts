@@ -6,6 +6,7 @@
 import { writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { toJsonString } from "@bufbuild/protobuf";
+import { ruleWarnings } from "../../src/lesson/taskRules";
 import { RunSchema } from "../../src/pb/sessionpb/v1/run_pb";
 import { parseCatalog } from "../../src/lesson/catalog";
 import { checkMillisMax } from "../../src/lesson/checkLesson";
@@ -38,6 +39,7 @@ function takeOption(name: string): string | undefined {
 async function play(file: string): Promise<readonly string[]> {
   const written = await readLesson(file);
   const lesson = revision ? withRevision(written, parseRevision(revision)) : written;
+  for (const { line, sentence } of ruleWarnings(lesson)) console.log(`warning: ${file}:${line}: ${sentence}`);
   const { mistakes: found, fallback } = await checkInTime(lesson, cluster);
   if (fallback) {
     const { line, sentence } = fallback.reason;

@@ -1,7 +1,6 @@
 /** Somebody who does a task as the page plays it, and thinks for a long time after every command. */
-import type { Lesson } from "../../src/lesson/lesson";
+import { waitCommand, type Lesson } from "../../src/lesson/lesson";
 import { LessonPlayer } from "../../src/lesson/lessonPlayer";
-import { waitCommand } from "../../src/lesson/offeredCommands";
 import { speeds, speedToProto } from "../../src/view/session/playbackSpeeds";
 import type { WasmCluster } from "./wasmCluster";
 

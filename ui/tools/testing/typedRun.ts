@@ -2,8 +2,8 @@
 import { create } from "@bufbuild/protobuf";
 import type { Action } from "../../src/model/actions/builders";
 import { commandActions } from "../../src/model/command/commandActions";
+import { limitsOf } from "../../src/model/command/limits";
 import { parseCommand, type CommandLimits } from "../../src/model/command/parseCommand";
-import { listRegions } from "../../src/model/state/regions";
 import type { Cluster } from "../../src/model/state/state";
 import { RunSchema, type Config } from "../../src/pb/sessionpb/v1/run_pb";
 import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
@@ -29,10 +29,7 @@ export class TypedRun {
   }
 
   get limits(): CommandLimits {
-    const { cluster } = this;
-    const storeIds = cluster.stores.map(({ id }) => id);
-    const regionIds = listRegions(cluster).map(({ id }) => id);
-    return { ...this.core.state.hello!.limits!, storeIds, regionIds, regionSelected: 1, cluster };
+    return limitsOf(this.cluster, this.core.state.hello);
   }
 
   /** Begins a run with the default configuration, or a changed one. */

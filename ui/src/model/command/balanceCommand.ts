@@ -2,13 +2,59 @@
  * "balance with S4 without S3 dry run", "balance voters 3", "balance keep", "balance off". The options can also be written as for
  * `raftplay ctl balance`.
  */
-import { t } from "../../i18n";
+import { msg, t } from "../../i18n";
+import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import { balance } from "../actions/builders";
+import type { CommandDefinition, Typing } from "./definition";
 import { newFaultCommand, type FaultCommand } from "./faultCommand";
-import { exampleStore, parseStoreId, parseStoreNumber, type CommandLimits } from "./limits";
-import { CommandSyntaxError, type Token } from "./tokenizer";
+import { exampleStore, parseStoreId, parseStoreNumber, storeWords, type CommandLimits } from "./limits";
+import { CommandSyntaxError, joinWords, type Token } from "./tokenizer";
 
-export function parseBalance(given: readonly Token[], limits: CommandLimits): FaultCommand {
+export const balanceCommand: CommandDefinition = {
+  name: "balance",
+  needs: Capability.BALANCE,
+  examples: [
+    {
+      template: "balance",
+      does: msg("spreads replicas and leaders evenly over the stores that are up"),
+    },
+    { template: "balance dry run", does: msg("only shows which moves that would take") },
+    {
+      template: "balance without {follower}",
+      does: msg("also empties that store, which then stays empty until you name it again, as in balance with S3"),
+      when: "hasSpareStore",
+    },
+    {
+      template: "balance voters 3",
+      does: msg("also adds or removes voters until every region has 3"),
+      when: "hasThreeStores",
+    },
+    {
+      template: "balance keep",
+      does: msg("goes on after splits and new stores; balance off stops any balance"),
+    },
+  ],
+  parse({ args, storeId, regionId }, limits) {
+    if (storeId || regionId) throw new CommandSyntaxError(t("balance is for the whole cluster, so it takes no @store or #region"));
+    return parseBalance(args, limits);
+  },
+  complete: completeBalance,
+  print(action, cluster) {
+    if (action.case !== "balance") return false;
+    const { withStoreIds, withoutStoreIds, voters, dryRun, keep, stop } = action.value;
+    return joinWords(
+      "balance",
+      withStoreIds.length > 0 && `with ${storeWords(withStoreIds, cluster)}`,
+      withoutStoreIds.length > 0 && `without ${storeWords(withoutStoreIds, cluster)}`,
+      voters > 0 && `voters ${voters}`,
+      dryRun && "dry run",
+      keep && "keep",
+      stop && "off",
+    );
+  },
+};
+
+function parseBalance(given: readonly Token[], limits: CommandLimits): FaultCommand {
   const words = given
     .map(({ text }) => text.replace(/^-+(?=[a-z])/i, ""))
     .join(" ")
@@ -54,16 +100,15 @@ function takeVoters(words: string[]): number {
   return voters;
 }
 
-/** What may follow the words before, which are in lower case. */
-export function completeBalance(before: readonly string[], word: string, stores: readonly string[]): readonly string[] {
-  const used = before.map((text) => text.replace(/^--/, ""));
+function completeBalance({ args, word, stores }: Typing): readonly string[] {
+  const used = args.map((text) => text.replace(/^--/, ""));
   const unused = (all: readonly string[]) => all.filter((text) => !used.includes(text.toLowerCase()));
-  const last = used[used.length - 1];
+  const last = used.at(-1) ?? "";
   if (last === "off") return [];
   if (last === "dry") return ["run"];
   if (last === "voters") return ["3", "5"];
   if (last.startsWith("with") || word.startsWith("s")) return unused(stores);
   const options = unused(["without", "with", "voters", "dry-run", "keep"]);
   if (word.startsWith("-")) return options.map((option) => `--${option}`);
-  return used.length === 1 ? [...options, "off"] : options;
+  return used.length === 0 ? [...options, "off"] : options;
 }

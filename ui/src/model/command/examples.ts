@@ -10,6 +10,7 @@ import { learners, memberOn, voters } from "../state/members";
 import { messageFate } from "../state/messageFate";
 import { findLeader, listRegions, messagesOfRegion } from "../state/regions";
 import type { Cluster, Peer, Region } from "../state/state";
+import { storeWord } from "./limits";
 
 export interface ExampleSituation {
   readonly cluster: Cluster;
@@ -165,6 +166,7 @@ export function fitExamples(situation: ExampleSituation): (template: string, pre
       if (possible.length === 0) obstacle ||= lacking();
       return possible.includes(usual) ? usual : (possible[0] ?? usual);
     });
-    return { line, obstacle };
+    const named = line.replace(/\bS(\d+)\b/g, (_, id: string) => storeWord(Number(id), cluster));
+    return { line: named, obstacle };
   };
 }

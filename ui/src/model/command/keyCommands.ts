@@ -1,6 +1,6 @@
 /** Commands on keys: reads, writes and their conditions. */
 import { create } from "@bufbuild/protobuf";
-import { t } from "../../i18n";
+import { msg, t } from "../../i18n";
 import {
   CompareSchema,
   RaftCommandRequestSchema,
@@ -9,16 +9,145 @@ import {
   type RaftCommandRequest,
   type Request,
 } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { Capability } from "../../pb/sessionpb/v1/session_pb";
+import { formatBytes } from "../state/bytes";
 import { readModeFlags } from "../state/requests";
 import { formatList } from "../words/format";
+import type { CommandDefinition, CommandLine, ParsedCommand } from "./definition";
 import { encodeWithin, parseKey, parseValue, type CommandLimits } from "./limits";
-import { CommandSyntaxError, isWord, splitAt, takeFlags, type Token } from "./tokenizer";
+import { CommandSyntaxError, isWord, joinWords, splitAt, takeFlags, type Token } from "./tokenizer";
 
 const readModes = new Map([...readModeFlags].map(([mode, flag]) => [flag, mode]));
 
-export const readFlags = [...readModes.keys(), "--reverse"];
+const modeFlags = [...readModes.keys()];
+const readFlags = [...modeFlags, "--reverse"];
+const scanLimitDefault = 10;
 
-export function parseKeyCommand(given: readonly Token[], limits: CommandLimits): RaftCommandRequest {
+export const keyCommands: readonly CommandDefinition[] = [
+  onKeys({
+    name: "put",
+    synonyms: ["set", "write", "store", "save", "insert", "update"],
+    needs: Capability.PROPOSE,
+    examples: [
+      { template: "put city Kyoto", does: msg("writes a key") },
+      {
+        template: "put city Oslo if city = Kyoto",
+        does: msg("writes only if the condition holds; another condition: if absent city"),
+      },
+      { template: "put a 1; put b 2", does: msg("does all of it or nothing") },
+      {
+        template: 'put path "C:\\new dir"',
+        does: msg("quotes hold text with spaces; everything between them is stored as it is"),
+      },
+      {
+        template: `put quote '“Hi”'`,
+        does: msg("stores the curly quotes; without other quotes around them, they work like straight ones"),
+      },
+      {
+        template: "put note $'two\\nlines'",
+        does: msg("stores a line break; also: \\t, \\r, \\\\, \\', and \\xff for a byte"),
+      },
+    ],
+  }),
+  onKeys({
+    name: "get",
+    synonyms: ["read", "fetch", "show", "cat"],
+    needs: Capability.READ,
+    examples: [
+      {
+        template: "get city",
+        does: msg("reads a key, after the leader has confirmed with a quorum that it still leads"),
+      },
+      { template: "get city --log", does: msg("reads through an entry in the log") },
+      {
+        template: "get city --lease",
+        does: msg("reads from the leader without asking a quorum, while its lease is valid"),
+      },
+      {
+        template: "get city --stale",
+        does: msg("reads what one store has applied, which may be out of date"),
+      },
+      {
+        template: "@{member} get city",
+        does: msg("sends the command to that store, once; otherwise, the client finds the leader"),
+      },
+    ],
+    flags: modeFlags,
+  }),
+  onKeys({
+    name: "seek",
+    needs: Capability.READ,
+    examples: [
+      { template: "seek c", does: msg("reads the first key at or after c") },
+    ],
+    flags: modeFlags,
+  }),
+  onKeys({
+    name: "scan",
+    synonyms: ["keys", "ls", "list", "range"],
+    needs: Capability.READ,
+    examples: [
+      {
+        template: "scan a z 10",
+        does: msg("reads at most 10 keys from a up to, but not including, z"),
+      },
+      { template: "scan a z 10 --reverse", does: msg("reads backwards from the end") },
+    ],
+    flags: readFlags,
+  }),
+  onKeys({
+    name: "delete",
+    synonyms: ["del", "rm", "unset", "erase"],
+    needs: Capability.PROPOSE,
+    examples: [
+      { template: "delete city", does: msg("deletes a key") },
+    ],
+  }),
+];
+
+/** These commands can be combined in one line, so they share their parser and their printer. */
+function onKeys(own: Omit<CommandDefinition, "parse">): CommandDefinition {
+  return {
+    ...own,
+    takes: "keys",
+    parse: (line, limits) => parseKeyLine([{ text: line.name, typed: line.typedName, quoted: false }, ...line.args], line, limits),
+    print(action) {
+      const command = action.case === "propose" ? action.value.request : undefined;
+      if (!command?.requests.some(({ request }) => request.case === own.name)) return false;
+      return byteNotations.map((quote) => printKeyCommand(command, quote));
+    },
+  };
+}
+
+type Notation = (bytes: Uint8Array) => string;
+
+/** The usual notation, and one with quotes for words that mean something else in their place, as in split "#2". */
+export const byteNotations: readonly Notation[] = [
+  (bytes) => formatBytes(bytes, Infinity),
+  (bytes) => formatBytes(bytes, Infinity).replace(/^[^"']+$/, '"$&"'),
+];
+
+function printKeyCommand({ requests, compares, header }: RaftCommandRequest, quote: Notation): string {
+  const conditions = compares.map(({ key, expect }) => (expect.case === "value" ? `${quote(key)} = ${quote(expect.value)}` : `absent ${quote(key)}`));
+  return joinWords(
+    requests.map((request) => printRequest(request, quote)).join("; "),
+    readModeFlags.get(header?.readMode),
+    conditions.length > 0 && `if ${conditions.join(" and ")}`,
+  );
+}
+
+function printRequest({ request }: Request, quote: Notation): string {
+  if (!request.case) return "";
+  if (request.case !== "scan") return joinWords(request.case, quote(request.value.key), request.case === "put" && quote(request.value.value));
+  const { startKey, endKey, limit, reverse } = request.value;
+  return joinWords("scan", quote(startKey), endKey.length > 0 && quote(endKey), limit !== scanLimitDefault && String(limit), reverse && "--reverse");
+}
+
+export function parseKeyLine(words: readonly Token[], { storeId, regionId }: Pick<CommandLine, "storeId" | "regionId">, limits: CommandLimits): ParsedCommand {
+  return { kind: "propose", storeId, regionId, addStores: 0, request: parseKeyCommand(words, limits) };
+}
+
+function parseKeyCommand(given: readonly Token[], limits: CommandLimits): RaftCommandRequest {
   const { rest: words, flags } = takeFlags(given, readFlags);
   const modes = [...flags].filter((f) => readModes.has(f));
   if (modes.length > 1) throw new CommandSyntaxError(t("A read takes only one of {flags}", { flags: formatList(modes) }));
@@ -83,7 +212,7 @@ function parseScan(args: readonly Token[], limits: CommandLimits, reverse: boole
       value: {
         startKey: args[0] ? encodeWithin(args[0], limits.keyBytesMax, "key") : new Uint8Array(),
         endKey: end ? encodeWithin(end, limits.keyBytesMax, "key") : new Uint8Array(),
-        limit: limit ? Number(limit.text) : 10,
+        limit: limit ? Number(limit.text) : scanLimitDefault,
         reverse,
       },
     },

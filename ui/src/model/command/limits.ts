@@ -1,12 +1,14 @@
 /** The stores and regions that a command may name, and the maximum sizes of keys, values and requests. */
 import { t } from "../../i18n";
-import type { LiveStore } from "../../pb/sessionpb/v1/session_pb";
+import type { Hello, LiveStore } from "../../pb/sessionpb/v1/session_pb";
 import type { HasCapability } from "../actions/capabilities";
 import { joinCommand } from "../actions/joinCommand";
 import { encodeText } from "../state/bytes";
+import { listRegions } from "../state/regions";
 import { formatSeries, formatSize } from "../words/format";
 import type { Cluster } from "../state/state";
 import { CommandSyntaxError, type Token } from "./tokenizer";
+import { plainText } from "./typedText";
 
 export interface CommandLimits {
   /** Ascending. */
@@ -29,6 +31,24 @@ export interface CommandLimits {
   readonly can?: HasCapability;
   /** The current state, with its settings and messages in flight. */
   readonly cluster?: Cluster;
+}
+
+/** What commands may name in a cluster, within the limits that its source has announced. */
+export function limitsOf(cluster: Cluster, hello: Hello | null): CommandLimits {
+  const regionIds = listRegions(cluster).map(({ id }) => id);
+  const limits = hello?.limits;
+  return {
+    storeIds: cluster.stores.map(({ id }) => id),
+    regionIds,
+    regionSelected: regionIds[0] ?? 1,
+    storesMax: limits?.storesMax ?? 0,
+    keyBytesMax: limits?.keyBytesMax ?? 1024,
+    valueBytesMax: limits?.valueBytesMax ?? 65536,
+    requestsMax: limits?.requestsMax ?? 16,
+    clientsMax: limits?.clientsMax ?? 0,
+    commandsPerSecondMax: limits?.operationsPerSecondMax,
+    cluster,
+  };
 }
 
 export function parseKey(token: Token, limits: CommandLimits): Uint8Array {
@@ -70,7 +90,7 @@ export function parseSingleStore(name: string, words: readonly Token[], limits: 
 }
 
 /** Parses "S6", "s6", "6", or the name of a store; 0 for anything else. */
-export function parseStoreNumber(text: string, { cluster }: CommandLimits): number {
+export function parseStoreNumber(text: string, { cluster }: Pick<CommandLimits, "cluster">): number {
   const match = /^s?(\d{1,4})$/i.exec(text);
   if (match) return Number(match[1]);
   const named = cluster?.stores.filter(({ name }) => name && name.toLowerCase() === text.toLowerCase()) ?? [];
@@ -111,5 +131,16 @@ export function whyNoNewStore({ joinable, storesMax }: CommandLimits): string {
 }
 
 export function exampleStore(limits: CommandLimits): string {
-  return `S${limits.storeIds[0] ?? 1}`;
+  return storeWord(limits.storeIds[0] ?? 1, limits.cluster);
+}
+
+/** A store as a command names it: by its own name if that can be typed as one word, or else as S3. */
+export function storeWord(id: number | bigint, cluster: Cluster | undefined): string {
+  const name = cluster?.stores.find((store) => store.id === Number(id))?.name ?? "";
+  const isOneWord = /^\p{L}[\p{L}\p{N}_.-]*$/u.test(name);
+  return isOneWord && parseStoreNumber(plainText(name), { cluster }) === Number(id) ? name : `S${id}`;
+}
+
+export function storeWords(ids: readonly (number | bigint)[], cluster: Cluster | undefined): string {
+  return ids.map((id) => storeWord(id, cluster)).join(" ");
 }

@@ -1,25 +1,21 @@
-/** Commands on links: cutting, clogging, loss, latency, partitions and filters. */
-import { clone, create } from "@bufbuild/protobuf";
+/** Commands on links: cutting, clogging, loss, latency and partitions. */
+import { create } from "@bufbuild/protobuf";
 import { msg, say, t, tn, type Message } from "../../i18n";
-import {
-  FilterAction,
-  FilterSchema,
-  MessageType,
-  NetworkSchema,
-  PartitionKind,
-  type Network,
-} from "../../pb/sessionpb/v1/fault_pb";
+import { NetworkSchema, PartitionKind, type Link, type Network } from "../../pb/sessionpb/v1/fault_pb";
+import type { Partition } from "../../pb/sessionpb/v1/run_pb";
+import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import { linkToProto } from "../actions/activeFaults";
-import { partition, setFilters, setLinks, setNetwork } from "../actions/builders";
-import { describeFilter, describeNetwork, describePartition, linkLabel } from "../words/describe/faults";
-import { storeName } from "../words/describe/names";
-import { capitalize, formatList, formatSeries } from "../words/format";
+import { heal, partition, setLinks, setNetwork } from "../actions/builders";
+import { describeNetwork, describePartition, linkLabel } from "../words/describe/faults";
+import { storeName, storeNames } from "../words/describe/names";
+import { capitalize, formatList } from "../words/format";
 import { linkState, changedLinks, type LinkState } from "../state/linkState";
-import { noCluster } from "../state/state";
+import { noCluster, type Cluster } from "../state/state";
+import type { ActionBody, CommandDefinition, CommandLine } from "./definition";
 import { newFaultCommand, type FaultCommand } from "./faultCommand";
-import { parseRegionId, parseStoreId, type CommandLimits } from "./limits";
-import { CommandSyntaxError, splitAt, type Token } from "./tokenizer";
-import { parseBandwidth, parseDuration, parsePercent } from "./units";
+import { parseStoreId, storeWords, type CommandLimits } from "./limits";
+import { CommandSyntaxError, joinWords, splitAt, type Token } from "./tokenizer";
+import { parseBandwidth, parseDuration, parsePercent, printBandwidth, printDuration, printPercent } from "./units";
 
 /** One direction of a link. */
 interface LinkDirection {
@@ -86,47 +82,283 @@ function changeLinks(links: readonly LinkDirection[], limits: CommandLimits, to:
 /** Both directions between two stores are named as one link. */
 const countOf = (links: readonly LinkDirection[]) => (links.length === 2 && links[0].from === links[1].to ? 1 : links.length);
 
-export function parseLinkCommand(name: string, given: readonly Token[], limits: CommandLimits): FaultCommand | null {
-  const words = splitAtArrows(given);
-  switch (name) {
-    case "cut": {
-      const links = parseLinks(words, limits, "cut");
+export const linkCommands: readonly CommandDefinition[] = [
+  {
+    name: "cut",
+    synonyms: ["disconnect", "unplug"],
+    needs: Capability.CHANGE_LINKS,
+    examples: [
+      { template: "cut {first} {second}", does: msg("loses all messages between the two stores") },
+      { template: "cut {first} > {second}", does: msg("loses all messages in that direction") },
+    ],
+    parse({ name, args }, limits) {
+      const links = parseLinks(splitAtArrows(args), limits, name);
       return changeLinks(links, limits, (l) => ({ ...l, cut: true }), tn(countOf(links), "{links} is cut", "{links} are cut", { links: formatLinks(links) }));
-    }
-    case "clog": {
-      const links = parseLinks(words, limits, "clog");
+    },
+    complete: storesAround(">"),
+    print: (action, cluster) => printLinks("cut", action, cluster),
+    covers: someLink((link, before) => link.cut && !before.cut),
+  },
+  {
+    name: "clog",
+    needs: Capability.CHANGE_NETWORK,
+    examples: [
+      {
+        template: "clog {first} > {second}",
+        does: msg("holds all messages in that direction until the link is repaired"),
+      },
+    ],
+    parse({ name, args }, limits) {
+      const links = parseLinks(splitAtArrows(args), limits, name);
       return changeLinks(links, limits, (l) => ({ ...l, clogged: true }), tn(countOf(links), "{links} is clogged", "{links} are clogged", { links: formatLinks(links) }));
-    }
-    case "repair":
-    case "mend": {
-      const all = changedLinks(currentConfig(limits)?.links ?? []);
-      const links = words.length === 0 ? all : parseLinks(words, limits, name);
+    },
+    complete: storesAround(">"),
+    print: (action, cluster) => printLinks("clog", action, cluster),
+    covers: someLink((link, before) => link.clogged && !before.clogged),
+  },
+  {
+    name: "repair",
+    synonyms: ["connect", "reconnect", "uncut", "unclog"],
+    needs: Capability.CHANGE_LINKS,
+    examples: [
+      {
+        template: "repair {first} {second}",
+        does: msg("repairs the links between the two stores; without stores: all links"),
+      },
+    ],
+    aliases: ["mend"],
+    parse({ name, args }, limits) {
+      const words = splitAtArrows(args);
+      const links = words.length === 0 ? changedLinks(currentConfig(limits)?.links ?? []) : parseLinks(words, limits, name);
       if (links.length === 0) throw new CommandSyntaxError(t("No link has a fault, so there is nothing to repair"));
       const healed = (l: LinkState): LinkState => ({ ...l, cut: false, clogged: false, network: null });
       return changeLinks(links, limits, healed, words.length === 0 ? t("All links are repaired") : tn(countOf(links), "{links} is repaired", "{links} are repaired", { links: formatLinks(links) }));
-    }
-    case "partition":
-    case "ring":
-    case "bridge":
-      return parsePartition(name, words, limits);
-    case "lose":
-      return parseFilter(name, FilterAction.DROP, words, limits);
-    case "filters":
-      if (words.length !== 1 || words[0].toLowerCase() !== "off") throw new CommandSyntaxError(t("To remove all filters, type: filters off"));
-      return newFaultCommand(setFilters([]), t("All filters are removed"));
-    default:
-      return Object.hasOwn(qualityUsages, name) ? parseLinkQuality(name, words, limits) : null;
-  }
+    },
+    complete: storesAround(">"),
+    print: (action, cluster) => action.case === "setLinks" && ["repair", ...printLinks("repair", action, cluster)],
+    covers: someLink((link, before) => {
+      const faults = ["cut", "clogged", "network"] as const;
+      const endsAFault = faults.some((fault) => before[fault] && !link[fault]);
+      return endsAFault || faults.every((fault) => !link[fault]);
+    }),
+  },
+  linkQuality({
+    name: "latency",
+    needs: Capability.SLOW_LINKS,
+    examples: [
+      {
+        template: "latency 100ms {first} > {second}",
+        does: msg("makes each message take 100 ms; without stores: on all links"),
+      },
+    ],
+    usage: msg("latency takes a duration and optionally a jitter and a link, for example: latency 50ms 10ms S1 > S2"),
+    valueCounts: [1, 2],
+    read([latency, jitter], before) {
+      const latencyMicros = BigInt(parseDuration(latency, t("The latency")));
+      if (jitter !== undefined) return { latencyMicros, jitterMicros: BigInt(parseDuration(jitter, t("The jitter"))) };
+      // A message cannot arrive before it was sent.
+      return before.jitterMicros >= latencyMicros ? { latencyMicros, jitterMicros: latencyMicros / 2n } : { latencyMicros };
+    },
+    write: (network) => `${printDuration(network.latencyMicros)} ${printDuration(network.jitterMicros)}`,
+  }),
+  linkQuality({
+    name: "loss",
+    needs: Capability.CHANGE_NETWORK,
+    examples: [
+      {
+        template: "loss 20% {first} > {second}",
+        does: msg("loses 20% of the messages; without stores: on all links. Also: jitter, duplicates, reorder, tail 1% 2s, bandwidth 64KiB"),
+      },
+    ],
+    usage: msg("loss takes a percentage and optionally a link, for example: loss 20% S1 > S2"),
+    read: ([share]) => ({ lossPpm: parsePercent(share, t("The loss")) }),
+    write: (network) => printPercent(network.lossPpm),
+  }),
+  linkQuality({
+    name: "jitter",
+    needs: Capability.CHANGE_NETWORK,
+    explainedWith: "loss",
+    usage: msg("jitter takes a duration and optionally a link, for example: jitter 10ms S1 > S2"),
+    kindOf: "latency",
+    read: ([jitter]) => ({ jitterMicros: BigInt(parseDuration(jitter, t("The jitter"))) }),
+    write: (network) => printDuration(network.jitterMicros),
+    // A new latency can bring a new jitter with it.
+    differs: (a, b) => a.jitterMicros !== b.jitterMicros && a.latencyMicros === b.latencyMicros,
+  }),
+  linkQuality({
+    name: "duplicates",
+    needs: Capability.CHANGE_NETWORK,
+    explainedWith: "loss",
+    usage: msg("duplicates takes a percentage and optionally a link, for example: duplicates 5% S1 S2"),
+    read: ([share]) => ({ duplicatePpm: parsePercent(share, t("The share of duplicates")) }),
+    write: (network) => printPercent(network.duplicatePpm),
+  }),
+  linkQuality({
+    name: "reorder",
+    needs: Capability.CHANGE_NETWORK,
+    explainedWith: "loss",
+    usage: msg("reorder takes a percentage and optionally a link, for example: reorder 5% S1 S2"),
+    read: ([share]) => ({ reorderPpm: parsePercent(share, t("The share of reordered messages")) }),
+    write: (network) => printPercent(network.reorderPpm),
+  }),
+  linkQuality({
+    name: "tail",
+    needs: Capability.CHANGE_NETWORK,
+    explainedWith: "loss",
+    usage: msg("tail takes a percentage and how much longer those messages take, for example: tail 1% 2s"),
+    valueCounts: [2],
+    read: ([share, latency]) => ({
+      slowPpm: parsePercent(share, t("The share of slow messages")),
+      slowMicros: BigInt(parseDuration(latency, t("The additional latency"))),
+    }),
+    write: (network) => `${printPercent(network.slowPpm)} ${printDuration(network.slowMicros)}`,
+  }),
+  linkQuality({
+    name: "bandwidth",
+    needs: Capability.CHANGE_NETWORK,
+    explainedWith: "loss",
+    usage: msg("bandwidth takes bytes per second and optionally a link, for example: bandwidth 64KiB S1 S2"),
+    read: ([bytes]) => ({ bytesPerSecond: BigInt(parseBandwidth(bytes, t("The bandwidth"))) }),
+    write: (network) => printBandwidth(network.bytesPerSecond),
+  }),
+  {
+    name: "partition",
+    synonyms: ["isolate", "disconnect", "unplug"],
+    needs: Capability.CHANGE_LINKS,
+    examples: [
+      { template: "partition {sides}", does: msg("cuts all links between the two sides") },
+      {
+        template: "partition {second} > others",
+        does: msg("loses all messages from that store, which still receives messages"),
+      },
+    ],
+    parse: parsePartition,
+    complete: storesAround("|", ">"),
+    print(action, cluster) {
+      if (action.case !== "partition") return false;
+      const separator = action.value.kind === PartitionKind.ONE_WAY ? " > " : " | ";
+      return `partition ${printSides(action.value, cluster).join(separator)}`;
+    },
+  },
+  {
+    name: "ring",
+    needs: Capability.CHANGE_LINKS,
+    examples: [
+      {
+        template: "ring",
+        does: msg("connects each store only to its two neighbours"),
+        when: "hasFourStores",
+      },
+    ],
+    kindOf: "partition",
+    parse: parsePartition,
+    complete: storesAround(),
+    print(action, cluster) {
+      if (action.case !== "partition" || action.value.kind !== PartitionKind.RING) return false;
+      const sides = printSides(action.value, cluster);
+      return ["ring", `ring ${sides[0]}`];
+    },
+  },
+  {
+    name: "bridge",
+    needs: Capability.CHANGE_LINKS,
+    examples: [
+      {
+        template: "bridge {third}",
+        does: msg("splits the other stores into two halves that are connected only through that one"),
+      },
+    ],
+    kindOf: "partition",
+    parse: parsePartition,
+    complete: storesAround("|"),
+    print(action, cluster) {
+      if (action.case !== "partition" || action.value.kind !== PartitionKind.BRIDGE) return false;
+      const sides = printSides(action.value, cluster);
+      return [`bridge ${sides[0]}`, `bridge ${sides.join(" | ")}`];
+    },
+  },
+  {
+    name: "heal",
+    synonyms: ["fix", "connect", "reconnect", "repair"],
+    needs: Capability.CHANGE_LINKS,
+    examples: [
+      {
+        template: "heal",
+        does: msg("repairs all faults; heal S1 S2 S3 repairs only these stores and the links between them"),
+      },
+    ],
+    parse({ args }, limits) {
+      const ids = splitAtArrows(args).map((word) => parseStoreId(word, limits));
+      return newFaultCommand(heal(ids), ids.length === 0 ? t("All faults are repaired") : t("{stores} and the links between them are repaired", { stores: storeNames(ids) }));
+    },
+    complete: storesAround(),
+    print: (action, cluster) => action.case === "heal" && joinWords("heal", storeWords(action.value.storeIds, cluster)),
+  },
+];
+
+/** Completes a list of stores that may have one of the separators. */
+function storesAround(...separators: readonly string[]): CommandDefinition["complete"] {
+  return ({ args, last, word, stores, unusedStores }) => {
+    const followsStore = word === "" && stores.some((store) => store.toLowerCase() === last);
+    const isSeparated = args.some((arg) => separators.includes(arg));
+    return followsStore && !isSeparated ? [...unusedStores, ...separators] : unusedStores;
+  };
+}
+
+function printSides({ groups }: Partition, cluster: Cluster): string[] {
+  return groups.map(({ storeIds }) => storeWords(storeIds, cluster));
+}
+
+/** The command for both directions, and for one. */
+function printLinks(command: string, action: ActionBody, cluster: Cluster): string[] {
+  if (action.case !== "setLinks") return [];
+  const ends = (end: "fromStore" | "toStore") => storeWords([...new Set(action.value.links.map((link) => link[end]))], cluster);
+  return [`${command} ${ends("fromStore")}`, `${command} ${ends("fromStore")} > ${ends("toStore")}`];
+}
+
+/** An action has all settings of its links, so only a comparison with the cluster shows what it does. */
+function someLink(isChanged: (link: Link, before: LinkState) => boolean) {
+  return (action: ActionBody, { config }: Cluster): boolean =>
+    action.case === "setLinks" && action.value.links.some((link) => isChanged(link, linkState(config, Number(link.fromStore), Number(link.toStore))));
+}
+
+/** A command that changes a network setting. */
+interface LinkQuality extends Omit<CommandDefinition, "parse"> {
+  readonly usage: Message;
+  /** How many values it takes, if not one. */
+  readonly valueCounts?: readonly number[];
+  read(values: readonly string[], before: Network): Partial<Network>;
+  write(network: Network): string;
+  /** By default, two settings differ if they are written differently. */
+  differs?(a: Network, b: Network): boolean;
+}
+
+function linkQuality(quality: LinkQuality): CommandDefinition {
+  const { name, write, valueCounts = [1], differs = (a, b) => write(a) !== write(b) } = quality;
+  const commandsFor = (network = create(NetworkSchema)) => valueCounts.map((count) => joinWords(name, ...write(network).split(" ", count)));
+  return {
+    ...quality,
+    parse: ({ args }, limits) => parseLinkQuality(quality, splitAtArrows(args), limits),
+    complete: storesAround(">"),
+    print(action, cluster) {
+      if (action.case === "setNetwork") return commandsFor(action.value.network);
+      return action.case === "setLinks" && commandsFor(action.value.links[0]?.network).flatMap((command) => printLinks(command, action, cluster));
+    },
+    covers(action, cluster) {
+      const usual = cluster.config?.network ?? create(NetworkSchema);
+      if (action.case === "setNetwork") return differs(action.value.network ?? usual, usual);
+      return someLink(({ network }, before) => network !== undefined && differs(network, before.network ?? usual))(action, cluster);
+    },
+  };
 }
 
 /** Changes the network settings of the named links, or the common ones if no link is named. */
-function parseLinkQuality(name: string, words: readonly string[], limits: CommandLimits): FaultCommand {
+function parseLinkQuality({ name, usage, valueCounts = [1], read }: LinkQuality, words: readonly string[], limits: CommandLimits): FaultCommand {
   const usual = currentConfig(limits)?.network ?? create(NetworkSchema);
   const values = words.filter((w) => /^\d/.test(w) && !isStore(w, words));
   const rest = words.filter((w) => !values.includes(w));
-  const takes = name === "tail" ? 2 : name === "latency" ? values.length || 1 : 1;
-  if (values.length !== takes || values.length > 2) throw new CommandSyntaxError(say(qualityUsages[name]));
-  const set = (n: Network): Network => withQuality(name, clone(NetworkSchema, n), values);
+  if (!valueCounts.includes(values.length)) throw new CommandSyntaxError(say(usage));
+  const set = (n: Network): Network => ({ ...n, ...read(values, n) });
   if (rest.length === 0) {
     const network = set(usual);
     return newFaultCommand(setNetwork(network), t("All links have {settings}", { settings: describeNetwork(network) }));
@@ -144,48 +376,8 @@ function isStore(word: string, words: readonly string[]): boolean {
   return at > 0 && (arrow.test(words[at - 1]) || arrow.test(words[at + 1] ?? ""));
 }
 
-const qualityUsages: Record<string, Message> = {
-  loss: msg("loss takes a percentage and optionally a link, for example: loss 20% S1 > S2"),
-  latency: msg("latency takes a duration and optionally a jitter and a link, for example: latency 50ms 10ms S1 > S2"),
-  jitter: msg("jitter takes a duration and optionally a link, for example: jitter 10ms S1 > S2"),
-  duplicates: msg("duplicates takes a percentage and optionally a link, for example: duplicates 5% S1 S2"),
-  reorder: msg("reorder takes a percentage and optionally a link, for example: reorder 5% S1 S2"),
-  tail: msg("tail takes a percentage and how much longer those messages take, for example: tail 1% 2s"),
-  bandwidth: msg("bandwidth takes bytes per second and optionally a link, for example: bandwidth 64KiB S1 S2"),
-};
-
-function withQuality(name: string, n: Network, [first, second]: readonly string[]): Network {
-  switch (name) {
-    case "loss":
-      n.lossPpm = parsePercent(first, t("The loss"));
-      break;
-    case "latency": {
-      n.latencyMicros = BigInt(parseDuration(first, t("The latency")));
-      if (second !== undefined) n.jitterMicros = BigInt(parseDuration(second, t("The jitter")));
-      // A message cannot arrive before it was sent.
-      else if (n.jitterMicros >= n.latencyMicros) n.jitterMicros = n.latencyMicros / 2n;
-      break;
-    }
-    case "jitter":
-      n.jitterMicros = BigInt(parseDuration(first, t("The jitter")));
-      break;
-    case "duplicates":
-      n.duplicatePpm = parsePercent(first, t("The share of duplicates"));
-      break;
-    case "reorder":
-      n.reorderPpm = parsePercent(first, t("The share of reordered messages"));
-      break;
-    case "tail":
-      n.slowPpm = parsePercent(first, t("The share of slow messages"));
-      n.slowMicros = BigInt(parseDuration(second, t("The additional latency")));
-      break;
-    default:
-      n.bytesPerSecond = BigInt(parseBandwidth(first, t("The bandwidth")));
-  }
-  return n;
-}
-
-function parsePartition(name: string, words: readonly string[], limits: CommandLimits): FaultCommand {
+function parsePartition({ name, args }: CommandLine, limits: CommandLimits): FaultCommand {
+  const words = splitAtArrows(args);
   const all = limits.storeIds;
   const cut = (kind: PartitionKind, sides: readonly (readonly number[])[]) => newFaultCommand(partition(kind, sides), capitalize(describePartition({ kind, sides })));
   if (name === "ring") {
@@ -224,54 +416,4 @@ function checkDisjoint(sides: readonly (readonly number[])[]): readonly (readonl
   const twice = findRepeated(sides.flat());
   if (twice !== undefined) throw new CommandSyntaxError(t("{store} is on two sides", { store: storeName(twice) }));
   return sides;
-}
-
-/** Message types as users type them. */
-export const messageTypes: ReadonlyMap<string, MessageType> = new Map([
-  ["append", MessageType.APPEND],
-  ["append-response", MessageType.APPEND_RESPONSE],
-  ["vote", MessageType.VOTE],
-  ["vote-response", MessageType.VOTE_RESPONSE],
-  ["pre-vote", MessageType.PRE_VOTE],
-  ["pre-vote-response", MessageType.PRE_VOTE_RESPONSE],
-  ["heartbeat", MessageType.HEARTBEAT],
-  ["heartbeat-response", MessageType.HEARTBEAT_RESPONSE],
-  ["snapshot", MessageType.SNAPSHOT],
-  ["snapshot-ack", MessageType.SNAPSHOT_ACK],
-  ["timeout-now", MessageType.TIMEOUT_NOW],
-  ["read-index", MessageType.READ_INDEX],
-  ["read-index-response", MessageType.READ_INDEX_RESPONSE],
-  ["messages", MessageType.UNSPECIFIED],
-]);
-
-/** Parses "append-response from S2 to S1 #2" and adds it before the other filters. */
-export function parseFilter(name: string, action: FilterAction, words: readonly string[], limits: CommandLimits): FaultCommand {
-  const made = create(FilterSchema, { action: action });
-  let typed = false;
-  for (let at = 0; at < words.length; at++) {
-    const word = words[at].toLowerCase();
-    const type = messageTypes.get(word.replace(/s$/, "")) ?? messageTypes.get(word);
-    if (word === "from" || word === "to") {
-      const id = BigInt(parseStoreId(words[++at] ?? "", limits));
-      if (word === "from") made.fromStore = id;
-      else made.toStore = id;
-    } else if (word.startsWith("#")) {
-      made.regionId = BigInt(parseRegionId(word.slice(1), limits));
-    } else if (type !== undefined && !typed) {
-      made.type = type;
-      typed = true;
-    } else if (action === FilterAction.DELAY && /^\d/.test(word)) {
-      made.delayMicros = BigInt(parseDuration(word, t("The delay")));
-    } else {
-      throw new CommandSyntaxError(t("There is no message type {text}; examples are {types}", { text: words[at], types: formatSeries([...messageTypes.keys()].slice(0, 8)) }));
-    }
-  }
-  if (!typed && made.fromStore === 0n && made.toStore === 0n) {
-    throw new CommandSyntaxError(t("{command} takes a message type, a sender or a receiver, for example: {command} append-response from S2", { command: name }));
-  }
-  if (made.fromStore !== 0n && made.fromStore === made.toStore) throw new CommandSyntaxError(t("{store} sends no messages to itself", { store: storeName(Number(made.toStore)) }));
-  if (action === FilterAction.DELAY && made.delayMicros === 0n) {
-    throw new CommandSyntaxError(t("delay takes a message type and a duration, for example: delay append 500ms from S1"));
-  }
-  return newFaultCommand(setFilters([made, ...(currentConfig(limits)?.filters ?? [])]), capitalize(describeFilter(made)));
 }

@@ -1,41 +1,15 @@
 /** Finds the command that a refused line probably means: after a typo, a habit from another tool, or forgotten quotes. */
 import { encodeText, formatBytes } from "../state/bytes";
 import { findLeader } from "../state/regions";
-import { commandNames, completeCommand } from "./autocomplete";
-import { readFlags } from "./keyCommands";
-import type { CommandLimits } from "./limits";
+import { completeCommand } from "./autocomplete";
+import { commandNamed, commandNames, definitions } from "./definitions";
+import { storeWord, type CommandLimits } from "./limits";
 import { parseCommand } from "./parseCommand";
 import { plainCondition } from "./plainCondition";
 import { plainText } from "./typedText";
 
-/**
- * What other tools and everyday English call our commands. Where a word appears twice, the first command that fits is offered.
- * None of our own commands stands for one on keys, so that a refused change of members never becomes a write.
- */
-const synonyms: Readonly<Record<string, string>> = {
-  put: "set write store save insert update",
-  get: "read fetch show cat",
-  delete: "del rm unset erase",
-  scan: "keys ls list range",
-  crash: "kill stop shutdown down fail terminate",
-  restart: "start reboot boot revive up recover",
-  pause: "freeze suspend",
-  resume: "unpause unfreeze continue",
-  cut: "disconnect unplug",
-  partition: "isolate disconnect unplug",
-  repair: "connect reconnect uncut unclog",
-  heal: "fix connect reconnect repair",
-  transfer: "move-leader",
-  timeout: "elect campaign",
-  compact: "compaction",
-  lose: "drop",
-  status: "info health",
-  help: "man commands h -h --help",
-};
-
 /** A prompt, a program's name or another word that stands before a command elsewhere. */
 const leadIn = /^(?:[$>/]\s*|(?:etcdctl|redis-cli|raftplay|ctl|member|endpoint|sudo|please|(?:run|wait|play)(?=\s+until))\s+)+/i;
-const keyCommands = ["put", "get", "seek", "scan", "delete", "split"];
 const asksForValue = /^put \S+ $/;
 const namesMember = /^(?:s?\d+|(?:learner|voter|leader|member|store|node|server)\d*)\W*$/i;
 const lineLengthMax = 1000;
@@ -76,7 +50,9 @@ function corrections(typed: string, limits: CommandLimits): string[] {
   const [, address, first, rest] = /^((?:[@#＠＃]\S+\s+)*)(\S*)\s*([^]*)$/.exec(line)!;
   const word = plainText(first).toLowerCase().replace(/:$/, "");
   const commands = namesLike(word).flatMap((name) =>
-    (keyCommands.includes(name) ? keyArguments(name, rest) : otherArguments(name, rest, limits)).map((args) => `${name} ${args}`.trim()),
+    (commandNamed(name)?.takes === "keys" ? keyArguments(name, rest) : otherArguments(name, rest, limits)).map((args) =>
+      `${name} ${args}`.trim(),
+    ),
   );
   const [, key, value] = /^([^\s=＝]+)\s*[=＝]\s*([^]+)$/.exec(`${first} ${rest}`.trim()) ?? [];
   const [, glued, store] = /^([a-z]+?)(s?\d+)$/.exec(word) ?? [];
@@ -91,7 +67,7 @@ function corrections(typed: string, limits: CommandLimits): string[] {
 }
 
 function namesLike(word: string): string[] {
-  const same = Object.keys(synonyms).filter((name) => synonyms[name].split(" ").includes(word));
+  const same = definitions.filter(({ synonyms }) => synonyms?.includes(word)).map(({ name }) => name);
   if (commandNames.includes(word)) return [word, ...same];
   return same.length > 0 ? same : commandNames.filter((name) => isTypo(word, name));
 }
@@ -125,7 +101,7 @@ function keyArguments(name: string, typed: string): string[] {
     .replace(/--consistency[= ]"?s"?/, "--stale")
     .replace(/(?<=\s)\S+$/, (last) => {
       const flag = plainText(last).toLowerCase().replace(/^-*/, "--");
-      return (name !== "put" && readFlags.find((known) => known === flag || isTypo(flag, known))) || last;
+      return commandNamed(name)?.flags?.find((known) => known === flag || isTypo(flag, known)) ?? last;
     })
     .replace(/\s+[.。]$/, "");
   // What follows the key and the value stays as it is.
@@ -141,11 +117,11 @@ function keyArguments(name: string, typed: string): string[] {
 }
 
 function otherArguments(name: string, typed: string, limits: CommandLimits): string[] {
-  if (name === "until") return [typed];
+  if (commandNamed(name)?.takes === "condition") return [typed];
   const leader = limits.cluster && findLeader(limits.cluster, limits.regionSelected);
   const plain = plainText(typed)
     .replace(/\b(?:s|n|store|node|server|member|peer)[\s#-]*(\d+)\b/gi, "S$1")
-    .replace(/\b(?:the\s+)?leader\b/i, (words) => (leader ? `S${leader.storeId}` : words))
+    .replace(/\b(?:the\s+)?leader\b/i, (words) => (leader ? storeWord(leader.storeId, limits.cluster) : words))
     .replace(/\b(?:a\s+)?(?:new\s+)?(?:node|server|store)$/i, "store");
   let spelled = "";
   for (const word of plain.split(/\s+/)) {

@@ -1,6 +1,7 @@
 /** Commands on a region: its range, its members, its leader, its log. */
-import { t } from "../../i18n";
-import type { RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { msg, t } from "../../i18n";
+import type { AdminRequest, RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import {
   addLearner,
   addVoter,
@@ -14,59 +15,225 @@ import {
   transferLeader,
   type PeerChange,
 } from "../actions/regionRequests";
-import { exampleStore, parseKey, parseNewStoreId, parseRegionId, parseSingleStore, parseStoreId, type CommandLimits } from "./limits";
+import { formatAdminRequest } from "../state/requests";
+import { firstStore, type ActionBody, type CommandDefinition, type CommandLine, type ParsedCommand, type Typing } from "./definition";
+import { byteNotations } from "./keyCommands";
+import {
+  exampleStore,
+  parseKey,
+  parseNewStoreId,
+  parseRegionId,
+  parseSingleStore,
+  parseStoreId,
+  storeWord,
+  type CommandLimits,
+} from "./limits";
 import { CommandSyntaxError, isWord, takeFlags, type Token } from "./tokenizer";
 
-export interface RegionCommand {
-  readonly request: RaftCommandRequest;
-  /** 0: not given. */
-  readonly regionId: number;
-  /** How many stores have to be added first. */
-  readonly addStores: number;
-}
-
-export const changeFlags = ["--explicit", "--force"] as const;
+const changeFlags = ["--explicit", "--force"] as const;
 
 const verbs: Record<string, (storeId: number) => PeerChange> = { add: addVoter, promote: promotePeer, demote: demotePeer, remove: removePeer };
 
-/** Returns null if the line is not a region command. */
-export function parseRegionCommand(name: string, args: readonly Token[], limits: CommandLimits): RegionCommand | null {
-  if (name === "split" || name === "compact" || name === "transfer") return { ...parseSimpleCommand(name, args, limits), addStores: 0 };
-  return name === "leave" || name === "change" || Object.hasOwn(verbs, name) ? parseMembershipChange(name, args, limits) : null;
-}
-
-function parseSimpleCommand(name: string, given: readonly Token[], limits: CommandLimits): Omit<RegionCommand, "addStores"> {
-  const { regionId, rest } = takeRegion(takeFlags(given, []).rest, limits);
-  switch (name) {
-    case "split":
-      if (rest.length !== 1) throw new CommandSyntaxError(t("split takes the first key of the new region, for example: split m"));
-      return { regionId, request: splitRegion(parseKey(rest[0], limits)) };
-    case "transfer":
-      return { regionId, request: transferLeader(parseSingleStore(name, rest, limits)) };
-    default: {
-      const index = rest[0]?.text ?? "0";
-      if (rest.length > 1 || !/^\d{1,15}$/.test(index)) {
+export const regionCommands: readonly CommandDefinition[] = [
+  {
+    name: "split",
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      {
+        template: "split {splitKey}",
+        does: msg("splits the region: keys from this one on move to a new region"),
+        when: "mayChangeMembers",
+      },
+    ],
+    takes: "keys",
+    parse: forRegion((args, limits) => {
+      if (args.length !== 1) throw new CommandSyntaxError(t("split takes the first key of the new region, for example: split m"));
+      return splitRegion(parseKey(args[0], limits));
+    }),
+    print(action) {
+      const request = adminOf(action)?.request;
+      return request?.case === "split" && byteNotations.map((quote) => `split ${quote(request.value.splitKey)}`);
+    },
+  },
+  memberChange({
+    name: "add",
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      {
+        template: "add learner {outsider}",
+        does: msg("adds a member without a vote"),
+        when: "mayChangeMembers",
+      },
+      { template: "add {outsider}", does: msg("adds a voter"), when: "mayAddVoter" },
+    ],
+    complete: (typing) => (typing.args.length === 0 ? ["learner", "store", ...typing.newStores, ...typing.stores] : completeMember(typing)),
+  }),
+  memberChange({
+    name: "promote",
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      {
+        template: "promote {learner}",
+        does: msg("makes a learner a voter"),
+        when: "mayChangeMembers",
+      },
+    ],
+  }),
+  memberChange({
+    name: "demote",
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      {
+        template: "demote {follower}",
+        does: msg("makes a voter a learner"),
+        when: "mayRemoveVoter",
+      },
+    ],
+  }),
+  memberChange({
+    name: "remove",
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      {
+        template: "remove {follower}",
+        does: msg("removes a member from the region; with --force even if the other members may lack a quorum"),
+        when: "mayRemoveVoter",
+      },
+    ],
+  }),
+  {
+    name: "change",
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      {
+        template: "change add {outsider} remove {follower}",
+        does: msg("makes several changes at once, through a joint configuration"),
+        when: "maySwapVoters",
+      },
+      {
+        template: "change add {outsider} remove {follower} --explicit",
+        does: msg("does the same, but the configuration stays joint until you type leave"),
+        when: "maySwapVoters",
+      },
+    ],
+    flags: changeFlags,
+    addsStores: true,
+    parse: parseMembershipChange,
+    complete(typing) {
+      const members = completeMember(typing);
+      return members.length > 0 ? members : Object.keys(verbs);
+    },
+    print: adminPrinter("change"),
+  },
+  memberChange({
+    name: "leave",
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      { template: "leave", does: msg("leaves the joint configuration"), when: "mayLeave" },
+    ],
+    flags: ["--force"],
+  }),
+  {
+    name: "transfer",
+    synonyms: ["move-leader"],
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      {
+        template: "transfer {follower}",
+        does: msg("transfers leadership to that store"),
+        when: "hasLeader",
+      },
+    ],
+    parse: forRegion((args, limits) => transferLeader(parseSingleStore("transfer", args, limits))),
+    complete: firstStore,
+    print: adminPrinter("transfer"),
+  },
+  {
+    name: "compact",
+    synonyms: ["compaction"],
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      {
+        template: "compact",
+        does: msg("drops applied entries from the log; compact 40 drops those up to entry 40"),
+        when: "mayCompact",
+      },
+      {
+        template: "#{region} compact",
+        does: msg("sends the command to that region; also: region 2 compact"),
+        when: "mayCompact",
+      },
+    ],
+    parse: forRegion((args) => {
+      const index = args[0]?.text ?? "0";
+      if (args.length > 1 || !/^\d{1,15}$/.test(index)) {
         throw new CommandSyntaxError(t("compact takes at most the index of the last entry to drop, for example: compact 40"));
       }
-      return { regionId, request: compactLog(Number(index)) };
-    }
-  }
+      return compactLog(Number(index));
+    }),
+    print: adminPrinter("compact"),
+  },
+];
+
+function memberChange(own: Omit<CommandDefinition, "parse">): CommandDefinition {
+  return {
+    kindOf: "change",
+    flags: changeFlags,
+    parse: parseMembershipChange,
+    complete: completeMember,
+    print: adminPrinter(own.name),
+    ...own,
+  };
 }
 
-function parseMembershipChange(name: string, given: readonly Token[], limits: CommandLimits): RegionCommand {
+function completeMember({ last, stores, newStores }: Typing): readonly string[] {
+  if (last === "add") return ["learner", ...newStores, ...stores];
+  if (last === "learner") return [...newStores, ...stores];
+  return Object.hasOwn(verbs, last) ? stores : [];
+}
+
+function adminOf(action: ActionBody): AdminRequest | undefined {
+  return action.case === "propose" ? action.value.request?.admin : undefined;
+}
+
+/** Prints the requests that have this word. It skips splits, whose key can be any word. */
+function adminPrinter(word: string): CommandDefinition["print"] {
+  return (action, cluster) => {
+    const admin = adminOf(action);
+    if (!admin || admin.request.case === "split") return false;
+    const line = formatAdminRequest(admin);
+    return line.split(" ").includes(word) && line.replace(/S(\d+)/g, (_, id: string) => storeWord(Number(id), cluster));
+  };
+}
+
+/** The parser of a command that has no flags, and may name its region anywhere. */
+function forRegion(parseRequest: (args: readonly Token[], limits: CommandLimits) => RaftCommandRequest): CommandDefinition["parse"] {
+  return (line, limits) => {
+    const { regionId, rest } = takeRegion(takeFlags(line.args, []).rest, limits);
+    return proposal(line, regionId, parseRequest(rest, limits));
+  };
+}
+
+/** regionId: the one among the arguments, or 0. */
+function proposal(line: CommandLine, regionId: number, request: RaftCommandRequest, addStores = 0): ParsedCommand {
+  return { kind: "propose", storeId: line.storeId, regionId: regionId || line.regionId, addStores, request };
+}
+
+export function parseMembershipChange(line: CommandLine, limits: CommandLimits): ParsedCommand {
+  const { name, args: given } = line;
   const { rest: unflagged, flags } = takeFlags(given, name === "leave" ? ["--force"] : changeFlags);
   const { regionId, rest } = takeRegion(unflagged, limits);
   const force = flags.has("--force");
   if (name === "leave") {
     if (rest.length > 0) throw new CommandSyntaxError(t("leave takes no arguments: it leaves the joint configuration"));
-    return { regionId, request: leaveJoint(force), addStores: 0 };
+    return proposal(line, regionId, leaveJoint(force));
   }
   const newest = { id: limits.storeIds[limits.storeIds.length - 1] ?? 0 };
   const words = name === "change" ? rest : [{ text: name, quoted: false }, ...rest];
   const changes = parseChanges(words, limits, newest);
   if (name !== "change" && changes.length > 1) throw new CommandSyntaxError(t("To make several changes at once, begin with change: change add S6 remove S2"));
   const addStores = Math.max(0, newest.id - (limits.storeIds[limits.storeIds.length - 1] ?? 0));
-  return { regionId, request: changePeers(changes, { explicit: flags.has("--explicit"), force }), addStores };
+  return proposal(line, regionId, changePeers(changes, { explicit: flags.has("--explicit"), force }), addStores);
 }
 
 function parseChanges(words: readonly Token[], limits: CommandLimits, newest: { id: number }): readonly PeerChange[] {
@@ -80,7 +247,7 @@ function parseChanges(words: readonly Token[], limits: CommandLimits, newest: { 
     const word = words[at++]?.text;
     if (word === undefined) throw new CommandSyntaxError(t("{command} takes a store, for example: {command} {store}", { command: verb, store: exampleStore(limits) }));
     const id = verb === "add" ? parseNewStoreId(word, limits, newest) : parseStoreId(word, limits);
-    if (named.has(id)) throw new CommandSyntaxError(t("S{id} is named twice; each store can change only once", { id }));
+    if (named.has(id)) throw new CommandSyntaxError(t("{store} is named twice; each store can change only once", { store: storeWord(id, limits.cluster) }));
     named.add(id);
     changes.push(learner ? addLearner(id) : verbs[verb](id));
   }

@@ -1,38 +1,45 @@
-/** Commands on stores (crashes, pauses, disks, clocks) and on messages in flight. */
-import { t } from "../../i18n";
-import { CrashDurability, CrashMoment, DiskFault, FilterAction } from "../../pb/sessionpb/v1/fault_pb";
+/** Commands on stores and their processes, disks and clocks. */
+import { create } from "@bufbuild/protobuf";
+import { msg, t } from "../../i18n";
+import { RaftCommandRequestSchema, StatusType } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { CrashDurability, CrashMoment, DiskFault } from "../../pb/sessionpb/v1/fault_pb";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import {
   addStore,
   crashStore,
-  delayMessage,
-  deliverMessage,
-  dropMessage,
-  duplicateMessage,
   failDisk,
-  heal,
-  holdMessage,
   pauseStore,
-  releaseMessage,
   replaceStore,
   restartStore,
   resumeStore,
   setClock,
   setDisk,
   slowDisk,
-  type Action,
+  timeOutStore,
 } from "../actions/builders";
 import { formatClockRate } from "../state/clock";
 import { describeScheduledCrash, describeDiskFault, describeDisk } from "../words/describe/faults";
-import { storeName, storeNames } from "../words/describe/names";
+import { storeName } from "../words/describe/names";
 import { describeReplacing } from "../words/describe/stores";
 import { formatAlternatives, formatDuration, joinClauses } from "../words/format";
 import { noCluster } from "../state/state";
+import { balanceCommand } from "./balanceCommand";
+import { firstStore, type CommandDefinition, type ParsedCommand } from "./definition";
 import { newFaultCommand, type FaultCommand } from "./faultCommand";
-import { exampleStore, parseNewStoreId, parseSingleStore, parseStoreId, type CommandLimits } from "./limits";
-import { splitAtArrows, parseFilter } from "./linkCommands";
-import { CommandSyntaxError, isWord, takeFlags, type Token } from "./tokenizer";
-import { parseDuration } from "./units";
+import {
+  exampleStore,
+  nextStoreId,
+  parseNewStoreId,
+  parseSingleStore,
+  parseStoreId,
+  storeWord,
+  whyNoNewStore,
+  type CommandLimits,
+} from "./limits";
+import { splitAtArrows } from "./linkCommands";
+import { parseMembershipChange } from "./regionCommands";
+import { CommandSyntaxError, isWord, joinWords, takeFlags, wordFor, type Token } from "./tokenizer";
+import { parseDuration, printDuration } from "./units";
 
 const crashDurabilities: ReadonlyMap<string, CrashDurability> = new Map([
   ["nothing", CrashDurability.UNSPECIFIED],
@@ -40,50 +47,233 @@ const crashDurabilities: ReadonlyMap<string, CrashDurability> = new Map([
   ["torn", CrashDurability.ALL_BUT_TORN],
 ]);
 
-export const diskStates: readonly string[] = ["full", "write-error", "sync-error", "slow", "ok"];
+const diskFaults: ReadonlyMap<string, DiskFault> = new Map([
+  ["full", DiskFault.FULL],
+  ["write-error", DiskFault.WRITE_ERROR],
+  ["sync-error", DiskFault.SYNC_ERROR],
+]);
+
+export const diskStates: readonly string[] = [...diskFaults.keys(), "slow", "ok"];
 export const clockStates: readonly string[] = ["2x", "0.5x", "+5s", "-5s", "late", "ok"];
 
-const messageFilterActions: Record<string, FilterAction | null> = {
-  hold: FilterAction.HOLD,
-  release: null,
-  delay: FilterAction.DELAY,
-  duplicate: FilterAction.DUPLICATE,
-  drop: null,
-  deliver: null,
-};
-
-export function parseStoreCommand(name: string, given: readonly Token[], limits: CommandLimits): FaultCommand | null {
-  if (Object.hasOwn(messageFilterActions, name)) return parseMessageCommand(name, splitAtArrows(given), limits);
-  switch (name) {
-    case "crash":
-      return parseCrash(given, limits);
-    case "restart": {
-      const { rest, flags } = takeFlags(given, ["--wiped"]);
+export const storeCommands: readonly CommandDefinition[] = [
+  {
+    name: "add store",
+    needs: Capability.ADD_STORES,
+    examples: [
+      { template: "add store", does: msg("adds an empty store"), when: "mayAddStore" },
+    ],
+    kindOf: "add",
+    parse(line, limits) {
+      if (line.args.length === 0) return parseAddStore(limits);
+      // With further words, "store" can only be the name of a member.
+      return parseMembershipChange({ ...line, name: "add", args: [{ text: "store", quoted: false }, ...line.args] }, limits);
+    },
+    print: (action) => action.case === "addStore" && "add store",
+  },
+  {
+    name: "replace",
+    needs: Capability.REPLACE_STORES,
+    examples: [
+      {
+        template: "replace {follower} --with {outsider}",
+        does: msg("moves all regions from the first store, which may be down, to the second, one after the other; replace S3 off stops that"),
+      },
+    ],
+    flags: ["--with"],
+    addsStores: true,
+    parse: ({ args }, limits) => parseReplace(args, limits),
+    complete({ args, last, stores, newStores, unusedStores }) {
+      if (args.length === 0) return stores;
+      return last === "--with" ? [...newStores, ...unusedStores] : ["--with", "off"];
+    },
+    print(action, cluster) {
+      if (action.case !== "replaceStore") return false;
+      const { storeId, withStoreId } = action.value;
+      const how = withStoreId > 0n ? `--with ${storeWord(withStoreId, cluster)}` : "off";
+      return `replace ${storeWord(storeId, cluster)} ${how}`;
+    },
+  },
+  balanceCommand,
+  {
+    name: "status",
+    synonyms: ["info", "health"],
+    needs: Capability.READ,
+    examples: [
+      {
+        template: "status {member}",
+        does: msg("shows what the store itself knows about the region"),
+      },
+    ],
+    parse({ args, storeId, regionId }, limits) {
+      if (args.length > 1) throw new CommandSyntaxError(t("status takes at most one store, for example: status S2"));
+      const of = args.length === 1 ? parseStoreId(args[0].text, limits) : storeId;
+      const request = create(RaftCommandRequestSchema, { header: {}, status: { type: StatusType.PEER } });
+      return { kind: "propose", storeId: of, regionId, addStores: 0, request };
+    },
+    complete: firstStore,
+    print: (action) => action.case === "propose" && action.value.request?.status !== undefined && "status",
+  },
+  {
+    name: "timeout",
+    synonyms: ["elect", "campaign"],
+    needs: Capability.TIME_OUT_STORES,
+    examples: [
+      { template: "timeout {follower}", does: msg("makes its election timer fire now") },
+    ],
+    parse({ name, args, regionId }, limits) {
+      const id = parseSingleStore(name, args, limits);
+      return newFaultCommand(timeOutStore(id, regionId || limits.regionSelected), t("{store} times out", { store: storeName(id) }));
+    },
+    complete: firstStore,
+    print(action, cluster) {
+      if (action.case !== "timeOutStore") return false;
+      const line = `timeout ${storeWord(action.value.storeId, cluster)}`;
+      return [line, `#${action.value.regionId} ${line}`];
+    },
+    covers: (action) => action.case === "timeOutStore" || action.case === "setElectionTimeout",
+  },
+  {
+    name: "crash",
+    synonyms: ["kill", "stop", "shutdown", "down", "fail", "terminate"],
+    needs: Capability.CRASH_STORES,
+    examples: [
+      {
+        template: "crash {running}",
+        does: msg("crashes the store, which loses all unsynced writes"),
+      },
+      {
+        template: "crash {running} --keep some",
+        does: msg("some unsynced writes survive; with --keep torn all do, but the last one is incomplete"),
+        needs: Capability.FAIL_DISKS,
+      },
+      {
+        template: "crash {running} before sync",
+        does: msg("crashes the store after its next batch is written and before it is synced"),
+        needs: Capability.FAIL_DISKS,
+      },
+    ],
+    flags: ["--keep"],
+    parse: ({ args }, limits) => parseCrash(args, limits),
+    complete({ args, last, stores }) {
+      if (last === "before") return ["sync"];
+      if (last === "--keep") return ["some", "torn"];
+      return [stores, ["before sync", "--keep"]][args.length] ?? [];
+    },
+    print(action, cluster) {
+      if (action.case !== "crashStore") return false;
+      const { storeId, moment, durability } = action.value;
+      const keep = durability !== CrashDurability.UNSPECIFIED && `--keep ${wordFor(crashDurabilities, durability)}`;
+      return joinWords("crash", storeWord(storeId, cluster), moment === CrashMoment.BEFORE_SYNC && "before sync", keep);
+    },
+  },
+  {
+    name: "restart",
+    synonyms: ["start", "reboot", "boot", "revive", "up", "recover"],
+    needs: Capability.CRASH_STORES,
+    examples: [
+      {
+        template: "restart {down}",
+        does: msg("restarts the store with everything that it had synced"),
+      },
+      {
+        template: "restart {down} --wiped",
+        does: msg("restarts the store with an empty disk, without its log and its vote"),
+        needs: Capability.FAIL_DISKS,
+      },
+    ],
+    flags: ["--wiped"],
+    parse({ name, args }, limits) {
+      const { rest, flags } = takeFlags(args, ["--wiped"]);
       const id = parseSingleStore(name, rest, limits);
+      const store = storeName(id);
       const wiped = flags.has("--wiped");
-      return newFaultCommand(restartStore(id, wiped), wiped ? t("{store} restarts with an empty disk", { store: storeName(id) }) : t("{store} restarts", { store: storeName(id) }));
-    }
-    case "pause": {
-      const id = parseSingleStore(name, given, limits);
+      return newFaultCommand(restartStore(id, wiped), wiped ? t("{store} restarts with an empty disk", { store }) : t("{store} restarts", { store }));
+    },
+    complete: ({ args, stores }) => [stores, ["--wiped"]][args.length] ?? [],
+    print: (action, cluster) => action.case === "restartStore" && joinWords("restart", storeWord(action.value.storeId, cluster), action.value.wiped && "--wiped"),
+  },
+  {
+    name: "pause",
+    synonyms: ["freeze", "suspend"],
+    needs: Capability.PAUSE_STORES,
+    examples: [
+      {
+        template: "pause {running}",
+        does: msg("stops its process, as in a long garbage collection, until you resume it, as in resume S2"),
+      },
+    ],
+    parse({ name, args }, limits) {
+      const id = parseSingleStore(name, args, limits);
       return newFaultCommand(pauseStore(id), t("{store} is paused", { store: storeName(id) }));
-    }
-    case "resume": {
-      const id = parseSingleStore(name, given, limits);
+    },
+    complete: firstStore,
+    print: (action, cluster) => action.case === "pauseStore" && `pause ${storeWord(action.value.storeId, cluster)}`,
+  },
+  {
+    name: "resume",
+    synonyms: ["unpause", "unfreeze", "continue"],
+    needs: Capability.PAUSE_STORES,
+    explainedWith: "pause",
+    parse({ name, args }, limits) {
+      const id = parseSingleStore(name, args, limits);
       return newFaultCommand(resumeStore(id), t("{store} is resumed", { store: storeName(id) }));
-    }
-    case "replace":
-      return parseReplace(given, limits);
-    case "heal": {
-      const ids = splitAtArrows(given).map((word) => parseStoreId(word, limits));
-      return newFaultCommand(heal(ids), ids.length === 0 ? t("All faults are repaired") : t("{stores} and the links between them are repaired", { stores: storeNames(ids) }));
-    }
-    case "disk":
-      return parseDisk(splitAtArrows(given), limits);
-    case "clock":
-      return parseClock(splitAtArrows(given), limits);
-    default:
-      return null;
-  }
+    },
+    complete: firstStore,
+    print: (action, cluster) => action.case === "resumeStore" && `resume ${storeWord(action.value.storeId, cluster)}`,
+  },
+  {
+    name: "disk",
+    needs: Capability.CHANGE_DISK,
+    examples: [
+      {
+        template: "disk {running} full",
+        does: msg("makes every write fail; also: write-error or sync-error (only the next one fails)"),
+        needs: Capability.FAIL_DISKS,
+      },
+      { template: "disk {running} slow 200ms", does: msg("makes each sync take 200 ms") },
+      { template: "disk {badDisk} ok", does: msg("ends the faults of its disk") },
+    ],
+    parse: ({ args }, limits) => parseDisk(splitAtArrows(args), limits),
+    complete: ({ args, stores }) => [stores, diskStates][args.length] ?? [],
+    print(action, cluster) {
+      if (action.case !== "failDisk" && action.case !== "setDisk") return false;
+      const state =
+        action.case === "failDisk"
+          ? wordFor(diskFaults, action.value.fault)
+          : action.value.disk && `slow ${printDuration(action.value.disk.fsyncMicros)}`;
+      return `disk ${storeWord(action.value.storeId, cluster)} ${state ?? "ok"}`;
+    },
+    covers: (action) => action.case === "failDisk" || action.case === "setDisk" || action.case === "corruptDisk",
+  },
+  {
+    name: "clock",
+    needs: Capability.CHANGE_CLOCKS,
+    examples: [
+      {
+        template: "clock {running} 2x",
+        does: msg("makes the clock run twice as fast; also: +5s (jump), late 50ms (delayed ticks), ok"),
+      },
+    ],
+    parse: ({ args }, limits) => parseClock(splitAtArrows(args), limits),
+    complete: ({ args, stores }) => [stores, clockStates][args.length] ?? [],
+    print(action, cluster) {
+      if (action.case !== "setClock") return false;
+      const { storeId, clock, jumpMicros } = action.value;
+      const rate = `${(clock?.ratePpm ?? 0) / 1_000_000}x`;
+      const late = `late ${printDuration(clock?.tickJitterMicros ?? 0n)}`;
+      const jump = jumpMicros < 0n ? `-${printDuration(-jumpMicros)}` : `+${printDuration(jumpMicros)}`;
+      // A setting that stays as it is can be left out.
+      const settings = ["", "ok", rate, late, `${rate} ${late}`];
+      return settings.map((words) => joinWords("clock", storeWord(storeId, cluster), words, jumpMicros !== 0n && jump));
+    },
+  },
+];
+
+function parseAddStore(limits: CommandLimits): ParsedCommand {
+  const next = nextStoreId(limits);
+  if (next === 0) throw new CommandSyntaxError(whyNoNewStore(limits));
+  return newFaultCommand(addStore(), t("{store} joins the cluster", { store: `S${next}` }));
 }
 
 /** "replace S3 --with S6", which may have to be added first; "replace S3 off". */
@@ -130,16 +320,11 @@ function parseDisk(words: readonly string[], limits: CommandLimits): FaultComman
   const who = storeName(id);
   const cluster = limits.cluster ?? noCluster;
   const own = cluster.config?.disks.some((d) => Number(d.storeId) === id) ?? false;
-  const arm = (fault: DiskFault) => newFaultCommand(failDisk(id, fault), describeDiskFault(who, fault));
   const kind = state.toLowerCase();
   if (time !== undefined && kind !== "slow") throw new CommandSyntaxError(t("disk {store} {kind} takes no duration; use it with slow: disk {store} slow 200ms", { store: who, kind }));
+  const fault = diskFaults.get(kind);
+  if (fault) return newFaultCommand(failDisk(id, fault), describeDiskFault(who, fault));
   switch (kind) {
-    case "full":
-      return arm(DiskFault.FULL);
-    case "write-error":
-      return arm(DiskFault.WRITE_ERROR);
-    case "sync-error":
-      return arm(DiskFault.SYNC_ERROR);
     case "slow": {
       const slow = slowDisk(cluster.config, time === undefined ? 0 : parseDuration(time, t("The duration of a sync")));
       return newFaultCommand(setDisk(slow, id), t("{store}'s disk: {settings}", { store: who, settings: describeDisk(slow) }));
@@ -193,32 +378,4 @@ function parseClock(words: readonly string[], limits: CommandLimits): FaultComma
     }
   }
   return newFaultCommand(setClock(id, { ratePpm, tickJitterMicros: BigInt(tickJitterMicros) }, jumpMicros), joinClauses(does));
-}
-
-function parseMessageCommand(name: string, words: readonly string[], limits: CommandLimits): FaultCommand {
-  const [first = ""] = words;
-  const filterAction = messageFilterActions[name];
-  // "hold append from S1" is a filter for future messages, "hold 123" acts on a message in flight.
-  if (filterAction !== null && words.length > 0 && !/^\d+$/.test(first)) return parseFilter(name, filterAction, words, limits);
-  const takesTime = name === "delay";
-  if (!/^\d{1,15}$/.test(first) || words.length !== (takesTime ? 2 : 1)) {
-    const example = { command: name, id: limits.cluster?.messages[0]?.id ?? 123 };
-    throw new CommandSyntaxError(takesTime ? t("{command} takes the number of a message and a duration, for example: {command} {id} 500ms", example) : t("{command} takes the number of a message, for example: {command} {id}", example));
-  }
-  const id = Number(first);
-  const message = limits.cluster?.messages.find((m) => m.id === id);
-  if (limits.cluster && !message) throw new CommandSyntaxError(t("Message {id} is not in flight; select one on the stage to see its number", { id }));
-  const made: Record<string, () => { action: Action; words: string }> = {
-    hold: () => ({ action: holdMessage(id), words: t("Message {id} is held", { id }) }),
-    release: () => ({ action: releaseMessage(id), words: t("Message {id} is released", { id }) }),
-    duplicate: () => ({ action: duplicateMessage(id), words: t("Message {id} is duplicated", { id }) }),
-    drop: () => ({ action: dropMessage(id), words: t("Message {id} is dropped", { id }) }),
-    deliver: () => ({ action: deliverMessage(id), words: t("Message {id} is delivered", { id }) }),
-    delay: () => {
-      const micros = parseDuration(words[1], t("The delay"));
-      return { action: delayMessage(id, micros), words: t("Message {id} is delayed by {duration}", { id, duration: formatDuration(micros) }) };
-    },
-  };
-  const { action, words: description } = made[name]();
-  return newFaultCommand(action, description);
 }

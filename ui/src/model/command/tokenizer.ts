@@ -123,3 +123,13 @@ export function splitAt<Word>(words: readonly Word[], separates: (word: Word) =>
   }
   return parts;
 }
+
+/** A line of those words that are present. */
+export function joinWords(...words: readonly (string | false | undefined)[]): string {
+  return words.filter(Boolean).join(" ");
+}
+
+/** The word that has a meaning in a parser's table. */
+export function wordFor<Meaning>(table: ReadonlyMap<string, Meaning>, meaning: Meaning): string | undefined {
+  return [...table.keys()].find((word) => table.get(word) === meaning);
+}

@@ -39,3 +39,16 @@ export function parseBandwidth(text: string, what: string): number {
   const unit = { b: 1, kb: 1000, kib: 1024, mb: 1e6, mib: 1024 * 1024 }[(match[2] ?? "b").toLowerCase()] ?? 1;
   return Math.round(Number(match[1]) * unit);
 }
+
+/** The inverse of parseDuration. It never rounds. */
+export function printDuration(micros: bigint): string {
+  return micros < units.s ? `${Number(micros) / units.ms}ms` : `${Number(micros) / units.s}s`;
+}
+
+export function printPercent(ppm: number): string {
+  return `${ppm / 10_000}%`;
+}
+
+export function printBandwidth(bytes: bigint): string {
+  return bytes % 1024n === 0n ? `${bytes / 1024n}KiB` : `${Number(bytes) / 1000}kB`;
+}

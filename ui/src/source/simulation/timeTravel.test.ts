@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { beforeAll, expect, test, vi } from "vitest";
+import { Dice } from "../../../tools/testing/dice";
 import { extendHistory, startHistory } from "../../model/history/history";
 import { RunSummary } from "../../model/history/runSummary";
 import { applyFrame, noSessionState } from "../../model/history/sessionState";
@@ -98,20 +99,6 @@ class Page {
     // The page goes on with the state that it has computed.
     await this.send({ case: "seek", value: { seq: BigInt(this.seq), nowMicros } });
     return toBinary(KeyframeSchema, this.keyframe!);
-  }
-}
-
-/** Random numbers that are the same in every run of the test. */
-class Dice {
-  #state: number;
-
-  constructor(seed: number) {
-    this.#state = seed;
-  }
-
-  below(n: number): number {
-    this.#state = (this.#state * 48_271) % 2_147_483_647;
-    return this.#state % n;
   }
 }
 

@@ -1,7 +1,7 @@
 <script lang="ts">
   import { tick } from "svelte";
   import { catalog, msg, t } from "../../i18n";
-  import { waitCommand } from "../../lesson/offeredCommands";
+  import { waitCommand } from "../../lesson/lesson";
   import { addStore, propose, setWorkloads } from "../../model/actions/builders";
   import { refusalReason, unsupportedReason } from "../../model/actions/capabilities";
   import { joinableStores } from "../../model/actions/joinCommand";

@@ -1,7 +1,8 @@
 <!-- The commands that the current source supports, and those it does not, with the reason. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import { helpFor, offeredCommands, waitCommand } from "../../lesson/offeredCommands";
+  import { waitCommand } from "../../lesson/lesson";
+  import { helpFor, offeredCommands } from "../../lesson/offeredCommands";
   import { conditionGroups } from "../../model/command/conditions";
   import { fitExamples } from "../../model/command/examples";
   import { commandManual, type CommandHelp } from "../../model/command/help";

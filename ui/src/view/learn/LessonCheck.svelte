@@ -1,6 +1,7 @@
 <!-- What the check has found in a lesson that its author has dropped on the page. -->
 <script lang="ts">
   import { t, tn } from "../../i18n";
+  import { ruleWarnings } from "../../lesson/taskRules";
   import { learn } from "./learn.svelte";
 
   interface Props {
@@ -13,6 +14,7 @@
   const { check } = $derived(learn);
   const result = $derived(check === "running" || check instanceof Error ? null : check);
   const mistakes = $derived(result?.mistakes ?? []);
+  const warnings = $derived(result && !quiet ? ruleWarnings(result.lesson) : []);
   const status = $derived.by(() => {
     if (check instanceof Error) return t("Your lesson could not be checked. {reason}", { reason: check.message });
     return result ? t("Checked: your lesson plays to its end without a mistake.") : t("Checking your lesson…");
@@ -34,6 +36,9 @@
   {:else if !quiet}
     <p>{status}</p>
   {/if}
+  {#each warnings.slice(0, shownMax) as { line, sentence }, at (at)}
+    <p><b>{t("Warning for line {line}:", { line })}</b> {sentence}</p>
+  {/each}
   {#if result?.fallback && !quiet}
     {@const { version, reason } = result.fallback}
     {@const { line, sentence: mistake } = reason}

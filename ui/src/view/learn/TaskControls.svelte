@@ -4,8 +4,7 @@
   import Play from "@lucide/svelte/icons/play";
   import { tick } from "svelte";
   import { t, tn } from "../../i18n";
-  import type { Task } from "../../lesson/lesson";
-  import { waitCommand } from "../../lesson/offeredCommands";
+  import { waitCommand, type Task } from "../../lesson/lesson";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
   import LessonText from "./LessonText.svelte";

@@ -2,11 +2,11 @@
 import { fromCore, t, tn } from "../../i18n";
 import { checkInBackground } from "../../lesson/backgroundCheck";
 import { lessonsFolder, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../lesson/catalog";
-import type { Lesson, Mistake } from "../../lesson/lesson";
+import { waitCommand, type Lesson, type Mistake } from "../../lesson/lesson";
 import { LessonPlayer } from "../../lesson/lessonPlayer";
 import { pinIfBuiltIn, refuseLesson, type CheckedLesson } from "../../lesson/lessonRevision";
 import type { Written } from "../../lesson/mentions";
-import { offeredCommands, waitCommand } from "../../lesson/offeredCommands";
+import { offeredCommands } from "../../lesson/offeredCommands";
 import { parseLesson, parseTranslatedLesson } from "../../lesson/parseLesson";
 import { parseBlocks, plainText } from "../../lesson/richText";
 import { asksAboutCommit, namedAt, openedAt, panelsAt, writtenInLesson, writtenInRun } from "../../lesson/stepFocus";
