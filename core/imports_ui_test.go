@@ -60,8 +60,8 @@ var uiMayImport = map[string][]string{
 		"view/timeline", "view/widgets"},
 	"view/cluster": {"i18n", "model", "pb", "view/clients", "view/session", "view/session/commands", "view/session/playback",
 		"view/shell", "view/stage", "view/widgets"},
-	"view/compare": {"i18n", "model", "pb", "source", "view/session", "view/session/extensions", "view/session/playback",
-		"view/session/runs", "view/stage", "view/widgets"},
+	"view/compare": {"i18n", "model", "pb", "source", "view/session", "view/session/commands", "view/session/extensions",
+		"view/session/playback", "view/session/runs", "view/stage", "view/widgets"},
 	"view/export": {"i18n", "model", "pb", "source", "view/inside", "view/logTable", "view/navigation", "view/regionMap", "view/session",
 		"view/session/playback", "view/session/runs", "view/stage", "view/stageArea", "view/timeline", "view/widgets"},
 	"view/findings": {"i18n", "model", "pb", "source", "view/navigation", "view/recording", "view/session",
@@ -91,7 +91,8 @@ var uiMayImport = map[string][]string{
 	"view/recording": {"i18n", "model", "pb", "source", "view/live", "view/navigation", "view/past", "view/session", "view/widgets"},
 	"view/revision": {"i18n", "lesson", "model", "pb", "source", "view/navigation", "view/session", "view/session/commands",
 		"view/session/runs"},
-	"view/rules":   {"i18n", "model", "pb", "view/compare", "view/present", "view/session", "view/session/runs"},
+	"view/rules":   {"i18n", "lesson", "model", "pb", "view/compare", "view/present", "view/session", "view/session/commands",
+		"view/session/runs"},
 	"view/session": {"i18n", "lesson", "model", "pb", "source"},
 	"view/shell": {"i18n", "model", "pb", "source", "view/navigation", "view/session", "view/session/commands",
 		"view/session/extensions", "view/session/playback", "view/session/runs", "view/timeline", "view/widgets"},
@@ -116,6 +117,31 @@ var uiMayImport = map[string][]string{
 var uiActing = []string{
 	"view/session/playback", "view/session/commands", "view/session/runs", "view/session/extensions", "view/session/showActivity",
 	"view/session/current.svelte",
+}
+
+// uiBypasses has the ways in which a control could miss the run that the user has chosen.
+var uiBypasses = []struct {
+	pattern    *regexp.Regexp
+	in, except []string
+	instead    string
+}{
+	{
+		pattern: regexp.MustCompile(`case: "act"|\bcomparison\.act\b|"otherRun"`),
+		in:      []string{"view"},
+		except:  []string{"view/session"},
+		instead: "commands.act",
+	},
+	{
+		pattern: regexp.MustCompile(`\bsendFromScript\b`),
+		in:      []string{"view"},
+		except:  []string{"view/session", "view/learn"},
+		instead: "commands.act",
+	},
+	{
+		pattern: regexp.MustCompile(`\bonScreen\.(cluster|config|regions)\b`),
+		in:      []string{"view/cluster", "view/keys"},
+		instead: "chosenRun",
+	},
 }
 
 // uiRow returns the row of a path below ui/src, or below ui for a tool; "" if it has none.
@@ -210,6 +236,15 @@ func checkUI(name, source string) []string {
 		allowed := slices.Contains(may, target) || withinAny(target, may) && !slices.Contains(uiActing, target)
 		if !allowed && !within(target, folder) {
 			report(m[2], "imports "+imported, folder+" may import "+listed(may, "nothing")+": let App.svelte pass it in")
+		}
+	}
+	for _, bypass := range uiBypasses {
+		applies := withinAny(folder, bypass.in) && !withinAny(folder, bypass.except)
+		if !applies || strings.HasSuffix(name, ".test.ts") {
+			continue
+		}
+		if m := bypass.pattern.FindStringIndex(code); m != nil {
+			report(m[0], "uses "+code[m[0]:m[1]], "this ignores the chosen run: use "+bypass.instead)
 		}
 	}
 	if m := uiWriter.FindStringIndex(code); m != nil && folder != "view/session" {

@@ -5,7 +5,8 @@
 import { create } from "@bufbuild/protobuf";
 import { fromCore, t } from "../i18n";
 import { commandActions } from "../model/command/commandActions";
-import { limitsOf, type CommandLimits } from "../model/command/limits";
+import type { CommandLimits } from "../model/command/limits";
+import { limitsOf } from "../model/command/limitsOf";
 import { parseCommand } from "../model/command/parseCommand";
 import { noCluster } from "../model/state/state";
 import { toSentence } from "../model/words/format";

@@ -2,7 +2,7 @@
 import { create } from "@bufbuild/protobuf";
 import type { Action } from "../../src/model/actions/builders";
 import { commandActions } from "../../src/model/command/commandActions";
-import { limitsOf } from "../../src/model/command/limits";
+import { limitsOf } from "../../src/model/command/limitsOf";
 import { parseCommand, type CommandLimits } from "../../src/model/command/parseCommand";
 import type { Cluster } from "../../src/model/state/state";
 import { RunSchema, type Config } from "../../src/pb/sessionpb/v1/run_pb";

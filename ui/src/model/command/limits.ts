@@ -1,10 +1,9 @@
 /** The stores and regions that a command may name, and the maximum sizes of keys, values and requests. */
 import { t } from "../../i18n";
-import type { Hello, LiveStore } from "../../pb/sessionpb/v1/session_pb";
+import type { LiveStore } from "../../pb/sessionpb/v1/session_pb";
 import type { HasCapability } from "../actions/capabilities";
 import { joinCommand } from "../actions/joinCommand";
 import { encodeText } from "../state/bytes";
-import { listRegions } from "../state/regions";
 import { formatSeries, formatSize } from "../words/format";
 import type { Cluster } from "../state/state";
 import { CommandSyntaxError, type Token } from "./tokenizer";
@@ -31,24 +30,6 @@ export interface CommandLimits {
   readonly can?: HasCapability;
   /** The current state, with its settings and messages in flight. */
   readonly cluster?: Cluster;
-}
-
-/** What commands may name in a cluster, within the limits that its source has announced. */
-export function limitsOf(cluster: Cluster, hello: Hello | null): CommandLimits {
-  const regionIds = listRegions(cluster).map(({ id }) => id);
-  const limits = hello?.limits;
-  return {
-    storeIds: cluster.stores.map(({ id }) => id),
-    regionIds,
-    regionSelected: regionIds[0] ?? 1,
-    storesMax: limits?.storesMax ?? 0,
-    keyBytesMax: limits?.keyBytesMax ?? 1024,
-    valueBytesMax: limits?.valueBytesMax ?? 65536,
-    requestsMax: limits?.requestsMax ?? 16,
-    clientsMax: limits?.clientsMax ?? 0,
-    commandsPerSecondMax: limits?.operationsPerSecondMax,
-    cluster,
-  };
 }
 
 export function parseKey(token: Token, limits: CommandLimits): Uint8Array {

@@ -164,7 +164,7 @@ export class Simulation implements Source {
   }
 
   /** Restores what a Reset cannot: the labels, the events of other branches (from `stored`), and a position within a step. */
-  async completeRestore({ run, seq, branches }: RunAtExit, stored: KnownRun | undefined): Promise<void> {
+  async completeRestore({ run, seq, branches }: Pick<RunAtExit, "run" | "seq" | "branches">, stored: KnownRun | undefined): Promise<void> {
     // Without a network, the run continues without that part of the page.
     await this.#travelLoaded.catch(() => {});
     const reached = this.knownPosition;

@@ -5,6 +5,7 @@
   import { recoveryTitle, describeRegionRecovery } from "../../model/words/describe/recovery";
   import { capitalize, toSentence } from "../../model/words/format";
   import type { RecoveryResult } from "../../pb/sessionpb/v1/session_pb";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { commands } from "../session/commands";
   import { onScreen } from "../session/onScreen.svelte";
@@ -50,7 +51,7 @@
     const number = ++checks;
     working = true;
     error = "";
-    const reply = await commands.request({ case: "checkRecovery", value: { seed: BigInt(seed), withoutHealing } });
+    const reply = await commands.ask({ case: "checkRecovery", value: { seed: BigInt(seed), withoutHealing } });
     if (number !== checks) return null;
     working = false;
     if (reply?.result.case === "recovery") {
@@ -68,7 +69,7 @@
   </p>
   <div class="result column" aria-live="polite">
     {#each results as result (result)}
-      <p class="title {result.recovers ? 'good' : 'bad'}">{recoveryTitle(result, onScreen.cluster)}</p>
+      <p class="title {result.recovers ? 'good' : 'bad'}">{recoveryTitle(result, chosenRun.cluster)}</p>
       {#if result.regions.length === 0}
         <p>{toSentence(fromCore(result.message))}</p>
       {:else}

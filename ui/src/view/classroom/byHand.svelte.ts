@@ -68,7 +68,7 @@ class ByHand {
     classroom.ask(null, 0);
     if (!request) return;
     const voter = storeName(request.to);
-    if (!isInFlight(request) || (await commands.act(deliverMessage(request.id))) === null) return;
+    if (!isInFlight(request) || (await commands.act(deliverMessage(request.id), "this")) === null) return;
     const { runNumber } = onScreen;
     const own = await this.#waitForAnswer(request, runNumber);
     if (onScreen.runNumber !== runNumber) return;
@@ -79,7 +79,7 @@ class ByHand {
     // If the class cannot decide, the store does.
     const says = yes === no ? !own.reject : yes > no;
     const { sentence, isWrong } = judgeClassVote(onScreen.history, own, says);
-    if (says === own.reject) await commands.act(reverseVote(own.id));
+    if (says === own.reject) await commands.act(reverseVote(own.id), "this");
     notices.current = { tone: isWrong ? "bad" : "info", sentence };
   }
 

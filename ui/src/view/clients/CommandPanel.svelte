@@ -2,19 +2,21 @@
   import { tick } from "svelte";
   import { catalog, msg, t } from "../../i18n";
   import { waitCommand } from "../../lesson/lesson";
-  import { addStore, propose, setWorkloads } from "../../model/actions/builders";
+  import { addStore, propose, setWorkloads, type Action } from "../../model/actions/builders";
   import { refusalReason, unsupportedReason } from "../../model/actions/capabilities";
   import { joinableStores } from "../../model/actions/joinCommand";
   import { workloadsAfter } from "../../model/actions/workloadSettings";
+  import { limitsOf } from "../../model/command/limitsOf";
   import type { CommandLimits, ParsedCommand } from "../../model/command/parseCommand";
   import { addressed, onlyReads, routeCommand, type CommandTarget } from "../../model/state/commandRouting";
+  import type { Cluster } from "../../model/state/state";
   import { storeName, describeWorkloads } from "../../model/words/describe";
   import { joinSentences, toSentence, withFullStop } from "../../model/words/format";
   import { suggestCommand } from "../../model/command/suggestion";
-  import { listRegions } from "../../model/state/regions";
   import type { RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { loadAdvice } from "../../source/staticSite";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { reference, toggleReference } from "../session/reference.svelte";
   import { commands } from "../session/commands";
@@ -61,30 +63,23 @@
   const { signal } = onScreen;
   const { activity } = contributions;
   const Chooser = $derived(contributions.of("chooser"));
-  const cluster = $derived(contributions.of("cluster") ?? onScreen.cluster);
-  const stores = $derived(cluster.stores);
-  const limits = $derived<CommandLimits>({
-    storeIds: stores.map((s) => s.id),
-    regionIds: onScreen.regions.map((r) => r.id),
+  const cluster = $derived(chosenRun.cluster);
+  const limitsIn = (cluster: Cluster): CommandLimits => ({
+    ...limitsOf(cluster, onScreen.hello),
     regionSelected: onScreen.regionId,
     storesMax: onScreen.storesMax,
-    keyBytesMax: onScreen.hello?.limits?.keyBytesMax ?? 1024,
-    valueBytesMax: onScreen.hello?.limits?.valueBytesMax ?? 65536,
-    requestsMax: onScreen.hello?.limits?.requestsMax ?? 16,
-    clientsMax: onScreen.hello?.limits?.clientsMax ?? 0,
-    commandsPerSecondMax: onScreen.hello?.limits?.operationsPerSecondMax,
     joinable: joinableStores(onScreen.hello, contributions.of("owners") !== undefined),
     can: onScreen.can,
-    cluster,
   });
-  const severalRegions = $derived(onScreen.regions.length > 1);
+  const limits = $derived(limitsIn(cluster));
+  const severalRegions = $derived(chosenRun.regions.length > 1);
   /** Where the current line would be sent. An incomplete line counts as a command without a key. */
   const target = $derived.by((): CommandTarget => {
     const parsed = severalRegions && line.trim() !== "" ? parser?.parseCommand(line, limits) : null;
     const target = parsed?.kind === "propose" ? routeToRegion(parsed.regionId, parsed.request) : routeToRegion(0);
     return parsed?.kind === "propose" && parsed.storeId > 0 ? { ...target, storeId: parsed.storeId } : target;
   });
-  const candidates = $derived(offer ? [] : parser?.completeCommand(line, limits).slice(0, 8) ?? []);
+  const candidates = $derived(offer || line === "" ? [] : parser?.completeCommand(line, limits).slice(0, 8) ?? []);
 
   async function loadParser(): Promise<typeof parser> {
     try {
@@ -152,7 +147,7 @@
 
   /** The region and the store to which a command without its own address is sent. */
   function routeToRegion(regionId: number, request: RaftCommandRequest | null = null): CommandTarget {
-    return routeCommand(cluster, cluster === onScreen.cluster ? onScreen.regions : listRegions(cluster), request, regionId, onScreen.regionId);
+    return routeCommand(cluster, chosenRun.regions, request, regionId, onScreen.regionId);
   }
 
   /** Reports whether the source has a capability, and otherwise says so. */
@@ -175,7 +170,7 @@
   }
 
   const suggestion = $derived(
-    contributions.activity.ownsRun && onScreen.playing && !error ? suggestCommand(onScreen.cluster, onScreen.history, onScreen.regionId, onScreen.nowMicros) : null,
+    contributions.activity.ownsRun && onScreen.playing && !error ? suggestCommand(chosenRun.cluster, chosenRun.history, onScreen.regionId, onScreen.nowMicros) : null,
   );
 
   /** The line stays until it is accepted, but is selected, so that whatever is typed next takes its place. */
@@ -230,7 +225,7 @@
         break;
       case "until":
         if (!supports(Capability.WATCH)) return;
-        if (cluster !== onScreen.cluster) {
+        if (chosenRun.isOther) {
           error = t("Conditions are only checked in this run, not in the other one.");
           return;
         }
@@ -243,7 +238,12 @@
             error = t("Nothing was done: {refusal}.", { refusal });
             return;
           }
-          if (!(await showOutcome(commands.act(action)))) return;
+          // A line such as "loss 5%" leaves each run's other settings as they are.
+          const actionIn = (run: Cluster): Action => {
+            const there = parsed.followUps.length === 0 ? parser!.parseCommand(text, limitsIn(run)) : null;
+            return there?.kind === "act" && there.followUps.length === 0 ? there.action : action;
+          };
+          if (!(await showOutcome(commands.act(actionIn)))) return;
         }
         confirmAction(beginsWithName(parsed.description) ? withFullStop(parsed.description) : toSentence(parsed.description));
         break;
@@ -256,8 +256,9 @@
   /** Changes the number of workload clients. */
   async function setClients(parsed: Extract<ParsedCommand, { kind: "clients" }>): Promise<void> {
     if (!supports(Capability.WORKLOADS)) return;
-    const next = workloadsAfter(parsed, onScreen.config?.workloads ?? []);
-    if (!(await showOutcome(commands.act(setWorkloads(next))))) return;
+    const workloadsIn = ({ config }: Cluster) => workloadsAfter(parsed, config?.workloads ?? []);
+    const next = workloadsIn(cluster);
+    if (!(await showOutcome(commands.act((run) => setWorkloads(workloadsIn(run)))))) return;
     confirmAction(t("Workload clients: {workloads}.", { workloads: describeWorkloads(next) }));
   }
 
@@ -312,7 +313,7 @@
   }
 
   /** A store's name keeps its case. */
-  const beginsWithName = (text: string): boolean => onScreen.cluster.stores.some(({ name }) => name && text.startsWith(`${name} `));
+  const beginsWithName = (text: string): boolean => chosenRun.cluster.stores.some(({ name }) => name && text.startsWith(`${name} `));
 </script>
 
 {#snippet offered()}

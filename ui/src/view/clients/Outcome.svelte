@@ -2,6 +2,7 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { describeOutcome, type Intervention } from "../../model/words/outcome/outcome";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { stepHint } from "./stepHint";
@@ -15,7 +16,7 @@
     if (!intervention) return "";
     const { history, cluster, regionId } = onScreen;
     // A lesson says for itself what happens. The events of a compared run are not on this stage.
-    if (contributions.activity.guided || contributions.of("cluster")) return intervention.words ?? "";
+    if (contributions.activity.guided || chosenRun.isOther) return intervention.words ?? "";
     const outcome = describeOutcome(intervention, { history, cluster, regionId });
     const awaitsLiveEvent = outcome === "" && !onScreen.isSimulated && typeof intervention.what !== "string";
     if (!awaitsLiveEvent) return outcome ?? "";

@@ -10,6 +10,7 @@
   import type { Operation } from "../../model/state/state";
   import { RequestHeaderSchema, type RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
@@ -32,9 +33,9 @@
   /** A longer response may not fit on the stage. */
   const lengthOnStageMax = 46;
   let allShown = $state(false);
-  const severalRegions = $derived(onScreen.regions.length > 1);
+  const severalRegions = $derived(chosenRun.regions.length > 1);
   const listed = $derived(contributions.of("operations"));
-  const ownOperations = $derived(listed ?? onScreen.cluster.operations.filter((o) => o.workloadClient === 0));
+  const ownOperations = $derived(listed ?? chosenRun.cluster.operations.filter((o) => o.workloadClient === 0));
   const operations = $derived(ownOperations.slice(-shownMax).reverse());
 
   /** The newest response, if it was there before the message; otherwise 0. */
@@ -44,7 +45,7 @@
     untrack(() => (readId = given && operations[0]?.response ? operations[0].id : 0));
   });
 
-  const peerStores = $derived(onScreen.cluster.peerStores);
+  const peerStores = $derived(chosenRun.cluster.peerStores);
 
   function describeOutcome(operation: Operation): ResponseDescription | null {
     return operation.response ? describeResponse(operation.response, peerStores) : null;
@@ -120,7 +121,7 @@
           {@const next = response.leader > 0 ? response.leader : findNewLeader(operation)}
           {#if next > 0 && enabled && shown}
             <button class="as-link" type="button" onclick={() => sendAgain(operation, next)}>{t("Send to {store}", { store: storeName(next) })}</button>
-          {:else if enabled && shown && onScreen.regions.some((r) => r.id === response.region)}
+          {:else if enabled && shown && chosenRun.regions.some((r) => r.id === response.region)}
             <button class="as-link" type="button" onclick={() => sendToRegion(operation, response.region)}>{t("Send to region {region}", { region: response.region })}</button>
           {/if}
         {:else}

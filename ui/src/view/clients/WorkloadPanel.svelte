@@ -8,6 +8,7 @@
   import { operationOutcome } from "../../model/state/operationOutcome";
   import type { Workload } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { preferences } from "../session/preferences.svelte";
   import { commands } from "../session/commands";
   import { onScreen } from "../session/onScreen.svelte";
@@ -15,7 +16,7 @@
   import { shownChart } from "../timeline/chart/isChartOpen";
   import WorkloadFields from "./WorkloadFields.svelte";
 
-  const workloads = $derived(onScreen.config?.workloads ?? []);
+  const workloads = $derived(chosenRun.config?.workloads ?? []);
   const isLive = $derived(onScreen.hello?.live !== undefined);
   const canChange = $derived(onScreen.can(Capability.WORKLOADS));
   const refusal = $derived(onScreen.capabilities.has(Capability.WORKLOADS) || onScreen.capabilities.size === 0 ? "" : toSentence(unsupportedReason(Capability.WORKLOADS)));
@@ -26,8 +27,8 @@
   $effect(() => {
     const read = () => {
       const counts = { open: 0, ok: 0, refused: 0, unknown: 0 };
-      for (const { operation, startedSeq } of onScreen.history.operations) {
-        if (operation.workloadClient > 0 && startedSeq <= onScreen.seq) counts[operationOutcome(operation)]++;
+      for (const { operation, startedSeq } of chosenRun.history.operations) {
+        if (operation.workloadClient > 0 && startedSeq <= chosenRun.cluster.seq) counts[operationOutcome(operation)]++;
       }
       outcomeCounts = counts;
     };

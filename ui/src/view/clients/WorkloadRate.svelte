@@ -9,6 +9,7 @@
   import { toSentence } from "../../model/words/format";
   import { countedRate, observedRate } from "../../model/state/reachedRate";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { commands } from "../session/commands";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
@@ -17,7 +18,7 @@
   const updateMillis = 500;
 
   const id = $props.id();
-  const workloads = $derived(onScreen.config?.workloads ?? []);
+  const workloads = $derived(chosenRun.config?.workloads ?? []);
   const asked = $derived(Math.round(commandsPerSecond(workloads) * 10) / 10);
   const shown = $derived(String(asked < 10 ? asked : Math.round(asked)));
   let typed = $derived(shown);
@@ -28,7 +29,7 @@
     const read = (): void => {
       const { traffic } = contributions.activity;
       if (onScreen.hello?.live) reached = traffic ? countedRate(traffic) : null;
-      else reached = observedRate(onScreen.cluster.operations, onScreen.nowMicros);
+      else reached = observedRate(chosenRun.cluster.operations, onScreen.nowMicros);
     };
     untrack(read);
     const timer = setInterval(read, updateMillis);

@@ -6,11 +6,12 @@
   import { toSentence } from "../../model/words/format";
   import { BalanceStage } from "../../pb/sessionpb/v1/event_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { commands } from "../session/commands";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
 
-  const progress = $derived(onScreen.balance);
+  const progress = $derived(chosenRun.balance);
   const running = $derived(progress !== undefined && isBalancing(progress));
   const keeps = $derived(running && progress?.request?.keep === true);
   const isPlan = $derived(progress?.stage === BalanceStage.PLANNED);
@@ -23,7 +24,7 @@
   let voters = $derived(votersRequested);
   // An even number survives no more failures than the odd one below it, so it has to be typed.
   const voterChoices = $derived(
-    Array.from({ length: Math.max(onScreen.cluster.stores.length, voters) }, (_, at) => at + 1).filter((n) => n % 2 === 1 || n === voters),
+    Array.from({ length: Math.max(chosenRun.cluster.stores.length, voters) }, (_, at) => at + 1).filter((n) => n % 2 === 1 || n === voters),
   );
 
   const stop = () => void commands.act(balance({ stop: true }));

@@ -8,22 +8,23 @@
   import { formatDuration } from "../../model/words/format";
   import { PartitionKind, type Workload } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { commands } from "../session/commands";
   import { dialogs } from "../session/dialogs.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import Panel from "../shell/Panel.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
 
-  const clients = $derived(countAllClients(onScreen.config?.workloads ?? []));
-  const latency = $derived(onScreen.config?.network?.latencyMicros);
-  const faults = $derived(listActiveFaults(onScreen.cluster, onScreen.nowMicros, onScreen.hello?.live !== undefined).length);
+  const clients = $derived(countAllClients(chosenRun.config?.workloads ?? []));
+  const latency = $derived(chosenRun.config?.network?.latencyMicros);
+  const faults = $derived(listActiveFaults(chosenRun.cluster, onScreen.nowMicros, onScreen.hello?.live !== undefined).length);
   const partitionRefusal = $derived(refusalReason(partition(PartitionKind.SYMMETRIC, []), onScreen.can));
 
   /** The load that was stopped last, which starts again. */
   let stopped: readonly Workload[] | null = null;
 
   function toggleLoad(): void {
-    if (clients > 0) stopped = onScreen.config?.workloads ?? null;
+    if (clients > 0) stopped = chosenRun.config?.workloads ?? null;
     void commands.act(setWorkloads(clients > 0 ? [] : (stopped ?? workloadsDefault())));
   }
 </script>

@@ -5,6 +5,7 @@
   import { storeName } from "../../model/words/describe";
   import { formatDuration, joinSentences } from "../../model/words/format";
   import { findPeer } from "../../model/state/regions";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { commands } from "../session/commands";
   import { onScreen } from "../session/onScreen.svelte";
@@ -17,12 +18,12 @@
 
   const peer = $derived(
     findPeer(
-      onScreen.cluster.stores.find((s) => s.id === storeId),
+      chosenRun.cluster.stores.find((s) => s.id === storeId),
       onScreen.regionId,
     ),
   );
   const elapsedTicks = $derived(peer?.timer.elapsedTicks ?? 0);
-  const tickMicros = $derived(Number(onScreen.config?.raft?.baseTickMicros ?? 0n));
+  const tickMicros = $derived(Number(chosenRun.config?.raft?.baseTickMicros ?? 0n));
 
   $effect(() => {
     if (storeId === 0) return;

@@ -6,6 +6,7 @@
   import { storeName } from "../../model/words/describe";
   import { toSentence } from "../../model/words/format";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import type { MenuItem } from "../widgets/Menu.svelte";
 
@@ -17,8 +18,8 @@
   const { storeId, onchoose }: Props = $props();
 
   const steps = $derived.by((): readonly MenuAction[] => {
-    if (onScreen.regions.length === 1 || !onScreen.can(Capability.BALANCE))
-      return memberActions(onScreen.cluster, onScreen.regionId, storeId);
+    if (chosenRun.regions.length === 1 || !onScreen.can(Capability.BALANCE))
+      return memberActions(chosenRun.cluster, onScreen.regionId, storeId);
     const detail = t("spreads replicas and leaders evenly over the stores that are up");
     return [{ name: t("Give it replicas"), detail, refusal: "", action: balance({ withStoreIds: [BigInt(storeId)] }) }];
   });

@@ -6,6 +6,7 @@
   import { heal } from "../../model/actions/builders";
   import { refusalReason } from "../../model/actions/capabilities";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { commands } from "../session/commands";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
@@ -25,7 +26,7 @@
     if (!messages) return touch ? t("Tap a link, or press and hold a store to cause a fault.") : t("Click a link, or right-click a store to cause a fault.");
     return touch ? t("Tap a link, or press and hold a store or a message to cause a fault.") : t("Click a link, or right-click a store or a message to cause a fault.");
   });
-  const faults = $derived(listActiveFaults(onScreen.cluster, onScreen.nowMicros, onScreen.hello?.live !== undefined));
+  const faults = $derived(listActiveFaults(chosenRun.cluster, onScreen.nowMicros, onScreen.hello?.live !== undefined));
   const healRefusal = $derived(refusalReason(heal(), onScreen.can));
 
   const canRepair = (fault: Fault) => !contributions.of("awaitDevices")?.includes(fault.storeId);
@@ -46,7 +47,7 @@
     if ((await commands.act(heal())) === null) return;
     // A live cluster has none of these, and its picture may not show the healing yet.
     if (onScreen.hello?.live) return;
-    for (const fault of listActiveFaults(onScreen.cluster, onScreen.nowMicros).filter(canRepair)) await repair(fault);
+    for (const fault of listActiveFaults(chosenRun.cluster, onScreen.nowMicros).filter(canRepair)) await repair(fault);
   }
 </script>
 

@@ -7,11 +7,13 @@
   import { setLinks } from "../../model/actions/builders";
   import { CommandSyntaxError } from "../../model/command/tokenizer";
   import { parseBandwidth, parseDuration, parsePercent } from "../../model/command/units";
+  import type { Cluster } from "../../model/state/state";
   import { formatPercent, linkLabel } from "../../model/words/describe";
   import { formatDuration, formatSeries, formatSize, toSentence } from "../../model/words/format";
   import { linkState } from "../../model/state/linkState";
   import { NetworkSchema, type Network } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { commands } from "../session/commands";
   import { onScreen } from "../session/onScreen.svelte";
@@ -34,14 +36,14 @@
   let bothDirections = $state(false);
   // Kept while the dialog closes.
   let direction = $state.raw({ from: 1, to: 2 });
-  const hasOwnSettings = $derived(linkState(onScreen.config ?? null, direction.from, direction.to).network !== null);
+  const hasOwnSettings = $derived(linkState(chosenRun.config ?? null, direction.from, direction.to).network !== null);
 
   $effect(() => {
     if (!dialogs.link) return;
     direction = dialogs.link;
     error = "";
     bothDirections = false;
-    typed = untrack(() => fieldsFromNetwork(linkState(onScreen.config ?? null, direction.from, direction.to).network ?? onScreen.config?.network));
+    typed = untrack(() => fieldsFromNetwork(linkState(chosenRun.config ?? null, direction.from, direction.to).network ?? chosenRun.config?.network));
   });
 
   function fieldsFromNetwork(n: Network | undefined): Record<FieldName, string> {
@@ -59,7 +61,7 @@
   }
 
   function networkFromFields(): Network {
-    const n = clone(NetworkSchema, onScreen.config?.network ?? create(NetworkSchema));
+    const n = clone(NetworkSchema, chosenRun.config?.network ?? create(NetworkSchema));
     n.latencyMicros = BigInt(parseDuration(typed.latency.trim(), t("The latency")));
     n.jitterMicros = BigInt(parseDuration(typed.jitter.trim(), t("The jitter")));
     n.lossPpm = parsePercent(typed.loss.trim(), t("The loss"));
@@ -70,10 +72,9 @@
   }
 
   async function set(network: Network | null): Promise<void> {
-    const config = onScreen.config ?? null;
     const directions = bothDirections ? [direction, { from: direction.to, to: direction.from }] : [direction];
-    const links = directions.map((w) => linkToProto({ ...linkState(config, w.from, w.to), network }));
-    error = await commands.actQuietly(setLinks(links));
+    const linksIn = ({ config }: Cluster) => directions.map((w) => linkToProto({ ...linkState(config, w.from, w.to), network }));
+    error = await commands.actQuietly((cluster) => setLinks(linksIn(cluster)));
     if (!error) dialogs.link = null;
   }
 

@@ -1,11 +1,13 @@
 <script lang="ts">
   import { t } from "../../i18n";
-  import { setDisk, setNetwork, type Action } from "../../model/actions/builders";
+  import { setDisk, setNetwork } from "../../model/actions/builders";
+  import type { Cluster } from "../../model/state/state";
   import { formatPercent } from "../../model/words/describe";
   import { formatDuration } from "../../model/words/format";
   import type { Network } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { commands } from "../session/commands";
+  import { chosenRun } from "../session/chosenRun.svelte";
+  import { commands, type ActionFor } from "../session/commands";
   import { onScreen } from "../session/onScreen.svelte";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
   import type { GlossaryKey } from "../widgets/glossary";
@@ -17,11 +19,11 @@
     readonly stops: readonly number[];
     readonly enabled: boolean;
     readonly format: (value: number) => string;
-    readonly set: (value: number) => Action;
+    readonly set: (value: number) => ActionFor;
   }
 
-  const network = $derived(onScreen.config?.network);
-  const disk = $derived(onScreen.config?.disk);
+  const network = $derived(chosenRun.config?.network);
+  const disk = $derived(chosenRun.config?.disk);
   const limits = $derived(onScreen.hello?.limits);
   const canNetwork = $derived(onScreen.can(Capability.CHANGE_NETWORK));
   const canDisk = $derived(onScreen.can(Capability.CHANGE_DISK));
@@ -32,14 +34,14 @@
     // A message cannot arrive before it was sent.
     const jitterMax = (latency: number) => Math.max(0, latency - latencyMin);
     // Keep the settings that have no slider.
-    const changeNetwork = (changed: Partial<Network>) => setNetwork({ ...network, ...changed });
+    const changeNetwork = (changed: Partial<Network>) => ({ config }: Cluster) => setNetwork({ ...config!.network!, ...changed });
     const diskSlider = (term: GlossaryKey, field: "writeMicros" | "fsyncMicros"): SliderSetting => ({
       term,
       value: Number(disk[field]),
       stops: sliderStops(0, Number(limits.diskMicrosMax)),
       enabled: canDisk,
       format: formatDuration,
-      set: (v) => setDisk({ ...disk, [field]: BigInt(v) }),
+      set: (v) => ({ config }) => setDisk({ ...config!.disk!, [field]: BigInt(v) }),
     });
     const all: SliderSetting[] = [
       {

@@ -7,6 +7,7 @@
   import { findPeer } from "../../model/state/regions";
   import type { Store } from "../../model/state/state";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { commands } from "../session/commands";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
@@ -24,7 +25,7 @@
 
   const { onchoose }: Props = $props();
 
-  const stores = $derived(onScreen.cluster.stores);
+  const stores = $derived(chosenRun.cluster.stores);
   const chosen = $derived.by(() => {
     const selected = sharedSelection.selected;
     return selected.kind === "store" ? stores.find((s) => s.id === selected.id) : undefined;
@@ -36,8 +37,8 @@
   /** The newest store, if it runs and no region has it as a member; otherwise 0. */
   const emptyStoreId = $derived.by(() => {
     const newest = stores.at(-1);
-    if (!newest?.up || onScreen.regions.length === 0) return 0;
-    return onScreen.regions.some((r) => memberOn(r.region, newest.id)) ? 0 : newest.id;
+    if (!newest?.up || chosenRun.regions.length === 0) return 0;
+    return chosenRun.regions.some((r) => memberOn(r.region, newest.id)) ? 0 : newest.id;
   });
 
   function roleInRegion(store: Store): DisplayRole {
@@ -45,7 +46,7 @@
   }
 
   function menuItems(store: Store): readonly MenuItem[] {
-    const actions = storeActions(onScreen.cluster, store, onScreen.regionId, onScreen.can, onScreen.nowMicros, contributions.of("awaitDevices"));
+    const actions = storeActions(chosenRun.cluster, store, onScreen.regionId, onScreen.can, onScreen.nowMicros, contributions.of("awaitDevices"));
     const why = whyItem(() => sharedSelection.askWhy({ kind: "store", id: store.id }));
     if (!onScreen.can(Capability.STEP)) return [...actions, why];
     const refusal = store.up ? "" : t("it is down");

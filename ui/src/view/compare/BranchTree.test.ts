@@ -1,6 +1,8 @@
-/** The branches after a reload for which the browser has stored no events. */
+/** The branches after a rule change, and after a reload for which the browser has stored no events. */
 import { expect, test } from "vitest";
 import { click, find, findAll, seenDuring, select, send, settle, stores, textOf, until, usePage } from "../../../tools/testing/page";
+import { Bug } from "../../pb/sessionpb/v1/fault_pb";
+import { changeRule } from "../rules/changeRules";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
 import { runs } from "../session/runs";
@@ -70,4 +72,32 @@ test("a seek to a time after the last event that the page has stops at that even
   playback.seekTime(electedMicros);
   await settle();
   expect([onScreen.seq, onScreen.nowMicros]).toEqual([lastSeq, endMicros]);
+});
+
+test("branches stay when a rule is changed, changed back, and the run is restored", async () => {
+  await branchAtStart("crash S4");
+  await until("a store leads");
+  const endMicros = onScreen.nowMicros;
+  await playback.switchBranch(1);
+  await until("a store leads");
+  await click("Previous event");
+  await send("crash S5");
+  await click("Branches");
+  const before = listed();
+  expect(before).toHaveLength(3);
+
+  async function expectBranches(bugs: readonly Bug[]): Promise<void> {
+    await settle();
+    expect(listed()).toEqual(before);
+    const down = (): number[] => onScreen.cluster.stores.flatMap(({ id, up }) => (up ? [] : id));
+    await playback.switchBranch(2);
+    expect([down(), onScreen.nowMicros, onScreen.config!.bugs]).toEqual([[4], endMicros, bugs]);
+    await playback.switchBranch(3);
+    expect(down()).toEqual([5]);
+  }
+  await changeRule(Bug.COMMIT_NEEDS_ALL, true);
+  await changeRule(Bug.COMMIT_NEEDS_ALL, false);
+  await expectBranches([]);
+  await click("Restore the previous run");
+  await expectBranches([Bug.COMMIT_NEEDS_ALL]);
 });

@@ -11,6 +11,7 @@
   import { describeFirstDifference } from "../../model/comparison/comparison";
   import { formatSeconds } from "../../model/words/format";
   import { listRegions } from "../../model/state/regions";
+  import { commands } from "../session/commands";
   import { preferences } from "../session/preferences.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
@@ -25,7 +26,7 @@
 
   const { cluster, history } = $derived(comparison.state);
   const region = $derived(listRegions(cluster).find((r) => r.id === onScreen.regionId));
-  const act = (action: Action) => void comparison.act(action);
+  const act = (action: Action) => void commands.act(action, "other");
   const inLesson = contributions.activity.guided;
   const { difference } = $derived(comparison);
   const sentence = $derived(describeFirstDifference(difference?.here, difference?.there));

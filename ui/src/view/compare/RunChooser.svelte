@@ -8,7 +8,7 @@
   class="field"
   aria-label={t("Commands go to")}
   title={t("The run that commands, dialogs and keys act in")}
-  bind:value={comparison.target}
+  bind:value={comparison.choice}
 >
   <option value="both">{t("To both runs")}</option>
   <option value="this">{t("To this run")}</option>

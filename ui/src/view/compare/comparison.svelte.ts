@@ -1,19 +1,20 @@
 /** A second run beside the one that the session shows. It is always at the same time. */
-import { clone, create } from "@bufbuild/protobuf";
 import { untrack } from "svelte";
 import { fromCore, say, t } from "../../i18n";
-import type { Action } from "../../model/actions/builders";
 import { describeOutcomes, describeOwnSettings, outcomeOf } from "../../model/comparison/comparison";
 import { eventSentence } from "../../model/words/describe/events";
+import { repeatedRun } from "../../model/runs/repeatedRun";
+import type { Cluster } from "../../model/state/state";
 import { capitalize, formatList, joinSentences, toSentence } from "../../model/words/format";
 import type { HistoryEvent } from "../../model/history/historyEvent";
 import { noSessionState, type SessionState } from "../../model/history/sessionState";
-import { ConfigSchema, RunSchema, type Config, type Run } from "../../pb/sessionpb/v1/run_pb";
+import type { Config, Run } from "../../pb/sessionpb/v1/run_pb";
 import { StepUnit, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import type { EventLog } from "../../source/events/eventLog";
 import { Simulation } from "../../source/simulation/simulation";
+import type { CommandInit } from "../../source/source";
 import { StateViewer } from "../../source/stateViewer";
-import type { Extension } from "../session/activity";
+import type { Extension, OtherRun, RunChoice } from "../session/activity";
 import { extensions } from "../session/extensions";
 import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
@@ -33,11 +34,11 @@ interface Difference {
 /** The other run is kept as a branch when nothing has moved for this long. */
 const restMillis = 400;
 
-export class Comparison {
+export class Comparison implements OtherRun {
   /** The components that show it. */
   views: Pick<Extension, "beside" | "chooser"> = {};
   /** Where the user's actions go, unless they are made on one of the stages. */
-  target = $state<"both" | "this" | "other">("both");
+  choice = $state<RunChoice>("both");
   #remove = () => {};
   /** What the other run shows. */
   state = $state.raw<SessionState>(noSessionState);
@@ -106,10 +107,30 @@ export class Comparison {
   async withSettings(change: (config: Config) => void): Promise<void> {
     const run = await runs.exportRun();
     if (!run?.config) return;
-    const config = clone(ConfigSchema, run.config);
-    change(config);
-    const actions = run.actions.map((a) => ({ ...a, byTime: true }));
-    await this.withRun(create(RunSchema, { version: run.version, config, actions }), run.config);
+    await this.withRun(repeatedRun(run, change), run.config);
+  }
+
+  async repeatWith(change: (config: Config) => void, here: () => Promise<void>): Promise<void> {
+    const { choice } = this;
+    const { signal } = onScreen;
+    const resume = playback.pauseForNow();
+    // With other settings, the runs share no past, so this is the last chance to keep a branch.
+    await this.#keep();
+    const reply = await this.ask({ case: "exportRun", value: {} });
+    if (signal.aborted || reply?.result.case !== "run") return;
+    const other = reply.result.value;
+    if (choice !== "other") await here();
+    const own = signal.aborted ? null : await runs.exportRun();
+    if (!own?.config) return;
+    await this.withRun(choice === "this" ? other : repeatedRun(other, change), own.config);
+    this.choice = choice;
+    resume();
+  }
+
+  async ask(question: CommandInit): Promise<Reply | null> {
+    // While the runs play, the other one may never have arrived.
+    if (!onScreen.playing) await this.#moving;
+    return this.#other?.send(question) ?? null;
   }
 
   /** Compares with any run. own: the configuration of the session's run. without: commands that only the other run has. */
@@ -156,7 +177,7 @@ export class Comparison {
   }
 
   /** Carries out an action in the other run, at the instant that the page shows. here: also carries it out in the session's run. */
-  async act(action: Action, here?: () => Promise<Reply | null>): Promise<Reply | null> {
+  async act(command: (cluster: Cluster) => CommandInit, here?: () => Promise<Reply | null>): Promise<Reply | null> {
     const other = this.#other!;
     const resume = playback.pauseForNow();
     this.#acting++;
@@ -170,7 +191,7 @@ export class Comparison {
       if (onScreen.seq > (other.events?.lastSeq ?? 0)) await other.send({ case: "step", value: { unit: StepUnit.TIME, nowMicros } });
       await other.send({ case: "seek", value: { seq: BigInt(onScreen.seq), nowMicros } });
     }
-    const [there, own] = other === this.#other ? await Promise.all([other.send({ case: "act", value: { action } }), here?.()]) : [null];
+    const [there, own] = other === this.#other ? await Promise.all([other.send(command(this.state.cluster)), here?.()]) : [null];
     this.#acting--;
     resume();
     const failure = own?.failure || there?.failure;
@@ -247,18 +268,15 @@ export class Comparison {
     this.#run = onScreen.runsBegun;
     this.#branches = "";
     this.#remove();
-    this.target = "both";
-    const other = () => (this.target === "other" ? this.state.cluster : undefined);
+    this.choice = "both";
+    const other = () => (this.choice === "other" ? this.state.cluster : undefined);
     const compared = (): Extension["compared"] => ({ cluster: this.state.cluster, title: this.title, ownTitle: this.ownTitle });
     this.#remove = extensions.use({
       ...this.views,
       get compared() {
         return compared();
       },
-      act: (action, send) => (this.target === "this" ? send() : this.act(action, this.target === "both" ? send : undefined)),
-      get cluster() {
-        return other();
-      },
+      otherRun: this,
       get operations() {
         return other()?.operations.filter((o) => o.workloadClient === 0);
       },

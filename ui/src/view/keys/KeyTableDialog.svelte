@@ -3,6 +3,7 @@
   import { tick, untrack } from "svelte";
   import { t } from "../../i18n";
   import { Capability, type KeyRow } from "../../pb/sessionpb/v1/session_pb";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { commands } from "../session/commands";
   import { contributions } from "../session/contributions.svelte";
   import { dialogs } from "../session/dialogs.svelte";
@@ -29,8 +30,8 @@
 
   /** Pages and changes belong to one run or cluster. */
   const { pager, writes } = $derived.by(() => {
-    void [onScreen.runNumber, contributions.activity];
-    const pager = new KeyPager((value) => commands.request({ case: "getKeys", value }));
+    void [onScreen.runNumber, contributions.activity, chosenRun.choice];
+    const pager = new KeyPager((value) => commands.ask({ case: "getKeys", value }));
     return { pager, writes: new KeyWrites(() => dialogs.keyTable && void pager.refresh()) };
   });
   const canRead = $derived(onScreen.can(Capability.GET_KEYS));
@@ -51,7 +52,7 @@
     if (!isShown) return;
     const refresh = (): void => void pager.refresh();
     void pager;
-    if (onScreen.isSimulated && !onScreen.playing) void [onScreen.seq, onScreen.nowMicros, branchId];
+    if (onScreen.isSimulated && !onScreen.playing) void [chosenRun.cluster.seq, onScreen.nowMicros, branchId];
     untrack(refresh);
     if (!onScreen.isSimulated || !onScreen.playing) return;
     const timer = setInterval(refresh, refreshMillis);
@@ -60,7 +61,7 @@
 
   $effect(() => {
     if (writes.waiting.length === 0) return;
-    const { operations } = onScreen.cluster;
+    const { operations } = chosenRun.cluster;
     untrack(() => writes.follow(operations));
   });
 

@@ -13,6 +13,7 @@ import {
   type RaftCommandRequest,
   type RaftCommandResponse,
 } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { chosenRun } from "../session/chosenRun.svelte";
 import { commands } from "../session/commands";
 import { contributions } from "../session/contributions.svelte";
 import { notices } from "../session/notices.svelte";
@@ -132,8 +133,7 @@ export class KeyWrites {
     const { key, beforeDigest } = write.change;
     const ifUnchanged = beforeDigest?.length ? { key, valueDigest: beforeDigest } : undefined;
     const { signal } = onScreen;
-    // The table shows this run, and not one that is compared with it.
-    const operationId = await commands.act(propose(0, request, ifUnchanged), true);
+    const operationId = await commands.act(propose(0, request, ifUnchanged));
     if (signal.aborted) return;
     if (operationId === null) return this.#endWithRefusal(write);
     const response = contributions.of("operations")?.findLast((operation) => operation.request === request)?.response;
@@ -143,7 +143,7 @@ export class KeyWrites {
   }
 
   #endWith(write: KeyWrite, response: RaftCommandResponse): void {
-    const { tone, text } = describeResponse(response, onScreen.cluster.peerStores);
+    const { tone, text } = describeResponse(response, chosenRun.cluster.peerStores);
     const failed = response.compareFailed;
     if (!failed) return this.#end(write, tone, toSentence(text));
     this.#endWithConflict(write, failed.found ? failed.value : null);

@@ -31,7 +31,8 @@
   }
 
   function act(item: MenuItem): void {
-    choose(item);
+    // The details describe this run, so their buttons act like the menus of its stage.
+    choose(item, "this");
     closeSheet();
   }
 

@@ -19,7 +19,7 @@
 
   /** Does something in the run on the stage, and not in one that it is compared with. */
   function act(action: Action): void {
-    void commands.act(action, true);
+    void commands.act(action, "this");
   }
 </script>
 

@@ -251,7 +251,7 @@ class Learn {
         get state() {
           return viewer.state;
         },
-        send: (command) => (signal.aborted ? Promise.resolve(null) : commands.request(command)),
+        send: (command) => (signal.aborted ? Promise.resolve(null) : commands.sendFromScript(command)),
         play: async () => void (signal.aborted || playback.play()),
         holdPicture: (isHeld) => viewer.holdPicture(isHeld),
         compare: async (...runs) => signal.aborted || (await openComparison())?.withRun(...runs),

@@ -125,7 +125,7 @@
     if (isLive()) liveConnection.skipToPresent();
   }
 
-  const act = (action: Action): void => void commands.act(action, true);
+  const act = (action: Action): void => void commands.act(action, "this");
 
   function beforeAct(): Promise<void> | undefined {
     dismissProblem();
@@ -177,7 +177,7 @@
 {#snippet run(title: string, other?: Cluster)}
   <section class="run" aria-label={title}>
     <h2>{title}</h2>
-    <SlideStage {other} onaction={act} />
+    <SlideStage {other} onaction={(action) => void commands.act(action, other ? "other" : "this")} />
     {#if contributions.shows("logs")}{@render logs(other ?? onScreen.cluster)}{/if}
   </section>
 {/snippet}

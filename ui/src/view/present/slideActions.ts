@@ -27,7 +27,10 @@ export function writeItem(storeId = 0): MenuItem {
   const [value] = cities.toSorted((a, b) => used.lastIndexOf(a) - used.lastIndexOf(b));
   const city = encodeText("city");
   const key = !region || containsKey(region.region, city) ? city : new Uint8Array([...region.region.start, ...encodeText("-city")]);
-  const request = create(RaftCommandRequestSchema, { requests: [{ request: { case: "put", value: { key, value: encodeText(value) } } }] });
+  const request = create(RaftCommandRequestSchema, {
+    header: {},
+    requests: [{ request: { case: "put", value: { key, value: encodeText(value) } } }],
+  });
   return item(t("Write here"), formatRequest(request), propose(storeId, request));
 }
 

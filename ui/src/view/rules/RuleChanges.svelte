@@ -5,12 +5,12 @@
   import { formatRoute, lessonRoute } from "../../model/navigation/route";
   import { lessonsOfChanges } from "../../model/words/rules/figure2";
   import type { Bug } from "../../pb/sessionpb/v1/fault_pb";
-  import { onScreen } from "../session/onScreen.svelte";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { canChangeRules, changeRule, tryBoth } from "./changeRules";
 
   const { changes }: { changes: readonly Bug[] } = $props();
   const id = $props.id();
-  const active = $derived(changes.filter((change) => onScreen.config?.bugs.includes(change)));
+  const active = $derived(changes.filter((change) => chosenRun.config?.bugs.includes(change)));
 
   /** The switch follows the run, which may also stay as it is. */
   function toggle(event: MouseEvent, change: Bug): void {

@@ -1,29 +1,34 @@
 /** Repeats the playground's run under other rules. A rule holds for a whole run, so that the run's link says all there is to say. */
-import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
+import { repeatedRun } from "../../model/runs/repeatedRun";
 import { paperOptions } from "../../model/state/paperSettings";
 import { changesARule } from "../../model/decisions/ruleId";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
-import { RunSchema, type Config } from "../../pb/sessionpb/v1/run_pb";
+import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { openComparison } from "../compare/openComparison";
+import { chosenRun } from "../session/chosenRun.svelte";
+import { commands } from "../session/commands";
 import { contributions } from "../session/contributions.svelte";
+import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { runs } from "../session/runs";
+import { repeatBranches } from "./repeatBranches";
 
 export const canChangeRules = (): boolean => onScreen.isSimulated && contributions.activity.ownsRun === true;
 
 /** Bug.UNSPECIFIED stands for all changes, and restores the rules. Resolves with the sentence that says why nothing was done, or "". */
 export async function changeRule(change: Bug, isOn: boolean): Promise<string> {
   if (!canChangeRules()) return t("Rules can be changed only in the playground.");
-  const before = onScreen.config?.bugs ?? [];
-  const kept = before.filter((bug) => (change === Bug.UNSPECIFIED ? !changesARule(bug) : bug !== change));
-  const bugs = isOn && change !== Bug.UNSPECIFIED ? [...kept, change] : kept;
-  if (bugs.length === before.length) return t("Nothing has changed: it was already so.");
-  const sentence =
-    bugs.length > before.length
-      ? t("The run was repeated from its start with the changed rule, and with the same actions.")
-      : t("The run was repeated from its start with the rule intact, and with the same actions.");
-  await repeatWith((config) => (config.bugs = bugs), sentence);
+  const adds = isOn && change !== Bug.UNSPECIFIED;
+  const isMeant = (bug: Bug): boolean => (change === Bug.UNSPECIFIED ? changesARule(bug) : bug === change);
+  if (chosenRun.configs.every((config) => config?.bugs.some(isMeant) === adds)) return t("Nothing has changed: it was already so.");
+  const sentence = adds
+    ? t("The run was repeated from its start with the changed rule, and with the same actions.")
+    : t("The run was repeated from its start with the rule intact, and with the same actions.");
+  await repeatWith((config) => {
+    config.bugs = config.bugs.filter((bug) => !isMeant(bug));
+    if (adds) config.bugs.push(change);
+  }, sentence);
   return "";
 }
 
@@ -32,15 +37,22 @@ export function repeatAsInThePaper(): Promise<void> {
   return repeatWith((config) => Object.assign(config.raft!, paperOptions), sentence);
 }
 
-async function repeatWith(change: (config: Config) => void, sentence: string): Promise<void> {
-  const { playing, signal } = onScreen;
+function repeatWith(change: (config: Config) => void, sentence: string): Promise<void> {
+  return commands.repeatWith(change, () => repeatThisRun(change, sentence));
+}
+
+async function repeatThisRun(change: (config: Config) => void, sentence: string): Promise<void> {
+  const { playing: play, signal } = onScreen;
   const run = await runs.exportRun();
   if (!run?.config || signal.aborted) return;
-  change(run.config);
-  const { version, config, nowMicros, actionsDone } = run;
-  const actions = run.actions.map((action) => ({ ...action, byTime: true }));
-  const repeated = create(RunSchema, { version, config, actions, actionsDone, nowMicros, byTime: true });
-  await runs.reset(repeated, { restorePosition: true, keepPrevious: true, play: playing, sentence });
+  const outline = (): string => [onScreen.runNumber, onScreen.status?.branchId, onScreen.status?.actions].join();
+  const before = outline();
+  const branches = await repeatBranches(change).catch(() => null);
+  if (signal.aborted) return;
+  if (branches === null) return notices.error(t("The branches of this run could not be repeated, so nothing has changed."));
+  // The user has acted meanwhile, which must not be lost.
+  if (outline() !== before) return repeatThisRun(change, sentence);
+  await runs.reset(repeatedRun(run, change), { restorePosition: true, keepPrevious: true, play, sentence, branches });
 }
 
 /** Shows the same actions with all rules intact beside the run. */

@@ -5,10 +5,12 @@ import type { Named, PanelName, Part, Step } from "../../lesson/lesson";
 import type { Action } from "../../model/actions/builders";
 import type { MenuAction } from "../../model/actions/membershipActions";
 import type { HistoryEvent } from "../../model/history/history";
+import type { SessionState } from "../../model/history/sessionState";
 import type { Traffic } from "../../model/state/metricsPoints";
 import type { Cluster, Operation } from "../../model/state/state";
+import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import type { Reply, WatchMet } from "../../pb/sessionpb/v1/session_pb";
-import type { Source } from "../../source/source";
+import type { CommandInit, Source } from "../../source/source";
 import type { StateViewer } from "../../source/stateViewer";
 import type { PauseConditions } from "./pauseConditions.svelte";
 
@@ -47,8 +49,6 @@ export interface Contribution {
   readonly compared?: { readonly cluster: Cluster; readonly title: string; readonly ownTitle: string };
   /** Next to the command line: where commands go. */
   readonly chooser?: Component;
-  /** The cluster that gets them, if it is not the one on the stage. */
-  readonly cluster?: Cluster;
   /** Why the user cannot go elsewhere, in a sentence. */
   readonly holds?: string;
   /** Somebody else decides what the page shows, or sees what it shows. */
@@ -68,14 +68,27 @@ export interface Contribution {
   isRetired?(storeId: number): boolean;
 }
 
+/** Which of two compared runs a control reaches. */
+export type RunChoice = "this" | "other" | "both";
+
+/** A run beside the activity's own. Controls reach it only through `commands` and `chosenRun`. */
+export interface OtherRun {
+  readonly choice: RunChoice;
+  readonly state: SessionState;
+  /** Acts at the instant that the page shows. here: does the same in the activity's run. */
+  act(command: (cluster: Cluster) => CommandInit, here?: () => Promise<Reply | null>): Promise<Reply | null>;
+  ask(question: CommandInit): Promise<Reply | null>;
+  /** Repeats the chosen runs with other settings. here: does that for the activity's run. */
+  repeatWith(change: (config: Config) => void, here: () => Promise<void>): Promise<void>;
+}
+
 /** How an activity, or something that adds to it, takes part in what the user does. Here, too, the later one counts. */
 export interface Handlers {
   /** Why an action is not allowed at present, in a sentence; "" if it is. All are asked. */
   admit?(action: Action): string;
   /** An action that is allowed waits for this. */
   beforeAct?(): Promise<void> | undefined;
-  /** Carries out an action. send: gives it to the activity's source. */
-  act?(action: Action, send: () => Promise<Reply | null>): Promise<Reply | null>;
+  readonly otherRun?: OtherRun;
   /** These report whether they have dealt with a key, or with a press on a store. */
   key?(event: KeyboardEvent): boolean;
   pick?(storeId: number): boolean;
@@ -149,6 +162,8 @@ export interface Activity extends ActivityTraits, Handlers {
   readonly source: Source;
   readonly viewer: StateViewer;
   readonly pauseConditions?: PauseConditions;
+  /** Carries out an action. send: gives it to the chosen runs. */
+  act?(action: Action, send: () => Promise<Reply | null>): Promise<Reply | null>;
   /** Starts it. All that it starts must end with the signal. */
   enter(signal: AbortSignal): void;
 }

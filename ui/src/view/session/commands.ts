@@ -1,33 +1,47 @@
 /** Acts on the cluster. It is for the controls with which the user crashes a store, changes the network or sends a command. */
 import { t } from "../../i18n";
 import type { Action } from "../../model/actions/builders";
+import type { Cluster } from "../../model/state/state";
 import { storeNames } from "../../model/words/describe";
 import { CrashMoment } from "../../pb/sessionpb/v1/fault_pb";
+import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import type { Reply } from "../../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../../source/source";
+import type { RunChoice } from "./activity";
 import { announceImportant, announceShownEvent } from "./announcer.svelte";
+import { chosenRun } from "./chosenRun.svelte";
 import { current } from "./current.svelte";
 import { intervention } from "./intervention.svelte";
 import { notices, type Notice } from "./notices.svelte";
 import { onScreen } from "./onScreen.svelte";
 
 /** The stores that were to crash at their next write, and will not after this action. */
-function crashesCancelledBy({ action }: Action): number[] {
+function crashesCancelledBy({ action }: Action, cluster: Cluster): number[] {
   if (action.case !== "heal") return [];
   const { storeIds } = action.value;
-  const healed = onScreen.cluster.stores.filter(({ id }) => storeIds.length === 0 || storeIds.includes(BigInt(id)));
+  const healed = cluster.stores.filter(({ id }) => storeIds.length === 0 || storeIds.includes(BigInt(id)));
   return healed.filter(({ crashMoment }) => crashMoment !== CrashMoment.UNSPECIFIED).map(({ id }) => id);
 }
+
+/** An action that depends on a run's settings is a function, so that each of two runs keeps its own. */
+export type ActionFor = Action | ((cluster: Cluster) => Action);
+
+/** What a dialog can ask about the chosen run. */
+type Question = Extract<CommandInit, { case: "getKeys" | "checkRecovery" }>;
 
 class Commands {
   /** What was said about an action. The next one that succeeds takes it away. */
   #notice: Notice | null = null;
 
   /**
-   * Sends an action. Resolves with the id of the started operation (0 for none), or with null if it was refused. onlyHere: not in a run
-   * that is compared with this one.
+   * Sends an action. Resolves with the id of the started operation (0 for none), or with null if it was refused. run: set by a
+   * control that belongs to one of two stages.
    */
-  async act(action: Action, onlyHere = false): Promise<number | null> {
+  async act(wanted: ActionFor, run: RunChoice = chosenRun.choice): Promise<number | null> {
+    const other = run === "this" ? undefined : current.last("otherRun");
+    const actionIn = (cluster: Cluster): Action => (typeof wanted === "function" ? wanted(cluster) : wanted);
+    const cluster = other && run === "other" ? other.state.cluster : onScreen.cluster;
+    const action = actionIn(cluster);
     const refusal = current.parts.reduce((found, part) => found || (part.admit?.(action) ?? ""), "");
     if (refusal) {
       notices.error(refusal);
@@ -38,15 +52,16 @@ class Commands {
     if (preparing) await preparing;
     const before = onScreen.seq;
     const { activity } = current;
-    const send = () => current.send({ case: "act", value: { action } });
-    const cancelled = crashesCancelledBy(action);
-    const handler = onlyHere ? activity.act : current.last("act");
-    const handle = () => handler?.(action, send) ?? send();
-    // A lesson decides how time goes on, also while a comparison carries out the action.
-    const reply = await (activity.guided && activity.act && activity.act !== handler ? activity.act(action, handle) : handle());
+    const cancelled = crashesCancelledBy(action, cluster);
+    const sendHere = () => current.send({ case: "act", value: { action } });
+    const commandThere = (there: Cluster): CommandInit => ({ case: "act", value: { action: actionIn(there) } });
+    const send = other ? () => other.act(commandThere, run === "both" ? sendHere : undefined) : sendHere;
+    const reply = await (activity.act?.(action, send) ?? send());
     if (reply?.failure) this.#notice = notices.current;
     if (!reply || reply.failure) return null;
-    intervention.note(action.action.case === "propose" ? null : { what: action, afterSeq: before, throughSeq: onScreen.seq });
+    // The line below the stages is about the chosen run.
+    const isDescribed = action.action.case !== "propose" && (run !== "other" || chosenRun.isOther);
+    intervention.note(isDescribed ? { what: action, afterSeq: before, throughSeq: onScreen.seq } : null);
     if (current.simulation && !onScreen.playing && !announceImportant(before)) announceShownEvent();
     if (notices.current === this.#notice) notices.current = null;
     if (cancelled.length > 0) {
@@ -57,15 +72,30 @@ class Commands {
   }
 
   /** For a dialog, which would cover a notice. Resolves with a sentence if the action was refused, and otherwise with "". */
-  async actQuietly(action: Action): Promise<string> {
+  async actQuietly(action: ActionFor): Promise<string> {
     if ((await this.act(action)) !== null) return "";
     const refusal = notices.current?.sentence ?? t("The simulation refused the change. Nothing has changed.");
     notices.current = null;
     return refusal;
   }
 
-  /** Sends a command; resolves with null if the source was gone before. The caller reports failures. */
-  request(command: CommandInit): Promise<Reply | null> {
+  /** Repeats the chosen runs with other settings. here: does that for the run on the screen. */
+  repeatWith(change: (config: Config) => void, here: () => Promise<void>): Promise<void> {
+    return current.last("otherRun")?.repeatWith(change, here) ?? here();
+  }
+
+  /** Asks the chosen run; resolves with null if the source was gone before. The caller reports failures. */
+  ask(question: Question): Promise<Reply | null> {
+    return chosenRun.isOther ? current.last("otherRun")!.ask(question) : current.activity.source.send(question);
+  }
+
+  /** Like ask, but always for the run on the screen. Its type keeps out what must reach the chosen run. */
+  request(command: Exclude<CommandInit, Question | { case: "act" | "reset" }>): Promise<Reply | null> {
+    return current.activity.source.send(command);
+  }
+
+  /** Only for the script of a lesson, which is subject neither to a task's rules nor to the user's choice of a run. */
+  sendFromScript(command: CommandInit): Promise<Reply | null> {
     return current.activity.source.send(command);
   }
 }

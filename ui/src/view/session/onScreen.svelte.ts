@@ -7,6 +7,8 @@
  * `showRegion` chooses the region, `notices` tells the user something, and `extensions` adds to the activity. A folder's row in
  * core/imports_ui_test.go must name those of them that change the run or the activity.
  *
+ * While two runs are compared, `commands` reaches the one that the user has chosen. Controls therefore read `chosenRun`.
+ *
  * The stage, the table of logs, the inside of a store and the widgets import nothing from this folder: they get what they show as props.
  */
 import { withIncluded } from "../../model/actions/capabilities";

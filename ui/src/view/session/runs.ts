@@ -7,7 +7,8 @@ import { latestRevision } from "../../model/runs/revision";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import type { Branch, BranchList, Reply } from "../../pb/sessionpb/v1/session_pb";
 import { describeNote, describeOtherVersion } from "../../source/runs/runFile";
-import type { BranchLabel } from "../../source/simulation/knownRun";
+import type { BranchLabel, KnownRun } from "../../source/simulation/knownRun";
+import type { RunAtExit } from "../../source/simulation/savedRun";
 import type { Simulation } from "../../source/simulation/simulation";
 import type { CommandInit } from "../../source/source";
 import { current } from "./current.svelte";
@@ -21,6 +22,17 @@ import { sharedSelection } from "./sharedSelection.svelte";
 /** A run that takes longer than this to open can be stopped. */
 const offerStopAfterMillis = 1_000;
 
+/** The branches of a run, and their events as far as the page has them. */
+export type KeptBranches = NonNullable<RunAtExit["branches"]> & { readonly events?: KnownRun };
+
+interface ResetOptions {
+  readonly restorePosition?: boolean;
+  readonly play?: boolean;
+  readonly keepPrevious?: boolean;
+  readonly sentence?: string;
+  readonly branches?: KeptBranches;
+}
+
 class Runs {
   /** The simulation that is shown; null for a live cluster or a recording. */
   get simulation(): Simulation | null {
@@ -28,10 +40,7 @@ class Runs {
   }
 
   /** Starts a run. The previous one can be restored from the notice, which otherwise says what the new run shows. */
-  async reset(
-    run: Run,
-    options: { restorePosition?: boolean; play?: boolean; keepPrevious?: boolean; sentence?: string } = {},
-  ): Promise<void> {
+  async reset(run: Run, options: ResetOptions = {}): Promise<void> {
     const { signal } = onScreen;
     const { activity } = current;
     if (options.keepPrevious && extensions.isHeld()) return;
@@ -46,7 +55,12 @@ class Runs {
     const before = options.keepPrevious && onScreen.headSeq > 0 ? await this.exportRun() : null;
     if (signal.aborted) return;
     const { runs: runsBefore, status } = current.state;
-    const reply = await this.replaceRun(run, options.restorePosition === true, options.play === true);
+    const restoring = { restorePosition: true, branches: before ? this.keepBranches() : undefined };
+    const { branches } = options;
+    const reply = await this.replaceRun(run, options.restorePosition === true, options.play === true, branches?.list);
+    if (branches && !reply?.failure && !signal.aborted) {
+      await this.simulation?.completeRestore({ run, seq: 0n, branches }, branches.events);
+    }
     if (signal.aborted) return;
     if (reply?.failure && status && onScreen.runsBegun !== runsBefore) {
       // The new run had begun. The core is back at the previous one, but the page needs its events again.
@@ -62,11 +76,17 @@ class Runs {
         return joinSentences([options.sentence ?? t("A new run with seed {seed} has started.", { seed: run.config?.seed ?? 0n }), opened]);
       },
       get action() {
-        return before ? { label: t("Restore the previous run"), run: () => void runs.reset(before, { restorePosition: true }) } : undefined;
+        return before ? { label: t("Restore the previous run"), run: () => void runs.reset(before, restoring) } : undefined;
       },
       waits: hadActions,
       isPassing: !hadActions && !options.sentence && !opened,
     };
+  }
+
+  /** What a reset needs to bring the branches back; undefined if there is only one. */
+  keepBranches(): KeptBranches | undefined {
+    const branches = this.simulation?.toRunAtExit()?.branches;
+    return branches && { ...branches, events: this.simulation!.known!.run.copy(0) };
   }
 
   /** Restarts the run with the same seed and configuration, without its actions, and in the latest revision. */
@@ -101,7 +121,7 @@ class Runs {
     return joinSentences([describeOtherVersion(run), current.skipped, describeNote(run)]);
   }
 
-  /** branches: those that the run had before a reload. */
+  /** branches: those that the run had before. */
   async replaceRun(run: Run, restorePosition: boolean, play: boolean, branches?: BranchList): Promise<Reply | null> {
     current.skipped = "";
     current.runRequestedByUser = true;

@@ -7,6 +7,8 @@ import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import type { Dropped } from "../../source/files/chosenFiles";
 import { loadAdvice } from "../../source/staticSite";
 import { presenting } from "../navigation/presenting.svelte";
+import type { RunChoice } from "../session/activity";
+import { chosenRun } from "../session/chosenRun.svelte";
 import { preferences } from "../session/preferences.svelte";
 import { reference } from "../session/reference.svelte";
 import { commands } from "../session/commands";
@@ -27,9 +29,9 @@ export const controls = $state<{ commandPanel?: { focus(): void; beginCommand(te
 const repeatingKeys: ReadonlySet<string> = new Set(["next", "previous", "tick", "message"]);
 
 /** Does what the user has chosen in a menu. */
-export function choose({ run, action, opensDialog, commandPrefix }: MenuItem): void {
+export function choose({ run, action, opensDialog, commandPrefix }: MenuItem, inRun?: RunChoice): void {
   if (run) run();
-  else if (action) void commands.act(action);
+  else if (action) void commands.act(action, inRun);
   else if (opensDialog?.kind === "link") dialogs.link = opensDialog;
   else if (opensDialog) dialogs.timeoutStoreId = opensDialog.storeId;
   else if (commandPrefix)
@@ -85,7 +87,8 @@ export function onkeydown(event: KeyboardEvent): void {
   event.preventDefault();
   const { selected } = sharedSelection;
   const storeId = action.kind === "store" ? action.id : sharedSelection.opened || (selected.kind === "store" ? selected.id : 0);
-  const store = onScreen.cluster.stores.find((s) => s.id === storeId);
+  const { stores } = action.kind === "crash" ? chosenRun.cluster : onScreen.cluster;
+  const store = stores.find((s) => s.id === storeId);
   const steps = onScreen.can(Capability.STEP);
   const actions: Record<typeof action.kind, () => unknown> = {
     play: () => onScreen.can(Capability.PLAY) && playback.toggle(),

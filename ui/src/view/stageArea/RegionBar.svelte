@@ -8,6 +8,7 @@
   import { isForeign, isJoint, learners, voters } from "../../model/state/members";
   import { peerSizeBytes } from "../../model/state/regions";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { reference, toggleReference } from "../session/reference.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
@@ -26,7 +27,7 @@
   const size = $derived(shown?.leader && onScreen.isSimulated ? peerSizeBytes(shown.leader) : null);
   const joint = $derived(shown !== undefined && isJoint(shown.region));
 
-  const actions = $derived(onScreen.can(Capability.CHANGE_REGIONS) ? regionActions(onScreen.cluster, onScreen.regionId) : []);
+  const actions = $derived(onScreen.can(Capability.CHANGE_REGIONS) ? regionActions(chosenRun.cluster, onScreen.regionId) : []);
   const leave = $derived(actions.find((a) => a.leavesJoint && !a.refusal));
 </script>
 

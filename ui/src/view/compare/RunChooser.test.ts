@@ -1,0 +1,76 @@
+/** Controls reach the run that the user has chosen under Try both. */
+import { beforeEach, expect, test, vi } from "vitest";
+import { ask, choose, click, closeDialog, elect, find, select, send, settle, textOf, until, usePage } from "../../../tools/testing/page";
+import type { Cluster } from "../../model/state/state";
+import { Bug } from "../../pb/sessionpb/v1/fault_pb";
+import { dialogs } from "../session/dialogs.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+import { comparison } from "./comparison.svelte";
+
+usePage();
+
+const goTo = (label: string): Promise<void> => select("Commands go to", label);
+
+/** A fact about this run, and about the other one. */
+function inEach<Fact>(read: (cluster: Cluster) => Fact): Fact[] {
+  return [onScreen.cluster, comparison.state.cluster].map(read);
+}
+
+beforeEach(async () => {
+  await elect();
+  await ask("put city Kyoto");
+  await comparison.tryBoth();
+  await settle();
+  await goTo("To the other run");
+});
+
+async function finishCommands(): Promise<void> {
+  await goTo("To both runs");
+  await until("0.3 s pass");
+  await goTo("To the other run");
+}
+
+test("Keys lists the other run's keys, and deletes there", async () => {
+  await send("put city Oslo");
+  await finishCommands();
+  dialogs.keyTable = true;
+  await settle();
+  expect(textOf(find("dialog", "Keys"))).toContain("Oslo");
+  await click(find("button", /^Delete/, find("dialog", "Keys")));
+  await closeDialog("Keys");
+  await finishCommands();
+  expect(inEach(({ stores }) => stores[0].peers[0].keys.length)).toEqual([1, 0]);
+});
+
+test.each([
+  ["To the other run", [false, true]],
+  ["To this run", [true, false]],
+  ["To both runs", [true, true]],
+])("a rule change goes %s, and each run keeps its actions", async (label, changed) => {
+  await send("crash S5");
+  await goTo(label);
+  const { choice } = comparison;
+  await send("change rule commit-needs-all");
+  await vi.waitFor(() => {
+    expect(inEach(({ config }) => config?.bugs.includes(Bug.COMMIT_NEEDS_ALL))).toEqual(changed);
+    expect(inEach(({ stores }) => stores[4].up)).toEqual([true, false]);
+  }, 60_000);
+  expect(comparison.choice).toBe(choice);
+});
+
+test("the list of stores offers what is possible in the other run", async () => {
+  await send("crash S5");
+  await choose("S5", /^Restart(?! with an empty)/);
+  expect(inEach(({ stores }) => stores[4].up)).toEqual([true, true]);
+});
+
+test("a setting for both runs leaves their other settings apart", async () => {
+  await send("loss 1%");
+  await send("clients bank 1");
+  await goTo("To both runs");
+  await send("latency 30ms");
+  await send("clients sets 1");
+  expect(inEach(({ config }) => config!.network!.latencyMicros)).toEqual([30_000n, 30_000n]);
+  expect(inEach(({ config }) => config!.network!.lossPpm)).toEqual([0, 10_000]);
+  expect(inEach(({ config }) => config!.workloads.length)).toEqual([1, 2]);
+});

@@ -1,0 +1,53 @@
+/** Carries the branches of the run over to its repetition under other rules. */
+import type { UnseenCluster } from "../../lesson/checkLesson";
+import { withUnseenSimulation } from "../../lesson/unseenSimulation";
+import { repeatedRun } from "../../model/runs/repeatedRun";
+import type { Config, Run } from "../../pb/sessionpb/v1/run_pb";
+import type { Branch } from "../../pb/sessionpb/v1/session_pb";
+import { listBranches } from "../compare/branches.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+import { runs, type KeptBranches } from "../session/runs";
+
+/**
+ * Each branch keeps its actions, and the times at which it begins and ends. Other rules give other
+ * events, so a second simulation finds out which events are at those times. Rejects if that fails.
+ */
+export async function repeatBranches(change: (config: Config) => void) {
+  const kept = runs.keepBranches();
+  if (!kept) return undefined;
+  // A default name comes from a branch's events, which the page gets only when the user goes there.
+  const labels = new Map(kept.labels);
+  for (const { id, name, depth } of listBranches()) {
+    if (depth > 0) labels.set(id, { ...labels.get(id), name });
+  }
+  const branches: Branch[] = [];
+  await withUnseenSimulation(async (core) => {
+    for (const branch of kept.list.branches) {
+      const run = repeatedRun(branch.run!, change);
+      // Just before the fork, the two branches are certain to be the same.
+      const forkSeq = branch.parentId > 0 ? await seqAt(core, run, branch.forkMicros - 1n) : 0n;
+      const headSeq = await seqAt(core, run, await endOf(core, branch, kept));
+      branches.push({ ...branch, run, forkSeq, headSeq });
+    }
+  }, onScreen.signal);
+  return { list: { ...kept.list, branches }, labels };
+}
+
+/** The time of a branch's last event. */
+async function endOf(core: UnseenCluster, { id, run, headSeq }: Branch, kept: KeptBranches) {
+  const log = kept.events?.branch(id)?.log;
+  if (log?.has(Number(headSeq))) return BigInt(log.clusterAt(Number(headSeq)).timeMicros);
+  await core.send({ case: "reset", value: { run, branches: { ...kept.list, branchId: id } } });
+  await core.send({ case: "seek", value: { seq: headSeq } });
+  return core.state.status!.nowMicros;
+}
+
+/** The last event that has happened at a time. */
+async function seqAt(core: UnseenCluster, run: Run, nowMicros: bigint): Promise<bigint> {
+  const actionsDone = run.actions.filter(({ atMicros }) => atMicros <= nowMicros).length;
+  const restorePosition = nowMicros >= 0n;
+  const positioned = restorePosition ? { ...run, nowMicros, actionsDone } : run;
+  const reply = await core.send({ case: "reset", value: { run: positioned, restorePosition } });
+  if (!reply || reply.failure) throw new Error(reply?.failure);
+  return core.state.status!.seq;
+}
