@@ -59,7 +59,7 @@ function courseHashes(): string[] {
 /** Each also gets what its modules import, unless an earlier one has that. */
 const chunkGroups = [
   { name: "page", tags: ["$initial" as const], test: (id: string) => !/\/(index\.html|src\/(main|serviceWorker)\.ts)$/.test(id) },
-  { name: "commands", test: /src\/model\/command\/(commandLine|commandActions|conditions)\.ts$/ },
+  { name: "commands", test: /src\/model\/command\/(commandLine|commandActions|conditions)\.ts$|\/CommandMenu\.svelte$/ },
   { name: "timeTravel", test: /src\/source\/simulation\/timeTravel\.ts$/ },
   // As files of their own, these would be smaller than their headers and their loss in compression.
   { name: "small", test: /\/(termColour|inputMethod|storeLogs|keptFiles|chosenFiles|plantedBugs|unseenSimulation|openFiles)\.ts$/ },

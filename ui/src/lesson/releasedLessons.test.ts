@@ -6,7 +6,7 @@ import { commandNames, definitions } from "../model/command/definitions";
 import { parsePhrases } from "../model/command/conditionPhrases";
 import { commandManual } from "../model/command/help";
 import { messageTypes } from "../model/command/messageCommands";
-import { clockStates, diskStates } from "../model/command/storeCommands";
+import { clockStates, diskStates } from "../model/command/diskAndClockCommands";
 import { workloadNames } from "../model/command/workloadCommands";
 import { bugDescriptions } from "../model/words/describe/plantedBugs";
 import { panelNames, storeParts, type Part, type ScriptLine } from "./lesson";

@@ -33,7 +33,7 @@ import type { Question, Step } from "../../src/model/words/why/answer";
 import { eventsOf, Past } from "../../src/model/words/why/past";
 import { questionsAbout } from "../../src/model/words/why/questions";
 import type { BalanceProgress, Event } from "../../src/pb/sessionpb/v1/event_pb";
-import { describeCrashLoss } from "../../src/view/stage/menuActions";
+import { describeCrashLoss } from "../../src/model/command/storeCommands";
 import { storeLines } from "../../src/view/stage/tooltip/tooltipText";
 import { balanceForms } from "./balanceClaims";
 import { CaptionContext, captionForms, compareElections, compareVotes } from "./captionClaims";

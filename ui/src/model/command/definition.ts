@@ -4,16 +4,19 @@ import type { RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import type { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import type { Capability } from "../../pb/sessionpb/v1/session_pb";
 import type { Action } from "../actions/builders";
+import type { MenuAction } from "../actions/membershipActions";
 import type { WorkloadCommand } from "../actions/workloadSettings";
-import type { Cluster } from "../state/state";
+import type { LinkState } from "../state/linkState";
+import type { Cluster, Message as SentMessage, Store } from "../state/state";
 import type { Precondition } from "./examples";
 import type { FaultCommand } from "./faultCommand";
 import type { CommandLimits } from "./limits";
+import type { MenuBuilder, RegionMenuBuilder } from "./menuBuilder";
 import type { Token } from "./tokenizer";
 
 export type ActionBody = Action["action"];
 
-export interface CommandDefinition {
+export interface CommandDefinition extends CommandMenus {
   /** One or two words, in lower case. */
   readonly name: string;
   /** Other spellings that the parser accepts. */
@@ -47,6 +50,20 @@ export interface CommandDefinition {
    * dialog. A lesson's rules ask this. By default, a command covers the actions that it prints.
    */
   covers?(action: ActionBody, cluster: Cluster): boolean;
+}
+
+/** Nothing, one item or several. */
+export type MenuItems = false | MenuAction | readonly MenuAction[];
+
+/** What a command adds to the menus. Items appear in the order of the definitions. */
+export interface CommandMenus {
+  /** A store's menu has three parts. The first is also shown as buttons, and in Present. */
+  processMenu?(menu: MenuBuilder, store: Store): MenuItems;
+  faultMenu?(menu: MenuBuilder, store: Store): MenuItems;
+  memberMenu?(menu: RegionMenuBuilder, store: Store): MenuItems;
+  regionMenu?(menu: RegionMenuBuilder): MenuItems;
+  linkMenu?(menu: MenuBuilder, directions: readonly LinkState[]): MenuItems;
+  messageMenu?(menu: Pick<MenuBuilder, "action" | "nowMicros">, message: SentMessage): MenuItems;
 }
 
 export interface CommandExample {

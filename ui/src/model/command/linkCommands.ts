@@ -4,8 +4,9 @@ import { msg, say, t, tn, type Message } from "../../i18n";
 import { NetworkSchema, PartitionKind, type Link, type Network } from "../../pb/sessionpb/v1/fault_pb";
 import type { Partition } from "../../pb/sessionpb/v1/run_pb";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
-import { linkToProto } from "../actions/activeFaults";
+import { linkToProto, storeFaults } from "../actions/activeFaults";
 import { heal, partition, setLinks, setNetwork } from "../actions/builders";
+import { refusalReason, unsupportedReason } from "../actions/capabilities";
 import { describeNetwork, describePartition, linkLabel } from "../words/describe/faults";
 import { storeName, storeNames } from "../words/describe/names";
 import { capitalize, formatList } from "../words/format";
@@ -82,6 +83,9 @@ function changeLinks(links: readonly LinkDirection[], limits: CommandLimits, to:
 /** Both directions between two stores are named as one link. */
 const countOf = (links: readonly LinkDirection[]) => (links.length === 2 && links[0].from === links[1].to ? 1 : links.length);
 
+const healed = (link: LinkState): LinkState => ({ ...link, cut: false, clogged: false, network: null });
+const setStates = (...links: readonly LinkState[]) => setLinks(links.map(linkToProto));
+
 export const linkCommands: readonly CommandDefinition[] = [
   {
     name: "cut",
@@ -98,6 +102,17 @@ export const linkCommands: readonly CommandDefinition[] = [
     complete: storesAround(">"),
     print: (action, cluster) => printLinks("cut", action, cluster),
     covers: someLink((link, before) => link.cut && !before.cut),
+    linkMenu(menu, directions) {
+      const ends = ({ from, to }: LinkState) => ({ from: storeName(from), to: storeName(to) });
+      const cut = (name: string, detail: string, links: readonly LinkState[]) => {
+        const refusal = links.every((link) => link.cut) ? t("it is already cut") : "";
+        return menu.action(name, detail, setStates(...links.map((link) => ({ ...link, cut: true }))), refusal, true);
+      };
+      return [
+        cut(t("Cut both ways"), t("{from} and {to} cannot reach each other", ends(directions[0])), directions),
+        ...directions.map((l) => cut(t("Cut {link}", { link: formatLinks([l]) }), t("{to} receives nothing from {from}", ends(l)), [l])),
+      ];
+    },
   },
   {
     name: "clog",
@@ -115,32 +130,13 @@ export const linkCommands: readonly CommandDefinition[] = [
     complete: storesAround(">"),
     print: (action, cluster) => printLinks("clog", action, cluster),
     covers: someLink((link, before) => link.clogged && !before.clogged),
-  },
-  {
-    name: "repair",
-    synonyms: ["connect", "reconnect", "uncut", "unclog"],
-    needs: Capability.CHANGE_LINKS,
-    examples: [
-      {
-        template: "repair {first} {second}",
-        does: msg("repairs the links between the two stores; without stores: all links"),
-      },
-    ],
-    aliases: ["mend"],
-    parse({ name, args }, limits) {
-      const words = splitAtArrows(args);
-      const links = words.length === 0 ? changedLinks(currentConfig(limits)?.links ?? []) : parseLinks(words, limits, name);
-      if (links.length === 0) throw new CommandSyntaxError(t("No link has a fault, so there is nothing to repair"));
-      const healed = (l: LinkState): LinkState => ({ ...l, cut: false, clogged: false, network: null });
-      return changeLinks(links, limits, healed, words.length === 0 ? t("All links are repaired") : tn(countOf(links), "{links} is repaired", "{links} are repaired", { links: formatLinks(links) }));
-    },
-    complete: storesAround(">"),
-    print: (action, cluster) => action.case === "setLinks" && ["repair", ...printLinks("repair", action, cluster)],
-    covers: someLink((link, before) => {
-      const faults = ["cut", "clogged", "network"] as const;
-      const endsAFault = faults.some((fault) => before[fault] && !link[fault]);
-      return endsAFault || faults.every((fault) => !link[fault]);
-    }),
+    linkMenu: (menu, directions) =>
+      directions.map((state) => {
+        const link = formatLinks([state]);
+        const toggle = setStates({ ...state, clogged: !state.clogged });
+        if (state.clogged) return menu.action(t("Unclog {link}", { link }), t("waiting messages continue"), toggle);
+        return menu.action(t("Clog {link}", { link }), t("messages wait until it is unclogged"), toggle, state.cut ? t("it is cut") : "");
+      }),
   },
   linkQuality({
     name: "latency",
@@ -160,6 +156,16 @@ export const linkCommands: readonly CommandDefinition[] = [
       return before.jitterMicros >= latencyMicros ? { latencyMicros, jitterMicros: latencyMicros / 2n } : { latencyMicros };
     },
     write: (network) => `${printDuration(network.latencyMicros)} ${printDuration(network.jitterMicros)}`,
+    linkMenu({ can }, directions) {
+      const settings = can(Capability.CHANGE_NETWORK) ? t("latency, loss and more") : t("its latency");
+      return directions.map((link) => ({
+        name: t("Settings of {link}…", { link: formatLinks([link]) }),
+        detail: link.network ? describeNetwork(link.network) : settings,
+        refusal: can(Capability.SLOW_LINKS) ? refusalReason(setStates(link), can) : unsupportedReason(Capability.SLOW_LINKS),
+        action: null,
+        opensDialog: { kind: "link", from: link.from, to: link.to },
+      }));
+    },
   }),
   linkQuality({
     name: "loss",
@@ -221,6 +227,35 @@ export const linkCommands: readonly CommandDefinition[] = [
     read: ([bytes]) => ({ bytesPerSecond: BigInt(parseBandwidth(bytes, t("The bandwidth"))) }),
     write: (network) => printBandwidth(network.bytesPerSecond),
   }),
+  {
+    name: "repair",
+    synonyms: ["connect", "reconnect", "uncut", "unclog"],
+    needs: Capability.CHANGE_LINKS,
+    examples: [
+      {
+        template: "repair {first} {second}",
+        does: msg("repairs the links between the two stores; without stores: all links"),
+      },
+    ],
+    aliases: ["mend"],
+    parse({ name, args }, limits) {
+      const words = splitAtArrows(args);
+      const links = words.length === 0 ? changedLinks(currentConfig(limits)?.links ?? []) : parseLinks(words, limits, name);
+      if (links.length === 0) throw new CommandSyntaxError(t("No link has a fault, so there is nothing to repair"));
+      return changeLinks(links, limits, healed, words.length === 0 ? t("All links are repaired") : tn(countOf(links), "{links} is repaired", "{links} are repaired", { links: formatLinks(links) }));
+    },
+    complete: storesAround(">"),
+    print: (action, cluster) => action.case === "setLinks" && ["repair", ...printLinks("repair", action, cluster)],
+    covers: someLink((link, before) => {
+      const faults = ["cut", "clogged", "network"] as const;
+      const endsAFault = faults.some((fault) => before[fault] && !link[fault]);
+      return endsAFault || faults.every((fault) => !link[fault]);
+    }),
+    linkMenu(menu, directions) {
+      const refusal = directions.some((l) => l.cut || l.clogged || l.network) ? "" : t("it has no faults");
+      return menu.action(t("Repair"), t("it works like every other link again"), setStates(...directions.map(healed)), refusal);
+    },
+  },
   {
     name: "partition",
     synonyms: ["isolate", "disconnect", "unplug"],
@@ -293,6 +328,9 @@ export const linkCommands: readonly CommandDefinition[] = [
     },
     complete: storesAround(),
     print: (action, cluster) => action.case === "heal" && joinWords("heal", storeWords(action.value.storeIds, cluster)),
+    faultMenu: (menu, store) =>
+      storeFaults(menu.cluster, store, menu.nowMicros).length > 0 &&
+      menu.action(t("Repair {store}", { store: storeName(store.id) }), t("repairs all its faults"), heal([store.id])),
   },
 ];
 

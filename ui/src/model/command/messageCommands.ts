@@ -1,6 +1,7 @@
 /** Commands on a message in flight, and filters for the messages to come. */
 import { create, equals } from "@bufbuild/protobuf";
-import { msg, t } from "../../i18n";
+import { msg, t, tc } from "../../i18n";
+import { HoldReason } from "../../pb/sessionpb/v1/event_pb";
 import { FilterAction, FilterSchema, MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import { delayMessage, deliverMessage, dropMessage, duplicateMessage, holdMessage, releaseMessage, setFilters } from "../actions/builders";
@@ -18,6 +19,7 @@ import { parseDuration, printDuration } from "./units";
 
 /** More numbers would leave no room for the message types among the completions. */
 const completedMessagesMax = 4;
+const menuDelayMicros = 500_000;
 
 export const messageCommands: readonly CommandDefinition[] = [
   {
@@ -52,6 +54,29 @@ export const messageCommands: readonly CommandDefinition[] = [
     },
   },
   onMessage({
+    name: "deliver",
+    needs: Capability.CONTROL_MESSAGES,
+    examples: [{ template: "deliver {message}", does: msg("delivers the message now") }],
+    actionKind: "deliverMessage",
+    act: (id) => newFaultCommand(deliverMessage(id), t("Message {id} is delivered", { id })),
+    messageMenu(menu, { id, holdReason, dueMicros }) {
+      const duration = formatDuration(Math.max(0, dueMicros - menu.nowMicros));
+      const detail = holdReason ? t("even though it is held") : t("instead of in {duration}", { duration });
+      return menu.action(t("Deliver now"), detail, deliverMessage(id));
+    },
+  }),
+  onMessage({
+    name: "drop",
+    needs: Capability.CONTROL_MESSAGES,
+    examples: [{ template: "drop {message}", does: msg("loses the message") }],
+    actionKind: "dropMessage",
+    act: (id) => newFaultCommand(dropMessage(id), t("Message {id} is dropped", { id })),
+    messageMenu(menu, { id, to }) {
+      const detail = t("{store} never receives it", { store: storeName(to) });
+      return menu.action(t("Drop"), detail, dropMessage(id), "", true);
+    },
+  }),
+  onMessage({
     name: "hold",
     needs: Capability.CONTROL_MESSAGES,
     examples: [
@@ -63,6 +88,10 @@ export const messageCommands: readonly CommandDefinition[] = [
     actionKind: "holdMessage",
     filter: FilterAction.HOLD,
     act: (id) => newFaultCommand(holdMessage(id), t("Message {id} is held", { id })),
+    messageMenu(menu, { id, holdReason }) {
+      const detail = t("it stays where it is until you release it");
+      return !holdReason && menu.action(t("Hold"), detail, holdMessage(id));
+    },
   }),
   onMessage({
     name: "release",
@@ -70,6 +99,15 @@ export const messageCommands: readonly CommandDefinition[] = [
     explainedWith: "hold",
     actionKind: "releaseMessage",
     act: (id) => newFaultCommand(releaseMessage(id), t("Message {id} is released", { id })),
+    messageMenu(menu, { id, to, holdReason }) {
+      if (!holdReason) return false;
+      const refusals: Partial<Record<HoldReason, string>> = {
+        [HoldReason.CLOGGED]: t("its link is clogged: repair the link"),
+        [HoldReason.PAUSED]: t("{store} is paused: resume it", { store: storeName(to) }),
+      };
+      const detail = t("it continues from where it is");
+      return menu.action(t("Release"), detail, releaseMessage(id), refusals[holdReason]);
+    },
   }),
   onMessage({
     name: "delay",
@@ -84,6 +122,12 @@ export const messageCommands: readonly CommandDefinition[] = [
       const description = t("Message {id} is delayed by {duration}", { id, duration });
       return newFaultCommand(delayMessage(id, micros), description);
     },
+    messageMenu(menu, { id, holdReason }) {
+      const duration = formatDuration(menuDelayMicros);
+      const detail = t("by {duration}; later messages may overtake it", { duration });
+      const refusal = holdReason ? t("it is held") : "";
+      return menu.action(tc("verb", "Delay"), detail, delayMessage(id, menuDelayMicros), refusal);
+    },
   }),
   onMessage({
     name: "duplicate",
@@ -92,20 +136,9 @@ export const messageCommands: readonly CommandDefinition[] = [
     actionKind: "duplicateMessage",
     filter: FilterAction.DUPLICATE,
     act: (id) => newFaultCommand(duplicateMessage(id), t("Message {id} is duplicated", { id })),
-  }),
-  onMessage({
-    name: "deliver",
-    needs: Capability.CONTROL_MESSAGES,
-    examples: [{ template: "deliver {message}", does: msg("delivers the message now") }],
-    actionKind: "deliverMessage",
-    act: (id) => newFaultCommand(deliverMessage(id), t("Message {id} is delivered", { id })),
-  }),
-  onMessage({
-    name: "drop",
-    needs: Capability.CONTROL_MESSAGES,
-    examples: [{ template: "drop {message}", does: msg("loses the message") }],
-    actionKind: "dropMessage",
-    act: (id) => newFaultCommand(dropMessage(id), t("Message {id} is dropped", { id })),
+    messageMenu(menu, { id }) {
+      return menu.action(tc("verb", "Duplicate"), t("sends a copy of it"), duplicateMessage(id));
+    },
   }),
 ];
 

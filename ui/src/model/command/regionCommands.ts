@@ -1,7 +1,9 @@
 /** Commands on a region: its range, its members, its leader, its log. */
 import { msg, t } from "../../i18n";
+import { PeerRole } from "../../pb/metapb/v1/metapb_pb";
 import type { AdminRequest, RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
+import { changeRefusal, compactRefusal, leaveAction, noLeader, transferRefusal } from "../actions/membershipActions";
 import {
   addLearner,
   addVoter,
@@ -15,7 +17,9 @@ import {
   transferLeader,
   type PeerChange,
 } from "../actions/regionRequests";
+import { isJoint, memberOn, voters } from "../state/members";
 import { formatAdminRequest } from "../state/requests";
+import type { Region } from "../state/state";
 import { firstStore, type ActionBody, type CommandDefinition, type CommandLine, type ParsedCommand, type Typing } from "./definition";
 import { byteNotations } from "./keyCommands";
 import {
@@ -54,99 +58,13 @@ export const regionCommands: readonly CommandDefinition[] = [
       const request = adminOf(action)?.request;
       return request?.case === "split" && byteNotations.map((quote) => `split ${quote(request.value.splitKey)}`);
     },
-  },
-  memberChange({
-    name: "add",
-    needs: Capability.CHANGE_REGIONS,
-    examples: [
-      {
-        template: "add learner {outsider}",
-        does: msg("adds a member without a vote"),
-        when: "mayChangeMembers",
-      },
-      { template: "add {outsider}", does: msg("adds a voter"), when: "mayAddVoter" },
-    ],
-    complete: (typing) => (typing.args.length === 0 ? ["learner", "store", ...typing.newStores, ...typing.stores] : completeMember(typing)),
-  }),
-  memberChange({
-    name: "promote",
-    needs: Capability.CHANGE_REGIONS,
-    examples: [
-      {
-        template: "promote {learner}",
-        does: msg("makes a learner a voter"),
-        when: "mayChangeMembers",
-      },
-    ],
-  }),
-  memberChange({
-    name: "demote",
-    needs: Capability.CHANGE_REGIONS,
-    examples: [
-      {
-        template: "demote {follower}",
-        does: msg("makes a voter a learner"),
-        when: "mayRemoveVoter",
-      },
-    ],
-  }),
-  memberChange({
-    name: "remove",
-    needs: Capability.CHANGE_REGIONS,
-    examples: [
-      {
-        template: "remove {follower}",
-        does: msg("removes a member from the region; with --force even if the other members may lack a quorum"),
-        when: "mayRemoveVoter",
-      },
-    ],
-  }),
-  {
-    name: "change",
-    needs: Capability.CHANGE_REGIONS,
-    examples: [
-      {
-        template: "change add {outsider} remove {follower}",
-        does: msg("makes several changes at once, through a joint configuration"),
-        when: "maySwapVoters",
-      },
-      {
-        template: "change add {outsider} remove {follower} --explicit",
-        does: msg("does the same, but the configuration stays joint until you type leave"),
-        when: "maySwapVoters",
-      },
-    ],
-    flags: changeFlags,
-    addsStores: true,
-    parse: parseMembershipChange,
-    complete(typing) {
-      const members = completeMember(typing);
-      return members.length > 0 ? members : Object.keys(verbs);
-    },
-    print: adminPrinter("change"),
-  },
-  memberChange({
-    name: "leave",
-    needs: Capability.CHANGE_REGIONS,
-    examples: [
-      { template: "leave", does: msg("leaves the joint configuration"), when: "mayLeave" },
-    ],
-    flags: ["--force"],
-  }),
-  {
-    name: "transfer",
-    synonyms: ["move-leader"],
-    needs: Capability.CHANGE_REGIONS,
-    examples: [
-      {
-        template: "transfer {follower}",
-        does: msg("transfers leadership to that store"),
-        when: "hasLeader",
-      },
-    ],
-    parse: forRegion((args, limits) => transferLeader(parseSingleStore("transfer", args, limits))),
-    complete: firstStore,
-    print: adminPrinter("transfer"),
+    regionMenu: ({ leader }) => ({
+      name: t("Split…"),
+      detail: t("at a key, which becomes the first key of a new region"),
+      refusal: leader ? "" : noLeader(),
+      action: null,
+      commandPrefix: "split ",
+    }),
   },
   {
     name: "compact",
@@ -172,7 +90,134 @@ export const regionCommands: readonly CommandDefinition[] = [
       return compactLog(Number(index));
     }),
     print: adminPrinter("compact"),
+    regionMenu(menu) {
+      const detail = t("drops applied entries; a store that lags behind then needs a snapshot");
+      return menu.request(t("Compact the log"), detail, compactLog(), compactRefusal(menu.leader));
+    },
   },
+  memberChange({
+    name: "add",
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      {
+        template: "add learner {outsider}",
+        does: msg("adds a member without a vote"),
+        when: "mayChangeMembers",
+      },
+      { template: "add {outsider}", does: msg("adds a voter"), when: "mayAddVoter" },
+    ],
+    complete: (typing) => (typing.args.length === 0 ? ["learner", "store", ...typing.newStores, ...typing.stores] : completeMember(typing)),
+    memberMenu: (menu, { id }) =>
+      !memberOn(menu.region, id) && [
+        menu.change(t("Add as learner"), t("it receives the data but has no vote"), addLearner(id)),
+        menu.change(t("Add as voter"), t("it counts toward the quorum at once"), addVoter(id)),
+      ],
+  }),
+  memberChange({
+    name: "promote",
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      {
+        template: "promote {learner}",
+        does: msg("makes a learner a voter"),
+        when: "mayChangeMembers",
+      },
+    ],
+    memberMenu: (menu, { id }) =>
+      memberOn(menu.region, id)?.role === PeerRole.LEARNER &&
+      menu.change(t("Promote to voter"), t("it then counts toward the quorum"), promotePeer(id)),
+  }),
+  {
+    name: "transfer",
+    synonyms: ["move-leader"],
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      {
+        template: "transfer {follower}",
+        does: msg("transfers leadership to that store"),
+        when: "hasLeader",
+      },
+    ],
+    parse: forRegion((args, limits) => transferLeader(parseSingleStore("transfer", args, limits))),
+    complete: firstStore,
+    print: adminPrinter("transfer"),
+    memberMenu(menu, { id, up }) {
+      if (!hasVote(menu.region, id)) return false;
+      const detail = t("the leader brings it up to date, then tells it to start an election");
+      return menu.request(t("Transfer leadership here"), detail, transferLeader(id), transferRefusal(menu.leader, id, up));
+    },
+  },
+  memberChange({
+    name: "demote",
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      {
+        template: "demote {follower}",
+        does: msg("makes a voter a learner"),
+        when: "mayRemoveVoter",
+      },
+    ],
+    memberMenu: (menu, { id }) =>
+      hasVote(menu.region, id) &&
+      menu.change(t("Demote to learner"), t("it keeps the data but loses its vote"), demotePeer(id), onlyVoterRefusal(menu.region, id)),
+  }),
+  memberChange({
+    name: "remove",
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      {
+        template: "remove {follower}",
+        does: msg("removes a member from the region; with --force even if the other members may lack a quorum"),
+        when: "mayRemoveVoter",
+      },
+    ],
+    memberMenu(menu, { id }) {
+      if (!memberOn(menu.region, id)) return false;
+      const refusal = onlyVoterRefusal(menu.region, id);
+      return { ...menu.change(t("Remove from the region"), t("deletes its log and its keys"), removePeer(id), refusal), danger: true };
+    },
+  }),
+  {
+    name: "change",
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      {
+        template: "change add {outsider} remove {follower}",
+        does: msg("makes several changes at once, through a joint configuration"),
+        when: "maySwapVoters",
+      },
+      {
+        template: "change add {outsider} remove {follower} --explicit",
+        does: msg("does the same, but the configuration stays joint until you type leave"),
+        when: "maySwapVoters",
+      },
+    ],
+    flags: changeFlags,
+    addsStores: true,
+    parse: parseMembershipChange,
+    complete(typing) {
+      const members = completeMember(typing);
+      return members.length > 0 ? members : Object.keys(verbs);
+    },
+    print: adminPrinter("change"),
+    regionMenu: ({ region, leader }) =>
+      !isJoint(region) && {
+        name: t("Change several members…"),
+        detail: t("at once, through a joint configuration"),
+        refusal: changeRefusal(leader),
+        action: null,
+        commandPrefix: "change add ",
+      },
+  },
+  memberChange({
+    name: "leave",
+    needs: Capability.CHANGE_REGIONS,
+    examples: [
+      { template: "leave", does: msg("leaves the joint configuration"), when: "mayLeave" },
+    ],
+    flags: ["--force"],
+    regionMenu: ({ cluster, region }) => isJoint(region) && leaveAction(cluster, region.id),
+  }),
 ];
 
 function memberChange(own: Omit<CommandDefinition, "parse">): CommandDefinition {
@@ -184,6 +229,16 @@ function memberChange(own: Omit<CommandDefinition, "parse">): CommandDefinition 
     print: adminPrinter(own.name),
     ...own,
   };
+}
+
+function hasVote(region: Region, storeId: number): boolean {
+  const member = memberOn(region, storeId);
+  return member !== undefined && member.role !== PeerRole.LEARNER;
+}
+
+function onlyVoterRefusal(region: Region, storeId: number): string {
+  const isOnly = voters(region).length === 1 && memberOn(region, storeId)?.role === PeerRole.VOTER;
+  return isOnly ? t("it is the only voter") : "";
 }
 
 function completeMember({ last, stores, newStores }: Typing): readonly string[] {

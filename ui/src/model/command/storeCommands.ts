@@ -1,30 +1,22 @@
-/** Commands on stores and their processes, disks and clocks. */
+/** Commands on stores and their processes. */
 import { create } from "@bufbuild/protobuf";
-import { msg, t } from "../../i18n";
+import { msg, t, tc, tn } from "../../i18n";
 import { RaftCommandRequestSchema, StatusType } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { CrashDurability, CrashMoment, DiskFault } from "../../pb/sessionpb/v1/fault_pb";
+import { Role } from "../../pb/sessionpb/v1/event_pb";
+import { CrashDurability, CrashMoment } from "../../pb/sessionpb/v1/fault_pb";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
-import {
-  addStore,
-  crashStore,
-  failDisk,
-  pauseStore,
-  replaceStore,
-  restartStore,
-  resumeStore,
-  setClock,
-  setDisk,
-  slowDisk,
-  timeOutStore,
-} from "../actions/builders";
-import { formatClockRate } from "../state/clock";
-import { describeScheduledCrash, describeDiskFault, describeDisk } from "../words/describe/faults";
+import { addStore, crashStore, pauseStore, replaceStore, restartStore, resumeStore, timeOutStore } from "../actions/builders";
+import type { MenuAction } from "../actions/membershipActions";
+import { isLearner, memberOn, voters } from "../state/members";
+import { findPeer, listRegions } from "../state/regions";
+import { describeScheduledCrash } from "../words/describe/faults";
 import { storeName } from "../words/describe/names";
 import { describeReplacing } from "../words/describe/stores";
-import { formatAlternatives, formatDuration, joinClauses } from "../words/format";
-import { noCluster } from "../state/state";
+import { formatDuration, formatSize } from "../words/format";
+import type { Cluster, Store, Write } from "../state/state";
 import { balanceCommand } from "./balanceCommand";
 import { firstStore, type CommandDefinition, type ParsedCommand } from "./definition";
+import { diskAndClockCommands } from "./diskAndClockCommands";
 import { newFaultCommand, type FaultCommand } from "./faultCommand";
 import {
   exampleStore,
@@ -36,25 +28,14 @@ import {
   whyNoNewStore,
   type CommandLimits,
 } from "./limits";
-import { splitAtArrows } from "./linkCommands";
 import { parseMembershipChange } from "./regionCommands";
 import { CommandSyntaxError, isWord, joinWords, takeFlags, wordFor, type Token } from "./tokenizer";
-import { parseDuration, printDuration } from "./units";
 
 const crashDurabilities: ReadonlyMap<string, CrashDurability> = new Map([
   ["nothing", CrashDurability.UNSPECIFIED],
   ["some", CrashDurability.SOME],
   ["torn", CrashDurability.ALL_BUT_TORN],
 ]);
-
-const diskFaults: ReadonlyMap<string, DiskFault> = new Map([
-  ["full", DiskFault.FULL],
-  ["write-error", DiskFault.WRITE_ERROR],
-  ["sync-error", DiskFault.SYNC_ERROR],
-]);
-
-export const diskStates: readonly string[] = [...diskFaults.keys(), "slow", "ok"];
-export const clockStates: readonly string[] = ["2x", "0.5x", "+5s", "-5s", "late", "ok"];
 
 export const storeCommands: readonly CommandDefinition[] = [
   {
@@ -93,6 +74,12 @@ export const storeCommands: readonly CommandDefinition[] = [
       const how = withStoreId > 0n ? `--with ${storeWord(withStoreId, cluster)}` : "off";
       return `replace ${storeWord(storeId, cluster)} ${how}`;
     },
+    memberMenu({ cluster, can }, { id }) {
+      const newStore = can(Capability.ADD_STORES)
+        ? t("add a store first")
+        : t("start a new store first, with {command}", { command: "raftplay store --join" });
+      return replaceAction(cluster, id, newStore);
+    },
   },
   balanceCommand,
   {
@@ -113,25 +100,6 @@ export const storeCommands: readonly CommandDefinition[] = [
     },
     complete: firstStore,
     print: (action) => action.case === "propose" && action.value.request?.status !== undefined && "status",
-  },
-  {
-    name: "timeout",
-    synonyms: ["elect", "campaign"],
-    needs: Capability.TIME_OUT_STORES,
-    examples: [
-      { template: "timeout {follower}", does: msg("makes its election timer fire now") },
-    ],
-    parse({ name, args, regionId }, limits) {
-      const id = parseSingleStore(name, args, limits);
-      return newFaultCommand(timeOutStore(id, regionId || limits.regionSelected), t("{store} times out", { store: storeName(id) }));
-    },
-    complete: firstStore,
-    print(action, cluster) {
-      if (action.case !== "timeOutStore") return false;
-      const line = `timeout ${storeWord(action.value.storeId, cluster)}`;
-      return [line, `#${action.value.regionId} ${line}`];
-    },
-    covers: (action) => action.case === "timeOutStore" || action.case === "setElectionTimeout",
   },
   {
     name: "crash",
@@ -166,6 +134,25 @@ export const storeCommands: readonly CommandDefinition[] = [
       const keep = durability !== CrashDurability.UNSPECIFIED && `--keep ${wordFor(crashDurabilities, durability)}`;
       return joinWords("crash", storeWord(storeId, cluster), moment === CrashMoment.BEFORE_SYNC && "before sync", keep);
     },
+    processMenu: (menu, store) =>
+      store.up && menu.action(tc("verb", "Crash"), describeCrashLoss(store, menu.nowMicros), crashStore(store.id), "", true),
+    faultMenu(menu, store) {
+      if (!store.up) return false;
+      const alreadyScheduled = store.crashMoment !== CrashMoment.UNSPECIFIED ? t("a crash is already scheduled") : "";
+      return [
+        menu.action(
+          t("Crash before the next sync"),
+          t("after its next batch is written and before it is synced"),
+          crashStore(store.id, { moment: CrashMoment.BEFORE_SYNC }),
+          alreadyScheduled,
+          true,
+        ),
+        menu.group(t("Crash with partial writes"), t("some unsynced writes survive"), [
+          menu.action(t("Crash and keep some writes"), t("a random number of unsynced batches survives"), crashStore(store.id, { keeps: CrashDurability.SOME }), "", true),
+          menu.action(t("Crash and tear the last write"), t("all unsynced batches survive, but the last one is incomplete"), crashStore(store.id, { keeps: CrashDurability.ALL_BUT_TORN }), "", true),
+        ]),
+      ];
+    },
   },
   {
     name: "restart",
@@ -192,6 +179,40 @@ export const storeCommands: readonly CommandDefinition[] = [
     },
     complete: ({ args, stores }) => [stores, ["--wiped"]][args.length] ?? [],
     print: (action, cluster) => action.case === "restartStore" && joinWords("restart", storeWord(action.value.storeId, cluster), action.value.wiped && "--wiped"),
+    processMenu: (menu, { id, up }) => !up && menu.action(t("Restart"), t("with everything that its disk had synced"), restartStore(id)),
+    faultMenu(menu, { id, up }) {
+      const detail = t("it has lost every vote and entry, which Raft does not tolerate");
+      return !up && menu.action(t("Restart with an empty disk"), detail, restartStore(id, true), "", true);
+    },
+  },
+  {
+    name: "timeout",
+    synonyms: ["elect", "campaign"],
+    needs: Capability.TIME_OUT_STORES,
+    examples: [
+      { template: "timeout {follower}", does: msg("makes its election timer fire now") },
+    ],
+    parse({ name, args, regionId }, limits) {
+      const id = parseSingleStore(name, args, limits);
+      return newFaultCommand(timeOutStore(id, regionId || limits.regionSelected), t("{store} times out", { store: storeName(id) }));
+    },
+    complete: firstStore,
+    print(action, cluster) {
+      if (action.case !== "timeOutStore") return false;
+      const line = `timeout ${storeWord(action.value.storeId, cluster)}`;
+      return [line, `#${action.value.regionId} ${line}`];
+    },
+    covers: (action) => action.case === "timeOutStore" || action.case === "setElectionTimeout",
+    processMenu(menu, store) {
+      const peer = findPeer(store, menu.regionId);
+      if (!store.up || !peer || peer.role === Role.LEADER || peer.uninitialized) return false;
+      const refusal = isLearner(peer) ? t("a learner does not stand for election") : store.paused ? t("it is paused") : "";
+      const opensDialog = { kind: "electionTimeout", storeId: store.id } as const;
+      return [
+        { name: t("Time out now"), detail: t("its election timer fires"), refusal, action: timeOutStore(store.id, peer.regionId) },
+        { name: t("Set election timeout…"), detail: t("how soon it starts an election"), refusal, action: null, opensDialog },
+      ];
+    },
   },
   {
     name: "pause",
@@ -209,6 +230,10 @@ export const storeCommands: readonly CommandDefinition[] = [
     },
     complete: firstStore,
     print: (action, cluster) => action.case === "pauseStore" && `pause ${storeWord(action.value.storeId, cluster)}`,
+    faultMenu(menu, { id, up, paused }) {
+      const detail = t("its process stops while time goes on, as in a long garbage collection");
+      return up && !paused && menu.action(tc("a store", "Pause"), detail, pauseStore(id));
+    },
   },
   {
     name: "resume",
@@ -221,53 +246,10 @@ export const storeCommands: readonly CommandDefinition[] = [
     },
     complete: firstStore,
     print: (action, cluster) => action.case === "resumeStore" && `resume ${storeWord(action.value.storeId, cluster)}`,
+    faultMenu: (menu, { id, up, paused }) =>
+      up && paused && menu.action(tc("a store", "Resume"), t("it continues where it stopped"), resumeStore(id)),
   },
-  {
-    name: "disk",
-    needs: Capability.CHANGE_DISK,
-    examples: [
-      {
-        template: "disk {running} full",
-        does: msg("makes every write fail; also: write-error or sync-error (only the next one fails)"),
-        needs: Capability.FAIL_DISKS,
-      },
-      { template: "disk {running} slow 200ms", does: msg("makes each sync take 200 ms") },
-      { template: "disk {badDisk} ok", does: msg("ends the faults of its disk") },
-    ],
-    parse: ({ args }, limits) => parseDisk(splitAtArrows(args), limits),
-    complete: ({ args, stores }) => [stores, diskStates][args.length] ?? [],
-    print(action, cluster) {
-      if (action.case !== "failDisk" && action.case !== "setDisk") return false;
-      const state =
-        action.case === "failDisk"
-          ? wordFor(diskFaults, action.value.fault)
-          : action.value.disk && `slow ${printDuration(action.value.disk.fsyncMicros)}`;
-      return `disk ${storeWord(action.value.storeId, cluster)} ${state ?? "ok"}`;
-    },
-    covers: (action) => action.case === "failDisk" || action.case === "setDisk" || action.case === "corruptDisk",
-  },
-  {
-    name: "clock",
-    needs: Capability.CHANGE_CLOCKS,
-    examples: [
-      {
-        template: "clock {running} 2x",
-        does: msg("makes the clock run twice as fast; also: +5s (jump), late 50ms (delayed ticks), ok"),
-      },
-    ],
-    parse: ({ args }, limits) => parseClock(splitAtArrows(args), limits),
-    complete: ({ args, stores }) => [stores, clockStates][args.length] ?? [],
-    print(action, cluster) {
-      if (action.case !== "setClock") return false;
-      const { storeId, clock, jumpMicros } = action.value;
-      const rate = `${(clock?.ratePpm ?? 0) / 1_000_000}x`;
-      const late = `late ${printDuration(clock?.tickJitterMicros ?? 0n)}`;
-      const jump = jumpMicros < 0n ? `-${printDuration(-jumpMicros)}` : `+${printDuration(jumpMicros)}`;
-      // A setting that stays as it is can be left out.
-      const settings = ["", "ok", rate, late, `${rate} ${late}`];
-      return settings.map((words) => joinWords("clock", storeWord(storeId, cluster), words, jumpMicros !== 0n && jump));
-    },
-  },
+  ...diskAndClockCommands,
 ];
 
 function parseAddStore(limits: CommandLimits): ParsedCommand {
@@ -311,71 +293,45 @@ function parseCrash(given: readonly Token[], limits: CommandLimits): FaultComman
   return newFaultCommand(crashStore(id, { keeps }), descriptions[keeps]);
 }
 
-function parseDisk(words: readonly string[], limits: CommandLimits): FaultCommand {
-  const [store, state = "", time] = words;
-  if (store === undefined || words.length > 3) {
-    throw new CommandSyntaxError(t("disk takes a store and {states}, for example: disk {store} full", { states: formatAlternatives(diskStates), store: exampleStore(limits) }));
-  }
-  const id = parseStoreId(store, limits);
-  const who = storeName(id);
-  const cluster = limits.cluster ?? noCluster;
-  const own = cluster.config?.disks.some((d) => Number(d.storeId) === id) ?? false;
-  const kind = state.toLowerCase();
-  if (time !== undefined && kind !== "slow") throw new CommandSyntaxError(t("disk {store} {kind} takes no duration; use it with slow: disk {store} slow 200ms", { store: who, kind }));
-  const fault = diskFaults.get(kind);
-  if (fault) return newFaultCommand(failDisk(id, fault), describeDiskFault(who, fault));
-  switch (kind) {
-    case "slow": {
-      const slow = slowDisk(cluster.config, time === undefined ? 0 : parseDuration(time, t("The duration of a sync")));
-      return newFaultCommand(setDisk(slow, id), t("{store}'s disk: {settings}", { store: who, settings: describeDisk(slow) }));
-    }
-    case "ok": {
-      const faulty = (cluster.stores.find((s) => s.id === id)?.diskFault ?? DiskFault.UNSPECIFIED) !== DiskFault.UNSPECIFIED;
-      const like = setDisk(undefined, id);
-      const words = t("{store}'s disk is repaired", { store: who });
-      const canFail = limits.can?.(Capability.FAIL_DISKS) ?? true;
-      if (!canFail || (own && !faulty)) return newFaultCommand(like, words);
-      return newFaultCommand(failDisk(id, DiskFault.UNSPECIFIED), words, ...(own ? [like] : []));
-    }
-    default: {
-      const values = { states: formatAlternatives(diskStates), text: state, store: who };
-      throw new CommandSyntaxError(state ? t("A disk can be {states}, not {text}, for example: disk {store} full", values) : t("A disk can be {states}, for example: disk {store} full", values));
-    }
-  }
+/** Moves all regions from a store, which may be down, to another one. newStore: how to get one if there is none. */
+function replaceAction(cluster: Cluster, storeId: number, newStore: string): MenuAction {
+  const moved = listRegions(cluster).filter((r) => memberOn(r.region, storeId));
+  const submenu = cluster.stores
+    .filter((s) => s.id !== storeId)
+    .map((s): MenuAction => {
+      const shared = moved.filter((r) => voters(r.region).includes(s.id)).length;
+      const refusal = !s.up ? t("it is down") : shared === moved.length ? t("it already has a replica of each region") : "";
+      const detail =
+        shared === 0
+          ? tn(moved.length, "receives its region", "receives its {count} regions")
+          : tn(moved.length, "already has {shared} of its {count} region", "already has {shared} of its {count} regions", { shared });
+      return { name: storeName(s.id), detail, refusal, action: refusal ? null : replaceStore(storeId, s.id) };
+    });
+  const newStoreNeeded = submenu.every((s) => s.refusal) ? newStore : "";
+  return {
+    name: t("Replace with…"),
+    detail: t("moves its regions to another store, one after the other"),
+    refusal: moved.length === 0 ? t("no region has a replica on it") : newStoreNeeded,
+    action: null,
+    submenu,
+  };
 }
 
-function parseClock(words: readonly string[], limits: CommandLimits): FaultCommand {
-  const wrong = () => new CommandSyntaxError(t("clock takes a store and a rate or a jump, for example: clock {store} 2x, or clock {store} +5s", { store: exampleStore(limits) }));
-  const [store, ...rest] = words;
-  if (store === undefined || rest.length === 0) throw wrong();
-  const id = parseStoreId(store, limits);
-  const now = (limits.cluster ?? noCluster).stores.find((s) => s.id === id)?.clock;
-  let ratePpm = now?.ratePpm ?? 1_000_000;
-  let tickJitterMicros = now?.tickJitterMicros ?? 0;
-  let jumpMicros = 0;
-  const who = storeName(id);
-  const does: string[] = [];
-  for (let at = 0; at < rest.length; at++) {
-    const word = rest[at].toLowerCase();
-    const rate = /^(\d{1,3}(?:\.\d{1,4})?)[x×]$/.exec(word);
-    if (rate) {
-      ratePpm = Math.round(Number(rate[1]) * 1_000_000);
-      if (ratePpm === 0) throw new CommandSyntaxError(t("A clock cannot stand still; pause the store instead"));
-      does.push(t("{store}'s clock runs at {rate}", { store: who, rate: formatClockRate(ratePpm) }));
-    } else if (/^[+-]/.test(word)) {
-      jumpMicros = parseDuration(word.slice(1), t("The jump")) * (word.startsWith("-") ? -1 : 1);
-      const jump = { store: who, duration: formatDuration(Math.abs(jumpMicros)) };
-      does.push(jumpMicros < 0 ? t("{store}'s clock jumps {duration} back", jump) : t("{store}'s clock jumps {duration} ahead", jump));
-    } else if (word === "late") {
-      tickJitterMicros = parseDuration(rest[++at] ?? "", t("The delay of ticks"));
-      does.push(t("{store}'s clock ticks late by up to {duration}", { store: who, duration: formatDuration(tickJitterMicros) }));
-    } else if (word === "ok" || word === "true") {
-      ratePpm = 1_000_000;
-      tickJitterMicros = 0;
-      does.push(t("{store}'s clock shows true time", { store: who }));
-    } else {
-      throw wrong();
-    }
-  }
-  return newFaultCommand(setClock(id, { ratePpm, tickJitterMicros: BigInt(tickJitterMicros) }, jumpMicros), joinClauses(does));
+export function describeCrashLoss(store: Store, nowMicros: number): string {
+  const unsynced = store.writes.filter((w) => w.mustSync || !w.written);
+  if (unsynced.length === 0) return t("loses nothing: everything is synced");
+  const bytes = unsynced.reduce((sum, w) => sum + w.sizeBytes, 0);
+  const due = Math.max(...unsynced.map((w) => w.syncedDueMicros || w.writtenDueMicros)) - nowMicros;
+  return t("loses {unsynced} ({size}), which will be synced in {duration}", { unsynced: describeUnsyncedEntries(unsynced), size: formatSize(bytes), duration: formatDuration(Math.max(0, due)) });
+}
+
+/** "entry 9", "entries 7–9", "entries of 2 regions", "its latest term, vote or commit index". */
+function describeUnsyncedEntries(writes: readonly Write[]): string {
+  const logs = writes.flatMap((w) => w.logs).filter((l) => l.firstIndex > 0);
+  if (logs.length === 0) return t("its latest term, vote or commit index");
+  const regions = new Set(logs.map((l) => l.regionId)).size;
+  if (regions > 1) return tn(regions, "entries of {count} region", "entries of {count} regions");
+  const first = Math.min(...logs.map((l) => l.firstIndex));
+  const last = Math.max(...logs.map((l) => l.lastIndex));
+  return first === last ? t("entry {index}", { index: first }) : t("entries {first}–{last}", { first, last });
 }

@@ -2,7 +2,8 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { balance } from "../../model/actions/builders";
-  import { memberActions, type MenuAction } from "../../model/actions/membershipActions";
+  import type { MenuAction } from "../../model/actions/membershipActions";
+  import { memberActions } from "../../model/command/menus";
   import { storeName } from "../../model/words/describe";
   import { toSentence } from "../../model/words/format";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";

@@ -13,7 +13,7 @@
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
-  import { storeActions } from "../stage/menuActions";
+  import type { Menus } from "../widgets/CommandMenu.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import { whyItem, type MenuItem } from "../widgets/Menu.svelte";
   import MenuButton from "../widgets/MenuButton.svelte";
@@ -45,7 +45,7 @@
     return displayRole(store, findPeer(store, onScreen.regionId));
   }
 
-  function menuItems(store: Store): readonly MenuItem[] {
+  function menuItems({ storeActions }: Menus, store: Store): readonly MenuItem[] {
     const actions = storeActions(chosenRun.cluster, store, onScreen.regionId, onScreen.can, onScreen.nowMicros, contributions.of("awaitDevices"));
     const why = whyItem(() => sharedSelection.askWhy({ kind: "store", id: store.id }));
     if (!onScreen.can(Capability.STEP)) return [...actions, why];
@@ -83,7 +83,7 @@
           <b>{storeName(store.id)}</b>
           <span class="role muted ellipsis">{describeRole(store, onScreen.regionId)}</span>
         </button>
-        <MenuButton label={t("Actions for {store}", { store: storeName(store.id) })} items={menuItems(store)} {onchoose} />
+        <MenuButton label={t("Actions for {store}", { store: storeName(store.id) })} items={(menus) => menuItems(menus, store)} {onchoose} />
       </li>
     {/each}
   </ul>

@@ -1,6 +1,6 @@
 <script lang="ts">
   import { t, tc } from "../../i18n";
-  import { linkActions, messageActions } from "../../model/actions/faultActions";
+  import { linkActions, messageActions } from "../../model/command/menus";
   import type { MenuAction } from "../../model/actions/membershipActions";
   import { findCommitStatus } from "../../model/decisions/commit";
   import { describeMissingEntry, isSnapshotProbe, messageDetail, messageStatus, messageTitle, messageTypeName, storeName } from "../../model/words/describe";

@@ -1,5 +1,6 @@
 <script lang="ts">
   import { msg, t, tc, tn } from "../../i18n";
+  import { storeActions } from "../../model/command/menus";
   import { describeEmptyLog, describeEntryState, describeMissingState, describeMoreKeys, describeStopped, describeSynced, displayRoleLabel, hasKnownTerm, storeName, storeNames, storeRoleLabel } from "../../model/words/describe";
   import { firstUncommitted } from "../../model/words/describe/commitBlockers";
   import { describeEntry } from "../../model/words/describe/entries";
@@ -22,7 +23,6 @@
   import { describeVotes } from "../stage/tooltip/tooltipText";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
   import { termName } from "../widgets/termName";
-  import { storeActions } from "../stage/menuActions";
   import type { MenuItem } from "../widgets/Menu.svelte";
   import MenuButton from "../widgets/MenuButton.svelte";
   import ActionButtons from "./ActionButtons.svelte";
@@ -90,7 +90,7 @@
     {#if sharedSelection.opened !== store.id}
       <button class="btn" type="button" title={t("The loop of this store (I)")} onclick={() => (sharedSelection.opened = store.id)}>{t("Look inside")}</button>
     {/if}
-    {#if actions.length > commonActions.length}<MenuButton label={t("More actions on {store}", { store: storeName(store.id) })} items={actions} {onchoose} />{/if}
+    {#if actions.length > commonActions.length}<MenuButton label={t("More actions on {store}", { store: storeName(store.id) })} items={() => actions} {onchoose} />{/if}
   </ActionButtons>
   {#if !store.up || store.outOfReach}
     <p class="muted">{describeStopped(store, todayMicros())}</p>

@@ -65,7 +65,7 @@
       {t("Rule")}
     </button>
   {/if}
-  {#if offered.length > 0}<MenuButton label={t("Commands")} items={offered} onchoose={({ name }) => void learn.run(name)} />{/if}
+  {#if offered.length > 0}<MenuButton label={t("Commands")} items={() => offered} onchoose={({ name }) => void learn.run(name)} />{/if}
   <div class="status" {@attach fitFont(0.93)}>
     <Status />
     {#if isLive() && liveConnection.position.byHand}<span>

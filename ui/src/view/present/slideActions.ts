@@ -3,6 +3,7 @@ import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
 import { partition, propose, setLinks, type Action } from "../../model/actions/builders";
 import { cities } from "../../model/command/keyForm";
+import { processActions } from "../../model/command/menus";
 import { encodeText } from "../../model/state/bytes";
 import { changedLinks } from "../../model/state/linkState";
 import { containsKey, listPeers } from "../../model/state/regions";
@@ -13,7 +14,6 @@ import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import { contributions } from "../session/contributions.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { sharedSelection } from "../session/sharedSelection.svelte";
-import { processActions } from "../stage/menuActions";
 import type { MenuItem } from "../widgets/Menu.svelte";
 
 const item = (name: string, detail: string, action: Action | null): MenuItem => ({ name, detail, action, refusal: "" });
@@ -47,7 +47,7 @@ export function storeMenu(storeId: number): MenuItem[] {
   const others = cluster.stores.flatMap(({ id }) => (id === storeId ? [] : id));
   const cutOff = item(t("Cut off"), t("from all other stores"), partition(PartitionKind.SYMMETRIC, [[storeId], others]));
   return [
-    ...processActions(store, regionId, can, nowMicros).filter(({ action }) => action),
+    ...processActions(cluster, store, regionId, can, nowMicros).filter(({ action }) => action),
     ...(can(Capability.CHANGE_LINKS) && others.length > 0 ? [cutOff] : []),
     ...(can(Capability.PROPOSE) && store.up ? [writeItem(storeId)] : []),
     { ...item(t("Look inside"), t("its event loop at this instant"), null), run: () => (sharedSelection.opened = storeId) },

@@ -22,8 +22,9 @@
   import type { Cluster, Message, Operation, Store } from "../../model/state/state";
   import { findVoterSets } from "../../model/decisions/voterSets";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import type { Menus } from "../widgets/CommandMenu.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
-  import Menu, { whyItem, type MenuItem } from "../widgets/Menu.svelte";
+  import { whyItem, type MenuItem } from "../widgets/Menu.svelte";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import ClientFigure from "./client/ClientFigure.svelte";
   import LinkLayer from "./links/LinkLayer.svelte";
@@ -39,7 +40,6 @@
   import { pointOnCurve, type Point } from "./layout/geometry";
   import { layoutHeldMessages } from "./messages/heldMessageLayout";
   import { linkMidpoint } from "./links/linkAppearance";
-  import { menuActions } from "./menuActions";
   import { keepTime, type RunningTime } from "./messages/messageMotion";
   import { LaneAssigner, messageProgress } from "./messages/messageShape";
   import { findElement } from "./layout/stageElements";
@@ -311,6 +311,12 @@
     return [...inside, whyItem(() => onwhy(of))];
   }
 
+  function menuItems({ menuActions }: Menus): readonly MenuItem[] {
+    if (!menu) return [];
+    if (onSlide && menu.of.kind === "store") return onSlide.menuOf(menu.of.id);
+    return [...menuActions(menu.of, cluster, regionId, can, nowMicros, awaitDevices), ...questionsAbout(menu.of)];
+  }
+
   // The partition tool opens with its button, its key, or by drawing a line with Shift.
   let lineStart = $state.raw<Point | null>(null);
   const canPartition = $derived(can(Capability.CHANGE_LINKS));
@@ -455,9 +461,9 @@
       />
     {/snippet}
   </LazyComponent>
-  {#if menu}
-    <Menu title={menu.title} items={onSlide && menu.of.kind === "store" ? onSlide.menuOf(menu.of.id) : [...menuActions(menu.of, cluster, regionId, can, nowMicros, awaitDevices), ...questionsAbout(menu.of)]} anchor={menu.anchor} onclose={closeMenu} />
-  {/if}
+  <LazyComponent wanted={menu !== null} load={() => import("../widgets/CommandMenu.svelte")}>
+    {#snippet children(Menu)}{#if menu}<Menu title={menu.title} items={menuItems} anchor={menu.anchor} onclose={closeMenu} />{/if}{/snippet}
+  </LazyComponent>
   {#if stale}
     <p class="corner age">{stale}</p>
   {:else if isSampled}

@@ -1,7 +1,7 @@
 <!-- The keys, leader and members of the region on the stage. -->
 <script lang="ts">
   import { msg, t, tc } from "../../i18n";
-  import { regionActions, type MenuAction } from "../../model/actions/membershipActions";
+  import { leaveAction, type MenuAction } from "../../model/actions/membershipActions";
   import { storeName, storeNames } from "../../model/words/describe";
   import { describeKeyRange, formatEpoch } from "../../model/words/describe/names";
   import { formatSize } from "../../model/words/format";
@@ -27,8 +27,8 @@
   const size = $derived(shown?.leader && onScreen.isSimulated ? peerSizeBytes(shown.leader) : null);
   const joint = $derived(shown !== undefined && isJoint(shown.region));
 
-  const actions = $derived(onScreen.can(Capability.CHANGE_REGIONS) ? regionActions(chosenRun.cluster, onScreen.regionId) : []);
-  const leave = $derived(actions.find((a) => a.leavesJoint && !a.refusal));
+  const canChange = $derived(onScreen.can(Capability.CHANGE_REGIONS));
+  const leave = $derived(canChange ? leaveAction(chosenRun.cluster, onScreen.regionId) : null);
 </script>
 
 <section class="regions" aria-label={t("Regions")}>
@@ -44,7 +44,7 @@
           <span class="wait">{t("only its roles are known at this instant")}</span>
         {:else if joint}
           <span class="wait"><GlossaryTerm of="joint" /></span>
-          {#if leave}
+          {#if leave?.action}
             <button class="as-link" type="button" onclick={() => onchoose(leave)}>{leave.name}</button>
           {/if}
         {:else if severalRegions || voters(shown.region).length < onScreen.cluster.stores.length}
@@ -62,8 +62,8 @@
       </p>
       <button id="rules-button" class="legend" type="button" aria-expanded={reference.shown === "rules"} onclick={() => toggleReference("rules")}>{t("Rules")}</button>
       <button class="legend" type="button" aria-expanded={reference.shown === "legend"} onclick={() => toggleReference("legend")}>{t("Legend")}</button>
-      {#if actions.length > 0}
-        <MenuButton label={t("Actions for region {region}", { region: shown.id })} items={actions} {onchoose} />
+      {#if canChange}
+        <MenuButton label={t("Actions for region {region}", { region: shown.id })} items={({ regionActions }) => regionActions(chosenRun.cluster, onScreen.regionId)} {onchoose} />
       {/if}
     </div>
   {:else}

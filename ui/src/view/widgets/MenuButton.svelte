@@ -1,12 +1,14 @@
 <!-- A button that opens a menu of actions. -->
 <script lang="ts">
   import Ellipsis from "@lucide/svelte/icons/ellipsis";
-  import Menu, { type MenuItem } from "./Menu.svelte";
+  import type { Menus } from "./CommandMenu.svelte";
+  import LazyComponent from "./LazyComponent.svelte";
+  import type { MenuItem } from "./Menu.svelte";
 
   interface Props {
     /** The button's accessible name, and the menu's title. */
     label: string;
-    items: readonly MenuItem[];
+    items: (menus: Menus) => readonly MenuItem[];
     onchoose: (item: MenuItem) => void;
   }
 
@@ -31,7 +33,9 @@
 <button bind:this={button} type="button" aria-label={label} aria-haspopup="menu" aria-expanded={anchor !== null} onclick={() => (anchor = anchor ? null : button.getBoundingClientRect())} {onkeydown}>
   <Ellipsis aria-hidden="true" size="1.1rem" />
 </button>
-{#if anchor}<Menu title={label} {items} {anchor} onclose={close} />{/if}
+<LazyComponent wanted={anchor !== null} load={() => import("./CommandMenu.svelte")}>
+  {#snippet children(Menu)}{#if anchor}<Menu title={label} {items} {anchor} onclose={close} />{/if}{/snippet}
+</LazyComponent>
 
 <style>
   button {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { PeerRole } from "../../../pb/metapb/v1/metapb_pb";
 import { PeerOrigin, RegionChangeReason, Role, SnapshotStage } from "../../../pb/sessionpb/v1/event_pb";
-import { memberActions, regionActions } from "../../actions/membershipActions";
+import { memberActions, regionActions } from "../../command/menus";
 import { parseCommand } from "../../command/parseCommand";
 import { eventSentence } from "../../words/describe/events";
 import { describeKeyRange } from "../../words/describe/names";

@@ -1,15 +1,14 @@
 import { describe, expect, it } from "vitest";
-import { unsupportedReason } from "../../model/actions/capabilities";
-import { linkActions, messageActions } from "../../model/actions/faultActions";
-import type { MenuAction } from "../../model/actions/membershipActions";
-import { trueTime } from "../../model/state/clock";
-import { applyEvent } from "../../model/state/reducer/clusterReducer";
-import { noCluster, type Cluster, type Message, type Peer, type Store, type Write } from "../../model/state/state";
+import { unsupportedReason } from "../actions/capabilities";
+import type { MenuAction } from "../actions/membershipActions";
+import { trueTime } from "../state/clock";
+import { applyEvent } from "../state/reducer/clusterReducer";
+import { noCluster, type Cluster, type Message, type Peer, type Store, type Write } from "../state/state";
 import { EventScript } from "../../../tools/testing/eventScript";
 import { HoldReason, Role } from "../../pb/sessionpb/v1/event_pb";
 import { CrashDurability, CrashMoment, DiskFault, MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
-import { storeActions } from "./menuActions";
+import { linkActions, messageActions, storeActions } from "./menus";
 
 const all = (capability: Capability) => capability !== Capability.CHANGE_REGIONS && capability !== Capability.REPLACE_STORES;
 const none = () => false;
