@@ -447,7 +447,7 @@ export class LessonPlayer {
 
 /** The same actions at the same times, up to the run's position. begin: the same run at the position at which the new one is shown. */
 function repeatRun({ version, actions, actionsDone }: Run, config: Config, without: readonly string[], begin: Run): Run {
-  // An action that would bring back a setting of one that is left out differs from the start, too.
+  // An action lists all settings. Comparing it with the start also leaves out those that would bring a left-out setting back.
   const start = { ...noCluster, config: begin.config ?? null };
   const repeated = (count: number) => actions.slice(0, count).filter((a) => !findExcluded(without, a, start));
   const position = { actionsDone: repeated(begin.actionsDone).length, nowMicros: begin.nowMicros, byTime: true };

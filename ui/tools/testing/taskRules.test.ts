@@ -53,3 +53,11 @@ test("an unknown word in a rule gets a warning with its line, and is no mistake"
     { line: 12, sentence: expect.stringContaining("“crash s1”") },
   ]);
 });
+
+test.each([
+  ["cut", "cut S1 S2\nrepair\ncrash S1\nput clog 1", ["cut", "repair"]],
+  ["add", "#1 change add S6 remove S2", ["add", "remove"]],
+])("only %s still allows a solution that earlier versions accepted", (only, solution, allowed) => {
+  const lesson = lessonWith(`only ${only}\n~~~\n~~~solution\n${solution}`);
+  expect(lesson.steps[0].task!.rules.only).toEqual(allowed);
+});
