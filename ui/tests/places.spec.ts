@@ -78,8 +78,10 @@ test("in Try both, commands reach the chosen run, and equal runs have no differe
   await target.selectOption("To the other run");
   await playground.order("crash S4");
   await expect(page.getByText(/^First difference, at .*, in the other run: S4 crashes/)).toBeVisible();
-  await expect(playground.store(/^S4, down/)).toBeHidden();
+  await expect(page.getByRole("heading", { name: "Stores of the other run" })).toBeVisible();
+  await expect(playground.store(/^S4, down/)).toBeVisible();
   await target.selectOption("To both runs");
+  await expect(playground.store(/^S4, down/)).toBeHidden();
   await playground.send("crash S4");
   await expect(page.getByRole("alert")).toHaveText("In the other run: S4 is already down. In this run, it was done.");
   await expect(same).toBeVisible();

@@ -55,7 +55,7 @@
 </script>
 
 <section aria-labelledby="stores-title">
-  <h2 id="stores-title">{t("Stores")}</h2>
+  <h2 id="stores-title">{chosenRun.isOther ? t("Stores of the other run") : t("Stores")}</h2>
   {#if stores.length === 0}
     <p class="muted">{t("The stores will appear when the cluster starts.")}</p>
   {/if}

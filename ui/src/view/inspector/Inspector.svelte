@@ -17,6 +17,7 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { historyCheck } from "../checks/historyCheck.svelte";
   import { openedRecording } from "../recording/openedRecording.svelte";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -159,7 +160,7 @@
     {#snippet children(LinkDetails)}
       {#if selected.kind === "link"}
         <LinkDetails a={selected.a} b={selected.b}>
-          {#snippet actions()}<ActionButtons actions={linkActions(cluster, selected.a, selected.b, onScreen.can)} {onchoose} />{/snippet}
+          {#snippet actions()}<ActionButtons actions={linkActions(chosenRun.cluster, selected.a, selected.b, onScreen.can)} {onchoose} />{/snippet}
         </LinkDetails>
       {/if}
     {/snippet}

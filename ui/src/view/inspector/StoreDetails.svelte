@@ -13,6 +13,7 @@
   import type { Store } from "../../model/state/state";
   import { Role } from "../../pb/sessionpb/v1/event_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { onScreen } from "../session/onScreen.svelte";
@@ -65,7 +66,8 @@
 
   /** A lesson shows the leader's details to be read. */
   const offersActions = $derived(sharedSelection.selected.kind === "store" || !contributions.activity.guided);
-  const actions = $derived(offersActions ? storeActions(onScreen.cluster, store, regionId, onScreen.can, onScreen.nowMicros, contributions.of("awaitDevices")) : []);
+  const target = $derived(chosenRun.isOther ? chosenRun.cluster.stores.find(({ id }) => id === store.id) : store);
+  const actions = $derived(offersActions && target ? storeActions(chosenRun.cluster, target, regionId, onScreen.can, onScreen.nowMicros, contributions.of("awaitDevices")) : []);
 
   /** Those that get a button of their own. */
   const commonActions = $derived(actions.filter(({ isCommon }) => isCommon));

@@ -8,6 +8,7 @@
   import { onScreen } from "../session/onScreen.svelte";
   import { preferences } from "../session/preferences.svelte";
   import { reference } from "../session/reference.svelte";
+  import { sharedSelection } from "../session/sharedSelection.svelte";
   import { choose, closeDetails, controls } from "../shell/controls.svelte";
   import Panel from "../shell/Panel.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
@@ -31,8 +32,8 @@
   }
 
   function act(item: MenuItem): void {
-    // The details describe this run, so their buttons act like the menus of its stage.
-    choose(item, "this");
+    // In another run, the same number may be that of another message.
+    choose(item, sharedSelection.selected.kind === "message" ? "this" : undefined);
     closeSheet();
   }
 

@@ -5,6 +5,7 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { violatingStores } from "../checks/shownViolation.svelte";
   import { sendsByForm } from "../clients/ClientButtons.svelte";
+  import { chosenRun } from "../session/chosenRun.svelte";
   import { commands } from "../session/commands";
   import { contributions } from "../session/contributions.svelte";
   import { dialogs } from "../session/dialogs.svelte";
@@ -17,9 +18,9 @@
   const { activity, focus } = $derived(contributions);
   const overlay = $derived(activity.overlay as ComponentProps<typeof Stage>["overlay"]);
 
-  /** Does something in the run on the stage, and not in one that it is compared with. */
-  function act(action: Action): void {
-    void commands.act(action, "this");
+  /** Only this stage has the partition tool, so it also serves the other run. */
+  function partition(action: Action): void {
+    void commands.act(action, chosenRun.isOther ? "other" : "this");
   }
 </script>
 
@@ -37,8 +38,8 @@
   reducedMotion={preferences.reducedMotion}
   can={onScreen.can}
   bind:partitioning={dialogs.partition}
-  onchoose={(item) => (item.action ? act(item.action) : choose(item))}
-  onaction={act}
+  onchoose={(item) => choose(item, "this")}
+  onaction={partition}
   playing={onScreen.playing}
   speedPpm={onScreen.speedPpm}
   pointsAt={focus.pointsAt}

@@ -42,13 +42,13 @@ function repeatWith(change: (config: Config) => void, sentence: string): Promise
 }
 
 async function repeatThisRun(change: (config: Config) => void, sentence: string): Promise<void> {
-  const { playing: play, signal } = onScreen;
+  const { playing: play, runNumber, signal } = onScreen;
   const run = await runs.exportRun();
   if (!run?.config || signal.aborted) return;
-  const outline = (): string => [onScreen.runNumber, onScreen.status?.branchId, onScreen.status?.actions].join();
+  const outline = (): string => [onScreen.status?.branchId, onScreen.status?.actions].join();
   const before = outline();
   const branches = await repeatBranches(change).catch(() => null);
-  if (signal.aborted) return;
+  if (signal.aborted || runNumber !== onScreen.runNumber) return;
   if (branches === null) return notices.error(t("The branches of this run could not be repeated, so nothing has changed."));
   // The user has acted meanwhile, which must not be lost.
   if (outline() !== before) return repeatThisRun(change, sentence);

@@ -26,7 +26,10 @@ export async function repeatBranches(change: (config: Config) => void) {
       const run = repeatedRun(branch.run!, change);
       // Just before the fork, the two branches are certain to be the same.
       const forkSeq = branch.parentId > 0 ? await seqAt(core, run, branch.forkMicros - 1n) : 0n;
-      const headSeq = await seqAt(core, run, await endOf(core, branch, kept));
+      // A fork can be later than the last event, and the branch must reach it.
+      const forks = kept.list.branches.filter((b) => b === branch || b.parentId === branch.id);
+      const times = [await endOf(core, branch, kept), ...forks.map(({ forkMicros }) => forkMicros)];
+      const headSeq = await seqAt(core, run, BigInt(Math.max(...times.map(Number))));
       branches.push({ ...branch, run, forkSeq, headSeq });
     }
   }, onScreen.signal);
