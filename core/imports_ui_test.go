@@ -91,7 +91,7 @@ var uiMayImport = map[string][]string{
 	"view/recording": {"i18n", "model", "pb", "source", "view/live", "view/navigation", "view/past", "view/session", "view/widgets"},
 	"view/revision": {"i18n", "lesson", "model", "pb", "source", "view/navigation", "view/session", "view/session/commands",
 		"view/session/runs"},
-	"view/rules":   {"i18n", "lesson", "model", "pb", "view/compare", "view/present", "view/session", "view/session/commands",
+	"view/rules": {"i18n", "lesson", "model", "pb", "view/compare", "view/present", "view/session", "view/session/commands",
 		"view/session/runs"},
 	"view/session": {"i18n", "lesson", "model", "pb", "source"},
 	"view/shell": {"i18n", "model", "pb", "source", "view/navigation", "view/session", "view/session/commands",
