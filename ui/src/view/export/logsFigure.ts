@@ -93,7 +93,7 @@ export function drawLogs(
     { "font-family": portableFonts(theme("--font")), "font-size": 12 },
     line(0, ...header),
     ...rows.map((row, i) => line(i + 1, ...drawRow(row))),
-    ...(columns.length > 0 ? [line(Math.max(rows.length, rowsReserved) + 1, ...drawKey(logs, theme))] : []),
+    ...(columns.length > 0 ? [line(Math.max(rows.length, rowsReserved) + 1, ...drawKey(logs, width, theme))] : []),
   );
   return {
     content,
@@ -171,7 +171,8 @@ function drawMarks({ matchAfter, nextAfter }: Pick<Cell, "matchAfter" | "nextAft
   return paths.map((d) => newElement("path", { d, fill: theme("--leader") }));
 }
 
-function drawKey(logs: readonly StoreLog[], theme: ThemeValues): SVGElement[] {
+/** Items that do not fit are left out whole. */
+function drawKey(logs: readonly StoreLog[], width: number, theme: ThemeValues): SVGElement[] {
   const muted = theme("--muted");
   const entry = (look: Partial<EntryLook>) => (x: number) =>
     drawEntry({ committed: false, unaware: false, applied: false, synced: true, ...look }, x, 18, muted, theme);
@@ -188,7 +189,9 @@ function drawKey(logs: readonly StoreLog[], theme: ThemeValues): SVGElement[] {
   let next = margin;
   return items.flatMap(([words, draw]) => {
     const x = next;
-    next += 38 + canvasTheme.measure(words, 12);
+    const right = x + 20 + canvasTheme.measure(words, 12);
+    next = right + 18;
+    if (right > width) return [];
     return [newElement("g", { transform: `translate(${x} 5) scale(0.7)` }, ...draw(4)), text(x + 20, muted, words)];
   });
 }

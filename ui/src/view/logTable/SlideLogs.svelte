@@ -4,7 +4,7 @@
   import type { Named, Part } from "../../lesson/lesson";
   import { describeCommitStatus } from "../../model/words/describe/entries";
   import { shortStoreName } from "../../model/words/describe/names";
-  import { hollowStatus, readLogs, type StoreLog } from "../../model/logTable/storeLogs";
+  import { hasUnaware, hollowStatus, readLogs, type StoreLog } from "../../model/logTable/storeLogs";
   import type { Cluster } from "../../model/state/state";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import { countColumns } from "../widgets/fitText";
@@ -95,8 +95,12 @@
         <span>{t("Commits are hidden until the answer.")}</span>
       {:else}
         <span><i class="log-box entry committed"></i>{t("committed")}</span>
-        <span><i class="log-box entry unaware"></i>{describeCommitStatus("unaware")}</span>
-        <span><i class="log-box entry"></i>{describeCommitStatus(hollowStatus(logs))}</span>
+        <!-- The line has room for only one more look. -->
+        {#if hasUnaware(logs)}
+          <span><i class="log-box entry unaware"></i>{describeCommitStatus("unaware")}</span>
+        {:else}
+          <span><i class="log-box entry"></i>{describeCommitStatus(hollowStatus(logs))}</span>
+        {/if}
       {/if}
     </p>
   {/if}
