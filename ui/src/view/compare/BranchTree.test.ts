@@ -101,3 +101,12 @@ test("branches stay when a rule is changed, changed back, and the run is restore
   await click("Restore the previous run");
   await expectBranches([Bug.COMMIT_NEEDS_ALL]);
 });
+
+test("after a double click on a rule change, the run without it can be restored", async () => {
+  await branchAtStart("crash S4");
+  const answers = await Promise.all([1, 2].map(() => changeRule(Bug.COMMIT_NEEDS_ALL, true)));
+  expect(answers).toEqual(["", "Nothing has changed: it was already so."]);
+  await settle();
+  await click("Restore the previous run");
+  expect([onScreen.config!.bugs, counted()]).toEqual([[], 2]);
+});

@@ -16,8 +16,21 @@ import { repeatBranches } from "./repeatBranches";
 
 export const canChangeRules = (): boolean => onScreen.isSimulated && contributions.activity.ownsRun === true;
 
+/** A change builds on the run that the one before it leaves, so it waits for that one. */
+let latestChange: Promise<unknown> = Promise.resolve();
+
+function inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
+  const result = latestChange.then(change, change);
+  latestChange = result;
+  return result;
+}
+
 /** Bug.UNSPECIFIED stands for all changes, and restores the rules. Resolves with the sentence that says why nothing was done, or "". */
-export async function changeRule(change: Bug, isOn: boolean): Promise<string> {
+export function changeRule(change: Bug, isOn: boolean): Promise<string> {
+  return inTurn(() => changeRuleNow(change, isOn));
+}
+
+async function changeRuleNow(change: Bug, isOn: boolean): Promise<string> {
   if (!canChangeRules()) return t("Rules can be changed only in the playground.");
   const adds = isOn && change !== Bug.UNSPECIFIED;
   const isMeant = (bug: Bug): boolean => (change === Bug.UNSPECIFIED ? changesARule(bug) : bug === change);
@@ -34,7 +47,7 @@ export async function changeRule(change: Bug, isOn: boolean): Promise<string> {
 
 export function repeatAsInThePaper(): Promise<void> {
   const sentence = t("The run was repeated from its start as in the paper, with the same actions.");
-  return repeatWith((config) => Object.assign(config.raft!, paperOptions), sentence);
+  return inTurn(() => repeatWith((config) => Object.assign(config.raft!, paperOptions), sentence));
 }
 
 function repeatWith(change: (config: Config) => void, sentence: string): Promise<void> {
