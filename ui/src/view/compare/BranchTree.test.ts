@@ -110,3 +110,18 @@ test("after a double click on a rule change, the run without it can be restored"
   await click("Restore the previous run");
   expect([onScreen.config!.bugs, counted()]).toEqual([[], 2]);
 });
+
+test("after a rule change in both runs, the other run is still kept as a branch", async () => {
+  await until("a store leads");
+  await click("Branches");
+  await click("Try both");
+  await changeRule(Bug.COMMIT_NEEDS_ALL, true);
+  await settle();
+  await select("Commands go to", "To the other run");
+  await send("crash S5");
+  await click("End the comparison");
+  expect(counted()).toBe(2);
+  await playback.switchBranch(2);
+  await until("0.1 s pass");
+  expect(onScreen.cluster.stores[4].up).toBe(false);
+});

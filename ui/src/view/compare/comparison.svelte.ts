@@ -1,4 +1,5 @@
 /** A second run beside the one that the session shows. It is always at the same time. */
+import { equals } from "@bufbuild/protobuf";
 import { untrack } from "svelte";
 import { fromCore, say, t } from "../../i18n";
 import { describeOutcomes, describeOwnSettings, outcomeOf } from "../../model/comparison/comparison";
@@ -8,7 +9,7 @@ import type { Cluster } from "../../model/state/state";
 import { capitalize, formatList, joinSentences, toSentence } from "../../model/words/format";
 import type { HistoryEvent } from "../../model/history/historyEvent";
 import { noSessionState, type SessionState } from "../../model/history/sessionState";
-import type { Config, Run } from "../../pb/sessionpb/v1/run_pb";
+import { ConfigSchema, type Config, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { StepUnit, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import type { EventLog } from "../../source/events/eventLog";
 import { Simulation } from "../../source/simulation/simulation";
@@ -122,7 +123,9 @@ export class Comparison implements OtherRun {
     if (choice !== "other") await here();
     const own = signal.aborted ? null : await runs.exportRun();
     if (!own?.config) return;
-    await this.withRun(choice === "this" ? other : repeatedRun(other, change), own.config);
+    const repeated = choice === "this" ? other : repeatedRun(other, change);
+    await this.withRun(repeated, own.config);
+    this.#isFork = choice === "both" && equals(ConfigSchema, repeated.config!, own.config);
     this.choice = choice;
     resume();
   }
