@@ -17,7 +17,8 @@
     refusal?: string;
     /** Whether think time, timeout and attempts are offered. */
     hasTiming?: boolean;
-    onchange: (workloads: readonly Workload[]) => void;
+    /** Gets the change as a function, so that it can be made in each of two runs. */
+    onchange: (change: (before: readonly Workload[]) => readonly Workload[]) => void;
   }
 
   const { workloads, disabled = false, refusal = "", hasTiming = true, onchange }: Props = $props();
@@ -36,14 +37,16 @@
   const attempts = $derived(choices([1, 2, 3, 5, 10], timing.attemptsMax));
 
   function setClients(kind: WorkloadKind, clients: number): void {
-    const changed = withClients(workloads, kind, Math.max(0, clients));
     // Each client keeps its pace, as far as the source allows.
     const rateMax = onScreen.hello?.limits?.operationsPerSecondMax || Infinity;
-    onchange(commandsPerSecond(changed) > rateMax ? withRate(changed, rateMax) : changed);
+    onchange((before) => {
+      const changed = withClients(before, kind, Math.max(0, clients));
+      return commandsPerSecond(changed) > rateMax ? withRate(changed, rateMax) : changed;
+    });
   }
 
   function changeTiming(changed: Partial<WorkloadTiming>): void {
-    onchange(withTiming(workloads, { ...timing, ...changed }));
+    onchange((before) => withTiming(before, { ...workloadTiming(before), ...changed }));
   }
 </script>
 

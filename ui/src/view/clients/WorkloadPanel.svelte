@@ -48,8 +48,8 @@
     ].filter(({ text }) => text);
   });
 
-  function change(next: readonly Workload[]): void {
-    void commands.act(setWorkloads(next));
+  function change(changed: (before: readonly Workload[]) => readonly Workload[]): void {
+    void commands.act(({ config }) => setWorkloads(changed(config?.workloads ?? [])));
   }
 </script>
 

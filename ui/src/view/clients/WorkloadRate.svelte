@@ -39,7 +39,7 @@
   async function change(): Promise<void> {
     try {
       const rate = parseRate(typed, workloads, onScreen.hello?.limits?.operationsPerSecondMax ?? 0);
-      error = await commands.actQuietly(setWorkloads(withRate(workloads, rate)));
+      error = await commands.actQuietly(({ config }) => setWorkloads(withRate(config?.workloads ?? [], rate)));
     } catch (thrown) {
       if (!(thrown instanceof CommandSyntaxError)) throw thrown;
       error = toSentence(thrown.message);

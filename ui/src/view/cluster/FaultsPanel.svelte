@@ -5,6 +5,7 @@
   import { listActiveFaults, type Fault } from "../../model/actions/activeFaults";
   import { heal } from "../../model/actions/builders";
   import { refusalReason } from "../../model/actions/capabilities";
+  import type { Cluster } from "../../model/state/state";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { chosenRun } from "../session/chosenRun.svelte";
   import { commands } from "../session/commands";
@@ -26,7 +27,9 @@
     if (!messages) return touch ? t("Tap a link, or press and hold a store to cause a fault.") : t("Click a link, or right-click a store to cause a fault.");
     return touch ? t("Tap a link, or press and hold a store or a message to cause a fault.") : t("Click a link, or right-click a store or a message to cause a fault.");
   });
-  const faults = $derived(listActiveFaults(chosenRun.cluster, onScreen.nowMicros, onScreen.hello?.live !== undefined));
+  const faultsIn = (cluster: Cluster) =>
+    listActiveFaults(cluster, onScreen.nowMicros, onScreen.hello?.live !== undefined);
+  const faults = $derived(faultsIn(chosenRun.cluster));
   const healRefusal = $derived(refusalReason(heal(), onScreen.can));
 
   const canRepair = (fault: Fault) => !contributions.of("awaitDevices")?.includes(fault.storeId);
@@ -35,8 +38,10 @@
     return fault.actions.map((action) => refusalReason(action, onScreen.can)).find((refusal) => refusal !== "") ?? "";
   }
 
-  async function repair(fault: Fault): Promise<void> {
-    for (const action of fault.actions) if ((await commands.act(action)) === null) return;
+  /** Another run is repaired only if it has the same fault. */
+  function repair({ description }: Fault): Promise<void> {
+    const isSame = (fault: Fault): boolean => fault.description === description;
+    return commands.actAsNeeded((cluster) => faultsIn(cluster).find(isSame)?.actions ?? []);
   }
 
   /**
@@ -47,7 +52,8 @@
     if ((await commands.act(heal())) === null) return;
     // A live cluster has none of these, and its picture may not show the healing yet.
     if (onScreen.hello?.live) return;
-    for (const fault of listActiveFaults(chosenRun.cluster, onScreen.nowMicros).filter(canRepair)) await repair(fault);
+    const remainingIn = (cluster: Cluster) => faultsIn(cluster).filter(canRepair);
+    await commands.actAsNeeded((cluster) => remainingIn(cluster).flatMap(({ actions }) => actions));
   }
 </script>
 

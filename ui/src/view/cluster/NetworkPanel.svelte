@@ -50,7 +50,10 @@
         stops: sliderStops(latencyMin, Number(limits.latencyMicrosMax)),
         enabled: onScreen.can(Capability.SLOW_LINKS),
         format: formatDuration,
-        set: (v) => changeNetwork({ latencyMicros: BigInt(v), jitterMicros: BigInt(Math.min(jitter, jitterMax(v))) }),
+        set: (v) => (cluster) => {
+          const kept = Math.min(Number(cluster.config!.network!.jitterMicros), jitterMax(v));
+          return changeNetwork({ latencyMicros: BigInt(v), jitterMicros: BigInt(kept) })(cluster);
+        },
       },
       {
         term: "jitter",

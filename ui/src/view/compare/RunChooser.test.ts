@@ -1,10 +1,25 @@
 /** Controls reach the run that the user has chosen under Try both. */
 import { beforeEach, expect, test, vi } from "vitest";
-import { ask, choose, click, closeDialog, elect, find, select, send, settle, textOf, until, usePage } from "../../../tools/testing/page";
+import {
+  ask,
+  choose,
+  click,
+  closeDialog,
+  elect,
+  find,
+  findAll,
+  select,
+  send,
+  settle,
+  textOf,
+  until,
+  usePage,
+} from "../../../tools/testing/page";
 import type { Cluster } from "../../model/state/state";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import { dialogs } from "../session/dialogs.svelte";
 import { onScreen } from "../session/onScreen.svelte";
+import { sharedSelection } from "../session/sharedSelection.svelte";
 import { comparison } from "./comparison.svelte";
 
 usePage();
@@ -73,4 +88,23 @@ test("a setting for both runs leaves their other settings apart", async () => {
   expect(inEach(({ config }) => config!.network!.latencyMicros)).toEqual([30_000n, 30_000n]);
   expect(inEach(({ config }) => config!.network!.lossPpm)).toEqual([0, 10_000]);
   expect(inEach(({ config }) => config!.workloads.length)).toEqual([1, 2]);
+});
+
+test("buttons for both runs leave their other settings apart", async () => {
+  for (const line of ["latency 50ms", "clients bank 1", "clog S1 > S2"]) await send(line);
+  await goTo("To both runs");
+  await send("loss 1%");
+  await click(/^Repair: 1/);
+  expect(inEach(({ config }) => config!.network!.lossPpm)).toEqual([0, 0]);
+  expect(inEach(({ config }) => config!.network!.latencyMicros)).toEqual([20_000n, 50_000n]);
+
+  if (findAll("group", "Workload clients").length === 0) await click("Workloads");
+  await click("Add a client to sets");
+  expect(inEach(({ config }) => config!.workloads.length)).toEqual([1, 2]);
+
+  sharedSelection.select({ kind: "link", a: 1, b: 2 });
+  await settle();
+  await click("Cut both ways");
+  expect(inEach(({ config }) => config!.links.some(({ cut }) => cut))).toEqual([true, true]);
+  expect(inEach(({ config }) => config!.links.some((link) => link.clogged))).toEqual([false, true]);
 });

@@ -18,6 +18,7 @@
   import { historyCheck } from "../checks/historyCheck.svelte";
   import { openedRecording } from "../recording/openedRecording.svelte";
   import { chosenRun } from "../session/chosenRun.svelte";
+  import { commands } from "../session/commands";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -111,6 +112,16 @@
       [t("held by"), formatSeries(storesWithEntry(cluster, selected.regionId, entry).map((s) => storeName(s.id)))],
     ];
   });
+
+  /** An action has all of a link's settings, so each run gets its own. */
+  function linkButtons(a: number, b: number): MenuAction[] {
+    const send = (name: string) =>
+      commands.actAsNeeded((run) =>
+        linkActions(run, a, b, onScreen.can).flatMap((item) => (item.name === name && item.action) || []),
+      );
+    const items = linkActions(chosenRun.cluster, a, b, onScreen.can);
+    return items.map((item) => (item.action ? { ...item, run: () => void send(item.name) } : item));
+  }
 </script>
 
 <LazyComponent wanted={sharedSelection.details === "why"} load={() => import("./Why.svelte")}>
@@ -160,7 +171,7 @@
     {#snippet children(LinkDetails)}
       {#if selected.kind === "link"}
         <LinkDetails a={selected.a} b={selected.b}>
-          {#snippet actions()}<ActionButtons actions={linkActions(chosenRun.cluster, selected.a, selected.b, onScreen.can)} {onchoose} />{/snippet}
+          {#snippet actions()}<ActionButtons actions={linkButtons(selected.a, selected.b)} {onchoose} />{/snippet}
         </LinkDetails>
       {/if}
     {/snippet}

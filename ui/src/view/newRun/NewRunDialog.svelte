@@ -244,7 +244,7 @@
     {#if onScreen.capabilities.has(Capability.WORKLOADS)}
       <details>
         <summary>{clients > 0 ? t("Workload clients: {clients}", { clients }) : t("Workload clients")}</summary>
-        <div class="inside"><WorkloadFields {workloads} onchange={(w) => (workloads = w)} /></div>
+        <div class="inside"><WorkloadFields {workloads} onchange={(change) => (workloads = change(workloads))} /></div>
       </details>
     {/if}
     <PlantedBugFields bind:bugs />

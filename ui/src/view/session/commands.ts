@@ -24,7 +24,7 @@ function crashesCancelledBy({ action }: Action, cluster: Cluster): number[] {
 }
 
 /** An action that depends on a run's settings is a function, so that each of two runs keeps its own. */
-export type ActionFor = Action | ((cluster: Cluster) => Action);
+export type ActionFor = Action | ((cluster: Cluster, isOther: boolean) => Action);
 
 /** What a dialog can ask about the chosen run. */
 type Question = Extract<CommandInit, { case: "getKeys" | "checkRecovery" }>;
@@ -39,9 +39,9 @@ class Commands {
    */
   async act(wanted: ActionFor, run: RunChoice = chosenRun.choice): Promise<number | null> {
     const other = run === "this" ? undefined : current.last("otherRun");
-    const actionIn = (cluster: Cluster): Action => (typeof wanted === "function" ? wanted(cluster) : wanted);
+    const actionIn = (cluster: Cluster, isOther: boolean): Action => (typeof wanted === "function" ? wanted(cluster, isOther) : wanted);
     const cluster = other && run === "other" ? other.state.cluster : onScreen.cluster;
-    const action = actionIn(cluster);
+    const action = actionIn(cluster, run === "other");
     const refusal = current.parts.reduce((found, part) => found || (part.admit?.(action) ?? ""), "");
     if (refusal) {
       notices.error(refusal);
@@ -54,7 +54,7 @@ class Commands {
     const { activity } = current;
     const cancelled = crashesCancelledBy(action, cluster);
     const sendHere = () => current.send({ case: "act", value: { action } });
-    const commandThere = (there: Cluster): CommandInit => ({ case: "act", value: { action: actionIn(there) } });
+    const commandThere = (there: Cluster): CommandInit => ({ case: "act", value: { action: actionIn(there, true) } });
     const send = other ? () => other.act(commandThere, run === "both" ? sendHere : undefined) : sendHere;
     const reply = await (activity.act?.(action, send) ?? send());
     if (reply?.failure) this.#notice = notices.current;
@@ -69,6 +69,18 @@ class Commands {
       this.#notice = notices.current;
     }
     return reply.result.case === "act" ? Number(reply.result.value.operationId) : 0;
+  }
+
+  /** Sends each chosen run the actions that it needs, which may be none. Stops at a refusal. */
+  async actAsNeeded(actionsIn: (cluster: Cluster) => readonly Action[]): Promise<void> {
+    const { choice } = chosenRun;
+    const here = choice === "other" ? [] : actionsIn(onScreen.cluster);
+    const there = choice === "this" ? [] : actionsIn(current.last("otherRun")!.state.cluster);
+    const longer = here.length > there.length ? "this" : "other";
+    for (let at = 0; at < Math.max(here.length, there.length); at++) {
+      const run = at < Math.min(here.length, there.length) ? "both" : longer;
+      if ((await this.act((_, isOther) => (isOther ? there : here)[at], run)) === null) return;
+    }
   }
 
   /** For a dialog, which would cover a notice. Resolves with a sentence if the action was refused, and otherwise with "". */
