@@ -21,6 +21,7 @@ import { dialogs } from "../session/dialogs.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { sharedSelection } from "../session/sharedSelection.svelte";
 import { comparison } from "./comparison.svelte";
+import { openComparison } from "./openComparison";
 
 usePage();
 
@@ -34,6 +35,7 @@ function inEach<Fact>(read: (cluster: Cluster) => Fact): Fact[] {
 beforeEach(async () => {
   await elect();
   await ask("put city Kyoto");
+  await openComparison();
   await comparison.tryBoth();
   await settle();
   await goTo("To the other run");
