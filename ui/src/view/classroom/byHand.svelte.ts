@@ -56,7 +56,7 @@ class ByHand {
     const voter = onScreen.cluster.stores.find((s) => s.id === request.to);
     const peer = voter && findPeer(voter, request.regionId);
     const end = peer && logEnd(peer);
-    if (!voter?.up || !end || !isInFlight(request)) this.request = null;
+    if (!voter?.up || voter.paused || !end || !isInFlight(request)) this.request = null;
     else classroom.ask(voteQuestion(voteRequestOf(request, peer, end)), 0);
   }
 
@@ -73,7 +73,7 @@ class ByHand {
     const own = await this.#waitForAnswer(request, runNumber);
     if (onScreen.runNumber !== runNumber) return;
     if (!own) {
-      notices.inform(t("{voter} does not answer: it has heard from a leader recently, or knows a newer term.", { voter }));
+      notices.inform(t("{voter} does not answer: it has heard from a leader recently, has just restarted, or knows a newer term.", { voter }));
       return;
     }
     // If the class cannot decide, the store does.
@@ -88,7 +88,11 @@ class ByHand {
     for (let i = 0; i < answerEventsMax && onScreen.runNumber === runNumber; i++) {
       const answer = onScreen.cluster.messages.find(isAnswer);
       if (answer) return answer;
+      const { stores, timeMicros } = onScreen.cluster;
+      const isWriting = stores.some(({ id, writes }) => id === request.to && writes.length > 0);
       await commands.request({ case: "step", value: { unit: StepUnit.EVENT } });
+      // Only a write delays an answer. Without one, any later response is to another request.
+      if (!isWriting && onScreen.cluster.timeMicros > timeMicros) break;
     }
     return null;
   }
