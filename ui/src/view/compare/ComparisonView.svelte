@@ -11,6 +11,7 @@
   import { describeFirstDifference } from "../../model/comparison/comparison";
   import { formatSeconds } from "../../model/words/format";
   import { listRegions } from "../../model/state/regions";
+  import type { RunChoice } from "../session/activity";
   import { commands } from "../session/commands";
   import { preferences } from "../session/preferences.svelte";
   import { contributions } from "../session/contributions.svelte";
@@ -22,7 +23,7 @@
   import Rich from "../widgets/Rich.svelte";
   import { comparison } from "./comparison.svelte";
 
-  const { onchoose }: { onchoose: (item: MenuItem) => void } = $props();
+  const { onchoose }: { onchoose: (item: MenuItem, inRun: RunChoice) => void } = $props();
 
   const { cluster, history } = $derived(comparison.state);
   const region = $derived(listRegions(cluster).find((r) => r.id === onScreen.regionId));
@@ -59,7 +60,7 @@
       <h2>{comparison.title}</h2>
       {#if !inLesson}
         <button class="as-link" type="button" onclick={() => void comparison.continueWithOther()}>{t("Continue with this one")}</button>
-        <button class="btn icon" type="button" aria-label={t("End the comparison")} title={t("End the comparison")} onclick={() => void comparison.close()}><X aria-hidden="true" /></button>
+        <button class="btn icon" type="button" aria-label={t("End the comparison")} title={t("End the comparison")} onclick={() => void comparison.closeAndOffer()}><X aria-hidden="true" /></button>
       {/if}
     </header>
     <div class="picture">
@@ -76,7 +77,7 @@
         reducedMotion={preferences.reducedMotion}
         can={(capability) => !inLesson && onScreen.can(capability)}
         onaction={act}
-        onchoose={(item) => (item.action ? act(item.action) : onchoose(item))}
+        onchoose={(item) => onchoose(item, "other")}
         playing={onScreen.playing}
         speedPpm={onScreen.speedPpm}
         pointsAt={contributions.focus.pointsAt}

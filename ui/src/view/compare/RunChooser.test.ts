@@ -6,6 +6,7 @@ import {
   click,
   closeDialog,
   elect,
+  fill,
   find,
   findAll,
   select,
@@ -20,6 +21,7 @@ import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import { dialogs } from "../session/dialogs.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { sharedSelection } from "../session/sharedSelection.svelte";
+import { choose as chooseItem } from "../shell/controls.svelte";
 import { comparison } from "./comparison.svelte";
 import { openComparison } from "./openComparison";
 
@@ -109,4 +111,26 @@ test("buttons for both runs leave their other settings apart", async () => {
   await click("Cut both ways");
   expect(inEach(({ config }) => config!.links.some(({ cut }) => cut))).toEqual([true, true]);
   expect(inEach(({ config }) => config!.links.some((link) => link.clogged))).toEqual([false, true]);
+});
+
+test("a dialog acts in the run from whose stage it was opened", async () => {
+  await goTo("To this run");
+  const opensDialog = { kind: "electionTimeout", storeId: 2 } as const;
+  chooseItem({ name: "", detail: "", refusal: "", action: null, opensDialog }, "other");
+  await settle();
+  const field = find("textbox", "Timeout in ticks") as HTMLInputElement;
+  await fill(field, "77");
+  field.form!.requestSubmit();
+  await vi.waitFor(() => expect(inEach(({ stores }) => stores[1].peers[0].timer.timeoutTicks === 77)).toEqual([false, true]), 60_000);
+});
+
+test("a run with other rules can be opened after the comparison has ended", async () => {
+  await comparison.withSettings((config) => config.bugs.push(Bug.COMMIT_NEEDS_ALL));
+  await settle();
+  await goTo("To the other run");
+  await send("crash S4");
+  await click("End the comparison");
+  await click("Open the other run");
+  expect(onScreen.config?.bugs).toEqual([Bug.COMMIT_NEEDS_ALL]);
+  expect(onScreen.cluster.stores[3].up).toBe(false);
 });

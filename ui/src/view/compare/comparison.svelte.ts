@@ -165,6 +165,20 @@ export class Comparison implements OtherRun {
     if (turn === this.#turn) this.#stop();
   }
 
+  /** Like close. A run that is no fork of this one cannot be a branch, so a notice offers to open it. */
+  async closeAndOffer(): Promise<void> {
+    const reply = this.#isFork ? null : await this.ask({ case: "exportRun", value: {} });
+    await this.close();
+    if (reply?.result.case !== "run") return;
+    const run = reply.result.value;
+    notices.current = {
+      tone: "info",
+      sentence: t("The other run was started separately, so it is not kept as a branch."),
+      action: { label: t("Open the other run"), run: () => void runs.reset(run, { restorePosition: true, keepPrevious: true }) },
+      waits: true,
+    };
+  }
+
   /** Continues with the other run instead of the session's own one. */
   async continueWithOther(): Promise<void> {
     const { nowMicros } = this;

@@ -25,6 +25,7 @@
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import PropertyList, { termRow, type Row } from "../widgets/PropertyList.svelte";
   import ActionButtons from "./ActionButtons.svelte";
+  import OtherRunNote from "./OtherRunNote.svelte";
   import CommitBlockerList from "./CommitBlockerList.svelte";
   import PaperFieldTable from "./PaperFieldTable.svelte";
   import StoreDetails from "./StoreDetails.svelte";
@@ -171,7 +172,7 @@
     {#snippet children(LinkDetails)}
       {#if selected.kind === "link"}
         <LinkDetails a={selected.a} b={selected.b}>
-          {#snippet actions()}<ActionButtons actions={linkButtons(selected.a, selected.b)} {onchoose} />{/snippet}
+          {#snippet actions()}<ActionButtons actions={linkButtons(selected.a, selected.b)} {onchoose} /><OtherRunNote />{/snippet}
         </LinkDetails>
       {/if}
     {/snippet}

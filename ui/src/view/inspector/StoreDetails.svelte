@@ -29,6 +29,7 @@
   import ActionButtons from "./ActionButtons.svelte";
   import CommitBlockerList from "./CommitBlockerList.svelte";
   import MembersTable from "./MembersTable.svelte";
+  import OtherRunNote from "./OtherRunNote.svelte";
   import PaperFieldTable from "./PaperFieldTable.svelte";
   import WhyLink from "./WhyLink.svelte";
   import { todayMicros } from "../widgets/timeOfDay";
@@ -94,6 +95,7 @@
     {/if}
     {#if actions.length > commonActions.length}<MenuButton label={t("More actions on {store}", { store: storeName(store.id) })} items={() => actions} {onchoose} />{/if}
   </ActionButtons>
+  <OtherRunNote />
   {#if !store.up || store.outOfReach}
     <p class="muted">{describeStopped(store, todayMicros())}</p>
   {/if}

@@ -44,7 +44,7 @@ export interface Contribution {
   /** The scene that the run is. note: in English, about the event `seq`, at which it opens. Play pauses after the event `keySeq`. */
   readonly scene?: { readonly note: string; readonly seq: number; readonly keySeq: number };
   /** A second stage. */
-  readonly beside?: Component<{ onchoose: (item: MenuAction) => void }>;
+  readonly beside?: Component<{ onchoose: (item: MenuAction, inRun: RunChoice) => void }>;
   /** The run on the second stage, and the titles of both. */
   readonly compared?: { readonly cluster: Cluster; readonly title: string; readonly ownTitle: string };
   /** Next to the command line: where commands go. */
@@ -73,7 +73,7 @@ export type RunChoice = "this" | "other" | "both";
 
 /** A run beside the activity's own. Controls reach it only through `commands` and `chosenRun`. */
 export interface OtherRun {
-  readonly choice: RunChoice;
+  choice: RunChoice;
   readonly state: SessionState;
   /** Acts at the instant that the page shows. here: does the same in the activity's run. */
   act(command: (cluster: Cluster) => CommandInit, here?: () => Promise<Reply | null>): Promise<Reply | null>;

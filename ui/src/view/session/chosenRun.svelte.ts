@@ -3,6 +3,7 @@
  * and has chosen the other one. A control reads here whatever goes into its action.
  */
 import { listRegions } from "../../model/state/regions";
+import type { RunChoice } from "./activity";
 import { current } from "./current.svelte";
 import { onScreen } from "./onScreen.svelte";
 
@@ -15,6 +16,10 @@ class ChosenRun {
   readonly regions = $derived(this.isOther ? listRegions(this.cluster) : onScreen.regions);
   readonly balance = $derived(this.isOther ? this.cluster.balance : onScreen.balance);
   readonly config = $derived(this.cluster.config);
+
+  choose(run: RunChoice): void {
+    if (this.#other) this.#other.choice = run;
+  }
 
   /** The settings of each run that is reached. */
   get configs() {

@@ -30,6 +30,8 @@ const repeatingKeys: ReadonlySet<string> = new Set(["next", "previous", "tick", 
 
 /** Does what the user has chosen in a menu. */
 export function choose({ run, action, opensDialog, commandPrefix }: MenuItem, inRun?: RunChoice): void {
+  // A dialog and the command line act in the chosen run, so the choice follows the stage that opens them.
+  if (inRun && (opensDialog || commandPrefix)) chosenRun.choose(inRun);
   if (run) run();
   else if (action) void commands.act(action, inRun);
   else if (opensDialog?.kind === "link") dialogs.link = opensDialog;
