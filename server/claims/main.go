@@ -22,8 +22,9 @@ type situation struct {
 	Frame []byte `json:"frame"`
 	// Applied has the entries that the stores applied in these events, as their logs had them.
 	Applied []appliedEntry `json:"applied"`
-	// RaftLines has what raft has logged during these events.
-	RaftLines []raftLine `json:"raftLines"`
+	decisions
+	// Logs has the log of every peer.
+	Logs []storeLog `json:"logs"`
 	// Now, Durable and Later are keyframes: the state of the cluster now; what is on its disks if every store crashes now; and
 	// the state laterMicros later, if nobody intervenes.
 	Now     []byte `json:"now"`

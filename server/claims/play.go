@@ -5,11 +5,9 @@ import (
 	"slices"
 
 	"raftplay/core/event/record"
-	"raftplay/core/givenlogs"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/random"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
 )
 
 const (
@@ -18,17 +16,8 @@ const (
 	laterMicros = 1_500_000
 	// watchMicrosMax is how long a viewer has watched before the first instant.
 	watchMicrosMax = 4_000_000
-	// movesBetween is the average number of moves between two instants. Most moves happen while something is going on, and so
-	// do most instants.
-	movesBetween = 150
 	// electionTicksMax is how long an election may take in ticks, with some failed attempts.
 	electionTicksMax = 500
-	// Of givenLogsEvery runs, one starts with given logs.
-	givenLogsEvery = 10
-	// Of electionRunEvery runs, one has short terms, so that logs conflict.
-	electionRunEvery = 8
-	// Of asInThePaperEvery runs, one has the paper's settings.
-	asInThePaperEvery = 5
 )
 
 // play plays a run up to a random position, where a viewer joins, and then calls emit at several instants. Before each of them,
@@ -40,45 +29,28 @@ func play(seed uint64, emit func(*situation)) {
 		}
 	}()
 	draw := random.New(seed, "claims")
-	p := &position{run: generate.SwarmRun(seed, true)}
-	if seed%electionRunEvery == 5 {
-		p.run = generate.ElectionRun(seed, true)
-	}
-	if seed%4 == 0 {
-		p.run = generate.BalanceRun(seed, true)
-	}
-	if draw.OneIn(8) {
-		p.run.Config.Bugs = []sessionpb.Bug{readBugs[draw.Below(uint64(len(readBugs)))]}
-	}
-	if draw.OneIn(8) {
-		p.run.Config.Members = 1 // and more join during the run
-	}
+	p := &position{run: drawRun(seed)}
 	viewer := &eventLog{}
 	joinMicros, watchMicros := draw.Between(0, draw.Between(0, p.run.NowMicros*9/10)), int64(0)
 	if draw.OneIn(2) {
 		watchMicros = draw.Between(0, watchMicrosMax)
 	}
-	fromStart := draw.OneIn(6)
-	if seed%givenLogsEvery == 1 {
-		giveLogs(seed, p.run.Config)
-		fromStart = true // They are soon repaired.
-	}
-	if seed%asInThePaperEvery == 2 {
-		sim.FollowThePaper(p.run.Config.Raft)
-	}
-	decisions := &raftLines{}
-	observers := []sim.Observer{decisions}
+	// Given logs are soon repaired.
+	fromStart := draw.OneIn(6) || len(p.run.Config.GivenLogs) > 0
+	rafts := newRaftObserver()
+	observers := []sim.Observer{rafts}
 	if fromStart {
 		joinMicros, observers = 0, append(observers, viewer)
 	}
 	w := p.start(observers...)
+	rafts.world = w
 	if !fromStart {
 		w.Observe()
 	}
 	for w.Now() < joinMicros {
 		p.move()
 	}
-	decisions.world = w
+	rafts.keepsLines = true
 	frame := &sessionpb.Frame{}
 	if !fromStart {
 		w.Observe(viewer)
@@ -89,22 +61,22 @@ func play(seed uint64, emit func(*situation)) {
 	}
 	for instant := range instantsPerRun {
 		var applied []appliedEntry
-		moves := draw.Between(1, 2*movesBetween)
-		intervention := draw.Between(-moves, moves) // in half of the cases there is none
-		for i := range moves {
-			seen := len(viewer.events)
-			if i == intervention {
-				p.intervene(drawIntervention(&draw, w))
-			}
-			p.move()
+		seen := len(viewer.events)
+		readApplied := func() {
 			applied = append(applied, appliedEntries(w, viewer.events[seen:])...)
+			seen = len(viewer.events)
 		}
+		p.beforeMove = readApplied
+		episode{position: p, world: w, rafts: rafts, draw: &draw}.play()
+		readApplied()
 		frame.Events = viewer.events
 		s := &situation{
-			Seed: seed, Instant: instant, Frame: encode(frame), Applied: applied, RaftLines: decisions.take(),
+			Seed: seed, Instant: instant, Frame: encode(frame), Applied: applied, decisions: rafts.take(),
 			Now: encode(w.Keyframe()), Durable: encode(&sessionpb.Keyframe{Stores: w.DurableStates()}),
 		}
 		viewer.events, frame = nil, &sessionpb.Frame{}
+		ends := logEnds{}
+		ends.askRunning(w)
 
 		// What follows without intervention is seen in another world at the same position, except at the last instant.
 		undisturbed := w
@@ -118,25 +90,10 @@ func play(seed uint64, emit func(*situation)) {
 		undisturbed.Observe(future)
 		undisturbed.RunUntil(undisturbed.Now() + laterMicros)
 		s.Future, s.Later = encode(&sessionpb.Frame{Events: future.events}), encode(undisturbed.Keyframe())
+		ends.askOthers(undisturbed)
+		s.Logs = ends.logs(ruleChanges(p.run.Config))
 		emit(s)
 	}
-}
-
-func giveLogs(seed uint64, cfg *sessionpb.Config) {
-	draw := random.New(seed, "given")
-	cfg.Members = 0
-	for _, s := range givenlogs.Random(&draw, givenlogs.Size{Servers: int(cfg.Stores), Entries: 8, Terms: 8}) {
-		given := &sessionpb.GivenLog{}
-		for _, term := range s.Log {
-			given.Terms = append(given.Terms, uint32(term))
-		}
-		cfg.GivenLogs = append(cfg.GivenLogs, given)
-	}
-}
-
-// readBugs let a store read without asking a quorum. The page must not claim that a quorum was asked.
-var readBugs = []sessionpb.Bug{
-	sessionpb.Bug_BUG_STALE_READ, sessionpb.Bug_BUG_READ_BEFORE_APPLY, sessionpb.Bug_BUG_LEASE_WITHOUT_QUORUM, sessionpb.Bug_BUG_LEASE_KEPT_AT_TRANSFER,
 }
 
 // position is how far a run has been played: the number of moves, which are steps and actions, and what a user did in between.
@@ -223,40 +180,6 @@ func (p *position) loseStores(draw *random.Stream) (lost []uint64, after []byte)
 		w.RunUntil(w.Now() + p.run.Config.Raft.BaseTickMicros)
 	}
 	return lost, encode(w.Keyframe())
-}
-
-// drawIntervention returns an action that the generated runs hardly contain.
-func drawIntervention(draw *random.Stream, w *sim.World) *sessionpb.Action {
-	leader := w.Leader()
-	storeID := 1 + draw.Below(uint64(w.Stores()))
-	if leader == 0 {
-		leader = storeID
-	}
-	messages := w.Keyframe().Messages
-	messageID := uint64(1)
-	if len(messages) > 0 {
-		messageID = messages[draw.Below(uint64(len(messages)))].Id
-	}
-	switch draw.Below(9) {
-	case 0, 1, 2:
-		filter := &sessionpb.Filter{Type: sessionpb.MessageType(draw.Below(9)), Action: sessionpb.FilterAction(1 + draw.Below(4)), DelayMicros: draw.Between(1_000, 500_000)}
-		if draw.OneIn(3) {
-			filter.FromStore = storeID
-		}
-		return sim.NewAction(&sessionpb.SetFilters{Filters: []*sessionpb.Filter{filter}})
-	case 3:
-		return sim.NewAction(&sessionpb.PauseStore{StoreId: leader})
-	case 4:
-		return sim.NewAction(&sessionpb.CrashStore{StoreId: storeID, Moment: sessionpb.CrashMoment_CRASH_MOMENT_BEFORE_SYNC, Durability: sessionpb.CrashDurability(draw.Below(3))})
-	case 5:
-		return sim.NewAction(&sessionpb.FailDisk{StoreId: storeID, Fault: sessionpb.DiskFault(1 + draw.Below(3))})
-	case 6:
-		return sim.NewAction(&sessionpb.HoldMessage{MessageId: messageID})
-	case 7:
-		return sim.NewAction(&sessionpb.DelayMessage{MessageId: messageID, DelayMicros: draw.Between(1_000, 500_000)})
-	default:
-		return sim.NewAction(&sessionpb.TimeOutStore{StoreId: storeID})
-	}
 }
 
 // eventLog is an observer that keeps the events that are wanted, or all.

@@ -11,10 +11,11 @@ import { momentMicrosMax } from "../../src/model/words/moments/moments";
 import { findEntry, findPeerOn, listPeers } from "../../src/model/state/regions";
 import type { Cluster, Peer } from "../../src/model/state/state";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
-import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { parseStores, wrong, type Form } from "./forms";
 import type { Truth } from "./situation";
 import type { Note } from "./stateClaims";
+import { isBehind, type Ballot } from "./storeFacts";
 import type { Moment as Logged } from "./whyClaims";
 
 /** An event, and what it has done to its store's peer. */
@@ -30,14 +31,16 @@ interface Happening {
 export class CaptionContext {
   readonly regionId: number;
   readonly end: Cluster;
+  readonly truth: Truth;
   readonly #log: readonly Logged[];
   /** The first store and the entry that an earlier sentence of the caption has named. */
   named = { storeId: 0, index: 0, term: 0 };
 
-  constructor(log: readonly Logged[], regionId: number, end: Cluster) {
+  constructor(log: readonly Logged[], regionId: number, end: Cluster, truth: Truth) {
     this.#log = log.slice(0, end.seq + 1 - log[0].event.seq);
     this.regionId = regionId;
     this.end = end;
+    this.truth = truth;
   }
 
   /** Reports whether something has happened within the moment, or within a longer time. */
@@ -49,6 +52,11 @@ export class CaptionContext {
       if ([0, this.regionId].includes(event.regionId) && test({ event, before, after, was, is })) return true;
     }
     return false;
+  }
+
+  /** Reports whether a leader has committed the named entry by the end of the moment. */
+  isNamedCommitted(): boolean {
+    return this.truth.facts.isCommitted(this.regionId, this.named, this.#log.at(-1)!.event.step);
   }
 
   peer(store: number | string, cluster = this.end): Peer | undefined {
@@ -72,8 +80,6 @@ type Test = (happening: Happening & { was: Peer; is: Peer }, args: readonly stri
 
 const id = (store: string): number => parseStores(store)[0];
 const count = (word: string): number => "one two three four five six seven eight nine".split(" ").indexOf(word) + 1;
-const lastTerm = (peer: Peer): number => peer.entries.at(-1)?.term ?? 0;
-const isBehind = (a: Peer, b: Peer): boolean => (lastTerm(a) - lastTerm(b) || a.lastIndex - b.lastIndex) < 0;
 
 /** "[a|b]" gives a singular and a plural form. */
 function forms(text: string, holds: (args: readonly string[], context: CaptionContext) => unknown): Claim[] {
@@ -103,7 +109,16 @@ const leads: Test = ({ is, was }, args) => is.role === Role.LEADER && was.role !
 const stepsDown: Test = ({ is, was }) => was.role === Role.LEADER && is.role !== Role.LEADER;
 const timedOut: Test = ({ event }, _, c) =>
   c.has(({ event: e }) => e.step === event.step && e.storeId === event.storeId && /ticked|timedOut/.test(e.kind));
-const votes: Test = ({ is, was }, [candidate]) => is.vote === id(candidate) && (was.vote !== is.vote || was.term < is.term);
+/** The store's raft has answered the candidate in the second placeholder, in the step of the event. */
+const answers =
+  (isGranted: boolean, test: (ballot: Ballot, args: readonly string[], context: CaptionContext) => unknown): Test =>
+  ({ event }, [candidate, ...args], c) =>
+    c.truth.facts
+      .ballotsOf(event.storeId, c.regionId)
+      .filter((ballot) => ballot.step === event.step && ballot.candidate === id(candidate) && !ballot.isPreVote)
+      .some((ballot) => ballot.isGranted === isGranted && test(ballot, args, c));
+const isFirstVote = (ballot: Ballot): boolean => !ballot.earlierVotes;
+const isCandidateBehind = (ballot: Ballot): boolean => isBehind(ballot.candidateLog, ballot.voterLog);
 const all =
   (...tests: Test[]): Test =>
   (...given) =>
@@ -180,7 +195,7 @@ const electionForms = [
   each(
     "{stores} [has a newer log|have newer logs] than {store}, and refuse[s|].",
     "roleChanged",
-    ({ is, after }, [asker], c) => is.vote !== id(asker) && isBehind(c.peer(asker, after)!, is),
+    answers(false, isCandidateBehind),
   ),
   each(
     "{stores} hear[s|] that {store} leads term {n}, and follow[s|] it.",
@@ -190,22 +205,22 @@ const electionForms = [
   each(
     "{stores} hear[s|] from {store} first, and vote[s|] for it.",
     "roleChanged",
-    all(votes, ({ is, was }) => was.term < is.term),
+    all(answers(true, isFirstVote), ({ is, was }) => was.term < is.term),
   ),
   each(
     "{stores} vote[s|] for {store}, whose last entry (term {n}) is newer than [its own|theirs].",
     "roleChanged",
-    all(votes, ({ is, after }, [chosen, term], c) => lastTerm(c.peer(chosen, after)!) === Number(term) && lastTerm(is) < Number(term)),
+    answers(true, ({ candidateLog, voterLog }, [term]) => candidateLog.term === Number(term) && voterLog.term < Number(term)),
   ),
   each(
     "{stores} vote[s|] for {store}: [it has|they have] not voted in term {n} yet, and {store}'s log is not behind.",
     "roleChanged",
-    all(votes, ({ is, after }, [chosen, term], c) => is.term === Number(term) && !isBehind(c.peer(chosen, after)!, is)),
+    answers(true, (ballot, [term]) => ballot.term === Number(term) && isFirstVote(ballot) && !isCandidateBehind(ballot)),
   ),
   each(
     "{stores} vote[s|] for {store} in term {n}.",
     "roleChanged",
-    all(votes, ({ is }, [, term]) => is.term === Number(term)),
+    answers(true, (ballot, [term]) => ballot.term === Number(term)),
   ),
   each("{store} now leads term {n}.", "roleChanged", leads),
   each(
@@ -250,15 +265,6 @@ const electionForms = [
   forms("[Nobody leads term {n}|No candidate is left in term {n}, and nobody leads it].", leaderless),
 ];
 
-const isCommitted = (c: CaptionContext): boolean =>
-  c.has(
-    ({
-      event: {
-        event: { body },
-      },
-    }) => body.case === "applied" && Number(body.value.index) === c.named.index && Number(body.value.term) === c.named.term,
-    Infinity,
-  );
 const commits = (entry: string, store: string, c: CaptionContext, needsMajority: boolean): boolean =>
   c.has(
     ({ event, is, after }) =>
@@ -279,6 +285,9 @@ const isOn = ([disks, total]: readonly string[], c: CaptionContext): boolean =>
   );
 const ended = (c: CaptionContext, test: (sentence: string) => boolean): boolean =>
   c.has(({ event }) => event.kind === "operationEnded" && event.group === "client" && test(eventSentence(event)));
+const hasEntryOf = ({ entries }: Peer, term: number): boolean => entries.some((entry) => entry.term === term);
+const needsAll = (c: CaptionContext): boolean => c.truth.follows(Bug.COMMIT_NEEDS_ALL);
+const copiesNeeded = (total: string, c: CaptionContext): number => (needsAll(c) ? count(total) : quorum(count(total)));
 const uncut = (text: string): string => text.replace(/…$/, "");
 const isAnswer = ([command, answer]: readonly string[], c: CaptionContext): boolean =>
   ended(c, (said) => said.includes(uncut(command)) && said.includes(uncut(answer.slice(0, -1))));
@@ -287,7 +296,7 @@ const replicationForms = [
   each(
     "{store} begins its term with an empty entry.",
     "writeStarted",
-    ({ is, was }) => is.role === Role.LEADER && lastTerm(was) < is.term && lastTerm(is) === is.term,
+    ({ is, was }) => is.role === Role.LEADER && !hasEntryOf(was, is.term) && hasEntryOf(is, is.term),
   ),
   each(
     "{store} leads, so it adds entr[y|ies] {…} to its log.",
@@ -301,17 +310,17 @@ const replicationForms = [
   ),
   forms(
     "It is on {…} of {…} disks, and needs {…}.",
-    (args, c) => isOn(args, c) && count(args[2]) === quorum(count(args[1])) && count(args[0]) < count(args[2]),
+    (args, c) => isOn(args, c) && count(args[2]) === copiesNeeded(args[1], c) && count(args[0]) < count(args[2]),
   ),
   forms(
     "It is on {…} of {…} disks, but from an older term, so that does not commit it.",
-    (args, c) => isOn(args, c) && c.named.term < c.peer(c.named.storeId)!.term,
+    (args, c) => !c.truth.follows(Bug.COMMIT_OLDER_TERMS) && isOn(args, c) && c.named.term < c.peer(c.named.storeId)!.term,
   ),
   forms(
     "It is on {…} of {…} disks, and the leader waits to hear so.",
     (args, c) =>
       isOn(args, c) &&
-      2 * count(args[0]) > count(args[1]) &&
+      count(args[0]) >= copiesNeeded(args[1], c) &&
       listPeers(c.end, c.regionId).some((p) => p.role === Role.LEADER && p.commit < c.named.index),
   ),
   each(
@@ -327,8 +336,8 @@ const replicationForms = [
     Infinity,
   ),
   each("{stores} cop[ies|y] what [it lacks|they lack] from the leader.", "synced", ({ is, was }) => is.syncedIndex > was.syncedIndex),
-  forms("It was committed, so this must never happen.", (_, c) => isCommitted(c)),
-  forms("The lost entry was never committed.", (_, c) => !isCommitted(c)),
+  forms("It was committed, so this must never happen.", (_, c) => c.isNamedCommitted()),
+  forms("The lost entry was never committed.", (_, c) => !c.isNamedCommitted()),
   each(
     "{stores} hear[s|] from the leader that entry {…} is committed, and appl[ies|y] it.",
     "applied",
@@ -338,10 +347,11 @@ const replicationForms = [
   forms(
     "A majority has entry {…}, which is from {store}'s own term.",
     ([entry, store], c) =>
+      !needsAll(c) &&
       commits(entry, store, c, true) &&
       c.has(({ is }) => is?.storeId === id(store) && is.role === Role.LEADER && is.term === c.named.term, Infinity),
   ),
-  forms("So {store} commits it[|, and all entries before it].", ([store], c) => c.peer(store)!.commit >= c.named.index),
+  forms("So {store} commits it[|, and all entries before it].", ([store], c) => c.peer(store)!.commit >= c.named.index && c.isNamedCommitted()),
   each(
     "{stores} drop[s|] the entries up to {n}, and keep[s|] only their result.",
     "logCompacted",

@@ -39,6 +39,7 @@ import { balanceForms } from "./balanceClaims";
 import { CaptionContext, captionForms, compareElections, compareVotes } from "./captionClaims";
 import { begins, Causality, isReason } from "./causality";
 import { commitForms } from "./commitClaims";
+import { Coverage } from "./coverage";
 import { eventForms } from "./eventClaims";
 import { Findings } from "./findings";
 import type { Form } from "./forms";
@@ -64,6 +65,7 @@ const eventsWithEveryEntry = 400;
 const eventsWithRules = 2_000;
 
 export class Checker {
+  readonly coverage = new Coverage();
   readonly #findings = new Findings((detail) => {
     const { seed, instant } = this.#situation;
     return `seed ${seed}, instant ${instant}: ${detail}\n    make claims SEED=${seed} RUNS=1`;
@@ -87,6 +89,7 @@ export class Checker {
 
   check(situation: Situation): void {
     this.#situation = situation;
+    this.coverage.add(situation);
     const { frame, truth } = situation;
     if (frame.keyframe) this.#join(clusterFromKeyframe(frame.keyframe));
     else if (frame.events[0]?.body.case === "runStarted") this.#join(noCluster);
@@ -204,7 +207,7 @@ export class Checker {
       const first = at === 0 ? from : Math.max(from, events.lastSeq - eventsWithEveryEntry);
       const { moments } = new MomentReader(events, first, { regionId, opened: 0, everyEntry: at > 0 }).readThrough(events, events.lastSeq);
       for (const { seq, end, sentences } of moments.filter((moment) => moment.seq >= first)) {
-        const context = new CaptionContext(this.#log, regionId, end);
+        const context = new CaptionContext(this.#log, regionId, end, this.#situation.truth);
         const own = sentences.flatMap((said) => (context.isListed(said) ? [] : said.split(/(?<!” ends with: .*)(?<=\.) (?=[A-Z])/)));
         this.#checkSentences("captions", `event ${seq} in region ${regionId}`, own, captionForms, context);
       }
@@ -224,7 +227,7 @@ export class Checker {
     for (const { storeId, applications } of turns) {
       for (const application of applications.filter(({ seq }) => seq >= first)) {
         marked.add(`${stepOf(application.seq)} ${storeId} ${application.rule}`);
-        const context = { application, storeId, regionId, log: this.#log, end: this.#cluster, lines: linesOf.get(storeId) ?? [] };
+        const context = { truth: this.#situation.truth, application, storeId, regionId, log: this.#log, end: this.#cluster, lines: linesOf.get(storeId) ?? [] };
         this.#checkSentences("rules", `event ${application.seq} on S${storeId}`, [application.sentence], ruleForms, context);
       }
     }
@@ -304,7 +307,7 @@ export class Checker {
     }
     for (const step of steps) {
       if (isDescription(step)) this.#note("answers: an event as the list describes it", true, () => what);
-      else this.#checkSentences("answers", what, [step.sentence], whyForms, { step, regionId, steps, startsAtRunStart: this.#log[0].event.kind === "runStarted", log: this.#log });
+      else this.#checkSentences("answers", what, [step.sentence], whyForms, { truth: this.#situation.truth, step, regionId, steps, startsAtRunStart: this.#log[0].event.kind === "runStarted", log: this.#log });
     }
     this.#examples.set(question.text.replace(/\d+/g, "n"), `${story}`);
   }

@@ -29,13 +29,7 @@ function isLeader(c: EntryContext, store: string): string | null {
   return wrong(leader?.storeId === Number(store.slice(1)), `the leader is ${leader ? `S${leader.storeId}` : "nobody"}`);
 }
 
-/** Whether the entry is committed: some store, up or down, knows so. */
-function isCommitted({ truth, regionId, entry }: EntryContext): boolean {
-  return truth.now.stores.some((s) => {
-    const peer = findPeer(s, regionId);
-    return peer !== undefined && peer.commit >= entry.index && findEntry(peer, entry.index)?.term === entry.term;
-  });
-}
+const isCommitted = ({ truth, regionId, entry }: EntryContext): boolean => truth.facts.isCommitted(regionId, entry);
 
 /** An obstacle must really keep the entry from being committed: it is not committed later, unless there is another leader. */
 function staysUncommitted(c: EntryContext): string | null {
@@ -154,20 +148,19 @@ export const commitForms: readonly Form<EntryContext>[] = [
   {
     form: "A majority of the voters had it on disk when it was committed.",
     // Invariants are checked by core/check; here, the entry must really be committed.
-    check: (_, c) => wrong(c.truth.isUnsafe || c.entry.index <= c.peer.commit, "it is not committed"),
+    check: (_, c) => wrong(isCommitted(c), "it is not committed"),
   },
   // Committed, but unknown to the store.
   {
     form: "An entry {n} is committed, but {store} does not know yet whether its own is the same.",
-    check: ([n], c) => wrong(c.truth.now.stores.some((s) => (findPeer(s, c.regionId)?.commit ?? 0) >= Number(n)) && c.peer.commit < c.entry.index, "it is not committed"),
+    check: ([n], c) => wrong(c.truth.facts.commitsAt(c.regionId, Number(n)).length > 0 && c.peer.commit < c.entry.index, "it is not committed"),
   },
   {
     form: "Another entry {n} is committed, of term {n}. {store} will drop this one.",
     check([n, term, store], c) {
-      const others = c.truth.now.stores.map((s) => findPeer(s, c.regionId)).filter((p) => p !== undefined && p.commit >= Number(n));
       const later = findPeer(c.truth.later.stores.find((s) => `S${s.id}` === store), c.regionId);
       return firstWrong(
-        wrong(others.some((p) => findEntry(p, Number(n))?.term === Number(term)) && Number(term) !== c.entry.term, "no such entry is committed"),
+        wrong(c.truth.facts.isCommitted(c.regionId, { index: Number(n), term: Number(term) }) && Number(term) !== c.entry.term, "no such entry is committed"),
         wrong(c.truth.isUnsafe || !later || later.commit < Number(n) || findEntry(later, Number(n))?.term !== c.entry.term, `${store} commits its own entry`),
       );
     },

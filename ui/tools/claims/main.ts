@@ -1,6 +1,6 @@
 /**
  * The claims checker: reads situations from stdin and compares the page with the truth in each. With --live, they are clusters that were
- * watched through the gateway. See docs/decisions/build.md.
+ * watched through the gateway. With --reach-all, it also fails if a situation of coverage.ts never occurs. See docs/decisions/build.md.
  */
 import { createInterface } from "node:readline";
 import { loadAnalyzer } from "../../src/source/givenLogs/analyzer";
@@ -16,4 +16,7 @@ for await (const line of createInterface({ input: process.stdin, crlfDelay: Infi
   if (checker instanceof LiveChecker) checker.check(line);
   else checker.check(parseSituation(line));
 }
-process.exitCode = checker.report(process.argv.includes("--verbose")) ? 0 : 1;
+const isTrue = checker.report(process.argv.includes("--verbose"));
+const reachesAll = checker instanceof LiveChecker || checker.coverage.report();
+const lacksSituation = !reachesAll && process.argv.includes("--reach-all");
+process.exitCode = isTrue && !lacksSituation ? 0 : 1;

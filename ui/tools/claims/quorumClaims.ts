@@ -5,6 +5,7 @@ import type { Cluster, Peer } from "../../src/model/state/state";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, parseStores, wrong, type Form } from "./forms";
 import { hasEntry, type Truth } from "./situation";
+import { isBehind } from "./storeFacts";
 
 export interface VoterContext {
   readonly truth: Truth;
@@ -27,6 +28,37 @@ function isSlow({ truth, regionId }: VoterContext, { storeId, region }: Peer): b
   if ((truth.now.config?.network?.slowPpm ?? 0) > 0) return true;
   const late = truth.now.messages.filter((m) => m.regionId === regionId && m.dueMicros > truth.later.timeMicros - 100_000).map((m) => (m.from === storeId ? m.to : m.to === storeId ? m.from : 0));
   return !hasQuorum(majorities(region, votersAll(region).filter((id) => !late.includes(id))));
+}
+
+/** Reports whether no fault could keep a store's vote from a candidate. */
+function isUndisturbed({ truth }: VoterContext, candidate: number, voter: number): boolean {
+  const { links, filters } = truth.now.config!;
+  const { up, paused, diskFault, crashMoment } = truth.store(voter);
+  const between = links.filter((link) => [link.fromStore, link.toStore].every((id) => [candidate, voter].includes(Number(id))));
+  const isConnected = filters.length === 0 && !between.some((link) => link.cut || link.clogged);
+  return isConnected && up && !paused && !diskFault && !crashMoment;
+}
+
+function couldWin(c: VoterContext, store: string): string | null {
+  const peer = peerOf(c, store)!;
+  const { facts } = c.truth;
+  const hasVoted = (id: number) => facts.ballotsOf(id, c.regionId).some((b) => b.isGranted && b.candidate === peer.storeId && b.term === peer.term);
+  const votes = facts.logOf(peer).supporters.filter((id) => c.truth.store(id).up || hasVoted(id));
+  return firstWrong(
+    wrong(storeOf(c, store).up && votersAll(peer.region).includes(peer.storeId), "it is no voter"),
+    wrong(hasQuorum(majorities(peer.region, votes)), `only S${votes.join(", S")} would vote for it`),
+  );
+}
+
+function isRefused(c: VoterContext, store: string): string | null {
+  const peer = peerOf(c, store)!;
+  const { supporters } = c.truth.facts.logOf(peer);
+  const votes = supporters.filter((id) => isUndisturbed(c, peer.storeId, id));
+  return firstWrong(
+    wrong(votersAll(peer.region).some((id) => !supporters.includes(id)), "every voter would vote for it"),
+    wrong(!hasQuorum(majorities(peer.region, votes)), `S${votes.join(", S")} would vote for it`),
+    wrong(elected(c)?.storeId !== peer.storeId || elected(c)!.lastIndex > peer.lastIndex, "it is elected soon"),
+  );
 }
 
 export const voterForms: readonly Form<VoterContext>[] = [
@@ -64,13 +96,13 @@ export const voterForms: readonly Form<VoterContext>[] = [
   { form: "{store}: could not lead: no majority can save its vote", check: ([store], c) => isNotElected(c, store) },
   { form: "{store}: reaches no majority", check: ([store], c) => isNotElected(c, store) },
   { form: "{store}: does not know that it is a voter", check: ([store], c) => wrong(!votersAll(peerOf(c, store)!.region).includes(storeOf(c, store).id), "it does") },
-  { form: "{store}: could lead", check: ([store], c) => wrong(storeOf(c, store).up && votersAll(peerOf(c, store)!.region).includes(storeOf(c, store).id), "it is no voter") },
+  { form: "{store}: could lead", check: ([store], c) => couldWin(c, store) },
   {
     form: "{store}: could not lead: its log is behind",
     check([store], c) {
-      const peer = peerOf(c, store)!;
-      const ahead = listPeers(c.truth.now, c.regionId).filter((p) => [p.entries.at(-1)?.term ?? 0, p.lastIndex].join() !== [peer.entries.at(-1)?.term ?? 0, peer.lastIndex].join());
-      return firstWrong(wrong(ahead.length > 0, "all logs are the same"), wrong(elected(c)?.storeId !== peer.storeId || elected(c)!.lastIndex > peer.lastIndex, "it is elected soon"));
+      const { end, supporters } = c.truth.facts.logOf(peerOf(c, store)!);
+      const refusing = listPeers(c.truth.now, c.regionId).filter((p) => !supporters.includes(p.storeId));
+      return firstWrong(isRefused(c, store), wrong(refusing.some((p) => isBehind(end, c.truth.facts.logOf(p).end)), "no store that refuses has a newer log"));
     },
   },
 ];
@@ -86,7 +118,8 @@ const regionOf = (c: LossContext) => listRegions(c.truth.now).find((r) => r.id =
 /** Whether the leader after the loss has the entry that the newest log has now. */
 function survives(c: LossContext, index: number): boolean {
   const peers = listPeers(c.truth.now, c.regionId);
-  const newest = findLeader(c.truth.now, c.regionId) ?? peers.reduce((a, b) => ((b.entries.at(-1)?.term ?? 0) - (a.entries.at(-1)?.term ?? 0) || b.lastIndex - a.lastIndex) > 0 ? b : a);
+  const endOf = (peer: Peer) => c.truth.facts.logOf(peer).end;
+  const newest = findLeader(c.truth.now, c.regionId) ?? peers.reduce((a, b) => (isBehind(endOf(a), endOf(b)) ? b : a));
   const entry = findEntry(newest, index);
   // A keyframe has only the end of a long log.
   return !entry || index < (leaderAfter(c)?.entries[0]?.index ?? 0) || hasEntry(leaderAfter(c), entry);
@@ -114,7 +147,7 @@ export const lossForms: readonly Form<LossContext>[] = [
     check([spare, count], c) {
       const voters = votersAll(regionOf(c));
       const lost = voters.filter((id) => c.lost.includes(id)).length;
-      const commit = Math.max(...c.truth.now.stores.map((s) => findPeer(s, c.regionId)?.commit ?? 0));
+      const commit = Math.max(0, ...c.truth.facts.commits.flatMap(({ region, index }) => (region === c.regionId ? index : [])));
       return firstWrong(wrong(voters.length === Number(count), `there are ${voters.length}`), wrong(lost > Number(spare) || leaderAfter(c) !== undefined, "there is no leader"), wrong(lost > Number(spare) || c.truth.isUnsafe || (leaderAfter(c)?.commit ?? 0) >= commit, "a committed entry is lost"));
     },
   },

@@ -9,10 +9,12 @@ import type { Cluster, Message, Peer } from "../../src/model/state/state";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, parseStores, wrong, type Form } from "./forms";
-import type { RaftLine } from "./situation";
+import type { RaftLine, Truth } from "./situation";
+import { isBehind, type Ballot, type EntryId } from "./storeFacts";
 import type { Moment } from "./whyClaims";
 
 export interface RuleContext {
+  readonly truth: Truth;
   readonly application: Application;
   readonly storeId: number;
   readonly regionId: number;
@@ -83,15 +85,36 @@ function of(rule: RuleId | readonly RuleId[], form: string, check: Form<RuleCont
   };
 }
 
-const granted = (c: RuleContext, own: string, candidate: string): string | null =>
-  logged(c, `[logterm: ${own}, vote: #] cast MsgVote for # [logterm: ${candidate}]`);
+/** The store's answers to vote requests that a mark can be about. A refusal is marked when it is sent, which may wait for a disk. */
+function ballotsOf(c: RuleContext, isGranted: boolean): Ballot[] {
+  const { step, message } = momentOf(c).event;
+  const isMarked = (ballot: Ballot): boolean =>
+    isGranted ? ballot.step === step : ballot.step <= step && ballot.candidate === message?.to && ballot.term === message.term;
+  return c.truth.facts
+    .ballotsOf(c.storeId, c.regionId)
+    .filter((ballot) => !ballot.isPreVote && ballot.isGranted === isGranted && isMarked(ballot));
+}
 
-const refused = (c: RuleContext, own: string, candidate: string): string | null =>
-  logged(
-    c,
-    `[logterm: ${own}, vote: #] rejected MsgVote from ${peerOf(c, `S${messageOf(c).to}`)} [logterm: ${candidate}] at term ${messageOf(c).term}$`,
-    "earlier",
+function answered(c: RuleContext, isGranted: boolean, fits: (ballot: Ballot) => boolean): string | null {
+  const ballots = ballotsOf(c, isGranted);
+  return wrong(ballots.some(fits), `raft has decided ${JSON.stringify(ballots)}`);
+}
+
+/** A vote that agrees with the paper's comparison of the logs. values: what the placeholders must be. */
+function comparison(form: string, values: (candidate: EntryId, own: EntryId) => readonly unknown[]): Form<RuleContext> {
+  const isGranted = form.startsWith("Granted");
+  return of("up-to-date", form, (args, c) =>
+    answered(
+      c,
+      isGranted,
+      ({ candidateLog, voterLog }) => isBehind(candidateLog, voterLog) !== isGranted && args.join() === values(candidateLog, voterLog).join(),
+    ),
   );
+}
+
+const candidateEnd = ({ index, term }: EntryId): unknown[] => [index, term];
+const differentTerms = (candidate: EntryId, own: EntryId): unknown[] => (candidate.term === own.term ? [] : [candidate.term, own.term]);
+const termAndIndexes = (candidate: EntryId, own: EntryId): unknown[] => (candidate.term === own.term ? [own.term, candidate.index, own.index] : []);
 
 const rejected = (c: RuleContext, ownTerm: string, index: string, logTerm: string): string | null =>
   logged(c, `[logterm: ${ownTerm}, index: ${index}] rejected MsgApp [logterm: ${logTerm}, index: ${index}]`, "earlier");
@@ -196,24 +219,12 @@ export const ruleForms: readonly Form<RuleContext>[] = [
   of("one-vote", "Refused: votedFor is already {store} in term {n}.", ([store, term], c) =>
     logged(c, `vote: ${peerOf(c, store)}] rejected MsgVote .* at term ${term}$`, "earlier"),
   ),
-  of("up-to-date", "Granted: a log with lastLogIndex {n} and lastLogTerm {n} is not behind this one.", ([index, logTerm], c) =>
-    granted(c, "#, index: #", `${logTerm}, index: ${index}`),
-  ),
-  of("up-to-date", "Refused: a log with lastLogIndex {n} and lastLogTerm {n} is behind this one.", ([index, logTerm], c) =>
-    refused(c, "#, index: #", `${logTerm}, index: ${index}`),
-  ),
-  of("up-to-date", "Granted: lastLogTerm is {n}, and the last term here is only {n}.", ([logTerm, own], c) =>
-    granted(c, `${own}, index: #`, `${logTerm}, index: #`),
-  ),
-  of("up-to-date", "Refused: lastLogTerm is {n}, and the last term here is {n}.", ([logTerm, own], c) =>
-    refused(c, `${own}, index: #`, `${logTerm}, index: #`),
-  ),
-  of("up-to-date", "Granted: both last terms are {n}, lastLogIndex is {n}, and the log here ends at {n}.", ([term, index, own], c) =>
-    granted(c, `${term}, index: ${own}`, `${term}, index: ${index}`),
-  ),
-  of("up-to-date", "Refused: both last terms are {n}, but lastLogIndex is {n}, and the log here ends at {n}.", ([term, index, own], c) =>
-    refused(c, `${term}, index: ${own}`, `${term}, index: ${index}`),
-  ),
+  comparison("Granted: a log with lastLogIndex {n} and lastLogTerm {n} is not behind this one.", candidateEnd),
+  comparison("Refused: a log with lastLogIndex {n} and lastLogTerm {n} is behind this one.", candidateEnd),
+  comparison("Granted: lastLogTerm is {n}, and the last term here is only {n}.", differentTerms),
+  comparison("Refused: lastLogTerm is {n}, and the last term here is {n}.", differentTerms),
+  comparison("Granted: both last terms are {n}, lastLogIndex is {n}, and the log here ends at {n}.", termAndIndexes),
+  comparison("Refused: both last terms are {n}, but lastLogIndex is {n}, and the log here ends at {n}.", termAndIndexes),
 
   of("previous-entry", "Accepted: prevLogIndex is 0, so there is no entry to compare.", (_, c) =>
     wrong(after(c).firstIndex > 0, "its log is not known"),

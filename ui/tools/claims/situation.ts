@@ -4,14 +4,16 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { InsideSchema, type Inside } from "../../src/pb/insidepb/v1/insidepb_pb";
 import { decodeFrame } from "../../src/pb/sessionpb/v1/decoder_pb";
 import { KeyframeSchema, LogEntrySchema, type Event, type Keyframe, type LogEntry } from "../../src/pb/sessionpb/v1/event_pb";
+import type { Bug } from "../../src/pb/sessionpb/v1/fault_pb";
 import { FrameSchema, type Frame } from "../../src/pb/sessionpb/v1/session_pb";
 import { clusterFromKeyframe } from "../../src/model/state/reducer/clusterReducer";
 import { findEntry, findPeer } from "../../src/model/state/regions";
 import type { Cluster, Entry, Peer, Store } from "../../src/model/state/state";
 import { parseDuration } from "./forms";
+import { StoreFacts, type ReportedFacts } from "./storeFacts";
 
 /** One line of the output of server/claims, where the fields are explained. */
-interface Line {
+interface Line extends ReportedFacts {
   readonly seed: number;
   readonly instant: number;
   readonly frame: string;
@@ -66,7 +68,7 @@ export function parseSituation(text: string): Situation {
     frame: parseFrame(bytes(line.frame)),
     applied: new Map((line.applied ?? []).map((a) => [a.seq, fromBinary(LogEntrySchema, bytes(a.entry))])),
     raftLines: line.raftLines ?? [],
-    truth: new Truth(keyframe(line.now), keyframe(line.durable), keyframe(line.later), fromBinary(FrameSchema, bytes(line.future)).events),
+    truth: new Truth(keyframe(line.now), keyframe(line.durable), keyframe(line.later), fromBinary(FrameSchema, bytes(line.future)).events, new StoreFacts(line)),
     loss: line.lost && line.afterLoss ? { lost: line.lost, after: clusterFromKeyframe(keyframe(line.afterLoss)) } : null,
     inside: line.inside && {
       storeId: line.inside.store,
@@ -87,13 +89,20 @@ export class Truth {
   readonly future: readonly Event[];
   /** An earlier fault has broken an assumption that Raft's guarantees need. */
   readonly isUnsafe: boolean;
+  readonly facts: StoreFacts;
 
-  constructor(now: Keyframe, durable: Keyframe, later: Keyframe, future: readonly Event[]) {
+  constructor(now: Keyframe, durable: Keyframe, later: Keyframe, future: readonly Event[], facts: StoreFacts) {
+    this.facts = facts;
     this.now = clusterFromKeyframe(now);
     this.durable = clusterFromKeyframe(durable);
     this.later = clusterFromKeyframe(later);
     this.future = future;
     this.isUnsafe = now.violatedAssumptions.length > 0;
+  }
+
+  /** Reports whether the stores follow a changed rule. */
+  follows(change: Bug): boolean {
+    return this.now.config!.bugs.includes(change);
   }
 
   store(id: number): Store {

@@ -171,13 +171,7 @@ function rangeForms(form: string, holds: (peer: Peer, first: number, last: numbe
 
 const isInLog = (peer: Peer, first: number, last: number): boolean => first >= peer.firstIndex && last <= peer.lastIndex;
 
-/** Some store knows that this index is committed, and has no other entry there. */
-function isCommittedSomewhere({ truth, regionId, peer, index }: Context): boolean {
-  const entry = findEntry(peer, index)!;
-  return truePeers(truth, regionId).some(
-    (other) => other.commit >= index && hasEntry(other, entry) && describeEntry(findEntry(other, index) ?? entry) === describeEntry(entry),
-  );
-}
+const isCommitted = ({ truth, regionId, peer, index }: Context): boolean => truth.facts.isCommitted(regionId, findEntry(peer, index)!);
 
 const cellForms: readonly Form<Context>[] = [
   {
@@ -193,10 +187,10 @@ const cellForms: readonly Form<Context>[] = [
     },
   },
   { form: "committed", check: (_, c) => wrong(c.index <= c.peer!.commit, "it is not") },
-  { form: "not committed", check: (_, c) => wrong(!isCommittedSomewhere(c), "a store knows that it is") },
+  { form: "not committed", check: (_, c) => wrong(!isCommitted(c), "a leader has committed it") },
   {
     form: "not known here to be committed",
-    check: (_, c) => firstWrong(wrong(c.peer!.commit < c.index, "the store knows it"), wrong(isCommittedSomewhere(c), "nobody knows it")),
+    check: (_, c) => firstWrong(wrong(c.peer!.commit < c.index, "the store knows it"), wrong(isCommitted(c), "no leader has committed it")),
   },
   { form: "applied", check: (_, c) => wrong(c.index <= c.peer!.applied, "it is not") },
   { form: "synced", check: (_, c) => wrong(survivesCrash(c), "a crash would lose it") },

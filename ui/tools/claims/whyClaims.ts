@@ -10,6 +10,7 @@ import { ReadMode } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, parseStores, sameDelay, sameStores, wrong, type Form } from "./forms";
+import type { Truth } from "./situation";
 
 /** An event that the viewer has received, and the state before it. */
 export interface Moment {
@@ -18,6 +19,7 @@ export interface Moment {
 }
 
 export interface WhyContext {
+  readonly truth: Truth;
   readonly step: Step;
   readonly regionId: number;
   /** All steps of the answer. */
@@ -179,6 +181,10 @@ export const whyForms: readonly Form<WhyContext>[] = [
       });
     const refuses = (c: WhyContext, store: string, candidate: string) => is(c, "messageSent", store, (b) => b.message!.reject && Number(b.message!.toStore) === number(candidate));
     const peerThen = (c: WhyContext, store: string, candidate: string) => findPeer(asked(c, store, candidate)?.before.stores.find((s) => s.id === number(store)), c.regionId);
+    const ballotOf = (c: WhyContext, store: string, candidate: string) => {
+      const step = asked(c, store, candidate)?.event.step;
+      return c.truth.facts.ballotsOf(number(store), c.regionId).findLast((ballot) => ballot.step === step && ballot.candidate === number(candidate));
+    };
     const voteIn = (c: WhyContext, store: string, candidate: string, term: string) => {
       const peer = peerThen(c, store, candidate);
       return String(peer?.term) === term ? peer!.vote : 0;
@@ -199,8 +205,8 @@ export const whyForms: readonly Form<WhyContext>[] = [
         form: `{store} refuses its ${vote} to {store}, whose log is behind: it ends at entry {n} of term {n}, and that of {store} at entry {n} of term {n}.`,
         check([store, candidate, index, term, , ownIndex, ownTerm], c) {
           const request = asked(c, store, candidate)?.event.message;
-          const peer = peerThen(c, store, candidate);
-          const ends = [request?.index, request?.logTerm, peer?.lastIndex, peer?.entries.at(-1)?.term];
+          const own = ballotOf(c, store, candidate)?.voterLog;
+          const ends = [request?.index, request?.logTerm, own?.index, own?.term];
           return firstWrong(refuses(c, store, candidate), wrong(ends.join() === [index, term, ownIndex, ownTerm].join(), `the logs end at ${ends.join()}`), wrong(Number(term) < Number(ownTerm) || (term === ownTerm && Number(index) < Number(ownIndex)), "it is not behind"));
         },
       },
