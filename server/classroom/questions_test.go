@@ -132,6 +132,20 @@ func TestOnlyTheTeacherGetsTheVotes(t *testing.T) {
 	}
 }
 
+func TestTheVotesForStoresHaveTheNamesOfTheStage(t *testing.T) {
+	url := serve(t, DefaultLimits)
+	teacher, code := openRoom(t, url)
+	student := join(t, url, code)
+	teacher.send(`{"ask":{"id":"own/1","answers":2,"own":{"text":"Who wins?","stores":["top","a"]}}}`)
+	student.vote("own/1", 1)
+	teacher.await("counts.questions", 1.0)
+
+	want := tableHead + "1,,Who wins?,top,0,\r\n1,,Who wins?,a,1,\r\n"
+	if _, file := downloadVotes(t, url, code, teacher.told["secret"]); file != want {
+		t.Errorf("the file is\n%s\nand not\n%s", file, want)
+	}
+}
+
 func TestServersShareTheVotesOfEarlierQuestions(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()

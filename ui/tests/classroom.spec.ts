@@ -1,6 +1,7 @@
 /** A class in one room, over plain http at an address that browsers do not treat as secure, as on a school's network. */
 import { readFileSync } from "node:fs";
 import type { Page } from "@playwright/test";
+import { figures } from "../src/model/givenLogs/figures";
 import { passTime, read } from "./clock";
 import { test } from "./devices";
 import { drop, etcdLogs, expect, violations } from "./playground";
@@ -227,6 +228,33 @@ test.describe("with a live cluster", () => {
     await button(teacher, "Back to now").click();
     await expect(student.getByText(/^Paused, /)).toBeHidden();
   });
+});
+
+test("a class votes on Figure 7 with the names on the stage", async ({ device }) => {
+  const teacher = await device();
+  await teacher.goto("./");
+  await button(teacher, "New run").click();
+  await button(teacher, "Enter logs").click();
+  const editor = teacher.getByRole("dialog", { name: "Enter logs" });
+  await editor.getByRole("textbox").fill(figures["7"]);
+  await expect(editor.getByText("a, c and d", { exact: true })).toBeVisible();
+  await editor.getByRole("button", { name: "Play" }).click();
+  const code = await openClass(teacher);
+  const student = await device();
+  await student.goto(`./#class=${code}`);
+
+  await button(teacher, "Tools").click();
+  await teacher.getByLabel("Your question").fill("Who wins?");
+  await button(teacher, "Ask the class").click();
+  await expect(answers(student)).toHaveText(["top", "a", "b", "c", "d", "e", "f"]);
+  await button(student, /^d on the stage/).click();
+  await expect(answers(student).and(button(student, "d"))).toHaveAttribute("aria-pressed", "true");
+
+  const [votes] = await Promise.all([teacher.waitForEvent("download"), button(teacher, "Download the votes").click()]);
+  expect(readFileSync(await votes.path(), "utf8")).toContain("Who wins?,d,1,");
+  await button(teacher, "Close").click();
+  await button(teacher, "Show the answers").click();
+  for (const page of [teacher, student]) await expect(answers(page).filter({ hasText: "1 vote" })).toHaveText(/^\s*d\s/);
 });
 
 test("a teacher asks, and decides about the devices", async ({ device }) => {

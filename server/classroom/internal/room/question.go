@@ -34,8 +34,10 @@ type question struct {
 
 type ownQuestion struct {
 	Text string `json:"text"`
-	// Answers are empty if each answer is a store: the first one is S1.
+	// Answers are empty if each answer is a store: the first one is store 1.
 	Answers []string `json:"answers"`
+	// Stores has their names on the teacher's stage in that case. Pages up to version 0.3 send none.
+	Stores []string `json:"stores,omitempty"`
 	// VoteRequest is set if the question is what a store answers. Each device words it in its own language.
 	VoteRequest *voteRequest `json:"voteRequest,omitempty"`
 }
@@ -64,14 +66,8 @@ func (q *question) key() string {
 
 // isValid also makes the texts harmless.
 func (q *question) isValid() bool {
-	if own := q.Own; own != nil {
-		own.Text = plainText(own.Text, questionRunes)
-		for i, answer := range own.Answers {
-			own.Answers[i] = plainText(answer, answerRunes)
-		}
-		if len(own.Answers) > ownAnswersMax || len(own.Answers) > 0 && len(own.Answers) != q.Answers {
-			return false
-		}
+	if q.Own != nil && !q.Own.isValid(q.Answers) {
+		return false
 	}
 	if lesson := q.Lesson; lesson != nil {
 		lesson.Title, lesson.Text = plainText(lesson.Title, lessonRunes), plainText(lesson.Text, lessonRunes)
@@ -83,6 +79,19 @@ func (q *question) isValid() bool {
 		}
 	}
 	return len(q.ID) <= questionIDBytes && q.Answers > 1 && q.Answers <= answersMax
+}
+
+func (own *ownQuestion) isValid(answers int) bool {
+	own.Text = plainText(own.Text, questionRunes)
+	for _, texts := range [][]string{own.Answers, own.Stores} {
+		if len(texts) > 0 && len(texts) != answers {
+			return false
+		}
+		for i, text := range texts {
+			texts[i] = plainText(text, answerRunes)
+		}
+	}
+	return len(own.Answers) <= ownAnswersMax
 }
 
 // round counts from 0.

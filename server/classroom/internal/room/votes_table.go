@@ -45,6 +45,8 @@ func (q *question) texts() lessonQuestion {
 	switch {
 	case q.Lesson != nil:
 		return *q.Lesson
+	case q.Own != nil && len(q.Own.Stores) > 0:
+		return lessonQuestion{Text: q.Own.Text, Answers: q.Own.Stores}
 	case q.Own != nil:
 		texts, format = lessonQuestion{Text: q.Own.Text, Answers: q.Own.Answers}, "S%d"
 	}

@@ -1,6 +1,7 @@
 <!-- A question that the teacher has typed. Its answers are texts, or the stores on the stage. -->
 <script lang="ts">
   import { t, tn } from "../../i18n";
+  import { firstStoreNames } from "../../model/words/describe/names";
   import AnswerList from "../learn/AnswerList.svelte";
   import { presenting } from "../navigation/presenting.svelte";
   import { extensions } from "../session/extensions";
@@ -10,7 +11,11 @@
   const question = $derived(classroom.question!);
   const own = $derived(question.own!);
   const asksForStore = $derived(!own.answers?.length);
-  const answers = $derived(own.voteRequest ? [t("Yes"), t("No")] : own.answers?.length ? own.answers : Array.from({ length: question.answers }, (_, i) => `S${i + 1}`));
+  const answers = $derived.by(() => {
+    if (own.voteRequest) return [t("Yes"), t("No")];
+    if (own.answers?.length) return own.answers;
+    return own.stores ?? firstStoreNames(question.answers);
+  });
   const canVote = $derived(question.open && !classroom.teaches);
 
   // The stage shows the votes for stores, and a press on a store is a vote.

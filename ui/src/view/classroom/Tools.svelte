@@ -3,6 +3,7 @@
   import { t, tc, tn } from "../../i18n";
   import LessonText from "../learn/LessonText.svelte";
   import { isForTeachers } from "../../lesson/lesson";
+  import { firstStoreNames } from "../../model/words/describe/names";
   import { learn } from "../learn/learn.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
@@ -27,7 +28,9 @@
   function ask(event: SubmitEvent): void {
     event.preventDefault();
     if (mistake || !text.trim()) return;
-    classroom.ask({ text, answers: lines }, onScreen.cluster.stores.length);
+    const storeCount = onScreen.cluster.stores.length;
+    const stores = lines.length === 0 ? firstStoreNames(storeCount) : undefined;
+    classroom.ask({ text, answers: lines, stores }, storeCount);
     text = answers = "";
   }
 </script>

@@ -50,7 +50,13 @@ export interface Question {
   readonly id: string;
   readonly answers: number;
   /** A question of the teacher's own. Without answers, it asks for a store. */
-  readonly own?: { readonly text: string; readonly answers: readonly string[] | null; readonly voteRequest?: VoteRequest };
+  readonly own?: {
+    readonly text: string;
+    readonly answers: readonly string[] | null;
+    /** The names on the teacher's stage, from store 1 on. Versions up to 0.3 do not send them. */
+    readonly stores?: readonly string[];
+    readonly voteRequest?: VoteRequest;
+  };
   /** The texts of a question of a lesson, for the table of votes. */
   readonly lesson?: { readonly title: string; readonly text: string; readonly answers: readonly string[] };
   /** Votes are accepted. */

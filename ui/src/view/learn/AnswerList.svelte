@@ -15,7 +15,7 @@
     /** The number of votes for each answer, in each round. */
     results: readonly (readonly number[])[];
     onchoose: (index: number) => void;
-    /** The answers are names, in small boxes without letters. */
+    /** The answers are names, in small boxes without letters. A name is not Markdown. */
     brief?: boolean;
     /** Votes take no lines of their own: they are numbers beside each answer, and a bar behind it. */
     compact?: boolean;
@@ -38,7 +38,7 @@
     {@const wrong = right >= 0 && index !== right && index === chosen}
     {@const latest = compact ? results.at(-1) : undefined}
     <button class="answer" class:tallied={latest} style:--share={latest && `${(100 * latest[index]) / Math.max(1, sum(latest))}%`} class:right={index === right} class:wrong type="button" aria-pressed={chosen === index} disabled={disabled(index)} onclick={() => onchoose(index)}>
-      {#if !brief}<span class="muted" aria-hidden="true">{String.fromCharCode(65 + at)}</span>{/if}<span><LessonText {text} inline onButton {linked} /></span>
+      {#if !brief}<span class="muted" aria-hidden="true">{String.fromCharCode(65 + at)}</span>{/if}<span>{#if brief}{text}{:else}<LessonText {text} inline onButton {linked} />{/if}</span>
       {#if index === right}<Check class="good" role="img" aria-label={t("Right answer")} />{:else if wrong}<X class="bad" role="img" aria-label={t("Wrong answer")} />{/if}
       {#if latest}<b class="nowrap" title={tn(latest[index], "{count} vote", "{count} votes")}>{results.map((votes) => votes[index]).join(" → ")}</b>{/if}
       {#each compact ? [] : results as votes, round}

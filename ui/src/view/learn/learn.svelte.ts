@@ -11,6 +11,7 @@ import { parseLesson, parseTranslatedLesson } from "../../lesson/parseLesson";
 import { parseBlocks, plainText } from "../../lesson/richText";
 import { asksAboutCommit, namedAt, openedAt, panelsAt, writtenInLesson, writtenInRun } from "../../lesson/stepFocus";
 import { waitMicrosMax } from "../../lesson/taskAttempt";
+import { storeName } from "../../model/words/describe/names";
 import { joinSentences, toSentence } from "../../model/words/format";
 import { lessonRoute, type Route } from "../../model/navigation/route";
 import type { StateViewer } from "../../source/stateViewer";
@@ -316,7 +317,8 @@ class Learn {
   /** Answers the question "which store?". */
   pick(storeId: number): boolean {
     const player = this.current?.player;
-    const answer = player?.step.question?.answers.findIndex((a) => a.text === `S${storeId}`) ?? -1;
+    const names = [storeName(storeId), `S${storeId}`];
+    const answer = player?.step.question?.answers.findIndex((a) => names.includes(a.text)) ?? -1;
     if (!player || player.running || player.answer >= 0 || answer < 0) return false;
     this.choose(answer);
     return true;

@@ -52,6 +52,11 @@ export function storeName(id: number): string {
   return wordStoreName(names.get(id) ?? `S${id}`);
 }
 
+/** The names of the stores 1 to count. */
+export function firstStoreNames(count: number): string[] {
+  return Array.from({ length: count }, (_, at) => storeName(at + 1));
+}
+
 /** The user is "Client"; workload clients have numbers. Those of a test are named as in their messages. */
 export function clientName(workloadClient: number): string {
   if (inferred) return `c${workloadClient}`;
