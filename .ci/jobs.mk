@@ -85,7 +85,7 @@ rest/proto: $(modules)
 # Compares what the page says in random situations with the truth; `make claims` runs more of them.
 # In the live seed 500, the stores keep no journal and use no pre-votes, and a transfer is among the events that are left out.
 rest/claims: bin/claims $(checker)
-	$(computing_job) 'bin/claims 1 50 | node $(checker) && .ci/live-claims 2 5 && .ci/live-claims 500 500'
+	$(computing_job) 'bin/claims 1 50 | node $(checker) --reach-all && .ci/live-claims 2 5 && .ci/live-claims 500 500'
 
 rest/lessons: $(raftplay) $(lessons) $(pictures)
 	$(computing_job) '.ci/lessons'

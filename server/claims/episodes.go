@@ -29,22 +29,36 @@ type episode struct {
 	draw  *random.Stream
 }
 
+// aims lead to brief situations. Each gets at least two followers.
+var aims = []func(episode, []uint64){
+	episode.crashLeaderAfterCommit, episode.leaveOnlyASnapshot, episode.campaignWithOldLog,
+}
+
+// aimsOfRules has the situations without which some changed rules have no effect.
+var aimsOfRules = map[sessionpb.Bug]func(episode, []uint64){
+	sessionpb.Bug_BUG_APPEND_CLEARS_THE_VOTE: episode.askForVotesLate,
+	sessionpb.Bug_BUG_IGNORE_LOGS_IN_VOTES:   episode.campaignWithOldLog,
+}
+
 func (e episode) play() {
-	followers := e.followers()
-	switch {
-	case len(followers) < 2:
-		e.playRandomMoves()
-	case clearsVotes(e.run.Config) && e.draw.OneIn(2):
-		e.askForVotesLate(followers[0], followers[1])
-	case e.draw.OneIn(aimedEvery):
-		follower := drawOne(e.draw, followers)
-		drawOne(e.draw, []func(){
-			e.crashLeaderAfterCommit,
-			func() { e.leaveOnlyASnapshot(follower) },
-			func() { e.campaignWithOldLog(follower) },
-		})()
-	default:
-		e.playRandomMoves()
+	for _, bug := range e.run.Config.Bugs {
+		if aim := aimsOfRules[bug]; aim != nil && e.draw.OneIn(2) {
+			e.aimAt(aim)
+			return
+		}
+	}
+	if e.draw.OneIn(aimedEvery) {
+		e.aimAt(drawOne(e.draw, aims))
+		return
+	}
+	e.playRandomMoves()
+}
+
+func (e episode) aimAt(aim func(episode, []uint64)) {
+	hasFollowers := func() bool { return len(e.followers()) >= 2 }
+	e.moveUntil(hasFollowers)
+	if hasFollowers() {
+		aim(e, e.followers())
 	}
 }
 
@@ -60,13 +74,14 @@ func (e episode) playRandomMoves() {
 }
 
 // crashLeaderAfterCommit leaves a committed entry that no store knows to be committed.
-func (e episode) crashLeaderAfterCommit() {
+func (e episode) crashLeaderAfterCommit([]uint64) {
 	e.commitPut()
 	e.act(&sessionpb.CrashStore{StoreId: e.world.Leader()})
 }
 
 // leaveOnlyASnapshot ends when a store has installed a snapshot, and has no entry after it yet.
-func (e episode) leaveOnlyASnapshot(storeID uint64) {
+func (e episode) leaveOnlyASnapshot(followers []uint64) {
+	storeID := drawOne(e.draw, followers)
 	e.act(&sessionpb.CrashStore{StoreId: storeID})
 	e.commitPut()
 	compact := &raftcmdpb.AdminRequest_CompactLog{CompactLog: &raftcmdpb.CompactLogRequest{}}
@@ -86,9 +101,10 @@ func (e episode) leaveOnlyASnapshot(storeID uint64) {
 }
 
 // campaignWithOldLog lets a store that has missed an entry ask for votes.
-func (e episode) campaignWithOldLog(storeID uint64) {
+func (e episode) campaignWithOldLog(followers []uint64) {
+	storeID := drawOne(e.draw, followers)
 	e.act(&sessionpb.CrashStore{StoreId: storeID})
-	e.crashLeaderAfterCommit()
+	e.crashLeaderAfterCommit(followers)
 	e.act(&sessionpb.RestartStore{StoreId: storeID})
 	e.act(&sessionpb.TimeOutStore{StoreId: storeID})
 	e.moveUntil(func() bool { return e.world.Leader() != 0 })
@@ -96,7 +112,9 @@ func (e episode) campaignWithOldLog(storeID uint64) {
 
 // askForVotesLate lets a rival's requests arrive after the first heartbeats of its term's leader.
 // Appends are lost meanwhile, so that the rival's log does not fall behind.
-func (e episode) askForVotesLate(winner, rival uint64) {
+func (e episode) askForVotesLate(followers []uint64) {
+	winner, rival := followers[0], followers[1]
+	e.commitPut() // so that their logs are up to date
 	options := e.run.Config.Raft
 	delayMicros := int64(options.HeartbeatTicks+2) * options.BaseTickMicros
 	e.act(&sessionpb.SetFilters{Filters: []*sessionpb.Filter{

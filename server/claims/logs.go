@@ -25,6 +25,8 @@ type storeLog struct {
 	End    entryID `json:"end"`
 	// Supporters are the stores that would vote for this peer in a new term, by the rules of the run.
 	Supporters []uint64 `json:"supporters"`
+	// PaperSupporters would do so if no rule were changed.
+	PaperSupporters []uint64 `json:"paperSupporters"`
 }
 
 // logEnds says where the logs end, by store and then by region.
@@ -59,10 +61,11 @@ func (ends logEnds) logs(changes store.RuleChanges) (logs []storeLog) {
 	for _, id := range slices.Sorted(maps.Keys(ends)) {
 		for _, regionID := range slices.Sorted(maps.Keys(ends[id])) {
 			logs = append(logs, storeLog{
-				Store:      id,
-				Region:     regionID,
-				End:        ends[id][regionID],
-				Supporters: ends.supporters(id, regionID, changes),
+				Store:           id,
+				Region:          regionID,
+				End:             ends[id][regionID],
+				Supporters:      ends.supporters(id, regionID, changes),
+				PaperSupporters: ends.supporters(id, regionID, 0),
 			})
 		}
 	}

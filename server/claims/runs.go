@@ -68,14 +68,11 @@ func drawRun(seed uint64) *sessionpb.Run {
 		giveLogs(&draw, cfg)
 	}
 	// With pre-vote, a rival hardly ever asks for a vote that was cleared.
-	if draw.OneIn(asInThePaperEvery) || clearsVotes(cfg) {
+	clearsVotes := slices.Contains(cfg.Bugs, sessionpb.Bug_BUG_APPEND_CLEARS_THE_VOTE)
+	if draw.OneIn(asInThePaperEvery) || clearsVotes {
 		sim.FollowThePaper(cfg.Raft)
 	}
 	return run
-}
-
-func clearsVotes(cfg *sessionpb.Config) bool {
-	return slices.Contains(cfg.Bugs, sessionpb.Bug_BUG_APPEND_CLEARS_THE_VOTE)
 }
 
 func giveLogs(draw *random.Stream, cfg *sessionpb.Config) {

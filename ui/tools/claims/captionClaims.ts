@@ -6,7 +6,7 @@ import { eventSentence } from "../../src/model/words/describe/events";
 import { withFullStop } from "../../src/model/words/format";
 import type { HistoryEvent } from "../../src/model/history/history";
 import { linkState } from "../../src/model/state/linkState";
-import { hasQuorum, isJoint, majorities, quorum, voters } from "../../src/model/state/members";
+import { hasQuorum, isJoint, majorities, quorum, voters, votersAll } from "../../src/model/state/members";
 import { momentMicrosMax } from "../../src/model/words/moments/moments";
 import { findEntry, findPeerOn, listPeers } from "../../src/model/state/regions";
 import type { Cluster, Peer } from "../../src/model/state/state";
@@ -15,7 +15,7 @@ import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { parseStores, wrong, type Form } from "./forms";
 import type { Truth } from "./situation";
 import type { Note } from "./stateClaims";
-import { isBehind, type Ballot } from "./storeFacts";
+import { hasVotedForOther, isCandidateBehind, type Ballot } from "./storeFacts";
 import type { Moment as Logged } from "./whyClaims";
 
 /** An event, and what it has done to its store's peer. */
@@ -111,14 +111,13 @@ const timedOut: Test = ({ event }, _, c) =>
   c.has(({ event: e }) => e.step === event.step && e.storeId === event.storeId && /ticked|timedOut/.test(e.kind));
 /** The store's raft has answered the candidate in the second placeholder, in the step of the event. */
 const answers =
-  (isGranted: boolean, test: (ballot: Ballot, args: readonly string[], context: CaptionContext) => unknown): Test =>
+  (isGranted: boolean, test: (ballot: Ballot, args: readonly string[]) => boolean): Test =>
   ({ event }, [candidate, ...args], c) =>
     c.truth.facts
       .ballotsOf(event.storeId, c.regionId)
       .filter((ballot) => ballot.step === event.step && ballot.candidate === id(candidate) && !ballot.isPreVote)
-      .some((ballot) => ballot.isGranted === isGranted && test(ballot, args, c));
+      .some((ballot) => ballot.isGranted === isGranted && test(ballot, args));
 const isFirstVote = (ballot: Ballot): boolean => !ballot.earlierVotes;
-const isCandidateBehind = (ballot: Ballot): boolean => isBehind(ballot.candidateLog, ballot.voterLog);
 const all =
   (...tests: Test[]): Test =>
   (...given) =>
@@ -192,11 +191,7 @@ const electionForms = [
     all(stands, timedOut),
   ),
   each("The election timers of {stores} run out together, so they each ask for votes in term {n}.", "roleChanged", all(stands, timedOut)),
-  each(
-    "{stores} [has a newer log|have newer logs] than {store}, and refuse[s|].",
-    "roleChanged",
-    answers(false, isCandidateBehind),
-  ),
+  each("{stores} [has a newer log|have newer logs] than {store}, and refuse[s|].", "roleChanged", answers(false, isCandidateBehind)),
   each(
     "{stores} hear[s|] that {store} leads term {n}, and follow[s|] it.",
     "roleChanged",
@@ -222,6 +217,17 @@ const electionForms = [
     "roleChanged",
     answers(true, (ballot, [term]) => ballot.term === Number(term)),
   ),
+  each(
+    "{stores} vote[s|] a second time in term {n}, for {store}: the changed rule has made [it|them] forget [its first vote|their first votes].",
+    "roleChanged",
+    (happening, [term, candidate], c) => answers(true, hasVotedForOther)(happening, [candidate], c) && happening.is.term === Number(term),
+  ),
+  each("{stores} vote[s|] for {store}, whose log is behind.", "roleChanged", answers(true, isCandidateBehind)),
+  forms("Only the changed rule allows that.", (_, c) => c.truth.hasChangedRule),
+  forms("{store}'s log is not behind, but the changed rule makes {stores} refuse.", ([candidate, stores], c) => {
+    const refuses = answers(false, (ballot) => !isCandidateBehind(ballot) && !hasVotedForOther(ballot));
+    return parseStores(stores).every((store) => c.has((h) => h.event.storeId === store && refuses(h as never, [candidate], c)));
+  }),
   each("{store} now leads term {n}.", "roleChanged", leads),
   each(
     "{store} has received {…} of {…} votes, a majority, so it leads term {n}.",
@@ -265,15 +271,23 @@ const electionForms = [
   forms("[Nobody leads term {n}|No candidate is left in term {n}, and nobody leads it].", leaderless),
 ];
 
-const commits = (entry: string, store: string, c: CaptionContext, needsMajority: boolean): boolean =>
+/** A test of a leader that has just committed an entry, and of the stores that have the entry on disk. */
+type CommitTest = (leader: Peer, disks: readonly number[]) => boolean;
+
+const isOnMajority: CommitTest = ({ region }, disks) => hasQuorum(majorities(region, disks));
+const isOnAll: CommitTest = ({ region }, disks) => votersAll(region).every((voter) => disks.includes(voter));
+
+/** store: "" if the sentence does not name the leader. */
+const commits = (entry: string, store: string, c: CaptionContext, test: CommitTest = () => true): boolean =>
   c.has(
     ({ event, is, after }) =>
       event.kind === "committed" &&
-      event.storeId === id(store) &&
+      (store === "" || event.storeId === id(store)) &&
       is?.role === Role.LEADER &&
       is.commit === parseInt(entry) &&
       hasNamed(is, entry, c) &&
-      (!needsMajority || hasQuorum(majorities(is.region, c.disks(is.commit, c.named.term, after)))),
+      c.isNamedCommitted() &&
+      test(is, c.disks(is.commit, c.named.term, after)),
     Infinity,
   );
 /** The voters are those that any store counts. */
@@ -343,15 +357,29 @@ const replicationForms = [
     "applied",
     ({ is }, [name], c) => hasNamed(is, name, c) && is.applied >= parseInt(name),
   ),
-  forms("{store} commits entry {…}.", ([store, entry], c) => commits(entry, store, c, false)),
+  forms("{store} commits entry {named}.", ([store, entry], c) => commits(entry, store, c)),
+  forms("{store} commits entry {named}, which is from an older term.", ([store, entry], c) =>
+    commits(entry, store, c, (leader) => c.named.term < leader.term),
+  ),
+  forms("{store} commits entry {named}, which no majority has on disk.", ([store, entry], c) =>
+    commits(entry, store, c, (leader, disks) => !isOnMajority(leader, disks)),
+  ),
+  forms(
+    "The changed rule needs every voter, and they all have entry {named} now.",
+    ([entry], c) => commits(entry, "", c, isOnAll) && needsAll(c),
+  ),
+  forms("It is on {…} of {…} disks, a majority, but the changed rule needs all.", (args, c) => {
+    const [disks, total] = args.map(count);
+    return isOn(args, c) && needsAll(c) && disks >= quorum(total) && disks < total;
+  }),
   forms(
     "A majority has entry {…}, which is from {store}'s own term.",
     ([entry, store], c) =>
+      commits(entry, store, c, isOnMajority) &&
       !needsAll(c) &&
-      commits(entry, store, c, true) &&
       c.has(({ is }) => is?.storeId === id(store) && is.role === Role.LEADER && is.term === c.named.term, Infinity),
   ),
-  forms("So {store} commits it[|, and all entries before it].", ([store], c) => c.peer(store)!.commit >= c.named.index && c.isNamedCommitted()),
+  forms("So {store} commits it[|, and all entries before it].", ([store], c) => c.peer(store)!.commit >= c.named.index),
   each(
     "{stores} drop[s|] the entries up to {n}, and keep[s|] only their result.",
     "logCompacted",
@@ -369,7 +397,7 @@ const replicationForms = [
     c.has(({ event }) => event.kind === "operationStarted" && eventSentence(event).includes(uncut(command))),
   ),
   forms("The client gives up on “{…}”: it never got an answer.", ([command], c) =>
-    ended(c, (said) => said.includes(uncut(command)) && /no response|timeout|timed out/.test(said)),
+    ended(c, (said) => said.includes(uncut(command)) && /no response|did not respond|so nothing was done/.test(said)),
   ),
   forms("“{…}” ends with: {…}", isAnswer),
   forms(

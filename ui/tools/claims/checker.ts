@@ -250,7 +250,8 @@ export class Checker {
       for (const storeId of votersAll(region)) {
         this.#checkSentences("quorums", `region ${regionId}`, [`${storeName(storeId)}: ${describeVoter(this.#cluster, regionId, storeId)}`], voterForms, { truth, regionId });
       }
-      if (!loss) continue;
+      // The panel says that its forecast assumes the original rules.
+      if (!loss || truth.hasChangedRule) continue;
       for (const lost of [[], loss.lost]) {
         this.#checkSentences("quorums", `region ${regionId} without ${loss.lost.map(storeName).join()}`, describeLoss(this.#cluster, regionId, lost, this.#predict), lossForms, { truth, regionId, ...loss });
       }
@@ -267,7 +268,7 @@ export class Checker {
           const blockers = findCommitBlockers(this.#cluster, truth.now.timeMicros, peer.regionId, store.id, index);
           const what = `entry ${index} of region ${peer.regionId} on S${store.id}`;
           this.#note("entries: it is explained", (blockers !== null && blockers.sentences.length > 0) === (entry !== undefined), () => what);
-          if (blockers && entry) this.#checkSentences("entries", what, blockers.sentences, commitForms, { truth, regionId: peer.regionId, store, peer, entry });
+          if (blockers && entry) this.#checkSentences("entries", what, [blockers.title, ...blockers.sentences], commitForms, { truth, regionId: peer.regionId, store, peer, entry });
         }
       }
     }

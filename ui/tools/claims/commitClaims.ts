@@ -2,8 +2,9 @@
 import { hasQuorum, learners, majorities, quorum, voters, votersAll, votersOld } from "../../src/model/state/members";
 import { findEntry, findLeader, findPeer, findPeerOn, findSnapshotTo } from "../../src/model/state/regions";
 import type { Entry, Message, Peer, Store } from "../../src/model/state/state";
+import { bugDescriptions } from "../../src/model/words/describe/plantedBugs";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
-import { FilterAction, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { Bug, FilterAction, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, parseStores, sameDelay, sameStores, wrong, type Form } from "./forms";
 import { hasEntry, type Truth } from "./situation";
 
@@ -118,7 +119,25 @@ function lacksQuorum(c: EntryContext, half: string, [stores, all, entry, needed]
 
 const isDown = (c: EntryContext, id: number) => !c.truth.store(id).up;
 
+const commitChanges = [Bug.COMMIT_OLDER_TERMS, Bug.COMMIT_NEEDS_ALL, Bug.ACCEPT_OLD_REPLIES, Bug.RAISE_MATCH_INDEX] as const;
+
+const isKnown = (c: EntryContext): boolean => c.entry.index <= c.peer.commit;
+
 export const commitForms: readonly Form<EntryContext>[] = [
+  // Titles.
+  { form: "Why is entry {n} committed?", check: (_, c) => wrong(isKnown(c) && (c.truth.isUnsafe || isCommitted(c)), "it is not") },
+  { form: "Why is entry {n} not committed?", check: (_, c) => wrong(!isCommitted(c), "a leader has committed it") },
+  { form: "Why is entry {n} not committed on {store}?", check: (_, c) => wrong(!isKnown(c), "it is") },
+  {
+    form: "Why does {store} not know that entry {n} is committed?",
+    check: (_, c) => firstWrong(wrong(!isKnown(c), "it knows"), wrong(isCommitted(c), "no leader has committed it")),
+  },
+  // Changed rules.
+  { form: "This run does not commit by Raft’s rule.", check: (_, c) => wrong(commitChanges.some((change) => c.truth.follows(change)), "it does") },
+  ...commitChanges.map((change): Form<EntryContext> => ({
+    form: bugDescriptions[change].effect,
+    check: (_, c) => wrong(c.truth.follows(change), "that rule is not changed"),
+  })),
   // Committed.
   ...(["has", "have"] as const).flatMap((verb) => [
     {
@@ -168,6 +187,15 @@ export const commitForms: readonly Form<EntryContext>[] = [
   {
     form: "{store} is down, and stores do not have to save what is committed. A leader will tell it again.",
     check: ([store], c) => firstWrong(wrong(isDown(c, Number(store.slice(1))), "it is up"), wrong(isCommitted(c), "it is not committed")),
+  },
+  {
+    form: "Another term’s leader has committed it. {store} leads term {n}, and has not committed that far yet.",
+    check: ([store, term], c) =>
+      firstWrong(
+        isLeader(c, store),
+        wrong(isCommitted(c), "it is not committed"),
+        wrong(leaderOf(c)?.term === Number(term) && leaderOf(c)!.commit < c.entry.index, "the leader has another term or commit index"),
+      ),
   },
   { form: "There is no leader that could tell it.", check: (_, c) => firstWrong(wrong(!leaderOf(c), "there is a leader"), wrong(isCommitted(c), "it is not committed")) },
   {

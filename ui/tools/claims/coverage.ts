@@ -2,11 +2,10 @@
 import type { Peer } from "../../src/model/state/state";
 import { Bug } from "../../src/pb/sessionpb/v1/fault_pb";
 import type { Situation } from "./situation";
-import { isBehind, type Ballot } from "./storeFacts";
+import { hasVotedForOther, isCandidateBehind, type Ballot } from "./storeFacts";
 
 const peersOf = ({ truth }: Situation): Peer[] => truth.now.stores.flatMap((store) => store.peers);
 const hasGivenLogs = ({ truth }: Situation): boolean => truth.now.config!.givenLogs.length > 0;
-const hasChangedRule = ({ truth }: Situation): boolean => truth.now.config!.bugs.some((bug) => bug >= Bug.IGNORE_LOGS_IN_VOTES);
 const hasSnapshot = (situation: Situation): boolean => peersOf(situation).some((peer) => peer.regionId === 1 && peer.firstIndex > 1);
 const hasNewMembers = (situation: Situation): boolean => peersOf(situation).some((peer) => peer.region.confVer > 1);
 const isOnlySnapshot = (peer: Peer): boolean => peer.lastIndex > 0 && peer.firstIndex > peer.lastIndex;
@@ -25,12 +24,12 @@ function hasForgottenCommit(situation: Situation): boolean {
 const wanted: Readonly<Record<string, (situation: Situation) => boolean>> = {
   "a log that is only a snapshot": (s) => peersOf(s).some(isOnlySnapshot),
   "a commit that every store has forgotten": hasForgottenCommit,
-  "a second vote in one term": (s) => newVotes(s).some((vote) => vote.earlierVotes?.some((store) => store !== vote.candidate)),
-  "a vote for a log that is behind": (s) => newVotes(s).some((vote) => isBehind(vote.candidateLog, vote.voterLog)),
+  "a second vote in one term": (s) => newVotes(s).some(hasVotedForOther),
+  "a vote for a log that is behind": (s) => newVotes(s).some(isCandidateBehind),
   "a commit that needs all voters": (s) => s.truth.follows(Bug.COMMIT_NEEDS_ALL) && s.frame.events.some((e) => e.body.case === "committed"),
-  "given logs with a changed rule": (s) => hasGivenLogs(s) && hasChangedRule(s),
+  "given logs with a changed rule": (s) => hasGivenLogs(s) && s.truth.hasChangedRule,
   "given logs with a snapshot": (s) => hasGivenLogs(s) && hasSnapshot(s),
-  "a membership change with a snapshot and a changed rule": (s) => hasNewMembers(s) && hasSnapshot(s) && hasChangedRule(s),
+  "a membership change with a snapshot and a changed rule": (s) => hasNewMembers(s) && hasSnapshot(s) && s.truth.hasChangedRule,
 };
 
 export class Coverage {

@@ -8,6 +8,7 @@ import type { Cluster, Message } from "../../src/model/state/state";
 import { describeEntry } from "../../src/model/words/describe/entries";
 import type { Body } from "../../src/model/words/why/past";
 import { LossReason, Role, type Event, type LogEntry } from "../../src/pb/sessionpb/v1/event_pb";
+import { Bug } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, matchForms, parseStores, wrong, type Form } from "./forms";
 import { contentForms } from "./messageClaims";
 import type { Truth } from "./situation";
@@ -140,6 +141,9 @@ export const eventForms: readonly EventForm[] = [
   of("roleChanged", "{store} learns that {store} leads term {n}", (b, c) => [c.event.storeId, storeOfPeer(c, b.leader), b.term]),
   of("roleChanged", "{store} no longer knows the leader of term {n}", (b, c) => [c.event.storeId, b.term]),
   of("roleChanged", "{store} votes for {store} in term {n}", (b, c) => [c.event.storeId, storeOfPeer(c, b.vote), b.term]),
+  of("roleChanged", "{store} clears its vote in term {n}", (b, c) => [c.event.storeId, b.term], (_, c, b) =>
+    wrong(b.vote === 0n && b.term === b.termBefore && c.truth.follows(Bug.APPEND_CLEARS_THE_VOTE), "it keeps its vote"),
+  ),
   of("roleChanged", "{store} stays {…} in term {n}", (_, c) => [c.event.storeId]),
   // Disks.
   of("writeStarted", "{store} writes {…}", storeOf, (_, _c, b) => wrong(b.peers.length === 0, "it writes raft state")),
@@ -166,6 +170,14 @@ export const eventForms: readonly EventForm[] = [
   ...appliedForms("", true),
   ...appliedForms(" in the same batch that appends it", false),
   of("progressChanged", "{store} updates replication progress: {…}", storeOf),
+  ...["matchIndex", "nextIndex"].map((field) =>
+    of(
+      "progressCorrupted",
+      `Somebody changes {store}’s ${field} for {store} from {n} to {n}`,
+      (b, c) => [c.event.storeId, b.followerStore, b.indexBefore, b.index],
+      (_, _c, b) => wrong(b.isMatch === (field === "matchIndex"), "it is the other index"),
+    ),
+  ),
   of("logCompacted", "{store} compacts its log: entry {n} is dropped, and the log begins at entry {n}", (b, c) => [c.event.storeId, b.firstIndexBefore, b.firstIndex]),
   of("logCompacted", "{store} compacts its log: entries {n} to {n} are dropped, and the log begins at entry {n}", (b, c) => [c.event.storeId, b.firstIndexBefore, b.firstIndex - 1n, b.firstIndex]),
   // Clients.

@@ -3,7 +3,8 @@ import { formatDuration } from "../../src/model/words/format";
 
 export interface Form<Context> {
   /** Text with placeholders: {stores} is "S1, S2 and S3", {store} is "S1", {n} a number, {time} a duration,
-   *  {size} a number of bytes, {entry} is "it" or "entry 8", {…} anything. In a live cluster's history, {span} is a
+   *  {size} a number of bytes, {entry} is "it" or "entry 8", {named} is "8" or "8 (Oslo)", {…} anything.
+   *  In a live cluster's history, {span} is a
    *  duration that may have minutes or hours, {clock} a time of day, and {where} names regions unless there is only one. */
   readonly form: string;
   /** Returns what is wrong, or null. The arguments are what the placeholders stand for. */
@@ -20,6 +21,7 @@ const placeholders: Readonly<Record<string, string>> = {
   "{where}": "((?: in region \\d+| in \\d+ regions)?)",
   "{size}": "([\\d.]+ (?:B|KiB|MiB))",
   "{entry}": "(it|entry \\d+)",
+  "{named}": "(\\d+(?: \\(.*\\))?)",
   "{…}": "(.+?)",
 };
 

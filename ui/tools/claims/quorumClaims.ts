@@ -2,7 +2,7 @@
 import { hasQuorum, isJoint, majorities, votersAll } from "../../src/model/state/members";
 import { findEntry, findLeader, findPeer, listPeers, listRegions } from "../../src/model/state/regions";
 import type { Cluster, Peer } from "../../src/model/state/state";
-import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, parseStores, wrong, type Form } from "./forms";
 import { hasEntry, type Truth } from "./situation";
 import { isBehind } from "./storeFacts";
@@ -39,26 +39,34 @@ function isUndisturbed({ truth }: VoterContext, candidate: number, voter: number
   return isConnected && up && !paused && !diskFault && !crashMoment;
 }
 
-function couldWin(c: VoterContext, store: string): string | null {
+/** Whose votes count: those by the rules of the run, or those by the paper's. */
+type Votes = "supporters" | "paperSupporters";
+
+function couldWin(c: VoterContext, store: string, by: Votes): string | null {
   const peer = peerOf(c, store)!;
   const { facts } = c.truth;
   const hasVoted = (id: number) => facts.ballotsOf(id, c.regionId).some((b) => b.isGranted && b.candidate === peer.storeId && b.term === peer.term);
-  const votes = facts.logOf(peer).supporters.filter((id) => c.truth.store(id).up || hasVoted(id));
+  const votes = facts.logOf(peer)[by].filter((id) => c.truth.store(id).up || hasVoted(id));
   return firstWrong(
     wrong(storeOf(c, store).up && votersAll(peer.region).includes(peer.storeId), "it is no voter"),
     wrong(hasQuorum(majorities(peer.region, votes)), `only S${votes.join(", S")} would vote for it`),
   );
 }
 
-function isRefused(c: VoterContext, store: string): string | null {
+function isRefused(c: VoterContext, store: string, by: Votes): string | null {
   const peer = peerOf(c, store)!;
-  const { supporters } = c.truth.facts.logOf(peer);
+  const supporters = c.truth.facts.logOf(peer)[by];
   const votes = supporters.filter((id) => isUndisturbed(c, peer.storeId, id));
   return firstWrong(
     wrong(votersAll(peer.region).some((id) => !supporters.includes(id)), "every voter would vote for it"),
     wrong(!hasQuorum(majorities(peer.region, votes)), `S${votes.join(", S")} would vote for it`),
-    wrong(elected(c)?.storeId !== peer.storeId || elected(c)!.lastIndex > peer.lastIndex, "it is elected soon"),
   );
+}
+
+function loses(c: VoterContext, store: string): string | null {
+  const peer = peerOf(c, store)!;
+  const isElected = elected(c)?.storeId === peer.storeId && elected(c)!.lastIndex <= peer.lastIndex;
+  return firstWrong(isRefused(c, store, "supporters"), wrong(!isElected, "it is elected soon"));
 }
 
 export const voterForms: readonly Form<VoterContext>[] = [
@@ -96,13 +104,22 @@ export const voterForms: readonly Form<VoterContext>[] = [
   { form: "{store}: could not lead: no majority can save its vote", check: ([store], c) => isNotElected(c, store) },
   { form: "{store}: reaches no majority", check: ([store], c) => isNotElected(c, store) },
   { form: "{store}: does not know that it is a voter", check: ([store], c) => wrong(!votersAll(peerOf(c, store)!.region).includes(storeOf(c, store).id), "it does") },
-  { form: "{store}: could lead", check: ([store], c) => couldWin(c, store) },
+  { form: "{store}: could lead", check: ([store], c) => firstWrong(couldWin(c, store, "supporters"), couldWin(c, store, "paperSupporters")) },
+  { form: "{store}: could lead, but only by the changed rule", check: ([store], c) => firstWrong(couldWin(c, store, "supporters"), isRefused(c, store, "paperSupporters")) },
+  { form: "{store}: could not lead: its log is behind", check: ([store], c) => firstWrong(loses(c, store), isRefused(c, store, "paperSupporters")) },
+  { form: "{store}: could not lead, because of the changed rule", check: ([store], c) => firstWrong(loses(c, store), couldWin(c, store, "paperSupporters")) },
+  { form: "{store}: not known whether it could lead", check: () => "a simulation shows where every log ends" },
   {
-    form: "{store}: could not lead: its log is behind",
+    form: "{store}: leads, but cannot commit: the changed rule needs every voter",
     check([store], c) {
-      const { end, supporters } = c.truth.facts.logOf(peerOf(c, store)!);
-      const refusing = listPeers(c.truth.now, c.regionId).filter((p) => !supporters.includes(p.storeId));
-      return firstWrong(isRefused(c, store), wrong(refusing.some((p) => isBehind(end, c.truth.facts.logOf(p).end)), "no store that refuses has a newer log"));
+      const now = peerOf(c, store)!;
+      const later = findLeader(c.truth.later, c.regionId);
+      const stays = later?.term === now.term && later.region.confVer === now.region.confVer;
+      return firstWrong(
+        wrong(findLeader(c.truth.now, c.regionId) === now, "it does not lead"),
+        wrong(c.truth.follows(Bug.COMMIT_NEEDS_ALL), "a majority is enough"),
+        wrong(!stays || later.commit <= now.lastIndex, "it commits a new entry"),
+      );
     },
   },
 ];

@@ -2,15 +2,16 @@
  * The rules that the panel marks, and their values (model/rules). A decision is compared with the line in which raft itself has logged it.
  * What raft does not log is compared with the event, or with the state at the end of the step.
  */
+import { hasQuorum, majorities, votersAll } from "../../src/model/state/members";
 import { findEntry, findPeerOn } from "../../src/model/state/regions";
 import type { RuleId } from "../../src/model/decisions/ruleId";
 import type { Application } from "../../src/model/words/rules/ruleReader";
 import type { Cluster, Message, Peer } from "../../src/model/state/state";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
-import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
-import { firstWrong, parseStores, wrong, type Form } from "./forms";
+import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { firstWrong, parseStores, sameStores, wrong, type Form } from "./forms";
 import type { RaftLine, Truth } from "./situation";
-import { isBehind, type Ballot, type EntryId } from "./storeFacts";
+import { isCandidateBehind, type Ballot, type EntryId } from "./storeFacts";
 import type { Moment } from "./whyClaims";
 
 export interface RuleContext {
@@ -100,21 +101,30 @@ function answered(c: RuleContext, isGranted: boolean, fits: (ballot: Ballot) => 
   return wrong(ballots.some(fits), `raft has decided ${JSON.stringify(ballots)}`);
 }
 
-/** A vote that agrees with the paper's comparison of the logs. values: what the placeholders must be. */
+/** A vote that the logs decide. It agrees with the paper unless the sentence says "although". values: what the placeholders must be. */
 function comparison(form: string, values: (candidate: EntryId, own: EntryId) => readonly unknown[]): Form<RuleContext> {
   const isGranted = form.startsWith("Granted");
+  const isBehind = form.includes("although") ? isGranted : !isGranted;
   return of("up-to-date", form, (args, c) =>
     answered(
       c,
       isGranted,
-      ({ candidateLog, voterLog }) => isBehind(candidateLog, voterLog) !== isGranted && args.join() === values(candidateLog, voterLog).join(),
+      (ballot) => isCandidateBehind(ballot) === isBehind && args.join() === values(ballot.candidateLog, ballot.voterLog).join(),
     ),
   );
 }
 
+/** A form that is true only in runs with a changed rule. */
+function onlyWith(change: Bug, { form, check }: Form<RuleContext>): Form<RuleContext> {
+  return { form, check: (args, c) => wrong(c.truth.follows(change), "that rule is not changed") ?? check(args, c) };
+}
+
+const bothEnds = (candidate: EntryId, own: EntryId): unknown[] => [candidate.index, candidate.term, own.index, own.term];
+const lengths = (candidate: EntryId, own: EntryId): unknown[] => [candidate.index, own.index];
 const candidateEnd = ({ index, term }: EntryId): unknown[] => [index, term];
 const differentTerms = (candidate: EntryId, own: EntryId): unknown[] => (candidate.term === own.term ? [] : [candidate.term, own.term]);
-const termAndIndexes = (candidate: EntryId, own: EntryId): unknown[] => (candidate.term === own.term ? [own.term, candidate.index, own.index] : []);
+const termAndIndexes = (candidate: EntryId, own: EntryId): unknown[] =>
+  candidate.term === own.term ? [own.term, candidate.index, own.index] : [];
 
 const rejected = (c: RuleContext, ownTerm: string, index: string, logTerm: string): string | null =>
   logged(c, `[logterm: ${ownTerm}, index: ${index}] rejected MsgApp [logterm: ${logTerm}, index: ${index}]`, "earlier");
@@ -141,13 +151,20 @@ function isSaved([term, index]: readonly string[], vote: string, c: RuleContext)
   return equal([term, index, vote], [part?.term, after(c).syncedIndex, `S${c.end.peerStores.get(Number(part?.vote)) ?? 0}`]);
 }
 
+function commits(c: RuleContext, index: string, term: string): string | null {
+  const { step } = momentOf(c).event;
+  const own = c.truth.facts.commitsAt(c.regionId, Number(index)).find((commit) => commit.store === c.storeId && commit.step === step);
+  return wrong(own?.term === Number(term), "its raft does not commit that entry now");
+}
+
 function isCommitted([index, term, stores, commitBefore]: readonly string[], c: RuleContext): string | null {
   const leader = afterStep(c);
   const lacking = parseStores(stores).filter(
     (id) => (leader?.progress.find(({ storeId }) => storeId === id)?.match ?? Infinity) < Number(index),
   );
   return firstWrong(
-    equal([index, term, term, commitBefore], [after(c).commit, after(c).term, findEntry(after(c), Number(index))?.term, before(c).commit]),
+    commits(c, index, term),
+    equal([index, term, commitBefore], [after(c).commit, after(c).term, before(c).commit]),
     wrong(lacking.length === 0, `the match of S${lacking[0]} is lower`),
   );
 }
@@ -158,7 +175,78 @@ const progressOf = (peer: Peer, store: string) => peer.progress.find(({ storeId 
 const campaigns = (c: RuleContext): string | null => logged(c, "is starting a new election|became candidate");
 const follows = (c: RuleContext, term: string | number): string | null => logged(c, `became follower at term ${term}$`);
 
+function waitsForAll([index, stores]: readonly string[], c: RuleContext): string | null {
+  const leader = after(c);
+  const matched = leader.progress.filter(({ match }) => match >= Number(index)).map(({ storeId }) => storeId);
+  const missing = votersAll(leader.region).filter((id) => !matched.includes(id));
+  return firstWrong(
+    wrong(leader.commit < Number(index), "it is committed"),
+    wrong(hasQuorum(majorities(leader.region, matched)), "no majority has it"),
+    sameStores(stores, missing, "it waits for"),
+  );
+}
+
+function isCorruption(isMatch: boolean, args: readonly string[], c: RuleContext): string | null {
+  const { body } = momentOf(c).event.event;
+  if (body.case !== "progressCorrupted" || body.value.isMatch !== isMatch) return "nobody does";
+  return equal(args, [`S${c.storeId}`, `S${body.value.followerStore}`, body.value.indexBefore, body.value.index]);
+}
+
+const changedRuleForms: readonly Form<RuleContext>[] = [
+  comparison(
+    "Granted, although the candidate is behind: its log ends at entry {n} of term {n}, and this one at entry {n} of term {n}.",
+    bothEnds,
+  ),
+  comparison(
+    "Refused, although the candidate is not behind: its log ends at entry {n} of term {n}, and this one at entry {n} of term {n}.",
+    bothEnds,
+  ),
+  onlyWith(
+    Bug.IGNORE_LOGS_IN_VOTES,
+    comparison("Granted without a look at the candidate’s log.", () => []),
+  ),
+  onlyWith(Bug.PREFER_THE_LONGER_LOG, comparison("Granted: lastLogIndex is {n}, and the log here ends at {n}.", lengths)),
+  onlyWith(Bug.PREFER_THE_LONGER_LOG, comparison("Refused: lastLogIndex is {n}, and the log here ends at {n}.", lengths)),
+  of("one-vote", "It clears its vote for {store}, although term {n} goes on.", (args, c) =>
+    firstWrong(
+      equal(args, [`S${before(c).vote}`, before(c).term]),
+      wrong(after(c).vote === 0 && after(c).term === before(c).term, "it keeps it"),
+    ),
+  ),
+  of("one-vote", "votedFor is now {store}, although it has already voted for {store} in term {n}.", ([store, other, term], c) =>
+    answered(
+      c,
+      true,
+      ({ candidate, earlierVotes = [], term: asked }) =>
+        store === `S${candidate}` && asked === Number(term) && earlierVotes.includes(parseStores(other)[0]),
+    ),
+  ),
+  of("previous-entry", "Accepted, although prevLogIndex {n} has term {n} here, and prevLogTerm is {n}.", ([index, own, logTerm], c) =>
+    firstWrong(
+      wrong(c.truth.follows(Bug.IGNORE_PREV_LOG_TERM) && own !== logTerm, "no rule is broken"),
+      equal([own], [findEntry(after(c), Number(index))?.term ?? own]),
+    ),
+  ),
+  of("acknowledged", "Counts {store}’s reply for entry {n}, although it is of term {n}, and currentTerm is {n}.", (args, c) =>
+    firstWrong(
+      equal(args, [`S${messageOf(c).from}`, messageOf(c).index, messageOf(c).term, before(c).term]),
+      wrong(logged(c, "ignored a MsgAppResp message") !== null, "raft has ignored it"),
+    ),
+  ),
+  of("acknowledged", "Somebody changes {store}’s matchIndex for {store} from {n} to {n}.", (args, c) => isCorruption(true, args, c)),
+  of("send", "Somebody changes {store}’s nextIndex for {store} from {n} to {n}.", (args, c) => isCorruption(false, args, c)),
+  of("commit", "No commit, although a majority has entry {n}: it also waits for {stores}.", waitsForAll),
+  of("commit", "It commits entry {n}, although that is of term {n}, and currentTerm is {n}.", ([index, term, currentTerm], c) =>
+    firstWrong(
+      commits(c, index, term),
+      equal([currentTerm], [after(c).term]),
+      wrong(Number(term) < Number(currentTerm), "it is not older"),
+    ),
+  ),
+];
+
 export const ruleForms: readonly Form<RuleContext>[] = [
+  ...changedRuleForms,
   of(["vote-term", "append-term"], "Refused: {store}’s term is {n}, and currentTerm is {n}.", ([store, term, currentTerm], c) =>
     firstWrong(
       equal([store, term, currentTerm], [`S${messageOf(c).from}`, messageOf(c).term, before(c).term]),

@@ -4,7 +4,7 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { InsideSchema, type Inside } from "../../src/pb/insidepb/v1/insidepb_pb";
 import { decodeFrame } from "../../src/pb/sessionpb/v1/decoder_pb";
 import { KeyframeSchema, LogEntrySchema, type Event, type Keyframe, type LogEntry } from "../../src/pb/sessionpb/v1/event_pb";
-import type { Bug } from "../../src/pb/sessionpb/v1/fault_pb";
+import { Bug } from "../../src/pb/sessionpb/v1/fault_pb";
 import { FrameSchema, type Frame } from "../../src/pb/sessionpb/v1/session_pb";
 import { clusterFromKeyframe } from "../../src/model/state/reducer/clusterReducer";
 import { findEntry, findPeer } from "../../src/model/state/regions";
@@ -100,7 +100,11 @@ export class Truth {
     this.isUnsafe = now.violatedAssumptions.length > 0;
   }
 
-  /** Reports whether the stores follow a changed rule. */
+  get hasChangedRule(): boolean {
+    // The schema lists the changed rules after the planted bugs.
+    return this.now.config!.bugs.some((bug) => bug >= Bug.IGNORE_LOGS_IN_VOTES);
+  }
+
   follows(change: Bug): boolean {
     return this.now.config!.bugs.includes(change);
   }

@@ -1,7 +1,7 @@
 /** Compares the state that the page has reduced from events with the state of the simulated stores. */
 import { localMicros } from "../../src/model/state/clock";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
-import { findEntry, findPeer } from "../../src/model/state/regions";
+import { findEntry, findPeer, logEnd } from "../../src/model/state/regions";
 import type { Cluster, Peer } from "../../src/model/state/state";
 import type { Truth } from "./situation";
 
@@ -41,6 +41,7 @@ export function compareState(page: Cluster, truth: Truth, note: Note): void {
         const isUnknown = (field === "vote" || field === "leader") && peer[field] === 0 && shownPeer[field] > 0 && !peer.region.members.some((m) => m.storeId === shownPeer[field]);
         if (!isUnknown) compare(where, `peer ${field}`, shownPeer[field], peer[field]);
       }
+      if (!peer.uninitialized) compare(where, "the end of a log", logEnd(shownPeer), truth.facts.logOf(peer).end);
       const isCandidate = peer.role === Role.CANDIDATE || peer.role === Role.PRE_CANDIDATE;
       if (isCandidate) compare(where, "peer votes", shownPeer.votes, peer.votes);
       const differs = shownPeer.entries.find((e) => text(e) !== text(findEntry(peer, e.index)));

@@ -26,6 +26,7 @@ export interface StoreLog {
   readonly region: number;
   readonly end: EntryId;
   readonly supporters: readonly number[];
+  readonly paperSupporters: readonly number[];
 }
 
 export type Commit = Place & EntryId;
@@ -70,3 +71,7 @@ export class StoreFacts {
 export function isBehind(log: EntryId, other: EntryId): boolean {
   return log.term === other.term ? log.index < other.index : log.term < other.term;
 }
+
+export const isCandidateBehind = ({ candidateLog, voterLog }: Ballot): boolean => isBehind(candidateLog, voterLog);
+
+export const hasVotedForOther = ({ earlierVotes = [], candidate }: Ballot): boolean => earlierVotes.some((store) => store !== candidate);

@@ -143,6 +143,7 @@ function compareCell(cell: Cell, context: Context, check: (form: string, holds: 
   if (entry) {
     check("an entry's term and command", entry.index === first && JSON.stringify(entry) === JSON.stringify(findEntry(context.peer, first)));
     check(cell.committed ? "filled" : "outlined", cell.committed === first <= commit);
+    if (cell.unaware) check("drawn as committed without the store knowing", first > commit && isCommitted(context));
     check(cell.applied ? "underlined" : "not underlined", cell.applied === first <= applied);
     check(cell.synced ? "not hatched" : "hatched", cell.synced === survivesCrash(context));
   } else if (cell.kind !== "note") {
@@ -186,12 +187,20 @@ const cellForms: readonly Form<Context>[] = [
       );
     },
   },
-  { form: "committed", check: (_, c) => wrong(c.index <= c.peer!.commit, "it is not") },
+  {
+    form: "committed",
+    check: (_, c) =>
+      firstWrong(
+        wrong(c.index <= c.peer!.commit, "the store does not know it"),
+        wrong(c.truth.isUnsafe || isCommitted(c), "no leader has committed it"),
+      ),
+  },
   { form: "not committed", check: (_, c) => wrong(!isCommitted(c), "a leader has committed it") },
   {
-    form: "not known here to be committed",
+    form: "committed (not known here)",
     check: (_, c) => firstWrong(wrong(c.peer!.commit < c.index, "the store knows it"), wrong(isCommitted(c), "no leader has committed it")),
   },
+  { form: "not known to be committed", check: (_, c) => wrong(c.peer!.commit < c.index, "the store knows it") },
   { form: "applied", check: (_, c) => wrong(c.index <= c.peer!.applied, "it is not") },
   { form: "synced", check: (_, c) => wrong(survivesCrash(c), "a crash would lose it") },
   { form: "not synced: a crash would lose it", check: (_, c) => wrong(!survivesCrash(c), "a crash would keep it") },

@@ -8,9 +8,10 @@ import { findPeer, findPeerOn } from "../../src/model/state/regions";
 import type { Cluster, Message, Peer } from "../../src/model/state/state";
 import { ReadMode } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
-import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, parseStores, sameDelay, sameStores, wrong, type Form } from "./forms";
 import type { Truth } from "./situation";
+import type { EntryId } from "./storeFacts";
 
 /** An event that the viewer has received, and the state before it. */
 export interface Moment {
@@ -83,6 +84,30 @@ const starts = [
 function isAnswer(m: Message | undefined, leader: number, regionId: number, term: string): boolean {
   return m?.to === leader && m.regionId === regionId && String(m.term) === term && (m.type === MessageType.APPEND_RESPONSE || m.type === MessageType.HEARTBEAT_RESPONSE);
 }
+
+interface ChangedRefusal {
+  readonly reason: string;
+  readonly changes: readonly Bug[];
+  holds(candidate: EntryId, own: EntryId): boolean;
+}
+
+const changedRefusals: readonly ChangedRefusal[] = [
+  {
+    reason: "the two logs end alike, and the changed rule demands a newer one",
+    changes: [Bug.DEMAND_A_NEWER_LOG],
+    holds: (candidate, own) => candidate.index === own.index && candidate.term === own.term,
+  },
+  {
+    reason: "the two logs are equally long, and the changed rules demand a longer one",
+    changes: [Bug.DEMAND_A_NEWER_LOG, Bug.PREFER_THE_LONGER_LOG],
+    holds: (candidate, own) => candidate.index === own.index,
+  },
+  {
+    reason: "its own log is longer, and the changed rule compares only lengths",
+    changes: [Bug.PREFER_THE_LONGER_LOG],
+    holds: (candidate, own) => candidate.index < own.index,
+  },
+];
 
 export const whyForms: readonly Form<WhyContext>[] = [
   // Elections.
@@ -210,6 +235,17 @@ export const whyForms: readonly Form<WhyContext>[] = [
           return firstWrong(refuses(c, store, candidate), wrong(ends.join() === [index, term, ownIndex, ownTerm].join(), `the logs end at ${ends.join()}`), wrong(Number(term) < Number(ownTerm) || (term === ownTerm && Number(index) < Number(ownIndex)), "it is not behind"));
         },
       },
+      ...changedRefusals.map(({ reason, changes, holds }): Form<WhyContext> => ({
+        form: `{store} refuses its ${vote} to {store}: ${reason}.`,
+        check([store, candidate], c) {
+          const ballot = ballotOf(c, store, candidate);
+          return firstWrong(
+            refuses(c, store, candidate),
+            wrong(changes.every((change) => c.truth.follows(change)), "that rule is not changed"),
+            wrong(ballot !== undefined && holds(ballot.candidateLog, ballot.voterLog), `raft has decided ${JSON.stringify(ballot)}`),
+          );
+        },
+      })),
       {
         form: `{store} refuses its ${vote} to {store}.`,
         check([store, candidate], c) {
