@@ -3,7 +3,7 @@ import { hasQuorum, learners, majorities, quorum, voters, votersAll, votersOld }
 import { findEntry, findLeader, findPeer, findPeerOn, findSnapshotTo } from "../../src/model/state/regions";
 import type { Entry, Message, Peer, Store } from "../../src/model/state/state";
 import { bugDescriptions } from "../../src/model/words/describe/plantedBugs";
-import { Role } from "../../src/pb/sessionpb/v1/event_pb";
+import { LossReason, Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { Bug, FilterAction, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, parseStores, sameDelay, sameStores, wrong, type Form } from "./forms";
 import { hasEntry, type Truth } from "./situation";
@@ -50,10 +50,13 @@ function durableVoters(c: EntryContext): readonly number[] {
   return c.truth.holders(c.regionId, goalOf(c)).filter((id) => voting.includes(id));
 }
 
-/** Messages that are really delivered, with the time. */
+/** When messages really reach their store. It may refuse one, if the sender is no longer a member by then. */
 function deliveries(c: EntryContext, matches: (m: Message) => boolean): number[] {
   const wanted = new Set(c.truth.now.messages.filter((m) => m.regionId === c.regionId && matches(m)).map((m) => m.id));
-  return c.truth.future.flatMap((e) => (e.body.case === "messageDelivered" && wanted.has(Number(e.body.value.id)) ? [Number(e.timeMicros)] : []));
+  return c.truth.future.flatMap(({ body, timeMicros }) => {
+    const arrives = body.case === "messageDelivered" || (body.case === "messageLost" && body.value.reason === LossReason.REFUSED);
+    return arrives && wanted.has(Number(body.value.id)) ? [Number(timeMicros)] : [];
+  });
 }
 
 /** A message may reach a store that has stopped by then, or has deleted its peer. */
