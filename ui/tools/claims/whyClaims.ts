@@ -33,7 +33,7 @@ export interface WhyContext {
 
 const momentOf = ({ log, step }: WhyContext): Moment => log[step.seq - log[0].event.seq];
 const earlier = (c: WhyContext): readonly Moment[] => c.log.slice(0, c.step.seq - c.log[0].event.seq);
-const number = (store: string) => parseStores(store)[0];
+const number = (store: string) => Number(store.slice(1));
 const peerOf = (c: WhyContext, store: string): Peer | undefined => findPeerOn(momentOf(c).before, number(store), c.regionId);
 
 /** The event of the step is of this kind, and of this store. */
