@@ -108,6 +108,10 @@ export const voterForms: readonly Form<VoterContext>[] = [
   { form: "{store}: could lead, but only by the changed rule", check: ([store], c) => firstWrong(couldWin(c, store, "supporters"), isRefused(c, store, "paperSupporters")) },
   { form: "{store}: could not lead: its log is behind", check: ([store], c) => firstWrong(loses(c, store), isRefused(c, store, "paperSupporters")) },
   { form: "{store}: could not lead, because of the changed rule", check: ([store], c) => firstWrong(loses(c, store), couldWin(c, store, "paperSupporters")) },
+  {
+    form: "{store}: leads; not known whether it can commit",
+    check: ([store], c) => firstWrong(wrong(findLeader(c.truth.now, c.regionId) === peerOf(c, store), "it does not lead"), wrong(c.truth.isUnsafe, "Raft's guarantees hold")),
+  },
   { form: "{store}: not known whether it could lead", check: () => "a simulation shows where every log ends" },
   {
     form: "{store}: leads, but cannot commit: the changed rule needs every voter",

@@ -273,15 +273,16 @@ export const whyForms: readonly Form<WhyContext>[] = [
   })),
   // Clients.
   ...[
-    { how: "{store} still trusts its lease and asks nobody", mode: ReadMode.LEASE },
-    { how: "The command allows a stale read, so {store} asks nobody", mode: ReadMode.STALE },
-    { how: "{store} asks no quorum whether it still leads", mode: ReadMode.STALE },
-  ].map(({ how, mode }): Form<WhyContext> => ({
+    { how: "{store} still trusts its lease and asks nobody", modes: [ReadMode.LEASE] },
+    { how: "The command allows a stale read, so {store} asks nobody", modes: [ReadMode.STALE] },
+    { how: "{store} asks no quorum whether it still leads", modes: [ReadMode.STALE] },
+    { how: "{store} has confirmed that it leads, but lacks an acknowledged write", modes: [ReadMode.READ_INDEX, ReadMode.LOG] },
+  ].map(({ how, modes }): Form<WhyContext> => ({
     form: `${how}. It has applied entry {n}, but the newest value is in entry {n}.`,
     check([, applied, newest], c) {
       const header = bodyOf(momentOf(c).event, "operationEnded")?.response?.header;
       const known = c.log.some(({ event: e }) => e.regionId === c.regionId && String(bodyOf(e, "applied")?.index) === newest) || !c.startsAtRunStart;
-      return firstWrong(wrong(header?.readMode === mode && String(header.index) === applied, "it was read in another way"), wrong(Number(newest) > Number(applied) && known, "there is no newer value"));
+      return firstWrong(wrong(header !== undefined && modes.includes(header.readMode) && String(header.index) === applied, "it was read in another way"), wrong(Number(newest) > Number(applied) && known, "there is no newer value"));
     },
   })),
   {

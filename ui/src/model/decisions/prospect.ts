@@ -1,17 +1,17 @@
 /** What a voter could do now, by the rules of its run: win an election, or commit if it leads. */
 import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
-import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
+import { Bug, MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { hasQuorum, majorities, votersAll } from "../state/members";
 import { messageFate } from "../state/messageFate";
-import { findLeader, findPeer, findPeerOn } from "../state/regions";
+import { findLeader, findPeer, findPeerOn, listPeers, termAt } from "../state/regions";
 import type { Cluster, Peer } from "../state/state";
 import { decideCommit } from "./commit";
 import { failsBeforeSync, findObstacle, lacksAcknowledged } from "./commitProgress";
 import { decideLogOf, type LogDecision } from "./logs";
 import { isChanged } from "./ruleId";
 
-type CommitProspect = "commits" | "leads a minority" | "entries unsaved" | "needs all";
+type CommitProspect = "commits" | "leads a minority" | "entries unsaved" | "needs all" | "commit unknown";
 type LogProspect = "wins" | "wins by change" | "behind" | "loses by change" | "unknown";
 type ElectionProspect = LogProspect | "in a minority" | "votes unsaved" | "no voter";
 export type Prospect = CommitProspect | ElectionProspect | "down" | "paused" | "empty" | "stopping";
@@ -31,6 +31,22 @@ const isMajority = ({ region }: Peer, storeIds: readonly number[]): boolean => h
 const canSave = ({ stores }: Cluster, storeId: number): boolean => stores.some((store) => store.id === storeId && !failsBeforeSync(store));
 
 function decideCommitting(cluster: Cluster, leader: Peer): CommitProspect {
+  const prospect = decideByReplies(cluster, leader);
+  if (prospect !== "commits") return cluster.config?.bugs.includes(Bug.RAISE_MATCH_INDEX) ? "commit unknown" : prospect;
+  // Raft never replaces a committed entry. Such a follower may stop, or reply with an index that the leader refuses.
+  return listPeers(cluster, leader.regionId).some((peer) => lacksAppliedEntry(leader, peer)) ? "commit unknown" : prospect;
+}
+
+/** Reports whether a leader lacks an entry that a follower has applied, which Raft's own rules prevent. */
+function lacksAppliedEntry(leader: Peer, follower: Peer): boolean {
+  if (follower === leader || follower.term > leader.term) return false;
+  if (follower.applied > leader.lastIndex) return true;
+  const [own, applied] = [leader, follower].map((peer) => termAt(peer, follower.applied));
+  return own !== undefined && applied !== undefined && own !== applied;
+}
+
+/** Whether enough voters can acknowledge a leader's entries. A raised matchIndex needs no reply. */
+function decideByReplies(cluster: Cluster, leader: Peer): CommitProspect {
   const { regionId, storeId } = leader;
   const isReached = (id: number): boolean =>
     canTalk(cluster, regionId, storeId, id, [MessageType.APPEND, MessageType.APPEND_RESPONSE]) && !waitsForHeartbeat(cluster, leader, id);

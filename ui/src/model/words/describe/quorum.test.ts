@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
-import { DiskFault, FilterAction, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
+import { Bug, DiskFault, FilterAction, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { applyEvent } from "../../state/reducer/clusterReducer";
 import { noCluster, type Cluster } from "../../state/state";
 import { entry, EventScript } from "../../../../tools/testing/eventScript";
@@ -34,6 +34,22 @@ describe("voters", () => {
       script.add(0, { case: "settingsChanged", value: { links: [{ fromStore: 1n, toStore: 5n, cut: true }] } });
     });
     expect(voters(of)).toEqual(["leads, but reaches no majority", "down", "down", "could not lead: its log is behind", "reaches no majority"]);
+  });
+
+  test("with a raised matchIndex, a leader may commit without a majority", () => {
+    const of = cluster((script) => {
+      for (const id of [2, 3, 4]) script.add(id, { case: "storeCrashed", value: {} });
+    });
+    const changed = { ...of, config: { ...of.config!, bugs: [Bug.RAISE_MATCH_INDEX] } };
+    expect(voters(changed)[0]).toBe("leads; not known whether it can commit");
+  });
+
+  test("a leader that lacks an applied entry is not said to commit", () => {
+    const of = cluster((script) => {
+      script.add(2, { case: "applied", value: { regionId: 1n, index: 2n, term: 1n } });
+      script.changeRole(5, Role.LEADER, 2, { vote: 5, leader: 5, termBefore: 1 });
+    });
+    expect(voters(of)[4]).toBe("leads; not known whether it can commit");
   });
 
   test("a store that is about to stop saves no entries and no votes", () => {

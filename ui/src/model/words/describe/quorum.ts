@@ -19,6 +19,7 @@ const prospects: Readonly<Record<Prospect, string>> = lazyTexts({
   "leads a minority": () => t("leads, but reaches no majority"),
   "entries unsaved": () => t("leads, but no majority can save its entries"),
   "needs all": () => t("leads, but cannot commit: the changed rule needs every voter"),
+  "commit unknown": () => t("leads; not known whether it can commit"),
   "in a minority": () => t("reaches no majority"),
   "votes unsaved": () => t("could not lead: no majority can save its vote"),
   "no voter": () => t("does not know that it is a voter"),

@@ -117,15 +117,16 @@ function explainStaleRead(x: Explanation, event: HistoryEvent, missed: HistoryEv
   const operation = event.context.operation!;
   const { header } = bodyOf(event, "operationEnded")!.response!;
   const index = bodyOf(missed, "operationEnded")!.response!.header!.index;
-  const store = storeName(operation.toStore);
-  const how =
-    header!.readMode === ReadMode.LEASE
-      ? t("{store} still trusts its lease and asks nobody.", { store })
-      : operation.request.header?.readMode === ReadMode.STALE
-        ? t("The command allows a stale read, so {store} asks nobody.", { store })
-        : t("{store} asks no quorum whether it still leads.", { store });
+  const how = describeStaleRead(storeName(operation.toStore), header!.readMode, operation.request.header?.readMode);
   x.add(event, joinSentences([how, t("It has applied entry {applied}, but the newest value is in entry {index}.", { applied: header!.index, index })]));
   x.because(missed);
+}
+
+function describeStaleRead(store: string, mode: ReadMode, modeWanted: ReadMode | undefined): string {
+  if (mode === ReadMode.LEASE) return t("{store} still trusts its lease and asks nobody.", { store });
+  if (modeWanted === ReadMode.STALE) return t("The command allows a stale read, so {store} asks nobody.", { store });
+  if (mode === ReadMode.STALE) return t("{store} asks no quorum whether it still leads.", { store });
+  return t("{store} has confirmed that it leads, but lacks an acknowledged write.", { store });
 }
 
 function lastChangeOf(past: Past, before: HistoryEvent, regionId: number, key: Uint8Array): HistoryEvent | undefined {

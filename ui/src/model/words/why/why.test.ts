@@ -321,14 +321,17 @@ describe("commands", () => {
     ]);
   });
 
-  test("a stale read missed a write that had been answered before", () => {
+  test.each([
+    [ReadMode.STALE, "The command allows a stale read, so S2 asks nobody."],
+    [ReadMode.READ_INDEX, "S2 has confirmed that it leads, but lacks an acknowledged write."],
+  ])("a read of mode %s missed a write that had been answered before", (mode, how) => {
     const script = elected();
     propose(script, 1, 1, 7, 1);
     respond(script, 1, 1, { index: 7n });
-    const read = create(RaftCommandRequestSchema, { requests: [{ request: { case: "get", value: { key: encodeText("city") } } }], header: { regionId: 1n, readMode: ReadMode.STALE } });
+    const read = create(RaftCommandRequestSchema, { requests: [{ request: { case: "get", value: { key: encodeText("city") } } }], header: { regionId: 1n, readMode: mode } });
     script.add(2, { case: "operationStarted", value: { operation: { id: 2n, toStore: 2n, request: read } } });
-    respond(script, 2, 2, { index: 6n, readMode: ReadMode.STALE });
-    expect(askAboutLast(script).at(-1)).toBe("The command allows a stale read, so S2 asks nobody. It has applied entry 6, but the newest value is in entry 7.");
+    respond(script, 2, 2, { index: 6n, readMode: mode });
+    expect(askAboutLast(script).at(-1)).toBe(`${how} It has applied entry 6, but the newest value is in entry 7.`);
   });
 
   test.each([
