@@ -238,14 +238,21 @@ function addOperation(operations: readonly Operation[], started: Operation): rea
   return next;
 }
 
-/** A granted vote counts for the (pre-)candidate that receives it. A message from the leader restarts a follower's timer. */
+/** A follower restarts its timer when it hears its leader, or grants the same vote again. No event shows either. */
+function restartsTimer(peer: Peer, { type, term, from }: Message): boolean {
+  if (peer.role !== Role.FOLLOWER || peer.term !== term) return false;
+  // Once it knows a leader, its log may be ahead of the one in the request.
+  return type !== MessageType.VOTE || (peer.vote === from && peer.leader === 0);
+}
+
+/** A granted vote counts for the (pre-)candidate that receives it. */
 function withDelivery(cluster: Cluster, id: number): Cluster {
   const message = cluster.messages.find((m) => m.id === id);
   if (!message) return cluster;
   const next = { ...cluster, messages: cluster.messages.filter((m) => m !== message) };
-  if (message.type === MessageType.APPEND || message.type === MessageType.HEARTBEAT) {
+  if (message.type === MessageType.APPEND || message.type === MessageType.HEARTBEAT || message.type === MessageType.VOTE) {
     return withPeer(next, message.to, BigInt(message.regionId), (peer) =>
-      peer.role === Role.FOLLOWER && peer.term === message.term && peer.timer.elapsedTicks > 0 ? { ...peer, timer: { ...peer.timer, elapsedTicks: 0 } } : peer,
+      restartsTimer(peer, message) && peer.timer.elapsedTicks > 0 ? { ...peer, timer: { ...peer.timer, elapsedTicks: 0 } } : peer,
     );
   }
   const isVote = message.type === MessageType.VOTE_RESPONSE;

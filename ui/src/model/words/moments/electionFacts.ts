@@ -2,6 +2,7 @@
 import { t, tn } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
+import { mayHaveUnseenEntries, showsAllEntries } from "../../decisions/unseenEntries";
 import { mayElectTwo } from "../../decisions/vote";
 import { storeName } from "../describe/names";
 import { describeFailedElection, spell } from "../describe/failedElection";
@@ -28,16 +29,21 @@ export function failedElectionFact({ event, regionId }: Change): Fact | undefine
 export function electionFacts(): FactFinder {
   /** What each store has last been woken by. */
   const inputs = new Map<number, HistoryEvent>();
+  const allShown = new Map<number, boolean | undefined>();
   return ({ event, before, after, regionId }) => {
     const { kind, storeId, message } = event;
     if (kind === "ticked" || kind === "timedOut" || kind === "messageDelivered") inputs.set(message?.to ?? storeId, event);
+    allShown.set(storeId, showsAllEntries(event.event, message) ?? allShown.get(storeId));
     if (kind !== "roleChanged") return undefined;
     const [was, is] = [before, after].map((cluster) => findPeerOn(cluster, storeId, regionId));
     if (!was || !is) return undefined;
     // A real cluster may leave events out, so an input only counts as the cause if it has only just happened.
     const last = inputs.get(storeId);
     const input = last && event.timeMicros - last.timeMicros <= 1_000 ? last : undefined;
-    if (is.role === Role.FOLLOWER) return was.role === Role.LEADER ? stepDown(was, is, input) : follow(was, is, input, after);
+    if (is.role === Role.FOLLOWER) {
+      if (was.role === Role.LEADER) return stepDown(was, is, input);
+      return follow(was, is, input, after, mayHaveUnseenEntries(after, storeId, allShown.get(storeId)));
+    }
     if (is.role === was.role && is.term === was.term) return undefined;
     return is.role === Role.LEADER ? win(is, after) : campaign(was, is, input, after);
   };
@@ -111,12 +117,12 @@ function campaign(was: Peer, is: Peer, input: HistoryEvent | undefined, cluster:
       );
 }
 
-function follow(was: Peer, is: Peer, input: HistoryEvent | undefined, cluster: Cluster): Fact | undefined {
+function follow(was: Peer, is: Peer, input: HistoryEvent | undefined, cluster: Cluster, hasUnseenEntries: boolean): Fact | undefined {
   const { term } = is;
   const request = input?.message?.type === MessageType.VOTE && input.message.term === term ? input.message : undefined;
   const hasVoted = is.vote > 0 && is.vote !== is.storeId && (is.vote !== was.vote || term !== was.term);
-  if (hasVoted) return grantFact(was, is, request, cluster);
-  const refusal = request && refusalFact(was, request, cluster);
+  if (hasVoted) return grantFact(was, is, request, cluster, hasUnseenEntries);
+  const refusal = request && refusalFact(was, request, cluster, hasUnseenEntries);
   if (refusal) return refusal;
   if (was.role === Role.PRE_CANDIDATE && input?.message?.type === MessageType.PRE_VOTE_RESPONSE) {
     return {

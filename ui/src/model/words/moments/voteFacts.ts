@@ -12,12 +12,18 @@ import type { Fact } from "./fact";
 const isCandidateOf = (peer: Peer | undefined, term: number): boolean => peer?.role === Role.CANDIDATE && peer.term === term;
 
 /** was: the voter before the request, which is undefined if the events do not show it. */
-export function grantFact(was: Peer, { term, vote, regionId }: Peer, request: Message | undefined, cluster: Cluster): Fact | undefined {
+export function grantFact(
+  was: Peer,
+  { term, vote, regionId }: Peer,
+  request: Message | undefined,
+  cluster: Cluster,
+  hasUnseenEntries: boolean,
+): Fact | undefined {
   // A vote that comes after the victory changes nothing.
   if (!isCandidateOf(findPeerOn(cluster, vote, regionId), term)) return undefined;
   const fact = (topic: string, say: Fact["say"]): Fact => ({ phase: "vote", topic: `vote ${term} ${vote} ${topic}`, say });
   const values = { term, candidate: storeName(vote) };
-  const decision = request?.from === vote ? decideVote(request, was, cluster.config, { isGranted: true }) : undefined;
+  const decision = request?.from === vote ? decideVote(request, was, cluster.config, { isGranted: true, hasUnseenEntries }) : undefined;
   const reason = decision?.paper.reason;
   if (reason?.rule === "one-vote") {
     return fact("again", ({ count, stores }) =>
@@ -76,9 +82,9 @@ export function grantFact(was: Peer, { term, vote, regionId }: Peer, request: Me
 }
 
 /** A store takes the term of a request, and gives no vote. was: the store before that. */
-export function refusalFact(was: Peer, request: Message, cluster: Cluster): Fact | undefined {
+export function refusalFact(was: Peer, request: Message, cluster: Cluster, hasUnseenEntries: boolean): Fact | undefined {
   if (!isCandidateOf(findPeerOn(cluster, request.from, request.regionId), request.term)) return undefined;
-  const { reason } = decideVote(request, was, cluster.config, { isGranted: false });
+  const { reason } = decideVote(request, was, cluster.config, { isGranted: false, hasUnseenEntries });
   if (reason?.rule !== "up-to-date" || !reason.logs) return undefined;
   const isBehind = !reason.logs.paperAccepts;
   const say: Fact["say"] = ({ count, stores }) => {

@@ -13,7 +13,7 @@ import { eventContext, HistoryEvent, type EventKind } from "../../history/histor
 import type { Events } from "../moments/moments";
 import { applyEvent } from "../../state/reducer/clusterReducer";
 import { findPeerOn, termAt } from "../../state/regions";
-import type { Cluster, Message } from "../../state/state";
+import type { Cluster, Message, Peer } from "../../state/state";
 import { markIgnoredRequest, markRoleChange, markVoteMessage } from "./electionRules";
 import { findRule } from "./figure2";
 import { markAppendReply, markApplied, markFollowerCommit, markFollowerWrite, markSynced, rememberWrite } from "./followerRules";
@@ -116,6 +116,8 @@ export class RuleReader {
   readonly #memories = new Map<number, PeerMemory>();
   /** The turn that the next mark of its store joins. */
   #open: Turn | null = null;
+  /** The latest delivery of a message to a store that had no peer. */
+  #peerlessDelivery: HistoryEvent | null = null;
 
   /** Finds the turns from the event `seq` on, and possibly some earlier ones. */
   constructor(events: Events, seq: number, viewpoint: RuleViewpoint) {
@@ -157,12 +159,23 @@ export class RuleReader {
     const cluster = (this.cluster = applyEvent(before, next));
     if (next.description || cluster.stores[0]?.inferred) return;
     const event = new HistoryEvent(next, eventContext(before, next, cluster));
-    const { regionId, isSimulated } = this.#viewpoint;
+    const { regionId } = this.#viewpoint;
     if (next.body.case === "violation") return this.#noteViolation(event, next.body.value);
     const storeId = event.context.operation?.toStore ?? event.storeId;
     if (newBeginnings.has(event.kind) && [0, regionId].includes(event.regionId)) this.#memories.delete(storeId);
     const [was, is] = [before, cluster].map((state) => findPeerOn(state, storeId, regionId));
-    if (!was || !is) return;
+    if (was && is) return this.#markEvent(event, was, is, before);
+    if (event.regionId !== regionId) return;
+    if (event.kind === "messageDelivered") this.#peerlessDelivery = event;
+    // A message can create its receiver, which then handles it.
+    const delivery = this.#peerlessDelivery;
+    if (is?.uninitialized && delivery?.storeId === storeId && delivery.step === event.step) this.#markEvent(delivery, is, is, before);
+  }
+
+  #markEvent(event: HistoryEvent, was: Peer, is: Peer, before: Cluster): void {
+    const { cluster } = this;
+    const { regionId, isSimulated } = this.#viewpoint;
+    const { storeId } = is;
     const memory = this.#memoryOf(storeId, before);
     this.#noteInput(event, memory);
     if (event.regionId > 0 && event.regionId !== regionId) return;

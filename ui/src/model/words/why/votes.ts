@@ -3,11 +3,12 @@ import { t } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import type { LogDecision } from "../../decisions/logs";
+import { mayHaveUnseenEntries, showsAllEntries } from "../../decisions/unseenEntries";
 import { answersVote, decideVote } from "../../decisions/vote";
 import { storeName } from "../describe";
 import type { HistoryEvent } from "../../history/historyEvent";
 import type { Explanation } from "./answer";
-import { becomes, delivered, roleChange, startsElectionOf } from "./past";
+import { becomes, delivered, roleChange, startsElectionOf, type Past } from "./past";
 import { withDetail, withFullStop } from "../format";
 
 /** event: a store sends a refusal. Raft has three reasons: the candidate's term, an earlier vote, and the candidate's log. */
@@ -45,11 +46,21 @@ interface Reason {
   readonly decidedBy?: (event: HistoryEvent) => boolean;
 }
 
+/** Reports whether the receiver of a request may have had entries that no event had shown. */
+function hadUnseenEntries(past: Past, { seq, storeId, regionId }: HistoryEvent): boolean {
+  const shows = (e: HistoryEvent) => showsAllEntries(e.event, e.message);
+  const latest = past.findLast(seq, (e) => e.storeId === storeId && shows(e) !== undefined);
+  // A leader adds entries without receiving any.
+  const leads = past.peerBefore(seq, storeId, regionId)?.role === Role.LEADER;
+  return mayHaveUnseenEntries(past.stateBefore(seq), storeId, !leads && latest && shows(latest));
+}
+
 /** Why a store refuses a request for its vote when it arrives; null if it does not. */
 function findReason({ past, regionId }: Explanation, request: HistoryEvent): Reason | null {
   const { from, to, term } = request.message!;
   const peer = past.peerBefore(request.seq, to, regionId);
-  const reason = peer && decideVote(request.message!, peer, past.stateBefore(request.seq).config, { isGranted: false }).reason;
+  const evidence = { isGranted: false, hasUnseenEntries: hadUnseenEntries(past, request) };
+  const reason = peer && decideVote(request.message!, peer, past.stateBefore(request.seq).config, evidence).reason;
   const change = (e: HistoryEvent) => roleChange(e, regionId, to);
   switch (reason?.rule) {
     case "vote-term": {
