@@ -397,7 +397,7 @@ const replicationForms = [
     c.has(({ event }) => event.kind === "operationStarted" && eventSentence(event).includes(uncut(command))),
   ),
   forms("The client gives up on “{…}”: it never got an answer.", ([command], c) =>
-    ended(c, (said) => said.includes(uncut(command)) && /no response|did not respond|so nothing was done/.test(said)),
+    ended(c, (said) => said.includes(uncut(command)) && said.includes("no response")),
   ),
   forms("“{…}” ends with: {…}", isAnswer),
   forms(

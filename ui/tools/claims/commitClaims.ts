@@ -137,6 +137,10 @@ export const commitForms: readonly Form<EntryContext>[] = [
   },
   // Changed rules.
   { form: "This run does not commit by Raft’s rule.", check: (_, c) => wrong(commitChanges.some((change) => c.truth.follows(change)), "it does") },
+  {
+    form: "{store}’s commit index has reached it. With the changed rule, a leader may have committed a different entry {n}.",
+    check: (_, c) => firstWrong(wrong(isKnown(c), "it has not"), wrong(c.truth.follows(Bug.IGNORE_PREV_LOG_TERM), "the logs match")),
+  },
   ...commitChanges.map((change): Form<EntryContext> => ({
     form: bugDescriptions[change].effect,
     check: (_, c) => wrong(c.truth.follows(change), "that rule is not changed"),

@@ -110,7 +110,11 @@ export const voterForms: readonly Form<VoterContext>[] = [
   { form: "{store}: could not lead, because of the changed rule", check: ([store], c) => firstWrong(loses(c, store), couldWin(c, store, "paperSupporters")) },
   {
     form: "{store}: leads; not known whether it can commit",
-    check: ([store], c) => firstWrong(wrong(findLeader(c.truth.now, c.regionId) === peerOf(c, store), "it does not lead"), wrong(c.truth.isUnsafe, "Raft's guarantees hold")),
+    check([store], c) {
+      const peer = peerOf(c, store)!;
+      const lacksData = votersAll(peer.region).some((id) => c.truth.peer(id, c.regionId)?.uninitialized !== false);
+      return firstWrong(wrong(findLeader(c.truth.now, c.regionId) === peer, "it does not lead"), wrong(c.truth.isUnsafe || lacksData, "nothing is in doubt"));
+    },
   },
   { form: "{store}: not known whether it could lead", check: () => "a simulation shows where every log ends" },
   {

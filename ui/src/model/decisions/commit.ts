@@ -98,7 +98,7 @@ export class CommittedLog {
 
   /** The term of the committed entry at an index; undefined if there is none, or it is not known. */
   termAt(index: number): number | undefined {
-    if (index > this.#end.index || this.#end.term === 0) return undefined;
+    if (index > this.#end.index || this.#end.term === 0 || !logsMatch(this.#cluster)) return undefined;
     if (index === this.#end.index) return this.#end.term;
     return this.#holders.map((peer) => termAt(peer, index)).find((term) => term !== undefined);
   }
@@ -109,7 +109,8 @@ export class CommittedLog {
     // Entries of one term come from one leader, which has committed all those before the end.
     const isCommitted = ({ index, term }: LogPosition): boolean =>
       index <= peer.commit || (index <= this.#end.index && (term === this.#end.term || term === this.termAt(index)));
-    const committedThrough = Math.max(peer.commit, peer.entries.findLast(isCommitted)?.index ?? 0);
+    const last = logsMatch(this.#cluster) ? peer.entries.findLast(isCommitted) : undefined;
+    const committedThrough = Math.max(peer.commit, last?.index ?? 0);
     const rest = peer.lastIndex > committedThrough ? peer.entries.slice(committedThrough - peer.lastIndex) : [];
     const firstUncommitted = rest.find((entry) => this.#isUncommitted(peer, entry));
     return { commit: peer.commit, committedThrough, unknownThrough: firstUncommitted ? firstUncommitted.index - 1 : peer.lastIndex };
@@ -125,6 +126,11 @@ export class CommittedLog {
     const seesAllDisks = !cluster.hasGaps && cluster.stores.every(({ peers }) => peers.some(({ firstIndex }) => firstIndex > 0));
     return seesAllDisks && keepsCommits(cluster) && !hasQuorum(majorities(region, storesWithDurableEntry(cluster, regionId, entry)));
   }
+}
+
+/** Reports whether two logs that share an entry also share all earlier ones (§5.3). */
+export function logsMatch({ config }: Cluster): boolean {
+  return !isChanged("previous-entry", config?.bugs);
 }
 
 /** Reports whether Raft's promise holds that no committed entry is ever replaced. */

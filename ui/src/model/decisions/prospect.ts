@@ -33,13 +33,13 @@ const canSave = ({ stores }: Cluster, storeId: number): boolean => stores.some((
 function decideCommitting(cluster: Cluster, leader: Peer): CommitProspect {
   const prospect = decideByReplies(cluster, leader);
   if (prospect !== "commits") return cluster.config?.bugs.includes(Bug.RAISE_MATCH_INDEX) ? "commit unknown" : prospect;
-  // Raft never replaces a committed entry. Such a follower may stop, or reply with an index that the leader refuses.
-  return listPeers(cluster, leader.regionId).some((peer) => lacksAppliedEntry(leader, peer)) ? "commit unknown" : prospect;
+  const others = listPeers(cluster, leader.regionId).filter((peer) => peer !== leader && peer.term <= leader.term);
+  const hasRival = others.some(({ role, term }) => role === Role.LEADER && term === leader.term);
+  return hasRival || others.some((peer) => lacksAppliedEntry(leader, peer)) ? "commit unknown" : prospect;
 }
 
-/** Reports whether a leader lacks an entry that a follower has applied, which Raft's own rules prevent. */
+/** Raft's own rules prevent this. The follower keeps its entry, so it may stop, or reply with an index that the leader refuses. */
 function lacksAppliedEntry(leader: Peer, follower: Peer): boolean {
-  if (follower === leader || follower.term > leader.term) return false;
   if (follower.applied > leader.lastIndex) return true;
   const [own, applied] = [leader, follower].map((peer) => termAt(peer, follower.applied));
   return own !== undefined && applied !== undefined && own !== applied;
@@ -54,8 +54,15 @@ function decideByReplies(cluster: Cluster, leader: Peer): CommitProspect {
   if (!isMajority(leader, reached)) return "leads a minority";
   const saving = reached.filter((id) => canSave(cluster, id) && !lacksAcknowledged(leader, findPeerOn(cluster, id, regionId)));
   const { commits, reason } = decideCommit(leader, leader.term, saving, cluster.config?.bugs);
-  if (commits) return "commits";
-  return reason === "not all" ? "needs all" : "entries unsaved";
+  if (!commits) return reason === "not all" ? "needs all" : "entries unsaved";
+  const ready = saving.filter((id) => !mayAwaitSplit(cluster, id, regionId));
+  return decideCommit(leader, leader.term, ready, cluster.config?.bugs).commits ? "commits" : "commit unknown";
+}
+
+/** A store takes no snapshot of a new region while one of its other regions has yet to apply the split. */
+function mayAwaitSplit({ stores }: Cluster, storeId: number, regionId: number): boolean {
+  const withData = stores.find(({ id }) => id === storeId)?.peers.filter((peer) => !peer.uninitialized) ?? [];
+  return withData.length > 0 && withData.every((peer) => peer.regionId !== regionId);
 }
 
 function decideElection(cluster: Cluster, peer: Peer): ElectionProspect {

@@ -34,16 +34,14 @@ export const haveConflict = (peers: readonly Peer[]): boolean => peers.some((a) 
 /** The logs after the last entry that is known to be committed. What is before it needs no forecast, and may be compacted. */
 class Tails {
   readonly commit: number;
-  /** One that has committed that entry, and that still has it if any does. */
-  readonly witness: Peer;
   /** Undefined if it is not known. */
   readonly #term: number | undefined;
 
   constructor(peers: readonly Peer[]) {
     this.commit = Math.max(...peers.map(({ commit }) => commit));
     const witnesses = peers.filter(({ commit }) => commit === this.commit);
-    this.witness = witnesses.find((peer) => findEntry(peer, this.commit)) ?? witnesses[0];
-    this.#term = termAt(this.witness, this.commit);
+    const witness = witnesses.find((peer) => findEntry(peer, this.commit)) ?? witnesses[0];
+    this.#term = termAt(witness, this.commit);
   }
 
   /** Whether a log with this term at the commit index has the committed entry; null if that is not known. */
@@ -118,12 +116,17 @@ export function decideSurvival(
   const isAmbiguous = haveConflict(all);
   const doubts: Doubt[] = [];
   const described: Peer[] = [];
+  const current = all.filter((peer) => tails.hasCommitted(peer));
+  // The further a log reaches back, the more conflicts it shows.
+  const [fullest] = current.toSorted((a, b) => a.firstIndex - b.firstIndex);
   for (const peer of all.toSorted((a, b) => compareLogs(b, a))) {
     const tail = tails.of(peer);
-    const conflict = tails.hasCommitted(peer) === false ? conflictOf(peer, tails.witness) : 0;
+    const conflict = tails.hasCommitted(peer) === false ? conflictOf(peer, fullest) : 0;
     const sharedWith = (other: Peer): number => Math.min(other.lastIndex, (conflictOf(peer, other) || Infinity) - 1);
     const lastOf = (log: Log): number => (conflict > 0 ? conflict - 1 : commit + countShared(tail, log));
-    const first = 1 + Math.max(lastOf(safe), ...described.map(sharedWith));
+    // A compacted log hides the conflict, and would seem to share the entries after it.
+    const sharing = conflict > 0 ? described.filter(({ firstIndex }) => firstIndex <= conflict) : described;
+    const first = 1 + Math.max(lastOf(safe), ...sharing.map(sharedWith));
     const firstLost = Math.max(first, 1 + Math.max(...leaders.map(lastOf)));
     const owner = isAmbiguous ? [peer.storeId] : [];
     if (first < firstLost) doubts.push({ fate: "open", first, last: firstLost - 1, storeIds: owner });

@@ -1,6 +1,6 @@
 /** Explains why an entry is not committed yet, or its store does not know that it is. The claims checker verifies every sentence. */
 import { t, tc, tn } from "../../../i18n";
-import { commitStatus, CommittedLog, decideCommit, storesWithDurableEntry } from "../../decisions/commit";
+import { commitStatus, CommittedLog, decideCommit, logsMatch, storesWithDurableEntry } from "../../decisions/commit";
 import { findCommitNews, findNextStep, findObstacle, progressKinds, type NextStep, type Obstacle } from "../../decisions/commitProgress";
 import { describeFilter, linkLabel, listStores, storeName } from ".";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
@@ -44,7 +44,12 @@ export function findCommitBlockers(cluster: Cluster, nowMicros: number, regionId
   const change = findChange("commit", cluster.config?.bugs) ?? findChange("acknowledged", cluster.config?.bugs);
   const byChange = change && [t("This run does not commit by Raft’s rule."), bugDescriptions[change].effect];
   const answer = (title: string, sentences: string[]): CommitBlockers => ({ title, sentences, messageIds: [], section: "§5.3" });
-  if (status === "known") return answer(t("Why is entry {index} committed?", values), byChange || [describeCommitted(cluster, leader ?? peer, entry)]);
+  if (status === "known") {
+    const reason = logsMatch(cluster)
+      ? describeCommitted(cluster, leader ?? peer, entry)
+      : t("{store}’s commit index has reached it. With the changed rule, a leader may have committed a different entry {index}.", values);
+    return answer(t("Why is entry {index} committed?", values), byChange || [reason]);
+  }
 
   const notOnStore = t("Why is entry {index} not committed on {store}?", values);
   if (byChange) return answer(notOnStore, byChange);

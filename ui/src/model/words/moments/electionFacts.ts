@@ -33,6 +33,8 @@ export function electionFacts(): FactFinder {
   return ({ event, before, after, regionId }) => {
     const { kind, storeId, message } = event;
     if (kind === "ticked" || kind === "timedOut" || kind === "messageDelivered") inputs.set(message?.to ?? storeId, event);
+    // The peer of a split campaigns at once, so a tick just before is not the cause.
+    if (kind === "peerCreated" && !inputs.get(storeId)?.message) inputs.delete(storeId);
     allShown.set(storeId, showsAllEntries(event.event, message) ?? allShown.get(storeId));
     if (kind !== "roleChanged") return undefined;
     const [was, is] = [before, after].map((cluster) => findPeerOn(cluster, storeId, regionId));

@@ -1,5 +1,6 @@
 /** What an audience is told about a command's way: into the leader's log, onto other disks, to its commit, and back to the client. */
 import { t, tn } from "../../../i18n";
+import { Outcome } from "../../../pb/errorpb/v1/errorpb_pb";
 import { EntryType, Role, SnapshotStage } from "../../../pb/sessionpb/v1/event_pb";
 import {
   CommittedLog,
@@ -253,13 +254,15 @@ export function clientFact({ event: { kind, group, context }, after, regionId }:
       say: () => t("The client sends “{command}”, and waits for an answer.", { command }),
     };
   const say = (): string => {
-    if (response.header?.error?.reason.case === "timeout")
+    const error = response.header?.error;
+    // A client that knows the outcome may have had refusals as answers.
+    if (error?.reason.case === "timeout" && error.outcome === Outcome.MAY_APPLY)
       return t("The client gives up on “{command}”: it never got an answer.", { command });
     const missed = findMissedWrite(operation, after.operations, false)?.value;
     const answer = cutText(describeResponse(response, after.peerStores).text, 3 * quotedLengthMax);
     return joinSentences([
       withFullStop(
-        toStore > 0 && !response.header?.error
+        toStore > 0 && !error
           ? t("{store} answers “{command}”: {answer}", { store: storeName(toStore), command, answer })
           : t("“{command}” ends with: {answer}", { command, answer }),
       ),

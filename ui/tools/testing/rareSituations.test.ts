@@ -1,0 +1,144 @@
+/** What the page says in situations that random runs seldom reach. */
+import { expect, test } from "vitest";
+import { findCommitStatus } from "../../src/model/decisions/commit";
+import { extendHistory, startHistory, type History } from "../../src/model/history/history";
+import { applyEvent } from "../../src/model/state/reducer/clusterReducer";
+import { findPeerOn } from "../../src/model/state/regions";
+import { noCluster } from "../../src/model/state/state";
+import { describeLoss, describeVoter } from "../../src/model/words/describe/quorum";
+import { eventsOfHistory, MomentReader } from "../../src/model/words/moments/moments";
+import { RuleReader } from "../../src/model/words/rules/ruleReader";
+import { eventsOf, Past } from "../../src/model/words/why/past";
+import { questionsAbout } from "../../src/model/words/why/questions";
+import { Outcome } from "../../src/pb/errorpb/v1/errorpb_pb";
+import { Role } from "../../src/pb/sessionpb/v1/event_pb";
+import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { analyzer } from "./analyzer";
+import { entry, EventScript, peerId, put, region, storeStates } from "./eventScript";
+
+const historyOf = (script: EventScript): History => extendHistory(startHistory(noCluster), script.events);
+
+function lastCaption(script: EventScript): string | undefined {
+  const events = eventsOfHistory(historyOf(script));
+  return new MomentReader(events, 0, { regionId: 1, opened: 0 }).readThrough(events, events.lastSeq).moments.at(-1)?.caption;
+}
+
+/** Gives each store a log with these terms. */
+function withLogs(...logs: number[][]): EventScript {
+  const script = new EventScript(logs.length);
+  for (const [at, terms] of logs.entries()) {
+    const entries = terms.map((term, position) => entry(position + 1, term));
+    script.write(at + 1, at + 1, entries, entries.length);
+    script.sync(at + 1, at + 1);
+  }
+  return script;
+}
+
+/** S1 asks S2 for its vote in term 3. */
+function ask(script: EventScript, index: bigint, logTerm: bigint): void {
+  script.changeRole(1, Role.CANDIDATE, 3, { vote: 1, termBefore: 2 });
+  script.send(9, 1, 2, MessageType.VOTE, { term: 3n, index, logTerm });
+  script.deliver(9, 2);
+}
+
+/** S2 is writing entry 1, and may have received entry 2 meanwhile. */
+function withBusyDisk(receivesEntry: boolean): EventScript {
+  const script = new EventScript();
+  script.write(2, 1, [entry(1, 1)], 1);
+  script.send(1, 3, 2, MessageType.APPEND, { term: 2n, index: 1n, logTerm: 1n, entryTerms: [2n] });
+  if (receivesEntry) script.deliver(1, 2);
+  return script;
+}
+
+test.each([
+  [false, "S2 votes for S1, whose last entry (term 2) is newer than its own."],
+  [true, "S2 votes for S1 in term 3."],
+])("a caption compares the logs unless an entry waits for the voter's disk: %s", (receivesEntry, caption) => {
+  const script = withBusyDisk(receivesEntry);
+  ask(script, 2n, 2n);
+  script.changeRole(2, Role.FOLLOWER, 3, { vote: 1, termBefore: 2 });
+  expect(lastCaption(script)).toBe(caption);
+});
+
+test.each([
+  [false, "and that of S2 at entry 1 of term 1."],
+  [true, "S2 refuses its vote to S1."],
+])("Why? compares the logs unless an entry waits for the voter's disk: %s", (receivesEntry, words) => {
+  const script = withBusyDisk(receivesEntry);
+  ask(script, 0n, 0n);
+  script.send(10, 2, 1, MessageType.VOTE_RESPONSE, { term: 3n, reject: true });
+  const [question] = questionsAbout(new Past(eventsOf(historyOf(script))), { kind: "event", seq: script.seq }, 1);
+  expect(question.answer().steps.at(-1)?.sentence).toContain(words);
+});
+
+test("the vote of a peer that the request has created is marked", () => {
+  const script = new EventScript();
+  script.add(2, { case: "peerDestroyed", value: { regionId: 1n, peerId: peerId(2) } });
+  ask(script, 1n, 1n);
+  const { step, timeMicros } = script.events.at(-1)!;
+  const [peer] = storeStates(3)[1].peers;
+  const results = [
+    script.add(2, { case: "peerCreated", value: { peer: { ...peer, uninitialized: true } } }),
+    script.changeRole(2, Role.FOLLOWER, 3, { vote: 1, termBefore: 0 }),
+  ];
+  for (const event of results) Object.assign(event, { step, timeMicros });
+  const events = eventsOfHistory(historyOf(script));
+  const { turns } = new RuleReader(events, 0, { regionId: 1, isSimulated: true }).readThrough(events, events.lastSeq);
+  expect(turns.at(-1)?.applications.map(({ sentence }) => sentence)).toContain("votedFor was empty in term 3, and is now S1.");
+});
+
+test("a vote that is granted again restarts the election timer", () => {
+  const script = new EventScript();
+  script.changeRole(2, Role.FOLLOWER, 3, { vote: 1, termBefore: 2 });
+  script.add(2, { case: "ticked", value: { timers: [{ regionId: 1n, elapsedTicks: 1, timeoutTicks: 15 }] } });
+  ask(script, 0n, 0n);
+  expect(findPeerOn(script.events.reduce(applyEvent, noCluster), 2, 1)?.timer.elapsedTicks).toBe(0);
+});
+
+test("the peer of a split is not said to time out because its store has just ticked", () => {
+  const script = new EventScript();
+  const { timeMicros } = script.add(1, { case: "ticked", value: {} });
+  script.add(1, { case: "peerCreated", value: { peer: storeStates(3)[0].peers[0], parentRegionId: 2n } }).timeMicros = timeMicros;
+  script.changeRole(1, Role.PRE_CANDIDATE, 1).timeMicros = timeMicros;
+  expect(lastCaption(script)).toBe("S1 asks whether it could win an election.");
+});
+
+test.each([
+  [Outcome.MAY_APPLY, "it never got an answer"],
+  [Outcome.NOT_APPLIED, "ends with: gave up"],
+])("a caption tells a client's timeout with the outcome %s as: %s", (outcome, words) => {
+  const script = new EventScript();
+  script.add(1, { case: "operationStarted", value: { operation: { id: 1n, toStore: 1n, request: put("a", "1") } } });
+  const error = { outcome, message: "gave up", reason: { case: "timeout", value: {} } } as const;
+  script.add(1, { case: "operationEnded", value: { id: 1n, response: { header: { error } } } });
+  expect(lastCaption(script)).toContain(words);
+});
+
+test("if prevLogTerm is ignored, an entry before a committed one may be another", () => {
+  const script = withLogs([2, 2], [1, 2], [2, 2]);
+  script.add(1, { case: "committed", value: { regionId: 1n, index: 2n } });
+  const cluster = script.events.reduce(applyEvent, noCluster);
+  const changed = { ...cluster, config: { ...cluster.config!, bugs: [Bug.IGNORE_PREV_LOG_TERM] } };
+  expect(findCommitStatus(changed, findPeerOn(changed, 2, 1)!, 1)).toBe("unknown");
+});
+
+test("a compacted log does not hide that a conflicting entry is lost", () => {
+  const script = withLogs([1, 2, 2], [1, 2, 2], [1, 1]);
+  script.add(1, { case: "committed", value: { regionId: 1n, index: 3n } });
+  script.add(1, { case: "logCompacted", value: { regionId: 1n, firstIndexBefore: 1n, firstIndex: 3n, snapshotTerm: 2n } });
+  const sentences = describeLoss(script.events.reduce(applyEvent, noCluster), 1, [], analyzer.predict);
+  expect(sentences).toContain("Entry 2 of S3 is lost: no store that has it can be elected.");
+});
+
+test("a leader with a rival in its own term is not said to commit", () => {
+  const script = new EventScript();
+  for (const id of [1, 2]) script.changeRole(id, Role.LEADER, 1, { vote: id, leader: id });
+  expect(describeVoter(script.events.reduce(applyEvent, noCluster), 1, 1)).toBe("leads; not known whether it can commit");
+});
+
+test("a leader whose followers have not applied its region's split is not said to commit", () => {
+  const script = new EventScript();
+  const peer = { region: region(2, [1, 2, 3]), peerId: 201n, role: Role.LEADER, term: 2n, firstIndex: 1n };
+  script.add(1, { case: "peerCreated", value: { peer, parentRegionId: 1n } });
+  expect(describeVoter(script.events.reduce(applyEvent, noCluster), 2, 1)).toBe("leads; not known whether it can commit");
+});
