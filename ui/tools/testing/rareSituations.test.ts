@@ -1,6 +1,6 @@
 /** What the page says in situations that random runs seldom reach. */
 import { expect, test } from "vitest";
-import { findCommitStatus } from "../../src/model/decisions/commit";
+import { findCommitStatus, wasEverCommitted } from "../../src/model/decisions/commit";
 import { extendHistory, startHistory, type History } from "../../src/model/history/history";
 import { applyEvent } from "../../src/model/state/reducer/clusterReducer";
 import { findPeerOn } from "../../src/model/state/regions";
@@ -115,11 +115,15 @@ test.each([
 });
 
 test("if prevLogTerm is ignored, an entry before a committed one may be another", () => {
-  const script = withLogs([2, 2], [1, 2], [2, 2]);
+  const script = withLogs([2, 2], [1, 2], [1, 2]);
   script.add(1, { case: "committed", value: { regionId: 1n, index: 2n } });
+  script.add(3, { case: "committed", value: { regionId: 1n, index: 2n } });
+  script.add(3, { case: "applied", value: { regionId: 1n, index: 1n, term: 1n } });
   const cluster = script.events.reduce(applyEvent, noCluster);
   const changed = { ...cluster, config: { ...cluster.config!, bugs: [Bug.IGNORE_PREV_LOG_TERM] } };
-  expect(findCommitStatus(changed, findPeerOn(changed, 2, 1)!, 1)).toBe("unknown");
+  const peer = findPeerOn(changed, 2, 1)!;
+  expect(findCommitStatus(changed, peer, 1)).toBe("unknown");
+  expect(wasEverCommitted(changed, peer, { index: 1, term: 1 })).toBe(false);
 });
 
 test("a compacted log does not hide that a conflicting entry is lost", () => {

@@ -150,6 +150,8 @@ export function countsWrongly(bugs: readonly Bug[] = []): boolean {
 
 /** Reports whether an entry that a peer is about to lose is known to have been committed. A later leader may have committed another. */
 export function wasEverCommitted(cluster: Cluster, { regionId, storeId }: Peer, { index, term }: LogPosition): boolean {
+  // Where logs need not match, a store may apply an entry that no leader has committed.
+  if (!logsMatch(cluster)) return false;
   // The peer's own commit index may already be about the entry that replaces this one.
   const others = listPeers(cluster, regionId).filter((peer) => peer.storeId !== storeId);
   const isAppliedElsewhere = others.some((peer) => Math.min(peer.applied, peer.commit) >= index && termAt(peer, index) === term);
