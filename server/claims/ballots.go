@@ -17,7 +17,7 @@ type ballot struct {
 	IsGranted    bool    `json:"isGranted"`
 	VoterLog     entryID `json:"voterLog"`
 	CandidateLog entryID `json:"candidateLog"`
-	// EarlierVotes are the stores that the voter has voted for in this term since it started.
+	// EarlierVotes are the stores that the voter has voted for in this term.
 	EarlierVotes []uint64 `json:"earlierVotes,omitempty"`
 }
 
@@ -79,5 +79,16 @@ func (l *peerLogger) noteAnswer(log entryID, isGranted bool) {
 	l.all.Ballots = append(l.all.Ballots, answer)
 	if isGranted && !answer.IsPreVote {
 		l.votes[term] = append(l.votes[term], asker.storeID)
+	}
+}
+
+// followVote carries a term's votes over a restart, unless the disk has lost them.
+func (l *peerLogger) followVote(term uint64, hasVote bool) {
+	if before := l.beforeRestart; before != nil && (hasVote || before.clearedTerm == term) {
+		l.votes[term] = before.votes[term]
+	}
+	l.beforeRestart = nil
+	if !hasVote && len(l.votes[term]) > 0 {
+		l.clearedTerm = term
 	}
 }

@@ -41,23 +41,28 @@ type raftObserver struct {
 	// keepsLines is set when the viewer joins.
 	keepsLines bool
 	candidates map[campaign]candidate
+	// latest has the logger of each peer's latest start, by region and peer.
+	latest map[[2]uint64]*peerLogger
 }
 
 func newRaftObserver() *raftObserver {
-	return &raftObserver{candidates: map[campaign]candidate{}}
+	return &raftObserver{candidates: map[campaign]candidate{}, latest: map[[2]uint64]*peerLogger{}}
 }
 
 func (*raftObserver) Event(*sessionpb.Event) {}
 
 func (r *raftObserver) LogRaft(storeID, regionID, peerID uint64) store.RaftLogger {
-	return &peerLogger{
-		Logger:   &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)},
-		all:      r,
-		storeID:  storeID,
-		regionID: regionID,
-		peerID:   peerID,
-		votes:    map[uint64][]uint64{},
+	peer := [2]uint64{regionID, peerID}
+	r.latest[peer] = &peerLogger{
+		Logger:        &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)},
+		all:           r,
+		storeID:       storeID,
+		regionID:      regionID,
+		peerID:        peerID,
+		votes:         map[uint64][]uint64{},
+		beforeRestart: r.latest[peer],
 	}
+	return r.latest[peer]
 }
 
 // take returns the decisions so far, and forgets the lines.
@@ -77,13 +82,22 @@ type peerLogger struct {
 	commit   uint64
 	// votes has the stores that this peer has voted for, by term.
 	votes map[uint64][]uint64
+	// clearedTerm is the latest term in which a changed rule has cleared its vote.
+	clearedTerm uint64
+	// beforeRestart is set until raft has started.
+	beforeRestart *peerLogger
 }
 
 func (l *peerLogger) Debugf(format string, v ...any)   { l.add(format, v) }
 func (l *peerLogger) Infof(format string, v ...any)    { l.add(format, v) }
 func (l *peerLogger) Warningf(format string, v ...any) { l.add(format, v) }
 func (l *peerLogger) Receiving(m *raftpb.Message)      { l.received = m }
-func (l *peerLogger) Stepped(node *raft.RawNode)       { l.noteCommits(node.BasicStatus()) }
+
+func (l *peerLogger) Stepped(node *raft.RawNode) {
+	status := node.BasicStatus()
+	l.followVote(status.GetTerm(), status.GetVote() != raft.None)
+	l.noteCommits(status)
+}
 
 func (l *peerLogger) add(format string, values []any) {
 	l.noteBallot(format, values)

@@ -63,6 +63,8 @@ export const storeForms: readonly Form<StoreContext>[] = [
   { form: "quorum check at {n} of {n} ticks", check: (args, c) => firstWrong(equal(args, [c.peer!.timer.elapsedTicks, c.truth.now.config?.raft?.electionTicksMin]), checksQuorum(c.peer!, c.truth.now.config)) },
   { form: "{n} of {n} votes, needs {n}", check: (args, c) => votes(c, args, Role.CANDIDATE) },
   { form: "{n} of {n} pre-votes, needs {n}", check: (args, c) => votes(c, args, Role.PRE_CANDIDATE) },
+  { form: "{n} of {n} vote, needs {n}", check: (args, c) => votes(c, args, Role.CANDIDATE) },
+  { form: "{n} of {n} pre-vote, needs {n}", check: (args, c) => votes(c, args, Role.PRE_CANDIDATE) },
   { form: "{n} of {n} old and {n} of {n} new votes, needs {n} and {n}", check: (args, c) => votes(c, args, Role.CANDIDATE) },
   { form: "{n} of {n} old and {n} of {n} new pre-votes, needs {n} and {n}", check: (args, c) => votes(c, args, Role.PRE_CANDIDATE) },
   // A keyframe does not name the store of a peer that was removed since; the page may still know it.
