@@ -132,6 +132,17 @@ describe("an entry whose leader has crashed", () => {
     expect(statusesOf({ ...cluster, commitPoints: [] }, 2)).toEqual(["unknown", "unknown", "unknown"]);
   });
 
+  it("has an unknown status in a live cluster, whose leader may not have reported the commit", async () => {
+    const { cluster } = await simulate(...confirmed);
+    const live = { ...cluster, config: null, commitPoints: [{ regionId: 1, index: 1, term: 1 }] };
+    expect(statusesOf(live, 2)).toEqual(["unknown", "unknown", "unknown"]);
+  });
+
+  it("is still announced by the leader's last messages", async () => {
+    const { cluster } = await simulate(...elect, "put a 1", "until the client is answered", "crash S1");
+    expect(findCommitBlockers(cluster, cluster.timeMicros, 1, 2, 2)?.sentences[0]).toMatch(/^A message that says so reaches S2/);
+  });
+
   it("before anybody else had it is not committed, even once its index is", async () => {
     const lonely = [...elect, "partition S1", "put a 1", "0.05 s", "crash S1"];
     expect(statusesOf((await simulate(...lonely)).cluster, 2)).toEqual(["uncommitted", "absent", "absent"]);

@@ -93,7 +93,8 @@ export class CommittedLog {
     const end = ends.reduce((newest, other) => (comparePositions(other, newest) > 0 ? other : newest));
     this.#end = end;
     this.#holders = peers.filter((peer) => termAt(peer, end.index) === end.term);
-    this.#isComplete = point !== undefined && point.term > 0 && !cluster.hasGaps;
+    // Only a simulation has a seed. A live leader can die before it has reported its last commit.
+    this.#isComplete = Boolean(cluster.config?.seed) && point !== undefined && point.term > 0;
   }
 
   /** The term of the committed entry at an index; undefined if there is none, or it is not known. */

@@ -89,12 +89,6 @@ function explainUnawareStore(cluster: Cluster, nowMicros: number, store: Store, 
   const with_ = (...sentences: string[]) => ({ ...result, title, sentences });
   if (!store.up) return with_(t("{store} is down, and stores do not have to save what is committed. A leader will tell it again.", values));
   if (store.paused) return with_(describeObstacle("paused", [store.id]));
-  if (!leader) return with_(t("There is no leader that could tell it."));
-  if (leader.commit < entry.index) {
-    const names = { leader: storeName(leader.storeId), term: leader.term };
-    return with_(t("Another term’s leader has committed it. {leader} leads term {term}, and has not committed that far yet.", names));
-  }
-  const obstacle = findObstacle(cluster, leader.storeId, store.id, [MessageType.APPEND, MessageType.HEARTBEAT], leader.regionId);
   const news = findCommitNews(cluster, peer, entry.index);
   if (news) {
     const { message, isAccepted } = news;
@@ -105,6 +99,12 @@ function explainUnawareStore(cluster: Cluster, nowMicros: number, store: Store, 
       : t("A message that says so reaches {store} in {duration}, and counts if {store} has entry {index} of term {term} by then.", arrival);
     return { ...with_(sentence), messageIds: [message.id] };
   }
+  if (!leader) return with_(t("There is no leader that could tell it."));
+  if (leader.commit < entry.index) {
+    const names = { leader: storeName(leader.storeId), term: leader.term };
+    return with_(t("Another term’s leader has committed it. {leader} leads term {term}, and has not committed that far yet.", names));
+  }
+  const obstacle = findObstacle(cluster, leader.storeId, store.id, [MessageType.APPEND, MessageType.HEARTBEAT], leader.regionId);
   return with_(obstacle ? describeObstacle(obstacle, [store.id]) : t("{leader} will tell it with one of its next messages.", { leader: storeName(leader.storeId) }));
 }
 
