@@ -4,10 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"go.etcd.io/raft/v3/raftpb"
-
-	"raftplay/core/engine"
-	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/store"
@@ -57,7 +53,7 @@ func (ends logEnds) askOthers(w *sim.World) {
 	ends.askRunning(w)
 }
 
-func (ends logEnds) logs(changes store.RuleChanges) (logs []storeLog) {
+func (ends logEnds) logs(changes []sessionpb.Bug) (logs []storeLog) {
 	for _, id := range slices.Sorted(maps.Keys(ends)) {
 		for _, regionID := range slices.Sorted(maps.Keys(ends[id])) {
 			logs = append(logs, storeLog{
@@ -65,14 +61,14 @@ func (ends logEnds) logs(changes store.RuleChanges) (logs []storeLog) {
 				Region:          regionID,
 				End:             ends[id][regionID],
 				Supporters:      ends.supporters(id, regionID, changes),
-				PaperSupporters: ends.supporters(id, regionID, 0),
+				PaperSupporters: ends.supporters(id, regionID, nil),
 			})
 		}
 	}
 	return logs
 }
 
-func (ends logEnds) supporters(candidateID, regionID uint64, changes store.RuleChanges) (ids []uint64) {
+func (ends logEnds) supporters(candidateID, regionID uint64, changes []sessionpb.Bug) (ids []uint64) {
 	for _, id := range slices.Sorted(maps.Keys(ends)) {
 		if id == candidateID || wouldVote(ends[id][regionID], ends[candidateID][regionID], changes) {
 			ids = append(ids, id)
@@ -86,54 +82,54 @@ func logEnd(s *store.Store, regionID uint64) entryID {
 	return entryID{index, term}
 }
 
-// wouldVote sends a vote request to a new store whose log ends like the voter's. So the answer comes
-// from the stores' own code, and the run is not disturbed.
-func wouldVote(voterLog, candidateLog entryID, changes store.RuleChanges) bool {
-	const clusterID, regionID, voterID, candidateID uint64 = 1, 1, 1, 2
-	region := &metapb.Region{
-		Id:          regionID,
-		RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1},
-		Peers: []*metapb.Peer{
-			{Id: voterID, StoreId: voterID, Role: metapb.PeerRole_PEER_ROLE_VOTER},
-			{Id: candidateID, StoreId: candidateID, Role: metapb.PeerRole_PEER_ROLE_VOTER},
-		},
+// wouldVote holds an election in a small simulation whose first two logs end like the given ones.
+// So the answer comes from the stores' own code, and the run is not disturbed.
+func wouldVote(voterLog, candidateLog entryID, changes []sessionpb.Bug) bool {
+	const voterID, candidateID = 1, 2
+	cfg := sim.DefaultConfig()
+	sim.FollowThePaper(cfg.Raft)
+	cfg.Bugs = changes
+	// Without a third store, not every pair of logs could arise.
+	cfg.Stores = 3
+	cfg.GivenLogs = []*sessionpb.GivenLog{shortLog(voterLog, candidateLog), shortLog(candidateLog, voterLog), {}}
+	question := cfg.String()
+	if answer, isKnown := knownVotes[question]; isKnown {
+		return answer
 	}
-	term := max(voterLog.Term, candidateLog.Term)
-	entryTerms := slices.Repeat([]uint64{voterLog.Term}, int(voterLog.Index))
-	disk := engine.NewMemory()
-	must(disk.Write(store.BootstrapWithLog(voterID, clusterID, region, term, entryTerms)))
-	voter := mustGet(openStore(voterID, disk))
 
-	rules := store.ChangedRules{Changes: changes}
-	must(rules.Step(voter, store.Message{
-		RegionID: regionID, ConfVer: 1, Version: 1,
-		FromStore: candidateID, FromPeer: candidateID,
-		ToStore: voterID, ToPeer: voterID,
-		Raft: &raftpb.Message{
-			Type: raftpb.MsgVote.Enum(), From: new(candidateID), To: new(voterID), Term: new(term + 1),
-			Index: new(candidateLog.Index), LogTerm: new(candidateLog.Term),
-		},
-	}))
-	status, _ := voter.PeerStatus(regionID)
-	return status.Vote == candidateID
+	w := mustGet(sim.New(cfg))
+	voter := func() store.PeerStatus {
+		status, _ := w.Store(voterID).PeerStatus(sim.FirstRegionID)
+		return status
+	}
+	termBefore := voter().Term
+	mustGet(w.Act(sim.NewAction(&sessionpb.TimeOutStore{StoreId: candidateID})))
+	for voter().Term == termBefore {
+		w.Step()
+	}
+	knownVotes[question] = voter().Vote != 0
+	return knownVotes[question]
 }
 
-func openStore(id uint64, disk engine.Reader) (*store.Store, error) {
-	cfg := store.DefaultConfig()
-	cfg.StoreID = id
-	cfg.Engine = disk
-	cfg.Now = func() int64 { return 0 }
-	cfg.DrawElectionTicks = func(uint64) int { return cfg.ElectionTicksMin }
-	cfg.NeverRan = true // so no lease holds back its vote
-	return store.Open(cfg)
+// knownVotes has the results of wouldVote, by the configuration of its simulation.
+var knownVotes = map[string]bool{}
+
+// shortLog stands for a log of any length, because given logs are limited. It keeps which of two
+// logs is longer, and which has the later term.
+func shortLog(own, other entryID) *sessionpb.GivenLog {
+	if own.Index == 0 {
+		return &sessionpb.GivenLog{}
+	}
+	term, length := uint32(1), 1
+	if own.Term > other.Term {
+		term++
+	}
+	if own.Index > other.Index {
+		length++
+	}
+	return &sessionpb.GivenLog{Terms: slices.Repeat([]uint32{term}, length)}
 }
 
-// ruleChanges relies on the schema and the store listing the changes in the same order.
-func ruleChanges(cfg *sessionpb.Config) (changes store.RuleChanges) {
-	for _, bug := range cfg.Bugs {
-		if sim.IsRuleChange(bug) {
-			changes |= 1 << slices.Index(changedRules, bug)
-		}
-	}
-	return changes
+func ruleChanges(cfg *sessionpb.Config) []sessionpb.Bug {
+	return slices.DeleteFunc(slices.Clone(cfg.Bugs), func(bug sessionpb.Bug) bool { return !sim.IsRuleChange(bug) })
 }

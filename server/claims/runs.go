@@ -35,9 +35,9 @@ var readBugs = []sessionpb.Bug{
 	sessionpb.Bug_BUG_LEASE_WITHOUT_QUORUM, sessionpb.Bug_BUG_LEASE_KEPT_AT_TRANSFER,
 }
 
-var changedRules = listChangedRules()
+var changedRules = listRuleChanges()
 
-func listChangedRules() (rules []sessionpb.Bug) {
+func listRuleChanges() (rules []sessionpb.Bug) {
 	for _, number := range slices.Sorted(maps.Keys(sessionpb.Bug_name)) {
 		if bug := sessionpb.Bug(number); sim.IsRuleChange(bug) {
 			rules = append(rules, bug)
