@@ -67,11 +67,14 @@ const chunkGroups = [
 
 /** These tests call vi.mock. */
 const replaceModules = ["src/lesson/heldPicture.test.ts", "src/lesson/openings.test.ts", "src/source/simulation/loadWasm.test.ts", "src/places.test.ts", "src/source/simulation/insideQuery.test.ts", "src/source/simulation/linearizabilityCheck.test.ts", "src/source/simulation/longSession.test.ts", "src/source/simulation/reload.test.ts", "src/source/simulation/timeTravel.test.ts"];
-/** These play random walks, long runs or all lessons, so `make test` leaves them to `make test-all`. */
+/** These play random walks, long runs, many files or all lessons, so `make test` leaves them to `make test-all`. */
 const longTests = [
   "src/lesson/openings.test.ts",
   "src/places.test.ts",
+  "src/source/logs/findingTexts.test.ts",
+  "src/source/recording/recording.test.ts",
   "src/source/simulation/longSession.test.ts",
+  "src/source/simulation/reload.test.ts",
   "src/source/simulation/timeTravel.test.ts",
   "tools/claims/language.test.ts",
   "tools/lessons/tasks.test.ts",
