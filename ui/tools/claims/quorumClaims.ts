@@ -2,7 +2,8 @@
 import { hasQuorum, isJoint, majorities, votersAll } from "../../src/model/state/members";
 import { findEntry, findLeader, findPeer, listPeers, listRegions } from "../../src/model/state/regions";
 import type { Cluster, Peer } from "../../src/model/state/state";
-import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { ProgressState } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
+import { Bug, FilterAction, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, parseStores, wrong, type Form } from "./forms";
 import { hasEntry, type Truth } from "./situation";
 import { isBehind } from "./storeFacts";
@@ -23,10 +24,17 @@ function elected({ truth, regionId }: VoterContext): Peer | undefined {
 
 const isNotElected = (c: VoterContext, store: string) => wrong(elected(c)?.storeId !== storeOf(c, store).id, "it is elected soon, although nobody intervenes");
 
+/** To find where a follower's log ends and to fill it takes a heartbeat, a probe and an append, each with its reply. */
+const catchUpMessages = 6;
+
 /** A message that the network delays for long holds up those behind it. The leader may hear from a majority only after the simulated future. */
-function isSlow({ truth, regionId }: VoterContext, { storeId, region }: Peer): boolean {
+function isSlow({ truth, regionId }: VoterContext, { storeId, region, progress }: Peer): boolean {
   if ((truth.now.config?.network?.slowPpm ?? 0) > 0) return true;
   const late = truth.now.messages.filter((m) => m.regionId === regionId && m.dueMicros > truth.later.timeMicros - 100_000).map((m) => (m.from === storeId ? m.to : m.to === storeId ? m.from : 0));
+  const futureMicros = truth.later.timeMicros - truth.now.timeMicros;
+  const delaysCatchUp = truth.now.config!.filters.some(({ action, delayMicros }) => action === FilterAction.DELAY && catchUpMessages * Number(delayMicros) > futureMicros);
+  if (delaysCatchUp) late.push(...progress.filter(({ state }) => state === ProgressState.PROBE).map((of) => of.storeId));
+  if (truth.follows(Bug.COMMIT_NEEDS_ALL)) return votersAll(region).some((id) => late.includes(id));
   return !hasQuorum(majorities(region, votersAll(region).filter((id) => !late.includes(id))));
 }
 

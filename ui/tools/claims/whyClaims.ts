@@ -199,6 +199,8 @@ export const whyForms: readonly Form<WhyContext>[] = [
     const asked = (c: WhyContext, store: string, candidate: string) =>
       earlier(c).findLast(({ event: e, before }) => {
         if (delivered(e)?.type !== request || e.message!.from !== number(candidate) || e.message!.to !== number(store) || e.regionId !== c.regionId) return false;
+        // A later request may have been granted while the refusal waited for the disk.
+        if (c.truth.facts.ballotsOf(number(store), c.regionId).some(({ step, isGranted }) => step === e.step && isGranted)) return false;
         // A refusal has the voter's term, which a request for a real vote raises to its own.
         const own = findPeerOn(before, number(store), c.regionId)?.term;
         const term = request === MessageType.VOTE ? Math.max(e.message!.term, before.config?.raft?.answerOldTerms ? (own ?? 0) : 0) : own;
