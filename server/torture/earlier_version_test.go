@@ -123,7 +123,9 @@ func stateIn(response *rpcpb.WatchResponse) (state *sessionpb.StoreState) {
 // watchedState replays a watcher's requests to a store in this process, and returns the first state that the store reports.
 func watchedState(t testing.TB, address string, requests []*rpcpb.WatchRequest) *sessionpb.StoreState {
 	t.Helper()
-	stream, err := rpcpb.NewWatchServiceClient(dial(t, address)).Watch(within(t))
+	ctx, stopWatching := context.WithCancel(within(t))
+	defer stopWatching()
+	stream, err := rpcpb.NewWatchServiceClient(dial(t, address)).Watch(ctx)
 	must(t, err)
 	for _, request := range requests {
 		must(t, stream.Send(request))
@@ -175,6 +177,21 @@ func (w *recordedWatch) lastState() (state *sessionpb.StoreState) {
 	return event.WithoutUnreportedState(state)
 }
 
+// isAsRecorded compares a state with one that an earlier version has reported. Versions up to 0.3 report no terms of snapshots, but their
+// folders and messages have them, so this version must know each one.
+func isAsRecorded(state, recorded *sessionpb.StoreState) bool {
+	state = proto.CloneOf(state)
+	for _, peer := range state.GetPeers() {
+		if hasSnapshot := peer.GetFirstIndex() > 1; hasSnapshot && peer.GetSnapshotTerm() == 0 {
+			return false
+		}
+		if event.Peer(recorded, peer.GetRegion().GetId()).GetSnapshotTerm() == 0 {
+			peer.SnapshotTerm = 0
+		}
+	}
+	return proto.Equal(state, recorded)
+}
+
 func TestFoldersOfEarlierVersionsAreReadAsTheseVersionsReadThem(t *testing.T) {
 	skip.Long(t)
 	forEachVersion(t, func(t *testing.T, dir string) {
@@ -185,7 +202,7 @@ func TestFoldersOfEarlierVersionsAreReadAsTheseVersionsReadThem(t *testing.T) {
 		}
 		for _, w := range opened {
 			want, got := w.lastState(), watchedState(t, peers[w.store], w.requests)
-			if !proto.Equal(want, got) {
+			if !isAsRecorded(got, want) {
 				t.Errorf("S%d has\n%v\nwant\n%v", w.store, got, want)
 			}
 		}
@@ -368,7 +385,7 @@ func TestAStoreFollowsLeadersOfEarlierVersions(t *testing.T) {
 		r.mu.Unlock()
 		last := watches(t, r.recording)[0]
 		eventually(t, "S3 has the recorded state", func() bool {
-			return proto.Equal(watchedState(t, r.peers[3], last.requests), last.lastState())
+			return isAsRecorded(watchedState(t, r.peers[3], last.requests), last.lastState())
 		})
 	})
 }
