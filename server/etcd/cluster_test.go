@@ -122,11 +122,11 @@ func (p *page) peer(name string) *sessionpb.PeerState {
 	return nil
 }
 
-// leads reports whether the page shows a member as leader of the newest term.
+// leads reports whether the page shows a member as the newest leader. A candidate that is cut off may have a higher term.
 func (p *page) leads(name string) bool {
 	leader := p.peer(name)
 	for _, s := range p.cluster.Stores {
-		if event.Peer(s, 1).GetTerm() > leader.GetTerm() {
+		if other := event.Peer(s, 1); other.GetRole() != sessionpb.Role_ROLE_CANDIDATE && other.GetTerm() > leader.GetTerm() {
 			return false
 		}
 	}

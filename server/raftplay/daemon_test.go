@@ -79,8 +79,9 @@ func TestServersCarryOnWhateverHappensToTheirOutput(t *testing.T) {
 			"store": storeLine + fmt.Sprint("--id 1 --data-dir store", i, " --peers 1="), "serve": "exec " + serveLine + "--store-listen ",
 		} {
 			t.Run(name+redirection, func(t *testing.T) {
-				t.Parallel()
+				// Before any process starts: until its exec, it would keep the listener open by which the address is found.
 				here, address := *m, freeAddress(t)
+				t.Parallel()
 				here.t = t
 				p := here.start(line+address+" --log-level debug "+redirection, files...)
 				p.until("it listens", func() bool { return listens(address) })
