@@ -109,6 +109,22 @@ it("a leader that needs all voters cannot commit without one", async () => {
   expect(describeVoter(cluster, 1, 1)).toBe("leads, but cannot commit: the changed rule needs every voter");
 });
 
+it.each([
+  [[], "leads and can commit"],
+  [["change rule append-clears-the-vote"], "leads; not known whether it can commit"],
+])("a leader whose term still has a candidate, after %j: %s", async (changes, prospect) => {
+  const { cluster } = await simulate(
+    ...changes,
+    "as in the paper",
+    "stores 3",
+    "partition S3",
+    "timeout S3",
+    "timeout S1",
+    "until S1 leads",
+  );
+  expect(describeVoter(cluster, 1, 1)).toBe(prospect);
+});
+
 describe("an entry whose leader has crashed", () => {
   const confirmed = [...elect, "put a 1", "until the client is answered", "partition S1", "crash S1", "0.05 s"];
 

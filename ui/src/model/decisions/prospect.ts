@@ -10,6 +10,7 @@ import { decideCommit } from "./commit";
 import { failsBeforeSync, findObstacle, lacksAcknowledged } from "./commitProgress";
 import { decideLogOf, type LogDecision } from "./logs";
 import { isChanged } from "./ruleId";
+import { mayElectTwo } from "./vote";
 
 type CommitProspect = "commits" | "leads a minority" | "entries unsaved" | "needs all" | "commit unknown";
 type LogProspect = "wins" | "wins by change" | "behind" | "loses by change" | "unknown";
@@ -34,7 +35,8 @@ function decideCommitting(cluster: Cluster, leader: Peer): CommitProspect {
   const prospect = decideByReplies(cluster, leader);
   if (prospect !== "commits") return cluster.config?.bugs.includes(Bug.RAISE_MATCH_INDEX) ? "commit unknown" : prospect;
   const others = listPeers(cluster, leader.regionId).filter((peer) => peer !== leader && peer.term <= leader.term);
-  const hasRival = others.some(({ role, term }) => role === Role.LEADER && term === leader.term);
+  const rivalRoles = mayElectTwo(cluster.config?.bugs) ? [Role.LEADER, Role.CANDIDATE] : [Role.LEADER];
+  const hasRival = others.some(({ role, term }) => rivalRoles.includes(role) && term === leader.term);
   return hasRival || others.some((peer) => lacksAppliedEntry(leader, peer)) ? "commit unknown" : prospect;
 }
 
