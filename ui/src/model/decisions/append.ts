@@ -4,7 +4,7 @@ import { Bug, MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { votersAll } from "../state/members";
 import { termAt } from "../state/regions";
-import type { Message, Peer } from "../state/state";
+import type { LogPosition, Message, Peer } from "../state/state";
 import { checksQuorum } from "./ruleId";
 
 /** The rule that decides, with the receiver's values that it compares. ownTerm is that of its entry at prevLogIndex, if it has one. */
@@ -48,6 +48,18 @@ export function checkPreviousEntry({ index, logTerm }: Message, receiver: Peer, 
   }
   const change = Bug.IGNORE_PREV_LOG_TERM;
   return config?.bugs.includes(change) ? { answer: "accepted", reason, change } : { answer: "refused", reason };
+}
+
+/** Reports whether a message has entries that a log lacks, and that may fit it. */
+export function mayChangeLog(message: Message, receiver: Peer, config: Config | null): boolean {
+  const hasNewEntries = message.entryTerms.length > 0 && termAt(receiver, lastIndexOf(message)) !== message.entryTerms.at(-1);
+  return hasNewEntries && checkPreviousEntry(message, receiver, config).answer !== "refused";
+}
+
+/** The term of the entry that a new one conflicts with, if there is one. The log is deleted from there on (§5.3). */
+export function findConflictingTerm(receiver: Peer, { index, term }: LogPosition): number | undefined {
+  const ownTerm = termAt(receiver, index);
+  return ownTerm === term ? undefined : ownTerm;
 }
 
 /** Reports whether a leader of an old term gets no reply. A source that does not know its settings has no election timeout in them. */

@@ -43,9 +43,14 @@ export function decideCommit(leader: Peer, entryTerm: number, holders: readonly 
  * has learned since its progress was last shown.
  */
 export function countedVoters(leader: Peer, index: number, newMatches?: ReadonlyMap<number, number>): number[] {
-  const matchOf = (id: number): number =>
-    Math.max(leader.progress.find(({ storeId }) => storeId === id)?.match ?? 0, newMatches?.get(id) ?? 0);
-  return votersAll(leader.region).filter((id) => (id === leader.storeId ? leader.syncedIndex : matchOf(id)) >= index);
+  return votersAll(leader.region).filter((id) => isCounted(leader, id, index, newMatches?.get(id)));
+}
+
+/** The same for one store, whether it is a voter or not. */
+export function isCounted(leader: Peer, storeId: number, index: number, newMatch = 0): boolean {
+  if (storeId === leader.storeId) return leader.syncedIndex >= index;
+  const match = leader.progress.find((of) => of.storeId === storeId)?.match ?? 0;
+  return Math.max(match, newMatch) >= index;
 }
 
 /** The stores whose disks have an entry, or a snapshot that covers its index. */
@@ -120,12 +125,12 @@ export class CommittedLog {
   /** Reports whether it is certain that nobody has committed an entry that is not known to be committed. */
   #isUncommitted({ region, regionId }: Peer, entry: LogPosition): boolean {
     const cluster = this.#cluster;
-    if (entry.index <= this.index) return keepsCommits(cluster) && this.termAt(entry.index) !== undefined;
+    if (entry.index <= this.index) return areCommitsFinal(cluster) && this.termAt(entry.index) !== undefined;
     if (this.#isComplete) return true;
     // The leader that has created the entry would be the first to know.
     if (findLeader(cluster, regionId)?.term === entry.term) return true;
     const seesAllDisks = !cluster.hasGaps && cluster.stores.every(({ peers }) => peers.some(({ firstIndex }) => firstIndex > 0));
-    return seesAllDisks && keepsCommits(cluster) && !hasQuorum(majorities(region, storesWithDurableEntry(cluster, regionId, entry)));
+    return seesAllDisks && areCommitsFinal(cluster) && !hasQuorum(majorities(region, storesWithDurableEntry(cluster, regionId, entry)));
   }
 }
 
@@ -135,7 +140,7 @@ export function logsMatch({ config }: Cluster): boolean {
 }
 
 /** Reports whether Raft's promise holds that no committed entry is ever replaced. */
-export function keepsCommits({ violations, config }: Cluster): boolean {
+export function areCommitsFinal({ violations, config }: Cluster): boolean {
   return violations.length === 0 && !config?.bugs.length;
 }
 
@@ -145,7 +150,7 @@ export function findCommitStatus(cluster: Cluster, peer: Peer, index: number): C
 }
 
 /** Reports whether a leader may commit an entry that no majority has. */
-export function countsWrongly(bugs: readonly Bug[] = []): boolean {
+export function mayCommitWithoutMajority(bugs: readonly Bug[] = []): boolean {
   return bugs.includes(Bug.WRONG_QUORUM) || isChanged("acknowledged", bugs);
 }
 

@@ -6,8 +6,9 @@ import { linkState } from "../state/linkState";
 import { displayRole, hasQuorum, majorities, votersAll } from "../state/members";
 import { findPeer, findPeerOn, listPeers } from "../state/regions";
 import type { Cluster, Message, Peer, Store, Timer } from "../state/state";
-import { compareLogs } from "./logs";
+import { decideLogOf } from "./logs";
 import { checksQuorum } from "./ruleId";
+import { refuseByTermOrVote } from "./vote";
 
 export interface FailedElection {
   readonly regionId: number;
@@ -67,9 +68,11 @@ function isAwaited(cluster: Cluster, candidate: Peer, voterId: number): boolean 
   const store = cluster.stores.find(({ id }) => id === voterId);
   if ((store?.up === false && !store.outOfReach) || linkState(cluster.config, voterId, storeId).cut) return false;
   const voter = findPeer(store, regionId);
-  if (voter && voter.term > term) return false;
-  if (voter?.term === term && voter.vote > 0) return voter.vote === storeId;
-  if (voter?.term === term && compareLogs(voter, candidate) > 0) return false;
+  if (voter && refuseByTermOrVote({ term, from: storeId }, voter)) return false;
+  if (voter?.term === term) {
+    if (voter.vote === storeId) return true;
+    if (decideLogOf(candidate, voter, cluster.config?.bugs)?.accepts === false) return false;
+  }
   return !linkState(cluster.config, storeId, voterId).cut || flies(MessageType.VOTE, storeId, voterId);
 }
 

@@ -70,7 +70,8 @@ export function decideVote(request: Message, voter: Peer, config: Config | null,
   return { ...actual, paper, change: objection ? undefined : logs?.change };
 }
 
-function refuseByTermOrVote(request: Message, { term, vote }: Vote): Ruling | undefined {
+/** The refusal that the paper demands whatever the logs are, if any. */
+export function refuseByTermOrVote(request: Pick<Message, "term" | "from">, { term, vote }: Vote): Ruling | undefined {
   if (request.term < term) return { answer: "refused", reason: { rule: "vote-term", currentTerm: term } };
   const hasChosenOther = request.term === term && vote > 0 && vote !== request.from;
   return hasChosenOther ? { answer: "refused", reason: { rule: "one-vote", votedFor: vote } } : undefined;

@@ -2,6 +2,7 @@
 import { isJoint, quorum, voters, votersOld } from "../state/members";
 import { findEntry, findPeer } from "../state/regions";
 import type { Cluster, Peer, Region } from "../state/state";
+import { isCounted } from "./commit";
 
 export interface VoterSet {
   readonly half: "old" | "new";
@@ -48,6 +49,6 @@ export function findVoterSets(cluster: Cluster, regionId: number, sides: readonl
 /** Reports whether a leader has committed an entry of its term that no majority of these voters has. */
 function hasCommittedWithout(storeId: number, peer: Peer, voterIds: readonly number[]): boolean {
   if (peer.leader !== storeId || peer.progress.length === 0 || findEntry(peer, peer.commit)?.term !== peer.term) return false;
-  const holders = voterIds.filter((id) => id === storeId || peer.progress.some((of) => of.storeId === id && of.match >= peer.commit));
+  const holders = voterIds.filter((id) => id === storeId || isCounted(peer, id, peer.commit));
   return holders.length < quorum(voterIds.length);
 }

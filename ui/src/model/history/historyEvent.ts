@@ -30,6 +30,9 @@ export type EventGroup = (typeof eventGroups)[number];
 /** The description of a delivery that only takes a message off the stage. */
 export const unseenEnd = msg("What became of a message is among the events that were left out").text;
 
+/** Events of a store that are this close count as one turn. A real cluster may leave events out, so an older input is no known cause. */
+export const turnMicrosMax = 1_000;
+
 /** What an event refers to but does not contain. */
 export interface EventContext {
   readonly message: Message | null;

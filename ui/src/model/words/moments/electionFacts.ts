@@ -2,13 +2,13 @@
 import { t, tn } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import { mayHaveUnseenEntries, showsAllEntries } from "../../decisions/unseenEntries";
 import { mayElectTwo } from "../../decisions/vote";
 import { storeName } from "../describe/names";
 import { describeFailedElection, spell } from "../describe/failedElection";
 import { runningPeers } from "../../decisions/election";
 import { joinSentences } from "../format";
-import type { HistoryEvent } from "../../history/history";
+import { turnMicrosMax, type HistoryEvent } from "../../history/historyEvent";
+import { handlerOf, mayHaveUnseenEntries, touchesLog } from "../../history/unseenEntries";
 import { hasQuorum, majorities } from "../../state/members";
 import { findPeerOn, listPeers, logEnd } from "../../state/regions";
 import type { Cluster, Peer } from "../../state/state";
@@ -29,22 +29,22 @@ export function failedElectionFact({ event, regionId }: Change): Fact | undefine
 export function electionFacts(): FactFinder {
   /** What each store has last been woken by. */
   const inputs = new Map<number, HistoryEvent>();
-  const allShown = new Map<number, boolean | undefined>();
+  const lastTouches = new Map<number, HistoryEvent>();
   return ({ event, before, after, regionId }) => {
     const { kind, storeId, message } = event;
     if (kind === "ticked" || kind === "timedOut" || kind === "messageDelivered") inputs.set(message?.to ?? storeId, event);
     // The peer of a split campaigns at once, so a tick just before is not the cause.
     if (kind === "peerCreated" && !inputs.get(storeId)?.message) inputs.delete(storeId);
-    allShown.set(storeId, showsAllEntries(event.event, message) ?? allShown.get(storeId));
+    const was = findPeerOn(before, handlerOf(event), regionId);
+    if (was && touchesLog(event, was, before.config)) lastTouches.set(was.storeId, event);
     if (kind !== "roleChanged") return undefined;
-    const [was, is] = [before, after].map((cluster) => findPeerOn(cluster, storeId, regionId));
+    const is = findPeerOn(after, storeId, regionId);
     if (!was || !is) return undefined;
-    // A real cluster may leave events out, so an input only counts as the cause if it has only just happened.
     const last = inputs.get(storeId);
-    const input = last && event.timeMicros - last.timeMicros <= 1_000 ? last : undefined;
+    const input = last && event.timeMicros - last.timeMicros <= turnMicrosMax ? last : undefined;
     if (is.role === Role.FOLLOWER) {
       if (was.role === Role.LEADER) return stepDown(was, is, input);
-      return follow(was, is, input, after, mayHaveUnseenEntries(after, storeId, allShown.get(storeId)));
+      return follow(was, is, input, after, mayHaveUnseenEntries(after, was, lastTouches.get(storeId), event.timeMicros));
     }
     if (is.role === was.role && is.term === was.term) return undefined;
     return is.role === Role.LEADER ? win(is, after) : campaign(was, is, input, after);

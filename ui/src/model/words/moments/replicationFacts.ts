@@ -4,9 +4,9 @@ import { Outcome } from "../../../pb/errorpb/v1/errorpb_pb";
 import { EntryType, Role, SnapshotStage } from "../../../pb/sessionpb/v1/event_pb";
 import {
   CommittedLog,
-  countsWrongly,
+  mayCommitWithoutMajority,
   decideCommit,
-  keepsCommits,
+  areCommitsFinal,
   storesWithDurableEntry,
   wasEverCommitted,
   type CommitDecision,
@@ -190,7 +190,7 @@ function replace(peer: Peer, entry: Entry, cluster: Cluster): Fact {
       );
     return { ...fact, say };
   }
-  const isSafe = keepsCommits(cluster);
+  const isSafe = areCommitsFinal(cluster);
   const wasCommitted = !isSafe && wasEverCommitted(cluster, peer, entry);
   const say: Fact["say"] = ({ count, stores }) =>
     joinSentences([
@@ -227,7 +227,7 @@ function commit(was: Peer, is: Peer, cluster: Cluster): Fact | undefined {
     if (reason === "all") return t("The changed rule needs every voter, and they all have {entry} now. So {store} commits it.", values);
     if (reason === "older term" && change)
       return t("{store} commits {entry}, which is from an older term. Only the changed rule allows that.", values);
-    if (reason === "no majority" && countsWrongly(cluster.config?.bugs))
+    if (reason === "no majority" && mayCommitWithoutMajority(cluster.config?.bugs))
       return t("{store} commits {entry}, which no majority has on disk. Only the changed rule allows that.", values);
     if (reason !== "majority") return t("{store} commits {entry}.", values);
     return (findEntry(is, was.commit + 1)?.term ?? term) < term

@@ -2,6 +2,7 @@
 import { t } from "../../../i18n";
 import { answersVote, decideVote, type VoteDecision } from "../../decisions/vote";
 import { stateAt, type History } from "../../history/history";
+import { mayHaveUnseenEntries, touchesLog } from "../../history/unseenEntries";
 import { findPeerOn } from "../../state/regions";
 import type { Message } from "../../state/state";
 import { storeName } from "../describe/names";
@@ -27,7 +28,10 @@ function findDecision(history: History, response: Message): VoteDecision | undef
   );
   const before = delivery && stateAt(history, delivery.seq - 1);
   const voter = before && findPeerOn(before, response.from, response.regionId);
-  return voter && decideVote(delivery.message!, voter, before.config, { isGranted: !response.reject });
+  if (!voter) return undefined;
+  const lastTouch = history.events.findLast((event) => event.seq < delivery.seq && touchesLog(event, voter, before.config));
+  const hasUnseenEntries = mayHaveUnseenEntries(before, voter, lastTouch, delivery.timeMicros);
+  return decideVote(delivery.message!, voter, before.config, { isGranted: !response.reject, hasUnseenEntries });
 }
 
 export interface ClassVerdict {

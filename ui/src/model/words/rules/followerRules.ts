@@ -2,8 +2,7 @@
 import { t } from "../../../i18n";
 import type { Applied, PeerWrite, WriteStarted } from "../../../pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import { checkPreviousEntry, decideAppend, lastIndexOf, type AppendDecision } from "../../decisions/append";
-import { termAt } from "../../state/regions";
+import { checkPreviousEntry, decideAppend, findConflictingTerm, lastIndexOf, type AppendDecision } from "../../decisions/append";
 import { storeName } from "../describe/names";
 import type { Message } from "../../state/state";
 import type { Mark, Request, Step } from "./mark";
@@ -22,9 +21,9 @@ export function markFollowerWrite(step: Step, { firstIndex, entries }: PeerWrite
     request.isWritten = true;
     marks.push(...markAccepted(request.message, checkPreviousEntry(request.message, is, step.cluster.config)));
   }
-  const ownTerm = termAt(was, first);
+  const ownTerm = findConflictingTerm(was, { index: first, term: Number(entries[0].term) });
   const values = { index: first, first, last, term: entries[0].term };
-  if (ownTerm !== undefined && ownTerm !== Number(entries[0].term)) {
+  if (ownTerm !== undefined) {
     const say = (): string =>
       t("Entry {index} has term {ownTerm} here, and the leader’s has term {term}: the log is deleted from there on.", {
         ...values,

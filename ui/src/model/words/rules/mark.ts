@@ -31,8 +31,8 @@ export class PeerMemory {
   input?: HistoryEvent;
   /** The requests that it has yet to answer, oldest first. */
   requests: Request[] = [];
-  /** Raft takes entries at once, but events show them only when the disk is free to write them. */
-  hasUnseenEntries = false;
+  /** The latest event that touches its log. */
+  lastTouch?: HistoryEvent;
   /** As a leader: the match indexes that it has learned since its progress was last shown, by store. */
   readonly newMatches = new Map<number, number>();
   /** What its write in progress makes durable. */

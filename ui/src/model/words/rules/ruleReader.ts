@@ -5,14 +5,14 @@
 import { fromCore, t } from "../../../i18n";
 import { Role, type Event } from "../../../pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import { checkPreviousEntry, lastIndexOf } from "../../decisions/append";
+import { handlerOf, mayHaveUnseenEntries, touchesLog } from "../../history/unseenEntries";
 import { onlyReads } from "../../state/commandRouting";
 import { listStores, storeName } from "../describe/names";
 import { toSentence } from "../format";
-import { eventContext, HistoryEvent, type EventKind } from "../../history/historyEvent";
+import { eventContext, HistoryEvent, turnMicrosMax, type EventKind } from "../../history/historyEvent";
 import type { Events } from "../moments/moments";
 import { applyEvent } from "../../state/reducer/clusterReducer";
-import { findPeerOn, termAt } from "../../state/regions";
+import { findPeerOn } from "../../state/regions";
 import type { Cluster, Message, Peer } from "../../state/state";
 import { markIgnoredRequest, markRoleChange, markVoteMessage } from "./electionRules";
 import { findRule } from "./figure2";
@@ -43,8 +43,6 @@ export interface Application {
 const leadEvents = 600;
 /** A store that has so many requests unanswered has ignored some. */
 const requestsMax = 64;
-/** A real cluster may leave events out, so an input only counts as a cause if it has only just happened. */
-const inputMicrosMax = 1_000;
 
 /** These follow from a decision, and say less than it does. */
 const routineRules: ReadonlySet<RuleId> = new Set<RuleId>([
@@ -161,34 +159,34 @@ export class RuleReader {
     const event = new HistoryEvent(next, eventContext(before, next, cluster));
     const { regionId } = this.#viewpoint;
     if (next.body.case === "violation") return this.#noteViolation(event, next.body.value);
-    const storeId = event.context.operation?.toStore ?? event.storeId;
+    const storeId = handlerOf(event);
     if (newBeginnings.has(event.kind) && [0, regionId].includes(event.regionId)) this.#memories.delete(storeId);
     const [was, is] = [before, cluster].map((state) => findPeerOn(state, storeId, regionId));
-    if (was && is) return this.#markEvent(event, was, is, before);
+    if (was && is) return this.#markEvent(event, was, is);
     if (event.regionId !== regionId) return;
     if (event.kind === "messageDelivered") this.#peerlessDelivery = event;
     // A message can create its receiver, which then handles it.
     const delivery = this.#peerlessDelivery;
-    if (is?.uninitialized && delivery?.storeId === storeId && delivery.step === event.step) this.#markEvent(delivery, is, is, before);
+    if (is?.uninitialized && delivery?.storeId === storeId && delivery.step === event.step) this.#markEvent(delivery, is, is);
   }
 
-  #markEvent(event: HistoryEvent, was: Peer, is: Peer, before: Cluster): void {
+  #markEvent(event: HistoryEvent, was: Peer, is: Peer): void {
     const { cluster } = this;
     const { regionId, isSimulated } = this.#viewpoint;
     const { storeId } = is;
-    const memory = this.#memoryOf(storeId, before);
+    const memory = this.#memoryOf(storeId);
     this.#noteInput(event, memory);
-    if (event.regionId > 0 && event.regionId !== regionId) return;
     const has = (bug: Bug): boolean => cluster.config?.bugs.includes(bug) ?? false;
-    const step: Step = { event, was, is, cluster, memory, isSimulated, has, memoryOf: (id) => this.#memoryOf(id, cluster) };
-    for (const mark of findMarks(step)) this.#add(mark, storeId, event);
+    const step: Step = { event, was, is, cluster, memory, isSimulated, has, memoryOf: (id) => this.#memoryOf(id) };
+    const marks = [0, regionId].includes(event.regionId) ? findMarks(step) : [];
+    for (const mark of marks) this.#add(mark, storeId, event);
+    if (touchesLog(event, was, cluster.config)) memory.lastTouch = event;
   }
 
-  #memoryOf(storeId: number, cluster: Cluster): PeerMemory {
+  #memoryOf(storeId: number): PeerMemory {
     let memory = this.#memories.get(storeId);
     if (!memory) {
       memory = new PeerMemory();
-      memory.hasUnseenEntries = (cluster.stores.find(({ id }) => id === storeId)?.writes.length ?? 0) > 0;
       this.#memories.set(storeId, memory);
     }
     return memory;
@@ -200,15 +198,14 @@ export class RuleReader {
     if (isInput) {
       const isKnown = (message !== null || kind !== "messageDelivered") && [0, this.#viewpoint.regionId].includes(regionId);
       memory.input = isKnown ? event : undefined;
-      if (kind === "messageDelivered" && !message) memory.hasUnseenEntries = true;
       this.#open = null;
-    } else if (kind === "written" || kind === "synced" || timeMicros - (memory.input?.timeMicros ?? 0) > inputMicrosMax) {
+    } else if (kind === "written" || kind === "synced" || timeMicros - (memory.input?.timeMicros ?? 0) > turnMicrosMax) {
       memory.input = undefined;
     }
   }
 
   #add(mark: Mark, storeId: number, { seq, timeMicros }: HistoryEvent): void {
-    if (this.#open?.storeId !== storeId || timeMicros - this.#open.timeMicros > inputMicrosMax) {
+    if (this.#open?.storeId !== storeId || timeMicros - this.#open.timeMicros > turnMicrosMax) {
       this.#open = new Turn(storeId, timeMicros);
       this.turns.push(this.#open);
     }
@@ -235,10 +232,8 @@ function findMarks(step: Step): Mark[] {
       return event.message && event.message.copyOf === 0 ? markSending(step, event.message) : [];
     case "roleChanged":
       memory.newMatches.clear();
-      memory.hasUnseenEntries ||= leads;
       return markRoleChange(step, body.value);
     case "writeStarted": {
-      memory.hasUnseenEntries = false;
       const part = body.value.peers.find(({ regionId }) => Number(regionId) === is.regionId);
       if (!part) return [];
       rememberWrite(step, body.value, part);
@@ -267,27 +262,19 @@ function findMarks(step: Step): Mark[] {
 }
 
 function markOperation(step: Step): Mark[] {
-  const { event, cluster, is, memory } = step;
+  const { event, cluster } = step;
   const operation = cluster.operations.findLast(({ id }) => id === event.context.operation?.id);
   if (!operation || onlyReads(operation.request) || operation.request.status || operation.request.admin) return [];
-  if (operation.response) return markAnswer(step, operation);
-  memory.hasUnseenEntries ||= is.role === Role.LEADER;
-  return [];
+  return operation.response ? markAnswer(step, operation) : [];
 }
 
 function markArrival(step: Step, message: Message): Mark[] {
   const { was, memory, cluster } = step;
   if (message.type === MessageType.APPEND_RESPONSE) return markAppendReplyArrival(step, message);
-  if (message.type === MessageType.SNAPSHOT) memory.hasUnseenEntries = true;
   const ignored = markIgnoredRequest(step, message);
   if (ignored.length > 0 || (message.type !== MessageType.APPEND && message.type !== MessageType.VOTE)) return ignored;
-  // A leader also writes entries of its own accord.
-  const isWritingAsLeader = was.role === Role.LEADER && cluster.stores.some(({ id, writes }) => id === was.storeId && writes.length > 0);
-  memory.hasUnseenEntries ||= isWritingAsLeader;
-  const isLogSettled = was.firstIndex > 0 && !memory.hasUnseenEntries;
+  const isLogSettled = was.firstIndex > 0 && !mayHaveUnseenEntries(cluster, was, memory.lastTouch, step.event.timeMicros);
   memory.requests = [...memory.requests.slice(1 - requestsMax), { message, receiver: was, isLogSettled }];
-  const bringsEntries = message.entryTerms.length > 0 && termAt(was, lastIndexOf(message)) !== message.entryTerms.at(-1);
-  memory.hasUnseenEntries ||= bringsEntries && checkPreviousEntry(message, was, cluster.config).answer !== "refused";
   return [];
 }
 

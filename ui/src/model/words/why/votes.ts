@@ -3,8 +3,8 @@ import { t } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import type { LogDecision } from "../../decisions/logs";
-import { mayHaveUnseenEntries, showsAllEntries } from "../../decisions/unseenEntries";
 import { answersVote, decideVote } from "../../decisions/vote";
+import { mayHaveUnseenEntries, touchesLog } from "../../history/unseenEntries";
 import { storeName } from "../describe";
 import type { HistoryEvent } from "../../history/historyEvent";
 import type { Explanation } from "./answer";
@@ -46,21 +46,15 @@ interface Reason {
   readonly decidedBy?: (event: HistoryEvent) => boolean;
 }
 
-/** Reports whether the receiver of a request may have had entries that no event had shown. */
-function hadUnseenEntries(past: Past, { seq, storeId, regionId }: HistoryEvent): boolean {
-  const shows = (e: HistoryEvent) => showsAllEntries(e.event, e.message);
-  const latest = past.findLast(seq, (e) => e.storeId === storeId && shows(e) !== undefined);
-  // A leader adds entries without receiving any.
-  const leads = past.peerBefore(seq, storeId, regionId)?.role === Role.LEADER;
-  return mayHaveUnseenEntries(past.stateBefore(seq), storeId, !leads && latest && shows(latest));
-}
-
 /** Why a store refuses a request for its vote when it arrives; null if it does not. */
 function findReason({ past, regionId }: Explanation, request: HistoryEvent): Reason | null {
   const { from, to, term } = request.message!;
   const peer = past.peerBefore(request.seq, to, regionId);
-  const evidence = { isGranted: false, hasUnseenEntries: hadUnseenEntries(past, request) };
-  const reason = peer && decideVote(request.message!, peer, past.stateBefore(request.seq).config, evidence).reason;
+  if (!peer) return null;
+  const before = past.stateBefore(request.seq);
+  const lastTouch = past.findLast(request.seq, (e) => touchesLog(e, peer, before.config));
+  const evidence = { isGranted: false, hasUnseenEntries: mayHaveUnseenEntries(before, peer, lastTouch, request.timeMicros) };
+  const { reason } = decideVote(request.message!, peer, before.config, evidence);
   const change = (e: HistoryEvent) => roleChange(e, regionId, to);
   switch (reason?.rule) {
     case "vote-term": {

@@ -202,6 +202,23 @@ describe("refused votes", () => {
     expect(askAboutLast(script).at(-1)).toBe(`S2 refuses its vote to S3: ${reason}.`);
   });
 
+  test.each([
+    ["fits its log", 2n, "."],
+    ["leaves a gap", 5n, ", whose log is behind: it ends at entry 1 of term 1, and that of S2 at entry 2 of term 1."],
+  ])("after an append that %s, and that no write has shown yet", (_, index, reason) => {
+    for (const isDiskIdle of [false, true]) {
+      const script = elected();
+      script.write(2, 1, [entry(1, 1), entry(2, 1)], 2);
+      if (isDiskIdle) script.sync(2, 1);
+      script.send(29, 1, 2, MessageType.APPEND, { term: 1n, logTerm: 1n, index, entryTerms: [1n] });
+      const { seq, timeMicros } = script.deliver(29, 2);
+      refuse(script, 1n, 1n);
+      // A live store handles all that has arrived before it writes.
+      for (const event of script.events.filter((e) => e.seq > seq)) event.timeMicros = timeMicros;
+      expect(askAboutLast(script).at(-1)).toBe(`S2 refuses its vote to S3${reason}`);
+    }
+  });
+
   test("because the store has already voted", () => {
     const script = elected();
     script.changeRole(2, Role.FOLLOWER, 2, { vote: 1, termBefore: 1 });
