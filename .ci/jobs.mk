@@ -12,9 +12,9 @@ computing_job = @nice .ci/job $@
 # The Go packages that belong to no other part.
 server_packages = $$(go list ./... | grep -Ev "^raftplay/(core|server/raftplay|server/torture)(/|$$)")
 
-# It uses one core for most of the level's time, so it must not wait for the others.
+# It can use only one of two cores, so it must not wait for the others.
 quick/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
-	$(job) 'npm --prefix ui test --silent -- --project shared --project isolated --project components'
+	$(job) 'npm --prefix ui test --silent -- --project shared --project isolated'
 
 quick/core:
 	$(computing_job) '.ci/go-test ./core/...'
@@ -41,8 +41,9 @@ tools.server := gcc etcd nats git
 rest/server: $(raftplay)
 	$(job) '.ci/go-test -race -short -p 3 -run . $(server_packages); .ci/marked Long,UnderRace $(server_packages)'
 
+# A component test mounts the whole page. Together, they take longer than all of its unit tests.
 rest/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
-	$(computing_job) 'npm --prefix ui test --silent -- --project long'
+	$(computing_job) 'npm --prefix ui test --silent -- --project components --project long'
 
 rest/core:
 	$(computing_job) '.ci/marked Long ./core/...'
