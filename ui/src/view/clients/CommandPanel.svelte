@@ -2,13 +2,14 @@
   import { tick } from "svelte";
   import { catalog, msg, t } from "../../i18n";
   import { waitCommand } from "../../lesson/lesson";
-  import { addStore, propose, setWorkloads, type Action } from "../../model/actions/builders";
+  import { propose } from "../../model/actions/builders";
   import { refusalReason, unsupportedReason } from "../../model/actions/capabilities";
   import { joinableStores } from "../../model/actions/joinCommand";
   import { workloadsAfter } from "../../model/actions/workloadSettings";
+  import { commandActions } from "../../model/command/commandActions";
   import { limitsOf } from "../../model/command/limitsOf";
   import type { CommandLimits, ParsedCommand } from "../../model/command/parseCommand";
-  import { addressed, onlyReads, routeCommand, type CommandTarget } from "../../model/state/commandRouting";
+  import { onlyReads, routeCommand, type CommandTarget } from "../../model/state/commandRouting";
   import type { Cluster } from "../../model/state/state";
   import { storeName, describeWorkloads } from "../../model/words/describe";
   import { joinSentences, toSentence, withFullStop } from "../../model/words/format";
@@ -157,16 +158,25 @@
     return false;
   }
 
-  async function sendProposal(parsed: Extract<ParsedCommand, { kind: "propose" }>): Promise<void> {
+  /** Each run reads the line for itself, so "loss 5%" leaves its other settings as they are. */
+  function sendActions(text: string, parsed: ParsedCommand): Promise<boolean> {
+    const actionsIn = (run: Cluster) => {
+      const there = run === cluster ? parsed : parser!.parseCommand(text, limitsIn(run));
+      // If the line is invalid there, that run's core says why.
+      return commandActions(there.kind === "invalid" ? parsed : there, run, onScreen.regionId);
+    };
+    return showOutcome(commands.actAsNeeded(actionsIn));
+  }
+
+  async function sendProposal(text: string, parsed: Extract<ParsedCommand, { kind: "propose" }>): Promise<void> {
     if (parsed.request.admin && !supports(Capability.CHANGE_REGIONS)) return;
-    for (let i = 0; i < parsed.addStores; i++) if (!(await showOutcome(commands.act(addStore())))) return;
     const { regionId } = routeToRegion(parsed.regionId, parsed.request);
     // Show the region that the command is for.
     if (regionId !== onScreen.regionId) {
       showRegion(regionId);
       confirmation = t("Now showing region {region}.", { region: regionId });
     }
-    await showOutcome(commands.act(propose(parsed.storeId, addressed(parsed.request, parsed.regionId, regionId))));
+    await sendActions(text, parsed);
   }
 
   const suggestion = $derived(
@@ -218,7 +228,7 @@
         break;
       }
       case "clients":
-        await setClients(parsed);
+        await setClients(text, parsed);
         break;
       case "recover":
         if (supports(Capability.CHECK_RECOVERY)) dialogs.recovery = true;
@@ -238,27 +248,21 @@
             error = t("Nothing was done: {refusal}.", { refusal });
             return;
           }
-          // A line such as "loss 5%" leaves each run's other settings as they are.
-          const actionIn = (run: Cluster): Action => {
-            const there = parsed.followUps.length === 0 ? parser!.parseCommand(text, limitsIn(run)) : null;
-            return there?.kind === "act" && there.followUps.length === 0 ? there.action : action;
-          };
-          if (!(await showOutcome(commands.act(actionIn)))) return;
         }
+        if (!(await sendActions(text, parsed))) return;
         confirmAction(beginsWithName(parsed.description) ? withFullStop(parsed.description) : toSentence(parsed.description));
         break;
       case "propose":
-        await sendProposal(parsed);
+        await sendProposal(text, parsed);
         break;
     }
   }
 
   /** Changes the number of workload clients. */
-  async function setClients(parsed: Extract<ParsedCommand, { kind: "clients" }>): Promise<void> {
+  async function setClients(text: string, parsed: Extract<ParsedCommand, { kind: "clients" }>): Promise<void> {
     if (!supports(Capability.WORKLOADS)) return;
-    const workloadsIn = ({ config }: Cluster) => workloadsAfter(parsed, config?.workloads ?? []);
-    const next = workloadsIn(cluster);
-    if (!(await showOutcome(commands.act((run) => setWorkloads(workloadsIn(run)))))) return;
+    const next = workloadsAfter(parsed, cluster.config?.workloads ?? []);
+    if (!(await sendActions(text, parsed))) return;
     confirmAction(t("Workload clients: {workloads}.", { workloads: describeWorkloads(next) }));
   }
 

@@ -36,11 +36,11 @@
   const timeouts = $derived(choices([200_000, 500_000, 1_000_000, 3_000_000, 10_000_000], timing.timeoutMicros));
   const attempts = $derived(choices([1, 2, 3, 5, 10], timing.attemptsMax));
 
-  function setClients(kind: WorkloadKind, clients: number): void {
+  function addClients(kind: WorkloadKind, added: number): void {
     // Each client keeps its pace, as far as the source allows.
     const rateMax = onScreen.hello?.limits?.operationsPerSecondMax || Infinity;
     onchange((before) => {
-      const changed = withClients(before, kind, Math.max(0, clients));
+      const changed = withClients(before, kind, Math.max(0, countClients(before, kind) + added));
       return commandsPerSecond(changed) > rateMax ? withRate(changed, rateMax) : changed;
     });
   }
@@ -56,9 +56,9 @@
     {@const { name, does } = workloadDescriptions[kind]}
     <span translate="no"><GlossaryTerm label={name} note={does} /></span>
     <span class="count">
-      <button class="step" type="button" aria-label={t("Remove a client from {workload}", { workload: name })} title={refusal || undefined} disabled={disabled || clients === 0} onclick={() => setClients(kind, clients - 1)}><Minus aria-hidden="true" /></button>
+      <button class="step" type="button" aria-label={t("Remove a client from {workload}", { workload: name })} title={refusal || undefined} disabled={disabled || clients === 0} onclick={() => addClients(kind, -1)}><Minus aria-hidden="true" /></button>
       <output class="mono" class:some={clients > 0} aria-label={t("Clients on {workload}", { workload: name })}>{clients}</output>
-      <button class="step" type="button" aria-label={t("Add a client to {workload}", { workload: name })} title={refusal || does} disabled={disabled || clientsLeft <= 0} onclick={() => setClients(kind, clients + 1)}><Plus aria-hidden="true" /></button>
+      <button class="step" type="button" aria-label={t("Add a client to {workload}", { workload: name })} title={refusal || does} disabled={disabled || clientsLeft <= 0} onclick={() => addClients(kind, 1)}><Plus aria-hidden="true" /></button>
     </span>
   {/each}
 </div>

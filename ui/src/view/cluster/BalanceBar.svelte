@@ -31,8 +31,13 @@
 
   /** A balance that is running, or a plan that is shown, keeps the stores that it names. */
   function start(keep: boolean): void {
-    const named = running || isPlan ? progress?.request : undefined;
-    void commands.act(balance({ withStoreIds: named?.withStoreIds, withoutStoreIds: named?.withoutStoreIds, voters, keep }));
+    const settings = { voters, keep };
+    void commands.act((cluster, isOther) => {
+      const own = isOther ? cluster.balance : onScreen.balance;
+      const isCurrent = own && (isBalancing(own) || own.stage === BalanceStage.PLANNED);
+      const { withStoreIds, withoutStoreIds } = (isCurrent && own.request) || {};
+      return balance({ withStoreIds, withoutStoreIds, ...settings });
+    });
   }
 
   /** The switch shows the cluster's state, so it does not move if the action is refused. */

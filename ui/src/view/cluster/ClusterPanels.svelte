@@ -10,6 +10,7 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { chosenRun } from "../session/chosenRun.svelte";
   import { commands } from "../session/commands";
+  import { contributions } from "../session/contributions.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import Panel from "../shell/Panel.svelte";
@@ -20,12 +21,21 @@
   const faults = $derived(listActiveFaults(chosenRun.cluster, onScreen.nowMicros, onScreen.hello?.live !== undefined).length);
   const partitionRefusal = $derived(refusalReason(partition(PartitionKind.SYMMETRIC, []), onScreen.can));
 
-  /** The load that was stopped last, which starts again. */
-  let stopped: readonly Workload[] | null = null;
+  /** The load that each run had last, which starts again. */
+  const lastLoad: { own?: readonly Workload[]; other?: readonly Workload[] } = {};
+  const isComparing = $derived(contributions.of("compared") !== undefined);
+  // The other run begins as a copy of this one.
+  $effect(() => {
+    if (isComparing) lastLoad.other = lastLoad.own;
+  });
 
   function toggleLoad(): void {
-    if (clients > 0) stopped = chosenRun.config?.workloads ?? null;
-    void commands.act(setWorkloads(clients > 0 ? [] : (stopped ?? workloadsDefault())));
+    const stops = clients > 0;
+    void commands.act(({ config }, isOther) => {
+      const run = isOther ? "other" : "own";
+      if (config && countAllClients(config.workloads) > 0) lastLoad[run] = config.workloads;
+      return setWorkloads(stops ? [] : (lastLoad[run] ?? workloadsDefault()));
+    });
   }
 </script>
 

@@ -39,9 +39,9 @@
   }
 
   /** Another run is repaired only if it has the same fault. */
-  function repair({ description }: Fault): Promise<void> {
+  async function repair({ description }: Fault): Promise<void> {
     const isSame = (fault: Fault): boolean => fault.description === description;
-    return commands.actAsNeeded((cluster) => faultsIn(cluster).find(isSame)?.actions ?? []);
+    await commands.actAsNeeded((cluster) => faultsIn(cluster).find(isSame)?.actions ?? []);
   }
 
   /**

@@ -60,8 +60,9 @@
     };
   }
 
-  function networkFromFields(): Network {
-    const n = clone(NetworkSchema, chosenRun.config?.network ?? create(NetworkSchema));
+  /** The settings that have no field are those of the run. */
+  function networkFromFields({ config }: Cluster): Network {
+    const n = clone(NetworkSchema, config?.network ?? create(NetworkSchema));
     n.latencyMicros = BigInt(parseDuration(typed.latency.trim(), t("The latency")));
     n.jitterMicros = BigInt(parseDuration(typed.jitter.trim(), t("The jitter")));
     n.lossPpm = parsePercent(typed.loss.trim(), t("The loss"));
@@ -71,17 +72,20 @@
     return n;
   }
 
-  async function set(network: Network | null): Promise<void> {
+  async function set(networkIn: (cluster: Cluster) => Network | null): Promise<void> {
     const directions = bothDirections ? [direction, { from: direction.to, to: direction.from }] : [direction];
-    const linksIn = ({ config }: Cluster) => directions.map((w) => linkToProto({ ...linkState(config, w.from, w.to), network }));
-    error = await commands.actQuietly((cluster) => setLinks(linksIn(cluster)));
+    error = await commands.actQuietly((cluster) => {
+      const network = networkIn(cluster);
+      const links = directions.map(({ from, to }) => linkState(cluster.config, from, to));
+      return setLinks(links.map((link) => linkToProto({ ...link, network })));
+    });
     if (!error) dialogs.link = null;
   }
 
   async function submit(event: SubmitEvent): Promise<void> {
     event.preventDefault();
     try {
-      await set(networkFromFields());
+      await set(networkFromFields);
     } catch (thrown) {
       if (!(thrown instanceof CommandSyntaxError)) throw thrown;
       error = toSentence(thrown.message);
@@ -110,7 +114,7 @@
     {#if error}<p id="link-wrong" class="bad" role="alert">{error}</p>{/if}
     <p class="muted">{t("This applies to new messages on this link. Other links do not change.")}</p>
     <div class="button-row end">
-      {#if hasOwnSettings}<button class="btn" type="button" onclick={() => void set(null)}>{t("Use common settings")}</button>{/if}
+      {#if hasOwnSettings}<button class="btn" type="button" onclick={() => void set(() => null)}>{t("Use common settings")}</button>{/if}
       <button class="btn" type="button" onclick={() => (dialogs.link = null)}>{t("Cancel")}</button>
       <button class="btn primary" type="submit">{t("Set")}</button>
     </div>

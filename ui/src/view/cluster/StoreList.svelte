@@ -10,6 +10,7 @@
   import { chosenRun } from "../session/chosenRun.svelte";
   import { commands } from "../session/commands";
   import { contributions } from "../session/contributions.svelte";
+  import { menuForChosenRuns } from "../session/menuForChosenRuns";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -45,8 +46,12 @@
     return displayRole(store, findPeer(store, onScreen.regionId));
   }
 
-  function menuItems({ storeActions }: Menus, store: Store): readonly MenuItem[] {
-    const actions = storeActions(chosenRun.cluster, store, onScreen.regionId, onScreen.can, onScreen.nowMicros, contributions.of("awaitDevices"));
+  function menuItems({ menuActions }: Menus, store: Store): readonly MenuItem[] {
+    const { regionId, can } = onScreen;
+    const awaitDevices = contributions.of("awaitDevices");
+    const actions = menuForChosenRuns((run) =>
+      menuActions({ kind: "store", id: store.id }, run, regionId, can, onScreen.nowMicros, awaitDevices),
+    );
     const why = whyItem(() => sharedSelection.askWhy({ kind: "store", id: store.id }));
     if (!onScreen.can(Capability.STEP)) return [...actions, why];
     const refusal = store.up ? "" : t("it is down");

@@ -52,6 +52,9 @@
         </p>
         <p class="outcome">{comparison.outcome}</p>
       {/if}
+      {#if comparison.isUnsaved}
+        <p class="wait">{t("The other run is not saved. Continue with it before you reload, leave or start a new run.")}</p>
+      {/if}
     </div>
   {/if}
   <h2 class="first">{comparison.ownTitle}</h2>
@@ -60,7 +63,7 @@
       <h2>{comparison.title}</h2>
       {#if !inLesson}
         <button class="as-link" type="button" onclick={() => void comparison.continueWithOther()}>{t("Continue with this one")}</button>
-        <button class="btn icon" type="button" aria-label={t("End the comparison")} title={t("End the comparison")} onclick={() => void comparison.closeAndOffer()}><X aria-hidden="true" /></button>
+        <button class="btn icon" type="button" aria-label={t("End the comparison")} title={t("End the comparison")} onclick={() => void comparison.close()}><X aria-hidden="true" /></button>
       {/if}
     </header>
     <div class="picture">

@@ -16,8 +16,10 @@ import {
   until,
   usePage,
 } from "../../../tools/testing/page";
+import { crashStore } from "../../model/actions/builders";
 import type { Cluster } from "../../model/state/state";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
+import { changeRule } from "../rules/changeRules";
 import { dialogs } from "../session/dialogs.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -133,4 +135,109 @@ test("a run with other rules can be opened after the comparison has ended", asyn
   await click("Open the other run");
   expect(onScreen.config?.bugs).toEqual([Bug.COMMIT_NEEDS_ALL]);
   expect(onScreen.cluster.stores[3].up).toBe(false);
+});
+
+test("Partition… cuts both runs", async () => {
+  await goTo("To both runs");
+  await click("Partition…");
+  const side = find("checkbox", /S5/) as HTMLInputElement;
+  await click(side);
+  side.form!.requestSubmit();
+  await settle();
+  expect(inEach(({ config }) => config!.links.some(({ cut }) => cut))).toEqual([true, true]);
+});
+
+test("Keys deletes different values in both runs, and Undo gives each its own back", async () => {
+  const values = () => inEach(({ stores }) => stores[0].peers[0].keys.map(({ value }) => value));
+  await send("put city Oslo");
+  await goTo("To both runs");
+  await until("0.3 s pass");
+  dialogs.keyTable = true;
+  await settle();
+  await click(find("button", /^Delete/, find("dialog", "Keys")));
+  await until("0.3 s pass");
+  expect(values()).toEqual([[], []]);
+  await click(find("button", /^Undo/, find("dialog", "Keys")));
+  await until("0.3 s pass");
+  expect(values()).toEqual([["Kyoto"], ["Oslo"]]);
+});
+
+test("each run starts its own load again", async () => {
+  await send("clients bank 1");
+  await goTo("To both runs");
+  await send("clients sets 1");
+  await click("Stop load");
+  await click("Start load");
+  expect(inEach(({ config }) => config!.workloads.length)).toEqual([1, 2]);
+});
+
+test("a store's menu leaves the clocks of both runs apart", async () => {
+  await choose("S5", /^Clock/, /^Run at 2/);
+  await goTo("To both runs");
+  await choose("S5", /^Clock/, /^Tick late/);
+  expect(inEach(({ stores }) => stores[4].clock.tickJitterMicros)).toEqual([50_000, 50_000]);
+  expect(inEach(({ stores }) => stores[4].clock.ratePpm === 2_000_000)).toEqual([false, true]);
+  await choose("S5", /^Clock/, /^Run at 2/);
+  expect(textOf()).toContain("Nothing was done in the other run. It already does.");
+});
+
+test("a command adds a store only to the run that lacks it", async () => {
+  await click("Add store");
+  await goTo("To both runs");
+  await send("add S6");
+  expect(inEach(({ stores }) => stores.length)).toEqual([6, 6]);
+});
+
+test("an action on the other stage has an outcome, whichever run is chosen", async () => {
+  chooseItem({ name: "", detail: "", refusal: "", action: crashStore(5) }, "other");
+  await settle();
+  expect(textOf(find("region", "Client"))).toContain("In the other run: S5 crashes");
+  await goTo("To this run");
+  expect(textOf(find("region", "Client"))).toContain("In the other run: S5 crashes");
+});
+
+test("a rule change in the other run is confirmed", async () => {
+  await changeRule(Bug.COMMIT_NEEDS_ALL, true);
+  await settle();
+  expect(textOf()).toContain("In the other run: The run was repeated");
+});
+
+test("a run with other rules is marked as not saved, and is offered after Restore", async () => {
+  const mayReload = () => dispatchEvent(new Event("beforeunload", { cancelable: true }));
+  await send("crash S4");
+  expect(mayReload()).toBe(true);
+  await goTo("To this run");
+  await changeRule(Bug.COMMIT_NEEDS_ALL, true);
+  await settle();
+  expect.soft(textOf()).toContain("The other run is not saved.");
+  expect.soft(mayReload()).toBe(false);
+  await click("Restore the previous run");
+  await click("Open the other run");
+  expect(onScreen.cluster.stores[3].up).toBe(false);
+});
+
+test("a client is added to those that each run has", async () => {
+  await send("clients sets 3");
+  await goTo("To both runs");
+  if (findAll("group", "Workload clients").length === 0) await click("Workloads");
+  await click("Add a client to sets");
+  expect(inEach(({ config }) => config!.workloads[0].clients)).toEqual([1, 4]);
+});
+
+test("a link's dialog keeps the settings of each run that it has no field for", async () => {
+  await send("tail 10% 1s");
+  await goTo("To both runs");
+  dialogs.link = { from: 1, to: 2 };
+  await settle();
+  (find("textbox", "Jitter") as HTMLInputElement).form!.requestSubmit();
+  await settle();
+  expect(inEach(({ config }) => config!.links[0].network!.slowPpm)).toEqual([0, 100_000]);
+});
+
+test("a balance leaves out a store only in the run whose plan does", async () => {
+  await goTo("To this run");
+  await send("balance without S5 voters 3 dry run");
+  await goTo("To both runs");
+  await click(/^Balance/);
+  expect(inEach(({ balance }) => balance?.request?.withoutStoreIds)).toEqual([[5n], []]);
 });

@@ -16,7 +16,9 @@ import { Simulation } from "../../source/simulation/simulation";
 import type { CommandInit } from "../../source/source";
 import { StateViewer } from "../../source/stateViewer";
 import type { Extension, OtherRun, RunChoice } from "../session/activity";
+import { contributions } from "../session/contributions.svelte";
 import { extensions } from "../session/extensions";
+import { intervention } from "../session/intervention.svelte";
 import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
@@ -50,7 +52,7 @@ export class Comparison implements OtherRun {
   difference = $state.raw<Difference | null>(null);
   #other = $state.raw<Simulation | null>(null);
   /** Both runs have the same past. */
-  #isFork = false;
+  #isFork = $state(false);
   /** The number of the session's run. The comparison ends with it. */
   #run = 0;
   /** The branches of both runs that difference is about. */
@@ -69,6 +71,8 @@ export class Comparison implements OtherRun {
   #turn = 0;
 
   readonly open = $derived(this.#other !== null && this.state.status !== null);
+  /** Only a fork can be kept as a branch. A lesson starts its other run again by itself. */
+  readonly isUnsaved = $derived(this.open && !this.#isFork && !contributions.activity.guided);
   readonly nowMicros = $derived(Number(this.state.status?.nowMicros ?? 0n));
 
   /** For the next simulation. What an earlier one still sends has no effect. */
@@ -158,19 +162,18 @@ export class Comparison implements OtherRun {
     this.#begin();
   }
 
-  /** Ends the comparison. What has happened in the other run is kept as a branch, if it is one of this run. */
+  /** Ends the comparison. The other run is kept as a branch, or else a notice offers to open it. */
   async close(): Promise<void> {
     const turn = this.#turn;
     await this.#keep();
-    if (turn === this.#turn) this.#stop();
+    if (turn !== this.#turn) return;
+    this.#offerUnsavedRun();
+    this.#stop();
   }
 
-  /** Like close. A run that is no fork of this one cannot be a branch, so a notice offers to open it. */
-  async closeAndOffer(): Promise<void> {
-    const reply = this.#isFork ? null : await this.ask({ case: "exportRun", value: {} });
-    await this.close();
-    if (reply?.result.case !== "run") return;
-    const run = reply.result.value;
+  #offerUnsavedRun(): void {
+    const run = this.isUnsaved && this.#other?.knownPosition?.run;
+    if (!run) return;
     notices.current = {
       tone: "info",
       sentence: t("The other run was started separately, so it is not kept as a branch."),
@@ -228,8 +231,11 @@ export class Comparison implements OtherRun {
     clearTimeout(this.#resting);
     // The user goes on with the branch, so it no longer belongs to the other run.
     if (onScreen.status?.branchId === this.#keptId) this.#keptId = 0;
-    if (this.#run !== onScreen.runsBegun) this.#stop();
-    else if (this.open) this.#moving ??= this.#move();
+    if (this.#run !== onScreen.runsBegun) {
+      // The offer to restore the user's own run matters more.
+      if (!notices.current?.action) this.#offerUnsavedRun();
+      this.#stop();
+    } else if (this.open) this.#moving ??= this.#move();
   }
 
   async #move(): Promise<void> {
@@ -309,6 +315,7 @@ export class Comparison implements OtherRun {
     this.#other = null;
     this.state = noSessionState;
     this.difference = null;
+    if (intervention.latest?.isOther) intervention.latest = null;
     this.#remove();
   }
 
@@ -361,6 +368,10 @@ export class Comparison implements OtherRun {
 }
 
 export const comparison = new Comparison();
+// The browser asks the user.
+addEventListener("beforeunload", (event) => {
+  if (comparison.isUnsaved) event.preventDefault();
+});
 // Whichever part of the page shows the other run, it moves in step with the page's own.
 $effect.root(() => {
   $effect(() => {

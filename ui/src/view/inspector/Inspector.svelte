@@ -17,8 +17,7 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { historyCheck } from "../checks/historyCheck.svelte";
   import { openedRecording } from "../recording/openedRecording.svelte";
-  import { chosenRun } from "../session/chosenRun.svelte";
-  import { commands } from "../session/commands";
+  import { menuForChosenRuns } from "../session/menuForChosenRuns";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -114,14 +113,8 @@
     ];
   });
 
-  /** An action has all of a link's settings, so each run gets its own. */
-  function linkButtons(a: number, b: number): MenuAction[] {
-    const send = (name: string) =>
-      commands.actAsNeeded((run) =>
-        linkActions(run, a, b, onScreen.can).flatMap((item) => (item.name === name && item.action) || []),
-      );
-    const items = linkActions(chosenRun.cluster, a, b, onScreen.can);
-    return items.map((item) => (item.action ? { ...item, run: () => void send(item.name) } : item));
+  function linkButtons(a: number, b: number): readonly MenuAction[] {
+    return menuForChosenRuns((run) => linkActions(run, a, b, onScreen.can));
   }
 </script>
 

@@ -1,6 +1,6 @@
 <script lang="ts">
   import { msg, t, tc, tn } from "../../i18n";
-  import { storeActions } from "../../model/command/menus";
+  import { menuActions } from "../../model/command/menus";
   import { describeEmptyLog, describeEntryState, describeMissingState, describeMoreKeys, describeStopped, describeSynced, displayRoleLabel, hasKnownTerm, storeName, storeNames, storeRoleLabel } from "../../model/words/describe";
   import { firstUncommitted } from "../../model/words/describe/commitBlockers";
   import { describeEntry } from "../../model/words/describe/entries";
@@ -13,9 +13,9 @@
   import type { Store } from "../../model/state/state";
   import { Role } from "../../pb/sessionpb/v1/event_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { chosenRun } from "../session/chosenRun.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { dialogs } from "../session/dialogs.svelte";
+  import { menuForChosenRuns } from "../session/menuForChosenRuns";
   import { onScreen } from "../session/onScreen.svelte";
   import { showRegion } from "../session/showRegion";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -67,8 +67,13 @@
 
   /** A lesson shows the leader's details to be read. */
   const offersActions = $derived(sharedSelection.selected.kind === "store" || !contributions.activity.guided);
-  const target = $derived(chosenRun.isOther ? chosenRun.cluster.stores.find(({ id }) => id === store.id) : store);
-  const actions = $derived(offersActions && target ? storeActions(chosenRun.cluster, target, regionId, onScreen.can, onScreen.nowMicros, contributions.of("awaitDevices")) : []);
+  const actions = $derived.by(() => {
+    if (!offersActions) return [];
+    const awaitDevices = contributions.of("awaitDevices");
+    return menuForChosenRuns((run) =>
+      menuActions({ kind: "store", id: store.id }, run, regionId, onScreen.can, onScreen.nowMicros, awaitDevices),
+    );
+  });
 
   /** Those that get a button of their own. */
   const commonActions = $derived(actions.filter(({ isCommon }) => isCommon));

@@ -1,8 +1,9 @@
 /** The changes that the user makes in the key table. Each is an ordinary command, which writes only if the key still has the value seen. */
 import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
-import { propose } from "../../model/actions/builders";
+import { propose, type Action } from "../../model/actions/builders";
 import { describeResponse } from "../../model/words/describe";
+import { compareBytes } from "../../model/state/bytes";
 import { quoteBytes } from "../../model/state/requests";
 import { joinSentences, toSentence } from "../../model/words/format";
 import type { Operation } from "../../model/state/state";
@@ -13,11 +14,14 @@ import {
   type RaftCommandRequest,
   type RaftCommandResponse,
 } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
+import type { RunChoice } from "../session/activity";
 import { chosenRun } from "../session/chosenRun.svelte";
 import { commands } from "../session/commands";
 import { contributions } from "../session/contributions.svelte";
 import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
+import { isWhole } from "./keyPager.svelte";
+import { editedBytesMax } from "./typedBytes";
 
 /** null stands for a key that does not exist. */
 export interface KeyChange {
@@ -45,6 +49,8 @@ export class KeyWrite {
   /** What the key held instead, if the condition has failed. */
   found?: Uint8Array | null;
   readonly change: KeyChange;
+  /** What the other run gets, if the write goes to both. */
+  otherChange?: KeyChange;
   /** The write that this one takes back. */
   readonly undone: KeyWrite | null;
 
@@ -94,6 +100,7 @@ export class KeyWrites {
   /** Resolves when a live cluster has responded, or a simulation has taken the command. */
   async send(change: KeyChange): Promise<KeyWrite> {
     const write = this.#add(change);
+    if (chosenRun.choice === "both") write.otherChange = await changeForOtherRun(change);
     await this.#carryOut(write);
     return write;
   }
@@ -106,9 +113,10 @@ export class KeyWrites {
   /** Takes a write back, or tries that again. */
   async undo(listed: KeyWrite): Promise<void> {
     const undone = listed.undone ?? listed;
-    const { key, before, after } = undone.change;
-    if (before === undefined) return;
-    const write = new KeyWrite({ key, before: after, after: before }, undone);
+    const change = reversed(undone.change);
+    if (!change) return;
+    const write = new KeyWrite(change, undone);
+    write.otherChange = undone.otherChange && reversed(undone.otherChange);
     this.all = [write, ...this.all.filter((other) => other !== listed)];
     await this.#carryOut(write);
   }
@@ -129,11 +137,12 @@ export class KeyWrites {
   }
 
   async #carryOut(write: KeyWrite): Promise<void> {
-    const request = requestFor(write.change);
-    const { key, beforeDigest } = write.change;
-    const ifUnchanged = beforeDigest?.length ? { key, valueDigest: beforeDigest } : undefined;
+    const { change, otherChange } = write;
+    const request = requestFor(change);
+    const actionIn = (_: unknown, isOther: boolean): Action => (isOther && otherChange ? proposal(otherChange) : proposal(change, request));
+    const listedRun = chosenRun.isOther ? "other" : "this";
     const { signal } = onScreen;
-    const operationId = await commands.act(propose(0, request, ifUnchanged));
+    const operationId = await commands.act(actionIn, otherChange ? "both" : listedRun);
     if (signal.aborted) return;
     if (operationId === null) return this.#endWithRefusal(write);
     const response = contributions.of("operations")?.findLast((operation) => operation.request === request)?.response;
@@ -168,6 +177,33 @@ export class KeyWrites {
     write.detail = detail;
     this.#onended();
   }
+}
+
+function reversed({ key, before, after }: KeyChange): KeyChange | undefined {
+  return before === undefined ? undefined : { key, before: after, after: before };
+}
+
+/** The table lists this run's values. Where the other run has another one, its write expects that. */
+async function changeForOtherRun(change: KeyChange): Promise<KeyChange> {
+  const { key, after } = change;
+  const [here, there] = await Promise.all([readValue(key, "this"), readValue(key, "other")]);
+  const isSame = here && there ? compareBytes(here, there) === 0 : here === there;
+  return isSame ? change : { key, before: there, after };
+}
+
+/** Resolves with null if the key does not exist, and with undefined if its value is not known. */
+async function readValue(key: Uint8Array, run: RunChoice): Promise<KeyChange["before"]> {
+  const value = { prefix: key, keysMax: 1, valueBytesMax: editedBytesMax };
+  const reply = await commands.ask({ case: "getKeys", value }, run);
+  if (reply?.result.case !== "keys" || reply.result.value.problem) return undefined;
+  const row = reply.result.value.rows.find((row) => compareBytes(row.key, key) === 0);
+  if (!row) return null;
+  return isWhole(row) ? row.value : undefined;
+}
+
+function proposal(change: KeyChange, request = requestFor(change)): Action {
+  const { key, beforeDigest } = change;
+  return propose(0, request, beforeDigest?.length ? { key, valueDigest: beforeDigest } : undefined);
 }
 
 function requestFor({ key, before, after }: KeyChange): RaftCommandRequest {

@@ -5,7 +5,6 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { violatingStores } from "../checks/shownViolation.svelte";
   import { sendsByForm } from "../clients/ClientButtons.svelte";
-  import { chosenRun } from "../session/chosenRun.svelte";
   import { commands } from "../session/commands";
   import { contributions } from "../session/contributions.svelte";
   import { dialogs } from "../session/dialogs.svelte";
@@ -18,9 +17,9 @@
   const { activity, focus } = $derived(contributions);
   const overlay = $derived(activity.overlay as ComponentProps<typeof Stage>["overlay"]);
 
-  /** Only this stage has the partition tool, so it also serves the other run. */
-  function partition(action: Action): void {
-    void commands.act(action, chosenRun.isOther ? "other" : "this");
+  /** "Partition…" opens its tool on this stage, whichever runs are chosen. */
+  function partition(action: Action, beganOnStage: boolean): void {
+    void commands.act(action, beganOnStage ? "this" : undefined);
   }
 </script>
 

@@ -50,8 +50,9 @@ export function repeatAsInThePaper(): Promise<void> {
   return inTurn(() => repeatWith((config) => Object.assign(config.raft!, paperOptions), sentence));
 }
 
-function repeatWith(change: (config: Config) => void, sentence: string): Promise<void> {
-  return commands.repeatWith(change, () => repeatThisRun(change, sentence));
+async function repeatWith(change: (config: Config) => void, sentence: string): Promise<void> {
+  await commands.repeatWith(change, () => repeatThisRun(change, sentence));
+  if (chosenRun.isOther) notices.inform(t("In the other run: {reason}", { reason: sentence }));
 }
 
 async function repeatThisRun(change: (config: Config) => void, sentence: string): Promise<void> {

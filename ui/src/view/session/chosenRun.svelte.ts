@@ -11,6 +11,8 @@ class ChosenRun {
   readonly #other = $derived(current.last("otherRun"));
   readonly choice = $derived(this.#other?.choice ?? "this");
   readonly isOther = $derived(this.choice === "other");
+  /** What the other run shows, whether or not it is chosen. */
+  readonly otherState = $derived(this.#other?.state);
   readonly cluster = $derived(this.isOther ? this.#other!.state.cluster : onScreen.cluster);
   readonly history = $derived(this.isOther ? this.#other!.state.history : onScreen.history);
   readonly regions = $derived(this.isOther ? listRegions(this.cluster) : onScreen.regions);

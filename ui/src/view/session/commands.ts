@@ -54,14 +54,20 @@ class Commands {
     const { activity } = current;
     const cancelled = crashesCancelledBy(action, cluster);
     const sendHere = () => current.send({ case: "act", value: { action } });
-    const commandThere = (there: Cluster): CommandInit => ({ case: "act", value: { action: actionIn(there, true) } });
+    let beforeThere = 0;
+    const commandThere = (there: Cluster): CommandInit => {
+      beforeThere = there.seq;
+      return { case: "act", value: { action: actionIn(there, true) } };
+    };
     const send = other ? () => other.act(commandThere, run === "both" ? sendHere : undefined) : sendHere;
     const reply = await (activity.act?.(action, send) ?? send());
     if (reply?.failure) this.#notice = notices.current;
     if (!reply || reply.failure) return null;
-    // The line below the stages is about the chosen run.
-    const isDescribed = action.action.case !== "propose" && (run !== "other" || chosenRun.isOther);
-    intervention.note(isDescribed ? { what: action, afterSeq: before, throughSeq: onScreen.seq } : null);
+    const events =
+      other && run === "other"
+        ? { afterSeq: beforeThere, throughSeq: other.state.cluster.seq, isOther: true }
+        : { afterSeq: before, throughSeq: onScreen.seq };
+    intervention.note(action.action.case === "propose" ? null : { what: action, ...events });
     if (current.simulation && !onScreen.playing && !announceImportant(before)) announceShownEvent();
     if (notices.current === this.#notice) notices.current = null;
     if (cancelled.length > 0) {
@@ -71,16 +77,17 @@ class Commands {
     return reply.result.case === "act" ? Number(reply.result.value.operationId) : 0;
   }
 
-  /** Sends each chosen run the actions that it needs, which may be none. Stops at a refusal. */
-  async actAsNeeded(actionsIn: (cluster: Cluster) => readonly Action[]): Promise<void> {
+  /** Sends each chosen run the actions that it needs, which may be none. Resolves with null at a refusal, or else with 0. */
+  async actAsNeeded(actionsIn: (cluster: Cluster) => readonly Action[]): Promise<0 | null> {
     const { choice } = chosenRun;
     const here = choice === "other" ? [] : actionsIn(onScreen.cluster);
     const there = choice === "this" ? [] : actionsIn(current.last("otherRun")!.state.cluster);
     const longer = here.length > there.length ? "this" : "other";
     for (let at = 0; at < Math.max(here.length, there.length); at++) {
       const run = at < Math.min(here.length, there.length) ? "both" : longer;
-      if ((await this.act((_, isOther) => (isOther ? there : here)[at], run)) === null) return;
+      if ((await this.act((_, isOther) => (isOther ? there : here)[at], run)) === null) return null;
     }
+    return 0;
   }
 
   /** For a dialog, which would cover a notice. Resolves with a sentence if the action was refused, and otherwise with "". */
@@ -97,8 +104,8 @@ class Commands {
   }
 
   /** Asks the chosen run; resolves with null if the source was gone before. The caller reports failures. */
-  ask(question: Question): Promise<Reply | null> {
-    return chosenRun.isOther ? current.last("otherRun")!.ask(question) : current.activity.source.send(question);
+  ask(question: Question, run: RunChoice = chosenRun.choice): Promise<Reply | null> {
+    return run === "other" ? current.last("otherRun")!.ask(question) : current.activity.source.send(question);
   }
 
   /** Like ask, but always for the run on the screen. Its type keeps out what must reach the chosen run. */

@@ -2,11 +2,16 @@
 import type { Intervention } from "../../model/words/outcome/outcome";
 import { notices } from "./notices.svelte";
 
+export interface RunIntervention extends Intervention {
+  /** Its events are those of the other of two compared runs. */
+  readonly isOther?: boolean;
+}
+
 class LatestIntervention {
-  latest = $state.raw<Intervention | null>(null);
+  latest = $state.raw<RunIntervention | null>(null);
 
   /** The user has done something. null: a command, whose outcome the client shows. */
-  note(latest: Intervention | null): void {
+  note(latest: RunIntervention | null): void {
     this.latest = latest;
     if (notices.current?.isPassing) notices.current = null;
   }

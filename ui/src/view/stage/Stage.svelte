@@ -63,7 +63,8 @@
     violatingStores?: readonly number[];
     reducedMotion?: boolean;
     can: HasCapability;
-    onaction: (action: Action) => void;
+    /** beganOnStage: a line drawn on this stage has opened the partition tool. */
+    onaction: (action: Action, beganOnStage: boolean) => void;
     /** Does what the user has chosen in a menu. */
     onchoose: (action: MenuAction) => void;
     /** Whether the partition tool is active. */
@@ -456,7 +457,7 @@
         {small}
         {lineStart}
         bind:panelHeight={toolHeight}
-        {onaction}
+        onaction={(action) => onaction(action, lineStart !== null)}
         onclose={() => void closeTool()}
       />
     {/snippet}
