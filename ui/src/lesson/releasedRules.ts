@@ -10,7 +10,7 @@ const groups = [
 ].map((group) => group.split(" "));
 
 /** Adds the commands of the solution that are in a group with an allowed one. */
-export function widenForSolution(only: readonly string[], solution: readonly ScriptLine[]) {
+export function widenForSolution(only: readonly string[], solution: readonly ScriptLine[]): string[] {
   const used = solution.flatMap(({ text }) => {
     const line = plainText(text).toLowerCase();
     const words = line.replace(/^([@#]\S+\s+|region\s+\d+\s+)+/, "").split(/\s+/);

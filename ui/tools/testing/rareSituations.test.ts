@@ -126,6 +126,19 @@ test("if prevLogTerm is ignored, an entry before a committed one may be another"
   expect(wasEverCommitted(changed, peer, { index: 1, term: 1 })).toBe(false);
 });
 
+test("a follower's commit index is not taken to be about the newer entry that it is going to replace", () => {
+  const script = withLogs([1], [2], [2]);
+  const state = () => {
+    const cluster = script.events.reduce(applyEvent, noCluster);
+    return { ...cluster, config: { ...cluster.config!, bugs: [Bug.IGNORE_LOGS_IN_VOTES] } };
+  };
+  script.changeRole(1, Role.LEADER, 3, { vote: 1, leader: 1 });
+  for (const id of [1, 2]) script.add(id, { case: "committed", value: { regionId: 1n, index: 1n } });
+  expect(findCommitStatus(state(), findPeerOn(state(), 3, 1)!, 1)).toBe("unknown");
+  script.add(2, { case: "applied", value: { regionId: 1n, index: 1n, term: 1n } });
+  expect(wasEverCommitted(state(), findPeerOn(state(), 2, 1)!, { index: 1, term: 2 })).toBe(false);
+});
+
 test("a compacted log does not hide that a conflicting entry is lost", () => {
   const script = withLogs([1, 2, 2], [1, 2, 2], [1, 1]);
   script.add(1, { case: "committed", value: { regionId: 1n, index: 3n } });

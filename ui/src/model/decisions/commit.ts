@@ -1,4 +1,5 @@
 /** Why a leader commits an entry or not, which entries are committed, and which stores know that. */
+import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import { hasQuorum, majorities, votersAll, type Majority } from "../state/members";
 import { findLeader, listPeers, termAt } from "../state/regions";
@@ -88,13 +89,14 @@ export class CommittedLog {
   /** No commit can have been missed. */
   readonly #isComplete: boolean;
 
-  constructor(cluster: Cluster, regionId: number) {
+  /** replacingStoreId: a store that is about to replace entries, so that its commit index may be about the new ones. */
+  constructor(cluster: Cluster, regionId: number, replacingStoreId = 0) {
     const peers = listPeers(cluster, regionId);
     const point = cluster.commitPoints?.find((of) => of.regionId === regionId);
-    const ends = [point ?? { index: 0, term: 0 }, ...peers.map((peer) => ({ index: peer.commit, term: termAt(peer, peer.commit) ?? 0 }))];
+    const witnesses = peers.filter(({ storeId }) => storeId !== replacingStoreId);
+    const ends = [point ?? { index: 0, term: 0 }, ...witnesses.map((peer) => committedEndOf(cluster, peer))];
     this.#cluster = cluster;
-    this.index = Math.max(...ends.map(({ index }) => index));
-    // A follower's commit index may be ahead of the write that replaces its old entries. The leader's entry then has a newer term.
+    this.index = Math.max(point?.index ?? 0, ...peers.map(({ commit }) => commit));
     const end = ends.reduce((newest, other) => (comparePositions(other, newest) > 0 ? other : newest));
     this.#end = end;
     this.#holders = peers.filter((peer) => termAt(peer, end.index) === end.term);
@@ -134,6 +136,15 @@ export class CommittedLog {
   }
 }
 
+/**
+ * The last entry that a peer's log shows as committed. A follower's commit index may be ahead of the write that replaces its old entries.
+ * By Raft's rules, the leader's end is then newer, and counts instead. With other rules, only what the follower has applied is certain.
+ */
+function committedEndOf(cluster: Cluster, peer: Peer): LogPosition {
+  const index = peer.role === Role.LEADER || areCommitsFinal(cluster) ? peer.commit : Math.min(peer.commit, peer.applied);
+  return { index, term: termAt(peer, index) ?? 0 };
+}
+
 /** Reports whether two logs that share an entry also share all earlier ones (§5.3). */
 export function logsMatch({ config }: Cluster): boolean {
   return !isChanged("previous-entry", config?.bugs);
@@ -161,5 +172,5 @@ export function wasEverCommitted(cluster: Cluster, { regionId, storeId }: Peer, 
   // The peer's own commit index may already be about the entry that replaces this one.
   const others = listPeers(cluster, regionId).filter((peer) => peer.storeId !== storeId);
   const isAppliedElsewhere = others.some((peer) => Math.min(peer.applied, peer.commit) >= index && termAt(peer, index) === term);
-  return isAppliedElsewhere || new CommittedLog(cluster, regionId).termAt(index) === term;
+  return isAppliedElsewhere || new CommittedLog(cluster, regionId, storeId).termAt(index) === term;
 }

@@ -31,11 +31,12 @@ export function touchesLog(event: HistoryEvent, peer: Peer, config: Config | nul
 }
 
 /** lastTouch: the latest event that touches the peer's log, if one is known. */
-export function mayHaveUnseenEntries({ stores }: Cluster, peer: Peer, lastTouch: HistoryEvent | undefined, nowMicros: number): boolean {
+export function mayHaveUnseenEntries({ stores, config }: Cluster, peer: Peer, lastTouch: HistoryEvent | undefined, nowMicros: number): boolean {
   const isDiskBusy = stores.some(({ id, writes }) => id === peer.storeId && writes.length > 0);
   if (!lastTouch) return isDiskBusy;
   // A leader also adds entries of its own accord.
   if (lastTouch.kind === "writeStarted") return isDiskBusy && peer.role === Role.LEADER;
-  // Even with an idle disk, a store may handle several inputs before it writes.
-  return isDiskBusy || nowMicros - lastTouch.timeMicros <= turnMicrosMax;
+  // Even with an idle disk, a store may collect several inputs before it writes. Only simulations have steps.
+  const collectsMicros = lastTouch.step > 0 ? Number(config?.raft?.readyDelayMicros ?? 0) : turnMicrosMax;
+  return isDiskBusy || (collectsMicros > 0 && nowMicros - lastTouch.timeMicros <= collectsMicros);
 }

@@ -8,7 +8,7 @@ import { mayHaveUnseenEntries, touchesLog } from "../../history/unseenEntries";
 import { storeName } from "../describe";
 import type { HistoryEvent } from "../../history/historyEvent";
 import type { Explanation } from "./answer";
-import { becomes, delivered, roleChange, startsElectionOf, type Past } from "./past";
+import { becomes, delivered, roleChange, startsElectionOf } from "./past";
 import { withDetail, withFullStop } from "../format";
 
 /** event: a store sends a refusal. Raft has three reasons: the candidate's term, an earlier vote, and the candidate's log. */
