@@ -11,7 +11,7 @@ import { RuleReader } from "../../src/model/words/rules/ruleReader";
 import { eventsOf, Past } from "../../src/model/words/why/past";
 import { questionsAbout } from "../../src/model/words/why/questions";
 import { Outcome } from "../../src/pb/errorpb/v1/errorpb_pb";
-import { Role } from "../../src/pb/sessionpb/v1/event_pb";
+import { Role, type RunStarted } from "../../src/pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { analyzer } from "./analyzer";
 import { entry, EventScript, peerId, put, region, storeStates } from "./eventScript";
@@ -69,6 +69,19 @@ test.each([
   script.send(10, 2, 1, MessageType.VOTE_RESPONSE, { term: 3n, reject: true });
   const [question] = questionsAbout(new Past(eventsOf(historyOf(script))), { kind: "event", seq: script.seq }, 1);
   expect(question.answer().steps.at(-1)?.sentence).toContain(words);
+});
+
+test.each([
+  [Bug.APPEND_CLEARS_THE_VOTE, "S2 votes for S1: it has not voted in term 3 yet"],
+  [Bug.NO_FSYNC, "S2 votes a second time in term 3"],
+])("a vote that a crash has lost counts only if the changed rule lets it be sent before its sync: %s", (bug, words) => {
+  const script = new EventScript();
+  (script.events[0].body.value as RunStarted).config!.bugs = [bug];
+  script.changeRole(2, Role.FOLLOWER, 3, { vote: 3, termBefore: 0 });
+  script.add(2, { case: "storeStarted", value: { store: storeStates(3)[1] } });
+  ask(script, 0n, 0n);
+  script.changeRole(2, Role.FOLLOWER, 3, { vote: 1, termBefore: 0 });
+  expect(lastCaption(script)).toContain(words);
 });
 
 test("the vote of a peer that the request has created is marked", () => {

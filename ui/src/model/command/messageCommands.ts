@@ -179,7 +179,7 @@ function onMessage(command: MessageCommand): CommandDefinition {
   };
 }
 
-function parseMessageId(command: MessageCommand, words: readonly string[], limits: CommandLimits) {
+function parseMessageId(command: MessageCommand, words: readonly string[], limits: CommandLimits): number {
   const { name, takesTime } = command;
   if (words.length !== (takesTime ? 2 : 1) || !/^\d{1,15}$/.test(words[0])) {
     const example = { command: name, id: limits.cluster?.messages[0]?.id ?? 123 };

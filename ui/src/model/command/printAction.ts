@@ -30,7 +30,7 @@ export function printAction(action: Action, limits: CommandLimits, among = defin
 }
 
 /** The lines that a command prints for an action, exact or not. */
-export function guessLines({ print }: CommandDefinition, { action }: Action, cluster: Cluster) {
+export function guessLines({ print }: CommandDefinition, { action }: Action, cluster: Cluster): string[] {
   const lines = [print?.(action, cluster) || []].flat();
   if (action.case !== "propose") return lines;
   const { storeId, request } = action.value;

@@ -59,7 +59,7 @@ export function decideVote(request: Message, voter: Peer, config: Config | null,
   if (isGranted !== undefined && actual.answer !== (isGranted ? "granted" : "refused")) return unknownDecision;
 
   const forgetting = findForgetting(bugs);
-  const lostVote = forgetting && voter.lostVote;
+  const lostVote = findLostVote(voter, bugs);
   const paperObjection = refuseByTermOrVote(request, voter) ?? (lostVote ? refuseByTermOrVote(request, lostVote) : undefined);
   if (paperObjection) return { ...actual, paper: paperObjection, change: actual.answer === "granted" ? forgetting : undefined };
 
@@ -106,6 +106,18 @@ export function answersVote(response: Message, request: Message): boolean {
   const isPreVote = request.type === MessageType.PRE_VOTE && response.type === MessageType.PRE_VOTE_RESPONSE;
   // A refusal has the voter's own term.
   return (isVote || isPreVote) && (response.reject || response.term === request.term);
+}
+
+/** The term that a refusal of a request has: the voter's, which only a real vote raises. Undefined if the request gets no reply. */
+export function termOfRefusal(request: Message, voter: Peer, config: Config | null): number | undefined {
+  if (request.type === MessageType.PRE_VOTE) return voter.term;
+  if (request.term >= voter.term) return request.term;
+  return config?.raft?.answerOldTerms ? voter.term : undefined;
+}
+
+/** The vote that a store has lost through a changed rule. With the rules intact, a crash loses only a vote that nobody has heard of. */
+export function findLostVote({ lostVote }: Peer, bugs: readonly Bug[] = []): Vote | undefined {
+  return isChanged(lostVote?.inCrash ? "persist" : "one-vote", bugs) ? lostVote : undefined;
 }
 
 /** The change by which a store may lose a vote that it has given. */

@@ -31,7 +31,12 @@ export function touchesLog(event: HistoryEvent, peer: Peer, config: Config | nul
 }
 
 /** lastTouch: the latest event that touches the peer's log, if one is known. */
-export function mayHaveUnseenEntries({ stores, config }: Cluster, peer: Peer, lastTouch: HistoryEvent | undefined, nowMicros: number): boolean {
+export function mayHaveUnseenEntries(
+  { stores, config }: Cluster,
+  peer: Peer,
+  lastTouch: HistoryEvent | undefined,
+  nowMicros: number,
+): boolean {
   const isDiskBusy = stores.some(({ id, writes }) => id === peer.storeId && writes.length > 0);
   if (!lastTouch) return isDiskBusy;
   // A leader also adds entries of its own accord.

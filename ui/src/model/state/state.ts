@@ -195,7 +195,7 @@ export interface Peer {
   /** The store voted for in this term; 0 is none. */
   readonly vote: number;
   /** In a run with bugs: the first vote that it has cleared or forgotten, in the latest term in which that has happened. */
-  readonly lostVote?: Vote;
+  readonly lostVote?: Vote & { readonly inCrash: boolean };
   /** The store known as leader; 0 is none. */
   readonly leader: number;
   readonly commit: number;

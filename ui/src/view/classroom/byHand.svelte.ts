@@ -2,7 +2,7 @@
 import { untrack } from "svelte";
 import { t } from "../../i18n";
 import { deliverMessage, reverseVote } from "../../model/actions/builders";
-import { answersVote } from "../../model/decisions/vote";
+import { answersVote, findLostVote } from "../../model/decisions/vote";
 import { isVoteRequest, storeName } from "../../model/words/describe";
 import { findPeer, logEnd } from "../../model/state/regions";
 import type { LogPosition, Message, Peer } from "../../model/state/state";
@@ -108,7 +108,7 @@ function isInFlight({ id }: Message): boolean {
 
 function voteRequestOf(request: Message, peer: Peer, end: LogPosition): VoteRequest {
   // The class is judged by the paper, in which no vote is forgotten.
-  const vote = [peer.lostVote, peer].find((of) => of?.term === request.term)?.vote;
+  const vote = [findLostVote(peer, onScreen.cluster.config?.bugs), peer].find((of) => of?.term === request.term)?.vote;
   return {
     candidate: request.from,
     voter: request.to,

@@ -52,7 +52,8 @@ export function repeatAsInThePaper(): Promise<void> {
 
 async function repeatWith(change: (config: Config) => void, sentence: string): Promise<void> {
   await commands.repeatWith(change, () => repeatThisRun(change, sentence));
-  if (chosenRun.isOther) notices.inform(t("In the other run: {reason}", { reason: sentence }));
+  if (!chosenRun.isOther) return;
+  notices.current = { tone: "info", sentence: t("In the other run: {reason}", { reason: sentence }), isPassing: true };
 }
 
 async function repeatThisRun(change: (config: Config) => void, sentence: string): Promise<void> {

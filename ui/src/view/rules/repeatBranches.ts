@@ -12,7 +12,7 @@ import { runs, type KeptBranches } from "../session/runs";
  * Each branch keeps its actions, and the times at which it begins and ends. Other rules give other
  * events, so a second simulation finds out which events are at those times. Rejects if that fails.
  */
-export async function repeatBranches(change: (config: Config) => void) {
+export async function repeatBranches(change: (config: Config) => void): Promise<KeptBranches | undefined> {
   const kept = runs.keepBranches();
   if (!kept) return undefined;
   // A default name comes from a branch's events, which the page gets only when the user goes there.
@@ -37,7 +37,7 @@ export async function repeatBranches(change: (config: Config) => void) {
 }
 
 /** The time of a branch's last event. */
-async function endOf(core: UnseenCluster, { id, run, headSeq }: Branch, kept: KeptBranches) {
+async function endOf(core: UnseenCluster, { id, run, headSeq }: Branch, kept: KeptBranches): Promise<bigint> {
   const log = kept.events?.branch(id)?.log;
   if (log?.has(Number(headSeq))) return BigInt(log.clusterAt(Number(headSeq)).timeMicros);
   await core.send({ case: "reset", value: { run, branches: { ...kept.list, branchId: id } } });

@@ -3,6 +3,7 @@
  * and has chosen the other one. A control reads here whatever goes into its action.
  */
 import { listRegions } from "../../model/state/regions";
+import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import type { RunChoice } from "./activity";
 import { current } from "./current.svelte";
 import { onScreen } from "./onScreen.svelte";
@@ -24,7 +25,7 @@ class ChosenRun {
   }
 
   /** The settings of each run that is reached. */
-  get configs() {
+  get configs(): (Config | null)[] {
     const isBoth = this.choice === "both";
     return isBoth ? [this.config, this.#other!.state.cluster.config] : [this.config];
   }

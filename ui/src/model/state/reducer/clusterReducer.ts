@@ -333,7 +333,7 @@ function withStoreState(cluster: Cluster, state: StoreState): Cluster {
   const peerStores = mapPeerStores(cluster.peerStores, [state]);
   return withStore({ ...cluster, peerStores }, Number(state.id), ({ clock }) => {
     const store = storeFromProto(state, peerStores, clock);
-    return { ...store, peers: store.peers.map((peer) => withLostVote(cluster, peer)) };
+    return { ...store, peers: store.peers.map((peer) => withLostVote(cluster, peer, true)) };
   });
 }
 

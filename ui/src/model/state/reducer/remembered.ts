@@ -15,11 +15,13 @@ export function raiseCommitPoint({ commitPoints = [] }: Cluster, peer: Peer, ind
   return commitPoints.toSpliced(at, exists ? 1 : 0, { regionId, index, term });
 }
 
-/** Adds to a peer's new state the vote that it has lost, now or earlier. Without a bug, it loses only votes that nobody has heard of. */
-export function withLostVote(before: Cluster, peer: Peer): Peer {
+/** Adds to a peer's new state the vote that it has lost, now or earlier. inCrash: that state is the one on its disk. */
+export function withLostVote(before: Cluster, peer: Peer, inCrash = false): Peer {
   const was = before.config?.bugs.length ? findPeerOn(before, peer.storeId, peer.regionId) : undefined;
   if (was?.peerId !== peer.peerId) return peer;
   const losesVote = was.vote > 0 && (peer.term < was.term || (peer.term === was.term && peer.vote === 0));
-  const lostVote = losesVote && was.term > (was.lostVote?.term ?? 0) ? { term: was.term, vote: was.vote } : was.lostVote;
+  // A vote that a crash has taken may never have been sent, so one that is cleared matters more.
+  const mattersMore = was.term > (was.lostVote?.term ?? 0) || (was.lostVote?.inCrash && !inCrash);
+  const lostVote = losesVote && mattersMore ? { term: was.term, vote: was.vote, inCrash } : was.lostVote;
   return lostVote ? { ...peer, lostVote } : peer;
 }

@@ -3,7 +3,7 @@ import { t } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import type { LogDecision } from "../../decisions/logs";
-import { answersVote, decideVote } from "../../decisions/vote";
+import { answersVote, decideVote, termOfRefusal } from "../../decisions/vote";
 import { mayHaveUnseenEntries, touchesLog } from "../../history/unseenEntries";
 import { storeName } from "../describe";
 import type { HistoryEvent } from "../../history/historyEvent";
@@ -21,7 +21,10 @@ export function explainRefusal(x: Explanation, event: HistoryEvent): void {
     return m !== undefined && answersVote(event.message!, m);
   };
   // While its disk was busy, the store may have received later requests, which it grants, or refuses in a later term.
-  const termAt = (e: HistoryEvent) => (isPreVote ? past.peerBefore(e.seq, from, regionId)?.term : e.message!.term);
+  const termAt = (e: HistoryEvent) => {
+    const voter = past.peerBefore(e.seq, from, regionId);
+    return voter && termOfRefusal(e.message!, voter, past.stateBefore(e.seq).config);
+  };
   const request = past.findLast(event.seq, (e) => isRequest(e) && termAt(e) === term && findReason(x, e) !== null) ?? past.findLast(event.seq, isRequest);
   const reason = request && findReason(x, request);
   x.add(event, describeRefusal(storeName(from), storeName(to), isPreVote, reason), request ? [request.message!] : []);

@@ -237,6 +237,17 @@ describe("refused votes", () => {
     expect(askAboutLast(script).at(-1)).toBe("S2 refuses its pre-vote to S3: in term 2, it has already voted for S1.");
   });
 
+  test("of a late request, if old terms get an answer", () => {
+    const script = elected();
+    (script.events[0].body.value as RunStarted).config!.raft!.answerOldTerms = true;
+    script.changeRole(2, Role.FOLLOWER, 2, { vote: 1, termBefore: 1 });
+    refuse(script);
+    script.send(40, 3, 2, MessageType.VOTE, { term: 1n });
+    script.deliver(40, 2);
+    script.send(41, 2, 3, MessageType.VOTE_RESPONSE, { term: 2n, reject: true });
+    expect(askAboutLast(script).at(-1)).toBe("S2 refuses its vote to S3: it is already in term 2, and S3 asks for term 1.");
+  });
+
   test("of the request that it refuses, if it refused a later one in another term", () => {
     const script = elected();
     for (const term of [2, 3]) {
