@@ -166,6 +166,13 @@ test("a leader with a rival in its own term is not said to commit", () => {
   expect(describeVoter(script.events.reduce(applyEvent, noCluster), 1, 1)).toBe("leads; not known whether it can commit");
 });
 
+test("two leaders of one term that append at the same index get a sentence each", () => {
+  const script = new EventScript();
+  for (const id of [1, 2]) script.changeRole(id, Role.LEADER, 1, { vote: id, leader: id });
+  for (const id of [1, 2]) script.write(id, id, [entry(1, 1, put("a", "x"))], 1);
+  expect(lastCaption(script)).toBe("S1 leads, so it adds entry 1 (x) to its log. S2 leads, so it adds entry 1 (x) to its log.");
+});
+
 test("a leader whose followers have not applied its region's split is not said to commit", () => {
   const script = new EventScript();
   const peer = { region: region(2, [1, 2, 3]), peerId: 201n, role: Role.LEADER, term: 2n, firstIndex: 1n };

@@ -44,6 +44,9 @@ const nameEntries = (entries: readonly Entry[]): string =>
 /** The entries with which a run has started have no commands to name, and many of them move at once. */
 const isGiven = ({ type }: Entry, { config }: Cluster): boolean => type === EntryType.UNSPECIFIED && (config?.givenLogs.length ?? 0) > 0;
 
+/** With a changed rule, two leaders of one term can give the same index to different commands. */
+const topicOf = ({ term, index, description }: Entry): string => `${term} ${index} ${description}`;
+
 /** What a leader decides about an entry once it has heard from all the disks that have it. */
 function decideByDisks(cluster: Cluster, leader: Peer, entry: Entry): CommitDecision {
   return decideCommit(leader, entry.term, storesWithDurableEntry(cluster, leader.regionId, entry), cluster.config?.bugs);
@@ -81,7 +84,7 @@ export function replicationFacts(everyEntry: boolean): FactFinder {
         if (is.role === Role.LEADER)
           return isRoutine
             ? undefined
-            : append(entries, runningPeers(after, regionId).filter(({ role }) => role === Role.LEADER).length > 1);
+            : append(storeId, entries, runningPeers(after, regionId).filter(({ role }) => role === Role.LEADER).length > 1);
         const dropped = was.entries.find(({ index, term }) => index >= first && findEntry(is, index)?.term !== term);
         written.set(storeId, dropped ? replace(is, dropped, before) : isRoutine ? undefined : copy(is, entries, after));
         return undefined;
@@ -123,11 +126,10 @@ export function replicationFacts(everyEntry: boolean): FactFinder {
   };
 }
 
-function append(entries: readonly Entry[], hasRival: boolean): Fact | undefined {
+function append(leaderId: number, entries: readonly Entry[], hasRival: boolean): Fact | undefined {
   const entry = entries.at(-1)!;
-  const { index, term, type } = entry;
-  const topic = `append ${term} ${index}`;
-  if (type === EntryType.EMPTY)
+  const topic = `append ${leaderId} ${topicOf(entry)}`;
+  if (entry.type === EntryType.EMPTY)
     return {
       phase: "outcome",
       topic,
@@ -156,7 +158,7 @@ function copy(is: Peer, entries: readonly Entry[], cluster: Cluster): Fact | und
       tn(count, "{stores} copies {entry} from the leader.", "{stores} copy {entry} from the leader.", { stores, entry: nameEntry(entry) }),
       describeSpread(end, is, entry),
     ]);
-  return { phase: "copy", topic: `copy ${entry.term} ${entry.index}`, entry, say };
+  return { phase: "copy", topic: `copy ${topicOf(entry)}`, entry, say };
 }
 
 /** How far an entry is from its commit; "" if it is committed. */
@@ -219,7 +221,7 @@ function commit(was: Peer, is: Peer, cluster: Cluster): Fact | undefined {
         "{stores} hear from the leader that {entry} is committed, and apply it.",
         { stores, entry: nameEntry(entry) },
       );
-    return { phase: "learn", topic: `learn ${term} ${index}`, entry, say };
+    return { phase: "learn", topic: `learn ${topicOf(entry)}`, entry, say };
   }
   const say: Fact["say"] = ({ stores }) => {
     const values = { store: stores, entry: nameEntry(entry) };
