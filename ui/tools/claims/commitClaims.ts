@@ -192,6 +192,16 @@ export const commitForms: readonly Form<EntryContext>[] = [
     },
   },
   {
+    form: "A leader has committed it, and another leader a different entry {n}, of term {n}. Raft’s rules never allow that.",
+    check([n, term], c) {
+      const other = { index: Number(n), term: Number(term) };
+      return firstWrong(
+        wrong(isCommitted(c), "it is not committed"),
+        wrong(other.term !== c.entry.term && c.truth.facts.isCommitted(c.regionId, other), "no such entry is committed"),
+      );
+    },
+  },
+  {
     form: "{store} is down, and stores do not have to save what is committed. A leader will tell it again.",
     check: ([store], c) => firstWrong(wrong(isDown(c, Number(store.slice(1))), "it is up"), wrong(isCommitted(c), "it is not committed")),
   },

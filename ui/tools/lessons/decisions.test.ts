@@ -18,9 +18,11 @@ import { playLesson, simulate } from "./simulatedRun";
 
 const elect = ["stores 3", "timeout S1", "until S1 leads", "0.3 s"];
 
+const readLesson = (name: string): string => readFileSync(new URL(`../../public/lessons/en/${name}.md`, import.meta.url), "utf8");
+
 /** Plays the part of a lesson in which its rule is changed. */
 function playChange(name: string): Promise<SessionState> {
-  const text = readFileSync(new URL(`../../public/lessons/en/${name}.md`, import.meta.url), "utf8");
+  const text = readLesson(name);
   return playLesson(text, parseLesson(text).steps.findIndex(({ scene }) => scene?.repeats) - 1);
 }
 
@@ -184,3 +186,17 @@ it.each(["rule-01-ignore-logs", "rule-02-longer-log", "rule-04-older-terms", "ru
     expect(statuses).toEqual(new Set(["known", "unaware"]));
   },
 );
+
+it.each([
+  ["rule-01-ignore-logs", 4],
+  ["rule-02-longer-log", 5],
+  ["rule-08-old-replies", 6],
+  ["rule-10-match-index", 4],
+])("in %s, Kyoto is still committed after step %i, in which a leader without it commits", async (name, step) => {
+  const { cluster } = await playLesson(readLesson(name), step - 1);
+  const copies = listPeers(cluster, 1).flatMap((peer) =>
+    peer.entries.filter(({ description }) => description.includes("Kyoto")).map(({ index }) => ({ peer, index })),
+  );
+  const statuses = copies.map(({ peer, index }) => findCommitStatus(cluster, peer, index));
+  expect(new Set(statuses).add("known")).toEqual(new Set(["known", "unaware"]));
+});

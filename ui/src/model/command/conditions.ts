@@ -23,13 +23,15 @@ export function completeCondition(words: readonly string[], stores: readonly str
   const start = words.slice(0, -1).findLastIndex((w) => /^(and|or|then|not|\()$/i.test(w)) + 1;
   const before = words.slice(start, -1);
   const next = new Set<string>();
+  const isStore = (word: string): boolean => stores.includes(word.replace(/'s$/, ""));
+  const fits = (example: readonly string[]): boolean => before.every((w, i) => isSimilar(w, example[i]) || (isStore(w) && /^S\d/.test(example[i])));
   for (const example of examples) {
-    if (example.length <= before.length || !before.every((w, i) => isSimilar(w, example[i]))) continue;
+    if (example.length <= before.length || !fits(example)) continue;
     const word = example[before.length];
     if (!/^S\d/.test(word)) next.add(word);
     else for (const store of stores) next.add(word.replace(/^S\d/, store));
   }
-  if (before.length > 0 && examples.some((e) => e.length === before.length && before.every((w, i) => isSimilar(w, e[i])))) next.add("then").add("and").add("for");
+  if (before.length > 0 && examples.some((e) => e.length === before.length && fits(e))) next.add("then").add("and").add("for");
   return [...next];
 }
 

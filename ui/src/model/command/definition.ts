@@ -116,7 +116,8 @@ export type ParsedCommand =
   | ({ readonly kind: "clients" } & WorkloadCommand)
   | { readonly kind: "recover" }
   /** The simulation parses the condition. */
-  | { readonly kind: "until"; readonly condition: string; readonly once: boolean }
+  /** text: as it was typed. condition: as the simulation reads it. */
+  | { readonly kind: "until"; readonly text: string; readonly condition: string; readonly once: boolean }
   /** Bug.UNSPECIFIED restores all rules. */
   | { readonly kind: "changeRule"; readonly change: Bug }
   | { readonly kind: "help" }

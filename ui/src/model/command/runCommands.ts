@@ -5,9 +5,10 @@ import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import { changesARule, ruleChanges } from "../decisions/ruleId";
 import { cutText } from "../state/bytes";
 import { bugSlug, findBug } from "../words/describe/plantedBugs";
+import { isConditionWord, withStoreNumbers } from "./conditionNames";
 import { completeCondition } from "./conditions";
 import type { CommandDefinition, ParsedCommand, Typing } from "./definition";
-import type { CommandLimits } from "./limits";
+import { storeWord, type CommandLimits } from "./limits";
 import { CommandSyntaxError, type Token } from "./tokenizer";
 import { clientsCommand } from "./workloadCommands";
 
@@ -22,7 +23,7 @@ export const timeCommands: readonly CommandDefinition[] = [
       },
     ],
     takes: "condition",
-    parse: ({ args }) => ({ kind: "until", condition: args[0].text, once: true }),
+    parse: ({ args }, limits) => parseWatch(args[0].text, true, limits),
     complete: completeWatch,
   },
   {
@@ -35,7 +36,7 @@ export const timeCommands: readonly CommandDefinition[] = [
       },
     ],
     takes: "condition",
-    parse: ({ args }) => ({ kind: "until", condition: args[0].text, once: false }),
+    parse: ({ args }, limits) => parseWatch(args[0].text, false, limits),
     complete: completeWatch,
   },
 ];
@@ -81,9 +82,15 @@ export const runCommands: readonly CommandDefinition[] = [
   },
 ];
 
-function completeWatch({ args, word }: Typing, { storeIds }: CommandLimits): readonly string[] {
-  // Conditions know stores only by their numbers.
-  const stores = storeIds.map((id) => `S${id}`);
+function parseWatch(text: string, once: boolean, { cluster }: CommandLimits): ParsedCommand {
+  return { kind: "until", text, condition: withStoreNumbers(text, cluster), once };
+}
+
+function completeWatch({ args, word }: Typing, { storeIds, cluster }: CommandLimits): readonly string[] {
+  const stores = storeIds.map((id) => {
+    const name = storeWord(id, cluster);
+    return isConditionWord(name) ? `S${id}` : name;
+  });
   return completeCondition([...args, word], stores);
 }
 

@@ -86,6 +86,8 @@ export class CommittedLog {
   /** The newest committed entry whose term is known, and the peers that have it. Their logs are the committed one up to there. */
   readonly #end: LogPosition;
   readonly #holders: readonly Peer[];
+  /** That entry and others that a leader has committed. If Raft's rules were broken, no single log has them all. */
+  readonly #allEnds: readonly LogPosition[];
   /** No commit can have been missed. */
   readonly #isComplete: boolean;
 
@@ -99,6 +101,7 @@ export class CommittedLog {
     this.index = Math.max(point?.index ?? 0, ...peers.map(({ commit }) => commit));
     const end = ends.reduce((newest, other) => (comparePositions(other, newest) > 0 ? other : newest));
     this.#end = end;
+    this.#allEnds = point ? [end, point, ...(point.rivals ?? [])] : [end];
     this.#holders = peers.filter((peer) => termAt(peer, end.index) === end.term);
     // Only a simulation has a seed. A live leader can die before it has reported its last commit.
     this.#isComplete = Boolean(cluster.config?.seed) && point !== undefined && point.term > 0;
@@ -114,9 +117,9 @@ export class CommittedLog {
   boundsOf(peer: Peer): CommitBounds {
     // Another program's Raft may be wrong in any way, so one node's commit says nothing about another's log.
     if (this.#cluster.stores[0].inferred) return { commit: peer.commit, committedThrough: peer.commit, unknownThrough: peer.lastIndex };
-    // Entries of one term come from one leader, which has committed all those before the end.
+    // Entries of one term come from one leader, which has committed all those before an end.
     const isCommitted = ({ index, term }: LogPosition): boolean =>
-      index <= peer.commit || (index <= this.#end.index && (term === this.#end.term || term === this.termAt(index)));
+      index <= peer.commit || this.#allEnds.some((end) => term === end.term && index <= end.index) || term === this.termAt(index);
     const last = logsMatch(this.#cluster) ? peer.entries.findLast(isCommitted) : undefined;
     const committedThrough = Math.max(peer.commit, last?.index ?? 0);
     const rest = peer.lastIndex > committedThrough ? peer.entries.slice(committedThrough - peer.lastIndex) : [];

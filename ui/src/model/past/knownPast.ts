@@ -1,7 +1,6 @@
 /** The history of a live cluster, as the journals of its stores tell it. Its times are microseconds since 1970. */
-import { fromCore } from "../../i18n";
 import type { Entry, Leadership, Past, Sentence } from "../../pb/journalpb/v1/past_pb";
-import { storeName } from "../words/describe/names";
+import { fromCoreWithNames } from "../words/describe/names";
 import { formatMoment, joinSentences, withFullStop } from "../words/format";
 
 export interface KnownPast {
@@ -21,13 +20,11 @@ export function applyPast(known: KnownPast | null, received: Past): KnownPast {
 }
 
 const timeInText = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/;
-/** A store's name, or a key in quotation marks, which only looks like one. */
-const storeInText = /"(?:[^"\\]|\\.)*"|\bS(\d+)\b/g;
 
 /** Returns sentences in the user's language and time of day. A time has its date unless it is on the day of sameDayMicros. */
 export function wordSentences(sentences: readonly Sentence[], sameDayMicros: number): string {
   const word = ({ text, timeMicros }: Sentence): string => {
-    const named = fromCore(text).replace(storeInText, (found, id?: string) => (id ? storeName(Number(id)) : found));
+    const named = fromCoreWithNames(text);
     return withFullStop(timeMicros === 0n ? named : named.replace(timeInText, formatMoment(Number(timeMicros), sameDayMicros)));
   };
   return joinSentences(sentences.map(word));

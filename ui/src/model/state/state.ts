@@ -49,6 +49,8 @@ export interface LogPosition {
 /** The entry with the highest index that has ever been committed in a region. Its term is 0 if that is not known. */
 export interface CommitPoint extends LogPosition {
   readonly regionId: number;
+  /** Where other committed logs end, which conflict with this one. Raft's rules allow none. */
+  readonly rivals?: readonly LogPosition[];
 }
 
 export type Vote = Pick<Peer, "term" | "vote">;

@@ -7,7 +7,8 @@
   import { fromCore, msg, t } from "../../i18n";
   import { storeName } from "../../model/words/describe";
   import { eventSentence } from "../../model/words/describe/events";
-  import { formatCount, formatSeconds, toSentence } from "../../model/words/format";
+  import { fromCoreWithNames, sentenceFromCore } from "../../model/words/describe/names";
+  import { formatCount, formatSeconds } from "../../model/words/format";
   import { eventAt } from "../../model/history/history";
   import { findViolatedAssumption } from "../../model/history/violations";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
@@ -42,7 +43,7 @@
 </script>
 
 {#if violation && shownViolation.open}
-  {@const values = { check: fromCore(violation.check), time: formatSeconds(violation.timeMicros), message: toSentence(fromCore(violation.message)) }}
+  {@const values = { check: fromCore(violation.check), time: formatSeconds(violation.timeMicros), message: sentenceFromCore(violation.message) }}
   {@const entryName = t("entry {index}", { index: formatCount(violation.index) })}
   <section class="banner" aria-label={t("Violation")}>
     <TriangleAlert class="symbol" aria-hidden="true" />
@@ -63,7 +64,7 @@
         {/if}
       </div>
       {#if assumption}
-        <p class="muted">{t("This is not an error in Raft: the run had already violated an assumption of Raft ({reason}).", { reason: fromCore(assumption.reason) })}</p>
+        <p class="muted">{t("This is not an error in Raft: the run had already violated an assumption of Raft ({reason}).", { reason: fromCoreWithNames(assumption.reason) })}</p>
       {/if}
       {#if violation.evidenceSeqs.length > 0}
         <ol aria-label={t("Related events")}>

@@ -171,8 +171,8 @@
   async function sendProposal(text: string, parsed: Extract<ParsedCommand, { kind: "propose" }>): Promise<void> {
     if (parsed.request.admin && !supports(Capability.CHANGE_REGIONS)) return;
     const { regionId } = routeToRegion(parsed.regionId, parsed.request);
-    // Show the region that the command is for.
-    if (regionId !== onScreen.regionId) {
+    // Show the region that the command is for, unless only a compared run has it.
+    if (regionId !== onScreen.regionId && onScreen.regions.some(({ id }) => id === regionId)) {
       showRegion(regionId);
       confirmation = t("Now showing region {region}.", { region: regionId });
     }
@@ -239,7 +239,7 @@
           error = t("Conditions are only checked in this run, not in the other one.");
           return;
         }
-        await showOutcome(playback.pauseWhen(parsed.condition, parsed.once));
+        await showOutcome(playback.pauseWhen(parsed.text, parsed.once, parsed.condition));
         break;
       case "act":
         for (const action of [parsed.action, ...parsed.followUps]) {

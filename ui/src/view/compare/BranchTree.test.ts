@@ -1,6 +1,7 @@
 /** The branches after a rule change, and after a reload for which the browser has stored no events. */
 import { expect, test } from "vitest";
 import { click, find, findAll, seenDuring, select, send, settle, stores, textOf, until, usePage } from "../../../tools/testing/page";
+import { until as waitFor } from "../../../tools/testing/processWorker";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import { changeRule } from "../rules/changeRules";
 import { onScreen } from "../session/onScreen.svelte";
@@ -125,3 +126,24 @@ test("after a rule change in both runs, the other run is still kept as a branch"
   await until("0.1 s pass");
   expect(onScreen.cluster.stores[4].up).toBe(false);
 });
+
+test.each([[["Continue with this one"]], [["End the comparison", "Open the other run"]]])(
+  "branches stay when the other run, with its changed rule, is opened by %j",
+  async (buttons) => {
+    const down = (): number[] => onScreen.cluster.stores.flatMap(({ id, up }) => (up ? [] : id));
+    await branchAtStart("crash S4");
+    await until("a store leads");
+    const { nowMicros } = onScreen;
+    await click("Branches");
+    await click("Try both");
+    await select("Commands go to", "To the other run");
+    await changeRule(Bug.COMMIT_NEEDS_ALL, true);
+    await send("crash S5");
+    for (const name of buttons) await click(name);
+    await waitFor(() => down().length === 2);
+    await settle();
+    expect([counted(), down(), onScreen.nowMicros, onScreen.config!.bugs]).toEqual([3, [4, 5], nowMicros, [Bug.COMMIT_NEEDS_ALL]]);
+    await click("Restore the previous run");
+    expect([counted(), down(), onScreen.config!.bugs]).toEqual([2, [4], []]);
+  },
+);

@@ -16,6 +16,7 @@ import {
   until,
   usePage,
 } from "../../../tools/testing/page";
+import { until as waitFor } from "../../../tools/testing/processWorker";
 import { crashStore } from "../../model/actions/builders";
 import type { Cluster } from "../../model/state/state";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
@@ -34,6 +35,13 @@ const goTo = (label: string): Promise<void> => select("Commands go to", label);
 /** A fact about this run, and about the other one. */
 function inEach<Fact>(read: (cluster: Cluster) => Fact): Fact[] {
   return [onScreen.cluster, comparison.state.cluster].map(read);
+}
+
+/** The page repeats the branches first, and ends on the one in which S4 has crashed. */
+async function openOtherRun(): Promise<void> {
+  await click("Open the other run");
+  await waitFor(() => onScreen.cluster.stores[3]?.up === false);
+  await settle();
 }
 
 beforeEach(async () => {
@@ -132,7 +140,7 @@ test("a run with other rules can be opened after the comparison has ended", asyn
   await goTo("To the other run");
   await send("crash S4");
   await click("End the comparison");
-  await click("Open the other run");
+  await openOtherRun();
   expect(onScreen.config?.bugs).toEqual([Bug.COMMIT_NEEDS_ALL]);
   expect(onScreen.cluster.stores[3].up).toBe(false);
 });
@@ -160,6 +168,26 @@ test("Keys deletes different values in both runs, and Undo gives each its own ba
   await click(find("button", /^Undo/, find("dialog", "Keys")));
   await until("0.3 s pass");
   expect(values()).toEqual([["Kyoto"], ["Oslo"]]);
+});
+
+test("Keys says that a deletion has failed in the other run", async () => {
+  await send("put city Oslo");
+  await goTo("To both runs");
+  dialogs.keyTable = true;
+  await settle();
+  await click(find("button", /^Delete/, find("dialog", "Keys")));
+  await until("0.3 s pass");
+  expect(textOf(find("dialog", "Keys"))).toMatch(/Deleted city\. In the other run: .*Oslo/);
+});
+
+test("a region that only the other run has is not said to be shown", async () => {
+  await send("split m");
+  await goTo("To both runs");
+  await until("1 s pass");
+  await goTo("To the other run");
+  await send("put z 1");
+  expect(inEach(({ stores }) => stores[0].peers.length)).toEqual([1, 2]);
+  expect(textOf()).not.toContain("Now showing region");
 });
 
 test("each run starts its own load again", async () => {
@@ -212,7 +240,7 @@ test("a run with other rules is marked as not saved, and is offered after Restor
   expect.soft(textOf()).toContain("The other run is not saved.");
   expect.soft(mayReload()).toBe(false);
   await click("Restore the previous run");
-  await click("Open the other run");
+  await openOtherRun();
   expect(onScreen.cluster.stores[3].up).toBe(false);
 });
 

@@ -6,6 +6,7 @@ import { describeOutcomes, describeOwnSettings, outcomeOf } from "../../model/co
 import { eventSentence } from "../../model/words/describe/events";
 import { repeatedRun } from "../../model/runs/repeatedRun";
 import type { Cluster } from "../../model/state/state";
+import { sentenceFromCore } from "../../model/words/describe/names";
 import { capitalize, formatList, joinSentences, toSentence } from "../../model/words/format";
 import type { HistoryEvent } from "../../model/history/historyEvent";
 import { noSessionState, type SessionState } from "../../model/history/sessionState";
@@ -25,6 +26,7 @@ import { playback } from "../session/playback";
 import { runs } from "../session/runs";
 import { keepAsBranch, logOf } from "./keepAsBranch";
 import { Reading } from "./reading";
+import { repeatBranches } from "./repeatBranches";
 
 interface Difference {
   /** The first event of each run that the other one lacks. */
@@ -177,23 +179,52 @@ export class Comparison implements OtherRun {
     notices.current = {
       tone: "info",
       sentence: t("The other run was started separately, so it is not kept as a branch."),
-      action: { label: t("Open the other run"), run: () => void runs.reset(run, { restorePosition: true, keepPrevious: true }) },
+      action: { label: t("Open the other run"), run: () => void this.#openInstead(run) },
       waits: true,
     };
   }
 
   /** Continues with the other run instead of the session's own one. */
   async continueWithOther(): Promise<void> {
+    const { signal } = onScreen;
+    if (await this.#continueAsBranch()) return;
+    const reply = await this.#other?.send({ case: "exportRun", value: {} });
+    if (signal.aborted) return;
+    if (reply?.result.case === "run") await this.#openInstead(reply.result.value);
+    else this.#stop();
+  }
+
+  /** Reports whether the other run could be kept as a branch. */
+  async #continueAsBranch(): Promise<boolean> {
     const { nowMicros } = this;
     const { signal } = onScreen;
     const id = await this.#keep();
-    const reply = id === 0 ? await this.#other?.send({ case: "exportRun", value: {} }) : null;
-    if (signal.aborted) return;
+    if (id === 0 || signal.aborted) return false;
     this.#stop();
-    if (id > 0) {
-      await playback.switchBranch(id);
-      if (!signal.aborted) playback.seekTime(nowMicros);
-    } else if (reply?.result.case === "run") await runs.reset(reply.result.value, { restorePosition: true, keepPrevious: true });
+    await playback.switchBranch(id);
+    if (!signal.aborted) playback.seekTime(nowMicros);
+    return true;
+  }
+
+  /** Replaces the session's run. If that has branches, they are repeated with the new run's settings, and it becomes one of them. */
+  async #openInstead(run: Run): Promise<void> {
+    const { signal, runNumber } = onScreen;
+    const change = (config: Config): void => void Object.assign(config, run.config);
+    const options = { restorePosition: true, keepPrevious: true };
+    const own = await runs.exportRun();
+    // Other settings may not allow a branch's actions. The previous run can then still be restored.
+    const branches = await repeatBranches(change).catch(() => undefined);
+    if (signal.aborted || runNumber !== onScreen.runNumber) return;
+    this.#stop();
+    if (!own || !branches) return runs.reset(run, options);
+    const sentence = t("All branches were repeated with the other run’s rules and settings.");
+    await runs.reset(repeatedRun(own, change), { ...options, branches, sentence });
+    if (signal.aborted) return;
+    await this.withRun(run, run.config!);
+    this.#isFork = equals(ConfigSchema, run.config!, (await runs.exportRun())?.config ?? own.config!);
+    this.follow(Number(run.nowMicros));
+    await this.#moving;
+    await this.#continueAsBranch();
   }
 
   /** Carries out an action in the other run, at the instant that the page shows. here: also carries it out in the session's run. */
@@ -216,7 +247,7 @@ export class Comparison implements OtherRun {
     resume();
     const failure = own?.failure || there?.failure;
     if (failure && !(own?.failure && there?.failure)) {
-      const reason = toSentence(fromCore(failure));
+      const reason = sentenceFromCore(failure);
       const refusal = own?.failure ? t("In this run: {reason}", { reason }) : t("In the other run: {reason}", { reason });
       const done = own && there && (own.failure ? t("In the other run, it was done.") : t("In this run, it was done."));
       notices.error(joinSentences([refusal, done]));

@@ -31,6 +31,16 @@ beforeEach(async () => {
   if (hides.checked) await click(hides);
 });
 
+test("conditions and the core's sentences have the names on the stage", async () => {
+  await fill(field(), "x: 1\ny: 1\nz: 1");
+  await click(button(/^Play/));
+  await send("timeout y");
+  await until("y leads");
+  expect(textOf()).toContain("paused: y leads");
+  await send("restart z");
+  expect(alert()).toMatch(/^z is /);
+});
+
 test("Figure 7 gets its answers, and real stores repair it after the chosen one has timed out", async () => {
   await fill(field(), figures["7"]);
   expect(answers()).toContain("a, c and d");

@@ -51,6 +51,7 @@ export class KeyWrite {
   readonly change: KeyChange;
   /** What the other run gets, if the write goes to both. */
   otherChange?: KeyChange;
+  otherOperationId = $state(0);
   /** The write that this one takes back. */
   readonly undone: KeyWrite | null;
 
@@ -70,6 +71,21 @@ export class KeyWrite {
   }
 
   get sentence(): string {
+    return joinSentences([this.#describeState(), this.#describeOtherRun()]);
+  }
+
+  /** Says what has come of it in the other run, unless that goes without saying. */
+  #describeOtherRun(): string {
+    const cluster = chosenRun.otherState?.cluster;
+    const operation = cluster?.operations.findLast(({ id }) => id === this.otherOperationId);
+    if (!cluster || !operation) return "";
+    if (!operation.response) return this.state === "waiting" ? "" : t("The other run has not answered yet.");
+    const { tone, text } = describeResponse(operation.response, cluster.peerStores);
+    if (tone !== "good" || operation.response.compareFailed) return t("In the other run: {reason}", { reason: toSentence(text) });
+    return this.state === "good" ? "" : t("In the other run, it was done.");
+  }
+
+  #describeState(): string {
     const key = quoteBytes(this.change.key);
     const deletes = this.change.after === null;
     switch (this.state) {
@@ -148,6 +164,8 @@ export class KeyWrites {
     const response = contributions.of("operations")?.findLast((operation) => operation.request === request)?.response;
     if (response) return this.#endWith(write, response);
     write.operationId = operationId;
+    const sentThere = otherChange && chosenRun.otherState?.cluster.operations.findLast(({ workloadClient }) => workloadClient === 0);
+    write.otherOperationId = sentThere?.id ?? 0;
     write.state = "waiting";
   }
 

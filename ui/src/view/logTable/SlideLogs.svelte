@@ -37,6 +37,8 @@
   const table = $derived(layoutSlideTable(logs, width / fontMin - progressWidth, needsOfLesson(logs, [...pointsAt, ...named]), isReported));
   const lines = $derived(logs.length + 1);
   const hasKey = $derived(table.columns.length > 0 && height > fontMin * (1.7 * lines + keyHeight));
+  const explainsUnaware = $derived(hasUnaware(logs));
+  const explainsHollow = $derived(!explainsUnaware || logs.some((log) => log.lastIndex > log.committedThrough));
   const lineHeight = $derived((height - (hasKey ? fontMin * keyHeight : 0)) / lines);
   const font = $derived(Math.min(fontMax, width / (table.width + progressWidth), lineHeight / rowMin, Math.max(fontMin, lineHeight / 1.8)));
 </script>
@@ -90,17 +92,16 @@
   </table>
   {#if hasKey}
     <p>
-      <span>{table.isCompact ? t("Numbers are terms") : `t1 = ${t("term {term}", { term: 1 })}`}</span>
+      <!-- The key has room for three items. -->
+      {#if !explainsHollow || !explainsUnaware}
+        <span>{table.isCompact ? t("Numbers are terms") : `t1 = ${t("term {term}", { term: 1 })}`}</span>
+      {/if}
       {#if hidesCommits}
         <span>{t("Commits are hidden until the answer.")}</span>
       {:else}
         <span><i class="log-box entry committed"></i>{t("committed")}</span>
-        <!-- The line has room for only one more look. -->
-        {#if hasUnaware(logs)}
-          <span><i class="log-box entry unaware"></i>{describeCommitStatus("unaware")}</span>
-        {:else}
-          <span><i class="log-box entry"></i>{describeCommitStatus(hollowStatus(logs))}</span>
-        {/if}
+        {#if explainsHollow}<span><i class="log-box entry"></i>{describeCommitStatus(hollowStatus(logs))}</span>{/if}
+        {#if explainsUnaware}<span><i class="log-box entry unaware"></i>{describeCommitStatus("unaware")}</span>{/if}
       {/if}
     </p>
   {/if}

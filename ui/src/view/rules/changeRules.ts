@@ -6,13 +6,13 @@ import { changesARule } from "../../model/decisions/ruleId";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { openComparison } from "../compare/openComparison";
+import { repeatBranches } from "../compare/repeatBranches";
 import { chosenRun } from "../session/chosenRun.svelte";
 import { commands } from "../session/commands";
 import { contributions } from "../session/contributions.svelte";
 import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { runs } from "../session/runs";
-import { repeatBranches } from "./repeatBranches";
 
 export const canChangeRules = (): boolean => onScreen.isSimulated && contributions.activity.ownsRun === true;
 

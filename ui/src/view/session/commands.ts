@@ -42,12 +42,7 @@ class Commands {
     const actionIn = (cluster: Cluster, isOther: boolean): Action => (typeof wanted === "function" ? wanted(cluster, isOther) : wanted);
     const cluster = other && run === "other" ? other.state.cluster : onScreen.cluster;
     const action = actionIn(cluster, run === "other");
-    const refusal = current.parts.reduce((found, part) => found || (part.admit?.(action) ?? ""), "");
-    if (refusal) {
-      notices.error(refusal);
-      this.#notice = notices.current;
-      return null;
-    }
+    if (!this.#admit(action)) return null;
     const preparing = current.last("beforeAct")?.();
     if (preparing) await preparing;
     const before = onScreen.seq;
@@ -77,11 +72,22 @@ class Commands {
     return reply.result.case === "act" ? Number(reply.result.value.operationId) : 0;
   }
 
+  /** Reports whether the user may do this now. If not, a notice says why. */
+  #admit(action: Action): boolean {
+    const refusal = current.parts.reduce((found, part) => found || (part.admit?.(action) ?? ""), "");
+    if (!refusal) return true;
+    notices.error(refusal);
+    this.#notice = notices.current;
+    return false;
+  }
+
   /** Sends each chosen run the actions that it needs, which may be none. Resolves with null at a refusal, or else with 0. */
   async actAsNeeded(actionsIn: (cluster: Cluster) => readonly Action[]): Promise<0 | null> {
     const { choice } = chosenRun;
     const here = choice === "other" ? [] : actionsIn(onScreen.cluster);
     const there = choice === "this" ? [] : actionsIn(current.last("otherRun")!.state.cluster);
+    // A task must not refuse a command when half of it has been done.
+    if (!here.every((action) => this.#admit(action))) return null;
     const longer = here.length > there.length ? "this" : "other";
     for (let at = 0; at < Math.max(here.length, there.length); at++) {
       const run = at < Math.min(here.length, there.length) ? "both" : longer;

@@ -2,8 +2,7 @@
  * What the parts of the session share: the activity, its extensions, and the way to its source. Only the files of this folder may import
  * it; everything else uses the parts that onScreen.svelte.ts lists.
  */
-import { fromCore } from "../../i18n";
-import { toSentence } from "../../model/words/format";
+import { sentenceFromCore } from "../../model/words/describe/names";
 import { noSessionState } from "../../model/history/sessionState";
 import type { Reply } from "../../pb/sessionpb/v1/session_pb";
 import { Simulation } from "../../source/simulation/simulation";
@@ -61,7 +60,7 @@ class Current {
     const replies = await Promise.all(commands.map((command) => this.activity.source.send(command)));
     if (signal.aborted) return null;
     const failed = replies.find((r) => r?.failure);
-    if (failed) notices.current = { tone: "bad", sentence: toSentence(fromCore(failed.failure)), failure: failed.failure };
+    if (failed) notices.current = { tone: "bad", sentence: sentenceFromCore(failed.failure), failure: failed.failure };
     return failed ?? replies[replies.length - 1];
   }
 }

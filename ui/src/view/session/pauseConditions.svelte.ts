@@ -6,6 +6,8 @@ import type { CommandInit } from "../../source/source";
 interface PauseCondition {
   readonly id: number;
   readonly text: string;
+  /** The text with the stores' numbers in place of their names. */
+  readonly condition: string;
   readonly once: boolean;
 }
 
@@ -16,15 +18,15 @@ export class PauseConditions {
   #lastId = 0;
 
   /** Adds a condition. At most one plays "until" something. */
-  add(text: string, once: boolean): PauseCondition {
-    const added = { id: ++this.#lastId, text, once };
+  add(text: string, once: boolean, condition = text): PauseCondition {
+    const added = { id: ++this.#lastId, text, condition, once };
     this.list = [...this.list.filter((c) => c.text !== text && !(once && c.once)), added];
     return added;
   }
 
   /** The source forgets a condition once it is met, and all of them with the run. So each time that playback begins, it gets them again. */
   get command(): Extract<CommandInit, { case: "setWatches" }> {
-    const watches = this.list.map(({ id, text, once }) => ({ id, condition: text, pause: true, again: !once }));
+    const watches = this.list.map(({ id, condition, once }) => ({ id, condition, pause: true, again: !once }));
     return { case: "setWatches", value: { watches } };
   }
 

@@ -39,7 +39,7 @@ class Playback {
   }
 
   /** Plays until a condition is true, or pauses whenever it becomes true. Resolves with null if it was refused. */
-  async pauseWhen(text: string, once: boolean): Promise<number | null> {
+  async pauseWhen(text: string, once: boolean, condition = text): Promise<number | null> {
     const { pauseConditions } = current.activity;
     if (!pauseConditions) {
       notices.error(t("In a lesson, only the lesson pauses at conditions."));
@@ -47,7 +47,7 @@ class Playback {
     }
     const { playing, signal } = onScreen;
     const { list: before } = pauseConditions;
-    const added = pauseConditions.add(text, once);
+    const added = pauseConditions.add(text, once, condition);
     const reply = await current.send(pauseConditions.command);
     if (!reply || reply.failure) {
       pauseConditions.list = before;

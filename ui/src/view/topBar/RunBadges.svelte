@@ -1,6 +1,7 @@
 <!-- Badges for what is special about this run: an older revision, planted bugs, violated assumptions and violations. -->
 <script lang="ts">
-  import { fromCore, msg, t, tn } from "../../i18n";
+  import { msg, t, tn } from "../../i18n";
+  import { fromCoreWithNames } from "../../model/words/describe/names";
   import { plantedBugsLabel, bugDescriptions, isExamChange } from "../../model/words/describe/plantedBugs";
   import { formatCount, formatSeconds } from "../../model/words/format";
   import { shownViolation } from "../checks/shownViolation.svelte";
@@ -42,7 +43,7 @@
 {/if}
 {#if assumptionsViolated.length > 0}
   <button class="chip ellipsis" type="button" popovertarget="{id}-left" aria-haspopup="dialog"
-    ><Rich message={msg("assumption violated<detail>: {reason}</detail>", { reason: fromCore(assumptionsViolated[0].reason) })}>{#snippet detail(words)}<span class="reason">{words}</span>{/snippet}</Rich></button
+    ><Rich message={msg("assumption violated<detail>: {reason}</detail>", { reason: fromCoreWithNames(assumptionsViolated[0].reason) })}>{#snippet detail(words)}<span class="reason">{words}</span>{/snippet}</Rich></button
   >
   <div id="{id}-left" class="explanation" popover="auto" role="dialog" aria-label={t("Assumption violated")}>
     <h2>{t("This run violates an assumption of Raft")}</h2>
@@ -51,7 +52,7 @@
     </p>
     <ul>
       {#each assumptionsViolated as { seq, timeMicros, reason } (reason)}
-        <li><span class="mono muted">{formatSeconds(timeMicros)}</span> {fromCore(reason)} <span class="muted">{t("(event {number})", { number: formatCount(seq) })}</span></li>
+        <li><span class="mono muted">{formatSeconds(timeMicros)}</span> {fromCoreWithNames(reason)} <span class="muted">{t("(event {number})", { number: formatCount(seq) })}</span></li>
       {/each}
     </ul>
     <p class="muted">{t("Later violations are not errors in Raft.")}</p>

@@ -2,17 +2,31 @@
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { firstIndexWhere } from "../../collections/binarySearch";
 import { findPeerOn, termAt } from "../regions";
-import type { Cluster, CommitPoint, Peer } from "../state";
+import type { Cluster, CommitPoint, LogPosition, Peer } from "../state";
+
+/** Older ones are forgotten, and the status of their entries becomes unknown. */
+const rivalsMax = 16;
 
 /** The commit points after a peer has raised its commit index. */
 export function raiseCommitPoint({ commitPoints = [] }: Cluster, peer: Peer, index: number): readonly CommitPoint[] {
   const { regionId } = peer;
   const at = firstIndexWhere(commitPoints, (point) => point.regionId >= regionId);
-  const exists = commitPoints.at(at)?.regionId === regionId;
-  if (exists && commitPoints[at].index >= index) return commitPoints;
+  const point = commitPoints.at(at);
   // A follower's log may still have another entry there, which its next write replaces.
-  const term = peer.role === Role.LEADER ? (termAt(peer, index) ?? 0) : 0;
-  return commitPoints.toSpliced(at, exists ? 1 : 0, { regionId, index, term });
+  const end = { index, term: peer.role === Role.LEADER ? (termAt(peer, index) ?? 0) : 0 };
+  if (point?.regionId !== regionId) return commitPoints.toSpliced(at, 0, { regionId, ...end });
+  if (index <= point.index) {
+    const isRival = point.term > 0 && end.term > point.term;
+    return isRival ? commitPoints.with(at, withRival(point, end)) : commitPoints;
+  }
+  const raised = { ...point, ...end };
+  const lacksPoint = point.term > 0 && end.term > 0 && (termAt(peer, point.index) ?? point.term) !== point.term;
+  return commitPoints.with(at, lacksPoint ? withRival(raised, point) : raised);
+}
+
+function withRival(point: CommitPoint, { index, term }: LogPosition): CommitPoint {
+  const others = point.rivals?.filter((rival) => rival.term !== term) ?? [];
+  return { ...point, rivals: [...others, { index, term }].slice(-rivalsMax) };
 }
 
 /** Adds to a peer's new state the vote that it has lost, now or earlier. inCrash: that state is the one on its disk. */

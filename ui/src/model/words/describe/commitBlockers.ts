@@ -38,12 +38,18 @@ export function findCommitBlockers(cluster: Cluster, nowMicros: number, regionId
   const leader = findLeader(cluster, regionId);
   const committed = new CommittedLog(cluster, regionId);
   const status = commitStatus(committed.boundsOf(peer), index);
-  if (status === "unaware") return explainUnawareStore(cluster, nowMicros, store, peer, entry, leader);
+  const term = committed.termAt(index);
+  const hasRival = term !== undefined && term !== entry.term;
+  if (status === "unaware" && !hasRival) return explainUnawareStore(cluster, nowMicros, store, peer, entry, leader);
 
   const values = { index, store: storeName(storeId) };
   const change = findChange("commit", cluster.config?.bugs) ?? findChange("acknowledged", cluster.config?.bugs);
   const byChange = change && [t("This run does not commit by Raft’s rule."), bugDescriptions[change].effect];
   const answer = (title: string, sentences: string[]): CommitBlockers => ({ title, sentences, messageIds: [], section: "§5.3" });
+  if (status === "unaware") {
+    const conflict = t("A leader has committed it, and another leader a different entry {index}, of term {term}. Raft’s rules never allow that.", { index, term: term! });
+    return answer(t("Why does {store} not know that entry {index} is committed?", values), [conflict]);
+  }
   if (status === "known") {
     const reason = logsMatch(cluster)
       ? describeCommitted(cluster, leader ?? peer, entry)
@@ -53,7 +59,6 @@ export function findCommitBlockers(cluster: Cluster, nowMicros: number, regionId
 
   const notOnStore = t("Why is entry {index} not committed on {store}?", values);
   if (byChange) return answer(notOnStore, byChange);
-  const term = committed.termAt(index);
   if (term !== undefined) return answer(notOnStore, [t("Another entry {index} is committed, of term {term}. {store} will drop this one.", { ...values, term })]);
   if (index <= committed.index) return answer(notOnStore, [t("An entry {index} is committed, but {store} does not know yet whether its own is the same.", values)]);
 

@@ -16,7 +16,7 @@ import { summarizeBalance } from "./balance";
 import { describeEntry } from "./entries";
 import { describeScheduledFault, describeClockChange, describeCorruption, describeCrash, describeHold, describeReschedule, linkLabel } from "./faults";
 import { messageDetail, messageKindLabel, messageSubject, messageTitle, oneMessageLabel } from "./messages";
-import { clientName, describeKeyRange, describeMembers, listMembers, progressStateLabel, roleLabel, storeName, storeNames } from "./names";
+import { clientName, describeKeyRange, describeMembers, fromCoreWithNames, listMembers, progressStateLabel, roleLabel, storeName, storeNames } from "./names";
 import { formatRequest } from "../../state/requests";
 import { describeResponse } from "./responses";
 import { describeSettingsChange } from "./settingsChanges";
@@ -52,7 +52,7 @@ export function describeEvent(event: Event, context: EventContext): string {
       return withRemark(t("{store} receives {sender}'s {messageType}: {content}", values), body.value.byUser ? t("delivered manually") : "");
     }
     case "messageLost":
-      return describeLoss(context.message, body.value.id, body.value.reason, fromCore(body.value.detail));
+      return describeLoss(context.message, body.value.id, body.value.reason, fromCoreWithNames(body.value.detail));
     case "roleChanged":
       return describeRoleChange(who, body.value, context);
     case "writeStarted":
@@ -76,7 +76,7 @@ export function describeEvent(event: Event, context: EventContext): string {
         ? t("{store} applies entry {index} in the same batch that appends it", values)
         : t("{store} applies entry {index}", values);
       const applies = withDetail(statement, context.entry ? describeEntry(context.entry) : "");
-      return withRemark(applies, refused && t("no change: {reason}", { reason: fromCore(refused) }));
+      return withRemark(applies, refused && t("no change: {reason}", { reason: fromCoreWithNames(refused) }));
     }
     case "progressChanged": {
       const progress = joinClauses(body.value.progress.map((p) => describeProgress(p, Number(event.storeId), context.peerStores)));
@@ -134,11 +134,11 @@ export function describeEvent(event: Event, context: EventContext): string {
       return isMatch ? t("Somebody changes {leader}’s matchIndex for {store} from {indexBefore} to {index}", values) : t("Somebody changes {leader}’s nextIndex for {store} from {indexBefore} to {index}", values);
     }
     case "violation":
-      return t("Violation of {check}: {message}", { check: fromCore(body.value.check), message: fromCore(body.value.message) });
+      return t("Violation of {check}: {message}", { check: fromCore(body.value.check), message: fromCoreWithNames(body.value.message) });
     case "assumptionViolated":
-      return t("From here on, Raft's guarantees no longer apply: {reason}", { reason: fromCore(body.value.reason) });
+      return t("From here on, Raft's guarantees no longer apply: {reason}", { reason: fromCoreWithNames(body.value.reason) });
     case "storeStopped":
-      return t("{store} stops: {reason}", { store: who, reason: fromCore(body.value.reason) });
+      return t("{store} stops: {reason}", { store: who, reason: fromCoreWithNames(body.value.reason) });
     case "foundInLog":
       if (body.value.leaderChange.length > 0) return describeLeaderChange(body.value);
       return t("{store} logs: {line}", { store: who, line: body.value.text });
@@ -156,7 +156,7 @@ export function describeEvent(event: Event, context: EventContext): string {
         : t("{store} creates a peer of region {region}, which waits for a snapshot", { store: who, region: region.id });
     }
     case "peerDestroyed":
-      return withDetail(t("{store} deletes its peer of region {region} with its log and keys", { store: who, region: body.value.regionId }), fromCore(body.value.reason));
+      return withDetail(t("{store} deletes its peer of region {region} with its log and keys", { store: who, region: body.value.regionId }), fromCoreWithNames(body.value.reason));
     case "regionChanged": {
       const { region, regionBefore, reason, index } = body.value;
       const now = regionFromProto(region);
@@ -199,7 +199,7 @@ function describeRestart(store: string, started: StoreStarted): string {
 
 /** Describes a store state that was sent because events before it were left out, or because the store seems to be down. */
 function describeStoreReport(store: string, { eventsLeftOut, reason, store: state }: StoreStateReported, silentMicros?: number): string {
-  const explained = (statement: string): string => withRemark(statement, fromCore(reason));
+  const explained = (statement: string): string => withRemark(statement, fromCoreWithNames(reason));
   if (silentMicros === 0) return t("{store} is back", { store });
   if (silentMicros) return t("{store} is back after {duration}", { store, duration: formatAge(silentMicros) });
   if (state?.logMissing) return explained(t("The state of {store} is assumed", { store }));
@@ -359,7 +359,7 @@ function describeSnapshotProgress(store: string, event: SnapshotProgress): strin
     case SnapshotStage.DONE:
       return t("{store} learns that {receiver} has received the whole snapshot, {total}", values);
     case SnapshotStage.FAILED:
-      return withDetail(t("{store}'s snapshot to {receiver} fails after {size}", values), fromCore(event.reason));
+      return withDetail(t("{store}'s snapshot to {receiver} fails after {size}", values), fromCoreWithNames(event.reason));
     default:
       return t("{store} learns that {receiver} has received {size} of {total} of the snapshot", values);
   }

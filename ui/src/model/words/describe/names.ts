@@ -4,7 +4,7 @@ import { PeerRole } from "../../../pb/metapb/v1/metapb_pb";
 import { ProgressState } from "../../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { formatBytes } from "../../state/bytes";
-import { formatList, formatSeries, joinFacts } from "../format";
+import { formatList, formatSeries, joinFacts, toSentence } from "../format";
 import { displayRole, isJoint, learners, voterRoles, voters, votersOld, type DisplayRole } from "../../state/members";
 import { findPeer } from "../../state/regions";
 import type { Peer, Region, Store } from "../../state/state";
@@ -51,6 +51,20 @@ export function storeName(id: number): string {
   onRead();
   return wordStoreName(names.get(id) ?? `S${id}`);
 }
+
+/** A store's name, or a key in quotation marks, which only looks like one. */
+const storeInText = /"(?:[^"\\]|\\.)*"|\bS(\d+)\b/g;
+
+/** The core numbers all stores. Only what it says about another program already has their names. */
+function withStoreNames(text: string): string {
+  return isInferred() ? text : text.replace(storeInText, (found, id?: string) => (id ? storeName(Number(id)) : found));
+}
+
+/** Translates words of the core, and gives their stores the names on the stage. */
+export const fromCoreWithNames = (text: string): string => withStoreNames(fromCore(text));
+
+/** The same as a sentence. A name at its beginning keeps its case. */
+export const sentenceFromCore = (text: string): string => withStoreNames(toSentence(fromCore(text)));
 
 /** The names of the stores 1 to count. */
 export function firstStoreNames(count: number): string[] {

@@ -1,5 +1,5 @@
 /** Describes responses and errors. */
-import { fromCore, t, tn } from "../../../i18n";
+import { t, tn } from "../../../i18n";
 import { Outcome, type Error as PbError } from "../../../pb/errorpb/v1/errorpb_pb";
 import { PeerRole, type Peer as PbPeer } from "../../../pb/metapb/v1/metapb_pb";
 import {
@@ -13,7 +13,7 @@ import { formatBytes } from "../../state/bytes";
 import { formatDuration, joinClauses, joinFacts, joinSentences, withDetail, withRemark } from "../format";
 import { regionFromProto } from "../../state/regions";
 import type { Region } from "../../state/state";
-import { describeKeyRange, describeMembers, listStores, storeName } from "./names";
+import { describeKeyRange, describeMembers, fromCoreWithNames, listStores, storeName } from "./names";
 import { quoteBytes } from "../../state/requests";
 
 export interface ResponseDescription {
@@ -160,7 +160,7 @@ function describeError(error: PbError, peers: ReadonlyMap<number, number>): Resp
       return result(joinClauses([refusal, may && t("it may still be applied")]), { leader });
     }
     case "timeout":
-      if (!may) return result(fromCore(error.message));
+      if (!may) return result(fromCoreWithNames(error.message));
       return result(t("no response in {duration}: outcome unknown", { duration: formatDuration(Number(r.value.waitedMicros)) }));
     case "staleCommand":
       return result(t("not applied: a new leader replaced the entry"));
@@ -196,7 +196,7 @@ function describeError(error: PbError, peers: ReadonlyMap<number, number>): Resp
     case "leaseNotOffered":
       return result(t("lease reads are off: they need the options “lease reads” and “check quorum”"));
     default:
-      return result(fromCore(error.message) || t("refused"));
+      return result(fromCoreWithNames(error.message) || t("refused"));
   }
 }
 

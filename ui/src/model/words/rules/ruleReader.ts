@@ -2,13 +2,12 @@
  * Reads events in their order, and finds the rules that the stores of a region follow. Where the events do not tell, it marks nothing:
  * for programs of which only messages are seen, for states that are assumed, and for causes that were left out.
  */
-import { fromCore, t } from "../../../i18n";
+import { t } from "../../../i18n";
 import { Role, type Event } from "../../../pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { handlerOf, mayHaveUnseenEntries, touchesLog } from "../../history/unseenEntries";
 import { onlyReads } from "../../state/commandRouting";
-import { listStores, storeName } from "../describe/names";
-import { toSentence } from "../format";
+import { listStores, sentenceFromCore, storeName } from "../describe/names";
 import { eventContext, HistoryEvent, turnMicrosMax, type EventKind } from "../../history/historyEvent";
 import type { Events } from "../moments/moments";
 import { applyEvent } from "../../state/reducer/clusterReducer";
@@ -217,7 +216,7 @@ export class RuleReader {
     const rule = findRule(check);
     if (rule?.group.kind !== "property" || event.regionId !== this.#viewpoint.regionId) return;
     const storeId = this.#open?.timeMicros === event.timeMicros ? this.#open.storeId : 0;
-    this.#add({ rule: rule.id, isBroken: true, say: () => toSentence(fromCore(message)) }, storeId, event);
+    this.#add({ rule: rule.id, isBroken: true, say: () => sentenceFromCore(message) }, storeId, event);
   }
 }
 

@@ -1,12 +1,12 @@
-/** Carries the branches of the run over to its repetition under other rules. */
+/** Carries the branches of the run over to its repetition under other rules or settings. */
 import type { UnseenCluster } from "../../lesson/checkLesson";
 import { withUnseenSimulation } from "../../lesson/unseenSimulation";
 import { repeatedRun } from "../../model/runs/repeatedRun";
 import type { Config, Run } from "../../pb/sessionpb/v1/run_pb";
 import type { Branch } from "../../pb/sessionpb/v1/session_pb";
-import { listBranches } from "../compare/branches.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { runs, type KeptBranches } from "../session/runs";
+import { listBranches } from "./branches.svelte";
 
 /**
  * Each branch keeps its actions, and the times at which it begins and ends. Other rules give other
