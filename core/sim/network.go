@@ -178,10 +178,11 @@ func (w *World) enqueueMessage(f inFlightMessage, l *link, filter *sessionpb.Fil
 func (w *World) deliverOrLose(slot uint32, byUser bool) {
 	loss := w.lossReason(w.network.at(slot))
 	if reason := w.holdReason(w.network.at(slot)); reason != 0 && loss == 0 && !byUser {
-		w.hold(slot, reason)
+		// An inspector looks at the queue when the hold is reported.
 		if reason == sessionpb.HoldReason_HOLD_REASON_PAUSED {
 			w.machines[w.network.at(slot).message.ToStore-1].queueWhilePaused(slot)
 		}
+		w.hold(slot, reason)
 		return
 	}
 	f := w.network.remove(slot)
