@@ -127,6 +127,12 @@ it.each([
   expect(describeVoter(cluster, 1, 1)).toBe(prospect);
 });
 
+it("a new leader whose heartbeats are lost can commit while its followers write its first entry", async () => {
+  const { cluster } = await simulate("stores 3", "lose heartbeat", "timeout S1", "until S2 has entry 1 and S3 has entry 1");
+  expect(cluster.messages).toEqual([]);
+  expect(describeVoter(cluster, 1, 1)).toBe("leads and can commit");
+});
+
 describe("an entry whose leader has crashed", () => {
   const confirmed = [...elect, "put a 1", "until the client is answered", "partition S1", "crash S1", "0.05 s"];
 

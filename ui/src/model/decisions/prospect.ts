@@ -103,8 +103,13 @@ function waitsForHeartbeat(cluster: Cluster, leader: Peer, follower: number): bo
   const isAnswered = cluster.messages.some(
     (m) => m.regionId === leader.regionId && (m.from === follower || m.to === follower) && m.type !== MessageType.HEARTBEAT,
   );
+  const store = cluster.stores.find(({ id }) => id === follower);
+  const isWritingAppend =
+    findPeer(store, leader.regionId)?.leader === leader.storeId &&
+    store!.writes.some(({ logs }) => logs.some(({ regionId, firstIndex }) => regionId === leader.regionId && firstIndex > 0));
   return (
     isProbed &&
+    !isWritingAppend &&
     !isAnswered &&
     !canTalk(cluster, leader.regionId, leader.storeId, follower, [MessageType.HEARTBEAT, MessageType.HEARTBEAT_RESPONSE])
   );

@@ -111,7 +111,7 @@ export function replicationFacts(everyEntry: boolean): FactFinder {
         const to = Number(body.value.toStore);
         const say: Fact["say"] = ({ stores }) =>
           t("{receiver} cannot catch up from {store}'s log, so {store} sends it a snapshot.", { store: stores, receiver: storeName(to) });
-        return body.value.stage === SnapshotStage.STARTED ? { phase: "snapshot", topic: `snapshot ${to}`, say } : undefined;
+        return body.value.stage === SnapshotStage.STARTED ? { phase: "snapshot", topic: `snapshot ${storeId} ${to}`, say } : undefined;
       }
       case "snapshotRestored":
         return {
