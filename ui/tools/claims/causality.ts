@@ -12,9 +12,9 @@ export function isReason(event: HistoryEvent): boolean {
   return reasons.has(event.kind) || response?.header?.error !== undefined || response?.compareFailed !== undefined;
 }
 
-/** Whether an event starts the operation that another one ends. */
+/** Whether an event starts the operation that another one sends again or ends. */
 export function begins(event: HistoryEvent, end: HistoryEvent): boolean {
-  return event.kind === "operationStarted" && end.kind === "operationEnded" && event.context.operation?.id === end.context.operation?.id;
+  return event.kind === "operationStarted" && ["operationSent", "operationEnded"].includes(end.kind) && event.context.operation?.id === end.context.operation?.id;
 }
 
 const reasons: ReadonlySet<EventKind> = new Set<EventKind>(["settingsChanged", "faultScheduled", "storeCrashed", "storeStopped", "storePaused", "transferStarted", "messageLost", "messageHeld"]);

@@ -185,7 +185,12 @@ export const eventForms: readonly EventForm[] = [
   of("operationStarted", "{…} retries at {store}: {…}", () => [], ([, to], _c, b) => wrong(to === `S${b.operation!.toStore}` && b.operation!.retryOf > 0n, "another store")),
   of("operationStarted", "{…} waits for a leader: {…}", () => [], (_, _c, b) => wrong(b.operation!.toStore === 0n, "it has a store")),
   of("operationSent", "Client sends {store}: {…}", (b) => [b.toStore]),
-  of("operationSent", "Client waits for a leader: {…}", () => [], (_, c, b) => wrong(b.toStore === 0n && !c.before.stores.some((s) => s.up && !s.paused && s.peers.length === 1 && s.peers[0].role === Role.LEADER), "a store leads")),
+  of("operationSent", "Client waits for a leader: {…}", () => [], (_, { before }, b) => {
+    const running = before.stores.filter((s) => s.up && !s.paused).flatMap((s) => s.peers);
+    const led = running.filter((p) => p.role === Role.LEADER).map((p) => p.regionId);
+    const lacksLeader = before.stores.some((s) => s.peers.some((p) => !led.includes(p.regionId)));
+    return wrong(b.toStore === 0n && (new Set(led).size !== 1 || lacksLeader), "a store leads the only region");
+  }),
   of("operationEnded", "{…} receives the response to {…}", () => []),
   // Stores and regions.
   of("storeCrashed", "{store} crashes; {…}", storeOf, ([what], _c, b) => wrong(what.startsWith("no writes are lost") === (b.batchesLost === 0), `${b.batchesLost} batches are lost`)),

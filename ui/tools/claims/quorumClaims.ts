@@ -34,8 +34,12 @@ function isSlow({ truth, regionId }: VoterContext, { storeId, region, progress }
   const futureMicros = truth.later.timeMicros - truth.now.timeMicros;
   const delaysCatchUp = truth.now.config!.filters.some(({ action, delayMicros }) => action === FilterAction.DELAY && catchUpMessages * Number(delayMicros) > futureMicros);
   if (delaysCatchUp) late.push(...progress.filter(({ state }) => state === ProgressState.PROBE).map((of) => of.storeId));
+  // A snapshot in small chunks may still be on its way then.
+  const progressLater = findLeader(truth.later, regionId)?.progress ?? [];
+  late.push(...progressLater.filter(({ state }) => state === ProgressState.SNAPSHOT).map((of) => of.storeId));
   if (truth.follows(Bug.COMMIT_NEEDS_ALL)) return votersAll(region).some((id) => late.includes(id));
-  return !hasQuorum(majorities(region, votersAll(region).filter((id) => !late.includes(id))));
+  const running = votersAll(region).filter((id) => truth.store(id).up && !truth.store(id).paused);
+  return hasQuorum(majorities(region, running)) && !hasQuorum(majorities(region, running.filter((id) => !late.includes(id))));
 }
 
 /** Reports whether no fault could keep a store's vote from a candidate. */

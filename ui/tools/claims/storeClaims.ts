@@ -139,7 +139,13 @@ export const crashForms: readonly Form<StoreContext>[] = [
     form: `loses ${what} ({size}), which will be synced in {time}`,
     check(args, c) {
       const losing = c.store.peers.filter((p) => countUnsynced(c, p) > 0);
-      const indexes = losing.flatMap((p) => [p.lastIndex - countUnsynced(c, p) + 1, p.lastIndex]);
+      const firstLost = (p: Peer) => {
+        const firstInLog = p.lastIndex - countUnsynced(c, p) + 1;
+        const firstMissing = (findPeerOn(c.truth.durable, p.storeId, p.regionId)?.lastIndex ?? 0) + 1;
+        // A batch may append entries, and compact them at once.
+        return firstMissing < firstInLog && Number(args[0]) === firstMissing ? firstMissing : firstInLog;
+      };
+      const indexes = losing.flatMap((p) => [firstLost(p), p.lastIndex]);
       const time = args[args.length - 1];
       return firstWrong(
         equal(args.slice(0, -2), what.includes("regions") ? [losing.length] : [...new Set(what.startsWith("entr") ? indexes : [])]),
