@@ -97,8 +97,9 @@ export const voterForms: readonly Form<VoterContext>[] = [
     form: `{store}: leads, but ${reason}`,
     check([store], c) {
       const [now, later] = [peerOf(c, store)!, findLeader(c.truth.later, c.regionId)];
-      // Stores that it no longer reaches have acknowledged entries, which may need only one more.
-      const acknowledged = Math.max(now.commit, ...now.progress.filter((p) => p.storeId !== now.storeId).map((p) => p.match));
+      // Stores that it no longer reaches have acknowledged entries, or will after their write. These may need only one more.
+      const writing = listPeers(c.truth.now, c.regionId).filter((p) => p !== now && p.leader === now.storeId && p.syncedIndex < p.lastIndex);
+      const acknowledged = Math.max(now.commit, ...writing.map((p) => p.lastIndex), ...now.progress.filter((p) => p.storeId !== now.storeId).map((p) => p.match));
       const isAnswered = c.truth.now.messages.some((m) => m.to === now.storeId && m.type === MessageType.APPEND_RESPONSE);
       // A fault strikes the next write, and an earlier one may be about to be synced.
       const isSynced = reason.includes("save") && c.truth.now.stores.some((s) => s.writes.some((w) => w.written));

@@ -166,6 +166,13 @@ test("a leader with a rival in its own term is not said to commit", () => {
   expect(describeVoter(script.events.reduce(applyEvent, noCluster), 1, 1)).toBe("leads; not known whether it can commit");
 });
 
+test("a leader is not said to commit if a rival has left a longer log of its term", () => {
+  const script = withLogs([1], [1, 1], [1, 1]);
+  (script.events[0].body.value as RunStarted).config!.bugs = [Bug.APPEND_CLEARS_THE_VOTE];
+  script.changeRole(1, Role.LEADER, 1, { vote: 1, leader: 1 });
+  expect(describeVoter(script.events.reduce(applyEvent, noCluster), 1, 1)).toBe("leads; not known whether it can commit");
+});
+
 test("two leaders of one term that append at the same index get a sentence each", () => {
   const script = new EventScript();
   for (const id of [1, 2]) script.changeRole(id, Role.LEADER, 1, { vote: id, leader: id });

@@ -6,9 +6,9 @@ import { hasQuorum, majorities, votersAll } from "../state/members";
 import { messageFate } from "../state/messageFate";
 import { findLeader, findPeer, findPeerOn, listPeers, termAt } from "../state/regions";
 import type { Cluster, Peer } from "../state/state";
-import { decideCommit } from "./commit";
+import { areCommitsFinal, decideCommit } from "./commit";
 import { failsBeforeSync, findObstacle, lacksAcknowledged } from "./commitProgress";
-import { decideLogOf, type LogDecision } from "./logs";
+import { compareLogs, decideLogOf, type LogDecision } from "./logs";
 import { isChanged } from "./ruleId";
 import { mayElectTwo } from "./vote";
 
@@ -37,7 +37,9 @@ function decideCommitting(cluster: Cluster, leader: Peer): CommitProspect {
   const others = listPeers(cluster, leader.regionId).filter((peer) => peer !== leader && peer.term <= leader.term);
   const rivalRoles = mayElectTwo(cluster.config?.bugs) ? [Role.LEADER, Role.CANDIDATE] : [Role.LEADER];
   const hasRival = others.some(({ role, term }) => rivalRoles.includes(role) && term === leader.term);
-  return hasRival || others.some((peer) => lacksAppliedEntry(leader, peer)) ? "commit unknown" : prospect;
+  // A rival that has crashed may have left entries of the same term.
+  const isOvertaken = !areCommitsFinal(cluster) && others.some((peer) => compareLogs(peer, leader) > 0);
+  return hasRival || isOvertaken || others.some((peer) => lacksAppliedEntry(leader, peer)) ? "commit unknown" : prospect;
 }
 
 /** Raft's own rules prevent this. The follower keeps its entry, so it may stop, or reply with an index that the leader refuses. */
