@@ -152,8 +152,13 @@ const failed =
 const tally = failed(
   (peer, [got, needed], c) => received(peer, c).length === count(got) && quorum(voters(peer.region).length) === count(needed),
 );
-const leaderless = ([term]: readonly string[], c: CaptionContext): boolean =>
-  !c.has(({ is }) => is?.role === Role.LEADER && is.term === Number(term), Infinity);
+/** A term also counts as leaderless if its leader has crashed before anybody heard from it. */
+function leaderless([term]: readonly string[], c: CaptionContext): boolean {
+  const leads = (peer: Peer | undefined): boolean => peer?.role === Role.LEADER && peer.term === Number(term);
+  if (!c.has(({ is }) => leads(is), Infinity)) return true;
+  const wasHeard = c.has(({ is }) => is?.term === Number(term) && is.leader > 0 && !leads(is), Infinity);
+  return !wasHeard && c.has(({ event, was }) => event.kind === "storeCrashed" && leads(was), Infinity);
+}
 
 const electionForms = [
   each(
