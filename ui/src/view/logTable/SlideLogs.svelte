@@ -27,7 +27,8 @@
 
   const [fontMin, fontMax] = [12, 18];
   /** In em. */
-  const [rowMin, rowMax, keyHeight] = [1.4, 2.2, 3.4];
+  const [rowMin, rowMax] = [1.4, 2.2];
+  const [twoLineKey, threeLineKey] = [3.4, 4.7];
 
   let box = $state.raw<DOMRectReadOnly>();
   const [width, height] = $derived([box?.width ?? 300, box?.height ?? 300].map((length) => length / canvasTheme.zoom));
@@ -36,9 +37,11 @@
   const progressWidth = $derived(showsProgress ? 0.62 * countColumns(t("match, next")) : 0);
   const table = $derived(layoutSlideTable(logs, width / fontMin - progressWidth, needsOfLesson(logs, [...pointsAt, ...named]), isReported));
   const lines = $derived(logs.length + 1);
-  const hasKey = $derived(table.columns.length > 0 && height > fontMin * (1.7 * lines + keyHeight));
   const explainsUnaware = $derived(hasUnaware(logs));
   const explainsHollow = $derived(!explainsUnaware || logs.some((log) => log.lastIndex > log.committedThrough));
+  const keyHeight = $derived(explainsUnaware && explainsHollow ? threeLineKey : twoLineKey);
+  const heightWithKey = $derived(fontMin * Math.max(1.7 * lines + twoLineKey, rowMin * lines + keyHeight));
+  const hasKey = $derived(table.columns.length > 0 && height > heightWithKey);
   const lineHeight = $derived((height - (hasKey ? fontMin * keyHeight : 0)) / lines);
   const font = $derived(Math.min(fontMax, width / (table.width + progressWidth), lineHeight / rowMin, Math.max(fontMin, lineHeight / 1.8)));
 </script>
@@ -92,10 +95,7 @@
   </table>
   {#if hasKey}
     <p>
-      <!-- The key has room for three items. -->
-      {#if !explainsHollow || !explainsUnaware}
-        <span>{table.isCompact ? t("Numbers are terms") : `t1 = ${t("term {term}", { term: 1 })}`}</span>
-      {/if}
+      <span>{table.isCompact ? t("Numbers are terms") : `t1 = ${t("term {term}", { term: 1 })}`}</span>
       {#if hidesCommits}
         <span>{t("Commits are hidden until the answer.")}</span>
       {:else}
