@@ -1,12 +1,17 @@
 /** The branches after a rule change, and after a reload for which the browser has stored no events. */
+import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { click, find, findAll, seenDuring, select, send, settle, stores, textOf, until, usePage } from "../../../tools/testing/page";
 import { until as waitFor } from "../../../tools/testing/processWorker";
+import { crashStore } from "../../model/actions/builders";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
+import { RunSchema } from "../../pb/sessionpb/v1/run_pb";
+import { StateViewer } from "../../source/stateViewer";
 import { changeRule } from "../rules/changeRules";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
 import { runs } from "../session/runs";
+import { keepAsBranch } from "./keepAsBranch";
 
 usePage();
 
@@ -147,3 +152,14 @@ test.each([[["Continue with this one"]], [["End the comparison", "Open the other
     expect([counted(), down(), onScreen.config!.bugs]).toEqual([2, [4], []]);
   },
 );
+
+test("the other run does not become a branch of a run that begins while it is being kept", async () => {
+  await until("a store leads");
+  const main = runs.simulation!;
+  const other = (await main.fork(new StateViewer()))!;
+  await other.send({ case: "act", value: { action: crashStore(4) } });
+  const [branchId] = await Promise.all([keepAsBranch(main, other, 0), runs.reset(create(RunSchema, { config: onScreen.config! }))]);
+  other.stop();
+  await settle();
+  expect([branchId, counted()]).toEqual([0, 0]);
+});

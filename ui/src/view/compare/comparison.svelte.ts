@@ -169,13 +169,24 @@ export class Comparison implements OtherRun {
     const turn = this.#turn;
     await this.#keep();
     if (turn !== this.#turn) return;
-    this.#offerUnsavedRun();
+    const run = this.#unsavedRun;
+    if (run) this.#offer(run);
     this.#stop();
   }
 
-  #offerUnsavedRun(): void {
-    const run = this.isUnsaved && this.#other?.knownPosition?.run;
-    if (!run) return;
+  get #unsavedRun(): Run | undefined {
+    return this.isUnsaved ? this.#other?.knownPosition?.run : undefined;
+  }
+
+  /** A long run has a notice of its own while it opens. The core replies to a question only after that. */
+  async #offerOnceOpened(run: Run): Promise<void> {
+    const { signal } = onScreen;
+    await runs.exportRun();
+    // The offer to restore the user's own run matters more.
+    if (!signal.aborted && !notices.current?.action) this.#offer(run);
+  }
+
+  #offer(run: Run): void {
     notices.current = {
       tone: "info",
       sentence: t("The other run was started separately, so it is not kept as a branch."),
@@ -263,8 +274,8 @@ export class Comparison implements OtherRun {
     // The user goes on with the branch, so it no longer belongs to the other run.
     if (onScreen.status?.branchId === this.#keptId) this.#keptId = 0;
     if (this.#run !== onScreen.runsBegun) {
-      // The offer to restore the user's own run matters more.
-      if (!notices.current?.action) this.#offerUnsavedRun();
+      const run = this.#unsavedRun;
+      if (run) void this.#offerOnceOpened(run);
       this.#stop();
     } else if (this.open) this.#moving ??= this.#move();
   }
