@@ -41,9 +41,9 @@ tools.server := gcc etcd nats git
 rest/server: $(raftplay)
 	$(job) '.ci/go-test -race -short -p 3 -run . $(server_packages); .ci/marked Long,UnderRace $(server_packages)'
 
-# A component test mounts the whole page. Together, they take longer than all of its unit tests.
+# A component test mounts the whole page, with its real timers. Together, they take longer than all of its unit tests.
 rest/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
-	$(computing_job) 'npm --prefix ui test --silent -- --project components --project long'
+	$(job) 'nice npm --prefix ui test --silent -- --project long; npm --prefix ui test --silent -- --project components'
 
 rest/core:
 	$(computing_job) '.ci/marked Long ./core/...'
