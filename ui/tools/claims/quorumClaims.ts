@@ -93,7 +93,7 @@ export const voterForms: readonly Form<VoterContext>[] = [
       return firstWrong(wrong(findLeader(c.truth.now, c.regionId) === now, "it does not lead"), wrong(!stays || isSlow(c, now!) || now!.commit === now!.lastIndex || later!.commit > now!.commit, "it commits nothing"));
     },
   },
-  ...["reaches no majority", "no majority can save its entries"].map((reason): Form<VoterContext> => ({
+  ...["reaches no majority", "no majority can save its entries", "too many voters are in a newer term"].map((reason): Form<VoterContext> => ({
     form: `{store}: leads, but ${reason}`,
     check([store], c) {
       const [now, later] = [peerOf(c, store)!, findLeader(c.truth.later, c.regionId)];

@@ -202,8 +202,11 @@ function replicas(truth: Truth): readonly { needed: number; got: number }[] {
 /** Regions in which no store that runs knows a leader, or too few run to keep one. */
 function countLeaderless({ now }: Truth): number {
   const running = now.stores.filter(({ up }) => up);
-  const isLed = ({ id, region }: RegionView): boolean =>
-    running.some((store) => findPeer(store, id)?.leader) && hasQuorum(majorities(region, running.map((store) => store.id)));
+  const isLed = ({ id, region }: RegionView): boolean => {
+    const remaining = now.stores.filter((store) => findPeer(store, id) || region.members.some((m) => m.storeId === store.id));
+    const isFollowed = remaining.some((leader) => running.some((store) => findPeer(store, id)?.leader === leader.id));
+    return isFollowed && hasQuorum(majorities(region, running.map((store) => store.id)));
+  };
   return listRegions(now).filter((view) => !isLed(view)).length;
 }
 

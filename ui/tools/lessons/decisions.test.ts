@@ -9,11 +9,12 @@ import { readLogs } from "../../src/model/logTable/storeLogs";
 import { listPeers, logEnd } from "../../src/model/state/regions";
 import type { Cluster } from "../../src/model/state/state";
 import { findCommitBlockers } from "../../src/model/words/describe/commitBlockers";
-import { describeVoter } from "../../src/model/words/describe/quorum";
+import { describeLoss, describeVoter } from "../../src/model/words/describe/quorum";
 import { eventsOfHistory, MomentReader } from "../../src/model/words/moments/moments";
 import { describeReversal, judgeClassVote } from "../../src/model/words/outcome/reversedVote";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { layoutTable } from "../../src/view/logTable/tableLayout";
+import { analyzer } from "../testing/analyzer";
 import { playLesson, simulate } from "./simulatedRun";
 
 const elect = ["stores 3", "timeout S1", "until S1 leads", "0.3 s"];
@@ -131,6 +132,11 @@ it("a new leader whose heartbeats are lost can commit while its followers write 
   const { cluster } = await simulate("stores 3", "lose heartbeat", "timeout S1", "until S2 has entry 1 and S3 has entry 1");
   expect(cluster.messages).toEqual([]);
   expect(describeVoter(cluster, 1, 1)).toBe("leads and can commit");
+});
+
+it("nothing is predicted about the loss of a leader that has just sent a membership change", async () => {
+  const { cluster } = await simulate(...elect, "remove S2");
+  expect(describeLoss(cluster, 1, [1], analyzer.predict)[0]).toMatch(/^The members are changing/);
 });
 
 describe("an entry whose leader has crashed", () => {

@@ -173,6 +173,16 @@ test("a leader is not said to commit if a rival has left a longer log of its ter
   expect(describeVoter(script.events.reduce(applyEvent, noCluster), 1, 1)).toBe("leads; not known whether it can commit");
 });
 
+test("a leader does not count on voters that are in a newer term", () => {
+  const script = new EventScript();
+  script.changeRole(1, Role.LEADER, 1, { vote: 1, leader: 1 });
+  const prospects = [2, 3].map((id) => {
+    script.changeRole(id, Role.FOLLOWER, 2);
+    return describeVoter(script.events.reduce(applyEvent, noCluster), 1, 1);
+  });
+  expect(prospects).toEqual(["leads and can commit", "leads, but too many voters are in a newer term"]);
+});
+
 test("two leaders of one term that append at the same index get a sentence each", () => {
   const script = new EventScript();
   for (const id of [1, 2]) script.changeRole(id, Role.LEADER, 1, { vote: id, leader: id });

@@ -12,7 +12,7 @@ import { compareLogs, decideLogOf, type LogDecision } from "./logs";
 import { isChanged } from "./ruleId";
 import { mayElectTwo } from "./vote";
 
-type CommitProspect = "commits" | "leads a minority" | "entries unsaved" | "needs all" | "commit unknown";
+type CommitProspect = "commits" | "leads a minority" | "outdated" | "entries unsaved" | "needs all" | "commit unknown";
 type LogProspect = "wins" | "wins by change" | "behind" | "loses by change" | "unknown";
 type ElectionProspect = LogProspect | "in a minority" | "votes unsaved" | "no voter";
 export type Prospect = CommitProspect | ElectionProspect | "down" | "paused" | "empty" | "stopping";
@@ -56,7 +56,9 @@ function decideByReplies(cluster: Cluster, leader: Peer): CommitProspect {
     canTalk(cluster, regionId, storeId, id, [MessageType.APPEND, MessageType.APPEND_RESPONSE]) && !waitsForHeartbeat(cluster, leader, id);
   const reached = votersAll(leader.region).filter((id) => id === storeId || isReached(id));
   if (!isMajority(leader, reached)) return "leads a minority";
-  const saving = reached.filter((id) => canSave(cluster, id) && !lacksAcknowledged(leader, findPeerOn(cluster, id, regionId)));
+  const loyal = reached.filter((id) => (findPeerOn(cluster, id, regionId)?.term ?? 0) <= leader.term);
+  if (!isMajority(leader, loyal)) return "outdated";
+  const saving = loyal.filter((id) => canSave(cluster, id) && !lacksAcknowledged(leader, findPeerOn(cluster, id, regionId)));
   const { commits, reason } = decideCommit(leader, leader.term, saving, cluster.config?.bugs);
   if (!commits) return reason === "not all" ? "needs all" : "entries unsaved";
   const ready = saving.filter((id) => !mayAwaitSplit(cluster, id, regionId));

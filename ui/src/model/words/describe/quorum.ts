@@ -5,8 +5,8 @@ import type { Predict } from "../../decisions/forecast";
 import { decideProspect, type Prospect } from "../../decisions/prospect";
 import { decideSurvival, haveConflict } from "../../decisions/survival";
 import { isJoint, quorum, votersAll } from "../../state/members";
-import { findPeerOn, listRegions } from "../../state/regions";
-import type { Cluster, Region } from "../../state/state";
+import { findLeader, findPeerOn, listRegions } from "../../state/regions";
+import type { Cluster, Peer, Region } from "../../state/state";
 import { listStores } from "./names";
 import { describeSurvival } from "./survival";
 
@@ -17,6 +17,7 @@ const prospects: Readonly<Record<Prospect, string>> = lazyTexts({
   stopping: () => t("will stop at its next sync"),
   commits: () => t("leads and can commit"),
   "leads a minority": () => t("leads, but reaches no majority"),
+  outdated: () => t("leads, but too many voters are in a newer term"),
   "entries unsaved": () => t("leads, but no majority can save its entries"),
   "needs all": () => t("leads, but cannot commit: the changed rule needs every voter"),
   "commit unknown": () => t("leads; not known whether it can commit"),
@@ -64,5 +65,9 @@ function describeTolerance(voters: number): string {
 /** Whether some stores know different members, or have an entry that will change them. */
 function isChanging(cluster: Cluster, region: Region, storeIds: readonly number[]): boolean {
   const peers = storeIds.flatMap((id) => findPeerOn(cluster, id, region.id) ?? []);
-  return isJoint(region) || peers.some((p) => p.region.confVer !== region.confVer || p.entries.some((e) => e.index > p.applied && e.type === EntryType.CONF_CHANGE));
+  const hasChange = (p: Peer) => p.entries.some((e) => e.index > p.applied && e.type === EntryType.CONF_CHANGE);
+  // Even if the leader is lost, its entry may be on its way to the others.
+  const leader = findLeader(cluster, region.id);
+  if (isJoint(region) || (leader && hasChange(leader))) return true;
+  return peers.some((p) => p.region.confVer !== region.confVer || hasChange(p));
 }

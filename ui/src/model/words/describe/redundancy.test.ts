@@ -36,6 +36,10 @@ interface SharedCase {
 }
 
 describe("redundancy", () => {
+  it("does not count a leader that has left its region", () => {
+    expect(of([three, [2, 3, 4]])?.label).toBe("No leader in 1 of 2 regions");
+  });
+
   it.each(cases as readonly SharedCase[])("agrees with `raftplay ctl status` on which regions lack a replica: $name", (c) => {
     const members = c.regions.map((r): Members => {
       const as = (role: PeerRole, stores: number[] = []) => stores.map((id) => [id, role] as const);

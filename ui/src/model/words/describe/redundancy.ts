@@ -1,9 +1,9 @@
 /** Whether the regions have all their replicas. */
 import { t } from "../../../i18n";
 import { storeNames } from "./names";
-import { hasQuorum, isVoter, majorities, voters } from "../../state/members";
+import { hasQuorum, isVoter, majorities, memberOn, voters } from "../../state/members";
 import type { Cluster, Region, RegionStatus, ReplicaState } from "../../state/state";
-import { findPeer, replicatesTo, type RegionView } from "../../state/regions";
+import { findPeer, findPeerOn, replicatesTo, type RegionView } from "../../state/regions";
 import { formatSize, joinClauses, withDetail } from "../format";
 import type { LostReplicas } from "../../../pb/sessionpb/v1/session_pb";
 
@@ -105,7 +105,9 @@ function leaderlessLabel(cluster: Cluster, regions: readonly RegionView[], repor
   const isLed = ({ id, region }: RegionView): boolean => {
     // A member of etcd that is out of reach may well be running.
     const running = cluster.stores.filter((s) => (s.up || s.outOfReach) && !cutOff.has(`${id} ${s.id}`));
-    const knowsLeader = running.some((s) => s.up && (findPeer(s, id)?.leader ?? 0) > 0);
+    // Followers still name a leader that has removed itself.
+    const hasReplica = (storeId: number) => memberOn(region, storeId) ?? findPeerOn(cluster, storeId, id);
+    const knowsLeader = running.some((s) => s.up && hasReplica(findPeer(s, id)?.leader ?? 0));
     return knowsLeader && hasQuorum(majorities(region, running.map((s) => s.id)));
   };
   const leaderless = cluster.allRegions
