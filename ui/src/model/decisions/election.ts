@@ -87,11 +87,13 @@ function isOver(cluster: Cluster, regionId: number, term: number): boolean {
   );
 }
 
-function hasHadLeader(cluster: Cluster, regionId: number, term: number): boolean {
-  return listPeers(cluster, regionId).some(
-    (peer) =>
-      (peer.term === term && (peer.leader > 0 || peer.role === Role.LEADER)) || peer.entries.findLast((e) => e.term <= term)?.term === term,
-  );
+function mayHaveHadLeader(cluster: Cluster, regionId: number, term: number): boolean {
+  return listPeers(cluster, regionId).some((peer) => {
+    const knowsLeader = peer.term === term && (peer.leader > 0 || peer.role === Role.LEADER);
+    const hasEntry = peer.entries.findLast((e) => e.term <= term)?.term === term;
+    const mayHaveCompactedEntry = (peer.snapshotTerm ?? 0) >= term;
+    return knowsLeader || hasEntry || mayHaveCompactedEntry;
+  });
 }
 
 /** The election that an event leaves without a winner. message: the one that the event is about. */
@@ -105,7 +107,7 @@ export function findFailedElection(before: Cluster, { body }: Event, after: Clus
   for (const { regionId, storeId, term } of peers.filter(({ role }) => role === Role.CANDIDATE)) {
     const isNew = findPeerOn(before, storeId, regionId)?.term !== term;
     if (!isOver(after, regionId, term) || (!isNew && isOver(before, regionId, term))) continue;
-    if (!hasHadLeader(after, regionId, term)) return { regionId, term, candidates: candidatesOf(after, regionId, term) };
+    if (!mayHaveHadLeader(after, regionId, term)) return { regionId, term, candidates: candidatesOf(after, regionId, term) };
   }
   return undefined;
 }
