@@ -97,6 +97,11 @@ export const voterForms: readonly Form<VoterContext>[] = [
     form: `{store}: leads, but ${reason}`,
     check([store], c) {
       const [now, later] = [peerOf(c, store)!, findLeader(c.truth.later, c.regionId)];
+      const isNewer = (id: number) => (c.truth.peer(id, c.regionId)?.term ?? 0) > now.term;
+      const voters = votersAll(now.region);
+      const helpers = voters.filter((id) => !isNewer(id) && isUndisturbed(c, now.storeId, id));
+      const termsMatter = voters.some(isNewer) && !hasQuorum(majorities(now.region, helpers));
+      if (reason.includes("newer term") && !termsMatter) return "the voters' terms are not the obstacle";
       // Stores that it no longer reaches have acknowledged entries, or will after their write. These may need only one more.
       const writing = listPeers(c.truth.now, c.regionId).filter((p) => p !== now && p.leader === now.storeId && p.syncedIndex < p.lastIndex);
       const acknowledged = Math.max(now.commit, ...writing.map((p) => p.lastIndex), ...now.progress.filter((p) => p.storeId !== now.storeId).map((p) => p.match));

@@ -1,8 +1,9 @@
 /** What the page says in situations that random runs seldom reach. */
+import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { findCommitStatus, wasEverCommitted } from "../../src/model/decisions/commit";
+import { findCommitStatus, storesWithDurableEntry, wasEverCommitted } from "../../src/model/decisions/commit";
 import { extendHistory, startHistory, type History } from "../../src/model/history/history";
-import { applyEvent } from "../../src/model/state/reducer/clusterReducer";
+import { applyEvent, clusterFromKeyframe } from "../../src/model/state/reducer/clusterReducer";
 import { findPeerOn } from "../../src/model/state/regions";
 import { noCluster } from "../../src/model/state/state";
 import { describeLoss, describeVoter } from "../../src/model/words/describe/quorum";
@@ -11,7 +12,7 @@ import { RuleReader } from "../../src/model/words/rules/ruleReader";
 import { eventsOf, Past } from "../../src/model/words/why/past";
 import { questionsAbout } from "../../src/model/words/why/questions";
 import { Outcome } from "../../src/pb/errorpb/v1/errorpb_pb";
-import { Role, type RunStarted } from "../../src/pb/sessionpb/v1/event_pb";
+import { KeyframeSchema, Role, type RunStarted } from "../../src/pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { analyzer } from "./analyzer";
 import { entry, EventScript, peerId, put, region, storeStates } from "./eventScript";
@@ -195,4 +196,40 @@ test("a leader whose followers have not applied its region's split is not said t
   const peer = { region: region(2, [1, 2, 3]), peerId: 201n, role: Role.LEADER, term: 2n, firstIndex: 1n };
   script.add(1, { case: "peerCreated", value: { peer, parentRegionId: 1n } });
   expect(describeVoter(script.events.reduce(applyEvent, noCluster), 2, 1)).toBe("leads; not known whether it can commit");
+});
+
+test.each([
+  ["is synced", 5n, 2n, [1, 2]],
+  ["is not synced yet", 2n, 2n, [1]],
+  ["ends in an older term", 5n, 1n, [1]],
+])("the disks that have an entry, if a snapshot %s", (_, syncedIndex, snapshotTerm, holders) => {
+  const script = withLogs([1, 2], [1, 1], [1]);
+  const peer = { region: region(1, [1, 2, 3]), peerId: peerId(2), firstIndex: 6n, lastIndex: 5n, syncedIndex, snapshotTerm };
+  script.add(2, { case: "snapshotRestored", value: { peer } });
+  expect(storesWithDurableEntry(script.events.reduce(applyEvent, noCluster), 1, { index: 2, term: 2 })).toEqual(holders);
+});
+
+test.each([
+  [2, 0],
+  [3, 4],
+])("with a log of term %i, a repeated vote request of term 3 leaves the timer at %i", (logTerm, elapsedTicks) => {
+  const script = withLogs([2], [2, logTerm], [2]);
+  script.changeRole(2, Role.FOLLOWER, 3, { vote: 1, leader: 1 });
+  script.add(2, { case: "ticked", value: { timers: [{ regionId: 1n, elapsedTicks: 4, timeoutTicks: 20 }] } });
+  ask(script, 2n, 2n);
+  expect(findPeerOn(script.events.reduce(applyEvent, noCluster), 2, 1)!.timer.elapsedTicks).toBe(elapsedTicks);
+});
+
+test.each([
+  [[], "uncommitted"],
+  [[Bug.IGNORE_LOGS_IN_VOTES], "unknown"],
+])("after a keyframe without commit points, with the changes %j, an entry beyond the leader's commit is %s", (bugs, status) => {
+  const script = withLogs([1, 3], [1, 2, 2], [1, 3]);
+  script.changeRole(1, Role.LEADER, 3, { vote: 1, leader: 1 });
+  script.add(1, { case: "committed", value: { regionId: 1n, index: 2n } });
+  const { config, stores } = script.events[0].body.value as RunStarted;
+  stores[0].peers[0].commit = 1n;
+  const keyframe = create(KeyframeSchema, { timeMicros: 1n, config: { ...config!, seed: 1n, bugs }, stores });
+  const cluster = script.events.slice(1).reduce(applyEvent, clusterFromKeyframe(keyframe));
+  expect(findCommitStatus(cluster, findPeerOn(cluster, 2, 1)!, 3)).toBe(status);
 });

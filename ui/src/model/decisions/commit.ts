@@ -54,11 +54,18 @@ export function isCounted(leader: Peer, storeId: number, index: number, newMatch
   return Math.max(match, newMatch) >= index;
 }
 
-/** The stores whose disks have an entry, or a snapshot that covers its index. */
-export function storesWithDurableEntry(cluster: Cluster, regionId: number, { index, term }: LogPosition): number[] {
+/** The stores whose disks have an entry, in the log or in a snapshot. */
+export function storesWithDurableEntry(cluster: Cluster, regionId: number, entry: LogPosition): number[] {
   return listPeers(cluster, regionId)
-    .filter((peer) => !peer.uninitialized && peer.syncedIndex >= index && (index < peer.firstIndex || termAt(peer, index) === term))
+    .filter((peer) => !peer.uninitialized && isDurable(peer, entry))
     .map(({ storeId }) => storeId);
+}
+
+function isDurable(peer: Peer, { index, term }: LogPosition): boolean {
+  const snapshotIndex = peer.firstIndex - 1;
+  if (index > snapshotIndex) return peer.syncedIndex >= index && termAt(peer, index) === term;
+  // Until a received snapshot is synced, the disk has the old log. A snapshot that ends in an older term is of a conflicting log.
+  return peer.syncedIndex >= snapshotIndex && (termAt(peer, snapshotIndex) ?? term) >= term;
 }
 
 /** known: the entry is committed, and its store knows that. unaware: it is committed, but its store does not know. */
@@ -103,8 +110,10 @@ export class CommittedLog {
     this.#end = end;
     this.#allEnds = point ? [end, point, ...(point.rivals ?? [])] : [end];
     this.#holders = peers.filter((peer) => termAt(peer, end.index) === end.term);
+    // By Raft's rules, a leader's commit includes all earlier ones.
+    const includesEarlier = !cluster.lacksEarlierCommits || areCommitsFinal(cluster);
     // Only a simulation has a seed. A live leader can die before it has reported its last commit.
-    this.#isComplete = Boolean(cluster.config?.seed) && point !== undefined && point.term > 0;
+    this.#isComplete = Boolean(cluster.config?.seed) && point !== undefined && point.term > 0 && includesEarlier;
   }
 
   /** The term of the committed entry at an index; undefined if there is none, or it is not known. */

@@ -39,6 +39,8 @@ export interface Cluster {
   readonly balance?: BalanceProgress;
   /** By region id, ascending. A region has none before the page has seen one of its commits. */
   readonly commitPoints?: readonly CommitPoint[];
+  /** The page has joined at a keyframe without commit points, so it may not know of a commit that a crash has made a store forget. */
+  readonly lacksEarlierCommits?: boolean;
 }
 
 export interface LogPosition {

@@ -6,7 +6,7 @@ import type { Config } from "../../../pb/sessionpb/v1/run_pb";
 import { clockAfterSet, clockFromProto } from "../clock";
 import { forRegion } from "../commandRouting";
 import { withHold, withDueTime } from "../messagePosition";
-import { findPeerOn } from "../regions";
+import { findPeerOn, termAt } from "../regions";
 import type { Cluster, LostMessage, Message, Operation, Peer, Store, Timer } from "../state";
 import { mergeProgress, messageFromProto, operationFromProto, storeFromProto, timerFromProto, violationFromProto } from "./fromProto";
 import { replaceAt, withPeer, withStore } from "./immutableUpdates";
@@ -20,6 +20,7 @@ export const violationsMax = 100;
 
 /** The state in a keyframe. */
 export function clusterFromKeyframe(keyframe: Keyframe): Cluster {
+  const hasCommitted = keyframe.timeMicros > 0n && keyframe.stores.some(({ peers }) => peers.some(({ commit }) => commit > 0n));
   return withStores(
     {
       seq: Number(keyframe.seq),
@@ -33,6 +34,7 @@ export function clusterFromKeyframe(keyframe: Keyframe): Cluster {
       peerStores: new Map(),
       balance: keyframe.balance,
       commitPoints: keyframe.commitPoints.map(({ regionId, index, term }) => ({ regionId: Number(regionId), index: Number(index), term: Number(term) })),
+      ...(hasCommitted && keyframe.commitPoints.length === 0 ? { lacksEarlierCommits: true } : {}),
     },
     keyframe.stores,
   );
@@ -241,8 +243,8 @@ function addOperation(operations: readonly Operation[], started: Operation): rea
 /** A follower restarts its timer when it hears its leader, or grants the same vote again. No event shows either. */
 function restartsTimer(peer: Peer, { type, term, from }: Message): boolean {
   if (peer.role !== Role.FOLLOWER || peer.term !== term) return false;
-  // Once it knows a leader, its log may be ahead of the one in the request.
-  return type !== MessageType.VOTE || (peer.vote === from && peer.leader === 0);
+  // Once it has an entry of this term, its log is ahead of the one in the request.
+  return type !== MessageType.VOTE || (peer.vote === from && termAt(peer, peer.lastIndex) !== term);
 }
 
 /** A granted vote counts for the (pre-)candidate that receives it. */

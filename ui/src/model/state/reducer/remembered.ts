@@ -34,8 +34,8 @@ export function withLostVote(before: Cluster, peer: Peer, inCrash = false): Peer
   const was = before.config?.bugs.length ? findPeerOn(before, peer.storeId, peer.regionId) : undefined;
   if (was?.peerId !== peer.peerId) return peer;
   const losesVote = was.vote > 0 && (peer.term < was.term || (peer.term === was.term && peer.vote === 0));
-  // A vote that a crash has taken may never have been sent, so one that is cleared matters more.
-  const mattersMore = was.term > (was.lostVote?.term ?? 0) || (was.lostVote?.inCrash && !inCrash);
-  const lostVote = losesVote && mattersMore ? { term: was.term, vote: was.vote, inCrash } : was.lostVote;
+  // A vote that a crash has taken may never have been sent, so one that the store has cleared explains more.
+  const replacesEarlier = was.term > (was.lostVote?.term ?? 0) || (was.lostVote?.inCrash && !inCrash);
+  const lostVote = losesVote && replacesEarlier ? { term: was.term, vote: was.vote, inCrash } : was.lostVote;
   return lostVote ? { ...peer, lostVote } : peer;
 }
