@@ -188,9 +188,9 @@ export class LessonPlayer {
     this.#changed();
   }
 
-  /** Why the current task does not allow an action, in a sentence; "" if it does. The caller then carries it out with act. */
-  admit(action: Action): string {
-    return this.step.task ? taskRefusal(this.step.task.rules, action, this.taskAttempt ? this.actions : 0, this.#limits) : "";
+  /** Why the current task does not allow a command's actions, in a sentence; "" if it does. The caller then carries each out with act. */
+  admit(...actions: readonly Action[]): string {
+    return this.step.task ? taskRefusal(this.step.task.rules, actions, this.taskAttempt ? this.actions : 0, this.#limits) : "";
   }
 
   /** Carries out an action of the reader, and shows what comes of it. send: gives it to the cluster. */
@@ -386,12 +386,12 @@ export class LessonPlayer {
   async #runCommand({ line, text }: ScriptLine): Promise<void> {
     const { actions, mistake } = this.parse(text);
     if (mistake) this.#report(line, mistake);
+    const refusal = this.#attempting && this.step.task ? taskRefusal(this.step.task.rules, actions, this.actions, this.#limits) : "";
+    if (refusal) {
+      this.refusal = refusal;
+      return;
+    }
     for (const action of actions) {
-      const refusal = this.#attempting && this.step.task ? taskRefusal(this.step.task.rules, action, this.actions, this.#limits) : "";
-      if (refusal) {
-        this.refusal = refusal;
-        return;
-      }
       this.actions++;
       await this.#send(line, { case: "act", value: { action } });
     }

@@ -44,13 +44,19 @@ export function ruleWarnings({ ruleWords }: Lesson): Mistake[] {
   }));
 }
 
-/** Why a task does not allow an action, in a sentence; "" if it does. done: the number of actions since the task began. */
-export function taskRefusal(rules: TaskRules, action: Action, done: number, limits: CommandLimits): string {
-  const excluded = findExcluded(rules.without, action, limits.cluster ?? noCluster);
+/** Why a task does not allow the actions of a command, in a sentence; "" if it does. done: the number of actions since the task began. */
+export function taskRefusal(rules: TaskRules, actions: readonly Action[], done: number, limits: CommandLimits): string {
+  if (actions.length === 0) return "";
+  const excluded = actions.map((action) => findExcluded(rules.without, action, limits.cluster ?? noCluster)).find(Boolean);
   if (excluded) return t("This task has to be solved without {command}.", { command: excluded });
-  if (rules.only.length > 0 && !isAmong(rules.only, action, limits)) return t("This task allows only {commands}.", { commands: formatSeries(rules.only) });
+  const isAllowed = rules.only.length === 0 || actions.every((action) => isAmong(rules.only, action, limits));
+  if (!isAllowed) return t("This task allows only {commands}.", { commands: formatSeries(rules.only) });
   if (rules.commandsMax > 0 && done >= rules.commandsMax) {
     return tn(rules.commandsMax, "This task allows one command. Start it again to try something else.", "This task allows {count} commands. Start it again to try something else.");
+  }
+  const left = rules.commandsMax - done;
+  if (rules.commandsMax > 0 && actions.length > left) {
+    return t("That counts as {count} commands, and this task allows only {left} more.", { count: actions.length, left });
   }
   return "";
 }

@@ -38,9 +38,19 @@ test.each([
   const isAllowed = (line: string): boolean => {
     const actions = commandActions(parseCommand(line, run.limits), run.cluster, 1);
     expect(actions, line).not.toEqual([]);
-    return actions.every((action) => taskRefusal(rules, action, 0, run.limits) === "");
+    return taskRefusal(rules, actions, 0, run.limits) === "";
   };
   expect([...allowed, ...refused].filter(isAllowed)).toEqual(allowed);
+});
+
+test.each([
+  ["at most 2 commands", ""],
+  ["at most 1 command", "That counts as 2 commands, and this task allows only 1 more."],
+  ["only add store", "This task allows only add store."],
+])("a task with %s judges all actions of a command at once", (rule, refusal) => {
+  const { rules } = lessonWith(rule).steps[0].task!;
+  const actions = commandActions(parseCommand("add S6", run.limits), run.cluster, 1);
+  expect(taskRefusal(rules, actions, 0, run.limits)).toBe(refusal);
 });
 
 test("an unknown word in a rule gets a warning with its line, and is no mistake", () => {

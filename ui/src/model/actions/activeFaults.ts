@@ -1,11 +1,11 @@
 /** The faults that are active in a cluster now, each with a description and the actions that repair it. */
 import { create } from "@bufbuild/protobuf";
-import { fromCore, t, tc, tn } from "../../i18n";
+import { t, tc, tn } from "../../i18n";
 import { HoldReason } from "../../pb/sessionpb/v1/event_pb";
 import { CrashMoment, DiskFault, NetworkSchema } from "../../pb/sessionpb/v1/fault_pb";
 import { skewMicros } from "../state/clock";
 import { describeScheduledCrash, describeStoreClock, describeDiskFault, describeDisk, describeFilter, describeNetwork, describePartition, linkLabel } from "../words/describe/faults";
-import { formatPercent, storeName } from "../words/describe/names";
+import { formatPercent, fromCoreWithNames, storeName } from "../words/describe/names";
 import { capitalize, formatDuration, formatList } from "../words/format";
 import { changedLinks, findPartition, type LinkState } from "../state/linkState";
 import type { Cluster, Store } from "../state/state";
@@ -143,7 +143,7 @@ export function storeFaults(cluster: Cluster, store: Store, nowMicros: number): 
     storeId: store.id,
   });
   const faults: Fault[] = [];
-  if (!store.up) faults.push(fault("down", store.stoppedReason ? t("{store} has stopped: {reason}", { store: who, reason: fromCore(store.stoppedReason) }) : t("{store} is down", { store: who }), t("Restart"), restartStore(store.id)));
+  if (!store.up) faults.push(fault("down", store.stoppedReason ? t("{store} has stopped: {reason}", { store: who, reason: fromCoreWithNames(store.stoppedReason) }) : t("{store} is down", { store: who }), t("Restart"), restartStore(store.id)));
   if (store.paused) faults.push(fault("paused", t("{store} is paused", { store: who }), tc("a store", "Resume"), resumeStore(store.id)));
   if (store.diskFault !== DiskFault.UNSPECIFIED) {
     faults.push(fault("disk", describeDiskFault(who, store.diskFault), t("Repair"), failDisk(store.id, DiskFault.UNSPECIFIED)));

@@ -115,7 +115,6 @@ export type ParsedCommand =
   | FaultCommand
   | ({ readonly kind: "clients" } & WorkloadCommand)
   | { readonly kind: "recover" }
-  /** The simulation parses the condition. */
   /** text: as it was typed. condition: as the simulation reads it. */
   | { readonly kind: "until"; readonly text: string; readonly condition: string; readonly once: boolean }
   /** Bug.UNSPECIFIED restores all rules. */

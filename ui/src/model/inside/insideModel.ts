@@ -1,12 +1,12 @@
 /** The inside of a store at one instant, as a value: what each part holds, in rows of text, and where the store is. */
-import { fromCore, msg, t, tc, tn } from "../../i18n";
+import { msg, t, tc, tn } from "../../i18n";
 import { LossReason } from "../../pb/sessionpb/v1/event_pb";
 import type { RaftCommandRequest, RaftCommandResponse } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { cutText, formatBytes } from "../state/bytes";
 import { formatRequest } from "../state/requests";
 import { describeMoreKeys, describeResponse, displayRoleLabel, messageKindLabel, storeName, storeNames } from "../words/describe";
 import { describeEntry } from "../words/describe/entries";
-import { describeKeyRange, formatEpoch } from "../words/describe/names";
+import { describeKeyRange, formatEpoch, fromCoreWithNames } from "../words/describe/names";
 import { formatCount, formatSeconds, formatSize, joinClauses, joinFacts, joinSentences, toSentence, withDetail } from "../words/format";
 import { displayRole, type DisplayRole } from "../state/members";
 import { findEntry, findPeer } from "../state/regions";
@@ -412,7 +412,7 @@ function withMore(cards: readonly Row[], count: number): Row[] {
 }
 
 function shortReason(reason: string): string {
-  return cut(fromCore(reason), reasonLengthMax);
+  return cut(fromCoreWithNames(reason), reasonLengthMax);
 }
 
 function cut(text: string, lengthMax: number): string {

@@ -73,7 +73,7 @@ function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson |
         ? ({ component: FirstMinute, label, layout: "opening" } as const)
         : { component: LessonCard, label };
     },
-    admit: (action) => learn.player?.admit(action) ?? "",
+    admit: (actions) => learn.player?.admit(...actions) ?? "",
     act: (action, send) => learn.player?.act(action, send) ?? send(),
     watchMet: (met) => learn.player?.watchMet(met),
     pick: (storeId) => learn.pick(storeId),

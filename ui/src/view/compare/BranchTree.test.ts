@@ -1,16 +1,19 @@
 /** The branches after a rule change, and after a reload for which the browser has stored no events. */
 import { create } from "@bufbuild/protobuf";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { click, find, findAll, seenDuring, select, send, settle, stores, textOf, until, usePage } from "../../../tools/testing/page";
 import { until as waitFor } from "../../../tools/testing/processWorker";
+import * as unseen from "../../lesson/unseenSimulation";
 import { crashStore } from "../../model/actions/builders";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import { RunSchema } from "../../pb/sessionpb/v1/run_pb";
 import { StateViewer } from "../../source/stateViewer";
 import { changeRule } from "../rules/changeRules";
+import { commands } from "../session/commands";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
 import { runs } from "../session/runs";
+import { comparison } from "./comparison.svelte";
 import { keepAsBranch } from "./keepAsBranch";
 
 usePage();
@@ -152,6 +155,28 @@ test.each([[["Continue with this one"]], [["End the comparison", "Open the other
     expect([counted(), down(), onScreen.config!.bugs]).toEqual([2, [4], []]);
   },
 );
+
+test("actions that are made while the other run is being opened stay in their runs", async () => {
+  const down = (): number[] => onScreen.cluster.stores.flatMap(({ id, up }) => (up ? [] : id));
+  await branchAtStart("crash S4");
+  await until("a store leads");
+  await click("Branches");
+  await click("Try both");
+  await select("Commands go to", "To the other run");
+  await changeRule(Bug.COMMIT_NEEDS_ALL, true);
+  await send("crash S5");
+  const { withUnseenSimulation } = unseen;
+  const repeating = vi.spyOn(unseen, "withUnseenSimulation").mockImplementationOnce(async (...args) => {
+    await commands.act(crashStore(1), "both");
+    return withUnseenSimulation(...args);
+  });
+  await comparison.continueWithOther();
+  repeating.mockRestore();
+  await settle();
+  expect.soft(down()).toEqual([1, 4, 5]);
+  await playback.switchBranch(2);
+  expect(down()).toEqual([1, 4]);
+});
 
 test("the other run does not become a branch of a run that begins while it is being kept", async () => {
   await until("a store leads");

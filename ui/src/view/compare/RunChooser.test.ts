@@ -20,8 +20,10 @@ import { until as waitFor } from "../../../tools/testing/processWorker";
 import { crashStore } from "../../model/actions/builders";
 import type { Cluster } from "../../model/state/state";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
+import { editedBytesMax } from "../keys/typedBytes";
 import { changeRule } from "../rules/changeRules";
 import { dialogs } from "../session/dialogs.svelte";
+import { extensions } from "../session/extensions";
 import { onScreen } from "../session/onScreen.svelte";
 import { sharedSelection } from "../session/sharedSelection.svelte";
 import { choose as chooseItem } from "../shell/controls.svelte";
@@ -180,6 +182,18 @@ test("Keys says that a deletion has failed in the other run", async () => {
   expect(textOf(find("dialog", "Keys"))).toMatch(/Deleted city\. In the other run: .*Oslo/);
 });
 
+test("Keys leaves a value of the other run that is too large to restore", async () => {
+  await send(`put city ${"x".repeat(editedBytesMax + 1)}`);
+  await goTo("To both runs");
+  await until("0.3 s pass");
+  dialogs.keyTable = true;
+  await settle();
+  await click(find("button", /^Delete/, find("dialog", "Keys")));
+  await until("0.3 s pass");
+  expect(inEach(({ stores }) => stores[0].peers[0].keys.length)).toEqual([0, 1]);
+  expect(textOf(find("dialog", "Keys"))).toContain("Deleted city. In the other run:");
+});
+
 test("a region that only the other run has is not said to be shown", async () => {
   await send("split m");
   await goTo("To both runs");
@@ -214,6 +228,15 @@ test("a command adds a store only to the run that lacks it", async () => {
   await goTo("To both runs");
   await send("add S6");
   expect(inEach(({ stores }) => stores.length)).toEqual([6, 6]);
+});
+
+test("nothing of a command is done if its second action is not allowed", async () => {
+  await goTo("To both runs");
+  const remove = extensions.use({ admit: (actions) => (actions.every(({ action }) => action.case === "addStore") ? "" : "Not now.") });
+  await send("add S6");
+  remove();
+  expect(textOf()).toContain("Not now.");
+  expect(inEach(({ stores }) => stores.length)).toEqual([5, 5]);
 });
 
 test("an action on the other stage has an outcome, whichever run is chosen", async () => {

@@ -26,7 +26,7 @@ import { playback } from "../session/playback";
 import { runs } from "../session/runs";
 import { keepAsBranch, logOf } from "./keepAsBranch";
 import { Reading } from "./reading";
-import { repeatBranches } from "./repeatBranches";
+import { repeatWithBranches } from "./repeatBranches";
 
 interface Difference {
   /** The first event of each run that the other one lacks. */
@@ -189,7 +189,7 @@ export class Comparison implements OtherRun {
   #offer(run: Run): void {
     notices.current = {
       tone: "info",
-      sentence: t("The other run was started separately, so it is not kept as a branch."),
+      sentence: t("The other run did not branch off from this one, so it is not kept as a branch."),
       action: { label: t("Open the other run"), run: () => void this.#openInstead(run) },
       waits: true,
     };
@@ -201,7 +201,7 @@ export class Comparison implements OtherRun {
     if (await this.#continueAsBranch()) return;
     const reply = await this.#other?.send({ case: "exportRun", value: {} });
     if (signal.aborted) return;
-    if (reply?.result.case === "run") await this.#openInstead(reply.result.value);
+    if (reply?.result.case === "run") await this.#openInstead(reply.result.value, this.#other);
     else this.#stop();
   }
 
@@ -217,22 +217,30 @@ export class Comparison implements OtherRun {
     return true;
   }
 
-  /** Replaces the session's run. If that has branches, they are repeated with the new run's settings, and it becomes one of them. */
-  async #openInstead(run: Run): Promise<void> {
-    const { signal, runNumber } = onScreen;
-    const change = (config: Config): void => void Object.assign(config, run.config);
+  /**
+   * Replaces the session's run. If that has branches, they are repeated with the new run's settings, and it becomes one of them.
+   * shownBy: the simulation in which the user can still act on the new run meanwhile.
+   */
+  async #openInstead(wanted: Run, shownBy?: Simulation | null): Promise<void> {
+    const { signal } = onScreen;
+    const own = await repeatWithBranches((config) => Object.assign(config, wanted.config));
+    const latest = shownBy === this.#other ? await shownBy?.send({ case: "exportRun", value: {} }) : null;
+    if (!own || signal.aborted) return;
+    const run = latest?.result.case === "run" ? latest.result.value : wanted;
+    const { branches } = own;
     const options = { restorePosition: true, keepPrevious: true };
-    const own = await runs.exportRun();
-    // Other settings may not allow a branch's actions. The previous run can then still be restored.
-    const branches = await repeatBranches(change).catch(() => undefined);
-    if (signal.aborted || runNumber !== onScreen.runNumber) return;
     this.#stop();
-    if (!own || !branches) return runs.reset(run, options);
+    if (branches === undefined) return runs.reset(run, options);
+    if (branches === null) {
+      const sentence = t("The branches could not be repeated with the other run’s settings. Only the previous run has them.");
+      return runs.reset(run, { ...options, sentence });
+    }
     const sentence = t("All branches were repeated with the other run’s rules and settings.");
-    await runs.reset(repeatedRun(own, change), { ...options, branches, sentence });
+    await runs.reset(own.run, { ...options, branches, sentence });
     if (signal.aborted) return;
     await this.withRun(run, run.config!);
-    this.#isFork = equals(ConfigSchema, run.config!, (await runs.exportRun())?.config ?? own.config!);
+    const opened = (await runs.exportRun())?.config;
+    this.#isFork = opened !== undefined && equals(ConfigSchema, run.config!, opened);
     this.follow(Number(run.nowMicros));
     await this.#moving;
     await this.#continueAsBranch();

@@ -8,11 +8,31 @@ import { onScreen } from "../session/onScreen.svelte";
 import { runs, type KeptBranches } from "../session/runs";
 import { listBranches } from "./branches.svelte";
 
+interface Repetition {
+  readonly run: Run;
+  /** Undefined if the run has none, and null if they could not be repeated. */
+  readonly branches: KeptBranches | null | undefined;
+}
+
+/** The run on the screen and its branches, with other settings. Resolves with undefined if the user has left that run meanwhile. */
+export async function repeatWithBranches(change: (config: Config) => void): Promise<Repetition | undefined> {
+  const { runNumber, signal } = onScreen;
+  const run = await runs.exportRun();
+  if (!run?.config || signal.aborted) return undefined;
+  const outline = (): string => [onScreen.status?.branchId, onScreen.status?.actions].join();
+  const before = outline();
+  const branches = await repeatBranches(change).catch(() => null);
+  if (signal.aborted || runNumber !== onScreen.runNumber) return undefined;
+  // The user has acted meanwhile, which must not be lost.
+  if (outline() !== before) return repeatWithBranches(change);
+  return { run: repeatedRun(run, change), branches };
+}
+
 /**
  * Each branch keeps its actions, and the times at which it begins and ends. Other rules give other
  * events, so a second simulation finds out which events are at those times. Rejects if that fails.
  */
-export async function repeatBranches(change: (config: Config) => void): Promise<KeptBranches | undefined> {
+async function repeatBranches(change: (config: Config) => void): Promise<KeptBranches | undefined> {
   const kept = runs.keepBranches();
   if (!kept) return undefined;
   // A default name comes from a branch's events, which the page gets only when the user goes there.

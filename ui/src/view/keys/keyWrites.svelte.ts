@@ -206,7 +206,8 @@ async function changeForOtherRun(change: KeyChange): Promise<KeyChange> {
   const { key, after } = change;
   const [here, there] = await Promise.all([readValue(key, "this"), readValue(key, "other")]);
   const isSame = here && there ? compareBytes(here, there) === 0 : here === there;
-  return isSame ? change : { key, before: there, after };
+  // A value that could not be read could not be restored, so it must not be overwritten.
+  return isSame || there === undefined ? change : { key, before: there, after };
 }
 
 /** Resolves with null if the key does not exist, and with undefined if its value is not known. */

@@ -1,12 +1,11 @@
 /** Repeats the playground's run under other rules. A rule holds for a whole run, so that the run's link says all there is to say. */
 import { t } from "../../i18n";
-import { repeatedRun } from "../../model/runs/repeatedRun";
 import { paperOptions } from "../../model/state/paperSettings";
 import { changesARule } from "../../model/decisions/ruleId";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { openComparison } from "../compare/openComparison";
-import { repeatBranches } from "../compare/repeatBranches";
+import { repeatWithBranches } from "../compare/repeatBranches";
 import { chosenRun } from "../session/chosenRun.svelte";
 import { commands } from "../session/commands";
 import { contributions } from "../session/contributions.svelte";
@@ -57,17 +56,12 @@ async function repeatWith(change: (config: Config) => void, sentence: string): P
 }
 
 async function repeatThisRun(change: (config: Config) => void, sentence: string): Promise<void> {
-  const { playing: play, runNumber, signal } = onScreen;
-  const run = await runs.exportRun();
-  if (!run?.config || signal.aborted) return;
-  const outline = (): string => [onScreen.status?.branchId, onScreen.status?.actions].join();
-  const before = outline();
-  const branches = await repeatBranches(change).catch(() => null);
-  if (signal.aborted || runNumber !== onScreen.runNumber) return;
+  const play = onScreen.playing;
+  const repeated = await repeatWithBranches(change);
+  if (!repeated) return;
+  const { run, branches } = repeated;
   if (branches === null) return notices.error(t("The branches of this run could not be repeated, so nothing has changed."));
-  // The user has acted meanwhile, which must not be lost.
-  if (outline() !== before) return repeatThisRun(change, sentence);
-  await runs.reset(repeatedRun(run, change), { restorePosition: true, keepPrevious: true, play, sentence, branches });
+  await runs.reset(run, { restorePosition: true, keepPrevious: true, play, sentence, branches });
 }
 
 /** Shows the same actions with all rules intact beside the run. */

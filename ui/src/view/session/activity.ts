@@ -84,8 +84,8 @@ export interface OtherRun {
 
 /** How an activity, or something that adds to it, takes part in what the user does. Here, too, the later one counts. */
 export interface Handlers {
-  /** Why an action is not allowed at present, in a sentence; "" if it is. All are asked. */
-  admit?(action: Action): string;
+  /** Why a command with these actions is not allowed at present, in a sentence; "" if it is. All are asked. */
+  admit?(actions: readonly Action[]): string;
   /** An action that is allowed waits for this. */
   beforeAct?(): Promise<void> | undefined;
   readonly otherRun?: OtherRun;

@@ -42,7 +42,7 @@ class Commands {
     const actionIn = (cluster: Cluster, isOther: boolean): Action => (typeof wanted === "function" ? wanted(cluster, isOther) : wanted);
     const cluster = other && run === "other" ? other.state.cluster : onScreen.cluster;
     const action = actionIn(cluster, run === "other");
-    if (!this.#admit(action)) return null;
+    if (!this.#admit([action])) return null;
     const preparing = current.last("beforeAct")?.();
     if (preparing) await preparing;
     const before = onScreen.seq;
@@ -73,8 +73,8 @@ class Commands {
   }
 
   /** Reports whether the user may do this now. If not, a notice says why. */
-  #admit(action: Action): boolean {
-    const refusal = current.parts.reduce((found, part) => found || (part.admit?.(action) ?? ""), "");
+  #admit(actions: readonly Action[]): boolean {
+    const refusal = current.parts.reduce((found, part) => found || (part.admit?.(actions) ?? ""), "");
     if (!refusal) return true;
     notices.error(refusal);
     this.#notice = notices.current;
@@ -87,7 +87,7 @@ class Commands {
     const here = choice === "other" ? [] : actionsIn(onScreen.cluster);
     const there = choice === "this" ? [] : actionsIn(current.last("otherRun")!.state.cluster);
     // A task must not refuse a command when half of it has been done.
-    if (!here.every((action) => this.#admit(action))) return null;
+    if (here.length > 1 && !this.#admit(here)) return null;
     const longer = here.length > there.length ? "this" : "other";
     for (let at = 0; at < Math.max(here.length, there.length); at++) {
       const run = at < Math.min(here.length, there.length) ? "both" : longer;

@@ -1,9 +1,9 @@
 /** Sentences about a store: what it has of a region, its log, and what it knows about the members. */
-import { fromCore, t, tc, tn } from "../../../i18n";
+import { t, tc, tn } from "../../../i18n";
 import { displayRole } from "../../state/members";
 import { findPeer } from "../../state/regions";
 import type { Cluster, Peer, Region, Store } from "../../state/state";
-import { describeKeyRange, describeMembers, formatEpoch, hasKnownTerm, storeName, storeRoleLabel } from "./names";
+import { describeKeyRange, describeMembers, formatEpoch, fromCoreWithNames, hasKnownTerm, storeName, storeRoleLabel } from "./names";
 import { formatMoment, joinFacts, withRemark } from "../format";
 
 /** "follower · term 3", "paused · leader", "no peer of region 2". */
@@ -19,7 +19,7 @@ export function describeRole(store: Store, regionId: number): string {
 export function describeStopped(store: Store, todayMicros: number): string {
   if (store.outOfReach) return t("It cannot be reached from here.");
   if (store.retired) return t("It is retired: it does not answer, and no region needs it.");
-  if (store.stoppedReason) return fromCore(store.stoppedReason);
+  if (store.stoppedReason) return fromCoreWithNames(store.stoppedReason);
   if (store.silentSinceMicros === undefined) return t("Its process is not running. Its disk keeps everything that was synced.");
   if (store.silentSinceMicros === 0) return t("It does not answer.");
   return t("It has not answered since {time}.", { time: formatMoment(store.silentSinceMicros, todayMicros) });

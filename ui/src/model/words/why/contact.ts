@@ -1,11 +1,12 @@
 /** Why a store hears nothing more from another one. */
-import { fromCore, t, tn } from "../../../i18n";
+import { t, tn } from "../../../i18n";
 import { HoldReason, LossReason, Role } from "../../../pb/sessionpb/v1/event_pb";
 import type { Config } from "../../../pb/sessionpb/v1/run_pb";
 import { storeName } from "../describe";
 import type { HistoryEvent } from "../../history/historyEvent";
 import { linkState } from "../../state/linkState";
 import { findBlockingFilter } from "../../state/messageFate";
+import { fromCoreWithNames } from "../describe/names";
 import type { Explanation } from "./answer";
 import { bodyOf, stepsDown, type Past } from "./past";
 import { withFullStop } from "../format";
@@ -58,7 +59,7 @@ export function stops(event: HistoryEvent, storeId: number, regionId: number): b
 export function explainStop(x: Explanation, event: HistoryEvent): void {
   const peer = x.past.peerBefore(event.seq, event.storeId, x.regionId);
   const leads = peer?.role === Role.LEADER;
-  const values = { store: storeName(event.storeId), term: peer?.term ?? 0, region: x.regionId, reason: fromCore(bodyOf(event, "storeStopped")?.reason ?? "") };
+  const values = { store: storeName(event.storeId), term: peer?.term ?? 0, region: x.regionId, reason: fromCoreWithNames(bodyOf(event, "storeStopped")?.reason ?? "") };
   switch (event.kind) {
     case "storeCrashed":
       return x.add(event, leads ? t("{store}, the leader of term {term}, crashes.", values) : withFullStop(t("{store} crashes", values)));
