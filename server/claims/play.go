@@ -48,6 +48,8 @@ func play(seed uint64, emit func(*situation)) {
 		w.Observe()
 	}
 	for w.Now() < joinMicros {
+		// The viewer sees replies that raft has made earlier, and that have waited for the disk.
+		rafts.keepsLines = w.Now() >= joinMicros-laterMicros
 		p.move()
 	}
 	rafts.keepsLines = true

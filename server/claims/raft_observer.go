@@ -38,7 +38,7 @@ type raftLine struct {
 type raftObserver struct {
 	decisions
 	world *sim.World
-	// keepsLines is set when the viewer joins.
+	// keepsLines is set shortly before the viewer joins.
 	keepsLines bool
 	candidates map[campaign]candidate
 	// latest has the logger of each peer's latest start, by region and peer.

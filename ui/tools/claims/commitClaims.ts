@@ -348,6 +348,16 @@ export const commitForms: readonly Form<EntryContext>[] = [
       return firstWrong(isLeader(c, leader), firstDelivery(c, time, rejection), isSent(c, stores));
     },
   })),
+  {
+    form: "{store} has yet to hear from {stores} about another append.",
+    check([leader, stores], c) {
+      const isUnderway = (type: MessageType, from: string, to: string) =>
+        c.truth.now.messages.some((m) => m.regionId === c.regionId && m.type === type && `S${m.from}` === from && `S${m.to}` === to);
+      const isAwaited = (id: number) =>
+        isUnderway(MessageType.APPEND, leader, `S${id}`) || isUnderway(MessageType.APPEND_RESPONSE, `S${id}`, leader);
+      return firstWrong(isLeader(c, leader), wrong(parseStores(stores).every(isAwaited), "no such message is on its way"));
+    },
+  },
   // Obstacles.
   {
     form: "{store} acknowledged entry {n} but does not have it, so it rejects later ones.",

@@ -22,7 +22,13 @@ function elected({ truth, regionId }: VoterContext): Peer | undefined {
   return later && later.term > (now?.term ?? 0) ? later : undefined;
 }
 
-const isNotElected = (c: VoterContext, store: string) => wrong(elected(c)?.storeId !== storeOf(c, store).id, "it is elected soon, although nobody intervenes");
+function isNotElected(c: VoterContext, store: string): string | null {
+  const peer = peerOf(c, store)!;
+  const winner = elected(c);
+  // The sentence is about the voters that the store knows now. It may be about to apply a change that is already committed.
+  const isChangeCommitted = c.truth.facts.commitsAt(c.regionId, peer.applied + 1).length > 0 && winner?.region.confVer !== peer.region.confVer;
+  return wrong(winner?.storeId !== peer.storeId || isChangeCommitted, "it is elected soon, although nobody intervenes");
+}
 
 /** To find where a follower's log ends and to fill it takes a heartbeat, a probe and an append, each with its reply. */
 const catchUpMessages = 6;

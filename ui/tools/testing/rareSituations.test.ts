@@ -6,6 +6,7 @@ import { extendHistory, startHistory, type History } from "../../src/model/histo
 import { applyEvent, clusterFromKeyframe } from "../../src/model/state/reducer/clusterReducer";
 import { findPeerOn } from "../../src/model/state/regions";
 import { noCluster } from "../../src/model/state/state";
+import { findCommitBlockers } from "../../src/model/words/describe/commitBlockers";
 import { describeLoss, describeVoter } from "../../src/model/words/describe/quorum";
 import { eventsOfHistory, MomentReader } from "../../src/model/words/moments/moments";
 import { RuleReader } from "../../src/model/words/rules/ruleReader";
@@ -232,4 +233,37 @@ test.each([
   const keyframe = create(KeyframeSchema, { timeMicros: 1n, config: { ...config!, seed: 1n, bugs }, stores });
   const cluster = script.events.slice(1).reduce(applyEvent, clusterFromKeyframe(keyframe));
   expect(findCommitStatus(cluster, findPeerOn(cluster, 2, 1)!, 3)).toBe(status);
+});
+
+test("Why? gives the reason of a peer that the request has created", () => {
+  const script = new EventScript();
+  (script.events[0].body.value as RunStarted).config!.bugs = [Bug.DEMAND_A_NEWER_LOG];
+  script.add(2, { case: "peerDestroyed", value: { regionId: 1n, peerId: peerId(2) } });
+  ask(script, 0n, 0n);
+  script.add(2, { case: "peerCreated", value: { peer: { ...storeStates(3)[1].peers[0], uninitialized: true } } });
+  script.send(10, 2, 1, MessageType.VOTE_RESPONSE, { term: 3n, reject: true });
+  const [question] = questionsAbout(new Past(eventsOf(historyOf(script))), { kind: "event", seq: script.seq }, 1);
+  expect(question.answer().steps.at(-1)?.sentence).toContain("the two logs end alike");
+});
+
+test("a leader whose probe is on its way is not said to wait for a heartbeat", () => {
+  const script = withLogs([1, 2], [1], [1]);
+  script.changeRole(1, Role.LEADER, 2, { vote: 1, leader: 1 });
+  const nextStep = () => findCommitBlockers(script.events.reduce(applyEvent, noCluster), 0, 1, 1, 2)?.sentences.at(-1);
+  expect(nextStep()).toBe("S1 will send it to S2 and S3 after the next heartbeat.");
+  script.send(9, 1, 2, MessageType.APPEND, { term: 2n, index: 1n, logTerm: 1n });
+  expect(nextStep()).toBe("S1 has yet to hear from S2 about another append.");
+});
+
+test.each([
+  [2n, true],
+  [3n, false],
+])("a snapshot of term %s shows that a majority has an entry of term 2: %s", (snapshotTerm, isShown) => {
+  const script = withLogs([2], [1], [1]);
+  const peer = { region: region(1, [1, 2, 3]), peerId: peerId(2), firstIndex: 2n, lastIndex: 1n, syncedIndex: 1n, snapshotTerm };
+  script.add(2, { case: "snapshotRestored", value: { peer } });
+  script.changeRole(1, Role.LEADER, 2, { vote: 1, leader: 1 });
+  script.add(1, { case: "committed", value: { regionId: 1n, index: 1n } });
+  script.add(1, { case: "applied", value: { regionId: 1n, index: 1n, term: 2n } });
+  expect(lastCaption(script)).toContain(isShown ? "A majority has entry 1" : "S1 commits entry 1");
 });

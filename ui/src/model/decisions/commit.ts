@@ -68,6 +68,11 @@ function isDurable(peer: Peer, { index, term }: LogPosition): boolean {
   return peer.syncedIndex >= snapshotIndex && (termAt(peer, snapshotIndex) ?? term) >= term;
 }
 
+/** Reports whether a snapshot of a newer term covers an entry's index. It does not show which entry it has there. */
+export function isHiddenBySnapshot(cluster: Cluster, regionId: number, { index, term }: LogPosition): boolean {
+  return listPeers(cluster, regionId).some(({ firstIndex, snapshotTerm = 0 }) => index < firstIndex && snapshotTerm > term);
+}
+
 /** known: the entry is committed, and its store knows that. unaware: it is committed, but its store does not know. */
 export type CommitStatus = "known" | "unaware" | "uncommitted" | "unknown";
 

@@ -31,7 +31,7 @@ export function findObstacle(
 }
 
 /** What must happen before the leader counts a voter's copy, the last step first. */
-export const progressKinds = ["response", "writing", "sent", "busy", "snapshot", "rejected", "empty", "next"] as const;
+export const progressKinds = ["response", "writing", "sent", "busy", "snapshot", "rejected", "empty", "other append", "next"] as const;
 
 export interface NextStep {
   readonly storeId: number;
@@ -89,6 +89,10 @@ export function findNextStep(cluster: Cluster, leader: Peer, storeId: number, go
   const heartbeat =
     findObstacle(cluster, leader.storeId, storeId, [MessageType.HEARTBEAT], leader.regionId) ??
     findObstacle(cluster, storeId, leader.storeId, [MessageType.HEARTBEAT_RESPONSE], leader.regionId);
+  // The response to another append can also make it send the entry.
+  const other = cluster.messages.find((m) => isReplication(m, storeId, leader) && messageFate(cluster, m) === "arrives");
+  if (other && (heartbeat || (progress?.next ?? 0) <= goal.index)) return step("other append", other.dueMicros, { message: other });
+  if (heartbeat && store.writes.length > 0) return step("busy");
   return heartbeat ? step("blocked", 0, { obstacle: heartbeat }) : step("next");
 }
 
@@ -106,6 +110,13 @@ export function failsBeforeSync(store: Store, write?: Write): boolean {
   const failsToWrite =
     store.diskFault === DiskFault.WRITE_ERROR || store.diskFault === DiskFault.FULL || store.crashMoment === CrashMoment.BEFORE_SYNC;
   return store.diskFault === DiskFault.SYNC_ERROR || (failsToWrite && !write?.written);
+}
+
+/** An append from a leader to a store, or the response to one. */
+function isReplication({ type, from, to, regionId, term }: Message, storeId: number, leader: Peer): boolean {
+  if (regionId !== leader.regionId || term !== leader.term) return false;
+  if (type === MessageType.APPEND) return from === leader.storeId && to === storeId;
+  return type === MessageType.APPEND_RESPONSE && from === storeId && to === leader.storeId;
 }
 
 function carries(m: Message, to: number, leader: Peer, { index }: Entry): boolean {

@@ -181,6 +181,8 @@ function describeProgress(kind: (typeof progressKinds)[number], steps: readonly 
       return tn(count, "{stores} has no data of the region yet, and cannot take entries before that arrives.", "{stores} have no data of the region yet, and cannot take entries before that arrives.", values);
     case "rejected":
       return tn(count, "{leader} learns in {duration} where {stores}'s log differs, and then sends the right entries.", "{leader} learns in {duration} where the logs of {stores} differ, and then sends the right entries.", values);
+    case "other append":
+      return t("{leader} has yet to hear from {stores} about another append.", values);
     default:
       return t("{leader} will send {entry} to {stores} after the next heartbeat.", values);
   }

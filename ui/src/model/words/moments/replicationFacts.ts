@@ -2,15 +2,7 @@
 import { t, tn } from "../../../i18n";
 import { Outcome } from "../../../pb/errorpb/v1/errorpb_pb";
 import { EntryType, Role, SnapshotStage } from "../../../pb/sessionpb/v1/event_pb";
-import {
-  CommittedLog,
-  mayCommitWithoutMajority,
-  decideCommit,
-  areCommitsFinal,
-  storesWithDurableEntry,
-  wasEverCommitted,
-  type CommitDecision,
-} from "../../decisions/commit";
+import { areCommitsFinal, CommittedLog, decideCommit, isHiddenBySnapshot, mayCommitWithoutMajority, storesWithDurableEntry, wasEverCommitted, type CommitDecision } from "../../decisions/commit";
 import { cutText, formatBytes } from "../../state/bytes";
 import { formatRequest } from "../../state/requests";
 import { describeResponse, storeName } from "../describe";
@@ -231,7 +223,7 @@ function commit(was: Peer, is: Peer, cluster: Cluster): Fact | undefined {
       return t("{store} commits {entry}, which is from an older term. Only the changed rule allows that.", values);
     if (reason === "no majority" && mayCommitWithoutMajority(cluster.config?.bugs))
       return t("{store} commits {entry}, which no majority has on disk. Only the changed rule allows that.", values);
-    if (reason !== "majority") return t("{store} commits {entry}.", values);
+    if (reason !== "majority" || isHiddenBySnapshot(cluster, is.regionId, entry)) return t("{store} commits {entry}.", values);
     return (findEntry(is, was.commit + 1)?.term ?? term) < term
       ? t("A majority has {entry}, which is from {store}'s own term. So {store} commits it, and all entries before it.", values)
       : t("A majority has {entry}, which is from {store}'s own term. So {store} commits it.", values);

@@ -52,7 +52,9 @@ interface Reason {
 /** Why a store refuses a request for its vote when it arrives; null if it does not. */
 function findReason({ past, regionId }: Explanation, request: HistoryEvent): Reason | null {
   const { from, to, term } = request.message!;
-  const peer = past.peerBefore(request.seq, to, regionId);
+  // A store that has no peer creates one for the request.
+  const next = past.eventAt(request.seq + 1);
+  const peer = past.peerBefore(next?.kind === "peerCreated" ? next.seq + 1 : request.seq, to, regionId);
   if (!peer) return null;
   const before = past.stateBefore(request.seq);
   const lastTouch = past.findLast(request.seq, (e) => touchesLog(e, peer, before.config));
