@@ -385,7 +385,12 @@ export const commitForms: readonly Form<EntryContext>[] = [
   })),
   {
     form: "A filter is in the way: {…} are {…}.",
-    check: ([, action], c) =>
-      firstWrong(wrong(c.truth.now.config!.filters.some((f) => f.action === (action === "held" ? FilterAction.HOLD : FilterAction.DROP)), "there is no such filter"), staysUncommitted(c)),
+    check([messages, action], c) {
+      const exists = c.truth.now.config!.filters.some((f) => f.action === (action === "held" ? FilterAction.HOLD : FilterAction.DROP));
+      // The append for a client's next command does what the heartbeat would have done.
+      const addsEntry = (findLeader(c.truth.later, c.regionId)?.lastIndex ?? 0) > leaderOf(c)!.lastIndex;
+      const isBypassed = messages.startsWith("heartbeat") && addsEntry;
+      return firstWrong(wrong(exists, "there is no such filter"), isBypassed ? null : staysUncommitted(c));
+    },
   },
 ];

@@ -255,6 +255,14 @@ test("a leader whose probe is on its way is not said to wait for a heartbeat", (
   expect(nextStep()).toBe("S1 has yet to hear from S2 about another append.");
 });
 
+test("of two refusals on their way, the one that arrives first is named", () => {
+  const script = withLogs([1, 2], [1], [1]);
+  script.changeRole(1, Role.LEADER, 2, { vote: 1, leader: 1 });
+  script.send(8, 2, 1, MessageType.APPEND_RESPONSE, { term: 2n, reject: true, dueMicros: 900_000n });
+  script.send(9, 2, 1, MessageType.APPEND_RESPONSE, { term: 2n, reject: true, dueMicros: 500_000n });
+  expect(findCommitBlockers(script.events.reduce(applyEvent, noCluster), 0, 1, 1, 2)?.messageIds).toEqual([9]);
+});
+
 test.each([
   [2n, true],
   [3n, false],

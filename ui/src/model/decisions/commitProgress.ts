@@ -55,14 +55,10 @@ export function findNextStep(cluster: Cluster, leader: Peer, storeId: number, go
   const stops = store && failsBeforeSync(store, write) ? step("blocked", 0, { obstacle: "stopping" }) : null;
   if (own) return stops ?? (write ? step("writing", write.syncedDueMicros) : step("busy"));
 
-  const messages = cluster.messages.filter(
-    (m) =>
-      m.regionId === leader.regionId &&
-      m.term === leader.term &&
-      (acknowledges(m, storeId, leader, goal) || carries(m, storeId, leader, goal)),
-  );
-  const arriving = messages.filter((m) => messageFate(cluster, m) === "arrives").sort((a, b) => a.dueMicros - b.dueMicros);
-  const response = arriving.find((m) => m.from === storeId);
+  const arriving = cluster.messages
+    .filter((m) => isReplication(m, storeId, leader) && messageFate(cluster, m) === "arrives")
+    .sort((a, b) => a.dueMicros - b.dueMicros);
+  const response = arriving.find((m) => m.from === storeId && !m.reject && m.index >= goal.index);
   if (response) return step("response", response.dueMicros, { message: response });
   if (stops) return stops;
   if (!store?.up) return step("blocked", 0, { obstacle: "down" });
@@ -72,7 +68,7 @@ export function findNextStep(cluster: Cluster, leader: Peer, storeId: number, go
   if (back) return step("blocked", 0, { obstacle: back });
   if (write) return step("writing", write.syncedDueMicros);
   const isSkipped = (m: Message): boolean => peer !== undefined && decideAppend(m, peer, cluster.config).answer === "skipped";
-  const sent = arriving.find((m) => m.to === storeId && !isSkipped(m));
+  const sent = arriving.find((m) => m.to === storeId && carries(m, goal) && !isSkipped(m));
   const isEmpty = !peer || peer.uninitialized;
   if (sent && !isEmpty) return step("sent", sent.dueMicros, { message: sent });
   const snapshot = findSnapshotTo(cluster, leader.regionId, storeId);
@@ -81,16 +77,14 @@ export function findNextStep(cluster: Cluster, leader: Peer, storeId: number, go
   if (snapshot) return step("snapshot");
   if (sent) return step("empty");
   if (store.writes.length > 0 && (progress?.next ?? 0) > goal.index) return step("busy");
-  const rejection = cluster.messages.find(
-    (m) => m.regionId === leader.regionId && m.term === leader.term && rejects(m, storeId, leader) && messageFate(cluster, m) === "arrives",
-  );
+  const rejection = arriving.find((m) => m.reject);
   if (rejection) return step("rejected", rejection.dueMicros, { message: rejection });
   // A leader sends again what was lost once a heartbeat is answered.
   const heartbeat =
     findObstacle(cluster, leader.storeId, storeId, [MessageType.HEARTBEAT], leader.regionId) ??
     findObstacle(cluster, storeId, leader.storeId, [MessageType.HEARTBEAT_RESPONSE], leader.regionId);
   // The response to another append can also make it send the entry.
-  const other = cluster.messages.find((m) => isReplication(m, storeId, leader) && messageFate(cluster, m) === "arrives");
+  const other = arriving.at(0);
   if (other && (heartbeat || (progress?.next ?? 0) <= goal.index)) return step("other append", other.dueMicros, { message: other });
   if (heartbeat && store.writes.length > 0) return step("busy");
   return heartbeat ? step("blocked", 0, { obstacle: heartbeat }) : step("next");
@@ -119,17 +113,7 @@ function isReplication({ type, from, to, regionId, term }: Message, storeId: num
   return type === MessageType.APPEND_RESPONSE && from === storeId && to === leader.storeId;
 }
 
-function carries(m: Message, to: number, leader: Peer, { index }: Entry): boolean {
-  return m.from === leader.storeId && m.to === to && m.type === MessageType.APPEND && m.index < index && index <= lastIndexOf(m);
-}
-
-function acknowledges(m: Message, from: number, leader: Peer, { index }: Entry): boolean {
-  return m.from === from && m.to === leader.storeId && m.type === MessageType.APPEND_RESPONSE && !m.reject && m.index >= index;
-}
-
-function rejects(m: Message, from: number, leader: Peer): boolean {
-  return m.from === from && m.to === leader.storeId && m.type === MessageType.APPEND_RESPONSE && m.reject;
-}
+const carries = (append: Message, { index }: Entry): boolean => append.index < index && index <= lastIndexOf(append);
 
 /** The first message on its way that tells a peer of an entry's commit. isAccepted: the peer already has the entry before it. */
 export function findCommitNews(cluster: Cluster, peer: Peer, index: number): { message: Message; isAccepted: boolean } | undefined {
