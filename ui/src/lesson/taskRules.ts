@@ -56,7 +56,7 @@ export function taskRefusal(rules: TaskRules, actions: readonly Action[], done: 
   }
   const left = rules.commandsMax - done;
   if (rules.commandsMax > 0 && actions.length > left) {
-    return t("That counts as {count} commands, and this task allows only {left} more.", { count: actions.length, left });
+    return t("This takes {count} steps, and each counts as a command. You have only {left} left.", { count: actions.length, left });
   }
   return "";
 }

@@ -349,10 +349,11 @@ export const commitForms: readonly Form<EntryContext>[] = [
     },
   })),
   {
-    form: "{store} has yet to hear from {stores} about another append.",
+    form: "{store} is waiting to hear from {stores} about another append, which shows what to send next.",
     check([leader, stores], c) {
+      const messages = c.truth.now.messages.filter((m) => m.regionId === c.regionId && m.term === leaderOf(c)?.term);
       const isUnderway = (type: MessageType, from: string, to: string) =>
-        c.truth.now.messages.some((m) => m.regionId === c.regionId && m.type === type && `S${m.from}` === from && `S${m.to}` === to);
+        messages.some((m) => m.type === type && `S${m.from}` === from && `S${m.to}` === to);
       const isAwaited = (id: number) =>
         isUnderway(MessageType.APPEND, leader, `S${id}`) || isUnderway(MessageType.APPEND_RESPONSE, `S${id}`, leader);
       return firstWrong(isLeader(c, leader), wrong(parseStores(stores).every(isAwaited), "no such message is on its way"));

@@ -2,6 +2,7 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { findCommitStatus, storesWithDurableEntry, wasEverCommitted } from "../../src/model/decisions/commit";
+import { findCommitNews } from "../../src/model/decisions/commitProgress";
 import { extendHistory, startHistory, type History } from "../../src/model/history/history";
 import { applyEvent, clusterFromKeyframe } from "../../src/model/state/reducer/clusterReducer";
 import { findPeerOn } from "../../src/model/state/regions";
@@ -252,7 +253,10 @@ test("a leader whose probe is on its way is not said to wait for a heartbeat", (
   const nextStep = () => findCommitBlockers(script.events.reduce(applyEvent, noCluster), 0, 1, 1, 2)?.sentences.at(-1);
   expect(nextStep()).toBe("S1 will send it to S2 and S3 after the next heartbeat.");
   script.send(9, 1, 2, MessageType.APPEND, { term: 2n, index: 1n, logTerm: 1n });
-  expect(nextStep()).toBe("S1 has yet to hear from S2 about another append.");
+  expect(nextStep()).toBe("S1 is waiting to hear from S2 about another append, which shows what to send next.");
+  script.deliver(9, 2);
+  script.write(2, 4, [], 1);
+  expect(nextStep()).toBe("S2 has yet to finish an earlier write to disk.");
 });
 
 test("of two refusals on their way, the one that arrives first is named", () => {
@@ -274,4 +278,21 @@ test.each([
   script.add(1, { case: "committed", value: { regionId: 1n, index: 1n } });
   script.add(1, { case: "applied", value: { regionId: 1n, index: 1n, term: 2n } });
   expect(lastCaption(script)).toContain(isShown ? "A majority has entry 1" : "S1 commits entry 1");
+});
+
+test.each([
+  [1n, 9],
+  [2n, undefined],
+])("a heartbeat with commit index %s tells a store of a commit only if its log is that long", (commit, messageId) => {
+  const script = withLogs([1, 1], [1], [1, 1]);
+  script.send(9, 1, 2, MessageType.HEARTBEAT, { term: 1n, commit });
+  const cluster = script.events.reduce(applyEvent, noCluster);
+  expect(findCommitNews(cluster, findPeerOn(cluster, 2, 1)!, 1)?.message.id).toBe(messageId);
+});
+
+test("a leader that has no snapshot yet does not count on voters without data", () => {
+  const script = new EventScript();
+  script.changeRole(1, Role.LEADER, 1, { vote: 1, leader: 1 });
+  for (const id of [2, 3]) script.add(id, { case: "peerDestroyed", value: { regionId: 1n, peerId: peerId(id) } });
+  expect(describeVoter(script.events.reduce(applyEvent, noCluster), 1, 1)).toBe("leads; not known whether it can commit");
 });

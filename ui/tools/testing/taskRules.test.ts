@@ -45,7 +45,7 @@ test.each([
 
 test.each([
   ["at most 2 commands", ""],
-  ["at most 1 command", "That counts as 2 commands, and this task allows only 1 more."],
+  ["at most 1 command", "This takes 2 steps, and each counts as a command. You have only 1 left."],
   ["only add store", "This task allows only add store."],
 ])("a task with %s judges all actions of a command at once", (rule, refusal) => {
   const { rules } = lessonWith(rule).steps[0].task!;

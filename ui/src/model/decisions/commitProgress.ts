@@ -76,17 +76,18 @@ export function findNextStep(cluster: Cluster, leader: Peer, storeId: number, go
   if (there) return step("blocked", 0, { obstacle: there });
   if (snapshot) return step("snapshot");
   if (sent) return step("empty");
-  if (store.writes.length > 0 && (progress?.next ?? 0) > goal.index) return step("busy");
+  const isUnsent = (progress?.next ?? 0) <= goal.index;
+  if (store.writes.length > 0 && !isUnsent) return step("busy");
   const rejection = arriving.find((m) => m.reject);
   if (rejection) return step("rejected", rejection.dueMicros, { message: rejection });
   // A leader sends again what was lost once a heartbeat is answered.
   const heartbeat =
     findObstacle(cluster, leader.storeId, storeId, [MessageType.HEARTBEAT], leader.regionId) ??
     findObstacle(cluster, storeId, leader.storeId, [MessageType.HEARTBEAT_RESPONSE], leader.regionId);
-  // The response to another append can also make it send the entry.
+  // The response to another append can also make it send the entry. That response may still wait for the store's disk.
   const other = arriving.at(0);
-  if (other && (heartbeat || (progress?.next ?? 0) <= goal.index)) return step("other append", other.dueMicros, { message: other });
-  if (heartbeat && store.writes.length > 0) return step("busy");
+  if (other && (heartbeat || isUnsent)) return step("other append", other.dueMicros, { message: other });
+  if (store.writes.length > 0) return step("busy");
   return heartbeat ? step("blocked", 0, { obstacle: heartbeat }) : step("next");
 }
 
@@ -117,7 +118,9 @@ const carries = (append: Message, { index }: Entry): boolean => append.index < i
 
 /** The first message on its way that tells a peer of an entry's commit. isAccepted: the peer already has the entry before it. */
 export function findCommitNews(cluster: Cluster, peer: Peer, index: number): { message: Message; isAccepted: boolean } | undefined {
-  const tells = (m: Message): boolean => m.commit >= index && (m.type === MessageType.HEARTBEAT || lastIndexOf(m) >= index);
+  // A store refuses a heartbeat that commits more than it has.
+  const fits = (m: Message): boolean => (m.type === MessageType.HEARTBEAT ? m.commit <= peer.lastIndex : lastIndexOf(m) >= index);
+  const tells = (m: Message): boolean => m.commit >= index && fits(m);
   const news = cluster.messages
     .filter((m) => m.to === peer.storeId && m.regionId === peer.regionId && isFromLeader(m))
     .filter((m) => tells(m) && messageFate(cluster, m) === "arrives")

@@ -61,8 +61,13 @@ function decideByReplies(cluster: Cluster, leader: Peer): CommitProspect {
   const saving = loyal.filter((id) => canSave(cluster, id) && !lacksAcknowledged(leader, findPeerOn(cluster, id, regionId)));
   const { commits, reason } = decideCommit(leader, leader.term, saving, cluster.config?.bugs);
   if (!commits) return reason === "not all" ? "needs all" : "entries unsaved";
-  const ready = saving.filter((id) => !mayAwaitSplit(cluster, id, regionId));
+  const ready = saving.filter((id) => !mayAwaitSplit(cluster, id, regionId) && !lacksSnapshotFor(cluster, leader, id));
   return decideCommit(leader, leader.term, ready, cluster.config?.bugs).commits ? "commits" : "commit unknown";
+}
+
+/** A store without data needs a snapshot, and a leader that has applied nothing has none to send. */
+function lacksSnapshotFor(cluster: Cluster, leader: Peer, storeId: number): boolean {
+  return leader.applied === 0 && findPeerOn(cluster, storeId, leader.regionId)?.uninitialized !== false;
 }
 
 /** A store takes no snapshot of a new region while one of its other regions has yet to apply the split. */

@@ -367,7 +367,7 @@
     </form>
     <div class="answers">
       {#if error}
-        <p id="command-wrong">
+        <p id="command-wrong" {@attach (element) => element.scrollIntoView({ block: "nearest" })}>
           <span class="bad" role="alert"><WholeFlags text={error} /></span>
           <span class="muted offer" aria-live="polite">{#if offer}{@render offered()}{/if}</span>
         </p>
@@ -427,6 +427,10 @@
 
   .line input {
     padding-right: 3.6rem;
+  }
+
+  #command-wrong {
+    scroll-margin-bottom: var(--covered-height, 0);
   }
 
   /* A refused command is selected, and must stay readable. */

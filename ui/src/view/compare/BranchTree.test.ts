@@ -156,8 +156,10 @@ test.each([[["Continue with this one"]], [["End the comparison", "Open the other
   },
 );
 
-test("actions that are made while the other run is being opened stay in their runs", async () => {
-  const down = (): number[] => onScreen.cluster.stores.flatMap(({ id, up }) => (up ? [] : id));
+const storesDown = (): number[] => onScreen.cluster.stores.flatMap(({ id, up }) => (up ? [] : id));
+
+/** S4 is down in a branch, and S5 too in another run with a changed rule. */
+async function compareBranchWithChangedRule(): Promise<void> {
   await branchAtStart("crash S4");
   await until("a store leads");
   await click("Branches");
@@ -165,17 +167,45 @@ test("actions that are made while the other run is being opened stay in their ru
   await select("Commands go to", "To the other run");
   await changeRule(Bug.COMMIT_NEEDS_ALL, true);
   await send("crash S5");
+}
+
+test("an action that is made while the other run is being opened is carried out there", async () => {
+  await compareBranchWithChangedRule();
   const { withUnseenSimulation } = unseen;
-  const repeating = vi.spyOn(unseen, "withUnseenSimulation").mockImplementationOnce(async (...args) => {
-    await commands.act(crashStore(1), "both");
+  let acting: Promise<unknown> | undefined;
+  const repeating = vi.spyOn(unseen, "withUnseenSimulation").mockImplementationOnce((...args) => {
+    acting = commands.act(crashStore(1));
     return withUnseenSimulation(...args);
   });
   await comparison.continueWithOther();
   repeating.mockRestore();
+  await acting;
   await settle();
-  expect.soft(down()).toEqual([1, 4, 5]);
-  await playback.switchBranch(2);
-  expect(down()).toEqual([1, 4]);
+  expect([storesDown(), counted()]).toEqual([[1, 4, 5], 3]);
+});
+
+test("if the branches cannot be repeated, the page says where they are", async () => {
+  await compareBranchWithChangedRule();
+  const repeating = vi.spyOn(unseen, "withUnseenSimulation").mockRejectedValueOnce(new Error("out of memory"));
+  await comparison.continueWithOther();
+  repeating.mockRestore();
+  await settle();
+  expect(textOf()).toContain("only the previous run has them");
+  await click("Restore the previous run");
+  expect([storesDown(), counted()]).toEqual([[4], 2]);
+});
+
+test("the notice about a skipped action still offers the previous run", async () => {
+  await send("crash S5");
+  await branchAtStart("crash S1");
+  await comparison.withSettings((config) => (config.stores = 3));
+  await settle();
+  await comparison.continueWithOther();
+  await playback.switchBranch(1);
+  await settle();
+  expect(textOf()).toContain("skipped");
+  await click("Restore the previous run");
+  expect([onScreen.cluster.stores.length, counted()]).toEqual([5, 2]);
 });
 
 test("the other run does not become a branch of a run that begins while it is being kept", async () => {

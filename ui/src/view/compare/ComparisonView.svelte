@@ -6,6 +6,7 @@
 
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
+  import { tick } from "svelte";
   import { msg, t } from "../../i18n";
   import type { Action } from "../../model/actions/builders";
   import { describeFirstDifference } from "../../model/comparison/comparison";
@@ -31,6 +32,12 @@
   const inLesson = contributions.activity.guided;
   const { difference } = $derived(comparison);
   const sentence = $derived(describeFirstDifference(difference?.here, difference?.there));
+
+  /** The focus must not vanish with the comparison's buttons. */
+  async function keepFocus(): Promise<void> {
+    await tick();
+    if (document.activeElement === document.body) document.getElementById("branches-button")?.focus({ preventScroll: true });
+  }
 </script>
 
 {#if comparison.open}
@@ -62,8 +69,8 @@
     <header>
       <h2>{comparison.title}</h2>
       {#if !inLesson}
-        <button class="as-link" type="button" onclick={() => void comparison.continueWithOther()}>{t("Continue with this one")}</button>
-        <button class="btn icon" type="button" aria-label={t("End the comparison")} title={t("End the comparison")} onclick={() => void comparison.close()}><X aria-hidden="true" /></button>
+        <button class="as-link" type="button" onclick={() => void comparison.continueWithOther().then(keepFocus)}>{t("Continue with this one")}</button>
+        <button class="btn icon" type="button" aria-label={t("End the comparison")} title={t("End the comparison")} onclick={() => void comparison.close().then(keepFocus)}><X aria-hidden="true" /></button>
       {/if}
     </header>
     <div class="picture">

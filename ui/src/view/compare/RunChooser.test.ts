@@ -194,6 +194,19 @@ test("Keys leaves a value of the other run that is too large to restore", async 
   expect(textOf(find("dialog", "Keys"))).toContain("Deleted city. In the other run:");
 });
 
+test("Keys says that the other run has refused to delete another large value", async () => {
+  await send(`put city ${"x".repeat(editedBytesMax + 1)}`);
+  await goTo("To this run");
+  await send(`put city ${"y".repeat(editedBytesMax + 1)}`);
+  await goTo("To both runs");
+  await until("0.3 s pass");
+  dialogs.keyTable = true;
+  await settle();
+  await click(find("button", /^Delete/, find("dialog", "Keys")));
+  await click("Delete permanently");
+  expect(textOf(find("dialog", "Keys"))).toContain("The other run has refused it.");
+});
+
 test("a region that only the other run has is not said to be shown", async () => {
   await send("split m");
   await goTo("To both runs");
@@ -230,9 +243,9 @@ test("a command adds a store only to the run that lacks it", async () => {
   expect(inEach(({ stores }) => stores.length)).toEqual([6, 6]);
 });
 
-test("nothing of a command is done if its second action is not allowed", async () => {
+test("nothing of a command is done if only one of its actions is allowed", async () => {
   await goTo("To both runs");
-  const remove = extensions.use({ admit: (actions) => (actions.every(({ action }) => action.case === "addStore") ? "" : "Not now.") });
+  const remove = extensions.use({ admit: (actions) => (actions.length === 1 ? "" : "Not now.") });
   await send("add S6");
   remove();
   expect(textOf()).toContain("Not now.");

@@ -189,7 +189,7 @@ export class Comparison implements OtherRun {
   #offer(run: Run): void {
     notices.current = {
       tone: "info",
-      sentence: t("The other run did not branch off from this one, so it is not kept as a branch."),
+      sentence: t("The other run has its own settings and its own past, so it is not kept as a branch."),
       action: { label: t("Open the other run"), run: () => void this.#openInstead(run) },
       waits: true,
     };
@@ -201,7 +201,7 @@ export class Comparison implements OtherRun {
     if (await this.#continueAsBranch()) return;
     const reply = await this.#other?.send({ case: "exportRun", value: {} });
     if (signal.aborted) return;
-    if (reply?.result.case === "run") await this.#openInstead(reply.result.value, this.#other);
+    if (reply?.result.case === "run") await this.#openInstead(reply.result.value);
     else this.#stop();
   }
 
@@ -217,22 +217,23 @@ export class Comparison implements OtherRun {
     return true;
   }
 
-  /**
-   * Replaces the session's run. If that has branches, they are repeated with the new run's settings, and it becomes one of them.
-   * shownBy: the simulation in which the user can still act on the new run meanwhile.
-   */
-  async #openInstead(wanted: Run, shownBy?: Simulation | null): Promise<void> {
+  /** Replaces the session's run. That takes a while, and an action that the user makes meanwhile waits for the new run. */
+  async #openInstead(run: Run): Promise<void> {
+    const opening = this.#openWithBranches(run);
+    await opening.finally(extensions.use({ beforeAct: () => opening }));
+  }
+
+  /** If the session's run has branches, they are repeated with the new run's settings, and it becomes one of them. */
+  async #openWithBranches(run: Run): Promise<void> {
     const { signal } = onScreen;
-    const own = await repeatWithBranches((config) => Object.assign(config, wanted.config));
-    const latest = shownBy === this.#other ? await shownBy?.send({ case: "exportRun", value: {} }) : null;
-    if (!own || signal.aborted) return;
-    const run = latest?.result.case === "run" ? latest.result.value : wanted;
+    const own = await repeatWithBranches((config) => Object.assign(config, run.config));
+    if (!own) return;
     const { branches } = own;
     const options = { restorePosition: true, keepPrevious: true };
     this.#stop();
     if (branches === undefined) return runs.reset(run, options);
     if (branches === null) {
-      const sentence = t("The branches could not be repeated with the other run’s settings. Only the previous run has them.");
+      const sentence = t("The branches could not be repeated, so only the previous run has them.");
       return runs.reset(run, { ...options, sentence });
     }
     const sentence = t("All branches were repeated with the other run’s rules and settings.");

@@ -51,7 +51,8 @@ export class KeyWrite {
   readonly change: KeyChange;
   /** What the other run gets, if the write goes to both. */
   otherChange?: KeyChange;
-  otherOperationId = $state(0);
+  /** null: the other run has refused the command. */
+  otherOperationId = $state<number | null>(0);
   /** The write that this one takes back. */
   readonly undone: KeyWrite | null;
 
@@ -76,6 +77,7 @@ export class KeyWrite {
 
   /** Says what has come of it in the other run, unless that goes without saying. */
   #describeOtherRun(): string {
+    if (this.otherOperationId === null) return t("The other run has refused it.");
     const cluster = chosenRun.otherState?.cluster;
     const operation = cluster?.operations.findLast(({ id }) => id === this.otherOperationId);
     if (!cluster || !operation) return "";
@@ -158,14 +160,15 @@ export class KeyWrites {
     const actionIn = (_: unknown, isOther: boolean): Action => (isOther && otherChange ? proposal(otherChange) : proposal(change, request));
     const listedRun = chosenRun.isOther ? "other" : "this";
     const { signal } = onScreen;
+    const earlierThere = lastOperationOfOtherRun();
     const operationId = await commands.act(actionIn, otherChange ? "both" : listedRun);
     if (signal.aborted) return;
     if (operationId === null) return this.#endWithRefusal(write);
     const response = contributions.of("operations")?.findLast((operation) => operation.request === request)?.response;
     if (response) return this.#endWith(write, response);
     write.operationId = operationId;
-    const sentThere = otherChange && chosenRun.otherState?.cluster.operations.findLast(({ workloadClient }) => workloadClient === 0);
-    write.otherOperationId = sentThere?.id ?? 0;
+    const sentThere = lastOperationOfOtherRun();
+    if (otherChange && chosenRun.otherState) write.otherOperationId = sentThere === earlierThere ? null : sentThere;
     write.state = "waiting";
   }
 
@@ -195,6 +198,11 @@ export class KeyWrites {
     write.detail = detail;
     this.#onended();
   }
+}
+
+/** The id of the user's latest operation there, or 0. */
+function lastOperationOfOtherRun(): number {
+  return chosenRun.otherState?.cluster.operations.findLast(({ workloadClient }) => workloadClient === 0)?.id ?? 0;
 }
 
 function reversed({ key, before, after }: KeyChange): KeyChange | undefined {

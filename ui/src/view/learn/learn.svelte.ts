@@ -194,7 +194,7 @@ class Learn {
     if (command === waitCommand) return playback.play();
     const { actions, mistake } = this.player.parse(command);
     if (mistake) notices.error(toSentence(mistake));
-    for (const action of actions) if ((await commands.act(action)) === null) return;
+    await commands.actAsNeeded(() => actions);
   }
 
   async next(): Promise<void> {

@@ -38,13 +38,15 @@ class Commands {
    * control that belongs to one of two stages.
    */
   async act(wanted: ActionFor, run: RunChoice = chosenRun.choice): Promise<number | null> {
-    const other = run === "this" ? undefined : current.last("otherRun");
+    const findOther = () => (run === "this" ? undefined : current.last("otherRun"));
     const actionIn = (cluster: Cluster, isOther: boolean): Action => (typeof wanted === "function" ? wanted(cluster, isOther) : wanted);
-    const cluster = other && run === "other" ? other.state.cluster : onScreen.cluster;
+    const cluster = (run === "other" && findOther()?.state.cluster) || onScreen.cluster;
     const action = actionIn(cluster, run === "other");
     if (!this.#admit([action])) return null;
     const preparing = current.last("beforeAct")?.();
     if (preparing) await preparing;
+    // The comparison may have ended meanwhile.
+    const other = findOther();
     const before = onScreen.seq;
     const { activity } = current;
     const cancelled = crashesCancelledBy(action, cluster);

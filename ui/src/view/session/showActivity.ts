@@ -60,7 +60,9 @@ function receive({ frame, reset, replayed, switched }: Change): void {
   const skipped = frame.replies.findLast((r) => r.commandId === 0n && r.failure !== "");
   if (skipped) {
     current.skipped = toSentence(fromCore(skipped.failure));
-    notices.inform(current.skipped);
+    // The run in which the action was possible can still be restored.
+    const wayBack = notices.current?.waits ? notices.current.action : undefined;
+    notices.current = { tone: "info", sentence: current.skipped, action: wayBack, waits: wayBack !== undefined };
   }
   if (onScreen.playing && !notices.current && !current.saidForgetting && current.simulation?.events?.startSeq) {
     current.saidForgetting = true;

@@ -80,6 +80,7 @@
       <button
         class="btn icon compact"
         type="button"
+        id="branches-button"
         aria-label={t("Branches")}
         title={t("Branches, and two futures side by side")}
         aria-haspopup="dialog"

@@ -1,6 +1,6 @@
 /** Explains why an entry is not committed yet, or its store does not know that it is. The claims checker verifies every sentence. */
 import { t, tc, tn } from "../../../i18n";
-import { commitStatus, CommittedLog, decideCommit, logsMatch, storesWithDurableEntry } from "../../decisions/commit";
+import { areCommitsFinal, commitStatus, CommittedLog, decideCommit, isHiddenBySnapshot, logsMatch, storesWithDurableEntry } from "../../decisions/commit";
 import { findCommitNews, findNextStep, findObstacle, progressKinds, type NextStep, type Obstacle } from "../../decisions/commitProgress";
 import { describeFilter, linkLabel, listStores, storeName } from ".";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
@@ -76,7 +76,8 @@ export function findCommitBlockers(cluster: Cluster, nowMicros: number, regionId
 function describeCommitted(cluster: Cluster, { region }: Peer, entry: Entry): string {
   const durable = storesWithDurableEntry(cluster, region.id, entry);
   const halves = majorities(region, durable);
-  if (!hasQuorum(halves)) return t("A majority of the voters had it on disk when it was committed.");
+  const areCopiesKnown = areCommitsFinal(cluster) || !isHiddenBySnapshot(cluster, region.id, entry);
+  if (!areCopiesKnown || !hasQuorum(halves)) return t("A majority of the voters had it on disk when it was committed.");
   const holders = durable.filter((id) => halves.some((h) => h.stores.includes(id)));
   const values = { stores: listStores(holders), voters: halves[0].stores.length };
   if (halves.length > 1) {
@@ -182,7 +183,7 @@ function describeProgress(kind: (typeof progressKinds)[number], steps: readonly 
     case "rejected":
       return tn(count, "{leader} learns in {duration} where {stores}'s log differs, and then sends the right entries.", "{leader} learns in {duration} where the logs of {stores} differ, and then sends the right entries.", values);
     case "other append":
-      return t("{leader} has yet to hear from {stores} about another append.", values);
+      return t("{leader} is waiting to hear from {stores} about another append, which shows what to send next.", values);
     default:
       return t("{leader} will send {entry} to {stores} after the next heartbeat.", values);
   }

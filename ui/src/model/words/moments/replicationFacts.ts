@@ -2,7 +2,16 @@
 import { t, tn } from "../../../i18n";
 import { Outcome } from "../../../pb/errorpb/v1/errorpb_pb";
 import { EntryType, Role, SnapshotStage } from "../../../pb/sessionpb/v1/event_pb";
-import { areCommitsFinal, CommittedLog, decideCommit, isHiddenBySnapshot, mayCommitWithoutMajority, storesWithDurableEntry, wasEverCommitted, type CommitDecision } from "../../decisions/commit";
+import {
+  areCommitsFinal,
+  CommittedLog,
+  decideCommit,
+  isHiddenBySnapshot,
+  mayCommitWithoutMajority,
+  storesWithDurableEntry,
+  wasEverCommitted,
+  type CommitDecision,
+} from "../../decisions/commit";
 import { cutText, formatBytes } from "../../state/bytes";
 import { formatRequest } from "../../state/requests";
 import { describeResponse, storeName } from "../describe";
