@@ -296,3 +296,12 @@ test("a leader that has no snapshot yet does not count on voters without data", 
   for (const id of [2, 3]) script.add(id, { case: "peerDestroyed", value: { regionId: 1n, peerId: peerId(id) } });
   expect(describeVoter(script.events.reduce(applyEvent, noCluster), 1, 1)).toBe("leads; not known whether it can commit");
 });
+
+test("a commit does not include the entry of a second leader of its term", () => {
+  const script = withLogs([1, 2], [2], [1, 2]);
+  (script.events[0].body.value as RunStarted).config!.bugs = [Bug.APPEND_CLEARS_THE_VOTE];
+  for (const id of [1, 2]) script.changeRole(id, Role.LEADER, 2, { vote: id, leader: id });
+  script.add(1, { case: "committed", value: { regionId: 1n, index: 2n } });
+  const cluster = script.events.reduce(applyEvent, noCluster);
+  expect([2, 3].map((id) => findCommitStatus(cluster, findPeerOn(cluster, id, 1)!, 1))).toEqual(["unknown", "unaware"]);
+});

@@ -131,14 +131,21 @@ export class CommittedLog {
   boundsOf(peer: Peer): CommitBounds {
     // Another program's Raft may be wrong in any way, so one node's commit says nothing about another's log.
     if (this.#cluster.stores[0].inferred) return { commit: peer.commit, committedThrough: peer.commit, unknownThrough: peer.lastIndex };
-    // Entries of one term come from one leader, which has committed all those before an end.
-    const isCommitted = ({ index, term }: LogPosition): boolean =>
-      index <= peer.commit || this.#allEnds.some((end) => term === end.term && index <= end.index) || term === this.termAt(index);
+    const isCommitted = (entry: LogPosition): boolean => entry.index <= peer.commit || this.#has(entry);
     const last = logsMatch(this.#cluster) ? peer.entries.findLast(isCommitted) : undefined;
     const committedThrough = Math.max(peer.commit, last?.index ?? 0);
     const rest = peer.lastIndex > committedThrough ? peer.entries.slice(committedThrough - peer.lastIndex) : [];
     const firstUncommitted = rest.find((entry) => this.#isUncommitted(peer, entry));
     return { commit: peer.commit, committedThrough, unknownThrough: firstUncommitted ? firstUncommitted.index - 1 : peer.lastIndex };
+  }
+
+  #has({ index, term }: LogPosition): boolean {
+    const committedTerm = this.termAt(index);
+    if (term === committedTerm) return true;
+    // A changed rule has given the term a second leader, whose entry this is.
+    if (committedTerm !== undefined && term === this.#end.term) return false;
+    // Entries of one term come from one leader, which has committed all those before an end.
+    return this.#allEnds.some((end) => term === end.term && index <= end.index);
   }
 
   /** Reports whether it is certain that nobody has committed an entry that is not known to be committed. */

@@ -225,13 +225,13 @@ export class Comparison implements OtherRun {
 
   /** If the session's run has branches, they are repeated with the new run's settings, and it becomes one of them. */
   async #openWithBranches(run: Run): Promise<void> {
-    const { signal } = onScreen;
+    const { signal, runNumber } = onScreen;
     const own = await repeatWithBranches((config) => Object.assign(config, run.config));
-    if (!own) return;
-    const { branches } = own;
+    if (signal.aborted || runNumber !== onScreen.runNumber) return;
     const options = { restorePosition: true, keepPrevious: true };
     this.#stop();
-    if (branches === undefined) return runs.reset(run, options);
+    if (own?.branches === undefined) return runs.reset(run, options);
+    const { branches } = own;
     if (branches === null) {
       const sentence = t("The branches could not be repeated, so only the previous run has them.");
       return runs.reset(run, { ...options, sentence });

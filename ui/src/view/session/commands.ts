@@ -43,8 +43,10 @@ class Commands {
     const cluster = (run === "other" && findOther()?.state.cluster) || onScreen.cluster;
     const action = actionIn(cluster, run === "other");
     if (!this.#admit([action])) return null;
+    const { signal } = onScreen;
     const preparing = current.last("beforeAct")?.();
     if (preparing) await preparing;
+    if (signal.aborted) return null;
     // The comparison may have ended meanwhile.
     const other = findOther();
     const before = onScreen.seq;
