@@ -305,3 +305,13 @@ test("a commit does not include the entry of a second leader of its term", () =>
   const cluster = script.events.reduce(applyEvent, noCluster);
   expect([2, 3].map((id) => findCommitStatus(cluster, findPeerOn(cluster, id, 1)!, 1))).toEqual(["unknown", "unaware"]);
 });
+
+test.each([
+  [[], "could not lead, because of the changed rule"],
+  [[1], "could lead"],
+])("if votes demand a newer log, a store without a peer compares the log %j with an empty one", (log, prospect) => {
+  const script = withLogs(log, log, log);
+  (script.events[0].body.value as RunStarted).config!.bugs = [Bug.DEMAND_A_NEWER_LOG];
+  script.add(2, { case: "peerDestroyed", value: { regionId: 1n, peerId: peerId(2) } });
+  expect(describeVoter(script.events.reduce(applyEvent, noCluster), 1, 1)).toBe(prospect);
+});

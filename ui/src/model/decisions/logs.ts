@@ -53,7 +53,9 @@ export function decideLog(candidate: LogPosition, voter: LogPosition, bugs: read
 }
 
 /** The same for two peers as they are now; undefined if the end of either log is not known. */
-export function decideLogOf(candidate: Peer, voter: Peer, bugs?: readonly Bug[]): LogDecision | undefined {
+export function decideLogOf(candidate: Peer, voter: Peer | undefined, bugs?: readonly Bug[]): LogDecision | undefined {
+  // A store without a peer votes with an empty log, against which the candidate's last term does not matter.
+  if (!voter) return decideLog({ index: candidate.lastIndex, term: 0 }, { index: 0, term: 0 }, bugs);
   const [candidateEnd, voterEnd] = [logEnd(candidate), logEnd(voter)];
   return candidateEnd && voterEnd && decideLog(candidateEnd, voterEnd, bugs);
 }

@@ -94,7 +94,7 @@ function decideByLogs(cluster: Cluster, candidate: Peer, voterIds: readonly numb
   const winsIf = (isVote: (logs: LogDecision | undefined) => boolean): boolean => {
     const votes = voterIds.filter((id) => {
       const voter = findPeerOn(cluster, id, candidate.regionId);
-      return voter === candidate || !voter || isVote(decideLogOf(candidate, voter, cluster.config?.bugs));
+      return voter === candidate || isVote(decideLogOf(candidate, voter, cluster.config?.bugs));
     });
     return isMajority(candidate, votes);
   };
