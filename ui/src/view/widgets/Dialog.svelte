@@ -20,6 +20,16 @@
     if (!open && dialog.open) dialog.close();
   });
 
+  // A modal dialog inside a hidden element cannot be seen, but would still block the whole page.
+  $effect(() => {
+    if (!open) return;
+    const observer = new IntersectionObserver(() => {
+      if (dialog?.getClientRects().length === 0) open = false;
+    });
+    observer.observe(dialog);
+    return () => observer.disconnect();
+  });
+
   /**
    * For Escape and for a press outside the dialog. Its close event comes later, when the user may have asked for it again. Its content has
    * events of the same types.
