@@ -7,6 +7,7 @@
   import { formatBytes } from "../../model/state/bytes";
   import { formatSize } from "../../model/words/format";
   import type { KeyRow } from "../../pb/sessionpb/v1/session_pb";
+  import { labelKeys } from "./keyLabels";
 
   interface Props {
     rows: readonly KeyRow[];
@@ -17,6 +18,7 @@
 
   const { rows, canWrite, onopen, ondelete }: Props = $props();
   const valueLengthMax = 60;
+  const labels = $derived(labelKeys(rows.map((row) => row.key)));
 
   /** The second click of a double click would hit the row that has moved up. */
   function remove(event: MouseEvent, row: KeyRow): void {
@@ -29,8 +31,8 @@
     <tr><th>{t("Key")}</th><th>{t("Value")}</th><th>{t("Region")}</th><th><span class="visually-hidden">{t("Actions")}</span></th></tr>
   </thead>
   <tbody>
-    {#each rows as row (row.key.join())}
-      {@const key = formatBytes(row.key)}
+    {#each rows as row, at (row.key.join())}
+      {@const key = labels[at]}
       <tr>
         <td class="bytes key" translate="no">{key}</td>
         <td class="value">
