@@ -24,9 +24,14 @@
   const events = onScreen.knownEvents!;
   const startMicros = events.clusterAt(events.startSeq).timeMicros;
   const toSeconds = (micros: number) => Math.round(micros / 1000) / 1000;
+  const lastMicros = events.clusterAt(events.lastSeq).timeMicros;
+  /** Nothing leads up to the start of a run, so there the stretch is what follows. */
+  const isAtStart = toSeconds(nowMicros) <= toSeconds(startMicros);
+  const endMicros = isAtStart ? Math.min(lastMicros, startMicros + stretchMicros) : nowMicros;
+  const isEmpty = toSeconds(endMicros) <= toSeconds(startMicros);
 
   let from = $state(toSeconds(Math.max(startMicros, nowMicros - stretchMicros)));
-  let to = $state(toSeconds(nowMicros));
+  let to = $state(toSeconds(endMicros));
   let speed = $state.raw(story);
   let theme = $state<Theme>(preferences.theme);
   let format = $state<AnimationFormat>("gif");
@@ -64,7 +69,7 @@
   }
 </script>
 
-<fieldset class="fields" disabled={working !== null}>
+<fieldset class="fields" disabled={isEmpty || working !== null}>
   <label class="half">{t("From (seconds)")} <input class="field" type="number" min="0" step="any" bind:value={from} /></label>
   <label class="half">{t("To (seconds)")} <input class="field" type="number" min="0" step="any" bind:value={to} /></label>
   <label class="wide">{t("Caption")} <input class="field" bind:value={() => caption, (text) => (ownCaption = text)} /></label>
@@ -78,7 +83,11 @@
   <label>{t("Colours")} <select class="field" bind:value={theme}><option value="light">{t("Light")}</option><option value="dark">{t("Dark")}</option></select></label>
 </fieldset>
 <label><input type="checkbox" disabled={working !== null} bind:checked={withLogs} /> {opened ? t("Logs below the opened store") : t("Logs below the stage")}</label>
-{#if error || problem}
+{#if isEmpty}
+  <p class="muted" id="{id}-length">
+    {t("No time has passed in this run yet. Play it first, and then make an animation.")}
+  </p>
+{:else if error || problem}
   <p class="bad" role="alert">{error || problem}</p>
 {:else}
   <p class="muted" id="{id}-length">{speed === story ? t("The animation will be {duration} long, and slow while messages travel.", { duration }) : t("The animation will be {duration} long.", { duration })}</p>
