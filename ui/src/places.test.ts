@@ -249,7 +249,7 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
     expect(contributions.focus.panels !== null).toBe(isLesson);
     expect(current.parts).toEqual([current.activity]);
     if (current.activity !== used) {
-      expect(notices.current).not.toBe(leftOver);
+      expect(notices.all).not.toContain(leftOver);
       expect([sharedSelection.selected.kind, dialogs.share]).toEqual(["none", false]);
     }
 
@@ -262,7 +262,7 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
       actions.set(tab.hash, before + 1);
     }
     used = current.activity;
-    notices.current = leftOver;
+    notices.show(leftOver);
     sharedSelection.select({ kind: "store", id: 2 });
     dialogs.share = true;
   }

@@ -1,2 +1,3 @@
 export { fromCore, fromTest } from "./coreText";
+export { followLanguage } from "./followLanguage";
 export * from "./text";

@@ -3,7 +3,7 @@
  * elsewhere, and continue after a reload.
  */
 import { create } from "@bufbuild/protobuf";
-import { fromCore, msg, say, t, type Message } from "../../i18n";
+import { followLanguage, fromCore, msg, say, t, type Message } from "../../i18n";
 import { joinSentences, toSentence } from "../../model/words/format";
 import { isUntouched, revisionRefusal } from "../../model/runs/revision";
 import { ownRun, teachersRun } from "../../model/navigation/route";
@@ -62,12 +62,12 @@ class Playground implements Activity {
     else if (this.#sent && (this.viewer.state.status?.actions ?? 0) > this.#sent.actions.length) this.#greet(create(RunSchema), this.#sent);
     this.begun ??= this.#begin();
     this.#entered();
-    notices.current = this.#waitingNotice ?? notices.current;
+    if (this.#waitingNotice) notices.show(this.#waitingNotice);
     if (this.#played) playback.play();
     this.#played = false;
     signal.addEventListener("abort", () => {
       left.add(this.link);
-      this.#waitingNotice = notices.current?.waits ? notices.current : null;
+      this.#waitingNotice = notices.waiting;
       // A request to play may still be on its way.
       this.viewer.changed = () => {
         if (this.#played || !this.viewer.state.status?.playing) return;
@@ -130,7 +130,8 @@ class Playground implements Activity {
     if (reply?.failure) {
       await runs.replaceRun(create(RunSchema, { config: configDefault }), false, true);
       await this.#shown();
-      notices.error(joinSentences([toSentence(fromCore(reply.failure)), t("The default run was started instead.")]));
+      notices.takeRefusal();
+      notices.error(() => joinSentences([toSentence(fromCore(reply.failure)), t("The default run was started instead.")]));
     } else this.#greet(run, first);
     // A stored run must stay current, or a crash would bring back an old one. A first visit has other files to load first.
     void this.#keeper?.keep();
@@ -150,14 +151,9 @@ class Playground implements Activity {
     const opened = runs.describeOpened(run);
     const again = (): unknown => runs.reset(first, { restorePosition: link !== "", play: !link, keepPrevious: true });
     const continues = left.has(link) ? msg("This run continues where you left it.") : msg("Your run continues after the reload.");
-    if (run !== first) notices.current = offer(continues, link ? msg("Open it as it was sent") : msg("Start a new run"), again, opened);
+    if (run !== first) notices.show(offer(continues, link ? msg("Open it as it was sent") : msg("Start a new run"), again, opened));
     else if (link && own.begun)
-      notices.current = offer(
-        msg("This is the run from the link."),
-        msg("Restore the previous run"),
-        () => router.navigate(ownRun),
-        opened,
-      );
+      notices.show(offer(msg("This is the run from the link."), msg("Restore the previous run"), () => router.navigate(ownRun), opened));
     else if (link && opened) notices.inform(opened);
   }
 
@@ -172,7 +168,7 @@ class Playground implements Activity {
         if (await adopt()) runs.forgetRun();
         else notices.error(t("That run cannot be continued here: another tab has it, or it is damaged."));
       };
-      notices.current = offer(msg("The run from your last visit is still there."), msg("Continue it"), run);
+      notices.show(offer(msg("The run from your last visit is still there."), msg("Continue it"), run));
       return true;
     });
   }
@@ -213,10 +209,11 @@ for (const link of ["", teachersRun.link].filter(hasStoredRun))
 
 /** A notice with a button. It may stay for long, so it follows the language. */
 function offer(sentence: Message, label: Message, run: () => unknown, more = ""): Notice {
+  const sayMore = followLanguage(more);
   return {
     tone: "info",
     get sentence() {
-      return joinSentences([say(sentence), more]);
+      return joinSentences([say(sentence), sayMore()]);
     },
     get action() {
       return { label: say(label), run };

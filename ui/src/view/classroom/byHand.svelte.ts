@@ -11,7 +11,7 @@ import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import { commands } from "../session/commands";
 import { contributions } from "../session/contributions.svelte";
-import { notices } from "../session/notices.svelte";
+import { notices, type Notice } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
 import { classroom } from "./classroom.svelte";
@@ -78,10 +78,15 @@ class ByHand {
     }
     // If the class cannot decide, the store does.
     const says = yes === no ? !own.reject : yes > no;
-    const { sentence, isWrong } = judgeClassVote(onScreen.history, own, says);
+    const { history } = onScreen;
+    const judge = () => judgeClassVote(history, own, says);
     if (says === own.reject) await commands.act(reverseVote(own.id), "this");
-    notices.current = { tone: isWrong ? "bad" : "info", sentence };
+    notices.dismiss(this.#feedback);
+    this.#feedback = notices[judge().isWrong ? "error" : "inform"](() => judge().sentence);
   }
+
+  /** What was said about the previous vote. */
+  #feedback: Notice | null = null;
 
   async #waitForAnswer(request: Message, runNumber: number): Promise<Message | null> {
     const isAnswer = (m: Message) => m.id > request.id && answersVote(m, request);

@@ -157,7 +157,7 @@ export class Comparison implements OtherRun {
     const reply = await other.send({ case: "reset", value: { run } });
     if (other !== this.#other) return;
     if (!reply || reply.failure) {
-      notices.error(reply ? toSentence(fromCore(reply.failure)) : t("The other run could not be started."));
+      notices.error(() => reply ? toSentence(fromCore(reply.failure)) : t("The other run could not be started."));
       this.#stop();
       return;
     }
@@ -183,16 +183,17 @@ export class Comparison implements OtherRun {
     const { signal } = onScreen;
     await runs.exportRun();
     // The offer to restore the user's own run matters more.
-    if (!signal.aborted && !notices.current?.action) this.#offer(run);
+    const newest = notices.all.find(({ tone }) => tone === "info");
+    if (!signal.aborted && !newest?.action) this.#offer(run);
   }
 
   #offer(run: Run): void {
-    notices.current = {
+    notices.show({
       tone: "info",
       sentence: t("The other run has its own settings and its own past, so it is not kept as a branch."),
       action: { label: t("Open the other run"), run: () => void this.#openInstead(run) },
       waits: true,
-    };
+    });
   }
 
   /** Continues with the other run instead of the session's own one. */
@@ -267,10 +268,12 @@ export class Comparison implements OtherRun {
     resume();
     const failure = own?.failure || there?.failure;
     if (failure && !(own?.failure && there?.failure)) {
-      const reason = sentenceFromCore(failure);
+      notices.refuse(() => {
+ const reason = sentenceFromCore(failure);
       const refusal = own?.failure ? t("In this run: {reason}", { reason }) : t("In the other run: {reason}", { reason });
       const done = own && there && (own.failure ? t("In the other run, it was done.") : t("In this run, it was done."));
-      notices.error(joinSentences([refusal, done]));
+      return joinSentences([refusal, done]);
+});
     }
     this.follow(onScreen.nowMicros);
     return own ?? there;

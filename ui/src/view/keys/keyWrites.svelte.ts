@@ -187,9 +187,8 @@ export class KeyWrites {
 
   /** The reason is in a notice, which the dialog would cover. Without one, the connection was lost before the reply. */
   #endWithRefusal(write: KeyWrite): void {
-    const notice = notices.current?.tone === "bad" ? notices.current : null;
+    const notice = notices.takeRefusal();
     if (!notice) return this.#end(write, "unsure", t("The cluster did not respond."));
-    notices.current = null;
     this.#end(write, notice.failure?.includes(unknownOutcome) ? "unsure" : "bad", notice.sentence);
   }
 

@@ -193,7 +193,7 @@ class LiveConnection {
         return t("This is a new cluster. The events and charts of the one before are no longer shown.");
       },
     };
-    notices.current = notice;
+    notices.show(notice);
     announcer.announce(notice.sentence, 3);
   }
 
@@ -209,11 +209,9 @@ class LiveConnection {
           : t("Connected again. Events from the {duration} in between are missing.", { duration });
       },
     };
-    notices.current = notice;
+    notices.show(notice);
     announcer.announce(notice.sentence);
-    setTimeout(() => {
-      if (notices.current === notice) notices.current = null;
-    }, noticeMillis);
+    setTimeout(() => notices.dismiss(notice), noticeMillis);
   }
 
   #onConnectionChange(link: ConnectionState): void {
@@ -227,9 +225,10 @@ class LiveConnection {
 
 /** A connection that the page's policy forbids neither opens nor closes; only this event gives the reason. */
 function reportViolation(event: SecurityPolicyViolationEvent): void {
-  if (event.effectiveDirective !== "connect-src" || notices.current?.tone === "bad") return;
+  if (event.effectiveDirective !== "connect-src") return;
   const { origin, host } = new URL(event.blockedURI);
   const sentence = t("This page is not allowed to connect to {host}. To allow it, start this page's server with --allow-connect {origin}.", { host, origin });
+  if (notices.all.some((notice) => notice.sentence === sentence)) return;
   notices.error(sentence);
   announcer.announce(sentence, 3);
 }

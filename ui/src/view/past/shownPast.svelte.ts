@@ -49,7 +49,7 @@ class ShownPast {
     const opener = document.activeElement;
     const replay = await archive.replay(key);
     if (request !== this.#requests) return;
-    if (typeof replay === "string") return notices.error(toSentence(fromCore(replay)));
+    if (typeof replay === "string") return void notices.error(() => toSentence(fromCore(replay)));
     if (!this.replay) this.#regionBefore = onScreen.regionId;
     this.#opener = opener;
     this.replay = replay;
@@ -77,7 +77,7 @@ class ShownPast {
   async details(entryId: bigint, firstEvent: number): Promise<readonly PastEvent[]> {
     const events = (await this.#source?.archive.details(entryId, firstEvent)) ?? [];
     if (typeof events !== "string") return events;
-    notices.error(toSentence(fromCore(events)));
+    notices.error(() => toSentence(fromCore(events)));
     return [];
   }
 }

@@ -17,7 +17,7 @@
   import { contributions } from "../session/contributions.svelte";
   import { coreStatus } from "../session/coreStatus.svelte";
   import { extensions } from "../session/extensions";
-  import { notices } from "../session/notices.svelte";
+  import { notices, type Notice } from "../session/notices.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
   import { preferences } from "../session/preferences.svelte";
@@ -59,12 +59,10 @@
   const { step } = $derived(learn);
 
   // The caption.
-  const noticeBefore = notices.current;
+  const noticesBefore = notices.all;
   /** An offer, such as to restore a run, waits until Present is left. */
-  const notice = $derived.by(() => {
-    const { current } = notices;
-    return current?.tone === "bad" || (current !== noticeBefore && !current?.action) ? current : null;
-  });
+  const isNews = (notice: Notice): boolean => !notice.action && !noticesBefore.includes(notice);
+  const notice = $derived(notices.all.find((notice) => notice.tone === "bad" || isNews(notice)));
   const problem = $derived.by(() => {
     const { condition } = onScreen;
     if ("sentence" in condition) return condition.sentence;
@@ -103,8 +101,9 @@
   const future = $derived(nameFuture());
   $effect(() => void (future && untrack(() => moments.cancel())));
 
+  /** Only the notice in the caption has been read. The next one takes its place. */
   function dismissProblem(): void {
-    if (notice) notices.current = null;
+    if (notice?.sentence === problem) notices.dismiss(notice);
   }
 
   function forward(): void {

@@ -1,5 +1,5 @@
 /** Repeats a run of an older revision with the latest one. It opens as a link does, so the original stays where it is. */
-import { t } from "../../i18n";
+import { followLanguage, t } from "../../i18n";
 import { withUnseenSimulation } from "../../lesson/unseenSimulation";
 import { joinSentences } from "../../model/words/format";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
@@ -20,22 +20,24 @@ export async function repeatWithLatest(): Promise<void> {
     .catch(() => "");
   if (signal.aborted) return;
   if (!link)
-    return notices.error(t("The run cannot be repeated here. Save it as a file, for “raftplay sim run --revision latest --actions FILE”."));
+    return void notices.error(
+      t("The run cannot be repeated here. Save it as a file, for “raftplay sim run --revision latest --actions FILE”."),
+    );
 
   const refusal = await router.navigate({ kind: "playground", link });
   const repeating = onScreen.signal;
   await contributions.activity.begun;
   if (refusal || repeating.aborted || notices.current?.tone === "bad") return;
-  const { skipped } = runs;
-  notices.current = {
+  const skipped = followLanguage(runs.skipped);
+  notices.show({
     tone: "info",
     get sentence() {
-      return joinSentences([t("This run repeats the same actions with today’s store."), skipped]);
+      return joinSentences([t("This run repeats the same actions with today’s store."), skipped()]);
     },
     get action() {
       return { label: t("Back to the original run"), run: () => void router.navigate(original) };
     },
-  };
+  });
 }
 
 /** The core converts the run without playing it, so the position is added again. */

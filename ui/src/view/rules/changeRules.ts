@@ -52,7 +52,7 @@ export function repeatAsInThePaper(): Promise<void> {
 async function repeatWith(change: (config: Config) => void, sentence: string): Promise<void> {
   await commands.repeatWith(change, () => repeatThisRun(change, sentence));
   if (!chosenRun.isOther) return;
-  notices.current = { tone: "info", sentence: t("In the other run: {reason}", { reason: sentence }), isPassing: true };
+  notices.show({ tone: "info", sentence: t("In the other run: {reason}", { reason: sentence }), isPassing: true });
 }
 
 async function repeatThisRun(change: (config: Config) => void, sentence: string): Promise<void> {
@@ -60,7 +60,7 @@ async function repeatThisRun(change: (config: Config) => void, sentence: string)
   const repeated = await repeatWithBranches(change);
   if (!repeated) return;
   const { run, branches } = repeated;
-  if (branches === null) return notices.error(t("The branches of this run could not be repeated, so nothing has changed."));
+  if (branches === null) return void notices.error(t("The branches of this run could not be repeated, so nothing has changed."));
   await runs.reset(run, { restorePosition: true, keepPrevious: true, play, sentence, branches });
 }
 

@@ -38,6 +38,7 @@ class Commands {
    * control that belongs to one of two stages.
    */
   async act(wanted: ActionFor, run: RunChoice = chosenRun.choice): Promise<number | null> {
+    if (current.lacksRun) return null;
     const findOther = () => (run === "this" ? undefined : current.last("otherRun"));
     const actionIn = (cluster: Cluster, isOther: boolean): Action => (typeof wanted === "function" ? wanted(cluster, isOther) : wanted);
     const cluster = (run === "other" && findOther()?.state.cluster) || onScreen.cluster;
@@ -59,8 +60,11 @@ class Commands {
       return { case: "act", value: { action: actionIn(there, true) } };
     };
     const send = other ? () => other.act(commandThere, run === "both" ? sendHere : undefined) : sendHere;
+    const refusalBefore = notices.refusal;
     const reply = await (activity.act?.(action, send) ?? send());
-    if (reply?.failure) this.#notice = notices.current;
+    // The caller must not take an earlier refusal for the reason why there is no reply.
+    if (!reply) notices.dismiss(refusalBefore);
+    if (reply?.failure) this.#notice = notices.refusal;
     if (!reply || reply.failure) return null;
     const events =
       other && run === "other"
@@ -68,10 +72,12 @@ class Commands {
         : { afterSeq: before, throughSeq: onScreen.seq };
     intervention.note(action.action.case === "propose" ? null : { what: action, ...events });
     if (current.simulation && !onScreen.playing && !announceImportant(before)) announceShownEvent();
-    if (notices.current === this.#notice) notices.current = null;
+    notices.dismiss(this.#notice);
     if (cancelled.length > 0) {
-      notices.inform(t("Healing has cancelled the scheduled crash of {stores}.", { stores: storeNames(cancelled) }));
-      this.#notice = notices.current;
+      this.#notice = notices.inform(() => {
+        const stores = storeNames(cancelled);
+        return t("Healing has cancelled the scheduled crash of {stores}.", { stores });
+      });
     }
     return reply.result.case === "act" ? Number(reply.result.value.operationId) : 0;
   }
@@ -80,8 +86,7 @@ class Commands {
   #admit(actions: readonly Action[]): boolean {
     const refusal = current.parts.reduce((found, part) => found || (part.admit?.(actions) ?? ""), "");
     if (!refusal) return true;
-    notices.error(refusal);
-    this.#notice = notices.current;
+    this.#notice = notices.refuse(refusal);
     return false;
   }
 
@@ -103,9 +108,8 @@ class Commands {
   /** For a dialog, which would cover a notice. Resolves with a sentence if the action was refused, and otherwise with "". */
   async actQuietly(action: ActionFor): Promise<string> {
     if ((await this.act(action)) !== null) return "";
-    const refusal = notices.current?.sentence ?? t("The simulation refused the change. Nothing has changed.");
-    notices.current = null;
-    return refusal;
+    const refusal = notices.takeRefusal();
+    return refusal?.sentence ?? t("The simulation refused the change. Nothing has changed.");
   }
 
   /** Repeats the chosen runs with other settings. here: does that for the run on the screen. */

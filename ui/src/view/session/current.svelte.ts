@@ -49,6 +49,11 @@ class Current {
     return source instanceof Simulation ? source : null;
   }
 
+  /** The simulation has not been given its run yet, as just after a lesson was opened. */
+  get lacksRun(): boolean {
+    return this.simulation?.knownPosition === null && this.activity.viewer.state.cluster.seq === 0;
+  }
+
   /** Of the parts that bring something, the last one counts. */
   last<Key extends keyof Extension>(key: Key): Extension[Key] {
     return this.parts.findLast((part) => part[key])?.[key];
@@ -56,11 +61,13 @@ class Current {
 
   /** Sends several commands in one request. Returns the first failed reply, or else the last one; null if the page has left meanwhile. */
   async send(...commands: CommandInit[]): Promise<Reply | null> {
+    // A key that is pressed too early is no mistake, and has nothing to act on.
+    if (this.lacksRun && commands[0].case !== "reset") return null;
     const { signal } = this.leaving;
     const replies = await Promise.all(commands.map((command) => this.activity.source.send(command)));
     if (signal.aborted) return null;
     const failed = replies.find((r) => r?.failure);
-    if (failed) notices.current = { tone: "bad", sentence: sentenceFromCore(failed.failure), failure: failed.failure };
+    if (failed) notices.refuse(() => sentenceFromCore(failed.failure), failed.failure);
     return failed ?? replies[replies.length - 1];
   }
 }

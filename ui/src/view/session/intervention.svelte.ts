@@ -13,7 +13,7 @@ class LatestIntervention {
   /** The user has done something. null: a command, whose outcome the client shows. */
   note(latest: RunIntervention | null): void {
     this.latest = latest;
-    if (notices.current?.isPassing) notices.current = null;
+    notices.dismiss(notices.all.find((notice) => notice.isPassing));
   }
 }
 

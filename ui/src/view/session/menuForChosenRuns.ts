@@ -33,5 +33,5 @@ async function actInBoth(itemIn: (cluster: Cluster) => MenuAction | undefined): 
   if (result === null || there?.action) return;
   const reason = there?.refusal && toSentence(there.refusal);
   const sentence = joinSentences([t("Nothing was done in the other run."), reason]);
-  notices.current = { tone: "info", sentence, isPassing: true };
+  notices.show({ tone: "info", sentence, isPassing: true });
 }

@@ -42,7 +42,7 @@ class Playback {
   async pauseWhen(text: string, once: boolean, condition = text): Promise<number | null> {
     const { pauseConditions } = current.activity;
     if (!pauseConditions) {
-      notices.error(t("In a lesson, only the lesson pauses at conditions."));
+      notices.refuse(t("In a lesson, only the lesson pauses at conditions."));
       return null;
     }
     const { playing, signal } = onScreen;
@@ -140,7 +140,9 @@ class Playback {
     const reply = await pauseAndSend({ case: "step", value: { unit: StepUnit.INTERESTING } });
     if (reply?.failure) {
       const back = { label: t("Go back"), run: () => void this.seek(from) };
-      notices.inform(toSentence(fromCore(reply.failure)), onScreen.seq > from ? back : undefined);
+      const sentence = () => toSentence(fromCore(reply.failure));
+      notices.takeRefusal();
+      notices.inform(sentence, onScreen.seq > from ? back : undefined);
       return;
     }
     announceShownEvent();

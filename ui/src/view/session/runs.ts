@@ -1,6 +1,6 @@
 /** Replaces or exports the run, and labels its branches. It is for activities, and for the dialogs that start or share a run. */
 import { create } from "@bufbuild/protobuf";
-import { t } from "../../i18n";
+import { followLanguage, t } from "../../i18n";
 import { joinSentences } from "../../model/words/format";
 import { noSessionState } from "../../model/history/sessionState";
 import { latestRevision } from "../../model/runs/revision";
@@ -14,7 +14,7 @@ import type { CommandInit } from "../../source/source";
 import { current } from "./current.svelte";
 import { extensions } from "./extensions";
 import { intervention } from "./intervention.svelte";
-import { notices, type Notice } from "./notices.svelte";
+import { notices, type Notice, type Wording } from "./notices.svelte";
 import { onScreen, writableScreen, writeState } from "./onScreen.svelte";
 import { playback, playCommand, watches } from "./playback";
 import { sharedSelection } from "./sharedSelection.svelte";
@@ -29,7 +29,7 @@ interface ResetOptions {
   readonly restorePosition?: boolean;
   readonly play?: boolean;
   readonly keepPrevious?: boolean;
-  readonly sentence?: string;
+  readonly sentence?: Wording;
   readonly branches?: KeptBranches;
 }
 
@@ -68,19 +68,22 @@ class Runs {
       await activity.source.send({ case: "seek", value: { seq: status.seq, nowMicros: status.nowMicros } });
     }
     if (reply?.failure || (!before && !options.sentence)) return;
-    const opened = this.describeOpened(run);
+    const opened = followLanguage(this.describeOpened(run));
+    const seed = run.config?.seed ?? 0n;
+    const wording = options.sentence ?? t("A new run with seed {seed} has started.", { seed });
+    const sentence = typeof wording === "string" ? followLanguage(wording) : wording;
     const hadActions = before !== null && before.actions.length > 0;
-    notices.current = {
+    notices.show({
       tone: "info",
       get sentence() {
-        return joinSentences([options.sentence ?? t("A new run with seed {seed} has started.", { seed: run.config?.seed ?? 0n }), opened]);
+        return joinSentences([sentence(), opened()]);
       },
       get action() {
         return before ? { label: t("Restore the previous run"), run: () => void runs.reset(before, restoring) } : undefined;
       },
       waits: hadActions,
-      isPassing: !hadActions && !options.sentence && !opened,
-    };
+      isPassing: !hadActions && !options.sentence && !opened(),
+    });
   }
 
   /** What a reset needs to bring the branches back; undefined if there is only one. */
@@ -140,13 +143,15 @@ class Runs {
     };
     const timer = setTimeout(() => {
       if (!restorePosition || signal.aborted) return;
-      notices.current = offer;
+      notices.show(offer);
       current.stopOpening = stop;
     }, offerStopAfterMillis);
     const reply = await current.send(...commands);
     clearTimeout(timer);
     if (current.stopOpening === stop) current.stopOpening = null;
-    if (stopped || notices.current === offer) notices.current = null;
+    notices.dismiss(offer);
+    // The core reports the interruption that the user has asked for.
+    if (stopped && reply?.failure) notices.takeRefusal();
     return stopped ? null : reply;
   }
 
