@@ -7,8 +7,8 @@ import { router, type FindPlace } from "./view/navigation/router.svelte";
 import { findPlayground } from "./view/activities/playground";
 import { serverClasses } from "./view/classroom/serverClasses";
 import { dialogs } from "./view/session/dialogs.svelte";
+import { panels } from "./view/session/panels.svelte";
 import { isFirstVisit } from "./view/session/preferences.svelte";
-import { showRules } from "./view/session/reference.svelte";
 import { address } from "./view/navigation/address";
 
 const findPlace: FindPlace = async (route, signal) => {
@@ -30,7 +30,7 @@ const findPlace: FindPlace = async (route, signal) => {
     }
     case "rules": {
       const place = await findPlayground(router.playground.link);
-      return typeof place === "string" ? place : { ...place, arrived: () => showRules(route.rule) };
+      return typeof place === "string" ? place : { ...place, arrived: () => panels.showRule(route.rule) };
     }
     case "class": {
       const activity = (await import("./view/classroom/classPlace")).classPlace.activity?.();

@@ -51,6 +51,7 @@ const { preferences } = await import("../../src/view/session/preferences.svelte"
 const { current } = await import("../../src/view/session/current.svelte");
 const { notices } = await import("../../src/view/session/notices.svelte");
 const { onScreen } = await import("../../src/view/session/onScreen.svelte");
+const { panels } = await import("../../src/view/session/panels.svelte");
 const { playback } = await import("../../src/view/session/playback");
 const { runs } = await import("../../src/view/session/runs");
 
@@ -90,7 +91,9 @@ export function usePage(): void {
     notices.current = null;
     preferences.reducedMotion = true;
     preferences.setEventGroups(null);
-    preferences.panels = { charts: false, more: true };
+    preferences.showsAllControls = true;
+    preferences.setTab("events");
+    panels.reset();
     app = mount(App, { target: document.body });
     await settle();
   });

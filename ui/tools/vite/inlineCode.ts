@@ -9,6 +9,10 @@ import { minify, transformWithOxc, type Plugin, type Rolldown } from "vite";
 /** They become one script, so they can import only each other. */
 const sources = ["src/i18n/choice.ts", "src/startFailure.ts", "src/preloadLesson.ts"];
 
+/** While a divider is dragged, paneforge adds an empty style element, and then sets the cursor in it. */
+const cursors = ["ew", "e", "w", "ns", "n", "s"];
+const dividerStyles = ["", ...cursors.map((cursor) => `*{cursor: ${cursor}-resize!important;}`)];
+
 export function inlineCode(): Plugin {
   return {
     name: "inline-code",
@@ -21,7 +25,7 @@ export function inlineCode(): Plugin {
         const source = sources.map((name) => readFileSync(new URL(`../../${name}`, import.meta.url), "utf8")).join("\n");
         const { code } = await transformWithOxc(source.replace(/^import .*|^export /gm, ""), "inline.ts", { target });
         const { code: script } = await minify("inline.js", `(() => {${code}})()`, { compress: { target } });
-        const hashes = [script, /<style>(.*)<\/style>/s.exec(html)![1]].map(
+        const hashes = [script, /<style>(.*)<\/style>/s.exec(html)![1], ...dividerStyles].map(
           (text) => `'sha256-${createHash("sha256").update(text).digest("base64")}'`,
         );
         const opening = Object.keys(bundle).filter((name) => /\bfirst-minute-.*\.opening$/.test(name));

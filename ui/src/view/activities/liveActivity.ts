@@ -8,7 +8,8 @@ import { liveArchive } from "../../source/pastArchive";
 import { Replays } from "../../source/recording/replays";
 import { StateViewer } from "../../source/stateViewer";
 import LeaderChanges from "../findings/LeaderChanges.svelte";
-import LiveBar from "../live/LiveBar.svelte";
+import HealthFacts from "../live/HealthFacts.svelte";
+import LiveBadges from "../live/LiveBadges.svelte";
 import { liveConnection } from "../live/liveConnection.svelte";
 import { liveHealth } from "../live/liveHealth.svelte";
 import { LiveRequests } from "../live/liveRequests.svelte";
@@ -57,7 +58,10 @@ export function liveActivity(url: string, token: string, excerpt: Recording | nu
     },
     source: replays,
     viewer: replays.viewer,
-    bar: LiveBar,
+    badge: LiveBadges,
+    get headline() {
+      return shownPast.replay ? undefined : HealthFacts;
+    },
     get explanation() {
       return shownPast.replay ? ReplayCard : liveConnection.explained ? LeaderChanges : undefined;
     },

@@ -20,6 +20,7 @@ import { Replays } from "../../source/recording/replays";
 import { namedRevision, parseRun } from "../../source/runs/runFile";
 import { StateViewer } from "../../source/stateViewer";
 import { router, type Place } from "../navigation/router.svelte";
+import { panels } from "../session/panels.svelte";
 import { findPlayground } from "./playground";
 import type { Activity } from "../session/activity";
 import { dialogs } from "../session/dialogs.svelte";
@@ -34,7 +35,7 @@ import { pastParts } from "../past/pastParts";
 import ReplayCard from "../past/ReplayCard.svelte";
 import { shownPast } from "../past/shownPast.svelte";
 import { hasEvents, openedRecording, type Opened } from "../recording/openedRecording.svelte";
-import RecordingBar from "../recording/RecordingBar.svelte";
+import RecordingBadge from "../recording/RecordingBadge.svelte";
 
 type Found = Pick<Opened, "clusters" | "unused" | "readRange">;
 
@@ -183,7 +184,7 @@ function recordingActivity(opened: Opened, recording: Recording): Activity {
     },
     source: replays,
     viewer: replays.viewer,
-    bar: RecordingBar,
+    badge: RecordingBadge,
     get explanation() {
       return shownPast.replay ? ReplayCard : answer ? LogAnswer : isFromLogs ? LeaderChanges : undefined;
     },
@@ -222,6 +223,8 @@ function recordingActivity(opened: Opened, recording: Recording): Activity {
       const problems = opened.unused && describeUnused(opened.unused).problems;
       if (problems) notices.inform(problems);
       if (!isFromLogs) return;
+      // Such logs do not list their entries, and the answer needs the room.
+      panels.areLogsOpen = false;
       if (openedRecording.hasTimes) showClockTimes(Number(recording.wallMicros));
       // It begins with the finding that is open, or else with the newest change of leader.
       const finding = answer?.findings.at(openedRecording.finding);

@@ -83,11 +83,10 @@
 
 <style>
   .verdict {
-    flex: none;
-    width: min(24rem, 44%);
-    padding: 0.5rem 1rem 0.8rem;
+    max-height: 55%;
+    margin-bottom: 0.4rem;
     overflow: auto;
-    border-left: 1px solid var(--line);
+    border-bottom: 1px solid var(--line);
   }
 
   .head {
@@ -166,14 +165,6 @@
   @keyframes turn {
     to {
       rotate: 1turn;
-    }
-  }
-
-  @media (max-width: 860px) {
-    .verdict {
-      width: auto;
-      border-top: 1px solid var(--line);
-      border-left: 0;
     }
   }
 </style>

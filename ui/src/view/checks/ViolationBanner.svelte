@@ -2,7 +2,6 @@
 <script lang="ts">
   import ChevronLeft from "@lucide/svelte/icons/chevron-left";
   import ChevronRight from "@lucide/svelte/icons/chevron-right";
-  import TriangleAlert from "@lucide/svelte/icons/triangle-alert";
   import X from "@lucide/svelte/icons/x";
   import { fromCore, msg, t } from "../../i18n";
   import { storeName } from "../../model/words/describe";
@@ -13,8 +12,8 @@
   import { findViolatedAssumption } from "../../model/history/violations";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { onScreen } from "../session/onScreen.svelte";
+  import { panels } from "../session/panels.svelte";
   import { showRegion } from "../session/showRegion";
-  import { sharedSelection } from "../session/sharedSelection.svelte";
   import Rich from "../widgets/Rich.svelte";
   import { shownViolation } from "./shownViolation.svelte";
 
@@ -36,7 +35,7 @@
     if (!violation) return;
     const regionId = violation.regionId || onScreen.regionId;
     showRegion(regionId);
-    sharedSelection.select({ kind: "entry", storeId, regionId, index });
+    panels.inspect({ kind: "entry", storeId, regionId, index });
   }
 
   $effect(() => () => shownViolation.reset());
@@ -45,13 +44,12 @@
 {#if violation && shownViolation.open}
   {@const values = { check: fromCore(violation.check), time: formatSeconds(violation.timeMicros), message: sentenceFromCore(violation.message) }}
   {@const entryName = t("entry {index}", { index: formatCount(violation.index) })}
-  <section class="banner" aria-label={t("Violation")}>
-    <TriangleAlert class="symbol" aria-hidden="true" />
+  <section class="banner notice" aria-label={t("Violation")}>
     <div class="message">
       <div class="about">
         <span role="alert"><Rich message={msg("<b>Violation of {check}</b> at {time}: {message}", values)} /></span>
         {#each violation.storeIds as id (id)}
-          <button class="chip" type="button" title={t("Select {store}", { store: storeName(id) })} onclick={() => sharedSelection.select({ kind: "store", id })}>{storeName(id)}</button>
+          <button class="chip" type="button" title={t("Select {store}", { store: storeName(id) })} onclick={() => panels.inspect({ kind: "store", id })}>{storeName(id)}</button>
         {/each}
         {#if violation.regionId > 0 && onScreen.regions.length > 1}<span class="muted">{t("region {region}", { region: violation.regionId })}</span>{/if}
         {#if violation.term > 0}<span class="muted">{t("term {term}", { term: violation.term })}</span>{/if}
@@ -67,24 +65,27 @@
         <p class="muted">{t("This is not an error in Raft: the run had already violated an assumption of Raft ({reason}).", { reason: fromCoreWithNames(assumption.reason) })}</p>
       {/if}
       {#if violation.evidenceSeqs.length > 0}
-        <ol aria-label={t("Related events")}>
-          {#each evidence as seq (seq)}
-            {@const event = eventAt(onScreen.history, seq)}
-            <li>
-              <button
-                type="button"
-                disabled={!canGo}
-                aria-current={onScreen.seq === seq}
-                title={canGo ? t("Go to event {number}", { number: seq }) : t("Going back is not possible here")}
-                onclick={() => shownViolation.goTo(violation, seq)}
-              >
-                <span class="mono muted nowrap">{event ? formatSeconds(event.timeMicros) : ""}</span>
-                <span>{event ? eventSentence(event) : t("event {number}", { number: formatCount(seq) })}</span>
-              </button>
-            </li>
-          {/each}
-        </ol>
-        {#if more > 0}<button class="as-link" type="button" onclick={() => (allShown = true)}>{t("{number} more", { number: more })}</button>{/if}
+        <details>
+          <summary>{t("Related events")}</summary>
+          <ol aria-label={t("Related events")}>
+            {#each evidence as seq (seq)}
+              {@const event = eventAt(onScreen.history, seq)}
+              <li>
+                <button
+                  type="button"
+                  disabled={!canGo}
+                  aria-current={onScreen.seq === seq}
+                  title={canGo ? t("Go to event {number}", { number: seq }) : t("Going back is not possible here")}
+                  onclick={() => shownViolation.goTo(violation, seq)}
+                >
+                  <span class="mono muted nowrap">{event ? formatSeconds(event.timeMicros) : ""}</span>
+                  <span>{event ? eventSentence(event) : t("event {number}", { number: formatCount(seq) })}</span>
+                </button>
+              </li>
+            {/each}
+          </ol>
+          {#if more > 0}<button class="as-link" type="button" onclick={() => (allShown = true)}>{t("{number} more", { number: more })}</button>{/if}
+        </details>
       {/if}
     </div>
     <div class="button-row">
@@ -103,27 +104,15 @@
 
 <style>
   .banner {
-    display: flex;
-    align-items: flex-start;
-    gap: 0.8rem;
-    max-height: 34dvh;
-    padding: 0.55rem 1rem;
-    overflow: auto;
-    border-bottom: 1px solid var(--line);
-    border-left: 4px solid var(--bad);
-    background: var(--raised);
+    border-left-color: var(--bad);
   }
 
-  .banner > :global(.symbol) {
-    flex: none;
-    width: 1.3rem;
-    height: 1.3rem;
-    margin-top: 0.1rem;
-    color: var(--bad);
+  summary {
+    cursor: pointer;
   }
 
   .message {
-    flex: 1;
+    flex: 1 1 100%;
     min-width: 0;
   }
 
@@ -180,21 +169,5 @@
     align-items: center;
     gap: 0.4rem;
     white-space: nowrap;
-  }
-
-  @media (max-width: 860px) {
-    .banner {
-      flex-wrap: wrap;
-      max-height: none;
-    }
-
-    .message {
-      flex-basis: calc(100% - 3rem);
-    }
-
-    .button-row {
-      flex-basis: 100%;
-      justify-content: flex-end;
-    }
   }
 </style>

@@ -1,17 +1,17 @@
-<!-- A bar with the state of the class, and the dialog to open or join one. -->
+<!-- A badge with the state of the class, and the dialog to open or join one. -->
 <script lang="ts" module>
+  export { default as ClassNotices } from "./ClassNotices.svelte";
   export { classroom } from "./classroom.svelte";
 </script>
 
 <script lang="ts">
   import { fromCore, t, tc, tn } from "../../i18n";
   import { learn } from "../learn/learn.svelte";
-  import { presenting } from "../navigation/presenting.svelte";
   import { extensions } from "../session/extensions";
+  import Badge from "../widgets/Badge.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import { byHand } from "./byHand.svelte";
   import { classroom } from "./classroom.svelte";
-  import ClusterControls from "./ClusterControls.svelte";
   import ConfirmButton from "./ConfirmButton.svelte";
   import { device } from "./device.svelte";
   import DeviceCard from "./DeviceCard.svelte";
@@ -19,19 +19,19 @@
   import { following } from "./follow.svelte";
   import Invitation from "./Invitation.svelte";
   import OwnQuestion from "./OwnQuestion.svelte";
-  import { openShown, sharedFile } from "./shownSource.svelte";
+  import { openShown } from "./shownSource.svelte";
   import SlideStatus from "./SlideStatus.svelte";
   import StudentName from "./StudentName.svelte";
   import { teaching } from "./teach.svelte";
   import Timer from "./Timer.svelte";
   import Tools from "./Tools.svelte";
   import { openToolsWindow } from "./toolsWindow";
-  import { versionNotice } from "./versions";
-  import { toSentence } from "../../model/words/format";
+  import { joinFacts, toSentence } from "../../model/words/format";
+  import { whyNotFollowing } from "./whyNotFollowing";
 
   let code = $state("");
   let toolsOpen = $state(false);
-  // Its controls are in the bar.
+  // Its controls are among the notices.
   $effect(() => {
     if (classroom.clusters) toolsOpen = false;
   });
@@ -41,6 +41,20 @@
   });
   const { teaches, question, counts } = $derived(classroom);
   const refusal = $derived(toSentence(fromCore(classroom.failure)) || classroom.connectionProblem);
+
+  let showsDetails = $state(false);
+  $effect(() => {
+    if (!classroom.role) showsDetails = false;
+  });
+  const isFollowing = $derived(whyNotFollowing() === "");
+  const label = $derived.by(() => {
+    if (!classroom.connected) return t("Connecting…");
+    const name = t("Code {code}", { code: classroom.code });
+    if (teaches) return joinFacts([name, tn(counts.devices, "{count} device", "{count} devices")]);
+    if (classroom.clusters) return classroom.clusters.clusters.length > 0 ? t("Your class is a cluster") : t("Your class becomes a cluster");
+    if (classroom.away) return t("Only you see this");
+    return isFollowing ? t("Following your teacher") : name;
+  });
 
   teaching.start();
   following.start();
@@ -99,53 +113,21 @@
   }
 </script>
 
+{#snippet invitation()}
+  {#if classroom.code}<Invitation code={classroom.code} addresses={classroom.addresses} />{/if}
+  <p role="status" class:bad={classroom.connectionProblem}>{classroom.connected ? tn(counts.devices, "{count} device in the class", "{count} devices in the class") : classroom.connectionProblem || t("Connecting…")}</p>
+{/snippet}
+
 {#if classroom.role}
-  <section class="page-bar raised" aria-label={t("Class")}>
-    {#if !classroom.connected}
-      <span role="status">{(!classroom.dialogOpen && classroom.connectionProblem) || t("Connecting…")}</span>
-    {:else if teaches}
-      <button class="btn" type="button" aria-haspopup="dialog" onclick={() => (classroom.dialogOpen = true)}>{t("Code {code}", { code: classroom.code })}</button>
-      <span>{tn(counts.devices, "{count} device", "{count} devices")}</span>
+  <Badge {label} title={t("Class")} tone={classroom.connected ? undefined : "wait"} bind:open={showsDetails}>
+    {#if teaches}
+      {@render invitation()}
+    {:else}
+      <p>{t("Code {code}", { code: classroom.code })}</p>
+      {#if classroom.connected && classroom.rules.ownNames && !classroom.clusters}<StudentName />{/if}
     {/if}
-    {#if teaches}<ClusterControls />{/if}
-    {#if teaches && classroom.connected}
-      {#if question && (question.own || !classroom.clusters)}
-        <span role="status">{tn(counts.voted, "{count} has answered", "{count} have answered")}</span>
-        {#if question.open}
-          <button class="btn primary" type="button" onclick={() => classroom.send({ reveal: true })}>{t("Show the answers")}</button>
-        {:else if question.results.length < 2}
-          <button class="btn" type="button" onclick={() => classroom.send({ again: true })}>{t("Vote again")}</button>
-        {/if}
-        {#if byHand.ready}<button class="btn primary" type="button" onclick={() => void byHand.answer()}>{t("Answer as most have")}</button>{/if}
-      {/if}
-      <Timer />
-      {#if sharedFile.needsConsent && !classroom.clusters}
-        <span role="status">{learn.file ? t("Your class does not see this lesson") : t("Your class does not see this recording")}</span>
-        <button class="btn" type="button" onclick={() => sharedFile.consent()}>{t("Show it to the class")}</button>
-      {:else if teaching.unseen}<span class="bad" role="status">{teaching.unseen}</span>
-      {/if}
-    {:else if classroom.connected}
-      {#if classroom.clusters}
-        <span role="status">{classroom.clusters.clusters.length > 0 ? t("Your class is a cluster") : t("Your class becomes a cluster")}</span>
-      {:else if classroom.away}
-        <span role="status">{t("Only you see this")}</span>
-        <button class="btn primary" type="button" onclick={() => void following.back()}>{t("Back to class")}</button>
-      {:else if classroom.clustersElsewhere}
-        <span role="status">{t("Your class is a cluster now, but this device is connected to another server: watch your teacher’s screen.")}</span>
-      {:else if classroom.shown && "live" in classroom.shown && !classroom.live}
-        <span role="status">{t("Your teacher shows a live cluster, but this device is connected to another server: watch your teacher’s screen.")}</span>
-      {:else if classroom.shown}
-        <span role="status">{t("Following your teacher")}</span>
-        {#if !classroom.rules.locked}<button class="btn" type="button" onclick={() => (classroom.away = true)}>{t("Try it yourself")}</button>{/if}
-      {:else}
-        <span role="status">{t("You are in class {code}. Your teacher has not started yet.", { code: classroom.code })}</span>
-      {/if}
-      <Timer />
-      {#if classroom.clusters || classroom.rules.ownNames}<StudentName />{/if}
-    {/if}
-    <div class="end">
+    <div class="button-row end sticky">
       {#if teaches}
-        <button class="btn" type="button" aria-haspopup="dialog" onclick={() => (toolsOpen = true)}>{t("Tools")}</button>
         <ConfirmButton label={t("End the class")} yes={t("End it")} onconfirm={() => classroom.leave()}>
           <p>
             {classroom.connected ? t("Everybody leaves the class.") : t("The class cannot be reached, so it ends for your students in ten minutes.")}
@@ -158,9 +140,18 @@
         <button class="btn" type="button" onclick={() => classroom.leave()}>{tc("a class", "Leave")}</button>
       {/if}
     </div>
-    {#if classroom.teacherHasOtherVersion}<span class="version" role="status">{versionNotice()}</span>{/if}
-  </section>
-  {#if question?.own && !presenting.isOn}<OwnQuestion />{/if}
+  </Badge>
+  <span class="visually-hidden" role="status">{teaches ? "" : label}</span>
+  {#if teaches}
+    <button class="btn" type="button" aria-haspopup="dialog" onclick={() => (toolsOpen = true)}>{t("Tools")}</button>
+  {:else if classroom.connected && !classroom.clusters}
+    {#if classroom.away}
+      <button class="btn primary" type="button" onclick={() => void following.back()}>{t("Back to class")}</button>
+    {:else if isFollowing && !classroom.rules.locked}
+      <button class="btn" type="button" onclick={() => (classroom.away = true)}>{t("Try it yourself")}</button>
+    {/if}
+  {/if}
+  {#if classroom.connected}<Timer />{/if}
 {/if}
 
 <Dialog bind:open={toolsOpen} title={t("Tools")}>
@@ -170,8 +161,7 @@
 
 <Dialog bind:open={classroom.dialogOpen} title={teaches && classroom.code ? t("Join the class") : t("Classroom")}>
   {#if teaches}
-    {#if classroom.code}<Invitation code={classroom.code} addresses={classroom.addresses} />{/if}
-    <p role="status" class:bad={classroom.connectionProblem}>{classroom.connected ? tn(counts.devices, "{count} device in the class", "{count} devices in the class") : classroom.connectionProblem || t("Connecting…")}</p>
+    {@render invitation()}
   {:else}
     <form onsubmit={join}>
       <label for="class-code">{t("The code that your teacher shows")}</label>
@@ -191,16 +181,6 @@
 </Dialog>
 
 <style>
-  .end {
-    display: flex;
-    gap: 0.5rem;
-    margin-left: auto;
-  }
-
-  .version {
-    flex-basis: 100%;
-  }
-
   form {
     display: grid;
     gap: 0.5rem;

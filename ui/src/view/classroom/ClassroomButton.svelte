@@ -11,7 +11,7 @@
   export async function enterClass(code: string, asks = true): Promise<string> {
     const part = await import("./ClassView.svelte").catch(() => null);
     if (!part) return joinSentences([t("The classroom could not be loaded."), loadAdvice()]);
-    if (!classroom) extensions.use({ bar: part.default });
+    if (!classroom) extensions.use({ badge: part.default, notice: part.ClassNotices });
     classroom = part.classroom;
     classroom.enter(code, asks);
     return "";
@@ -45,14 +45,3 @@
 {#if explains}
   <button class="btn" type="button" onclick={() => notices.inform(t("In a class, students follow your page and vote on their own phones. To teach one, start the server with “raftplay serve --classroom”, and press Classroom."))}>{t("Classroom")}</button>
 {/if}
-
-<style>
-  /* It comes after the modes, which have a row of their own. */
-  @media (max-width: 640px) {
-    button {
-      order: 1;
-      min-height: 2.2rem;
-      padding-inline: 0.5rem;
-    }
-  }
-</style>

@@ -71,63 +71,65 @@
 </script>
 
 {#if clusters && classroom.connected}
-  <!-- It must not move to where another button has just been pressed. -->
-  {#if isRunning}
-    <ConfirmButton label={t("End the cluster")} yes={t("End it")} onconfirm={end}>
-      <p>{tn(running.length, "The stores of the cluster are deleted, with their keys. Your class goes on.", "The stores of all {count} clusters are deleted, with their keys. Your class goes on.")}</p>
-    </ConfirmButton>
-  {/if}
-  {#if isRunning && router.target.kind !== "class"}
-    <button class="btn primary" type="button" onclick={show}>{t("Back to the cluster")}</button>
-  {/if}
-  {#if running.length > 1}
-    <select class="field" aria-label={t("Cluster")} bind:value={() => shown, (id) => (chosen = id)}>
-      {#each running as { id, stores }, i (id)}<option value={id}>{tn(stores.length, "Cluster {number}: {count} store", "Cluster {number}: {count} stores", { number: i + 1 })}</option>{/each}
-    </select>
-  {/if}
-  {#if running.length > 1 && selected}
-    <select class="field" aria-label={t("Move {store}", { store: storeName(selected) })} bind:value={() => "", (to) => to && move(to)}>
-      <option value="">{t("Move {store} to…", { store: storeName(selected) })}</option>
-      {#each running as { id }, i (id)}{#if id !== shown}<option value={id}>{t("Cluster {number}", { number: i + 1 })}</option>{/if}{/each}
-    </select>
-  {/if}
-  {#if isSelectedAway && !survivor}
-    <ConfirmButton label={t("Remove {store}", { store: storeName(selected) })} yes={t("Remove it")} onconfirm={() => move("")}>
-      <p>{t("{store} leaves the cluster for good. If its device returns, it can join as a new store.", { store: storeName(selected) })}</p>
-    </ConfirmButton>
-  {/if}
-  {#if survivor}
-    <span role="status">{t("{reached} of {all} stores can be reached, which is not a majority", { reached: connected.length, all: stores.length })}</span>
-    <ConfirmButton
-      label={t("Go on without the others")}
-      yes={t("Go on")}
-      onconfirm={() => {
-        chosen = shown;
-        send({ recover: { cluster: shown, store: survivor } });
-      }}
-    >
-      <p>{t("The cluster continues with the data of {store}. What only the others have is lost.", { store: storeName(survivor) })}</p>
-    </ConfirmButton>
-  {/if}
-  {#if needsStore}
-    <button
-      class="btn"
-      type="button"
-      title={tn((wanted - 1) / 2, "With {stores} stores, the cluster goes on while {count} of them is down.", "With {stores} stores, the cluster goes on while {count} of them are down.", { stores: wanted })}
-      onclick={() => send({ add: shown })}>{t("Add a store on the server")}</button
-    >
-  {/if}
-  {#if !isRunning || clusters.ready > 0}
-    <span role="status">{tn(clusters.ready, "{count} device is ready to run a store", "{count} devices are ready to run a store")}</span>
-    <button class="btn primary" type="button" disabled={clusters.ready === 0} onclick={() => send({ divide: storesPerCluster })}>
-      {isRunning ? t("Let them join") : t("Start the cluster")}
-    </button>
-  {/if}
-  {#if !isRunning && classroom.counts.elsewhere}
-    <span role="status">{tn(classroom.counts.elsewhere, "{count} device on another server cannot take part", "{count} devices on other servers cannot take part")}</span>
-  {/if}
-  {#if clusters.problem}<span class="bad" role="alert">{toSentence(fromCore(clusters.problem))}</span>{/if}
-  {#if !isRunning}<button class="btn" type="button" onclick={end}>{t("Cancel")}</button>{/if}
+  <div class="notice">
+    <!-- It must not move to where another button has just been pressed. -->
+    {#if isRunning}
+      <ConfirmButton label={t("End the cluster")} yes={t("End it")} onconfirm={end}>
+        <p>{tn(running.length, "The stores of the cluster are deleted, with their keys. Your class goes on.", "The stores of all {count} clusters are deleted, with their keys. Your class goes on.")}</p>
+      </ConfirmButton>
+    {/if}
+    {#if isRunning && router.target.kind !== "class"}
+      <button class="btn primary" type="button" onclick={show}>{t("Back to the cluster")}</button>
+    {/if}
+    {#if running.length > 1}
+      <select class="field" aria-label={t("Cluster")} bind:value={() => shown, (id) => (chosen = id)}>
+        {#each running as { id, stores }, i (id)}<option value={id}>{tn(stores.length, "Cluster {number}: {count} store", "Cluster {number}: {count} stores", { number: i + 1 })}</option>{/each}
+      </select>
+    {/if}
+    {#if running.length > 1 && selected}
+      <select class="field" aria-label={t("Move {store}", { store: storeName(selected) })} bind:value={() => "", (to) => to && move(to)}>
+        <option value="">{t("Move {store} to…", { store: storeName(selected) })}</option>
+        {#each running as { id }, i (id)}{#if id !== shown}<option value={id}>{t("Cluster {number}", { number: i + 1 })}</option>{/if}{/each}
+      </select>
+    {/if}
+    {#if isSelectedAway && !survivor}
+      <ConfirmButton label={t("Remove {store}", { store: storeName(selected) })} yes={t("Remove it")} onconfirm={() => move("")}>
+        <p>{t("{store} leaves the cluster for good. If its device returns, it can join as a new store.", { store: storeName(selected) })}</p>
+      </ConfirmButton>
+    {/if}
+    {#if survivor}
+      <span role="status">{t("{reached} of {all} stores can be reached, which is not a majority", { reached: connected.length, all: stores.length })}</span>
+      <ConfirmButton
+        label={t("Go on without the others")}
+        yes={t("Go on")}
+        onconfirm={() => {
+          chosen = shown;
+          send({ recover: { cluster: shown, store: survivor } });
+        }}
+      >
+        <p>{t("The cluster continues with the data of {store}. What only the others have is lost.", { store: storeName(survivor) })}</p>
+      </ConfirmButton>
+    {/if}
+    {#if needsStore}
+      <button
+        class="btn"
+        type="button"
+        title={tn((wanted - 1) / 2, "With {stores} stores, the cluster goes on while {count} of them is down.", "With {stores} stores, the cluster goes on while {count} of them are down.", { stores: wanted })}
+        onclick={() => send({ add: shown })}>{t("Add a store on the server")}</button
+      >
+    {/if}
+    {#if !isRunning || clusters.ready > 0}
+      <span role="status">{tn(clusters.ready, "{count} device is ready to run a store", "{count} devices are ready to run a store")}</span>
+      <button class="btn primary" type="button" disabled={clusters.ready === 0} onclick={() => send({ divide: storesPerCluster })}>
+        {isRunning ? t("Let them join") : t("Start the cluster")}
+      </button>
+    {/if}
+    {#if !isRunning && classroom.counts.elsewhere}
+      <span role="status">{tn(classroom.counts.elsewhere, "{count} device on another server cannot take part", "{count} devices on other servers cannot take part")}</span>
+    {/if}
+    {#if clusters.problem}<span class="bad" role="alert">{toSentence(fromCore(clusters.problem))}</span>{/if}
+    {#if !isRunning}<button class="btn" type="button" onclick={end}>{t("Cancel")}</button>{/if}
+  </div>
 {/if}
 
 <style>

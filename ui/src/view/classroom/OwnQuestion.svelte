@@ -51,16 +51,23 @@
     font-size: 1.15rem;
   }
 
+  :global(.notices) section {
+    padding-top: 0.4rem;
+    border-top: 1px solid var(--line);
+    border-left: 3px solid var(--focus);
+    font-size: 1rem;
+  }
+
   h2 {
     margin: 0 0 0.6rem;
     color: var(--text);
-    font-size: 1.35rem;
+    font-size: 1.175em;
     line-height: 1.3;
     overflow-wrap: anywhere;
   }
 
   section > :global([role="group"]:not(.brief)) {
-    grid-template-columns: repeat(auto-fit, minmax(min(100%, 16rem), 1fr));
+    grid-template-columns: repeat(auto-fit, minmax(min(100%, 14em), 1fr));
   }
 
   /* The projector shows them, too, where nobody can choose one. */

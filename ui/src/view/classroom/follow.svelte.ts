@@ -8,18 +8,17 @@ import { learn } from "../learn/learn.svelte";
 import { liveConnection } from "../live/liveConnection.svelte";
 import { router } from "../navigation/router.svelte";
 import { hasOwnActions } from "../activities/playground";
-import CaptionBar from "../present/CaptionBar.svelte";
 import { noFocus } from "../session/activity";
 import { commands } from "../session/commands";
 import { contributions } from "../session/contributions.svelte";
 import { extensions } from "../session/extensions";
 import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
+import { panels } from "../session/panels.svelte";
 import { playback } from "../session/playback";
 import { runs } from "../session/runs";
 import { showRegion } from "../session/showRegion";
 import { sharedSelection } from "../session/sharedSelection.svelte";
-import { areLogsOpen, toggleLogs } from "../timeline/activeTab.svelte";
 import { classPlace } from "./classPlace";
 import { classroom, type Position, type Shown } from "./classroom.svelte";
 import { RunReader } from "./runReader";
@@ -88,13 +87,12 @@ class Following {
     });
     $effect(() => {
       const logs = this.#logs;
-      untrack(() => typeof logs === "boolean" && logs !== areLogsOpen() && toggleLogs());
+      if (typeof logs === "boolean") panels.areLogsOpen = logs;
     });
     // As on the teacher's slide, the caption is above the stage, and the logs are next to it.
     $effect(() => {
       if (!this.#isCaptioned) return;
       return extensions.use({
-        bar: CaptionBar,
         get scene() {
           const { captioned, seq = 0 } = classroom.position ?? {};
           return captioned?.note ? { note: String(captioned.note), seq, keySeq: 0 } : undefined;

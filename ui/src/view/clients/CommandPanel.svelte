@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { tick } from "svelte";
+  import { tick, type Snippet } from "svelte";
   import { catalog, msg, t } from "../../i18n";
   import { waitCommand } from "../../lesson/lesson";
   import { propose } from "../../model/actions/builders";
@@ -19,17 +19,18 @@
   import { loadAdvice } from "../../source/staticSite";
   import { chosenRun } from "../session/chosenRun.svelte";
   import { dialogs } from "../session/dialogs.svelte";
-  import { reference, toggleReference } from "../session/reference.svelte";
   import { commands } from "../session/commands";
   import { contributions } from "../session/contributions.svelte";
   import { intervention } from "../session/intervention.svelte";
   import { notices } from "../session/notices.svelte";
   import { onScreen } from "../session/onScreen.svelte";
+  import { panels } from "../session/panels.svelte";
   import { playback } from "../session/playback";
   import { showRegion } from "../session/showRegion";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import Rich from "../widgets/Rich.svelte";
   import WholeFlags from "../widgets/WholeFlags.svelte";
+  import { arrangement } from "../shell/arrangement.svelte";
   import { whenIdle } from "../widgets/whenIdle";
   import ClientButtons, { sendsByForm } from "./ClientButtons.svelte";
   import ResponseList from "./ResponseList.svelte";
@@ -37,8 +38,10 @@
   interface Props {
     /** Leave out the list of commands, for which there is no room. */
     brief?: boolean;
+    /** More buttons, beside the command line. */
+    children: Snippet;
   }
-  const { brief = false }: Props = $props();
+  const { brief = false, children }: Props = $props();
 
   let line = $state("");
   let error = $state("");
@@ -64,6 +67,7 @@
   const { signal } = onScreen;
   const { activity } = contributions;
   const Chooser = $derived(contributions.of("chooser"));
+  const listsCommands = $derived(panels.reference === "commands" && arrangement.showsPanel);
   const cluster = $derived(chosenRun.cluster);
   const limitsIn = (cluster: Cluster): CommandLimits => ({
     ...limitsOf(cluster, onScreen.hello),
@@ -218,7 +222,7 @@
         error = parsed.sentence;
         return;
       case "help":
-        reference.shown = "commands";
+        panels.showReference("commands");
         break;
       case "changeRule": {
         const part = await import("../rules/changeRules").catch(() => null);
@@ -306,7 +310,7 @@
       event.preventDefault();
       complete(candidates[0]);
     } else if (event.key === "Escape") {
-      if (reference.shown === "commands") reference.shown = "none";
+      if (listsCommands) panels.closeDetails();
       else input.blur();
     }
   }
@@ -325,8 +329,7 @@
 {/snippet}
 
 <section aria-label={t("Client")} class:guided={contributions.activity.guided}>
-  <div class="row" style:--digits={String(target.regionId).length} class:several={severalRegions} class:with-buttons={sendsByForm()}>
-    <Chooser />
+  <div class="row" style:--digits={String(target.regionId).length} class:several={severalRegions}>
     <form
       onsubmit={(event) => {
         event.preventDefault();
@@ -363,9 +366,15 @@
           >{#if target.storeId > 0}→ {severalRegions ? `#${target.regionId} ` : ""}{storeName(target.storeId)}{/if}</span
         >
       </div>
-      {#if !onScreen.lacks(Capability.READ) && !brief}<button class="btn" type="button" aria-expanded={reference.shown === "commands"} onclick={() => toggleReference("commands")}>{t("Commands")}</button>{/if}
     </form>
-    <div class="answers">
+    <div class="more">{@render children()}</div>
+    <div class="tools">
+      <Chooser />
+      {#if !onScreen.lacks(Capability.READ) && !brief}
+        <button class="quiet" type="button" aria-expanded={listsCommands} onclick={() => (listsCommands ? panels.closeDetails() : panels.showReference("commands"))}>{t("Commands")}</button>
+      {/if}
+    </div>
+    <div class="answers" class:refuses={error}>
       {#if error}
         <p id="command-wrong" {@attach (element) => element.scrollIntoView({ block: "nearest" })}>
           <span class="bad" role="alert"><WholeFlags text={error} /></span>
@@ -399,24 +408,45 @@
     background: var(--panel);
   }
 
-  /* The answers are next to the command line, or above it if there is no room. */
   .row {
+    display: grid;
+    grid-template:
+      "answers answers tools" var(--answers-height)
+      "form more more" auto
+      / minmax(0, 1fr) auto max-content;
+    padding: 0 0.5rem 0.35rem;
+    --answers-height: 2.6rem;
+
+    @media (pointer: coarse) {
+      --answers-height: max(44px, 2.6rem);
+    }
+  }
+
+  form,
+  .more,
+  .tools {
     display: flex;
-    flex-wrap: wrap-reverse;
     align-items: center;
-    gap: 0.2rem 1rem;
-    padding: 0.45rem 0.9rem;
+    gap: 0.3rem;
+    min-width: 0;
+
+    > :global(.btn) {
+      padding-inline: 0.6rem;
+    }
   }
 
   form {
-    display: flex;
-    flex: 2 1 21rem;
-    gap: 0.5rem;
-    min-width: 0;
+    grid-area: form;
   }
 
-  .with-buttons form {
-    flex-basis: 38rem;
+  .more {
+    grid-area: more;
+    margin-left: 0.3rem;
+  }
+
+  .tools {
+    grid-area: tools;
+    justify-content: end;
   }
 
   .line {
@@ -451,20 +481,31 @@
     color: var(--muted);
   }
 
-  /* There is room for two lines, so that the stage stays as it is. Nothing covers it, or the logs. */
+  /* There is room for two lines, so that the stage stays as it is. */
   .answers {
     position: relative;
+    z-index: 4;
     display: grid;
-    flex: 3 1 20rem;
+    grid-area: answers;
     grid-template-columns: minmax(0, 1fr) auto;
     column-gap: 1rem;
     align-content: safe center;
-    min-width: 0;
-    min-height: 2.9rem;
+    align-self: end;
+    min-height: var(--answers-height);
+    max-height: var(--answers-height);
+    padding: 0 0.4rem;
+    overflow: hidden auto;
+    background: var(--panel);
+    line-height: 1.2;
+    /* Its text must not widen a column of the grid. */
+    contain: inline-size;
+  }
+
+  /* A long refusal and the earlier answers reach into the stage. */
+  .refuses,
+  .answers:has(> :global([aria-expanded="true"])) {
     max-height: 25dvh;
-    margin: -0.45rem -0.3rem;
-    padding: 0 0.3rem;
-    overflow: auto;
+    padding-block: 0.1rem;
   }
 
   .answers > :global(p) {
@@ -480,71 +521,64 @@
     grid-column-end: -1;
   }
 
-  /* The buttons leave too little room beside them. */
-  @container client (max-width: 80rem) {
-    .with-buttons .answers {
-      flex-basis: 100%;
-      align-content: safe end;
-      margin-block: 0;
+  @container client (max-width: 55rem) {
+    .row {
+      grid-template:
+        "answers answers" var(--answers-height)
+        "form form" auto
+        "more tools" auto
+        / minmax(0, 1fr) auto;
+      padding: 0 0.25rem 0.15rem;
     }
 
-    .with-buttons .suggestion {
-      order: -1;
-    }
-  }
-
-  /* Three rows: the buttons, the answers and the command line. */
-  @container client (max-width: 36rem) {
-    .row.with-buttons {
+    .more {
       flex-wrap: wrap;
-      column-gap: 0.4rem;
-    }
-
-    .with-buttons form {
-      display: contents;
+      gap: 0.15rem;
+      margin: 0.15rem 0 0;
 
       > :global(.btn) {
-        flex: 1;
-        padding-inline: 0.4rem;
-        /* What opens the list of commands brings the two rows below it into view, too. */
-        scroll-margin-bottom: calc(var(--covered-height, 0px) + 7.5rem);
+        flex: auto;
+        padding-inline: 0.15rem;
+        font-size: 0.925rem;
       }
     }
 
-    .with-buttons .line {
-      flex-basis: 100%;
-      order: 1;
+    .answers {
+      font-size: 0.925rem;
+    }
+
+    .guided > .row {
+      grid-template: "answers answers" var(--answers-height) "form tools" auto / minmax(0, 1fr) auto;
+    }
+
+    .guided .more {
+      display: none;
     }
   }
 
-  @container client (max-width: 44rem) {
+  /* A lesson on a phone needs the room for its picture, and its card must not cover the command line. */
+  :global(.stacked) .guided {
+    > .row {
+      grid-template: "form tools" auto "answers answers" auto / minmax(0, 1fr) auto;
+      padding-block: 0.35rem;
+    }
+
     .answers {
-      flex-basis: 100%;
-      align-content: safe end;
-      margin-block: 0;
-    }
-
-    /* A lesson needs the room for its picture. */
-    .guided .answers {
       min-height: 0;
+      max-height: 25dvh;
     }
 
-    .guided .answers > :global([aria-expanded="false"]:not(:focus)) {
+    .answers > :global([aria-expanded="false"]:not(:focus)) {
       height: 0;
       overflow: hidden;
-    }
-
-    /* The newest answer stays next to the command line. */
-    .suggestion {
-      order: -1;
     }
   }
 
   .candidates {
     position: absolute;
     z-index: 4;
-    top: calc(100% + 0.3rem);
-    left: 0;
+    bottom: calc(100% + 0.3rem);
+    right: 0;
     display: flex;
     flex-wrap: wrap;
     gap: 0.3rem 0.7rem;

@@ -13,6 +13,7 @@
   import { chosenRun } from "../session/chosenRun.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
+  import { panels } from "../session/panels.svelte";
   import { playback } from "../session/playback";
   import { showRegion } from "../session/showRegion";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -104,7 +105,7 @@
       {@const shown = allShown || (at === 0 && isNewestShown)}
       <li class:visually-hidden={!shown}>
         {#if !listed}
-          <button class="command" type="button" title={t("Follow this command")} tabindex={shown ? 0 : -1} onclick={() => sharedSelection.select({ kind: "operation", id: operation.id })}><b translate="no">{formatCommand(operation)}</b></button>
+          <button class="command" type="button" title={t("Follow this command")} tabindex={shown ? 0 : -1} onclick={() => panels.inspect({ kind: "operation", id: operation.id })}><b translate="no">{formatCommand(operation)}</b></button>
         {:else}
           <b translate="no">{formatCommand(operation)}</b>
         {/if}

@@ -9,7 +9,7 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
-  import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { panels } from "../session/panels.svelte";
   import Choices from "../widgets/Choices.svelte";
 
   interface Props {
@@ -62,7 +62,7 @@
   }
 
   function follow(operationId: number): void {
-    sharedSelection.select({ kind: "operation", id: operationId });
+    panels.inspect({ kind: "operation", id: operationId });
     onclose();
   }
 </script>

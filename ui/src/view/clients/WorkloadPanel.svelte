@@ -9,11 +9,8 @@
   import type { Workload } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { chosenRun } from "../session/chosenRun.svelte";
-  import { preferences } from "../session/preferences.svelte";
   import { commands } from "../session/commands";
   import { onScreen } from "../session/onScreen.svelte";
-  import { showChart } from "../timeline/activeTab.svelte";
-  import { shownChart } from "../timeline/chart/isChartOpen";
   import WorkloadFields from "./WorkloadFields.svelte";
 
   const workloads = $derived(chosenRun.config?.workloads ?? []);
@@ -62,9 +59,6 @@
     {#each outcomes as { tone, text }, at (tone)}{at > 0 ? tc("between counts", ", ") : ""}<span class={tone}>{text}</span>{/each}
     </p>
 {/if}
-<div>
-  {#if anyOperation && !(shownChart() === "clients" && preferences.panels.charts)}<button class="as-link" type="button" onclick={() => showChart("clients")}>{t("Show chart")}</button>{/if}
-</div>
 
 <style>
   p {

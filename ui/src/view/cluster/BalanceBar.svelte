@@ -93,11 +93,6 @@
     flex-wrap: wrap;
     align-items: baseline;
     gap: 2px 12px;
-    flex: none;
-    padding: 0.25rem 0.8rem;
-    border-bottom: 1px solid var(--line);
-    background: var(--panel);
-    isolation: isolate;
   }
   label {
     white-space: nowrap;

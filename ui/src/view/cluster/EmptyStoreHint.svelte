@@ -4,6 +4,7 @@
   import { balance } from "../../model/actions/builders";
   import type { MenuAction } from "../../model/actions/membershipActions";
   import { memberActions } from "../../model/command/menus";
+  import { memberOn } from "../../model/state/members";
   import { storeName } from "../../model/words/describe";
   import { toSentence } from "../../model/words/format";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
@@ -12,11 +13,17 @@
   import type { MenuItem } from "../widgets/Menu.svelte";
 
   interface Props {
-    storeId: number;
     onchoose: (item: MenuItem) => void;
   }
 
-  const { storeId, onchoose }: Props = $props();
+  const { onchoose }: Props = $props();
+
+  /** The newest store, if it runs and no region has it as a member; otherwise 0. */
+  const storeId = $derived.by(() => {
+    const newest = chosenRun.cluster.stores.at(-1);
+    if (!newest?.up || chosenRun.regions.length === 0) return 0;
+    return chosenRun.regions.some((r) => memberOn(r.region, newest.id)) ? 0 : newest.id;
+  });
 
   const steps = $derived.by((): readonly MenuAction[] => {
     if (chosenRun.regions.length === 1 || !onScreen.can(Capability.BALANCE))
@@ -26,7 +33,8 @@
   });
 </script>
 
-<div class="hint">
+{#if storeId > 0 && onScreen.can(Capability.CHANGE_REGIONS)}
+<div class="notice">
   <p role="status">{t("{store} runs, but has no replica.", { store: storeName(storeId) })}</p>
   <div class="steps">
     {#each steps as step (step.name)}
@@ -42,18 +50,9 @@
     {/each}
   </div>
 </div>
+{/if}
 
 <style>
-  .hint {
-    margin-top: 0.6rem;
-    padding-left: 0.6rem;
-    border-left: 2px solid var(--focus);
-  }
-
-  p {
-    margin: 0;
-  }
-
   .steps {
     display: flex;
     flex-wrap: wrap;

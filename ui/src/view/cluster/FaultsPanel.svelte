@@ -1,17 +1,13 @@
-<!-- The active faults, each with a button that repairs it, and one that repairs all of them. -->
+<!-- The active faults, each with a button that repairs it. -->
 <script lang="ts">
   import { MediaQuery } from "svelte/reactivity";
   import { t, tn } from "../../i18n";
-  import { listActiveFaults, type Fault } from "../../model/actions/activeFaults";
-  import { heal } from "../../model/actions/builders";
+  import type { Fault } from "../../model/actions/activeFaults";
   import { refusalReason } from "../../model/actions/capabilities";
-  import type { Cluster } from "../../model/state/state";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { chosenRun } from "../session/chosenRun.svelte";
-  import { commands } from "../session/commands";
-  import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { activeFaults, canRepair, repair } from "./faults.svelte";
 
   const shownMax = 20;
   /** Touch screens need other instructions than a mouse. */
@@ -27,33 +23,10 @@
     if (!messages) return touch ? t("Tap a link, or press and hold a store to cause a fault.") : t("Click a link, or right-click a store to cause a fault.");
     return touch ? t("Tap a link, or press and hold a store or a message to cause a fault.") : t("Click a link, or right-click a store or a message to cause a fault.");
   });
-  const faultsIn = (cluster: Cluster) =>
-    listActiveFaults(cluster, onScreen.nowMicros, onScreen.hello?.live !== undefined);
-  const faults = $derived(faultsIn(chosenRun.cluster));
-  const healRefusal = $derived(refusalReason(heal(), onScreen.can));
-
-  const canRepair = (fault: Fault) => !contributions.of("awaitDevices")?.includes(fault.storeId);
+  const faults = $derived(activeFaults.list);
 
   function repairRefusal(fault: Fault): string {
     return fault.actions.map((action) => refusalReason(action, onScreen.can)).find((refusal) => refusal !== "") ?? "";
-  }
-
-  /** Another run is repaired only if it has the same fault. */
-  async function repair({ description }: Fault): Promise<void> {
-    const isSame = (fault: Fault): boolean => fault.description === description;
-    await commands.actAsNeeded((cluster) => faultsIn(cluster).find(isSame)?.actions ?? []);
-  }
-
-  /**
-   * Heal does not reset clock jumps, common network settings and messages held by the user, so these are repaired one
-   * by one.
-   */
-  async function healAll(): Promise<void> {
-    if ((await commands.act(heal())) === null) return;
-    // A live cluster has none of these, and its picture may not show the healing yet.
-    if (onScreen.hello?.live) return;
-    const remainingIn = (cluster: Cluster) => faultsIn(cluster).filter(canRepair);
-    await commands.actAsNeeded((cluster) => remainingIn(cluster).flatMap(({ actions }) => actions));
   }
 </script>
 
@@ -84,9 +57,6 @@
   {#if faults.length > shownMax}
     <p class="muted">{tn(faults.length - shownMax, "and {count} more", "and {count} more")}</p>
   {/if}
-  {#if faults.some(canRepair)}
-    <button class="btn" type="button" disabled={healRefusal !== ""} title={healRefusal || undefined} onclick={() => void healAll()}>{t("Heal all")}</button>
-  {/if}
 {/if}
 
 <style>
@@ -94,8 +64,6 @@
     display: flex;
     flex-direction: column;
     gap: 0.35rem;
-    max-height: 14rem;
-    overflow: auto;
   }
 
   li {
@@ -118,9 +86,5 @@
 
   li button:disabled {
     color: var(--faint);
-  }
-
-  .btn {
-    margin-top: 0.6rem;
   }
 </style>

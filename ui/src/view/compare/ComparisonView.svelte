@@ -1,27 +1,25 @@
-<!-- Another run beside the session's own one: its stage, the first difference between the two, and what has come of it. -->
+<!-- The stage of another run, beside that of the session's own one. -->
 <script lang="ts" module>
   export { comparison } from "./comparison.svelte";
+  export { default as Difference } from "./Difference.svelte";
   export { default as RunChooser } from "./RunChooser.svelte";
+  export { default as UnsavedNotice } from "./UnsavedNotice.svelte";
 </script>
 
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
   import { tick } from "svelte";
-  import { msg, t } from "../../i18n";
+  import { t } from "../../i18n";
   import type { Action } from "../../model/actions/builders";
-  import { describeFirstDifference } from "../../model/comparison/comparison";
-  import { formatSeconds } from "../../model/words/format";
   import { listRegions } from "../../model/state/regions";
   import type { RunChoice } from "../session/activity";
   import { commands } from "../session/commands";
   import { preferences } from "../session/preferences.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
-  import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import Stage from "../stage/Stage.svelte";
   import type { MenuItem } from "../widgets/Menu.svelte";
-  import Rich from "../widgets/Rich.svelte";
   import { comparison } from "./comparison.svelte";
 
   const { onchoose }: { onchoose: (item: MenuItem, inRun: RunChoice) => void } = $props();
@@ -30,8 +28,6 @@
   const region = $derived(listRegions(cluster).find((r) => r.id === onScreen.regionId));
   const act = (action: Action) => void commands.act(action, "other");
   const inLesson = contributions.activity.guided;
-  const { difference } = $derived(comparison);
-  const sentence = $derived(describeFirstDifference(difference?.here, difference?.there));
 
   /** The focus must not vanish with the comparison's buttons. */
   async function keepFocus(): Promise<void> {
@@ -41,29 +37,6 @@
 </script>
 
 {#if comparison.open}
-  {#if !inLesson}
-    <div class="difference" role="status">
-      {#if !difference}
-        <p>{t("Both runs are the same so far.")}</p>
-        <p class="muted">{t("What you do on one stage happens only there. Commands go where you choose below.")}</p>
-      {:else if comparison.nowMicros < difference.micros}
-        <p>
-          <Rich message={msg("Both runs are the same until <link>{time}</link>.", { time: formatSeconds(difference.micros) })}>
-            {#snippet link(words)}<button class="as-link" type="button" onclick={() => playback.seekTime(difference.micros)}>{words}</button>{/snippet}
-          </Rich>
-        </p>
-      {:else}
-        <p>
-          {sentence}
-          {#if comparison.nowMicros > difference.micros && !onScreen.playing}<button class="as-link" type="button" onclick={() => playback.seekTime(difference.micros)}>{t("Go there")}</button>{/if}
-        </p>
-        <p class="outcome">{comparison.outcome}</p>
-      {/if}
-      {#if comparison.isUnsaved}
-        <p class="wait">{t("The other run is not saved. Continue with it before you reload, leave or start a new run.")}</p>
-      {/if}
-    </div>
-  {/if}
   <h2 class="first">{comparison.ownTitle}</h2>
   <section class="other" aria-label={t("The other run")}>
     <header>
@@ -100,19 +73,6 @@
 {/if}
 
 <style>
-  .difference {
-    grid-area: difference;
-    min-height: 3.8rem;
-    padding: 0.4rem 1rem;
-    border-bottom: 1px solid var(--line);
-    background: var(--panel);
-  }
-
-  .outcome {
-    min-height: 1.45em;
-    font-weight: 600;
-  }
-
   .other {
     display: contents;
   }

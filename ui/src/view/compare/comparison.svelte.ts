@@ -41,7 +41,7 @@ const restMillis = 400;
 
 export class Comparison implements OtherRun {
   /** The components that show it. */
-  views: Pick<Extension, "beside" | "chooser"> = {};
+  views: Pick<Extension, "beside" | "chooser" | "headline" | "notice"> = {};
   /** Where the user's actions go, unless they are made on one of the stages. */
   choice = $state<RunChoice>("both");
   #remove = () => {};

@@ -7,7 +7,6 @@
   import { readExcerpt, shortLine, type LogExcerpt } from "../../source/logs/logExcerpt";
   import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
-  import { isSmallScreen } from "../widgets/smallScreen";
   import AdviceText from "./AdviceText.svelte";
   import { frameElection, playElection, simulateChange, type Change } from "./elections";
   import { openedRecording } from "../recording/openedRecording.svelte";
@@ -34,8 +33,7 @@
   async function open(line: Evidence): Promise<void> {
     const seq = seqOf(line);
     if (seq > 0) void playback.seek(seq);
-    // On a small screen, the event's details would cover the lines of the log.
-    if (seq > 0 && !isSmallScreen()) sharedSelection.select({ kind: "event", seq });
+    if (seq > 0) sharedSelection.select({ kind: "event", seq });
     reading.abort();
     const { signal } = (reading = new AbortController());
     const readRange = openedRecording.opened?.readRange;

@@ -8,11 +8,11 @@ import { router } from "../navigation/router.svelte";
 import { contributions } from "../session/contributions.svelte";
 import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
+import { panels } from "../session/panels.svelte";
 import { playback } from "../session/playback";
 import { runs } from "../session/runs";
 import { spanMicrosDefault, spanMicrosMin } from "../timeline/chart/followPlayhead";
 import { timelineWindow } from "../timeline/chart/timeWindow.svelte";
-import { isSmallScreen } from "../widgets/smallScreen";
 import { describeChange, leaderChangeOf } from "../../model/words/phrase";
 import { joinFacts } from "../../model/words/format";
 
@@ -53,8 +53,7 @@ export async function playElection({ evidence, seq, timeMicros, withoutLeaderMic
     : onScreen.run.events?.summary.marks.find((mark) => mark.timeMicros >= began);
   const first = election?.seq ?? Math.min(...evidence.map((line) => seq + Number(line.eventsAfter)), seq);
   await playback.seek(Math.max(1, first - 1));
-  // On a small screen, the stage is below the explanation.
-  if (isSmallScreen()) document.querySelector("main")?.scrollIntoView({ block: "center" });
+  panels.showStage();
   playback.play();
 }
 

@@ -1,5 +1,4 @@
 import { create } from "@bufbuild/protobuf";
-import { tick } from "svelte";
 import { t } from "../../i18n";
 import { timeOutStore } from "../../model/actions/builders";
 import { joinSentences } from "../../model/words/format";
@@ -10,10 +9,9 @@ import { RunSchema, type Config } from "../../pb/sessionpb/v1/run_pb";
 import { router } from "../navigation/router.svelte";
 import { commands } from "../session/commands";
 import { onScreen } from "../session/onScreen.svelte";
+import { panels } from "../session/panels.svelte";
 import { playback } from "../session/playback";
 import { runs } from "../session/runs";
-import { areLogsOpen, toggleLogs } from "../timeline/activeTab.svelte";
-import { isSmallScreen } from "../widgets/smallScreen";
 
 interface Start {
   /** Those chosen under New run; null: the defaults. */
@@ -37,9 +35,9 @@ export async function startRun(analysis: Analysis, { settings, firstStoreId, pla
   ]);
   await runs.reset(create(RunSchema, { config: withGivenLogs(config, analysis) }), { keepPrevious: true, sentence });
   if (signal.aborted || onScreen.runNumber === runNumber) return;
-  if (!areLogsOpen()) toggleLogs();
-  // A phone has the logs below the stage, and they are what the user has come for.
-  if (isSmallScreen()) void tick().then(() => document.querySelector("main .stage-area")?.scrollIntoView());
+  // The logs are what the user has come for, also on a phone.
+  panels.areLogsOpen = true;
+  panels.sheet = "logs";
   if (firstStoreId > 0) await commands.act(timeOutStore(firstStoreId, onScreen.regionId));
   if (play && !signal.aborted) playback.play();
 }

@@ -6,6 +6,7 @@
   import { groupsInDetail, matters } from "../../model/history/eventFilter";
   import { eventGroups, type EventGroup, type HistoryEvent } from "../../model/history/history";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { panels } from "../session/panels.svelte";
   import { preferences } from "../session/preferences.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { eventList } from "../session/eventList.svelte";
@@ -15,6 +16,7 @@
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { isBadEvent } from "../timeline/messages/eventMarks";
   import Rich from "../widgets/Rich.svelte";
+  import WhyLink from "./WhyLink.svelte";
 
   /** At most this many events are in the page; the others are only counted. */
   const shownMax = 300;
@@ -131,6 +133,15 @@
         {#if failed}<b class="outcome">{describeFailedElection(failed)}</b>{/if}
       </span>
     </button>
+    {#if selected && contributions.shows("details")}
+      <p class="button-row again">
+        {#if !onScreen.isInferred}<WhyLink about={sharedSelection.selected} />{/if}
+        <button class="as-link" type="button" onclick={() => panels.inspect(sharedSelection.selected)}>{t("Show details")}</button>
+        {#if onScreen.can(Capability.GO_BACK)}
+          <button class="as-link" type="button" onclick={() => void playback.seek(event.seq)}>{t("Go to event")}</button>
+        {/if}
+      </p>
+    {/if}
     {#if selected && onScreen.can(Capability.WATCH)}
       {#await import("../../model/command/eventCondition") then { eventCondition }}
         {@const condition = eventCondition(event)}
@@ -144,7 +155,7 @@
 
 <section aria-labelledby="events-title">
   <div class="head">
-    <h2 id="events-title">{t("Events")}</h2>
+    <h2 id="events-title" class="visually-hidden">{t("Events")}</h2>
     {#if !onScreen.isInferred}<div class="button-row chips" role="group" aria-label={t("Events shown")}>
       {@render toggle("radio", t("What matters"), groups === null, () => preferences.setEventGroups(null))}
       {@render toggle("radio", t("In detail"), isDetailed, () => preferences.setEventGroups(groupsInDetail))}
@@ -197,7 +208,7 @@
   section {
     display: flex;
     flex-direction: column;
-    min-height: 0;
+    height: calc(100% + 0.5rem);
   }
 
   .outcome {
@@ -262,7 +273,7 @@
 
   ol {
     flex: 1;
-    min-height: 0;
+    min-height: 5rem;
     margin: 0 -0.6rem;
     overflow: auto;
     scrollbar-gutter: stable;
@@ -289,6 +300,7 @@
   }
 
   .again {
+    column-gap: 1rem;
     margin: 0 0 0.3rem 5.05rem;
   }
 

@@ -33,6 +33,7 @@
   import PaperFieldTable from "./PaperFieldTable.svelte";
   import WhyLink from "./WhyLink.svelte";
   import { todayMicros } from "../widgets/timeOfDay";
+  import { tickItems } from "./tickItem";
 
   interface Props {
     store: Store;
@@ -75,6 +76,7 @@
     );
   });
 
+  const ticks = $derived(contributions.activity.card ? [] : tickItems(store));
   /** Those that get a button of their own. */
   const commonActions = $derived(actions.filter(({ isCommon }) => isCommon));
 
@@ -98,7 +100,7 @@
     {#if sharedSelection.opened !== store.id}
       <button class="btn" type="button" title={t("The loop of this store (I)")} onclick={() => (sharedSelection.opened = store.id)}>{t("Look inside")}</button>
     {/if}
-    {#if actions.length > commonActions.length}<MenuButton label={t("More actions on {store}", { store: storeName(store.id) })} items={() => actions} {onchoose} />{/if}
+    {#if actions.length + ticks.length > commonActions.length}<MenuButton label={t("More actions on {store}", { store: storeName(store.id) })} items={() => [...actions, ...ticks]} {onchoose} />{/if}
   </ActionButtons>
   <OtherRunNote />
   {#if !store.up || store.outOfReach}

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import type { Selection } from "../../model/navigation/selection";
-  import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { panels } from "../session/panels.svelte";
 
   interface Props {
     about: Selection;
@@ -11,4 +11,4 @@
   const { about }: Props = $props();
 </script>
 
-<button class="as-link" type="button" onclick={() => sharedSelection.askWhy(about)}>{t("Why?")}</button>
+<button class="as-link" type="button" onclick={() => panels.inspect(about, "why")}>{t("Why?")}</button>

@@ -1,6 +1,7 @@
 <!-- The card that an activity brings: a lesson's text, the list of lessons, a test's report or a student's device. -->
 <script lang="ts">
   import { contributions } from "../session/contributions.svelte";
+  import { arrangement } from "../shell/arrangement.svelte";
 
   interface Props {
     /** main: there is nothing else on the page. */
@@ -14,24 +15,17 @@
 </script>
 
 {#if card}
-  <svelte:element this={element} class="card" class:panel={!isPlain} aria-label={card.label}><card.component /></svelte:element>
+  <svelte:element this={element} class="card" class:panel={!isPlain} aria-label={card.label} bind:offsetHeight={arrangement.cardHeight}><card.component /></svelte:element>
 {/if}
 
 <style>
-  .card {
-    grid-area: card;
-    min-height: 0;
-  }
-
   .panel {
     background: var(--panel);
   }
 
   /* It scrolls by itself, and never makes the page longer. */
-  @media (min-width: 861px) {
-    .panel {
-      border-right: 1px solid var(--line);
-      contain: size;
-    }
+  :global(.columns) > .panel {
+    border-right: 1px solid var(--line);
+    contain: size;
   }
 </style>

@@ -14,10 +14,3 @@
 </script>
 
 <LazyComponent wanted {load} />
-
-<style>
-  :global(.app.present) {
-    grid-template: "bar" auto / minmax(0, 1fr);
-    align-content: start;
-  }
-</style>

@@ -9,6 +9,7 @@
   import { contributions } from "../session/contributions.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { onScreen } from "../session/onScreen.svelte";
+  import { panels } from "../session/panels.svelte";
   import { preferences } from "../session/preferences.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { choose, selectOnStage } from "../shell/controls.svelte";
@@ -31,6 +32,7 @@
   nowMicros={onScreen.nowMicros}
   selection={sharedSelection.selected}
   onselect={selectOnStage}
+  onmenu={(of) => sharedSelection.select(of)}
   hovered={sharedSelection.hovered}
   onhover={(s) => sharedSelection.hover(s)}
   violatingStores={contributions.shows("checks") ? violatingStores() : []}
@@ -60,5 +62,5 @@
   isBare={onScreen.isInferred}
   {overlay}
   onopen={onScreen.isInferred ? undefined : (storeId) => (sharedSelection.opened = storeId)}
-  onwhy={(about) => sharedSelection.askWhy(about)}
+  onwhy={(about) => panels.inspect(about, "why")}
 />

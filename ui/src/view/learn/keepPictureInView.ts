@@ -2,30 +2,23 @@
  * points only at the logs. */
 import type { Step } from "../../lesson/lesson";
 import { isInLogs } from "../../lesson/stepFocus";
-
-const panelSelectors: Readonly<Record<string, string>> = {
-  details: ".details",
-  events: ".events",
-  timeline: ".charts",
-  clients: ".charts",
-};
+import { tabOfStep } from "./stepTab";
 
 const box = (selector: string): DOMRect | undefined => document.querySelector(`.app ${selector}`)?.getBoundingClientRect();
 
-function scrollToPicture({ pointsAt, shows, task, typed }: Step, card: HTMLElement): void {
+function scrollToPicture(step: Step, card: HTMLElement): void {
+  const { pointsAt, task, typed } = step;
   const stage = box(".stage-area");
   if (!stage) return;
-  const { left, top: cardTop } = card.getBoundingClientRect();
+  const { left, top } = card.getBoundingClientRect();
+  const cardTop = top - box("> .notices")!.height;
   const isCardBelow = left + card.offsetWidth > stage.left + 1;
-  const panels = pointsAt.flatMap((part) => (part.kind === "panel" ? [part.panel] : []));
-  const below = panels.map((name) => panelSelectors[name]).filter((selector) => selector && (box(selector)?.top ?? -Infinity) > stage.top);
-  const pointed = below.map((selector) => box(selector)!.bottom);
-  const picture = task || typed ? box("main.stage") : (box("main.stage > .logs") ?? stage);
-  const banner = [...panels, ...shows.map(({ name }) => name)].includes("checks") ? box(".banner") : undefined;
-  const bottom = Math.max(picture!.bottom, ...pointed);
+  const panel = tabOfStep(step) && box(".tab-panel");
+  const picture = task || typed ? box("main.stage") : (box(".logs-pane") ?? stage);
+  const bottom = Math.max(picture!.bottom, panel?.bottom ?? -Infinity);
   const hidden = bottom - (isCardBelow ? cardTop : innerHeight);
-  const logs = pointsAt.length > 0 && pointsAt.every(isInLogs) && !task ? box("main.stage > .logs") : undefined;
-  const room = (banner ?? box("main .map-panel") ?? logs ?? stage).top;
+  const logs = pointsAt.length > 0 && pointsAt.every(isInLogs) && !task ? box(".logs-pane") : undefined;
+  const room = (box(".map-panel") ?? logs ?? stage).top;
   const distance = Math.max(-scrollY, Math.min(room, hidden));
   // The card covers the command line completely, or not at all.
   const line = isCardBelow ? box(".guided form") : undefined;
@@ -37,7 +30,7 @@ function scrollToPicture({ pointsAt, shows, task, typed }: Step, card: HTMLEleme
 /** Follows the panels as they load and grow, until the reader scrolls or types. Returns a function that ends this. */
 export function keepPictureInView(step: Step, card: HTMLElement): () => void {
   const observer = new ResizeObserver(() => scrollToPicture(step, card));
-  for (const element of [card, ...document.querySelectorAll(".app, .app > .bar")]) observer.observe(element);
+  for (const element of [card, ...document.querySelectorAll(".app, .app > .notices")]) observer.observe(element);
   const ended = new AbortController();
   const end = (): void => {
     observer.disconnect();

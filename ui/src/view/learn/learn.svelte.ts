@@ -9,7 +9,7 @@ import type { Written } from "../../lesson/mentions";
 import { offeredCommands } from "../../lesson/offeredCommands";
 import { parseLesson, parseTranslatedLesson } from "../../lesson/parseLesson";
 import { parseBlocks, plainText } from "../../lesson/richText";
-import { asksAboutCommit, namedAt, openedAt, panelsAt, writtenInLesson, writtenInRun } from "../../lesson/stepFocus";
+import { asksAboutCommit, isInLogs, namedAt, openedAt, panelsAt, writtenInLesson, writtenInRun } from "../../lesson/stepFocus";
 import { waitMicrosMax } from "../../lesson/taskAttempt";
 import { storeName } from "../../model/words/describe/names";
 import { joinSentences, toSentence } from "../../model/words/format";
@@ -24,9 +24,11 @@ import { coreStatus } from "../session/coreStatus.svelte";
 import { commands } from "../session/commands";
 import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
+import { panels } from "../session/panels.svelte";
 import { playback } from "../session/playback";
 import { sharedSelection } from "../session/sharedSelection.svelte";
 import { loadProgress, saveProgress, type Progress } from "./progress";
+import { tabOfStep } from "./stepTab";
 
 /** The lesson that a first visit opens with. */
 export const firstMinute = "first-minute";
@@ -337,6 +339,11 @@ class Learn {
     this.#focus.hidesCommits = player !== undefined && !player.wandered && asksAboutCommit(player.step, player.answer);
     this.#focus.pointsAt = player && !player.wandered ? player.step.pointsAt : [];
     if (isNewStep) sharedSelection.opened = player ? openedAt(player.lesson, player.stepIndex) : 0;
+    if (isNewStep && player) {
+      const tab = player.lesson.steps.slice(0, player.stepIndex + 1).map(tabOfStep).findLast(Boolean);
+      if (tab) panels.select(tab);
+      if (player.step.pointsAt.some(isInLogs)) panels.areLogsOpen = true;
+    }
     const details = player?.step.shows.find((p) => p.name === "details" && p.storeId > 0);
     if (details && !player?.wandered) sharedSelection.select({ kind: "store", id: details.storeId });
   }

@@ -12,12 +12,12 @@
     cluster: Cluster;
     /** The other run, and the titles of both. */
     compared?: { readonly cluster: Cluster; readonly title: string; readonly ownTitle: string };
-    /** It is directly below the stage of a lesson. */
-    guided?: boolean;
+    /** The room for the tables, in pixels. Without it, they take what they need. */
+    height?: number;
     hidesCommits?: boolean;
   }
 
-  const { cluster, regionId, compared, guided = false, hidesCommits = false, selection, onselect, ...forTables }: Props = $props();
+  const { cluster, regionId, compared, height, hidesCommits = false, selection, onselect, ...forTables }: Props = $props();
   const isComparing = $derived(compared !== undefined);
   const title = $derived(compared?.title);
   const ownTitle = $derived(compared?.ownTitle);
@@ -27,21 +27,18 @@
   const own = $derived.by(() => (ownBefore = readLogs(cluster, regionId, ownBefore, hidesCommits)));
   const other = $derived.by(() => (otherBefore = readLogs(compared?.cluster ?? noCluster, regionId, otherBefore, hidesCommits)));
 
-  /** More stores get lower rows, to leave room for the stage. */
-  const fullRowsMax = 7;
-  // A store that a lesson adds does not change the size of its stage.
-  let storesAtStart = 0;
-  const rowsReserved = $derived.by(() => (guided ? (storesAtStart ||= own.length) || 5 : Math.min(own.length, fullRowsMax)));
+  /** Of a row at its full height, and of a table's header and footer together. */
+  const rowPixels = 24;
+  const framePixels = 46;
+  const fullRowsUsual = 5;
+  /** If not all rows fit at their full height, they become lower before the table scrolls. */
+  const rowsReserved = $derived.by(() => {
+    const room = height ? (height / canvasTheme.zoom - framePixels) / rowPixels : fullRowsUsual;
+    return Math.min(own.length, isComparing && height ? room / 2 : room);
+  });
 
   $effect(() => canvasTheme.watch());
-  let panel = $state<HTMLElement>();
-  let panelWidth = $state(0);
   let widths = $state([0, 0]);
-  /** The panel may begin further left than the stages. */
-  const indent = $derived.by(() => {
-    const stages = isComparing && panelWidth > 0 && document.querySelector("main");
-    return stages && panel ? Math.max(0, stages.getBoundingClientRect().left - panel.getBoundingClientRect().left) : 0;
-  });
 </script>
 
 {#snippet table(at: number, logs: readonly StoreLog[], heading: string | undefined)}
@@ -64,57 +61,24 @@
   </div>
 {/snippet}
 
-<div
-  class="logs-panel"
-  class:two={isComparing}
-  class:guided
-  class:hides-commits={hidesCommits}
-  style:padding-left="{indent}px"
-  bind:this={panel}
-  bind:offsetWidth={panelWidth}
->
+<div class="logs-panel" class:hides-commits={hidesCommits}>
   {@render table(0, own, ownTitle)}
   {#if isComparing}{@render table(1, other, title)}{/if}
 </div>
 
 <style>
+  /* Two tables are side by side where there is room. */
   .logs-panel {
     display: grid;
-    grid-auto-columns: minmax(0, 1fr);
-    background: var(--panel);
-  }
-
-  .guided {
-    border-top: 1px solid var(--line);
+    grid-template-columns: repeat(auto-fit, minmax(min(100%, 26rem), 1fr));
   }
 
   .run {
-    padding: 0.3rem 0.8rem 0;
+    padding: 0 0.4rem;
   }
 
   .heading {
     margin: 0 3px;
     font-weight: 600;
-  }
-
-  /* Each table is below its own stage, which has the title. */
-  @media (min-width: 861px) {
-    .two {
-      grid-auto-flow: column;
-    }
-
-    .run + .run {
-      border-left: 1px solid var(--line);
-    }
-
-    .heading {
-      display: none;
-    }
-  }
-
-  @media (max-width: 860px) {
-    .run {
-      padding: 0 0.4rem;
-    }
   }
 </style>

@@ -162,7 +162,7 @@
     overflow: hidden;
   }
 
-  @media (max-width: 860px) {
+  @container tab (max-width: 60rem) {
     figure {
       flex: none;
       height: 9.5rem;

@@ -57,8 +57,6 @@
     display: flex;
     flex-wrap: wrap;
     gap: 0 0.8rem;
-    margin-top: -0.4rem;
-    padding-inline: 1rem;
     font-size: 0.925rem;
   }
 
@@ -67,14 +65,12 @@
     flex: 1;
     gap: 0.8rem;
     min-width: 0;
-    min-height: 0;
-    padding: 0.5rem 1rem;
+    min-height: 14rem;
   }
 
-  @media (max-width: 860px) {
+  @container tab (max-width: 60rem) {
     .metrics {
       flex-direction: column;
-      padding-inline: 0.7rem;
     }
   }
 </style>

@@ -1,17 +1,13 @@
-/** Puts a scene on the stage: it opens what the scene speaks of, and has Play stop at its key moment, with a sentence about that. */
-import { untrack } from "svelte";
+/** Puts a scene on the stage: it opens what the scene speaks of, and has Play stop at its key moment. */
 import { t } from "../../i18n";
 import { translateListed } from "../../lesson/catalog";
 import type { SceneRun } from "../../lesson/sceneLesson";
 import { joinSentences } from "../../model/words/format";
-import { presenting } from "../navigation/presenting.svelte";
-import { ShownMoment } from "../present/shownMoment.svelte";
 import { extensions } from "../session/extensions";
-import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
+import { panels } from "../session/panels.svelte";
 import { runs } from "../session/runs";
 import { sharedSelection } from "../session/sharedSelection.svelte";
-import { areLogsOpen, toggleLogs } from "../timeline/activeTab.svelte";
 
 /** note: in the language of the list of scenes. */
 export async function openScene({ run, keySeq, opened }: SceneRun, note: string): Promise<void> {
@@ -20,20 +16,14 @@ export async function openScene({ run, keySeq, opened }: SceneRun, note: string)
   const { runNumber, seq, status } = onScreen;
   if (signal.aborted || runNumber === runBefore) return;
   sharedSelection.opened = opened;
-  if (opened === 0 && !areLogsOpen()) toggleLogs();
+  panels.areLogsOpen = true;
+  panels.showStage();
 
-  const offer = notices.current;
-  const shown = new ShownMoment();
   const end = $effect.root(() => {
     // After an action of the user's own, the run is no longer the scene.
     const isScene = $derived(
       onScreen.runNumber === runNumber && onScreen.status?.branchId === status?.branchId && onScreen.status?.actions === status?.actions,
     );
     $effect(() => (isScene ? extensions.use({ scene: { note, seq, keySeq } }) : queueMicrotask(end)));
-    $effect(() => {
-      if (!isScene || onScreen.playing || onScreen.seq !== keySeq || presenting.isOn || keySeq === seq) return;
-      const sentence = shown.caption;
-      untrack(() => (notices.current = { ...offer, tone: "info", sentence }));
-    });
   });
 }

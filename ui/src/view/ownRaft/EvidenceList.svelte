@@ -3,15 +3,15 @@
   import { fromTest, t } from "../../i18n";
   import { formatSeconds } from "../../model/words/format";
   import { onScreen } from "../session/onScreen.svelte";
+  import { panels } from "../session/panels.svelte";
   import { playback } from "../session/playback";
-  import { sharedSelection } from "../session/sharedSelection.svelte";
   import type { Evidence } from "./recordedTest";
 
   const { evidence }: { evidence: readonly Evidence[] } = $props();
 
   function goTo({ seq, event: { body } }: Evidence): void {
     // The chart of clients scrolls to a selected operation.
-    sharedSelection.select(body.case === "operationEnded" ? { kind: "operation", id: Number(body.value.id) } : { kind: "event", seq });
+    panels.inspect(body.case === "operationEnded" ? { kind: "operation", id: Number(body.value.id) } : { kind: "event", seq });
     void playback.seek(seq);
   }
 </script>

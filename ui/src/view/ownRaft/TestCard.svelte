@@ -6,14 +6,13 @@
   import { rulesOfFindings } from "../../model/words/rules/figure2";
   import { noSelection } from "../../model/navigation/selection";
   import { onScreen } from "../session/onScreen.svelte";
+  import { panels } from "../session/panels.svelte";
   import { playback } from "../session/playback";
-  import { showRules } from "../session/reference.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import CandidateList from "./CandidateList.svelte";
   import EvidenceList from "./EvidenceList.svelte";
   import { shownTest } from "./shownTest.svelte";
   import TestCoverage from "./TestCoverage.svelte";
-  import "./testLayout.css";
 
   const test = $derived(shownTest());
   const { report, evidence, findings, resultSeq } = $derived(test);
@@ -90,7 +89,7 @@
       <p><b>{t("The rule ({section} of the paper):", { section: fromTest(rule.section) })}</b> {fromTest(rule.statement)}</p>
       <p><b>{t("What can go wrong:")}</b> {fromTest(rule.consequence)}</p>
       {#if inPanel}<p>
-          <button class="as-link" type="button" onclick={() => showRules(inPanel)}>{t("Show it among the paper’s rules")}</button>
+          <button class="as-link" type="button" onclick={() => panels.showRule(inPanel)}>{t("Show it among the paper’s rules")}</button>
         </p>{/if}
       {@render lessonLink(rule.lesson, t("The lesson about this rule"))}
       <CandidateList {candidates} />

@@ -3,8 +3,8 @@ import { t } from "../../i18n";
 import type { Part } from "../../lesson/lesson";
 import type { Report } from "../../pb/ownraftpb/v1/ownraftpb_pb";
 import { noFocus, type Activity } from "../session/activity";
+import { panels } from "../session/panels.svelte";
 import { playback } from "../session/playback";
-import { showChart } from "../timeline/activeTab.svelte";
 import EvidenceMarks from "./EvidenceMarks.svelte";
 import { RecordedTest } from "./recordedTest";
 import { showTest } from "./shownTest.svelte";
@@ -40,14 +40,15 @@ export function testActivity(recording: Activity, report: Report): Activity {
     brokenRule: violation?.rule?.name,
     metrics: undefined,
     test: lab ? "lab" : "program",
-    focus: { ...noFocus, panels: new Set(["timeline", "details", "events"]), pointsAt },
+    focus: { ...noFocus, panels: new Set(["timeline", "logs", "details", "events"]), pointsAt },
     enter(signal) {
       showTest(test);
       recording.enter(signal);
       playback.pause();
       void playback.seek(test.resultSeq);
       const hasLogs = recording.viewer.state.cluster.stores.some(({ peers }) => peers[0]?.lastIndex > 0);
-      showChart(hasLogs && violation?.rule?.name !== "progress" ? "logs" : "messages");
+      panels.areLogsOpen = hasLogs;
+      panels.select(violation?.rule?.name === "progress" ? "messages" : "details");
     },
   };
 }

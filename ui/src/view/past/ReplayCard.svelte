@@ -9,6 +9,7 @@
   import { becomes, isRefusal } from "../../model/words/why/past";
   import { Role } from "../../pb/sessionpb/v1/event_pb";
   import { onScreen } from "../session/onScreen.svelte";
+  import { panels } from "../session/panels.svelte";
   import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { shownPast } from "./shownPast.svelte";
@@ -34,7 +35,7 @@
 
   async function askWhy({ seq }: HistoryEvent): Promise<void> {
     await playback.seek(seq);
-    sharedSelection.askWhy({ kind: "event", seq });
+    panels.inspect({ kind: "event", seq }, "why");
   }
 
   async function goTo({ seq }: HistoryEvent): Promise<void> {

@@ -40,7 +40,7 @@
 </script>
 
 {#if finding && !isDismissed}
-  <section class="page-bar raised" aria-label={t("Corrected bug")}>
+  <section class="notice" aria-label={t("Corrected bug")}>
     <span role="alert">
       <b>{t("This run meets a bug of an earlier raftplay, which has been corrected.")}</b>
       {#if finding.harm}{t("Even after all faults are repaired, {harm}.", { harm: fromCore(finding.harm) })}{/if}
@@ -53,10 +53,6 @@
 {/if}
 
 <style>
-  section {
-    border-left: 4px solid var(--focus);
-  }
-
   span {
     flex: 1 1 16rem;
     min-width: 0;

@@ -10,18 +10,10 @@
 </script>
 
 {#if sentence}
-  <p role="status">
+  <p class="notice" role="status">
     {joinSentences([sentence, whyLeadersAreIgnored()])}
     {#if canChangeRules()}
       <button class="as-link" type="button" onclick={() => void repeatAsInThePaper()}>{t("Repeat as in the paper")}</button>
     {/if}
   </p>
 {/if}
-
-<style>
-  p {
-    padding: 0.45rem 0.9rem;
-    border-top: 1px solid var(--line);
-    background: var(--panel);
-  }
-</style>

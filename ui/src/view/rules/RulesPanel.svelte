@@ -1,6 +1,6 @@
 <!-- The rules of the paper, with those that a store has just followed. -->
 <script lang="ts">
-  import { tick, untrack } from "svelte";
+  import { untrack } from "svelte";
   import { say, t } from "../../i18n";
   import { storeName } from "../../model/words/describe/names";
   import { formatDuration } from "../../model/words/format";
@@ -12,19 +12,13 @@
   import { ruleViewpoint, ShownRules } from "../present/shownRules.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
-  import { reference } from "../session/reference.svelte";
+  import { panels } from "../session/panels.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import RuleChanges from "./RuleChanges.svelte";
 
   const { selected } = $derived(sharedSelection);
   /** The store whose rules are marked; 0: any. */
   const storeId = $derived(selected.kind === "store" ? selected.id : 0);
-  // The details of anything else that is selected take the panel's place.
-  const selectedBefore = sharedSelection.selected;
-  $effect(() => {
-    if (selected !== selectedBefore && selected.kind !== "store" && selected.kind !== "none") reference.shown = "none";
-  });
-
   const shown = new ShownRules();
   const turn = $derived(shown.turns.findLast((each) => storeId === 0 || each.storeId === storeId));
   /** The rule that the user has pressed last. */
@@ -85,28 +79,21 @@
       : t("This rule does not apply in the next {seconds} seconds, unless you act.", { seconds: restSeconds });
   });
 
-  // The focus must not vanish with the panel.
-  $effect(() => () => {
-    void tick().then(
-      () => document.activeElement === document.body && document.getElementById("rules-button")?.focus({ preventScroll: true }),
-    );
-  });
-
   let list: HTMLElement;
   const itemOf = (id: RuleId): HTMLElement => list.querySelector(`[data-rule="${id}"]`)!;
 
   /** Moves only the panel. On a phone, scrollIntoView would also move the stage out of sight. */
   function scrollTo(item: Element): void {
     const headerBottom = list.previousElementSibling!.getBoundingClientRect().bottom;
-    list.closest(".details")!.scrollTop += item.getBoundingClientRect().top - headerBottom - 4;
+    list.closest("[role=tabpanel]")!.scrollTop += item.getBoundingClientRect().top - headerBottom - 4;
   }
 
   // A link or a finding has asked for a rule.
   let pointedAt = $state<RuleId | null>(null);
   $effect(() => {
-    const rule = findRule(reference.rule);
+    const rule = findRule(panels.rule);
     if (!rule) return;
-    reference.rule = "";
+    panels.rule = "";
     pointedAt = rule.id;
     const item = itemOf(rule.id);
     const changes = item.querySelector("details");
@@ -120,7 +107,7 @@
     const first = applications.at(0)?.rule;
     if (!first || onScreen.playing || list.matches(":hover, :focus-within")) return;
     const item = itemOf(first).firstElementChild!;
-    const [box, header, panel] = [item, list.previousElementSibling!, list.closest(".details")!].map((part) =>
+    const [box, header, panel] = [item, list.previousElementSibling!, list.closest("[role=tabpanel]")!].map((part) =>
       part.getBoundingClientRect(),
     );
     if (box.top < header.bottom || box.bottom > panel.bottom) scrollTo(item);
@@ -201,9 +188,9 @@
   header {
     position: sticky;
     z-index: 1;
-    top: -0.9rem;
-    margin: -0.9rem -1rem 0;
-    padding: 0.9rem 1rem 0.4rem;
+    top: -0.5rem;
+    margin: -0.5rem -1rem 0;
+    padding: 0 1rem 0.2rem;
     border-bottom: 1px solid var(--line);
     background: var(--panel);
   }
@@ -214,7 +201,7 @@
     align-items: center;
     gap: 0 0.6rem;
     min-height: 2.2rem;
-    margin: 0 2.4rem 0.2rem 0;
+    margin: 0;
   }
 
   .who {
@@ -223,7 +210,7 @@
 
   /* Its height is fixed, so that the rules below do not move. */
   .now {
-    height: 7.6rem;
+    height: 6.4rem;
     overflow: auto;
     line-height: 1.3;
   }
@@ -302,7 +289,7 @@
 
   @media (max-height: 760px), (max-width: 860px) {
     .now {
-      height: 5.2rem;
+      height: 4rem;
     }
 
     .rule {

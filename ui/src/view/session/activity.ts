@@ -36,8 +36,12 @@ export const noFocus: Focus = { step: null, panels: null, pointsAt: [], named: [
 /** What an activity, or something that adds to it, brings to the page. Of two that bring the same, the later one counts. */
 export interface Contribution {
   readonly focus?: Focus;
-  /** Below the top bar. All are shown. */
-  readonly bar?: Component;
+  /** In the top bar, for a state that lasts. All are shown. */
+  readonly badge?: Component;
+  /** Among the notices, for what needs the user's attention now. All are shown. */
+  readonly notice?: Component;
+  /** Takes the place of the sentence above the stage. */
+  readonly headline?: Component;
   /** What a class adds to Present: a few words beside the controls, and a question of the teacher's own. */
   readonly slideStatus?: Component;
   readonly slideQuestion?: Component;
@@ -130,9 +134,9 @@ export interface ActivityTraits extends Contribution {
   /** It decides by itself which panels and charts are shown, and when the run plays. */
   readonly guided?: boolean;
   readonly pauseConditions?: Readonly<Pick<PauseConditions, "list" | "lastMet">>;
-  /** Takes the place of the panels on the left. layout: it is alone on the page, or alone with the stage. */
+  /** On the left of the stage. layout: it is alone on the page, or alone with the stage. */
   readonly card?: { readonly component: Component; readonly label: string; readonly layout?: "alone" | "opening" };
-  /** Above the list of stores. */
+  /** The first tab of the panel. */
   readonly explanation?: Component;
   readonly storeDetails?: Component<{ storeId: number }>;
   /** Takes the place of the inspector. */

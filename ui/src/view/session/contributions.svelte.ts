@@ -7,8 +7,11 @@ class Contributions {
   readonly activity = $derived<ActivityTraits>(current.activity);
   readonly words = $derived(this.activity.words ?? simulatedWords);
   readonly focus = $derived(this.of("focus") ?? noFocus);
-  /** All that have a bar, the newest first. */
-  readonly withBars = $derived<readonly Contribution[]>(current.parts.filter((part) => part.bar).reverse());
+
+  /** The newest comes first. */
+  allWith(key: "badge" | "notice"): Contribution[] {
+    return current.parts.filter((part) => part[key]).reverse();
+  }
 
   of<Key extends keyof Contribution>(key: Key): Contribution[Key] {
     return current.last(key);

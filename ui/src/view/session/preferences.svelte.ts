@@ -4,8 +4,25 @@ import { sharedStorage } from "../../source/storage";
 
 export type Theme = "dark" | "light";
 export type TextSize = "normal" | "larger" | "largest";
-const timelineTabs = ["logs", "messages", "clients", "metrics"] as const;
-export type TimelineTab = (typeof timelineTabs)[number];
+export const tabNames = [
+  "explanation",
+  "events",
+  "details",
+  "rules",
+  "messages",
+  "clients",
+  "faults",
+  "regions",
+  "metrics",
+] as const;
+export type Tab = (typeof tabNames)[number];
+
+/** Where the user has put the dividers, in % of the window, and what the user has enlarged. */
+export interface PaneChoices {
+  readonly side?: number;
+  readonly logs?: number;
+  readonly enlarged?: "logs" | "panel";
+}
 
 const storageKey = "raftplay";
 
@@ -13,14 +30,23 @@ interface SavedPreferences {
   theme?: Theme;
   textSize?: TextSize;
   keysOff?: boolean;
-  panels?: Panels;
-  chart?: TimelineTab;
+  /** Releases up to 0.3 have no tab. They saved whether a chart was open, and which. */
+  panels?: { more?: boolean; charts?: boolean };
+  chart?: string;
+  tab?: Tab;
+  panes?: PaneChoices;
   eventGroups?: readonly EventGroup[];
 }
 
-/** Whether the user has opened or folded a panel. Those not listed open by themselves when they are in use. */
-type Panels = Readonly<Partial<Record<FoldingPanel, boolean>>>;
-export type FoldingPanel = "workloads" | "network" | "faults" | "leader" | "charts" | "more";
+function readPanes({ side, logs, enlarged }: PaneChoices): PaneChoices {
+  const percent = (size: unknown): number | undefined =>
+    typeof size === "number" && size > 0 && size < 100 ? size : undefined;
+  return {
+    side: percent(side),
+    logs: percent(logs),
+    enlarged: enlarged === "logs" || enlarged === "panel" ? enlarged : undefined,
+  };
+}
 
 const loadPreferences = () => sharedStorage.json<SavedPreferences>(storageKey);
 
@@ -40,8 +66,11 @@ class Preferences {
   /** Keyboard shortcuts are turned off. */
   keysOff = $state(false);
   reducedMotion = $state(false);
-  panels = $state.raw<Panels>({});
-  chart = $state<TimelineTab>();
+  /** The playback controls include those that are rarely used. */
+  showsAllControls = $state(false);
+  /** The tab with which the playground opens. */
+  tab = $state<Tab>("events");
+  panes = $state.raw<PaneChoices>({});
   /** The types of events in the list; null for those that matter. */
   eventGroups = $state.raw<ReadonlySet<EventGroup> | null>(null);
 
@@ -51,8 +80,10 @@ class Preferences {
     this.theme = before.theme === "light" || before.theme === "dark" ? before.theme : light ? "light" : "dark";
     if (before.textSize === "larger" || before.textSize === "largest") this.textSize = before.textSize;
     this.keysOff = before.keysOff === true;
-    if (typeof before.panels === "object" && before.panels !== null) this.panels = before.panels;
-    this.chart = timelineTabs.find((tab) => tab === before.chart);
+    this.showsAllControls = before.panels?.more === true;
+    const openChart = before.panels?.charts ? (before.chart ?? "messages") : undefined;
+    this.tab = tabNames.find((tab) => tab === (before.tab ?? openChart)) ?? "events";
+    this.panes = readPanes(before.panes ?? {});
     if (Array.isArray(before.eventGroups)) this.eventGroups = new Set(eventGroups.filter((g) => before.eventGroups!.includes(g)));
     const reduced = matchMedia("(prefers-reduced-motion: reduce)");
     this.reducedMotion = reduced.matches;
@@ -75,15 +106,19 @@ class Preferences {
     this.#save({ keysOff: off });
   }
 
-  /** open: undefined to open the panel whenever it is in use. */
-  setPanel(name: FoldingPanel, open: boolean | undefined): void {
-    this.panels = { ...this.panels, [name]: open };
-    this.#save({ panels: { ...loadPreferences().panels, [name]: open } });
+  setShowsAllControls(more: boolean): void {
+    this.showsAllControls = more;
+    this.#save({ panels: { ...loadPreferences().panels, more } });
   }
 
-  setChart(chart: TimelineTab): void {
-    this.chart = chart;
-    this.#save({ chart });
+  setTab(tab: Tab): void {
+    this.tab = tab;
+    this.#save({ tab });
+  }
+
+  setPanes(panes: PaneChoices): void {
+    this.panes = panes;
+    this.#save({ panes });
   }
 
   setEventGroups(groups: ReadonlySet<EventGroup> | null): void {

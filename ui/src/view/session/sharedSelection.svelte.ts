@@ -17,11 +17,6 @@ class SharedSelection {
     this.details = "properties";
   }
 
-  askWhy(about: Selection): void {
-    this.select(about);
-    this.details = "why";
-  }
-
   hover(selection: Selection): void {
     if (!isSameSelection(this.hovered, selection)) this.hovered = selection;
   }

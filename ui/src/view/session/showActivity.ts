@@ -9,7 +9,7 @@ import { current } from "./current.svelte";
 import { closeDialogs } from "./dialogs.svelte";
 import { notices } from "./notices.svelte";
 import { onScreen, writableScreen, writeState } from "./onScreen.svelte";
-import { reference } from "./reference.svelte";
+import { panels } from "./panels.svelte";
 import { runs } from "./runs";
 import { sharedSelection } from "./sharedSelection.svelte";
 
@@ -30,7 +30,7 @@ export function showActivity(activity: Activity): void {
   current.listSeq = onScreen.seq;
   notices.current = current.stopOpening = null;
   current.skipped = "";
-  reference.shown = "none";
+  panels.reset();
   sharedSelection.opened = 0;
   closeDialogs();
   announcer.clear();

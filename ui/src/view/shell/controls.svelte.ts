@@ -9,8 +9,8 @@ import { loadAdvice } from "../../source/staticSite";
 import { presenting } from "../navigation/presenting.svelte";
 import type { RunChoice } from "../session/activity";
 import { chosenRun } from "../session/chosenRun.svelte";
+import { panels } from "../session/panels.svelte";
 import { preferences } from "../session/preferences.svelte";
-import { reference } from "../session/reference.svelte";
 import { commands } from "../session/commands";
 import { contributions } from "../session/contributions.svelte";
 import { extensions } from "../session/extensions";
@@ -20,8 +20,8 @@ import { playback } from "../session/playback";
 import { showNextRegion } from "../session/showRegion";
 import { sharedSelection } from "../session/sharedSelection.svelte";
 import { dialogs } from "../session/dialogs.svelte";
-import { toggleLogs } from "../timeline/activeTab.svelte";
 import type { MenuItem } from "../widgets/Menu.svelte";
+import { arrangement } from "./arrangement.svelte";
 import { keyAction } from "./keyboardShortcuts";
 
 export const controls = $state<{ commandPanel?: { focus(): void; beginCommand(text: string): void; tryExample(text: string): void } }>({});
@@ -41,7 +41,11 @@ export function choose({ run, action, opensDialog, commandPrefix }: MenuItem, in
 }
 
 export function selectOnStage(selection: Selection): void {
-  if (selection.kind !== "store" || !extensions.handler("pick")?.(selection.id)) sharedSelection.select(selection);
+  if (selection.kind === "store" && extensions.handler("pick")?.(selection.id)) return;
+  // Rules shows those of the selected store.
+  const isForRules = selection.kind === "store" && panels.tab === "rules" && arrangement.showsPanel;
+  if (isForRules || selection.kind === "none") sharedSelection.select(selection);
+  else panels.inspect(selection);
 }
 
 /** Opens a lesson, a recording or logs that are dropped anywhere on the page. */
@@ -68,19 +72,14 @@ export function reportMissingPart(): void {
   notices.error(joinSentences([t("A part of the page could not be loaded."), loadAdvice()]));
 }
 
-/** Closes the legend or the list of commands if one is open, or else the details of the selection. */
-export function closeDetails(): void {
-  if (reference.shown !== "none") reference.shown = "none";
-  else sharedSelection.select({ kind: "none" });
-}
-
 export function onkeydown(event: KeyboardEvent): void {
   if (extensions.handler("key")?.(event)) return event.preventDefault();
   if (event.key === "Escape" && !event.defaultPrevented) {
     const typing = event.target instanceof Element && event.target.closest("input, dialog, [popover]");
     if (typing) return;
-    if (sharedSelection.opened && reference.shown === "none") sharedSelection.opened = 0;
-    else if (reference.shown !== "none" || sharedSelection.selected.kind !== "none") closeDetails();
+    const isInFront = panels.reference !== null || arrangement.isStageCovered;
+    if (sharedSelection.opened && !isInFront) sharedSelection.opened = 0;
+    else if (isInFront || sharedSelection.selected.kind !== "none") panels.closeDetails();
     else contributions.activity.past?.endReplay();
     return;
   }
@@ -101,7 +100,7 @@ export function onkeydown(event: KeyboardEvent): void {
     message: () => steps && playback.nextMessage(),
     store: () => store && (sharedSelection.opened ? (sharedSelection.opened = storeId) : selectOnStage({ kind: "store", id: storeId })),
     region: () => showNextRegion(),
-    logs: () => !contributions.activity.guided && toggleLogs(),
+    logs: () => !contributions.activity.guided && arrangement.toggleLogs(),
     inside: () =>
       !onScreen.isInferred &&
       (sharedSelection.opened = sharedSelection.opened

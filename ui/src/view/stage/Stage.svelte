@@ -57,6 +57,8 @@
     nowMicros: number;
     selection: Selection;
     onselect: (selection: Selection) => void;
+    /** The menu of something opens. Without this, that calls onselect. */
+    onmenu?: (of: Selection) => void;
     hovered: Selection;
     onhover: (selection: Selection) => void;
     /** Stores that a violation names. */
@@ -124,6 +126,7 @@
     nowMicros,
     selection,
     onselect,
+    onmenu = onselect,
     hovered: hoveredRaw,
     onhover,
     violatingStores = [],
@@ -283,7 +286,7 @@
     const within = box && x >= box.left - 4 && x <= box.right + 4 && y >= box.top - 4 && y <= box.bottom + 4;
     const here = !box || within || (x >= 0 && middle !== null);
     const at = here ? { x, y } : (middle ?? { x: box.left + box.width / 2, y: box.top + box.height / 2 });
-    onselect(of);
+    onmenu(of);
     // Nothing can be done to another program, and nothing more be asked about it.
     if (stores[0]?.inferred) return;
     menu = { of, title, anchor: new DOMRect(at.x, at.y), opener };

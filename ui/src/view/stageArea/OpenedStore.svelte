@@ -1,20 +1,16 @@
 <!-- The store that the user has opened, in the place of the stage. -->
 <script lang="ts">
   import { untrack } from "svelte";
-  import { noSelection } from "../../model/navigation/selection";
   import InsideStore from "../inside/InsideStore.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { preferences } from "../session/preferences.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
-  import { isSmallScreen } from "../widgets/smallScreen";
   import { insideAt } from "./insideAt";
 
   const { presenting = false }: { presenting?: boolean } = $props();
 
-  // On a small screen, the details would cover the loop.
-  $effect(() => untrack(() => void (isSmallScreen() && sharedSelection.select(noSelection))));
   // If a store is selected, it is the open one.
   $effect(() => {
     const id = sharedSelection.opened;

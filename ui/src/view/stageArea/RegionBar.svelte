@@ -9,7 +9,6 @@
   import { peerSizeBytes } from "../../model/state/regions";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { chosenRun } from "../session/chosenRun.svelte";
-  import { reference, toggleReference } from "../session/reference.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
   import MenuButton from "../widgets/MenuButton.svelte";
@@ -31,7 +30,7 @@
   const leave = $derived(canChange ? leaveAction(chosenRun.cluster, onScreen.regionId) : null);
 </script>
 
-<section class="regions" aria-label={t("Regions")}>
+<section aria-label={t("Regions")}>
   {#if shown}
     <div class="property-list">
       <p>
@@ -39,7 +38,7 @@
           {@const values = { region: shown.id, range: describeKeyRange(shown.region) }}
           <span><Rich message={severalRegions ? msg("<term>Region {region}</term> {range}", values) : msg("<term>Region {region}</term> holds all keys", values)}>{#snippet term(words)}<GlossaryTerm of="region" label={words} />{/snippet}</Rich></span>
         {/if}
-        {#if severalRegions}<span class="on-stage"><span class="muted">{termName("leader")}</span> {shown.leader ? storeName(shown.leader.storeId) : tc("no leader", "none")}</span>{/if}
+        {#if severalRegions}<span><span class="muted">{termName("leader")}</span> {shown.leader ? storeName(shown.leader.storeId) : tc("no leader", "none")}</span>{/if}
         {#if onScreen.cluster.lacksDetails}
           <span class="wait">{t("only its roles are known at this instant")}</span>
         {:else if joint}
@@ -48,20 +47,18 @@
             <button class="as-link" type="button" onclick={() => onchoose(leave)}>{leave.name}</button>
           {/if}
         {:else if severalRegions || voters(shown.region).length < onScreen.cluster.stores.length}
-          <span class="on-stage"><GlossaryTerm of="members" label={t("voters")} /> {storeNames(voters(shown.region))}</span>
+          <span><GlossaryTerm of="members" label={t("voters")} /> {storeNames(voters(shown.region))}</span>
           {#if learners(shown.region).length > 0}
             <span class="learner"><GlossaryTerm of="learner" label={t("learners")} /> {storeNames(learners(shown.region))}</span>
           {/if}
         {/if}
         {#if severalRegions || shown.region.confVer > 1}
-          <span class="extra"><GlossaryTerm of="epoch" /> {formatEpoch(shown.region)}</span>
+          <span><GlossaryTerm of="epoch" /> {formatEpoch(shown.region)}</span>
         {/if}
         {#if severalRegions && size !== null}
-          <span class="extra muted">{formatSize(size)}</span>
+          <span class="muted">{formatSize(size)}</span>
         {/if}
       </p>
-      <button id="rules-button" class="legend" type="button" aria-expanded={reference.shown === "rules"} onclick={() => toggleReference("rules")}>{t("Rules")}</button>
-      <button class="legend" type="button" aria-expanded={reference.shown === "legend"} onclick={() => toggleReference("legend")}>{t("Legend")}</button>
       {#if canChange}
         <MenuButton label={t("Actions for region {region}", { region: shown.id })} items={({ regionActions }) => regionActions(chosenRun.cluster, onScreen.regionId)} {onchoose} />
       {/if}
@@ -72,20 +69,13 @@
 </section>
 
 <style>
-  .regions {
-    flex: none;
-    container: regions / inline-size;
-    border-bottom: 1px solid var(--line);
-    background: var(--panel);
-  }
-
   .property-list {
     display: flex;
     align-items: center;
     justify-content: space-between;
     gap: 0.5rem;
-    min-height: 2.1rem;
-    padding: 0.1rem 0.5rem 0.1rem 0.9rem;
+    /* Two lines, so that the map stays where it is for each region. */
+    min-height: 2.8rem;
   }
 
   p {
@@ -95,40 +85,6 @@
     gap: 0 1.1rem;
     min-width: 0;
     font-size: 0.925rem;
-  }
-
-  /* The inspector shows these, too. */
-  @container regions (max-width: 640px) {
-    .extra {
-      display: none;
-    }
-
-    p {
-      column-gap: 0.8rem;
-    }
-  }
-
-  /* The stage shows these, too. */
-  @container regions (max-width: 460px) {
-    .on-stage {
-      display: none;
-    }
-  }
-
-  .legend {
-    margin-left: auto;
-    padding: 0.15rem 0.5rem;
-    border-radius: 0.4rem;
-    color: var(--link);
-    font-size: 0.925rem;
-  }
-
-  .legend + .legend {
-    margin-left: 0;
-  }
-
-  .legend:hover {
-    background: var(--hover);
   }
 
   .learner {

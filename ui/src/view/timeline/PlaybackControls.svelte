@@ -29,7 +29,7 @@
   const speed = $derived(speeds[onScreen.speedIndex]);
 
   /** What is rarely used is folded away until it is asked for, or is the way back from the past or to another branch. */
-  const showsAll = $derived(preferences.panels.more === true);
+  const showsAll = $derived(preferences.showsAllControls);
 
   const branchesTotal = $derived(runs.shownBranches.length);
   let branchesOpen = $state(false);
@@ -50,7 +50,7 @@
       <button class="btn step" type="button" title={t("Advance every running store by one tick; hold to repeat (T)")} disabled={!canStep} {@attach repeatWhileHeld(() => playback.tick())}>{tc("button that runs to the next tick", "Tick")}</button>
     {/if}
     <button class="btn step" type="button" title={t("Run until a message is delivered or lost (M)")} disabled={!canStep} onclick={() => void playback.nextMessage()}>{t("Next message")}</button>
-    <button class="btn icon" type="button" aria-label={t("More controls")} title={t("More controls: first event, reset, branches and checks")} aria-expanded={showsAll} onclick={() => preferences.setPanel("more", !showsAll)}><Ellipsis aria-hidden="true" /></button>
+    <button class="btn icon" type="button" aria-label={t("More controls")} title={t("More controls: first event, reset and branches")} aria-expanded={showsAll} onclick={() => preferences.setShowsAllControls(!showsAll)}><Ellipsis aria-hidden="true" /></button>
   </div>
   <PlaybackPosition />
   <div class="speed" title={t("Speed")}>
@@ -107,7 +107,7 @@
       "keys position speed";
     align-items: center;
     gap: 0.1rem 1rem;
-    padding: 0.3rem 1rem;
+    padding: 0.1rem 1rem 0.1rem 0.5rem;
     border-top: 1px solid var(--line);
     background: var(--panel);
   }
@@ -120,6 +120,8 @@
 
   .run {
     grid-area: run;
+    /* Its buttons come and go, and move nothing. */
+    height: 2.8rem;
     display: flex;
     align-items: center;
     gap: 0.4rem;
@@ -205,8 +207,8 @@
       grid-template-areas:
         "position run"
         "keys keys";
-      gap: 0.2rem 0.4rem;
-      padding-inline: 0.7rem;
+      gap: 0 0.4rem;
+      padding-inline: 0.25rem;
     }
 
     .controls.all {

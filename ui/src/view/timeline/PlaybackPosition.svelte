@@ -88,8 +88,8 @@
 
   @container playback (max-width: 52rem) {
     .position {
-      height: 3.3rem;
-      line-height: 1.1rem;
+      height: 3rem;
+      line-height: 1rem;
     }
 
     .position > div {

@@ -1,27 +1,42 @@
 <script lang="ts">
+  import MenuIcon from "@lucide/svelte/icons/menu";
   import Moon from "@lucide/svelte/icons/moon";
   import Sun from "@lucide/svelte/icons/sun";
   import type { Snippet } from "svelte";
+  import { MediaQuery } from "svelte/reactivity";
   import { t, tc } from "../../i18n";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { shownViolation } from "../checks/shownViolation.svelte";
   import { presenting } from "../navigation/presenting.svelte";
   import { dialogs } from "../session/dialogs.svelte";
+  import { panels } from "../session/panels.svelte";
   import { preferences, type TextSize } from "../session/preferences.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { extensions } from "../session/extensions";
   import { onScreen } from "../session/onScreen.svelte";
+  import { isSmallScreen } from "../widgets/smallScreen";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import LanguageMenu from "./LanguageMenu.svelte";
   import ModeSwitch from "./ModeSwitch.svelte";
 
-  const { children }: { children: Snippet } = $props();
+  /** isBare: it has only the badges, if there are any. */
+  const { isBare, children }: { isBare: boolean; children: Snippet } = $props();
+
+  /** The badges need room, so what is used less often is in a menu. */
+  const hasMenu = new MediaQuery("(max-width: 1180px)");
+  let menu: HTMLElement;
+
+  /** It stays open for the settings, which people try one after the other. */
+  function closeMenu({ target }: Event): void {
+    if (hasMenu.current && !(target as Element).closest(".settings")) menu.hidePopover();
+  }
 
   const sizes: readonly TextSize[] = ["normal", "larger", "largest"];
   const sizeLabels: Record<TextSize, string> = { normal: "A", larger: "A+", largest: "A++" };
   const sizeNames: Record<TextSize, string> = $derived({ normal: t("Text size: normal"), larger: t("Text size: larger"), largest: t("Text size: largest") });
   const seed = $derived(onScreen.config?.seed);
 
+  const canStartRuns = $derived(seed !== undefined && contributions.activity.ownsRun === true);
   /** Whether there are any badges to show. */
   const hasBadges = $derived((onScreen.config?.bugs.length ?? 0) > 0 || onScreen.checkResults.assumptionsViolated.length > 0 || shownViolation.violations.length > 0);
 
@@ -30,44 +45,64 @@
   }
 </script>
 
-<header>
-  <h1 translate="no">raftplay</h1>
-  {#if !contributions.activity.holds}<ModeSwitch />{/if}
-  <div class="special">
-    <LazyComponent wanted={hasBadges || onScreen.isOlderRevision} load={() => import("./RunBadges.svelte")} />
-  </div>
-  {#if seed !== undefined && contributions.activity.ownsRun}
-    <button class="btn scenes" type="button" title={t("Open a run just before something interesting happens")} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.scenes = !extensions.isHeld())}>{t("Scenes")}</button>
-    <button class="btn" type="button" title={t("This run has seed {seed}. Start one with other stores, another seed or other options", { seed })} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.run = !extensions.isHeld())}>{t("New run")}</button>
-  {/if}
-  {#if onScreen.capabilities.size > 0 && !contributions.activity.guided && !onScreen.isInferred}
-    <button class="btn" type="button" onclick={() => (dialogs.share = true)}>{onScreen.capabilities.has(Capability.EXPORT_RUN) ? t("Share") : t("Export")}</button>
+{#snippet modes()}{#if !contributions.activity.holds}<ModeSwitch />{/if}{/snippet}
+
+{#snippet forProjector()}
+  {#if canStartRuns}
+    <button class="btn" type="button" title={t("Open a run just before something interesting happens")} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.scenes = !extensions.isHeld())}>{t("Scenes")}</button>
   {/if}
   {#if presenting.isPossible && !contributions.activity.holds && !contributions.of("follows")}
     <button id="present" class="btn" type="button" title={t("One large picture for a projector (F)")} onclick={() => presenting.enter()}>{tc("verb", "Present")}</button>
   {/if}
-  {@render children()}
-  <LanguageMenu />
-  <button class="btn icon" type="button" aria-label={sizeNames[preferences.textSize]} title={t("Change the text size")} onclick={nextSize}>{sizeLabels[preferences.textSize]}</button>
-  <button
-    class="btn icon"
-    type="button"
-    title={preferences.theme === "dark" ? t("Light theme") : t("Dark theme")}
-    aria-label={preferences.theme === "dark" ? t("Light theme") : t("Dark theme")}
-    onclick={() => preferences.setTheme(preferences.theme === "dark" ? "light" : "dark")}
-  >
-    {#if preferences.theme === "dark"}<Sun aria-hidden="true" />{:else}<Moon aria-hidden="true" />{/if}
-  </button>
-  <button class="btn icon" type="button" aria-label={t("Keyboard shortcuts and help")} title={t("Keyboard shortcuts and help (?)")} onclick={() => (dialogs.keys = true)}>?</button>
+{/snippet}
+
+<header class:bare={isBare}>
+  {#if panels.tab && presenting.isPossible}
+    <button class="btn skip" type="button" onclick={() => document.getElementById(`tab-${panels.tab}`)?.focus()}>{t("Skip to the panel")}</button>
+  {/if}
+  <h1 translate="no">raftplay</h1>
+  {#if !isSmallScreen()}{@render modes()}{/if}
+  <div class="badges">
+    {#each contributions.allWith("badge") as part (part)}<part.badge />{/each}
+    <LazyComponent wanted={hasBadges || onScreen.isOlderRevision} load={() => import("./RunBadges.svelte")} />
+  </div>
+  {#if canStartRuns}
+    <button class="btn" type="button" title={t("This run has seed {seed}. Start one with other stores, another seed or other options", { seed: seed! })} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.run = !extensions.isHeld())}>{t("New run")}</button>
+  {/if}
+  {#if !isSmallScreen()}{@render forProjector()}{/if}
+  {#if hasMenu.current}
+    <button class="btn icon" type="button" aria-label={t("Menu")} popovertarget="page-menu"><MenuIcon aria-hidden="true" /></button>
+  {/if}
+  <div id="page-menu" popover={hasMenu.current ? "auto" : undefined} bind:this={menu} onclickcapture={closeMenu}>
+    {#if isSmallScreen()}{@render modes()}{@render forProjector()}{/if}
+    {#if onScreen.capabilities.size > 0 && !contributions.activity.guided && !onScreen.isInferred}
+      <button class="btn" type="button" onclick={() => (dialogs.share = true)}>{onScreen.capabilities.has(Capability.EXPORT_RUN) ? t("Share") : t("Export")}</button>
+    {/if}
+    {@render children()}
+    <div class="settings">
+      <LanguageMenu />
+      <button class="btn icon" type="button" aria-label={sizeNames[preferences.textSize]} title={t("Change the text size")} onclick={nextSize}>{sizeLabels[preferences.textSize]}</button>
+      <button
+        class="btn icon"
+        type="button"
+        title={preferences.theme === "dark" ? t("Light theme") : t("Dark theme")}
+        aria-label={preferences.theme === "dark" ? t("Light theme") : t("Dark theme")}
+        onclick={() => preferences.setTheme(preferences.theme === "dark" ? "light" : "dark")}
+      >
+        {#if preferences.theme === "dark"}<Sun aria-hidden="true" />{:else}<Moon aria-hidden="true" />{/if}
+      </button>
+    </div>
+    <button class="btn icon" type="button" aria-label={t("Keyboard shortcuts and help")} title={t("Keyboard shortcuts and help (?)")} onclick={() => (dialogs.keys = true)}>?</button>
+  </div>
 </header>
 
 <style>
   header {
     display: flex;
+    flex-wrap: wrap;
     align-items: center;
-    gap: 0.6rem;
-    min-height: 44px;
-    padding: 0.35rem 1rem;
+    gap: 0.2rem 0.35rem;
+    padding: 0.3rem 0.5rem 0.3rem 0.9rem;
     border-bottom: 1px solid var(--line);
     background: var(--panel);
   }
@@ -79,56 +114,69 @@
     letter-spacing: -0.01em;
   }
 
-  .special {
+  .skip {
+    position: absolute;
+    z-index: 1;
+  }
+
+  .skip:not(:focus) {
+    clip-path: inset(50%);
+  }
+
+  /* Its size does not depend on the badges, so that none of them moves a button. */
+  .badges {
     display: flex;
-    flex: 1;
-    flex-wrap: wrap;
-    gap: 0.4rem;
+    flex: 1 1 9rem;
+    align-items: center;
+    gap: 0.3rem;
     min-width: 0;
+    overflow: auto hidden;
+    scrollbar-width: none;
+
+    > :global(*) {
+      outline-offset: -2px;
+    }
   }
 
-  header > :global(*) {
-    flex-shrink: 0;
+  #page-menu:not([popover]),
+  .settings {
+    display: flex;
+    gap: 0.35rem;
   }
 
-  /* With large text, the buttons move closer together, and then to another row. */
-  :global(:is([data-text="larger"], [data-text="largest"])) header {
-    flex-wrap: wrap;
-    gap: 0.25rem;
-    padding-inline: 0.5rem;
+  #page-menu:popover-open {
+    inset: 3.7rem 0.5rem auto auto;
+    display: grid;
+    gap: 0.35rem;
+    max-height: calc(100dvh - 4rem);
+    padding: 0.5rem;
+    border-radius: 0.7rem;
+  }
 
-    .special {
-      min-width: auto;
+  /* The bar itself is never hidden, because a badge may have an open dialog. */
+  .bare {
+    > :global(:not(.badges)) {
+      display: none !important;
+    }
+
+    &:not(:has(.badges :global(.chip))) {
+      padding: 0;
+      border: 0;
     }
   }
 
   @media (max-width: 640px) {
     header {
-      padding-inline: 0.5rem;
-      gap: 0.25rem;
+      flex-wrap: nowrap;
+      padding: 0.1rem 0.25rem 0.1rem 0.5rem;
     }
 
-    header > .btn {
-      padding-inline: 0.4rem;
+    h1:has(~ .badges :global(.chip)) {
+      position: absolute;
+      clip-path: inset(50%);
     }
 
-    h1 {
-      flex: 1;
-      white-space: nowrap;
-    }
-
-    /* A row of its own, if there are badges. */
-    .special {
-      flex: 0 0 100%;
-      order: 2;
-    }
-
-    .special:empty {
-      display: none;
-    }
-
-    /* The dialog for a new run leads to the scenes, too, and nobody presents from a phone. */
-    .scenes,
+    /* Nobody presents from a phone. */
     #present {
       display: none;
     }

@@ -1,2 +1,6 @@
-/** The page is one column, as App.svelte lays it out. */
-export const isSmallScreen = (): boolean => matchMedia("(max-width: 860px)").matches;
+import { MediaQuery } from "svelte/reactivity";
+
+const narrow = new MediaQuery("(max-width: 860px)");
+
+/** The window has no room for anything beside the stage. */
+export const isSmallScreen = (): boolean => narrow.current;

@@ -102,8 +102,10 @@ export function layoutStage(count: number, width: number, height: number, option
       }
     }
   }
-  // On a slide, a ring of slightly smaller figures is clearer than rows, in which links have to bend.
-  const inRings = options.isTight ? figuresByMode[0].map((figure) => ({ figure, among: shapes.slice(0, -2) })) : [];
+  // A ring of slightly smaller figures is clearer than rows, in which links have to bend.
+  const rings = options.isTight ? shapes.slice(0, -2) : roundShapes;
+  const largerFigures = figuresByMode.slice(0, -1).flat();
+  const inRings = largerFigures.map((figure) => ({ figure, among: rings }));
   for (const { figure, among } of [...inRings, ...figures.map((figure) => ({ figure, among: shapes }))]) {
     const points = arrange(count, area, figure, among);
     if (points) return layoutOf(figure, points);
@@ -179,7 +181,8 @@ const grid =
     });
   };
 
-const shapes = [ring(1.55, 2), ring(2.2, 2), ring(Infinity, 2), ring(Infinity, 3), ring(Infinity, 5), ring(Infinity, Infinity)];
+const roundShapes = [ring(1.55, 2), ring(2.2, 2)];
+const shapes = [...roundShapes, ring(Infinity, 2), ring(Infinity, 3), ring(Infinity, 5), ring(Infinity, Infinity)];
 /** The stores of a side may also stand in rows. */
 const sideShapes = [...shapes, grid(2), grid(3), grid(1), grid(4)];
 

@@ -204,7 +204,6 @@
 
   [role="listbox"] {
     position: relative;
-    scroll-margin-bottom: var(--playback-height, 0);
   }
 
   [role="listbox"]:focus-visible {

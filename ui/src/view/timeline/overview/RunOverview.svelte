@@ -7,19 +7,21 @@
   import { RunSummary } from "../../../model/history/runSummary";
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { millisPerUpdate } from "../../../source/pageUpdates";
+  import { panels } from "../../session/panels.svelte";
   import { preferences } from "../../session/preferences.svelte";
   import { contributions } from "../../session/contributions.svelte";
   import { onScreen } from "../../session/onScreen.svelte";
   import { playback } from "../../session/playback";
+  import { arrangement } from "../../shell/arrangement.svelte";
   import { animateAlone } from "../../widgets/animateAlone";
   import { keepTime, microsAt, type RunningTime } from "../../stage/messages/messageMotion";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
   import ChartTooltip from "../chart/ChartTooltip.svelte";
-  import { isChartOpen, shownChart } from "../chart/isChartOpen";
   import { movePlayhead } from "../chart/movePlayhead";
   import { timeToX, xToTime, type ChartFrame } from "../chart/timeAxis";
   import { timelineWindow } from "../chart/timeWindow.svelte";
   import { storeName } from "../../../model/words/describe";
+  import { messagesView } from "../messagesView.svelte";
   import { buildOverview, describeLeaderAt, describeOverview, slotPixels } from "./overviewScene";
   import { drawOverview, overviewHeight } from "./overviewPicture";
 
@@ -81,7 +83,8 @@
   /** The times that the charts show, unless they show everything. */
   const range = $derived.by(() => {
     const { fromMicros, toMicros } = timelineWindow.window;
-    return isChartOpen() && (contributions.activity.guided || shownChart() !== "logs") && timelineWindow.canZoomOut ? { left: x(fromMicros), width: Math.max(3, x(toMicros) - x(fromMicros)) } : null;
+    const hasTimeChart = panels.tab === "clients" || (panels.tab === "messages" && messagesView.isTimeline);
+    return hasTimeChart && arrangement.showsPanel && timelineWindow.canZoomOut ? { left: x(fromMicros), width: Math.max(3, x(toMicros) - x(fromMicros)) } : null;
   });
 
   const leader = $derived(onScreen.region?.leader);

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { t, tn, locale } from "../../i18n";
   import { storeName, wordStoreName } from "../../model/words/describe";
-  import { formatDuration, formatSeries, joinClauses, joinFacts } from "../../model/words/format";
+  import { formatDuration, formatSeries, joinClauses, joinFacts, withDetail } from "../../model/words/format";
   import { withoutNames } from "../../source/recording/anonymousRecording";
   import { encodeRecording } from "../../source/recording/recording";
   import { router } from "../navigation/router.svelte";
@@ -10,6 +10,7 @@
   import { dialogs } from "../session/dialogs.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
+  import Badge from "../widgets/Badge.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import { downloadRecording } from "../live/liveConnection.svelte";
   import { openedRecording } from "./openedRecording.svelte";
@@ -31,38 +32,43 @@
       return wordPhrase(titlePhrase, title) || formatSeries(cluster.segments[0].keyframe!.stores.map((s) => wordStoreName(s.name) || storeName(Number(s.id))));
     }),
   );
+  const kind = $derived(isFromLogs ? t("From logs") : t("Recording"));
+  let showsDetails = $state(false);
   let saving = $state(false);
   let anonymous = $state(false);
 
   async function save(): Promise<void> {
     downloadRecording(await encodeRecording(anonymous ? withoutNames(saved()) : saved()));
-    saving = false;
+    saving = showsDetails = false;
+  }
+
+  function openAnother(): void {
+    showsDetails = false;
+    dialogs.files = true;
   }
 </script>
 
-<section class="page-bar" aria-label={t("Recording")}>
-  <span class="chip">{isFromLogs ? t("From logs") : t("Recording")}</span>
-  {#if shownPast.replay}<button class="btn primary" type="button" onclick={() => shownPast.endReplay()}>{t("Back to the recording")}</button>{/if}
+<Badge label={withDetail(kind, contributions.activity.title)} title={kind} bind:open={showsDetails}>
   <span class="name">{contributions.activity.title}</span>
-  {#if opened!.clusters.length > 1}
-    <select class="field" aria-label={openedRecording.isOfTiKV ? t("Region") : t("Cluster")} onchange={(e) => router.navigate({ kind: "recording", file: opened!.id, cluster: e.currentTarget.selectedIndex })}>
-      {#each opened!.clusters as cluster, at (at)}
-        <option selected={cluster === shown}>{titles[at]}</option>
-      {/each}
-    </select>
-  {/if}
   {#if (hasEvents || !isFromLogs) && !shownPast.replay}
     <span class="muted">
       {joinClauses([facts, gapEvents > 0 && tn(gapEvents, "{count} more was not recorded", "{count} more were not recorded")])}
     </span>
   {/if}
-  <span class="gap"></span>
   {#if !contributions.of("follows")}
     {#if isFromLogs}<button class="btn" type="button" onclick={() => (saving = true)}>{t("Save recording…")}</button>{/if}
     {#if onScreen.isInferred}<button class="btn" type="button" onclick={() => void save()}>{t("Save recording")}</button>{/if}
-    <button class="btn open" type="button" onclick={() => (dialogs.files = true)}>{t("Open…")}</button>
+    <button class="btn" type="button" onclick={openAnother}>{t("Open…")}</button>
   {/if}
-</section>
+</Badge>
+{#if shownPast.replay}<button class="btn primary" type="button" onclick={() => shownPast.endReplay()}>{t("Back to the recording")}</button>{/if}
+{#if opened!.clusters.length > 1}
+  <select class="field" aria-label={openedRecording.isOfTiKV ? t("Region") : t("Cluster")} onchange={(e) => router.navigate({ kind: "recording", file: opened!.id, cluster: e.currentTarget.selectedIndex })}>
+    {#each opened!.clusters as cluster, at (at)}
+      <option selected={cluster === shown}>{titles[at]}</option>
+    {/each}
+  </select>
+{/if}
 
 <Dialog bind:open={saving} title={t("Save recording")}>
   <p>{t("The file has what this page shows, and not the logs themselves. Anybody can open it here, without a server.")}</p>
@@ -75,23 +81,13 @@
     overflow-wrap: anywhere;
   }
 
-  .gap {
-    flex: 1;
-  }
-
   .field {
     width: auto;
+    min-width: 5rem;
     max-width: 20rem;
   }
 
   p {
     max-width: 30rem;
-  }
-
-  /* It would take a row, and the top bar leads to the same dialog. */
-  @media (max-width: 640px) {
-    .open {
-      display: none;
-    }
   }
 </style>

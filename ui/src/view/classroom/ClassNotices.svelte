@@ -1,0 +1,54 @@
+<!-- What a class needs of its teacher or of a student now. -->
+<script lang="ts">
+  import { t, tn } from "../../i18n";
+  import { learn } from "../learn/learn.svelte";
+  import { presenting } from "../navigation/presenting.svelte";
+  import { byHand } from "./byHand.svelte";
+  import { classroom } from "./classroom.svelte";
+  import ClusterControls from "./ClusterControls.svelte";
+  import OwnQuestion from "./OwnQuestion.svelte";
+  import { sharedFile } from "./shownSource.svelte";
+  import StudentName from "./StudentName.svelte";
+  import { teaching } from "./teach.svelte";
+  import { versionNotice } from "./versions";
+  import { whyNotFollowing } from "./whyNotFollowing";
+
+  const { teaches, question, counts } = $derived(classroom);
+</script>
+
+{#snippet notice(sentence: string, isBad = false)}
+  {#if sentence}<p class="notice" class:bad={isBad} role="status">{sentence}</p>{/if}
+{/snippet}
+
+{#if classroom.role}
+  {#if !classroom.connected}
+    {@render notice(classroom.dialogOpen ? "" : classroom.connectionProblem)}
+  {:else if teaches}
+    {#if question && (question.own || !classroom.clusters)}
+      <div class="notice">
+        <span role="status">{tn(counts.voted, "{count} has answered", "{count} have answered")}</span>
+        {#if question.open}
+          <button class="btn primary" type="button" onclick={() => classroom.send({ reveal: true })}>{t("Show the answers")}</button>
+        {:else if question.results.length < 2}
+          <button class="btn" type="button" onclick={() => classroom.send({ again: true })}>{t("Vote again")}</button>
+        {/if}
+        {#if byHand.ready}<button class="btn primary" type="button" onclick={() => void byHand.answer()}>{t("Answer as most have")}</button>{/if}
+      </div>
+    {/if}
+    {#if sharedFile.needsConsent && !classroom.clusters}
+      <div class="notice">
+        <span role="status">{learn.file ? t("Your class does not see this lesson") : t("Your class does not see this recording")}</span>
+        <button class="btn" type="button" onclick={() => sharedFile.consent()}>{t("Show it to the class")}</button>
+      </div>
+    {:else}
+      {@render notice(teaching.unseen, true)}
+    {/if}
+  {:else if classroom.clusters}
+    <div class="notice"><StudentName /></div>
+  {:else if !classroom.away}
+    {@render notice(whyNotFollowing())}
+  {/if}
+  {#if question?.own && !presenting.isOn}<OwnQuestion />{/if}
+  {#if teaches}<ClusterControls />{/if}
+  {#if classroom.teacherHasOtherVersion}{@render notice(versionNotice())}{/if}
+{/if}

@@ -1,0 +1,108 @@
+<!--
+  A divider that can be dragged, or moved with the arrow keys. Its panes are empty and lie over the
+  page's grid, which follows their sizes. So the page is laid out before this is loaded.
+-->
+<script lang="ts">
+  import { Pane, PaneGroup, PaneResizer } from "paneforge";
+  import { paneSizes, type Dimension } from "./paneSizes.svelte";
+
+  const { of, label }: { of: Dimension; label: string } = $props();
+
+  const percentMin = 15;
+  const percentPerKey = 3;
+
+  const isSide = $derived(of === "side");
+  const firstSize = $derived(isSide ? 100 - paneSizes.saved.side : paneSizes.saved.logs);
+
+  /** The library also reports the sizes that it was given. */
+  let isHeld = false;
+
+  function hold(isHeldNow: boolean): void {
+    isHeld = isHeldNow;
+    if (!isHeld) paneSizes.settle();
+  }
+
+  function follow([first, second]: number[]): void {
+    if (isHeld) paneSizes.moving = { [of]: isSide ? second : first };
+  }
+</script>
+
+<div class="divider of-{of}">
+  <PaneGroup
+    direction={isSide ? "horizontal" : "vertical"}
+    keyboardResizeBy={percentPerKey}
+    onLayoutChange={follow}
+  >
+    <Pane defaultSize={firstSize} minSize={percentMin} />
+    <PaneResizer
+      aria-label={label}
+      aria-orientation={isSide ? "vertical" : "horizontal"}
+      onDraggingChange={hold}
+      onkeydown={() => hold(true)}
+      onkeyup={() => hold(false)}
+      onblur={() => hold(false)}
+    />
+    <Pane defaultSize={100 - firstSize} minSize={percentMin} />
+  </PaneGroup>
+</div>
+
+<style>
+  .divider {
+    position: absolute;
+    z-index: 6;
+    pointer-events: none;
+  }
+
+  /* The limits are those of the grid, in places.css. */
+  .of-side {
+    inset: 0 0 0 auto;
+    width: 100vw;
+
+    :global([data-pane]:last-child) {
+      min-width: var(--side-min);
+      max-width: var(--side-max);
+    }
+  }
+
+  .of-logs {
+    inset: 0 0 auto;
+    height: 100dvh;
+
+    :global([data-pane]:first-child) {
+      min-height: var(--logs-min);
+      max-height: var(--logs-max);
+    }
+  }
+
+  .divider :global([data-pane-resizer]) {
+    position: relative;
+    outline: none;
+    pointer-events: auto;
+
+    &:is(:hover, [data-active]) {
+      background: var(--focus);
+    }
+
+    /* A grip says that the line can be dragged. */
+    &::after {
+      content: "";
+      position: absolute;
+      inset: 1px;
+      max-width: 2.2rem;
+      max-height: 2.2rem;
+      margin: auto;
+      border-radius: 2px;
+      background: var(--line-strong);
+    }
+  }
+
+  .of-side :global([data-pane-resizer]) {
+    width: 6px;
+    margin-inline: -3px;
+  }
+
+  .of-logs :global([data-pane-resizer]) {
+    height: 6px;
+    margin-block: -3px;
+  }
+</style>

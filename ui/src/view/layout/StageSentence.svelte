@@ -1,0 +1,50 @@
+<!-- What the user's step has done, or else what Present would say about the instant. -->
+<script lang="ts">
+  import { untrack } from "svelte";
+  import { describeSituation } from "../../model/words/moments/situation";
+  import { catalog } from "../../i18n";
+  import { stepOutcome } from "../clients/outcomeText";
+  import { ShownMoment } from "../present/shownMoment.svelte";
+  import { eventList } from "../session/eventList.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { speedIndexDefault } from "../session/playbackSpeeds";
+  import { countColumns } from "../widgets/fitText";
+
+  /** The width of an average letter in the large font. */
+  const columnPixels = 9.5;
+  const largeLinesMax = 2;
+
+  const shown = new ShownMoment();
+  const hasStores = $derived(onScreen.cluster.stores.length > 0);
+  /** Nobody could read a sentence for each moment. */
+  const isFast = $derived(
+    onScreen.speedIndex > speedIndexDefault || Boolean(onScreen.config?.workloads.length),
+  );
+
+  const sentence = $derived.by(() => {
+    if (!hasStores) return "";
+    if (!onScreen.playing) return stepOutcome() || shown.caption;
+    if (!isFast) return shown.caption;
+    // It changes as often as the event list.
+    void [eventList.seq, catalog()];
+    const { regionId } = onScreen;
+    return untrack(() => describeSituation(onScreen.cluster, regionId));
+  });
+
+  let width = $state(0);
+  const isShort = $derived(countColumns(sentence) * columnPixels < largeLinesMax * width);
+</script>
+
+<div bind:clientWidth={width}></div>
+<p class:short={isShort}>{sentence}</p>
+
+<style>
+  p {
+    line-height: 1.15;
+  }
+
+  .short {
+    font-size: 1.2rem;
+    font-weight: 600;
+  }
+</style>

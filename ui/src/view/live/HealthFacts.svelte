@@ -1,0 +1,92 @@
+<!-- The health and the traffic of a live cluster: above the stage, and behind its badge. -->
+<script lang="ts">
+  import { fromCore, t, tn } from "../../i18n";
+  import { replaceStore } from "../../model/actions/builders";
+  import { storeName } from "../../model/words/describe";
+  import { withDetail } from "../../model/words/format";
+  import { memberOn } from "../../model/state/members";
+  import { Capability, type StoreUnreachable } from "../../pb/sessionpb/v1/session_pb";
+  import { router } from "../navigation/router.svelte";
+  import { commands } from "../session/commands";
+  import { contributions } from "../session/contributions.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import WholeFlags from "../widgets/WholeFlags.svelte";
+  import HealthNotice from "./HealthNotice.svelte";
+  import { liveConnection } from "./liveConnection.svelte";
+  import { liveHealth } from "./liveHealth.svelte";
+  import { describeReplacement } from "./statusText";
+  import { formatTimeOfDay } from "../widgets/timeOfDay";
+
+  /** isComplete: it lists all problems, and not only the worst. */
+  const { isComplete = false }: { isComplete?: boolean } = $props();
+
+  const { connection, status: live } = $derived(liveConnection);
+  const { replicas, problems } = $derived(liveHealth);
+  const traffic = $derived(isComplete ? null : contributions.activity.traffic);
+  const unreachable = $derived((live?.unreachable ?? []).filter((u) => !contributions.of("hasLeft")?.(Number(u.storeId))));
+
+  const leaderChanged = $derived(onScreen.run.events?.summary.marks.some(({ event }) => event.body.case === "foundInLog" && event.body.value.leaderChange.length > 0));
+
+  const replacement = $derived(live?.replacement);
+  const health = $derived(live?.health);
+
+  function isNeeded({ storeId }: StoreUnreachable): boolean {
+    if (storeId === 0n) return true;
+    return health ? !health.retiredStores.includes(storeId) : liveHealth.regions.some((r) => memberOn(r.region, Number(storeId)));
+  }
+
+  function describeUnreachable(unreached: StoreUnreachable): string {
+    const { storeId, silentSinceMicros, reason } = unreached;
+    if (storeId === 0n) return withDetail(t("The cluster is not reachable"), fromCore(reason));
+    const store = storeName(Number(storeId));
+    if (!isNeeded(unreached)) return health ? t("{store} is retired", { store }) : t("{store} is not reachable", { store });
+    if (silentSinceMicros === 0n) return withDetail(t("{store} is not reachable", { store }), fromCore(reason));
+    return t("{store} has not answered since {time}", { store, time: formatTimeOfDay(Number(silentSinceMicros)) });
+  }
+
+</script>
+
+<div>
+  {#if connection.kind === "waiting" || connection.kind === "closed"}
+    <span class:bad={connection.kind === "closed"}><WholeFlags text={connection.sentence} /></span>
+    {#if connection.kind === "waiting"}
+      <button class="as-link" type="button" onclick={() => liveConnection.retryNow()}>{t("Try now")}</button>
+    {:else if !connection.token && router.route.kind === "live"}
+      <button class="as-link" type="button" onclick={() => void router.navigate(router.playground)}>{t("Go to the simulation")}</button>
+    {/if}
+  {:else if !liveConnection.isSilent}
+    {#if health}<HealthNotice {health} {isComplete} />{/if}
+    {#if traffic}
+      <span class="muted">{tn(traffic.answeredPerSecond, "{count} answer a second", "{count} answers a second")}</span>
+    {/if}
+    <!-- With a problem of etcd, nothing is said about replicas. -->
+    {#if replicas && problems.size === 0 && (!replacement || replacement.ended)}
+      <span class:bad={!replicas.full} class:muted={replicas.full} title={replicas.detail}>{replicas.label}</span>
+    {/if}
+    {#each problems as problem (problem)}<span class="bad">{fromCore(problem)}</span>{/each}
+    {#each unreachable as store (store.storeId)}
+      {@const needed = isNeeded(store)}
+      <span class:bad={needed} class:muted={!needed} title={needed ? fromCore(store.reason) : t("No region has a replica on it")}>{describeUnreachable(store)}</span>
+    {/each}
+    {#if replacement}
+      <span class:bad={replacement.problem !== ""}>{describeReplacement(replacement)}</span>
+      {#if onScreen.can(Capability.REPLACE_STORES) && (!replacement.ended || replacement.problem)}
+        <button class="as-link" type="button" onclick={() => void commands.act(replaceStore(Number(replacement.storeId), 0))}>{replacement.ended ? t("Dismiss") : t("Stop replacing")}</button>
+      {/if}
+    {/if}
+    {#if leaderChanged && !liveConnection.explained && !isComplete}
+      <button class="as-link" type="button" onclick={() => (liveConnection.explained = true)}>{t("Why did the leader change?")}</button>
+    {/if}
+  {/if}
+</div>
+
+<style>
+  div {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: baseline;
+    gap: 0 1rem;
+    font-variant-numeric: tabular-nums;
+    overflow-wrap: anywhere;
+  }
+</style>

@@ -1,0 +1,106 @@
+/**
+ * What the panel with tabs shows, and whether the logs are open. Only the user, a lesson or a
+ * teacher changes that, never the cluster.
+ */
+import type { Selection } from "../../model/navigation/selection";
+import { Capability } from "../../pb/sessionpb/v1/session_pb";
+import { contributions } from "./contributions.svelte";
+import { onScreen } from "./onScreen.svelte";
+import { preferences, tabNames, type Tab } from "./preferences.svelte";
+import { sharedSelection } from "./sharedSelection.svelte";
+
+/** These have no tab of their own, and take the place of the details. */
+export type Reference = "legend" | "commands";
+
+class Panels {
+  #wanted = $state<Tab>("events");
+  /** The tab to which closing the details returns. */
+  #before: Tab = "events";
+  reference = $state<Reference | null>(null);
+  /** The name of the rule that Rules is about to bring into view. */
+  rule = $state("");
+  areLogsOpen = $state(true);
+  /** What a phone shows in the place of the stage. */
+  sheet = $state<"logs" | "panel" | "notices" | null>(null);
+
+  readonly tabs: readonly Tab[] = $derived.by(() => {
+    const { explanation, card, test, metrics } = contributions.activity;
+    const hasDetails = contributions.shows("details");
+    const hasCharts = contributions.shows("timeline");
+    const takesFaults =
+      !onScreen.lacks(Capability.CHANGE_LINKS) || !onScreen.lacks(Capability.CRASH_STORES);
+    const offered: Record<Tab, boolean> = {
+      explanation: explanation !== undefined && !card,
+      events: contributions.shows("events"),
+      details: hasDetails || this.reference !== null,
+      rules: hasDetails,
+      messages: hasCharts,
+      clients: (hasCharts || contributions.shows("clients")) && test !== "lab",
+      faults: takesFaults && !card,
+      regions: (hasDetails || contributions.shows("map")) && !test,
+      metrics: hasCharts && metrics !== undefined,
+    };
+    return tabNames.filter((tab) => offered[tab]);
+  });
+
+  /** undefined: a lesson has not introduced any. */
+  readonly tab: Tab | undefined = $derived(
+    this.tabs.includes(this.#wanted) ? this.#wanted : this.tabs.at(0),
+  );
+
+  /** Called when the page has gone to another place. */
+  reset(): void {
+    this.#before = "events";
+    this.select(contributions.activity.ownsRun ? preferences.tab : "events");
+    // An enlarged panel takes the room of the logs, unless a card may speak of them.
+    const { card } = contributions.activity;
+    this.areLogsOpen = preferences.panes.enlarged !== "panel" || card !== undefined;
+    this.showStage();
+  }
+
+  /** Selects a tab. A phone goes on showing what it shows. */
+  select(tab: Tab): void {
+    this.#wanted = tab;
+    this.reference = null;
+    if (tab !== "details") this.#before = tab;
+  }
+
+  show(tab: Tab): void {
+    this.select(tab);
+    this.sheet = "panel";
+  }
+
+  showStage(): void {
+    this.sheet = null;
+  }
+
+  showReference(reference: Reference): void {
+    this.show("details");
+    this.reference = reference;
+  }
+
+  showRule(rule: string): void {
+    this.show("rules");
+    this.rule = rule;
+  }
+
+  /** Selects something, and shows its details if the activity has any. */
+  inspect(selection: Selection, details: typeof sharedSelection.details = "properties"): void {
+    sharedSelection.select(selection);
+    sharedSelection.details = details;
+    if (contributions.shows("details")) this.show("details");
+  }
+
+  /** Closes the legend or the list of commands if one is open, or else clears the selection. */
+  closeDetails(): void {
+    if (!this.reference) {
+      sharedSelection.select({ kind: "none" });
+      sharedSelection.details = "properties";
+    }
+    // A test's details also have the program's output, which needs no selection.
+    this.select(contributions.activity.details ? this.#wanted : this.#before);
+    this.showStage();
+  }
+}
+
+export const panels = new Panels();

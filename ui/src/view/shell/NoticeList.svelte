@@ -1,0 +1,68 @@
+<!-- Notices about the page itself: a failure, a broken link, or an action that can be undone. -->
+<script lang="ts">
+  import X from "@lucide/svelte/icons/x";
+  import { t } from "../../i18n";
+  import { coreDownload } from "../../source/simulation/coreDownload";
+  import { coreStatus } from "../session/coreStatus.svelte";
+  import { notices, type Notice } from "../session/notices.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { runs } from "../session/runs";
+  import WholeFlags from "../widgets/WholeFlags.svelte";
+
+  const { tone }: Pick<Notice, "tone"> = $props();
+
+  const condition = $derived(onScreen.condition);
+
+  function takeAction(notice: Notice): void {
+    notices.dismiss(notice);
+    notice.action?.run();
+  }
+</script>
+
+{#if tone === "info"}
+  {#if condition.kind === "replaying"}<p class="notice" role="status">{condition.sentence}</p>{/if}
+{:else if condition.kind === "failed"}
+  <div class="notice bad" role="alert">
+    <span>{condition.sentence}</span>
+    {#if condition.canReset}
+      <button class="btn" type="button" onclick={() => void runs.restartRun()}>
+        {t("Restart the run")}
+      </button>
+    {/if}
+  </div>
+{:else if coreStatus.problem}
+  <div class="notice bad" role="alert">
+    <span>{coreStatus.problem}</span>
+    <button class="btn" type="button" onclick={() => coreDownload.retry()}>{t("Try again")}</button>
+  </div>
+{/if}
+{#each notices.all.filter((notice) => notice.tone === tone) as notice (notice)}
+  <div class="notice {tone}" role={tone === "bad" ? "alert" : "status"}>
+    <p>
+      <span><WholeFlags text={notice.sentence} /></span>
+      {#if notice.action}
+        <button class="as-link" type="button" onclick={() => takeAction(notice)}>
+          {notice.action.label}
+        </button>
+      {/if}
+    </p>
+    <button
+      class="quiet"
+      type="button"
+      aria-label={t("Dismiss")}
+      onclick={() => notices.dismiss(notice)}><X aria-hidden="true" /></button
+    >
+  </div>
+{/each}
+
+<style>
+  div > p {
+    flex: 1;
+    min-width: 0;
+  }
+
+  .quiet {
+    align-self: start;
+    margin-left: -0.6rem;
+  }
+</style>

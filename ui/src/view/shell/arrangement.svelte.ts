@@ -1,0 +1,69 @@
+/** Which places the page has. That depends on the activity and the window, not on the cluster. */
+import { MediaQuery } from "svelte/reactivity";
+import { presenting } from "../navigation/presenting.svelte";
+import { router } from "../navigation/router.svelte";
+import { contributions } from "../session/contributions.svelte";
+import { panels } from "../session/panels.svelte";
+import { isSmallScreen } from "../widgets/smallScreen";
+
+/**
+ * playground: all places, for any cluster. lesson: a card beside them. opening: a card above the
+ * stage. listing: a card alone.
+ */
+type LayoutName = "playground" | "lesson" | "opening" | "listing" | "present";
+
+/**
+ * columns: the logs and the panel are beside the stage. sheets: they open in its place. stacked:
+ * they are below it, and the page scrolls.
+ */
+type Form = "columns" | "sheets" | "stacked";
+
+/** As on a phone on its side, or at a zoom of 200 %. */
+const lowWindow = new MediaQuery("(max-height: 520px) and (min-width: 560px)");
+
+/** An upright tablet has room for a sheet below the stage. */
+const tallWindow = new MediaQuery("(min-height: 940px)");
+
+class Arrangement {
+  /** The page was opened at a lesson, so the playground’s panels would only flash up. */
+  readonly awaitsLesson: boolean = $derived(!router.hasPlace && router.target.kind === "learn");
+
+  readonly layout: LayoutName = $derived.by(() => {
+    const { card } = contributions.activity;
+    if (presenting.isOn) return "present";
+    if (this.awaitsLesson || card?.layout === "opening") return "opening";
+    if (!card) return "playground";
+    return card.layout === "alone" ? "listing" : "lesson";
+  });
+
+  readonly form: Form = $derived.by(() => {
+    if (lowWindow.current) return "stacked";
+    if (!isSmallScreen()) return "columns";
+    // A lesson or a teacher speaks of stage and logs together, and two stages need two screens.
+    const needsMore = contributions.of("follows") || contributions.of("beside");
+    return this.layout !== "playground" || needsMore ? "stacked" : "sheets";
+  });
+
+  readonly hasSheets: boolean = $derived(this.form === "sheets");
+
+  readonly isStageCovered: boolean = $derived(
+    this.hasSheets && panels.sheet !== null && !tallWindow.current,
+  );
+
+  readonly showsLogs: boolean = $derived(
+    this.hasSheets ? panels.sheet === "logs" : panels.areLogsOpen,
+  );
+
+  readonly showsPanel: boolean = $derived(!this.hasSheets || panels.sheet === "panel");
+
+  /** The heights of what stays at the bottom of a stacked page. Notices are above it. */
+  playbackHeight = $state(0);
+  cardHeight = $state(0);
+
+  toggleLogs(): void {
+    if (this.hasSheets) panels.sheet = this.showsLogs ? null : "logs";
+    else panels.areLogsOpen = !panels.areLogsOpen;
+  }
+}
+
+export const arrangement = new Arrangement();
