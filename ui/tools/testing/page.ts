@@ -88,7 +88,7 @@ export function usePage(): void {
     await router.navigate(ownRun);
     await runs.reset(create(RunSchema, { config: onScreen.hello!.configDefault }));
     current.activity.pauseConditions!.list = [];
-    notices.current = null;
+    notices.clear();
     preferences.reducedMotion = true;
     preferences.setEventGroups(null);
     preferences.showsAllControls = true;

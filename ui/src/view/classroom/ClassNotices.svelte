@@ -32,7 +32,9 @@
         {:else if question.results.length < 2}
           <button class="btn" type="button" onclick={() => classroom.send({ again: true })}>{t("Vote again")}</button>
         {/if}
-        {#if byHand.ready}<button class="btn primary" type="button" onclick={() => void byHand.answer()}>{t("Answer as most have")}</button>{/if}
+        {#if byHand.ready}<button class="btn primary" type="button" onclick={() => void byHand.answer()}>
+            {t("Answer as most have")}
+          </button>{/if}
       </div>
     {/if}
     {#if sharedFile.needsConsent && !classroom.clusters}

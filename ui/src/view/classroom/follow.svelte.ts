@@ -65,7 +65,7 @@ class Following {
       const remove = extensions.use({ follows: true, holds, userMoved, admit });
       return () => {
         remove();
-        if (notices.current?.sentence === holds) notices.current = null;
+        notices.dismiss(notices.all.find(({ sentence }) => sentence === holds));
       };
     });
     $effect(() => {

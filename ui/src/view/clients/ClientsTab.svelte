@@ -18,20 +18,14 @@
 
   const content = chartContent(() => true);
   const { nowMicros, run, history } = $derived(content());
-  const operations = $derived(
-    mergeOperations(run.events?.summary.operations ?? history.operations, historyCheck.operations),
-  );
+  const operations = $derived(mergeOperations(run.events?.summary.operations ?? history.operations, historyCheck.operations));
   const knownMicros = $derived(Math.max(run.events?.summary.endMicros ?? 0, nowMicros));
   const clients = $derived(countAllClients(onScreen.config?.workloads ?? []));
 
   const hasLoad = $derived(countAllClients(chosenRun.config?.workloads ?? []) > 0);
   const watchesLoad = $derived(hasLoad && onScreen.hello?.live !== undefined);
-  const showsLoad = $derived(
-    !contributions.activity.card && (!onScreen.lacks(Capability.WORKLOADS) || watchesLoad),
-  );
-  const canCheck = $derived(
-    onScreen.can(Capability.GET_HISTORY) && historyCheck.state.kind !== "working",
-  );
+  const showsLoad = $derived(!contributions.activity.card && (!onScreen.lacks(Capability.WORKLOADS) || watchesLoad));
+  const canCheck = $derived(onScreen.can(Capability.GET_HISTORY) && historyCheck.state.kind !== "working");
 </script>
 
 <div class="button-row">
@@ -41,8 +35,10 @@
       type="button"
       aria-disabled={!canCheck}
       title={t("Checks whether the client operations are linearizable")}
-      onclick={() => canCheck && historyCheck.run()}>{t("Check linearizability")}</button
+      onclick={() => canCheck && historyCheck.run()}
     >
+      {t("Check linearizability")}
+    </button>
   {/if}
   <SelectionLink />
 </div>

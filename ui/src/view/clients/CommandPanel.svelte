@@ -274,13 +274,9 @@
   async function showOutcome(acting: Promise<number | null>): Promise<boolean> {
     if ((await acting) !== null) return true;
     if (signal.aborted) return false;
-    if (notices.current?.tone === "bad") {
-      error = notices.current.sentence;
-      failure = notices.current.failure ?? "";
-      notices.current = null;
-    } else {
-      error = contributions.words.noResponse;
-    }
+    const refusal = notices.takeRefusal();
+    error = refusal?.sentence ?? contributions.words.noResponse;
+    failure = refusal?.failure ?? "";
     return false;
   }
 
@@ -413,7 +409,7 @@
     grid-template:
       "answers answers tools" var(--answers-height)
       "form more more" auto
-      / minmax(0, 1fr) auto max-content;
+      / minmax(0, 1fr) max-content auto;
     padding: 0 0.5rem 0.35rem;
     --answers-height: 2.6rem;
 
@@ -490,6 +486,7 @@
     grid-template-columns: minmax(0, 1fr) auto;
     column-gap: 1rem;
     align-content: safe center;
+    align-items: center;
     align-self: end;
     min-height: var(--answers-height);
     max-height: var(--answers-height);

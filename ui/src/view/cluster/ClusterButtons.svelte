@@ -19,12 +19,8 @@
   const hasLoad = $derived(countAllClients(chosenRun.config?.workloads ?? []) > 0);
   const needsHealing = $derived(activeFaults.list.some(canRepair));
   const healRefusal = $derived(refusalReason(heal(), onScreen.can));
-  const partitionRefusal = $derived(
-    refusalReason(partition(PartitionKind.SYMMETRIC, []), onScreen.can),
-  );
-  const canAdd = $derived(
-    onScreen.can(Capability.ADD_STORES) && chosenRun.cluster.stores.length < onScreen.storesMax,
-  );
+  const partitionRefusal = $derived(refusalReason(partition(PartitionKind.SYMMETRIC, []), onScreen.can));
+  const canAdd = $derived(onScreen.can(Capability.ADD_STORES) && chosenRun.cluster.stores.length < onScreen.storesMax);
   const isOfClass = $derived(contributions.of("owners") !== undefined);
   const joinable = $derived(joinableStores(onScreen.hello, isOfClass));
   let showsJoin = $state(false);
@@ -54,16 +50,20 @@
     aria-pressed={dialogs.partition}
     disabled={partitionRefusal !== ""}
     title={partitionRefusal || t("Draw a line between the stores (P, or Shift and drag)")}
-    onclick={() => (dialogs.partition = !dialogs.partition)}>{t("Partition…")}</button
+    onclick={() => (dialogs.partition = !dialogs.partition)}
   >
+    {t("Partition…")}
+  </button>
   <button
     class="btn"
     class:needed={needsHealing}
     type="button"
     disabled={healRefusal !== ""}
     title={healRefusal || t("Repair all faults, and restart the stores that are down")}
-    onclick={() => void healAll()}>{t("Heal all")}</button
+    onclick={() => void healAll()}
   >
+    {t("Heal all")}
+  </button>
 {/if}
 {#if joinable}
   <button class="btn" type="button" aria-haspopup="dialog" onclick={() => (showsJoin = true)}>
@@ -78,12 +78,9 @@
   </button>
 {/if}
 {#if !onScreen.lacks(Capability.WORKLOADS)}
-  <button
-    class="btn load"
-    type="button"
-    disabled={!onScreen.can(Capability.WORKLOADS)}
-    onclick={toggleLoad}>{hasLoad ? t("Stop load") : t("Start load")}</button
-  >
+  <button class="btn load" type="button" disabled={!onScreen.can(Capability.WORKLOADS)} onclick={toggleLoad}>
+    {hasLoad ? t("Stop load") : t("Start load")}
+  </button>
 {/if}
 
 <style>

@@ -34,22 +34,22 @@
 </script>
 
 {#if storeId > 0 && onScreen.can(Capability.CHANGE_REGIONS)}
-<div class="notice">
-  <p role="status">{t("{store} runs, but has no replica.", { store: storeName(storeId) })}</p>
-  <div class="steps">
-    {#each steps as step (step.name)}
-      <button
-        class="as-link"
-        type="button"
-        disabled={step.refusal !== ""}
-        title={toSentence(step.refusal || step.detail)}
-        onclick={() => onchoose(step)}
-      >
-        {step.name}
-      </button>
-    {/each}
+  <div class="notice">
+    <p role="status">{t("{store} runs, but has no replica.", { store: storeName(storeId) })}</p>
+    <div class="steps">
+      {#each steps as step (step.name)}
+        <button
+          class="as-link"
+          type="button"
+          disabled={step.refusal !== ""}
+          title={toSentence(step.refusal || step.detail)}
+          onclick={() => onchoose(step)}
+        >
+          {step.name}
+        </button>
+      {/each}
+    </div>
   </div>
-</div>
 {/if}
 
 <style>

@@ -17,11 +17,11 @@
           class="as-link"
           type="button"
           disabled={!onScreen.can(Capability.CHECK_RECOVERY)}
-          title={t(
-            "Checks, in a copy of the run, whether every region becomes available again, and what has to be repaired",
-          )}
-          onclick={() => (dialogs.recovery = true)}>{t("Will it recover?")}</button
+          title={t("Checks, in a copy of the run, whether every region becomes available again, and what has to be repaired")}
+          onclick={() => (dialogs.recovery = true)}
         >
+          {t("Will it recover?")}
+        </button>
       {/if}
     </h2>
     <div class="faults"><FaultsPanel /></div>

@@ -7,8 +7,7 @@ import { commands } from "../session/commands";
 import { contributions } from "../session/contributions.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 
-const faultsIn = (cluster: Cluster): readonly Fault[] =>
-  listActiveFaults(cluster, onScreen.nowMicros, onScreen.hello?.live !== undefined);
+const faultsIn = (cluster: Cluster): readonly Fault[] => listActiveFaults(cluster, onScreen.nowMicros, onScreen.hello?.live !== undefined);
 
 class ActiveFaults {
   readonly list: readonly Fault[] = $derived(faultsIn(chosenRun.cluster));
@@ -16,8 +15,7 @@ class ActiveFaults {
 
 export const activeFaults = new ActiveFaults();
 
-export const canRepair = (fault: Fault): boolean =>
-  !contributions.of("awaitDevices")?.includes(fault.storeId);
+export const canRepair = (fault: Fault): boolean => !contributions.of("awaitDevices")?.includes(fault.storeId);
 
 /** Another run is repaired only if it has the same fault. */
 export async function repair({ description }: Fault): Promise<void> {

@@ -12,24 +12,32 @@
   const sentence = $derived(describeFirstDifference(difference?.here, difference?.there));
 </script>
 
-    <div role="status">
-      {#if !difference}
-        <p>{t("Both runs are the same so far.")}</p>
-        <p class="muted">{t("What you do on one stage happens only there. Commands go where you choose below.")}</p>
-      {:else if comparison.nowMicros < difference.micros}
-        <p>
-          <Rich message={msg("Both runs are the same until <link>{time}</link>.", { time: formatSeconds(difference.micros) })}>
-            {#snippet link(words)}<button class="as-link" type="button" onclick={() => playback.seekTime(difference.micros)}>{words}</button>{/snippet}
-          </Rich>
-        </p>
-      {:else}
-        <p>
-          {sentence}
-          {#if comparison.nowMicros > difference.micros && !onScreen.playing}<button class="as-link" type="button" onclick={() => playback.seekTime(difference.micros)}>{t("Go there")}</button>{/if}
-        </p>
-        <p class="outcome">{comparison.outcome}</p>
-      {/if}
-    </div>
+<div role="status">
+  {#if !difference}
+    <p>{t("Both runs are the same so far.")}</p>
+    <p class="muted">{t("What you do on one stage happens only there. Commands go where you choose below.")}</p>
+  {:else if comparison.nowMicros < difference.micros}
+    <p>
+      <Rich message={msg("Both runs are the same until <link>{time}</link>.", { time: formatSeconds(difference.micros) })}>
+        {#snippet link(words)}<button class="as-link" type="button" onclick={() => playback.seekTime(difference.micros)}>
+            {words}
+          </button>{/snippet}
+      </Rich>
+    </p>
+  {:else}
+    <p>
+      {sentence}
+      {#if comparison.nowMicros > difference.micros && !onScreen.playing}<button
+          class="as-link"
+          type="button"
+          onclick={() => playback.seekTime(difference.micros)}
+        >
+          {t("Go there")}
+        </button>{/if}
+    </p>
+    <p class="outcome">{comparison.outcome}</p>
+  {/if}
+</div>
 
 <style>
   .outcome {

@@ -27,17 +27,11 @@
 </script>
 
 {#if (panels.reference || hasSelection) && !arrangement.isStageCovered}
-  <button
-    class="btn icon compact"
-    type="button"
-    aria-label={t("Close details")}
-    onclick={() => panels.closeDetails()}><X aria-hidden="true" /></button
-  >
+  <button class="btn icon compact" type="button" aria-label={t("Close details")} onclick={() => panels.closeDetails()}>
+    <X aria-hidden="true" />
+  </button>
 {/if}
-<LazyComponent
-  wanted={panels.reference !== null}
-  load={() => import("../inspector/ReferencePanel.svelte")}
->
+<LazyComponent wanted={panels.reference !== null} load={() => import("../inspector/ReferencePanel.svelte")}>
   {#snippet children(ReferencePanel)}<ReferencePanel ontry={tryExample} />{/snippet}
 </LazyComponent>
 {#if !panels.reference}

@@ -28,11 +28,7 @@
 </script>
 
 <div class="divider of-{of}">
-  <PaneGroup
-    direction={isSide ? "horizontal" : "vertical"}
-    keyboardResizeBy={percentPerKey}
-    onLayoutChange={follow}
-  >
+  <PaneGroup direction={isSide ? "horizontal" : "vertical"} keyboardResizeBy={percentPerKey} onLayoutChange={follow}>
     <Pane defaultSize={firstSize} minSize={percentMin} />
     <PaneResizer
       aria-label={label}
@@ -79,7 +75,7 @@
     outline: none;
     pointer-events: auto;
 
-    &:is(:hover, [data-active]) {
+    &:is(:hover, :focus-visible, :active) {
       background: var(--focus);
     }
 

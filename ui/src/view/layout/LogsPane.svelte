@@ -33,12 +33,7 @@
 <section id="logs-pane" class="logs-pane" class:open={isOpen} aria-label={tc("of Raft", "Logs")}>
   {#if hasHead}
     <div class="head">
-      <button
-        class="quiet title"
-        type="button"
-        aria-expanded={isOpen}
-        onclick={() => arrangement.toggleLogs()}
-      >
+      <button class="quiet title" type="button" aria-expanded={isOpen} onclick={() => arrangement.toggleLogs()}>
         <Chevron aria-hidden="true" />{tc("of Raft", "Logs")}
       </button>
       {#if activity.ownsRun}
@@ -48,8 +43,10 @@
           title={t("Start from logs of your own, or from a figure of the paper")}
           aria-haspopup="dialog"
           disabled={!onScreen.can(Capability.RESET)}
-          onclick={() => enterLogs(false)}>{t("Enter logs")}</button
+          onclick={() => enterLogs(false)}
         >
+          {t("Enter logs")}
+        </button>
       {/if}
       {#if !activity.card}
         <button
@@ -57,8 +54,10 @@
           type="button"
           title={t("Who could lead now, and what would survive if stores were lost")}
           disabled={!onScreen.region}
-          onclick={() => panels.inspect(sharedSelection.selected, "quorum")}>{t("Quorum")}</button
+          onclick={() => panels.inspect(sharedSelection.selected, "quorum")}
         >
+          {t("Quorum")}
+        </button>
       {/if}
       <PaneButtons pane="logs" label={t("Enlarge the logs")} />
     </div>

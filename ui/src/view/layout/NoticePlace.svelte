@@ -19,9 +19,7 @@
   const isOwnCluster = $derived(!activity.card && !contributions.of("follows"));
   const hasOlderRun = $derived(onScreen.isOlderRevision && activity.ownsRun === true);
   const showsChecks = $derived(contributions.shows("checks"));
-  const mayIgnoreLeader = $derived(
-    ignoresOldLeaders(onScreen.config) && !activity.guided && !contributions.of("beside"),
-  );
+  const mayIgnoreLeader = $derived(ignoresOldLeaders(onScreen.config) && !activity.guided && !contributions.of("beside"));
 
   let place: HTMLElement;
   let count = $state(0);
@@ -58,30 +56,17 @@
 
 <svelte:window onclickcapture={foldUnlessInside} />
 
-<section
-  class="notices"
-  class:unfolded={isUnfolded}
-  class:folded={isFolded}
-  aria-label={t("Notices")}
-  tabindex="-1"
-  bind:this={place}
->
+<section class="notices" class:unfolded={isUnfolded} class:folded={isFolded} aria-label={t("Notices")} tabindex="-1" bind:this={place}>
   {#if arrangement.hasSheets && !isUnfolded && count > 0}
-    <button
-      class="quiet"
-      type="button"
-      aria-label={tn(count, "Show {count} notice", "Show {count} notices")}
-      onclick={unfold}><Bell aria-hidden="true" />{isFolded ? count : t("More")}</button
-    >
+    <button class="quiet" type="button" aria-label={tn(count, "Show {count} notice", "Show {count} notices")} onclick={unfold}>
+      <Bell aria-hidden="true" />{isFolded ? count : t("More")}
+    </button>
   {/if}
   <div class="list" {@attach countNotices}>
     <NoticeList tone="bad" />
     {#each contributions.allWith("notice") as part (part)}<part.notice />{/each}
     {#key activity}
-      <LazyComponent
-        wanted={hasOlderRun && isOwnCluster}
-        load={() => import("../revision/CorrectedBugBar.svelte")}
-      >
+      <LazyComponent wanted={hasOlderRun && isOwnCluster} load={() => import("../revision/CorrectedBugBar.svelte")}>
         {#snippet children(Bar)}{#key onScreen.runsBegun}<Bar />{/key}{/snippet}
       </LazyComponent>
       <LazyComponent
@@ -92,17 +77,10 @@
         {#snippet children(Banner)}{#if showsChecks}<Banner />{/if}{/snippet}
       </LazyComponent>
     {/key}
-    <LazyComponent
-      wanted={isOwnCluster && onScreen.seq > 0}
-      load={() => import("../cluster/EmptyStoreHint.svelte")}
-    >
+    <LazyComponent wanted={isOwnCluster && onScreen.seq > 0} load={() => import("../cluster/EmptyStoreHint.svelte")}>
       {#snippet children(EmptyStoreHint)}<EmptyStoreHint onchoose={choose} />{/snippet}
     </LazyComponent>
-    <LazyComponent
-      onlyWhenWanted
-      wanted={mayIgnoreLeader}
-      load={() => import("../rules/IgnoredLeaderNote.svelte")}
-    />
+    <LazyComponent onlyWhenWanted wanted={mayIgnoreLeader} load={() => import("../rules/IgnoredLeaderNote.svelte")} />
     <NoticeList tone="info" />
   </div>
 </section>

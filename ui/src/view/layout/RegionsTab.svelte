@@ -10,9 +10,7 @@
   import ShownMap from "../stageArea/ShownMap.svelte";
 
   const hasSeveral = $derived(onScreen.regions.length > 1);
-  const canSplit = $derived(
-    onScreen.can(Capability.CHANGE_REGIONS) && !contributions.activity.guided,
-  );
+  const canSplit = $derived(onScreen.can(Capability.CHANGE_REGIONS) && !contributions.activity.guided);
 </script>
 
 <div class="column">

@@ -40,11 +40,7 @@
   {#if hasLogs && arrangement.form === "stacked"}<LogsPane />{/if}
 </StagePane>
 {#if contributions.shows("timeline")}
-  <section
-    class="playback"
-    aria-label={t("Timeline")}
-    bind:offsetHeight={arrangement.playbackHeight}
-  >
+  <section class="playback" aria-label={t("Timeline")} bind:offsetHeight={arrangement.playbackHeight}>
     <PlaybackControls />
   </section>
 {/if}

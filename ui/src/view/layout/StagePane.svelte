@@ -28,11 +28,7 @@
   const hidden = $derived(onScreen.hello?.live?.hidden);
 </script>
 
-<main
-  class="stage"
-  aria-label={t("Stage")}
-  data-messages-in-flight={messagesOfRegion(onScreen.cluster, onScreen.regionId).length}
->
+<main class="stage" aria-label={t("Stage")} data-messages-in-flight={messagesOfRegion(onScreen.cluster, onScreen.regionId).length}>
   {#if isPlayground}
     <StoreList onchoose={choose} onselect={selectOnStage} />
     <SentenceBar />

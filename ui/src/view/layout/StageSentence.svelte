@@ -17,9 +17,7 @@
   const shown = new ShownMoment();
   const hasStores = $derived(onScreen.cluster.stores.length > 0);
   /** Nobody could read a sentence for each moment. */
-  const isFast = $derived(
-    onScreen.speedIndex > speedIndexDefault || Boolean(onScreen.config?.workloads.length),
-  );
+  const isFast = $derived(onScreen.speedIndex > speedIndexDefault || Boolean(onScreen.config?.workloads.length));
 
   const sentence = $derived.by(() => {
     if (!hasStores) return "";

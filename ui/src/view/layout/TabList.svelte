@@ -24,9 +24,7 @@
     regions: t("Regions"),
     metrics: t("Metrics"),
   });
-  const items: readonly Item[] = $derived(
-    arrangement.hasSheets ? ["logs", ...panels.tabs] : panels.tabs,
-  );
+  const items: readonly Item[] = $derived(arrangement.hasSheets ? ["logs", ...panels.tabs] : panels.tabs);
   const selected = $derived.by(() => {
     if (arrangement.showsPanel) return panels.tab;
     return arrangement.showsLogs ? "logs" : undefined;

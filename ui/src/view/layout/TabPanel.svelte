@@ -54,15 +54,8 @@
     {#if tab === "explanation"}<Explanation />{/if}
     {#if tab === "events"}<EventList />{/if}
     <LazyComponent wanted={tab === "details"} load={() => import("./DetailsTab.svelte")} />
-    <LazyComponent
-      onlyWhenWanted
-      wanted={tab === "rules"}
-      load={() => import("../rules/RulesPanel.svelte")}
-    />
-    <LazyComponent
-      wanted={tab === "messages"}
-      load={() => import("../timeline/MessagesTab.svelte")}
-    />
+    <LazyComponent onlyWhenWanted wanted={tab === "rules"} load={() => import("../rules/RulesPanel.svelte")} />
+    <LazyComponent wanted={tab === "messages"} load={() => import("../timeline/MessagesTab.svelte")} />
     <LazyComponent wanted={tab === "clients"} load={() => import("../clients/ClientsTab.svelte")} />
     <LazyComponent wanted={tab === "faults"} load={() => import("../cluster/FaultsTab.svelte")} />
     <LazyComponent wanted={tab === "regions"} load={() => import("./RegionsTab.svelte")} />

@@ -25,7 +25,9 @@
   const traffic = $derived(isComplete ? null : contributions.activity.traffic);
   const unreachable = $derived((live?.unreachable ?? []).filter((u) => !contributions.of("hasLeft")?.(Number(u.storeId))));
 
-  const leaderChanged = $derived(onScreen.run.events?.summary.marks.some(({ event }) => event.body.case === "foundInLog" && event.body.value.leaderChange.length > 0));
+  const leaderChanged = $derived(
+    onScreen.run.events?.summary.marks.some(({ event }) => event.body.case === "foundInLog" && event.body.value.leaderChange.length > 0),
+  );
 
   const replacement = $derived(live?.replacement);
   const health = $derived(live?.health);
@@ -43,7 +45,6 @@
     if (silentSinceMicros === 0n) return withDetail(t("{store} is not reachable", { store }), fromCore(reason));
     return t("{store} has not answered since {time}", { store, time: formatTimeOfDay(Number(silentSinceMicros)) });
   }
-
 </script>
 
 <div>
@@ -66,12 +67,16 @@
     {#each problems as problem (problem)}<span class="bad">{fromCore(problem)}</span>{/each}
     {#each unreachable as store (store.storeId)}
       {@const needed = isNeeded(store)}
-      <span class:bad={needed} class:muted={!needed} title={needed ? fromCore(store.reason) : t("No region has a replica on it")}>{describeUnreachable(store)}</span>
+      <span class:bad={needed} class:muted={!needed} title={needed ? fromCore(store.reason) : t("No region has a replica on it")}>
+        {describeUnreachable(store)}
+      </span>
     {/each}
     {#if replacement}
       <span class:bad={replacement.problem !== ""}>{describeReplacement(replacement)}</span>
       {#if onScreen.can(Capability.REPLACE_STORES) && (!replacement.ended || replacement.problem)}
-        <button class="as-link" type="button" onclick={() => void commands.act(replaceStore(Number(replacement.storeId), 0))}>{replacement.ended ? t("Dismiss") : t("Stop replacing")}</button>
+        <button class="as-link" type="button" onclick={() => void commands.act(replaceStore(Number(replacement.storeId), 0))}>
+          {replacement.ended ? t("Dismiss") : t("Stop replacing")}
+        </button>
       {/if}
     {/if}
     {#if leaderChanged && !liveConnection.explained && !isComplete}

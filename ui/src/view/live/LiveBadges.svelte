@@ -16,7 +16,9 @@
   import { lateMicrosMin, liveHealth } from "./liveHealth.svelte";
 
   const { connection, position, hello, status: live } = $derived(liveConnection);
-  const role = $derived(hello?.live?.hidden ? t("read-only") : hello?.live?.role === ViewerRole.OPERATOR ? tc("role", "operator") : tc("role", "viewer"));
+  const role = $derived(
+    hello?.live?.hidden ? t("read-only") : hello?.live?.role === ViewerRole.OPERATOR ? tc("role", "operator") : tc("role", "viewer"),
+  );
   const behindOnPurpose = $derived(position.paused || position.byHand);
   const showsEarlier = $derived(shownPast.replay !== null || behindOnPurpose);
   const lateMicros = $derived(Math.max(liveConnection.lateMicros, position.unshownMicros));
@@ -62,25 +64,57 @@
   });
 </script>
 
-<Badge label={showsEarlier ? t("{health} now", { health: liveHealth.word }) : liveHealth.word} title={t("The health of the cluster now")} tone={healthTones[liveHealth.state]}>
+<Badge
+  label={showsEarlier ? t("{health} now", { health: liveHealth.word }) : liveHealth.word}
+  title={t("The health of the cluster now")}
+  tone={healthTones[liveHealth.state]}
+>
   <b>{liveHealth.word}</b>
   <HealthFacts isComplete />
 </Badge>
 <Badge label={positionLabel} title={t("Live cluster")} tone={positionTone} bind:open={showsTools}>
   <p>{contributions.words.about}</p>
   {#if !isOfClass && connection.kind === "attached"}
-    <span class="muted" title={t("Pages that show this cluster, including this one")}>{tn(live?.viewers ?? 1, "{count} viewer", "{count} viewers")}</span>
+    <span class="muted" title={t("Pages that show this cluster, including this one")}>
+      {tn(live?.viewers ?? 1, "{count} viewer", "{count} viewers")}
+    </span>
   {/if}
   {#if !contributions.of("follows")}
     <div class="button-row">
       {#if !liveConnection.recordingStart}
-        <button class="btn" type="button" disabled={connection.kind !== "attached"} title={t("Starts a recording of all events from now on")} onclick={startRecording}>{t("Record from now")}</button>
+        <button
+          class="btn"
+          type="button"
+          disabled={connection.kind !== "attached"}
+          title={t("Starts a recording of all events from now on")}
+          onclick={startRecording}
+        >
+          {t("Record from now")}
+        </button>
       {/if}
-      <button class="btn" type="button" disabled={onScreen.headSeq === 0} title={t("Saves all events that this page still has to a file")} onclick={() => void liveConnection.save()}>{liveConnection.recordingStart ? t("Save all") : t("Save recording")}</button>
+      <button
+        class="btn"
+        type="button"
+        disabled={onScreen.headSeq === 0}
+        title={t("Saves all events that this page still has to a file")}
+        onclick={() => void liveConnection.save()}
+      >
+        {liveConnection.recordingStart ? t("Save all") : t("Save recording")}
+      </button>
       {#if !filtered && !shownPast.replay && onScreen.can(Capability.FILTER_EVENTS)}
-        <button class="btn" type="button" aria-haspopup="dialog" title={t("Choose which events are shown")} onclick={() => (liveConnection.filterDialogOpen = true)}>{t("Showing: everything")}</button>
+        <button
+          class="btn"
+          type="button"
+          aria-haspopup="dialog"
+          title={t("Choose which events are shown")}
+          onclick={() => (liveConnection.filterDialogOpen = true)}
+        >
+          {t("Showing: everything")}
+        </button>
       {/if}
-      {#if !isOfClass}<button class="btn" type="button" onclick={() => (liveConnection.connectDialogOpen = true)}>{t("Connect…")}</button>{/if}
+      {#if !isOfClass}<button class="btn" type="button" onclick={() => (liveConnection.connectDialogOpen = true)}>
+          {t("Connect…")}
+        </button>{/if}
     </div>
   {/if}
 </Badge>
@@ -89,12 +123,27 @@
 {/if}
 <!-- The filter is about the present. -->
 {#if filtered && !shownPast.replay}
-  <button class="chip ellipsis wait" type="button" aria-haspopup="dialog" title={t("Choose which events are shown")} onclick={() => (liveConnection.filterDialogOpen = true)}>{t("Showing {events}", { events: describeLiveFilter(liveConnection.eventFilter) })}</button>
+  <button
+    class="chip ellipsis wait"
+    type="button"
+    aria-haspopup="dialog"
+    title={t("Choose which events are shown")}
+    onclick={() => (liveConnection.filterDialogOpen = true)}
+  >
+    {t("Showing {events}", { events: describeLiveFilter(liveConnection.eventFilter) })}
+  </button>
   <button class="quiet" type="button" onclick={() => void liveConnection.showEverything()}>{t("Show everything")}</button>
 {/if}
 {#if liveConnection.recordingStart}
   {@const { moment, when } = liveConnection.recordingStart}
-  <button class="btn primary" type="button" title={t("Saves all events since then to a file")} onclick={() => void liveConnection.save(moment)}>{t("Save since {time}", { time: when })}</button>
+  <button
+    class="btn primary"
+    type="button"
+    title={t("Saves all events since then to a file")}
+    onclick={() => void liveConnection.save(moment)}
+  >
+    {t("Save since {time}", { time: when })}
+  </button>
 {/if}
 
 <ConnectDialog />

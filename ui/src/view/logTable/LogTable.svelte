@@ -11,7 +11,7 @@
   import { noSelection, type Selection } from "../../model/navigation/selection";
   import LogCell from "./LogCell.svelte";
   import LogFooter from "./LogFooter.svelte";
-  import { isPointedAt, isNarrow, labelColumn, labelProgressColumn, labelStatus, layoutTable, needsOfLesson } from "./tableLayout";
+  import { isPointedAt, labelColumn, labelProgressColumn, labelStatus, layoutTable, needsOfLesson } from "./tableLayout";
   import { joinFacts, joinSentences, withFullStop } from "../../model/words/format";
 
   interface Props {
@@ -55,6 +55,7 @@
     readonly index: number;
   }
   const rowHeightMin = 18;
+  const rowHeightMax = 24;
 
   let element = $state<HTMLTableElement>();
   let until = $state(0);
@@ -76,8 +77,8 @@
   const { columns, widths, progressColumns } = $derived(layout);
   let rowsBefore: readonly Row[] = [];
   const rows = $derived.by(() => (rowsBefore = reuseCells(rowsBefore, layout.rows)));
-  const rowHeight = $derived(Math.max(rowHeightMin, (isNarrow(width) ? 19 : 24) * Math.min(1, rowsReserved / Math.max(1, logs.length))));
-  const bodyHeight = $derived(Math.max(rowHeight * logs.length, (isNarrow(width) ? 19 : 24) * rowsReserved));
+  const rowHeight = $derived(Math.max(rowHeightMin, rowHeightMax * Math.min(1, rowsReserved / Math.max(1, logs.length))));
+  const bodyHeight = $derived(Math.max(rowHeight * logs.length, rowHeightMax * rowsReserved));
   const older = $derived(turnPage(logs, columns, until, -1));
   const newer = $derived(turnPage(logs, columns, until, 1));
 

@@ -30,7 +30,8 @@
   /** Of a row at its full height, and of a table's header and footer together. */
   const rowPixels = 24;
   const framePixels = 46;
-  const fullRowsUsual = 5;
+  /** Below a stage, five logs get the room of four. */
+  const fullRowsUsual = 4;
   /** If not all rows fit at their full height, they become lower before the table scrolls. */
   const rowsReserved = $derived.by(() => {
     const room = height ? (height / canvasTheme.zoom - framePixels) / rowPixels : fullRowsUsual;

@@ -12,7 +12,11 @@ import { sharedSelection } from "../session/sharedSelection.svelte";
 /** note: in the language of the list of scenes. */
 export async function openScene({ run, keySeq, opened }: SceneRun, note: string): Promise<void> {
   const { signal, runNumber: runBefore } = onScreen;
-  await runs.reset(run, { restorePosition: true, keepPrevious: true, sentence: joinSentences([translateListed(note), t("Press Play.")]) });
+  await runs.reset(run, {
+    restorePosition: true,
+    keepPrevious: true,
+    sentence: () => joinSentences([translateListed(note), t("Press Play.")]),
+  });
   const { runNumber, seq, status } = onScreen;
   if (signal.aborted || runNumber === runBefore) return;
   sharedSelection.opened = opened;

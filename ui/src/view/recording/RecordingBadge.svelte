@@ -24,12 +24,19 @@
   const gapEvents = segments.reduce((sum, s) => sum + Number(s.gap?.events ?? 0n), 0);
   const began = new Date(Number((wallMicros + first) / 1000n));
   // Other times are as in the logs.
-  const when = $derived(isFromLogs ? began.toISOString().slice(0, 10) : wallMicros > 0n ? began.toLocaleString(locale()) : t("unknown date"));
-  const facts = $derived(joinFacts([hasDate && when, hasTimes && formatDuration(Number(end - first)), tn(onScreen.headSeq, "{count} event", "{count} events")]));
+  const when = $derived(
+    isFromLogs ? began.toISOString().slice(0, 10) : wallMicros > 0n ? began.toLocaleString(locale()) : t("unknown date"),
+  );
+  const facts = $derived(
+    joinFacts([hasDate && when, hasTimes && formatDuration(Number(end - first)), tn(onScreen.headSeq, "{count} event", "{count} events")]),
+  );
   const titles = $derived(
     opened!.clusters.map((cluster, at) => {
       const { titlePhrase, title = "" } = opened!.answers[at] ?? {};
-      return wordPhrase(titlePhrase, title) || formatSeries(cluster.segments[0].keyframe!.stores.map((s) => wordStoreName(s.name) || storeName(Number(s.id))));
+      return (
+        wordPhrase(titlePhrase, title) ||
+        formatSeries(cluster.segments[0].keyframe!.stores.map((s) => wordStoreName(s.name) || storeName(Number(s.id))))
+      );
     }),
   );
   const kind = $derived(isFromLogs ? t("From logs") : t("Recording"));
@@ -61,9 +68,15 @@
     <button class="btn" type="button" onclick={openAnother}>{t("Open…")}</button>
   {/if}
 </Badge>
-{#if shownPast.replay}<button class="btn primary" type="button" onclick={() => shownPast.endReplay()}>{t("Back to the recording")}</button>{/if}
+{#if shownPast.replay}<button class="btn primary" type="button" onclick={() => shownPast.endReplay()}>
+    {t("Back to the recording")}
+  </button>{/if}
 {#if opened!.clusters.length > 1}
-  <select class="field" aria-label={openedRecording.isOfTiKV ? t("Region") : t("Cluster")} onchange={(e) => router.navigate({ kind: "recording", file: opened!.id, cluster: e.currentTarget.selectedIndex })}>
+  <select
+    class="field"
+    aria-label={openedRecording.isOfTiKV ? t("Region") : t("Cluster")}
+    onchange={(e) => router.navigate({ kind: "recording", file: opened!.id, cluster: e.currentTarget.selectedIndex })}
+  >
     {#each opened!.clusters as cluster, at (at)}
       <option selected={cluster === shown}>{titles[at]}</option>
     {/each}

@@ -1,5 +1,5 @@
 /**
- * The notices below the top bar. Any part of the page may tell the user something here. An error
+ * The notices. Any part of the page may tell the user something here. An error
  * stays until it is dismissed; `replaces` has the rules for the others.
  */
 import { untrack } from "svelte";
@@ -54,12 +54,6 @@ class Notices {
   /** The newest. */
   get current(): Notice | null {
     return this.#shown[0] ?? null;
-  }
-
-  /** @deprecated Use show, dismiss or clear. */
-  set current(notice: Notice | null) {
-    if (notice) this.show(notice);
-    else this.clear();
   }
 
   get waiting(): Notice | null {

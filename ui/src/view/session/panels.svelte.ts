@@ -27,8 +27,7 @@ class Panels {
     const { explanation, card, test, metrics } = contributions.activity;
     const hasDetails = contributions.shows("details");
     const hasCharts = contributions.shows("timeline");
-    const takesFaults =
-      !onScreen.lacks(Capability.CHANGE_LINKS) || !onScreen.lacks(Capability.CRASH_STORES);
+    const takesFaults = !onScreen.lacks(Capability.CHANGE_LINKS) || !onScreen.lacks(Capability.CRASH_STORES);
     const offered: Record<Tab, boolean> = {
       explanation: explanation !== undefined && !card,
       events: contributions.shows("events"),
@@ -44,9 +43,7 @@ class Panels {
   });
 
   /** undefined: a lesson has not introduced any. */
-  readonly tab: Tab | undefined = $derived(
-    this.tabs.includes(this.#wanted) ? this.#wanted : this.tabs.at(0),
-  );
+  readonly tab: Tab | undefined = $derived(this.tabs.includes(this.#wanted) ? this.#wanted : this.tabs.at(0));
 
   /** Called when the page has gone to another place. */
   reset(): void {

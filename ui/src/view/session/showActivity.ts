@@ -28,7 +28,8 @@ export function showActivity(activity: Activity): void {
   writeState(activity.viewer.state);
   writableScreen.condition = activity.viewer.lastCondition;
   current.listSeq = onScreen.seq;
-  notices.current = current.stopOpening = null;
+  notices.clear();
+  current.stopOpening = null;
   current.skipped = "";
   panels.reset();
   sharedSelection.opened = 0;
@@ -61,8 +62,8 @@ function receive({ frame, reset, replayed, switched }: Change): void {
   if (skipped) {
     current.skipped = toSentence(fromCore(skipped.failure));
     // The run in which the action was possible can still be restored.
-    const wayBack = notices.current?.waits ? notices.current.action : undefined;
-    notices.current = { tone: "info", sentence: current.skipped, action: wayBack, waits: wayBack !== undefined };
+    const wayBack = notices.waiting?.action;
+    notices.show({ tone: "info", sentence: current.skipped, action: wayBack, waits: wayBack !== undefined });
   }
   if (onScreen.playing && !notices.current && !current.saidForgetting && current.simulation?.events?.startSeq) {
     current.saidForgetting = true;

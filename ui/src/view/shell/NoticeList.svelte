@@ -46,12 +46,7 @@
         </button>
       {/if}
     </p>
-    <button
-      class="quiet"
-      type="button"
-      aria-label={t("Dismiss")}
-      onclick={() => notices.dismiss(notice)}><X aria-hidden="true" /></button
-    >
+    <button class="quiet" type="button" aria-label={t("Dismiss")} onclick={() => notices.dismiss(notice)}><X aria-hidden="true" /></button>
   </div>
 {/each}
 

@@ -46,13 +46,9 @@ class Arrangement {
 
   readonly hasSheets: boolean = $derived(this.form === "sheets");
 
-  readonly isStageCovered: boolean = $derived(
-    this.hasSheets && panels.sheet !== null && !tallWindow.current,
-  );
+  readonly isStageCovered: boolean = $derived(this.hasSheets && panels.sheet !== null && !tallWindow.current);
 
-  readonly showsLogs: boolean = $derived(
-    this.hasSheets ? panels.sheet === "logs" : panels.areLogsOpen,
-  );
+  readonly showsLogs: boolean = $derived(this.hasSheets ? panels.sheet === "logs" : panels.areLogsOpen);
 
   readonly showsPanel: boolean = $derived(!this.hasSheets || panels.sheet === "panel");
 

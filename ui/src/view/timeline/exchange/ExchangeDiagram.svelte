@@ -80,11 +80,6 @@
     return () => sharedSelection.hover(noSelection);
   });
 
-  /** In a low window, the diagram begins behind the playback controls. Whoever has just opened it wants to see it. */
-  function reveal(picture: HTMLElement): void {
-    if (document.activeElement?.matches("[role=tab]")) picture.scrollIntoView({ block: "nearest" });
-  }
-
   function lineAt({ offsetX, offsetY }: MouseEvent): ArrowLine | null {
     const at = scene && unwrap(scene, offsetX, offsetY);
     return at && nearestLine(lines, at.x, at.y, reachPixels);
@@ -145,7 +140,6 @@
       onfocus={({ currentTarget }) => (activeId = currentTarget.matches(":focus-visible") ? (selectedIds[0] ?? 1) : 0)}
       onblur={() => (activeId = 0)}
       {onkeydown}
-      {@attach reveal}
     >
       <canvas bind:this={canvas} style:height="{scene.height}px" aria-hidden="true"></canvas>
       {#each lines as line (line.id)}
