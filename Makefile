@@ -130,6 +130,11 @@ slides: $(raftplay) $(modules) ## check that every scene and every step of a les
 	@.ci/need chromium cjk_fonts
 	RAFTPLAY_SLIDES=1 npm --prefix ui run e2e -- slides.spec.ts
 
+.PHONY: random-user
+random-user: $(raftplay) $(modules) ## click, type, resize and reload at random, and check the layout: make random-user ACTIONS=3000 [SEED=7]
+	@.ci/need chromium cjk_fonts
+	RAFTPLAY_ACTIONS=$(or $(ACTIONS),3000) RAFTPLAY_SEED=$(SEED) npm --prefix ui run e2e -- randomUser.spec.ts
+
 .PHONY: proto
 proto: need-go $(modules) ## generate Go and TypeScript code from the schema
 	cd core/pb && ../../ui/node_modules/.bin/buf generate && ../../ui/node_modules/.bin/buf generate --template buf.gen.rpc.yaml

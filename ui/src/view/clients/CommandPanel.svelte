@@ -364,12 +364,11 @@
       </div>
     </form>
     <div class="more">{@render children()}</div>
-    <div class="tools">
-      <Chooser />
-      {#if !onScreen.lacks(Capability.READ) && !brief}
-        <button class="quiet" type="button" aria-expanded={listsCommands} onclick={() => (listsCommands ? panels.closeDetails() : panels.showReference("commands"))}>{t("Commands")}</button>
-      {/if}
-    </div>
+    {#if !onScreen.lacks(Capability.READ) && !brief}
+      <button class="quiet" type="button" aria-expanded={listsCommands} onclick={() => (listsCommands ? panels.closeDetails() : panels.showReference("commands"))}>{t("Commands")}</button>
+    {/if}
+  </div>
+  <div class="replies">
     <div class="answers" class:refuses={error}>
       {#if error}
         <p id="command-wrong" {@attach (element) => element.scrollIntoView({ block: "nearest" })}>
@@ -391,6 +390,7 @@
         <p class="muted suggestion"><Rich message={msg("Try this: {advice}")}>{#snippet advice()}<button  class="as-link" type="button" translate={sentence.includes(command) ? "no" : "yes"} title={command} onclick={() => sendLine(command)}>{sentence}</button>{/snippet}</Rich></p>
       {/if}
     </div>
+    <Chooser />
   </div>
 </section>
 <LazyComponent stays wanted={dialogs.send !== null} load={() => import("./SendDialog.svelte")}>
@@ -399,50 +399,33 @@
 
 <style>
   section {
+    display: flex;
+    flex-direction: column-reverse;
     container: client / inline-size;
     border-top: 1px solid var(--line);
     background: var(--panel);
   }
 
-  .row {
-    display: grid;
-    grid-template:
-      "answers answers tools" var(--answers-height)
-      "form more more" auto
-      / minmax(0, 1fr) max-content auto;
-    padding: 0 0.5rem 0.35rem;
-    --answers-height: 2.6rem;
-
-    @media (pointer: coarse) {
-      --answers-height: max(44px, 2.6rem);
-    }
-  }
-
+  .row,
   form,
-  .more,
-  .tools {
+  .more {
     display: flex;
     align-items: center;
-    gap: 0.3rem;
+    gap: 0.15rem 0.3rem;
     min-width: 0;
 
     > :global(.btn) {
-      padding-inline: 0.6rem;
+      padding-inline: 0.5rem;
     }
   }
 
+  .row {
+    flex-wrap: wrap;
+    padding: 0 0.2rem 0.3rem 0.5rem;
+  }
+
   form {
-    grid-area: form;
-  }
-
-  .more {
-    grid-area: more;
-    margin-left: 0.3rem;
-  }
-
-  .tools {
-    grid-area: tools;
-    justify-content: end;
+    flex: 1;
   }
 
   .line {
@@ -453,6 +436,7 @@
 
   .line input {
     padding-right: 3.6rem;
+    outline-offset: -1px;
   }
 
   #command-wrong {
@@ -478,24 +462,33 @@
   }
 
   /* There is room for two lines, so that the stage stays as it is. */
+  .replies {
+    display: flex;
+    align-items: center;
+    height: 2.6rem;
+    padding-inline: 0.4rem;
+
+    @media (pointer: coarse) {
+      min-height: 44px;
+    }
+  }
+
   .answers {
     position: relative;
     z-index: 4;
     display: grid;
-    grid-area: answers;
+    flex: 1;
     grid-template-columns: minmax(0, 1fr) auto;
     column-gap: 1rem;
     align-content: safe center;
     align-items: center;
-    align-self: end;
-    min-height: var(--answers-height);
-    max-height: var(--answers-height);
+    align-self: flex-end;
+    min-height: 100%;
+    max-height: 100%;
     padding: 0 0.4rem;
     overflow: hidden auto;
     background: var(--panel);
     line-height: 1.2;
-    /* Its text must not widen a column of the grid. */
-    contain: inline-size;
   }
 
   /* A long refusal and the earlier answers reach into the stage. */
@@ -518,46 +511,42 @@
     grid-column-end: -1;
   }
 
-  @container client (max-width: 55rem) {
-    .row {
-      grid-template:
-        "answers answers" var(--answers-height)
-        "form form" auto
-        "more tools" auto
-        / minmax(0, 1fr) auto;
+  /* The other buttons have a row of their own. */
+  @container client (max-width: 58rem) {
+    .row:has(.more > :global(*)) {
+      column-gap: 0;
       padding: 0 0.25rem 0.15rem;
+
+      form {
+        flex-basis: 100%;
+      }
+
+      .more {
+        flex: 1;
+        flex-wrap: wrap;
+        gap: 0.15rem;
+      }
     }
 
-    .more {
-      flex-wrap: wrap;
-      gap: 0.15rem;
-      margin: 0.15rem 0 0;
-
-      > :global(.btn) {
-        flex: auto;
-        padding-inline: 0.15rem;
-        font-size: 0.925rem;
-      }
+    .more > :global(.btn) {
+      flex: auto;
+      padding-inline: 0.15rem;
+      font-size: 0.925rem;
     }
 
     .answers {
       font-size: 0.925rem;
     }
-
-    .guided > .row {
-      grid-template: "answers answers" var(--answers-height) "form tools" auto / minmax(0, 1fr) auto;
-    }
-
-    .guided .more {
-      display: none;
-    }
   }
 
   /* A lesson on a phone needs the room for its picture, and its card must not cover the command line. */
   :global(.stacked) .guided {
-    > .row {
-      grid-template: "form tools" auto "answers answers" auto / minmax(0, 1fr) auto;
-      padding-block: 0.35rem;
+    flex-direction: column;
+    padding-top: 0.3rem;
+
+    .replies {
+      height: auto;
+      min-height: 0;
     }
 
     .answers {

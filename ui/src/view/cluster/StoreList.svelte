@@ -6,7 +6,7 @@
   import { displayRole, type DisplayRole } from "../../model/state/members";
   import { findPeer } from "../../model/state/regions";
   import type { Store } from "../../model/state/state";
-  import { tickItems } from "../inspector/tickItem";
+  import { tickItems } from "../inspector/tickItems";
   import { chosenRun } from "../session/chosenRun.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { menuForChosenRuns } from "../session/menuForChosenRuns";

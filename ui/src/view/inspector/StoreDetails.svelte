@@ -33,7 +33,7 @@
   import PaperFieldTable from "./PaperFieldTable.svelte";
   import WhyLink from "./WhyLink.svelte";
   import { todayMicros } from "../widgets/timeOfDay";
-  import { tickItems } from "./tickItem";
+  import { tickItems } from "./tickItems";
 
   interface Props {
     store: Store;

@@ -34,14 +34,14 @@
     <SentenceBar />
   {/if}
   <div class="stage-area" class:two={Beside} class:many={stores > 5} class:most={stores > 8}>
-    {#if arrangement.isStageCovered}
-      <!-- What is not shown is not updated. -->
-    {:else if isOpened}
-      <LazyComponent wanted load={() => import("../stageArea/OpenedStore.svelte")} />
-    {:else}
-      <ShownStage />
+    {#if !arrangement.isStageCovered}
+      {#if isOpened}
+        <LazyComponent wanted load={() => import("../stageArea/OpenedStore.svelte")} />
+      {:else}
+        <ShownStage />
+      {/if}
+      <Beside onchoose={choose} />
     {/if}
-    <Beside onchoose={choose} />
     <CoreProgress />
   </div>
   {@render children()}
@@ -107,13 +107,21 @@
   }
 
   @media (max-width: 860px) {
-    :global(.stacked) .two {
+    .two {
       grid-template:
         "first-title" auto
-        "first" minmax(0, 1fr)
+        "first" minmax(var(--half-min, 0), 1fr)
         "second-title" auto
-        "second" minmax(0, 1fr)
+        "second" minmax(var(--half-min, 0), 1fr)
         / 100%;
+    }
+
+    /* The second title is in view, and says that there is more below. */
+    :global(.sheets) .two {
+      --half-min: calc(var(--stage-min) - 70px);
+    }
+
+    :global(.stacked) .two {
       height: calc(2 * var(--stage-height) + 6rem);
     }
   }

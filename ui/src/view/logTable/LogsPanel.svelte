@@ -27,15 +27,16 @@
   const own = $derived.by(() => (ownBefore = readLogs(cluster, regionId, ownBefore, hidesCommits)));
   const other = $derived.by(() => (otherBefore = readLogs(compared?.cluster ?? noCluster, regionId, otherBefore, hidesCommits)));
 
-  /** Of a row at its full height, and of a table's header and footer together. */
+  /** Of a row at its full height, and of a table's header with a footer of two lines. */
   const rowPixels = 24;
-  const framePixels = 46;
+  const framePixels = 62;
   /** Below a stage, five logs get the room of four. */
   const fullRowsUsual = 4;
   /** If not all rows fit at their full height, they become lower before the table scrolls. */
   const rowsReserved = $derived.by(() => {
-    const room = height ? (height / canvasTheme.zoom - framePixels) / rowPixels : fullRowsUsual;
-    return Math.min(own.length, isComparing && height ? room / 2 : room);
+    if (!height) return Math.min(own.length, fullRowsUsual);
+    const tableHeight = height / canvasTheme.zoom / (isComparing ? 2 : 1);
+    return Math.min(own.length, (tableHeight - framePixels) / rowPixels);
   });
 
   $effect(() => canvasTheme.watch());

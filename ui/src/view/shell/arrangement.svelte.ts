@@ -39,9 +39,8 @@ class Arrangement {
   readonly form: Form = $derived.by(() => {
     if (lowWindow.current) return "stacked";
     if (!isSmallScreen()) return "columns";
-    // A lesson or a teacher speaks of stage and logs together, and two stages need two screens.
-    const needsMore = contributions.of("follows") || contributions.of("beside");
-    return this.layout !== "playground" || needsMore ? "stacked" : "sheets";
+    // A lesson or a teacher speaks of stage and logs together.
+    return this.layout !== "playground" || contributions.of("follows") ? "stacked" : "sheets";
   });
 
   readonly hasSheets: boolean = $derived(this.form === "sheets");

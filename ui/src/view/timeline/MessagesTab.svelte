@@ -3,7 +3,7 @@
   import { t } from "../../i18n";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import { chartContent } from "./chartContent.svelte";
-  import { messagesView } from "./messagesView.svelte";
+  import { messagesView } from "./chart/messagesView.svelte";
   import SelectionLink from "./SelectionLink.svelte";
 
   const { isTimeline } = $derived(messagesView);

@@ -74,6 +74,8 @@ const modes = {
 } as const;
 
 const margin = 6;
+/** A ring is not worth smaller circles than these, which a finger would miss. */
+const ringRadiusMin = 22;
 const clientRowHeight = 46;
 
 export function layoutStage(count: number, width: number, height: number, options: LayoutOptions = {}): Layout {
@@ -103,9 +105,9 @@ export function layoutStage(count: number, width: number, height: number, option
     }
   }
   // A ring of slightly smaller figures is clearer than rows, in which links have to bend.
-  const rings = options.isTight ? shapes.slice(0, -2) : roundShapes;
-  const largerFigures = figuresByMode.slice(0, -1).flat();
-  const inRings = largerFigures.map((figure) => ({ figure, among: rings }));
+  const inRings = options.isTight
+    ? figuresByMode[0].map((figure) => ({ figure, among: shapes.slice(0, -2) }))
+    : figures.filter(({ radius }) => radius >= ringRadiusMin).map((figure) => ({ figure, among: roundShapes }));
   for (const { figure, among } of [...inRings, ...figures.map((figure) => ({ figure, among: shapes }))]) {
     const points = arrange(count, area, figure, among);
     if (points) return layoutOf(figure, points);

@@ -21,7 +21,7 @@
   import { timeToX, xToTime, type ChartFrame } from "../chart/timeAxis";
   import { timelineWindow } from "../chart/timeWindow.svelte";
   import { storeName } from "../../../model/words/describe";
-  import { messagesView } from "../messagesView.svelte";
+  import { messagesView } from "../chart/messagesView.svelte";
   import { buildOverview, describeLeaderAt, describeOverview, slotPixels } from "./overviewScene";
   import { drawOverview, overviewHeight } from "./overviewPicture";
 

@@ -1,6 +1,6 @@
 /** Which of its two views the tab Messages shows: the diagram of the latest election or command, or the timeline. */
-import type { ActivityTraits } from "../session/activity";
-import { contributions } from "../session/contributions.svelte";
+import type { ActivityTraits } from "../../session/activity";
+import { contributions } from "../../session/contributions.svelte";
 
 class MessagesView {
   #choice = $state.raw<{ readonly activity: ActivityTraits; readonly isTimeline: boolean } | null>(null);
