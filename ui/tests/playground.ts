@@ -20,6 +20,12 @@ export class Playground {
   readonly stage: Locator;
   readonly regions: Locator;
   readonly logs: Locator;
+  /** The content of the selected tab. */
+  readonly panel: Locator;
+  /** What stands above the stage. */
+  readonly sentence: Locator;
+  readonly notices: Locator;
+  readonly topBar: Locator;
 
   constructor(page: Page) {
     this.page = page;
@@ -30,14 +36,39 @@ export class Playground {
     this.regions = page.getByRole("table", { name: "Regions" });
     this.logs = page.getByRole("table", { name: "Logs" });
     this.stage = page.getByRole("main", { name: "Stage" });
+    this.panel = page.getByRole("tabpanel");
+    this.sentence = page.getByRole("group", { name: "What is happening" });
+    this.notices = page.getByRole("region", { name: "Notices" });
+    this.topBar = page.getByRole("banner");
   }
 
   button(name: string): Locator {
     return this.page.getByRole("button", { name, exact: true });
   }
 
+  async tab(name: string): Promise<void> {
+    await selectTab(this.page.getByRole("tab", { name, exact: true }));
+  }
+
+  /** Clicks a button of the top bar that a narrow window has under Menu. */
+  async fromPageMenu(name: string): Promise<void> {
+    const [button, menu] = [this.button(name), this.button("Menu")];
+    await button.or(menu).first().waitFor();
+    if (!(await button.isVisible())) await menu.click();
+    await button.click();
+  }
+
+  /** A badge in the top bar. A click opens its dialog. */
+  badge(name: string | RegExp): Locator {
+    return this.topBar.getByRole("button", { name, exact: true });
+  }
+
+  /** On a phone the logs are a tab. Elsewhere they may be folded. */
   async openLogs(): Promise<void> {
-    await this.page.getByRole("tab", { name: "Logs" }).click();
+    const [tab, title] = [this.page.getByRole("tab", { name: "Logs" }), this.button("Logs")];
+    await tab.or(title).first().waitFor();
+    if (await tab.isVisible()) await selectTab(tab);
+    else if ((await title.getAttribute("aria-expanded")) === "false") await title.click();
     await this.logs.waitFor();
   }
 
@@ -76,9 +107,14 @@ export class Playground {
     return this.stores.getByRole("listitem", { name, exact: true });
   }
 
+  /** Selects a store in the list, which only the keyboard can reach. */
+  async selectStore(store: string): Promise<void> {
+    await this.stores.getByRole("button", { name: new RegExp(`^${store}, `) }).press("Enter");
+  }
+
   /** Chooses an action from a store's menu. */
   async menu(store: string, action: string): Promise<void> {
-    await this.button(`Actions for ${store}`).click();
+    await this.button(`Actions for ${store}`).press("Enter");
     await this.page.getByRole("menuitem", { name: action, exact: true }).click();
   }
 
@@ -89,6 +125,7 @@ export class Playground {
 
   /** The types of events that the list can show, each with a checkbox. */
   async eventTypes(): Promise<Locator> {
+    await this.tab("Events");
     const types = this.page.getByRole("group", { name: "Types of events" });
     if (!(await types.isVisible())) await this.button("Filter").click();
     return types;
@@ -147,6 +184,11 @@ export class Playground {
   }
 }
 
+/** On a phone, a click on the selected tab would close it. */
+export async function selectTab(tab: Locator): Promise<void> {
+  if ((await tab.getAttribute("aria-selected")) !== "true") await tab.click();
+}
+
 /** Ends a lesson's step at once, if it still plays. The same button leads on afterwards, so its label is read in the instant of the click. */
 export async function skipAhead(button: Locator, label = /^Skip ahead$/): Promise<void> {
   await button.evaluateAll((found: HTMLElement[], pattern) => void (pattern.test(found[0]?.innerText ?? "") && found[0].click()), label);
@@ -167,7 +209,7 @@ export async function violations(page: Page, about: { part?: string; but?: strin
 }
 
 const openPreferences = {
-  panels: { workloads: true, network: true, faults: true, leader: true, charts: true, more: true },
+  panels: { more: true },
   eventGroups: ["roles", "regions", "snapshots", "messages", "heartbeats", "log", "disk", "client", "faults"],
 };
 
@@ -197,9 +239,9 @@ export async function drop(page: Page, files: readonly TextFile[]): Promise<void
 interface Options {
   /** The page opens with the first minute. */
   firstVisit: boolean;
-  /** All panels are open, and the list has every event in detail. That makes each action take half as long again. */
+  /** All playback controls are shown, and the list has every event in detail. That makes each action take half as long again. */
   everythingOpen: boolean;
-  /** Otherwise, the panels that the user has opened or folded. */
+  /** Otherwise, what the user has unfolded. more: the playback controls that are rarely used. */
   panels: Readonly<Record<string, boolean>>;
   /** The page loads all of its parts when it is idle, which takes dozens of requests, and not only those that it needs. */
   preloads: boolean;
@@ -219,7 +261,7 @@ interface Fixtures {
 export const test = base.extend<Options & Fixtures>({
   firstVisit: [false, { option: true }],
   everythingOpen: [false, { option: true }],
-  panels: [{ charts: false, more: true }, { option: true }],
+  panels: [{ more: true }, { option: true }],
   preloads: [false, { option: true }],
   expectedErrors: [undefined, { option: true }],
   // Playwright requires the braces.
