@@ -31,7 +31,7 @@ export async function measureGivenLogs(browser, url, rounds) {
     const page = await openPage(browser, url);
     await button(page, "Pause").click();
     await button(page, "New run").click();
-    await button(page, "Enter logs").click();
+    await button(page.getByRole("dialog"), "Enter logs").click();
     await page.getByRole("region", { name: "Answers" }).waitFor();
     await page.waitForTimeout(settleMillis);
     const millis = await page.evaluate(paste, [figure7, "a, c and d"]);

@@ -18,6 +18,7 @@ export async function measureMap(browser, port) {
     await promisify(execFile)("go", ["run", "../server/bench/split", "-endpoint", endpoint, "-regions", "5000"]);
     load = start("bench", "--endpoints", endpoint, "--clients", "16", "--for", "10m");
     const page = await openPage(browser, `http://${address}/#live`);
+    await page.getByRole("tab", { name: "Regions" }).click();
     const map = page.getByRole("table", { name: "Regions" });
     await map.getByText("5,000").first().waitFor({ timeout: 120_000 });
     await map

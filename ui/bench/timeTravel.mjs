@@ -25,6 +25,8 @@ export async function playLongRun(browser, url) {
 export async function openChart(page, name) {
   await page.getByRole("tab", { name }).click();
   const toTimeline = page.getByRole("button", { name: "Show timeline" });
+  // The content of a tab is loaded on demand.
+  await toTimeline.or(page.locator(".time-chart")).first().waitFor();
   if (await toTimeline.isVisible()) await toTimeline.click();
 }
 
@@ -53,9 +55,9 @@ export async function scrub(page) {
   }, jumps);
 }
 
-/** Steps back with the table of logs open. Returns, for each step, the milliseconds from the key until the page has painted it. */
+/** Steps back with the log table and the event list open. Returns, for each step, the milliseconds from the key until the page has painted it. */
 export async function stepBack(page) {
-  await page.getByRole("tab", { name: "Logs" }).click();
+  await page.getByRole("tab", { name: "Events" }).click();
   await page.getByRole("table", { name: "Logs" }).waitFor();
   return page.evaluate(async (count) => {
     const position = document.querySelector(".position");

@@ -80,6 +80,7 @@ async function openSimulation(tab: Tab, url: string): Promise<void> {
 
 test("a glossary word is underlined, and explained under the mouse", async ({ served, tab }) => {
   await openSimulation(tab, served);
+  await tab.click("tab", "Regions");
   const word = await tab.find("button", "Region 1");
   expect(await tab.evaluate((element) => getComputedStyle(element).textDecorationLine, word)).toBe("underline");
   await tab.click("button", "Region 1");
@@ -100,16 +101,22 @@ async function writeAndCrash(tab: Tab, url: string): Promise<void> {
 const position = /event [\d,]+ of/;
 const runHash = /\b[0-9a-f]{64}\b/;
 
+/** What a screen reader says about each store. */
+async function describeStores(tab: Tab): Promise<string> {
+  const labels = (list: HTMLElement): string => [...list.children].map((item) => item.getAttribute("aria-label")).join("\n");
+  return tab.evaluate(labels, await tab.find("list", "Stores"));
+}
+
 test("a share link opens the same run in another browser", async ({ served, tab, otherTab }) => {
   await writeAndCrash(tab, served);
   await tab.click("button", "Share");
   const hash = await tab.shows(runHash);
-  const stores = await tab.text("list", "Stores");
+  const stores = await describeStores(tab);
   await expect.poll(() => tab.text("textbox", "Link")).toContain("#run=");
 
   await otherTab.open(await tab.text("textbox", "Link"));
   await otherTab.shows(new RegExp(await tab.shows(position)));
-  await expect.poll(() => otherTab.text("list", "Stores")).toBe(stores);
+  await expect.poll(() => describeStores(otherTab)).toBe(stores);
   await otherTab.click("button", "Share");
   expect(await otherTab.shows(runHash)).toBe(hash);
 });
@@ -214,7 +221,6 @@ test("the split vote is presented", async ({ served, tab }) => {
 test("Figure 7 gets its answers, and starts a run", async ({ served, tab }) => {
   await tab.open(served);
   await tab.click("button", "Skip");
-  await tab.click("button", "New run");
   await tab.click("button", "Enter logs");
   await tab.click("button", "Figure 7");
   await tab.shows(/a can win, with the votes of a, b, e and f/);

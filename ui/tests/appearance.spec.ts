@@ -22,11 +22,12 @@ async function busy(playground: Playground): Promise<void> {
   await playground.button("Next message").click();
 }
 
-/** Several regions. The one shown has a joint configuration, a store without a peer, one that is down, and compacted logs. Help is open. */
+/** Several regions. The one shown has a joint configuration, a store without a peer, one that is down, and compacted logs. */
 async function divided(playground: Playground): Promise<void> {
   const leader = await playground.elect();
   const others = ["S1", "S2", "S3", "S4", "S5"].filter((name) => name !== leader);
   for (const line of ["put apple 1", "put melon 2", "put zebra 3", "split m"]) await playground.run(line, "ok");
+  await playground.tab("Regions");
   await playground.until("0.5 s pass");
   await expect(playground.regions.getByRole("button", { name: /^Region 2, .*, leader S/ })).toBeVisible();
   await playground.run("split t", "ok");
@@ -40,7 +41,6 @@ async function divided(playground: Playground): Promise<void> {
   await playground.order(`crash ${others[3]}`);
   await playground.order("#2 put pear 5");
   await playground.button("Next message").click();
-  await playground.order("help");
 }
 
 /** Many faults at once: a partition, changed links, a paused store, disk and clock faults, and held messages. */
@@ -96,7 +96,8 @@ async function dialogs(playground: Playground, page: Page, check: (part: string)
 }
 
 /** Opens a region's menu. */
-async function menus(_: Playground, page: Page, check: (part: string) => Promise<void>): Promise<void> {
+async function menus(playground: Playground, page: Page, check: (part: string) => Promise<void>): Promise<void> {
+  await playground.tab("Regions");
   await page.getByRole("button", { name: "Actions for region 2" }).click();
   await expect(page.getByRole("menuitem", { name: "Leave the joint configuration" })).toBeVisible();
   await check("[role=menu]:popover-open");
@@ -104,9 +105,9 @@ async function menus(_: Playground, page: Page, check: (part: string) => Promise
 }
 
 const states = [
-  { name: "busy", first: "dark", prepare: busy, open: dialogs },
-  { name: "regions", first: "light", prepare: divided, open: menus },
-  { name: "faults", first: "dark", prepare: broken, open: tools },
+  { name: "busy", first: "dark", prepare: busy, open: dialogs, tabs: ["Events", "Details", "Messages"] },
+  { name: "regions", first: "light", prepare: divided, open: menus, tabs: ["Regions", "Details", "Commands"] },
+  { name: "faults", first: "dark", prepare: broken, open: tools, tabs: ["Events", "Faults", "Clients"] },
 ] as const;
 
 /** Finishes all animations, so that the page is checked at rest. */
@@ -217,8 +218,8 @@ function overlaps(page: Page): Promise<string[]> {
   return page.evaluate(() => {
     const boxes = [...document.querySelectorAll<HTMLElement>("button, input, select, h1, h2, .mono, dt, dd, td, th")]
       .filter((e) => e.checkVisibility({ visibilityProperty: true, opacityProperty: true }) && !e.closest("dialog, .visually-hidden, [popover]"))
-      .filter((e) => !e.matches(".visually-hidden"))
-      .map((e) => ({ e, box: e.getBoundingClientRect(), clip: e.closest(".list, .cluster, .details, ol, .events") }))
+      .filter((e) => !e.closest("[aria-labelledby=stores-title]:not(:focus-within)"))
+      .map((e) => ({ e, box: e.getBoundingClientRect(), clip: e.closest(".list, ol, [role=tabpanel]") }))
       .filter(({ box }) => box.width > 0 && box.height > 0);
     const found: string[] = [];
     for (let i = 0; i < boxes.length; i++) {
@@ -237,12 +238,11 @@ function overlaps(page: Page): Promise<string[]> {
   });
 }
 
-/** Checks the page at rest in each size. */
+/** Checks the page in each size. */
 async function everySize(page: Page, check: (size: string) => Promise<void>): Promise<void> {
   for (const { width, height } of sizes) {
     await test.step(`at ${width}×${height}`, async () => {
       await page.setViewportSize({ width, height });
-      await settle(page);
       await check(`${width}x${height}`);
     });
   }
@@ -254,6 +254,16 @@ async function picture(page: Page, name: string): Promise<void> {
   if (!process.env.RAFTPLAY_PICTURE) return;
   mkdirSync("test-results/look", { recursive: true });
   await page.screenshot({ path: `test-results/look/${name}.png`, fullPage: (page.viewportSize()?.width ?? 0) < 800 });
+}
+
+/** Checks the page at rest. */
+async function expectReadable(page: Page, name: string): Promise<void> {
+  await settle(page);
+  expect.soft(await textFaults(page), name).toEqual([]);
+  expect.soft(await overlaps(page), name).toEqual([]);
+  const overflow = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
+  expect.soft(overflow, `horizontal scroll in ${name}`).toBeLessThanOrEqual(0);
+  await picture(page, name);
 }
 
 for (const state of states) {
@@ -272,13 +282,24 @@ for (const state of states) {
           const colours = theme !== state.first;
           expect(await violations(page, { colours })).toEqual([]);
           await state.open(playground, page, async (part) => expect(await violations(page, { part, colours })).toEqual([]));
-          await everySize(page, async (size) => {
-            expect(await textFaults(page)).toEqual([]);
-            const overflow = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
-            expect(overflow, "horizontal scroll").toBeLessThanOrEqual(0);
-            expect(await overlaps(page)).toEqual([]);
-            await picture(page, `${theme}-${size}-${state.name}`);
-          });
+          for (const tab of state.tabs) {
+            await test.step(tab, async () => {
+              // The list of commands has no tab of its own.
+              await (tab === "Commands" ? playground.order("help") : playground.tab(tab));
+              await playground.panel.getByText(/\S/).first().waitFor({ state: "attached" });
+              await everySize(page, (size) => expectReadable(page, `${theme}-${size}-${state.name}-${tab}`));
+              await settle(page);
+              expect(await violations(page, { part: "aside", colours })).toEqual([]);
+            });
+          }
+          // A phone shows one part at a time.
+          await page.setViewportSize(sizes[2]);
+          await playground.tab("Logs");
+          await playground.logs.waitFor();
+          await expectReadable(page, `${theme}-phone-${state.name}-logs`);
+          await playground.button("Close").click();
+          await expectReadable(page, `${theme}-phone-${state.name}-stage`);
+          await page.setViewportSize(sizes[0]);
         });
       }
     });
@@ -294,14 +315,7 @@ test.describe("lessons", () => {
       test.use({ colorScheme: theme });
 
       test("nothing overlaps, is cut off, too small or too faint to read, and axe finds nothing", async ({ page }) => {
-        const check = async (name: string) => {
-          await settle(page);
-          expect(await textFaults(page)).toEqual([]);
-          expect(await overlaps(page)).toEqual([]);
-          const overflow = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
-          expect(overflow, "horizontal scroll").toBeLessThanOrEqual(0);
-          await picture(page, `${theme}-${name}`);
-        };
+        const check = (name: string) => expectReadable(page, `${theme}-${name}`);
         for (const place of places[theme]) {
           await test.step(place, async () => {
             await page.goto(`./${place}`);
@@ -334,7 +348,7 @@ test("the docs' screenshot", { tag: "@picture" }, async ({ playground, page }) =
   await playground.until("all stores follow one leader");
   const second = await playground.leaderName();
   for (const line of ["put team red", "get city", "put city Bergen if city = Oslo"]) await playground.run(line, /ok|Oslo/);
-  await playground.stores.getByRole("button", { name: /, leader, / }).click();
+  await playground.selectStore(second);
   await playground.setSpeed(6);
   await playground.order("put city Kyoto");
   for (let i = 0; i < 3; i++) await playground.button("Next message").click();

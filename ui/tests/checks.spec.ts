@@ -6,11 +6,11 @@ test("workload clients run, and their history is checked", async ({ playground, 
   await playground.open();
   await playground.elect();
   await playground.run("put city Kyoto", "ok");
+  await playground.tab("Clients");
   for (let i = 0; i < 3; i++) await playground.button("Add a client to registers").click();
   await expect(page.getByRole("status", { name: "Clients on registers" })).toHaveText("3");
   await playground.order("clients counters 1");
   await playground.until("0.7 s pass");
-  await playground.button("Show chart").click();
   const lane = page.getByRole("listbox", { name: "Client operations" });
   await expect(page.getByText(/^\d\d+ completed/)).toBeVisible();
   // However busy they are, the list of responses has only the user's own.
@@ -22,16 +22,17 @@ test("workload clients run, and their history is checked", async ({ playground, 
   expect(newest).toMatch(/^Client \d: /);
   await page.keyboard.press("ArrowLeft");
   await expect(lane.getByRole("option")).not.toHaveText(newest!);
-  const inspector = page.getByRole("complementary", { name: "Inspector and events" });
-  await expect(inspector.getByRole("region", { name: /^Operation \d+$/ })).toContainText("a workload client");
+  await playground.button("Show details").click();
+  await expect(playground.panel.getByRole("region", { name: /^Operation \d+$/ })).toContainText("a workload client");
 
+  await playground.tab("Clients");
   await playground.button("Check linearizability").click();
   const result = page.getByRole("region", { name: "Linearizability check" });
   await expect(result.getByRole("heading", { name: "Linearizable" })).toBeVisible();
   await expect(result).toContainText(/\d+ operations were checked/);
   await expect(result.getByRole("list", { name: "Results by key" })).toContainText("key city");
   await playground.button("Stop load").click();
-  await expect(page.getByRole("tab", { name: "Clients", exact: true })).toBeVisible();
+  await expect(page.getByRole("tab", { name: "Clients", exact: true })).toHaveText("Clients");
 });
 
 test("a slow clock causes a stale lease read, and the check names the response", async ({ playground, page }) => {
@@ -48,8 +49,9 @@ test("a slow clock causes a stale lease read, and the check names the response",
   const next = labels.map((label) => label.split(",")[0]).find((name) => name !== old)!;
   await playground.run(`@${next} put city Osaka`, "ok");
   await playground.run(`@${old} get city --lease`, "Kyoto");
-  await expect(page.getByRole("button", { name: /^assumption violated/ })).toBeVisible();
+  await expect(page.getByRole("button", { name: /^Assumption violated/ })).toBeVisible();
 
+  await playground.tab("Clients");
   await playground.button("Check linearizability").click();
   const result = page.getByRole("region", { name: "Linearizability check" });
   await expect(result.getByRole("heading", { name: "Not linearizable" })).toBeVisible();

@@ -4,10 +4,11 @@ import type { Page } from "@playwright/test";
 import { figures } from "../src/model/givenLogs/figures";
 import { passTime, read } from "./clock";
 import { test } from "./devices";
-import { drop, etcdLogs, expect, violations } from "./playground";
+import { drop, etcdLogs, expect, Playground, violations } from "./playground";
 
 const button = (page: Page, name: string | RegExp) => page.getByRole("button", { name, exact: typeof name === "string" });
-const bar = (page: Page) => page.getByRole("region", { name: "Class", exact: true });
+const bar = (page: Page) => new Playground(page).topBar;
+const notices = (page: Page) => new Playground(page).notices;
 const answers = (page: Page) => page.getByRole("group", { name: "Answers" }).getByRole("button");
 
 /** Returns the code of the class. */
@@ -55,21 +56,21 @@ test("a class follows a lesson, predicts together, and tries things alone", asyn
   await answers(laptop).first().click();
   await answers(phone).first().click();
   await answers(phone).nth(1).click();
-  await expect(bar(teacher)).toContainText("2 have answered");
+  await expect(notices(teacher)).toContainText("2 have answered");
   coreMayArrive();
   await expect(answers(laptop).first()).not.toContainText(" of 2");
   await button(teacher, "Show the answers").click();
   for (const page of [teacher, laptop, phone]) for (const at of [0, 1]) await expect(answers(page).nth(at)).toContainText("1 of 2");
   await button(teacher, "Vote again").click();
   await answers(phone).first().click();
-  await expect(bar(teacher)).toContainText("1 has answered");
+  await expect(notices(teacher)).toContainText("1 has answered");
   await laptop.reload();
   await answers(laptop).first().click();
-  await expect(bar(teacher)).toContainText("2 have answered");
+  await expect(notices(teacher)).toContainText("2 have answered");
   await button(teacher, "Show the answers").click();
   await expect(answers(phone).first()).toContainText("2 of 2 in the second vote");
   expect(await violations(phone, { but: "main" })).toEqual([]);
-  expect(await violations(teacher, { part: "[aria-label=Class]" })).toEqual([]);
+  expect(await violations(teacher, { part: "header, [aria-label=Notices]" })).toEqual([]);
 
   await button(phone, "Try it yourself").click();
   await answers(teacher).first().click();
@@ -86,6 +87,7 @@ test("a class follows a lesson, predicts together, and tries things alone", asyn
   for (const page of [teacher, phone]) await expect(answers(page).first()).toContainText("2 of 2 in the second vote");
   await expect(answers(phone).first()).toHaveAttribute("aria-pressed", "true");
 
+  await button(teacher, /^Code /).click();
   await button(teacher, "End the class").click();
   const [votes] = await Promise.all([teacher.waitForEvent("download"), button(teacher, "Download the votes").click()]);
   expect(readFileSync(await votes.path(), "utf8")).toMatch(/^\ufeffNumber,Lesson,Question,Answer,[^]*\?.*,1,2\r\n/);
@@ -118,7 +120,9 @@ test("a class follows a simulated run", async ({ device }) => {
   await command(teacher).press("Enter");
   await expect(stores(student).getByRole("listitem", { name: /^S2, down/ })).toBeHidden();
   await expect(pointedAt).toHaveAttribute("aria-pressed", "true");
-  await teacher.getByRole("tab", { name: "Logs" }).click();
+  await button(teacher, "Logs").click();
+  await expect(student.getByRole("table", { name: "Logs" })).toBeHidden();
+  await button(teacher, "Logs").click();
   await expect(student.getByRole("table", { name: "Logs" })).toBeVisible();
   await teacher.getByRole("button", { name: /^S3 on the stage/ }).dblclick();
   await expect(student.getByRole("region", { name: "Inside S3" })).toBeVisible();
@@ -169,7 +173,7 @@ test("a class follows logs and a lesson that its teacher has opened", async ({ d
   const student = await device({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
   await student.goto(`./#class=${code}`);
   // These logs were opened before the class.
-  await expect(bar(student)).toContainText("Your teacher has not started yet.");
+  await expect(notices(student)).toContainText("Your teacher has not started yet.");
   await button(teacher, "Show it to the class").click();
   await expect(change(student)).toBeVisible();
   await button(teacher, "Simulation").click();
@@ -195,14 +199,15 @@ test("a class follows logs and a lesson that its teacher has opened", async ({ d
   const lesson = student.getByRole("region", { name: "Lesson" });
   await expect(lesson).toContainText("Look at <img src=x> S1.");
   // The next class does not get the lesson without being shown it.
+  await button(teacher, /^Code /).click();
   await button(teacher, "End the class").click();
   await button(teacher, "End it").click();
   await expect(student.getByText("The class has ended.")).toBeVisible();
   const next = await openClass(teacher);
   await student.getByLabel("The code that your teacher shows").fill(next);
   await student.keyboard.press("Enter");
-  await expect(bar(student)).toContainText("Your teacher has not started yet.");
-  await expect(bar(teacher)).toContainText("Your class does not see this lesson");
+  await expect(notices(student)).toContainText("Your teacher has not started yet.");
+  await expect(notices(teacher)).toContainText("Your class does not see this lesson");
   await button(teacher, "Show it to the class").click();
   await expect(bar(student)).toContainText("Following your teacher");
   await expect(lesson).toContainText("Look at <img src=x> S1.");
@@ -233,7 +238,6 @@ test.describe("with a live cluster", () => {
 test("a class votes on Figure 7 with the names on the stage", async ({ device }) => {
   const teacher = await device();
   await teacher.goto("./");
-  await button(teacher, "New run").click();
   await button(teacher, "Enter logs").click();
   const editor = teacher.getByRole("dialog", { name: "Enter logs" });
   await editor.getByRole("textbox").fill(figures["7"]);
@@ -280,7 +284,7 @@ test("a teacher asks, and decides about the devices", async ({ device }) => {
   await student.getByRole("button", { name: /^S3 on the stage/ }).tap();
   await expect(question(student).getByRole("button", { name: "S3" })).toHaveAttribute("aria-pressed", "true");
   expect(await violations(student, { part: "[aria-label=Question]" })).toEqual([]);
-  await expect(bar(teacher)).toContainText("1 has answered");
+  await expect(notices(teacher)).toContainText("1 has answered");
   await button(teacher, "Close").click();
   await button(teacher, "Show the answers").click();
   await expect(question(student).getByRole("button", { name: "S3" })).toContainText("1 vote");
@@ -302,7 +306,7 @@ test("a teacher asks, and decides about the devices", async ({ device }) => {
   await teacher.keyboard.press("Enter");
   await expect(question(student)).toContainText("S2 asks whether S1 would vote for it in term 1.");
   await question(student).getByRole("button", { name: "No" }).click();
-  await expect(bar(teacher)).toContainText("1 has answered");
+  await expect(notices(teacher)).toContainText("1 has answered");
   await button(teacher, "Show the answers").click();
   await button(teacher, "Answer as most have").click();
   await expect(teacher.getByText("S1 says no, as your class wanted. Raft’s rules say yes.")).toBeVisible();
@@ -310,10 +314,12 @@ test("a teacher asks, and decides about the devices", async ({ device }) => {
   await own
     .getByLabel(/Let nobody else join|Allow names of their own/)
     .evaluateAll((boxes: HTMLInputElement[]) => boxes.forEach((box) => box.click()));
+  await button(student, "Following your teacher").click();
   const name = (await bar(student).getByTitle("Change your name").textContent())!;
   await student.close();
   const returned = await student.context().newPage();
   await returned.goto(`./#class=${code}`);
+  await button(returned, "Following your teacher").click();
   await button(returned, name).click();
   await returned.getByLabel("Your name").fill("<i>Ada");
   await returned.keyboard.press("Enter");
@@ -340,17 +346,17 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
   const phone = await device({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
   await Promise.all([...laptops, phone].map((page) => page.goto(`./#class=${code}`)));
   for (const page of laptops) await answers(page).first().click();
-  await expect(bar(teacher)).toContainText("3 have answered");
+  await expect(notices(teacher)).toContainText("3 have answered");
   await button(teacher, "Show the answers").click();
   for (const page of [teacher, phone]) await expect(answers(page).first()).toContainText("3 of 3");
   await button(teacher, "Tools").click();
   await button(teacher, "Make a cluster").click();
-  await expect(bar(teacher)).toContainText("3 devices are ready to run a store");
+  await expect(notices(teacher)).toContainText("3 devices are ready to run a store");
   await button(teacher, "Start the cluster").click();
 
   const isLive = teacher.getByText(/^Live · /);
   const stores = teacher.getByRole("list", { name: "Stores" }).getByRole("listitem");
-  const leaders = stores.filter({ hasText: /leader/ });
+  const leaders = new Playground(teacher).leader();
   await expect(isLive).toBeVisible();
   await expect(leaders).toHaveCount(1);
   await button(phone, "Write").click();
@@ -365,12 +371,13 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
   const browser = closed.context();
   await closed.close();
   await expect(leaders.filter({ hasNotText: leader })).toHaveCount(1);
-  await stores.getByRole("button", { name: new RegExp(`^${leader}, down`) }).click();
+  await stores.getByRole("button", { name: new RegExp(`^${leader}, down`) }).press("Enter");
   await expect(button(teacher, `Remove ${leader}`)).toBeVisible();
   await expect(button(teacher, /^Restart|^Heal all/)).toHaveCount(0);
   await phone.getByLabel("Value").fill("Oslo");
   await button(phone, "Write").click();
   await expect(phone.getByRole("list", { name: "Responses" })).toContainText("put city Oslo ok");
+  await new Playground(teacher).tab("History");
   await expect(teacher.getByRole("list", { name: "Events" })).toContainText("put city Oslo");
   expect(await violations(phone, card)).toEqual([]);
 
@@ -379,7 +386,7 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
   await expect(runs(again, leader)).toBeVisible();
   await has(again, "put city Kyoto");
   await has(again, "put city Oslo");
-  const name = /You are (\w+ \w+)/.exec((await bar(again).textContent())!)![1];
+  const name = /You are (\w+ \w+)/.exec((await notices(again).textContent())!)![1];
   await expect(teacher.getByRole("main", { name: "Stage" })).toContainText(name);
 
   await server.stop("SIGKILL");
@@ -404,7 +411,7 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
   await expect(leaders).toHaveCount(1);
   await button(teacher, "End the cluster").click();
   await button(teacher, "End it").click();
-  await expect(teacher.getByRole("region", { name: "Live cluster" })).toContainText("Not connected");
+  await expect(bar(teacher)).toContainText("Not connected");
   lessonMayArrive();
   for (const page of [teacher, again, phone]) await expect(page.getByRole("region", { name: "Prediction" })).toBeVisible();
 });

@@ -62,7 +62,7 @@ test("shows a new leader, and says why it changed", async ({ playground, page })
   // The page says what it cannot show, and offers no commands.
   await expect(page.getByText("etcd does not show its messages")).toBeVisible();
   await expect(playground.command).toHaveCount(0);
-  await listed(first.name).click();
+  await playground.selectStore(first.name);
   await expect(page.getByRole("region", { name: `Metrics of ${first.name}` })).toContainText("database");
 
   const others = members.filter((member) => member !== first);

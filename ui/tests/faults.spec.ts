@@ -12,7 +12,9 @@ async function ready(playground: Playground): Promise<{ leader: string; others: 
   return { leader, others: all.filter((name) => name !== leader) };
 }
 
-function faults(playground: Playground): Locator {
+/** Shows the active faults. */
+async function faults(playground: Playground): Promise<Locator> {
+  await playground.tab("Faults");
   return playground.page.getByRole("list", { name: "Faults" }).getByRole("listitem");
 }
 
@@ -35,6 +37,7 @@ async function list(playground: Playground, ...groups: string[]): Promise<void> 
 
 /** Steps to the next listed event and waits until the page shows it. */
 async function step(playground: Playground): Promise<void> {
+  await playground.tab("Events");
   const before = await playground.listed();
   await playground.button("Next event").click();
   await expect.poll(() => playground.listed(), { intervals: [20, 20, 50, 100] }).toBeGreaterThan(before);
@@ -42,6 +45,7 @@ async function step(playground: Playground): Promise<void> {
 
 /** Steps to the previous listed event and waits until the page shows it. */
 async function stepBack(playground: Playground): Promise<void> {
+  await playground.tab("Events");
   const before = await playground.listed();
   await playground.button("Previous event").click();
   await expect.poll(() => playground.listed(), { intervals: [20, 20, 50, 100] }).toBeLessThan(before);
@@ -49,6 +53,7 @@ async function stepBack(playground: Playground): Promise<void> {
 
 /** Steps until the newest event matches. */
 async function until(playground: Playground, description: RegExp, stepsMax = 40): Promise<void> {
+  await playground.tab("Events");
   for (let i = 0; i < stepsMax; i++) {
     if (description.test((await playground.events.getByRole("listitem").first().textContent()) ?? "")) return;
     await step(playground);
@@ -66,16 +71,17 @@ test("a link cut one way by keyboard loses messages, and is repaired from the li
   await page.keyboard.press("Enter");
   await expect(between).toHaveAccessibleName(new RegExp(`${leader} → ${receiver} cut$`));
   await expect(between).toBeFocused();
-  await expect(faults(playground)).toHaveText([new RegExp(`^${receiver} receives nothing from ${leader}: ${leader} → ${receiver} is cut`)]);
+  await expect(await faults(playground)).toHaveText([new RegExp(`^${receiver} receives nothing from ${leader}: ${leader} → ${receiver} is cut`)]);
   await list(playground, "Messages", "Faults");
   await playground.order("put city Kyoto");
   await until(playground, new RegExp(`append ${leader} → ${receiver} is lost: the link ${leader} → ${receiver} is cut`));
   // Before the cut, there is no fault.
   await list(playground, "Faults");
   await playground.button("Previous event").click();
+  await playground.tab("Faults");
   await expect(page.getByText(/ to cause a fault\.$/)).toBeVisible();
   await playground.button("Newest event").click();
-  await faults(playground).getByRole("button", { name: /^Repair/ }).click();
+  await (await faults(playground)).getByRole("button", { name: /^Repair/ }).click();
   await expect(between).toHaveAccessibleName(/^Link S\d – S\d$/);
 });
 
@@ -109,7 +115,7 @@ test("a partition can be drawn with the mouse or chosen by keyboard, and healed"
   await page.keyboard.press("Enter");
   await expect(tool).toBeHidden();
   const rest = all.filter((name) => name !== others[1]).join(", ");
-  await expect(faults(playground)).toHaveText([new RegExp(`^Partition: (${others[1]} \\| ${rest}|${rest} \\| ${others[1]})`)]);
+  await expect(await faults(playground)).toHaveText([new RegExp(`^Partition: (${others[1]} \\| ${rest}|${rest} \\| ${others[1]})`)]);
 
   await page.keyboard.press("p");
   await expect(tool.getByRole("checkbox", { name: "S1" })).toBeFocused();
@@ -118,7 +124,7 @@ test("a partition can be drawn with the mouse or chosen by keyboard, and healed"
   await page.keyboard.press("Space");
   await tool.getByRole("combobox", { name: "What to cut" }).selectOption("side B cannot send");
   await tool.getByRole("button", { name: "Cut" }).press("Enter");
-  await expect(faults(playground)).toHaveText([/^S1, S2 receive messages from the others, but cannot send to them/]);
+  await expect(await faults(playground)).toHaveText([/^S1, S2 receive messages from the others, but cannot send to them/]);
   await expect(link(playground, "S1", "S3")).toHaveAccessibleName("Link S1 – S3: S1 → S3 cut");
 
   await playground.button("Heal all").click();
@@ -148,8 +154,8 @@ test("a held message stays in place when going back and forth in time, and can b
   await expect(message).toHaveAttribute("style", place!);
   await playground.button("Newest event").click();
   await expect(message).toHaveAttribute("style", place!);
-  await expect(faults(playground)).toHaveText([/^One message is held/]);
-  await faults(playground).getByRole("button", { name: /^Release/ }).click();
+  await expect(await faults(playground)).toHaveText([/^One message is held/]);
+  await (await faults(playground)).getByRole("button", { name: /^Release/ }).click();
   await until(playground, new RegExp(`receives ${leader}'s append: entry`));
   // Duplicate a message in flight.
   await playground.order("put city Oslo");
@@ -165,7 +171,7 @@ test("a store that crashes between write and sync loses what it had not synced",
   await list(playground, "Disk", "Faults");
   await figure(playground, store).click({ button: "right" });
   await page.getByRole("menuitem", { name: /^Crash before the next sync/ }).click();
-  await expect(faults(playground)).toHaveText([new RegExp(`^${store} will crash after its next batch is written`)]);
+  await expect(await faults(playground)).toHaveText([new RegExp(`^${store} will crash after its next batch is written`)]);
   await expect(figure(playground, store)).toHaveAccessibleName(/it will crash after its next batch/);
   await playground.order("put city Kyoto");
   await until(playground, new RegExp(`${store} appends entry \\d+ of term`));
@@ -174,7 +180,7 @@ test("a store that crashes between write and sync loses what it had not synced",
   await expect(entries.getByRole("cell", { name: /put city Kyoto; not committed, not synced: a crash would lose it/ })).toBeVisible();
   await until(playground, new RegExp(`${store} crashes; \\d unsynced batch(es)? \\(\\d+ B\\) (is|are) lost`));
   await expect(entries.getByRole("cell", { name: /Kyoto/ })).toHaveCount(0);
-  await expect(faults(playground)).toHaveText([new RegExp(`^${store} is down`)]);
-  await faults(playground).getByRole("button", { name: /^Restart/ }).click();
+  await expect(await faults(playground)).toHaveText([new RegExp(`^${store} is down`)]);
+  await (await faults(playground)).getByRole("button", { name: /^Restart/ }).click();
   await expect(page.getByText(/ to cause a fault\.$/)).toBeVisible();
 });

@@ -13,7 +13,7 @@ test("Figure 7 takes one paste and three clicks to its repair, and is a run like
   await playground.open();
   await playground.openNewRun();
   expect(loaded).toEqual([]);
-  await playground.button("Enter logs").click();
+  await page.getByRole("dialog").getByRole("button", { name: "Enter logs" }).click();
   const dialog = page.getByRole("dialog", { name: "Enter logs" });
   await expect(dialog.getByRole("textbox")).toBeFocused();
   await page.keyboard.insertText(figures["7"]);

@@ -8,20 +8,25 @@ test("every control can be reached with Tab and has a name", async ({ playground
   const wanted = ["Share", "Pause or Play", "Next event", "Previous event", "Tick", "Next message", "Reset", "Command", "Speed", "latency", "loss", "Keyboard shortcuts and help"];
   const reached = new Set<string>();
   const unnamed: string[] = [];
-  await page.locator("body").click({ position: { x: 5, y: 5 } });
-  for (let i = 0; i < 240; i++) {
-    await page.keyboard.press("Tab");
-    const focus = await page.evaluate(() => {
-      const e = document.activeElement;
-      if (!e || e === document.body) return null;
-      const name = e.getAttribute("aria-label") ?? (e.textContent?.trim() || e.getAttribute("title")) ?? "";
-      const labelled = name !== "" || (e instanceof HTMLInputElement && (e.labels?.length ?? 0) > 0);
-      const style = getComputedStyle(e);
-      return { name, labelled, html: e.outerHTML.slice(0, 120), visible: e.matches(":focus-visible"), outline: style.outlineStyle };
-    });
-    if (!focus) break;
-    reached.add(focus.name === "Pause" || focus.name === "Play" ? "Pause or Play" : focus.name);
-    if (!focus.labelled) unnamed.push(focus.html);
+  for (const tab of ["Events", "Details", "Messages", "Clients", "Faults", "Regions"]) {
+    await playground.tab(tab);
+    await playground.panel.getByRole("button").first().waitFor();
+    // What comes before the panel is the same for all tabs.
+    if (tab === "Events") await page.locator("body").click({ position: { x: 5, y: 5 } });
+    for (let i = 0; i < 240; i++) {
+      await page.keyboard.press("Tab");
+      const focus = await page.evaluate(() => {
+        const e = document.activeElement;
+        if (!e || e === document.body) return null;
+        const name = e.getAttribute("aria-label") ?? (e.textContent?.trim() || e.getAttribute("title")) ?? "";
+        const labelled = name !== "" || (e instanceof HTMLInputElement && (e.labels?.length ?? 0) > 0);
+        const style = getComputedStyle(e);
+        return { name, labelled, html: e.outerHTML.slice(0, 120), visible: e.matches(":focus-visible"), outline: style.outlineStyle };
+      });
+      if (!focus) break;
+      reached.add(focus.name === "Pause" || focus.name === "Play" ? "Pause or Play" : focus.name);
+      if (!focus.labelled) unnamed.push(focus.html);
+    }
   }
   expect(unnamed).toEqual([]);
   for (const name of wanted) expect([...reached]).toContain(name);
@@ -105,6 +110,7 @@ test("a store's menu opens, moves and closes by keyboard", async ({ playground, 
 
 test("a dialog or a panel gives the focus back, and opens again at once", async ({ playground, page }) => {
   await playground.open();
+  await playground.tab("Faults");
   for (const name of ["Will it recover?", "Branches"]) {
     const dialog = page.getByRole("dialog", { name });
     await playground.button(name).press("Enter");

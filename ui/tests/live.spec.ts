@@ -10,12 +10,13 @@ test.use({ everythingOpen: true });
 async function attach(playground: Playground): Promise<void> {
   await playground.page.goto("./");
   await playground.button("Live cluster").click();
-  await expect(bar(playground).getByText("Live · operator")).toBeVisible();
+  await expect(playground.badge("Live · operator")).toBeVisible();
   await expect(playground.leader()).toHaveCount(1);
 }
 
-function bar({ page }: Playground) {
-  return page.getByRole("region", { name: "Live cluster" });
+/** Opens the dialog behind the badge of the connection. */
+async function openTools(playground: Playground): Promise<void> {
+  await playground.badge("Live · operator").click();
 }
 
 test("the key table pages, finds a key, deletes it and restores it", async ({ playground }) => {
@@ -61,10 +62,11 @@ for (const bytes of [300, 30_000]) {
 test("shows the leader, and a put is answered and applied by all three stores", { tag: "@main" }, async ({ playground }) => {
   await attach(playground);
   await playground.ask("put city Oslo", "ok");
+  await playground.tab("Messages");
   const diagram = playground.page.getByRole("listbox", { name: /^Latest command: put city Oslo/ });
   await expect(diagram.getByRole("option", { name: /append, entr/ }).first()).toBeAttached();
   for (const store of ["S1", "S2", "S3"]) {
-    await playground.stores.getByRole("button", { name: new RegExp(`^${store}, `) }).click();
+    await playground.selectStore(store);
     await expect(playground.page.getByRole("region", { name: `Keys on ${store}` })).toContainText("Oslo");
     await playground.page.keyboard.press("Escape");
   }
@@ -86,7 +88,7 @@ test("shows the leader, and a put is answered and applied by all three stores", 
 test("its address opens it in a page that shows something else", async ({ playground }) => {
   await playground.open();
   await playground.page.evaluate(() => (location.hash = "live"));
-  await expect(bar(playground).getByText("Live · operator")).toBeVisible();
+  await expect(playground.badge("Live · operator")).toBeVisible();
 });
 
 test("opens with an election that nobody has watched, and replays it", { tag: "@main" }, async ({ playground, page }) => {
@@ -115,11 +117,12 @@ test("opens with an election that nobody has watched, and replays it", { tag: "@
   await expect(page.getByRole("region", { name: /^Why/ })).toContainText("has the votes of");
   await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${name}, down`) })).toBeVisible();
   await playground.button("Back to now").click();
-  await expect(bar(playground).getByText("Live · operator")).toBeVisible();
+  await expect(playground.badge("Live · operator")).toBeVisible();
+  await playground.tab("History");
   await outage.press("Enter");
   await expect(playground.button("Back to now")).toBeVisible();
   await page.keyboard.press("Escape");
-  await expect(bar(playground).getByText("Live · operator")).toBeVisible();
+  await expect(playground.badge("Live · operator")).toBeVisible();
   await expect(playground.stores.getByRole("listitem", { name: /, down/ })).toHaveCount(0);
 });
 
@@ -129,23 +132,25 @@ test("crashes and restarts a store, and restores a cut link", { tag: "@main" }, 
   const name = ((await follower.getAttribute("aria-label")) ?? "").split(",")[0];
   await playground.menu(name, "Crash");
   await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${name}, down`) })).toBeVisible();
-  await expect(bar(playground).getByText(`${name} has not answered since`)).toBeVisible();
+  await expect(playground.sentence.getByText(`${name} has not answered since`)).toBeVisible();
   await playground.menu(name, "Restart");
   await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${name}, (follower|leader)`) })).toBeVisible();
-  await expect(bar(playground).getByText(`${name} has not answered since`)).toHaveCount(0);
-  await expect(bar(playground).getByText(/fully replicated/)).toBeVisible();
+  await expect(playground.sentence.getByText(`${name} has not answered since`)).toHaveCount(0);
+  await expect(playground.sentence.getByText(/fully replicated/)).toBeVisible();
   await playground.send("cut S1 S2");
   await playground.send("cut S1 S3");
-  await expect(bar(playground).getByText(/lacks? a replica/).first()).toBeVisible();
+  await expect(playground.sentence.getByText(/lacks? a replica/).first()).toBeVisible();
+  await playground.tab("Faults");
   await expect(playground.page.getByRole("list", { name: "Faults" })).toContainText("S1");
   await playground.button("Heal all").click();
   await expect(playground.page.getByRole("list", { name: "Faults" })).toHaveCount(0);
-  await expect(bar(playground).getByText(/fully replicated/)).toBeVisible();
+  await expect(playground.sentence.getByText(/fully replicated/)).toBeVisible();
 });
 
 test("starts load at a chosen rate, and stops it", async ({ playground, page }) => {
   await attach(playground);
   await playground.button("Start load").click();
+  await playground.tab("Clients");
   const rate = page.getByLabel("commands a second");
   await rate.fill("5000");
   await rate.press("Enter");
@@ -160,7 +165,7 @@ test("starts load at a chosen rate, and stops it", async ({ playground, page }) 
 test("pauses while the cluster goes on, steps, and goes back to live", async ({ playground }) => {
   await attach(playground);
   await playground.pause();
-  await expect(bar(playground).getByText(/^Paused, \d/)).toBeVisible();
+  await expect(playground.badge(/^Paused, \d/)).toBeVisible();
   const now = playground.page.getByText(/^event [\d,]+ of/);
   const event = async () => (await now.textContent())?.split(" of")[0] ?? "";
   const stood = await event();
@@ -175,28 +180,33 @@ test("pauses while the cluster goes on, steps, and goes back to live", async ({ 
   await playground.page.keyboard.press("t");
   await playground.page.keyboard.press("m");
   await playground.button("Back to now").click();
-  await expect(bar(playground).getByText("Live · operator")).toBeVisible();
+  await expect(playground.badge("Live · operator")).toBeVisible();
   await expect(playground.button("Pause")).toBeVisible();
 });
 
 test("saves a recording and opens it again, without any server", async ({ playground, page }) => {
   await attach(playground);
   await playground.ask("put kept here", "ok");
-  await page.getByRole("tab", { name: "Metrics" }).click();
+  await playground.tab("Metrics");
   await expect(page.getByRole("figure", { name: /Commands/ })).toBeVisible();
+  await openTools(playground);
   const [download] = await Promise.all([page.waitForEvent("download"), playground.button("Save recording").click()]);
   const file = await download.path();
+  await page.keyboard.press("Escape");
   await playground.button("Explain logs").click();
   const dialog = page.getByRole("dialog", { name: "Explain logs" });
   await dialog.getByLabel("Files").setInputFiles({ name: "notes.txt", mimeType: "text/plain", buffer: Buffer.from("garbage") });
   await expect(dialog.getByRole("alert")).toContainText("neither a recording nor a log");
   await page.context().setOffline(true);
   await dialog.getByLabel("Files").setInputFiles(file);
-  await expect(page.getByRole("region", { name: "Recording" })).toContainText("events");
+  await playground.badge(/^Recording: /).click();
+  await expect(page.getByRole("dialog", { name: "Recording" })).toContainText("events");
+  await page.keyboard.press("Escape");
   await expect(playground.stores.getByRole("listitem")).toHaveCount(3);
   await expect(playground.command).toBeDisabled();
   await playground.button("Newest event").click();
-  await expect(playground.page.getByRole("complementary", { name: "Inspector and events" })).toContainText("kept");
+  await playground.tab("Details");
+  await expect(playground.panel).toContainText("kept");
   await page.context().setOffline(false);
   await playground.button("Simulation").click();
   await expect(playground.button("New run")).toBeVisible();
@@ -227,24 +237,26 @@ test("reconnects when its connection is closed", async ({ playground, page }) =>
   await page.route(/api\/live/, (route) => route.abort("internetdisconnected"));
   refused = true;
   close();
-  await expect(bar(playground).getByText("Reconnecting…")).toBeVisible();
-  await expect(bar(playground).getByText(/trying again in \d+ s/)).toBeVisible();
+  await expect(playground.badge("Reconnecting…")).toBeVisible();
+  await expect(playground.sentence.getByText(/trying again in \d+ s/)).toBeVisible();
   await playground.send("put lost nowhere");
   await expect(page.getByText(/not connected, so nothing was sent/)).toBeVisible();
   refused = false;
-  await expect(bar(playground).getByText("Live · operator")).toBeVisible();
+  await expect(playground.badge("Live · operator")).toBeVisible();
   await playground.ask("put again here", "ok");
 });
 
 test("has no accessibility violations", async ({ playground, page }) => {
   await attach(playground);
-  await page.getByRole("tab", { name: "Metrics" }).click();
+  await playground.tab("Metrics");
   await expect(page.getByRole("figure", { name: /Latency/ })).toBeVisible();
   expect(await violations(page, { but: "main" })).toEqual([]);
+  await openTools(playground);
   await playground.button("Connect…").click();
   await expect(page.getByRole("dialog", { name: "Connect to a live cluster" }).getByLabel("Server")).toHaveValue(/127\.0\.0\.1/);
   expect(await violations(page, { part: "dialog[open]" })).toEqual([]);
   await page.keyboard.press("Escape");
+  await openTools(playground);
   await playground.button("Showing: everything").press("Enter");
   await expect(page.getByRole("dialog", { name: "Choose events" })).toBeVisible();
   expect(await violations(page, { part: "dialog[open]" })).toEqual([]);
@@ -259,12 +271,13 @@ test("hides heartbeats on request and still shows a put", async ({ playground, p
   };
   await attach(playground);
   await expect(playground.events).toContainText("heartbeat");
+  await openTools(playground);
   await playground.button("Showing: everything").click();
   const dialog = page.getByRole("dialog", { name: "Choose events" });
   await dialog.getByRole("checkbox", { name: "Hide heartbeats" }).check();
   await dialog.getByRole("button", { name: "Show", exact: true }).click();
   await expect(dialog).toBeHidden();
-  await expect(bar(playground).getByText("Showing everything except heartbeats")).toBeVisible();
+  await expect(playground.badge("Showing everything except heartbeats")).toBeVisible();
   await expect(playground.events).toContainText("the event filter was changed");
   await playground.ask("put calm sea", "ok");
   await expect(playground.events).toContainText("put calm");
@@ -278,6 +291,8 @@ test("hides heartbeats on request and still shows a put", async ({ playground, p
   expect(later.filter((text) => text.includes("heartbeat"))).toEqual([]);
   await playground.button("Back to now").click();
   await playground.button("Show everything").click();
+  await openTools(playground);
   await expect(playground.button("Showing: everything")).toBeVisible();
+  await page.keyboard.press("Escape");
   await expect.poll(() => since("the event filter was changed").then((texts) => texts.join())).toContain("heartbeat");
 });

@@ -1,19 +1,21 @@
 import { expect, test, violations } from "./playground";
 
-test("the table of logs opens with a key, and arrow keys lead to its older entries and back", async ({ playground, page }) => {
+test("the table of logs closes and opens with a key, and arrow keys lead to its older entries and back", async ({ playground, page }) => {
   await page.setViewportSize({ width: 900, height: 768 });
   await playground.open();
   await playground.elect();
   for (const city of ["Kyoto", "Oslo", "Lima", "Rome", "Bern"]) await playground.run(`put city ${city}`, "ok");
   await playground.until("all stores have applied entry 6");
   await playground.button("Play").press("l");
+  await expect(playground.logs).toBeHidden();
+  await page.keyboard.press("l");
   const { logs } = playground;
   await expect(logs.getByRole("rowheader")).toHaveCount(5);
   // With terms only, all six entries fit.
   await expect(logs.getByRole("cell", { name: /Kyoto/ })).toHaveCount(5);
   await playground.button("Show commands").click();
   await expect(logs.getByRole("cell", { name: /Kyoto/ })).toHaveCount(0);
-  expect(await violations(page, { part: "[role=tabpanel]" })).toEqual([]);
+  expect(await violations(page, { part: "#logs-pane" })).toEqual([]);
 
   await expect(logs.locator('[tabindex="0"]')).toHaveCount(1);
   await logs.getByRole("cell", { name: /^Entry 6 on S1/ }).focus();

@@ -19,6 +19,7 @@ test("shows from the logs of etcd why the leader changed, vote by vote, and simu
   await expect(page.getByText("t = 16:52:15.315")).toBeVisible();
   expect(await violations(page)).toEqual([]);
 
+  await playground.tab("Events");
   for (const vote of ["m3 sends m2 a vote response: vote granted in term 3", "The vote request m2 → m1 waits: m1 is paused"]) {
     await expect(playground.events).toContainText(vote);
   }
@@ -29,11 +30,13 @@ test("shows from the logs of etcd why the leader changed, vote by vote, and simu
   await playground.button("Filter").click();
 
   // Without names and addresses, it is still the same story.
+  await playground.badge(/^From logs: /).click();
   await playground.button("Save recording…").click();
   await page.getByLabel("Remove names and addresses").check();
   const [download] = await Promise.all([page.waitForEvent("download"), playground.button("Save").click()]);
   const saved = await download.path();
 
+  await playground.tab("Answer");
   await changes.getByRole("button", { name: "What if?" }).click();
   await expect(page.getByText("This simulated cluster is about to lose its leader for the same reason")).toBeVisible();
   await expect(playground.store(/^S1, leader, term 1/)).toBeVisible();
@@ -46,6 +49,7 @@ test("shows from the logs of etcd why the leader changed, vote by vote, and simu
   await expect(changes).not.toContainText("m2");
 
   // Anything else gets a sentence, and the page stays as it is.
+  await playground.badge(/^From logs: /).click();
   await playground.button("Open…").click();
   await page.getByLabel("Files").setInputFiles({ name: "notes.txt", mimeType: "text/plain", buffer: Buffer.from("garbage") });
   await expect(page.getByRole("alert")).toContainText("notes.txt is neither a recording nor a log of etcd or TiKV");

@@ -62,6 +62,7 @@ test("a test opens at its violation, also after a reload and from the saved file
 
   await page.reload();
   await expect(newestEvent).toContainText("voted twice");
+  await page.getByRole("button", { name: /^Recording: / }).click();
   const [saved] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Save recording" }).click()]);
   await card.getByRole("link", { name: "The lesson about this rule" }).click();
   await expect(card).toBeHidden();

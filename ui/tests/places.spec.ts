@@ -18,7 +18,7 @@ test("Back, Forward and a reload lead to each place, and nothing of one shows in
 
   await page.evaluate((hash) => (location.hash = hash), `${link}).`);
   await expect(page.getByText("Look at S5")).toBeVisible();
-  await expect(page.getByRole("region", { name: "Live cluster" })).toBeHidden();
+  await expect(playground.badge(/^Live · /)).toBeHidden();
   await page.evaluate(() => (location.hash = "#learn/12-figure-8."));
   await expect(lesson).toContainText("Lesson 12");
   await drop(page, [{ name: "mine.md", text: "# Mine\n\nA promise.\n\n```scene\nseed 7\n```\n\nA step.\n" }]);
@@ -33,7 +33,7 @@ test("Back, Forward and a reload lead to each place, and nothing of one shows in
   await expect(playground.store(/^S5, down/)).toBeVisible();
   await expect(lesson).toBeHidden();
   await page.goBack();
-  await expect(page.getByRole("region", { name: "Live cluster" })).toBeVisible();
+  await expect(playground.badge(/^Live · /)).toBeVisible();
   await page.goBack();
   await expect(playground.store(/^S2, down/)).toBeVisible();
   await expect(page).toHaveTitle("raftplay");

@@ -2,7 +2,7 @@
 import type { Page } from "@playwright/test";
 import { whileTimePasses } from "./clock";
 import { test as withServer } from "./devices";
-import { drop, etcdLogs, expect, test, violations } from "./playground";
+import { drop, etcdLogs, expect, Playground, test, violations } from "./playground";
 import { slideProblems } from "./slideProblems";
 
 const button = (page: Page, name: string | RegExp) => page.getByRole("button", { name, exact: typeof name === "string" });
@@ -149,7 +149,7 @@ withServer.describe("with a server", () => {
   withServer("phones get the caption and the logs, and the slide shows the votes", async ({ device }) => {
     const teacher = await device({ viewport: projector });
     await teacher.goto("./");
-    await button(teacher, "Classroom").click();
+    await new Playground(teacher).fromPageMenu("Classroom");
     await button(teacher, "Open a class").click();
     const code = await teacher
       .getByRole("dialog")

@@ -63,9 +63,10 @@ for (const release of releasesWith("visit.json.gz")) {
     await expectRun(page, release, "the saved run");
     await expect(playground.button("Dark theme"), "the saved theme").toBeVisible();
     await expect(playground.button("Text size: larger"), "the saved text size").toBeVisible();
-    // The visitor has pressed Charts once, and releases differ in whether that opens or folds them.
-    const { panels } = JSON.parse(visit.stored.local.raftplay) as { panels: { charts: boolean } };
-    await expect(playground.button("Charts"), "the saved panels").toHaveAttribute("aria-expanded", String(panels.charts));
+    // Up to 0.3, the visitor has pressed Charts once, which opens them in some releases and folds them in others.
+    const { panels, tab } = JSON.parse(visit.stored.local.raftplay) as { panels?: { charts?: boolean }; tab?: string };
+    const showsMessages = tab === "messages" || panels?.charts;
+    await expect(page.getByRole("tab", { selected: true }), "the saved tab").toHaveText(showsMessages ? "Messages" : "Events");
     await playground.button("Keyboard shortcuts and help").click();
     await expect(page.getByLabel("Enable single-key shortcuts"), "the saved choice of shortcuts").not.toBeChecked();
     await page.keyboard.press("Escape");
@@ -86,7 +87,8 @@ for (const release of releasesWith("visit.json.gz")) {
     await expectRun(page, release, "the run of the closed tab");
     // This sends back the stored settings, which lack the fields that were added later.
     await playground.order("latency 77ms");
-    await expect(page.getByRole("complementary", { name: "Cluster" })).toContainText("77 ms");
+    await playground.tab("Faults");
+    await expect(playground.panel).toContainText("77 ms");
   });
 }
 
@@ -160,14 +162,14 @@ test.describe(() => {
       const released = load(release, "history.json.gz") as History;
       const entries = await openHistory(page, join(testdata, release, "history.raftplay"));
       await expect(entries).toHaveText(released.entries);
-      for (const entry of await entries.all()) {
+      for (const entry of [...(await entries.all()), entries.filter({ hasText: leaderCrash })]) {
         await entry.click();
+        await page.getByRole("tab", { name: "Replay", selected: true }).waitFor();
+        await playground.tab("History");
         await expect(entry, "the replay on the stage").toHaveAttribute("aria-current", "true");
       }
 
-      const crash = entries.filter({ hasText: leaderCrash });
-      await crash.click();
-      await expect(crash).toHaveAttribute("aria-current", "true");
+      await playground.tab("Replay");
       const why = page.getByRole("button", { name: /^Why did S\d become leader\?$/ });
       await why.first().click();
       await expect(page.getByRole("region", { name: /^Why/ })).toContainText("has the votes of");
@@ -203,8 +205,9 @@ for (const release of releasesWith("files.json.gz")) {
 
 test("#live shows the live cluster, and the recordings of all releases open", async ({ page, playground }) => {
   await page.goto("./#live");
-  await expect(page.getByRole("region", { name: "Live cluster" }), "#live").toBeVisible();
+  await expect(playground.badge(/^Live · /), "#live").toBeVisible();
   for (const [i, release] of releasesWith("recording.events").entries()) {
+    if (i > 0) await playground.badge(/^Recording: /).click();
     await playground.button(i === 0 ? "Explain logs" : "Open…").click();
     const buffer = readFileSync(join(testdata, release, "recording.raftplay"));
     await openFiles(page, { name: release, mimeType: "", buffer });
@@ -212,10 +215,12 @@ test("#live shows the live cluster, and the recordings of all releases open", as
       .trim()
       .split("\n");
     const events = lines.filter((line) => !line.endsWith('"keyframe"')).length.toLocaleString("en");
-    const bar = page.getByRole("region", { name: "Recording" });
-    await expect(bar, `the recording of ${release}`).toContainText(new RegExp(`${release}.* ${events} events`, "s"));
+    await playground.badge(`Recording: ${release}`).click();
+    const details = page.getByRole("dialog", { name: "Recording" });
+    await expect(details, `the recording of ${release}`).toContainText(new RegExp(`${release}.* ${events} events`, "s"));
+    await page.keyboard.press("Escape");
     await playground.button("Newest event").click();
-    await playground.stores.getByRole("button", { name: /^S1, / }).click();
+    await playground.selectStore("S1");
     await expect(page.getByRole("region", { name: "Keys on S1" }), `the recording of ${release}`).toContainText(/kept\s*here/);
   }
 });

@@ -94,7 +94,7 @@ test("a class is told that websockets do not get through, and begins when they d
   await site.configure(withoutUpgrade);
   const student = await context.newPage();
   await student.goto(link);
-  await expect(student.getByRole("region", { name: "Class", exact: true })).toContainText(blocked);
+  await expect(student.getByRole("region", { name: "Notices" })).toContainText(blocked);
 
   await site.configure((text) => text.replace("location /raft/", "location = /raft/api/classroom/store { return 403; }\n$&"));
   await expect(dialog).toContainText("1 device in the class");
@@ -104,16 +104,15 @@ test("a class is told that websockets do not get through, and begins when they d
   await expect(student.getByText("A proxy answers in place of the server (status 403)")).toBeVisible();
 });
 
-test("a live cluster names what keeps it from connecting, and no proxy if nothing answers", async ({ page, site }) => {
-  const bar = page.getByRole("region", { name: "Live cluster" });
-  const says = (text: string | RegExp) => expect(bar).toContainText(text);
+test("a live cluster names what keeps it from connecting, and no proxy if nothing answers", async ({ page, playground, site }) => {
+  const says = (text: string | RegExp) => expect(playground.sentence).toContainText(text);
   await site.configure(withoutUpgrade);
   await page.goto(`${site.url}#live`);
   await says(blocked);
   await site.configure();
   await page.getByLabel("Token").fill(token);
   await page.keyboard.press("Enter");
-  await says("Live · operator");
+  await expect(playground.badge("Live · operator")).toBeVisible();
   await site.stopServer();
   await says("The server is down, or its proxy cannot reach it (status 502)");
   await site.stopProxy();

@@ -133,6 +133,25 @@ class PseudoPage extends TranslatedPage {
     }
   }
 
+  async tab(english: string): Promise<void> {
+    await this.get("tab", english).click();
+    await this.get("tabpanel", english).getByText(/\S/).first().waitFor({ state: "attached" });
+  }
+
+  /** Clicks the badge whose label includes a text. */
+  async openBadge(english: string): Promise<void> {
+    const name = new RegExp(this.name(english).source.slice(1, -1));
+    await this.page.getByRole("banner").getByRole("button", { name }).click();
+  }
+
+  /** Checks what a phone shows after a click on one of its own controls. */
+  async lookOnPhone(place: string, control: Locator, shown: Locator): Promise<void> {
+    await resize(this.page, phone);
+    await control.click();
+    await shown.waitFor();
+    await this.look(place);
+  }
+
   async openPlayground(): Promise<void> {
     await this.open();
     await this.pause();
@@ -183,19 +202,26 @@ test("the playground's panels and explanations are translated and fit", async ({
   await ui.openPlayground();
   await ui.send("put city Kyoto");
   await ui.runUntil("S1 has applied entry 2");
-  await ui.get("list", "Stores").getByRole("button", { name: /^S1/ }).first().click();
+  await ui.look("the stage");
+  await ui.lookOnPhone("the logs", ui.get("tab", "Logs"), ui.get("table", "Logs"));
+  await ui.lookOnPhone("the page's menu", ui.get("button", "Menu"), ui.get("button", "Share"));
+  await ui.tab("Events");
   await ui.click("Filter");
-  await ui.look("a store, and the filter", { switches: true });
+  await ui.look("the filter", { switches: true });
   await ui.click("Filter");
+  await ui.tab("Messages");
+  await page.getByRole("listbox").waitFor();
+  await ui.look("the messages", { switches: true });
+  await ui.get("list", "Stores").getByRole("button", { name: /^S1/ }).first().press("Enter");
+  await ui.get("button", "Look inside").waitFor();
+  await ui.look("a store", { switches: true });
   await ui.get("button", "Entry {index} of {store}", { index: 2 }).click();
-  await ui.get("tab", "Logs").click();
-  await ui.get("table", "Logs").waitFor();
-  await ui.look("an entry, and the logs");
+  await ui.look("an entry");
   await ui.click("Why?");
   await ui.get("list", "What led to it").waitFor();
   await ui.look("why", { switches: true });
   await ui.click("Back to the details");
-  await ui.get("list", "Stores").getByRole("button", { name: /^S2/ }).first().click();
+  await ui.get("list", "Stores").getByRole("button", { name: /^S2/ }).first().press("Enter");
   await ui.click("Quorum");
   await ui.get("checkbox", "If {store} were lost").first().check();
   await ui.look("the quorum");
@@ -209,14 +235,20 @@ test("the playground's panels and explanations are translated and fit", async ({
     await ui.send(line);
   await ui.send("clients registers 2");
   for (let i = 0; i < 4; i++) await ui.click("Next message");
+  await ui.look("faults on the stage");
+  await ui.tab("Faults");
+  await ui.look("faults", { switches: true });
+  await ui.tab("Events");
   await ui.get("list", "Events").getByRole("button").first().click();
-  await ui.look("faults, and an event");
+  await ui.look("an event");
   await ui.get("group", "Messages in flight").getByRole("button").first().press("Enter");
   await page.getByText(ui.name("type in etcd/raft")).waitFor();
-  await page.getByRole("tab", { name: new RegExp(ui.name("Clients").source.slice(0, -1)) }).click();
+  await page.keyboard.press("Escape");
+  await ui.look("a message", { switches: true });
+  await ui.tab("Clients");
   await ui.click("Check linearizability");
   await ui.get("list", "Results by key").waitFor();
-  await ui.look("a message, and the clients", { switches: true });
+  await ui.look("the clients", { switches: true });
   await ui
     .get("group", "Stores and links")
     .getByRole("button", { name: /S1 – S2/ })
@@ -234,11 +266,13 @@ test("the playground's panels and explanations are translated and fit", async ({
 test("the playground's menus and dialogs, a comparison and a violation are translated and fit", async ({ page }) => {
   const ui = new PseudoPage(page);
   await ui.openPlayground();
+  await ui.tab("Regions");
   await ui.lookAtMenu(ui.get("button", "Actions for region {region}"));
   await page.keyboard.press("Escape");
   await ui.lookAtMenu(ui.get("button", "Actions for {store}", { store: "S2" }));
   await ui.get("menuitem", "Set election timeout…").click();
   await ui.lookAtDialog("Election timeout of {store}");
+  await ui.lookOnPhone("the stage", ui.get("button", "Close"), ui.get("group", "Stores and links"));
   await ui.lookAtMenu(ui.get("main", "Stage").getByRole("button", { name: /S1 – S2/ }));
   await page
     .getByRole("menuitem", { name: /S1 → S2/ })
@@ -257,6 +291,7 @@ test("the playground's menus and dialogs, a comparison and a violation are trans
   await ui.click("Scenes");
   await ui.get("list", "Scenes").waitFor();
   await ui.lookAtDialog("Scenes");
+  await ui.tab("Faults");
   for (const title of ["Keyboard shortcuts and help", "Explain logs", "Will it recover?"]) {
     await ui.click(title);
     if (title === "Will it recover?") await ui.get("columnheader", "Available").waitFor();
@@ -287,11 +322,8 @@ test("the playground's menus and dialogs, a comparison and a violation are trans
   await ui.send("crash S1");
   await ui.get("region", "Violation").waitFor();
   await ui.look("a violation", { switches: true });
-  await page
-    .getByRole("banner")
-    .getByRole("button", { name: new RegExp(ui.name("No fsync").source.slice(1)) })
-    .click();
-  await ui.lookAtDialog("Broken Raft");
+  await ui.openBadge("No fsync");
+  await ui.lookAtDialog("Planted bugs");
 });
 
 test("the diagnosis of logs is translated and fits", async ({ page }) => {
@@ -303,6 +335,8 @@ test("the diagnosis of logs is translated and fits", async ({ page }) => {
   await ui.look("a diagnosis", { switches: true });
   await ui.click("Copy the answer…");
   await ui.lookAtDialog("Copy the answer");
+  await ui.openBadge("From logs");
+  await ui.look("the badge of logs");
   await ui.click("Save recording…");
   await ui.lookAtDialog("Save recording");
 });
@@ -319,8 +353,11 @@ test.describe("with a server of its own", () => {
     await teacher.page.getByRole("figure").first().waitFor();
     await teacher.click("Pause");
     await teacher.look("a live cluster", { switches: true });
+    await teacher.openBadge("Paused, {delay} behind");
+    await teacher.look("the badge of a live cluster");
     await teacher.click("Showing: everything");
     await teacher.lookAtDialog("Choose events");
+    await teacher.openBadge("Paused, {delay} behind");
     await teacher.click("Connect…");
     await teacher.lookAtDialog("Connect to a live cluster");
 
@@ -338,8 +375,10 @@ test.describe("with a server of its own", () => {
     await student.look("a student's votes", { switches: true });
     await teacher.click("Tools");
     await teacher.lookAtDialog("Tools");
+    await teacher.openBadge("Code {code}");
     await teacher.click("End the class");
     await teacher.lookAtDialog("{action}?");
+    await teacher.lookAtDialog("Class");
     await teacher.click("Tools");
     await teacher.click("Make a cluster");
     await student.page.getByText(student.name("Your class becomes a cluster")).first().waitFor();

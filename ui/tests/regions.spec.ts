@@ -11,6 +11,7 @@ test("a region's life by mouse and keyboard: split, learner, voter, leader, remo
   }
 
   // The menu begins the split command, and the user completes it.
+  await playground.tab("Regions");
   await page.getByRole("button", { name: "Actions for region 1" }).click();
   await page.getByRole("menuitem", { name: "Split…" }).click();
   await expect(playground.command).toBeFocused();
@@ -23,9 +24,8 @@ test("a region's life by mouse and keyboard: split, learner, voter, leader, remo
   await expect(playground.regions.getByRole("button")).toHaveCount(2);
   await playground.regions.getByRole("button", { name: /^Region 2, from m on/ }).click();
   await expect(playground.leader()).toHaveCount(1);
-  await playground.button("Leader").click();
-  const inspector = page.getByRole("complementary", { name: "Inspector and events" });
-  await expect(inspector.getByText(/of region 2$/)).toBeVisible();
+  await playground.tab("Details");
+  await expect(playground.panel.getByText(/of region 2$/)).toBeVisible();
 
   // Add a store and make it a learner with the mouse.
   await playground.button("Add store").click();
@@ -36,7 +36,7 @@ test("a region's life by mouse and keyboard: split, learner, voter, leader, remo
   await expect(playground.store(/^S6, learner, term \d+/)).toBeVisible();
   await expect(playground.stage.getByRole("button", { name: /^S6 on the stage, learner/ })).toBeVisible();
   // A learner does not stand for election, and the menu says so.
-  await page.getByRole("button", { name: "Actions for S6" }).click();
+  await page.getByRole("button", { name: "Actions for S6" }).press("Enter");
   await expect(page.getByRole("menuitem", { name: "Time out now" })).toHaveAttribute("aria-disabled", "true");
   await expect(page.getByText("Not now: a learner does not stand for election").first()).toBeVisible();
   await page.keyboard.press("Escape");
@@ -71,6 +71,7 @@ test("a region's life by mouse and keyboard: split, learner, voter, leader, remo
   for (let i = 0; i < 4; i++) {
     await playground.run(`put zoo${i} ${"x".repeat(300)}`, "ok");
   }
+  await playground.tab("Regions");
   await page.getByRole("button", { name: "Actions for region 2" }).click();
   await page.getByRole("menuitem", { name: "Compact the log" }).click();
   await settle();
@@ -82,15 +83,16 @@ test("a region's life by mouse and keyboard: split, learner, voter, leader, remo
   await playground.order(`restart ${follower}`);
   await playground.until("3 s pass");
   await expect(playground.events).toContainText(`${follower} applies the snapshot of region 2`);
-  await playground.stores.getByRole("button", { name: new RegExp(`^${follower}, follower`) }).click();
-  await expect(inspector.getByText(/^up to \d+$/)).toBeVisible();
-  await expect(inspector.getByRole("cell", { name: "zoo3" })).toBeVisible();
+  await playground.stores.getByRole("button", { name: new RegExp(`^${follower}, follower`) }).press("Enter");
+  await expect(playground.panel.getByText(/^up to \d+$/)).toBeVisible();
+  await expect(playground.panel.getByRole("cell", { name: "zoo3" })).toBeVisible();
 
   // Any store can serve stale reads, and the response states how it was read.
   await playground.run(`@${follower} get zoo3 --stale`, /read at entry \d+, may be out of date/);
   await playground.run("get zoo3", /read at entry \d+, the leader was confirmed by a quorum/);
 
   // The other region has not changed, and the key R shows it.
+  await playground.tab("Regions");
   await page.locator("body").click({ position: { x: 5, y: 5 } });
   await page.keyboard.press("r");
   await expect(playground.regions.getByRole("button", { name: /^Region 1, up to m/ })).toHaveAttribute("aria-pressed", "true");
@@ -110,6 +112,8 @@ test("a region's life by mouse and keyboard: split, learner, voter, leader, remo
 test("the map shows a crash, goes back in time, works by keyboard, and is in pictures and on slides", async ({ playground, page }) => {
   await playground.open();
   const leader = await playground.elect();
+  await playground.tab("Regions");
+  await playground.button("Actions for region 1").waitFor();
   await expect(playground.regions).toHaveCount(0);
   for (const store of ["S1", "S4", "S5"].filter((name) => name !== leader).slice(-2)) await playground.run(`remove ${store}`, "ok");
   for (const key of "xrpmhdb") await playground.run(`split ${key}`, "ok");

@@ -66,28 +66,28 @@ const test = base.extend<{ cluster: Cluster }>({
 });
 
 test("shows a lost machine being replaced, and when all regions are fully replicated again", async ({ cluster, page, playground }) => {
-  const bar = page.getByRole("region", { name: "Live cluster" });
+  const { sentence } = playground;
   await page.goto(cluster.url);
   await playground.button("Live cluster").click();
   await expect(playground.leader()).toHaveCount(1);
-  await expect(bar.getByText("The cluster is healthy: its region is fully replicated")).toBeVisible();
+  await expect(sentence.getByText("The cluster is healthy: its region is fully replicated")).toBeVisible();
   await playground.ask("put city Oslo", "ok");
   await playground.ask("split p", "ok");
   await playground.ask("split g", "ok");
-  await expect(bar.getByText("The cluster is healthy: all 3 regions are fully replicated")).toBeVisible();
+  await expect(sentence.getByText("The cluster is healthy: all 3 regions are fully replicated")).toBeVisible();
 
   cluster.kill(3);
-  await expect(bar.getByText(/^\s*S3 is down, so regions .* lack a replica; start it again/)).toBeVisible();
+  await expect(sentence.getByText(/^\s*S3 is down, so regions .* lack a replica; start it again/)).toBeVisible();
   await expect(playground.store(/^S3, down/)).toBeVisible();
 
-  await playground.button("Actions for S3").click();
+  await playground.button("Actions for S3").press("Enter");
   await page.getByRole("menuitem", { name: "Replace with…" }).click();
   await expect(page.getByRole("menuitem", { name: /^S1/ })).toBeDisabled();
   await page.getByRole("menuitem", { name: /^S4/ }).click();
-  await expect(bar.getByText(/^Replacing S3 with S4: (\d of 3 regions|.+ done, .+ left)|^S4 has replaced S3 in 3 regions/)).toBeVisible();
-  await expect(bar.getByText("The cluster is healthy: all 3 regions are fully replicated")).toBeVisible();
-  await expect(bar.getByText("S3 is retired")).toBeVisible();
-  expect(await violations(page, { part: "[aria-label='Live cluster']" })).toEqual([]);
+  await expect(sentence.getByText(/^Replacing S3 with S4: (\d of 3 regions|.+ done, .+ left)|^S4 has replaced S3 in 3 regions/)).toBeVisible();
+  await expect(sentence.getByText("The cluster is healthy: all 3 regions are fully replicated")).toBeVisible();
+  await expect(sentence.getByText("S3 is retired")).toBeVisible();
+  expect(await violations(page, { part: "header, [aria-label='What is happening']" })).toEqual([]);
   await playground.ask("get city", "Oslo");
 });
 

@@ -10,7 +10,7 @@ test("a rule plays until it applies, and its change stays with the run", async (
   await playground.open();
   await playground.elect();
   expect(loaded).toEqual([]);
-  await playground.button("Rules").click();
+  await playground.tab("Rules");
   const panel = page.getByRole("region", { name: "Rules" });
   const rule = panel.locator('[data-rule="up-to-date"]');
   await playground.order("crash S1");

@@ -7,6 +7,7 @@ test("a run, its position and its responses are there again after a reload", asy
   await playground.elect();
   await playground.run("put city Kyoto", "ok");
   await playground.order("partition S1 S2");
+  await playground.tab("Faults");
   await expect(page.getByRole("list", { name: "Faults" })).toContainText("Partition: S1, S2 | S3, S4, S5");
   const position = () => page.getByText(/^event /).textContent();
   let where = await position();
@@ -82,6 +83,7 @@ test("the browser asks before a run is lost that it cannot save", async ({ playg
   });
   await playground.open();
   await playground.order("crash S5");
+  await playground.tab("Faults");
   await expect(page.getByRole("list", { name: "Faults" })).toContainText("S5");
   const asked = page.waitForEvent("dialog");
   const leaving = page.close({ runBeforeUnload: true });
@@ -94,7 +96,8 @@ test("the browser asks before a run is lost that it cannot save", async ({ playg
 test("the list of faults shows all of them, and says how many there are", async ({ playground, page }) => {
   await playground.open();
   for (const [a, b] of ["14", "15", "23", "24"]) await playground.order(`cut S${a} S${b}`);
-  await expect(page.getByRole("heading", { name: "Faults · 4" })).toBeVisible();
+  await expect(page.getByRole("tab", { name: "Faults" })).toHaveText("Faults 4");
+  await playground.tab("Faults");
   const faults = page.getByRole("list", { name: "Faults" });
   await expect(faults).not.toContainText("connect");
   for (const stores of ["S1 and S4", "S1 and S5", "S2 and S3", "S2 and S4"]) await expect(faults.getByText(`${stores} cannot reach each other`)).toBeInViewport();
@@ -112,7 +115,7 @@ test("a run and a recording open in each other's dialog, however they were saved
   await chooseCase("a backup");
   await expect(page.getByRole("alert")).toContainText("“raftplay ctl import” reads");
   await chooseCase("a recording in a zip");
-  await expect(page.getByRole("region", { name: "Recording" })).toContainText("saved");
+  await playground.badge(/^Recording: saved/).click();
 
   const run = readFileSync("../core/session/testdata/version-0.1.0/late.json", "utf8");
   await page.getByRole("button", { name: /^Open/ }).click();

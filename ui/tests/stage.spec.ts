@@ -49,6 +49,6 @@ test("stores that are cut off keep their old value, the client shows a stale ans
   await client.press("Enter");
   await playground.button("Follow your last command").click();
   await expect(
-    page.getByRole("complementary", { name: "Inspector and events" }).getByRole("heading", { name: /^Why did this take/ }),
+    playground.panel.getByRole("heading", { name: /^Why did this take/ }),
   ).toBeVisible();
 });

@@ -38,6 +38,7 @@ test("the charts show the whole run, and a few microseconds of it", async ({ pla
   await playground.elect();
   await playground.order("clients registers 4");
   await playground.until("0.2 s pass");
+  await playground.tab("Messages");
   await playground.button("Show timeline").click();
   const playhead = page.getByRole("slider", { name: "Playhead" });
   const zoom = async (key: string, button: string) => {
@@ -52,6 +53,7 @@ test("the charts show the whole run, and a few microseconds of it", async ({ pla
 test("Messages shows the latest election, follows a command, and selects an arrow by keyboard", async ({ playground, page }) => {
   await playground.open();
   await playground.elect();
+  await playground.tab("Messages");
   await expect(page.getByRole("listbox", { name: /^Latest election: S\d wins term 1/ })).toHaveAccessibleDescription(/pre-vote, vote, /);
   await playground.order("put city Kyoto");
   await playground.until("0.3 s pass");

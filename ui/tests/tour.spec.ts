@@ -97,7 +97,7 @@ async function tour(playground: Playground, hands: Hands, picture: (name: string
       await press("Tick");
       await expect(stage.getByText(new RegExp(`^${ticks} of \\d+$`))).toHaveCount(3);
     }
-    await expect(outcome).toContainText("S1’s election timer has 12 ticks left.");
+    await expect(playground.sentence).toContainText("S1’s election timer has 12 ticks left.");
     await picture("tick");
     await hands.hold(playground.button("Tick"), () => playground.store(/^S1, leader/).waitFor());
     await press("Tick");
@@ -114,7 +114,7 @@ async function tour(playground: Playground, hands: Hands, picture: (name: string
     await act("Drop");
     await expect(outcome).toContainText(/append .* is dropped/);
     await press("Next message");
-    await expect(outcome).toContainText(" receives ");
+    await expect(playground.sentence).toContainText(" receives ");
     await answer("You, put city Kyoto, ok");
   });
 

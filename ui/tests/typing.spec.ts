@@ -53,12 +53,14 @@ test("a translated page stays current, and its commands stay as they are", async
   await playground.open();
   await playground.elect();
   await adapted(page);
+  await playground.selectStore("S1");
+  const title = playground.panel.getByRole("heading").first();
   await page.evaluate(translate);
-  await expect(playground.store(/^S1, /)).toContainText("¡leader");
+  await expect(title).toContainText(/¡.*leader/);
   await playground.order("put city Kyoto");
   await playground.order("crash S1");
-  await expect(playground.store(/^S1, /)).toContainText("¡down");
-  await expect(playground.store(/^S1, /)).not.toContainText("leader");
+  await expect(title).toContainText(/¡.*down/);
+  await expect(title).not.toContainText("leader");
   await expect(playground.newest().getByRole("button").first()).toHaveText("put city Kyoto");
 
   await page.evaluate(() => (location.hash = "learn/12-figure-8"));

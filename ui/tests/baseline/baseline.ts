@@ -137,7 +137,7 @@ export const leaderCrash = /S3 stopped answering.* was elected.*S3 came back/;
 export async function openHistory(page: Page, file: string): Promise<Locator> {
   await page.goto("./#logs");
   await openFiles(page, file);
-  await expect(page.getByRole("region", { name: "Recording" })).toBeVisible();
+  await expect(page).toHaveURL(/#recording\//);
   const entries = new Playground(page).events.getByRole("button", { name: /Replay$/ });
   await expect(entries.filter({ hasText: leaderCrash })).toBeVisible();
   return entries;

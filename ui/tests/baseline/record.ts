@@ -42,6 +42,15 @@ async function download(page: Page, button: string, name: string): Promise<void>
   await file.saveAs(join(baseline, name));
 }
 
+/** Releases up to 0.3 show everything at once, without badges and without the panel's tabs. */
+const hasPanel = (page: Page): Promise<boolean> => page.getByRole("tablist", { name: "Panel" }).isVisible();
+
+async function saveLiveRecording(page: Page, name: string): Promise<void> {
+  if (await hasPanel(page)) await new Playground(page).badge(/^Live · /).click();
+  await download(page, "Save recording", name);
+  await page.keyboard.press("Escape");
+}
+
 /** What the page has stored so far, which it does not show: the ids of its files, and the number of actions in its run. */
 function storedSoFar(page: Page): Promise<{ files: IDBValidKey[]; actions: number }> {
   return page.evaluate(async () => {
@@ -84,13 +93,14 @@ test("a live cluster", async ({ page, playground, program, server }) => {
     await playground.ask(command, response);
   }
   await playground.order("split m");
+  if (await hasPanel(page)) await playground.tab("Regions");
   await expect(page.getByRole("button", { name: /^Region \d+, / })).toHaveCount(2);
   await playground.order("cut S1 S2");
   await playground.order("crash S3");
   await expect(playground.store(/^S3, down/)).toBeVisible();
   await playground.order("restart S3");
   await expect(playground.store(/^S3, down/)).toBeHidden();
-  await download(page, "Save recording", "recording.raftplay");
+  await saveLiveRecording(page, "recording.raftplay");
   save("page.gz", ...messages);
 });
 
@@ -119,7 +129,7 @@ test.describe(() => {
     ctl("split", "m");
     ctl("put", "town", "Nara");
     await expect(playground.events.getByRole("button", { name: /split.*Replay$/ })).toBeVisible();
-    await download(page, "Save recording", "history.raftplay");
+    await saveLiveRecording(page, "history.raftplay");
 
     // The load only runs while its page is open, so another tab opens the recording.
     await playground.order("clients registers 2 10/s");
@@ -146,7 +156,8 @@ test("a visit", async ({ page, playground }) => {
   await playground.elect();
   await playground.button("Light theme").click();
   await playground.button("Text size: normal").click();
-  await playground.button("Charts").click();
+  if (await hasPanel(page)) await playground.tab("Messages");
+  else await playground.button("Charts").click();
   await playground.button("Keyboard shortcuts and help").click();
   await page.getByLabel("Enable single-key shortcuts").uncheck();
   await page.keyboard.press("Escape");
@@ -238,7 +249,7 @@ test.describe(() => {
   test("a run with given logs", async ({ page, playground }) => {
     await playground.open();
     await playground.openNewRun();
-    await playground.button("Enter logs").click();
+    await page.getByRole("dialog").getByRole("button", { name: "Enter logs" }).click();
     const dialog = page.getByRole("dialog", { name: "Enter logs" });
     await dialog.getByRole("textbox").fill("Ada: 1 2 4\nBo: 1 2\nCy: 1 2\nDi: -\nEd (down): 1 3");
     await dialog.getByRole("button", { name: "Play" }).click();
@@ -310,6 +321,8 @@ test("opened files", async ({ page, playground, program }) => {
     }
     expect(findings, name).not.toEqual([]);
     logs ||= address;
+    const badge = playground.badge(/^From logs: /);
+    if (await badge.isVisible()) await badge.click();
     await playground.button("Save recording…").click();
     await download(page, "Save", name);
     recordings.push({ address: await open(join(baseline, name)), findings });
