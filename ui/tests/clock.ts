@@ -46,9 +46,14 @@ export async function installClock(context: BrowserContext): Promise<void> {
   await context.addInitScript(replaceElapsedTime, RequestSchema.field.elapsedMicros.number);
 }
 
+/** Gives a simulation time, which it takes if it plays. */
+export async function allowTime(page: Page, millis: number): Promise<void> {
+  await page.evaluate((given) => void (testClock.leftMillis = given), millis);
+}
+
 /** Lets a simulation play for this long, or less if its core is slow. The page must be playing. */
 export async function passTime(page: Page, millis: number): Promise<void> {
-  await page.evaluate((given) => void (testClock.leftMillis = given), millis);
+  await allowTime(page, millis);
   await page.waitForFunction(() => testClock.leftMillis === 0);
 }
 

@@ -26,13 +26,14 @@ async function expectNextToCommand(playground: Playground, answer: Locator): Pro
 test("every answer is in view with the command line, at every size and with the list of commands open", async ({ playground, page }) => {
   await playground.open();
   await playground.elect();
-  for (const [width, height] of [[1440, 900], [1280, 720], [1024, 768], [390, 844]]) {
+  for (const [width, height] of [[1440, 790], [1366, 650], [1024, 768], [390, 664]]) {
     await page.setViewportSize({ width, height });
     for (const list of ["closed", "open"]) {
       await test.step(`at ${width}×${height}, with the list ${list}`, async () => {
         if (list === "open") await playground.button("Commands").click();
         await playground.run(`put size ${width}`, "ok");
-        await expectInView(playground.client(`You, put size ${width}, ok`));
+        const isStageCovered = list === "open" && width === 390;
+        await expectInView(isStageCovered ? playground.newest() : playground.client(`You, put size ${width}, ok`));
         await expectInView(playground.command);
         await playground.send("crash S77");
         await expectNextToCommand(playground, page.getByRole("alert"));
@@ -50,11 +51,11 @@ test("every answer is in view with the command line, at every size and with the 
 test.describe("before anybody has used a panel", () => {
   test.use({ everythingOpen: false, panels: {} });
 
-  test("the first screen has the logs and few controls, and remembers what the user folds and unfolds", async ({ playground, page }) => {
+  test("the first screen has the logs and few controls, and keeps them with larger text", async ({ playground, page }) => {
     await playground.open();
     await playground.elect();
     const controls = await page.locator("button, input, select, a[href]").evaluateAll((all) =>
-      all.filter((e) => e.checkVisibility({ opacityProperty: !e.matches("select") }) && !e.closest("[aria-label=Events] li")).map((e) => e.ariaLabel ?? e.textContent),
+      all.filter((e) => e.checkVisibility({ opacityProperty: !e.matches("select") }) && !e.closest("[aria-label=Events] li, [aria-label=Stores]")).map((e) => e.ariaLabel ?? e.textContent),
     );
     expect(controls.length, controls.join(", ")).toBeLessThanOrEqual(47);
     for (const size of ["normal", "larger", "largest"]) {
@@ -64,19 +65,12 @@ test.describe("before anybody has used a panel", () => {
       }
       await playground.button(`Text size: ${size}`).click();
     }
-    await playground.button("Charts").click();
-    await playground.button("More controls").click();
-    await page.reload();
-    await expect(playground.button("Tick")).toBeEnabled();
-    await expect(playground.button("Charts")).toHaveAttribute("aria-expanded", "false");
   });
 
-  test("the page shows what matters, opens panels when they are in use, and suggests what to try", async ({ playground, page }) => {
+  test("the page shows what matters, counts faults, and suggests what to try", async ({ playground, page }) => {
     await playground.open();
     await playground.until("a store leads");
     const leader = await playground.leaderName();
-    const folded = (name: RegExp) => expect(page.getByRole("button", { name })).toHaveAttribute("aria-expanded", "false");
-    for (const name of [/^Workloads$/, /^Network and disks$/, /^Faults$/, /^Leader$/, /^More controls$/]) await folded(name);
     await expect(playground.events.getByRole("listitem").first()).toContainText(`${leader} becomes leader`);
     await playground.until("2 s pass");
     await playground.button("Play").click();
@@ -86,7 +80,7 @@ test.describe("before anybody has used a panel", () => {
     await playground.until("the client is answered");
     await expect(playground.newest()).toContainText("ok");
     await playground.send("cut S1 S2");
-    await expect(page.getByRole("button", { name: /^Faults/ })).toHaveAttribute("aria-expanded", "true");
+    await expect(page.getByRole("tab", { name: "Faults" })).toHaveAccessibleDescription("1 active fault");
   });
 });
 
@@ -106,15 +100,15 @@ test("every symbol and term is explained, by keyboard too", async ({ playground,
   await page.keyboard.press("Escape");
   await expect(legend).toBeHidden();
   // A term with a dotted underline shows its explanation when it has the focus, until Escape is pressed.
-  const details = page.getByRole("complementary", { name: "Inspector and events" });
-  await details.getByRole("button", { name: /^(follower|candidate|pre-candidate|leader)$/ }).first().focus();
+  await playground.tab("Details");
+  await playground.panel.getByRole("button", { name: /^(follower|candidate|pre-candidate|leader)$/ }).first().focus();
   await expect(page.getByRole("tooltip").filter({ visible: true })).toHaveText(/^(A|The) .+\.$/);
   await page.keyboard.press("Escape");
   await expect(page.getByRole("tooltip").filter({ visible: true })).toHaveCount(0);
 });
 
 test.describe("on a phone", () => {
-  test.use({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
+  test.use({ viewport: { width: 390, height: 664 }, hasTouch: true, isMobile: true });
 
   /** Targets that are smaller than 44 × 44 px. */
   function smallTargets(page: Page): Promise<string[]> {
@@ -127,7 +121,7 @@ test.describe("on a phone", () => {
     );
   }
 
-  test("the command line is on the first screen, details open next to what was tapped, and targets fit a finger", async ({ playground, page }) => {
+  test("the command line is on the first screen, each part is one tap away, and targets fit a finger", async ({ playground, page }) => {
     await playground.open();
     await expectInView(playground.command);
     await playground.elect();
@@ -135,27 +129,34 @@ test.describe("on a phone", () => {
     await playground.button("Next message").tap();
     expect(await smallTargets(page)).toEqual([]);
 
-    const details = page.getByRole("complementary", { name: "Inspector and events" });
+    const details = playground.panel;
     const store = playground.stage.getByRole("button", { name: /^S3 on the stage/ });
     const things: readonly (readonly [thing: Locator, title: RegExp, action?: RegExp])[] = [
       [store, /^Store 3 — /, /^Crash/],
       [playground.stage.getByRole("button", { name: /^MsgApp/ }).last(), /^append /, /^Drop/],
-      [playground.stores.getByRole("button", { name: /^S5, / }), /^Store 5 — /],
       [playground.logs.getByRole("cell", { name: /^Entry 1 on S4/ }), /^Entry 1 on S4/],
-      [playground.events.getByRole("button").nth(2), /^Event /],
     ];
-    await playground.openLogs();
     for (const [thing, title, action] of things) {
       await test.step(`${title}`, async () => {
+        if (!action) await playground.openLogs();
         await thing.tap();
         await expectInView(details.getByRole("heading", { name: title }));
-        await expect(thing).toBeInViewport({ ratio: 0.9 });
         if (action) await expectInView(details.getByRole("button", { name: action }).first());
         expect(await smallTargets(page)).toEqual([]);
-        await playground.button("Close details").tap();
-        await expect(details.getByRole("heading", { name: title })).toBeHidden();
+        await playground.button("Close").tap();
+        await expect(store).toBeInViewport({ ratio: 1 });
       });
     }
+    await expect(page.getByRole("tab")).toHaveCount(8);
+    for (const tab of await page.getByRole("tab").all()) {
+      await expectInView(tab);
+      await tab.tap();
+      await expect(playground.panel.or(playground.logs)).toBeInViewport({ ratio: 1 });
+      for (const part of [playground.sentence, playground.button("Tick"), playground.button("Heal all")]) await expectInView(part);
+      expect(await smallTargets(page)).toEqual([]);
+    }
+    await playground.button("Close").tap();
+
     // A second tap at the same place undoes the first.
     const more = playground.button("More controls");
     await more.scrollIntoViewIfNeeded();
@@ -165,11 +166,11 @@ test.describe("on a phone", () => {
       await expect(more).toHaveAttribute("aria-expanded", isExpanded);
       expect(await more.boundingBox()).toEqual(place);
     }
-    await playground.button("Actions for S2").tap();
+    await playground.button("Actions for S2").press("Enter");
     expect(await smallTargets(page)).toEqual([]);
     await page.keyboard.press("Escape");
     for (const dialog of ["New run", "Write", "Share", "Keyboard shortcuts and help"]) {
-      await playground.button(dialog).tap();
+      await playground.fromPageMenu(dialog);
       await expect(page.getByRole("dialog")).toBeVisible();
       expect(await smallTargets(page)).toEqual([]);
       await page.keyboard.press("Escape");

@@ -60,7 +60,10 @@ export function liveActivity(url: string, token: string, excerpt: Recording | nu
     viewer: replays.viewer,
     badge: LiveBadges,
     get headline() {
-      return shownPast.replay ? undefined : HealthFacts;
+      const { connection, position } = liveConnection;
+      // The health is that of now, and would contradict an earlier picture.
+      const isBehind = connection.kind === "attached" && (position.paused || position.byHand);
+      return shownPast.replay || isBehind ? undefined : HealthFacts;
     },
     get explanation() {
       return shownPast.replay ? ReplayCard : liveConnection.explained ? LeaderChanges : undefined;

@@ -522,7 +522,7 @@
       }
 
       .more {
-        flex: 1;
+        flex: 1 1 50%;
         flex-wrap: wrap;
         gap: 0.15rem;
       }
@@ -536,6 +536,13 @@
 
     .answers {
       font-size: 0.925rem;
+    }
+  }
+
+  /* With larger text, another row of buttons would leave a phone no stage. */
+  @media (max-width: 480px) {
+    .row :global(:is(.btn, .quiet)) {
+      font-size: 12px;
     }
   }
 

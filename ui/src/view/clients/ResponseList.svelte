@@ -17,6 +17,7 @@
   import { playback } from "../session/playback";
   import { showRegion } from "../session/showRegion";
   import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { arrangement } from "../shell/arrangement.svelte";
   import { countColumns } from "../widgets/fitText";
 
   interface Props {
@@ -63,7 +64,7 @@
   /** Reports whether the list has more to say or to offer about a command than the client on the stage. */
   function addsToStage(operation: Operation, response: ResponseDescription | null): boolean {
     // The stage is covered, or a live cluster has gone on without it.
-    if (sharedSelection.opened > 0 || (listed && !onScreen.playing)) return true;
+    if (sharedSelection.opened > 0 || arrangement.isStageCovered || (listed && !onScreen.playing)) return true;
     return response !== null && (countColumns(response.text) > lengthOnStageMax || response.leader > 0 || response.region > 0 || findNewLeader(operation) > 0);
   }
 

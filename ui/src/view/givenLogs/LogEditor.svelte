@@ -131,7 +131,7 @@
         {t("Write - for an empty log, ? for an unknown one, and (down) for a server that cannot vote now, but may return.")}
       </p>
     {/if}
-    <div class="column" inert={problem !== null} class:walks={frames} class:outdated={problem}>
+    <div class="column picture" inert={problem !== null} class:walks={frames} class:outdated={problem}>
       {#if servers.length > 0}
         <GivenTable
           {servers}
@@ -229,6 +229,16 @@
     @media (max-width: 860px) {
       grid-template-columns: minmax(0, 1fr);
       align-content: start;
+      gap: 0.5rem;
+
+      > .column {
+        display: contents;
+      }
+
+      /* The answers follow the text at once, so that they are on the first screen. */
+      &:has(.answered) :is(.picture, .button-row) {
+        order: 1;
+      }
     }
   }
 
@@ -273,10 +283,11 @@
     padding-top: 0.6rem;
     border-top: 1px solid var(--line);
 
-    /* In one column, they follow the table at once. */
+    /* In one column, the table is below them, and must not move while it is edited. */
     @media (max-width: 860px) {
       &.answered {
-        order: -1;
+        height: 19rem;
+        overflow: hidden auto;
         padding-bottom: 0.6rem;
         border-bottom: 1px solid var(--line);
       }

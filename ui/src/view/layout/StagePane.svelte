@@ -118,7 +118,7 @@
 
     /* The second title is in view, and says that there is more below. */
     :global(.sheets) .two {
-      --half-min: calc(var(--stage-min) - 70px);
+      --half-min: calc(var(--stage-min) - 50px);
     }
 
     :global(.stacked) .two {

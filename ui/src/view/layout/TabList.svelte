@@ -124,11 +124,19 @@
     background: var(--bad);
   }
 
-  /* Two rows of tabs would take too much of a phone's stage. */
-  :global(.sheets) button {
-    max-width: none;
-    padding-inline: 0.1rem;
-    letter-spacing: -0.03em;
+  /* Eight tabs fit into a row of a phone. More have two even rows. */
+  @media (max-width: 480px) {
+    button {
+      max-width: none;
+      min-height: 36px;
+      padding-inline: 1px;
+      font-size: 12px;
+      letter-spacing: -0.03em;
+    }
+
+    div:has(> :nth-child(9)) > button {
+      flex-basis: 20%;
+    }
   }
 
   /* A transparent border would be drawn, too. */

@@ -205,7 +205,7 @@
     const peers = stores.flatMap((s) => findPeer(s, regionId) ?? []);
     const values = named.flatMap((n) => (n.kind === "value" ? [n.text] : []));
     const keys = isBare && peers.every((p) => p.firstIndex <= 1) ? [] : chooseKeys(peers, own ?? operations.filter((o) => o.workloadClient === 0), values, showsKeys || roomHeight > Math.max(400, 65 * stores.length) ? 2 : 1);
-    const hasClient = !isBare && stores.length > 0 && (operations.length > 0 || (can(Capability.READ) && showsCommands));
+    const hasClient = !isBare && bottomHeight === 0 && stores.length > 0 && (operations.length > 0 || (can(Capability.READ) && showsCommands));
     const partition = findSides(changedLinks(config?.links ?? []), storeIds);
     const voterSets = findVoterSets(cluster, regionId, partition?.sides ?? []);
     const needs: StageNeeds = { storeIds, partition, topHeight: changedRulesHeight + voterSets.length * (voterRowHeight + 1), valueLines: Math.max(onSlide || isBare ? 0 : 1, keys.length), hasClient, isTight: onSlide !== undefined };

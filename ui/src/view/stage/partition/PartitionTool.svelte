@@ -214,10 +214,38 @@
     background: var(--raised);
     box-shadow: var(--shadow);
   }
+  /* As flat as it can be, because the stores have only the room above it. */
   .panel.small {
-    top: auto;
-    bottom: 8px;
+    inset: auto 0 0;
+    width: auto;
+    padding: 0.2rem 0.4rem;
+    border-radius: 0;
+
+    form {
+      flex-flow: row wrap;
+      align-items: center;
+      gap: 0 0.4rem;
+    }
+
+    fieldset {
+      flex: 1 1 24rem;
+    }
+
+    select {
+      flex: 1 1 9rem;
+      min-width: 0;
+    }
+
+    .row {
+      display: contents;
+    }
+
+    p {
+      flex-basis: 100%;
+      order: -1;
+    }
   }
+
   p {
     flex: 1;
     line-height: 1.3;

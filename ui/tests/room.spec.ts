@@ -1,0 +1,103 @@
+/** How much room the stage, the logs and the panel have, and who can change that. */
+import type { Locator } from "@playwright/test";
+import { expect, test, type Playground } from "./playground";
+
+const boxOf = async (part: Locator) => (await part.boundingBox())!;
+const picture = ({ stage }: Playground) => stage.getByRole("group", { name: "Cluster" });
+
+for (const viewport of [
+  { width: 1440, height: 790 },
+  { width: 1366, height: 650 },
+]) {
+  test(`five stores stand in a ring on half of a window ${viewport.width} wide`, async ({
+    playground,
+    page,
+  }) => {
+    await page.setViewportSize(viewport);
+    await playground.open();
+    await playground.elect();
+    await playground.run("put city Kyoto; put river Kamo", "ok");
+
+    const stage = await boxOf(picture(playground));
+    const sentence = await boxOf(playground.sentence);
+    const area = stage.width * (stage.height + sentence.height);
+    expect(area / (viewport.width * viewport.height)).toBeGreaterThan(0.47);
+
+    const stores = await playground.stage.getByRole("button", { name: /^S\d on the stage/ }).all();
+    const boxes = await Promise.all(stores.map(boxOf));
+    const [top, side, bottom] = boxes.map(({ y, height }) => y + height / 2);
+    expect(side - top).toBeGreaterThan(50);
+    expect(bottom - side).toBeGreaterThan(50);
+    expect(boxes[1].x - boxes[2].x).toBeGreaterThan(50);
+  });
+}
+
+for (const viewport of [
+  { width: 1366, height: 650 },
+  { width: 390, height: 664 },
+]) {
+  test(`neither the cluster nor a notice moves anything in a window ${viewport.width} wide`, async ({
+    playground,
+    page,
+  }) => {
+    await page.setViewportSize(viewport);
+    await playground.open();
+    await playground.elect();
+    const buttons = ["Tick", "Write", "New run", "Partition…", "Heal all", "Add store", "Legend"];
+    const parts = [
+      picture(playground),
+      ...buttons.map((name) => playground.button(name)),
+      ...(await page.getByRole("tab").all()),
+    ];
+    const before = await Promise.all(parts.map(boxOf));
+
+    await playground.run("split m", "ok");
+    for (let added = 0; added < 4; added++) await playground.button("Add store").click();
+    await playground.order("crash S2");
+    await playground.button("Start load").click();
+    await playground.button("Stop load").waitFor();
+    await page.evaluate(() => void (location.hash = "#run=broken"));
+    await expect(playground.notices.getByRole("alert")).toBeInViewport();
+    expect(await Promise.all(parts.map(boxOf))).toEqual(before);
+  });
+}
+
+test("the browser remembers the dividers, and one click resets them", async ({
+  playground,
+  page,
+}) => {
+  await playground.open();
+  const corner = async () => {
+    const { x, y } = await boxOf(playground.panel);
+    return { x: Math.round(x), y: Math.round(y) };
+  };
+  const usual = await corner();
+  const divider = await boxOf(page.getByRole("separator", { name: "Width of the stage" }));
+  await page.mouse.move(divider.x + 2, 200);
+  await page.mouse.down();
+  await page.mouse.move(divider.x + 2 - 144, 200, { steps: 3 });
+  await page.mouse.up();
+  await page.getByRole("separator", { name: "Height of the logs" }).press("ArrowDown");
+  const moved = { x: usual.x - 144, y: usual.y + 27 };
+  await expect.poll(corner).toEqual(moved);
+
+  await playground.button("Enlarge the panel").click();
+  await expect(playground.logs).toBeHidden();
+  const enlarged = await corner();
+  expect(enlarged.x).toBeLessThan(moved.x);
+  await page.reload();
+  await expect.poll(corner).toEqual(enlarged);
+  await playground.button("Enlarge the panel").click();
+  await expect.poll(corner).toEqual(moved);
+
+  await playground.button("Reset sizes").click();
+  await expect.poll(corner).toEqual(usual);
+});
+
+test("the first stop of the keyboard leads to the panel", async ({ playground, page }) => {
+  await page.goto("./");
+  await playground.button("Pause").waitFor();
+  for (const key of ["Tab", "Enter", "ArrowRight"]) await page.keyboard.press(key);
+  await expect(page.getByRole("tab", { name: "Details", selected: true })).toBeFocused();
+  await expect(playground.events).not.toBeAttached();
+});
