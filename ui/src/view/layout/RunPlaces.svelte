@@ -25,6 +25,13 @@
     void onScreen.runNumber;
     untrack(() => timelineWindow.reset());
   });
+  // An exported timeline has the charts' window, also if no chart is shown.
+  $effect.pre(() => {
+    if (!dialogs.share) return;
+    const { nowMicros, run } = onScreen;
+    const endMicros = run.events?.summary.endMicros ?? nowMicros;
+    untrack(() => timelineWindow.onTimeChange(nowMicros, endMicros, true));
+  });
   const branch = $derived(`${onScreen.runsBegun}/${onScreen.status?.branchId ?? 0}`);
   $effect(() => {
     void branch;

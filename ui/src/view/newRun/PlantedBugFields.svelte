@@ -18,7 +18,7 @@
 
 <details>
   <summary>{bugs.length > 0 ? tn(bugs.length, "Broken Raft: {count} bug", "Broken Raft: {count} bugs") : t("Broken Raft")}</summary>
-  <p class="muted">{t("Run the cluster with some of these mistakes, and see what the checks find. Those that change a rule of the paper are also under Rules, above the stage.")}</p>
+  <p class="muted">{t("Run the cluster with some of these mistakes, and see what the checks find. Those that change a rule of the paper are also in the tab Rules.")}</p>
   {#each bugGroups as group (group.title)}
     <fieldset>
       <legend>{group.title}</legend>

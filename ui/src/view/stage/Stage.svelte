@@ -162,6 +162,9 @@
     onSlide,
   }: Props = $props();
 
+  /** In a smaller circle, the number would cover the name. */
+  const tickCountRadiusMin = 22;
+
   const id = $props.id();
   const focus = $derived(stageFocus(pointsAt, named, trace));
 
@@ -439,7 +442,7 @@
   </div>
   <svg viewBox="0 0 {width} {height}" class="captions">
     <Overlay {curves} {placements} edge={layout.edge} />
-    <StoreCaptions {focus} {cluster} {regionId} {layout} {width} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} {owners} countsTicks={countsTicks && voterSets.length === 0} />
+    <StoreCaptions {focus} {cluster} {regionId} {layout} {width} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} {owners} countsTicks={countsTicks && voterSets.length === 0 && layout.radius >= tickCountRadiusMin} />
     <VoterSets sets={voterSets} positions={placements} edge={layout.edge} {width} top={changedRulesHeight} />
     {#if changedRules}<text class="changed-rules" x={width / 2} y="15">{changedRules}</text>{/if}
   </svg>

@@ -48,10 +48,10 @@
 <dialog bind:this={dialog} class:wide={isWide} aria-labelledby={id} oncancel={close} onclick={close} onclose={closed}>
   {#if open}
     <div class="box">
-      <header>
+      <div class="head">
         <h1 {id}>{title}</h1>
         <button class="btn icon" type="button" aria-label={t("Close")} onclick={() => (open = false)}><X aria-hidden="true" /></button>
-      </header>
+      </div>
       {@render children()}
     </div>
   {/if}
@@ -72,7 +72,7 @@
     padding: 1.1rem 1.25rem 1.35rem;
   }
 
-  header {
+  .head {
     display: flex;
     align-items: center;
     justify-content: space-between;
