@@ -18,6 +18,8 @@
 
   const hasLoad = $derived(countAllClients(chosenRun.config?.workloads ?? []) > 0);
   const needsHealing = $derived(activeFaults.list.some(canRepair));
+  /** Only students can start the stores that are down. */
+  const isBeyondRepair = $derived(activeFaults.list.length > 0 && !needsHealing);
   const healRefusal = $derived(refusalReason(heal(), onScreen.can));
   const partitionRefusal = $derived(refusalReason(partition(PartitionKind.SYMMETRIC, []), onScreen.can));
   const canAdd = $derived(onScreen.can(Capability.ADD_STORES) && chosenRun.cluster.stores.length < onScreen.storesMax);
@@ -58,7 +60,7 @@
     class="btn"
     class:needed={needsHealing}
     type="button"
-    disabled={healRefusal !== ""}
+    disabled={healRefusal !== "" || isBeyondRepair}
     title={healRefusal || t("Repair all faults, and restart the stores that are down")}
     onclick={() => void healAll()}
   >

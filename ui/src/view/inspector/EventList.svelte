@@ -67,11 +67,7 @@
     oldestSeq = newest[newest.length - 1]?.seq ?? 0;
     return newest;
   });
-  /** What the user looks for, at any time. */
-  let text = $state("");
-  /** The user chooses the types of events one by one. */
-  let choosing = $state(false);
-  const wanted = $derived(choosing ? text.trim().toLowerCase() : "");
+  const wanted = $derived(panels.isFilterOpen ? panels.eventSearch.trim().toLowerCase() : "");
   const found = $derived.by(() => {
     if (!wanted) return null;
     return eventList.before(Number.MAX_SAFE_INTEGER, onScreen.playing ? steppedMax : searchedMax).filter((event) => (eventSentence(event) + (event.context.failedElection ? describeFailedElection(event.context.failedElection) : "")).toLowerCase().includes(wanted));
@@ -134,7 +130,7 @@
       </span>
     </button>
     {#if selected && contributions.shows("details")}
-      <p class="button-row again">
+      <p class="button-row again" {@attach (links) => links.scrollIntoView({ block: "nearest" })}>
         {#if !onScreen.isInferred}<WhyLink about={sharedSelection.selected} />{/if}
         <button class="as-link" type="button" onclick={() => panels.inspect(sharedSelection.selected)}>{t("Show details")}</button>
         {#if onScreen.can(Capability.GO_BACK)}
@@ -159,7 +155,7 @@
     {#if !onScreen.isInferred}<div class="button-row chips" role="group" aria-label={t("Events shown")}>
       {@render toggle("radio", t("What matters"), groups === null, () => preferences.setEventGroups(null))}
       {@render toggle("radio", t("In detail"), isDetailed, () => preferences.setEventGroups(groupsInDetail))}
-      <button class="toggle" type="button" aria-expanded={choosing} onclick={() => (choosing = !choosing)}>{tc("the list of events", "Filter")}</button>
+      <button class="toggle" type="button" aria-expanded={panels.isFilterOpen} onclick={() => (panels.isFilterOpen = !panels.isFilterOpen)}>{tc("the list of events", "Filter")}</button>
     </div>{/if}
   </div>
   {#if contributions.activity.pauseConditions?.list.length}
@@ -172,8 +168,8 @@
       {/each}
     </ul>
   {/if}
-  {#if choosing}
-    <input class="field" type="search" aria-label={t("Search the events")} placeholder={t("Search")} bind:value={text} />
+  {#if panels.isFilterOpen}
+    <input class="field" type="search" aria-label={t("Search the events")} placeholder={t("Search")} bind:value={panels.eventSearch} />
     <div class="button-row chips types" role="group" aria-label={t("Types of events")}>
       {#each eventGroups as group (group)}
         {@render toggle("checkbox", groupLabels[group], groups?.has(group) ?? false, () => toggleGroup(group))}

@@ -51,7 +51,10 @@
     hidden={!tab}
     bind:this={content}
   >
-    {#if tab === "explanation"}<Explanation />{/if}
+    {#if panels.tabs.includes("explanation")}
+      <!-- It stays, because it chooses the election that the stage and the timeline show. -->
+      <div class="column" class:behind={tab !== "explanation"}><Explanation /></div>
+    {/if}
     {#if tab === "events"}<EventList />{/if}
     <LazyComponent wanted={tab === "details"} load={() => import("./DetailsTab.svelte")} />
     <LazyComponent onlyWhenWanted wanted={tab === "rules"} load={() => import("../rules/RulesPanel.svelte")} />
@@ -80,6 +83,10 @@
   :global(.sheets) .tabs {
     padding: 0 0 env(safe-area-inset-bottom);
     border-bottom: 0;
+  }
+
+  .behind {
+    display: none;
   }
 
   .tab-content {

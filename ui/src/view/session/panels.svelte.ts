@@ -19,6 +19,9 @@ class Panels {
   reference = $state<Reference | null>(null);
   /** The name of the rule that Rules is about to bring into view. */
   rule = $state("");
+  /** The filter of the events, which outlasts a look at another tab. */
+  isFilterOpen = $state(false);
+  eventSearch = $state("");
   areLogsOpen = $state(true);
   /** What a phone shows in the place of the stage. */
   sheet = $state<"logs" | "panel" | "notices" | null>(null);
@@ -48,6 +51,8 @@ class Panels {
   /** Called when the page has gone to another place. */
   reset(): void {
     this.#before = "events";
+    this.isFilterOpen = false;
+    this.eventSearch = "";
     this.select(contributions.activity.ownsRun ? preferences.tab : "events");
     // An enlarged panel takes the room of the logs, unless a card may speak of them.
     const { card } = contributions.activity;
