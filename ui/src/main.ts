@@ -33,7 +33,7 @@ async function startIn(tag: string): Promise<void> {
   target.dataset.started = "";
   const isLoaded = await language.loadFirst(tag);
   await start();
-  if (!isLoaded) notices.error(t("Your language could not be loaded. Reload the page to try again."));
+  if (!isLoaded) notices.error(() => t("Your language could not be loaded. Reload the page to try again."));
 }
 
 const chosen = chooseLanguage(address.search());

@@ -184,7 +184,7 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
   const known = new Map(places);
   /** How many actions each playground's run has. */
   const actions = new Map<string, number>();
-  const leftOver = { tone: "info", sentence: "From the previous place." } as const;
+  const leftOver = "From the previous place.";
   let used: unknown = null;
 
   for (let move = 0; move < moves; move++) {
@@ -249,7 +249,7 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
     expect(contributions.focus.panels !== null).toBe(isLesson);
     expect(current.parts).toEqual([current.activity]);
     if (current.activity !== used) {
-      expect(notices.all).not.toContain(leftOver);
+      expect(notices.all.map(({ sentence }) => sentence)).not.toContain(leftOver);
       expect([sharedSelection.selected.kind, dialogs.share]).toEqual(["none", false]);
     }
 
@@ -262,7 +262,7 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
       actions.set(tab.hash, before + 1);
     }
     used = current.activity;
-    notices.show(leftOver);
+    notices.inform(() => leftOver);
     sharedSelection.select({ kind: "store", id: 2 });
     dialogs.share = true;
   }

@@ -1,3 +1,3 @@
 export { fromCore, fromTest } from "./coreText";
-export { followLanguage } from "./followLanguage";
 export * from "./text";
+export * from "./wording";

@@ -60,7 +60,7 @@ async function checkTask(player: LessonPlayer, task: Task, signal: AbortSignal):
   let unusable = offers;
   const solves = async (attempt: readonly ScriptLine[]): Promise<boolean> => {
     if (!signal.aborted) await player.attempt(attempt);
-    unusable = unusable.filter((command) => player.parse(command).mistake);
+    unusable = unusable.filter((command) => player.parse(command).mistake?.() ?? "");
     return player.solved;
   };
   const sentences: string[] = [];
@@ -69,7 +69,7 @@ async function checkTask(player: LessonPlayer, task: Task, signal: AbortSignal):
     if (await solves(attempt)) sentences.push(t("The task is solved by wrong attempt {number}", { number: i + 1 }));
   if (!(await solves(solution))) sentences.push(describeUnsolved(solution));
   if (player.refusal) sentences.push(t("The solution breaks the rules: {refusal}", { refusal: player.refusal }));
-  sentences.push(...unusable.map((command) => player.parse(command).mistake));
+  sentences.push(...unusable.map((command) => player.parse(command).mistake?.() ?? ""));
   const failure = failures[player.taskAttempt?.failure ?? -1];
   const untrue = failure ? [{ line: failure.line, sentence: t("This also happens in the solution") }] : [];
   return [...sentences.map((sentence) => ({ line, sentence })), ...untrue];

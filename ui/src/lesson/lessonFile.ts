@@ -1,5 +1,5 @@
 /** Reads the files of a teacher. server/internal/lessons reads them in the same way, and its testdata/files.json tests both. */
-import { msg } from "../i18n";
+import { msg, WordedError } from "../i18n";
 import { describeProblem, FileProblem, tooLarge } from "../source/files/fileProblem";
 import { readSavedFile } from "../source/files/savedFile";
 import { decodeText } from "../source/files/savedText";
@@ -20,7 +20,8 @@ export async function readLessonFile(file: Blob, name: string): Promise<string> 
     if (text.includes("\0")) throw new FileProblem(msg("{file} has a zero byte, so it is damaged or mixes encodings: save it as UTF-8."));
     return text;
   } catch (error) {
-    throw error instanceof FileProblem ? new Error(describeProblem(name, error.problem)) : error;
+    if (!(error instanceof FileProblem)) throw error;
+    throw new WordedError(() => describeProblem(name, error.problem));
   }
 }
 

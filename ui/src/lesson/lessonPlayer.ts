@@ -3,7 +3,7 @@
  * how many pieces it is played.
  */
 import { create } from "@bufbuild/protobuf";
-import { fromCore, t } from "../i18n";
+import { fromCore, t, type Wording } from "../i18n";
 import { commandActions } from "../model/command/commandActions";
 import type { CommandLimits } from "../model/command/limits";
 import { limitsOf } from "../model/command/limitsOf";
@@ -188,9 +188,17 @@ export class LessonPlayer {
     this.#changed();
   }
 
-  /** Why the current task does not allow a command's actions, in a sentence; "" if it does. The caller then carries each out with act. */
-  admit(...actions: readonly Action[]): string {
-    return this.step.task ? taskRefusal(this.step.task.rules, actions, this.taskAttempt ? this.actions : 0, this.#limits) : "";
+  /**
+   * Why the current task does not allow a command's actions; null if it does. The caller then
+   * carries each out with act.
+   */
+  admit(...actions: readonly Action[]): Wording | null {
+    const { task } = this.step;
+    if (!task) return null;
+    const done = this.taskAttempt ? this.actions : 0;
+    const limits = this.#limits;
+    const refusal = (): string => taskRefusal(task.rules, actions, done, limits);
+    return refusal() ? refusal : null;
   }
 
   /** Carries out an action of the reader, and shows what comes of it. send: gives it to the cluster. */
@@ -217,13 +225,19 @@ export class LessonPlayer {
   }
 
   /** What a command would do now. mistake: why it would do nothing, in a sentence. */
-  parse(command: string): { readonly actions: readonly Action[]; readonly mistake: string } {
+  parse(command: string): { readonly actions: readonly Action[]; readonly mistake: Wording | null } {
     const { cluster } = this.#cluster.state;
     const limits = this.#limits;
     const parsed = parseCommand(command, limits);
     const actions = commandActions(parsed, cluster, limits.regionSelected);
-    if (parsed.kind === "invalid") return { actions, mistake: parsed.sentence };
-    return { actions, mistake: actions.length === 0 ? t('"{command}" does nothing in a lesson', { command }) : "" };
+    if (actions.length > 0) return { actions, mistake: null };
+    const mistake = (): string => {
+      // The parser words its result in the current language.
+      const worded = parseCommand(command, limits);
+      if (worded.kind === "invalid") return worded.sentence;
+      return t('"{command}" does nothing in a lesson', { command });
+    };
+    return { actions, mistake };
   }
 
   /** The cluster reports that a watch has ended. */
@@ -385,7 +399,7 @@ export class LessonPlayer {
 
   async #runCommand({ line, text }: ScriptLine): Promise<void> {
     const { actions, mistake } = this.parse(text);
-    if (mistake) this.#report(line, mistake);
+    if (mistake) this.#report(line, mistake());
     const refusal = this.#attempting && this.step.task ? taskRefusal(this.step.task.rules, actions, this.actions, this.#limits) : "";
     if (refusal) {
       this.refusal = refusal;

@@ -40,10 +40,11 @@ export class SlowReader {
 
   async #act(command: string): Promise<void> {
     const { actions, mistake } = this.player.parse(command);
-    if (mistake) throw new Error(mistake);
+    if (mistake) throw new Error(mistake());
     for (const action of actions) {
       const send = () => this.#core.send({ case: "act", value: { action } });
-      const refusal = this.player.admit(action) || (await this.player.act(action, send))?.failure;
+      const refusal =
+        this.player.admit(action)?.() || (await this.player.act(action, send))?.failure;
       if (refusal) throw new Error(refusal);
     }
   }

@@ -4,7 +4,7 @@ import wasmUrl from "../../../build/tools.wasm?url";
 import { RecordingSchema, type Recording } from "../../pb/sessionpb/v1/session_pb";
 import { compileModule } from "../simulation/loadWasm";
 import { withReason, type UnusedFiles } from "./unusedFiles";
-import { say, t, type Message } from "../../i18n";
+import { say, t, type Message, WordedError } from "../../i18n";
 import { resultOf } from "../workerJob";
 
 /** For the recordings, or for a range of bytes of one text. */
@@ -51,7 +51,7 @@ async function ask<Kind>(request: LogsRequest, signal: AbortSignal, onprogress?:
   const worker = new Worker(new URL("./logWorker.ts", import.meta.url), { type: "module", name: "raftplay logs" });
   worker.postMessage(request);
   return resultOf(worker, signal, t("the script that reads logs could not run"), (response: LogsResponse) => {
-    if (response.kind === "tooLarge") throw new RangeError(say(withReason(response.sentence)));
+    if (response.kind === "tooLarge") throw new WordedError(() => say(withReason(response.sentence)));
     if (response.kind === "failed") throw new Error(response.reason);
     if (response.kind !== "progress") return response as LogsResponse & { kind: Kind };
     onprogress?.(response.bytesRead);

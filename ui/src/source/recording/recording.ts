@@ -1,6 +1,6 @@
 /** Reads and writes recordings of live clusters, and plays one as a source without a server. */
 import { create, fromBinary, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
-import { msg, say, t } from "../../i18n";
+import { msg, say, t, WordedError } from "../../i18n";
 import { AnswerSchema, type Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
 import { PastSchema, type Past } from "../../pb/journalpb/v1/past_pb";
 import { ReportSchema, type Report } from "../../pb/ownraftpb/v1/ownraftpb_pb";
@@ -27,7 +27,7 @@ const answerValuesMax = 100_000;
 const reportValuesMax = 200_000;
 const pastValuesMax = 2_000_000;
 
-export class RecordingError extends Error {}
+export class RecordingError extends WordedError {}
 
 /** Returns a gzipped recording. */
 export async function encodeRecording(recording: MessageInitShape<typeof RecordingSchema>): Promise<Blob> {
@@ -43,16 +43,16 @@ export async function decodeRecording(file: Blob): Promise<Recording> {
 
 /** decodeRecording for a file that has been read. */
 export function parseRecording(name: string, { kind, problem, content }: SavedFile): Recording {
-  const damaged = new RecordingError(t("{file} is not a recording, or it is damaged. Choose a file that was saved with “Save recording”.", { file: name }));
-  if (problem) throw new RecordingError(describeProblem(name, problem));
+  const damaged = new RecordingError(() => t("{file} is not a recording, or it is damaged. Choose a file that was saved with “Save recording”.", { file: name }));
+  if (problem) throw new RecordingError(() => describeProblem(name, problem));
   if (kind !== "recording") throw damaged;
   let recording: Recording;
   try {
     const most = Math.min(Math.max(Math.floor(content.length / valueBytesMin), valuesMax), recordingLargeTimes * valuesMax);
-    if (countValues(content, RecordingSchema, most) > most) throw new RecordingError(tooLarge(t("{limit} values", { limit: most })));
+    if (countValues(content, RecordingSchema, most) > most) throw new RecordingError(() => tooLarge(t("{limit} values", { limit: most })));
     recording = fromBinary(RecordingSchema, content, { readUnknownFields: false });
     if (countValues(recording.answer, AnswerSchema, answerValuesMax) > answerValuesMax) {
-      throw new RecordingError(tooLarge(t("{limit} values in its answer", { limit: answerValuesMax })));
+      throw new RecordingError(() => tooLarge(t("{limit} values in its answer", { limit: answerValuesMax })));
     }
     answerOf(recording);
     if (countValues(recording.report, ReportSchema, reportValuesMax) > reportValuesMax) throw damaged;
@@ -70,9 +70,9 @@ const tooLarge = (amount: string): string => t("The recording is too large: it h
 
 function validateRecording(recording: Recording): void {
   const { hello, segments: segments, version } = recording;
-  if (!hello || segments.length === 0) throw new RecordingError(t("The recording is empty."));
+  if (!hello || segments.length === 0) throw new RecordingError(() => t("The recording is empty."));
   if (hello.protocolVersion > protocolVersion) {
-    throw new RecordingError(t("The recording was made with a newer version of raftplay ({version}), which this page cannot read.", { version }));
+    throw new RecordingError(() => t("The recording was made with a newer version of raftplay ({version}), which this page cannot read.", { version }));
   }
   let events = 0;
   const stores = new Set<bigint>();
@@ -87,11 +87,11 @@ function validateRecording(recording: Recording): void {
       [segment.keyframe?.messages.length ?? 0, messagesMax, msg("{limit} messages in flight")],
       [segment.keyframe?.operations.length ?? 0, operationsMax, msg("{limit} operations")],
     ] as const) {
-      if (count > most) throw new RecordingError(tooLarge(say({ ...what, values: { limit: most } })));
+      if (count > most) throw new RecordingError(() => tooLarge(say({ ...what, values: { limit: most } })));
     }
     let seq = segment.keyframe?.seq;
     const complete = seq !== undefined && segment.events.every((event) => event.seq === ++seq!);
-    if (!complete) throw new RecordingError(t("The recording is damaged: part {part} is incomplete.", { part: at + 1 }));
+    if (!complete) throw new RecordingError(() => t("The recording is damaged: part {part} is incomplete.", { part: at + 1 }));
   });
 }
 

@@ -1,6 +1,6 @@
 /** A share link is #run= followed by the run (seed, configuration and actions), deflated and in base64url. */
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
-import { t } from "../../i18n";
+import { t, WordedError, type Wording } from "../../i18n";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { readStream, TooLargeError } from "../files/readStream";
 import { joinSentences } from "../../model/words/format";
@@ -12,10 +12,10 @@ const packedBytesMax = 4 << 20;
 const runBytesMax = 128 << 20;
 const linkValuesMax = 1_500_000;
 
-export class ShareLinkError extends Error {
+export class ShareLinkError extends WordedError {
   /** Its fields say what is wrong and what to do about it, without what the page does instead. */
-  constructor(readonly problem: string, readonly advice = t("Ask for the complete link.")) {
-    super(joinSentences([t("{problem}, so the page starts the default run.", { problem }), advice]));
+  constructor(readonly problem: Wording, readonly advice: Wording = () => t("Ask for the complete link.")) {
+    super(() => joinSentences([t("{problem}, so the page starts the default run.", { problem: problem() }), advice()]));
   }
 }
 
@@ -43,16 +43,16 @@ export async function decodeShareLink(hash: string): Promise<Run | null> {
     ).catch(async (error: unknown) => (error instanceof TooLargeError ? Promise.reject(error) : (await import("./unpackStart")).unpackStart(packed, runBytesMax)));
     // A value takes at least one byte, so most links need no counting.
     if (bytes.length > linkValuesMax && (await import("./countValues")).countValues(bytes, RunSchema, linkValuesMax) > linkValuesMax) {
-      throw new ShareLinkError(t("The run in this link has more than the limit of 1,500,000 values"), t("Ask for a shorter run."));
+      throw new ShareLinkError(() => t("The run in this link has more than the limit of 1,500,000 values"), () => t("Ask for a shorter run."));
     }
     run = fromBinary(RunSchema, bytes);
   } catch (error) {
     if (error instanceof ShareLinkError) throw error;
-    if (!(error instanceof TooLargeError)) throw new ShareLinkError(t("The link is incomplete or damaged"));
-    throw new ShareLinkError(t("The run in this link is larger than the limit of {mebibytes} MiB", { mebibytes: runBytesMax >> 20 }), t("Ask for a shorter run."));
+    if (!(error instanceof TooLargeError)) throw new ShareLinkError(() => t("The link is incomplete or damaged"));
+    throw new ShareLinkError(() => t("The run in this link is larger than the limit of {mebibytes} MiB", { mebibytes: runBytesMax >> 20 }), () => t("Ask for a shorter run."));
   }
   if (!run.config || run.config.stores === 0) {
-    throw new ShareLinkError(t("The link contains no run"));
+    throw new ShareLinkError(() => t("The link contains no run"));
   }
   return run;
 }

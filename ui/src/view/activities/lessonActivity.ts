@@ -1,5 +1,5 @@
 /** A lesson, or the list of lessons, as an activity. A lesson has a simulation of its own, so that the run in the playground is kept. */
-import { t } from "../../i18n";
+import { t, WordedError, type Wording } from "../../i18n";
 import { canonicalName, decodeName, meantName, withoutExtension } from "../../lesson/lessonAddress";
 import { parseInline, plainText } from "../../lesson/richText";
 import { lessonRoute, type Route } from "../../model/navigation/route";
@@ -18,7 +18,7 @@ import { fetchLesson, firstMinute, learn, StepFocus, type LoadedLesson } from ".
 import LessonCard from "../learn/LessonCard.svelte";
 import LessonList from "../learn/LessonList.svelte";
 
-export async function findLesson(route: Route & { kind: "learn" }): Promise<Place | string> {
+export async function findLesson(route: Route & { kind: "learn" }): Promise<Place | Wording> {
   const standIn = route.file === undefined ? loadOpening(route.name) : undefined;
   // The first minute does not wait for the list.
   const listed = learn.loadCatalog(route.file === undefined ? route.name : "");
@@ -27,10 +27,11 @@ export async function findLesson(route: Route & { kind: "learn" }): Promise<Plac
   if (route.file !== undefined) {
     const files = (await findFiles(route.file)) ?? [];
     const file = files.find(isLessonFile);
-    if (!file) return filesGone();
+    if (!file) return filesGone;
     const { readImages, readLessonFile } = await import("../../lesson/lessonFile");
     const text = await readLessonFile(file, file.name).catch((error: Error) => error);
-    if (text instanceof Error) return text.message;
+    if (text instanceof WordedError) return text.wording;
+    if (text instanceof Error) return () => text.message;
     // The devices of a class get the file under its encoded name.
     const lesson = { name: canonicalName(withoutExtension(file.name)), text, file, images: await readImages(files) };
     return { route, activity: lessonActivity(route, lesson), arrived: () => void keepFiles(route.file) };
@@ -73,7 +74,7 @@ function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson |
         ? ({ component: FirstMinute, label, layout: "opening" } as const)
         : { component: LessonCard, label };
     },
-    admit: (actions) => learn.player?.admit(...actions) ?? "",
+    admit: (actions) => learn.player?.admit(...actions) ?? null,
     act: (action, send) => learn.player?.act(action, send) ?? send(),
     watchMet: (met) => learn.player?.watchMet(met),
     pick: (storeId) => learn.pick(storeId),

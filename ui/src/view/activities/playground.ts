@@ -3,7 +3,7 @@
  * elsewhere, and continue after a reload.
  */
 import { create } from "@bufbuild/protobuf";
-import { followLanguage, fromCore, msg, say, t, type Message } from "../../i18n";
+import { fromCore, msg, noWords, say, t, type Message, type Wording } from "../../i18n";
 import { joinSentences, toSentence } from "../../model/words/format";
 import { isUntouched, revisionRefusal } from "../../model/runs/revision";
 import { ownRun, teachersRun } from "../../model/navigation/route";
@@ -17,7 +17,7 @@ import { router, type Place } from "../navigation/router.svelte";
 import type { Activity } from "../session/activity";
 import { PauseConditions } from "../session/pauseConditions.svelte";
 import { contributions } from "../session/contributions.svelte";
-import { notices, type Notice } from "../session/notices.svelte";
+import { notices, type Notice, type NoticeInit } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
 import { runs } from "../session/runs";
@@ -62,7 +62,7 @@ class Playground implements Activity {
     else if (this.#sent && (this.viewer.state.status?.actions ?? 0) > this.#sent.actions.length) this.#greet(create(RunSchema), this.#sent);
     this.begun ??= this.#begin();
     this.#entered();
-    if (this.#waitingNotice) notices.show(this.#waitingNotice);
+    if (this.#waitingNotice) notices.showAgain(this.#waitingNotice);
     if (this.#played) playback.play();
     this.#played = false;
     signal.addEventListener("abort", () => {
@@ -108,8 +108,9 @@ class Playground implements Activity {
   async #begin(): Promise<void> {
     await this.#shown();
     const hello = onScreen.hello!;
-    const refusal = this.#sent && revisionRefusal(this.#sent.config!.revision, hello);
-    if (refusal) return this.#refuse(refusal);
+    const sent = this.#sent;
+    const refusal = sent ? () => revisionRefusal(sent.config!.revision, hello) : noWords;
+    if (refusal()) return this.#refuse(refusal);
     const { configDefault } = hello;
     const first = this.#sent ?? create(RunSchema, { config: configDefault });
     const atExit = (this.#atExit = takeSavedRun(this.link));
@@ -139,7 +140,7 @@ class Playground implements Activity {
   }
 
   /** Leaves a link that cannot be played, before anything is stored in its name. */
-  async #refuse(sentence: string): Promise<void> {
+  async #refuse(sentence: Wording): Promise<void> {
     await router.navigate(ownRun, { led: true });
     if (linked === this) keepLinked(null);
     await own.begun;
@@ -154,7 +155,7 @@ class Playground implements Activity {
     if (run !== first) notices.show(offer(continues, link ? msg("Open it as it was sent") : msg("Start a new run"), again, opened));
     else if (link && own.begun)
       notices.show(offer(msg("This is the run from the link."), msg("Restore the previous run"), () => router.navigate(ownRun), opened));
-    else if (link && opened) notices.inform(opened);
+    else if (link && opened()) notices.inform(opened);
   }
 
   /** Stores the run from now on. If the user's last tab was closed with a run in it, that one can be continued. */
@@ -166,7 +167,10 @@ class Playground implements Activity {
       if (notices.current || contributions.activity !== this) return false;
       const run = async (): Promise<void> => {
         if (await adopt()) runs.forgetRun();
-        else notices.error(t("That run cannot be continued here: another tab has it, or it is damaged."));
+        else
+          notices.error(() =>
+            t("That run cannot be continued here: another tab has it, or it is damaged."),
+          );
       };
       notices.show(offer(msg("The run from your last visit is still there."), msg("Continue it"), run));
       return true;
@@ -185,14 +189,17 @@ function keepLinked(playground: Playground | null): void {
 
 export const hasOwnActions = (): boolean => (own.viewer.state.status?.actions ?? 0) > 0;
 
-export async function findPlayground(link: string): Promise<Place | string> {
+export async function findPlayground(link: string): Promise<Place | Wording> {
   try {
     const activity = !link ? own : linked?.link === link ? linked : new Playground(link, await decodeShareLink(link));
     return { route: { kind: "playground", link }, activity, begun: () => activity.begun };
   } catch (error) {
     if (!(error instanceof ShareLinkError)) throw error;
-    if (contributions.activity.ownsRun) return joinSentences([toSentence(error.problem), t("Your current run continues."), error.advice]);
-    return contributions.activity.title || hasStoredRun("") ? joinSentences([toSentence(error.problem), error.advice]) : error.message;
+    const { problem, advice } = error;
+    const { ownsRun, title } = contributions.activity;
+    if (!ownsRun && !title && !hasStoredRun("")) return error.wording;
+    return () =>
+      joinSentences([toSentence(problem()), ownsRun && t("Your current run continues."), advice()]);
   }
 }
 
@@ -207,16 +214,11 @@ for (const link of ["", teachersRun.link].filter(hasStoredRun))
     .then((part) => part?.holdStore(link))
     .catch(() => {});
 
-/** A notice with a button. It may stay for long, so it follows the language. */
-function offer(sentence: Message, label: Message, run: () => unknown, more = ""): Notice {
-  const sayMore = followLanguage(more);
+/** A notice with a button. */
+function offer(sentence: Message, label: Message, run: () => unknown, more = noWords): NoticeInit {
   return {
     tone: "info",
-    get sentence() {
-      return joinSentences([say(sentence), sayMore()]);
-    },
-    get action() {
-      return { label: say(label), run };
-    },
+    sentence: () => joinSentences([say(sentence), more()]),
+    action: { label: () => say(label), run },
   };
 }

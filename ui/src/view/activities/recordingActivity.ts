@@ -1,5 +1,5 @@
 /** A recording as an activity, from its file or from logs. The file of a run leads to the playground. */
-import { fromCore, msg, t, tc, type Message } from "../../i18n";
+import { fromCore, msg, noWords, t, tc, WordedError, type Message, type Wording } from "../../i18n";
 import { withUnseenSimulation } from "../../lesson/unseenSimulation";
 import { joinSentences, showClockTimes, toSentence } from "../../model/words/format";
 import { applyPast } from "../../model/past/knownPast";
@@ -39,14 +39,17 @@ import RecordingBadge from "../recording/RecordingBadge.svelte";
 
 type Found = Pick<Opened, "clusters" | "unused" | "readRange">;
 
-export async function findRecording(route: Route & { kind: "recording" }, signal: AbortSignal): Promise<Place | string> {
+export async function findRecording(
+  route: Route & { kind: "recording" },
+  signal: AbortSignal,
+): Promise<Place | Wording> {
   if (route.file === "served") return findServed(signal);
   let { opened } = openedRecording;
   if (opened?.id !== route.file) {
     const files = await findFiles(route.file);
-    if (!files) return filesGone();
+    if (!files) return filesGone;
     const found = await read(files, signal);
-    if (typeof found === "string" || "route" in found) return found;
+    if (typeof found === "function" || "route" in found) return found;
     opened = { ...found, id: route.file, files, answers: found.clusters.map(answerOf) };
   }
   const cluster = Math.min(route.cluster, opened.clusters.length - 1);
@@ -59,61 +62,79 @@ export async function findRecording(route: Route & { kind: "recording" }, signal
 }
 
 /** The recording of `raftplay test --open` becomes a file like any other, so it outlasts its server. */
-async function findServed(signal: AbortSignal): Promise<Place | string> {
+async function findServed(signal: AbortSignal): Promise<Place | Wording> {
   const response = await fetch("api/recording", { signal }).catch(() => null);
-  if (!response?.ok) return t("No recording is served at this address. Drop the file that the test has saved on this page.");
+  if (!response?.ok)
+    return () =>
+      t(
+        "No recording is served at this address. Drop the file that the test has saved on this page.",
+      );
   const file = addFiles([new File([await response.blob()], "test.raftplay")]);
   return findRecording({ kind: "recording", file, cluster: 0 }, signal);
 }
 
-async function read(files: readonly File[], signal: AbortSignal): Promise<Found | Place | string> {
+async function read(files: readonly File[], signal: AbortSignal): Promise<Found | Place | Wording> {
   if (files.length !== 1 || files[0].name.includes("/")) return openLogs(files, signal);
   const { name } = files[0];
   const mayBeLog = !name.endsWith(".raftplay");
   const saved = await readSavedFile(files[0], mayBeLog ? ["run", "recording"] : ["run", "recording", "unknown"]);
   // Logs are read as far as possible, so the problem counts only if they are none.
-  if (saved.kind === "unknown" && mayBeLog) return openLogs(files, signal, saved.problem === binaryProblem ? null : saved.problem);
-  if (saved.kind === "backup") return t("{name} is a backup of a cluster's keys, which “raftplay ctl import” reads.", { name });
+  if (saved.kind === "unknown" && mayBeLog)
+    return openLogs(files, signal, saved.problem === binaryProblem ? null : saved.problem);
+  if (saved.kind === "backup")
+    return () =>
+      t("{name} is a backup of a cluster's keys, which “raftplay ctl import” reads.", { name });
   if (saved.kind === "run") return openRun(name, saved, signal);
   try {
     return { clusters: [parseRecording(name, saved)] };
   } catch (error) {
-    if (error instanceof RecordingError) return error.message;
+    if (error instanceof RecordingError) return error.wording;
     throw error;
   }
 }
 
-async function openRun(name: string, { problem, content }: SavedFile, signal: AbortSignal): Promise<Place | string> {
-  if (problem) return describeProblem(name, problem);
+async function openRun(
+  name: string,
+  { problem, content }: SavedFile,
+  signal: AbortSignal,
+): Promise<Place | Wording> {
+  if (problem) return () => describeProblem(name, problem);
   let text = "";
   try {
     text = runText(content);
     const run = parseRun(text);
-    if (!run.config) return t("{file} is not an exported run (it has no configuration).", { file: name });
+    if (!run.config)
+      return () => t("{file} is not an exported run (it has no configuration).", { file: name });
     const place = await findPlayground(router.playground.link);
-    return typeof place === "string"
+    return typeof place === "function"
       ? place
       : { ...place, arrived: () => void runs.reset(run, { restorePosition: true, keepPrevious: true }) };
   } catch (error) {
-    if (error instanceof FileProblem) return describeProblem(name, error.problem);
+    if (error instanceof FileProblem) return () => describeProblem(name, error.problem);
     const refusal = await refuseRevision(namedRevision(text), signal);
-    if (refusal) return refusal;
-    // Translators: {reason} comes from the browser or a library that reads JSON, and is in English.
-    return t("{file} is not an exported run ({reason}).", {
-      file: name,
-      reason: (error instanceof Error ? error.message : String(error)).slice(0, 200),
-    });
+    if (refusal()) return refusal;
+    return () =>
+      // Translators: {reason} comes from the browser or a library that reads JSON, and is in English.
+      t("{file} is not an exported run ({reason}).", {
+        file: name,
+        reason: (error instanceof Error ? error.message : String(error)).slice(0, 200),
+      });
   }
 }
 
 /** A newer raftplay may write fields that this one cannot read. The page may show no simulation, so another core is asked. */
-async function refuseRevision(revision: number, signal: AbortSignal): Promise<string> {
-  if (revision === revision02) return "";
-  return withUnseenSimulation(({ state }) => Promise.resolve(revisionRefusal(revision, state.hello)), signal);
+async function refuseRevision(revision: number, signal: AbortSignal): Promise<Wording> {
+  if (revision === revision02) return noWords;
+  const hello = await withUnseenSimulation(({ state }) => Promise.resolve(state.hello), signal);
+  return () => revisionRefusal(revision, hello);
 }
 
-async function openLogs(files: readonly File[], signal: AbortSignal, problem: Message | null = null): Promise<Found | string> {
-  if (signal.aborted) return "";
+async function openLogs(
+  files: readonly File[],
+  signal: AbortSignal,
+  problem: Message | null = null,
+): Promise<Found | Wording> {
+  if (signal.aborted) return noWords;
   // The dialog shows the progress of files that were dropped on the page, unless they are read at once.
   const wasOpen = dialogs.files;
   const slow = setTimeout(() => (dialogs.files = true), 400);
@@ -129,24 +150,46 @@ async function openLogs(files: readonly File[], signal: AbortSignal, problem: Me
   try {
     result = await readLogs(files, (share) => (openedRecording.reading = share), signal);
   } catch (error) {
-    if (error instanceof RangeError) return error.message;
-    if (problem) return describeProblem(files[0].name, problem);
-    return t("The logs could not be read ({reason}). Try again.", { reason: error instanceof Error ? error.message : String(error) });
+    if (error instanceof WordedError) return error.wording;
+    if (problem) return () => describeProblem(files[0].name, problem);
+    return () =>
+      t("The logs could not be read ({reason}). Try again.", {
+        reason: error instanceof Error ? error.message : String(error),
+      });
   } finally {
     if (!signal.aborted) end();
   }
   const { recordings, plain, ignored, failures, hasLines, unsupported } = result;
-  const unused = describeUnused(result);
   if (recordings.length > 0)
-    return { clusters: recordings, unused: { ignored, failures }, readRange: (...range) => readRange(files, plain, ...range) };
-  if (hasLines) return t("These logs have no line that shows a member or a leader. Add logs from before the change.");
-  if (unsupported) return toSentence(fromCore(unsupported));
+    return {
+      clusters: recordings,
+      unused: { ignored, failures },
+      readRange: (...range) => readRange(files, plain, ...range),
+    };
+  if (hasLines)
+    return () =>
+      t(
+        "These logs have no line that shows a member or a leader. Add logs from before the change.",
+      );
+  if (unsupported) return () => toSentence(fromCore(unsupported));
   const { name } = files[0];
-  if (name === pastedName && files.length === 1) return t("There are no lines of etcd or TiKV in the text that you pasted.");
+  if (name === pastedName && files.length === 1)
+    return () => t("There are no lines of etcd or TiKV in the text that you pasted.");
   // Of a single file, more is known than that it has no lines.
   const isSingle = files.length === 1 && failures.length === 0 && ignored.length <= 1;
-  if (isSingle) return describeProblem(name, problem ?? msg("{file} is neither a recording nor a log of etcd or TiKV."));
-  return joinSentences([unused.problems, unused.ignored]) || t("There are no lines of etcd or TiKV in {files}.", { files: titleOf(files) });
+  if (isSingle)
+    return () =>
+      describeProblem(
+        name,
+        problem ?? msg("{file} is neither a recording nor a log of etcd or TiKV."),
+      );
+  return () => {
+    const unused = describeUnused({ ignored, failures });
+    return (
+      joinSentences([unused.problems, unused.ignored]) ||
+      t("There are no lines of etcd or TiKV in {files}.", { files: titleOf(files) })
+    );
+  };
 }
 
 /** Names a folder instead of its files. */
@@ -220,8 +263,9 @@ function recordingActivity(opened: Opened, recording: Recording): Activity {
       }
       void keepFiles(opened.id);
       source.start();
-      const problems = opened.unused && describeUnused(opened.unused).problems;
-      if (problems) notices.inform(problems);
+      const { unused } = opened;
+      const problems = unused ? () => describeUnused(unused).problems : noWords;
+      if (problems()) notices.inform(problems);
       if (!isFromLogs) return;
       // Such logs do not list their entries, and the answer needs the room.
       panels.areLogsOpen = false;

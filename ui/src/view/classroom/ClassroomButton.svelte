@@ -1,6 +1,6 @@
 <!-- The way into a class. If the server has no classes, the list of lessons has the button, which says how to get them. Everything else is loaded when it is needed. -->
 <script lang="ts" module>
-  import { t } from "../../i18n";
+  import { noWords, t, type Wording } from "../../i18n";
   import { loadAdvice } from "../../source/staticSite";
   import { extensions } from "../session/extensions";
   import { notices } from "../session/notices.svelte";
@@ -8,13 +8,13 @@
   let classroom = $state.raw<typeof import("./ClassView.svelte").classroom | null>(null);
 
   /** Joins the class with a code, or returns to that of this tab. asks: otherwise it offers to join one. Resolves with a sentence if it fails. */
-  export async function enterClass(code: string, asks = true): Promise<string> {
+  export async function enterClass(code: string, asks = true): Promise<Wording> {
     const part = await import("./ClassView.svelte").catch(() => null);
-    if (!part) return joinSentences([t("The classroom could not be loaded."), loadAdvice()]);
+    if (!part) return () => joinSentences([t("The classroom could not be loaded."), loadAdvice()]);
     if (!classroom) extensions.use({ badge: part.default, notice: part.ClassNotices });
     classroom = part.classroom;
     classroom.enter(code, asks);
-    return "";
+    return noWords;
   }
 </script>
 
@@ -37,11 +37,15 @@
 
   async function open(asks: boolean): Promise<void> {
     const sentence = await enterClass("", asks);
-    if (sentence) notices.error(sentence);
+    if (sentence()) notices.error(sentence);
+  }
+
+  function explain(): void {
+    notices.inform(() => t("In a class, students follow your page and vote on their own phones. To teach one, start the server with “raftplay serve --classroom”, and press Classroom."));
   }
 </script>
 
 {#if allowed && !classroom?.role}<button class="btn" type="button" aria-haspopup="dialog" onclick={() => open(true)}>{t("Classroom")}</button>{/if}
 {#if explains}
-  <button class="btn" type="button" onclick={() => notices.inform(t("In a class, students follow your page and vote on their own phones. To teach one, start the server with “raftplay serve --classroom”, and press Classroom."))}>{t("Classroom")}</button>
+  <button class="btn" type="button" onclick={explain}>{t("Classroom")}</button>
 {/if}

@@ -73,7 +73,7 @@ class ByHand {
     const own = await this.#waitForAnswer(request, runNumber);
     if (onScreen.runNumber !== runNumber) return;
     if (!own) {
-      notices.inform(t("{voter} does not answer: it has heard from a leader recently, has just restarted, or knows a newer term.", { voter }));
+      notices.inform(() => t("{voter} does not answer: it has heard from a leader recently, has just restarted, or knows a newer term.", { voter }));
       return;
     }
     // If the class cannot decide, the store does.

@@ -70,9 +70,7 @@ class Device {
           return onScreen.cluster.stores.length === 0 ? "alone" : undefined;
         },
       },
-      get holds() {
-        return t("This device is part of your class’s cluster. To go elsewhere, leave the class.");
-      },
+      holds: () => t("This device is part of your class’s cluster. To go elsewhere, leave the class."),
       enter: (signal) => {
         this.#store = store;
         this.status = noStore;

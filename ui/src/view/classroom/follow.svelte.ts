@@ -56,16 +56,17 @@ class Following {
   start(): void {
     $effect(() => {
       if (!classroom.follows) return;
-      const holds = classroom.rules.locked && classroom.shown ? t("Your teacher keeps everybody together at the moment.") : "";
+      const whyHeld = (): string => t("Your teacher keeps everybody together at the moment.");
+      const holds = classroom.rules.locked && classroom.shown ? whyHeld : undefined;
       const userMoved = () => void (classroom.away = classroom.shown !== null);
       const admit = () => {
         if (!holds && contributions.activity.ownsRun) userMoved();
-        return holds;
+        return holds ?? null;
       };
       const remove = extensions.use({ follows: true, holds, userMoved, admit });
       return () => {
         remove();
-        notices.dismiss(notices.all.find(({ sentence }) => sentence === holds));
+        notices.dismiss(notices.all.find(({ sentence }) => sentence === whyHeld()));
       };
     });
     $effect(() => {
@@ -243,8 +244,8 @@ class Following {
     if (signal.aborted) return;
     await runs.reset(run, { restorePosition: true });
     if (!isFirst || signal.aborted || !hasOwnActions()) return;
-    const action = { label: t("Restore your own"), run: () => void router.navigate(ownRun) };
-    notices.inform(t("This is your teacher’s run."), action);
+    const action = { label: () => t("Restore your own"), run: () => void router.navigate(ownRun) };
+    notices.inform(() => t("This is your teacher’s run."), action);
   }
 
   /** While the teacher plays, this page plays too, and is only corrected. */

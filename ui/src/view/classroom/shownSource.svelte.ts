@@ -164,7 +164,7 @@ async function openSharedFile(id: string, name: string, isLesson: boolean): Prom
   if (!classroom.follows || classroom.shown?.file !== id) return;
   if (!body) {
     const again = () => void openSharedFile(id, name, isLesson);
-    notices.error(t("What your teacher shows has not arrived."), { label: t("Try again"), run: again });
+    notices.error(() => t("What your teacher shows has not arrived."), { label: () => t("Try again"), run: again });
     return;
   }
   const file = addFiles([new File([body], name)], id);
@@ -204,5 +204,5 @@ export async function goToInstant({ micros, past }: Position): Promise<void> {
   if (signal.aborted || router.route.kind !== "class") return;
   instantSeq = onScreen.knownEvents?.seqAt(micros) ?? 0;
   if (instantSeq > 0) playback.seekTime(micros);
-  else notices.inform(t("Your teacher shows an earlier moment, before this device joined."));
+  else notices.inform(() => t("Your teacher shows an earlier moment, before this device joined."));
 }

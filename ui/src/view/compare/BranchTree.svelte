@@ -77,7 +77,10 @@
 
   function remove({ id, name }: ListedBranch): void {
     runs.labelBranch(id, { deleted: true });
-    notices.inform(t('The branch "{name}" was deleted.', { name }), { label: t("Restore it"), run: () => runs.labelBranch(id, { deleted: false }) });
+    notices.inform(() => t('The branch "{name}" was deleted.', { name }), {
+      label: () => t("Restore it"),
+      run: () => runs.labelBranch(id, { deleted: false }),
+    });
     void focusBranch(0);
   }
 </script>

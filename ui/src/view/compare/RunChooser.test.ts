@@ -245,7 +245,9 @@ test("a command adds a store only to the run that lacks it", async () => {
 
 test("nothing of a command is done if only one of its actions is allowed", async () => {
   await goTo("To both runs");
-  const remove = extensions.use({ admit: (actions) => (actions.length === 1 ? "" : "Not now.") });
+  const remove = extensions.use({
+    admit: (actions) => (actions.length === 1 ? null : () => "Not now."),
+  });
   await send("add S6");
   remove();
   expect(textOf()).toContain("Not now.");

@@ -85,7 +85,8 @@ export class Comparison implements OtherRun {
       if (turn !== this.#turn) return;
       this.state = viewer.state;
       if (viewer.lastCondition.kind !== "failed") return;
-      notices.error(joinSentences([t("The other run has ended."), say(viewer.lastCondition.sentence)]));
+      const { sentence } = viewer.lastCondition;
+      notices.error(() => joinSentences([t("The other run has ended."), say(sentence)]));
       this.#stop();
     };
     // The user has gone elsewhere. The other run is still there afterwards, as a branch.
@@ -190,8 +191,8 @@ export class Comparison implements OtherRun {
   #offer(run: Run): void {
     notices.show({
       tone: "info",
-      sentence: t("The other run has its own settings and its own past, so it is not kept as a branch."),
-      action: { label: t("Open the other run"), run: () => void this.#openInstead(run) },
+      sentence: () => t("The other run has its own settings and its own past, so it is not kept as a branch."),
+      action: { label: () => t("Open the other run"), run: () => void this.#openInstead(run) },
       waits: true,
     });
   }
@@ -234,10 +235,10 @@ export class Comparison implements OtherRun {
     if (own?.branches === undefined) return runs.reset(run, options);
     const { branches } = own;
     if (branches === null) {
-      const sentence = t("The branches could not be repeated, so only the previous run has them.");
+      const sentence = () => t("The branches could not be repeated, so only the previous run has them.");
       return runs.reset(run, { ...options, sentence });
     }
-    const sentence = t("All branches were repeated with the other run’s rules and settings.");
+    const sentence = () => t("All branches were repeated with the other run’s rules and settings.");
     await runs.reset(own.run, { ...options, branches, sentence });
     if (signal.aborted) return;
     await this.withRun(run, run.config!);

@@ -13,6 +13,6 @@ export async function openComparison(): Promise<Comparison | null> {
   if (signal.aborted) return null;
   if (part)
     part.comparison.views = { beside: part.default, chooser: part.RunChooser, headline: part.Difference, notice: part.UnsavedNotice };
-  else notices.error(joinSentences([t("The comparison could not be loaded."), loadAdvice()]));
+  else notices.error(() => joinSentences([t("The comparison could not be loaded."), loadAdvice()]));
   return part?.comparison ?? null;
 }

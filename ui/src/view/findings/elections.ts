@@ -60,7 +60,7 @@ export async function playElection({ evidence, seq, timeMicros, withoutLeaderMic
 /** Opens a simulated cluster shortly before the same fault. */
 export async function simulateChange(change: Change): Promise<void> {
   const logged = { raft: onScreen.config?.raft, stores: onScreen.cluster.stores.length };
-  const names = onScreen.cluster.stores.map((s) => t("S{id} is {member}", { id: s.id, member: storeName(s.id) }));
+  const members = onScreen.cluster.stores.map(({ id }) => ({ id, member: storeName(id) }));
   await router.navigate(router.playground);
   const { signal } = onScreen;
   const { activity } = contributions;
@@ -69,12 +69,18 @@ export async function simulateChange(change: Change): Promise<void> {
   const { configDefault, limits } = onScreen.hello;
   const run = configDefault && limits && incidentRun(change, configDefault, logged, limits.storesMax);
   if (!run) {
-    notices.error(t("The simulation cannot show this: the logs do not tell the cause, or the cluster is too large."));
+    notices.error(() =>
+      t(
+        "The simulation cannot show this: the logs do not tell the cause, or the cluster is too large.",
+      ),
+    );
     return;
   }
-  const sentence = t(
-    "This simulated cluster is about to lose its leader for the same reason: {names}. Press Play to see it. Then open “seed”, and try the same run with pre-vote, longer timeouts or more stores.",
-    { names: joinFacts(names) },
-  );
+  const names = () => members.map(({ id, member }) => t("S{id} is {member}", { id, member }));
+  const sentence = () =>
+    t(
+      "This simulated cluster is about to lose its leader for the same reason: {names}. Press Play to see it. Then open “seed”, and try the same run with pre-vote, longer timeouts or more stores.",
+      { names: joinFacts(names()) },
+    );
   await runs.reset(run, { restorePosition: true, keepPrevious: true, sentence });
 }

@@ -29,10 +29,11 @@ export async function startRun(analysis: Analysis, { settings, firstStoreId, pla
   const config = settings ?? hello?.configDefault;
   if (!config) return;
   const term = Math.max(...analysis.stores.map(({ log }) => log.at(-1) ?? 0));
-  const sentence = joinSentences([
-    t("The stores start with your logs, in term {term}, and with nothing committed.", { term }),
-    analysis.renamed && t("On the stage, the servers are called S1, S2 and so on, from the top."),
-  ]);
+  const sentence = () =>
+    joinSentences([
+      t("The stores start with your logs, in term {term}, and with nothing committed.", { term }),
+      analysis.renamed && t("On the stage, the servers are called S1, S2 and so on, from the top."),
+    ]);
   await runs.reset(create(RunSchema, { config: withGivenLogs(config, analysis) }), { keepPrevious: true, sentence });
   if (signal.aborted || onScreen.runNumber === runNumber) return;
   // The logs are what the user has come for, also on a phone.

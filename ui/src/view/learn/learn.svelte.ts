@@ -195,7 +195,7 @@ class Learn {
     if (!this.player || this.#lacksCluster) return;
     if (command === waitCommand) return playback.play();
     const { actions, mistake } = this.player.parse(command);
-    if (mistake) notices.refuse(toSentence(mistake));
+    if (mistake) notices.refuse(() => toSentence(mistake()));
     await commands.actAsNeeded(() => actions);
   }
 

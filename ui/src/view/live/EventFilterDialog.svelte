@@ -60,7 +60,8 @@
     error = validationError(filter);
     if (error) return;
     applying = true;
-    error = await liveConnection.setEventFilter(filter);
+    const refusal = await liveConnection.setEventFilter(filter);
+    error = refusal?.() ?? "";
     applying = false;
     if (!error) liveConnection.filterDialogOpen = false;
   }

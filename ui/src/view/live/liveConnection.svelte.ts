@@ -1,5 +1,5 @@
 /** The state of the connection to a live cluster, beside the cluster itself. */
-import { t, locale } from "../../i18n";
+import { t, locale, type Wording } from "../../i18n";
 import { formatAge, formatCount } from "../../model/words/format";
 import type { Cluster } from "../../model/state/state";
 import { Capability, type Hello, type LiveStatus, type MetricsPoint, type Recording } from "../../pb/sessionpb/v1/session_pb";
@@ -10,7 +10,7 @@ import type { Viewer } from "../../source/source";
 import { router } from "../navigation/router.svelte";
 import { shownPast } from "../past/shownPast.svelte";
 import { announcer } from "../session/announcer.svelte";
-import { notices, type Notice } from "../session/notices.svelte";
+import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { runs } from "../session/runs";
 import { showRegion } from "../session/showRegion";
@@ -112,17 +112,17 @@ class LiveConnection {
   }
 
   /** Changes the event filter. Returns an error sentence if the server refuses; the filter then stays as it is. */
-  async setEventFilter(eventFilter: LiveEventFilter): Promise<string> {
+  async setEventFilter(eventFilter: LiveEventFilter): Promise<Wording | null> {
     const live = this.#live;
-    if (!live) return t("This page shows no live cluster.");
+    if (!live) return () => t("This page shows no live cluster.");
     const refusal = await live.setEventFilter(filterToProto(eventFilter));
-    if (refusal) return describeRefusal(refusal);
-    if (live !== this.#live) return "";
+    if (refusal) return () => describeRefusal(refusal);
+    if (live !== this.#live) return null;
     this.eventFilter = eventFilter;
     // Show a region that the filter includes; others would not change any more.
     if (eventFilter.regions && !eventFilter.regions.includes(onScreen.regionId)) showRegion(eventFilter.regions[0]);
     announcer.announce(t("Showing {events}.", { events: describeLiveFilter(eventFilter) }));
-    return "";
+    return null;
   }
 
   /** Removes the filter, and reports an error as a notice. */
@@ -153,7 +153,7 @@ class LiveConnection {
     const moment = await live?.startRecording();
     if (live !== this.#live) return;
     if (!moment) {
-      notices.error(t("The cluster did not send its current state, so the recording was not started. Try again."));
+      notices.error(() => t("The cluster did not send its current state, so the recording was not started. Try again."));
       return;
     }
     this.recordingStart = { moment, when: new Date().toLocaleTimeString(locale()) };
@@ -187,29 +187,19 @@ class LiveConnection {
     shownPast.endReplay();
     this.recordingStart = null;
     runs.forgetRun();
-    const notice: Notice = {
-      tone: "info",
-      get sentence() {
-        return t("This is a new cluster. The events and charts of the one before are no longer shown.");
-      },
-    };
-    notices.show(notice);
+    const notice = notices.inform(() => t("This is a new cluster. The events and charts of the one before are no longer shown."));
     announcer.announce(notice.sentence, 3);
   }
 
   #onReconnect(): void {
     const lostMicros = (performance.now() - this.#lostMillis) * 1000;
     const hasHistory = Boolean(shownPast.known);
-    const notice: Notice = {
-      tone: "info",
-      get sentence() {
+    const notice = notices.inform(() => {
         const duration = formatAge(lostMicros);
         return hasHistory
           ? t("Connected again after {duration}.", { duration })
           : t("Connected again. Events from the {duration} in between are missing.", { duration });
-      },
-    };
-    notices.show(notice);
+      });
     announcer.announce(notice.sentence);
     setTimeout(() => notices.dismiss(notice), noticeMillis);
   }
@@ -227,10 +217,10 @@ class LiveConnection {
 function reportViolation(event: SecurityPolicyViolationEvent): void {
   if (event.effectiveDirective !== "connect-src") return;
   const { origin, host } = new URL(event.blockedURI);
-  const sentence = t("This page is not allowed to connect to {host}. To allow it, start this page's server with --allow-connect {origin}.", { host, origin });
-  if (notices.all.some((notice) => notice.sentence === sentence)) return;
+  const sentence = () => t("This page is not allowed to connect to {host}. To allow it, start this page's server with --allow-connect {origin}.", { host, origin });
+  if (notices.all.some((notice) => notice.sentence === sentence())) return;
   notices.error(sentence);
-  announcer.announce(sentence, 3);
+  announcer.announce(sentence(), 3);
 }
 
 export function downloadRecording(blob: Blob): void {

@@ -21,5 +21,5 @@ export async function openGiven(given: string | readonly Dropped[], signal: Abor
   const files = typeof given === "string" ? [pastedFile(given)] : await droppedFiles(given);
   if (signal.aborted) return;
   if (files.length > 0) await openFiles(files);
-  else notices.error(t("That folder has no files."));
+  else notices.error(() => t("That folder has no files."));
 }

@@ -1,6 +1,6 @@
 /** Takes the page from one place to another. The old one stays until the new one has loaded, and if that fails. */
 import { untrack } from "svelte";
-import { t } from "../../i18n";
+import { t, type Wording } from "../../i18n";
 import { fileOf, formatRoute, ownRun, parseInside, parseRoute, withInside, type Route } from "../../model/navigation/route";
 import { coreDownload } from "../../source/simulation/coreDownload";
 import { loadAdvice } from "../../source/staticSite";
@@ -21,8 +21,11 @@ export interface Place {
   readonly begun?: () => Promise<void> | undefined;
 }
 
-/** Loads a place and starts nothing. A sentence says why there is none, and "" says nothing. signal: the user has moved on. */
-export type FindPlace = (route: Route, signal: AbortSignal) => Promise<Place | string>;
+/**
+ * Loads a place and starts nothing. A sentence says why there is none, unless it is `noWords`.
+ * signal: the user has moved on.
+ */
+export type FindPlace = (route: Route, signal: AbortSignal) => Promise<Place | Wording>;
 
 interface Options {
   /** It is not the user who moves: nothing holds the page, and its history gets no entry. */
@@ -35,6 +38,9 @@ interface Options {
 
 /** A lesson opens stores by itself, so its address names none. */
 const hashOf = (route: Route, inside: number): string => withInside(formatRoute(route), route.kind === "learn" ? 0 : inside);
+
+const notLoaded: Wording = () =>
+  t("A part of the page could not be loaded. {advice}", { advice: loadAdvice() });
 
 class Router {
   route = $state.raw<Route>(ownRun);
@@ -77,7 +83,7 @@ class Router {
   /** Resolves with the sentence that says why the page has stayed, if there is one. */
   async navigate(route: Route, options: Options = {}): Promise<string> {
     if (options.led) return this.#go(route, options, "replace");
-    if (extensions.isHeld()) return contributions.of("holds")!;
+    if (extensions.isHeld()) return contributions.of("holds")!();
     // The first minute of a first visit had no address so far.
     if (this.hasPlace && this.target === this.route) this.stay();
     // A reload leads to the new place from now on. Files get their entry once they have turned out to be a place.
@@ -107,15 +113,14 @@ class Router {
     this.#loading.abort();
     const { signal } = (this.#loading = new AbortController());
     this.target = { ...route };
-    const place = await this.#find(route, signal).catch(() =>
-      t("A part of the page could not be loaded. {advice}", { advice: loadAdvice() }),
-    );
+    const place = await this.#find(route, signal).catch(() => notLoaded);
     if (signal.aborted) return "";
-    if (typeof place === "string") {
+    if (typeof place === "function") {
       if (this.hasPlace) this.stay();
       else await this.#go(ownRun, { led: true }, "replace");
-      if (place && !quiet) notices.error(place);
-      return place;
+      const sentence = place();
+      if (sentence && !quiet) notices.error(place);
+      return sentence;
     }
     if (!led) extensions.handler("userMoved")?.();
     if (how) address.set(hashOf(place.route, inside), how);

@@ -10,14 +10,14 @@ const { commands } = await import("../session/commands");
 const { notices } = await import("../session/notices.svelte");
 
 test("errors outlast actions and later notices, and a slide shows each in turn", async () => {
-  notices.error("First error.");
-  notices.error("Second error.");
+  notices.error(() => "First error.");
+  notices.error(() => "Second error.");
   for (const storeId of [77, 78]) await commands.act(crashStore(storeId));
   expect(notices.all).toHaveLength(3);
   await commands.act(crashStore(1));
   presenting.enter();
   await settle();
-  notices.inform("News.");
+  notices.inform(() => "News.");
   for (const sentence of ["Second error.", "First error.", "News."]) {
     await settle();
     expect(textOf(document.querySelector(".slide h1")!)).toBe(sentence);

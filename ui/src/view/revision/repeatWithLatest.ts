@@ -1,5 +1,5 @@
 /** Repeats a run of an older revision with the latest one. It opens as a link does, so the original stays where it is. */
-import { followLanguage, t } from "../../i18n";
+import { t } from "../../i18n";
 import { withUnseenSimulation } from "../../lesson/unseenSimulation";
 import { joinSentences } from "../../model/words/format";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
@@ -20,7 +20,7 @@ export async function repeatWithLatest(): Promise<void> {
     .catch(() => "");
   if (signal.aborted) return;
   if (!link)
-    return void notices.error(
+    return void notices.error(() =>
       t("The run cannot be repeated here. Save it as a file, for “raftplay sim run --revision latest --actions FILE”."),
     );
 
@@ -28,14 +28,14 @@ export async function repeatWithLatest(): Promise<void> {
   const repeating = onScreen.signal;
   await contributions.activity.begun;
   if (refusal || repeating.aborted || notices.current?.tone === "bad") return;
-  const skipped = followLanguage(runs.skipped);
+  const { skipped } = runs;
   notices.show({
     tone: "info",
-    get sentence() {
-      return joinSentences([t("This run repeats the same actions with today’s store."), skipped()]);
-    },
-    get action() {
-      return { label: t("Back to the original run"), run: () => void router.navigate(original) };
+    sentence: () =>
+      joinSentences([t("This run repeats the same actions with today’s store."), skipped()]),
+    action: {
+      label: () => t("Back to the original run"),
+      run: () => void router.navigate(original),
     },
   });
 }

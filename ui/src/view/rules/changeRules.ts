@@ -1,5 +1,5 @@
 /** Repeats the playground's run under other rules. A rule holds for a whole run, so that the run's link says all there is to say. */
-import { t } from "../../i18n";
+import { t, type Wording } from "../../i18n";
 import { paperOptions } from "../../model/state/paperSettings";
 import { changesARule } from "../../model/decisions/ruleId";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
@@ -34,9 +34,10 @@ async function changeRuleNow(change: Bug, isOn: boolean): Promise<string> {
   const adds = isOn && change !== Bug.UNSPECIFIED;
   const isMeant = (bug: Bug): boolean => (change === Bug.UNSPECIFIED ? changesARule(bug) : bug === change);
   if (chosenRun.configs.every((config) => config?.bugs.some(isMeant) === adds)) return t("Nothing has changed: it was already so.");
-  const sentence = adds
-    ? t("The run was repeated from its start with the changed rule, and with the same actions.")
-    : t("The run was repeated from its start with the rule intact, and with the same actions.");
+  const sentence = () =>
+    adds
+      ? t("The run was repeated from its start with the changed rule, and with the same actions.")
+      : t("The run was repeated from its start with the rule intact, and with the same actions.");
   await repeatWith((config) => {
     config.bugs = config.bugs.filter((bug) => !isMeant(bug));
     if (adds) config.bugs.push(change);
@@ -45,22 +46,30 @@ async function changeRuleNow(change: Bug, isOn: boolean): Promise<string> {
 }
 
 export function repeatAsInThePaper(): Promise<void> {
-  const sentence = t("The run was repeated from its start as in the paper, with the same actions.");
+  const sentence = () =>
+    t("The run was repeated from its start as in the paper, with the same actions.");
   return inTurn(() => repeatWith((config) => Object.assign(config.raft!, paperOptions), sentence));
 }
 
-async function repeatWith(change: (config: Config) => void, sentence: string): Promise<void> {
+async function repeatWith(change: (config: Config) => void, sentence: Wording): Promise<void> {
   await commands.repeatWith(change, () => repeatThisRun(change, sentence));
   if (!chosenRun.isOther) return;
-  notices.show({ tone: "info", sentence: t("In the other run: {reason}", { reason: sentence }), isPassing: true });
+  notices.show({
+    tone: "info",
+    sentence: () => t("In the other run: {reason}", { reason: sentence() }),
+    isPassing: true,
+  });
 }
 
-async function repeatThisRun(change: (config: Config) => void, sentence: string): Promise<void> {
+async function repeatThisRun(change: (config: Config) => void, sentence: Wording): Promise<void> {
   const play = onScreen.playing;
   const repeated = await repeatWithBranches(change);
   if (!repeated) return;
   const { run, branches } = repeated;
-  if (branches === null) return void notices.error(t("The branches of this run could not be repeated, so nothing has changed."));
+  if (branches === null)
+    return void notices.error(() =>
+      t("The branches of this run could not be repeated, so nothing has changed."),
+    );
   await runs.reset(run, { restorePosition: true, keepPrevious: true, play, sentence, branches });
 }
 

@@ -1,6 +1,6 @@
 /** The page shows one activity at a time: the playground, a lesson, a live cluster, a recording or a student's store. */
 import type { Component, Snippet } from "svelte";
-import { t } from "../../i18n";
+import { t, type Wording } from "../../i18n";
 import type { Named, PanelName, Part, Step } from "../../lesson/lesson";
 import type { Action } from "../../model/actions/builders";
 import type { MenuAction } from "../../model/actions/membershipActions";
@@ -54,7 +54,7 @@ export interface Contribution {
   /** Next to the command line: where commands go. */
   readonly chooser?: Component;
   /** Why the user cannot go elsewhere, in a sentence. */
-  readonly holds?: string;
+  readonly holds?: Wording;
   /** Somebody else decides what the page shows, or sees what it shows. */
   readonly follows?: boolean;
   readonly isWatched?: boolean;
@@ -88,8 +88,8 @@ export interface OtherRun {
 
 /** How an activity, or something that adds to it, takes part in what the user does. Here, too, the later one counts. */
 export interface Handlers {
-  /** Why a command with these actions is not allowed at present, in a sentence; "" if it is. All are asked. */
-  admit?(actions: readonly Action[]): string;
+  /** Why a command with these actions is not allowed now; null if it is. All are asked. */
+  admit?(actions: readonly Action[]): Wording | null;
   /** An action that is allowed waits for this. */
   beforeAct?(): Promise<void> | undefined;
   readonly otherRun?: OtherRun;

@@ -84,10 +84,13 @@ class Commands {
 
   /** Reports whether the user may do this now. If not, a notice says why. */
   #admit(actions: readonly Action[]): boolean {
-    const refusal = current.parts.reduce((found, part) => found || (part.admit?.(actions) ?? ""), "");
-    if (!refusal) return true;
-    this.#notice = notices.refuse(refusal);
-    return false;
+    for (const part of current.parts) {
+      const refusal = part.admit?.(actions);
+      if (!refusal) continue;
+      this.#notice = notices.refuse(refusal);
+      return false;
+    }
+    return true;
   }
 
   /** Sends each chosen run the actions that it needs, which may be none. Resolves with null at a refusal, or else with 0. */

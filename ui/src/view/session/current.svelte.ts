@@ -2,6 +2,7 @@
  * What the parts of the session share: the activity, its extensions, and the way to its source. Only the files of this folder may import
  * it; everything else uses the parts that onScreen.svelte.ts lists.
  */
+import { noWords } from "../../i18n";
 import { sentenceFromCore } from "../../model/words/describe/names";
 import { noSessionState } from "../../model/history/sessionState";
 import type { Reply } from "../../pb/sessionpb/v1/session_pb";
@@ -30,7 +31,7 @@ class Current {
   /** The last event in the list of events. */
   listSeq = $state(0);
   /** The last action of the run that was skipped since the run was opened, in a sentence. */
-  skipped = "";
+  skipped = noWords;
   /** Ends the replay of a run that is being opened, where it has got to. */
   stopOpening: (() => void) | null = null;
 

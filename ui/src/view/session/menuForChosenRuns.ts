@@ -7,6 +7,7 @@ import { chosenRun } from "./chosenRun.svelte";
 import { commands } from "./commands";
 import { notices } from "./notices.svelte";
 
+/** A notice calls it again in another language, so it must capture what the menu is about. */
 type MenuIn = (cluster: Cluster) => readonly MenuAction[];
 
 /**
@@ -25,13 +26,16 @@ export function menuForChosenRuns(menuIn: MenuIn): readonly MenuAction[] {
 }
 
 async function actInBoth(itemIn: (cluster: Cluster) => MenuAction | undefined): Promise<void> {
-  const there = chosenRun.otherState && itemIn(chosenRun.otherState.cluster);
+  const other = chosenRun.otherState?.cluster;
+  const there = other && itemIn(other);
   const result = await commands.actAsNeeded((cluster) => {
     const action = itemIn(cluster)?.action;
     return action ? [action] : [];
   });
   if (result === null || there?.action) return;
-  const reason = there?.refusal && toSentence(there.refusal);
-  const sentence = joinSentences([t("Nothing was done in the other run."), reason]);
+  const sentence = (): string => {
+    const refusal = other && itemIn(other)?.refusal;
+    return joinSentences([t("Nothing was done in the other run."), refusal && toSentence(refusal)]);
+  };
   notices.show({ tone: "info", sentence, isPassing: true });
 }

@@ -28,10 +28,9 @@ afterEach(() => {
 test.each(directions)("a notice and its button change from $from.tag", ({ from, to }) => {
   for (const wording of wordings) {
     activate(from);
-    const fixed = notices.inform(wording(), { label: t("Try again"), run() {} });
-    const computed = notices.inform(wording);
+    const notice = notices.inform(wording, { label: () => t("Try again"), run() {} });
     activate(to);
-    expect([fixed.sentence, computed.sentence]).toEqual([wording(), wording()]);
-    expect(fixed.action?.label).toBe(t("Try again"));
+    expect(notice.sentence).toBe(wording());
+    expect(notice.action?.label).toBe(t("Try again"));
   }
 });

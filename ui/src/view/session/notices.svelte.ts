@@ -3,7 +3,7 @@
  * stays until it is dismissed; `replaces` has the rules for the others.
  */
 import { untrack } from "svelte";
-import { followLanguage, lazyTexts } from "../../i18n";
+import type { Wording } from "../../i18n";
 
 /** A notice about the page itself, with an optional action. Its texts follow the language. */
 export interface Notice {
@@ -21,11 +21,16 @@ export interface Notice {
   readonly failure?: string;
 }
 
-/**
- * A string is looked up in the catalog when the language changes. That finds neither plurals nor
- * short phrases in values, such as lists and durations, so a sentence with those is a function.
- */
-export type Wording = string | (() => string);
+export interface NoticeAction {
+  readonly label: Wording;
+  readonly run: () => void;
+}
+
+/** What a notice is made from. */
+export interface NoticeInit extends Omit<Notice, "sentence" | "action"> {
+  readonly sentence: Wording;
+  readonly action?: NoticeAction;
+}
 
 const isError = (notice: Notice): boolean => notice.tone === "bad";
 const isPlain = (notice: Notice): boolean => !isError(notice) && !notice.waits;
@@ -35,10 +40,19 @@ function replaces(newer: Notice, older: Notice): boolean {
   return Boolean(older.waits ? newer.waits : older.isRefusal && newer.isRefusal);
 }
 
-/** Turns a fixed text into a getter. The object stays the same, so its owner can dismiss it. */
-function keepTranslated<Name extends string>(texts: Record<Name, string>, name: Name): void {
-  if (Object.getOwnPropertyDescriptor(texts, name)?.get) return;
-  Object.defineProperty(texts, name, { get: followLanguage(texts[name]) });
+function createNotice({ sentence, action, ...rest }: NoticeInit): Notice {
+  return {
+    ...rest,
+    get sentence() {
+      return sentence();
+    },
+    action: action && {
+      get label() {
+        return action.label();
+      },
+      run: action.run,
+    },
+  };
 }
 
 class Notices {
@@ -65,10 +79,17 @@ class Notices {
   }
 
   /** Returns the notice, for dismiss. */
-  show(notice: Notice): Notice {
+  show(init: NoticeInit): Notice {
+    return this.#add(createNotice(init));
+  }
+
+  /** Brings back a notice that was cleared when the user left its place. */
+  showAgain(notice: Notice): void {
+    this.#add(notice);
+  }
+
+  #add(notice: Notice): Notice {
     untrack(() => {
-      keepTranslated(notice, "sentence");
-      if (notice.action) keepTranslated(notice.action, "label");
       // A second restart says the same as the first, but must not take away its way back.
       const same = this.#list.find(({ sentence }) => sentence === notice.sentence);
       const newest = same && !isPlain(same) && isPlain(notice) ? same : notice;
@@ -77,16 +98,16 @@ class Notices {
     return notice;
   }
 
-  error(sentence: Wording, action?: Notice["action"]): Notice {
-    return this.show(lazyTexts({ tone: "bad" as const, sentence, action }));
+  error(sentence: Wording, action?: NoticeAction): Notice {
+    return this.show({ tone: "bad", sentence, action });
   }
 
-  inform(sentence: Wording, action?: Notice["action"]): Notice {
-    return this.show(lazyTexts({ tone: "info" as const, sentence, action }));
+  inform(sentence: Wording, action?: NoticeAction): Notice {
+    return this.show({ tone: "info", sentence, action });
   }
 
   refuse(sentence: Wording, failure?: string): Notice {
-    return this.show(lazyTexts({ tone: "bad" as const, sentence, failure, isRefusal: true }));
+    return this.show({ tone: "bad", sentence, failure, isRefusal: true });
   }
 
   /** Removes the refusal, for a caller that shows the reason in its own way. */

@@ -6,20 +6,20 @@ const sentences = (): string[] => notices.all.map(({ sentence }) => sentence);
 beforeEach(() => notices.clear());
 
 test("errors stay, once each, while information and refusals are replaced", () => {
-  for (const sentence of ["A", "B", "A"]) notices.error(sentence);
-  for (const sentence of ["C", "D"]) notices.refuse(sentence);
-  const replaced = notices.inform("E");
-  notices.inform("F");
+  for (const sentence of ["A", "B", "A"]) notices.error(() => sentence);
+  for (const sentence of ["C", "D"]) notices.refuse(() => sentence);
+  const replaced = notices.inform(() => "E");
+  notices.inform(() => "F");
   notices.dismiss(replaced);
   expect(sentences()).toEqual(["D", "A", "B", "F"]);
   expect(notices.current?.sentence).toBe("F");
 });
 
 test("only a newer way back to a run replaces the previous one", () => {
-  const wayBack = notices.show({ tone: "info", sentence: "A", waits: true });
-  notices.inform("A");
-  notices.error("B");
+  const wayBack = notices.show({ tone: "info", sentence: () => "A", waits: true });
+  notices.inform(() => "A");
+  notices.error(() => "B");
   expect(notices.waiting).toBe(wayBack);
-  notices.show({ tone: "info", sentence: "C", waits: true });
+  notices.show({ tone: "info", sentence: () => "C", waits: true });
   expect(sentences()).toEqual(["B", "C"]);
 });

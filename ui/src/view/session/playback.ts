@@ -42,7 +42,7 @@ class Playback {
   async pauseWhen(text: string, once: boolean, condition = text): Promise<number | null> {
     const { pauseConditions } = current.activity;
     if (!pauseConditions) {
-      notices.refuse(t("In a lesson, only the lesson pauses at conditions."));
+      notices.refuse(() => t("In a lesson, only the lesson pauses at conditions."));
       return null;
     }
     const { playing, signal } = onScreen;
@@ -139,7 +139,7 @@ class Playback {
     current.steppedFrom = Infinity;
     const reply = await pauseAndSend({ case: "step", value: { unit: StepUnit.INTERESTING } });
     if (reply?.failure) {
-      const back = { label: t("Go back"), run: () => void this.seek(from) };
+      const back = { label: () => t("Go back"), run: () => void this.seek(from) };
       const sentence = () => toSentence(fromCore(reply.failure));
       notices.takeRefusal();
       notices.inform(sentence, onScreen.seq > from ? back : undefined);

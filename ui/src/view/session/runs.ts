@@ -1,6 +1,6 @@
 /** Replaces or exports the run, and labels its branches. It is for activities, and for the dialogs that start or share a run. */
 import { create } from "@bufbuild/protobuf";
-import { followLanguage, t } from "../../i18n";
+import { noWords, t, type Wording } from "../../i18n";
 import { joinSentences } from "../../model/words/format";
 import { noSessionState } from "../../model/history/sessionState";
 import { latestRevision } from "../../model/runs/revision";
@@ -14,7 +14,7 @@ import type { CommandInit } from "../../source/source";
 import { current } from "./current.svelte";
 import { extensions } from "./extensions";
 import { intervention } from "./intervention.svelte";
-import { notices, type Notice, type Wording } from "./notices.svelte";
+import { notices, type Notice, type NoticeInit } from "./notices.svelte";
 import { onScreen, writableScreen, writeState } from "./onScreen.svelte";
 import { playback, playCommand, watches } from "./playback";
 import { sharedSelection } from "./sharedSelection.svelte";
@@ -68,19 +68,19 @@ class Runs {
       await activity.source.send({ case: "seek", value: { seq: status.seq, nowMicros: status.nowMicros } });
     }
     if (reply?.failure || (!before && !options.sentence)) return;
-    const opened = followLanguage(this.describeOpened(run));
+    const opened = this.describeOpened(run);
     const seed = run.config?.seed ?? 0n;
-    const wording = options.sentence ?? t("A new run with seed {seed} has started.", { seed });
-    const sentence = typeof wording === "string" ? followLanguage(wording) : wording;
+    const { sentence = () => t("A new run with seed {seed} has started.", { seed }) } = options;
     const hadActions = before !== null && before.actions.length > 0;
     notices.show({
       tone: "info",
-      get sentence() {
-        return joinSentences([sentence(), opened()]);
-      },
-      get action() {
-        return before ? { label: t("Restore the previous run"), run: () => void runs.reset(before, restoring) } : undefined;
-      },
+      sentence: () => joinSentences([sentence(), opened()]),
+      action: before
+        ? {
+            label: () => t("Restore the previous run"),
+            run: () => void runs.reset(before, restoring),
+          }
+        : undefined,
       waits: hadActions,
       isPassing: !hadActions && !options.sentence && !opened(),
     });
@@ -115,18 +115,19 @@ class Runs {
   }
 
   /** The last action that the run could not carry out, in a sentence; "" if there is none. */
-  get skipped(): string {
+  get skipped(): Wording {
     return current.skipped;
   }
 
   /** What the user should know about a run that has been opened; usually nothing. */
-  describeOpened(run: Run): string {
-    return joinSentences([describeOtherVersion(run), current.skipped, describeNote(run)]);
+  describeOpened(run: Run): Wording {
+    const { skipped } = current;
+    return () => joinSentences([describeOtherVersion(run), skipped(), describeNote(run)]);
   }
 
   /** branches: those that the run had before. */
   async replaceRun(run: Run, restorePosition: boolean, play: boolean, branches?: BranchList): Promise<Reply | null> {
-    current.skipped = "";
+    current.skipped = noWords;
     current.runRequestedByUser = true;
     const commands: CommandInit[] = [{ case: "reset", value: { run, restorePosition, branches } }];
     if (play) commands.push(...watches(), playCommand());
@@ -136,20 +137,21 @@ class Runs {
       stopped = true;
       playback.pause();
     };
-    const offer: Notice = {
+    const offer: NoticeInit = {
       tone: "info",
-      sentence: t("This run is long, and is still being replayed."),
-      action: { label: t("Stop here"), run: stop },
+      sentence: () => t("This run is long, and is still being replayed."),
+      action: { label: () => t("Stop here"), run: stop },
     };
+    let shownOffer: Notice | undefined;
     const timer = setTimeout(() => {
       if (!restorePosition || signal.aborted) return;
-      notices.show(offer);
+      shownOffer = notices.show(offer);
       current.stopOpening = stop;
     }, offerStopAfterMillis);
     const reply = await current.send(...commands);
     clearTimeout(timer);
     if (current.stopOpening === stop) current.stopOpening = null;
-    notices.dismiss(offer);
+    notices.dismiss(shownOffer);
     // The core reports the interruption that the user has asked for.
     if (stopped && reply?.failure) notices.takeRefusal();
     return stopped ? null : reply;

@@ -1,5 +1,5 @@
 /** Puts an activity on the screen, and from then on all that its source sends. Only the router may use it. */
-import { fromCore, t } from "../../i18n";
+import { fromCore, noWords, t } from "../../i18n";
 import { toSentence } from "../../model/words/format";
 import { lastSeq } from "../../model/history/history";
 import type { Change } from "../../source/stateViewer";
@@ -30,7 +30,7 @@ export function showActivity(activity: Activity): void {
   current.listSeq = onScreen.seq;
   notices.clear();
   current.stopOpening = null;
-  current.skipped = "";
+  current.skipped = noWords;
   panels.reset();
   sharedSelection.opened = 0;
   closeDialogs();
@@ -44,7 +44,12 @@ function receive({ frame, reset, replayed, switched }: Change): void {
   const before = current.state;
   writeState(viewer.shown);
   writableScreen.condition = viewer.lastCondition;
-  if (replayed) notices.inform(t("The simulation stopped unexpectedly. It was replayed to the same event, and nothing is lost."));
+  if (replayed)
+    notices.inform(() =>
+      t(
+        "The simulation stopped unexpectedly. It was replayed to the same event, and nothing is lost.",
+      ),
+    );
   if (switched) {
     runs.forgetRun();
     current.listSeq = onScreen.seq;
@@ -60,14 +65,19 @@ function receive({ frame, reset, replayed, switched }: Change): void {
   // A reply to no command: an action of the run is no longer possible.
   const skipped = frame.replies.findLast((r) => r.commandId === 0n && r.failure !== "");
   if (skipped) {
-    current.skipped = toSentence(fromCore(skipped.failure));
+    current.skipped = () => toSentence(fromCore(skipped.failure));
     // The run in which the action was possible can still be restored.
     const wayBack = notices.waiting?.action;
-    notices.show({ tone: "info", sentence: current.skipped, action: wayBack, waits: wayBack !== undefined });
+    const action = wayBack && { label: () => wayBack.label, run: wayBack.run };
+    notices.show({ tone: "info", sentence: current.skipped, action, waits: action !== undefined });
   }
   if (onScreen.playing && !notices.current && !current.saidForgetting && current.simulation?.events?.startSeq) {
     current.saidForgetting = true;
-    notices.inform(t("This run is long, so the timeline no longer shows its oldest events. The run and its link are still complete."));
+    notices.inform(() =>
+      t(
+        "This run is long, so the timeline no longer shows its oldest events. The run and its link are still complete.",
+      ),
+    );
   }
   const now = performance.now();
   if (!onScreen.playing || reset || now - listedMillis > listMillisMin) {

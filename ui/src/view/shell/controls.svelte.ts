@@ -69,7 +69,7 @@ function open(given: string | readonly Dropped[]): void {
 }
 
 export function reportMissingPart(): void {
-  notices.error(joinSentences([t("A part of the page could not be loaded."), loadAdvice()]));
+  notices.error(() => joinSentences([t("A part of the page could not be loaded."), loadAdvice()]));
 }
 
 export function onkeydown(event: KeyboardEvent): void {

@@ -25,7 +25,7 @@
       return;
     }
     menu.value = language.tag;
-    notices.error(t("That language could not be loaded. {advice}", { advice: loadAdvice() }));
+    notices.error(() => t("That language could not be loaded. {advice}", { advice: loadAdvice() }));
   }
 </script>
 
