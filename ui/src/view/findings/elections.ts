@@ -79,7 +79,7 @@ export async function simulateChange(change: Change): Promise<void> {
   const names = () => members.map(({ id, member }) => t("S{id} is {member}", { id, member }));
   const sentence = () =>
     t(
-      "This simulated cluster is about to lose its leader for the same reason: {names}. Press Play to see it. Then open “seed”, and try the same run with pre-vote, longer timeouts or more stores.",
+      "This simulated cluster is about to lose its leader for the same reason: {names}. Press Play to see it. Then press New run, and try the same run with pre-vote, longer timeouts or more stores.",
       { names: joinFacts(names()) },
     );
   await runs.reset(run, { restorePosition: true, keepPrevious: true, sentence });
