@@ -14,3 +14,9 @@ export class WordedError extends Error {
     super(wording());
   }
 }
+
+/** The message of any error, in the current language if it is a WordedError. */
+export function sayError(error: unknown): string {
+  if (error instanceof WordedError) return error.wording();
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,4 +1,5 @@
 /** Work that takes long has a worker of its own, so that the page stays responsive and can cancel it. */
+import { WordedError, type Wording } from "../i18n";
 
 /**
  * Resolves with the result of a worker's one job, and ends the worker however the job ends. receive: returns the result once a message has
@@ -7,14 +8,14 @@
 export function resultOf<Message, Result>(
   worker: Worker,
   signal: AbortSignal,
-  noScript: string,
+  noScript: Wording,
   receive: (message: Message) => Result | undefined,
 ): Promise<Result> {
   return new Promise<Result>((resolve, reject) => {
     signal.addEventListener("abort", () => reject(signal.reason), { once: true });
     worker.onerror = (event) => {
       event.preventDefault();
-      reject(new Error(event.message || noScript));
+      reject(event.message ? new Error(event.message) : new WordedError(noScript));
     };
     worker.onmessage = ({ data }: MessageEvent<Message>) => {
       try {

@@ -25,5 +25,6 @@ export async function exportData(request: Omit<ExportRequest, "module">, signal:
   signal.throwIfAborted();
   const worker = new Worker(new URL("./exportWorker.ts", import.meta.url), { type: "module", name: "raftplay export" });
   worker.postMessage({ ...request, module } satisfies ExportRequest);
-  return resultOf(worker, signal, t("the script of the exporters could not run"), (result: ExportResult) => result);
+  const noScript = (): string => t("the script of the exporters could not run");
+  return resultOf(worker, signal, noScript, (result: ExportResult) => result);
 }

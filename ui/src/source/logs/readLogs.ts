@@ -7,6 +7,8 @@ import { withReason, type UnusedFiles } from "./unusedFiles";
 import { say, t, type Message, WordedError } from "../../i18n";
 import { resultOf } from "../workerJob";
 
+export class LogsTooLargeError extends WordedError {}
+
 /** For the recordings, or for a range of bytes of one text. */
 export type LogsRequest = { readonly files: readonly File[] } & (
   | { readonly module: WebAssembly.Module }
@@ -50,8 +52,9 @@ async function ask<Kind>(request: LogsRequest, signal: AbortSignal, onprogress?:
   signal.throwIfAborted();
   const worker = new Worker(new URL("./logWorker.ts", import.meta.url), { type: "module", name: "raftplay logs" });
   worker.postMessage(request);
-  return resultOf(worker, signal, t("the script that reads logs could not run"), (response: LogsResponse) => {
-    if (response.kind === "tooLarge") throw new WordedError(() => say(withReason(response.sentence)));
+  const noScript = (): string => t("the script that reads logs could not run");
+  return resultOf(worker, signal, noScript, (response: LogsResponse) => {
+    if (response.kind === "tooLarge") throw new LogsTooLargeError(() => say(withReason(response.sentence)));
     if (response.kind === "failed") throw new Error(response.reason);
     if (response.kind !== "progress") return response as LogsResponse & { kind: Kind };
     onprogress?.(response.bytesRead);

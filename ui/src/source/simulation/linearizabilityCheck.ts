@@ -18,7 +18,8 @@ export function checkHistory(history: History): CheckRun {
   const bytes = toBinary(HistorySchema, history);
   const post = (message: ToWorker, transfer: Transferable[] = []) => worker.postMessage(message, transfer);
   const cancelled = new AbortController();
-  const verdict = resultOf(worker, cancelled.signal, t("its script could not run"), (message: FromWorker) => {
+  const noScript = (): string => t("its script could not run");
+  const verdict = resultOf(worker, cancelled.signal, noScript, (message: FromWorker) => {
     if (message.kind === "ready") post({ kind: "checkHistory", bytes }, [bytes.buffer as ArrayBuffer]);
     if (message.kind === "died") throw new Error(message.reason);
     return message.kind === "verdict" ? fromBinary(VerdictSchema, message.bytes) : undefined;

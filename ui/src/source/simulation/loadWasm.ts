@@ -1,5 +1,5 @@
 /** Fetches and compiles the Go core once for all workers. */
-import { t } from "../../i18n";
+import { t, WordedError } from "../../i18n";
 import wasmUrl from "../../../build/raftplay.wasm?url";
 import { isStaticSite } from "../staticSite";
 import { coreDownload } from "./coreDownload";
@@ -64,9 +64,9 @@ function describeFailure(error: unknown): string {
 
 /** Compiles a file while it arrives. received: gets the number of unpacked bytes so far. */
 export async function compileModule(url: string, init?: RequestInit, received?: (bytes: number) => void): Promise<WebAssembly.Module> {
-  if (typeof WebAssembly !== "object") throw new Error(t("this browser has no WebAssembly, so open the page in another one"));
+  if (typeof WebAssembly !== "object") throw new WordedError(() => t("this browser has no WebAssembly, so open the page in another one"));
   let response = await fetch(isStaticSite ? `${url}.gz` : url, init);
-  if (!response.ok) throw new Error(t("the server responded with status {status}", { status: response.status }));
+  if (!response.ok) throw new WordedError(() => t("the server responded with status {status}", { status: response.status }));
   // Some hosts declare .gz files as encoded, and the browser has then unpacked them already.
   const isPacked = isStaticSite && (await firstByte(response.clone())) === 0x1f;
   // Browsers keep compiled code only for a response that they have fetched, so it is replaced only if it has to be.

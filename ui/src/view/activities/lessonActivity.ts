@@ -1,5 +1,5 @@
 /** A lesson, or the list of lessons, as an activity. A lesson has a simulation of its own, so that the run in the playground is kept. */
-import { t, WordedError, type Wording } from "../../i18n";
+import { sayError, t, type Wording } from "../../i18n";
 import { canonicalName, decodeName, meantName, withoutExtension } from "../../lesson/lessonAddress";
 import { parseInline, plainText } from "../../lesson/richText";
 import { lessonRoute, type Route } from "../../model/navigation/route";
@@ -30,8 +30,7 @@ export async function findLesson(route: Route & { kind: "learn" }): Promise<Plac
     if (!file) return filesGone;
     const { readImages, readLessonFile } = await import("../../lesson/lessonFile");
     const text = await readLessonFile(file, file.name).catch((error: Error) => error);
-    if (text instanceof WordedError) return text.wording;
-    if (text instanceof Error) return () => text.message;
+    if (text instanceof Error) return () => sayError(text);
     // The devices of a class get the file under its encoded name.
     const lesson = { name: canonicalName(withoutExtension(file.name)), text, file, images: await readImages(files) };
     return { route, activity: lessonActivity(route, lesson), arrived: () => void keepFiles(route.file) };

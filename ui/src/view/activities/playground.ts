@@ -167,10 +167,7 @@ class Playground implements Activity {
       if (notices.current || contributions.activity !== this) return false;
       const run = async (): Promise<void> => {
         if (await adopt()) runs.forgetRun();
-        else
-          notices.error(() =>
-            t("That run cannot be continued here: another tab has it, or it is damaged."),
-          );
+        else notices.error(() => t("That run cannot be continued here: another tab has it, or it is damaged."));
       };
       notices.show(offer(msg("The run from your last visit is still there."), msg("Continue it"), run));
       return true;
@@ -198,8 +195,7 @@ export async function findPlayground(link: string): Promise<Place | Wording> {
     const { problem, advice } = error;
     const { ownsRun, title } = contributions.activity;
     if (!ownsRun && !title && !hasStoredRun("")) return error.wording;
-    return () =>
-      joinSentences([toSentence(problem()), ownsRun && t("Your current run continues."), advice()]);
+    return () => joinSentences([toSentence(problem()), ownsRun && t("Your current run continues."), advice()]);
   }
 }
 

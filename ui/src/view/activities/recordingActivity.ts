@@ -1,5 +1,5 @@
 /** A recording as an activity, from its file or from logs. The file of a run leads to the playground. */
-import { fromCore, msg, noWords, t, tc, WordedError, type Message, type Wording } from "../../i18n";
+import { fromCore, msg, noWords, sayError, t, tc, type Message, type Wording } from "../../i18n";
 import { withUnseenSimulation } from "../../lesson/unseenSimulation";
 import { joinSentences, showClockTimes, toSentence } from "../../model/words/format";
 import { applyPast } from "../../model/past/knownPast";
@@ -12,7 +12,7 @@ import { addFiles, filesGone, findFiles, keepFiles } from "../../source/files/ke
 import { describeProblem, FileProblem } from "../../source/files/fileProblem";
 import { readSavedFile, runText, type SavedFile } from "../../source/files/savedFile";
 import { binaryProblem } from "../../source/files/savedText";
-import { readLogs, readRange, type ReadLogs } from "../../source/logs/readLogs";
+import { LogsTooLargeError, readLogs, readRange, type ReadLogs } from "../../source/logs/readLogs";
 import { describeUnused, someNames } from "../../source/logs/unusedFiles";
 import { recordedArchive } from "../../source/pastArchive";
 import { answerOf, parseRecording, pastOf, RecordingError, RecordingSource, reportOf } from "../../source/recording/recording";
@@ -39,10 +39,7 @@ import RecordingBadge from "../recording/RecordingBadge.svelte";
 
 type Found = Pick<Opened, "clusters" | "unused" | "readRange">;
 
-export async function findRecording(
-  route: Route & { kind: "recording" },
-  signal: AbortSignal,
-): Promise<Place | Wording> {
+export async function findRecording(route: Route & { kind: "recording" }, signal: AbortSignal): Promise<Place | Wording> {
   if (route.file === "served") return findServed(signal);
   let { opened } = openedRecording;
   if (opened?.id !== route.file) {
@@ -64,11 +61,7 @@ export async function findRecording(
 /** The recording of `raftplay test --open` becomes a file like any other, so it outlasts its server. */
 async function findServed(signal: AbortSignal): Promise<Place | Wording> {
   const response = await fetch("api/recording", { signal }).catch(() => null);
-  if (!response?.ok)
-    return () =>
-      t(
-        "No recording is served at this address. Drop the file that the test has saved on this page.",
-      );
+  if (!response?.ok) return () => t("No recording is served at this address. Drop the file that the test has saved on this page.");
   const file = addFiles([new File([await response.blob()], "test.raftplay")]);
   return findRecording({ kind: "recording", file, cluster: 0 }, signal);
 }
@@ -79,11 +72,8 @@ async function read(files: readonly File[], signal: AbortSignal): Promise<Found 
   const mayBeLog = !name.endsWith(".raftplay");
   const saved = await readSavedFile(files[0], mayBeLog ? ["run", "recording"] : ["run", "recording", "unknown"]);
   // Logs are read as far as possible, so the problem counts only if they are none.
-  if (saved.kind === "unknown" && mayBeLog)
-    return openLogs(files, signal, saved.problem === binaryProblem ? null : saved.problem);
-  if (saved.kind === "backup")
-    return () =>
-      t("{name} is a backup of a cluster's keys, which “raftplay ctl import” reads.", { name });
+  if (saved.kind === "unknown" && mayBeLog) return openLogs(files, signal, saved.problem === binaryProblem ? null : saved.problem);
+  if (saved.kind === "backup") return () => t("{name} is a backup of a cluster's keys, which “raftplay ctl import” reads.", { name });
   if (saved.kind === "run") return openRun(name, saved, signal);
   try {
     return { clusters: [parseRecording(name, saved)] };
@@ -93,18 +83,13 @@ async function read(files: readonly File[], signal: AbortSignal): Promise<Found 
   }
 }
 
-async function openRun(
-  name: string,
-  { problem, content }: SavedFile,
-  signal: AbortSignal,
-): Promise<Place | Wording> {
+async function openRun(name: string, { problem, content }: SavedFile, signal: AbortSignal): Promise<Place | Wording> {
   if (problem) return () => describeProblem(name, problem);
   let text = "";
   try {
     text = runText(content);
     const run = parseRun(text);
-    if (!run.config)
-      return () => t("{file} is not an exported run (it has no configuration).", { file: name });
+    if (!run.config) return () => t("{file} is not an exported run (it has no configuration).", { file: name });
     const place = await findPlayground(router.playground.link);
     return typeof place === "function"
       ? place
@@ -129,11 +114,7 @@ async function refuseRevision(revision: number, signal: AbortSignal): Promise<Wo
   return () => revisionRefusal(revision, hello);
 }
 
-async function openLogs(
-  files: readonly File[],
-  signal: AbortSignal,
-  problem: Message | null = null,
-): Promise<Found | Wording> {
+async function openLogs(files: readonly File[], signal: AbortSignal, problem: Message | null = null): Promise<Found | Wording> {
   if (signal.aborted) return noWords;
   // The dialog shows the progress of files that were dropped on the page, unless they are read at once.
   const wasOpen = dialogs.files;
@@ -150,12 +131,9 @@ async function openLogs(
   try {
     result = await readLogs(files, (share) => (openedRecording.reading = share), signal);
   } catch (error) {
-    if (error instanceof WordedError) return error.wording;
+    if (error instanceof LogsTooLargeError) return error.wording;
     if (problem) return () => describeProblem(files[0].name, problem);
-    return () =>
-      t("The logs could not be read ({reason}). Try again.", {
-        reason: error instanceof Error ? error.message : String(error),
-      });
+    return () => t("The logs could not be read ({reason}). Try again.", { reason: sayError(error) });
   } finally {
     if (!signal.aborted) end();
   }
@@ -166,28 +144,17 @@ async function openLogs(
       unused: { ignored, failures },
       readRange: (...range) => readRange(files, plain, ...range),
     };
-  if (hasLines)
-    return () =>
-      t(
-        "These logs have no line that shows a member or a leader. Add logs from before the change.",
-      );
+  if (hasLines) return () => t("These logs have no line that shows a member or a leader. Add logs from before the change.");
   if (unsupported) return () => toSentence(fromCore(unsupported));
   const { name } = files[0];
-  if (name === pastedName && files.length === 1)
-    return () => t("There are no lines of etcd or TiKV in the text that you pasted.");
+  if (name === pastedName && files.length === 1) return () => t("There are no lines of etcd or TiKV in the text that you pasted.");
   // Of a single file, more is known than that it has no lines.
   const isSingle = files.length === 1 && failures.length === 0 && ignored.length <= 1;
-  if (isSingle)
-    return () =>
-      describeProblem(
-        name,
-        problem ?? msg("{file} is neither a recording nor a log of etcd or TiKV."),
-      );
+  if (isSingle) return () => describeProblem(name, problem ?? msg("{file} is neither a recording nor a log of etcd or TiKV."));
   return () => {
     const unused = describeUnused({ ignored, failures });
     return (
-      joinSentences([unused.problems, unused.ignored]) ||
-      t("There are no lines of etcd or TiKV in {files}.", { files: titleOf(files) })
+      joinSentences([unused.problems, unused.ignored]) || t("There are no lines of etcd or TiKV in {files}.", { files: titleOf(files) })
     );
   };
 }
