@@ -6,7 +6,7 @@ import { listedTexts, parseCatalog } from "../../src/lesson/catalog";
 import { splitMarkdown } from "../../src/lesson/markdown";
 import { fingerprint, textsOf, type LessonText } from "../../src/lesson/translation";
 
-export const originalsFolder = fileURLToPath(new URL("../../public/lessons/en", import.meta.url));
+export const originalsFolder = join(fileURLToPath(import.meta.url), "../../../public/lessons/en");
 export const listFile = "README.md";
 
 export interface LessonTranslation {

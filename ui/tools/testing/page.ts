@@ -118,8 +118,19 @@ export function find(role: ByRoleMatcher, name?: string | RegExp, inside: HTMLEl
 
 export const textOf = (element: Element = document.body): string => element.textContent!.replace(/\s+/g, " ").trim();
 
+/** The tabs of lists that exist only while their tab is selected. */
+const tabOfList: Partial<Record<string, RegExp>> = {
+  Events: /^Events/,
+  Pauses: /^Events/,
+  Faults: /^Faults/,
+};
+
 /** The texts of a list's items; none if there is no such list. */
-export const items = (list: string): string[] => findAll("list", list).flatMap((found) => [...found.children].map(textOf));
+export function items(list: string): string[] {
+  // A list in another tab must not pass for an empty one.
+  const place = tabOfList[list] && find("tabpanel", tabOfList[list]);
+  return findAll("list", list, place).flatMap((found) => [...found.children].map(textOf));
+}
 
 /** What a screen reader says about each store. */
 export const stores = (): string[] => [...find("list", "Stores").children].map((item) => item.getAttribute("aria-label")!);
@@ -151,6 +162,27 @@ export async function seenDuring(action: () => Promise<void>, look: () => string
 export async function click(target: HTMLElement | string | RegExp): Promise<void> {
   (target instanceof HTMLElement ? target : find("button", target)).click();
   await settle();
+}
+
+/** Selects a tab of the panel. Only the content of the selected tab exists. */
+export async function tab(name: string): Promise<void> {
+  await click(find("tab", name));
+}
+
+/**
+ * The page's text with each tab in turn, to check that something is said nowhere. Rules is left
+ * out, because it has the paper's words, whatever the cluster.
+ */
+export async function textWithEachTab(): Promise<string> {
+  const tabs = findAll("tab").filter((each) => textOf(each) !== "Rules");
+  const selected = tabs.find((each) => each.getAttribute("aria-selected") === "true");
+  const texts = [textOf()];
+  for (const each of tabs) {
+    await click(each);
+    texts.push(textOf());
+  }
+  if (selected) await click(selected);
+  return texts.join("\n");
 }
 
 export async function closeDialog(title: string): Promise<void> {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { click, closeDialog, elect, find, findAll, position, send, stores, textOf, usePage } from "../../../tools/testing/page";
+import { click, closeDialog, elect, find, findAll, position, send, stores, tab, textOf, usePage } from "../../../tools/testing/page";
 
 usePage();
 
@@ -7,6 +7,7 @@ test("the check answers for the cluster as it is, says what would help, and leav
   await elect();
   for (const store of ["S1", "S2", "S4"]) await send(`crash ${store}`);
   const before = [position(), stores()];
+  await tab("Faults");
   await click("Will it recover?");
   const dialog = find("dialog", "Will it recover?");
   expect(textOf(dialog)).toMatch(

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { alert, ask, click, elect, find, findAll, items, playOn, send, textOf, usePage } from "../../../tools/testing/page";
+import { alert, ask, click, elect, find, findAll, items, playOn, send, tab, textOf, usePage } from "../../../tools/testing/page";
 
 usePage();
 
@@ -20,8 +20,10 @@ test("a planted bug causes a violation that pauses the run, and the banner leads
   const [evidence] = findAll("button", undefined, find("list", "Related events"));
   const words = textOf([...evidence.querySelectorAll("span")].at(-1));
   await click(evidence);
+  await click("Show details");
   expect(textOf(find("region", /^Event \d/))).toContain(words);
   expect(evidence.getAttribute("aria-current")).toBe("true");
+  await tab("Events");
   expect(items("Events")[0]).toContain(words);
 
   // A hidden violation can be shown again, even though the run is now at an earlier event.
@@ -30,5 +32,5 @@ test("a planted bug causes a violation that pauses the run, and the banner leads
   await click(/^\d+ violations?$/);
   expect(findAll("region", "Violation")).toHaveLength(1);
   await click("Broken Raft: No fsync");
-  expect(textOf(find("dialog", "Broken Raft"))).toContain("never syncs its disk");
+  expect(textOf(find("dialog", "Planted bugs"))).toContain("never syncs its disk");
 });

@@ -1,19 +1,24 @@
 import { mount, unmount } from "svelte";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { find, settle, textOf } from "../../../tools/testing/page";
+import { readCatalog } from "../../../tools/gettext/catalogs";
+import { settle, textOf } from "../../../tools/testing/page";
+import { activate, english } from "../../i18n";
+import { extensions } from "../session/extensions";
+import { notices } from "../session/notices.svelte";
 import { classroom } from "./classroom.svelte";
-import ClassView from "./ClassView.svelte";
+import ClassView, { ClassNotices } from "./ClassView.svelte";
 import type { Position, Shown } from "./news";
 import { pageVersion, versionNotice, withNoticeForEarlierPages, withoutNoticeForEarlierPages } from "./versions";
 
-let view: object;
+let views: object[];
 beforeEach(() => {
-  view = mount(ClassView, { target: document.body });
+  views = [ClassView, ClassNotices].map((view) => mount(view, { target: document.body }));
 });
 afterEach(async () => {
   classroom.leave();
   await settle();
-  await unmount(view);
+  for (const view of views) await unmount(view);
+  activate(english);
 });
 
 test.each<[string, boolean, Shown | null]>([
@@ -24,7 +29,7 @@ test.each<[string, boolean, Shown | null]>([
 ])("a student whose teacher %s is told of a difference: %s", async (_, isTold, shown) => {
   Object.assign(classroom, { role: "student", connected: true, shown });
   await settle();
-  expect(textOf(find("region", "Class")).includes(versionNotice())).toBe(isTold);
+  expect(textOf().includes(versionNotice())).toBe(isTold);
 });
 
 test("a teacher's page sends its own version with what it shows", () => {
@@ -39,4 +44,20 @@ test.each([undefined, { note: "" }, { note: "Look at S1" }])("only a page of 0.2
   const received = JSON.parse(JSON.stringify(withNoticeForEarlierPages(position))) as Position;
   expect(received.captioned?.note).toBe(captioned?.note || versionNotice());
   expect(withoutNoticeForEarlierPages(received)).toEqual(position);
+});
+
+test("the notice of a locked class goes with the lock, also in another language", async () => {
+  const { rules } = classroom;
+  Object.assign(classroom, { role: "student", connected: true, shown: { pageVersion } });
+  classroom.rules = { ...rules, locked: true };
+  await settle();
+  expect(extensions.isHeld()).toBe(true);
+  const notice = notices.current!;
+  activate(readCatalog("zh-CN"));
+  await settle();
+  expect(notices.all).toContain(notice);
+  expect(notice.sentence).toContain("老师");
+  classroom.rules = rules;
+  await settle();
+  expect(notices.all).not.toContain(notice);
 });

@@ -10,6 +10,7 @@ import {
   position,
   send,
   stores,
+  tab,
   textOf,
   until,
   usePage,
@@ -63,6 +64,7 @@ test("bad input gets one sentence, stays in the line, and changes nothing", asyn
     expect(commandLine().value).toBe(line);
   }
   expect(position()).toBe(before);
+  await tab("Faults");
   expect(items("Faults")).toEqual([]);
 });
 

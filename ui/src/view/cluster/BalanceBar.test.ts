@@ -1,9 +1,25 @@
-import { expect, test } from "vitest";
-import { alert, ask, click, elect, find, findAll, items, select, send, settle, textOf, until, usePage } from "../../../tools/testing/page";
+import { beforeEach, expect, test } from "vitest";
+import {
+  alert,
+  ask,
+  click,
+  elect,
+  find,
+  findAll,
+  items,
+  select,
+  send,
+  settle,
+  tab,
+  textOf,
+  until,
+  usePage,
+} from "../../../tools/testing/page";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
 
 usePage();
+beforeEach(() => tab("Regions"));
 
 const bar = (): string => textOf(find("group", "Balancing"));
 const keep = () => find("switch", "Keep balanced") as HTMLInputElement;

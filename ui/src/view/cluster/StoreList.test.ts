@@ -13,6 +13,7 @@ import {
   send,
   settle,
   stores,
+  tab,
   until,
   usePage,
 } from "../../../tools/testing/page";
@@ -32,6 +33,7 @@ test("after a crash of the leader another one is elected, which the old one foll
 
 test("a store's menu pauses and resumes it", async () => {
   await elect();
+  await tab("Faults");
   await choose("S2", "Pause");
   expect(stores()[1]).toMatch(/^S2, follower, .*paused$/);
   expect(findAll("button", /^S2 on the stage.*paused/)).toHaveLength(1);
@@ -41,6 +43,7 @@ test("a store's menu pauses and resumes it", async () => {
 
 test("an arrow key opens the submenu for a store's clock, and the list of faults corrects it", async () => {
   await elect();
+  await tab("Faults");
   await choose("S3");
   find("menuitem", "Clock").focus();
   fireEvent.keyDown(document.activeElement!, { key: "ArrowRight" });

@@ -8,10 +8,10 @@ import {
   elect,
   fill,
   find,
-  findAll,
   select,
   send,
   settle,
+  tab,
   textOf,
   until,
   usePage,
@@ -110,16 +110,18 @@ test("buttons for both runs leave their other settings apart", async () => {
   for (const line of ["latency 50ms", "clients bank 1", "clog S1 > S2"]) await send(line);
   await goTo("To both runs");
   await send("loss 1%");
+  await tab("Faults");
   await click(/^Repair: 1/);
   expect(inEach(({ config }) => config!.network!.lossPpm)).toEqual([0, 0]);
   expect(inEach(({ config }) => config!.network!.latencyMicros)).toEqual([20_000n, 50_000n]);
 
-  if (findAll("group", "Workload clients").length === 0) await click("Workloads");
+  await tab("Clients");
   await click("Add a client to sets");
   expect(inEach(({ config }) => config!.workloads.length)).toEqual([1, 2]);
 
   sharedSelection.select({ kind: "link", a: 1, b: 2 });
   await settle();
+  await tab("Details");
   await click("Cut both ways");
   expect(inEach(({ config }) => config!.links.some(({ cut }) => cut))).toEqual([true, true]);
   expect(inEach(({ config }) => config!.links.some((link) => link.clogged))).toEqual([false, true]);
@@ -285,7 +287,7 @@ test("a run with other rules is marked as not saved, and is offered after Restor
 test("a client is added to those that each run has", async () => {
   await send("clients sets 3");
   await goTo("To both runs");
-  if (findAll("group", "Workload clients").length === 0) await click("Workloads");
+  await tab("Clients");
   await click("Add a client to sets");
   expect(inEach(({ config }) => config!.workloads[0].clients)).toEqual([1, 4]);
 });
@@ -304,6 +306,7 @@ test("a balance leaves out a store only in the run whose plan does", async () =>
   await goTo("To this run");
   await send("balance without S5 voters 3 dry run");
   await goTo("To both runs");
+  await tab("Regions");
   await click(/^Balance/);
   expect(inEach(({ balance }) => balance?.request?.withoutStoreIds)).toEqual([[5n], []]);
 });

@@ -26,7 +26,7 @@ const rows = () => [...(find("table", "Given logs") as HTMLTableElement).rows].s
 
 beforeEach(async () => {
   await click("New run");
-  await click("Enter logs");
+  await click(find("button", "Enter logs", find("dialog", "New run")));
   const hides = find("checkbox", /^Hide the answers/) as HTMLInputElement;
   if (hides.checked) await click(hides);
 });
@@ -94,7 +94,7 @@ test("a line that cannot be read is named, and the text is kept", async () => {
   expect(button("Play").disabled).toBe(true);
   await closeDialog("Enter logs");
   await click("New run");
-  await click("Enter logs");
+  await click(find("button", "Enter logs", find("dialog", "New run")));
   expect(field().value).toBe("S1: 1\nS2: 1 x");
 });
 
@@ -134,6 +134,6 @@ test("in a run with a changed rule, the answers say which rules they assume", as
   await closeDialog("Enter logs");
   await send("change rule ignore-logs-in-votes");
   await click("New run");
-  await click("Enter logs");
+  await click(find("button", "Enter logs", find("dialog", "New run")));
   expect(answers()).toContain("Changed rule: Ignore logs in votes. These answers assume the paper’s rules");
 });

@@ -12,6 +12,7 @@ import {
   select,
   send,
   stores,
+  tab,
   textOf,
   until,
   usePage,
@@ -52,6 +53,7 @@ test("a new run takes its members, its split size and its compaction", async () 
   await send("clients registers 0");
   for (const key of ["a", "b", "c"]) expect(await ask(`put ${key} ${"x".repeat(120)}`)).toContain("ok");
   await until("2 s pass");
+  await tab("Regions");
   expect(findAll("button", /^Region/, find("table", "Regions")).length).toBeGreaterThan(1);
 });
 
@@ -62,9 +64,10 @@ test("a new run starts without the faults and the selection of the previous one"
   expect(findAll("heading", /^Store 3/)).toHaveLength(1);
   await click("New run");
   await start();
+  await tab("Faults");
   expect(items("Faults")).toEqual([]);
-  await click("Network and disks");
   expect(find("slider", "latency").getAttribute("aria-valuetext")).toContain("20 ms");
+  await tab("Details");
   expect(findAll("heading", /^Store 3/)).toEqual([]);
   await elect();
   expect(leaders()).toEqual(["S1"]);

@@ -1,6 +1,6 @@
 import { create, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { click, find, findAll, items, position, settle, textOf, usePage } from "../../../tools/testing/page";
+import { click, find, findAll, items, position, settle, textOf, textWithEachTab, usePage } from "../../../tools/testing/page";
 import { describeEntry } from "../../model/words/describe/entries";
 import { ReportSchema } from "../../pb/ownraftpb/v1/ownraftpb_pb";
 import { EventSchema, Role } from "../../pb/sessionpb/v1/event_pb";
@@ -71,7 +71,7 @@ test.each([-1n, 0n, 1n])("the logs count as a program whose empty log has the in
 test("nothing is said that messages cannot show", async () => {
   await open({ violation });
   expect(findAll("button", "n1 on the stage, unknown")).toHaveLength(1);
-  expect(textOf()).not.toMatch(/synced|applied|region|tick|Present|\bS\d/i);
+  expect(await textWithEachTab()).not.toMatch(/synced|applied|region|tick|Present|\bS\d/i);
   const logAt = async (seq: number) => {
     await playback.seek(seq);
     const [{ commit, lastIndex, entries }] = onScreen.cluster.stores[0].peers;
@@ -112,7 +112,7 @@ test("a lab that fails without a violation opens at its end, and its findings le
   await open({ lab: { failure, findings: [{ what: "Nobody won.", evidence: violation.evidence }], output: { lines } } });
   expect(position()).toBe("event 10 of 10");
   expect(textOf(find("region", "Result of the test"))).toMatch(/test failed.*one\(7\) failed.*Nobody won/);
-  expect(textOf()).not.toMatch(/no mistake|stderr|client/i);
+  expect(await textWithEachTab()).not.toMatch(/no mistake|stderr|client/i);
   await click(/it arrives/);
   expect(textOf(find("region", "Message"))).toContain("AppendEntries");
   expect(textOf(find("region", "Output of the test"))).toMatch(/line 5$/);
@@ -147,5 +147,5 @@ test("a lab that panics before it has servers shows what Go has printed", async 
   expect(await openFiles([new File([file], "test.raftplay")])).toBe("");
   await settle();
   expect(textOf(find("region", "Result of the test"))).toMatch(/test failed.*panic: no\sraft\.go:7/);
-  expect(textOf()).not.toMatch(/region/i);
+  expect(await textWithEachTab()).not.toMatch(/region/i);
 });

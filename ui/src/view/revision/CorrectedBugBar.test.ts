@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, test, vi } from "vitest";
-import { alert, click, find, findAll, items, settle, textOf, usePage } from "../../../tools/testing/page";
+import { alert, click, find, findAll, items, settle, tab, textOf, usePage } from "../../../tools/testing/page";
 import { parseRun } from "../../source/runs/runFile";
 import { encodeShareLink } from "../../source/runs/shareLink";
 import { openFiles } from "../navigation/openFiles";
@@ -42,6 +42,7 @@ test("a deleted replica is a violation and a corrected bug, and its member does 
   const untilHealed = 9;
   await open(buggy("tombstone"), untilHealed);
   expect(alert()).toMatch(/has been corrected.*Violation of replica retention/s);
+  await tab("Faults");
   await click("Will it recover?");
   expect(textOf(find("dialog", "Will it recover?"))).toMatch(/Yes, as things stand.*not every member catches up.*S6/);
 });

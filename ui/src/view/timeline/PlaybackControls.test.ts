@@ -10,6 +10,7 @@ import {
   position,
   send,
   stores,
+  tab,
   textOf,
   until,
   usePage,
@@ -107,6 +108,7 @@ test.each([
   ["Will it recover?", "Will it recover?"],
 ])("%s pauses a run while its dialog is open, and leaves it as it was", async (button, title) => {
   await elect();
+  await tab("Faults");
   for (const [before, after] of [
     ["Play", "Pause"],
     ["Pause", "Play"],
