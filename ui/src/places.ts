@@ -21,42 +21,30 @@ const findPlace: FindPlace = async (route, signal) => {
       return () => t("The lessons could not be loaded. {advice}", { advice: loadAdvice() });
     }
     case "live":
-      if (isStaticSite)
-        return () =>
-          t(
-            "This site cannot show a live cluster. For that, run “raftplay serve” on your own computer.",
-          );
+      if (isStaticSite) return () => t("This site cannot show a live cluster. For that, run “raftplay serve” on your own computer.");
       return { route, activity: (await import("./view/activities/liveActivity")).savedCluster() };
     case "recording":
       return (await import("./view/activities/recordingActivity")).findRecording(route, signal);
     case "logs": {
       const place = await findPlayground(router.playground.link);
-      return typeof place === "function"
-        ? place
-        : { ...place, arrived: () => (dialogs.files = true) };
+      return typeof place === "function" ? place : { ...place, arrived: () => (dialogs.files = true) };
     }
     case "rules": {
       const place = await findPlayground(router.playground.link);
-      return typeof place === "function"
-        ? place
-        : { ...place, arrived: () => panels.showRule(route.rule) };
+      return typeof place === "function" ? place : { ...place, arrived: () => panels.showRule(route.rule) };
     }
     case "class": {
       const activity = (await import("./view/classroom/classPlace")).classPlace.activity?.();
       return activity ? { route, activity } : findPlace(route.over, signal);
     }
     case "join":
-      if (isStaticSite)
-        return () => t("This site has no classes. Ask your teacher for the address of the class.");
+      if (isStaticSite) return () => t("This site has no classes. Ask your teacher for the address of the class.");
       return (await import("./view/classroom/ClassroomButton.svelte")).enterClass(route.code);
     case "unknown":
       return () =>
-        t(
-          "This page has no place called “#{text}”. Check the address, or choose a place at the top.",
-          {
-            text: route.text.slice(0, 40),
-          },
-        );
+        t("This page has no place called “#{text}”. Check the address, or choose a place at the top.", {
+          text: route.text.slice(0, 40),
+        });
   }
 };
 

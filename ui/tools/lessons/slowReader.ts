@@ -43,8 +43,7 @@ export class SlowReader {
     if (mistake) throw new Error(mistake());
     for (const action of actions) {
       const send = () => this.#core.send({ case: "act", value: { action } });
-      const refusal =
-        this.player.admit(action)?.() || (await this.player.act(action, send))?.failure;
+      const refusal = this.player.admit(action)?.() || (await this.player.act(action, send))?.failure;
       if (refusal) throw new Error(refusal);
     }
   }

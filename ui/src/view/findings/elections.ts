@@ -69,11 +69,7 @@ export async function simulateChange(change: Change): Promise<void> {
   const { configDefault, limits } = onScreen.hello;
   const run = configDefault && limits && incidentRun(change, configDefault, logged, limits.storesMax);
   if (!run) {
-    notices.error(() =>
-      t(
-        "The simulation cannot show this: the logs do not tell the cause, or the cluster is too large.",
-      ),
-    );
+    notices.error(() => t("The simulation cannot show this: the logs do not tell the cause, or the cluster is too large."));
     return;
   }
   const names = () => members.map(({ id, member }) => t("S{id} is {member}", { id, member }));

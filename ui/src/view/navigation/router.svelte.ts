@@ -39,8 +39,7 @@ interface Options {
 /** A lesson opens stores by itself, so its address names none. */
 const hashOf = (route: Route, inside: number): string => withInside(formatRoute(route), route.kind === "learn" ? 0 : inside);
 
-const notLoaded: Wording = () =>
-  t("A part of the page could not be loaded. {advice}", { advice: loadAdvice() });
+const notLoaded: Wording = () => t("A part of the page could not be loaded. {advice}", { advice: loadAdvice() });
 
 class Router {
   route = $state.raw<Route>(ownRun);

@@ -41,11 +41,7 @@ export class Journey {
       const destination = found && choose(found);
       if (destination) await this.#travel(destination, signal);
       else if (this.#lookAhead.hasFailed)
-        notices.error(() =>
-          t(
-            "The simulation could not look ahead. Your run is unchanged: try again, or press Play.",
-          ),
-        );
+        notices.error(() => t("The simulation could not look ahead. Your run is unchanged: try again, or press Play."));
       return !destination && !this.#lookAhead.hasFailed;
     } finally {
       if (!signal.aborted) this.#state = "still";

@@ -31,8 +31,7 @@ export async function repeatWithLatest(): Promise<void> {
   const { skipped } = runs;
   notices.show({
     tone: "info",
-    sentence: () =>
-      joinSentences([t("This run repeats the same actions with today’s store."), skipped()]),
+    sentence: () => joinSentences([t("This run repeats the same actions with today’s store."), skipped()]),
     action: {
       label: () => t("Back to the original run"),
       run: () => void router.navigate(original),

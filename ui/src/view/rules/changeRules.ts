@@ -46,8 +46,7 @@ async function changeRuleNow(change: Bug, isOn: boolean): Promise<string> {
 }
 
 export function repeatAsInThePaper(): Promise<void> {
-  const sentence = () =>
-    t("The run was repeated from its start as in the paper, with the same actions.");
+  const sentence = () => t("The run was repeated from its start as in the paper, with the same actions.");
   return inTurn(() => repeatWith((config) => Object.assign(config.raft!, paperOptions), sentence));
 }
 
@@ -66,10 +65,7 @@ async function repeatThisRun(change: (config: Config) => void, sentence: Wording
   const repeated = await repeatWithBranches(change);
   if (!repeated) return;
   const { run, branches } = repeated;
-  if (branches === null)
-    return void notices.error(() =>
-      t("The branches of this run could not be repeated, so nothing has changed."),
-    );
+  if (branches === null) return void notices.error(() => t("The branches of this run could not be repeated, so nothing has changed."));
   await runs.reset(run, { restorePosition: true, keepPrevious: true, play, sentence, branches });
 }
 

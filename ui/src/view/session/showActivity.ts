@@ -44,12 +44,7 @@ function receive({ frame, reset, replayed, switched }: Change): void {
   const before = current.state;
   writeState(viewer.shown);
   writableScreen.condition = viewer.lastCondition;
-  if (replayed)
-    notices.inform(() =>
-      t(
-        "The simulation stopped unexpectedly. It was replayed to the same event, and nothing is lost.",
-      ),
-    );
+  if (replayed) notices.inform(() => t("The simulation stopped unexpectedly. It was replayed to the same event, and nothing is lost."));
   if (switched) {
     runs.forgetRun();
     current.listSeq = onScreen.seq;
@@ -74,9 +69,7 @@ function receive({ frame, reset, replayed, switched }: Change): void {
   if (onScreen.playing && !notices.current && !current.saidForgetting && current.simulation?.events?.startSeq) {
     current.saidForgetting = true;
     notices.inform(() =>
-      t(
-        "This run is long, so the timeline no longer shows its oldest events. The run and its link are still complete.",
-      ),
+      t("This run is long, so the timeline no longer shows its oldest events. The run and its link are still complete."),
     );
   }
   const now = performance.now();
