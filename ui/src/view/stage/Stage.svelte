@@ -162,6 +162,9 @@
     onSlide,
   }: Props = $props();
 
+  /** In a smaller circle, the number would cover the name. */
+  const tickCountRadiusMin = 22;
+
   const id = $props.id();
   const focus = $derived(stageFocus(pointsAt, named, trace));
 
@@ -205,7 +208,7 @@
     const peers = stores.flatMap((s) => findPeer(s, regionId) ?? []);
     const values = named.flatMap((n) => (n.kind === "value" ? [n.text] : []));
     const keys = isBare && peers.every((p) => p.firstIndex <= 1) ? [] : chooseKeys(peers, own ?? operations.filter((o) => o.workloadClient === 0), values, showsKeys || roomHeight > Math.max(400, 65 * stores.length) ? 2 : 1);
-    const hasClient = !isBare && stores.length > 0 && (operations.length > 0 || (can(Capability.READ) && showsCommands));
+    const hasClient = !isBare && bottomHeight === 0 && stores.length > 0 && (operations.length > 0 || (can(Capability.READ) && showsCommands));
     const partition = findSides(changedLinks(config?.links ?? []), storeIds);
     const voterSets = findVoterSets(cluster, regionId, partition?.sides ?? []);
     const needs: StageNeeds = { storeIds, partition, topHeight: changedRulesHeight + voterSets.length * (voterRowHeight + 1), valueLines: Math.max(onSlide || isBare ? 0 : 1, keys.length), hasClient, isTight: onSlide !== undefined };
@@ -439,7 +442,7 @@
   </div>
   <svg viewBox="0 0 {width} {height}" class="captions">
     <Overlay {curves} {placements} edge={layout.edge} />
-    <StoreCaptions {focus} {cluster} {regionId} {layout} {width} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} {owners} countsTicks={countsTicks && voterSets.length === 0} />
+    <StoreCaptions {focus} {cluster} {regionId} {layout} {width} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} {owners} countsTicks={countsTicks && voterSets.length === 0 && layout.radius >= tickCountRadiusMin} />
     <VoterSets sets={voterSets} positions={placements} edge={layout.edge} {width} top={changedRulesHeight} />
     {#if changedRules}<text class="changed-rules" x={width / 2} y="15">{changedRules}</text>{/if}
   </svg>
