@@ -5,7 +5,9 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { fireEvent, screen, within, type ByRoleMatcher } from "@testing-library/dom";
 import { flushSync, mount, unmount } from "svelte";
+import { SvelteMap } from "svelte/reactivity";
 import { afterEach, beforeEach, vi } from "vitest";
+import { activate, english, type Catalog } from "../../src/i18n";
 import { ownRun } from "../../src/model/navigation/route";
 import { RunSchema } from "../../src/pb/sessionpb/v1/run_pb";
 import { RequestSchema } from "../../src/pb/sessionpb/v1/session_pb";
@@ -76,6 +78,16 @@ export async function settle(): Promise<void> {
     await nextTask();
   } while (pending.size > 0);
   flushSync();
+}
+
+/** Tells Svelte of a new language, as the page does once it has fetched a catalog. */
+const language = new SvelteMap([["tag", english.tag]]);
+activate(english, () => void language.get("tag"));
+
+export async function switchLanguage(catalog: Catalog): Promise<void> {
+  activate(catalog);
+  language.set("tag", catalog.tag);
+  await settle();
 }
 
 await openAddress();

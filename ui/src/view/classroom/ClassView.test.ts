@@ -1,8 +1,8 @@
 import { mount, unmount } from "svelte";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { readCatalog } from "../../../tools/gettext/catalogs";
-import { settle, textOf } from "../../../tools/testing/page";
-import { activate, english } from "../../i18n";
+import { settle, switchLanguage, textOf } from "../../../tools/testing/page";
+import { english } from "../../i18n";
 import { extensions } from "../session/extensions";
 import { notices } from "../session/notices.svelte";
 import { classroom } from "./classroom.svelte";
@@ -18,7 +18,7 @@ afterEach(async () => {
   classroom.leave();
   await settle();
   for (const view of views) await unmount(view);
-  activate(english);
+  await switchLanguage(english);
 });
 
 test.each<[string, boolean, Shown | null]>([
@@ -53,8 +53,7 @@ test("the notice of a locked class goes with the lock, also in another language"
   await settle();
   expect(extensions.isHeld()).toBe(true);
   const notice = notices.current!;
-  activate(readCatalog("zh-CN"));
-  await settle();
+  await switchLanguage(readCatalog("zh-CN"));
   expect(notices.all).toContain(notice);
   expect(notice.sentence).toContain("老师");
   classroom.rules = rules;

@@ -1,13 +1,13 @@
 import { afterEach, expect, test } from "vitest";
 import { readCatalog } from "../../../tools/gettext/catalogs";
-import { alert, settle, usePage } from "../../../tools/testing/page";
-import { activate, english } from "../../i18n";
+import { alert, settle, switchLanguage, usePage } from "../../../tools/testing/page";
+import { english } from "../../i18n";
 import { parseRoute } from "../../model/navigation/route";
 import { openFiles } from "./openFiles";
 import { router } from "./router.svelte";
 
 usePage();
-afterEach(() => activate(english));
+afterEach(() => switchLanguage(english));
 
 const chinese = readCatalog("zh-CN");
 
@@ -20,8 +20,7 @@ test.each([
   const inEnglish = await open();
   await settle();
   expect(alert()).toBe(inEnglish);
-  activate(chinese);
-  await settle();
+  await switchLanguage(chinese);
   const translated = alert();
   expect(translated).not.toBe(inEnglish);
   expect(translated).toBe(await open());
