@@ -5,7 +5,9 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { fireEvent, screen, within, type ByRoleMatcher } from "@testing-library/dom";
 import { flushSync, mount, unmount } from "svelte";
+import { SvelteMap } from "svelte/reactivity";
 import { afterEach, beforeEach, vi } from "vitest";
+import { activate, english, type Catalog } from "../../src/i18n";
 import { ownRun } from "../../src/model/navigation/route";
 import { RunSchema } from "../../src/pb/sessionpb/v1/run_pb";
 import { RequestSchema } from "../../src/pb/sessionpb/v1/session_pb";
@@ -78,6 +80,16 @@ export async function settle(): Promise<void> {
   flushSync();
 }
 
+/** Tells Svelte of a new language, as the page does once it has fetched a catalog. */
+const language = new SvelteMap([["tag", english.tag]]);
+activate(english, () => void language.get("tag"));
+
+export async function switchLanguage(catalog: Catalog): Promise<void> {
+  activate(catalog);
+  language.set("tag", catalog.tag);
+  await settle();
+}
+
 await openAddress();
 await current.activity.begun;
 
@@ -118,8 +130,19 @@ export function find(role: ByRoleMatcher, name?: string | RegExp, inside: HTMLEl
 
 export const textOf = (element: Element = document.body): string => element.textContent!.replace(/\s+/g, " ").trim();
 
+/** The tabs of lists that exist only while their tab is selected. */
+const tabOfList: Partial<Record<string, RegExp>> = {
+  Events: /^Events/,
+  Pauses: /^Events/,
+  Faults: /^Faults/,
+};
+
 /** The texts of a list's items; none if there is no such list. */
-export const items = (list: string): string[] => findAll("list", list).flatMap((found) => [...found.children].map(textOf));
+export function items(list: string): string[] {
+  // A list in another tab must not pass for an empty one.
+  const place = tabOfList[list] && find("tabpanel", tabOfList[list]);
+  return findAll("list", list, place).flatMap((found) => [...found.children].map(textOf));
+}
 
 /** What a screen reader says about each store. */
 export const stores = (): string[] => [...find("list", "Stores").children].map((item) => item.getAttribute("aria-label")!);
@@ -151,6 +174,27 @@ export async function seenDuring(action: () => Promise<void>, look: () => string
 export async function click(target: HTMLElement | string | RegExp): Promise<void> {
   (target instanceof HTMLElement ? target : find("button", target)).click();
   await settle();
+}
+
+/** Selects a tab of the panel. Only the content of the selected tab exists. */
+export async function tab(name: string): Promise<void> {
+  await click(find("tab", name));
+}
+
+/**
+ * The page's text with each tab in turn, to check that something is said nowhere. Rules is left
+ * out, because it has the paper's words, whatever the cluster.
+ */
+export async function textWithEachTab(): Promise<string> {
+  const tabs = findAll("tab").filter((each) => textOf(each) !== "Rules");
+  const selected = tabs.find((each) => each.getAttribute("aria-selected") === "true");
+  const texts = [textOf()];
+  for (const each of tabs) {
+    await click(each);
+    texts.push(textOf());
+  }
+  if (selected) await click(selected);
+  return texts.join("\n");
 }
 
 export async function closeDialog(title: string): Promise<void> {
