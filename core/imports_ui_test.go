@@ -58,7 +58,7 @@ var uiMayImport = map[string][]string{
 		"view/session/playback", "view/session/runs", "view/timeline", "view/widgets"},
 	"view/clients": {"i18n", "lesson", "model", "pb", "source", "view/rules", "view/session", "view/session/commands", "view/session/playback",
 		"view/checks", "view/shell", "view/timeline", "view/widgets"},
-	"view/cluster": {"i18n", "model", "pb", "view/inspector", "view/session", "view/session/commands", "view/session/playback",
+	"view/cluster": {"i18n", "model", "pb", "view/checks", "view/inspector", "view/session", "view/session/commands", "view/session/playback",
 		"view/stage", "view/widgets"},
 	"view/compare": {"i18n", "lesson", "model", "pb", "source", "view/session", "view/session/commands", "view/session/extensions",
 		"view/session/playback", "view/session/runs", "view/stage", "view/widgets"},

@@ -17,9 +17,7 @@ export function layoutProblems({ always, simulated }: MainButtons): string[] {
   const problems: string[] = [];
   const nameOf = (element: Element): string => (element.ariaLabel ?? element.textContent).trim();
   const shown = (selector: string): HTMLElement[] =>
-    [...document.querySelectorAll<HTMLElement>(selector)].filter((element) =>
-      element.checkVisibility({ visibilityProperty: true }),
-    );
+    [...document.querySelectorAll<HTMLElement>(selector)].filter((element) => element.checkVisibility({ visibilityProperty: true }));
 
   function checkReachable(element: Element): void {
     const { left, top, right, bottom } = element.getBoundingClientRect();

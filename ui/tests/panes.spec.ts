@@ -9,10 +9,7 @@ for (const viewport of [
   { width: 1440, height: 790 },
   { width: 1366, height: 650 },
 ]) {
-  test(`five stores stand in a ring on half of a window ${viewport.width} wide`, async ({
-    playground,
-    page,
-  }) => {
+  test(`five stores stand in a ring on half of a window ${viewport.width} wide`, async ({ playground, page }) => {
     await page.setViewportSize(viewport);
     await playground.open();
     await playground.elect();
@@ -36,19 +33,12 @@ for (const viewport of [
   { width: 1366, height: 650 },
   { width: 390, height: 664 },
 ]) {
-  test(`neither the cluster nor a notice moves anything in a window ${viewport.width} wide`, async ({
-    playground,
-    page,
-  }) => {
+  test(`neither the cluster nor a notice moves anything in a window ${viewport.width} wide`, async ({ playground, page }) => {
     await page.setViewportSize(viewport);
     await playground.open();
     await playground.elect();
     const buttons = ["Tick", "Write", "New run", "Partition…", "Heal all", "Add store", "Legend"];
-    const parts = [
-      picture(playground),
-      ...buttons.map((name) => playground.button(name)),
-      ...(await page.getByRole("tab").all()),
-    ];
+    const parts = [picture(playground), ...buttons.map((name) => playground.button(name)), ...(await page.getByRole("tab").all())];
     const before = await Promise.all(parts.map(boxOf));
 
     await playground.run("split m", "ok");
@@ -62,10 +52,7 @@ for (const viewport of [
   });
 }
 
-test("the browser remembers the dividers, and one click resets them", async ({
-  playground,
-  page,
-}) => {
+test("the browser remembers the dividers, and one click resets them", async ({ playground, page }) => {
   await playground.open();
   const corner = async () => {
     const { x, y } = await boxOf(playground.panel);

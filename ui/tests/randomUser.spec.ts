@@ -48,10 +48,7 @@ function withTranslations(texts: string): string[] {
 
 const mainButtons: MainButtons = {
   always: ["Play|Pause", "Tick", "Next message"].map(withTranslations),
-  simulated: [
-    ...["Write", "Read", "New run", "Partition…", "Heal all", "Add store"],
-    "Start load|Stop load",
-  ].map(withTranslations),
+  simulated: [...["Write", "Read", "New run", "Partition…", "Heal all", "Add store"], "Start load|Stop load"].map(withTranslations),
 };
 
 /** Returns what it has done. */
@@ -169,9 +166,7 @@ async function awaitFrames(): Promise<void> {
 test.use({ stores: 3 });
 
 for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
-  test(`a random user with seed ${seed} keeps a page that works`, async (
-    { server, otherBrowser },
-  ) => {
+  test(`a random user with seed ${seed} keeps a page that works`, async ({ server, otherBrowser }) => {
     const dice = new Dice(seed * 7919);
     const viewport = sizes[(seed - 1) % sizes.length];
     const locale = dice.pick(["en", "zh-CN"]);

@@ -48,7 +48,5 @@ test("stores that are cut off keep their old value, the client shows a stale ans
 
   await client.press("Enter");
   await playground.button("Follow your last command").click();
-  await expect(
-    playground.panel.getByRole("heading", { name: /^Why did this take/ }),
-  ).toBeVisible();
+  await expect(playground.panel.getByRole("heading", { name: /^Why did this take/ })).toBeVisible();
 });

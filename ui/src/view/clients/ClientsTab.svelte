@@ -5,6 +5,7 @@
   import { mergeOperations } from "../../model/history/knownOperations";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { historyCheck } from "../checks/historyCheck.svelte";
+  import RecoveryButton from "../checks/RecoveryButton.svelte";
   import VerdictPanel from "../checks/VerdictPanel.svelte";
   import { chosenRun } from "../session/chosenRun.svelte";
   import { contributions } from "../session/contributions.svelte";
@@ -40,6 +41,8 @@
       {t("Check linearizability")}
     </button>
   {/if}
+  <!-- A lesson has no tab for faults. -->
+  {#if contributions.activity.guided}<RecoveryButton />{/if}
   <SelectionLink />
 </div>
 {#if historyCheck.state.kind !== "none"}<VerdictPanel />{/if}

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { dialogs } from "../session/dialogs.svelte";
+  import RecoveryButton from "../checks/RecoveryButton.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import FaultsPanel from "./FaultsPanel.svelte";
   import NetworkPanel from "./NetworkPanel.svelte";
@@ -10,20 +10,10 @@
 
 <div class="column">
   <section aria-label={t("Faults")}>
-    <h2>
-      {t("Faults")}
-      {#if !onScreen.lacks(Capability.CHECK_RECOVERY)}
-        <button
-          class="as-link"
-          type="button"
-          disabled={!onScreen.can(Capability.CHECK_RECOVERY)}
-          title={t("Checks, in a copy of the run, whether every region becomes available again, and what has to be repaired")}
-          onclick={() => (dialogs.recovery = true)}
-        >
-          {t("Will it recover?")}
-        </button>
-      {/if}
-    </h2>
+    <div class="head">
+      <h2>{t("Faults")}</h2>
+      <RecoveryButton />
+    </div>
     <div class="faults"><FaultsPanel /></div>
   </section>
   {#if !onScreen.lacks(Capability.SLOW_LINKS)}
@@ -35,7 +25,7 @@
 </div>
 
 <style>
-  h2 {
+  .head {
     display: flex;
     align-items: baseline;
     justify-content: space-between;

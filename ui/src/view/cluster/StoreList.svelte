@@ -37,10 +37,10 @@
   }
 
   function menuItems({ menuActions }: Menus, store: Store): readonly MenuItem[] {
-    const { regionId, can } = onScreen;
+    const { regionId, can, nowMicros } = onScreen;
     const awaitDevices = contributions.of("awaitDevices");
     const actions = menuForChosenRuns((run) =>
-      menuActions({ kind: "store", id: store.id }, run, regionId, can, onScreen.nowMicros, awaitDevices),
+      menuActions({ kind: "store", id: store.id }, run, regionId, can, nowMicros, awaitDevices),
     );
     const why = whyItem(() => panels.inspect({ kind: "store", id: store.id }, "why"));
     return [...actions, why, ...tickItems(store)];

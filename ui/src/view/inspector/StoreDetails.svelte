@@ -71,8 +71,10 @@
   const actions = $derived.by(() => {
     if (!offersActions) return [];
     const awaitDevices = contributions.of("awaitDevices");
+    const { id } = store;
+    const { regionId, can, nowMicros } = onScreen;
     return menuForChosenRuns((run) =>
-      menuActions({ kind: "store", id: store.id }, run, regionId, onScreen.can, onScreen.nowMicros, awaitDevices),
+      menuActions({ kind: "store", id }, run, regionId, can, nowMicros, awaitDevices),
     );
   });
 

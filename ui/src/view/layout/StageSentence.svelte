@@ -5,6 +5,7 @@
   import { catalog } from "../../i18n";
   import { stepOutcome } from "../clients/outcomeText";
   import { ShownMoment } from "../present/shownMoment.svelte";
+  import { contributions } from "../session/contributions.svelte";
   import { eventList } from "../session/eventList.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { speedIndexDefault } from "../session/playbackSpeeds";
@@ -29,12 +30,15 @@
     return untrack(() => describeSituation(onScreen.cluster, regionId));
   });
 
+  /** Otherwise the announcer tells screen readers what happens. */
+  const isNarrated = $derived(Boolean(contributions.of("scene") ?? contributions.of("follows")));
+
   let width = $state(0);
   const isShort = $derived(countColumns(sentence) * columnPixels < largeLinesMax * width);
 </script>
 
 <div bind:clientWidth={width}></div>
-<p class:short={isShort}>{sentence}</p>
+<p class:short={isShort} role={isNarrated ? "status" : undefined}>{sentence}</p>
 
 <style>
   p {

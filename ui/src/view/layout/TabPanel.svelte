@@ -12,15 +12,15 @@
 
   const { explanation: Explanation, metrics, past } = $derived(contributions.activity);
   const tab = $derived(arrangement.showsPanel ? panels.tab : undefined);
+  let hasExplained = false;
   let content = $state<HTMLElement>();
 
-  // The user has asked for an explanation. A replay is watched first, and read afterwards.
+  // An explanation is what the user has asked for. A replay opens its tab by itself.
   $effect(() => {
-    if (!Explanation) return;
-    untrack(() => {
+    if (Explanation && !hasExplained && !past?.isReplay) {
+      hasExplained = true;
       panels.show("explanation");
-      if (past?.isReplay) panels.showStage();
-    });
+    }
   });
 
   // The focus must not vanish with a tab's content.

@@ -1,8 +1,6 @@
 /** Puts a scene on the stage: it opens what the scene speaks of, and has Play stop at its key moment. */
 import { t } from "../../i18n";
-import { translateListed } from "../../lesson/catalog";
 import type { SceneRun } from "../../lesson/sceneLesson";
-import { joinSentences } from "../../model/words/format";
 import { extensions } from "../session/extensions";
 import { onScreen } from "../session/onScreen.svelte";
 import { panels } from "../session/panels.svelte";
@@ -15,7 +13,7 @@ export async function openScene({ run, keySeq, opened }: SceneRun, note: string)
   await runs.reset(run, {
     restorePosition: true,
     keepPrevious: true,
-    sentence: () => joinSentences([translateListed(note), t("Press Play.")]),
+    sentence: () => t("The scene is open. Press Play to run it."),
   });
   const { runNumber, seq, status } = onScreen;
   if (signal.aborted || runNumber === runBefore) return;

@@ -38,6 +38,7 @@
     class="row"
     type="button"
     aria-current={isShown}
+    data-replay={replay.entryId}
     title={t("Replays this on the stage")}
     onclick={() => void shownPast.play(replay)}
   >

@@ -1,4 +1,5 @@
 /** The history of the cluster that the page shows, and the replay from it that is on the stage. */
+import { tick } from "svelte";
 import { fromCore, t } from "../../i18n";
 import { showClockTimes, toSentence } from "../../model/words/format";
 import type { KnownPast } from "../../model/past/knownPast";
@@ -9,6 +10,7 @@ import { announcer } from "../session/announcer.svelte";
 import { contributions } from "../session/contributions.svelte";
 import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
+import { panels } from "../session/panels.svelte";
 import { playback } from "../session/playback";
 import { showRegion } from "../session/showRegion";
 import { formatTimeOfDay } from "../widgets/timeOfDay";
@@ -22,9 +24,8 @@ class ShownPast {
   /** A class sees what its teacher sees, and cannot be taken into a replay. */
   readonly canReplay = $derived(!contributions.of("follows") && !contributions.of("isWatched"));
   #source: { readonly replays: Replays; readonly archive: PastArchive } | null = null;
-  /** The region that was shown before the replay, and the control that has started it. */
+  /** The region that was shown before the replay. */
   #regionBefore = 0;
-  #opener: Element | null = null;
   /** Counts the requests for replays. Only the last one is shown. */
   #requests = 0;
 
@@ -46,31 +47,38 @@ class ShownPast {
     if (!this.#source || !this.canReplay) return;
     const { replays, archive } = this.#source;
     const request = ++this.#requests;
-    const opener = document.activeElement;
     const replay = await archive.replay(key);
     if (request !== this.#requests) return;
     if (typeof replay === "string") return void notices.error(() => toSentence(fromCore(replay)));
     if (!this.replay) this.#regionBefore = onScreen.regionId;
-    this.#opener = opener;
     this.replay = replay;
     showClockTimes(Number(replay.wallMicros), "local");
     replays.replay(replay);
     playback.play();
     announcer.announce(t("Replaying {time}.", { time: formatTimeOfDay(Number(replay.wallMicros)) }), 3);
-    // On a small screen, the list is far below the stage.
+    // In a low window, the list is far below the stage.
     scrollTo(0, 0);
+    // On a phone, a replay is watched first, and read afterwards.
+    panels.select("explanation");
+    panels.showStage();
   }
 
   /** Returns to the live cluster or the recording. */
   endReplay(): void {
     this.#requests++;
     if (!this.replay) return;
+    const { key } = this.replay;
     this.replay = null;
     showClockTimes(this.zeroMicros, "local");
     this.#source?.replays.endReplay();
     showRegion(this.#regionBefore);
     announcer.announce(t("The replay is closed."), 3);
-    if (this.#opener instanceof HTMLElement) this.#opener.focus({ preventScroll: true });
+    panels.select("events");
+    // The history is drawn anew. The focus returns to the entry, if that is shown.
+    void tick().then(() => {
+      const entry = document.querySelector<HTMLElement>(`[data-replay="${key?.entryId}"]`);
+      (entry ?? document.getElementById("tab-events"))?.focus();
+    });
   }
 
   /** Some of the events of an entry, from one on. A failure is reported, and gives none. */

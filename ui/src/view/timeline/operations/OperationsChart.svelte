@@ -10,7 +10,9 @@
   import type { OperationSpan } from "../../../model/history/history";
   import { operationOutcome } from "../../../model/state/operationOutcome";
   import type { Selection } from "../../../model/navigation/selection";
+  import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { historyCheck } from "../../checks/historyCheck.svelte";
+  import { onScreen } from "../../session/onScreen.svelte";
   import { sharedSelection } from "../../session/sharedSelection.svelte";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
   import ChartTooltip from "../chart/ChartTooltip.svelte";
@@ -171,7 +173,7 @@
   </div>
   <p class="visually-hidden" id="{id}-description">{description}</p>
   {#if operations.length === 0}
-    <p class="empty muted">{contributions.activity.past?.isReplay ? t("The journals have no commands.") : t("No operations yet. Type a command, or start some workload clients.")}</p>
+    <p class="empty muted">{contributions.activity.past?.isReplay ? t("The journals have no commands.") : onScreen.lacks(Capability.READ) ? t("No operations yet.") : t("No operations yet. Type a command, or start some workload clients.")}</p>
   {/if}
   {#if tooltip && pointer}
     <ChartTooltip at={pointer} {frame} micros={tooltip.micros} title={tooltip.title} detail={tooltip.detail} />
