@@ -81,6 +81,16 @@ test("the browser remembers the dividers, and one click resets them", async ({ p
   await expect.poll(corner).toEqual(usual);
 });
 
+test("a click on a store puts it on one side of a partition", async ({ playground, page }) => {
+  await playground.open();
+  await playground.button("Partition…").click();
+  const checkbox = page.getByRole("dialog", { name: "Partition" }).getByRole("checkbox", { name: "S2" });
+  await expect(checkbox).not.toBeChecked();
+  // The surface for drawing a line lies over it.
+  await playground.stage.getByRole("button", { name: /^S2 on the stage/ }).click({ force: true });
+  await expect(checkbox).toBeChecked();
+});
+
 test("the first stop of the keyboard leads to the panel", async ({ playground, page }) => {
   await page.goto("./");
   await playground.button("Pause").waitFor();

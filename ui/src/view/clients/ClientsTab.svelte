@@ -22,6 +22,7 @@
   const operations = $derived(mergeOperations(run.events?.summary.operations ?? history.operations, historyCheck.operations));
   const knownMicros = $derived(Math.max(run.events?.summary.endMicros ?? 0, nowMicros));
   const clients = $derived(countAllClients(onScreen.config?.workloads ?? []));
+  const violating = $derived(contributions.activity.violatingOperations ?? historyCheck.violatingOperations);
 
   const hasLoad = $derived(countAllClients(chosenRun.config?.workloads ?? []) > 0);
   const watchesLoad = $derived(hasLoad && onScreen.hello?.live !== undefined);
@@ -47,7 +48,7 @@
 </div>
 {#if historyCheck.state.kind !== "none"}<VerdictPanel />{/if}
 <div class="chart"><OperationsChart {operations} {clients} {nowMicros} {knownMicros} /></div>
-<OperationsLegend />
+<OperationsLegend hasViolations={violating.size > 0} />
 {#if showsLoad}
   <section class="column" aria-label={t("Workloads")}>
     <h2>{t("Workloads")}</h2>
@@ -63,7 +64,7 @@
   }
 
   .chart {
-    height: max(140px, 50%);
+    height: max(13rem, 50%);
     margin-inline: -1rem;
   }
 

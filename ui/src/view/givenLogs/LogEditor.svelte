@@ -224,7 +224,7 @@
     align-items: start;
     gap: 1rem 1.6rem;
     /* The dialog does not jump while the answers change. */
-    min-height: min(38rem, 100dvh - 14rem);
+    min-height: min(38rem, 100dvh - 11rem);
 
     @media (max-width: 860px) {
       grid-template-columns: minmax(0, 1fr);

@@ -18,6 +18,8 @@
   const { activity } = $derived(contributions);
   const isOwnCluster = $derived(!activity.card && !contributions.of("follows"));
   const hasOlderRun = $derived(onScreen.isOlderRevision && activity.ownsRun === true);
+  const showsMap = $derived(arrangement.showsPanel && panels.tab === "regions");
+  const hidesRegions = $derived(isOwnCluster && onScreen.regions.length > 1 && !showsMap);
   const showsChecks = $derived(contributions.shows("checks"));
   const mayIgnoreLeader = $derived(ignoresOldLeaders(onScreen.config) && !activity.guided && !contributions.of("beside"));
 
@@ -81,6 +83,7 @@
       {#snippet children(EmptyStoreHint)}<EmptyStoreHint onchoose={choose} />{/snippet}
     </LazyComponent>
     <LazyComponent onlyWhenWanted wanted={mayIgnoreLeader} load={() => import("../rules/IgnoredLeaderNote.svelte")} />
+    <LazyComponent wanted={hidesRegions} load={() => import("../stageArea/LeaderlessNotice.svelte")} />
     <NoticeList tone="info" />
   </div>
 </section>

@@ -56,7 +56,8 @@ export function faultFact(change: Change): Fact | undefined {
   }
 }
 
-function upOrDown({ event, before, after, regionId }: Change): Fact | undefined {
+function upOrDown(change: Change): Fact | undefined {
+  const { event, before, after, regionId } = change;
   const [was, is] = [before, after].map(({ stores }) => stores.find(({ id }) => id === event.storeId));
   if (!was || !is || was.up === is.up) return undefined;
   // Of a real store, the page only knows whether it can be reached.
@@ -67,6 +68,8 @@ function upOrDown({ event, before, after, regionId }: Change): Fact | undefined 
           tn(count, "{stores} is down, or out of reach.", "{stores} are down, or out of reach.", { stores }),
         );
   }
+  // A journal knows whether it is the first start.
+  if (is.up && event.event.description) return described("fault", change);
   if (is.up)
     return fault("restart", ({ count, stores }) =>
       tn(count, "{stores} restarts with what its disk has kept.", "{stores} restart with what their disks have kept.", { stores }),

@@ -34,6 +34,13 @@ export function explainEvent(x: Explanation, event: HistoryEvent): void {
     case "messageLost":
     case "messageHeld":
       return explainFailedMessage(x, event);
+    case "messageDelivered": {
+      const { id, reject } = event.message ?? {};
+      const refusal = reject && x.past.findLast(event.seq, (e) => e.message?.id === id && isRefusal(e));
+      if (!refusal) break;
+      x.add(event);
+      return x.because(refusal);
+    }
     case "operationEnded":
       return explainResponse(x, event);
     case "operationSent":

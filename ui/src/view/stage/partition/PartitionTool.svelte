@@ -64,7 +64,11 @@
     return { x: (event.clientX - box.left) / zoom, y: (event.clientY - box.top) / zoom };
   }
 
+  /** Side B when the pointer went down. */
+  let sideBefore: typeof sideB;
+
   function begin(at: Point): void {
+    sideBefore = sideB;
     line = [at];
     drawing = true;
     if (ring) cutKind = "both";
@@ -83,7 +87,13 @@
   function end(): void {
     if (!drawing) return;
     drawing = false;
-    if (sideB.size === 0) line = [];
+    // A click on a store is not a line.
+    const isWithin = ({ x, y }: Point): boolean => line.every((p) => Math.hypot(p.x - x, p.y - y) <= radius);
+    const clicked = placements.findIndex(isWithin);
+    if (clicked >= 0) {
+      sideB = sideBefore;
+      toggleStore(storeIds[clicked]);
+    } else if (sideB.size === 0) line = [];
     else panel?.querySelector<HTMLElement>("button[type=submit]")?.focus();
   }
 

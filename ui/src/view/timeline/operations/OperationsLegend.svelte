@@ -1,6 +1,9 @@
 <!-- The meaning of the bars' shapes. -->
 <script lang="ts">
   import { t } from "../../../i18n";
+
+  /** Without a marked operation, the key of the mark would read like a verdict. */
+  const { hasViolations }: { hasViolations: boolean } = $props();
 </script>
 
 <ul class="legend" aria-label={t("Legend")}>
@@ -16,9 +19,11 @@
   <li>
     <svg viewBox="0 0 22 12" aria-hidden="true"><path class="open line" d="M19 1H2V11H19" /></svg>{t("pending")}
   </li>
-  <li>
-    <svg viewBox="0 0 12 12" class="narrow" aria-hidden="true"><path class="flag" d="M1 2H11L6 10Z" /></svg>{t("not linearizable")}
-  </li>
+  {#if hasViolations}
+    <li>
+      <svg viewBox="0 0 12 12" class="narrow" aria-hidden="true"><path class="flag" d="M1 2H11L6 10Z" /></svg>{t("not linearizable")}
+    </li>
+  {/if}
 </ul>
 
 <style>
