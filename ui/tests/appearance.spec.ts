@@ -216,10 +216,13 @@ function textFaults(page: Page): Promise<string[]> {
 /** Elements that overlap. */
 function overlaps(page: Page): Promise<string[]> {
   return page.evaluate(() => {
+    /** What is only there for screen readers, or until it has the focus. */
+    const isClippedAway = (e: Element | null): boolean =>
+      e !== null && (getComputedStyle(e).clipPath === "inset(50%)" || isClippedAway(e.parentElement));
     const boxes = [...document.querySelectorAll<HTMLElement>("button, input, select, h1, h2, .mono, dt, dd, td, th")]
       .filter((e) => e.checkVisibility({ visibilityProperty: true, opacityProperty: true }) && !e.closest("dialog, .visually-hidden, [popover]"))
-      .filter((e) => !e.closest("[aria-labelledby=stores-title]:not(:focus-within)"))
-      .map((e) => ({ e, box: e.getBoundingClientRect(), clip: e.closest(".list, ol, [role=tabpanel]") }))
+      .filter((e) => !isClippedAway(e))
+      .map((e) => ({ e, box: e.getBoundingClientRect(), clip: e.closest(".list, .faults, ol, [role=tabpanel]") }))
       .filter(({ box }) => box.width > 0 && box.height > 0);
     const found: string[] = [];
     for (let i = 0; i < boxes.length; i++) {

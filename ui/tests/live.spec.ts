@@ -187,6 +187,9 @@ test("pauses while the cluster goes on, steps, and goes back to live", async ({ 
 test("saves a recording and opens it again, without any server", async ({ playground, page }) => {
   await attach(playground);
   await playground.ask("put kept here", "ok");
+  // This page does not preload its parts, and is about to go offline.
+  await playground.tab("Details");
+  await expect(playground.panel).toContainText("kept");
   await playground.tab("Metrics");
   await expect(page.getByRole("figure", { name: /Commands/ })).toBeVisible();
   await openTools(playground);

@@ -44,12 +44,13 @@ async function testAndOpen(cwd: string, ...words: string[]): Promise<string> {
   throw new Error("raftplay test printed no address");
 }
 
-test("a test opens at its violation, also after a reload and from the saved file", async ({ page }, info) => {
+test("a test opens at its violation, also after a reload and from the saved file", async ({ page, playground }, info) => {
   writeFileSync(info.outputPath("raft.cjs"), program);
   await page.goto(await testAndOpen(info.outputDir, "--", process.execPath, "raft.cjs"));
   const card = page.getByRole("region", { name: "Result of the test" });
   const newestEvent = page.getByRole("list", { name: "Events" }).getByRole("listitem").first();
   await expect(card).toContainText("A node votes for at most one candidate in a term.");
+  await playground.tab("Events");
   await expect(newestEvent).toContainText(/n\d voted twice/);
   await expect(page.locator("[data-evidence]").first()).toBeVisible();
 
@@ -61,6 +62,8 @@ test("a test opens at its violation, also after a reload and from the saved file
   expect(await violations(page)).toEqual([]);
 
   await page.reload();
+  await card.waitFor();
+  await playground.tab("Events");
   await expect(newestEvent).toContainText("voted twice");
   await page.getByRole("button", { name: /^Recording: / }).click();
   const [saved] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Save recording" }).click()]);
@@ -72,6 +75,8 @@ test("a test opens at its violation, also after a reload and from the saved file
     .locator("dialog input[type=file]")
     .first()
     .setInputFiles(await saved.path());
+  await card.waitFor();
+  await playground.tab("Events");
   await expect(newestEvent).toContainText("voted twice");
 });
 

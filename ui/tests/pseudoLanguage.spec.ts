@@ -20,7 +20,7 @@ const untranslated: readonly RegExp[] = [
   // Units, file formats and names.
   /\b(ms|[KMG]iB|PNG|SVG|GIF|CSV|JSON|Mermaid|raftplay|\d-dev|m\d\.log)\b/g,
   // The identifiers of messages, and the code of a class.
-  /\b(Msg\w*|StoreHeartbeat|SnapshotAck|CheckPeer|PeerGone|PeerRemoved|Hibernate|AppendEntries|RequestVote|InstallSnapshot|[A-Z]{5}$)\b/g,
+  /\b(Msg\w*|StoreHeartbeat|SnapshotAck|CheckPeer|PeerGone|PeerRemoved|Hibernate|AppendEntries|RequestVote|InstallSnapshot|[A-Z]{5}(?=$|, \d))\b/g,
   // Intl words lists and dates, and knows the pseudo-language as English.
   /\b(and|or|[AP]M|UTC)\b/g,
   /^[A-Z][a-z]+day,? \d+ [A-Z][a-z]+ \d{4}$/g,
@@ -242,8 +242,10 @@ test("the playground's panels and explanations are translated and fit", async ({
   await ui.get("list", "Events").getByRole("button").first().click();
   await ui.look("an event");
   await ui.get("group", "Messages in flight").getByRole("button").first().press("Enter");
-  await page.getByText(ui.name("type in etcd/raft")).waitFor();
+  await page.getByRole("menu").waitFor();
   await page.keyboard.press("Escape");
+  await ui.tab("Details");
+  await page.getByText(ui.name("type in etcd/raft")).waitFor();
   await ui.look("a message", { switches: true });
   await ui.tab("Clients");
   await ui.click("Check linearizability");
@@ -254,6 +256,7 @@ test("the playground's panels and explanations are translated and fit", async ({
     .getByRole("button", { name: /S1 – S2/ })
     .press("Enter");
   await page.keyboard.press("Escape");
+  await ui.tab("Details");
   await page.getByText(ui.name("Opposite direction")).waitFor();
   await ui.look("a link");
   await ui.send("help");

@@ -38,7 +38,7 @@ test("a click on a command shows its path, and the quorum view what a loss would
 
   await playground.menu(leader, "Why?");
   await playground.button("Back to the details").click();
-  await playground.panel.getByRole("button", { name: "Quorum" }).click();
+  await playground.panel.getByRole("button", { name: "Quorum", exact: true }).click();
   const quorum = page.getByRole("region", { name: "Quorum of region 1" });
   await expect(quorum.getByRole("row", { name: new RegExp(leader) })).toContainText("leads and can commit");
   await expect(quorum).toContainText("Any 2 of the 5 voters can be lost");
