@@ -115,7 +115,7 @@ test("a run and a recording open in each other's dialog, however they were saved
   await chooseCase("a backup");
   await expect(page.getByRole("alert")).toContainText("“raftplay ctl import” reads");
   await chooseCase("a recording in a zip");
-  await playground.badge(/^Recording: .*saved/).click();
+  await playground.badge("From logs: saved").click();
 
   const run = readFileSync("../core/session/testdata/version-0.1.0/late.json", "utf8");
   await page.getByRole("button", { name: /^Open/ }).click();
