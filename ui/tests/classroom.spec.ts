@@ -373,7 +373,13 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
   await expect(leaders.filter({ hasNotText: leader })).toHaveCount(1);
   await stores.getByRole("button", { name: new RegExp(`^${leader}, down`) }).press("Enter");
   await expect(button(teacher, `Remove ${leader}`)).toBeVisible();
-  await expect(button(teacher, /^Restart|^Heal all/)).toHaveCount(0);
+  for (const tab of ["Details", "Faults"]) {
+    await new Playground(teacher).tab(tab);
+    await expect(teacher.getByRole("tabpanel")).toContainText("down");
+    await expect(button(teacher, /^Restart/)).toHaveCount(0);
+  }
+  // It always keeps its place, but stands out only if it can repair something.
+  await expect(button(teacher, "Heal all")).not.toContainClass("needed");
   await phone.getByLabel("Value").fill("Oslo");
   await button(phone, "Write").click();
   await expect(phone.getByRole("list", { name: "Responses" })).toContainText("put city Oslo ok");

@@ -52,7 +52,7 @@ test.describe("with motion", () => {
     const tie = "S2 and S3 have two votes each, and need three. Nobody leads term 2.";
     await playground.open();
     await openScene(page, "Split vote");
-    await page.getByText("Press Play.").waitFor();
+    await page.getByText("Press Play to run it.").waitFor();
     await playground.button("Play").click();
     await whileTimePasses(page, () => page.getByRole("status").getByText(tie).waitFor());
     await expect(playground.events).toContainText(tie);

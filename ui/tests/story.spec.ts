@@ -21,7 +21,8 @@ test("a split vote is compared with what could have been, explained, and shown t
   await playground.open();
   await playground.button("Scenes").click();
   await page.getByRole("list", { name: "Scenes" }).getByRole("button", { name: /^Split vote/ }).click();
-  await expect(page.getByText("Two stores ask for votes at the same moment. Press Play.")).toBeVisible();
+  await expect(playground.sentence).toHaveText("Two stores ask for votes at the same moment.");
+  await expect(playground.notices).toContainText("Press Play to run it.");
   const split = "S4 votes for S3 and S5 votes for S2";
   await playground.until(split);
   await expect(playground.leader()).toHaveCount(0);
