@@ -383,7 +383,7 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
   await phone.getByLabel("Value").fill("Oslo");
   await button(phone, "Write").click();
   await expect(phone.getByRole("list", { name: "Responses" })).toContainText("put city Oslo ok");
-  await new Playground(teacher).tab("History");
+  await new Playground(teacher).tab("Events");
   await expect(teacher.getByRole("list", { name: "Events" })).toContainText("put city Oslo");
   expect(await violations(phone, card)).toEqual([]);
 
