@@ -38,10 +38,11 @@
   class:shares-stage={panels.sheet && !arrangement.isStageCovered}
   style:--side="{paneSizes.shown.side}vw"
   style:--logs="{paneSizes.shown.logs}dvh"
+  style:--top-bar-height="{arrangement.topBarHeight}px"
   style:--playback-height="{arrangement.playbackHeight}px"
   style:--card-height="{arrangement.cardHeight}px"
 >
-  <TopBar isBare={address.embedded || arrangement.layout === "opening"}>
+  <TopBar bind:height={arrangement.topBarHeight} isBare={address.embedded || arrangement.layout === "opening"}>
     <LazyComponent wanted load={() => import("./view/classroom/ClassroomButton.svelte")} />
   </TopBar>
   <NoticePlace />

@@ -91,6 +91,28 @@ test("a click on a store puts it on one side of a partition", async ({ playgroun
   await expect(checkbox).toBeChecked();
 });
 
+test("on a phone on its side, details come into view, and an action leads back", async ({ playground, page }) => {
+  await page.setViewportSize({ width: 750, height: 340 });
+  await playground.open();
+  const store = playground.stage.getByRole("button", { name: /^S2 on the stage/ });
+  await store.click();
+  const crash = playground.panel.getByRole("button", { name: /^Crash/ });
+  await expect(crash).toBeInViewport({ ratio: 1 });
+  await crash.click();
+  await expect(store).toBeInViewport();
+});
+
+test("with the largest text, a notice leaves Play in the window, and passes the focus on", async ({ playground, page }) => {
+  await playground.open();
+  for (const size of ["normal", "larger"]) await playground.button(`Text size: ${size}`).click();
+  await page.setViewportSize({ width: 1024, height: 600 });
+  await page.evaluate(() => void (location.hash = "#run=broken"));
+  await expect(playground.notices.getByRole("alert")).toBeInViewport();
+  await expect(playground.button("Play")).toBeInViewport({ ratio: 1 });
+  await playground.button("Dismiss").press("Enter");
+  await expect(playground.sentence).toBeFocused();
+});
+
 test("the first stop of the keyboard leads to the panel", async ({ playground, page }) => {
   await page.goto("./");
   await playground.button("Pause").waitFor();

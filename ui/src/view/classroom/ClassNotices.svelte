@@ -21,6 +21,7 @@
 {/snippet}
 
 {#if classroom.role}
+  {#if teaches}<ClusterControls />{/if}
   {#if !classroom.connected}
     {@render notice(classroom.dialogOpen ? "" : classroom.connectionProblem)}
   {:else if teaches}
@@ -51,6 +52,5 @@
     {@render notice(whyNotFollowing())}
   {/if}
   {#if question?.own && !presenting.isOn}<OwnQuestion />{/if}
-  {#if teaches}<ClusterControls />{/if}
   {#if classroom.teacherHasOtherVersion}{@render notice(versionNotice())}{/if}
 {/if}

@@ -55,7 +55,13 @@
     padding-top: 0.4rem;
     border-top: 1px solid var(--line);
     border-left: 3px solid var(--focus);
+    background: none;
     font-size: 1rem;
+  }
+
+  /* The seven stores of Figure 7 fit into one row. */
+  :global(.notices) section > :global(.brief) {
+    grid-template-columns: repeat(auto-fill, minmax(3.8rem, 1fr));
   }
 
   h2 {

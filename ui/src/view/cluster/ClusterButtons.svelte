@@ -61,7 +61,7 @@
     class:needed={needsHealing}
     type="button"
     disabled={healRefusal !== "" || isBeyondRepair}
-    title={healRefusal || t("Repair all faults, and restart the stores that are down")}
+    title={healRefusal || undefined}
     onclick={() => void healAll()}
   >
     {t("Heal all")}

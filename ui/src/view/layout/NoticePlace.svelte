@@ -4,6 +4,7 @@
 -->
 <script lang="ts">
   import Bell from "@lucide/svelte/icons/bell";
+  import ChevronDown from "@lucide/svelte/icons/chevron-down";
   import { t, tn } from "../../i18n";
   import { ignoresOldLeaders } from "../../model/decisions/append";
   import { shownViolation } from "../checks/shownViolation.svelte";
@@ -24,10 +25,12 @@
   const mayIgnoreLeader = $derived(ignoresOldLeaders(onScreen.config) && !activity.guided && !contributions.of("beside"));
 
   let place: HTMLElement;
+  /** The last element in it that had the focus. */
+  let focused: Element | null = null;
   let count = $state(0);
-  let isNew = $state(false);
+  let isShown = $state(true);
   const isUnfolded = $derived(arrangement.hasSheets && panels.sheet === "notices");
-  const isFolded = $derived(arrangement.hasSheets && !isUnfolded && !isNew);
+  const isFolded = $derived(arrangement.form !== "columns" && !isUnfolded && !isShown);
 
   /** Each part decides for itself whether it has something to say. */
   function countNotices(list: HTMLElement): () => void {
@@ -37,8 +40,21 @@
     };
     const observer = new MutationObserver((changes) => {
       const added = changes.flatMap(({ addedNodes }) => [...addedNodes]);
-      isNew ||= added.some((node) => node instanceof Element);
+      const newest = added.find((node) => node instanceof HTMLElement);
+      if (newest) {
+        isShown = true;
+        // Errors come first, and stay in view.
+        const isBehindError = list.querySelector(":scope > [role=alert]") !== null;
+        const end = newest.offsetTop + newest.offsetHeight - list.clientHeight;
+        list.scrollTop = isBehindError ? 0 : Math.min(newest.offsetTop, end);
+      }
       recount();
+      // The focus must not vanish with a notice.
+      if (focused && !focused.isConnected && document.activeElement === document.body) {
+        const stage = document.querySelector<HTMLElement>("main [role=group][tabindex]");
+        focused = null;
+        (count > 0 ? place : stage)?.focus({ preventScroll: true });
+      }
     });
     observer.observe(list, { childList: true });
     queueMicrotask(recount);
@@ -46,11 +62,11 @@
   }
 
   function foldUnlessInside({ target }: Event): void {
-    if (!place.contains(target as Node)) isNew = false;
+    if (arrangement.hasSheets && !place.contains(target as Node)) isShown = false;
   }
 
   function unfold(): void {
-    isNew = false;
+    isShown = false;
     panels.sheet = "notices";
     place.focus();
   }
@@ -58,15 +74,26 @@
 
 <svelte:window onclickcapture={foldUnlessInside} />
 
-<section class="notices" class:unfolded={isUnfolded} class:folded={isFolded} aria-label={t("Notices")} tabindex="-1" bind:this={place}>
+<section
+  class="notices"
+  class:unfolded={isUnfolded}
+  class:folded={isFolded}
+  aria-label={t("Notices")}
+  tabindex="-1"
+  bind:this={place}
+  onfocusin={() => (focused = document.activeElement)}
+>
   {#if arrangement.hasSheets && !isUnfolded && count > 0}
     <button class="quiet" type="button" aria-label={tn(count, "Show {count} notice", "Show {count} notices")} onclick={unfold}>
       <Bell aria-hidden="true" />{isFolded ? count : t("More")}
     </button>
+  {:else if arrangement.form === "stacked"}
+    <button class="quiet" type="button" aria-label={t("Notices")} aria-expanded={!isFolded} onclick={() => (isShown = !isShown)}>
+      {#if isFolded}<Bell aria-hidden="true" />{count}{:else}<ChevronDown aria-hidden="true" />{/if}
+    </button>
   {/if}
   <div class="list" {@attach countNotices}>
     <NoticeList tone="bad" />
-    {#each contributions.allWith("notice") as part (part)}<part.notice />{/each}
     {#key activity}
       <LazyComponent wanted={hasOlderRun && isOwnCluster} load={() => import("../revision/CorrectedBugBar.svelte")}>
         {#snippet children(Bar)}{#key onScreen.runsBegun}<Bar />{/key}{/snippet}
@@ -79,6 +106,7 @@
         {#snippet children(Banner)}{#if showsChecks}<Banner />{/if}{/snippet}
       </LazyComponent>
     {/key}
+    {#each contributions.allWith("notice") as part (part)}<part.notice />{/each}
     <LazyComponent wanted={isOwnCluster && onScreen.seq > 0} load={() => import("../cluster/EmptyStoreHint.svelte")}>
       {#snippet children(EmptyStoreHint)}<EmptyStoreHint onchoose={choose} />{/snippet}
     </LazyComponent>
@@ -100,8 +128,13 @@
   }
 
   .list {
+    position: relative;
     flex: 1;
     overflow: hidden auto;
+    /* A shadow at the bottom says that there is more. The end of the list covers it. */
+    background:
+      linear-gradient(var(--raised), var(--raised)) bottom / 100% 0.8rem no-repeat local,
+      linear-gradient(transparent, var(--line-strong)) bottom / 100% 0.8rem no-repeat;
   }
 
   button {
@@ -130,8 +163,16 @@
     justify-self: start;
   }
 
+  :global(.stacked) > .folded {
+    align-self: start;
+  }
+
   .folded .list {
     display: none;
+  }
+
+  :global(.sheets:has(> .notices:not(.folded, .unfolded) > button) .sentence-bar > .sentence) {
+    opacity: 0;
   }
 
   :global(.sheets:has(> .notices.folded > button) .sentence-bar) {

@@ -41,6 +41,13 @@
   $effect(() => {
     if (dialogs.partition || sharedSelection.opened > 0) panels.showStage();
   });
+
+  $effect(() => {
+    const place = panels.requested?.place;
+    if (!place || untrack(() => arrangement.form) !== "stacked") return;
+    const selector = place === "panel" ? ".tab-panel" : ".stage-area";
+    document.querySelector(selector)?.scrollIntoView({ block: "nearest" });
+  });
 </script>
 
 <StagePane>

@@ -15,6 +15,12 @@
     if (showsLegend && arrangement.showsPanel) panels.closeDetails();
     else panels.showReference("legend");
   }
+
+  /** The button disappears, so the focus goes to the tab that was open. */
+  function closeSheet(): void {
+    document.querySelector<HTMLElement>("[role=tab][tabindex='0']")?.focus();
+    panels.showStage();
+  }
 </script>
 
 <div class="sentence-bar">
@@ -26,7 +32,7 @@
   </div>
   <div class="links">
     {#if arrangement.isStageCovered}
-      <button class="btn" type="button" onclick={() => panels.showStage()}>
+      <button class="btn" type="button" onclick={closeSheet}>
         <X aria-hidden="true" />{t("Close")}
       </button>
     {:else}

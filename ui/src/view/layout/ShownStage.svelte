@@ -2,6 +2,7 @@
 <script lang="ts">
   import type { ComponentProps } from "svelte";
   import type { Action } from "../../model/actions/builders";
+  import type { Selection } from "../../model/navigation/selection";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { violatingStores } from "../checks/shownViolation.svelte";
   import { sendsByForm } from "../clients/ClientButtons.svelte";
@@ -12,6 +13,7 @@
   import { panels } from "../session/panels.svelte";
   import { preferences } from "../session/preferences.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { arrangement } from "../shell/arrangement.svelte";
   import { choose, selectOnStage } from "../shell/controls.svelte";
   import Stage from "../stage/Stage.svelte";
 
@@ -21,6 +23,12 @@
   /** "Partition…" opens its tool on this stage, whichever runs are chosen. */
   function partition(action: Action, beganOnStage: boolean): void {
     void commands.act(action, beganOnStage ? "this" : undefined);
+  }
+
+  /** On a phone, the details would take the stage away from under its menu. */
+  function selectForMenu(of: Selection): void {
+    if (arrangement.form === "columns" && of.kind !== "store") selectOnStage(of);
+    else sharedSelection.select(of);
   }
 </script>
 
@@ -32,7 +40,7 @@
   nowMicros={onScreen.nowMicros}
   selection={sharedSelection.selected}
   onselect={selectOnStage}
-  onmenu={(of) => sharedSelection.select(of)}
+  onmenu={selectForMenu}
   hovered={sharedSelection.hovered}
   onhover={(s) => sharedSelection.hover(s)}
   violatingStores={contributions.shows("checks") ? violatingStores() : []}
@@ -59,6 +67,7 @@
   showsKeys={focus.panels?.has("keys")}
   showsCommands={contributions.shows("commands")}
   showsDetails={contributions.shows("details")}
+  hasChangesInTitle={arrangement.hasSheets && !contributions.of("beside")}
   isBare={onScreen.isInferred}
   {overlay}
   onopen={onScreen.isInferred ? undefined : (storeId) => (sharedSelection.opened = storeId)}

@@ -110,15 +110,37 @@
     .two {
       grid-template:
         "first-title" auto
-        "first" minmax(var(--half-min, 0), 1fr)
+        "first" minmax(0, 1fr)
         "second-title" auto
-        "second" minmax(var(--half-min, 0), 1fr)
+        "second" minmax(0, 1fr)
         / 100%;
     }
 
-    /* The second title is in view, and says that there is more below. */
     :global(.sheets) .two {
-      --half-min: calc(var(--stage-min) - 50px);
+      display: flex;
+      flex-direction: column;
+
+      > :global(:is(.stage, .inside)),
+      :global(.picture) {
+        flex: 1 0 calc(var(--stage-min) - 70px);
+        height: 0;
+      }
+
+      > :global(h2) {
+        order: -1;
+        flex: none;
+        min-height: 0;
+      }
+
+      /* The second title stays in view with its buttons, and says that there is more below. */
+      :global(.other > header) {
+        position: sticky;
+        z-index: 2;
+        bottom: 0;
+        flex: none;
+        padding-block: 0;
+        background: var(--panel);
+      }
     }
 
     :global(.stacked) .two {

@@ -15,12 +15,16 @@ class PaneSizes {
   /** Where a divider is while it is being moved. */
   moving = $state.raw<Partial<Record<Dimension, number>>>({});
 
-  readonly enlarged: Enlargeable | undefined = $derived(preferences.panes.enlarged);
+  /** A card leaves less room, so the sizes beside it are chosen separately. */
+  readonly #key = $derived(contributions.activity.card ? "panesBesideCard" : "panes");
+  readonly #chosen = $derived(preferences[this.#key]);
+
+  readonly enlarged: Enlargeable | undefined = $derived(this.#chosen.enlarged);
 
   readonly saved: Record<Dimension, number> = $derived.by(() => {
     const usualSide = contributions.activity.card ? sideBesideCard : usual.side;
     const usualLogs = contributions.of("beside") ? enlarged.logs : usual.logs;
-    const { side = usualSide, logs = usualLogs } = preferences.panes;
+    const { side = usualSide, logs = usualLogs } = this.#chosen;
     return {
       side: this.enlarged ? enlarged.side : side,
       logs: this.enlarged === "logs" ? enlarged.logs : logs,
@@ -29,23 +33,23 @@ class PaneSizes {
 
   readonly shown: Record<Dimension, number> = $derived({ ...this.saved, ...this.moving });
 
-  readonly isChanged: boolean = $derived(Object.values(preferences.panes).some(Boolean));
+  readonly isChanged: boolean = $derived(Object.values(this.#chosen).some(Boolean));
 
   /** Keeps a divider where the user has left it, and the other one where it is. */
   settle(): void {
     if (Object.keys(this.moving).length === 0) return;
-    preferences.setPanes(this.enlarged ? this.shown : { ...preferences.panes, ...this.moving });
+    preferences.setPanes(this.#key, this.enlarged ? this.shown : { ...this.#chosen, ...this.moving });
     this.moving = {};
   }
 
   toggleEnlarged(pane: Enlargeable): void {
     const isEnlarged = this.enlarged !== pane;
-    preferences.setPanes({ ...preferences.panes, enlarged: isEnlarged ? pane : undefined });
+    preferences.setPanes(this.#key, { ...this.#chosen, enlarged: isEnlarged ? pane : undefined });
     panels.areLogsOpen = !(isEnlarged && pane === "panel");
   }
 
   reset(): void {
-    preferences.setPanes({});
+    preferences.setPanes(this.#key, {});
     panels.areLogsOpen = true;
   }
 }

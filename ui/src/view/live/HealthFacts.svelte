@@ -59,6 +59,9 @@
     {#if health}<HealthNotice {health} {isComplete} />{/if}
     {#if traffic}
       <span class="muted">{tn(traffic.answeredPerSecond, "{count} answer a second", "{count} answers a second")}</span>
+      {#if traffic.failedPerSecond}<span class="wait">
+          {tn(traffic.failedPerSecond, "{count} is an error or a redirect", "{count} are errors or redirects")}
+        </span>{/if}
     {/if}
     <!-- With a problem of etcd, nothing is said about replicas. -->
     {#if replicas && problems.size === 0 && (!replacement || replacement.ended)}

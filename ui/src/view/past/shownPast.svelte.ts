@@ -56,8 +56,6 @@ class ShownPast {
     replays.replay(replay);
     playback.play();
     announcer.announce(t("Replaying {time}.", { time: formatTimeOfDay(Number(replay.wallMicros)) }), 3);
-    // In a low window, the list is far below the stage.
-    scrollTo(0, 0);
     // On a phone, a replay is watched first, and read afterwards.
     panels.select("explanation");
     panels.showStage();

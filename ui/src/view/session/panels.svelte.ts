@@ -25,6 +25,8 @@ class Panels {
   areLogsOpen = $state(true);
   /** What a phone shows in the place of the stage. */
   sheet = $state<"logs" | "panel" | "notices" | null>(null);
+  /** A new object whenever one of them is asked for. A page that scrolls brings it into view. */
+  requested = $state.raw<{ readonly place: "stage" | "panel" } | null>(null);
 
   readonly tabs: readonly Tab[] = $derived.by(() => {
     const { explanation, card, test, metrics } = contributions.activity;
@@ -57,7 +59,7 @@ class Panels {
     // An enlarged panel takes the room of the logs, unless a card may speak of them.
     const { card } = contributions.activity;
     this.areLogsOpen = preferences.panes.enlarged !== "panel" || card !== undefined;
-    this.showStage();
+    this.sheet = this.requested = null;
   }
 
   /** Selects a tab. A phone goes on showing what it shows. */
@@ -70,10 +72,12 @@ class Panels {
   show(tab: Tab): void {
     this.select(tab);
     this.sheet = "panel";
+    this.requested = { place: "panel" };
   }
 
   showStage(): void {
     this.sheet = null;
+    this.requested = { place: "stage" };
   }
 
   showReference(reference: Reference): void {

@@ -35,6 +35,7 @@ interface SavedPreferences {
   chart?: string;
   tab?: Tab;
   panes?: PaneChoices;
+  panesBesideCard?: PaneChoices;
   eventGroups?: readonly EventGroup[];
 }
 
@@ -71,6 +72,7 @@ class Preferences {
   /** The tab with which the playground opens. */
   tab = $state<Tab>("events");
   panes = $state.raw<PaneChoices>({});
+  panesBesideCard = $state.raw<PaneChoices>({});
   /** The types of events in the list; null for those that matter. */
   eventGroups = $state.raw<ReadonlySet<EventGroup> | null>(null);
 
@@ -84,6 +86,7 @@ class Preferences {
     const openChart = before.panels?.charts ? (before.chart ?? "messages") : undefined;
     this.tab = tabNames.find((tab) => tab === (before.tab ?? openChart)) ?? "events";
     this.panes = readPanes(before.panes ?? {});
+    this.panesBesideCard = readPanes(before.panesBesideCard ?? {});
     if (Array.isArray(before.eventGroups)) this.eventGroups = new Set(eventGroups.filter((g) => before.eventGroups!.includes(g)));
     const reduced = matchMedia("(prefers-reduced-motion: reduce)");
     this.reducedMotion = reduced.matches;
@@ -116,9 +119,9 @@ class Preferences {
     this.#save({ tab });
   }
 
-  setPanes(panes: PaneChoices): void {
-    this.panes = panes;
-    this.#save({ panes });
+  setPanes(key: "panes" | "panesBesideCard", panes: PaneChoices): void {
+    this[key] = panes;
+    this.#save({ [key]: panes });
   }
 
   setEventGroups(groups: ReadonlySet<EventGroup> | null): void {

@@ -51,7 +51,8 @@ class Arrangement {
 
   readonly showsPanel: boolean = $derived(!this.hasSheets || panels.sheet === "panel");
 
-  /** The heights of what stays at the bottom of a stacked page. Notices are above it. */
+  /** These depend on the text, and the other places need to know what room they leave. */
+  topBarHeight = $state(0);
   playbackHeight = $state(0);
   cardHeight = $state(0);
 

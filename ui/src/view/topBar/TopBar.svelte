@@ -19,11 +19,18 @@
   import LanguageMenu from "./LanguageMenu.svelte";
   import ModeSwitch from "./ModeSwitch.svelte";
 
-  /** isBare: it has only the badges, if there are any. */
-  const { isBare, children }: { isBare: boolean; children: Snippet } = $props();
+  interface Props {
+    /** It has only the badges, if there are any. */
+    isBare: boolean;
+    height: number;
+    children: Snippet;
+  }
+
+  let { isBare, height = $bindable(), children }: Props = $props();
 
   /** The badges need room, so what is used less often is in a menu. */
   const hasMenu = new MediaQuery("(max-width: 1180px)");
+  const isCrowded = $derived(isSmallScreen() && contributions.of("follows") === true);
   let menu: HTMLElement;
 
   /** It stays open for the settings, which people try one after the other. */
@@ -47,6 +54,12 @@
 
 {#snippet modes()}{#if !contributions.activity.holds}<ModeSwitch />{/if}{/snippet}
 
+{#snippet newRun()}
+  {#if canStartRuns}
+    <button class="btn" type="button" title={t("This run has seed {seed}. Start one with other stores, another seed or other options", { seed: seed! })} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.run = !extensions.isHeld())}>{t("New run")}</button>
+  {/if}
+{/snippet}
+
 {#snippet forProjector()}
   {#if canStartRuns}
     <button class="btn" type="button" title={t("Open a run just before something interesting happens")} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.scenes = !extensions.isHeld())}>{t("Scenes")}</button>
@@ -56,7 +69,7 @@
   {/if}
 {/snippet}
 
-<header class:bare={isBare}>
+<header class:bare={isBare} bind:offsetHeight={height}>
   {#if panels.tab && presenting.isPossible}
     <button class="btn skip" type="button" onclick={() => document.getElementById(`tab-${panels.tab}`)?.focus()}>{t("Skip to the panel")}</button>
   {/if}
@@ -66,15 +79,14 @@
     {#each contributions.allWith("badge") as part (part)}<part.badge />{/each}
     <LazyComponent wanted={hasBadges || onScreen.isOlderRevision} load={() => import("./RunBadges.svelte")} />
   </div>
-  {#if canStartRuns}
-    <button class="btn" type="button" title={t("This run has seed {seed}. Start one with other stores, another seed or other options", { seed: seed! })} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.run = !extensions.isHeld())}>{t("New run")}</button>
-  {/if}
+  {#if !isCrowded}{@render newRun()}{/if}
   {#if !isSmallScreen()}{@render forProjector()}{/if}
   {#if hasMenu.current}
     <button class="btn icon" type="button" aria-label={t("Menu")} popovertarget="page-menu"><MenuIcon aria-hidden="true" /></button>
   {/if}
   <div id="page-menu" popover={hasMenu.current ? "auto" : undefined} bind:this={menu} onclickcapture={closeMenu}>
     {#if isSmallScreen()}{@render modes()}{@render forProjector()}{/if}
+    {#if isCrowded}{@render newRun()}{/if}
     {#if onScreen.capabilities.size > 0 && !contributions.activity.guided && !onScreen.isInferred}
       <button class="btn" type="button" onclick={() => (dialogs.share = true)}>{onScreen.capabilities.has(Capability.EXPORT_RUN) ? t("Share") : t("Export")}</button>
     {/if}
@@ -112,6 +124,7 @@
     font-size: 1.17rem;
     font-weight: 650;
     letter-spacing: -0.01em;
+    white-space: nowrap;
   }
 
   .skip {
@@ -131,7 +144,12 @@
     gap: 0.3rem;
     min-width: 0;
     overflow: auto hidden;
-    scrollbar-width: none;
+    scrollbar-width: thin;
+
+    > :global(.btn) {
+      flex: none;
+      padding-inline: 0.5rem;
+    }
 
     > :global(*) {
       outline-offset: -2px;
@@ -169,6 +187,10 @@
     header {
       flex-wrap: nowrap;
       padding: 0.1rem 0.25rem 0.1rem 0.5rem;
+    }
+
+    header > .btn {
+      flex: none;
     }
 
     h1:has(~ .badges :global(.chip)) {

@@ -16,7 +16,11 @@ const describedLengthMax = 200;
 
 /** In the words of the list of events. */
 function described(phase: Phase, { event }: Change): Fact {
-  return { phase, topic: `event ${event.seq}`, say: () => withFullStop(cutText(eventSentence(event), describedLengthMax)) };
+  return {
+    phase,
+    topic: `event ${event.seq}`,
+    say: () => withFullStop(cutText(eventSentence(event).replace(/[.。]$/, ""), describedLengthMax)),
+  };
 }
 
 const fault = (topic: string, say: Fact["say"]): Fact => ({ phase: "fault", topic, say });
