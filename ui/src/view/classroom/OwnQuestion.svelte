@@ -62,6 +62,12 @@
   /* The seven stores of Figure 7 fit into one row. */
   :global(.notices) section > :global(.brief) {
     grid-template-columns: repeat(auto-fill, minmax(3.8rem, 1fr));
+    gap: 0.25rem;
+
+    :global(.votes) {
+      font-size: 0.925rem;
+      white-space: nowrap;
+    }
   }
 
   h2 {

@@ -8,6 +8,7 @@
 
   const { isTimeline } = $derived(messagesView);
   const content = chartContent(() => isTimeline);
+  let height = $state(0);
 </script>
 
 <div class="messages-tab">
@@ -17,14 +18,14 @@
     </button>
     <SelectionLink />
   </div>
-  <div class="chart">
+  <div bind:offsetHeight={height}>
     <LazyComponent wanted={isTimeline} load={() => import("./messages/MessageDiagram.svelte")}>
       {#snippet children(MessageDiagram)}<MessageDiagram {...content()} />{/snippet}
     </LazyComponent>
     <LazyComponent wanted={!isTimeline} load={() => import("./exchange/ExchangeDiagram.svelte")}>
       {#snippet children(ExchangeDiagram)}
         {@const { history, run, cluster } = content()}
-        <ExchangeDiagram {history} {run} {cluster} />
+        <ExchangeDiagram {history} {run} {cluster} {height} />
       {/snippet}
     </LazyComponent>
   </div>

@@ -1,7 +1,6 @@
 <!-- The message diagram: the latest election or command, with a label above each round of arrows. -->
 <script lang="ts">
   import { untrack } from "svelte";
-  import { innerHeight } from "svelte/reactivity/window";
   import { t } from "../../../i18n";
   import { joinFacts } from "../../../model/words/format";
   import type { History } from "../../../model/history/history";
@@ -19,14 +18,16 @@
   import { shownExchange } from "./shownExchange.svelte";
 
   interface Props {
+    /** Of the place for the diagram, in pixels. */
+    height: number;
     history: History;
     run: { readonly events: KnownEvents | null };
     cluster: Cluster;
   }
-  const { history, run, cluster }: Props = $props();
+  const { history, run, cluster, height }: Props = $props();
 
-  /** The lanes share this part of the window's height, within these bounds. */
-  const lanesPart = 0.15;
+  /** The lanes share this part of the height, within these bounds. */
+  const lanesPart = 0.36;
   const laneHeightMin = 19;
   const laneHeightMax = 36;
   /** How close to an arrow a press has to be. */
@@ -44,7 +45,7 @@
   const scene = $derived.by(() => {
     if (!exchange || exchange.arrows.length === 0 || !run.events || width === 0) return null;
     const { zoom } = canvasTheme;
-    const share = ((innerHeight.current ?? 0) * lanesPart) / (cluster.stores.length + 1);
+    const share = (height * lanesPart) / (cluster.stores.length + 1);
     const laneHeight = Math.max(laneHeightMin * zoom, Math.min(laneHeightMax, share));
     const widthOf = (text: string): number => canvasTheme.measure(text, 12 * zoom, "bold");
     return buildExchangeScene(exchange, cluster, run.events.summary.roleSpans, { width, laneHeight, zoom, widthOf });
