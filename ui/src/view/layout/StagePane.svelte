@@ -6,7 +6,6 @@
   import { toSentence } from "../../model/words/format";
   import CommandPanel from "../clients/CommandPanel.svelte";
   import ClusterButtons from "../cluster/ClusterButtons.svelte";
-  import StoreList from "../cluster/StoreList.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -30,7 +29,9 @@
 
 <main class="stage" aria-label={t("Stage")} data-messages-in-flight={messagesOfRegion(onScreen.cluster, onScreen.regionId).length}>
   {#if isPlayground}
-    <StoreList onchoose={choose} onselect={selectOnStage} />
+    <LazyComponent wanted load={() => import("../cluster/StoreList.svelte")}>
+      {#snippet children(StoreList)}<StoreList onchoose={choose} onselect={selectOnStage} />{/snippet}
+    </LazyComponent>
     <SentenceBar />
   {/if}
   <div class="stage-area" class:two={Beside} class:many={stores > 5} class:most={stores > 8}>

@@ -2,7 +2,6 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { t } from "../../i18n";
-  import EventList from "../inspector/EventList.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { panels } from "../session/panels.svelte";
   import { arrangement } from "../shell/arrangement.svelte";
@@ -55,7 +54,7 @@
       <!-- It stays, because it chooses the election that the stage and the timeline show. -->
       <div class="column" class:behind={tab !== "explanation"}><Explanation /></div>
     {/if}
-    {#if tab === "events"}<EventList />{/if}
+    <LazyComponent wanted={tab === "events"} load={() => import("../inspector/EventList.svelte")} />
     <LazyComponent wanted={tab === "details"} load={() => import("./DetailsTab.svelte")} />
     <LazyComponent onlyWhenWanted wanted={tab === "rules"} load={() => import("../rules/RulesPanel.svelte")} />
     <LazyComponent wanted={tab === "messages"} load={() => import("../timeline/MessagesTab.svelte")} />
