@@ -132,8 +132,8 @@ const reload: Action = async (page) => {
 };
 
 const goBack: Action = async (page) => {
-  await page.goBack();
-  if (page.url() === "about:blank") await page.goForward();
+  // The tab began with a blank page, which this does not count.
+  if (await page.evaluate("navigation.canGoBack")) await page.goBack();
   return "go back";
 };
 

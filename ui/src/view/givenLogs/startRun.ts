@@ -36,9 +36,9 @@ export async function startRun(analysis: Analysis, { settings, firstStoreId, pla
     ]);
   await runs.reset(create(RunSchema, { config: withGivenLogs(config, analysis) }), { keepPrevious: true, sentence });
   if (signal.aborted || onScreen.runNumber === runNumber) return;
-  // The logs are what the user has come for, also on a phone.
   panels.areLogsOpen = true;
-  panels.sheet = "logs";
+  // A phone has room for one of them: the stage of a run that plays, or else the logs.
+  panels.sheet = play ? null : "logs";
   if (firstStoreId > 0) await commands.act(timeOutStore(firstStoreId, onScreen.regionId));
   if (play && !signal.aborted) playback.play();
 }

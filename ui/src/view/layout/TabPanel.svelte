@@ -9,18 +9,9 @@
   import PaneButtons from "./PaneButtons.svelte";
   import TabList from "./TabList.svelte";
 
-  const { explanation: Explanation, metrics, past } = $derived(contributions.activity);
+  const { explanation: Explanation, metrics } = $derived(contributions.activity);
   const tab = $derived(arrangement.showsPanel ? panels.tab : undefined);
-  let hasExplained = false;
   let content = $state<HTMLElement>();
-
-  // An explanation is what the user has asked for. A replay opens its tab by itself.
-  $effect(() => {
-    if (Explanation && !hasExplained && !past?.isReplay) {
-      hasExplained = true;
-      panels.show("explanation");
-    }
-  });
 
   // The focus must not vanish with a tab's content.
   let hadFocus = false;

@@ -12,6 +12,7 @@
   import { onScreen } from "../session/onScreen.svelte";
   import WholeFlags from "../widgets/WholeFlags.svelte";
   import HealthNotice from "./HealthNotice.svelte";
+  import { panels } from "../session/panels.svelte";
   import { liveConnection } from "./liveConnection.svelte";
   import { liveHealth } from "./liveHealth.svelte";
   import { describeReplacement } from "./statusText";
@@ -44,6 +45,11 @@
     if (!isNeeded(unreached)) return health ? t("{store} is retired", { store }) : t("{store} is not reachable", { store });
     if (silentSinceMicros === 0n) return withDetail(t("{store} is not reachable", { store }), fromCore(reason));
     return t("{store} has not answered since {time}", { store, time: formatTimeOfDay(Number(silentSinceMicros)) });
+  }
+
+  function explain(): void {
+    liveConnection.explained = true;
+    panels.show("explanation");
   }
 </script>
 
@@ -83,7 +89,7 @@
       {/if}
     {/if}
     {#if leaderChanged && !liveConnection.explained && !isComplete}
-      <button class="as-link" type="button" onclick={() => (liveConnection.explained = true)}>{t("Why did the leader change?")}</button>
+      <button class="as-link" type="button" onclick={explain}>{t("Why did the leader change?")}</button>
     {/if}
   {/if}
 </div>

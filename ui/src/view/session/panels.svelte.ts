@@ -55,11 +55,12 @@ class Panels {
     this.#before = "events";
     this.isFilterOpen = false;
     this.eventSearch = "";
-    this.select(contributions.activity.ownsRun ? preferences.tab : "events");
+    const { ownsRun, explanation, card } = contributions.activity;
+    this.select(ownsRun ? preferences.tab : "events");
     // An enlarged panel takes the room of the logs, unless a card may speak of them.
-    const { card } = contributions.activity;
     this.areLogsOpen = preferences.panes.enlarged !== "panel" || card !== undefined;
     this.sheet = this.requested = null;
+    if (explanation) this.show("explanation");
   }
 
   /** Selects a tab. A phone goes on showing what it shows. */
