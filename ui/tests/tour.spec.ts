@@ -134,6 +134,13 @@ async function tour(playground: Playground, hands: Hands, picture: (name: string
     await press("Keys");
     await expect(page.getByRole("table", { name: "Keys" }).getByRole("row", { name: /^city Kyoto/ })).toBeVisible();
   });
+
+  await test.step("heal", async () => {
+    await press("Close");
+    await expect(page.getByRole("tab", { name: "Faults" })).toHaveAccessibleDescription("1 active fault");
+    await press("Heal all");
+    await expect(playground.store(/^S1, follower/)).toBeAttached();
+  });
 }
 
 test("the tour can be done with the pointer alone", ({ playground, page }) => tour(playground, pointer(page)));

@@ -90,7 +90,7 @@
     flex: auto;
     max-width: 8rem;
     min-height: 2.7rem;
-    padding: 0.55rem 0.25rem 0;
+    padding: 0.55rem 0.18rem 0;
     border-bottom: 2px solid transparent;
     color: var(--muted);
     font-size: 0.925rem;

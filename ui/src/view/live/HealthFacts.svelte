@@ -63,12 +63,6 @@
     {/if}
   {:else if !liveConnection.isSilent}
     {#if health}<HealthNotice {health} {isComplete} />{/if}
-    {#if traffic}
-      <span class="muted">{tn(traffic.answeredPerSecond, "{count} answer a second", "{count} answers a second")}</span>
-      {#if traffic.failedPerSecond}<span class="wait">
-          {tn(traffic.failedPerSecond, "{count} is an error or a redirect", "{count} are errors or redirects")}
-        </span>{/if}
-    {/if}
     <!-- With a problem of etcd, nothing is said about replicas. -->
     {#if replicas && problems.size === 0 && (!replacement || replacement.ended)}
       <span class:bad={!replicas.full} class:muted={replicas.full} title={replicas.detail}>{replicas.label}</span>
@@ -80,6 +74,12 @@
         {describeUnreachable(store)}
       </span>
     {/each}
+    {#if traffic}
+      <span class="muted">{tn(traffic.answeredPerSecond, "{count} answer a second", "{count} answers a second")}</span>
+      {#if traffic.failedPerSecond}<span class="wait">
+          {tn(traffic.failedPerSecond, "{count} is an error or a redirect", "{count} are errors or redirects")}
+        </span>{/if}
+    {/if}
     {#if replacement}
       <span class:bad={replacement.problem !== ""}>{describeReplacement(replacement)}</span>
       {#if onScreen.can(Capability.REPLACE_STORES) && (!replacement.ended || replacement.problem)}
