@@ -108,7 +108,7 @@ var uiMayImport = map[string][]string{
 	"tools/lessons":   {"lesson", "model", "pb", "source", "view/logTable", "view/session", "view/timeline"},
 	"tools/lint":      {},
 	"tools/reporters": {},
-	"tools/testing": {"App.svelte", "lesson", "model", "pb", "places", "source", "tools/lessons", "view/givenLogs", "view/navigation",
+	"tools/testing": {"App.svelte", "i18n", "lesson", "model", "pb", "places", "source", "tools/lessons", "view/givenLogs", "view/navigation",
 		"view/session", "view/session/current.svelte", "view/session/playback", "view/session/runs"},
 	"tools/vite": {"i18n", "tools/gettext"},
 }
