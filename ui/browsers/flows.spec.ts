@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect } from "@playwright/test";
+import { layoutProblems } from "../tests/layoutProblems";
 import { slideProblems } from "../tests/slideProblems";
 import { test } from "./fixtures";
 import { recordResponses } from "./probe";
@@ -216,6 +217,20 @@ test("the split vote is presented", async ({ served, tab }) => {
   await tab.click("button", "Leave Present");
   await tab.find("button", /^S4 on the stage.*voted S3/);
   await tab.find("textbox", "Command");
+});
+
+test("the main buttons stay in view with each tab, in a low and in a narrow window", async ({ served, tab }) => {
+  const buttons = { always: [["Tick"], ["Write"], ["New run"], ["Heal all"]], simulated: [] };
+  await tab.open(served);
+  await tab.click("button", "Skip");
+  await tab.click("button", "Add store");
+  for (const width of [1366, 500]) {
+    await tab.resize(width, 760);
+    for (const name of ["Details", "Rules", "Clients", "Faults", "Regions", "Messages"]) {
+      await tab.click("tab", name);
+      await expect.poll(() => tab.evaluate(layoutProblems, buttons)).toEqual([]);
+    }
+  }
 });
 
 test("Figure 7 gets its answers, and starts a run", async ({ served, tab }) => {

@@ -17,6 +17,11 @@ async function waitFor<T>(condition: string, get: () => Promise<T | null | undef
 export class Tab {
   constructor(private readonly driver: WebDriver) {}
 
+  /** Sets the size of the window, with its frame. */
+  async resize(width: number, height: number): Promise<void> {
+    await this.driver("SetWindowRect", { width, height });
+  }
+
   async open(url: string): Promise<void> {
     await this.driver("Navigate", { url });
   }
