@@ -255,6 +255,7 @@ test("the playground's panels and explanations are translated and fit", async ({
     .get("group", "Stores and links")
     .getByRole("button", { name: /S1 – S2/ })
     .press("Enter");
+  await page.getByRole("menu").waitFor();
   await page.keyboard.press("Escape");
   await ui.tab("Details");
   await page.getByText(ui.name("Opposite direction")).waitFor();

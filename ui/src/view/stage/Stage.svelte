@@ -304,6 +304,13 @@
     if (chosen) onchoose(chosen);
   }
 
+  /** A menu that is still being loaded cannot take the key itself. */
+  function cancelMenu(event: KeyboardEvent): void {
+    if (event.key !== "Escape" || !menu || event.defaultPrevented) return;
+    event.preventDefault();
+    void closeMenu(null);
+  }
+
   // A message that was delivered no longer has a menu.
   $effect(() => {
     const of = menu?.of;
@@ -346,6 +353,8 @@
     element?.focus({ preventScroll: true });
   }
 </script>
+
+<svelte:document onkeydown={cancelMenu} />
 
 <div
   class="stage"
