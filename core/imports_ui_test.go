@@ -55,7 +55,7 @@ var uiMayImport = map[string][]string{
 		"view/widgets"},
 	"view/classroom": {"i18n", "lesson", "model", "pb", "source", "view/activities", "view/learn", "view/live",
 		"view/navigation", "view/present", "view/recording", "view/session", "view/session/commands", "view/session/extensions",
-		"view/session/playback", "view/session/runs", "view/timeline", "view/widgets"},
+		"view/session/playback", "view/session/runs", "view/shell", "view/timeline", "view/widgets"},
 	"view/clients": {"i18n", "lesson", "model", "pb", "source", "view/rules", "view/session", "view/session/commands", "view/session/playback",
 		"view/checks", "view/shell", "view/timeline", "view/widgets"},
 	"view/cluster": {"i18n", "model", "pb", "view/checks", "view/inspector", "view/session", "view/session/commands", "view/session/playback",

@@ -1,13 +1,13 @@
-<!-- The page: its top bar, the places of the activity, and its dialogs. -->
+<!-- The page: its top bar, the panes of the activity, and its dialogs. -->
 <script lang="ts">
   import { setContext } from "svelte";
   import ActivityCard from "./view/layout/ActivityCard.svelte";
-  import NoticePlace from "./view/layout/NoticePlace.svelte";
+  import NoticeArea from "./view/layout/NoticeArea.svelte";
   import PageDialogs from "./view/layout/PageDialogs.svelte";
   import { paneSizes } from "./view/layout/paneSizes.svelte";
-  import "./view/layout/places.css";
+  import "./view/layout/grid.css";
   import PresentLayout from "./view/layout/PresentLayout.svelte";
-  import RunPlaces from "./view/layout/RunPlaces.svelte";
+  import RunPanes from "./view/layout/RunPanes.svelte";
   import { address } from "./view/navigation/address";
   import { announcer } from "./view/session/announcer.svelte";
   import { contributions } from "./view/session/contributions.svelte";
@@ -42,10 +42,10 @@
   style:--playback-height="{arrangement.playbackHeight}px"
   style:--card-height="{arrangement.cardHeight}px"
 >
-  <TopBar bind:height={arrangement.topBarHeight} isBare={address.embedded || arrangement.layout === "opening"}>
+  <TopBar hasPanel={arrangement.hasPanel} bind:height={arrangement.topBarHeight} isBare={address.embedded || arrangement.layout === "opening"}>
     <LazyComponent wanted load={() => import("./view/classroom/ClassroomButton.svelte")} />
   </TopBar>
-  <NoticePlace />
+  <NoticeArea />
   {#if arrangement.layout === "present"}
     <PresentLayout />
   {:else if arrangement.layout === "listing"}
@@ -55,8 +55,8 @@
     {#if arrangement.awaitsLesson}
       <main><CoreProgress /></main>
     {:else}
-      <!-- What these places remember belongs to one activity. -->
-      {#key activity}<RunPlaces />{/key}
+      <!-- What these panes remember belongs to one activity. -->
+      {#key activity}<RunPanes />{/key}
     {/if}
   {/if}
 </div>

@@ -251,6 +251,11 @@ test("a class votes on Figure 7 with the names on the stage", async ({ device })
   await teacher.getByLabel("Your question").fill("Who wins?");
   await button(teacher, "Ask the class").click();
   await expect(answers(student)).toHaveText(["top", "a", "b", "c", "d", "e", "f"]);
+  await student.setViewportSize({ width: 390, height: 664 });
+  const question = student.getByRole("main").getByRole("heading", { name: "Who wins?" });
+  await expect(question).toBeInViewport();
+  const stage = (await student.getByRole("group", { name: "Cluster" }).boundingBox())!;
+  expect((await question.boundingBox())!.y).toBeGreaterThan(stage.y + stage.height);
   await button(student, /^d on the stage/).click();
   await expect(answers(student).and(button(student, "d"))).toHaveAttribute("aria-pressed", "true");
 

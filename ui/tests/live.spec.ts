@@ -133,6 +133,13 @@ test("crashes and restarts a store, and restores a cut link", { tag: "@main" }, 
   await playground.menu(name, "Crash");
   await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${name}, down`) })).toBeVisible();
   await expect(playground.sentence.getByText(`${name} has not answered since`)).toBeVisible();
+  // On a small phone, the problems leave the traffic in view.
+  const { page } = playground;
+  const size = page.viewportSize()!;
+  await page.setViewportSize({ width: 320, height: 664 });
+  await expect(playground.sentence.getByText(/answers? a second/)).toBeInViewport({ ratio: 0.8 });
+  await page.setViewportSize(size);
+  await playground.button("Enlarge the panel").waitFor();
   await playground.menu(name, "Restart");
   await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${name}, (follower|leader)`) })).toBeVisible();
   await expect(playground.sentence.getByText(`${name} has not answered since`)).toHaveCount(0);

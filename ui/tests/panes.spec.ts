@@ -1,6 +1,7 @@
 /** How much room the stage, the logs and the panel have, and who can change that. */
 import type { Locator } from "@playwright/test";
-import { expect, test, type Playground } from "./playground";
+import { read, whileTimePasses } from "./clock";
+import { drop, expect, test, type Playground } from "./playground";
 
 const boxOf = async (part: Locator) => (await part.boundingBox())!;
 const picture = ({ stage }: Playground) => stage.getByRole("group", { name: "Cluster" });
@@ -119,4 +120,88 @@ test("the first stop of the keyboard leads to the panel", async ({ playground, p
   for (const key of ["Tab", "Enter", "ArrowRight"]) await page.keyboard.press(key);
   await expect(page.getByRole("tab", { name: "Details", selected: true })).toBeFocused();
   await expect(playground.events).not.toBeAttached();
+});
+
+test("a divider reports the size at which it stops", async ({ playground, page }) => {
+  await playground.open();
+  const divider = page.getByRole("separator", { name: "Width of the stage" });
+  await divider.press("End");
+  await expect.poll(async () => (await boxOf(playground.panel)).x / 1440).toBeCloseTo(0.8);
+  await expect(divider).toHaveAttribute("aria-valuenow", "80");
+});
+
+test("Escape cancels a menu that is still being loaded, and keeps the selection", async ({ playground, page }) => {
+  await page.route("**/CommandMenu-*.js", () => {});
+  await playground.open();
+  await playground.stage.getByRole("button", { name: /S1 – S2/ }).press("Enter");
+  await page.keyboard.press("Escape");
+  await expect(playground.panel.getByText("Opposite direction")).toBeVisible();
+});
+
+test("the chart that release 0.3 had open becomes the selected tab", async ({ page }) => {
+  await page.addInitScript(() => localStorage.setItem("raftplay", `{"panels":{"charts":true},"chart":"clients"}`));
+  await page.goto("./");
+  await expect(page.getByRole("tab", { selected: true })).toHaveText("Clients");
+});
+
+test.describe("on a phone", () => {
+  test.use({ viewport: { width: 390, height: 664 }, hasTouch: true });
+
+  test("a scene's notice leaves its note in view, and stops asking for Play", async ({ playground, page }) => {
+    await playground.open();
+    await playground.elect();
+    await playground.fromPageMenu("Scenes");
+    await page.getByRole("button", { name: /^Split vote/ }).click();
+    await expect(playground.notices.getByText("Press Play")).toBeInViewport();
+    await playground.sentence.getByText("Two stores ask for votes").click({ trial: true });
+
+    await playground.button("Next message").click();
+    await playground.button("Show 1 notice").click();
+    await expect(playground.notices).toContainText("You have opened a scene.");
+    await expect(picture(playground)).not.toBeAttached();
+    await expect(page.getByText("Click a message")).not.toBeAttached();
+  });
+
+  test("a notice leaves a refusal and the buttons of a reply in view", async ({ playground, page }) => {
+    await playground.open();
+    await playground.elect();
+    const line = page.getByRole("textbox", { name: "Command" });
+    for (const [command, button] of [
+      ["put a 1", "Play until it is answered"],
+      ["crahs S1", "crash S1"],
+    ]) {
+      await line.fill(command);
+      await line.press("Enter");
+      await playground.button(button).waitFor();
+      await page.evaluate(() => void (location.hash = "#run=broken"));
+      await expect(playground.notices.getByRole("alert")).toBeInViewport();
+      await playground.button(button).click({ trial: true });
+    }
+  });
+});
+
+test("the sentence returns to the situation when nothing more happens", async ({ playground, page }) => {
+  await playground.open();
+  await playground.elect();
+  await expect(playground.sentence).toContainText("is committed");
+  await page.getByRole("slider", { name: "Speed" }).fill("5");
+  await playground.button("Play").click();
+  await whileTimePasses(page, () => expect(playground.sentence).toHaveText("S1 leads term 1."));
+});
+
+test("a lesson selects the tab that a step names, and otherwise leaves the reader's", async ({ playground, page }) => {
+  const steps = ["show events\nshow timeline", "point at S1", "show clients"].map((script, at) => `Part ${at + 1}.\n\n~~~\n${script}\n~~~`);
+  const lesson = ["# Tabs", "Summary.", "~~~scene\nseed 68\n~~~", steps.join("\n\n---\n\n")].join("\n\n");
+  await playground.open();
+  await drop(page, [{ name: "tabs.md", text: lesson.replaceAll("~", "`") }]);
+  const selected = page.getByRole("tab", { selected: true });
+  await expect(selected).toHaveText("Messages");
+  await playground.tab("Events");
+  await read(page);
+  await playground.button("Next").click();
+  await page.getByText("Part 2.").first().waitFor();
+  await expect(selected).toHaveText("Events");
+  await read(page);
+  await playground.button("Next").click();
+  await expect(selected).toHaveText("Clients");
 });

@@ -25,6 +25,7 @@ const sizes = [
   { width: 1280, height: 720 },
   { width: 1024, height: 700 },
   { width: 820, height: 1100 },
+  { width: 750, height: 340 },
 ];
 const lines = [
   ...["put city Kyoto", `put long ${"word".repeat(90)}`, "get city", "crash S77", "help"],

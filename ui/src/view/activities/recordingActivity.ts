@@ -235,7 +235,7 @@ function recordingActivity(opened: Opened, recording: Recording): Activity {
       if (problems()) notices.inform(problems);
       if (!isFromLogs) return;
       // Such logs do not list their entries, and the answer needs the room.
-      panels.areLogsOpen = false;
+      panels.logs = "folded";
       if (openedRecording.hasTimes) showClockTimes(Number(recording.wallMicros));
       // It begins with the finding that is open, or else with the newest change of leader.
       const finding = answer?.findings.at(openedRecording.finding);

@@ -8,6 +8,7 @@ import { VerdictKind, type Verdict } from "../../pb/sessionpb/v1/session_pb";
 import { checkHistory, type CheckRun } from "../../source/simulation/linearizabilityCheck";
 import { announcer } from "../session/announcer.svelte";
 import { commands } from "../session/commands";
+import { contributions } from "../session/contributions.svelte";
 
 type HistoryCheckState =
   | { readonly kind: "none" }
@@ -19,8 +20,10 @@ class HistoryCheck {
   state = $state.raw<HistoryCheckState>({ kind: "none" });
   /** The operations that were checked, including those that the page no longer remembers. */
   operations = $state.raw<ReadonlyMap<number, Operation>>(new Map());
-  /** Operations that no linearizable order can include. */
+  /** Operations that no linearizable order can include. The recording of a test brings its own. */
   violatingOperations = $derived.by((): ReadonlySet<number> => {
+    const recorded = contributions.activity.violatingOperations;
+    if (recorded) return recorded;
     const ids = new Set<number>();
     if (this.state.kind !== "done") return ids;
     for (const finding of this.state.verdict.keyVerdicts) {

@@ -3,6 +3,7 @@
   import { t, tn } from "../../i18n";
   import { learn } from "../learn/learn.svelte";
   import { presenting } from "../navigation/presenting.svelte";
+  import { arrangement } from "../shell/arrangement.svelte";
   import { byHand } from "./byHand.svelte";
   import { classroom } from "./classroom.svelte";
   import ClusterControls from "./ClusterControls.svelte";
@@ -51,6 +52,6 @@
   {:else if !classroom.away}
     {@render notice(whyNotFollowing())}
   {/if}
-  {#if question?.own && !presenting.isOn}<OwnQuestion />{/if}
+  {#if question?.own && !presenting.isOn && !arrangement.hasRoomBelowStage}<OwnQuestion />{/if}
   {#if classroom.teacherHasOtherVersion}{@render notice(versionNotice())}{/if}
 {/if}

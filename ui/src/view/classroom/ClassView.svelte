@@ -1,6 +1,7 @@
 <!-- A badge with the state of the class, and the dialog to open or join one. -->
 <script lang="ts" module>
   export { default as ClassNotices } from "./ClassNotices.svelte";
+  export { default as QuestionBelowStage } from "./QuestionBelowStage.svelte";
   export { classroom } from "./classroom.svelte";
 </script>
 

@@ -11,7 +11,7 @@
   export async function enterClass(code: string, asks = true): Promise<Wording> {
     const part = await import("./ClassView.svelte").catch(() => null);
     if (!part) return () => joinSentences([t("The classroom could not be loaded."), loadAdvice()]);
-    if (!classroom) extensions.use({ badge: part.default, notice: part.ClassNotices });
+    if (!classroom) extensions.use({ badge: part.default, notice: part.ClassNotices, belowStage: part.QuestionBelowStage });
     classroom = part.classroom;
     classroom.enter(code, asks);
     return noWords;

@@ -51,7 +51,7 @@
     font-size: 1.15rem;
   }
 
-  :global(.notices) section {
+  :global(:is(.notices, .below-stage)) section {
     padding-top: 0.4rem;
     border-top: 1px solid var(--line);
     border-left: 3px solid var(--focus);
@@ -60,7 +60,7 @@
   }
 
   /* The seven stores of Figure 7 fit into one row. */
-  :global(.notices) section > :global(.brief) {
+  :global(:is(.notices, .below-stage)) section > :global(.brief) {
     grid-template-columns: repeat(auto-fill, minmax(3.8rem, 1fr));
     gap: 0.25rem;
 

@@ -88,7 +88,7 @@ class Following {
     });
     $effect(() => {
       const logs = this.#logs;
-      if (typeof logs === "boolean") panels.areLogsOpen = logs;
+      if (typeof logs === "boolean") panels.logs = logs ? "open" : "folded";
     });
     // As on the teacher's slide, the caption is above the stage, and the logs are next to it.
     $effect(() => {

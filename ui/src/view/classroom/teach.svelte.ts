@@ -154,7 +154,7 @@ class Teaching {
     const instant = present ? { micros: 0, seq: 0, playing, speed, present } : { micros, seq, playing, speed, ...(live && { past: sharedFile.id }) };
     const scene = contributions.of("scene");
     const captioned = presenting.isOn || scene ? { note: scene?.seq === seq ? scene.note.slice(0, noteLengthMax) : "" } : undefined;
-    const logs = presenting.isOn || (contributions.focus.panels?.has("logs") ?? panels.areLogsOpen);
+    const logs = presenting.isOn || (contributions.focus.panels?.has("logs") ?? panels.logs !== "folded");
     const position: Position = { ...instant, region: onScreen.regionId, opened: sharedSelection.opened, logs, captioned };
     const text = JSON.stringify(position);
     const now = performance.now();

@@ -22,7 +22,7 @@
   const operations = $derived(mergeOperations(run.events?.summary.operations ?? history.operations, historyCheck.operations));
   const knownMicros = $derived(Math.max(run.events?.summary.endMicros ?? 0, nowMicros));
   const clients = $derived(countAllClients(onScreen.config?.workloads ?? []));
-  const violating = $derived(contributions.activity.violatingOperations ?? historyCheck.violatingOperations);
+  const violating = $derived(historyCheck.violatingOperations);
 
   const hasLoad = $derived(countAllClients(chosenRun.config?.workloads ?? []) > 0);
   const watchesLoad = $derived(hasLoad && onScreen.hello?.live !== undefined);

@@ -31,8 +31,10 @@
   import Rich from "../widgets/Rich.svelte";
   import WholeFlags from "../widgets/WholeFlags.svelte";
   import { arrangement } from "../shell/arrangement.svelte";
+  import { noticeRoom } from "../shell/noticeRoom.svelte";
   import { whenIdle } from "../widgets/whenIdle";
   import ClientButtons, { sendsByForm } from "./ClientButtons.svelte";
+  import ReplyRow from "./ReplyRow.svelte";
   import ResponseList from "./ResponseList.svelte";
 
   interface Props {
@@ -67,7 +69,7 @@
   const { signal } = onScreen;
   const { activity } = contributions;
   const Chooser = $derived(contributions.of("chooser"));
-  const listsCommands = $derived(panels.reference === "commands" && arrangement.showsPanel);
+  const listsCommands = $derived(arrangement.reference === "commands");
   const cluster = $derived(chosenRun.cluster);
   const limitsIn = (cluster: Cluster): CommandLimits => ({
     ...limitsOf(cluster, onScreen.hello),
@@ -365,11 +367,11 @@
     </form>
     <div class="more">{@render children()}</div>
     {#if !onScreen.lacks(Capability.READ) && !brief}
-      <button class="quiet" type="button" aria-expanded={listsCommands} onclick={() => (listsCommands ? panels.closeDetails() : panels.showReference("commands"))}>{t("Commands")}</button>
+      <button class="quiet" type="button" aria-expanded={listsCommands} onclick={() => arrangement.toggleReference("commands")}>{t("Commands")}</button>
     {/if}
   </div>
-  <div class="replies">
-    <div class="answers" class:refuses={error}>
+  <ReplyRow>
+    <div class="answers" class:refuses={error} class:beside-notice={noticeRoom.sizeInRow === "open"}>
       {#if error}
         <p id="command-wrong" {@attach (element) => element.scrollIntoView({ block: "nearest" })}>
           <span class="bad" role="alert"><WholeFlags text={error} /></span>
@@ -391,7 +393,7 @@
       {/if}
     </div>
     <Chooser />
-  </div>
+  </ReplyRow>
 </section>
 <LazyComponent stays wanted={dialogs.send !== null} load={() => import("./SendDialog.svelte")}>
   {#snippet children(SendDialog)}<SendDialog {limits} onsend={(text) => void sendLine(text)} />{/snippet}
@@ -461,18 +463,6 @@
     color: var(--muted);
   }
 
-  /* There is room for two lines, so that the stage stays as it is. */
-  .replies {
-    display: flex;
-    align-items: center;
-    height: 2.6rem;
-    padding-inline: 0.4rem;
-
-    @media (pointer: coarse) {
-      min-height: 44px;
-    }
-  }
-
   .answers {
     position: relative;
     z-index: 4;
@@ -496,6 +486,25 @@
   .answers:has(> :global([aria-expanded="true"])) {
     max-height: 25dvh;
     padding-block: 0.1rem;
+  }
+
+  /* A notice is newer than a hint or an outcome, and takes its place. The buttons beside them stay. */
+  .beside-notice:not(:has(:global(:is(.offer, li .as-link, [aria-expanded="true"])))) {
+    flex: none;
+    column-gap: 0;
+    max-width: 7rem;
+    padding: 0;
+
+    :global(:is(p, li:not(.visually-hidden))) {
+      display: none;
+    }
+  }
+
+  /* What still needs the user stays, just above the notice. */
+  .beside-notice:has(:global(:is(.offer, li .as-link, [aria-expanded="true"]))) {
+    position: absolute;
+    inset: auto 0 100%;
+    padding-inline: 0.8rem;
   }
 
   .answers > :global(p) {
@@ -550,11 +559,7 @@
   :global(.stacked) .guided {
     flex-direction: column;
     padding-top: 0.3rem;
-
-    .replies {
-      height: auto;
-      min-height: 0;
-    }
+    --replies-height: auto;
 
     .answers {
       min-height: 0;

@@ -81,7 +81,7 @@
   .first {
     display: flex;
     align-items: center;
-    gap: 0.9rem;
+    gap: 0.5rem;
     min-height: 2.7rem;
     padding: 0.15rem 0.5rem 0.15rem 1rem;
   }
@@ -96,9 +96,15 @@
   }
 
   h2 {
-    flex: 1;
+    flex: auto;
     margin: 0;
     color: var(--text);
+  }
+
+  /* Where the stage is narrow, the link wraps before the title does. */
+  header .as-link {
+    flex-shrink: 9;
+    line-height: 1.1;
   }
 
   .picture {

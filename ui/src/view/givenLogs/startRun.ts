@@ -36,7 +36,7 @@ export async function startRun(analysis: Analysis, { settings, firstStoreId, pla
     ]);
   await runs.reset(create(RunSchema, { config: withGivenLogs(config, analysis) }), { keepPrevious: true, sentence });
   if (signal.aborted || onScreen.runNumber === runNumber) return;
-  panels.areLogsOpen = true;
+  panels.logs = "open";
   // A phone has room for one of them: the stage of a run that plays, or else the logs.
   panels.sheet = play ? null : "logs";
   if (firstStoreId > 0) await commands.act(timeOutStore(firstStoreId, onScreen.regionId));

@@ -67,7 +67,7 @@
     oldestSeq = newest[newest.length - 1]?.seq ?? 0;
     return newest;
   });
-  const wanted = $derived(panels.isFilterOpen ? panels.eventSearch.trim().toLowerCase() : "");
+  const wanted = $derived(eventList.isFilterOpen ? eventList.search.trim().toLowerCase() : "");
   const found = $derived.by(() => {
     if (!wanted) return null;
     return eventList.before(Number.MAX_SAFE_INTEGER, onScreen.playing ? steppedMax : searchedMax).filter((event) => (eventSentence(event) + (event.context.failedElection ? describeFailedElection(event.context.failedElection) : "")).toLowerCase().includes(wanted));
@@ -155,7 +155,7 @@
     {#if !onScreen.isInferred}<div class="button-row chips" role="group" aria-label={t("Events shown")}>
       {@render toggle("radio", t("What matters"), groups === null, () => preferences.setEventGroups(null))}
       {@render toggle("radio", t("In detail"), isDetailed, () => preferences.setEventGroups(groupsInDetail))}
-      <button class="toggle" type="button" aria-expanded={panels.isFilterOpen} onclick={() => (panels.isFilterOpen = !panels.isFilterOpen)}>{tc("the list of events", "Filter")}</button>
+      <button class="toggle" type="button" aria-expanded={eventList.isFilterOpen} onclick={() => (eventList.isFilterOpen = !eventList.isFilterOpen)}>{tc("the list of events", "Filter")}</button>
     </div>{/if}
   </div>
   {#if contributions.activity.pauseConditions?.list.length}
@@ -168,8 +168,8 @@
       {/each}
     </ul>
   {/if}
-  {#if panels.isFilterOpen}
-    <input class="field" type="search" aria-label={t("Search the events")} placeholder={t("Search")} bind:value={panels.eventSearch} />
+  {#if eventList.isFilterOpen}
+    <input class="field" type="search" aria-label={t("Search the events")} placeholder={t("Search")} bind:value={eventList.search} />
     <div class="button-row chips types" role="group" aria-label={t("Types of events")}>
       {#each eventGroups as group (group)}
         {@render toggle("checkbox", groupLabels[group], groups?.has(group) ?? false, () => toggleGroup(group))}

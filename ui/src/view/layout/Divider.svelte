@@ -8,11 +8,19 @@
 
   const { of, label }: { of: Dimension; label: string } = $props();
 
-  const percentMin = 15;
   const percentPerKey = 3;
 
   const isSide = $derived(of === "side");
   const firstSize = $derived(isSide ? 100 - paneSizes.saved.side : paneSizes.saved.logs);
+
+  const pixels = $state({ min: 0, max: 0, whole: 0 });
+  /** Of the first pane. The grid has them in pixels, and the library needs them in percent. */
+  const limits = $derived.by(() => {
+    if (pixels.whole === 0) return {};
+    const min = (100 * pixels.min) / pixels.whole;
+    const max = Math.max(min, (100 * pixels.max) / pixels.whole);
+    return isSide ? { minSize: 100 - max, maxSize: 100 - min } : { minSize: min, maxSize: max };
+  });
 
   /** The library also reports the sizes that it was given. */
   let isHeld = false;
@@ -29,7 +37,7 @@
 
 <div class="divider of-{of}">
   <PaneGroup direction={isSide ? "horizontal" : "vertical"} keyboardResizeBy={percentPerKey} onLayoutChange={follow}>
-    <Pane defaultSize={firstSize} minSize={percentMin} />
+    <Pane defaultSize={firstSize} {...limits} />
     <PaneResizer
       aria-label={label}
       aria-orientation={isSide ? "vertical" : "horizontal"}
@@ -38,8 +46,13 @@
       onkeyup={() => hold(false)}
       onblur={() => hold(false)}
     />
-    <Pane defaultSize={100 - firstSize} minSize={percentMin} />
+    <Pane defaultSize={100 - firstSize} />
   </PaneGroup>
+  <div class="rulers">
+    <div style:width="var(--{of}-min)" bind:offsetWidth={pixels.min}></div>
+    <div style:width="var(--{of}-max)" bind:offsetWidth={pixels.max}></div>
+    <div style:width={isSide ? "100vw" : "100dvh"} bind:offsetWidth={pixels.whole}></div>
+  </div>
 </div>
 
 <style>
@@ -49,25 +62,18 @@
     pointer-events: none;
   }
 
-  /* The limits are those of the grid, in places.css. */
   .of-side {
     inset: 0 0 0 auto;
     width: 100vw;
-
-    :global([data-pane]:last-child) {
-      min-width: var(--side-min);
-      max-width: var(--side-max);
-    }
   }
 
   .of-logs {
     inset: 0 0 auto;
     height: 100dvh;
+  }
 
-    :global([data-pane]:first-child) {
-      min-height: var(--logs-min);
-      max-height: var(--logs-max);
-    }
+  .rulers {
+    overflow: clip;
   }
 
   .divider :global([data-pane-resizer]) {

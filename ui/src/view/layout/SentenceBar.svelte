@@ -3,22 +3,17 @@
   import X from "@lucide/svelte/icons/x";
   import { t } from "../../i18n";
   import { contributions } from "../session/contributions.svelte";
+  import { focusTab } from "../session/focusTab";
   import { onScreen } from "../session/onScreen.svelte";
   import { panels } from "../session/panels.svelte";
   import { arrangement } from "../shell/arrangement.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
 
   const Headline = $derived(contributions.of("headline"));
-  const showsLegend = $derived(panels.reference === "legend");
-
-  function toggleLegend(): void {
-    if (showsLegend && arrangement.showsPanel) panels.closeDetails();
-    else panels.showReference("legend");
-  }
 
   /** The button disappears, so the focus goes to the tab that was open. */
   function closeSheet(): void {
-    document.querySelector<HTMLElement>("[role=tab][tabindex='0']")?.focus();
+    focusTab(arrangement.showsLogs ? "logs" : panels.tab);
     panels.showStage();
   }
 </script>
@@ -36,7 +31,12 @@
         <X aria-hidden="true" />{t("Close")}
       </button>
     {:else}
-      <button class="quiet" type="button" aria-expanded={showsLegend} onclick={toggleLegend}>
+      <button
+        class="quiet"
+        type="button"
+        aria-expanded={arrangement.reference === "legend"}
+        onclick={() => arrangement.toggleReference("legend")}
+      >
         {t("Legend")}
       </button>
       {#if onScreen.regions.length > 1}

@@ -20,6 +20,7 @@
   const { children }: { children: Snippet } = $props();
 
   const Beside = $derived(contributions.of("beside"));
+  const BelowStage = $derived(contributions.of("belowStage"));
   const stores = $derived(onScreen.cluster.stores.length);
   const isPlayground = $derived(arrangement.layout === "playground");
   const isOpened = $derived(sharedSelection.opened > 0 && !onScreen.isInferred);
@@ -45,6 +46,7 @@
     {/if}
     <CoreProgress />
   </div>
+  {#if arrangement.hasRoomBelowStage}<BelowStage />{/if}
   {@render children()}
   {#if hidden}
     <p class="hidden-note muted">{toSentence(fromCore(hidden))}</p>
@@ -153,5 +155,10 @@
     padding: 0.45rem 0.9rem;
     border-top: 1px solid var(--line);
     background: var(--panel);
+  }
+
+  /* The notices have the room above it. */
+  :global(.sheets) .hidden-note {
+    margin-top: var(--replies-height);
   }
 </style>

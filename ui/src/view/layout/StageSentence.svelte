@@ -23,7 +23,7 @@
   const sentence = $derived.by(() => {
     if (!hasStores) return "";
     if (!onScreen.playing) return stepOutcome() || shown.caption;
-    if (!isFast) return shown.caption;
+    if (!isFast && !shown.isOutdated) return shown.caption;
     // It changes as often as the event list.
     void [eventList.seq, catalog()];
     const { regionId } = onScreen;

@@ -4,6 +4,7 @@
   import { countAllClients } from "../../model/actions/workloadSettings";
   import { activeFaults } from "../cluster/faults.svelte";
   import { contributions } from "../session/contributions.svelte";
+  import { focusTab } from "../session/focusTab";
   import { onScreen } from "../session/onScreen.svelte";
   import { panels } from "../session/panels.svelte";
   import { preferences, type Tab } from "../session/preferences.svelte";
@@ -53,7 +54,7 @@
     event.preventDefault();
     const item = items.at(to % items.length)!;
     if (item !== selected) choose(item);
-    document.getElementById(`tab-${item}`)?.focus();
+    focusTab(item);
   }
 </script>
 

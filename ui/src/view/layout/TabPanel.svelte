@@ -3,14 +3,17 @@
   import { untrack } from "svelte";
   import { t } from "../../i18n";
   import { contributions } from "../session/contributions.svelte";
+  import { focusTab } from "../session/focusTab";
   import { panels } from "../session/panels.svelte";
   import { arrangement } from "../shell/arrangement.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import PaneButtons from "./PaneButtons.svelte";
   import TabList from "./TabList.svelte";
 
-  const { explanation: Explanation, metrics } = $derived(contributions.activity);
+  const { explanation: Explanation, metrics, past } = $derived(contributions.activity);
   const tab = $derived(arrangement.showsPanel ? panels.tab : undefined);
+  /** An answer about logs stays, because it chooses the election that the timeline shows. */
+  const hasAnswer = $derived(panels.tabs.includes("explanation") && !past?.isReplay);
   let content = $state<HTMLElement>();
 
   // The focus must not vanish with a tab's content.
@@ -23,7 +26,7 @@
     void [tab, panels.reference];
     if (content) content.scrollTop = 0;
     if (!hadFocus || document.activeElement !== document.body) return;
-    document.getElementById(`tab-${panels.tab}`)?.focus({ preventScroll: true });
+    focusTab(panels.tab, { preventScroll: true });
   });
 </script>
 
@@ -41,8 +44,7 @@
     hidden={!tab}
     bind:this={content}
   >
-    {#if panels.tabs.includes("explanation")}
-      <!-- It stays, because it chooses the election that the stage and the timeline show. -->
+    {#if tab === "explanation" || hasAnswer}
       <div class="column" class:behind={tab !== "explanation"}><Explanation /></div>
     {/if}
     <LazyComponent wanted={tab === "events"} load={() => import("../inspector/EventList.svelte")} />

@@ -1,5 +1,6 @@
+import { fireEvent } from "@testing-library/dom";
 import { expect, test } from "vitest";
-import { ask, click, elect, find, findAll, send, tab, textOf, until, usePage } from "../../../tools/testing/page";
+import { ask, click, elect, find, findAll, send, settle, tab, textOf, until, usePage } from "../../../tools/testing/page";
 import { preferences } from "../session/preferences.svelte";
 
 usePage();
@@ -47,4 +48,12 @@ test("a selected event stays in its list, and the arrival of a refusal has its r
   expect(selectedTab()).toBe("tab-events");
   await click("Why?");
   expect(textOf(find("tabpanel"))).toMatch(/log is behind/);
+});
+
+test("Escape closes Quorum, also without a selection", async () => {
+  await click("Quorum");
+  expect(selectedTab()).toBe("tab-details");
+  fireEvent.keyDown(document.body, { key: "Escape" });
+  await settle();
+  expect(selectedTab()).toBe("tab-events");
 });

@@ -45,12 +45,12 @@ class PaneSizes {
   toggleEnlarged(pane: Enlargeable): void {
     const isEnlarged = this.enlarged !== pane;
     preferences.setPanes(this.#key, { ...this.#chosen, enlarged: isEnlarged ? pane : undefined });
-    panels.areLogsOpen = !(isEnlarged && pane === "panel");
+    panels.fitLogs(this.#chosen);
   }
 
   reset(): void {
     preferences.setPanes(this.#key, {});
-    panels.areLogsOpen = true;
+    panels.fitLogs(this.#chosen);
   }
 }
 

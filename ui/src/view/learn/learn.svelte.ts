@@ -331,7 +331,8 @@ class Learn {
   /** Shows the panels that the lesson has introduced so far, and what its words name. */
   #updateFocus(): void {
     const player = this.current?.player;
-    const isNewStep = this.#focus.step !== (player?.step ?? null);
+    const stepBefore = this.#focus.step;
+    const isNewStep = stepBefore !== (player?.step ?? null);
     this.#focus.step = player?.step ?? null;
     this.#focus.panels = player ? panelsAt(player.lesson, player.stepIndex, this.opening) : new Set();
     this.#focus.named = player ? namedAt(player.lesson, player, this.written) : [];
@@ -340,9 +341,11 @@ class Learn {
     this.#focus.pointsAt = player && !player.wandered ? player.step.pointsAt : [];
     if (isNewStep) sharedSelection.opened = player ? openedAt(player.lesson, player.stepIndex) : 0;
     if (isNewStep && player) {
-      const tab = player.lesson.steps.slice(0, player.stepIndex + 1).map(tabOfStep).findLast(Boolean);
+      const steps = player.lesson.steps.slice(0, player.stepIndex + 1);
+      // The next step leaves the reader's own tab alone, unless it names one.
+      const tab = steps.at(-2) === stepBefore ? tabOfStep(player.step) : steps.map(tabOfStep).findLast(Boolean);
       if (tab) panels.select(tab);
-      if (player.step.pointsAt.some(isInLogs)) panels.areLogsOpen = true;
+      if (player.step.pointsAt.some(isInLogs)) panels.logs = "open";
     }
     const details = player?.step.shows.find((p) => p.name === "details" && p.storeId > 0);
     if (details && !player?.wandered) sharedSelection.select({ kind: "store", id: details.storeId });

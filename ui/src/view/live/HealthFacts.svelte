@@ -53,16 +53,19 @@
   }
 </script>
 
-<div>
+<div class:brief={!isComplete}>
   {#if connection.kind === "waiting" || connection.kind === "closed"}
     <span class:bad={connection.kind === "closed"}><WholeFlags text={connection.sentence} /></span>
-    {#if connection.kind === "waiting"}
-      <button class="as-link" type="button" onclick={() => liveConnection.retryNow()}>{t("Try now")}</button>
-    {:else if !connection.token && router.route.kind === "live"}
-      <button class="as-link" type="button" onclick={() => void router.navigate(router.playground)}>{t("Go to the simulation")}</button>
-    {/if}
+    <div class="last-line">
+      {#if connection.kind === "waiting"}
+        <button class="as-link" type="button" onclick={() => liveConnection.retryNow()}>{t("Try now")}</button>
+      {:else if !connection.token && router.route.kind === "live"}
+        <button class="as-link" type="button" onclick={() => void router.navigate(router.playground)}>{t("Go to the simulation")}</button>
+      {/if}
+    </div>
   {:else if !liveConnection.isSilent}
     {#if health}<HealthNotice {health} {isComplete} />{/if}
+    {#if replacement}<span class:bad={replacement.problem !== ""}>{describeReplacement(replacement)}</span>{/if}
     <!-- With a problem of etcd, nothing is said about replicas. -->
     {#if replicas && problems.size === 0 && (!replacement || replacement.ended)}
       <span class:bad={!replicas.full} class:muted={replicas.full} title={replicas.detail}>{replicas.label}</span>
@@ -74,23 +77,22 @@
         {describeUnreachable(store)}
       </span>
     {/each}
-    {#if traffic}
-      <span class="muted">{tn(traffic.answeredPerSecond, "{count} answer a second", "{count} answers a second")}</span>
-      {#if traffic.failedPerSecond}<span class="wait">
-          {tn(traffic.failedPerSecond, "{count} is an error or a redirect", "{count} are errors or redirects")}
-        </span>{/if}
-    {/if}
-    {#if replacement}
-      <span class:bad={replacement.problem !== ""}>{describeReplacement(replacement)}</span>
-      {#if onScreen.can(Capability.REPLACE_STORES) && (!replacement.ended || replacement.problem)}
+    <div class="last-line">
+      {#if traffic}
+        <span class="muted">{tn(traffic.answeredPerSecond, "{count} answer a second", "{count} answers a second")}</span>
+        {#if traffic.failedPerSecond}<span class="wait">
+            {tn(traffic.failedPerSecond, "{count} is an error or a redirect", "{count} are errors or redirects")}
+          </span>{/if}
+      {/if}
+      {#if replacement && onScreen.can(Capability.REPLACE_STORES) && (!replacement.ended || replacement.problem)}
         <button class="as-link" type="button" onclick={() => void commands.act(replaceStore(Number(replacement.storeId), 0))}>
           {replacement.ended ? t("Dismiss") : t("Stop replacing")}
         </button>
       {/if}
-    {/if}
-    {#if leaderChanged && !liveConnection.explained && !isComplete}
-      <button class="as-link" type="button" onclick={explain}>{t("Why did the leader change?")}</button>
-    {/if}
+      {#if leaderChanged && !liveConnection.explained && !isComplete}
+        <button class="as-link" type="button" onclick={explain}>{t("Why did the leader change?")}</button>
+      {/if}
+    </div>
   {/if}
 </div>
 
@@ -102,5 +104,26 @@
     gap: 0 1rem;
     font-variant-numeric: tabular-nums;
     overflow-wrap: anywhere;
+  }
+
+  .brief {
+    line-height: 1.15;
+  }
+
+  /* However many problems there are, the traffic and the buttons stay in view. */
+  .brief .last-line {
+    position: sticky;
+    bottom: 0;
+    flex-basis: 100%;
+    background: var(--bg);
+
+    /* A target for a finger reaches into the lines above. */
+    @media (pointer: coarse) {
+      button {
+        display: flex;
+        align-items: end;
+        margin-top: calc(1lh - 44px);
+      }
+    }
   }
 </style>

@@ -11,7 +11,7 @@
   import { noSelection, type Selection } from "../../model/navigation/selection";
   import LogCell from "./LogCell.svelte";
   import LogFooter from "./LogFooter.svelte";
-  import { isPointedAt, labelColumn, labelProgressColumn, labelStatus, layoutTable, needsOfLesson } from "./tableLayout";
+  import { isPointedAt, labelColumn, labelProgressColumn, labelStatus, layoutTable, needsOfLesson, rowHeightMax } from "./tableLayout";
   import { joinFacts, joinSentences, withFullStop } from "../../model/words/format";
 
   interface Props {
@@ -55,7 +55,6 @@
     readonly index: number;
   }
   const rowHeightMin = 18;
-  const rowHeightMax = 24;
 
   let element = $state<HTMLTableElement>();
   let until = $state(0);

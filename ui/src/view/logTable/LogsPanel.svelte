@@ -6,6 +6,7 @@
   import { noSelection, type Selection } from "../../model/navigation/selection";
   import { noCluster, type Cluster } from "../../model/state/state";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
+  import { rowHeightMax } from "./tableLayout";
   import LogTable from "./LogTable.svelte";
 
   interface Props extends Omit<ComponentProps<typeof LogTable>, "logs" | "name" | "width" | "rowsReserved"> {
@@ -27,8 +28,7 @@
   const own = $derived.by(() => (ownBefore = readLogs(cluster, regionId, ownBefore, hidesCommits)));
   const other = $derived.by(() => (otherBefore = readLogs(compared?.cluster ?? noCluster, regionId, otherBefore, hidesCommits)));
 
-  /** Of a row at its full height, and of a table's header with a footer of two lines. */
-  const rowPixels = 24;
+  /** Of a table's header with a footer of two lines. */
   const framePixels = 62;
   /** Below a stage, five logs get the room of four. */
   const fullRowsUsual = 4;
@@ -36,7 +36,7 @@
   const rowsReserved = $derived.by(() => {
     if (!height) return Math.min(own.length, fullRowsUsual);
     const tableHeight = height / canvasTheme.zoom / (isComparing ? 2 : 1);
-    return Math.min(own.length, (tableHeight - framePixels) / rowPixels);
+    return Math.min(own.length, (tableHeight - framePixels) / rowHeightMax);
   });
 
   $effect(() => canvasTheme.watch());

@@ -223,3 +223,6 @@ export function labelStatus({ status }: Pick<Row, "status">, narrow: boolean): s
 export function labelProgressColumn({ leaders }: LogTable, column: number): string {
   return leaders.length > 1 ? t("{leader}: match, next", { leader: shortStoreName(leaders[column]) }) : t("match, next");
 }
+
+/** In pixels, at the normal text size. */
+export const rowHeightMax = 24;

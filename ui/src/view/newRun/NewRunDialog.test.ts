@@ -83,3 +83,15 @@ test("a run can start paused, and the notice makes room at the first tick unless
     await send("crash S1");
   }
 });
+
+test("two ways back have different names, and the older one leads to the user's actions", async () => {
+  await send("crash S1");
+  await click("New run");
+  await click("Start paused");
+  await click("Enter logs");
+  await click("Figure 7");
+  await click("Start paused");
+  expect(findAll("button", /^Restore the/).map(textOf)).toEqual(["Restore the previous run", "Restore the run before that"]);
+  await click("Restore the run before that");
+  expect(stores()[0]).toMatch(/^S1, down/);
+});

@@ -1,11 +1,14 @@
 /** Puts a scene on the stage: it opens what the scene speaks of, and has Play stop at its key moment. */
 import { t } from "../../i18n";
 import type { SceneRun } from "../../lesson/sceneLesson";
+import { contributions } from "../session/contributions.svelte";
 import { extensions } from "../session/extensions";
 import { onScreen } from "../session/onScreen.svelte";
 import { panels } from "../session/panels.svelte";
 import { runs } from "../session/runs";
 import { sharedSelection } from "../session/sharedSelection.svelte";
+
+const isAtStart = (): boolean => contributions.of("scene")?.seq === onScreen.seq;
 
 /** note: in the language of the list of scenes. */
 export async function openScene({ run, keySeq, opened }: SceneRun, note: string): Promise<void> {
@@ -13,12 +16,12 @@ export async function openScene({ run, keySeq, opened }: SceneRun, note: string)
   await runs.reset(run, {
     restorePosition: true,
     keepPrevious: true,
-    sentence: () => t("The scene is open. Press Play to run it."),
+    sentence: () => (isAtStart() ? t("The scene is open. Press Play to run it.") : t("You have opened a scene.")),
   });
   const { runNumber, seq, status } = onScreen;
   if (signal.aborted || runNumber === runBefore) return;
   sharedSelection.opened = opened;
-  panels.areLogsOpen = true;
+  panels.logs = "open";
   panels.showStage();
 
   const end = $effect.root(() => {

@@ -47,7 +47,7 @@ export function testActivity(recording: Activity, report: Report): Activity {
       playback.pause();
       void playback.seek(test.resultSeq);
       const hasLogs = recording.viewer.state.cluster.stores.some(({ peers }) => peers[0]?.lastIndex > 0);
-      panels.areLogsOpen = hasLogs;
+      panels.logs = hasLogs ? "open" : "folded";
       panels.select(violation?.rule?.name === "progress" ? "messages" : "details");
     },
   };

@@ -8,6 +8,7 @@ import type { PastArchive } from "../../source/pastArchive";
 import type { Replays } from "../../source/recording/replays";
 import { announcer } from "../session/announcer.svelte";
 import { contributions } from "../session/contributions.svelte";
+import { focusTab } from "../session/focusTab";
 import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { panels } from "../session/panels.svelte";
@@ -75,7 +76,8 @@ class ShownPast {
     // The history is drawn anew. The focus returns to the entry, if that is shown.
     void tick().then(() => {
       const entry = document.querySelector<HTMLElement>(`[data-replay="${key?.entryId}"]`);
-      (entry ?? document.getElementById("tab-events"))?.focus();
+      if (entry) entry.focus();
+      else focusTab("events");
     });
   }
 

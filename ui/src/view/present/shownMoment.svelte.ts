@@ -10,6 +10,9 @@ import { sharedSelection } from "../session/sharedSelection.svelte";
 /** After a longer jump, reading begins anew. */
 const continuedEventsMax = 3_000;
 
+/** Enough to read a caption in, if the run plays in real time. */
+const readingMicros = 3_000_000;
+
 export const viewpoint = (): Viewpoint => ({ regionId: onScreen.regionId, opened: sharedSelection.opened });
 
 export class ShownMoment {
@@ -40,6 +43,11 @@ export class ShownMoment {
     onScreen.cluster.stores.length > 0 ? describeSituation(onScreen.cluster, onScreen.regionId) : contributions.words.starting,
   );
   readonly caption = $derived(translateListed(this.note) || (this.#latest.moment?.captionWithRegion ?? this.situation));
+  /** The cluster has gone on for a while since the caption's moment. */
+  readonly isOutdated = $derived.by(() => {
+    const { moment } = this.#latest;
+    return moment !== undefined && onScreen.cluster.timeMicros - moment.end.timeMicros > readingMicros;
+  });
   /** As text, which stays equal while the run goes on. */
   readonly #pointsAt = $derived.by(() => {
     const entries = this.#latest.moment?.entriesIn(onScreen.regionId) ?? [];

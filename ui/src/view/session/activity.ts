@@ -40,6 +40,8 @@ export interface Contribution {
   readonly badge?: Component;
   /** Among the notices, for what needs the user's attention now. All are shown. */
   readonly notice?: Component;
+  /** Between the stage and the logs, where the playground is one column that scrolls. */
+  readonly belowStage?: Component;
   /** Takes the place of the sentence above the stage. */
   readonly headline?: Component;
   /** What a class adds to Present: a few words beside the controls, and a question of the teacher's own. */

@@ -10,6 +10,9 @@ const allGroups = new Set(eventGroups);
 class EventList {
   /** The list also shows events of other regions. */
   allRegions = $state(false);
+  /** These outlast a look at another tab. */
+  isFilterOpen = $state(false);
+  search = $state("");
   /** The last event in the list. It follows onScreen.seq, but during playback at a readable rate. */
   readonly seq = $derived(current.listSeq);
   readonly #regionId = $derived(this.allRegions || onScreen.regions.length < 2 ? 0 : onScreen.regionId);
@@ -26,6 +29,11 @@ class EventList {
     detailedFrom: Math.min(current.steppedFrom, this.#shownWhilePaused),
     hasHistory: current.activity.past !== undefined,
   });
+
+  closeFilter(): void {
+    this.isFilterOpen = false;
+    this.search = "";
+  }
 
   before(seq: number, max = 2, seqMin = 0): HistoryEvent[] {
     return filterEventsBefore(onScreen.history, this.filter, seq, max, seqMin);

@@ -57,6 +57,8 @@ class OnScreen {
 
   /** How many runs the source has begun. */
   runsBegun = $state(0);
+  /** It changes with each other run or branch. */
+  readonly branchKey: string = $derived.by(() => `${this.runsBegun}/${this.status?.branchId ?? 0}`);
   /** Increases with each run that begins. A run that is replayed after a failure is still the same. */
   runNumber = $state(0);
   /** The events of the whole run; null at its start. A new object whenever there may be more of them. */

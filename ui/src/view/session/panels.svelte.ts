@@ -5,8 +5,9 @@
 import type { Selection } from "../../model/navigation/selection";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import { contributions } from "./contributions.svelte";
+import { eventList } from "./eventList.svelte";
 import { onScreen } from "./onScreen.svelte";
-import { preferences, tabNames, type Tab } from "./preferences.svelte";
+import { preferences, tabNames, type PaneChoices, type Tab } from "./preferences.svelte";
 import { sharedSelection } from "./sharedSelection.svelte";
 
 /** These have no tab of their own, and take the place of the details. */
@@ -19,14 +20,12 @@ class Panels {
   reference = $state<Reference | null>(null);
   /** The name of the rule that Rules is about to bring into view. */
   rule = $state("");
-  /** The filter of the events, which outlasts a look at another tab. */
-  isFilterOpen = $state(false);
-  eventSearch = $state("");
-  areLogsOpen = $state(true);
+  /** displaced: the enlarged panel has their room. */
+  logs = $state<"open" | "folded" | "displaced">("open");
   /** What a phone shows in the place of the stage. */
   sheet = $state<"logs" | "panel" | "notices" | null>(null);
   /** A new object whenever one of them is asked for. A page that scrolls brings it into view. */
-  requested = $state.raw<{ readonly place: "stage" | "panel" } | null>(null);
+  requested = $state.raw<{ readonly pane: "stage" | "panel" } | null>(null);
 
   readonly tabs: readonly Tab[] = $derived.by(() => {
     const { explanation, card, test, metrics } = contributions.activity;
@@ -53,14 +52,17 @@ class Panels {
   /** Called when the page has gone to another place. */
   reset(): void {
     this.#before = "events";
-    this.isFilterOpen = false;
-    this.eventSearch = "";
+    eventList.closeFilter();
     const { ownsRun, explanation, card } = contributions.activity;
     this.select(ownsRun ? preferences.tab : "events");
-    // An enlarged panel takes the room of the logs, unless a card may speak of them.
-    this.areLogsOpen = preferences.panes.enlarged !== "panel" || card !== undefined;
+    // A card may speak of the logs.
+    this.fitLogs(card ? {} : preferences.panes);
     this.sheet = this.requested = null;
     if (explanation) this.show("explanation");
+  }
+
+  fitLogs({ enlarged }: PaneChoices): void {
+    this.logs = enlarged === "panel" ? "displaced" : "open";
   }
 
   /** Selects a tab. A phone goes on showing what it shows. */
@@ -73,12 +75,12 @@ class Panels {
   show(tab: Tab): void {
     this.select(tab);
     this.sheet = "panel";
-    this.requested = { place: "panel" };
+    this.requested = { pane: "panel" };
   }
 
   showStage(): void {
     this.sheet = null;
-    this.requested = { place: "stage" };
+    this.requested = { pane: "stage" };
   }
 
   showReference(reference: Reference): void {

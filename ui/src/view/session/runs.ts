@@ -34,6 +34,9 @@ interface ResetOptions {
 }
 
 class Runs {
+  /** What was said about the latest new run. */
+  #latestNotice: Notice | undefined;
+
   /** The simulation that is shown; null for a live cluster or a recording. */
   get simulation(): Simulation | null {
     return current.simulation;
@@ -72,18 +75,21 @@ class Runs {
     const seed = run.config?.seed ?? 0n;
     const { sentence = () => t("A new run with seed {seed} has started.", { seed }) } = options;
     const hadActions = before !== null && before.actions.length > 0;
-    notices.show({
+    // The way back to a run with actions outlasts later runs, whose notices have their own.
+    const hasSuccessor = (): boolean => notices.all.some((other) => other !== notice && other === this.#latestNotice);
+    const notice: Notice = notices.show({
       tone: "info",
       sentence: () => joinSentences([sentence(), opened()]),
       action: before
         ? {
-            label: () => t("Restore the previous run"),
+            label: () => (hasSuccessor() ? t("Restore the run before that") : t("Restore the previous run")),
             run: () => void runs.reset(before, restoring),
           }
         : undefined,
       waits: hadActions,
       isPassing: !hadActions && !options.sentence && !opened(),
     });
+    this.#latestNotice = notice;
   }
 
   /** What a reset needs to bring the branches back; undefined if there is only one. */

@@ -60,4 +60,11 @@
     align-self: start;
     margin-left: -0.6rem;
   }
+
+  /* The text needs the room, and the sheet of notices has this button, too. */
+  @container notices (max-width: 16rem) {
+    .quiet {
+      display: none;
+    }
+  }
 </style>

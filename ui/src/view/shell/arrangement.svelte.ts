@@ -1,13 +1,13 @@
-/** Which places the page has. That depends on the activity and the window, not on the cluster. */
+/** Which panes the page has. That depends on the activity and the window, not on the cluster. */
 import { MediaQuery } from "svelte/reactivity";
 import { presenting } from "../navigation/presenting.svelte";
 import { router } from "../navigation/router.svelte";
 import { contributions } from "../session/contributions.svelte";
-import { panels } from "../session/panels.svelte";
+import { panels, type Reference } from "../session/panels.svelte";
 import { isSmallScreen } from "../widgets/smallScreen";
 
 /**
- * playground: all places, for any cluster. lesson: a card beside them. opening: a card above the
+ * playground: all panes, for any cluster. lesson: a card beside them. opening: a card above the
  * stage. listing: a card alone.
  */
 type LayoutName = "playground" | "lesson" | "opening" | "listing" | "present";
@@ -43,22 +43,33 @@ class Arrangement {
     return this.layout !== "playground" || contributions.of("follows") ? "stacked" : "sheets";
   });
 
+  readonly hasPanel: boolean = $derived(panels.tab !== undefined && (this.layout === "playground" || this.layout === "lesson"));
+
   readonly hasSheets: boolean = $derived(this.form === "sheets");
 
   readonly isStageCovered: boolean = $derived(this.hasSheets && panels.sheet !== null && !tallWindow.current);
 
-  readonly showsLogs: boolean = $derived(this.hasSheets ? panels.sheet === "logs" : panels.areLogsOpen);
+  readonly showsLogs: boolean = $derived(this.hasSheets ? panels.sheet === "logs" : panels.logs === "open");
 
   readonly showsPanel: boolean = $derived(!this.hasSheets || panels.sheet === "panel");
 
-  /** These depend on the text, and the other places need to know what room they leave. */
+  readonly reference: Reference | null = $derived(this.showsPanel ? panels.reference : null);
+
+  readonly hasRoomBelowStage: boolean = $derived(this.form === "stacked" && this.layout === "playground");
+
+  /** These depend on the text, and the other panes need to know what room they leave. */
   topBarHeight = $state(0);
   playbackHeight = $state(0);
   cardHeight = $state(0);
 
+  toggleReference(reference: Reference): void {
+    if (this.reference === reference) panels.closeDetails();
+    else panels.showReference(reference);
+  }
+
   toggleLogs(): void {
     if (this.hasSheets) panels.sheet = this.showsLogs ? null : "logs";
-    else panels.areLogsOpen = !panels.areLogsOpen;
+    else panels.logs = this.showsLogs ? "folded" : "open";
   }
 }
 

@@ -78,8 +78,9 @@ export function onkeydown(event: KeyboardEvent): void {
     const typing = event.target instanceof Element && event.target.closest("input, dialog, [popover]");
     if (typing) return;
     const isInFront = panels.reference !== null || arrangement.isStageCovered;
+    const hasDetails = sharedSelection.selected.kind !== "none" || sharedSelection.details === "quorum";
     if (sharedSelection.opened && !isInFront) sharedSelection.opened = 0;
-    else if (isInFront || sharedSelection.selected.kind !== "none") panels.closeDetails();
+    else if (isInFront || hasDetails) panels.closeDetails();
     else contributions.activity.past?.endReplay();
     return;
   }

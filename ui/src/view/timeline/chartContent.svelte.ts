@@ -1,8 +1,8 @@
 /** What a chart draws. It exists only while its tab is shown. */
-import { untrack } from "svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { preferences } from "../session/preferences.svelte";
 import { timelineWindow } from "./chart/timeWindow.svelte";
+import { showPlayhead } from "./showPlayhead";
 
 const drawMillis = 250;
 /** About two pixels. */
@@ -19,7 +19,7 @@ export function chartContent(hasPlayhead: () => boolean): () => Content {
 
   const content = $derived.by(() => {
     const { nowMicros, cluster, history, run, playing } = onScreen;
-    const branch = `${onScreen.runsBegun}/${onScreen.status?.branchId ?? 0}`;
+    const branch = onScreen.branchKey;
     const millis = performance.now();
     if (playing && drawn?.branch === branch && millis - drawn.millis < drawMillis) {
       const movedMicros = Math.abs(nowMicros - drawn.content.nowMicros);
@@ -30,10 +30,8 @@ export function chartContent(hasPlayhead: () => boolean): () => Content {
   });
 
   $effect.pre(() => {
-    const { nowMicros, run } = content;
-    const endMicros = run.events?.summary.endMicros ?? nowMicros;
     void timelineWindow.span;
-    untrack(() => timelineWindow.onTimeChange(nowMicros, endMicros, preferences.reducedMotion));
+    showPlayhead(content, { animated: !preferences.reducedMotion });
   });
   $effect(() => () => timelineWindow.stopAnimation());
 

@@ -9,6 +9,7 @@
   import { shownViolation } from "../checks/shownViolation.svelte";
   import { presenting } from "../navigation/presenting.svelte";
   import { dialogs } from "../session/dialogs.svelte";
+  import { focusTab } from "../session/focusTab";
   import { panels } from "../session/panels.svelte";
   import { preferences, type TextSize } from "../session/preferences.svelte";
   import { contributions } from "../session/contributions.svelte";
@@ -22,11 +23,12 @@
   interface Props {
     /** It has only the badges, if there are any. */
     isBare: boolean;
+    hasPanel: boolean;
     height: number;
     children: Snippet;
   }
 
-  let { isBare, height = $bindable(), children }: Props = $props();
+  let { isBare, hasPanel, height = $bindable(), children }: Props = $props();
 
   /** The badges need room, so what is used less often is in a menu. */
   const hasMenu = new MediaQuery("(max-width: 1180px)");
@@ -70,8 +72,8 @@
 {/snippet}
 
 <header class:bare={isBare} bind:offsetHeight={height}>
-  {#if panels.tab && presenting.isPossible}
-    <button class="btn skip" type="button" onclick={() => document.getElementById(`tab-${panels.tab}`)?.focus()}>{t("Skip to the panel")}</button>
+  {#if hasPanel}
+    <button class="btn skip" type="button" onclick={() => focusTab(panels.tab)}>{t("Skip to the panel")}</button>
   {/if}
   <h1 translate="no">raftplay</h1>
   {#if !isSmallScreen()}{@render modes()}{/if}

@@ -34,7 +34,7 @@
 
   const { operations, clients, nowMicros, knownMicros }: Props = $props();
   const { selected: selection, hovered } = $derived(sharedSelection);
-  const violatingOperations = $derived(contributions.activity.violatingOperations ?? historyCheck.violatingOperations);
+  const violatingOperations = $derived(historyCheck.violatingOperations);
 
   const id = $props.id();
   let scroller: HTMLDivElement | undefined = $state();

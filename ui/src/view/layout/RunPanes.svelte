@@ -1,4 +1,4 @@
-<!-- The places that show a run, as far as the activity has introduced them. -->
+<!-- The panes that show a run, as far as the activity has introduced them. -->
 <script lang="ts">
   import { untrack } from "svelte";
   import { t } from "../../i18n";
@@ -10,6 +10,7 @@
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { arrangement } from "../shell/arrangement.svelte";
   import { timelineWindow } from "../timeline/chart/timeWindow.svelte";
+  import { showPlayhead } from "../timeline/showPlayhead";
   import PlaybackControls from "../timeline/PlaybackControls.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import LogsPane from "./LogsPane.svelte";
@@ -17,7 +18,7 @@
   import TabPanel from "./TabPanel.svelte";
 
   const hasLogs = $derived(contributions.shows("logs"));
-  const hasPanel = $derived(panels.tab !== undefined && arrangement.layout !== "opening");
+  const { hasPanel } = $derived(arrangement);
   const hasColumns = $derived(arrangement.form === "columns");
 
   // A chart's window and a check's result outlast their tabs, but not their run or branch.
@@ -28,13 +29,10 @@
   // An exported timeline has the charts' window, also if no chart is shown.
   $effect.pre(() => {
     if (!dialogs.share) return;
-    const { nowMicros, run } = onScreen;
-    const endMicros = run.events?.summary.endMicros ?? nowMicros;
-    untrack(() => timelineWindow.onTimeChange(nowMicros, endMicros, true));
+    showPlayhead(onScreen, { animated: false });
   });
-  const branch = $derived(`${onScreen.runsBegun}/${onScreen.status?.branchId ?? 0}`);
   $effect(() => {
-    void branch;
+    void onScreen.branchKey;
     return () => historyCheck.clear();
   });
 
@@ -43,9 +41,9 @@
   });
 
   $effect(() => {
-    const place = panels.requested?.place;
-    if (!place || untrack(() => arrangement.form) !== "stacked") return;
-    const selector = place === "panel" ? ".tab-panel" : ".stage-area";
+    const pane = panels.requested?.pane;
+    if (!pane || untrack(() => arrangement.form) !== "stacked") return;
+    const selector = pane === "panel" ? ".tab-panel" : ".stage-area";
     document.querySelector(selector)?.scrollIntoView({ block: "nearest" });
   });
 </script>
@@ -61,21 +59,23 @@
 {#if hasLogs && hasColumns}<LogsPane />{/if}
 {#if hasPanel}<TabPanel />{/if}
 {#if arrangement.hasSheets && arrangement.showsLogs}<LogsPane />{/if}
-<LazyComponent wanted={hasColumns && (hasLogs || hasPanel)} load={() => import("./Divider.svelte")}>
-  {#snippet children(Divider)}
-    <section class="dividers" aria-label={t("Dividers")}>
-      <Divider of="side" label={t("Width of the stage")} />
-      {#if hasLogs && hasPanel && panels.areLogsOpen}
-        <Divider of="logs" label={t("Height of the logs")} />
-      {/if}
-    </section>
-  {/snippet}
-</LazyComponent>
+{#if hasLogs || hasPanel}
+  <LazyComponent wanted={hasColumns} load={() => import("./Divider.svelte")}>
+    {#snippet children(Divider)}
+      <section class="dividers" aria-label={t("Dividers")}>
+        <Divider of="side" label={t("Width of the stage")} />
+        {#if hasLogs && hasPanel && arrangement.showsLogs}
+          <Divider of="logs" label={t("Height of the logs")} />
+        {/if}
+      </section>
+    {/snippet}
+  </LazyComponent>
+{/if}
 
 <style>
   .playback {
     container: playback / inline-size;
-    /* When something changes here, the browser does not paint the other places again. */
+    /* When something changes here, the browser does not paint the other panes again. */
     isolation: isolate;
   }
 </style>

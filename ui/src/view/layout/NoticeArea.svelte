@@ -1,10 +1,11 @@
 <!--
   The one place for notices. It takes its room from the panel, never from the stage. On a phone it
-  lies over the sentence until the user goes on, and then folds into a button.
+  is in the row of replies until the user goes on, and then folds into a bell.
 -->
 <script lang="ts">
   import Bell from "@lucide/svelte/icons/bell";
   import ChevronDown from "@lucide/svelte/icons/chevron-down";
+  import { tick } from "svelte";
   import { t, tn } from "../../i18n";
   import { ignoresOldLeaders } from "../../model/decisions/append";
   import { shownViolation } from "../checks/shownViolation.svelte";
@@ -13,6 +14,7 @@
   import { panels } from "../session/panels.svelte";
   import { arrangement } from "../shell/arrangement.svelte";
   import { choose } from "../shell/controls.svelte";
+  import { noticeRoom } from "../shell/noticeRoom.svelte";
   import NoticeList from "../shell/NoticeList.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
 
@@ -24,75 +26,85 @@
   const showsChecks = $derived(contributions.shows("checks"));
   const mayIgnoreLeader = $derived(ignoresOldLeaders(onScreen.config) && !activity.guided && !contributions.of("beside"));
 
-  let place: HTMLElement;
+  const { count, size } = $derived(noticeRoom);
+
+  let area: HTMLElement;
   /** The last element in it that had the focus. */
   let focused: Element | null = null;
-  let count = $state(0);
-  let isShown = $state(true);
-  const isUnfolded = $derived(arrangement.hasSheets && panels.sheet === "notices");
-  const isFolded = $derived(arrangement.form !== "columns" && !isUnfolded && !isShown);
 
-  /** Each part decides for itself whether it has something to say. */
-  function countNotices(list: HTMLElement): () => void {
-    const recount = (): void => {
-      count = list.childElementCount;
-      if (list.childElementCount === 0 && panels.sheet === "notices") panels.showStage();
-    };
+  /** Each part decides for itself whether it has something to say, so only the document knows. */
+  function watchNotices(list: HTMLElement): () => void {
     const observer = new MutationObserver((changes) => {
       const added = changes.flatMap(({ addedNodes }) => [...addedNodes]);
       const newest = added.find((node) => node instanceof HTMLElement);
-      if (newest) {
-        isShown = true;
-        // Errors come first, and stay in view.
-        const isBehindError = list.querySelector(":scope > [role=alert]") !== null;
-        const end = newest.offsetTop + newest.offsetHeight - list.clientHeight;
-        list.scrollTop = isBehindError ? 0 : Math.min(newest.offsetTop, end);
-      }
-      recount();
-      // The focus must not vanish with a notice.
-      if (focused && !focused.isConnected && document.activeElement === document.body) {
-        const stage = document.querySelector<HTMLElement>("main [role=group][tabindex]");
-        focused = null;
-        (count > 0 ? place : stage)?.focus({ preventScroll: true });
-      }
+      recount(list);
+      if (newest) void reveal(newest, list);
+      keepFocus();
     });
     observer.observe(list, { childList: true });
-    queueMicrotask(recount);
+    queueMicrotask(() => recount(list));
     return () => observer.disconnect();
   }
 
-  function foldUnlessInside({ target }: Event): void {
-    if (arrangement.hasSheets && !place.contains(target as Node)) isShown = false;
+  function recount(list: HTMLElement): void {
+    noticeRoom.count = list.childElementCount;
+    if (noticeRoom.count === 0 && panels.sheet === "notices") panels.showStage();
   }
 
-  function unfold(): void {
-    isShown = false;
+  async function reveal(notice: HTMLElement, list: HTMLElement): Promise<void> {
+    noticeRoom.isFolded = false;
+    await tick();
+    // Errors come first, and stay in view.
+    const isBehindError = list.querySelector(":scope > [role=alert]") !== null;
+    const end = notice.offsetTop + notice.offsetHeight - list.clientHeight;
+    list.scrollTop = isBehindError ? 0 : Math.min(notice.offsetTop, end);
+  }
+
+  /** The focus must not vanish with a notice. */
+  function keepFocus(): void {
+    if (!focused || focused.isConnected || document.activeElement !== document.body) return;
+    focused = null;
+    const stage = document.querySelector<HTMLElement>("main [role=group][tabindex]");
+    (noticeRoom.count > 0 ? area : stage)?.focus({ preventScroll: true });
+  }
+
+  function foldUnlessInside({ target }: Event): void {
+    if (arrangement.hasSheets && !area.contains(target as Node)) noticeRoom.isFolded = true;
+  }
+
+  function openSheet(): void {
+    noticeRoom.isFolded = true;
     panels.sheet = "notices";
-    place.focus();
+    area.focus();
   }
 </script>
 
-<svelte:window onclickcapture={foldUnlessInside} />
+<svelte:window onclickcapture={foldUnlessInside} onsubmitcapture={foldUnlessInside} />
 
 <section
-  class="notices"
-  class:unfolded={isUnfolded}
-  class:folded={isFolded}
+  class="notices as-{size}"
+  style:--width-in-row={noticeRoom.widthInRow && `${noticeRoom.widthInRow}px`}
   aria-label={t("Notices")}
   tabindex="-1"
-  bind:this={place}
+  bind:this={area}
   onfocusin={() => (focused = document.activeElement)}
 >
-  {#if arrangement.hasSheets && !isUnfolded && count > 0}
-    <button class="quiet" type="button" aria-label={tn(count, "Show {count} notice", "Show {count} notices")} onclick={unfold}>
-      <Bell aria-hidden="true" />{isFolded ? count : t("More")}
+  {#if noticeRoom.sizeInRow !== "none"}
+    <button class="quiet" type="button" aria-label={tn(count, "Show {count} notice", "Show {count} notices")} onclick={openSheet}>
+      <Bell aria-hidden="true" />{size === "bell" ? count : t("More")}
     </button>
   {:else if arrangement.form === "stacked"}
-    <button class="quiet" type="button" aria-label={t("Notices")} aria-expanded={!isFolded} onclick={() => (isShown = !isShown)}>
-      {#if isFolded}<Bell aria-hidden="true" />{count}{:else}<ChevronDown aria-hidden="true" />{/if}
+    <button
+      class="quiet"
+      type="button"
+      aria-label={t("Notices")}
+      aria-expanded={size === "open"}
+      onclick={() => (noticeRoom.isFolded = !noticeRoom.isFolded)}
+    >
+      {#if size === "bell"}<Bell aria-hidden="true" />{count}{:else}<ChevronDown aria-hidden="true" />{/if}
     </button>
   {/if}
-  <div class="list" {@attach countNotices}>
+  <div class="list" {@attach watchNotices}>
     <NoticeList tone="bad" />
     {#key activity}
       <LazyComponent wanted={hasOlderRun && isOwnCluster} load={() => import("../revision/CorrectedBugBar.svelte")}>
@@ -123,7 +135,7 @@
     outline: none;
   }
 
-  section:not(:has(.list > :global(*))) {
+  .as-none {
     display: none;
   }
 
@@ -139,7 +151,8 @@
 
   button {
     flex-direction: column;
-    width: 44px;
+    gap: 0;
+    width: var(--bell-width);
     padding: 0;
   }
 
@@ -147,35 +160,30 @@
     color: var(--bad);
   }
 
-  /* The button at the end of the sentence stays free. */
-  :global(.sheets) > section:not(.unfolded) {
-    margin-right: 5.4rem;
+  :global(.sheets) > .as-open {
+    width: var(--width-in-row, auto);
     font-size: 0.925rem;
     line-height: 1.15;
+    container: notices / inline-size;
 
     .list > :global(*) {
-      padding: 0.15rem 0;
+      min-height: 100%;
+      padding: 0;
       border: 0;
+      overflow: clip;
+    }
+
+    /* A target for a finger must not make its line higher. */
+    .list :global(.as-link) {
+      margin-block: -1.2rem;
     }
   }
 
-  .folded {
-    justify-self: start;
-  }
+  .as-bell {
+    place-self: start;
 
-  :global(.stacked) > .folded {
-    align-self: start;
-  }
-
-  .folded .list {
-    display: none;
-  }
-
-  :global(.sheets:has(> .notices:not(.folded, .unfolded) > button) .sentence-bar > .sentence) {
-    opacity: 0;
-  }
-
-  :global(.sheets:has(> .notices.folded > button) .sentence-bar) {
-    padding-left: calc(44px + 0.4rem);
+    .list {
+      display: none;
+    }
   }
 </style>
