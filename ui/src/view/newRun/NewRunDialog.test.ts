@@ -91,7 +91,20 @@ test("two ways back have different names, and the older one leads to the user's 
   await click("Enter logs");
   await click("Figure 7");
   await click("Start paused");
-  expect(findAll("button", /^Restore the/).map(textOf)).toEqual(["Restore the previous run", "Restore the run before that"]);
-  await click("Restore the run before that");
+  await click("New run");
+  await click("Start paused");
+  expect(findAll("button", /^Restore the/).map(textOf)).toEqual(["Restore the previous run", "Restore the run with your actions"]);
+  await click("Restore the run with your actions");
   expect(stores()[0]).toMatch(/^S1, down/);
+});
+
+test("restoring a run does not lose the actions of the one that makes way", async () => {
+  await send("crash S1");
+  await click("New run");
+  await click("Start paused");
+  await send("crash S2");
+  for (const down of ["S1", "S2"]) {
+    await click("Restore the previous run");
+    expect(stores().flatMap((store) => /^(\w+), down/.exec(store)?.[1] ?? [])).toEqual([down]);
+  }
 });

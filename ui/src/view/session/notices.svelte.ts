@@ -33,11 +33,11 @@ export interface NoticeInit extends Omit<Notice, "sentence" | "action"> {
 }
 
 const isError = (notice: Notice): boolean => notice.tone === "bad";
-const isPlain = (notice: Notice): boolean => !isError(notice) && !notice.waits;
 
 function replaces(newer: Notice, older: Notice): boolean {
-  if (isPlain(older) || newer.sentence === older.sentence) return true;
-  return Boolean(older.waits ? newer.waits : older.isRefusal && newer.isRefusal);
+  if (older.waits) return newer.waits === true;
+  if (!isError(older) || newer.sentence === older.sentence) return true;
+  return Boolean(older.isRefusal && newer.isRefusal);
 }
 
 function createNotice({ sentence, action, ...rest }: NoticeInit): Notice {
@@ -89,12 +89,7 @@ class Notices {
   }
 
   #add(notice: Notice): Notice {
-    untrack(() => {
-      // A second restart says the same as the first, but must not take away its way back.
-      const same = this.#list.find(({ sentence }) => sentence === notice.sentence);
-      const newest = same && !isPlain(same) && isPlain(notice) ? same : notice;
-      this.#set([newest, ...this.#list.filter((older) => !replaces(newest, older))]);
-    });
+    untrack(() => this.#set([notice, ...this.#list.filter((older) => !replaces(notice, older))]));
     return notice;
   }
 

@@ -33,10 +33,10 @@ interface ResetOptions {
   readonly branches?: KeptBranches;
 }
 
-class Runs {
-  /** What was said about the latest new run. */
-  #latestNotice: Notice | undefined;
+/** It changes with each action of the user. */
+const actionsKey = (): string => `${onScreen.branchKey}/${onScreen.status?.actions}`;
 
+class Runs {
   /** The simulation that is shown; null for a live cluster or a recording. */
   get simulation(): Simulation | null {
     return current.simulation;
@@ -58,7 +58,7 @@ class Runs {
     const before = options.keepPrevious && onScreen.headSeq > 0 ? await this.exportRun() : null;
     if (signal.aborted) return;
     const { runs: runsBefore, status } = current.state;
-    const restoring = { restorePosition: true, branches: before ? this.keepBranches() : undefined };
+    const keptBranches = before ? this.keepBranches() : undefined;
     const { branches } = options;
     const reply = await this.replaceRun(run, options.restorePosition === true, options.play === true, branches?.list);
     if (branches && !reply?.failure && !signal.aborted) {
@@ -75,21 +75,29 @@ class Runs {
     const seed = run.config?.seed ?? 0n;
     const { sentence = () => t("A new run with seed {seed} has started.", { seed }) } = options;
     const hadActions = before !== null && before.actions.length > 0;
-    // The way back to a run with actions outlasts later runs, whose notices have their own.
-    const hasSuccessor = (): boolean => notices.all.some((other) => other !== notice && other === this.#latestNotice);
-    const notice: Notice = notices.show({
+    const actionsAtOffer = actionsKey();
+    // The way back to a run with actions outlasts later runs.
+    const { runsBegun } = onScreen;
+    const isOutlasting = (): boolean => hadActions && onScreen.runsBegun > runsBegun;
+    notices.show({
       tone: "info",
       sentence: () => joinSentences([sentence(), opened()]),
       action: before
         ? {
-            label: () => (hasSuccessor() ? t("Restore the run before that") : t("Restore the previous run")),
-            run: () => void runs.reset(before, restoring),
+            label: () => (isOutlasting() ? t("Restore the run with your actions") : t("Restore the previous run")),
+            run: () => void this.#restore(before, keptBranches, actionsAtOffer),
           }
         : undefined,
       waits: hadActions,
       isPassing: !hadActions && !options.sentence && !opened(),
     });
-    this.#latestNotice = notice;
+  }
+
+  /** If the user has acted since the offer, a notice leads back to that run in turn. */
+  #restore(run: Run, branches: KeptBranches | undefined, actionsAtOffer: string): Promise<void> {
+    const hasActed = Boolean(onScreen.status?.actions) && actionsKey() !== actionsAtOffer;
+    const wayBack = hasActed ? { keepPrevious: true, sentence: () => t("The run is restored.") } : {};
+    return this.reset(run, { restorePosition: true, branches, ...wayBack });
   }
 
   /** What a reset needs to bring the branches back; undefined if there is only one. */
