@@ -244,18 +244,17 @@ test("a class votes on Figure 7 with the names on the stage", async ({ device })
   await expect(editor.getByText("a, c and d", { exact: true })).toBeVisible();
   await editor.getByRole("button", { name: "Play" }).click();
   const code = await openClass(teacher);
-  const student = await device();
+  const student = await device({ viewport: { width: 390, height: 664 }, hasTouch: true });
   await student.goto(`./#class=${code}`);
 
   await button(teacher, "Tools").click();
   await teacher.getByLabel("Your question").fill("Who wins?");
   await button(teacher, "Ask the class").click();
   await expect(answers(student)).toHaveText(["top", "a", "b", "c", "d", "e", "f"]);
-  await student.setViewportSize({ width: 390, height: 664 });
-  const question = student.getByRole("main").getByRole("heading", { name: "Who wins?" });
-  await expect(question).toBeInViewport();
-  const stage = (await student.getByRole("group", { name: "Cluster" }).boundingBox())!;
-  expect((await question.boundingBox())!.y).toBeGreaterThan(stage.y + stage.height);
+  // The question is part of the page, so it covers no store, and all its answers have one row.
+  await expect(student.getByRole("main").getByRole("heading", { name: "Who wins?" })).toBeInViewport();
+  const tops = await answers(student).evaluateAll((all) => all.map((one) => one.getBoundingClientRect().top));
+  expect(new Set(tops).size).toBe(1);
   await button(student, /^d on the stage/).click();
   await expect(answers(student).and(button(student, "d"))).toHaveAttribute("aria-pressed", "true");
 

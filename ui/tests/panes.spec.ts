@@ -131,11 +131,13 @@ test("a divider reports the size at which it stops", async ({ playground, page }
 });
 
 test("Escape cancels a menu that is still being loaded, and keeps the selection", async ({ playground, page }) => {
-  await page.route("**/CommandMenu-*.js", () => {});
   await playground.open();
-  await playground.stage.getByRole("button", { name: /S1 – S2/ }).press("Enter");
-  await page.keyboard.press("Escape");
+  // Within one task, the menu cannot have appeared, as on a busy machine.
+  await playground.stage.getByRole("button", { name: /S1 – S2/ }).evaluate((link) => {
+    for (const key of ["Enter", "Escape"]) link.dispatchEvent(new KeyboardEvent("keydown", { key, bubbles: true, cancelable: true }));
+  });
   await expect(playground.panel.getByText("Opposite direction")).toBeVisible();
+  await expect(page.getByRole("menu")).not.toBeAttached();
 });
 
 test("the chart that release 0.3 had open becomes the selected tab", async ({ page }) => {
@@ -160,6 +162,21 @@ test.describe("on a phone", () => {
     await expect(playground.notices).toContainText("You have opened a scene.");
     await expect(picture(playground)).not.toBeAttached();
     await expect(page.getByText("Click a message")).not.toBeAttached();
+  });
+
+  test("a new notice comes before an error that has been seen, and each link is its own target", async ({ playground, page }) => {
+    await playground.open();
+    await playground.elect();
+    await page.setViewportSize({ width: 320, height: 664 });
+    await playground.send("put a 1");
+    await playground.button("Play until it is answered").waitFor();
+    await page.evaluate(() => void (location.hash = "#run=broken"));
+    await expect(playground.notices.getByRole("alert")).toBeInViewport();
+    await playground.button("Add store").click();
+    await expect(playground.notices.getByText("has no replica")).toBeInViewport({ ratio: 0.8 });
+    for (const name of ["Add as learner", "Add as voter"]) await playground.button(name).click({ trial: true });
+    await playground.button("Show 2 notices").click();
+    await expect(playground.notices.getByRole("alert")).toBeInViewport();
   });
 
   test("a notice leaves a refusal and the buttons of a reply in view", async ({ playground, page }) => {

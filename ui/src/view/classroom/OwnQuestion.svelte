@@ -61,7 +61,7 @@
 
   /* The seven stores of Figure 7 fit into one row. */
   :global(:is(.notices, .below-stage)) section > :global(.brief) {
-    grid-template-columns: repeat(auto-fill, minmax(3.8rem, 1fr));
+    grid-template-columns: repeat(auto-fill, minmax(3.6rem, 1fr));
     gap: 0.25rem;
 
     :global(.votes) {

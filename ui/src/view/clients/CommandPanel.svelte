@@ -49,6 +49,8 @@
   let error = $state("");
   /** The core's own words for the error, if it comes from there. */
   let failure = "";
+  /** On a phone, the user has tapped elsewhere since. A long error then gives back the room that it took. */
+  let isErrorRead = $state(false);
   let confirmation = $state("");
   let history: string[] = [];
   let historyIndex = 0;
@@ -112,6 +114,10 @@
   $effect(() => {
     if (onScreen.condition.kind !== "running") return;
     return whenIdle(() => void import("../../model/command/commandLine").catch(() => {}));
+  });
+
+  $effect(() => {
+    if (error) isErrorRead = false;
   });
 
   // Some steps of lessons have the command ready.
@@ -326,6 +332,8 @@
   <Rich message={msg("Press Enter to send {command}")}>{#snippet command()}<button translate="no" class="as-link mono" type="button" onclick={takeOffer}>{offer}</button>{/snippet}</Rich>
 {/snippet}
 
+<svelte:window onclickcapture={() => (isErrorRead = arrangement.hasSheets && error !== "")} onsubmitcapture={() => (isErrorRead = false)} />
+
 <section aria-label={t("Client")} class:guided={contributions.activity.guided}>
   <div class="row" style:--digits={String(target.regionId).length} class:several={severalRegions}>
     <form
@@ -371,7 +379,7 @@
     {/if}
   </div>
   <ReplyRow>
-    <div class="answers" class:refuses={error} class:beside-notice={noticeRoom.sizeInRow === "open"}>
+    <div class="answers" class:refuses={error && !isErrorRead} class:beside-notice={noticeRoom.sizeInRow === "open"}>
       {#if error}
         <p id="command-wrong" {@attach (element) => element.scrollIntoView({ block: "nearest" })}>
           <span class="bad" role="alert"><WholeFlags text={error} /></span>
@@ -486,6 +494,17 @@
   .answers:has(> :global([aria-expanded="true"])) {
     max-height: 25dvh;
     padding-block: 0.1rem;
+  }
+
+  /* A phone's row is narrow. With this, most refusals fit into it. */
+  :global(.sheets) .answers {
+    .offer button {
+      min-height: 0 !important;
+    }
+
+    &.refuses > :global(:is(ol, [aria-expanded])) {
+      display: none;
+    }
   }
 
   /* A notice is newer than a hint or an outcome, and takes its place. The buttons beside them stay. */

@@ -16,7 +16,6 @@
   const pixels = $state({ min: 0, max: 0, whole: 0 });
   /** Of the first pane. The grid has them in pixels, and the library needs them in percent. */
   const limits = $derived.by(() => {
-    if (pixels.whole === 0) return {};
     const min = (100 * pixels.min) / pixels.whole;
     const max = Math.max(min, (100 * pixels.max) / pixels.whole);
     return isSide ? { minSize: 100 - max, maxSize: 100 - min } : { minSize: min, maxSize: max };
@@ -36,18 +35,20 @@
 </script>
 
 <div class="divider of-{of}">
-  <PaneGroup direction={isSide ? "horizontal" : "vertical"} keyboardResizeBy={percentPerKey} onLayoutChange={follow}>
-    <Pane defaultSize={firstSize} {...limits} />
-    <PaneResizer
-      aria-label={label}
-      aria-orientation={isSide ? "vertical" : "horizontal"}
-      onDraggingChange={hold}
-      onkeydown={() => hold(true)}
-      onkeyup={() => hold(false)}
-      onblur={() => hold(false)}
-    />
-    <Pane defaultSize={100 - firstSize} />
-  </PaneGroup>
+  <!-- The library only tells screen readers of the limits that it begins with. -->
+  {#if pixels.whole > 0}{#key limits}
+      <PaneGroup direction={isSide ? "horizontal" : "vertical"} keyboardResizeBy={percentPerKey} onLayoutChange={follow}>
+        <Pane defaultSize={firstSize} {...limits} />
+        <PaneResizer
+          aria-label={label}
+          aria-orientation={isSide ? "vertical" : "horizontal"}
+          onDraggingChange={hold}
+          onkeydown={() => hold(true)}
+          onkeyup={() => hold(false)}
+          onblur={() => hold(false)}
+        />
+        <Pane defaultSize={100 - firstSize} />
+      </PaneGroup>{/key}{/if}
   <div class="rulers">
     <div style:width="var(--{of}-min)" bind:offsetWidth={pixels.min}></div>
     <div style:width="var(--{of}-max)" bind:offsetWidth={pixels.max}></div>

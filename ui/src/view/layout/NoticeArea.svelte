@@ -32,13 +32,17 @@
   /** The last element in it that had the focus. */
   let focused: Element | null = null;
 
+  let revealed: HTMLElement | undefined;
+
   /** Each part decides for itself whether it has something to say, so only the document knows. */
   function watchNotices(list: HTMLElement): () => void {
     const observer = new MutationObserver((changes) => {
       const added = changes.flatMap(({ addedNodes }) => [...addedNodes]);
-      const newest = added.find((node) => node instanceof HTMLElement);
       recount(list);
-      if (newest) void reveal(newest, list);
+      void reveal(
+        added.filter((node) => node instanceof HTMLElement),
+        list,
+      );
       keepFocus();
     });
     observer.observe(list, { childList: true });
@@ -51,13 +55,17 @@
     if (noticeRoom.count === 0 && panels.sheet === "notices") panels.showStage();
   }
 
-  async function reveal(notice: HTMLElement, list: HTMLElement): Promise<void> {
+  /** Scrolls to a new notice, but not away from an error that the user may still be reading. */
+  async function reveal(added: HTMLElement[], list: HTMLElement): Promise<void> {
+    if (added.length === 0) return;
+    const inView = size === "bell" ? undefined : revealed;
+    const error = [...added, inView].find((one) => one?.isConnected && one.matches("[role=alert]"));
+    const notice = error ?? added[0];
+    revealed = notice;
     noticeRoom.isFolded = false;
     await tick();
-    // Errors come first, and stay in view.
-    const isBehindError = list.querySelector(":scope > [role=alert]") !== null;
     const end = notice.offsetTop + notice.offsetHeight - list.clientHeight;
-    list.scrollTop = isBehindError ? 0 : Math.min(notice.offsetTop, end);
+    list.scrollTop = Math.min(notice.offsetTop, end);
   }
 
   /** The focus must not vanish with a notice. */
@@ -91,7 +99,7 @@
 >
   {#if noticeRoom.sizeInRow !== "none"}
     <button class="quiet" type="button" aria-label={tn(count, "Show {count} notice", "Show {count} notices")} onclick={openSheet}>
-      <Bell aria-hidden="true" />{size === "bell" ? count : t("More")}
+      <Bell aria-hidden="true" />{size === "bell" || count > 1 ? count : t("More")}
     </button>
   {:else if arrangement.form === "stacked"}
     <button
@@ -170,12 +178,11 @@
       min-height: 100%;
       padding: 0;
       border: 0;
-      overflow: clip;
     }
 
-    /* A target for a finger must not make its line higher. */
+    /* A link is only as high as its line here. The sheet has it at a finger's size. */
     .list :global(.as-link) {
-      margin-block: -1.2rem;
+      min-height: 0 !important;
     }
   }
 

@@ -117,13 +117,9 @@
     flex-basis: 100%;
     background: var(--bg);
 
-    /* A target for a finger reaches into the lines above. */
-    @media (pointer: coarse) {
-      button {
-        display: flex;
-        align-items: end;
-        margin-top: calc(1lh - 44px);
-      }
+    /* At a finger's size, a link would take three of the four lines. */
+    button {
+      min-height: 0 !important;
     }
   }
 </style>

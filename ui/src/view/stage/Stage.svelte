@@ -549,6 +549,14 @@
     background: var(--panel);
     font-variant-numeric: tabular-nums;
   }
+  /* A phone's stage has no free corner, and its client matters less than a store. */
+  @media (max-width: 480px) {
+    .age {
+      top: auto;
+      bottom: 0.5rem;
+      font-size: 13px;
+    }
+  }
   .still :global(*) {
     animation-duration: 0s !important;
     transition-duration: 0s !important;
