@@ -147,3 +147,16 @@ test("opening a long run can be stopped, and the previous one restored", async (
   await playground.button("Restore the previous run").click();
   await expect(playground.answers).toContainText("put city Kyoto");
 });
+
+test("scenes that the user has only looked at do not take away the way back", async ({ playground, page }) => {
+  await playground.open();
+  await playground.order("crash S2");
+  await playground.button("Scenes").click();
+  await page.getByRole("button", { name: /^Split vote/ }).click();
+  await expect(playground.sentence).toContainText("Two stores ask for votes");
+  await playground.button("New run").click();
+  await playground.button("Start paused").click();
+  await expect(playground.notices).toContainText("A new run with seed");
+  await playground.button("Restore the run with your actions").click();
+  await expect(playground.stores.getByRole("listitem", { name: /^S2, down/ })).toBeAttached();
+});

@@ -310,3 +310,12 @@ test("a balance leaves out a store only in the run whose plan does", async () =>
   await click(/^Balance/);
   expect(inEach(({ balance }) => balance?.request?.withoutStoreIds)).toEqual([[5n], []]);
 });
+
+test("the way back waits if only the other run had an action", async () => {
+  await send("crash S4");
+  await click("New run");
+  await click("Start paused");
+  await send("put a 1");
+  await click("Restore the previous run");
+  expect(onScreen.branches).toHaveLength(2);
+});

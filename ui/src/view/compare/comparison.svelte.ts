@@ -183,17 +183,16 @@ export class Comparison implements OtherRun {
   async #offerOnceOpened(run: Run): Promise<void> {
     const { signal } = onScreen;
     await runs.exportRun();
-    // The offer to restore the user's own run matters more.
-    const newest = notices.all.find(({ tone }) => tone === "info");
-    if (!signal.aborted && !newest?.action) this.#offer(run);
+    // Only one notice waits, and the way back to the user's own run matters more.
+    if (!signal.aborted) this.#offer(run, { waits: notices.waiting === null });
   }
 
-  #offer(run: Run): void {
+  #offer(run: Run, { waits } = { waits: true }): void {
     notices.show({
       tone: "info",
       sentence: () => t("The other run has its own settings and its own past, so it is not kept as a branch."),
       action: { label: () => t("Open the other run"), run: () => void this.#openInstead(run) },
-      waits: true,
+      waits,
     });
   }
 

@@ -96,6 +96,7 @@ test("two ways back have different names, and the older one leads to the user's 
   expect(findAll("button", /^Restore the/).map(textOf)).toEqual(["Restore the previous run", "Restore the run with your actions"]);
   await click("Restore the run with your actions");
   expect(stores()[0]).toMatch(/^S1, down/);
+  expect(textOf(find("region", "Notices"))).toBe("The run is restored. Restore the previous run");
 });
 
 test("restoring a run does not lose the actions of the one that makes way", async () => {
@@ -103,7 +104,7 @@ test("restoring a run does not lose the actions of the one that makes way", asyn
   await click("New run");
   await click("Start paused");
   await send("crash S2");
-  for (const down of ["S1", "S2"]) {
+  for (const down of ["S1", "S2", "S1"]) {
     await click("Restore the previous run");
     expect(stores().flatMap((store) => /^(\w+), down/.exec(store)?.[1] ?? [])).toEqual([down]);
   }

@@ -14,7 +14,7 @@ import type { CommandInit } from "../../source/source";
 import { current } from "./current.svelte";
 import { extensions } from "./extensions";
 import { intervention } from "./intervention.svelte";
-import { notices, type Notice, type NoticeInit } from "./notices.svelte";
+import { notices, type Notice, type NoticeAction, type NoticeInit } from "./notices.svelte";
 import { onScreen, writableScreen, writeState } from "./onScreen.svelte";
 import { playback, playCommand, watches } from "./playback";
 import { sharedSelection } from "./sharedSelection.svelte";
@@ -25,6 +25,14 @@ const offerStopAfterMillis = 1_000;
 /** The branches of a run, and their events as far as the page has them. */
 export type KeptBranches = NonNullable<RunAtExit["branches"]> & { readonly events?: KnownRun };
 
+/** A run that has made way for another. */
+interface PreviousRun {
+  readonly run: Run;
+  readonly branches: KeptBranches | undefined;
+  /** The user has acted in it, on any branch. The way back to it then outlasts later runs. */
+  readonly hasWork: boolean;
+}
+
 interface ResetOptions {
   readonly restorePosition?: boolean;
   readonly play?: boolean;
@@ -32,9 +40,6 @@ interface ResetOptions {
   readonly sentence?: Wording;
   readonly branches?: KeptBranches;
 }
-
-/** It changes with each action of the user. */
-const actionsKey = (): string => `${onScreen.branchKey}/${onScreen.status?.actions}`;
 
 class Runs {
   /** The simulation that is shown; null for a live cluster or a recording. */
@@ -58,7 +63,7 @@ class Runs {
     const before = options.keepPrevious && onScreen.headSeq > 0 ? await this.exportRun() : null;
     if (signal.aborted) return;
     const { runs: runsBefore, status } = current.state;
-    const keptBranches = before ? this.keepBranches() : undefined;
+    const previous = before && this.#setAside(before);
     const { branches } = options;
     const reply = await this.replaceRun(run, options.restorePosition === true, options.play === true, branches?.list);
     if (branches && !reply?.failure && !signal.aborted) {
@@ -74,30 +79,31 @@ class Runs {
     const opened = this.describeOpened(run);
     const seed = run.config?.seed ?? 0n;
     const { sentence = () => t("A new run with seed {seed} has started.", { seed }) } = options;
-    const hadActions = before !== null && before.actions.length > 0;
-    const actionsAtOffer = actionsKey();
-    // The way back to a run with actions outlasts later runs.
-    const { runsBegun } = onScreen;
-    const isOutlasting = (): boolean => hadActions && onScreen.runsBegun > runsBegun;
+    const isWorthKeeping = previous?.hasWork || Boolean(before?.config?.givenLogs.length);
     notices.show({
       tone: "info",
       sentence: () => joinSentences([sentence(), opened()]),
-      action: before
-        ? {
-            label: () => (isOutlasting() ? t("Restore the run with your actions") : t("Restore the previous run")),
-            run: () => void this.#restore(before, keptBranches, actionsAtOffer),
-          }
-        : undefined,
-      waits: hadActions,
-      isPassing: !hadActions && !options.sentence && !opened(),
+      action: previous ? this.#wayBack(previous) : undefined,
+      waits: previous?.hasWork,
+      isPassing: !isWorthKeeping && !options.sentence && !opened(),
     });
   }
 
-  /** If the user has acted since the offer, a notice leads back to that run in turn. */
-  #restore(run: Run, branches: KeptBranches | undefined, actionsAtOffer: string): Promise<void> {
-    const hasActed = Boolean(onScreen.status?.actions) && actionsKey() !== actionsAtOffer;
-    const wayBack = hasActed ? { keepPrevious: true, sentence: () => t("The run is restored.") } : {};
-    return this.reset(run, { restorePosition: true, branches, ...wayBack });
+  #setAside(run: Run): PreviousRun {
+    const branches = this.keepBranches();
+    // A run stops being a scene at the user's first action.
+    const hasOwnActions = run.actions.length > 0 && !current.last("scene");
+    return { run, branches, hasWork: hasOwnActions || branches !== undefined };
+  }
+
+  /** Restoring replaces a run like any other reset, so it can be undone in turn. */
+  #wayBack({ run, branches, hasWork }: PreviousRun): NoticeAction {
+    const { runsBegun } = onScreen;
+    const sentence = (): string => t("The run is restored.");
+    return {
+      label: () => (hasWork && onScreen.runsBegun > runsBegun ? t("Restore the run with your actions") : t("Restore the previous run")),
+      run: () => void this.reset(run, { restorePosition: true, keepPrevious: true, branches, sentence }),
+    };
   }
 
   /** What a reset needs to bring the branches back; undefined if there is only one. */

@@ -4,6 +4,7 @@
   import { t } from "../../i18n";
   import { coreDownload } from "../../source/simulation/coreDownload";
   import { coreStatus } from "../session/coreStatus.svelte";
+  import { extensions } from "../session/extensions";
   import { notices, type Notice } from "../session/notices.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { runs } from "../session/runs";
@@ -14,6 +15,8 @@
   const condition = $derived(onScreen.condition);
 
   function takeAction(notice: Notice): void {
+    // A student who must follow the teacher keeps the way back for later.
+    if (notice.waits && extensions.isHeld()) return;
     notices.dismiss(notice);
     notice.action?.run();
   }
