@@ -296,7 +296,7 @@ test("a teacher asks, and decides about the devices", async ({ device }) => {
 
   await button(student, "Try it yourself").click();
   await button(teacher, "Tools").click();
-  await button(teacher, "End the question").click();
+  await tools.getByRole("button", { name: "End the question" }).click();
   await expect(question(student)).toBeHidden();
   const [own] = await Promise.all([teacher.waitForEvent("popup"), button(teacher, "Open them in a window that only you see").click()]);
   await own.getByLabel("Keep everybody at what you show").check();

@@ -34,6 +34,9 @@
         {:else if question.results.length < 2}
           <button class="btn" type="button" onclick={() => classroom.send({ again: true })}>{t("Vote again")}</button>
         {/if}
+        {#if question.own && !question.open && !byHand.ready}
+          <button class="quiet" type="button" onclick={() => classroom.ask(null, 0)}>{t("End the question")}</button>
+        {/if}
         {#if byHand.ready}<button class="btn primary" type="button" onclick={() => void byHand.answer()}>
             {t("Answer as most have")}
           </button>{/if}

@@ -40,7 +40,7 @@
 
 <section aria-label={t("Question")}>
   <h2>{questionText(own)}</h2>
-  <AnswerList answers={answers.map((text, index) => ({ index, text }))} chosen={classroom.vote} disabled={() => !canVote} results={question.results} brief={asksForStore} compact={presenting.isOn} onchoose={(index) => classroom.choose(index)} />
+  <AnswerList answers={answers.map((text, index) => ({ index, text }))} chosen={classroom.vote} disabled={() => !canVote} results={question.results} brief={asksForStore} compact={presenting.isOn || (classroom.teaches && !asksForStore)} onchoose={(index) => classroom.choose(index)} />
 </section>
 
 <style>
@@ -57,6 +57,23 @@
     border-left: 3px solid var(--focus);
     background: none;
     font-size: 1rem;
+  }
+
+  /* Five answers with their votes fit below a laptop's panel. */
+  :global(.columns > .notices) section {
+    padding-block: 0.2rem 0;
+    line-height: 1.2;
+    --answer-padding: 0.25rem 0.5rem;
+
+    h2 {
+      margin-bottom: 0.25rem;
+      font-size: 1rem;
+    }
+
+    > :global([role="group"]) {
+      gap: 0.2rem;
+      margin-bottom: 0.3rem;
+    }
   }
 
   /* The seven stores of Figure 7 fit into one row. */

@@ -21,6 +21,6 @@
 <style>
   /* The question and its first answers come into view. */
   .beginning {
-    scroll-margin-bottom: calc(var(--covered-height) + 8rem);
+    scroll-margin-bottom: calc(var(--covered-height) + 12rem);
   }
 </style>
