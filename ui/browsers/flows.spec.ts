@@ -219,6 +219,23 @@ test("the split vote is presented", async ({ served, tab }) => {
   await tab.find("textbox", "Command");
 });
 
+test("a notice keeps its height while the run plays", async ({ served, tab }) => {
+  await tab.open(served);
+  await tab.click("button", "Skip");
+  await tab.click("button", "Add store");
+  await tab.click("tab", "Messages");
+  await expect.poll(() => tab.evaluate(() => document.querySelector(".notices")!.clientHeight)).toBeGreaterThan(0);
+  const heights = await tab.evaluate(async () => {
+    const seen = new Set<number>();
+    for (let frame = 0; frame < 60; frame++) {
+      await new Promise(requestAnimationFrame);
+      seen.add(document.querySelector(".notices")!.clientHeight);
+    }
+    return [...seen];
+  });
+  expect(heights).not.toContain(0);
+});
+
 test("the main buttons stay in view with each tab, in a low and in a narrow window", async ({ served, tab }) => {
   const buttons = { always: [["Tick"], ["Write"], ["New run"], ["Heal all"]], simulated: [] };
   await tab.open(served);

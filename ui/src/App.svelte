@@ -40,6 +40,7 @@
   style:--logs="{paneSizes.shown.logs}dvh"
   style:--top-bar-height="{arrangement.topBarHeight}px"
   style:--playback-height="{arrangement.playbackHeight}px"
+  style:--tabs-height="{arrangement.tabsHeight}px"
   style:--card-height="{arrangement.cardHeight}px"
 >
   <TopBar hasPanel={arrangement.hasPanel} bind:height={arrangement.topBarHeight} isBare={address.embedded || arrangement.layout === "opening"}>

@@ -83,7 +83,7 @@
 
 <style>
   .verdict {
-    max-height: 55%;
+    max-height: 55cqh;
     margin-bottom: 0.4rem;
     overflow: auto;
     border-bottom: 1px solid var(--line);

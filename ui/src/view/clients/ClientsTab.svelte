@@ -64,7 +64,7 @@
   }
 
   .chart {
-    height: max(13rem, 50%);
+    height: max(13rem, 50cqh);
     margin-inline: -1rem;
   }
 

@@ -204,7 +204,7 @@
   section {
     display: flex;
     flex-direction: column;
-    height: calc(100% + 0.5rem);
+    height: calc(100cqh + 0.5rem);
   }
 
   .outcome {

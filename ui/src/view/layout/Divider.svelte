@@ -4,6 +4,8 @@
 -->
 <script lang="ts">
   import { Pane, PaneGroup, PaneResizer } from "paneforge";
+  import { innerHeight, innerWidth } from "svelte/reactivity/window";
+  import { arrangement } from "../shell/arrangement.svelte";
   import { paneSizes, type Dimension } from "./paneSizes.svelte";
 
   const { of, label }: { of: Dimension; label: string } = $props();
@@ -13,13 +15,20 @@
   const isSide = $derived(of === "side");
   const firstSize = $derived(isSide ? 100 - paneSizes.saved.side : paneSizes.saved.logs);
 
-  const pixels = $state({ min: 0, max: 0, whole: 0 });
-  /** Of the first pane. The grid has them in pixels, and the library needs them in percent. */
-  const limits = $derived.by(() => {
-    const min = (100 * pixels.min) / pixels.whole;
-    const max = Math.max(min, (100 * pixels.max) / pixels.whole);
-    return isSide ? { minSize: 100 - max, maxSize: 100 - min } : { minSize: min, maxSize: max };
-  });
+  /** Of the first pane. The grid has them as lengths, and the library needs them in percent. */
+  let limits = $state.raw<{ minSize: number; maxSize: number }>();
+
+  function measureLimits(ruler: HTMLElement): void {
+    // The lengths in grid.css depend on these.
+    void [innerWidth.current, innerHeight.current, arrangement.layout];
+    void [arrangement.topBarHeight, arrangement.playbackHeight];
+    const { minWidth, maxWidth, width } = getComputedStyle(ruler);
+    const percent = (length: string): number => (100 * parseFloat(length)) / parseFloat(width);
+    const min = percent(minWidth);
+    const max = Math.max(min, percent(maxWidth));
+    if (!Number.isFinite(max)) return;
+    limits = isSide ? { minSize: 100 - max, maxSize: 100 - min } : { minSize: min, maxSize: max };
+  }
 
   /** The library also reports the sizes that it was given. */
   let isHeld = false;
@@ -36,7 +45,8 @@
 
 <div class="divider of-{of}">
   <!-- The library only tells screen readers of the limits that it begins with. -->
-  {#if pixels.whole > 0}{#key limits}
+  {#if limits}
+    {#key limits}
       <PaneGroup direction={isSide ? "horizontal" : "vertical"} keyboardResizeBy={percentPerKey} onLayoutChange={follow}>
         <Pane defaultSize={firstSize} {...limits} />
         <PaneResizer
@@ -48,12 +58,15 @@
           onblur={() => hold(false)}
         />
         <Pane defaultSize={100 - firstSize} />
-      </PaneGroup>{/key}{/if}
-  <div class="rulers">
-    <div style:width="var(--{of}-min)" bind:offsetWidth={pixels.min}></div>
-    <div style:width="var(--{of}-max)" bind:offsetWidth={pixels.max}></div>
-    <div style:width={isSide ? "100vw" : "100dvh"} bind:offsetWidth={pixels.whole}></div>
-  </div>
+      </PaneGroup>{/key}
+  {/if}
+  <div
+    hidden
+    style:min-width="var(--{of}-min)"
+    style:max-width="var(--{of}-max)"
+    style:width={isSide ? "100vw" : "100dvh"}
+    {@attach measureLimits}
+  ></div>
 </div>
 
 <style>
@@ -71,10 +84,6 @@
   .of-logs {
     inset: 0 0 auto;
     height: 100dvh;
-  }
-
-  .rulers {
-    overflow: clip;
   }
 
   .divider :global([data-pane-resizer]) {

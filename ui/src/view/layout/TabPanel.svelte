@@ -31,7 +31,7 @@
 </script>
 
 <aside class="tab-panel" aria-label={t("Panel")}>
-  <div class="tabs">
+  <div class="tabs" bind:offsetHeight={arrangement.tabsHeight}>
     <TabList />
     <PaneButtons pane="panel" label={t("Enlarge the panel")} />
   </div>
@@ -89,6 +89,7 @@
     outline-offset: -2px;
     /* When something changes here, the browser neither lays out nor paints the rest again. */
     contain: strict;
-    container: tab / inline-size;
+    /* Tabs have their heights in cqh, because WebKit does not always resolve a percentage here. */
+    container: tab / size;
   }
 </style>

@@ -102,7 +102,7 @@
     display: flex;
     flex-direction: column;
     gap: 0.7rem;
-    height: 100%;
+    height: 100cqh;
     overflow-wrap: anywhere;
   }
 

@@ -60,6 +60,7 @@ class Arrangement {
   /** These depend on the text, and the other panes need to know what room they leave. */
   topBarHeight = $state(0);
   playbackHeight = $state(0);
+  tabsHeight = $state(0);
   cardHeight = $state(0);
 
   toggleReference(reference: Reference): void {

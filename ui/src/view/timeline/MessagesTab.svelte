@@ -36,7 +36,7 @@
   .messages-tab {
     display: grid;
     grid-template: auto minmax(140px, 1fr) / 100%;
-    height: calc(100% + 1rem);
+    height: calc(100cqh + 1rem);
     margin: -0.5rem -1rem;
   }
 
