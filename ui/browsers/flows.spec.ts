@@ -224,16 +224,14 @@ test("a notice keeps its height while the run plays", async ({ served, tab }) =>
   await tab.click("button", "Skip");
   await tab.click("button", "Add store");
   await tab.click("tab", "Messages");
-  await expect.poll(() => tab.evaluate(() => document.querySelector(".notices")!.clientHeight)).toBeGreaterThan(0);
-  const heights = await tab.evaluate(async () => {
-    const seen = new Set<number>();
-    for (let frame = 0; frame < 60; frame++) {
+  // Each frame has a script of its own, because the driver limits the time of a script.
+  const heightInNextFrame = () =>
+    tab.evaluate(async () => {
       await new Promise(requestAnimationFrame);
-      seen.add(document.querySelector(".notices")!.clientHeight);
-    }
-    return [...seen];
-  });
-  expect(heights).not.toContain(0);
+      return document.querySelector(".notices")!.clientHeight;
+    });
+  await expect.poll(heightInNextFrame).toBeGreaterThan(0);
+  for (let frame = 0; frame < 60; frame++) expect(await heightInNextFrame()).toBeGreaterThan(0);
 });
 
 test("the main buttons stay in view with each tab, in a low and in a narrow window", async ({ served, tab }) => {
