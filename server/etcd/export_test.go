@@ -37,4 +37,6 @@ func init() {
 	// A member that freezes while it is measured counts as silent only after its metrics, the search for them and its status have
 	// timed out. As with the real limits, an explanation waits longer than that.
 	explainWithin += answerWait + searchWait + answerWait
+	// Nor may one slow answer count as a time in which nobody has watched.
+	unobservedMax += answerWait + searchWait + answerWait
 }

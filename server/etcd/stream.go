@@ -30,11 +30,12 @@ const (
 	measureInterval = 5 * time.Second
 	// aftermath is how long after a change of leader the metrics are wanted sooner.
 	aftermath = time.Second
-	// unobservedMax is how long no member may have answered until what is known of the past is too old.
-	unobservedMax = 10 * time.Second
 	// releaseInterval is how often pending events are looked at while logs are followed.
 	releaseInterval = 20 * time.Millisecond
 )
+
+// unobservedMax is how long no member may have answered until what is known of the past is too old.
+var unobservedMax = 10 * time.Second
 
 // stream observes one member. Its methods do the work: it has a goroutine only while the member is out of reach.
 type stream struct {
