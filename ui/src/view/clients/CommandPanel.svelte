@@ -31,7 +31,6 @@
   import Rich from "../widgets/Rich.svelte";
   import WholeFlags from "../widgets/WholeFlags.svelte";
   import { arrangement } from "../shell/arrangement.svelte";
-  import { noticeRoom } from "../shell/noticeRoom.svelte";
   import { whenIdle } from "../widgets/whenIdle";
   import ClientButtons, { sendsByForm } from "./ClientButtons.svelte";
   import ReplyRow from "./ReplyRow.svelte";
@@ -49,8 +48,6 @@
   let error = $state("");
   /** The core's own words for the error, if it comes from there. */
   let failure = "";
-  /** On a phone, the user has tapped elsewhere since. A long error then gives back the room that it took. */
-  let isErrorRead = $state(false);
   let confirmation = $state("");
   let history: string[] = [];
   let historyIndex = 0;
@@ -70,7 +67,6 @@
   const enabled = $derived(onScreen.can(Capability.READ));
   const { signal } = onScreen;
   const { activity } = contributions;
-  const Chooser = $derived(contributions.of("chooser"));
   const listsCommands = $derived(arrangement.reference === "commands");
   const cluster = $derived(chosenRun.cluster);
   const limitsIn = (cluster: Cluster): CommandLimits => ({
@@ -114,10 +110,6 @@
   $effect(() => {
     if (onScreen.condition.kind !== "running") return;
     return whenIdle(() => void import("../../model/command/commandLine").catch(() => {}));
-  });
-
-  $effect(() => {
-    if (error) isErrorRead = false;
   });
 
   // Some steps of lessons have the command ready.
@@ -332,8 +324,6 @@
   <Rich message={msg("Press Enter to send {command}")}>{#snippet command()}<button translate="no" class="as-link mono" type="button" onclick={takeOffer}>{offer}</button>{/snippet}</Rich>
 {/snippet}
 
-<svelte:window onclickcapture={() => (isErrorRead = arrangement.hasSheets && error !== "")} onsubmitcapture={() => (isErrorRead = false)} />
-
 <section aria-label={t("Client")} class:guided={contributions.activity.guided}>
   <div class="row" style:--digits={String(target.regionId).length} class:several={severalRegions}>
     <form
@@ -378,29 +368,26 @@
       <button class="quiet" type="button" aria-expanded={listsCommands} onclick={() => arrangement.toggleReference("commands")}>{t("Commands")}</button>
     {/if}
   </div>
-  <ReplyRow>
-    <div class="answers" class:refuses={error && !isErrorRead} class:beside-notice={noticeRoom.sizeInRow === "open"}>
-      {#if error}
-        <p id="command-wrong" {@attach (element) => element.scrollIntoView({ block: "nearest" })}>
-          <span class="bad" role="alert"><WholeFlags text={error} /></span>
-          <span class="muted offer" aria-live="polite">{#if offer}{@render offered()}{/if}</span>
-        </p>
-      {:else if offer}
-        <p class="muted offer">{@render offered()}</p>
-      {:else if confirmation}
-        <p class="muted">{confirmation}</p>
-      {:else}
-        <LazyComponent wanted={intervention.latest !== null || (sendsByForm() && !onScreen.playing)} load={() => import("./Outcome.svelte")}>
-          {#snippet children(Outcome)}<Outcome intervention={intervention.latest} />{/snippet}
-        </LazyComponent>
-      {/if}
-      <ResponseList {enabled} message={error || confirmation || intervention.latest} route={routeToRegion} onsend={(storeId, request) => void showOutcome(commands.act(propose(storeId, request)))} />
-      {#if suggestion}
-        {@const { sentence, command } = suggestion}
-        <p class="muted suggestion"><Rich message={msg("Try this: {advice}")}>{#snippet advice()}<button  class="as-link" type="button" translate={sentence.includes(command) ? "no" : "yes"} title={command} onclick={() => sendLine(command)}>{sentence}</button>{/snippet}</Rich></p>
-      {/if}
-    </div>
-    <Chooser />
+  <ReplyRow {error}>
+    {#if error}
+      <p id="command-wrong" class="needs-user" {@attach (element) => element.scrollIntoView({ block: "nearest" })}>
+        <span class="bad" role="alert"><WholeFlags text={error} /></span>
+        <span class="muted offer" aria-live="polite">{#if offer}{@render offered()}{/if}</span>
+      </p>
+    {:else if offer}
+      <p class="muted offer needs-user">{@render offered()}</p>
+    {:else if confirmation}
+      <p class="muted">{confirmation}</p>
+    {:else}
+      <LazyComponent wanted={intervention.latest !== null || (sendsByForm() && !onScreen.playing)} load={() => import("./Outcome.svelte")}>
+        {#snippet children(Outcome)}<Outcome intervention={intervention.latest} />{/snippet}
+      </LazyComponent>
+    {/if}
+    <ResponseList {enabled} message={error || confirmation || intervention.latest} route={routeToRegion} onsend={(storeId, request) => void showOutcome(commands.act(propose(storeId, request)))} />
+    {#if suggestion}
+      {@const { sentence, command } = suggestion}
+      <p class="muted suggestion"><Rich message={msg("Try this: {advice}")}>{#snippet advice()}<button  class="as-link" type="button" translate={sentence.includes(command) ? "no" : "yes"} title={command} onclick={() => sendLine(command)}>{sentence}</button>{/snippet}</Rich></p>
+    {/if}
   </ReplyRow>
 </section>
 <LazyComponent stays wanted={dialogs.send !== null} load={() => import("./SendDialog.svelte")}>
@@ -471,68 +458,13 @@
     color: var(--muted);
   }
 
-  .answers {
-    position: relative;
-    z-index: 4;
-    display: grid;
-    flex: 1;
-    grid-template-columns: minmax(0, 1fr) auto;
-    column-gap: 1rem;
-    align-content: safe center;
-    align-items: center;
-    align-self: flex-end;
-    min-height: 100%;
-    max-height: 100%;
-    padding: 0 0.4rem;
-    overflow: hidden auto;
-    background: var(--panel);
-    line-height: 1.2;
-  }
-
-  /* A long refusal and the earlier answers reach into the stage. */
-  .refuses,
-  .answers:has(> :global([aria-expanded="true"])) {
-    max-height: 25dvh;
-    padding-block: 0.1rem;
-  }
-
-  /* A phone's row is narrow. With this, most refusals fit into it. */
-  :global(.sheets) .answers {
-    .offer button {
-      min-height: 0 !important;
-    }
-
-    &.refuses > :global(:is(ol, [aria-expanded])) {
-      display: none;
-    }
-  }
-
-  /* A notice is newer than a hint or an outcome, and takes its place. The buttons beside them stay. */
-  .beside-notice:not(:has(:global(:is(.offer, li .as-link, [aria-expanded="true"])))) {
-    flex: none;
-    column-gap: 0;
-    max-width: 7rem;
-    padding: 0;
-
-    :global(:is(p, li:not(.visually-hidden))) {
-      display: none;
-    }
-  }
-
-  /* What still needs the user stays, just above the notice. */
-  .beside-notice:has(:global(:is(.offer, li .as-link, [aria-expanded="true"]))) {
-    position: absolute;
-    inset: auto 0 100%;
-    padding-inline: 0.8rem;
-  }
-
-  .answers > :global(p) {
-    grid-column-start: 1;
-  }
-
   .offer {
     display: block;
     overflow-wrap: anywhere;
+  }
+
+  :global(.sheets) .offer {
+    --touch-height: 0;
   }
 
   .suggestion {
@@ -561,10 +493,6 @@
       padding-inline: 0.15rem;
       font-size: 0.925rem;
     }
-
-    .answers {
-      font-size: 0.925rem;
-    }
   }
 
   /* With larger text, another row of buttons would leave a phone no stage. */
@@ -574,21 +502,10 @@
     }
   }
 
-  /* A lesson on a phone needs the room for its picture, and its card must not cover the command line. */
+  /* On a phone, a lesson's card must not cover the command line. */
   :global(.stacked) .guided {
     flex-direction: column;
     padding-top: 0.3rem;
-    --replies-height: auto;
-
-    .answers {
-      min-height: 0;
-      max-height: 25dvh;
-    }
-
-    .answers > :global([aria-expanded="false"]:not(:focus)) {
-      height: 0;
-      overflow: hidden;
-    }
   }
 
   .candidates {

@@ -98,7 +98,7 @@
     {#if !message && !isNewestShown}<p class="muted" aria-hidden="true">{t("Your command waits, because time stands still.")}</p>{/if}
     <button class="as-link beside play" type="button" onclick={() => void playback.pauseWhen("the client is answered", true)}>{t("Play until it is answered")}</button>
   {:else if operations.length > 1 || !isNewestShown}
-    <button class="as-link beside" type="button" aria-expanded={allShown} onclick={() => (allShown = !allShown)}>{allShown ? t("Hide earlier") : t("Show earlier")}</button>
+    <button class="as-link beside" class:needs-user={allShown} type="button" aria-expanded={allShown} onclick={() => (allShown = !allShown)}>{allShown ? t("Hide earlier") : t("Show earlier")}</button>
   {/if}
   <ol class="mono" aria-label={t("Responses")}>
     {#each operations as operation, at (operation.id)}
@@ -122,9 +122,9 @@
           {#if response.readDetail}<span class="muted served">{response.readDetail}</span>{/if}
           {@const next = response.leader > 0 ? response.leader : findNewLeader(operation)}
           {#if next > 0 && enabled && shown}
-            <button class="as-link" type="button" onclick={() => sendAgain(operation, next)}>{t("Send to {store}", { store: storeName(next) })}</button>
+            <button class="as-link needs-user" type="button" onclick={() => sendAgain(operation, next)}>{t("Send to {store}", { store: storeName(next) })}</button>
           {:else if enabled && shown && chosenRun.regions.some((r) => r.id === response.region)}
-            <button class="as-link" type="button" onclick={() => sendToRegion(operation, response.region)}>{t("Send to region {region}", { region: response.region })}</button>
+            <button class="as-link needs-user" type="button" onclick={() => sendToRegion(operation, response.region)}>{t("Send to region {region}", { region: response.region })}</button>
           {/if}
         {:else}
           <span class="wait">{t("pending for {duration}", { duration: formatDuration(onScreen.nowMicros - operation.startedMicros) })}</span>

@@ -58,7 +58,8 @@
           onblur={() => hold(false)}
         />
         <Pane defaultSize={100 - firstSize} />
-      </PaneGroup>{/key}
+      </PaneGroup>
+    {/key}
   {/if}
   <div
     hidden

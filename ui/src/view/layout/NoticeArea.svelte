@@ -182,7 +182,7 @@
 
     /* A link is only as high as its line here. The sheet has it at a finger's size. */
     .list :global(.as-link) {
-      min-height: 0 !important;
+      --touch-height: 0;
     }
   }
 

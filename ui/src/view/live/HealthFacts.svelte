@@ -119,7 +119,7 @@
 
     /* At a finger's size, a link would take three of the four lines. */
     button {
-      min-height: 0 !important;
+      --touch-height: 0;
     }
   }
 </style>
