@@ -124,10 +124,14 @@ test("a class follows a simulated run", async ({ device }) => {
   await expect(student.getByRole("table", { name: "Logs" })).toBeHidden();
   await button(teacher, "Logs").click();
   await expect(student.getByRole("table", { name: "Logs" })).toBeVisible();
+  await button(teacher, "Enlarge the panel").click();
+  await expect(teacher.getByRole("table", { name: "Logs" })).toBeHidden();
   await teacher.getByRole("button", { name: /^S3 on the stage/ }).dblclick();
   await expect(student.getByRole("region", { name: "Inside S3" })).toBeVisible();
   await button(teacher, "Back to the stage").click();
   await expect(pointedAt).toBeVisible();
+  await expect(student.getByRole("table", { name: "Logs" }), "the teacher's sizes do not fold the logs").toBeVisible();
+  await button(teacher, "Reset sizes").click();
   await button(teacher, "Play").click();
   await expect(button(student, "Pause")).toBeVisible();
   await passTime(teacher, 2000);
@@ -263,6 +267,8 @@ test("a class votes on Figure 7 with the names on the stage", async ({ device })
   await button(teacher, "Close").click();
   await button(teacher, "Show the answers").click();
   for (const page of [teacher, student]) await expect(answers(page).filter({ hasText: "1 vote" })).toHaveText(/^\s*d\s/);
+  await notices(teacher).getByRole("button", { name: "End the question" }).click();
+  for (const page of [teacher, student]) await expect(answers(page)).toHaveCount(0);
 });
 
 test("a teacher asks, and decides about the devices", async ({ device }) => {

@@ -113,7 +113,12 @@ test("opens with an election that nobody has watched, and replays it", { tag: "@
   await expect(outage).toHaveCount(0);
   await search.fill("came back");
   await outage.click();
-  await page.getByRole("button", { name: /^Why did S\d become leader\?$/ }).first().click();
+  const why = page.getByRole("button", { name: /^Why did S\d become leader\?$/, includeHidden: true });
+  await expect(why.first()).toBeVisible();
+  await playground.tab("Rules");
+  await expect(why, "a tab that is not shown does not exist").toHaveCount(0);
+  await playground.tab("Replay");
+  await why.first().click();
   await expect(page.getByRole("region", { name: /^Why/ })).toContainText("has the votes of");
   await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${name}, down`) })).toBeVisible();
   await playground.button("Back to now").click();
