@@ -42,7 +42,7 @@ class Playground implements Activity {
   #atExit: RunAtExit | null = null;
   #keeper: RunKeeper | undefined;
   #played = false;
-  #waitingNotice: Notice | null = null;
+  #waitingNotices: readonly Notice[] = [];
   #ended = false;
   #entered = (): void => {};
 
@@ -62,12 +62,12 @@ class Playground implements Activity {
     else if (this.#sent && (this.viewer.state.status?.actions ?? 0) > this.#sent.actions.length) this.#greet(create(RunSchema), this.#sent);
     this.begun ??= this.#begin();
     this.#entered();
-    if (this.#waitingNotice) notices.showAgain(this.#waitingNotice);
+    for (const notice of this.#waitingNotices) notices.showAgain(notice);
     if (this.#played) playback.play();
     this.#played = false;
     signal.addEventListener("abort", () => {
       left.add(this.link);
-      this.#waitingNotice = notices.waiting;
+      this.#waitingNotices = notices.waiting;
       // A request to play may still be on its way.
       this.viewer.changed = () => {
         if (this.#played || !this.viewer.state.status?.playing) return;

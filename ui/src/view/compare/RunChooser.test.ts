@@ -8,6 +8,7 @@ import {
   elect,
   fill,
   find,
+  findAll,
   select,
   send,
   settle,
@@ -284,6 +285,24 @@ test("a run with other rules is marked as not saved, and is offered after Restor
   expect(onScreen.cluster.stores[3].up).toBe(false);
 });
 
+test("the offer of the other run and the way back to the user's own do not replace each other", async () => {
+  const offers = () => findAll("button", /^(Restore the|Open the other run)/).map(textOf);
+  await send("crash S4");
+  await goTo("To this run");
+  await changeRule(Bug.COMMIT_NEEDS_ALL, true);
+  await settle();
+  await click("End the comparison");
+  expect(offers()).toEqual(["Open the other run", "Restore the previous run"]);
+  await click("New run");
+  await click("Start paused");
+  expect(offers()).toEqual(["Restore the previous run", "Open the other run"]);
+  await click("Learn");
+  await click("Simulation");
+  expect(offers()).toEqual(["Restore the previous run", "Open the other run"]);
+  await openOtherRun();
+  expect(onScreen.config?.bugs).toEqual([]);
+});
+
 test("a client is added to those that each run has", async () => {
   await send("clients sets 3");
   await goTo("To both runs");
@@ -311,7 +330,18 @@ test("a balance leaves out a store only in the run whose plan does", async () =>
   expect(inEach(({ balance }) => balance?.request?.withoutStoreIds)).toEqual([[5n], []]);
 });
 
-test("the way back waits if only the other run had an action", async () => {
+test("the other run is not offered while it is still compared", async () => {
+  await changeRule(Bug.COMMIT_NEEDS_ALL, true);
+  await settle();
+  await goTo("To this run");
+  await changeRule(Bug.COMMIT_OLDER_TERMS, true);
+  await settle();
+  expect(inEach(({ config }) => config?.bugs)).toEqual([[Bug.COMMIT_OLDER_TERMS], [Bug.COMMIT_NEEDS_ALL]]);
+  expect(findAll("button", "Open the other run")).toHaveLength(0);
+});
+
+test.each(["paused", "playing"])("the way back has an action that only the other run had, while %s", async (state) => {
+  if (state === "playing") await click("Play");
   await send("crash S4");
   await click("New run");
   await click("Start paused");

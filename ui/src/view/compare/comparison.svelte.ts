@@ -127,6 +127,8 @@ export class Comparison implements OtherRun {
     const reply = await this.ask({ case: "exportRun", value: {} });
     if (signal.aborted || reply?.result.case !== "run") return;
     const other = reply.result.value;
+    // Otherwise the end of this run would offer the other one, which is about to come back.
+    this.#stop();
     if (choice !== "other") await here();
     const own = signal.aborted ? null : await runs.exportRun();
     if (!own?.config) return;
@@ -179,20 +181,13 @@ export class Comparison implements OtherRun {
     return this.isUnsaved ? this.#other?.knownPosition?.run : undefined;
   }
 
-  /** A long run has a notice of its own while it opens. The core replies to a question only after that. */
-  async #offerOnceOpened(run: Run): Promise<void> {
-    const { signal } = onScreen;
-    await runs.exportRun();
-    // Only one notice waits, and the way back to the user's own run matters more.
-    if (!signal.aborted) this.#offer(run, { waits: notices.waiting === null });
-  }
-
-  #offer(run: Run, { waits } = { waits: true }): void {
+  #offer(run: Run): void {
     notices.show({
       tone: "info",
       sentence: () => t("The other run has its own settings and its own past, so it is not kept as a branch."),
       action: { label: () => t("Open the other run"), run: () => void this.#openInstead(run) },
-      waits,
+      waits: true,
+      topic: "other run",
     });
   }
 
@@ -287,7 +282,7 @@ export class Comparison implements OtherRun {
     if (onScreen.status?.branchId === this.#keptId) this.#keptId = 0;
     if (this.#run !== onScreen.runsBegun) {
       const run = this.#unsavedRun;
-      if (run) void this.#offerOnceOpened(run);
+      if (run) this.#offer(run);
       this.#stop();
     } else if (this.open) this.#moving ??= this.#move();
   }
@@ -354,6 +349,7 @@ export class Comparison implements OtherRun {
         return compared();
       },
       otherRun: this,
+      beforeReset: () => this.#keep(),
       get operations() {
         return other()?.operations.filter((o) => o.workloadClient === 0);
       },

@@ -94,6 +94,8 @@ export interface Handlers {
   admit?(actions: readonly Action[]): Wording | null;
   /** An action that is allowed waits for this. */
   beforeAct?(): Promise<void> | undefined;
+  /** A run that makes way for another is set aside only after this. */
+  beforeReset?(): Promise<unknown>;
   readonly otherRun?: OtherRun;
   /** These report whether they have dealt with a key, or with a press on a store. */
   key?(event: KeyboardEvent): boolean;

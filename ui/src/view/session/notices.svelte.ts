@@ -13,6 +13,8 @@ export interface Notice {
   readonly action?: { readonly label: string; readonly run: () => void };
   /** It is the only way back to a run, so the playground shows it again when the user returns. */
   readonly waits?: boolean;
+  /** It only replaces a notice on the same topic, and is only replaced by one. */
+  readonly topic?: "other run";
   /** Nothing is lost without it, so it makes room as soon as the user goes on. */
   readonly isPassing?: boolean;
   /** It says why the user's latest attempt was refused, so the next refusal replaces it. */
@@ -35,6 +37,7 @@ export interface NoticeInit extends Omit<Notice, "sentence" | "action"> {
 const isError = (notice: Notice): boolean => notice.tone === "bad";
 
 function replaces(newer: Notice, older: Notice): boolean {
+  if (newer.topic !== older.topic) return false;
   if (older.waits) return newer.waits === true;
   if (!isError(older) || newer.sentence === older.sentence) return true;
   return Boolean(older.isRefusal && newer.isRefusal);
@@ -70,8 +73,9 @@ class Notices {
     return this.#shown[0] ?? null;
   }
 
-  get waiting(): Notice | null {
-    return this.#shown.find((notice) => notice.waits) ?? null;
+  /** Oldest first, as showAgain needs them. */
+  get waiting(): readonly Notice[] {
+    return this.#shown.filter((notice) => notice.waits).reverse();
   }
 
   get refusal(): Notice | null {

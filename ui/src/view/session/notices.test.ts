@@ -19,7 +19,7 @@ test("only a newer way back to a run replaces the previous one", () => {
   const wayBack = notices.show({ tone: "info", sentence: () => "A", waits: true });
   notices.inform(() => "A");
   notices.error(() => "B");
-  expect(notices.waiting).toBe(wayBack);
+  expect(notices.waiting).toEqual([wayBack]);
   notices.show({ tone: "info", sentence: () => "C", waits: true });
   expect(sentences()).toEqual(["B", "C"]);
 });

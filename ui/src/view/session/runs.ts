@@ -60,6 +60,7 @@ class Runs {
     }
     await onScreen.loaded();
     await activity.begun;
+    if (options.keepPrevious) await current.last("beforeReset")?.();
     const before = options.keepPrevious && onScreen.headSeq > 0 ? await this.exportRun() : null;
     if (signal.aborted) return;
     const { runs: runsBefore, status } = current.state;

@@ -61,10 +61,7 @@ function receive({ frame, reset, replayed, switched }: Change): void {
   const skipped = frame.replies.findLast((r) => r.commandId === 0n && r.failure !== "");
   if (skipped) {
     current.skipped = () => toSentence(fromCore(skipped.failure));
-    // The run in which the action was possible can still be restored.
-    const wayBack = notices.waiting?.action;
-    const action = wayBack && { label: () => wayBack.label, run: wayBack.run };
-    notices.show({ tone: "info", sentence: current.skipped, action, waits: action !== undefined });
+    notices.inform(current.skipped);
   }
   if (onScreen.playing && !notices.current && !current.saidForgetting && current.simulation?.events?.startSeq) {
     current.saidForgetting = true;
