@@ -34,7 +34,7 @@ const (
 	releaseInterval = 20 * time.Millisecond
 )
 
-// unobservedMax is how long no member may have answered until what is known of the past is too old.
+// unobservedMax is how long no member may have answered until what is known of the past is too old. Tests raise it.
 var unobservedMax = 10 * time.Second
 
 // stream observes one member. Its methods do the work: it has a goroutine only while the member is out of reach.

@@ -1,7 +1,7 @@
 <!--
   The row below the stage, in which the page answers the user. Its height is fixed, so that the
   stage stays as it is. On a phone it keeps a gap, in which the page's grid has the notices.
-  They take the place of the replies, unless one of those has the class needs-user.
+  An open notice hides the replies, unless a reply has the class needs-user.
 -->
 <script lang="ts">
   import { onDestroy, type Snippet } from "svelte";

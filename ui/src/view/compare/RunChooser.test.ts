@@ -23,9 +23,11 @@ import type { Cluster } from "../../model/state/state";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import { editedBytesMax } from "../keys/typedBytes";
 import { changeRule } from "../rules/changeRules";
+import { commands } from "../session/commands";
 import { dialogs } from "../session/dialogs.svelte";
 import { extensions } from "../session/extensions";
 import { onScreen } from "../session/onScreen.svelte";
+import { runs } from "../session/runs";
 import { sharedSelection } from "../session/sharedSelection.svelte";
 import { choose as chooseItem } from "../shell/controls.svelte";
 import { comparison } from "./comparison.svelte";
@@ -328,6 +330,30 @@ test("a balance leaves out a store only in the run whose plan does", async () =>
   await tab("Regions");
   await click(/^Balance/);
   expect(inEach(({ balance }) => balance?.request?.withoutStoreIds)).toEqual([[5n], []]);
+});
+
+test("taking an earlier offer leaves one for the run that is compared now", async () => {
+  await send("crash S4");
+  await changeRule(Bug.COMMIT_NEEDS_ALL, true);
+  await settle();
+  await click("End the comparison");
+  expect(textOf()).not.toContain("In the other run");
+  await comparison.withSettings((config) => config.bugs.push(Bug.COMMIT_OLDER_TERMS));
+  await settle();
+  await openOtherRun();
+  expect(onScreen.config?.bugs).toEqual([Bug.COMMIT_NEEDS_ALL]);
+  expect(findAll("button", "Open the other run")).toHaveLength(1);
+});
+
+test("an action for both runs waits until they have been repeated", async () => {
+  await goTo("To both runs");
+  const repeating = comparison.repeatWith(
+    () => {},
+    () => runs.restartRun(),
+  );
+  await Promise.all([repeating, commands.act(crashStore(3))]);
+  await settle();
+  expect(inEach(({ stores }) => stores[2].up)).toEqual([false, false]);
 });
 
 test("the other run is not offered while it is still compared", async () => {

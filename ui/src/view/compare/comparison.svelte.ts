@@ -39,6 +39,11 @@ interface Difference {
 /** The other run is kept as a branch when nothing has moved for this long. */
 const restMillis = 400;
 
+/** The user's actions wait for the work, because they are meant for the runs that it leaves. */
+function holdActions(work: Promise<void>): Promise<void> {
+  return work.finally(extensions.use({ beforeAct: () => work }));
+}
+
 export class Comparison implements OtherRun {
   /** The components that show it. */
   views: Pick<Extension, "beside" | "chooser" | "headline" | "notice"> = {};
@@ -69,6 +74,8 @@ export class Comparison implements OtherRun {
   #moving: Promise<void> | null = null;
   /** How many actions are on their way. Meanwhile, one run may have an action that the other is about to get. */
   #acting = 0;
+  /** The runs are being repeated with other settings, so the other one comes back after the reset. */
+  #isRepeating = false;
   /** Increases when a comparison ends. */
   #turn = 0;
 
@@ -119,6 +126,11 @@ export class Comparison implements OtherRun {
   }
 
   async repeatWith(change: (config: Config) => void, here: () => Promise<void>): Promise<void> {
+    this.#isRepeating = true;
+    await holdActions(this.#repeat(change, here)).finally(() => (this.#isRepeating = false));
+  }
+
+  async #repeat(change: (config: Config) => void, here: () => Promise<void>): Promise<void> {
     const { choice } = this;
     const { signal } = onScreen;
     const resume = playback.pauseForNow();
@@ -127,8 +139,6 @@ export class Comparison implements OtherRun {
     const reply = await this.ask({ case: "exportRun", value: {} });
     if (signal.aborted || reply?.result.case !== "run") return;
     const other = reply.result.value;
-    // Otherwise the end of this run would offer the other one, which is about to come back.
-    this.#stop();
     if (choice !== "other") await here();
     const own = signal.aborted ? null : await runs.exportRun();
     if (!own?.config) return;
@@ -184,8 +194,8 @@ export class Comparison implements OtherRun {
   #offer(run: Run): void {
     notices.show({
       tone: "info",
-      sentence: () => t("The other run has its own settings and its own past, so it is not kept as a branch."),
-      action: { label: () => t("Open the other run"), run: () => void this.#openInstead(run) },
+      sentence: () => t("The other run of the previous comparison had its own settings, so it is not kept as a branch."),
+      action: { label: () => t("Open the other run"), run: () => void holdActions(this.#takeOffer(run)) },
       waits: true,
       topic: "other run",
     });
@@ -197,7 +207,7 @@ export class Comparison implements OtherRun {
     if (await this.#continueAsBranch()) return;
     const reply = await this.#other?.send({ case: "exportRun", value: {} });
     if (signal.aborted) return;
-    if (reply?.result.case === "run") await this.#openInstead(reply.result.value);
+    if (reply?.result.case === "run") await holdActions(this.#openWithBranches(reply.result.value));
     else this.#stop();
   }
 
@@ -213,10 +223,11 @@ export class Comparison implements OtherRun {
     return true;
   }
 
-  /** Replaces the session's run. That takes a while, and an action that the user makes meanwhile waits for the new run. */
-  async #openInstead(run: Run): Promise<void> {
-    const opening = this.#openWithBranches(run);
-    await opening.finally(extensions.use({ beforeAct: () => opening }));
+  async #takeOffer(run: Run): Promise<void> {
+    const { signal } = onScreen;
+    // Another comparison may have begun since the offer.
+    await this.close();
+    if (!signal.aborted) await this.#openWithBranches(run);
   }
 
   /** If the session's run has branches, they are repeated with the new run's settings, and it becomes one of them. */
@@ -226,7 +237,7 @@ export class Comparison implements OtherRun {
     if (signal.aborted || runNumber !== onScreen.runNumber) return;
     const options = { restorePosition: true, keepPrevious: true };
     this.#stop();
-    if (own?.branches === undefined) return runs.reset(run, options);
+    if (own?.branches === undefined) return runs.reset(run, { ...options, sentence: () => t("The other run is open.") });
     const { branches } = own;
     if (branches === null) {
       const sentence = () => t("The branches could not be repeated, so only the previous run has them.");
@@ -282,7 +293,7 @@ export class Comparison implements OtherRun {
     if (onScreen.status?.branchId === this.#keptId) this.#keptId = 0;
     if (this.#run !== onScreen.runsBegun) {
       const run = this.#unsavedRun;
-      if (run) this.#offer(run);
+      if (run && !this.#isRepeating) this.#offer(run);
       this.#stop();
     } else if (this.open) this.#moving ??= this.#move();
   }

@@ -94,7 +94,7 @@ export interface Handlers {
   admit?(actions: readonly Action[]): Wording | null;
   /** An action that is allowed waits for this. */
   beforeAct?(): Promise<void> | undefined;
-  /** A run that makes way for another is set aside only after this. */
+  /** A reset waits for this before it exports the run for “Restore the previous run”. */
   beforeReset?(): Promise<unknown>;
   readonly otherRun?: OtherRun;
   /** These report whether they have dealt with a key, or with a press on a store. */

@@ -13,7 +13,7 @@ export interface Notice {
   readonly action?: { readonly label: string; readonly run: () => void };
   /** It is the only way back to a run, so the playground shows it again when the user returns. */
   readonly waits?: boolean;
-  /** It only replaces a notice on the same topic, and is only replaced by one. */
+  /** Notices with different topics stand side by side. Having none counts as a topic. */
   readonly topic?: "other run";
   /** Nothing is lost without it, so it makes room as soon as the user goes on. */
   readonly isPassing?: boolean;
@@ -37,6 +37,7 @@ export interface NoticeInit extends Omit<Notice, "sentence" | "action"> {
 const isError = (notice: Notice): boolean => notice.tone === "bad";
 
 function replaces(newer: Notice, older: Notice): boolean {
+  if (older.isPassing) return true;
   if (newer.topic !== older.topic) return false;
   if (older.waits) return newer.waits === true;
   if (!isError(older) || newer.sentence === older.sentence) return true;
