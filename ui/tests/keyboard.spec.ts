@@ -129,3 +129,22 @@ test("a dialog or a panel gives the focus back, and opens again at once", async 
     await page.keyboard.press("Escape");
   }
 });
+
+test("a focused message that arrives passes the focus on", async ({ playground, page }) => {
+  await playground.open();
+  await playground.elect();
+  await playground.command.fill("put city Kyoto");
+  await playground.command.press("Enter");
+  await playground.button("Next message").click();
+  const messages = page.getByRole("group", { name: "Messages in flight" }).getByRole("button");
+  const message = (await messages.first().elementHandle())!;
+  await message.focus();
+  // A step back gives its figure a new copy of the message.
+  const before = await playground.listed();
+  await page.keyboard.press("ArrowLeft");
+  await expect.poll(() => playground.listed()).toBeLessThan(before);
+  await page.keyboard.press("t");
+  await page.keyboard.press("t");
+  await message.waitForElementState("hidden");
+  await expect(playground.stage.locator(":focus")).toHaveCount(1);
+});

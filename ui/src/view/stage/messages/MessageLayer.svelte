@@ -115,6 +115,8 @@
   let focused = 0;
   const tabbable = $derived(shown.some((m) => m.id === current) ? current : (shown[0]?.id ?? 0));
   const figure = (message: number) => findElement(group, { kind: "message", id: message });
+  /** A figure loses the focus while it is removed, and can no longer read an {@const} then. */
+  const selectionOf = ({ id }: Message): Selection => ({ kind: "message", id });
   const titleOf = (m: Message) => `${messageTypeName(m.type)} ${storeName(m.from)} → ${storeName(m.to)}`;
 
   // After a jump to other messages, the same elements show them, which is faster than creating new ones.
@@ -173,7 +175,6 @@
     ></div>
   {/each}
   {#each shown as message (keys.get(message.id))}
-    {@const of = { kind: "message", id: message.id } as const}
     {@const isLit = isMessageAbout(message, hovered)}
     <MessageFigure
       {message}
@@ -188,13 +189,13 @@
       faded={(fading && !isLit) || focus.dimsMessage(message.id)}
       {passive}
       tabbable={message.id === tabbable}
-      onselect={() => onselect(of)}
-      onpoint={(inside) => onpoint(of, inside)}
+      onselect={() => onselect(selectionOf(message))}
+      onpoint={(inside) => onpoint(selectionOf(message), inside)}
       onfocuschange={(inside) => {
         onFocus(message.id, inside);
-        onpoint(of, inside);
+        onpoint(selectionOf(message), inside);
       }}
-      onmenu={(x, y) => onmenu(of, titleOf(message), x, y)}
+      onmenu={(x, y) => onmenu(selectionOf(message), titleOf(message), x, y)}
       onstep={(by) => figure(neighbour(shown, message, by).id)?.focus()}
     />
   {/each}
