@@ -222,3 +222,20 @@ test("a lesson selects the tab that a step names, and otherwise leaves the reade
   await playground.button("Next").click();
   await expect(selected).toHaveText("Clients");
 });
+
+test("a command that waits for the core is dropped when the user leaves", async ({ playground, page }) => {
+  let release = () => {};
+  const released = new Promise<void>((resolve) => (release = resolve));
+  await page.context().route(/\.wasm/, (route) => released.then(() => route.continue()));
+  await page.goto("./#.", { waitUntil: "commit" });
+  await playground.command.fill("crash S2");
+  await playground.command.press("Enter");
+  await playground.button("Learn").click();
+  await expect(playground.command).toBeHidden();
+  release();
+  await playground.button("Simulation").click();
+  await playground.command.fill("crash S3");
+  await playground.command.press("Enter");
+  await expect(playground.stores.getByRole("listitem", { name: /^S3, down/ })).toBeVisible();
+  await expect(playground.stores.getByRole("listitem", { name: /^S2, down/ })).toHaveCount(0);
+});

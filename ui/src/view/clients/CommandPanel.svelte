@@ -86,13 +86,14 @@
   });
   const candidates = $derived(offer || line === "" ? [] : parser?.completeCommand(line, limits).slice(0, 8) ?? []);
 
+  /** Resolves with null if the user has left meanwhile: a command is meant for the place where it was typed. */
   async function loadParser(): Promise<typeof parser> {
     try {
       parser ??= await import("../../model/command/commandLine");
     } catch {
       error = joinSentences([t("A part of the page could not be loaded, so nothing was sent."), loadAdvice()]);
     }
-    return parser;
+    return signal.aborted ? null : parser;
   }
 
   $effect(() => {
@@ -132,6 +133,7 @@
   /** Sends an example from the help. One that would change a real cluster waits for Enter, because there is no way back. */
   export async function tryExample(text: string): Promise<void> {
     const parsed = (await loadParser())?.parseCommand(text, limits);
+    if (signal.aborted) return;
     if (onScreen.isSimulated || (parsed?.kind === "propose" && onlyReads(parsed.request))) return sendLine(text);
     edit(text);
     error = confirmation = begun = "";
@@ -198,7 +200,7 @@
     await onScreen.loaded();
     await activity.begun;
     await run((await loadParser())?.withValue(text, limits, begun) || text);
-    if (sent !== edits) return;
+    if (sent !== edits || signal.aborted) return;
     submitted = -1;
     if (error) offer = parser?.nearestCommand(text, limits, failure, begun) ?? "";
     else line = begun = "";
@@ -215,8 +217,7 @@
     intervention.latest = null;
     if (contributions.focus.step?.task && text.toLowerCase() === waitCommand) return playback.play();
     const parsed = (await loadParser())?.parseCommand(text, limits);
-    // A command is meant for the place where it was typed.
-    if (!parsed || signal.aborted) return;
+    if (!parsed) return;
     switch (parsed.kind) {
       case "invalid":
         error = parsed.sentence;
