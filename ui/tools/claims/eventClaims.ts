@@ -8,7 +8,7 @@ import type { Cluster, Message } from "../../src/model/state/state";
 import { describeEntry } from "../../src/model/words/describe/entries";
 import type { Body } from "../../src/model/words/why/past";
 import { LossReason, Role, type Event, type LogEntry } from "../../src/pb/sessionpb/v1/event_pb";
-import { Bug } from "../../src/pb/sessionpb/v1/fault_pb";
+import { Bug, type Workload } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, matchForms, parseStores, wrong, type Form } from "./forms";
 import { contentForms } from "./messageClaims";
 import type { Truth } from "./situation";
@@ -27,6 +27,16 @@ export interface EventContext {
 
 export interface EventForm extends Form<EventContext> {
   readonly kind: EventKind;
+}
+
+const hasClients = (workloads: readonly Workload[] = []): boolean => workloads.some(({ clients }) => clients > 0);
+
+function checkLoad(shown: string, workloads: readonly Workload[], { before }: EventContext, wasRunning: boolean): string | null {
+  const counts = workloads.flatMap(({ clients }) => clients || []).join();
+  return firstWrong(
+    wrong(shown.match(/\d+/g)?.join() === counts, `the clients are ${counts}`),
+    wrong(hasClients(before.config?.workloads) === wasRunning, wasRunning ? "there was no load" : "there was a load"),
+  );
 }
 
 /** A form of one kind of event. Its numbers and stores must be those of the event, in this order. */
@@ -208,6 +218,11 @@ export const eventForms: readonly EventForm[] = [
   of("clockSet", "{store}'s clock {…}", storeOf),
   of("diskCorrupted", "A byte of {…}'s value on {store}'s disk changes without an error", () => []),
   of("settingsChanged", "Settings {…}", () => []),
+  of("settingsChanged", "The network changes: {…}", () => []),
+  of("settingsChanged", "Disk speed changes: {…}", () => []),
+  of("settingsChanged", "The load stops", () => [], (_, __, { workloads }) => wrong(!hasClients(workloads), "there are clients")),
+  of("settingsChanged", "A load starts, with {…}", () => [], ([shown], c, { workloads }) => checkLoad(shown, workloads, c, false)),
+  of("settingsChanged", "The load changes, and now has {…}", () => [], ([shown], c, { workloads }) => checkLoad(shown, workloads, c, true)),
   of("violation", "Violation of {…}", () => []),
   of("assumptionViolated", "From here on, Raft's guarantees no longer apply: {…}", () => []),
   of("peerCreated", "{store} creates a peer of region {n}, which waits for a snapshot", (b, c) => [c.event.storeId, b.peer!.region!.id], (_, _c, b) => wrong(b.peer!.uninitialized, "it does not")),

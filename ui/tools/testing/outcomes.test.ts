@@ -104,7 +104,7 @@ test.each([
   ["crash S2 before sync", /S2/],
   ["pause S3", /^S3 is paused/],
   ["add store", /^S6 joins the cluster/],
-  ["cut S1 S2", /^Settings change: .*S1/],
+  ["cut S1 S2", /^The network changes: .*S1/],
   ["disk S2 full", /S2/],
   ["clock S2 2x", /S2/],
   ["replace S3 --with S6", /^S3 is being replaced with S6\.$/],

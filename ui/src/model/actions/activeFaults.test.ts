@@ -175,13 +175,13 @@ describe("partitions from cut links", () => {
     script.add(0, settings({ ...base, filters: [{ type: MessageType.APPEND_RESPONSE, fromStore: 2n, action: FilterAction.DROP }] }));
     script.add(0, settings({ ...base, disks: [{ storeId: 2n, disk: { writeMicros: 1000n, fsyncMicros: 200_000n } }] }));
     expect(transcript(script)).toEqual([
-      "Settings change: S1 → S2 is cut",
-      "Settings change: S2 → S1 is cut",
-      "Settings change: S1 → S2 is clogged; S2 → S3 has latency 50 ms ± 0 µs, loss 20%; S2 → S1 is repaired",
-      "Settings change: partition: S1, S2 | S3, S4, S5",
-      "Settings change: all links are repaired",
-      "Settings change: append responses from S2 are lost",
-      "Settings change: all filters are removed; S2's disk: write 1 ms, fsync 200 ms",
+      "The network changes: S1 → S2 is cut",
+      "The network changes: S2 → S1 is cut",
+      "The network changes: S1 → S2 is clogged; S2 → S3 has latency 50 ms ± 0 µs, loss 20%; S2 → S1 is repaired",
+      "The network changes: partition: S1, S2 | S3, S4, S5",
+      "The network changes: all links are repaired",
+      "The network changes: append responses from S2 are lost",
+      "The network changes: all filters are removed. Disk speed changes: S2's disk: write 1 ms, fsync 200 ms",
     ]);
   });
 

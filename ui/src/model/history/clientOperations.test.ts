@@ -94,7 +94,7 @@ describe("operations", () => {
 describe("workloads", () => {
   test("changing the number of clients of one kind keeps their timing", () => {
     const two = withClients(withClients([], WorkloadKind.BANK, 2), WorkloadKind.REGISTERS, 4);
-    expect(describeWorkloads(two)).toBe("4 on registers and 2 on bank");
+    expect(describeWorkloads(two)).toBe("4 clients in the registers workload and 2 clients in the bank workload");
     const slow = withTiming(two, { ...workloadTiming(two), thinkMicros: 5_000_000 });
     expect(workloadTiming(withClients(slow, WorkloadKind.SETS, 1).filter((w) => w.kind === WorkloadKind.SETS)).thinkMicros).toBe(5_000_000);
     expect(countClients(withClients(slow, WorkloadKind.BANK, 0), WorkloadKind.BANK)).toBe(0);

@@ -268,7 +268,7 @@
     if (!supports(Capability.WORKLOADS)) return;
     const next = workloadsAfter(parsed, cluster.config?.workloads ?? []);
     if (!(await sendActions(text, parsed))) return;
-    confirmAction(t("Workload clients: {workloads}.", { workloads: describeWorkloads(next) }));
+    confirmAction(t("Load: {workloads}.", { workloads: describeWorkloads(next) }));
   }
 
   /** The core's reason for a refusal is shown below the command line. */

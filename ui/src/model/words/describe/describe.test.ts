@@ -131,7 +131,7 @@ describe("descriptions of events", () => {
       "The append S1 → S2 is lost: S2 is down",
       "S2 crashes; 1 unsynced batch (2 KiB) is lost",
       "S3's election timer is fired manually",
-      "Settings change: latency 20 ms ± 5 ms, loss 2.5%",
+      "The network changes: latency 20 ms ± 5 ms, loss 2.5%",
       "Violation of log matching: entry 3 differs",
     ]);
   });

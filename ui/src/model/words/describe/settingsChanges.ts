@@ -4,7 +4,7 @@ import { t, tn } from "../../../i18n";
 import type { SettingsChanged } from "../../../pb/sessionpb/v1/event_pb";
 import { DiskSchema, FilterSchema, LinkSchema, NetworkSchema, StoreDiskSchema, WorkloadSchema } from "../../../pb/sessionpb/v1/fault_pb";
 import type { Config } from "../../../pb/sessionpb/v1/run_pb";
-import { formatList, joinClauses } from "../format";
+import { formatList, joinClauses, joinSentences, withFullStop } from "../format";
 import { changedLinks, findNewPartition, type LinkState } from "../../state/linkState";
 import { describeDisk, describeFilter, describeLink, describeNetwork, describePartition, linkLabel } from "./faults";
 import { storeName } from "./names";
@@ -13,8 +13,15 @@ import { describeWorkloads } from "./workloads";
 /** Up to this many links are described one by one. */
 const linksMax = 3;
 
+/** A sentence each for the network, the disks and the load, if they have changed. */
 function listChanges(now: SettingsChanged, before: Config | null, storeIds: readonly number[]): string[] {
-  return [...networkChanges(now, before), ...linkChanges(now, before, storeIds), ...filterChanges(now, before), ...diskChanges(now, before), ...workloadChanges(now, before)];
+  const network = [...networkChanges(now, before), ...linkChanges(now, before, storeIds), ...filterChanges(now, before)];
+  const disks = diskChanges(now, before);
+  return [
+    ...(network.length > 0 ? [t("The network changes: {changes}", { changes: joinClauses(network) })] : []),
+    ...(disks.length > 0 ? [t("Disk speed changes: {changes}", { changes: joinClauses(disks) })] : []),
+    ...workloadChanges(now, before),
+  ];
 }
 
 export function changesSettings(now: SettingsChanged, before: Config | null, storeIds: readonly number[]): boolean {
@@ -23,7 +30,8 @@ export function changesSettings(now: SettingsChanged, before: Config | null, sto
 
 export function describeSettingsChange(now: SettingsChanged, before: Config | null, storeIds: readonly number[]): string {
   const parts = listChanges(now, before, storeIds);
-  return parts.length > 0 ? t("Settings change: {changes}", { changes: joinClauses(parts) }) : t("Settings are set again without a change");
+  const last = parts.pop();
+  return last ? joinSentences([...parts.map(withFullStop), last]) : t("Settings are set again without a change");
 }
 
 function networkChanges(now: SettingsChanged, before: Config | null): string[] {
@@ -83,5 +91,9 @@ function filterChanges(now: SettingsChanged, before: Config | null): string[] {
 function workloadChanges(now: SettingsChanged, before: Config | null): string[] {
   const known = before?.workloads ?? [];
   const same = known.length === now.workloads.length && known.every((w, i) => equals(WorkloadSchema, w, now.workloads[i]));
-  return same ? [] : [t("workload clients: {workloads}", { workloads: describeWorkloads(now.workloads) })];
+  if (same) return [];
+  if (!now.workloads.some(({ clients }) => clients > 0)) return [t("The load stops")];
+  const workloads = describeWorkloads(now.workloads);
+  const wasRunning = known.some(({ clients }) => clients > 0);
+  return [wasRunning ? t("The load changes, and now has {workloads}", { workloads }) : t("A load starts, with {workloads}", { workloads })];
 }

@@ -1,5 +1,5 @@
 /** Describes workloads. */
-import { lazyTexts, t, tc } from "../../../i18n";
+import { lazyTexts, t, tc, tn } from "../../../i18n";
 import { WorkloadKind, type Workload } from "../../../pb/sessionpb/v1/fault_pb";
 import { formatList } from "../format";
 
@@ -18,8 +18,11 @@ export const workloadDescriptions: Readonly<Record<WorkloadKind, WorkloadDescrip
   [WorkloadKind.BANK]: lazyTexts({ name: "bank", does: () => t("These clients transfer money between accounts and read all balances at once.") }),
 };
 
-/** "4 on registers and 3 on bank"; "none". */
+/** "4 clients in the registers workload and 1 client in the bank workload"; "none". */
 export function describeWorkloads(workloads: readonly Workload[]): string {
-  const parts = workloads.filter((w) => w.clients > 0).map((w) => t("{clients} on {workload}", { clients: w.clients, workload: workloadDescriptions[w.kind].name }));
+  const parts = workloads.filter((w) => w.clients > 0).map(({ clients, kind }) => {
+    const workload = workloadDescriptions[kind].name;
+    return tn(clients, "{count} client in the {workload} workload", "{count} clients in the {workload} workload", { workload });
+  });
   return parts.length > 0 ? formatList(parts) : tc("workload clients", "none");
 }

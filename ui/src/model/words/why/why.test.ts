@@ -115,7 +115,7 @@ describe("leaders", () => {
     script.changeRole(1, Role.FOLLOWER, 2, { before: Role.LEADER, termBefore: 1 });
     expect(askAboutLast(script)).toEqual([
       "Why did S1 step down?",
-      "Settings change: S1 → S2 is cut.",
+      "The network changes: S1 → S2 is cut.",
       "S2 has heard nothing from its leader, S1, for 9 ms. Its election timer fires, and it asks for votes in term 2.",
       "S1 receives S2's vote request of term 2 and steps down as leader of term 1.",
     ]);
@@ -385,6 +385,6 @@ test("a message was lost because its link had been cut", () => {
   cut(script, 1, 2);
   script.send(20, 1, 2, MessageType.HEARTBEAT);
   script.add(2, { case: "messageLost", value: { id: 20n, reason: LossReason.CUT } });
-  expect(ask(script, { kind: "message", id: 20 })).toEqual(["Why was the heartbeat from S1 to S2 lost?", "Settings change: S1 → S2 is cut.", "The heartbeat S1 → S2 is lost: the link S1 → S2 is cut."]);
-  expect(ask(script, { kind: "link", a: 1, b: 2 })).toEqual(["Why is the link S1 → S2 cut?", "Settings change: S1 → S2 is cut."]);
+  expect(ask(script, { kind: "message", id: 20 })).toEqual(["Why was the heartbeat from S1 to S2 lost?", "The network changes: S1 → S2 is cut.", "The heartbeat S1 → S2 is lost: the link S1 → S2 is cut."]);
+  expect(ask(script, { kind: "link", a: 1, b: 2 })).toEqual(["Why is the link S1 → S2 cut?", "The network changes: S1 → S2 is cut."]);
 });
