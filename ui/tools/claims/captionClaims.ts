@@ -9,7 +9,7 @@ import { linkState } from "../../src/model/state/linkState";
 import { hasQuorum, isJoint, majorities, quorum, voters, votersAll } from "../../src/model/state/members";
 import { momentMicrosMax } from "../../src/model/words/moments/moments";
 import { findEntry, findPeerOn, listPeers } from "../../src/model/state/regions";
-import type { Cluster, Peer } from "../../src/model/state/state";
+import type { Cluster, Message, Peer } from "../../src/model/state/state";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { parseStores, wrong, type Form } from "./forms";
@@ -41,6 +41,18 @@ export class CaptionContext {
     this.regionId = regionId;
     this.end = end;
     this.truth = truth;
+  }
+
+  /** The cluster when the viewer joined. */
+  get start(): Cluster {
+    return this.#log[0].before;
+  }
+
+  /** What had happened by an earlier state. */
+  through(end: Cluster): CaptionContext {
+    const earlier = new CaptionContext(this.#log, this.regionId, end, this.truth);
+    earlier.named = this.named;
+    return earlier;
   }
 
   /** Reports whether something has happened within the moment, or within a longer time. */
@@ -101,7 +113,10 @@ function hasNamed(peer: Peer | undefined, name: string, context: CaptionContext)
   const entry = findEntry(peer, parseInt(name));
   const content = /\((.*?)…?\)$/s.exec(name)?.[1] ?? "";
   if (entry) context.named = { storeId: peer!.storeId, index: entry.index, term: entry.term };
-  return entry !== undefined && [describeEntry(entry), entry.puts?.[0].value].some((text) => text?.startsWith(content));
+  const put = entry?.puts?.[0];
+  return (
+    entry !== undefined && [describeEntry(entry), put?.value, put && `${put.key}=${put.value}`].some((text) => text?.startsWith(content))
+  );
 }
 
 const stands: Test = ({ is }, [term]) => is.role === Role.CANDIDATE && is.term === Number(term);
@@ -117,6 +132,32 @@ const answers =
       .ballotsOf(event.storeId, c.regionId)
       .filter((ballot) => ballot.step === event.step && ballot.candidate === id(candidate) && !ballot.isPreVote)
       .some((ballot) => ballot.isGranted === isGranted && test(ballot, args));
+
+const voteResponses = [MessageType.VOTE_RESPONSE, MessageType.PRE_VOTE_RESPONSE];
+
+/** A store's raft has answered a candidate in a step of the moment, or earlier if the moment has the reply, which waits for the disk. */
+function hasBallot(store: number, candidate: number, isGranted: boolean, test: (ballot: Ballot) => boolean, c: CaptionContext): boolean {
+  const ballots = c.truth.facts
+    .ballotsOf(store, c.regionId)
+    .filter((ballot) => ballot.candidate === candidate && ballot.isGranted === isGranted);
+  return c.has(({ event: { storeId, kind, step, message: m } }) => {
+    if (storeId !== store) return false;
+    if (kind === "roleChanged") return ballots.some((ballot) => ballot.step === step && test(ballot));
+    const isReply = kind === "messageSent" && m?.to === candidate && m.reject !== isGranted && voteResponses.includes(m.type);
+    if (!isReply) return false;
+    const isPreVote = m.type === MessageType.PRE_VOTE_RESPONSE;
+    const latest = ballots.findLast((ballot) => ballot.step <= step && ballot.isPreVote === isPreVote);
+    return latest && test(latest);
+  });
+}
+
+/** The placeholders begin with the voters and the candidate. */
+function ballotForms(text: string, isGranted: boolean, test: (ballot: Ballot, args: readonly string[]) => boolean): Claim[] {
+  return forms(text, ([stores, candidate, ...args], c) =>
+    parseStores(stores).every((store) => hasBallot(store, id(candidate), isGranted, (ballot) => test(ballot, args), c)),
+  );
+}
+
 const isFirstVote = (ballot: Ballot): boolean => !ballot.earlierVotes;
 const all =
   (...tests: Test[]): Test =>
@@ -196,7 +237,27 @@ const electionForms = [
     all(stands, timedOut),
   ),
   each("The election timers of {stores} run out together, so they each ask for votes in term {n}.", "roleChanged", all(stands, timedOut)),
-  each("{stores} [has a newer log|have newer logs] than {store}, and refuse[s|].", "roleChanged", answers(false, isCandidateBehind)),
+  ballotForms("{stores} [has a newer log|have newer logs] than {store}, and refuse[s|].", false, isCandidateBehind),
+  ballotForms("{stores} repl[ies|y] that [it|they] would vote for {store}.", true, ({ isPreVote }) => isPreVote),
+  ballotForms(
+    "{stores} refuse[s|] {store}: [it has|they have] already voted in term {n}.",
+    false,
+    (ballot, [term]) => ballot.term === Number(term) && hasVotedForOther(ballot),
+  ),
+  each(
+    "{stores} refuse[s|] to vote for {store}.",
+    "messageSent",
+    ({ event: { message: m } }, [candidate]) => m?.reject && m.to === id(candidate) && voteResponses.includes(m.type),
+  ),
+  each(
+    "{stores} ignore[s|] {store}: [it has|they have] recently heard from a leader.",
+    "messageDelivered",
+    ({ event, was }, [candidate], c) => {
+      const isAsked = event.message?.type === MessageType.PRE_VOTE && event.message.from === id(candidate);
+      const ballots = c.truth.facts.ballotsOf(event.storeId, c.regionId);
+      return isAsked && was.leader > 0 && !ballots.some((ballot) => ballot.step === event.step && ballot.candidate === id(candidate));
+    },
+  ),
   each(
     "{stores} hear[s|] that {store} leads term {n}, and follow[s|] it.",
     "roleChanged",
@@ -230,8 +291,8 @@ const electionForms = [
   each("{stores} vote[s|] for {store}, whose log is behind.", "roleChanged", answers(true, isCandidateBehind)),
   forms("Only the changed rule allows that.", (_, c) => c.truth.hasChangedRule),
   forms("{store}'s log is not behind, but the changed rule makes {stores} refuse.", ([candidate, stores], c) => {
-    const refuses = answers(false, (ballot) => !isCandidateBehind(ballot) && !hasVotedForOther(ballot));
-    return parseStores(stores).every((store) => c.has((h) => h.event.storeId === store && refuses(h as never, [candidate], c)));
+    const refuses = (ballot: Ballot): boolean => !isCandidateBehind(ballot) && !hasVotedForOther(ballot);
+    return parseStores(stores).every((store) => hasBallot(store, id(candidate), false, refuses, c));
   }),
   each("{store} now leads term {n}.", "roleChanged", leads),
   each(
@@ -419,6 +480,98 @@ const replicationForms = [
   ),
 ];
 
+/** Reports whether a store's confirmation of the named entry has been delivered to its leader, or was counted when the viewer joined. */
+function hasConfirmed(store: number, leader: Peer, c: CaptionContext): boolean {
+  const { index } = c.named;
+  const joined = c.peer(leader.storeId, c.start);
+  if (joined?.term === leader.term && joined.progress.some(({ storeId, match }) => storeId === store && match >= index)) return true;
+  return c.has(({ event: { kind, message: m } }) => {
+    const isConfirmation = kind === "messageDelivered" && m?.type === MessageType.APPEND_RESPONSE && !m.reject;
+    return isConfirmation && m.from === store && m.to === leader.storeId && m.term === leader.term && m.index >= index;
+  }, Infinity);
+}
+
+/** The store has refused an append of the leader in the second placeholder. The test gets that append, and the log that it met. */
+const refusesAppend =
+  (test: (append: Message, receiver: Peer, numbers: readonly number[]) => boolean): Test =>
+  ({ event: { message: reply } }, [leader, ...args], c) => {
+    if (reply?.type !== MessageType.APPEND_RESPONSE || !reply.reject || reply.to !== id(leader)) return false;
+    return c.has(({ event: { kind, message: m }, was }) => {
+      const isAppend = kind === "messageDelivered" && m?.type === MessageType.APPEND && m.from === reply.to && m.to === reply.from;
+      return isAppend && m.index === reply.index && was && test(m, was, args.map(Number));
+    }, Infinity);
+  };
+
+const replyForms = [
+  forms("{stores} confirm[s|] entry {n}.", ([stores, index], c) =>
+    c.has(({ event, is }) => {
+      const isLeader = event.kind === "progressChanged" && is?.role === Role.LEADER;
+      return isLeader && hasNamed(is, index, c) && parseStores(stores).every((store) => hasConfirmed(store, is, c));
+    }),
+  ),
+  forms("{store} needs {…} more confirmation[|s] to commit it.", ([store, lacking], c) =>
+    c.has(({ event, is, after }) => {
+      if (event.kind !== "progressChanged" || is?.storeId !== id(store) || isJoint(is.region) || needsAll(c)) return false;
+      const then = c.through(after);
+      const ids = voters(is.region);
+      const got = ids.filter((voter) => (voter === is.storeId ? is.syncedIndex >= c.named.index : hasConfirmed(voter, is, then)));
+      return is.term === c.named.term && is.commit < c.named.index && got.length + count(lacking) === quorum(ids.length);
+    }),
+  ),
+  each(
+    "{stores} refuse[s|] {store}'s append.",
+    "messageSent",
+    refusesAppend(() => true),
+  ),
+  each(
+    "{stores} refuse[s|] {store}'s append: [it lacks|they lack] entry {n}, which must come first.",
+    "messageSent",
+    refusesAppend((append, receiver, [index]) => append.index === index && receiver.lastIndex < index),
+  ),
+  each(
+    "{stores} refuse[s|] {store}'s append: [its|their] entry {n} is from term {n}, and the leader's from term {n}.",
+    "messageSent",
+    refusesAppend((append, receiver, [index, ownTerm, term]) => {
+      const actual = findEntry(receiver, index)?.term ?? receiver.snapshotTerm;
+      return append.index === index && append.logTerm === term && actual === ownTerm && ownTerm !== term;
+    }),
+  ),
+  each("Before {store} answers the read, it asks the others whether it still leads.", "messageSent", ({ event: { message: m }, after }) => {
+    const isAsked = after.operations.some(({ toStore, response }) => toStore === m?.from && !response);
+    return isAsked && m?.type === MessageType.HEARTBEAT && m.readContext;
+  }),
+  each(
+    "{stores} repl[ies|y] that [it|they] still follow[s|] {store}.",
+    "messageSent",
+    ({ event: { message: m } }, [leader]) => m?.type === MessageType.HEARTBEAT_RESPONSE && m.readContext && m.to === id(leader),
+  ),
+];
+
+/** For each store, a message that passes the test has been lost. */
+const areLost = (stores: string, c: CaptionContext, test: (message: Message, store: number) => boolean): boolean =>
+  parseStores(stores).every((store) =>
+    c.has(({ event: { kind, message } }) => kind === "messageLost" && message && !message.reject && test(message, store)),
+  );
+
+const lossForms = [
+  forms("{store}'s request is lost on its way to {stores}.", ([candidate, stores], c) =>
+    areLost(
+      stores,
+      c,
+      (m, store) => [MessageType.VOTE, MessageType.PRE_VOTE].includes(m.type) && m.from === id(candidate) && m.to === store,
+    ),
+  ),
+  forms("The vote[|s] of {stores} for {store} [is|are] lost.", ([stores, candidate], c) =>
+    areLost(stores, c, (m, store) => m.type === MessageType.VOTE_RESPONSE && m.from === store && m.to === id(candidate)),
+  ),
+  forms("Entry {n} is lost on its way to {stores}.", ([index, stores], c) =>
+    areLost(stores, c, (m, store) => m.type === MessageType.APPEND && m.to === store && m.entryTerms[Number(index) - m.index - 1] > 0),
+  ),
+  forms("The confirmation[|s] of entry {n} from {stores} [is|are] lost.", ([index, stores], c) =>
+    areLost(stores, c, (m, store) => m.type === MessageType.APPEND_RESPONSE && m.from === store && m.index === Number(index)),
+  ),
+];
+
 const isCut = ({ end }: CaptionContext, a: number, b: number): boolean =>
   linkState(end.config, a, b).cut && linkState(end.config, b, a).cut;
 
@@ -440,7 +593,7 @@ const faultForms = [
   forms("A guarantee of Raft is broken: {…}.", ([check], c) => c.end.violations.some((violation) => violation.check === check)),
 ];
 
-export const captionForms = [electionForms, replicationForms, faultForms].flat(2);
+export const captionForms = [electionForms, replicationForms, replyForms, lossForms, faultForms].flat(2);
 
 export function compareVotes(page: Cluster, truth: Truth, note: Note): void {
   const running = truth.now.stores.flatMap((store) => (store.up ? store.peers : []));

@@ -72,7 +72,7 @@ describe("a caption names the changed rule as the reason", () => {
 
   it("for a commit that has needed all voters", async () => {
     const captions = captionsOf(await simulate("change rule commit-needs-all", ...elect, "put a 1", "0.3 s"));
-    expect(captions).toContain("The changed rule needs every voter, and they all have entry 2 (1) now. So S1 commits it.");
+    expect(captions).toContain("The changed rule needs every voter, and they all have entry 2 (a=1) now. So S1 commits it.");
     expect(captions).not.toContain("A majority has entry");
   });
 });

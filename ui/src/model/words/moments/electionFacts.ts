@@ -8,11 +8,11 @@ import { describeFailedElection, spell } from "../describe/failedElection";
 import { runningPeers } from "../../decisions/election";
 import { joinSentences } from "../format";
 import { turnMicrosMax, type HistoryEvent } from "../../history/historyEvent";
-import { handlerOf, mayHaveUnseenEntries, touchesLog } from "../../history/unseenEntries";
 import { hasQuorum, majorities } from "../../state/members";
 import { findPeerOn, listPeers, logEnd } from "../../state/regions";
 import type { Cluster, Peer } from "../../state/state";
 import { subjectOf, type Change, type Fact, type FactFinder } from "./fact";
+import type { Recollection } from "./recollection";
 import { grantFact, refusalFact } from "./voteFacts";
 
 export function failedElectionFact({ event, regionId }: Change): Fact | undefined {
@@ -26,25 +26,23 @@ export function failedElectionFact({ event, regionId }: Change): Fact | undefine
   };
 }
 
-export function electionFacts(): FactFinder {
+export function electionFacts(recollection: Recollection): FactFinder {
   /** What each store has last been woken by. */
   const inputs = new Map<number, HistoryEvent>();
-  const lastTouches = new Map<number, HistoryEvent>();
   return ({ event, before, after, regionId }) => {
     const { kind, storeId, message } = event;
     if (kind === "ticked" || kind === "timedOut" || kind === "messageDelivered") inputs.set(message?.to ?? storeId, event);
     // The peer of a split campaigns at once, so a tick just before is not the cause.
     if (kind === "peerCreated" && !inputs.get(storeId)?.message) inputs.delete(storeId);
-    const was = findPeerOn(before, handlerOf(event), regionId);
-    if (was && touchesLog(event, was, before.config)) lastTouches.set(was.storeId, event);
     if (kind !== "roleChanged") return undefined;
+    const was = findPeerOn(before, storeId, regionId);
     const is = findPeerOn(after, storeId, regionId);
     if (!was || !is) return undefined;
     const last = inputs.get(storeId);
     const input = last && event.timeMicros - last.timeMicros <= turnMicrosMax ? last : undefined;
     if (is.role === Role.FOLLOWER) {
       if (was.role === Role.LEADER) return stepDown(was, is, input);
-      return follow(was, is, input, after, mayHaveUnseenEntries(after, was, lastTouches.get(storeId), event.timeMicros));
+      return follow(was, is, input, after, recollection.hasUnseenEntries(after, was, event.timeMicros));
     }
     if (is.role === was.role && is.term === was.term) return undefined;
     return is.role === Role.LEADER ? win(is, after) : campaign(was, is, input, after);

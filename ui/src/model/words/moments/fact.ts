@@ -11,8 +11,11 @@ export type Phase =
   | "step down"
   | "outcome"
   | "request"
+  | "refusal"
   | "copy"
+  | "confirm"
   | "commit"
+  | "answer"
   | "learn"
   | "snapshot"
   | "balance"
@@ -22,6 +25,8 @@ export interface Fact {
   readonly phase: Phase;
   /** Facts with the same topic share one sentence, which names all their stores. */
   readonly topic: string;
+  /** The store that the sentence names, if that is not the store of the event. */
+  readonly storeId?: number;
   /** The entry that it is about. */
   readonly entry?: Entry;
   /** The entry is highlighted only in the logs of the stores that the sentence names. */

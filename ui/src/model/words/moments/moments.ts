@@ -4,15 +4,19 @@
  */
 import type { Event } from "../../../pb/sessionpb/v1/event_pb";
 import { joinSentences } from "../format";
-import { firstSeq, lastSeq, stateAt, type History } from "../../history/history";
-import { eventContext, HistoryEvent } from "../../history/historyEvent";
+import { eventAt, firstSeq, lastSeq, stateAt, type History } from "../../history/history";
+import { eventContext, HistoryEvent, turnMicrosMax } from "../../history/historyEvent";
 import { applyEvent } from "../../state/reducer/clusterReducer";
 import { storesWithEntry } from "../../state/regions";
 import type { Cluster } from "../../state/state";
 import { electionFacts, failedElectionFact } from "./electionFacts";
 import { subjectOf, type Fact, type FactFinder } from "./fact";
+import { lossFacts } from "./lossFacts";
+import { isQuiet } from "./quietEvents";
+import { Recollection } from "./recollection";
+import { readFacts, replyFacts } from "./replyFacts";
 import { inRegion } from "./situation";
-import { faultFact, loopFacts } from "./storeFacts";
+import { faultFact, loopFacts, observedFact } from "./storeFacts";
 import { clientFact, replicationFacts } from "./replicationFacts";
 
 /** What is in the picture: a region, or the inside of a store (0: none). */
@@ -47,33 +51,55 @@ const faultMicrosMax = 1_000;
 const sentencesMax = 3;
 /** Reading begins this many events early, because a fact can depend on what came before it. */
 const leadEvents = 600;
+/** After quiet events, reading begins at least this many events early, for the tick or the message that is the cause. */
+const causeEvents = 20;
 /** Back looks no further, which would take seconds. */
 const backEventsMax = 160_000;
 
+/** One sentence of a caption. */
+interface Topic {
+  readonly fact: Fact;
+  /** By the store that the sentence names. */
+  readonly events: Map<number, HistoryEvent>;
+}
+
 export class Moment {
-  /** The cluster just after its last event. */
+  /** The cluster just after its last fact. */
   end: Cluster;
+  /** Its last event, and the time of that. By then, the store of the last fact has sent what follows from it. */
+  seq: number;
+  timeMicros: number;
   readonly firstSeq: number;
   readonly #beganMicros: number;
   readonly #phase: Fact["phase"];
   #regionId = 0;
-  readonly #topics = new Map<string, { readonly fact: Fact; readonly storeIds: Set<number> }>();
+  /** The store whose messages still belong to the moment; 0: none. */
+  #senderId = 0;
+  readonly #added: { readonly fact: Fact; readonly event: HistoryEvent; readonly at: Cluster }[] = [];
+  readonly #topics = new Map<string, Topic>();
 
   constructor(phase: Fact["phase"], at: Cluster) {
     this.end = at;
+    this.seq = at.seq;
+    this.timeMicros = at.timeMicros;
     this.#phase = phase;
     this.firstSeq = at.seq;
     this.#beganMicros = at.timeMicros;
   }
 
-  get seq(): number {
-    return this.end.seq;
+  get #toldTopics(): Topic[] {
+    const all = [...this.#topics.values()];
+    const major = all.filter(({ fact }) => !fact.isMinor);
+    return major.length > 0 ? major : all.slice(-1);
   }
 
   get sentences(): string[] {
-    const all = [...this.#topics.values()];
-    const major = all.filter(({ fact }) => !fact.isMinor);
-    return (major.length > 0 ? major : all.slice(-1)).map(({ fact, storeIds }) => fact.say(subjectOf(storeIds), this.end));
+    return this.#toldTopics.map(({ fact, events }) => fact.say(subjectOf(events.keys()), this.end));
+  }
+
+  /** The events that the caption tells. Of a store's facts with one topic, it tells only the last. */
+  get events(): HistoryEvent[] {
+    return this.#toldTopics.flatMap(({ events }) => [...events.values()]);
   }
 
   get caption(): string {
@@ -87,26 +113,68 @@ export class Moment {
 
   /** The entries that the caption is about. */
   entriesIn(regionId: number): { storeId: number; index: number }[] {
-    return [...this.#topics.values()].flatMap(({ fact: { entry, highlightsOnlyNamed }, storeIds }) => {
+    return [...this.#topics.values()].flatMap(({ fact: { entry, highlightsOnlyNamed }, events }) => {
       if (!entry) return [];
-      const ids = highlightsOnlyNamed ? [...storeIds] : storesWithEntry(this.end, regionId, entry).map(({ id }) => id);
+      const ids = highlightsOnlyNamed ? [...events.keys()] : storesWithEntry(this.end, regionId, entry).map(({ id }) => id);
       return ids.map((storeId) => ({ storeId, index: entry.index }));
     });
   }
 
   /** Adds a fact, unless it begins another moment. Reports whether it has. */
-  add(fact: Fact, { storeId, regionId }: HistoryEvent, at: Cluster): boolean {
+  add(fact: Fact, event: HistoryEvent, at: Cluster): boolean {
+    const storeId = fact.storeId ?? event.storeId;
     const isSoon = at.timeMicros - this.#beganMicros <= (fact.phase === "fault" ? faultMicrosMax : momentMicrosMax);
     const known = this.#topics.get(fact.topic);
     // A store that crashes twice must not be said to have crashed and then restarted.
-    const hasRoom = known ? fact.phase !== "fault" || !known.storeIds.has(storeId) : this.#topics.size < sentencesMax;
+    const hasRoom = known ? fact.phase !== "fault" || !known.events.has(storeId) : this.#topics.size < sentencesMax;
     if (at !== this.end && !(fact.phase === this.#phase && fact.phase !== "loop" && isSoon && hasRoom)) return false;
-    this.#topics.set(fact.topic, { fact, storeIds: (known?.storeIds ?? new Set<number>()).add(storeId) });
+    this.#topics.set(fact.topic, { fact, events: (known?.events ?? new Map<number, HistoryEvent>()).set(storeId, event) });
     this.end = at;
+    this.seq = at.seq;
+    this.timeMicros = at.timeMicros;
+    this.#added.push({ fact, event, at });
+    const isFinal = fact.phase === "loop" || fact.phase === "fault";
+    if (event.kind !== "messageLost" || isFinal) this.#senderId = isFinal ? 0 : event.storeId;
     // The inside of a store shows all its regions.
-    if (fact.phase !== "loop") this.#regionId ||= regionId;
+    if (fact.phase !== "loop") this.#regionId ||= event.regionId;
     return true;
   }
+
+  /** Takes in an event without a fact, if it completes what the store of the last fact has begun. */
+  extend({ seq, timeMicros, kind, group, storeId, message }: HistoryEvent): void {
+    if (kind === "messageDelivered" || timeMicros - this.end.timeMicros > momentMicrosMax) this.#senderId = 0;
+    if (this.#senderId === 0 || storeId !== this.#senderId) return;
+    const isSameTurn = timeMicros - this.timeMicros < turnMicrosMax;
+    const completesTurn = kind === "progressChanged" || kind === "writeStarted" || message?.readContext;
+    const isSent = kind === "messageSent" && group !== "heartbeats";
+    if (!isSent && !(isSameTurn && completesTurn)) return;
+    this.seq = seq;
+    this.timeMicros = timeMicros;
+  }
+
+  /** The moment without the facts after an event. */
+  copyThrough(seq: number): Moment {
+    const copy = new Moment(this.#phase, this.#added[0].at);
+    for (const { fact, event, at } of this.#added) if (event.seq <= seq) copy.add(fact, event, at);
+    if (this.seq <= seq) {
+      copy.seq = this.seq;
+      copy.timeMicros = this.timeMicros;
+    }
+    return copy;
+  }
+}
+
+function regionFinders(recollection: Recollection): FactFinder[] {
+  return [
+    faultFact,
+    electionFacts(recollection),
+    replyFacts(recollection),
+    lossFacts(recollection),
+    failedElectionFact,
+    replicationFacts(recollection),
+    readFacts(recollection),
+    clientFact,
+  ];
 }
 
 /** Reads events in their order, and collects the moments among them. The last moment may still grow. */
@@ -115,20 +183,59 @@ export class MomentReader {
   cluster: Cluster;
   readonly #regionId: number;
   readonly #finders: readonly FactFinder[];
+  readonly #recollection: Recollection;
+  #skimmedSeq = 0;
+  /** Until this time, even a quiet event may complete a moment. */
+  #alertUntilMicros = 0;
 
   /** Finds the moments that end at the event `seq` or later, and possibly some earlier ones. */
   constructor(events: Events, seq: number, { regionId, opened, everyEntry = false }: Viewpoint) {
     this.cluster = events.clusterAt(Math.max(events.startSeq, seq - leadEvents));
     this.#regionId = opened > 0 ? 0 : regionId;
-    this.#finders =
-      opened > 0 ? [loopFacts(opened)] : [faultFact, electionFacts(), failedElectionFact, replicationFacts(everyEntry), clientFact];
+    this.#recollection = new Recollection(everyEntry);
+    this.#finders = opened > 0 ? [loopFacts(opened)] : regionFinders(this.#recollection);
   }
 
   readThrough(events: Events, seq: number): this {
     // A live cluster's oldest events are dropped.
     if (this.cluster.seq < events.startSeq) this.cluster = events.clusterAt(events.startSeq);
-    for (const event of events.eventsBetween(this.cluster.seq, Math.min(seq, events.lastSeq))) this.#read(event);
+    for (const event of events.eventsBetween(this.cluster.seq, Math.min(seq, events.lastSeq))) {
+      const after = applyEvent(this.cluster, event);
+      this.#read(new HistoryEvent(event, eventContext(this.cluster, event, after)), after);
+    }
+    this.#alertUntilMicros = findSyncedMicros(this.cluster) + momentMicrosMax;
     return this;
+  }
+
+  /** The last event that was read or skipped. */
+  get seq(): number {
+    return Math.max(this.cluster.seq, this.#skimmedSeq);
+  }
+
+  /** Like readThrough, but cheap enough for playback: it computes no states for quiet stretches. The history must have all unread events. */
+  skimThrough(history: History, seq: number): this {
+    const first = firstSeq(history);
+    for (let next = this.seq + 1; next <= seq; next++) {
+      const event = history.events[next - first];
+      const hasLoad = Boolean(this.cluster.config?.workloads.length);
+      const mayMatter = this.#regionId === 0 || !isQuiet(event, this.#regionId, hasLoad);
+      if (mayMatter || event.timeMicros <= this.#alertUntilMicros) this.#catchUp(history, next);
+      if (mayMatter) this.#alertUntilMicros = findSyncedMicros(this.cluster) + momentMicrosMax;
+      this.#skimmedSeq = next;
+    }
+    return this;
+  }
+
+  #catchUp(history: History, seq: number): void {
+    const saved = history.states.findLast((state) => state.seq < seq - causeEvents) ?? history.states[0];
+    if (saved.seq > this.cluster.seq) {
+      this.cluster = saved;
+      this.#recollection.noteSkip();
+    }
+    for (let next = this.cluster.seq + 1; next <= seq; next++) {
+      const event = eventAt(history, next)!;
+      this.#read(event, applyEvent(this.cluster, event.event));
+    }
   }
 
   /** The first moment after an event, once nothing more can become part of it. isEnd: no further events will come. */
@@ -138,19 +245,27 @@ export class MomentReader {
     return isOpen && !isEnd ? undefined : next;
   }
 
-  #read(next: Event): void {
+  #read(event: HistoryEvent, after: Cluster): void {
     const [before, regionId] = [this.cluster, this.#regionId];
-    const after = (this.cluster = applyEvent(before, next));
-    const event = new HistoryEvent(next, eventContext(before, next, after));
+    this.cluster = after;
     if (regionId > 0 && event.regionId > 0 && event.regionId !== regionId) return;
-    for (const find of this.#finders) {
-      const fact = find({ event, before, after, regionId });
+    const change = { event, before, after, regionId };
+    this.#recollection.note(change);
+    for (const find of after.stores[0]?.inferred ? [observedFact] : this.#finders) {
+      const fact = find(change);
       if (!fact || this.moments.at(-1)?.add(fact, event, after)) continue;
       const moment = new Moment(fact.phase, after);
       moment.add(fact, event, after);
       this.moments.push(moment);
     }
+    const last = this.moments.at(-1);
+    if (last && last.end !== after) last.extend(event);
   }
+}
+
+/** When the disks will have finished all that they are writing. */
+function findSyncedMicros({ stores, timeMicros }: Cluster): number {
+  return stores.reduce((latest, { writes }) => Math.max(latest, writes.at(-1)?.syncedDueMicros ?? 0), timeMicros);
 }
 
 /** The last moment that has ended before an event. */

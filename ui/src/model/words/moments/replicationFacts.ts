@@ -2,9 +2,11 @@
 import { t, tn } from "../../../i18n";
 import { Outcome } from "../../../pb/errorpb/v1/errorpb_pb";
 import { EntryType, Role, SnapshotStage } from "../../../pb/sessionpb/v1/event_pb";
+import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import {
   areCommitsFinal,
   CommittedLog,
+  countedVoters,
   decideCommit,
   isHiddenBySnapshot,
   mayCommitWithoutMajority,
@@ -22,18 +24,22 @@ import { formatList, joinSentences, withFullStop } from "../format";
 import { findEntry, findPeerOn } from "../../state/regions";
 import { isChanged } from "../../decisions/ruleId";
 import { findMissedWrite } from "../../state/staleRead";
-import type { Cluster, Entry, Peer } from "../../state/state";
+import type { Cluster, Entry, Message, Peer, Put } from "../../state/state";
 import type { Change, Fact, FactFinder } from "./fact";
+import type { Recollection } from "./recollection";
 
 const quotedLengthMax = 32;
 
-/** "entry 3 (Oslo)". */
+/** A word speaks for itself. A number would be taken for an index or a term, and an empty value for nothing. */
+const namePut = ({ key, value }: Put): string => (/^"?\p{L}/u.test(value) ? value : `${key}=${value}`);
+
+/** "entry 3 (Oslo)", "entry 2 (a=1)". */
 function nameEntry(entry: Entry): string {
   const { index, type, puts } = entry;
   if (type === EntryType.EMPTY || type === EntryType.UNSPECIFIED) return t("entry {index}", { index });
   return t("entry {index} ({content})", {
     index,
-    content: cutText(puts?.length === 1 ? puts[0].value : describeEntry(entry), quotedLengthMax),
+    content: cutText(puts?.length === 1 ? namePut(puts[0]) : describeEntry(entry), quotedLengthMax),
   });
 }
 
@@ -53,15 +59,7 @@ function decideByDisks(cluster: Cluster, leader: Peer, entry: Entry): CommitDeci
   return decideCommit(leader, entry.term, storesWithDurableEntry(cluster, leader.regionId, entry), cluster.config?.bugs);
 }
 
-/** While other clients keep writing, single entries are no news. */
-function isBusy({ config, operations, timeMicros }: Cluster): boolean {
-  return (
-    Boolean(config?.workloads.length) ||
-    operations.filter((o) => o.workloadClient > 0 && timeMicros - o.startedMicros < 2_000_000).length > 2
-  );
-}
-
-export function replicationFacts(everyEntry: boolean): FactFinder {
+export function replicationFacts(recollection: Recollection): FactFinder {
   /** What each store has begun, and is told of when the picture shows all of it: after the sync, or once the entries are applied. */
   const written = new Map<number, Fact | undefined>();
   const committed = new Map<number, Fact | undefined>();
@@ -70,13 +68,17 @@ export function replicationFacts(everyEntry: boolean): FactFinder {
     begun.delete(storeId);
     return fact;
   };
-  return ({ event: { event, storeId, group, kind }, before, after, regionId }) => {
+  /** The latest that has been delivered from each follower. */
+  const confirmations = new Map<number, Message>();
+  return ({ event: { event, storeId, group, kind, message }, before, after, regionId }) => {
+    const isConfirmation = kind === "messageDelivered" && message?.type === MessageType.APPEND_RESPONSE && !message.reject;
+    if (isConfirmation) confirmations.set(message.from, message);
     if (kind === "storeCrashed" || kind === "storeStopped") for (const begun of [written, committed]) begun.delete(storeId);
     if (group !== "disk" && group !== "log" && group !== "snapshots") return undefined;
     const [was, is] = [before, after].map((cluster) => findPeerOn(cluster, storeId, regionId));
     if (!was || !is) return undefined;
     const { body } = event;
-    const isRoutine = !everyEntry && isBusy(after);
+    const isRoutine = recollection.isRoutine(after);
     switch (body.case) {
       case "writeStarted": {
         const first = Number(body.value.peers.find((part) => Number(part.regionId) === regionId)?.entries[0]?.index ?? 0);
@@ -92,6 +94,8 @@ export function replicationFacts(everyEntry: boolean): FactFinder {
       }
       case "synced":
         return is.syncedIndex >= is.lastIndex ? take(written, storeId) : undefined;
+      case "progressChanged":
+        return isRoutine ? undefined : confirm(was, is, confirmations, after);
       case "committed":
         committed.set(storeId, isRoutine ? undefined : commit(was, is, after));
         return undefined;
@@ -208,6 +212,39 @@ function replace(peer: Peer, entry: Entry, cluster: Cluster): Fact {
   return { ...fact, say };
 }
 
+/** A leader counts a follower's copy, and cannot commit the entry yet. */
+function confirm(was: Peer, leader: Peer, confirmations: ReadonlyMap<number, Message>, cluster: Cluster): Fact | undefined {
+  const { config, hasGaps } = cluster;
+  const risen = leader.progress.find(({ storeId, match }) => {
+    const known = was.progress.find((of) => of.storeId === storeId);
+    // A fault or a changed rule can raise a match index without a confirmation.
+    const confirmation = confirmations.get(storeId);
+    const isConfirmed = confirmation?.term === leader.term && confirmation.index === match;
+    return known && isConfirmed && match > Math.max(known.match, leader.commit);
+  });
+  const entry = risen && findEntry(leader, risen.match);
+  if (!entry || entry.type === EntryType.EMPTY) return undefined;
+  const { index, term } = entry;
+  const counted = countedVoters(leader, index);
+  if (!counted.includes(risen.storeId)) return undefined;
+  const { reason, tallies } = decideCommit(leader, term, counted, config?.bugs);
+  const [{ half, got, needed }] = tallies;
+  // No number of confirmations commits an entry of an older term.
+  const byAll = decideCommit(leader, term, tallies[0].stores, config?.bugs);
+  const isMajorityEnough = half === "only" && byAll.reason === "majority" && areCommitsFinal(cluster);
+  const lacking = reason === "no majority" && isMajorityEnough && !hasGaps ? needed - got.length : 0;
+  const say: Fact["say"] = ({ count, stores }) =>
+    joinSentences([
+      tn(count, "{stores} confirms entry {index}.", "{stores} confirm entry {index}.", { stores, index }),
+      lacking > 0 &&
+        tn(lacking, "{leader} needs {number} more confirmation to commit it.", "{leader} needs {number} more confirmations to commit it.", {
+          leader: storeName(leader.storeId),
+          number: spell(lacking),
+        }),
+    ]);
+  return { phase: "confirm", topic: `confirm ${leader.storeId} ${index}`, storeId: risen.storeId, entry, say };
+}
+
 function commit(was: Peer, is: Peer, cluster: Cluster): Fact | undefined {
   const entry = findEntry(is, is.commit);
   if (!entry) return undefined;
@@ -272,5 +309,6 @@ export function clientFact({ event: { kind, group, context }, after, regionId }:
       missed && t("That is stale: {value} was already confirmed.", { value: formatBytes(missed, quotedLengthMax) }),
     ]);
   };
-  return { phase: "commit", topic: `answer ${id}`, say };
+  // An answer must not take the place of the broken guarantee that it comes with.
+  return { phase: after.violations.length > 0 ? "commit" : "answer", topic: `answer ${id}`, say };
 }

@@ -1,6 +1,7 @@
 /** What an audience is told about the stores themselves: their faults, the network between them, their members, and the loop inside one. */
 import { fromCore, t, tn } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
+import { matters } from "../../history/eventFilter";
 import { movesLoop } from "../../history/movesLoop";
 import { cutText } from "../../state/bytes";
 import { eventSentence } from "../describe/events";
@@ -15,7 +16,7 @@ import type { Change, Fact, FactFinder, Phase } from "./fact";
 const describedLengthMax = 200;
 
 /** In the words of the list of events. */
-function described(phase: Phase, { event }: Change): Fact {
+export function described(phase: Phase, { event }: Change): Fact {
   return {
     phase,
     topic: `event ${event.seq}`,
@@ -107,4 +108,12 @@ function network(before: Cluster, after: Cluster): Fact | undefined {
 
 export function loopFacts(storeId: number): FactFinder {
   return (change) => (movesLoop(change.event.event, storeId) ? described("loop", change) : undefined);
+}
+
+/** Another program's reasons are not known. Each message but a heartbeat is a moment of its own, as is each event that matters. */
+export function observedFact(change: Change): Fact | undefined {
+  const { event } = change;
+  const endsMessage = event.kind === "messageDelivered" || event.kind === "messageLost";
+  const isNews = endsMessage ? event.group !== "heartbeats" : matters(event);
+  return isNews ? described("loop", change) : undefined;
 }

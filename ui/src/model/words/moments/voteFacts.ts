@@ -2,7 +2,7 @@
 import { t, tn } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { runningPeers } from "../../decisions/election";
-import { decideLogOf } from "../../decisions/logs";
+import { decideLogOf, type LogDecision } from "../../decisions/logs";
 import { decideVote } from "../../decisions/vote";
 import { findPeerOn } from "../../state/regions";
 import type { Cluster, Message, Peer } from "../../state/state";
@@ -85,10 +85,13 @@ export function grantFact(
 export function refusalFact(was: Peer, request: Message, cluster: Cluster, hasUnseenEntries: boolean): Fact | undefined {
   if (!isCandidateOf(findPeerOn(cluster, request.from, request.regionId), request.term)) return undefined;
   const { reason } = decideVote(request, was, cluster.config, { isGranted: false, hasUnseenEntries });
-  if (reason?.rule !== "up-to-date" || !reason.logs) return undefined;
-  const isBehind = !reason.logs.paperAccepts;
+  return reason?.rule === "up-to-date" && reason.logs ? refusalByLogs(request.from, reason.logs) : undefined;
+}
+
+export function refusalByLogs(candidateId: number, logs: LogDecision): Fact {
+  const isBehind = !logs.paperAccepts;
   const say: Fact["say"] = ({ count, stores }) => {
-    const values = { stores, candidate: storeName(request.from) };
+    const values = { stores, candidate: storeName(candidateId) };
     return isBehind
       ? tn(
           count,
@@ -98,5 +101,5 @@ export function refusalFact(was: Peer, request: Message, cluster: Cluster, hasUn
         )
       : t("{candidate}'s log is not behind, but the changed rule makes {stores} refuse.", values);
   };
-  return { phase: "vote", topic: `refuse ${request.from} ${isBehind}`, say };
+  return { phase: "vote", topic: `refuse ${candidateId} ${isBehind}`, say };
 }
