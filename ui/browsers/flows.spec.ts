@@ -208,7 +208,7 @@ test("the split vote is presented", async ({ served, tab }) => {
   await tab.find("heading", "No store leads.");
   await tab.click("button", "Scenes");
   await tab.click("button", /^Split vote/);
-  for (const caption of [/^Two stores ask/, /hears from S2 first/]) {
+  for (const caption of [/^Two stores ask/, /^The election timers/, /hears from S2 first/, /^S2 and S5 refuse S3/]) {
     await tab.find("heading", caption);
     await tab.click("button", "Forward");
   }

@@ -5,7 +5,7 @@ test.use({ everythingOpen: true });
 test("every control can be reached with Tab and has a name", async ({ playground, page }) => {
   await playground.open();
   await playground.elect();
-  const wanted = ["Share", "Pause or Play", "Next event", "Previous event", "Tick", "Next message", "Reset", "Command", "Speed", "latency", "loss", "Keyboard shortcuts and help"];
+  const wanted = ["Share", "Pause or Play", "Step", "Back", "Next event", "Previous event", "Tick", "Next message", "Reset", "Command", "Speed", "latency", "loss", "Keyboard shortcuts and help"];
   const reached = new Set<string>();
   const unnamed: string[] = [];
   for (const tab of ["Events", "Details", "Messages", "Clients", "Faults", "Regions"]) {
@@ -37,6 +37,7 @@ test("stepping, selecting, crashing, sending a command and playing work by keybo
   await playground.open();
   const leader = await playground.elect();
   const id = leader.slice(1);
+  await page.getByText("In detail").click();
   await page.locator("body").click({ position: { x: 5, y: 5 } });
   const before = await playground.listed();
   await page.keyboard.press("ArrowRight");
@@ -135,6 +136,7 @@ test("a focused message that arrives passes the focus on", async ({ playground, 
   await playground.elect();
   await playground.command.fill("put city Kyoto");
   await playground.command.press("Enter");
+  await page.getByText("In detail").click();
   await playground.button("Next message").click();
   const messages = page.getByRole("group", { name: "Messages in flight" }).getByRole("button");
   const message = (await messages.first().elementHandle())!;

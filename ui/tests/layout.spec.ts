@@ -71,7 +71,7 @@ test.describe("before anybody has used a panel", () => {
     await playground.open();
     await playground.until("a store leads");
     const leader = await playground.leaderName();
-    await expect(playground.events.getByRole("listitem").first()).toContainText(`${leader} becomes leader`);
+    await expect(playground.events.getByRole("listitem").first()).toContainText(`${leader} has received three of five votes, a majority, so it leads`);
     await playground.until("2 s pass");
     await playground.button("Play").click();
     await page.getByRole("button", { name: "Write something: put city Kyoto" }).click();

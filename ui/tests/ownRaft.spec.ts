@@ -53,6 +53,10 @@ test("a test opens at its violation, also after a reload and from the saved file
   await playground.tab("Events");
   await expect(newestEvent).toContainText(/n\d voted twice/);
   await expect(page.locator("[data-evidence]").first()).toBeVisible();
+  await playground.button("Back").click();
+  await expect(newestEvent).not.toContainText("voted twice");
+  await playground.button("Step").click();
+  await expect(newestEvent).toContainText("voted twice");
 
   await card
     .getByRole("button", { name: /vote_granted/ })

@@ -8,7 +8,7 @@ test("a leader is elected within five seconds of simulated time, without any act
   await useRealTime(page);
   await playground.leader().waitFor();
   await expect(playground.stores.getByRole("listitem")).toHaveCount(5);
-  const election = playground.events.getByRole("listitem").filter({ hasText: "becomes leader" });
+  const election = playground.events.getByRole("listitem").filter({ hasText: "so it leads term" });
   expect(Number.parseFloat((await election.textContent()) ?? "")).toBeLessThan(5);
 });
 

@@ -18,7 +18,7 @@ async function press(page: Page, key = "PageDown"): Promise<string> {
 }
 
 /** Returns the captions on the way. */
-async function forwardTo(page: Page, last: RegExp, clicksMax = 12): Promise<string[]> {
+async function forwardTo(page: Page, last: RegExp, clicksMax = 16): Promise<string[]> {
   const captions = [await press(page)];
   while (!last.test(captions.at(-1)!) && captions.length < clicksMax) captions.push(await press(page));
   expect(captions.at(-1), captions.join("\n")).toMatch(last);
@@ -52,7 +52,7 @@ test.describe("with motion", () => {
     const tie = "S2 and S3 have two votes each, and need three. Nobody leads term 2.";
     await playground.open();
     await openScene(page, "Split vote");
-    await page.getByText("Press Play to run it.").waitFor();
+    await page.getByText("Press Play or Step.").waitFor();
     await playground.button("Play").click();
     await whileTimePasses(page, () => page.getByRole("status").getByText(tie).waitFor());
     await expect(playground.events).toContainText(tie);
@@ -63,7 +63,9 @@ test.describe("with motion", () => {
     await expect(caption(page)).toHaveText(tie);
     await expect(page).toHaveURL(/\?present$/);
     expect(await violations(page)).toEqual([]);
+    expect(await press(page, "PageUp")).toMatch(/^S2 and S5 refuse S3/);
     expect(await press(page, "PageUp")).toMatch(/^S5 hears from S2 first/);
+    expect(await press(page, "PageUp")).toMatch(/^The election timers of S2 and S3/);
     expect(await press(page, "PageUp")).toMatch(/^Two stores ask for votes/);
     expect(await forwardTo(page, /^S5 leads term 3. S1 is down. Nothing changes/)).toContain(tie);
 
@@ -172,7 +174,7 @@ withServer.describe("with a server", () => {
     expect(await teacher.evaluate(slideProblems)).toEqual([]);
     await teacher.keyboard.press("PageDown");
     await expect(answers(teacher)).toHaveCount(0);
-    await expect(phone.getByText(await press(teacher))).toBeInViewport();
+    await expect(new Playground(phone).sentence.getByText(await press(teacher))).toBeInViewport();
     await expect(phone.getByRole("table", { name: "Logs" })).toBeInViewport({ ratio: 0.99 });
 
     await teacher.evaluate(() => (location.hash = "learn/12-figure-8/4"));

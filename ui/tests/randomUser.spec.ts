@@ -32,7 +32,7 @@ const lines = [
   ...["crash S1", "crash S2", "restart S1", "cut S1 S3", "partition S1 S2", "heal"],
   ...["split g", "split p", "add store", "add S6", "remove S3", "balance", "timeout S3"],
 ];
-const keys = [..."tmlrikpf13?", "Space", "Escape", "Tab", "ArrowLeft", "ArrowRight"];
+const keys = [..."ssbtmlrikpf13?", "PageDown", "PageUp", "Space", "Escape", "Tab", "ArrowLeft", "ArrowRight"];
 const addresses = [
   ...["", "", "", "#live", "#live", "#logs", "#rules", "#nowhere", "#run=broken"],
   ...["#learn", "#learn/14-forgotten-vote/5", "#learn/29-many-regions/3"],
@@ -48,7 +48,7 @@ function withTranslations(texts: string): string[] {
 }
 
 const mainButtons: MainButtons = {
-  always: ["Play|Pause", "Tick", "Next message"].map(withTranslations),
+  always: ["Back", "Play|Pause", "Step", "Tick", "Next message"].map(withTranslations),
   simulated: [...["Write", "Read", "New run", "Partition…", "Heal all", "Add store"], "Start load|Stop load"].map(withTranslations),
 };
 

@@ -13,7 +13,7 @@ const sizes = [
   { width: 1920, height: 1080 },
 ];
 const screens = ["en", "zh-CN"].flatMap((language) => sizes.map((viewport) => ({ language, viewport })));
-const clicksMax = 12;
+const clicksMax = 14;
 /** The fullest slides, by screen: two runs, two sets of voters, and the inside of a store. */
 const sample: Record<string, string[]> = {
   "1024 en": ["07-healthy-leader", "Two majorities"],

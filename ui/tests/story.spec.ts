@@ -22,7 +22,7 @@ test("a split vote is compared with what could have been, explained, and shown t
   await playground.button("Scenes").click();
   await page.getByRole("list", { name: "Scenes" }).getByRole("button", { name: /^Split vote/ }).click();
   await expect(playground.sentence).toHaveText("Two stores ask for votes at the same moment.");
-  await expect(playground.notices).toContainText("Press Play to run it.");
+  await expect(playground.notices).toContainText("Press Play or Step.");
   const split = "S4 votes for S3 and S5 votes for S2";
   await playground.until(split);
   await expect(playground.leader()).toHaveCount(0);

@@ -50,7 +50,7 @@ it("shows the votes of a split vote until it is settled, and lists it once among
   const votesAt = (seq: number, state = events.clusterAt(seq)) => listPeers(state, 1).map((peer) => shownVote(state, peer));
   expect(votesAt(keySeq)).toEqual([0, 0, 0, 3, 2]);
   expect(votesAt(moments.at(-1)!.seq)).toEqual([0, 0, 0, 0, 0]);
-  const listed = filterEventsBefore(cluster.state.history, { groups: null, regionId: 0, detailedFrom: Infinity }, events.lastSeq, 100);
+  const listed = filterEventsBefore(cluster.state.history, { groups: null, regionId: 0 }, events.lastSeq, 100);
   expect(listed.flatMap(({ context }) => context.failedElection ?? []).map(describeFailedElection)).toEqual([
     "S2 and S3 have two votes each, and need three. Nobody leads term 2.",
   ]);

@@ -19,5 +19,9 @@ export async function playLesson(text: string, step: number): Promise<SessionSta
 
 /** Each line is a setting, a command or a wait. */
 export function simulate(...lines: string[]): Promise<SessionState> {
-  return playLesson(["# A run", "", "For a test.", "", "```scene", "seed 68", ...lines, "```", "", "It has ended."].join("\n"), 0);
+  return simulateSeed(68, ...lines);
+}
+
+export function simulateSeed(seed: number, ...lines: string[]): Promise<SessionState> {
+  return playLesson(["# A run", "", "For a test.", "", "```scene", `seed ${seed}`, ...lines, "```", "", "It has ended."].join("\n"), 0);
 }

@@ -12,16 +12,15 @@ test("the list is counted exactly, and a second count only looks at the newest e
   const history = extendHistory(startHistory(noCluster), script.events);
   for (const groups of [null, groupsInDetail])
     for (const regionId of [0, 2])
-      for (const detailedFrom of [Infinity, 700, 768, 767, 0])
-        for (const seq of [0, 255, 256, 1_000, 5_000]) {
-          const filter: EventFilter = { groups, regionId, detailedFrom };
-          const listed = history.events.filter((event) => event.seq <= seq && matchesFilter(event, filter));
-          expect(countFilteredEvents(history, filter, seq)).toBe(listed.length);
-        }
+      for (const seq of [0, 255, 256, 1_000, 5_000]) {
+        const filter: EventFilter = { groups, regionId };
+        const listed = history.events.filter((event) => event.seq <= seq && matchesFilter(event, filter));
+        expect(countFilteredEvents(history, filter, seq)).toBe(listed.length);
+      }
   let looks = 0;
   const groups = Object.assign(new Set(groupsInDetail), { has: () => ++looks > 0 });
-  countFilteredEvents(history, { groups, regionId: 0, detailedFrom: Infinity }, 5_000);
+  countFilteredEvents(history, { groups, regionId: 0 }, 5_000);
   looks = 0;
-  expect(countFilteredEvents(history, { groups, regionId: 0, detailedFrom: Infinity }, 5_000)).toBe(history.events.length);
+  expect(countFilteredEvents(history, { groups, regionId: 0 }, 5_000)).toBe(history.events.length);
   expect(looks).toBeLessThan(2 * 256);
 });

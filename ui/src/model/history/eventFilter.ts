@@ -7,8 +7,6 @@ export interface EventFilter {
   readonly groups: ReadonlySet<EventGroup> | null;
   /** Shows only events of this region, and those of no region; 0 shows all regions. */
   readonly regionId: number;
-  /** With groups null: from this event on, the list has every event in detail. */
-  readonly detailedFrom: number;
   /** With groups null: the list also has the cluster's history, which tells of elections, outages and changes. */
   readonly hasHistory?: boolean;
 }
@@ -16,9 +14,9 @@ export interface EventFilter {
 /** Everything that a reader can follow step by step. */
 export const groupsInDetail: ReadonlySet<EventGroup> = new Set(eventGroups.filter((g) => g !== "ticks" && g !== "workloads"));
 
-export function matchesFilter(event: HistoryEvent, { groups, regionId, detailedFrom, hasHistory }: EventFilter): boolean {
+export function matchesFilter(event: HistoryEvent, { groups, regionId, hasHistory }: EventFilter): boolean {
   const isImportant = matters(event) && (!hasHistory || addsToHistory(event));
-  const listed = groups ? groups.has(event.group) : isImportant || (event.seq >= detailedFrom && groupsInDetail.has(event.group));
+  const listed = groups ? groups.has(event.group) : isImportant;
   const endsElection = event.context.failedElection !== undefined && (groups?.has("roles") ?? !hasHistory);
   return (listed || endsElection) && (regionId === 0 || event.regionId === 0 || event.regionId === regionId);
 }
@@ -54,14 +52,13 @@ const blockCounts = new WeakMap<HistoryEvent, EventFilter & { readonly count: nu
 function countBlock(events: readonly HistoryEvent[], from: number, to: number, filter: EventFilter): number {
   const { groups, regionId, hasHistory } = filter;
   const last = events[to - 1];
-  const detailedFrom = Math.min(Math.max(filter.detailedFrom, events[from].seq), last.seq + 1);
   const isWhole = to - from === blockEvents;
   const known = isWhole ? blockCounts.get(last) : undefined;
   const isSame = known?.groups === groups && known.regionId === regionId && known.hasHistory === hasHistory;
-  if (isSame && known.detailedFrom === detailedFrom) return known.count;
+  if (isSame) return known.count;
   let count = 0;
   for (let at = from; at < to; at++) if (matchesFilter(events[at], filter)) count++;
-  if (isWhole) blockCounts.set(last, { groups, regionId, detailedFrom, hasHistory, count });
+  if (isWhole) blockCounts.set(last, { groups, regionId, hasHistory, count });
   return count;
 }
 

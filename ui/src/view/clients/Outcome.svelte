@@ -3,6 +3,7 @@
   import { contributions } from "../session/contributions.svelte";
   import type { RunIntervention } from "../session/intervention.svelte";
   import { onScreen } from "../session/onScreen.svelte";
+  import { stepping } from "../session/stepping.svelte";
   import { arrangement } from "../shell/arrangement.svelte";
   import { actionOutcome } from "./outcomeText";
   import { stepHint } from "./stepHint";
@@ -15,7 +16,7 @@
   const text = $derived(actionOutcome());
   /** After an action or a message, the sentence needs the room. */
   const hint = $derived.by(() => {
-    if (arrangement.isStageCovered) return "";
+    if (arrangement.isStageCovered || stepping.isMoving || (text && !intervention)) return "";
     const stepsByHand = !onScreen.playing && contributions.activity.ownsRun && !contributions.of("follows") && onScreen.seq > 0;
     const hasTicked = intervention?.what === "tick";
     return stepsByHand && (hasTicked || !intervention) ? stepHint(onScreen.cluster, onScreen.regionId, hasTicked) : "";

@@ -128,7 +128,7 @@
           {/if}
         {:else}
           <span class="wait">{t("pending for {duration}", { duration: formatDuration(onScreen.nowMicros - operation.startedMicros) })}</span>
-          <span class="muted">{onScreen.playing || !contributions.activity.ownsRun ? describeTarget(operation) : t("{destination}. Press Play to continue.", { destination: describeTarget(operation) })}</span>
+          <span class="muted">{onScreen.playing || !contributions.activity.ownsRun ? describeTarget(operation) : t("{destination}. Press Step or Play to continue.", { destination: describeTarget(operation) })}</span>
         {/if}
       </li>
     {/each}

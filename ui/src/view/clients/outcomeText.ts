@@ -5,6 +5,7 @@ import { chosenRun } from "../session/chosenRun.svelte";
 import { contributions } from "../session/contributions.svelte";
 import { intervention, type RunIntervention } from "../session/intervention.svelte";
 import { onScreen } from "../session/onScreen.svelte";
+import { stepping } from "../session/stepping.svelte";
 
 const isStep = ({ what }: RunIntervention): boolean => typeof what === "string";
 
@@ -17,7 +18,7 @@ export function stepOutcome(): string {
 /** For the command line. It also has a step's outcome if the stage has another sentence. */
 export function actionOutcome(): string {
   const { latest } = intervention;
-  if (!latest) return "";
+  if (!latest) return contributions.of("compared") ? (stepping.progress?.sentence ?? "") : "";
   // A lesson says for itself what happens.
   if (contributions.activity.guided) return latest.words ?? "";
   return isStep(latest) && !contributions.of("headline") ? "" : describe(latest);
@@ -32,5 +33,5 @@ function describe(latest: RunIntervention): string {
   if (outcome && chosenRun.isOther) return t("In this run: {reason}", { reason: outcome });
   const awaitsLiveEvent = outcome === "" && !onScreen.isSimulated && !isStep(latest);
   if (!awaitsLiveEvent) return outcome ?? "";
-  return onScreen.playing ? t("Done.") : t("Done. The picture is paused: press Play to see it.");
+  return onScreen.playing ? t("Done.") : t("Done. The picture is paused: press Step or Play to see it.");
 }

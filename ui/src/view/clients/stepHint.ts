@@ -8,9 +8,11 @@ import type { Cluster } from "../../model/state/state";
 /** hasTicked: the user's latest step was a tick. */
 export function stepHint(cluster: Cluster, regionId: number, hasTicked: boolean): string {
   const messages = messagesOfRegion(cluster, regionId);
-  if (hasTicked && messages.some(isVoteRequest)) return t("Next message shows the election in smaller steps.");
+  if (hasTicked && messages.some(isVoteRequest)) return t("Step shows the election one moment at a time.");
   if (messages.length > 0) return t("Click a message to drop or delay it.");
   const awaitsElection = !findLeader(cluster, regionId) && cluster.stores.some((store) => !store.paused && runningTimer(store, regionId));
   if (!awaitsElection) return "";
-  return hasTicked ? t("Hold Tick to go on.") : t("Each store counts the ticks until its election timeout. Press Tick.");
+  return hasTicked
+    ? t("Hold Tick to go on, or press Step.")
+    : t("Each store counts the ticks until its election timeout. Press Step or Tick.");
 }

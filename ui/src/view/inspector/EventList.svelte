@@ -1,9 +1,9 @@
 <script lang="ts">
+  import { untrack } from "svelte";
   import { msg, t, tc } from "../../i18n";
-  import { eventSentence } from "../../model/words/describe/events";
-  import { describeFailedElection } from "../../model/words/describe/failedElection";
+  import { MomentList } from "../../model/words/moments/momentList";
   import { formatSeconds } from "../../model/words/format";
-  import { groupsInDetail, matters } from "../../model/history/eventFilter";
+  import { groupsInDetail } from "../../model/history/eventFilter";
   import { eventGroups, type EventGroup, type HistoryEvent } from "../../model/history/history";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { panels } from "../session/panels.svelte";
@@ -16,6 +16,7 @@
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { isBadEvent } from "../timeline/messages/eventMarks";
   import Rich from "../widgets/Rich.svelte";
+  import { listRows, rowSays, wordRow } from "./listedRows";
   import WhyLink from "./WhyLink.svelte";
 
   /** At most this many events are in the page; the others are only counted. */
@@ -55,25 +56,35 @@
     list?.focus();
   }
 
+  const moments = new MomentList();
+  /** During playback, the history grows in every frame, and the list only follows now and then. */
+  const history = $derived.by(() => {
+    void eventList.seq;
+    return onScreen.playing ? untrack(() => onScreen.history) : onScreen.history;
+  });
+  const rows = $derived(listRows(moments, history, eventList.seq));
+
   // While the user steps, the oldest event shown is kept, so that each step adds or removes exactly one.
   let oldestSeq = 0;
   const listed = $derived.by(() => {
-    const seq = eventList.seq;
     if (!onScreen.playing && oldestSeq > 0) {
-      const kept = eventList.before(seq, steppedMax, oldestSeq);
+      const kept = rows.newest(steppedMax, oldestSeq);
       if (kept.length >= 20 && kept.length < steppedMax) return kept;
     }
-    const newest = eventList.before(seq, onScreen.playing ? shownPlayingMax : shownMax);
-    oldestSeq = newest[newest.length - 1]?.seq ?? 0;
+    const newest = rows.newest(onScreen.playing ? shownPlayingMax : shownMax);
+    oldestSeq = newest[newest.length - 1]?.event.seq ?? 0;
     return newest;
   });
   const wanted = $derived(eventList.isFilterOpen ? eventList.search.trim().toLowerCase() : "");
   const found = $derived.by(() => {
     if (!wanted) return null;
-    return eventList.before(Number.MAX_SAFE_INTEGER, onScreen.playing ? steppedMax : searchedMax).filter((event) => (eventSentence(event) + (event.context.failedElection ? describeFailedElection(event.context.failedElection) : "")).toLowerCase().includes(wanted));
+    const searched = listRows(moments, history, Number.MAX_SAFE_INTEGER).newest(onScreen.playing ? steppedMax : searchedMax);
+    return searched.filter((row) => rowSays(row, wanted));
   });
-  const items = $derived(found?.slice(0, shownMax) ?? listed);
-  const total = $derived(found?.length ?? eventList.total(eventList.seq));
+  const shownRows = $derived(found?.slice(0, shownMax) ?? listed);
+  const items = $derived(shownRows.map(({ event }) => event));
+  const momentsByEvent = $derived(new Map(shownRows.map(({ event, moment }) => [event, moment])));
+  const total = $derived(found?.length ?? rows.total);
   let list = $state<HTMLOListElement>();
   const groups = $derived(preferences.eventGroups);
   const isDetailed = $derived(groups !== null && eventGroups.every((g) => groupsInDetail.has(g) === groups.has(g)));
@@ -82,7 +93,7 @@
 
   // Keep the newest event visible at the top while time goes on. To read scrollTop here would lay out the page.
   let scrolled = 0;
-  const newestSeq = $derived(listed[0]?.seq);
+  const newestSeq = $derived(listed[0]?.event.seq);
   $effect(() => {
     void newestSeq;
     if (list && scrolled > 0 && scrolled < 60) list.scrollTop = 0;
@@ -98,11 +109,13 @@
 
 {#snippet row(event: HistoryEvent, at: number)}
   {@const selected = sharedSelection.selected.kind === "event" && sharedSelection.selected.seq === event.seq}
-  {@const failed = event.context.failedElection}
+  {@const moment = momentsByEvent.get(event)}
+  {@const { sentence, outcome } = wordRow({ event, moment })}
+  {@const endSeq = moment?.seq ?? event.seq}
   <li
     class:selected
     class:now={found ? event.seq === newestSeq : at === 0 && (!History || !onScreen.playing)}
-    data-group={event.group}
+    data-group={moment && event.group === "heartbeats" ? "messages" : event.group}
     class:bad={(event.group === "faults" && isBadEvent(event)) || hasFailed(event)}
     aria-setsize={History ? undefined : at === 0 || !onScreen.playing ? total : -1}
     aria-posinset={History ? undefined : total - at}
@@ -118,15 +131,15 @@
         if (event.regionId > 0) showRegion(event.regionId);
         sharedSelection.select(selected ? { kind: "none" } : { kind: "event", seq: event.seq });
       }}
-      ondblclick={() => void playback.seek(event.seq)}
+      ondblclick={() => void playback.seek(endSeq)}
     >
       <span class="time mono muted nowrap">{formatSeconds(event.timeMicros, History ? 0 : 3).replace(" s", "")}</span>
-      <span translate={/^(client|workloads|log)$/.test(event.group) ? "no" : "yes"}>
+      <span translate={/^(client|workloads|log)$/.test(event.group) || (moment && event.group === "disk") ? "no" : "yes"}>
         {#if eventList.allRegions && onScreen.regions.length > 1 && event.regionId > 0}
           <span class="region">{t("region {region}", { region: event.regionId })}</span>
         {/if}
-        {#if !failed || groups || matters(event)}{eventSentence(event)}{/if}
-        {#if failed}<b class="outcome">{describeFailedElection(failed)}</b>{/if}
+        {sentence}
+        {#if outcome}<b class="outcome">{outcome}</b>{/if}
       </span>
     </button>
     {#if selected && contributions.shows("details")}
@@ -134,7 +147,7 @@
         {#if !onScreen.isInferred}<WhyLink about={sharedSelection.selected} />{/if}
         <button class="as-link" type="button" onclick={() => panels.inspect(sharedSelection.selected)}>{t("Show details")}</button>
         {#if onScreen.can(Capability.GO_BACK)}
-          <button class="as-link" type="button" onclick={() => void playback.seek(event.seq)}>{t("Go to event")}</button>
+          <button class="as-link" type="button" onclick={() => void playback.seek(endSeq)}>{t("Go to event")}</button>
         {/if}
       </p>
     {/if}
@@ -188,7 +201,7 @@
   {#if found?.length === 0 && !History}
     <p class="muted">{t("No event of these types says this.")}</p>
   {:else if items.length === 0 && !History}
-    <p class="muted">{onScreen.playing ? t("No events of these types yet. Wait, or select more types.") : t("No events of these types yet. Press Play or Next event, or select more types.")}</p>
+    <p class="muted">{onScreen.playing ? t("No events of these types yet. Wait, or select more types.") : t("No events of these types yet. Press Step or Play, or select more types.")}</p>
   {/if}
   <!-- svelte-ignore a11y_no_redundant_roles, a11y_no_noninteractive_tabindex -->
   <ol role="list" aria-label={t("Events")} tabindex="0" bind:this={list} onscroll={(event) => (scrolled = event.currentTarget.scrollTop)}>

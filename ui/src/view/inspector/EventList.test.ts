@@ -22,7 +22,7 @@ test("playback stops at a condition, once or every time", async () => {
 
 test("an event offers to pause when it happens again", async () => {
   await until("a store leads");
-  await click(find("button", /becomes leader/, find("list", "Events")));
+  await click(find("button", /so it leads term 1/, find("list", "Events")));
   await click("Pause when this happens again");
   expect(items("Pauses")[0]).toContain("Pauses when S1 leads");
 });

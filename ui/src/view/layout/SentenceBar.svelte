@@ -6,10 +6,11 @@
   import { focusTab } from "../session/focusTab";
   import { onScreen } from "../session/onScreen.svelte";
   import { panels } from "../session/panels.svelte";
+  import { stepping } from "../session/stepping.svelte";
   import { arrangement } from "../shell/arrangement.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
 
-  const Headline = $derived(contributions.of("headline"));
+  const Headline = $derived(stepping.replacesHeadline ? undefined : contributions.of("headline"));
 
   /** The button disappears, so the focus goes to the tab that was open. */
   function closeSheet(): void {

@@ -2,13 +2,15 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { describeSituation } from "../../model/words/moments/situation";
+  import { joinSentences } from "../../model/words/format";
   import { catalog } from "../../i18n";
   import { stepOutcome } from "../clients/outcomeText";
-  import { ShownMoment } from "../present/shownMoment.svelte";
+  import { ShownMoment } from "../step/shownMoment.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { eventList } from "../session/eventList.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { speedIndexDefault } from "../session/playbackSpeeds";
+  import { stepping } from "../session/stepping.svelte";
   import { countColumns } from "../widgets/fitText";
 
   /** The width of an average letter in the large font. */
@@ -20,14 +22,22 @@
   /** Nobody could read a sentence for each moment. */
   const isFast = $derived(onScreen.speedIndex > speedIndexDefault || Boolean(onScreen.config?.workloads.length));
 
-  const sentence = $derived.by(() => {
+  const ofInstant = $derived.by(() => {
     if (!hasStores) return "";
+    if (stepping.standstill) return joinSentences([shown.situation, stepping.standstill]);
     if (!onScreen.playing) return stepOutcome() || shown.caption;
     if (!isFast && !shown.isOutdated) return shown.caption;
     // It changes as often as the event list.
     void [eventList.seq, catalog()];
     const { regionId } = onScreen;
     return untrack(() => describeSituation(onScreen.cluster, regionId));
+  });
+
+  /** On the way to a moment, the previous sentence stays. */
+  let sentenceBefore = "";
+  const sentence = $derived.by(() => {
+    if (!stepping.isMoving || sentenceBefore === "") sentenceBefore = ofInstant;
+    return sentenceBefore;
   });
 
   /** Otherwise the announcer tells screen readers what happens. */

@@ -77,7 +77,7 @@ test("a run can start paused, and the notice makes room at the first tick unless
   for (const notices of [0, 1]) {
     await click("New run");
     await click("Start paused");
-    expect(textOf()).toContain("Press Tick.");
+    expect(textOf()).toContain("Press Step or Tick.");
     await click("Tick");
     expect(findAll("button", "Restore the previous run")).toHaveLength(notices);
     await send("crash S1");

@@ -16,7 +16,7 @@ export async function openScene({ run, keySeq, opened }: SceneRun, note: string)
   await runs.reset(run, {
     restorePosition: true,
     keepPrevious: true,
-    sentence: () => (isAtStart() ? t("The scene is open. Press Play to run it.") : t("You have opened a scene.")),
+    sentence: () => (isAtStart() ? t("The scene is open. Press Play or Step.") : t("You have opened a scene.")),
   });
   const { runNumber, seq, status } = onScreen;
   if (signal.aborted || runNumber === runBefore) return;

@@ -29,11 +29,11 @@
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import { fitFont } from "./fitFont";
-  import { isLive } from "./journey.svelte";
+  import { isLive } from "../step/journey.svelte";
   import { lessonDeck } from "./lessonDeck.svelte";
-  import { nameFuture } from "./lookAhead";
-  import { MomentDeck } from "./momentDeck.svelte";
-  import { ShownMoment } from "./shownMoment.svelte";
+  import { nameFuture } from "../step/lookAhead";
+  import { MomentDeck } from "../step/momentDeck.svelte";
+  import { ShownMoment } from "../step/shownMoment.svelte";
   import "./slide.css";
   import SlideControls from "./SlideControls.svelte";
   import SlideLesson from "./SlideLesson.svelte";
@@ -136,13 +136,14 @@
     const isTaken = event.target instanceof Element && event.target.closest("dialog, [role=dialog], [popover]");
     if (isTaken || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return false;
     const kind = keyAction(event, preferences.keysOff)?.kind;
-    if (event.key === "PageDown" || kind === "next") forward();
+    if (event.key === "PageDown" || kind === "next" || kind === "step") forward();
     else if (event.key === "PageUp" || kind === "previous") back();
     else if (event.key === "." || kind === "play") togglePlay();
     else if (event.key === "Escape" || (kind === "present" && document.fullscreenElement)) presenting.leave();
     // The button with which a remote starts a slide show.
     else if (event.key === "F5") presenting.enter();
-    else return kind === "logs";
+    // Remotes send B to blank the screen, which must not go back.
+    else return kind === "logs" || kind === "back";
     return true;
   }
 

@@ -17,7 +17,7 @@
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import MenuButton from "../widgets/MenuButton.svelte";
   import { fitFont } from "./fitFont";
-  import { isLive } from "./journey.svelte";
+  import { isLive } from "../step/journey.svelte";
   import { repairAction, writeItem } from "./slideActions";
 
   interface Props {

@@ -2,7 +2,7 @@
 import type { Task } from "../../lesson/lesson";
 import { learn } from "../learn/learn.svelte";
 import { preferences } from "../session/preferences.svelte";
-import type { Deck } from "./deck";
+import type { Deck } from "../step/deck";
 
 class LessonDeck implements Deck {
   /** The task whose solution is shown. If that does not solve it, Forward still goes on. */

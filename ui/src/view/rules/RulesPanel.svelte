@@ -7,11 +7,12 @@
   import { findRule, ruleGroups, rulesOfFindings, type Rule } from "../../model/words/rules/figure2";
   import { isChanged, ruleChanges, type RuleId } from "../../model/decisions/ruleId";
   import { RuleReader } from "../../model/words/rules/ruleReader";
-  import { Journey } from "../present/journey.svelte";
-  import { nameFuture, restSeconds, type Searcher } from "../present/lookAhead";
+  import { Journey } from "../step/journey.svelte";
+  import { nameFuture, restSeconds, type Searcher } from "../step/lookAhead";
   import { ruleViewpoint, ShownRules } from "../present/shownRules.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
+  import { stepping } from "../session/stepping.svelte";
   import { panels } from "../session/panels.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import RuleChanges from "./RuleChanges.svelte";
@@ -49,6 +50,7 @@
   async function playUntil(rule: RuleId): Promise<void> {
     const isWaitingForIt = journey.isWaiting && wanted === rule;
     journey.cancel();
+    stepping.cancel();
     wanted = rule;
     lastInstant = "";
     if (isWaitingForIt) return;

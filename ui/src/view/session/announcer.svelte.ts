@@ -8,6 +8,7 @@ import { isInteresting } from "../../model/history/interestingEvents";
 import { onScreen } from "./onScreen.svelte";
 
 const announceMillisMin = 1200;
+export const importanceMax = 3;
 
 class Announcer {
   text = $state("");
@@ -46,7 +47,7 @@ function eventImportance(shown: HistoryEvent): number {
   if (group === "workloads" || !(kind === "storeStateReported" ? matters(shown) : isInteresting(event))) return 0;
   switch (event.body.case) {
     case "violation":
-      return 3;
+      return importanceMax;
     case "roleChanged":
       return event.body.value.role === Role.LEADER ? 2 : 1;
     case "regionChanged":

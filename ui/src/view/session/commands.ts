@@ -14,6 +14,7 @@ import { current } from "./current.svelte";
 import { intervention } from "./intervention.svelte";
 import { notices, type Notice } from "./notices.svelte";
 import { onScreen } from "./onScreen.svelte";
+import { stepping } from "./stepping.svelte";
 
 /** The stores that were to crash at their next write, and will not after this action. */
 function crashesCancelledBy({ action }: Action, cluster: Cluster): number[] {
@@ -44,6 +45,9 @@ class Commands {
     const cluster = (run === "other" && findOther()?.state.cluster) || onScreen.cluster;
     const action = actionIn(cluster, run === "other");
     if (!this.#admit([action])) return null;
+    // A step that waits for something to happen in a live cluster goes on waiting: this may be it.
+    const isAwaited = !onScreen.isSimulated && stepping.standstill !== "";
+    if (!isAwaited) stepping.cancel();
     const { signal } = onScreen;
     const preparing = current.last("beforeAct")?.();
     if (preparing) await preparing;

@@ -37,8 +37,6 @@ class Current {
 
   // These begin anew with each run.
   regionChosen = $state(0);
-  /** The user has stepped through the events from this one on. */
-  steppedFrom = $state(Infinity);
   /** The next run that the source begins is another one, and not the replay of this one. */
   runRequestedByUser = false;
   /** The user has been told that the page forgets the oldest events of this run. */

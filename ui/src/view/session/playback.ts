@@ -2,7 +2,7 @@
 import { fromCore, t } from "../../i18n";
 import type { Intervention } from "../../model/words/outcome/outcome";
 import { toSentence } from "../../model/words/format";
-import { hasMessageEnded, matchesFilter } from "../../model/history/eventFilter";
+import { filterEventsBefore, hasMessageEnded, matchesFilter } from "../../model/history/eventFilter";
 import { eventAt } from "../../model/history/history";
 import { Capability, StepUnit, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../../source/source";
@@ -14,6 +14,7 @@ import { notices } from "./notices.svelte";
 import { onScreen, writableScreen } from "./onScreen.svelte";
 import { speeds, speedToProto } from "./playbackSpeeds";
 import { preferences } from "./preferences.svelte";
+import { stepping } from "./stepping.svelte";
 
 const stepsToListedMax = 2000;
 const pause: CommandInit = { case: "pause", value: {} };
@@ -24,17 +25,18 @@ let moving: Promise<Reply | null> | null = null;
 class Playback {
   play(speedIndex = onScreen.speedIndex): void {
     writableScreen.speedIndex = speedIndex;
-    current.steppedFrom = Infinity;
+    stepping.cancel();
     const keySeq = current.last("scene")?.keySeq ?? 0;
     void current.send(...(onScreen.playing ? [] : watches()), playCommand(keySeq > onScreen.seq ? keySeq : 0));
   }
 
   pause(): void {
+    stepping.cancel();
     void current.send(pause);
   }
 
   toggle(): void {
-    if (onScreen.playing) this.pause();
+    if (onScreen.playing || stepping.isMoving) this.pause();
     else this.play();
   }
 
@@ -45,7 +47,9 @@ class Playback {
       notices.refuse(() => t("In a lesson, only the lesson pauses at conditions."));
       return null;
     }
-    const { playing, signal } = onScreen;
+    const { signal } = onScreen;
+    const playing = onScreen.playing && !stepping.isMoving;
+    stepping.cancel();
     const { list: before } = pauseConditions;
     const added = pauseConditions.add(text, once, condition);
     const reply = await current.send(pauseConditions.command);
@@ -73,7 +77,9 @@ class Playback {
 
   /** Pauses if the run is playing. The returned function continues it, unless another run has begun since. */
   pauseForNow(): () => void {
-    if (!onScreen.playing) return () => {};
+    const plays = onScreen.playing && !stepping.isMoving;
+    stepping.cancel();
+    if (!plays) return () => {};
     this.pause();
     const run = onScreen.runNumber;
     return () => {
@@ -83,10 +89,10 @@ class Playback {
 
   setSpeed(index: number): void {
     writableScreen.speedIndex = Math.max(0, Math.min(speeds.length - 1, index));
-    if (onScreen.playing) this.play();
+    if (onScreen.playing && !stepping.isMoving) this.play();
   }
 
-  /** Continues until the list of events has one more. */
+  /** Continues to the next event of the types that the user has chosen. */
   async nextEvent(): Promise<void> {
     const { seq: from, signal } = onScreen;
     for (let i = 0; i < stepsToListedMax && !signal.aborted; i++) {
@@ -94,21 +100,22 @@ class Playback {
       const unit = preferences.eventGroups?.has("ticks") ? StepUnit.EVENT : StepUnit.EVENT_EXCEPT_TICK;
       await step(unit);
       const event = eventAt(onScreen.history, onScreen.seq);
-      if (event && matchesFilter(event, eventList.filter)) break;
+      if (event && matchesFilter(event, eventList.stepFilter)) break;
       if (onScreen.seq === before) break;
     }
     if (onScreen.seq !== from) announceShownEvent();
     if (!signal.aborted) noteStep("event", from);
   }
 
-  /** Goes back until the list of events has one less. */
+  /** Undoes nextEvent. */
   async previousEvent(): Promise<void> {
-    const listed = eventList.before(onScreen.seq);
-    const current = listed[0];
-    if (!current) return;
-    // Without an earlier event in the list, go back by a single event.
-    await goTo(listed[1]?.seq ?? Math.max(1, current.seq - 1));
+    const { history, seq, signal } = onScreen;
+    const [shown, earlier] = filterEventsBefore(history, eventList.stepFilter, seq);
+    if (!shown) return;
+    // Without an earlier event of these types, go back by a single event.
+    await goTo(earlier?.seq ?? Math.max(1, shown.seq - 1));
     announceShownEvent();
+    if (!signal.aborted) noteStep("event", onScreen.seq - 1);
   }
 
   /** Continues until every running store has ticked, or one store. Resolves with false if that was not possible. */
@@ -136,7 +143,6 @@ class Playback {
 
   async nextInteresting(): Promise<void> {
     const from = onScreen.seq;
-    current.steppedFrom = Infinity;
     const reply = await pauseAndSend({ case: "step", value: { unit: StepUnit.INTERESTING } });
     if (reply?.failure) {
       const back = { label: () => t("Go back"), run: () => void this.seek(from) };
@@ -149,7 +155,6 @@ class Playback {
   }
 
   async seek(seq: number): Promise<void> {
-    current.steppedFrom = Infinity;
     await goTo(seq);
     announceShownEvent();
   }
@@ -158,14 +163,13 @@ class Playback {
   seekTime(micros: number): void {
     const seq = onScreen.knownEvents?.seqAt(micros);
     if (!seq) return;
-    current.steppedFrom = Infinity;
     // Nobody knows how much time can pass after the last event that the page has.
     const nowMicros = seq < Math.min(onScreen.headSeq, onScreen.knownEvents!.lastSeq) ? BigInt(Math.round(micros)) : 0n;
     void pauseAndSend({ case: "seek", value: { seq: BigInt(seq), nowMicros } });
   }
 
   async newest(): Promise<void> {
-    current.steppedFrom = Infinity;
+    stepping.cancel();
     await current.send(pause, { case: "seek", value: { seq: 0n } });
     announceShownEvent();
   }
@@ -177,7 +181,7 @@ class Playback {
 
 export const playback = new Playback();
 
-export function playCommand(untilSeq = 0): CommandInit {
+export function playCommand(untilSeq = 0): Extract<CommandInit, { case: "play" }> {
   return { case: "play", value: { ...speedToProto(speeds[onScreen.speedIndex]), untilSeq: BigInt(untilSeq) } };
 }
 
@@ -192,14 +196,13 @@ function noteStep(what: Intervention["what"], afterSeq: number): void {
 }
 
 function step(unit: StepUnit, storeId = 0): Promise<Reply | null> {
-  // A tick of all stores has dozens of events, which would push what matters out of the list.
-  current.steppedFrom = unit === StepUnit.TICK_ALL ? Infinity : eventList.filter.detailedFrom;
   return pauseAndSend({ case: "step", value: { unit, storeId: BigInt(storeId) } });
 }
 
 const goTo = (seq: number): Promise<Reply | null> => pauseAndSend({ case: "seek", value: { seq: BigInt(seq) } });
 
 function pauseAndSend(command: CommandInit): Promise<Reply | null> {
+  stepping.cancel();
   const sent = current.send(...(onScreen.playing ? [pause] : []), command).finally(() => {
     if (moving === sent) moving = null;
   });

@@ -18,6 +18,7 @@ import { notices, type Notice, type NoticeAction, type NoticeInit } from "./noti
 import { onScreen, writableScreen, writeState } from "./onScreen.svelte";
 import { playback, playCommand, watches } from "./playback";
 import { sharedSelection } from "./sharedSelection.svelte";
+import { stepping } from "./stepping.svelte";
 
 /** A run that takes longer than this to open can be stopped. */
 const offerStopAfterMillis = 1_000;
@@ -53,6 +54,7 @@ class Runs {
     const { activity } = current;
     if (options.keepPrevious && extensions.isHeld()) return;
     if (options.keepPrevious) current.last("userMoved")?.();
+    stepping.cancel();
     current.stopOpening?.();
     if (onScreen.condition.kind === "failed") {
       writeState((activity.viewer.state = noSessionState));
@@ -115,7 +117,9 @@ class Runs {
 
   /** Restarts the run with the same seed and configuration, without its actions, and in the latest revision. */
   async restartRun(): Promise<void> {
-    const { playing: play, signal } = onScreen;
+    const { signal } = onScreen;
+    const play = onScreen.playing && !stepping.isMoving;
+    stepping.cancel();
     // The configuration from the run's start, without faults that were added later.
     const run = (await this.exportRun()) ?? current.activity.source.knownPosition?.run;
     if (signal.aborted) return;
@@ -182,7 +186,7 @@ class Runs {
   forgetRun(): void {
     current.runRequestedByUser = current.saidForgetting = false;
     writableScreen.runNumber++;
-    current.steppedFrom = Infinity;
+    stepping.cancel();
     current.regionChosen = 0;
     intervention.latest = null;
     if (!current.activity.guided) sharedSelection.opened = 0;

@@ -12,6 +12,7 @@ import { onScreen, writableScreen, writeState } from "./onScreen.svelte";
 import { panels } from "./panels.svelte";
 import { runs } from "./runs";
 import { sharedSelection } from "./sharedSelection.svelte";
+import { stepping } from "./stepping.svelte";
 
 /** During playback, the list of events changes no more often than this. */
 const listMillisMin = 250;
@@ -19,6 +20,7 @@ let listedMillis = -Infinity;
 
 /** Leaves the current activity, and enters another one. */
 export function showActivity(activity: Activity): void {
+  stepping.cancel();
   current.activity.viewer.changed = () => {};
   current.leaving.abort();
   current.leaving = new AbortController();
@@ -74,5 +76,5 @@ function receive({ frame, reset, replayed, switched }: Change): void {
     listedMillis = now;
     current.listSeq = onScreen.seq;
   }
-  if (onScreen.playing && onScreen.seq > before.cluster.seq) announceImportant(lastSeq(before.history));
+  if (onScreen.playing && !stepping.isMoving && onScreen.seq > before.cluster.seq) announceImportant(lastSeq(before.history));
 }

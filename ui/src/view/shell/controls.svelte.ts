@@ -23,6 +23,7 @@ import { dialogs } from "../session/dialogs.svelte";
 import type { MenuItem } from "../widgets/Menu.svelte";
 import { arrangement } from "./arrangement.svelte";
 import { keyAction } from "./keyboardShortcuts";
+import { pressStep } from "./pressStep";
 
 export const controls = $state<{ commandPanel?: { focus(): void; beginCommand(text: string): void; tryExample(text: string): void } }>({});
 
@@ -94,6 +95,8 @@ export function onkeydown(event: KeyboardEvent): void {
   const steps = onScreen.can(Capability.STEP);
   const actions: Record<typeof action.kind, () => unknown> = {
     play: () => onScreen.can(Capability.PLAY) && playback.toggle(),
+    step: () => pressStep("forward").catch(reportMissingPart),
+    back: () => pressStep("back").catch(reportMissingPart),
     next: () => steps && playback.nextEvent(),
     previous: () => onScreen.can(Capability.GO_BACK) && playback.previousEvent(),
     interesting: () => steps && playback.nextInteresting(),

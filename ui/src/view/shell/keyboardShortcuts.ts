@@ -6,9 +6,11 @@ type KeyAction =
   | { readonly kind: "play" | "next" | "previous" | "interesting" | LetterAction }
   | { readonly kind: "store"; readonly id: number };
 
-type LetterAction = "tick" | "message" | "logs" | "inside" | "region" | "command" | "crash" | "partition" | "present" | "help";
+type LetterAction = "step" | "back" | "tick" | "message" | "logs" | "inside" | "region" | "command" | "crash" | "partition" | "present" | "help";
 
 const letters: Partial<Record<string, LetterAction>> = {
+  s: "step",
+  b: "back",
   t: "tick",
   m: "message",
   l: "logs",
@@ -23,6 +25,8 @@ const letters: Partial<Record<string, LetterAction>> = {
 
 export const shortcutHelp = (): readonly { readonly keys: readonly string[]; readonly does: string; readonly needsOurStores?: boolean }[] => [
   { keys: [tc("key", "Space")], does: t("Play or pause") },
+  { keys: ["S"], does: t("Step to the next moment that matters (also Page Down)") },
+  { keys: ["B"], does: t("Back to the previous moment (also Page Up)") },
   { keys: ["→"], does: t("Next event") },
   { keys: ["←"], does: t("Previous event") },
   { keys: ["Shift", "→"], does: t("Run to the next election, crash, response or violation") },
@@ -45,6 +49,15 @@ export const shortcutHelp = (): readonly { readonly keys: readonly string[]; rea
 const textFieldSelector = "input:not([type=range]):not([type=checkbox]), textarea, select, [contenteditable]";
 const arrowKeySelector = "input[type=range], select, [role=menu], [role=menuitem], [role=slider], [role=listbox]";
 
+function isInScrollingBox(element: Element | null): boolean {
+  for (let box = element; box; box = box.parentElement) {
+    const { overflowY } = getComputedStyle(box);
+    const mayScroll = box === document.scrollingElement ? overflowY !== "hidden" : overflowY === "auto" || overflowY === "scroll";
+    if (mayScroll && box.scrollHeight > box.clientHeight) return true;
+  }
+  return false;
+}
+
 /** The action for a key; null if the key belongs to the focused element. */
 export function keyAction(event: KeyboardEvent, keysOff: boolean): KeyAction | null {
   if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey || event.isComposing) return null;
@@ -56,6 +69,10 @@ export function keyAction(event: KeyboardEvent, keysOff: boolean): KeyAction | n
     if (target?.closest(arrowKeySelector)) return null;
     if (key === "ArrowLeft") return event.shiftKey ? null : { kind: "previous" };
     return { kind: event.shiftKey ? "interesting" : "next" };
+  }
+  if (key === "PageDown" || key === "PageUp") {
+    if (target?.closest(arrowKeySelector) || isInScrollingBox(target)) return null;
+    return { kind: key === "PageDown" ? "step" : "back" };
   }
   if (key === " ") {
     // The space bar presses a button, but does nothing on a slider.

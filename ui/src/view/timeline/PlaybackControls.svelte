@@ -8,6 +8,7 @@
   import RotateCcw from "@lucide/svelte/icons/rotate-ccw";
   import StepBack from "@lucide/svelte/icons/step-back";
   import StepForward from "@lucide/svelte/icons/step-forward";
+  import { MediaQuery } from "svelte/reactivity";
   import { t, tc } from "../../i18n";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { speeds, speedLabel } from "../session/playbackSpeeds";
@@ -16,6 +17,9 @@
   import { playback } from "../session/playback";
   import { preferences } from "../session/preferences.svelte";
   import { runs } from "../session/runs";
+  import { stepping } from "../session/stepping.svelte";
+  import { reportMissingPart } from "../shell/controls.svelte";
+  import { canPressStep, pressStep } from "../shell/pressStep";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import { repeatWhileHeld } from "../widgets/repeatWhileHeld";
   import PlaybackPosition from "./PlaybackPosition.svelte";
@@ -30,6 +34,10 @@
 
   /** What is rarely used is folded away until it is asked for, or is the way back from the past or to another branch. */
   const showsAll = $derived(preferences.showsAllControls);
+  const isNarrow = new MediaQuery("max-width: 34rem");
+  const foldsEventButtons = $derived(stepping.isOffered && isNarrow.current);
+  /** A step plays in several legs, and pauses between them. */
+  const isMoving = $derived(onScreen.playing || stepping.isMoving);
 
   const branchesTotal = $derived(runs.shownBranches.length);
   let branchesOpen = $state(false);
@@ -38,18 +46,44 @@
   let branchesButton: HTMLButtonElement | undefined = $state();
 </script>
 
+{#snippet eventButtons()}
+  <button class="btn icon" type="button" aria-label={t("Previous event")} title={t("Previous event (←)")} disabled={!canGoBack || atStart} onclick={() => void playback.previousEvent()}><StepBack aria-hidden="true" /></button>
+  <button class="btn icon" type="button" aria-label={t("Next event")} title={t("Next event (→)")} disabled={!canStep} onclick={() => void playback.nextEvent()}><StepForward aria-hidden="true" /></button>
+{/snippet}
+
 <!-- The main buttons never move: whatever comes and goes is beside the strip of the run. -->
 <div class="controls" class:all={showsAll} role="group" aria-label={t("Time")}>
   <div class="keys">
-    <button class="btn icon" type="button" aria-label={t("Previous event")} title={t("Previous event (←)")} disabled={!canGoBack || atStart} onclick={() => void playback.previousEvent()}><StepBack aria-hidden="true" /></button>
-    <button class="btn icon play" type="button" aria-label={onScreen.playing ? t("Pause") : t("Play")} title={onScreen.playing ? t("Pause (Space)") : t("Play (Space)")} disabled={!canPlay} onclick={() => playback.toggle()}>
-      {#if onScreen.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
+    {#if stepping.isOffered}
+      <button
+        class="btn step"
+        type="button"
+        title={t("Back to the previous moment (B)")}
+        disabled={!canPressStep("back")}
+        onclick={() => pressStep("back").catch(reportMissingPart)}
+      >
+        {tc("button that goes to the previous moment", "Back")}
+      </button>
+    {/if}
+    <button class="btn icon play" class:main={!stepping.isOffered} type="button" aria-label={isMoving ? t("Pause") : t("Play")} title={isMoving ? t("Pause (Space)") : t("Play (Space)")} disabled={!canPlay} onclick={() => playback.toggle()}>
+      {#if isMoving}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
     </button>
-    <button class="btn icon" type="button" aria-label={t("Next event")} title={t("Next event (→)")} disabled={!canStep} onclick={() => void playback.nextEvent()}><StepForward aria-hidden="true" /></button>
+    {#if stepping.isOffered}
+      <button
+        class="btn step primary"
+        type="button"
+        title={t("Go to the next moment that matters (S)")}
+        disabled={!canPressStep("forward")}
+        onclick={() => pressStep("forward").catch(reportMissingPart)}
+      >
+        {tc("button that goes to the next moment", "Step")}
+      </button>
+    {/if}
     {#if !onScreen.isInferred}
       <button class="btn step" type="button" title={t("Advance every running store by one tick; hold to repeat (T)")} disabled={!canStep} {@attach repeatWhileHeld(() => playback.tick())}>{tc("button that runs to the next tick", "Tick")}</button>
     {/if}
     <button class="btn step" type="button" title={t("Run until a message is delivered or lost (M)")} disabled={!canStep} onclick={() => void playback.nextMessage()}>{t("Next message")}</button>
+    {#if !foldsEventButtons}{@render eventButtons()}{/if}
     <button class="btn icon" type="button" aria-label={t("More controls")} title={t("More controls: first event, reset and branches")} aria-expanded={showsAll} onclick={() => preferences.setShowsAllControls(!showsAll)}><Ellipsis aria-hidden="true" /></button>
   </div>
   <PlaybackPosition />
@@ -72,6 +106,7 @@
       <LazyComponent wanted={!Strip} load={() => import("./overview/RunOverview.svelte")} />
       <Strip />
     </div>
+    {#if showsAll && foldsEventButtons}{@render eventButtons()}{/if}
     {#if showsAll}<button class="btn icon compact" type="button" aria-label={t("First event")} title={t("First event")} disabled={!canGoBack || atStart} onclick={() => void playback.seek(1)}><ChevronFirst aria-hidden="true" /></button>{/if}
     <!-- Its place is kept, so that the strip does not change its width while the user drags into the past. -->
     <div class="newest">{#if showsAll || onScreen.inPast}<button class="btn icon compact" type="button" aria-label={t("Newest event")} title={t("Newest event")} disabled={!canGoBack || atHead} onclick={() => void playback.newest()}><ChevronLast aria-hidden="true" /></button>{/if}</div>
@@ -154,18 +189,21 @@
 
   .play {
     min-width: 3rem;
+  }
+
+  .main {
     background: var(--text);
     border-color: var(--text);
     color: var(--bg);
   }
 
-  .play:hover:not(:disabled) {
+  .main:hover:not(:disabled) {
     background: var(--muted);
     border-color: var(--muted);
     color: var(--bg);
   }
 
-  .play:disabled {
+  .main:disabled {
     background: var(--raised);
     border-color: var(--line-strong);
     color: var(--faint);
@@ -228,7 +266,7 @@
 
     .step {
       flex: 1 1 auto;
-      min-width: 0;
+      min-width: 44px;
       padding-inline: 0.3rem;
       line-height: 1.1;
       white-space: normal;

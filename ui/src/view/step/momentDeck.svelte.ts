@@ -6,23 +6,32 @@ import { contributions } from "../session/contributions.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
 import type { Deck } from "./deck";
-import { Journey } from "./journey.svelte";
+import { Journey, seekTo } from "./journey.svelte";
 import { nameFuture, restSeconds } from "./lookAhead";
 import { viewpoint } from "./shownMoment.svelte";
 
-const nameInstant = (): string => `${nameFuture()} ${onScreen.seq} ${JSON.stringify(viewpoint())}`;
+/** A load never comes to rest, so one press passes about this many of its events at most. */
+const loadEventsMax = 1_500;
+
+export const nameInstant = (): string => `${nameFuture()} ${onScreen.seq} ${JSON.stringify(viewpoint())}`;
+const isShown = (instant: string): boolean => instant !== "" && instant === nameInstant();
 
 export class MomentDeck implements Deck {
   readonly #journey = new Journey();
   /** The instant from which Forward has found nothing. */
   #lastInstant = $state("");
+  /** The instant at which Forward has stopped in the middle of a load, without a moment. */
+  #loadInstant = $state("");
 
   readonly isMoving = $derived(this.#journey.isMoving);
+  readonly isWaiting = $derived(this.#journey.isWaiting);
+  readonly isAtEnd = $derived(isShown(this.#lastInstant));
 
   /** Why Forward shows nothing new, in a sentence; "" if it does. */
   readonly standstill = $derived.by(() => {
     if (this.#journey.isWaiting) return t("The picture will stop when something happens.");
-    if (this.#lastInstant !== nameInstant()) return "";
+    if (isShown(this.#loadInstant)) return t("Only the load has gone on. Stop it to follow single entries.");
+    if (!this.isAtEnd) return "";
     const { opened } = viewpoint();
     const values = { seconds: restSeconds, store: storeName(opened) };
     if (!onScreen.isSimulated) {
@@ -39,24 +48,29 @@ export class MomentDeck implements Deck {
   async forward(): Promise<void> {
     if (this.#journey.isMoving) return this.#journey.hurry();
     if (this.#journey.isWaiting || onScreen.seq === 0) return;
+    const hasLoad = onScreen.isSimulated && Boolean(onScreen.config?.workloads.length);
+    let passedSeq = 0;
     const isAtEnd = await this.#journey.go(
       (events, from) => new MomentReader(events, from, viewpoint()),
       (found) => {
+        if (hasLoad && !found.isFound) passedSeq = found.seq;
         const opening = contributions.of("scene")?.seq ?? 0;
         return opening > onScreen.seq ? { ...found, seq: Math.min(opening, found.seq) } : found;
       },
+      hasLoad ? loadEventsMax : undefined,
     );
+    if (passedSeq === onScreen.seq) this.#loadInstant = nameInstant();
     if (isAtEnd) this.#lastInstant = nameInstant();
   }
 
   async back(): Promise<void> {
-    const wasAtEnd = this.#lastInstant === nameInstant();
+    const wasAtEnd = this.isAtEnd;
     this.cancel();
     const { seq, knownEvents: events } = onScreen;
     if (!events) return;
     const before = momentBefore(events, wasAtEnd ? seq + 1 : seq, viewpoint())?.seq ?? Math.max(1, events.startSeq);
     const opening = contributions.of("scene")?.seq ?? 0;
-    await playback.seek(opening < seq ? Math.max(opening, before) : before);
+    await seekTo(opening < seq ? Math.max(opening, before) : before);
   }
 
   /** Resolves when the picture shows a live cluster's present. It then goes on to the next moment. */
@@ -64,6 +78,15 @@ export class MomentDeck implements Deck {
     this.cancel();
     await playback.newest();
     void this.forward();
+  }
+
+  /** Takes a moving picture to its moment at once. */
+  hurry(): void {
+    if (this.isMoving) void this.#journey.hurry();
+  }
+
+  prepare(): void {
+    this.#journey.prepare();
   }
 
   /** Stays where the picture is. */

@@ -5,7 +5,7 @@ import { SourceKind } from "../../pb/sessionpb/v1/session_pb";
 import { commands } from "../session/commands";
 import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
-import { playback } from "../session/playback";
+import { playback, playCommand } from "../session/playback";
 import { speeds, speedToProto } from "../session/playbackSpeeds";
 import { preferences } from "../session/preferences.svelte";
 import { jumpTo, planLegs } from "./legs";
@@ -16,7 +16,16 @@ const pollMillis = 200 + momentMicrosMax / 1000;
 
 export const isLive = (): boolean => onScreen.hello?.sourceKind === SourceKind.LIVE;
 
+/** A journey goes around the controls of `playback`, because each of them cancels a step. */
+export async function seekTo(seq: number): Promise<void> {
+  await Promise.all([onScreen.playing && pause(), commands.request({ case: "seek", value: { seq: BigInt(seq) } })]);
+}
+
+const pause = (): Promise<unknown> => commands.request({ case: "pause", value: {} });
+
 export class Journey {
+  /** Two journeys must not pull at one picture. */
+  static #latest: Journey | undefined;
   #state = $state<"still" | "moving" | "waiting">("still");
   #move = new AbortController();
   #isHurried = false;
@@ -29,14 +38,17 @@ export class Journey {
   readonly isWaiting = $derived(this.#state === "waiting");
 
   /** choose: where to go, given how far the search has got. Resolves with true if there is nowhere to go. */
-  async go(start: StartSearch, choose: (found: Destination) => Destination | null): Promise<boolean> {
+  async go(start: StartSearch, choose: (found: Destination) => Destination | null, eventsMax?: number): Promise<boolean> {
+    if (Journey.#latest !== this) Journey.#latest?.cancel();
+    Journey.#latest = this;
     const { signal } = (this.#move = new AbortController());
     [this.#state, this.#isHurried, this.#targetSeq] = ["moving", preferences.reducedMotion, 0];
     try {
       await playback.paused();
       // Just after the page has loaded, the part that keeps the events may still be on its way.
       await until(() => onScreen.run.events !== null);
-      const found = isLive() ? await this.#await(start, signal) : await this.#lookAhead.find(onScreen.seq, start, signal);
+      if (signal.aborted) return false;
+      const found = isLive() ? await this.#await(start, signal) : await this.#lookAhead.find(onScreen.seq, start, signal, eventsMax);
       if (signal.aborted) return false;
       const destination = found && choose(found);
       if (destination) await this.#travel(destination, signal);
@@ -51,8 +63,13 @@ export class Journey {
   /** Stays where the picture is. */
   cancel(): void {
     this.#move.abort();
-    if (this.#state === "moving" && this.#targetSeq > 0) playback.pause();
+    if (this.#state === "moving" && this.#targetSeq > 0) void pause();
     this.#state = "still";
+  }
+
+  /** Gets ready for the next journey, so that it begins at once. */
+  prepare(): void {
+    this.#lookAhead.prepare();
   }
 
   end(): void {
@@ -65,24 +82,26 @@ export class Journey {
     const pass = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, pollMillis));
     for (let from = onScreen.seq; !signal.aborted; await pass()) {
       const searched = onScreen.knownEvents?.lastSeq ?? from;
-      if (await this.#lookAhead.find(from, start, signal)) {
+      const found = await this.#lookAhead.find(from, start, signal);
+      if (found) {
+        if (signal.aborted) break;
         this.#state = "moving";
         await playback.paused();
-        await pass();
+        if (!found.isSettled) await pass();
         return this.#lookAhead.find(from, start, signal);
       }
       from = searched;
       if (signal.aborted || this.#state === "waiting") continue;
       [this.#state, this.#isHurried] = ["waiting", preferences.reducedMotion];
-      await playback.seek(from);
-      playback.play();
+      await seekTo(from);
+      if (!signal.aborted) void commands.request(playCommand());
     }
     return null;
   }
 
   async #travel(to: Destination, signal: AbortSignal): Promise<void> {
     [this.#state, this.#targetSeq] = ["moving", to.seq];
-    if (to.seq <= onScreen.seq) return playback.seek(to.seq);
+    if (to.seq <= onScreen.seq) return seekTo(to.seq);
     const speedPpmMin = onScreen.isSimulated ? Number(speedToProto(speeds[0]).speedPpm) : 1;
     for (const leg of planLegs(onScreen.seq, to, speedPpmMin)) {
       // A condition of the user's, or a violation, may pause on the way.

@@ -1,6 +1,7 @@
 /** The caption of the instant that the page shows. */
 import { translateListed } from "../../lesson/catalog";
 import type { Part } from "../../lesson/lesson";
+import { firstSeq, lastSeq } from "../../model/history/history";
 import { MomentReader, type Viewpoint } from "../../model/words/moments/moments";
 import { describeSituation } from "../../model/words/moments/situation";
 import { contributions } from "../session/contributions.svelte";
@@ -21,16 +22,18 @@ export class ShownMoment {
 
   /** A paused page shows the moment of that instant. One that plays shows the latest, so that it can be read. */
   readonly #latest = $derived.by(() => {
-    const { seq, run, runNumber, status, playing, cluster } = onScreen;
+    const { seq, run, runNumber, status, playing, cluster, history } = onScreen;
     if (!run.events || seq > run.events.lastSeq) return {};
     const of = `${runNumber} ${status?.branchId} ${JSON.stringify(viewpoint())}`;
-    const ahead = seq - (this.#reader?.cluster.seq ?? 0);
-    if (!this.#reader || of !== this.#readerOf || ahead < 0 || ahead > continuedEventsMax)
-      this.#reader = new MomentReader(run.events, seq, viewpoint());
+    const readSeq = this.#reader?.seq ?? 0;
+    const isJustAhead = readSeq <= seq && seq - readSeq <= continuedEventsMax;
+    const isInHistory = firstSeq(history) <= readSeq + 1 && seq <= lastSeq(history);
+    if (this.#reader && of === this.#readerOf && isJustAhead && isInHistory) this.#reader.skimThrough(history, seq);
+    else this.#reader = new MomentReader(run.events, seq, viewpoint()).readThrough(run.events, seq);
     this.#readerOf = of;
-    const { moments } = this.#reader.readThrough(run.events, seq);
+    const { moments } = this.#reader;
     moments.splice(0, moments.length - 1);
-    return { moment: moments.find(({ end }) => playing || end.timeMicros === cluster.timeMicros) };
+    return { moment: moments.find(({ timeMicros }) => playing || timeMicros === cluster.timeMicros) };
   });
 
   /** The note of a scene that has just opened, in English; otherwise "". */

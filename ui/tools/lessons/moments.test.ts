@@ -1,0 +1,100 @@
+/** The moments of real runs: how many there are, what they say, and how they are listed. */
+import { expect, it } from "vitest";
+import { filterEventsBefore } from "../../src/model/history/eventFilter";
+import { stateAt, type History } from "../../src/model/history/history";
+import { ListRows, MomentList } from "../../src/model/words/moments/momentList";
+import { eventsOfHistory, MomentReader, type Moment } from "../../src/model/words/moments/moments";
+import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { simulate, simulateSeed } from "./simulatedRun";
+
+const elected = ["until a store leads", "0.3 s"];
+
+function momentsOf(history: History, seq = history.end.seq): Moment[] {
+  const events = eventsOfHistory(history);
+  return new MomentReader(events, 0, { regionId: 1, opened: 0 }).readThrough(events, seq).moments;
+}
+
+const captionsOf = (moments: readonly Moment[]): string[] => moments.map(({ caption }) => caption);
+
+/** Of the moments after the first election. */
+async function captionsAfter(...lines: string[]): Promise<string[]> {
+  const { cluster } = await simulate(...elected);
+  const { history } = await simulate(...elected, ...lines);
+  return captionsOf(momentsOf(history).filter(({ firstSeq }) => firstSeq > cluster.seq));
+}
+
+it.each([
+  [3, 5],
+  [5, 6],
+])("with %i stores, an election has seven moments and a put has %i", async (stores, putMoments) => {
+  for (const seed of [1, 2, 3, 4, 5, 6, 7, 68]) {
+    const { history } = await simulateSeed(seed, `stores ${stores}`, ...elected, "put a 1", "1 s");
+    const captions = captionsOf(momentsOf(history));
+    const putAt = captions.findIndex((caption) => caption.includes("adds entry 2 (a=1)"));
+    const story = `seed ${seed}:\n${captions.join("\n")}`;
+    const hasRivals = /time out|times out.*times out/s.test(story);
+    if (!hasRivals) expect.soft(putAt, story).toBe(7);
+    expect.soft(captions.length - putAt, story).toBe(putMoments);
+  }
+});
+
+it("ends a moment when its messages are in flight", async () => {
+  const { history } = await simulate(...elected, "put a 1", "1 s");
+  const typesAt = (words: string): MessageType[] => {
+    const { seq } = momentsOf(history).find(({ caption }) => caption.includes(words))!;
+    return stateAt(history, seq)!.messages.map(({ type }) => type);
+  };
+  expect(typesAt("times out")).toEqual(Array(4).fill(MessageType.PRE_VOTE));
+  expect(typesAt("have not voted")).toEqual(Array(4).fill(MessageType.VOTE_RESPONSE));
+  expect(typesAt("copy entry 2").filter((type) => type === MessageType.APPEND_RESPONSE)).toHaveLength(4);
+});
+
+it("tells the round of a read", async () => {
+  expect(await captionsAfter("get a", "1 s")).toEqual([
+    "Before S1 answers the read, it asks the others whether it still leads.",
+    "S2, S3, S4 and S5 reply that they still follow S1.",
+    expect.stringMatching(/^S1 answers “get a”/),
+  ]);
+});
+
+it("tells what a partition loses, but not again and again", async () => {
+  const lines = ["partition S4 S5", "put city Lima", "6 s"];
+  const captions = await captionsAfter(...lines);
+  expect(captions.join()).toContain("Entry 2 is lost on its way to S4 and S5.");
+  expect(captions.join()).toContain("confirms entry 2. S1 needs one more confirmation to commit it.");
+  expect(await captionsAfter(...lines, "15 s")).toEqual(captions);
+});
+
+it("says in plain words that a load starts, changes and stops", async () => {
+  const captions = await captionsAfter("clients registers 4", "0.1 s", "clients registers 1", "0.1 s", "clients off");
+  expect(captions).toEqual([
+    "A load starts, with 4 clients in the registers workload.",
+    "The load changes, and now has 1 client in the registers workload.",
+    "The load stops.",
+  ]);
+});
+
+it.each([
+  ["calm", "get a"],
+  ["busy", "clients registers 2"],
+])("lists the moments of a %s run at any pace and backwards, and loses no event that matters", async (_, line) => {
+  const faults = ["partition S1 S2", "put a 1", "5 s", "put a 2", "0.5 s", "heal", "1 s", "crash S2", "crash S4", "1 s"];
+  const { history, cluster } = await simulate(...elected, line, "0.5 s", ...faults);
+  const describe = (moments: readonly Moment[]): string[] => moments.map(({ seq, caption }) => `${seq} ${caption}`);
+  const all = momentsOf(history);
+  for (const stride of [1, 97, cluster.seq]) {
+    const list = new MomentList();
+    for (let seq = 1; seq < cluster.seq; seq += stride) list.through(history, 1, seq);
+    expect(describe(list.through(history, 1, cluster.seq))).toEqual(describe(all));
+    for (const { firstSeq } of all.slice(0, 7).reverse()) {
+      expect(captionsOf(list.through(history, 1, firstSeq))).toEqual(captionsOf(momentsOf(history, firstSeq)));
+    }
+  }
+
+  const filter = { groups: null, regionId: 0 };
+  const list = new ListRows(history, filter, cluster.seq, new MomentList().through(history, 1, cluster.seq));
+  const rows = list.newest(Infinity);
+  expect(new Set(rows.map(({ event }) => event.seq)).size).toBe(list.total);
+  const told = new Set(rows.flatMap(({ event, moment }) => moment?.events ?? event));
+  expect(filterEventsBefore(history, filter, cluster.seq, Infinity).filter((event) => !told.has(event))).toEqual([]);
+});
