@@ -2,7 +2,7 @@
  *  table with the medians of several rounds. Flags select parts: --logs for the page with the table of logs open, --slow for
  *  playback on a slow processor, --jumps for going to any instant of a long run, --first for a first visit on a slow network,
  *  --long for a long session, --present for Present, --map for the map of a live cluster, --given for given logs,
- *  --rules for the panel of rules, --page for the rest.
+ *  --rules for the panel of rules, --step for Step, --page for the rest.
  *  If RAFTPLAY_BEFORE names the program of another commit, --turns compares playback and the first click with it, and --rules playback
  *  and simulation. */
 import { chromium } from "@playwright/test";
@@ -16,6 +16,7 @@ import { measureMap } from "./manyRegions.mjs";
 import { reducerSpeeds } from "./reducer.mjs";
 import { measureRules } from "./rules.mjs";
 import { coldStart, pauseFrames, playback, presentation } from "./page.mjs";
+import { measureStep } from "./step.mjs";
 import { median, medians, printRow } from "./table.mjs";
 import { followSpeeds, openChart, panAndZoom, playLongRun, scrub, stepBack } from "./timeTravel.mjs";
 
@@ -164,6 +165,7 @@ try {
   if (wants("jumps")) await measureJumps(browser, url);
   if (wants("logs")) await measureLogs(browser, url);
   if (wants("present")) await measurePresent(browser, url);
+  if (wants("step")) await measureStep(browser, url, rounds);
   if (wants("given")) await measureGivenLogs(browser, url, rounds);
   if (wants("rules")) await measureRulesInTurns(browser, url, process.env.RAFTPLAY_BEFORE);
   if (wants("map")) await measureMap(browser, port + 1);
