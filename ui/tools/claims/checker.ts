@@ -44,6 +44,7 @@ import { eventForms } from "./eventClaims";
 import { Findings } from "./findings";
 import type { Form } from "./forms";
 import { compareInside } from "./insideClaims";
+import { compareLabels, labelForms } from "./labelClaims";
 import { compareMap } from "./mapClaims";
 import { contentForms, fateForms } from "./messageClaims";
 import { lossForms, voterForms } from "./quorumClaims";
@@ -56,7 +57,7 @@ import { compareTables, tableForms } from "./tableClaims";
 import { whyForms, type Moment } from "./whyClaims";
 import { crashForms, logForms, redundancyForms, regionForms, storeForms, titleForms } from "./storeClaims";
 
-const allForms = { balance: balanceForms, captions: captionForms, events: eventForms, reads: readForms, entries: commitForms, messages: [...contentForms, ...fateForms], stores: [...titleForms, ...storeForms, ...crashForms, ...logForms], table: tableForms, regions: [...redundancyForms, ...regionForms], answers: whyForms, rules: ruleForms, quorums: [...voterForms, ...lossForms] };
+const allForms = { ...labelForms, balance: balanceForms, captions: captionForms, events: eventForms, reads: readForms, entries: commitForms, messages: [...contentForms, ...fateForms], stores: [...titleForms, ...storeForms, ...crashForms, ...logForms], table: tableForms, regions: [...redundancyForms, ...regionForms], answers: whyForms, rules: ruleForms, quorums: [...voterForms, ...lossForms] };
 
 /** Entries around these are explained on every store. */
 const entriesExplained = 2;
@@ -108,6 +109,7 @@ export class Checker {
     if (frame.events.length > 0) this.#checkCaptions(Number(frame.events[0].seq));
     this.#raftLines.push(...situation.raftLines);
     if (frame.events.length > 0) this.#checkRules(Number(frame.events[0].seq));
+    if (frame.events.length > 0) compareLabels({ history: this.#history, log: this.#log, raftLines: this.#raftLines, truth }, Number(frame.events[0].seq), this.#findings);
     const replicas = redundancy(this.#cluster, listRegions(this.#cluster));
     if (replicas) this.#checkSentences("regions", "the regions", [replicas.label], redundancyForms, truth);
     for (const view of listRegions(this.#cluster)) this.#checkSentences("regions", `region ${view.id}`, [describeRegion(view.region, view.leader?.storeId ?? 0)], regionForms, truth);

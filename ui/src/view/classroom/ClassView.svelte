@@ -75,6 +75,9 @@
     if (!classroom.role) return;
     return extensions.use({
       slideStatus: teaches ? SlideStatus : Timer,
+      get isAsking() {
+        return Boolean(question?.own && question.open);
+      },
       get slideQuestion() {
         return question?.own && OwnQuestion;
       },

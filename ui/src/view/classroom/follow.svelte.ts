@@ -104,8 +104,8 @@ class Following {
       if (!this.#hasLogsAtStage) return;
       return extensions.use({
         get focus() {
-          const { step, panels, pointsAt, named, typed, hidesCommits } = contributions.activity.focus ?? noFocus;
-          return { step, pointsAt, named, typed, hidesCommits, panels: new Set([...(panels ?? (["details", "events", "checks", "commands"] as const)), "logs" as const]) };
+          const { step, panels, pointsAt, named, typed, hidesCommits, isAsking } = contributions.activity.focus ?? noFocus;
+          return { step, pointsAt, named, typed, hidesCommits, isAsking, panels: new Set([...(panels ?? (["details", "events", "checks", "commands"] as const)), "logs" as const]) };
         },
       });
     });

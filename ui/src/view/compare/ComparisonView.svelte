@@ -14,6 +14,7 @@
   import { listRegions } from "../../model/state/regions";
   import type { RunChoice } from "../session/activity";
   import { commands } from "../session/commands";
+  import { speedIndexDefault } from "../session/playbackSpeeds";
   import { preferences } from "../session/preferences.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
@@ -63,6 +64,9 @@
         onchoose={(item) => onchoose(item, "other")}
         playing={onScreen.playing}
         speedPpm={onScreen.speedPpm}
+        isAsking={contributions.isAsking}
+        isGuided={contributions.activity.guided}
+        isFast={onScreen.speedIndex > speedIndexDefault}
         pointsAt={contributions.focus.pointsAt}
         named={contributions.focus.named}
         showsKeys={contributions.focus.panels?.has("keys")}

@@ -353,7 +353,7 @@ export class Comparison implements OtherRun {
     this.#remove();
     this.choice = "both";
     const other = () => (this.choice === "other" ? this.state.cluster : undefined);
-    const compared = (): Extension["compared"] => ({ cluster: this.state.cluster, title: this.title, ownTitle: this.ownTitle });
+    const compared = (): Extension["compared"] => ({ cluster: this.state.cluster, history: this.state.history, title: this.title, ownTitle: this.ownTitle });
     this.#remove = extensions.use({
       ...this.views,
       get compared() {

@@ -1,10 +1,13 @@
 /** Draws the stage for pictures, in a size and theme of its own, next to the one on the page. */
 import { flushSync, mount, unmount } from "svelte";
+import { extendHistory, startHistory, type History } from "../../model/history/history";
+import { recentEvents } from "../../model/history/recent";
 import { describeCluster } from "../../model/words/describe/summary";
 import { noSelection, type Selection, type Trace } from "../../model/navigation/selection";
 import { listRegions } from "../../model/state/regions";
 import { noCluster, type Cluster } from "../../model/state/state";
 import type Stage from "../stage/Stage.svelte";
+import { onScreen } from "../session/onScreen.svelte";
 import { canvasTheme } from "../widgets/canvasTheme.svelte";
 import { contributions } from "../session/contributions.svelte";
 import type { Theme } from "../session/preferences.svelte";
@@ -64,6 +67,12 @@ export class StageFigure {
         get trace() {
           return shown().trace ?? null;
         },
+        get history() {
+          return historyBefore(shown().cluster);
+        },
+        isAsking: contributions.isAsking,
+        isGuided: contributions.activity.guided,
+        isSampled: contributions.activity.isSampled,
         owners: contributions.of("owners"),
         hovered: noSelection,
         playing: animated,
@@ -94,6 +103,14 @@ export class StageFigure {
     void unmount(this.#stage);
     this.#host.remove();
   }
+}
+
+/** The events that explain an instant, which may be older than the page's history. */
+function historyBefore({ seq }: Cluster): History | null {
+  const events = onScreen.knownEvents;
+  if (!events || seq <= events.startSeq || seq > events.lastSeq) return null;
+  const from = Math.max(events.startSeq, seq - recentEvents);
+  return extendHistory(startHistory(events.clusterAt(from)), events.eventsBetween(from, seq));
 }
 
 /** Animations follow the frames, however long each takes to draw. */

@@ -19,7 +19,7 @@
     readonly role?: DisplayRole;
   }
 
-  const circle = (r: number) => `M${-r} 0a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
+  const circle = (r: number, x = 0): string => `M${x - r} 0a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
   const cell = "M-4 -7h8q2 0 2 2v8q0 2 -2 2h-8q-2 0 -2 -2v-8q0 -2 2 -2z";
 
   function messageItem(term: GlossaryKey, type: MessageType): LegendItem {
@@ -37,6 +37,7 @@
         ...roles.map((role): LegendItem => ({ term: role, role })),
         { term: "paused", symbol: [["held", circle(6.5)], ["bars", "M-2 -3V3M2 -3V3"]] },
         { term: "election timer", symbol: [["track", circle(6)], ["ring", "M0 -6A6 6 0 1 1 -6 0"]] },
+        { term: "count", symbol: [["tint-response", circle(3.8, -4.2)], ["tint-response hollow", circle(2.9, 4.2)]] },
       ],
     },
     {
@@ -52,6 +53,8 @@
     {
       title: t("Messages"),
       items: [
+        { term: "strong arrow", symbol: [["tint-append", "M-8 -1.5H1V-5L8 0L1 5V1.5H-8Z"]] },
+        { term: "dashed arrow", symbol: [["tint-append", "M-8 -0.7h3v1.4h-3ZM-3 -0.7h3v1.4h-3ZM2 -3.5L8 0L2 3.5Z"]] },
         ...[...messageTerms].map(([type, term]) => messageItem(term, type)),
         { term: "refused", symbol: [["bad", `${circle(5)}M-3.2 3.2L3.2 -3.2`]] },
         { term: "lost", symbol: [["bad", "M-4.5 -4.5L4.5 4.5M-4.5 4.5L4.5 -4.5"]] },

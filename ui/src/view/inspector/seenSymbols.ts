@@ -24,6 +24,7 @@ const roleTerms: Partial<Record<Role, GlossaryKey>> = {
 
 export function seenSymbols(cluster: Cluster, history: History): ReadonlySet<GlossaryKey> {
   const seen = new Set<GlossaryKey>(["election timer"]);
+  if (history.flights.length > 0 && !cluster.stores.at(0)?.inferred) for (const term of ["strong arrow", "dashed arrow", "count"] as const) seen.add(term);
   const addIf = (is: boolean, term: GlossaryKey) => void (is && seen.add(term));
   for (const spans of history.roleSpans.values()) {
     for (const { up, paused, learner, role } of spans) {

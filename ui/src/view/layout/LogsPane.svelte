@@ -3,6 +3,8 @@
   import ChevronDown from "@lucide/svelte/icons/chevron-down";
   import ChevronRight from "@lucide/svelte/icons/chevron-right";
   import { t, tc } from "../../i18n";
+  import { changedEntries, readRecent } from "../../model/history/recent";
+  import { resolveEntry } from "../../model/history/resolveSelection";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { contributions } from "../session/contributions.svelte";
   import { dialogs } from "../session/dialogs.svelte";
@@ -24,6 +26,14 @@
   const isOpen = $derived(arrangement.showsLogs || !hasHead);
   const Chevron = $derived(isOpen ? ChevronDown : ChevronRight);
   let height = $state(0);
+
+  const hovered = $derived(
+    sharedSelection.hovered.kind === "none" ? sharedSelection.hovered : resolveEntry(sharedSelection.hovered, onScreen.history),
+  );
+  const changed = $derived.by(() => {
+    if (onScreen.playing || activity.isSampled || contributions.isAsking) return undefined;
+    return changedEntries(readRecent(onScreen.history, onScreen.cluster, onScreen.regionId));
+  });
 
   function enterLogs(fromStage: boolean): void {
     if (!extensions.isHeld()) dialogs.givenLogs = { fromStage };
@@ -73,9 +83,10 @@
           isReported={onScreen.hello?.live !== undefined}
           selection={sharedSelection.selected}
           onselect={selectOnStage}
-          hovered={sharedSelection.hovered}
+          {hovered}
           onhover={(s) => sharedSelection.hover(s)}
           pointsAt={focus.pointsAt}
+          {changed}
           named={focus.named}
           onedit={hasGivenLogs ? () => enterLogs(true) : undefined}
           hidesCommits={focus.hidesCommits}

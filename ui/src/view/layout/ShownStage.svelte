@@ -11,6 +11,7 @@
   import { dialogs } from "../session/dialogs.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { panels } from "../session/panels.svelte";
+  import { speedIndexDefault } from "../session/playbackSpeeds";
   import { preferences } from "../session/preferences.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { arrangement } from "../shell/arrangement.svelte";
@@ -51,6 +52,9 @@
   onaction={partition}
   playing={onScreen.playing}
   speedPpm={onScreen.speedPpm}
+  isAsking={contributions.isAsking}
+  isGuided={contributions.activity.guided}
+  isFast={onScreen.speedIndex > speedIndexDefault}
   pointsAt={focus.pointsAt}
   named={focus.named}
   hidesCommits={focus.hidesCommits}

@@ -78,6 +78,7 @@ export class StepFocus implements Focus {
   named = $state.raw(noFocus.named);
   typed = $state(noFocus.typed);
   hidesCommits = $state(noFocus.hidesCommits);
+  isAsking = $state(noFocus.isAsking);
 }
 
 class Learn {
@@ -337,6 +338,7 @@ class Learn {
     this.#focus.panels = player ? panelsAt(player.lesson, player.stepIndex, this.opening) : new Set();
     this.#focus.named = player ? namedAt(player.lesson, player, this.written) : [];
     this.#focus.typed = player?.step.typed ?? "";
+    this.#focus.isAsking = player !== undefined && !player.wandered && player.step.question !== null && player.answer < 0;
     this.#focus.hidesCommits = player !== undefined && !player.wandered && asksAboutCommit(player.step, player.answer);
     this.#focus.pointsAt = player && !player.wandered ? player.step.pointsAt : [];
     if (isNewStep) sharedSelection.opened = player ? openedAt(player.lesson, player.stepIndex) : 0;

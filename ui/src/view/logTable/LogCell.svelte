@@ -16,8 +16,9 @@
     isSelected: boolean;
     isHovered: boolean;
     isPointedAt: boolean;
+    isChanged?: boolean;
   }
-  const { cell, storeId, width, isCompact, isTabStop, isSelected, isHovered, isPointedAt }: Props = $props();
+  const { cell, storeId, width, isCompact, isTabStop, isSelected, isHovered, isPointedAt, isChanged = false }: Props = $props();
   const { entry, kind } = $derived(cell);
   const { term, words, value } = $derived(labelCell(cell, width, isCompact));
 </script>
@@ -27,6 +28,7 @@
   class:compact={isCompact}
   class:note={kind === "note"}
   class:pointed-at={isPointedAt}
+  class:changed={isChanged}
   class:hovered={isHovered}
   class:selected={isSelected}
   class:log-match={cell.matchAfter}
@@ -128,6 +130,12 @@
   b {
     font-weight: 700;
     unicode-bidi: isolate;
+  }
+
+  /* As the halo of a store on the stage. */
+  .changed .log-box {
+    outline: 3px solid color-mix(in srgb, var(--focus) 55%, transparent);
+    outline-offset: 0.5px;
   }
 
   .selected .log-box {

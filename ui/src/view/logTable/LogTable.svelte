@@ -2,6 +2,7 @@
 <script lang="ts">
   import { tick, untrack } from "svelte";
   import { t, tc } from "../../i18n";
+  import type { EntryRange } from "../../model/history/recent";
   import { shortStoreName, storeName, shownIndex } from "../../model/words/describe/names";
   import { keepEqual } from "../../model/collections/keepEqual";
   import { turnPage, type Column } from "../../model/logTable/logColumns";
@@ -28,6 +29,8 @@
     hovered: Selection;
     pointsAt?: readonly Part[];
     named?: readonly Named[];
+    /** What the last step has changed. */
+    changed?: readonly EntryRange[];
     onselect: (selection: Selection) => void;
     onhover: (selection: Selection) => void;
     /** Opens these logs in the editor. */
@@ -44,6 +47,7 @@
     hovered,
     pointsAt = [],
     named = [],
+    changed = [],
     onselect,
     onhover,
     onedit,
@@ -282,6 +286,7 @@
                 isHovered={hovered.kind === "value"
                   ? writesValue(cell.entry, hovered.text)
                   : cell.entry !== null && isAt(hoveredEntry, storeId, cell)}
+                isChanged={changed.some((of) => of.storeId === storeId && of.first <= cell.last && cell.first <= of.last)}
                 isPointedAt={isPointedAt(pointsAt, storeId, cell)}
               />
             {/each}

@@ -18,7 +18,7 @@
     hidesCommits?: boolean;
   }
 
-  const { cluster, regionId, compared, height, hidesCommits = false, selection, onselect, ...forTables }: Props = $props();
+  const { cluster, regionId, compared, height, hidesCommits = false, changed, selection, onselect, ...forTables }: Props = $props();
   const isComparing = $derived(compared !== undefined);
   const title = $derived(compared?.title);
   const ownTitle = $derived(compared?.ownTitle);
@@ -55,6 +55,7 @@
         name={heading && t("Logs: {run}", { run: heading })}
         width={(widths[at] || 360) / canvasTheme.zoom}
         {rowsReserved}
+        changed={at === 0 ? changed : undefined}
         selection={isSelectable(selection) ? selection : noSelection}
         onselect={(chosen) => isSelectable(chosen) && onselect(chosen)}
         {...forTables}

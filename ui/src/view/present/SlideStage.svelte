@@ -9,6 +9,7 @@
   import { dialogs } from "../session/dialogs.svelte";
   import { extensions } from "../session/extensions";
   import { onScreen } from "../session/onScreen.svelte";
+  import { speedIndexDefault } from "../session/playbackSpeeds";
   import { preferences } from "../session/preferences.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import Stage from "../stage/Stage.svelte";
@@ -46,6 +47,10 @@
   {onaction}
   playing={onScreen.playing}
   speedPpm={onScreen.speedPpm}
+  history={other ? contributions.of("compared")?.history : onScreen.history}
+  isAsking={contributions.isAsking}
+  isGuided={contributions.activity.guided}
+  isFast={onScreen.speedIndex > speedIndexDefault}
   pointsAt={focus.pointsAt}
   named={focus.named}
   owners={contributions.of("owners")}

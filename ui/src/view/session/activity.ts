@@ -4,7 +4,7 @@ import { t, type Wording } from "../../i18n";
 import type { Named, PanelName, Part, Step } from "../../lesson/lesson";
 import type { Action } from "../../model/actions/builders";
 import type { MenuAction } from "../../model/actions/membershipActions";
-import type { HistoryEvent } from "../../model/history/history";
+import type { History, HistoryEvent } from "../../model/history/history";
 import type { SessionState } from "../../model/history/sessionState";
 import type { Traffic } from "../../model/state/metricsPoints";
 import type { Cluster, Operation } from "../../model/state/state";
@@ -28,10 +28,12 @@ export interface Focus {
   readonly typed: string;
   /** The logs do not show which entries are committed or applied, because that would answer the open question. */
   readonly hidesCommits: boolean;
+  /** The step has a question that is not answered yet. */
+  readonly isAsking: boolean;
 }
 
 /** Everything is shown, and nothing is dimmed. */
-export const noFocus: Focus = { step: null, panels: null, pointsAt: [], named: [], typed: "", hidesCommits: false };
+export const noFocus: Focus = { step: null, panels: null, pointsAt: [], named: [], typed: "", hidesCommits: false, isAsking: false };
 
 /** What an activity, or something that adds to it, brings to the page. Of two that bring the same, the later one counts. */
 export interface Contribution {
@@ -47,12 +49,14 @@ export interface Contribution {
   /** What a class adds to Present: a few words beside the controls, and a question of the teacher's own. */
   readonly slideStatus?: Component;
   readonly slideQuestion?: Component;
+  /** A class is answering a question of its teacher's own. */
+  readonly isAsking?: boolean;
   /** The scene that the run is. note: in English, about the event `seq`, at which it opens. Play pauses after the event `keySeq`. */
   readonly scene?: { readonly note: string; readonly seq: number; readonly keySeq: number };
   /** A second stage. */
   readonly beside?: Component<{ onchoose: (item: MenuAction, inRun: RunChoice) => void }>;
   /** The run on the second stage, and the titles of both. */
-  readonly compared?: { readonly cluster: Cluster; readonly title: string; readonly ownTitle: string };
+  readonly compared?: { readonly cluster: Cluster; readonly history: History; readonly title: string; readonly ownTitle: string };
   /** Next to the command line: where commands go. */
   readonly chooser?: Component;
   /** Why the user cannot go elsewhere, in a sentence. */

@@ -7,6 +7,8 @@ class Contributions {
   readonly activity = $derived<ActivityTraits>(current.activity);
   readonly words = $derived(this.activity.words ?? simulatedWords);
   readonly focus = $derived(this.of("focus") ?? noFocus);
+  /** A question is open, which the picture must not answer. */
+  readonly isAsking = $derived(this.focus.isAsking || Boolean(this.of("isAsking")));
 
   /** The newest comes first. */
   allWith(key: "badge" | "notice"): Contribution[] {

@@ -9,14 +9,15 @@
   import type { HasCapability } from "../../model/actions/capabilities";
   import type { Named, Part } from "../../lesson/lesson";
   import type { MenuAction } from "../../model/actions/membershipActions";
+  import { findEffect } from "../../model/history/reaction";
   import { describeClient } from "../../model/words/describe/client";
   import { changedRulesLabel } from "../../model/words/describe/plantedBugs";
   import type { History } from "../../model/history/history";
-  import { resolveSelection } from "../../model/history/resolveSelection";
+  import { entryOf, resolveSelection } from "../../model/history/resolveSelection";
   import { changedLinks, findSides } from "../../model/state/linkState";
   import { memberOn } from "../../model/state/members";
   import type { Traffic } from "../../model/state/metricsPoints";
-  import { messagesOfRegion, findPeer, type RegionView } from "../../model/state/regions";
+  import { findPeer, findPeerOn, messagesOfRegion, type RegionView } from "../../model/state/regions";
   import { noSelection, isSameSelection, type Selection, type Trace } from "../../model/navigation/selection";
   import { chooseKeys } from "../../model/state/shownKeys";
   import type { Cluster, Message, Operation, Store } from "../../model/state/state";
@@ -28,7 +29,10 @@
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import ClientFigure from "./client/ClientFigure.svelte";
   import LinkLayer from "./links/LinkLayer.svelte";
-  import VoteArrows from "./links/VoteArrows.svelte";
+  import { Labeller } from "./labeller";
+  import LabelLayer from "./LabelLayer.svelte";
+  import MessageArrows from "./MessageArrows.svelte";
+  import { placeMessage } from "./stageLabels";
   import MessageLayer from "./messages/MessageLayer.svelte";
   import PartitionBoundary from "./partition/PartitionBoundary.svelte";
   import StoreCaptions from "./stores/StoreCaptions.svelte";
@@ -74,7 +78,7 @@
     playing?: boolean;
     /** Virtual time in millionths of wall time, while the run plays. 0: only the page's updates move messages. */
     speedPpm?: number;
-    /** Used to find the subject of a hovered event. */
+    /** The events that lead to this instant. Without them, the last step is not known. */
     history?: History | null;
     /** The parts that a lesson is about; everything else is dimmed. Empty: nothing is dimmed. */
     pointsAt?: readonly Part[];
@@ -82,6 +86,12 @@
     named?: readonly Named[];
     /** What stores have committed would answer an open question, so they have no tooltips. */
     hidesCommits?: boolean;
+    /** A question is open, so the stage does not say what stores have decided or counted. */
+    isAsking?: boolean;
+    /** A lesson says what the picture is about. */
+    isGuided?: boolean;
+    /** While it plays, entries come and go too quickly to be read. */
+    isFast?: boolean;
     /** What is written next to stores. */
     notes?: ReadonlyMap<number, string>;
     /** What an explanation is about; everything else is dimmed. */
@@ -103,7 +113,7 @@
     showsCommands?: boolean;
     /** There is a place for details, so the client leads to its command. */
     showsDetails?: boolean;
-    /** The timers show their ticks as numbers, unless the marks of two majorities need their place. */
+    /** The timers show their ticks as numbers. */
     countsTicks?: boolean;
     /** What a click on the client does instead: it lets the user send a command. */
     onclient?: () => void;
@@ -141,6 +151,9 @@
     pointsAt = [],
     named = [],
     hidesCommits = false,
+    isAsking = false,
+    isGuided = false,
+    isFast = false,
     notes,
     trace = null,
     showsKeys = false,
@@ -162,8 +175,8 @@
     onSlide,
   }: Props = $props();
 
-  /** In a smaller circle, the number would cover the name. */
-  const tickCountRadiusMin = 22;
+  /** A label stays on its side of a partition by this part of its link. */
+  const boundaryShare = 0.1;
 
   const id = $props.id();
   const focus = $derived(stageFocus(pointsAt, named, trace));
@@ -215,9 +228,8 @@
     return { keys, voterSets, needs: JSON.stringify(needs) };
   });
   const { keys, voterSets, needs } = $derived(contents);
-  const { storeIds, partition, zoom, width, height, layout, scale, placements, links, curves } = $derived(
-    stageGeometry(JSON.parse(needs), { sizeAt, zoomMax: canvasTheme.zoom, small, bottomHeight }),
-  );
+  const geometry = $derived(stageGeometry(JSON.parse(needs) as StageNeeds, { sizeAt, zoomMax: canvasTheme.zoom, small, bottomHeight }));
+  const { storeIds, partition, zoom, width, height, layout, scale, placements, links, curves } = $derived(geometry);
   /** The side of a store; -1 while the stage shows no sides. */
   const sideOf = (store: number) => (layout.cells.length > 0 ? (partition?.sides.findIndex((side) => side.includes(store)) ?? -1) : -1);
   const isAcross = (a: number, b: number) => sideOf(a) !== sideOf(b);
@@ -244,14 +256,32 @@
     const passes = playing && speedPpm > 0 && !reducedMotion;
     return (timeBefore = passes ? keepTime(timeBefore, { nowMicros, millis: performance.now(), speed: speedPpm / 1000 }) : null);
   });
-  const positionOf = (m: Message) => pointOnCurve(curveOf(m), heldLayout.positions.get(m.id) ?? messageProgress(m, nowMicros));
+  const shareOf = (m: Message): number => heldLayout.positions.get(m.id) ?? messageProgress(m, nowMicros);
+
+  const labeller = new Labeller();
+  const { labels, travelling, steps, lastStep, storeFacts, messageFacts } = $derived(
+    labeller.label({
+      ...{ cluster, regionId, nowMicros, history, geometry, voterSets, notes, owners, countsTicks },
+      ...{ playing, speedPpm, isFast, reducedMotion, isSampled, isAsking, isGuided },
+      messages: messages.filter((m) => !heldLayout.hidden.has(m.id)),
+      // The curve of a message that a partition will lose ends at the boundary.
+      shareOf: (m) => (shareOf(m) * curveOf(m).length) / curves.between(m.from, m.to).length - (isAcross(m.from, m.to) ? boundaryShare : 0),
+      queues: heldLayout.more,
+      isAboutMessages: pointsAt.some(({ kind }) => kind === "messages"),
+      hasValues: keys.length > 0,
+      clientStores: [client.storeId, client.redirectedTo, ...client.busyStores],
+    }),
+  );
+  const step = $derived(steps.at(0));
+  const placeOf = (m: Message): Point | undefined => placeMessage(labels, m.id, curveOf(m), () => shareOf(m));
+  const positionOf = (m: Message): Point => placeOf(m) ?? pointOnCurve(curveOf(m), shareOf(m));
 
   // The hovered item and everything related to it is highlighted.
   const hovered = $derived(resolveSelection(hoveredRaw, history));
   const hoveredMessage = $derived.by(() => {
     if (hovered.kind !== "message") return null;
     const wanted = hovered.id;
-    return messages.find((m) => m.id === wanted) ?? null;
+    return [...messages, step?.message].find((m) => m?.id === wanted) ?? null;
   });
 
   function pointAt(what: Selection, inside: boolean): void {
@@ -389,7 +419,7 @@
         onmenu={openMenu}
       />
     </g>
-    <VoteArrows {cluster} {regionId} {curves} {isUp} />
+    <MessageArrows arrows={labels.arrows} {focus} />
 
     <StoreLayer
       {focus}
@@ -403,6 +433,8 @@
       {hovered}
       {hoveredMessage}
       {violatingStores}
+      facts={storeFacts}
+      changed={step?.effects.length ? step.storeId : 0}
       {owners}
       {id}
       stage={element}
@@ -418,8 +450,10 @@
       <ClientFigure
         {client}
         room={layout.client}
-        {placements}
-        hasValues={keys.length > 0}
+        curveTo={geometry.clientCurve}
+        isLastStep={step?.storeId === client.storeId && (step.input === "command" || findEffect(step, "answers") !== undefined)}
+        recedes={labels.arrows.length > 0}
+        term={findPeerOn(cluster, client.storeId, regionId)?.term ?? 0}
         pointedAt={pointsAt.some((p) => p.kind === "answer")}
         {hovered}
         onselect={onclient ?? (client.operation && !own && showsDetails ? followCommand : undefined)}
@@ -435,6 +469,9 @@
       {messages}
       {heldLayout}
       {curveOf}
+      labelOf={({ id }) => labels.ofMessages.get(id)?.set ?? travelling.get(id)}
+      {placeOf}
+      facts={messageFacts}
       {nowMicros}
       {time}
       {scale}
@@ -451,8 +488,9 @@
   </div>
   <svg viewBox="0 0 {width} {height}" class="captions">
     <Overlay {curves} {placements} edge={layout.edge} />
-    <StoreCaptions {focus} {cluster} {regionId} {layout} {width} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} {owners} countsTicks={countsTicks && voterSets.length === 0 && layout.radius >= tickCountRadiusMin} />
-    <VoterSets sets={voterSets} positions={placements} edge={layout.edge} {width} top={changedRulesHeight} />
+    <StoreCaptions {focus} {cluster} {regionId} {layout} {slideTo} {keys} {hovered} onpoint={pointAt} />
+    <LabelLayer {labels} description={lastStep} {regionId} {focus} hovered={entryOf(hoveredMessage) ?? hovered} onpoint={pointAt} />
+    <VoterSets sets={voterSets} {width} top={changedRulesHeight} />
     {#if changedRules}<text class="changed-rules" x={width / 2} y="15">{changedRules}</text>{/if}
   </svg>
 
@@ -539,7 +577,7 @@
   .corner {
     position: absolute;
     top: 0.5rem;
-    left: 0.9rem;
+    right: 0.9rem;
     max-width: calc(100% - 1.8rem);
   }
   .age {

@@ -3,9 +3,11 @@
  * even if no value on the way changes, so values that are derived from each other would make each update slower.
  */
 import type { Sides } from "../../model/state/linkState";
+import { clientCurve } from "./client/clientCurve";
+import type { Curve } from "./layout/geometry";
 import { layoutLinks, type StageLink } from "./links/linkAppearance";
 import { LinkCurves } from "./links/linkCurves";
-import { layoutStage, type Layout, type StorePlacement } from "./layout/stageLayout";
+import { layoutStage, linkGaps, type Layout, type StorePlacement } from "./layout/stageLayout";
 
 /** What the stage needs room for. It can be compared as JSON. */
 export interface StageNeeds {
@@ -36,6 +38,8 @@ export interface StageGeometry extends StageNeeds {
   readonly placements: ReadonlyMap<number, StorePlacement>;
   readonly links: readonly StageLink[];
   readonly curves: LinkCurves;
+  /** null if there is no client, or no such store. */
+  readonly clientCurve: (storeId: number) => Curve | null;
 }
 
 export function stageGeometry(needs: StageNeeds, { sizeAt, zoomMax, small, bottomHeight }: StageRoom): StageGeometry {
@@ -51,8 +55,18 @@ export function stageGeometry(needs: StageNeeds, { sizeAt, zoomMax, small, botto
     const scale = Math.min(1.5, Math.max(0.9, layout.radius / 56));
     const placements = new Map(storeIds.map((store, i) => [store, layout.placements[i]]));
     const middle = { x: width / 2, y: height / 2 };
-    const links = layoutLinks(placements, layout.edge + 3, layout.edge + 14, middle);
-    const curves = new LinkCurves(placements, links, layout.edge + 3, scale, middle);
-    return { ...needs, zoom, width, height, layout, scale, placements, links, curves };
+    const links = layoutLinks(placements, layout.edge + linkGaps.own, layout.edge + linkGaps.other, middle);
+    const curves = new LinkCurves(placements, links, layout.edge + linkGaps.own, scale, middle);
+    return { ...needs, zoom, width, height, layout, scale, placements, links, curves, clientCurve: clientCurves(layout, placements) };
   }
+}
+
+/** Each is computed on first use. */
+function clientCurves(layout: Layout, placements: StageGeometry["placements"]): StageGeometry["clientCurve"] {
+  const known = new Map<number, Curve | null>();
+  return (storeId) => {
+    const store = placements.get(storeId);
+    if (store && !known.has(storeId)) known.set(storeId, clientCurve(layout, store));
+    return known.get(storeId) ?? null;
+  };
 }

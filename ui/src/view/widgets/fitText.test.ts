@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { centerInside, fitText, wrapText } from "./fitText";
+import { fitText, wrapText } from "./fitText";
 
 test("text is cut by its width, and never within a character", () => {
   expect(["Kyoto", "Alexander", "京都京都", "😀😀😀😀", "Ko\u0308ln1"].map((text) => fitText(text, 5))).toEqual([
@@ -29,9 +29,4 @@ test("measured widths decide where text is cut and wrapped", () => {
   expect(["iiiiiiii", "WWW"].map((text) => fitText(text, 22, widthOf))).toEqual(["iiiiiiii", "WW…"]);
   expect(wrapText("iii iii WW", 22, Infinity, widthOf)).toEqual(["iii iii", "WW"]);
   expect(wrapText("WW", 5, Infinity, widthOf)).toEqual(["W", "W"]);
-});
-
-test("a centered text moves away from the edges, and is squeezed only if it is wider than the figure", () => {
-  expect([70, 195, 320].map((x) => centerInside(x, 180, 390))).toEqual([{ x: 94 }, { x: 195 }, { x: 296 }]);
-  expect(centerInside(70, 400, 390)).toMatchObject({ x: 195, textLength: 382 });
 });

@@ -49,10 +49,3 @@ export function wrapText(text: string, width: number, linesMax: number, widthOf:
 export function squeeze(width: number, room: number): { textLength?: number; lengthAdjust?: "spacingAndGlyphs" } {
   return width > room ? { textLength: room, lengthAdjust: "spacingAndGlyphs" } : {};
 }
-
-/** The attributes that put the middle of an SVG text as near to x as the edges of its figure allow. */
-export function centerInside(x: number, width: number, figureWidth: number): { x: number } & ReturnType<typeof squeeze> {
-  const margin = 4;
-  const reach = Math.min(width / 2 + margin, figureWidth / 2);
-  return { x: Math.min(Math.max(x, reach), figureWidth - reach), ...squeeze(width, figureWidth - 2 * margin) };
-}

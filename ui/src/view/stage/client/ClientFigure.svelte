@@ -9,16 +9,22 @@
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
   import { pointing } from "../../widgets/pointing";
   import { animateAlone } from "../../widgets/animateAlone";
-  import { clientCurve } from "./clientCurve";
+  import { termColour } from "../../widgets/termColour";
+  import { cardHeightMin, cardTop } from "./clientCurve";
   import { countColumns, fitText, wrapText } from "../../widgets/fitText";
   import { curvePath, pointOnCurve, type Curve } from "../layout/geometry";
-  import type { Layout, StorePlacement } from "../layout/stageLayout";
+  import type { Layout } from "../layout/stageLayout";
 
   interface Props {
     client: Client;
     room: NonNullable<Layout["client"]>;
-    placements: ReadonlyMap<number, StorePlacement>;
-    hasValues: boolean;
+    curveTo: (storeId: number) => Curve | null;
+    /** The last step was the command's arrival, or its answer. */
+    isLastStep: boolean;
+    /** Messages have arrows, which matter more than the line of an earlier answer. */
+    recedes: boolean;
+    /** The term of the store that has the command, in whose colour it travels. */
+    term: number;
     /** A lesson points at the answer. */
     pointedAt: boolean;
     hovered: Selection;
@@ -26,7 +32,7 @@
     onselect?: () => void;
     onpoint: (what: Selection, inside: boolean) => void;
   }
-  const { client, room, placements, hasValues, pointedAt, hovered, onselect, onpoint }: Props = $props();
+  const { client, room, curveTo, isLastStep, recedes, term, pointedAt, hovered, onselect, onpoint }: Props = $props();
 
   interface Line {
     readonly kind: "title" | "command" | "answer" | "note";
@@ -39,6 +45,9 @@
   const pad = 10;
   const { title, command, answer, note, tone, storeId, redirectedTo, written, read } = $derived(client);
   const gap = 8;
+  const linePixels = 17;
+  const framePixels = 19;
+  const top = $derived(cardTop(room));
   const inner = $derived(room.width - 2 * pad);
 
   /** As in the styles below. */
@@ -66,27 +75,25 @@
         ...pair(37, ["answer", "note"], answer, countColumns(answer) > 24 && tone !== "stale" ? "" : note && `· ${note}`, 12),
       ];
     }
-    let y = 5;
-    const part = (kind: Line["kind"], text: string, size: number, linesMax: number): Line[] =>
-      wrapText(text, inner, size > 14 ? 1 : linesMax, measureAs(kind, size)).map((text) => ({
-        kind,
-        text,
-        x: pad,
-        y: (y += size + 5),
-        size,
-      }));
     const answerSize = command && measureAs("answer", 17)(answer) <= inner ? 17 : 13;
-    return [
-      ...part("title", title, 14, 2),
-      ...part("command", command, 13, 3),
-      ...part("answer", answer, answerSize, 4),
-      ...part("note", note, 12.5, 3),
-    ];
+    // Each part has one line. Those that the room has beyond that go to the parts that matter most.
+    let spareLines =
+      Math.floor((room.y + room.height - top - framePixels) / linePixels) - [title, command, answer, note].filter(Boolean).length;
+    const part = (kind: Line["kind"], text: string, size: number, linesMax: number): Omit<Line, "y">[] => {
+      const texts = wrapText(text, inner, Math.min(linesMax, 1 + Math.max(0, spareLines)), measureAs(kind, size));
+      spareLines -= Math.max(0, texts.length - 1);
+      return texts.map((text) => ({ kind, text, x: pad, size }));
+    };
+    const answerLines = part("answer", answer, answerSize, 4);
+    const noteLines = part("note", note, 12.5, 3);
+    const commandLines = part("command", command, 13, 3);
+    let y = 4;
+    return [...part("title", title, 14, 2), ...commandLines, ...answerLines, ...noteLines].map((line) => ({
+      ...line,
+      y: (y += line.size + 4),
+    }));
   });
-  const height = $derived(room.beside ? lines[lines.length - 1].y + 12 : room.height);
-  const top = $derived(room.beside ? Math.max(room.y, Math.min(room.y + room.height / 2 - 50, room.y + room.height - height)) : room.y);
-
-  const curveTo = (id: number): Curve | null => clientCurve({ ...room, y: top }, placements, id, hasValues);
+  const height = $derived(room.beside ? Math.max(cardHeightMin, lines[lines.length - 1].y + 10) : room.height);
 
   const curve = $derived(curveTo(storeId));
   const redirect = $derived(curveTo(redirectedTo));
@@ -118,7 +125,12 @@
     );
 </script>
 
-<g class="client {tone}" class:pointed-at={pointedAt}>
+<g
+  class="client {tone}"
+  class:pointed-at={pointedAt}
+  class:last-step={isLastStep}
+  class:recedes={recedes && !isLastStep && !isWaiting && !pointedAt}
+>
   {#each busy as other, at (at)}<path class="line busy" d={curvePath(other)} />{/each}
   {#if redirect}
     <path class="line redirect" d={curvePath(redirect)} />
@@ -160,7 +172,14 @@
   {#key `${operationId} ${storeId} ${isWaiting}`}
     {#if storeId > 0}
       <g class="cargo" aria-hidden="true" {@attach travel}>
-        <rect x={-cargoWidth / 2} y="-10" width={cargoWidth} height="20" rx="7" />
+        <rect
+          x={-cargoWidth / 2}
+          y="-10"
+          width={cargoWidth}
+          height="20"
+          rx="4"
+          style:stroke={isWaiting && written ? termColour(term) : undefined}
+        />
         <text y="4.2" font-size="12">{cargo}</text>
       </g>
     {/if}
@@ -189,6 +208,12 @@
   }
   .head {
     fill: var(--tone);
+  }
+  .last-step [data-client-store] {
+    stroke-width: 3;
+  }
+  .recedes > :is(.line, .head) {
+    opacity: 0.25;
   }
   .line.busy {
     stroke: var(--edge);
@@ -258,7 +283,7 @@
     opacity: 0;
   }
   .cargo rect {
-    fill: var(--raised);
+    fill: var(--panel);
     stroke: var(--tone);
     stroke-width: 1.5;
   }

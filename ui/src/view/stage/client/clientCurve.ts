@@ -1,51 +1,62 @@
 /** The line between the client and a store. */
-import { overlaps, pointOnCurve, type Box, type Curve, type Point } from "../layout/geometry";
-import { linkCentreCurve, subcurve } from "../links/linkAppearance";
-import type { Layout, StorePlacement } from "../layout/stageLayout";
+import type { Box, Curve, Point } from "../layout/geometry";
+import { boxAround, clamp, crosses, distanceTo, polylineOf } from "../layout/space";
+import { textsOf, type Layout, type StorePlacement } from "../layout/stageLayout";
 
 /** How far a line may bend, as parts of its length; the straightest first. */
-const bends = [0, 0.08, -0.08, 0.16, -0.16, 0.26, -0.26, 0.36, -0.36];
-const samples = Array.from({ length: 50 }, (_, i) => (i + 1) / 50);
+const bends = [0, 0.06, 0.12, 0.2, 0.3, 0.42].flatMap((bend) => (bend === 0 ? 0 : [bend, -bend]));
+/** Every card is at least this high. */
+export const cardHeightMin = 54;
+const cornerGap = 14;
+const ringGap = 5;
+/** Crossing anything is worse than any bend. */
+const costs = { store: 3, text: 2, outside: 4, perPixel: 0.0005 };
 
-/** Of several curves from the client's edge, the one that crosses the fewest stores and their texts. null if there is no such store. */
-export function clientCurve(
-  client: NonNullable<Layout["client"]>,
-  placements: ReadonlyMap<number, StorePlacement>,
-  storeId: number,
-  hasValues: boolean,
-): Curve | null {
-  const to = placements.get(storeId);
-  if (!to) return null;
-  const textOf = ({ circle, values }: StorePlacement): Box => {
-    const y = circle.y + circle.height;
-    return { x: values.x + values.width * 0.1, y, width: values.width * 0.8, height: values.y + (hasValues ? values.height : 0) - y };
-  };
-  const all = [...placements.values()];
-  const texts = all.map(textOf);
-  const isIn = (box: Box, point: Point): boolean => overlaps(box, { ...point, width: 0, height: 0 }, 3);
-  const right = Math.max(client.x + client.width, ...all.map((p) => p.block.x + p.block.width));
-  const top = Math.min(...all.map((p) => p.block.y));
-  const costAt = (point: Point): number => {
-    if (all.some((p) => p !== to && Math.hypot(p.x - point.x, p.y - point.y) < p.circle.width / 2 + 3)) return 5;
-    return point.x < 0 || point.x > right || point.y < top || texts.some((box) => isIn(box, point)) ? 1 : 0;
-  };
+/** The top of the client's card. It stays in its place when the card grows. */
+export function cardTop({ y, height, beside }: NonNullable<Layout["client"]>): number {
+  return beside ? Math.max(y, y + height / 2 - 70) : y;
+}
 
-  const starts: Point[] = client.beside
-    ? [{ x: client.x + client.width, y: client.y + 22 }]
-    : [0, -1, 1].map((side) => ({
-        x: Math.min(Math.max(to.x + side * to.block.width * 0.7, client.x + 14), client.x + client.width - 14),
-        y: client.y,
-      }));
-  const tried = starts.flatMap((from) =>
+/** Of several curves from the client's edge, the one that crosses the fewest stores and their texts. */
+export function clientCurve({ client, placements, edge, bounds }: Layout, to: StorePlacement): Curve | null {
+  if (!client) return null;
+  const texts = placements.flatMap((placement) => textsOf(placement, placement.values.height > 0));
+  const others = placements.filter((placement) => placement !== to).flatMap((other) => coverCircle(other, edge));
+  const tried = listStarts(client, to).flatMap((from) =>
     bends.map((bend) => {
-      const around = bend * Math.hypot(to.x - from.x, to.y - from.y);
-      const whole = { ...linkCentreCurve(from, to, to.circle.width / 2 + 5, around), from };
-      // From below, it ends before the text under the circle.
-      const end = client.beside ? -1 : samples.findIndex((t) => isIn(textOf(to), pointOnCurve(whole, t)));
-      const points = (end < 0 ? samples : samples.slice(0, end)).map((t) => pointOnCurve(whole, t));
-      const crossed = points.reduce((sum, point) => sum + costAt(point), 0);
-      return { curve: end < 0 ? whole : subcurve(whole, 0, Math.max(1, end) / samples.length), cost: crossed + 8 * Math.abs(bend) };
+      const curve = bentCurve(from, to, bend, edge + ringGap);
+      const line = polylineOf(curve);
+      const crossed = (boxes: readonly Box[]): number => boxes.filter((box) => crosses(line, box)).length;
+      const outside = line.filter((point) => distanceTo(bounds, point) > 0).length;
+      const obstacles = costs.store * crossed(others) + costs.text * crossed(texts) + costs.outside * outside;
+      return { curve, cost: obstacles + Math.abs(bend) + costs.perPixel * curve.length };
     }),
   );
   return tried.reduce((best, other) => (other.cost < best.cost ? other : best)).curve;
+}
+
+/** A flat box and an upright one, which together are about a circle. */
+function coverCircle(centre: Point, radius: number): Box[] {
+  const [long, short] = [1.85 * radius, radius];
+  return [boxAround(centre, { width: long, height: short }), boxAround(centre, { width: short, height: long })];
+}
+
+function listStarts(client: NonNullable<Layout["client"]>, to: Point): Point[] {
+  const right = client.x + client.width;
+  const top = cardTop(client);
+  if (client.beside) return [cardHeightMin - 4, cornerGap].map((down) => ({ x: right, y: top + down }));
+  const xs = [to.x, to.x - 70, to.x + 70, client.x + client.width / 2];
+  return xs.map((x) => ({ x: clamp(x, client.x + cornerGap, right - cornerGap), y: top }));
+}
+
+/** It ends at a distance from a centre, and points at that. */
+function bentCurve(from: Point, centre: Point, share: number, distance: number): Curve {
+  const towards = (point: Point): Point => {
+    const part = distance / (Math.hypot(point.x - centre.x, point.y - centre.y) || 1);
+    return { x: centre.x + (point.x - centre.x) * part, y: centre.y + (point.y - centre.y) * part };
+  };
+  const near = towards(from);
+  const bend = { x: (from.x + near.x) / 2 - 2 * share * (near.y - from.y), y: (from.y + near.y) / 2 + 2 * share * (near.x - from.x) };
+  const to = towards(bend);
+  return { from, bend, to, length: Math.hypot(to.x - from.x, to.y - from.y) };
 }

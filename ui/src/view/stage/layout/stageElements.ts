@@ -1,4 +1,5 @@
 /** Finds the element that draws a selected item, to focus it or to open a menu there. */
+import { entryOf } from "../../../model/history/resolveSelection";
 import type { Selection } from "../../../model/navigation/selection";
 import type { Message } from "../../../model/state/state";
 
@@ -30,7 +31,8 @@ export function isMessageAbout(m: Message, s: Selection): boolean {
     case "link":
       return (m.from === s.a && m.to === s.b) || (m.from === s.b && m.to === s.a);
     case "entry":
-      return m.regionId === s.regionId && m.index < s.index && s.index <= m.index + m.entryTerms.length;
+      if (m.regionId !== s.regionId) return false;
+      return m.entryTerms.length > 0 ? m.index < s.index && s.index <= m.index + m.entryTerms.length : m.index === s.index && entryOf(m) !== undefined;
     default:
       return false;
   }

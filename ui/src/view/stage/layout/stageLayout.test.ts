@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { overlaps, type Box } from "./geometry";
-import { layoutStage, spread, type Layout } from "./stageLayout";
+import { spread } from "./blockLayout";
+import { layoutStage, textsOf, type Layout, type StorePlacement } from "./stageLayout";
 
 const within = (box: Box, outer: Box) =>
   box.x >= outer.x - 0.01 &&
@@ -8,15 +9,23 @@ const within = (box: Box, outer: Box) =>
   box.x + box.width <= outer.x + outer.width + 0.01 &&
   box.y + box.height <= outer.y + outer.height + 0.01;
 
+/** A store's texts, and two bars across its circle. A text may stand in the corner beside a circle. */
+const partsOf = (store: StorePlacement): Box[] => [
+  ...textsOf(store, true),
+  { ...store.circle, y: store.y, height: 0 },
+  { ...store.circle, x: store.x, width: 0 },
+];
+
 function expectApart({ placements, client, fits }: Layout, width: number, height: number, name: string) {
   expect(fits, name).toBe(true);
-  const boxes = [...placements.map((p) => p.block), ...(client ? [client] : [])];
+  const figures = [...placements.map(partsOf), client ? [client] : []];
+  const boxes = figures.flat();
   expect(
     boxes.filter((box) => !within(box, { x: 0, y: 0, width, height })),
     name,
   ).toEqual([]);
   expect(
-    boxes.filter((box) => boxes.some((other) => other !== box && overlaps(box, other))),
+    boxes.filter((box) => figures.some((parts) => !parts.includes(box) && parts.some((other) => overlaps(box, other)))),
     name,
   ).toEqual([]);
 }
@@ -66,9 +75,9 @@ describe("layoutStage", () => {
         expectApart(layout, width, height, name);
         expect(layout.boundaries, name).toHaveLength(sizes.length - 1);
         for (const [at, side] of sides.entries())
-          for (const store of side) expect(within(layout.placements[store].block, layout.cells[at]), name).toBe(true);
+          for (const store of side) expect(within(layout.placements[store].circle, layout.cells[at]), name).toBe(true);
         expect(
-          layout.boundaries.filter((line) => layout.placements.some((p) => overlaps(p.block, line))),
+          layout.boundaries.filter((line) => layout.placements.some((p) => partsOf(p).some((part) => overlaps(part, line)))),
           name,
         ).toEqual([]);
       }

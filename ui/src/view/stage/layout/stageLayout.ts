@@ -1,11 +1,12 @@
 /**
- * Where the stores and the client are, as a pure function of what is on the stage and of its size. It chooses the largest figures
- * that fit without overlap. Text is never scaled, so none is smaller than 12 px.
+ * Where the stores, their captions and values, and the client are, as a pure function of what is on the stage and of its size. Labels
+ * that come and go take the room that is left; see labels/placeLabels.ts.
  */
-import { overlaps, type Box, type Point } from "./geometry";
-
-/** full: role and term inside the circle. medium: the role below it. small: role and term below it. */
-type FigureMode = "full" | "medium" | "small";
+import { layoutBlocks } from "./blockLayout";
+import { detour, linkCurve, type Box, type Point } from "./geometry";
+import { listRings } from "./ringLayout";
+import { alignTowards, boxAround, centreOf, cheapest, crosses, polylineOf, Space, type Align, type Polyline } from "./space";
+import type { Arrangement, Figure, Room } from "./storeFigure";
 
 export interface StorePlacement {
   /** The circle's centre. */
@@ -13,330 +14,122 @@ export interface StorePlacement {
   readonly y: number;
   /** The circle with its ring and badges. */
   readonly circle: Box;
-  /** The line of text above the circle. */
-  readonly above: Box | null;
-  /** The line of text below the circle. */
+  /** The line with the role, unless that is inside the circle. */
   readonly caption: Box | null;
-  /** The lines with the store's values. */
+  /** The lines with the store's values, below the caption. */
   readonly values: Box;
-  /** Everything together. */
-  readonly block: Box;
+  readonly align: Align;
 }
 
-export interface Layout {
-  readonly mode: FigureMode;
-  /** There is little room between the figures. */
-  readonly isTight: boolean;
-  readonly radius: number;
-  /** The radius of the ring's outer edge, where messages start and end. */
-  readonly edge: number;
-  /** The size of the values' font, and the height of their lines. */
-  readonly valueSize: number;
-  readonly valueHeight: number;
+export interface Layout extends Figure, Omit<Arrangement, "figure" | "centres"> {
   readonly placements: readonly StorePlacement[];
-  /** The part of the stage that each side of a partition has. Empty if there is no partition, or no room to separate its sides. */
-  readonly cells: readonly Box[];
-  /** The lines between the sides, as boxes without width or without height. */
-  readonly boundaries: readonly Box[];
-  /** The room for the client: a column beside the stores, or a row below them. */
-  readonly client: (Box & { readonly beside: boolean }) | null;
-  /** Whether the drawing has no overlaps; false if the stage is too small for so many stores. */
-  readonly fits: boolean;
+  /** What labels must stay within. */
+  readonly bounds: Box;
+  /** Both directions of all links. */
+  readonly linkLines: readonly Polyline[];
+  /** The room for the words on a partition's boundary; null if there is none. */
+  readonly boundaryLabel: Box | null;
 }
 
-export interface LayoutOptions {
+export interface LayoutOptions extends Partial<Omit<Room, "stage">> {
   /** Space that stays free. */
   readonly bottom?: number;
   readonly top?: number;
-  /** How many lines with values are below each store. */
-  readonly valueLines?: number;
-  readonly hasClient?: boolean;
-  /** Large figures matter more than long links, as on a slide. */
-  readonly isTight?: boolean;
-  /** The sides of a partition, as indexes of stores. */
-  readonly sides?: readonly (readonly number[])[];
 }
-
-/** What all stores have in common, and the size of the block that each needs. */
-interface Figure extends Pick<Layout, "mode" | "isTight" | "radius" | "edge" | "valueSize" | "valueHeight"> {
-  readonly width: number;
-  readonly height: number;
-  readonly above: number;
-  readonly caption: number;
-  readonly valuesHeight: number;
-}
-
-const modes = {
-  full: { radii: [96, 88, 80, 72, 66, 60, 56, 53, 50], ring: 7, above: 18, caption: 0, width: 156, valueSize: 14, valueHeight: 24 },
-  tight: { radii: [56, 50, 46, 42, 39, 36], ring: 4, above: 16, caption: 0, width: 104, valueSize: 12, valueHeight: 19 },
-  medium: { radii: [44, 40, 36], ring: 7, above: 18, caption: 16, width: 128, valueSize: 13, valueHeight: 21 },
-  small: { radii: [30, 27, 24, 22, 20, 18, 16], ring: 5, above: 0, caption: 15, width: 102, valueSize: 12, valueHeight: 19 },
-} as const;
 
 const margin = 6;
-/** A ring is not worth smaller circles than these, which a finger would miss. */
-const ringRadiusMin = 22;
-const clientRowHeight = 46;
+const textGap = 3;
+/** A link that cuts the corner of a text is still better than text inside the ring. */
+const linkTolerances = [0, 8, 16];
+const boundaryLabel = { length: 132, thickness: 14 };
+/** Links begin this far outside a ring, and pass other stores at that distance. */
+export const linkGaps = { own: 3, other: 14 };
 
 export function layoutStage(count: number, width: number, height: number, options: LayoutOptions = {}): Layout {
-  const { top = margin, bottom = margin, valueLines = 0, hasClient = false, sides = [] } = options;
-  const inset = width > 600 ? 2 * margin : options.isTight && width < 330 ? 3 : margin;
-  const { area, client } = divideStage({ x: inset, y: top, width: width - 2 * inset, height: height - top - bottom }, hasClient);
-  const radiusMax = Math.max(50, 0.078 * Math.min(width, height * 1.15));
-  const figuresByMode = (options.isTight ? (["tight", "small"] as const) : (["full", "medium", "small"] as const)).map((mode) =>
-    modes[mode].radii.filter((radius) => radius <= radiusMax).map((radius) => figureOf(mode, radius, valueLines)),
-  );
-  const figures = figuresByMode.flat();
-  const layoutOf = (figure: Figure, points: readonly Point[], more: Partial<Layout> = {}): Layout => {
-    return { ...figure, placements: points.map((p) => placeBlock(p, figure)), cells: [], boundaries: [], client, fits: true, ...more };
-  };
-
-  if (sides.length > 1) {
-    const homes = spread(count, 1, 1, 2);
-    // The boundary runs towards the client, whose line then does not cross it.
-    const inColumns = client ? !client.beside : area.width > area.height;
-    for (const alike of figuresByMode) {
-      for (const direction of [inColumns, !inColumns]) {
-        for (const figure of alike) {
-          const separated = separate(sides, homes, area, figure, direction);
-          if (separated) return layoutOf(figure, separated.points, separated.division);
-        }
-      }
+  const { top = margin, bottom = margin, valueLines = 0, hasClient = false, isTight = false, sides = [] } = options;
+  const inset = width > 600 ? 2 * margin : isTight && width < 330 ? 3 : margin;
+  const stage = { x: inset, y: top, width: width - 2 * inset, height: height - top - bottom };
+  const room = { stage, valueLines, hasClient, isTight, sides };
+  const middle = { x: width / 2, y: height / 2 };
+  const rings = listRings(count, room);
+  for (const tolerance of linkTolerances) {
+    for (const ring of rings) {
+      const layout = withTextOutside(ring, stage, middle, tolerance);
+      if (layout) return layout;
     }
   }
-  // A ring of slightly smaller figures is clearer than rows, in which links have to bend.
-  const inRings = options.isTight
-    ? figuresByMode[0].map((figure) => ({ figure, among: shapes.slice(0, -2) }))
-    : figures.filter(({ radius }) => radius >= ringRadiusMin).map((figure) => ({ figure, among: roundShapes }));
-  for (const { figure, among } of [...inRings, ...figures.map((figure) => ({ figure, among: shapes }))]) {
-    const points = arrange(count, area, figure, among);
-    if (points) return layoutOf(figure, points);
+  const blocks = layoutBlocks(count, room);
+  return withTextOutside(blocks, stage, middle, 0) ?? withTextBelow(blocks, stage, middle);
+}
+
+/** Undefined if some store has no place for its text that the links leave free. */
+function withTextOutside(arrangement: Arrangement, stage: Box, middle: Point, tolerance: number): Layout | undefined {
+  const { figure, centres, client, boundaries } = arrangement;
+  const size = { width: figure.width, height: figure.caption + figure.valuesHeight };
+  if (size.height === 0) return withTextBelow(arrangement, stage, middle);
+  const linkLines = listLinkLines(arrangement, middle);
+  const space = new Space(stage, centres, figure.edge, [...boundaries, ...(client ? [client] : [])]);
+  const ringX = centres.reduce((sum, { x }) => sum + x, 0) / centres.length;
+  const texts: Box[] = [];
+  for (const centre of centres) {
+    // Beside a store, the upper half is for its labels. A store in the middle has these on its right, and the client's line on its left.
+    const isInMiddle = Math.abs(centre.x - ringX) < 1;
+    const outwards = isInMiddle ? -1 : Math.sign(centre.x - ringX);
+    const down = isInMiddle ? -figure.edge : (figure.edge + size.height) / 2;
+    const best = { x: centre.x + outwards * (figure.edge + size.width / 2), y: centre.y + down };
+    const text = cheapest(
+      space.around(centre, size, textGap),
+      (box) => Math.hypot(centreOf(box).x - best.x, centreOf(box).y - best.y),
+      (box) => space.isFree(box) && space.belongsTo(box, centre) && !linkLines.some((line) => crosses(line, box, tolerance)),
+    );
+    if (!text) return undefined;
+    space.take(text);
+    texts.push(text);
   }
-  const smallest = figures[figures.length - 1];
-  return layoutOf(smallest, pointsIn(area, count, smallest, grid(Math.ceil(Math.sqrt(count)))), { fits: false });
+  return layoutOf(arrangement, texts, stage, linkLines);
 }
 
-function figureOf(name: keyof typeof modes, radius: number, valueLines: number): Figure {
-  const { ring, above, caption, width, valueSize, valueHeight } = modes[name];
-  const [mode, isTight] = [name === "tight" ? "full" : name, name === "tight" || name === "small"] as const;
-  const edge = radius + ring;
-  const valuesHeight = valueHeight * valueLines;
-  const height = above + 2 * edge + caption + (name === "full" ? 5 : 2) + valuesHeight;
-  return { mode, isTight, radius, edge, valueSize, valueHeight, above, caption, valuesHeight, width: Math.max(2 * edge, width), height };
+function withTextBelow(arrangement: Arrangement, stage: Box, middle: Point): Layout {
+  const { width, edge, caption, valuesHeight } = arrangement.figure;
+  const texts = arrangement.centres.map(({ x, y }) => ({ x: x - width / 2, y: y + edge + 1, width, height: caption + valuesHeight }));
+  return layoutOf(arrangement, texts, stage, listLinkLines(arrangement, middle));
 }
 
-/** The client is beside the stores if that leaves them about a square, and otherwise below them. */
-function divideStage(stage: Box, hasClient: boolean): { area: Box; client: Layout["client"] } {
-  const clientWidth = stage.width > 900 ? 210 : 176;
-  const column = clientWidth + 28;
-  if (hasClient && stage.width - column < Math.max(360, 0.87 * stage.height)) {
-    const width = Math.min(stage.width, 420);
-    const client = {
-      x: stage.x + (stage.width - width) / 2,
-      y: stage.y + stage.height - clientRowHeight,
-      width,
-      height: clientRowHeight,
-      beside: false,
-    };
-    return { area: { ...stage, height: stage.height - clientRowHeight - (stage.height > 300 ? 14 : 3) }, client };
-  }
-  const taken = hasClient ? column : 0;
-  const width = Math.min(stage.width - taken, Math.max(760, 1.25 * stage.height));
-  const x = stage.x + Math.max(0, (stage.width - width) / 2 - taken);
-  return { area: { ...stage, x: x + taken, width }, client: hasClient ? { ...stage, x, width: clientWidth, beside: true } : null };
-}
-
-function placeBlock({ x, y: middle }: Point, { width, height, above, edge, caption, valuesHeight }: Figure): StorePlacement {
-  const block = { x: x - width / 2, y: middle - height / 2, width, height };
-  const y = block.y + above + edge;
-  return {
-    x,
-    y,
-    circle: { x: x - edge, y: y - edge, width: 2 * edge, height: 2 * edge },
-    above: above > 0 ? { x: x - 50, y: block.y, width: 100, height: above } : null,
-    caption: caption > 0 ? { x: x - 48, y: y + edge, width: 96, height: caption } : null,
-    values: { ...block, y: block.y + height - valuesHeight, height: valuesHeight },
-    block,
-  };
-}
-
-/** Points around the origin, at most a to the left or right and b up or down. */
-type Shape = (count: number, a: number, b: number) => readonly Point[];
-
-const ring =
-  (aspect: number, exponent: number): Shape =>
-  (count, a, b) =>
-    count > 2
-      ? spread(count, Math.min(a, Math.max(b, 60) * aspect), Math.min(b, Math.max(a, 60) * aspect), exponent)
-      : spread(count, a, b, 2);
-
-/** Full rows, and a shorter one in the middle at the end. */
-const grid =
-  (rows: number): Shape =>
-  (count, a, b) => {
-    const perRow = Math.ceil(count / rows);
-    const rowsUsed = Math.ceil(count / perRow);
-    const offset = (at: number, of: number, most: number): number => (2 * at - of + 1) / Math.max(1, most - 1);
-    return Array.from({ length: count }, (_, i) => {
-      const row = Math.floor(i / perRow);
-      return { x: a * offset(i % perRow, Math.min(perRow, count - row * perRow), perRow), y: b * offset(row, rowsUsed, rowsUsed) };
-    });
-  };
-
-const roundShapes = [ring(1.55, 2), ring(2.2, 2)];
-const shapes = [...roundShapes, ring(Infinity, 2), ring(Infinity, 3), ring(Infinity, 5), ring(Infinity, Infinity)];
-/** The stores of a side may also stand in rows. */
-const sideShapes = [...shapes, grid(2), grid(3), grid(1), grid(4)];
-
-function pointsIn(box: Box, count: number, figure: Figure, shape: Shape, reach = Infinity): readonly Point[] {
-  const half = (free: number): number => Math.min(reach, Math.max(0, free / 2));
-  const a = Math.min(half(box.width - figure.width), count > 2 ? Infinity : Math.max(figure.radius * 5, figure.width));
-  return shape(count, a, half(box.height - figure.height)).map((p) => ({
-    x: box.x + box.width / 2 + p.x,
-    y: box.y + box.height / 2 + p.y,
+function layoutOf({ figure, centres, ...rest }: Arrangement, texts: readonly Box[], bounds: Box, linkLines: readonly Polyline[]): Layout {
+  const { edge, caption, valuesHeight } = figure;
+  const placements = centres.map((centre, at) => ({
+    ...centre,
+    circle: boxAround(centre, { width: 2 * edge, height: 2 * edge }),
+    caption: caption > 0 ? { ...texts[at], height: caption } : null,
+    values: { ...texts[at], y: texts[at].y + caption, height: valuesHeight },
+    align: alignTowards(texts[at], centre),
   }));
+  const used = texts.filter(({ height }) => height > 0);
+  const space = new Space(bounds, centres, figure.radius, used);
+  const label = rest.boundaries.flatMap(listBoundaryLabels).find((box) => space.isFree(box));
+  return { ...figure, ...rest, placements, bounds, linkLines, boundaryLabel: label ?? null };
 }
 
-/** The middles of the blocks, in the first shape that has room for them; null if none has. */
-function arrange(count: number, box: Box, figure: Figure, among: readonly Shape[], reach?: number): readonly Point[] | null {
-  if (box.width < figure.width || box.height < figure.height || box.width * box.height < count * figure.width * figure.height) return null;
-  for (const shape of among) {
-    const points = pointsIn(box, count, figure, shape, reach);
-    if (hasRoom(points, figure)) return points;
-  }
-  return null;
+/** At either end of a boundary. */
+function listBoundaryLabels({ x, y, width, height }: Box): Box[] {
+  const { thickness } = boundaryLabel;
+  const length = Math.min(boundaryLabel.length, width + height);
+  if (width === 0) return [y, y + height - length].map((y) => ({ x: x - thickness / 2, y, width: thickness, height: length }));
+  return [x + width - length, x].map((x) => ({ x, y: y - thickness / 2, width: length, height: thickness }));
 }
 
-/** Reports whether no blocks overlap and every link is long enough to see a message on it. */
-function hasRoom(points: readonly Point[], { isTight, radius, width, height }: Figure): boolean {
-  const pad = isTight ? 2 : 8;
-  const distanceMin = 2 * radius + (isTight ? 34 : radius * 1.6);
-  return points.every((p, i) =>
-    points
-      .slice(i + 1)
-      .every((q) => !overlaps({ ...p, width, height }, { ...q, width, height }, pad) && Math.hypot(p.x - q.x, p.y - q.y) >= distanceMin),
+function listLinkLines({ centres, figure: { edge } }: Arrangement, middle: Point): Polyline[] {
+  return centres.flatMap((from, at) =>
+    centres.slice(at + 1).flatMap((to) => {
+      const others = centres.filter((other) => other !== from && other !== to);
+      const around = detour(from, to, others, edge + linkGaps.other, middle);
+      const start = edge + linkGaps.own;
+      return [linkCurve(from, to, start, 0, around), linkCurve(to, from, start, 0, -around)].map(polylineOf);
+    }),
   );
 }
 
-type Division = Pick<Layout, "cells" | "boundaries">;
-
-/** How much of the stage a side of so many stores gets: as a ring, as rows, or in proportion. */
-const shares: readonly ((count: number) => number)[] = [
-  (n) => (n < 3 ? 1 : n < 5 ? 2 : 3),
-  (n) => Math.ceil(n / 3),
-  (n) => Math.ceil(n / 2),
-  (n) => n,
-];
-
-/** Gives each side a part of the area. Stores stay as close as they can to their homes, the places that they have on the ring. */
-function separate(
-  sides: readonly (readonly number[])[],
-  homes: readonly Point[],
-  area: Box,
-  figure: Figure,
-  inColumns: boolean,
-): { points: Point[]; division: Division } | null {
-  const gap = figure.isTight ? 7 : 20;
-  const home = (side: readonly number[]): number => side.reduce((sum, i) => sum + (inColumns ? homes[i].x : homes[i].y), 0) / side.length;
-  const ordered = sides.toSorted((a, b) => Math.round(100 * (home(a) - home(b))) || a[0] - b[0]);
-  for (const share of shares) {
-    const { cells, boundaries } = divide(
-      area,
-      ordered.map((side) => share(side.length)),
-      inColumns,
-      gap,
-    );
-    const points: Point[] = [];
-    const fits = ordered.every((side, at) => {
-      const places = arrange(side.length, cells[at], figure, sideShapes, figure.width * 0.3 * (1 + side.length));
-      for (const [i, store] of side.entries()) if (places) points[store] = nearestOrder(places, side, homes)[i];
-      return places !== null;
-    });
-    if (fits) return { points, division: { cells: sides.map((side) => cells[ordered.indexOf(side)]), boundaries } };
-  }
-  return null;
-}
-
-/** Cuts a box in two by the shares of the sides, and each half again across its longer edge. */
-function divide(box: Box, parts: readonly number[], inColumns: boolean, gap: number): Division {
-  if (parts.length === 1) return { cells: [box], boundaries: [] };
-  const sum = (some: readonly number[]): number => some.reduce((a, b) => a + b);
-  // Thirds come before halves, so that nine sides are three by three.
-  const first = Math.max(1, Math.round(parts.length / (parts.length % 3 === 0 ? 3 : 2)));
-  const [start, size] = inColumns ? (["x", "width"] as const) : (["y", "height"] as const);
-  const length = ((box[size] - 2 * gap) * sum(parts.slice(0, first))) / sum(parts);
-  const halves = [
-    { half: { ...box, [size]: length }, parts: parts.slice(0, first) },
-    { half: { ...box, [start]: box[start] + length + 2 * gap, [size]: box[size] - length - 2 * gap }, parts: parts.slice(first) },
-  ].map(({ half, parts }) => divide(half, parts, half.width > 1.2 * half.height, gap));
-  const boundary = { ...box, [start]: box[start] + length + gap, [size]: 0 };
-  return { cells: halves.flatMap((h) => h.cells), boundaries: [boundary, ...halves.flatMap((h) => h.boundaries)] };
-}
-
-/** Turns or mirrors the places until the stores of a side are arranged most like their homes. */
-function nearestOrder(places: readonly Point[], side: readonly number[], homes: readonly Point[]): readonly Point[] {
-  const orders = [places, places.toReversed()].flatMap((all) => all.map((_, by) => [...all.slice(by), ...all.slice(0, by)]));
-  const likeness = (order: readonly Point[]): number =>
-    order.reduce((sum, p, i) => sum + p.x * homes[side[i]].x + p.y * homes[side[i]].y, 0);
-  return orders.reduce((best, order) => (likeness(order) > likeness(best) + 1 ? order : best));
-}
-
-/**
- * Points at equal distances along a superellipse, clockwise from the top; two stores are side by side. With an infinite
- * exponent, two columns with an odd store between them.
- */
-export function spread(count: number, a: number, b: number, exponent: number): readonly Point[] {
-  if (count <= 1) return count === 1 ? [{ x: 0, y: 0 }] : [];
-  if (count === 2) {
-    return [
-      { x: -a, y: 0 },
-      { x: a, y: 0 },
-    ];
-  }
-  if (exponent === Infinity) return columns(count, a, b);
-  const samples = 240;
-  const curve: Point[] = [];
-  const lengths: number[] = [0];
-  for (let i = 0; i <= samples; i++) {
-    const angle = (i / samples) * 2 * Math.PI;
-    const sine = Math.sin(angle);
-    const cosine = Math.cos(angle);
-    const point = {
-      x: a * Math.sign(sine) * Math.abs(sine) ** (2 / exponent),
-      y: -b * Math.sign(cosine) * Math.abs(cosine) ** (2 / exponent),
-    };
-    const last = curve[i - 1];
-    if (last) lengths.push(lengths[i - 1] + Math.hypot(point.x - last.x, point.y - last.y));
-    curve.push(point);
-  }
-  const points: Point[] = [];
-  const whole = lengths[samples];
-  let i = 0;
-  for (let k = 0; k < count; k++) {
-    const wanted = (whole * k) / count;
-    while (i < samples && lengths[i + 1] < wanted) i++;
-    const step = lengths[i + 1] - lengths[i];
-    const t = step > 0 ? (wanted - lengths[i]) / step : 0;
-    points.push({
-      x: curve[i].x + (curve[i + 1].x - curve[i].x) * t,
-      y: curve[i].y + (curve[i + 1].y - curve[i].y) * t,
-    });
-  }
-  // An odd number does not reach the bottom of the curve, so the drawing is stretched to stay centred.
-  const lowest = Math.max(...points.map((p) => p.y));
-  if (lowest + b <= 0) return points;
-  return points.map((p) => ({ x: p.x, y: -b + ((p.y + b) * 2 * b) / (lowest + b) }));
-}
-
-function columns(count: number, a: number, b: number): readonly Point[] {
-  const rows = Math.floor(count / 2);
-  const y = (row: number) => (rows > 1 ? -b + (2 * b * row) / (rows - 1) : 0);
-  const right = Array.from({ length: rows }, (_, row) => ({ x: a, y: y(row) }));
-  const left = Array.from({ length: rows }, (_, row) => ({ x: -a, y: y(rows - 1 - row) }));
-  if (count % 2 === 1) return [{ x: 0, y: -b }, ...right, ...left];
-  if (count === 8) {
-    const around = columns(6, a, b);
-    return [{ x: 0, y: -b }, ...around.slice(1, 4), { x: 0, y: b }, ...around.slice(4), around[0]];
-  }
-  return [left[rows - 1], ...right, ...left.slice(0, -1)];
+/** The boxes of a store's caption, and of those values that it shows. */
+export function textsOf({ caption, values }: StorePlacement, hasValues: boolean): Box[] {
+  return [...(caption ? [caption] : []), ...(hasValues ? [values] : [])];
 }

@@ -165,9 +165,10 @@
   }
   .line {
     stroke: var(--line);
-    stroke-width: 1.5;
+    stroke-width: 0.8;
   }
   .open {
+    stroke-width: 1.5;
     stroke: var(--line-strong);
   }
   .idle .line {
@@ -180,6 +181,7 @@
   }
   .line.cut {
     stroke: var(--bad);
+    stroke-width: 1.5;
     stroke-dasharray: 1.5 6;
     stroke-linecap: round;
     opacity: 0.9;

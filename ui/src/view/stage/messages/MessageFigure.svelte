@@ -1,5 +1,5 @@
 <!--
-  One message: a shape on its curve. While it moves, only transforms of HTML elements change, which browsers do without the page and
+  One message: a label or a shape on its curve. While it moves, only transforms of HTML elements change, which browsers do without the page and
   without painting anything again. A held message has two bars, a copy has a shadow behind it, and a delayed message has a clock.
 -->
 <script lang="ts">
@@ -9,8 +9,11 @@
   import type { Message } from "../../../model/state/state";
   import { HoldReason } from "../../../pb/sessionpb/v1/event_pb";
   import { animateAlone } from "../../widgets/animateAlone";
-  import { pointOnCurve, type Curve } from "../layout/geometry";
+  import LabelFigure from "../labels/LabelFigure.svelte";
+  import type { SetLabel } from "../labels/typeset";
+  import { pointOnCurve, type Curve, type Point } from "../layout/geometry";
   import { figureEvents, figureKey, type FigureHandlers } from "../layout/figureEvents";
+  import { colourOf } from "./labelledMessages";
   import { flightAt, type RunningTime } from "./messageMotion";
   import { messageShape, messageLabel, shapePath, messageProgress } from "./messageShape";
 
@@ -19,6 +22,12 @@
     curve: Curve;
     /** The position of a held message on the curve. */
     heldPosition: number | null;
+    /** Without one, it is a shape. */
+    set: SetLabel | undefined;
+    /** Where it stands, if that is not its position on the curve. */
+    place: Point | undefined;
+    /** What its label says, even if that has no room. */
+    says: string | undefined;
     nowMicros: number;
     /** While it passes by itself; otherwise null. */
     time: RunningTime | null;
@@ -29,7 +38,7 @@
     reducedMotion: boolean;
     /** Whether Tab reaches this message; arrow keys move from there. */
     tabbable: boolean;
-    /** It is no control, and has no number that could run into other text. */
+    /** It is no control. */
     passive: boolean;
     onselect: () => void;
   }
@@ -37,6 +46,9 @@
     message,
     curve,
     heldPosition,
+    set,
+    place,
+    says,
     nowMicros,
     time,
     scale,
@@ -51,26 +63,38 @@
 
   /** The curve is drawn with this many straight lines. */
   const flightSteps = 8;
+  const insetMax = 0.35;
 
   const shape = $derived(messageShape(message.type));
-  const count = $derived(shape.showsCount ? message.entryTerms.length : 0);
-  const text = $derived(count > 99 ? "99+" : String(count));
-  const size = $derived((count > 0 ? 6.5 + 3.2 * text.length : shape.size + (message.reject ? 1 : 0)) * scale);
+  const hasEntries = $derived(shape.carriesEntries && message.entryTerms.length > 0);
+  const size = $derived((shape.size + (hasEntries ? 3 : message.reject ? 1 : 0)) * scale);
   /** The radius of the area that reacts to the pointer. */
   const reach = $derived(Math.max(13, size + 4));
+  const width = $derived(set?.width ?? 2 * reach);
+  const height = $derived(Math.max(set?.height ?? 0, 2 * reach));
+  const degrees = $derived(pointOnCurve(curve, 0.5).degrees);
+  /** A label travels only as far as it stays between the stores. This is the part of the curve that it leaves out at each end. */
+  const inset = $derived.by(() => {
+    if (!set) return 0;
+    const radians = (degrees * Math.PI) / 180;
+    const along = Math.min(set.width / Math.abs(Math.cos(radians)), (2 * set.height) / Math.abs(Math.sin(radians)));
+    return Math.min(insetMax, along / 2 / curve.length);
+  });
+  const markAt = $derived(set ? `translate(${set.width / 2 - 1} ${-set.height / 2})` : `translate(${size * 0.7 + 4} ${-size * 0.7 - 4})`);
   const held = $derived(message.holdReason !== HoldReason.UNSPECIFIED);
   const label = $derived(
     joinFacts([
       messageLabel(message, messageTypeName(message.type)),
       held ? holdReasonLabel(message) : message.delayed && tc("a message", "delayed"),
       message.copyOf > 0 && t("copy of message {number}", { number: message.copyOf }),
+      says,
     ]),
   );
   const tail = $derived(shape.colour === "heartbeat" ? 16 * scale : 40 * scale);
 
   let isFirst = true;
   const flight = $derived.by(() => {
-    void curve; // On another one, the message continues from where it is now.
+    void [curve, set]; // With another one, the message continues from where it is now.
     const next = time && heldPosition === null ? flightAt(message, time, performance.now(), isFirst) : null;
     isFirst = false;
     return next;
@@ -83,7 +107,7 @@
   });
 
   function position(t: number): string {
-    const { x, y } = pointOnCurve(curve, t);
+    const { x, y } = place ?? pointOnCurve(curve, inset + t * (1 - 2 * inset));
     return `translate(${x.toFixed(2)}px, ${y.toFixed(2)}px)`;
   }
 
@@ -115,21 +139,22 @@
   class:highlighted
   class:faded
   class:selected
+  class:labelled={set}
   role={passive ? "img" : "button"}
   tabindex={passive ? undefined : tabbable ? 0 : -1}
   aria-label={label}
   aria-pressed={selected}
   aria-haspopup="menu"
   data-message-id={message.id}
-  style:width="{2 * reach}px"
-  style:height="{2 * reach}px"
-  style:margin="{-reach}px"
+  style:width="{width}px"
+  style:height="{height}px"
+  style:margin="{-height / 2}px {-width / 2}px"
   onclick={handlers.onselect}
   onkeydown={(event) => figureKey(event, handlers)}
   {@attach figureEvents(handlers)}
   {@attach travel(position)}
 >
-  {#if !reducedMotion && !held}
+  {#if !reducedMotion && !held && !set}
     <div
       class="tail"
       style:left="{reach - tail}px"
@@ -139,27 +164,32 @@
       {@attach travel(direction)}
     ><div></div></div>
   {/if}
-  <svg viewBox="{-reach} {-reach} {2 * reach} {2 * reach}">
-    {#if message.copyOf > 0}
-      <path class="shadow" d={shapePath(shape.shape, size)} transform="translate(-4.5 -4.5)" />
-    {/if}
-    <circle class="halo" r={size + 6} />
-    <path class="shape" d={shapePath(shape.shape, size)} />
-    {#if count > 0 && !passive}
-      <text class="count" y="4.3" font-size="12">{text}</text>
+  <svg viewBox="{-width / 2} {-height / 2} {width} {height}">
+    {#if set}
+      <g transform="translate({-set.width / 2} {-set.height / 2})" style:--tint="var(--{colourOf(message)})">
+        {#if message.copyOf > 0}<rect class="shadow" x="-3" y="-3" width={set.width} height={set.height} rx="11" />{/if}
+        <rect class="halo" x="-3" y="-3" width={set.width + 6} height={set.height + 6} rx="14" />
+        <LabelFigure {set} {degrees} />
+      </g>
+    {:else}
+      {#if message.copyOf > 0}
+        <path class="shadow" d={shapePath(shape.shape, size)} transform="translate(-4.5 -4.5)" />
+      {/if}
+      <circle class="halo" r={size + 6} />
+      <path class="shape" d={shapePath(shape.shape, size)} />
     {/if}
     {#if held}
-      <g transform="translate({size * 0.7 + 4} {-size * 0.7 - 4})">
+      <g transform={markAt}>
         <circle class="mark" r="6.5" />
         <path class="bars" d="M-2 -3V3M2 -3V3" />
       </g>
     {:else if message.delayed}
-      <g transform="translate({size * 0.7 + 4} {-size * 0.7 - 4})">
+      <g transform={markAt}>
         <circle class="mark dial" r="6" />
         <path class="hand" d="M0 -3.5V0H2.8" />
       </g>
     {/if}
-    {#if message.reject}
+    {#if message.reject && !set}
       <path class="rejected" d="M{-size * 0.62} {size * 0.62}L{size * 0.62} {-size * 0.62}" />
     {/if}
   </svg>
@@ -174,6 +204,9 @@
     pointer-events: auto;
     touch-action: manipulation;
     -webkit-touch-callout: none;
+  }
+  .labelled {
+    border-radius: 11px;
   }
   /* In a paused run, layers would only have to be made again after each jump. */
   :global(.playing) :is(.message, .tail) {
@@ -218,12 +251,6 @@
     stroke: var(--bad);
     stroke-width: 2.2;
     paint-order: normal;
-  }
-  .count {
-    fill: var(--on-term);
-    font-weight: 650;
-    text-anchor: middle;
-    font-variant-numeric: tabular-nums;
   }
   .rejected {
     fill: none;

@@ -8,8 +8,9 @@
   import { animateAlone } from "../../widgets/animateAlone";
   import LostMessageFigure from "./LostMessageFigure.svelte";
   import MessageFigure from "./MessageFigure.svelte";
+  import type { SetLabel } from "../labels/typeset";
   import { findEndedMessages, fadingMax, ringMillis, type DeliveredMessage } from "./endedMessages";
-  import { pointOnCurve, type Curve } from "../layout/geometry";
+  import type { Curve, Point } from "../layout/geometry";
   import type { HeldMessageLayout } from "./heldMessageLayout";
   import type { RunningTime } from "./messageMotion";
   import { messageShape } from "./messageShape";
@@ -24,6 +25,12 @@
     messages: readonly Message[];
     heldLayout: HeldMessageLayout;
     curveOf: (message: Message) => Curve;
+    /** The label of a message, if it has one. */
+    labelOf: (message: Message) => SetLabel | undefined;
+    /** Where a message stands, if a label decides that. */
+    placeOf: (message: Message) => Point | undefined;
+    /** What the labels say, by id. */
+    facts: ReadonlyMap<number, string>;
     nowMicros: number;
     time: RunningTime | null;
     scale: number;
@@ -46,6 +53,9 @@
     messages,
     heldLayout,
     curveOf,
+    labelOf,
+    placeOf,
+    facts,
     nowMicros,
     time,
     scale,
@@ -157,10 +167,6 @@
     {#each lostShown as lost (lost.seq)}
       <LostMessageFigure {lost} {scale} curve={curveOf(lost.message)} onfaded={() => (lostShown = lostShown.filter((l) => l !== lost))} />
     {/each}
-    {#each heldLayout.more as { behind, count } (behind.id)}
-      {@const spot = pointOnCurve(curveOf(behind), Math.max(0.02, (heldLayout.positions.get(behind.id) ?? 0) - 26 / Math.max(40, curveOf(behind).length)))}
-      <text x={spot.x} y={spot.y + 4.3} font-size="12">+{count}</text>
-    {/each}
   </svg>
   {#each arrivals as arrival (arrival.id)}
     {@const { x, y, size, tint } = arrival}
@@ -180,6 +186,9 @@
       {message}
       curve={curveOf(message)}
       heldPosition={heldLayout.positions.get(message.id) ?? null}
+      set={labelOf(message)}
+      place={placeOf(message)}
+      says={facts.get(message.id)}
       {nowMicros}
       {time}
       {scale}
@@ -207,14 +216,6 @@
     width: 100%;
     height: 100%;
     overflow: visible;
-  }
-  text {
-    fill: var(--muted);
-    text-anchor: middle;
-    font-variant-numeric: tabular-nums;
-    paint-order: stroke;
-    stroke: var(--bg);
-    stroke-width: 4px;
   }
 
   .ring {

@@ -6,7 +6,7 @@
   import type { Sides } from "../../../model/state/linkState";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
   import { squeeze } from "../../widgets/fitText";
-  import type { Box } from "../layout/geometry";
+  import { centreOf } from "../layout/space";
   import type { Layout, StorePlacement } from "../layout/stageLayout";
 
   interface Props {
@@ -20,30 +20,26 @@
   const { partition, placements, layout, hasWords }: Props = $props();
 
   const { sides, oneWay } = $derived(partition);
-  const pad = $derived(layout.isTight ? 1 : 6);
+  const pad = $derived(layout.isTight ? 2 : 6);
 
-  function groundOf(side: readonly number[]): Box {
-    const blocks = side.flatMap((id) => placements.get(id)?.block ?? []);
-    const [x, y] = [Math.min(...blocks.map((b) => b.x)) - pad, Math.min(...blocks.map((b) => b.y)) - pad - 2];
-    return {
-      x,
-      y,
-      width: Math.max(...blocks.map((b) => b.x + b.width)) + pad - x,
-      height: Math.max(...blocks.map((b) => b.y + b.height)) + pad + 2 - y,
-    };
+  /** The outline through the centres of a side's stores. It is drawn with a pen as wide as a store. */
+  function groundOf(side: readonly number[]): string {
+    const stores = side.flatMap((id) => placements.get(id) ?? []);
+    const mean = (axis: "x" | "y"): number => stores.reduce((sum, store) => sum + store[axis], 0) / stores.length;
+    const angleOf = ({ x, y }: StorePlacement): number => Math.atan2(y - mean("y"), x - mean("x"));
+    const corners = stores.toSorted((a, b) => angleOf(a) - angleOf(b)).map(({ x, y }) => `${x} ${y}`);
+    return `M${corners.join("L")}l0 0.1Z`;
   }
 
-  const first = $derived(layout.boundaries[0]);
+  const room = $derived(hasWords ? layout.boundaryLabel : null);
   /** The label reads upwards on a vertical boundary. */
-  const labelAt = $derived(
-    first.width === 0 ? `translate(${first.x} ${first.y + 6}) rotate(-90)` : `translate(${first.x + first.width - 6} ${first.y})`,
-  );
+  const isVertical = $derived(room !== null && room.height > room.width);
   /** Points the way that messages still pass, as seen from the label. */
   const arrow = $derived(layout.cells[0].x + layout.cells[0].y < layout.cells[1].x + layout.cells[1].y ? "↑" : "↓");
   const words = $derived(oneWay ? t("{arrow} one way only", { arrow }) : t("network partition"));
   /** Chinese is not turned. Its characters stand below each other. */
   const upright = $derived(
-    first.width === 0 && anyOf(han).test(words) ? [...words.replace("↑", "←").replace("↓", "→").replaceAll(" ", "")] : null,
+    isVertical && anyOf(han).test(words) ? [...words.replace("↑", "←").replace("↓", "→").replaceAll(" ", "")] : null,
   );
   const label = $derived(
     oneWay
@@ -53,12 +49,19 @@
 </script>
 
 <g role="img" aria-label={label}>
-  {#each sides as side (side[0])}<rect {...groundOf(side)} rx={layout.mode === "small" ? 12 : 26} />{/each}
-  {#each layout.boundaries as { x, y, width, height }, at (at)}<path d="M{x} {y}l{width} {height}" />{/each}
-  {#if upright && hasWords}
-    {#each upright as character, at (at)}<text class="upright" x={first.x} y={first.y + 17 + 14 * at}>{character}</text>{/each}
-  {:else if hasWords}
-    <text transform={labelAt} y="4" {...squeeze(canvasTheme.measure(words, 12, "bold"), first.width + first.height - 6)}>{words}</text>
+  {#each sides as side (side[0])}<path class="ground" d={groundOf(side)} stroke-width={2 * (layout.edge + pad)} />{/each}
+  {#each layout.boundaries as { x, y, width, height }, at (at)}<path class="boundary" d="M{x} {y}l{width} {height}" />{/each}
+  {#if upright && room}
+    {#each upright as character, at (at)}<text class="upright" x={centreOf(room).x} y={room.y + 13 + 14 * at}>{character}</text>{/each}
+  {:else if room}
+    {@const { x, y } = centreOf(room)}
+    <text
+      transform="translate({x} {y}) rotate({isVertical ? -90 : 0})"
+      y="4"
+      {...squeeze(canvasTheme.measure(words, 12, "bold"), Math.max(room.width, room.height))}
+    >
+      {words}
+    </text>
   {/if}
 </g>
 
@@ -66,11 +69,14 @@
   g {
     pointer-events: none;
   }
-  rect {
+  .ground {
     fill: var(--line);
+    stroke: var(--line);
+    stroke-linecap: round;
+    stroke-linejoin: round;
     opacity: 0.4;
   }
-  path {
+  .boundary {
     stroke: var(--bad);
     stroke-width: 2;
     stroke-dasharray: 8 7;
@@ -79,7 +85,7 @@
     fill: var(--bad);
     font-size: 12px;
     font-weight: 600;
-    text-anchor: end;
+    text-anchor: middle;
     paint-order: stroke;
     stroke: var(--bg);
     stroke-width: 9px;
@@ -87,7 +93,6 @@
   }
 
   .upright {
-    text-anchor: middle;
     stroke-width: 4px;
   }
 </style>

@@ -1,4 +1,4 @@
-<!-- What is inside a store's circle: its name, a leader's crown, a candidate's votes, and if there is room its role and term. -->
+<!-- What is inside a store's circle: its name, a leader's crown, and if there is room its role and term. -->
 <script lang="ts">
   import { t } from "../../../i18n";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
@@ -17,15 +17,12 @@
   const mode = $derived(layout.mode);
   const idSize = $derived(Math.min(mode === "full" ? r * 0.42 : mode === "medium" ? 17 : r >= 22 ? 15 : 13, (r * 2.6) / name.length));
   const wordSize = $derived(mode === "full" ? Math.max(12, r * 0.24) : 12);
-  // The crown and the vote marks share a place at the top of the circle.
   const crownY = $derived(mode === "full" ? -Math.max(r * 0.53, 25.5) : -r * 0.52);
   const crownSize = $derived(mode === "full" ? r * 0.17 : Math.max(5, r * 0.19));
-  /** There is a mark for each voter, and all must fit into the circle. */
-  const pipSpacing = $derived(Math.min(11, (r * 1.3) / appearance.voters));
   /** Words cannot become smaller, so they begin higher in a smaller circle. */
   const lift = $derived(mode === "full" ? Math.max(0, 50 - r) * 0.4 : 0);
   const idY = $derived(mode === "full" ? r * 0.02 - lift : mode === "medium" ? 3 : idSize * 0.36);
-  const badge = $derived(appearance.role === "leader" || appearance.isCandidate);
+  const badge = $derived(appearance.role === "leader");
 </script>
 
 {#snippet line(kind: "role-text" | "term", text: string, y: number, size: number)}
@@ -40,11 +37,6 @@
       transform="translate(0 {crownY}) scale({crownSize / 10})"
       d="M-11 7.5L-13 -5L-6 0.5L0 -8L6 0.5L13 -5L11 7.5Z"
     />
-  {/if}
-  {#if appearance.isCandidate && mode !== "small"}
-    {#each { length: appearance.voters } as _, i (i)}
-      <circle class="pip" class:got={i < appearance.votes} cx={(i - (appearance.voters - 1) / 2) * pipSpacing} cy={crownY} r={pipSpacing / 3} />
-    {/each}
   {/if}
 
   <text class="id" y={idY + (mode !== "full" || badge ? 0 : -r * 0.04)} font-size={idSize}>{name}</text>
@@ -66,15 +58,6 @@
     stroke: var(--role);
     stroke-width: 1.5;
     stroke-linejoin: round;
-  }
-  .pip {
-    fill: none;
-    stroke: var(--role);
-    stroke-width: 1.5;
-    transition: fill 200ms;
-  }
-  .pip.got {
-    fill: var(--role);
   }
   text {
     text-anchor: middle;

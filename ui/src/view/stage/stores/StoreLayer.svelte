@@ -20,7 +20,7 @@
   import type { Layout } from "../layout/stageLayout";
   import { describeStoreFaults } from "../tooltip/tooltipText";
   import DiskBadge from "./DiskBadge.svelte";
-  import { linesAbove, storeAppearance, type StoreAppearance } from "./storeAppearance";
+  import { describeConditions, storeAppearance, type StoreAppearance } from "./storeAppearance";
   import StoreBadges from "./StoreBadges.svelte";
   import StoreLabel from "./StoreLabel.svelte";
   import StoreRing from "./StoreRing.svelte";
@@ -38,6 +38,10 @@
     hovered: Selection;
     hoveredMessage: Message | null;
     violatingStores: readonly number[];
+    /** What the labels around each store say about its entries. */
+    facts: ReadonlyMap<number, string>;
+    /** The store that the last step has changed; 0 for none. */
+    changed: number;
     owners?: ReadonlyMap<number, string>;
     /** A prefix for the ids of shared gradients and patterns. */
     id: string;
@@ -63,6 +67,8 @@
     hovered,
     hoveredMessage,
     violatingStores,
+    facts,
+    changed,
     owners,
     id,
     stage,
@@ -97,7 +103,9 @@
       t("{store} on the stage", { store: storeName(store.id) }),
       appearance.roleText,
       ...(appearance.term !== null ? [t("term {term}", { term: appearance.term })] : []),
-      ...linesAbove(store, appearance, nowMicros, owners?.get(store.id)),
+      ...describeConditions(store, nowMicros, owners?.get(store.id)),
+      ...appearance.facts,
+      facts.get(store.id),
       ...describeStoreFaults(store),
       ...keys.flatMap((key) => {
         const value = peer && valueAt(peer, key);
@@ -156,6 +164,7 @@
             <circle class="ripple" {r} />
           {/if}
         {/key}
+        {#if storeId === changed}<circle class="changed" r={layout.edge + 2} />{/if}
         <circle class="pointed" r={r + 9} />
         <circle class="body" {r} />
         {#if role === "down" || store.paused}
@@ -228,6 +237,11 @@
     stroke: var(--focus);
     stroke-width: 3;
     opacity: 1;
+  }
+  .changed {
+    fill: var(--focus);
+    opacity: 0.3;
+    pointer-events: none;
   }
   .glow {
     pointer-events: none;

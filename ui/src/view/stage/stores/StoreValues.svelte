@@ -5,9 +5,10 @@
   import { isValue, valueAt } from "../../../model/state/shownKeys";
   import { noSelection, type Selection } from "../../../model/navigation/selection";
   import type { KeyRecord, Peer } from "../../../model/state/state";
-  import { columnWidth, countColumns, fitText } from "../../widgets/fitText";
+  import { columnWidth, countColumns, fitText, squeeze } from "../../widgets/fitText";
   import { pointing } from "../../widgets/pointing";
   import type { Box } from "../layout/geometry";
+  import { alignedX, type Align } from "../layout/space";
   import type { Layout } from "../layout/stageLayout";
 
   interface Props {
@@ -16,11 +17,12 @@
     isUp: boolean;
     keys: readonly KeyRecord[];
     box: Box;
+    align: Align;
     layout: Layout;
     hovered: Selection;
     onpoint: (what: Selection, inside: boolean) => void;
   }
-  const { peer, isUp, keys, box, layout, hovered, onpoint }: Props = $props();
+  const { peer, isUp, keys, box, align, layout, hovered, onpoint }: Props = $props();
 
   const pad = 3;
   const { valueSize, valueHeight } = $derived(layout);
@@ -44,7 +46,7 @@
     return {
       key: shownKey,
       value: shownValue,
-      x: box.x + box.width / 2 + ((before - own) * column) / 2 - pad,
+      x: alignedX(box, (before + own) * column + pad, align) + before * column - pad,
       width: own * column + 2 * pad,
     };
   }
@@ -59,11 +61,16 @@
   {@const value = values[at]}
   {@const y = box.y + valueHeight * (at + 0.5)}
   {@const baseline = y + valueSize * 0.35}
-  {#if value === null && isUp}
-    <text class="none" x={box.x + box.width / 2} y={baseline} font-size={valueSize}>{fitKey(key, (key) => t("no {key}", { key }))}</text>
-  {:else if value === null && isInLog(key)}
-    <text class="none" x={box.x + box.width / 2} y={baseline} font-size={valueSize}>
-      {fitKey(key, (key) => t("{key} on disk", { key }))}
+  {#if value === null && (isUp || isInLog(key))}
+    {@const text = fitKey(key, (key) => (isUp ? t("no {key}", { key }) : t("{key} not applied", { key })))}
+    <text
+      style:text-anchor={align}
+      x={alignedX(box, 0, align)}
+      y={baseline}
+      font-size={valueSize}
+      {...squeeze(countColumns(text) * column, box.width)}
+    >
+      {text}
     </text>
   {:else if value}
     {@const line = fit(key, value)}

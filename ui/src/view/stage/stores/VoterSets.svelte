@@ -1,25 +1,22 @@
-<!-- The two majorities of a change of members: a row for each above the stores, and a tag on each voter. -->
+<!-- The two majorities of a change of members: a row for each above the stores. -->
 <script lang="ts" module>
   export const voterRowHeight = 23;
 </script>
 
 <script lang="ts">
-  import { t, tc, tn } from "../../../i18n";
+  import { t, tn } from "../../../i18n";
   import { shortStoreName, storeNames } from "../../../model/words/describe";
   import { joinClauses, joinFacts, withDetail } from "../../../model/words/format";
   import type { VoterSet } from "../../../model/decisions/voterSets";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
-  import type { Point } from "../layout/geometry";
 
   interface Props {
     sets: readonly VoterSet[];
-    positions: ReadonlyMap<number, Point>;
-    edge: number;
     width: number;
     /** The room above the first row. */
     top?: number;
   }
-  const { sets, positions, edge, width, top = 0 }: Props = $props();
+  const { sets, width, top = 0 }: Props = $props();
 
   const all = $derived([...new Set(sets.flatMap((set) => set.voters))].sort((a, b) => a - b));
   const count = ({ needed }: VoterSet): string => tn(needed, "{count} needed", "{count} needed");
@@ -48,23 +45,14 @@
 {#each sets as set, row (set.half)}
   {@const y = top + 5 + voterRowHeight * (row + 0.5)}
   {@const name = nameOf(set)}
-  {@const tag = set.half === "old" ? tc("voter", "old") : tc("voter", "new")}
-  {@const tagWidth = Math.max(32, canvasTheme.measure(tag, 12, "bold") + 6)}
   {@const lacks = set.together.length < set.needed}
   <g class={set.half} role="img" aria-label={joinClauses([withDetail(name, storeNames(set.voters)), verdict(set)])}>
     <text class="name" x={left} y={y + 4}>{name}</text>
     {#each set.voters as id (id)}
-      {@const place = positions.get(id)}
       <g class:together={set.together.includes(id)} transform="translate({left + nameWidth + (all.indexOf(id) + 0.5) * step} {y})">
         <rect x={1 - step / 2} y="-9.5" width={step - 2} height="19" rx="9" />
         <text y="4.2">{shortStoreName(id)}</text>
       </g>
-      {#if place}
-        <g class="together" transform="translate({place.x + (row === 0 ? -1 : 1) * (edge * 0.8 + 9)} {place.y + edge * 0.5})">
-          <rect x={-tagWidth / 2} y="-9" width={tagWidth} height="18" rx="9" />
-          <text y="4">{tag}</text>
-        </g>
-      {/if}
     {/each}
     <text class="verdict" class:lacks x={left + nameWidth + 6 + all.length * step} y={y + 4}> {wording(set)}</text>
   </g>

@@ -23,13 +23,13 @@ test.each([
 ])("the votes of a store in role %i are counted out of all voters, not out of those that it needs", (role, count) => {
   const [store, peer] = candidate(role, [VOTER, VOTER, VOTER, VOTER, VOTER, LEARNER]);
   const appearance = storeAppearance(store, peer, 1, undefined);
-  expect(appearance).toMatchObject({ votes: 2, voters: 5, above: [`${count}, needs 3`] });
+  expect(appearance).toMatchObject({ facts: [`${count}, needs 3`] });
   expect(smallCaption(store, appearance)[0]).toBe(count);
   expect(storeLines(store, peer, 1, 0, null)).toContain(`${count}, needs 3`);
 });
 
 test("in a joint configuration, votes are counted out of all old and all new voters", () => {
   const [store, peer] = candidate(Role.CANDIDATE, [VOTER, VOTER, VOTER, INCOMING_VOTER, INCOMING_VOTER]);
-  expect(storeAppearance(store, peer, 1, undefined).above).toEqual(["2/3 old, 2/5 new"]);
+  expect(storeAppearance(store, peer, 1, undefined).facts).toEqual(["2 of 3 old and 2 of 5 new votes, needs 2 and 3"]);
   expect(storeLines(store, peer, 1, 0, null)).toContain("2 of 3 old and 2 of 5 new votes, needs 2 and 3");
 });

@@ -3,11 +3,11 @@ import { t, tc } from "../../../i18n";
 import { formatClockRate } from "../../../model/state/clock";
 import { describeClock, roleLabel, displayRoleLabel, hasKnownTerm, shortStoreName, storeName } from "../../../model/words/describe";
 import { runningTimer } from "../../../model/decisions/election";
-import { joinFacts } from "../../../model/words/format";
-import { majorities, displayRole, type DisplayRole, type Majority } from "../../../model/state/members";
+import { majorities, displayRole, type DisplayRole } from "../../../model/state/members";
 import type { Peer, SnapshotTransfer, Store, Timer } from "../../../model/state/state";
+import { describeVoteCount } from "../../../model/words/labels/countLabels";
 import { termName } from "../../widgets/termName";
-import { describeTransfer, describeVoteCount, describeVotes, formatClock } from "../tooltip/tooltipText";
+import { describeTransfer, describeVotes, formatClock } from "../tooltip/tooltipText";
 
 export interface StoreAppearance {
   readonly role: DisplayRole;
@@ -20,15 +20,12 @@ export interface StoreAppearance {
   readonly term: number | null;
   /** It is a candidate or pre-candidate. */
   readonly isCandidate: boolean;
-  /** The number of all voters, and of the votes that it has; 0 in a joint configuration. */
-  readonly voters: number;
-  readonly votes: number;
   /** A candidate's votes without how many it needs, for where room is short; otherwise, and in a joint configuration, empty. */
   readonly votesShort: string;
   /** The store that it has chosen, for as long as that matters; otherwise 0. */
   readonly votedFor: number;
-  /** The lines above the circle: votes, transfer and snapshot. */
-  readonly above: readonly string[];
+  /** For screen readers: votes, transfer and snapshot. */
+  readonly facts: readonly string[];
   /** The elapsed part of the election timer, from 0 to 1. */
   readonly timerFraction: number;
   /** The received part of a snapshot, from 0 to 1; null if none is being sent. */
@@ -55,13 +52,11 @@ export function storeAppearance(
     lines: describeMissingRole(role, regionId)?.split("\n") ?? null,
     term: peer && !peer.uninitialized && hasKnownTerm(store, peer) ? peer.term : null,
     isCandidate,
-    voters: only?.stores.length ?? 0,
-    votes: only?.got.length ?? 0,
     votesShort: isCandidate && only ? describeVoteCount(only, role === "pre-candidate") : "",
     votedFor,
-    above: [
+    facts: [
       ...(votedFor > 0 ? [t("voted {store}", { store: shortStoreName(votedFor) })] : []),
-      ...(isCandidate ? [only ? describeVotes(halves, role === "pre-candidate") : joinFacts(halves.map(describeHalf))] : []),
+      ...(isCandidate ? [describeVotes(halves, role === "pre-candidate")] : []),
       ...(peer && peer.transferTo > 0 ? [t("transfers to {store}", { store: storeName(peer.transferTo) })] : []),
       ...(snapshot ? [describeTransfer(snapshot)] : []),
     ],
@@ -70,16 +65,16 @@ export function storeAppearance(
   };
 }
 
-/** The text above the circle: a stopped process and a wrong clock come first, after the owner of the device that runs a store of a class. */
-export function linesAbove(store: Store, appearance: StoreAppearance, nowMicros: number, owner?: string): readonly string[] {
+/** What is unusual about a store, after the owner of the device that runs a store of a class. */
+export function describeConditions(store: Store, nowMicros: number, owner?: string): readonly string[] {
   const clock = describeClock(store.clock, nowMicros) ? [t("clock {deviation}", { deviation: formatClock(store.clock, nowMicros) })] : [];
-  return [...(owner ? [owner] : []), ...(store.paused ? [termName("paused")] : []), ...(store.logMissing ? [t("no log")] : store.outOfReach ? [t("out of reach")] : []), ...(store.journalMissing ? [t("no journal")] : []), ...clock, ...appearance.above];
+  return [...(owner ? [owner] : []), ...(store.paused ? [termName("paused")] : []), ...(store.logMissing ? [t("no log")] : store.outOfReach ? [t("out of reach")] : []), ...(store.journalMissing ? [t("no journal")] : []), ...clock];
 }
 
 /** A small figure has only one line. Votes take the place of its role, and a wrong clock that of its term. */
 export function smallCaption(store: Store, appearance: StoreAppearance): readonly [caption: string, detail: string] {
   const { role, roleTextShort, term, votesShort, snapshotFraction } = appearance;
-  const votes = appearance.votedFor > 0 ? appearance.above[0] : votesShort;
+  const votes = appearance.votedFor > 0 ? appearance.facts[0] : votesShort;
   const caption = votes && !store.paused ? votes : roleTextShort;
   if (snapshotFraction !== null || (role === "pre-candidate" && caption !== roleTextShort)) return [caption, ""];
   if (store.clock.ratePpm !== 1_000_000) return [caption, formatClockRate(store.clock.ratePpm)];
@@ -91,12 +86,6 @@ function describeMissingRole(role: DisplayRole, region: number): string | undefi
   if (role === "none") return t("no peer of\nregion {region}", { region });
   // Translators: Two short lines inside a store's circle.
   return role === "waiting" ? t("waits for\na snapshot") : undefined;
-}
-
-function describeHalf({ got, stores, half }: Majority): string {
-  const values = { votes: got.length, total: stores.length };
-  // Translators: The votes of the old or the new voters of a joint configuration.
-  return half === "old" ? t("{votes}/{total} old", values) : t("{votes}/{total} new", values);
 }
 
 function describeRole(store: Store, peer: Peer | undefined, role: DisplayRole, regionId: number): string {

@@ -6,6 +6,7 @@ import { peerCountdown, type PeerCountdown } from "../../../model/decisions/elec
 import { formatDecimal, formatDuration, formatSize, joinFacts } from "../../../model/words/format";
 import { isLearner, majorities, type Majority } from "../../../model/state/members";
 import type { Cluster, Message, Peer, SnapshotTransfer, Store, StoreClock } from "../../../model/state/state";
+import { describeVoteCount } from "../../../model/words/labels/countLabels";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { CrashMoment, DiskFault } from "../../../pb/sessionpb/v1/fault_pb";
 import type { Config } from "../../../pb/sessionpb/v1/run_pb";
@@ -63,14 +64,6 @@ function describeLog({ firstIndex: first, lastIndex: last, commit, applied }: Pe
   return first > 1
     ? t("log from {first} to {last}, committed {commit}, applied {applied}", { first, last, commit, applied })
     : t("log to {last}, committed {commit}, applied {applied}", { last, commit, applied });
-}
-
-/** "2 of 5 votes". Here and wherever else the page counts votes, "of" is followed by the number of all voters. */
-export function describeVoteCount({ got, stores }: Majority, pre: boolean): string {
-  const votes = got.length;
-  return pre
-    ? tn(stores.length, "{votes} of {count} pre-vote", "{votes} of {count} pre-votes", { votes })
-    : tn(stores.length, "{votes} of {count} vote", "{votes} of {count} votes", { votes });
 }
 
 /** "2 of 5 votes, needs 3", or in a joint configuration "2 of 3 old and 1 of 5 new votes, needs 2 and 3". */

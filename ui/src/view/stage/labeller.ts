@@ -1,0 +1,92 @@
+/** Decides how much the stage says at an instant, and keeps what has not changed, so that playback draws as little as possible. */
+import { isRoutine } from "../../model/decisions/routine";
+import type { History } from "../../model/history/history";
+import type { Reaction } from "../../model/history/reaction";
+import { nothingRecent, readRecent, type Recent } from "../../model/history/recent";
+import type { Message } from "../../model/state/state";
+import { joinFacts } from "../../model/words/format";
+import { labelText } from "../../model/words/labels/label";
+import { canvasTheme } from "../widgets/canvasTheme.svelte";
+import { labelFontSize } from "./labels/placeLabels";
+import type { SetLabel } from "./labels/typeset";
+import { listMessageWishes, type MessageContext } from "./messages/labelledMessages";
+import { isSlow, travellingLabels } from "./messages/travellingLabels";
+import type { StageGeometry } from "./stageGeometry";
+import { describeLastStep, placeStageLabels, type StageLabels, type Wishes } from "./stageLabels";
+import { listStoreWishes, type StoreContext } from "./stores/storeLabels";
+
+export interface Instant
+  extends
+    Omit<StoreContext, "recent" | "showsReplication" | "hasMessages" | "isSmall">,
+    Omit<MessageContext, "recent">,
+    Pick<Wishes, "hasValues" | "clientStores" | "queues"> {
+  readonly geometry: StageGeometry;
+  readonly history: History | null;
+  /** Those that are drawn. */
+  readonly messages: readonly Message[];
+  readonly shareOf: (message: Message) => number;
+  readonly playing: boolean;
+  readonly speedPpm: number;
+  /** Entries come and go too quickly to be read while it plays. */
+  readonly isFast: boolean;
+  readonly reducedMotion: boolean;
+  readonly isSampled: boolean;
+  /** A lesson's text says what the picture is about, which a heartbeat would distract from. */
+  readonly isGuided: boolean;
+}
+
+export interface Labelling {
+  readonly labels: StageLabels;
+  readonly travelling: ReadonlyMap<number, SetLabel>;
+  readonly steps: Recent["steps"];
+  /** For screen readers, whether it has room on the stage or not: the last step, and the labels of stores and of messages, by id. */
+  readonly lastStep: string;
+  readonly storeFacts: ReadonlyMap<number, string>;
+  readonly messageFacts: ReadonlyMap<number, string>;
+}
+
+const noFacts: ReadonlyMap<number, string> = new Map();
+
+export class Labeller {
+  #placed?: Pick<Labelling, "labels" | "storeFacts"> & { readonly madeOf: readonly unknown[] };
+  #travelling: Labelling["travelling"] = new Map();
+
+  label(instant: Instant): Labelling {
+    const { cluster, geometry, playing, isAsking, isSampled, hasValues, clientStores, queues } = instant;
+    const { layout, curves } = geometry;
+    const isFast = playing && (instant.isFast || Boolean(cluster.config?.workloads.length));
+    const readable = playing ? instant.messages.filter((message) => isSlow(message, instant.speedPpm)) : instant.messages;
+    const recent = isFast ? nothingRecent : recentOf(instant, readable);
+    const showsReplication = !isFast && !isAsking && !isSampled && !cluster.stores.at(0)?.inferred;
+    const wishes = listMessageWishes(readable, { ...instant, recent });
+    const hasMessages = wishes.length > 0 || recent.steps.some((step) => step.message && !isRoutineStep(step));
+    const stores = listStoreWishes({ ...instant, recent, showsReplication, hasMessages, isSmall: layout.mode === "small" });
+
+    const travels = playing && !instant.reducedMotion;
+    const lengthOf = ({ from, to }: Message): number => curves.between(from, to).length;
+    this.#travelling = travellingLabels(travels ? wishes : [], this.#travelling, labelFontSize(layout), lengthOf);
+    const messages = travels ? [] : wishes.map((wish) => ({ ...wish, share: playing ? 0.5 : instant.shareOf(wish.message) }));
+
+    // The palette changes with the language, and with that the fonts.
+    const madeOf = [geometry, canvasTheme.palette, recent.steps.at(0), JSON.stringify([stores, messages, hasValues, clientStores, queues])];
+    if (!this.#placed?.madeOf.every((part, at) => part === madeOf[at])) {
+      const labels = placeStageLabels(geometry, { stores, messages, recent, hasValues, clientStores, queues });
+      const told = stores.filter(({ kind }) => kind === "count" || kind === "entries");
+      const factsOf = (id: number): string => joinFacts(told.map(({ storeId, wordings }) => storeId === id && labelText(wordings[0])));
+      this.#placed = { madeOf, labels, storeFacts: new Map(told.map(({ storeId }) => [storeId, factsOf(storeId)])) };
+    }
+    const messageFacts = playing ? noFacts : new Map(wishes.map(({ message, wordings }) => [message.id, labelText(wordings[0])]));
+    return { ...this.#placed, travelling: this.#travelling, steps: recent.steps, lastStep: describeLastStep(recent), messageFacts };
+  }
+}
+
+const isRoutineStep = ({ message, before }: Reaction): boolean => message !== undefined && isRoutine(before, message);
+
+function recentOf({ history, cluster, regionId, playing, isAsking, isSampled, isGuided }: Instant, messages: readonly Message[]): Recent {
+  // Between sampled events, causes are not known.
+  if (isAsking || isSampled) return nothingRecent;
+  if (playing && !messages.some(({ reject, readContext }) => reject || readContext)) return nothingRecent;
+  const recent = readRecent(history, cluster, regionId);
+  const distracts = isGuided && recent.steps.some(isRoutineStep);
+  return playing || distracts ? { ...recent, steps: nothingRecent.steps } : recent;
+}

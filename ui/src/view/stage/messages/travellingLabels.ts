@@ -1,0 +1,30 @@
+/** While a run plays, a label travels with its message, and nothing is placed. */
+import type { Message } from "../../../model/state/state";
+import { HoldReason } from "../../../pb/sessionpb/v1/event_pb";
+import { typeset, type SetLabel } from "../labels/typeset";
+import type { MessageWish } from "./labelledMessages";
+
+/** Nobody can read a label that passes faster. */
+const readingMillisMin = 180;
+/** A wider label would hardly move between two stores. */
+const linkShareMax = 0.8;
+
+/** speedPpm: 0 if the speed is not known. */
+export function isSlow({ sentMicros, dueMicros, holdReason }: Message, speedPpm: number): boolean {
+  return holdReason === HoldReason.UNSPECIFIED && (dueMicros - sentMicros) * 1000 >= readingMillisMin * speedPpm;
+}
+
+/** A message keeps the label that it has in `before`, which would otherwise change on its way. Returns that map if nothing is new. */
+export function travellingLabels(
+  wishes: readonly MessageWish[],
+  before: ReadonlyMap<number, SetLabel>,
+  fontSize: number,
+  lengthOf: (message: Message) => number,
+): ReadonlyMap<number, SetLabel> {
+  if (wishes.length === before.size && wishes.every(({ message }) => before.has(message.id))) return before;
+  const labelOf = ({ message, wordings }: MessageWish): SetLabel => {
+    const sets = wordings.filter((label) => label.length === 1).map((label) => typeset(label, "message", fontSize));
+    return sets.find(({ width }) => width <= linkShareMax * lengthOf(message)) ?? sets.at(-1)!;
+  };
+  return new Map(wishes.map((wish) => [wish.message.id, before.get(wish.message.id) ?? labelOf(wish)]));
+}

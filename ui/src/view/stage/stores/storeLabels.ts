@@ -1,0 +1,127 @@
+/** What is written around the stores, besides their captions and values. */
+import { t, tc, tn } from "../../../i18n";
+import { runningTimer, shownVote } from "../../../model/decisions/election";
+import type { VoterSet } from "../../../model/decisions/voterSets";
+import { findEffect } from "../../../model/history/reaction";
+import type { Recent } from "../../../model/history/recent";
+import { findEntry, findPeer, findSnapshotTo } from "../../../model/state/regions";
+import type { Cluster, Peer, Store, Timer } from "../../../model/state/state";
+import { shortStoreName } from "../../../model/words/describe";
+import { labelLeaderCounts, labelVotes } from "../../../model/words/labels/countLabels";
+import { labelEffects } from "../../../model/words/labels/effectLabels";
+import { bareChip, entryChip, plain, type Wordings } from "../../../model/words/labels/label";
+import { fitText } from "../../widgets/fitText";
+import type { Look } from "../labels/typeset";
+import { describeTransfer } from "../tooltip/tooltipText";
+import { describeConditions, storeAppearance } from "./storeAppearance";
+
+/** In the order in which they get their room. The messages in flight come after those that are needed. */
+const kinds = {
+  note: { look: "effect", colour: "focus", isNeeded: true },
+  count: { look: "count", colour: "response", isNeeded: true },
+  votes: { look: "count", colour: "vote", isNeeded: true },
+  effect: { look: "effect", colour: "focus", isNeeded: true },
+  condition: { look: "plain", colour: "text", isNeeded: true },
+  vote: { look: "plain", colour: "vote", isNeeded: true },
+  half: { look: "plain", colour: "text", isNeeded: true },
+  "same effect": { look: "plain", colour: "focus", isNeeded: false },
+  entries: { look: "plain", colour: "muted", isNeeded: false },
+  timer: { look: "plain", colour: "muted", isNeeded: false },
+} as const;
+const order = Object.keys(kinds);
+
+export interface StoreWish {
+  readonly storeId: number;
+  readonly kind: keyof typeof kinds;
+  readonly wordings: Wordings;
+  readonly look: Look;
+  /** The name of a colour of the palette. */
+  readonly colour: string;
+  readonly isNeeded: boolean;
+}
+
+export interface StoreContext {
+  readonly cluster: Cluster;
+  readonly regionId: number;
+  readonly nowMicros: number;
+  readonly recent: Recent;
+  readonly voterSets: readonly VoterSet[];
+  readonly notes?: ReadonlyMap<number, string>;
+  readonly owners?: ReadonlyMap<number, string>;
+  readonly countsTicks: boolean;
+  /** Some messages have labels. A timer that heartbeats keep resetting would only distract from these. */
+  readonly hasMessages: boolean;
+  readonly showsReplication: boolean;
+  /** The captions of small figures have the votes and a snapshot's progress. */
+  readonly isSmall: boolean;
+}
+
+/** The shortest form of a line that a user or a clock has made long. */
+const conditionColumnsMin = 14;
+
+export function listStoreWishes(context: StoreContext): StoreWish[] {
+  const wishes = context.cluster.stores.flatMap((store) => wishesOf(store, context));
+  return wishes.sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
+}
+
+function wishesOf(store: Store, context: StoreContext): StoreWish[] {
+  const { cluster, regionId, recent, isSmall } = context;
+  const wishes: StoreWish[] = [];
+  const wish = (kind: StoreWish["kind"], wordings: Wordings): void => {
+    if (wordings.length > 0) wishes.push({ storeId: store.id, kind, wordings, ...kinds[kind] });
+  };
+  const peer = findPeer(store, regionId);
+  const snapshot = findSnapshotTo(cluster, regionId, store.id);
+  const { role, isCandidate, votedFor, roleTextShort, votesShort } = storeAppearance(
+    store,
+    peer,
+    regionId,
+    snapshot,
+    shownVote(cluster, peer),
+  );
+  const step = recent.steps.find(({ storeId }) => storeId === store.id);
+  const note = context.notes?.get(store.id);
+
+  if (note) wish("note", plain(note));
+  if (step) wish(step === recent.steps[0] ? "effect" : "same effect", labelEffects(step));
+  for (const line of describeConditions(store, context.nowMicros, context.owners?.get(store.id))) {
+    if (!isSmall || line !== roleTextShort) wish("condition", plain(line, fitText(line, conditionColumnsMin)));
+  }
+  if (snapshot && !isSmall) wish("condition", plain(describeTransfer(snapshot), roleTextShort));
+  wish("half", labelHalves(context.voterSets.filter(({ voters }) => voters.includes(store.id))));
+  if (!peer || !store.up) return wishes;
+
+  const hasJustWon = step !== undefined && findEffect(step, "wins") !== undefined && peer.votes.length > 1;
+  if (hasJustWon || (isCandidate && !(isSmall && votesShort))) wish("votes", labelVotes(peer));
+  const isVoteSaid = isSmall || (step !== undefined && findEffect(step, "votes") !== undefined);
+  if (votedFor > 0 && !isVoteSaid) wish("vote", plain(t("voted {store}", { store: shortStoreName(votedFor) })));
+  if (peer.transferTo > 0) wish("condition", plain(t("transfers to {store}", { store: shortStoreName(peer.transferTo) })));
+  if (context.showsReplication && !hasJustWon) {
+    if (role === "leader") for (const count of labelLeaderCounts(cluster, peer, recent)) wish("count", count);
+    else wish("entries", labelUncommitted(peer));
+  }
+  const timer = context.countsTicks ? runningTimer(store, regionId) : null;
+  const hearsLeader = peer.leader > 0 && peer.timer.elapsedTicks <= (cluster.config?.raft?.heartbeatTicks ?? 1);
+  if (timer && !(hearsLeader && context.hasMessages)) wish("timer", labelTimer(timer));
+  return wishes;
+}
+
+function labelHalves(sets: readonly VoterSet[]): Wordings {
+  if (sets.length === 0) return [];
+  if (sets.length > 1) return plain(t("old and new voter"), `${tc("voter", "old")}+${tc("voter", "new")}`);
+  return sets[0].half === "old" ? plain(t("old voter"), tc("voter", "old")) : plain(t("new voter"), tc("voter", "new"));
+}
+
+/** The entries that a store has, but does not know to be committed. */
+function labelUncommitted(peer: Peer): Wordings {
+  const last = peer.lastIndex > peer.commit ? findEntry(peer, peer.lastIndex) : undefined;
+  if (!last) return [];
+  const bare = bareChip(last, peer.commit + 1);
+  return bare.first === bare.last ? [[[entryChip(last)]], [[bare]]] : [[[bare]]];
+}
+
+function labelTimer({ elapsedTicks: elapsed, timeoutTicks }: Timer): Wordings {
+  // Translators: The ticks of an election timer that have passed, and after how many it fires.
+  const ticks = tn(timeoutTicks, "{elapsed} of {count} tick", "{elapsed} of {count} ticks", { elapsed });
+  return plain(t("timer: {ticks}", { ticks }), ticks);
+}

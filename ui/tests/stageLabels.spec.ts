@@ -1,0 +1,72 @@
+/** The paused stage at random instants. RAFTPLAY_SEED chooses other instants, and RAFTPLAY_ACTIONS more of them. */
+import { Dice } from "../tools/testing/dice";
+import { expect, test } from "./playground";
+import { stageProblems } from "./stageProblems";
+
+const seed = Number(process.env.RAFTPLAY_SEED ?? 1);
+const actions = Number(process.env.RAFTPLAY_ACTIONS ?? 8);
+const laptops = [
+  { width: 1366, height: 650 },
+  { width: 1440, height: 790 },
+];
+const phone = { width: 390, height: 664 };
+const values = ["1", "Lima", "WWWWWWWWWWWWWWWWWWWWWWWWWWWWWWWWWWWWWWWW", "一个很长很长很长很长很长的值"];
+
+function randomPartition(dice: Dice, names: readonly string[]): string {
+  const left = [...names];
+  const takeOne = (): string[] => left.splice(dice.below(left.length), 1);
+  const sides = Array.from({ length: dice.pick([2, 2, 3]) }, takeOne);
+  for (const name of left) dice.pick(sides).push(name);
+  return `partition ${sides.map((side) => side.join(" ")).join(" | ")}`;
+}
+
+function randomCommand(dice: Dice, names: readonly string[]): string {
+  const put = `put ${dice.pick(["city", "a-key-with-a-rather-long-name"])} ${dice.pick(values)}`;
+  const store = dice.pick(names);
+  return dice.pick([
+    put,
+    put,
+    `@${store} get city`,
+    "get city",
+    `transfer ${store}`,
+    "heal",
+    randomPartition(dice, names),
+    randomPartition(dice, names),
+  ]);
+}
+
+for (const stores of [3, 5, 9]) {
+  test(`with ${stores} stores, no text on the stage covers another or leaves it (RAFTPLAY_SEED=${seed})`, async ({ playground, page }) => {
+    const dice = new Dice(1000 * seed + stores);
+    const names = Array.from({ length: stores }, (_, at) => `S${at + 1}`);
+    const language = page.locator("select:has(option[lang=en])");
+    await playground.open();
+    await playground.openNewRun();
+    await page.getByRole("radio", { name: String(stores), exact: true }).check({ force: true });
+    await playground.button("Start paused").click();
+    await expect(playground.stores.getByRole("listitem")).toHaveCount(stores);
+    await playground.elect();
+    await playground.run("put city Kyoto", "ok");
+
+    const found: string[] = [];
+    let arrows = 0;
+    for (let action = 0; action < actions; action++) {
+      await playground.order(randomCommand(dice, names));
+      const millis = dice.pick([1, 20, 40, 60, 1500]) + dice.below(20);
+      // Each condition differs from the one before, whose pause the page still names.
+      await playground.until(`${millis}.${action % 10} ms pass`);
+      await language.selectOption(action % 2 === 0 ? "en" : "zh-CN");
+      await expect(page.locator("html")).toHaveAttribute("lang", action % 2 === 0 ? "en" : "zh-CN");
+      for (const size of [phone, dice.pick(laptops)]) {
+        await page.setViewportSize(size);
+        const problems = await page.evaluate(stageProblems, size !== phone && stores <= 5);
+        found.push(...problems.map((problem) => `action ${action} at ${size.width} px: ${problem}`));
+        if (problems.length > 0) await page.screenshot({ path: test.info().outputPath(`${action}-${size.width}.png`) });
+      }
+      arrows += await page.locator("[data-arrow]").count();
+      await language.selectOption("en");
+    }
+    expect(found).toEqual([]);
+    expect(arrows).toBeGreaterThan(actions / 2);
+  });
+}
