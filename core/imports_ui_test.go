@@ -75,7 +75,7 @@ var uiMayImport = map[string][]string{
 	"view/layout": {"i18n", "model", "pb", "view/checks", "view/classroom", "view/clients", "view/cluster", "view/export", "view/inspector",
 		"view/givenLogs", "view/keys", "view/logTable", "view/navigation", "view/newRun", "view/present", "view/recording", "view/revision", "view/rules",
 		"view/session", "view/session/commands", "view/session/extensions", "view/shell", "view/stage", "view/stageArea", "view/step",
-		"view/timeline", "view/widgets"},
+		"view/learn", "view/timeline", "view/widgets"},
 	"view/learn": {"i18n", "lesson", "model", "source", "view/compare", "view/navigation", "view/session",
 		"view/session/commands", "view/session/playback", "view/widgets"},
 	"view/live": {"i18n", "model", "pb", "source", "view/navigation", "view/past", "view/session", "view/session/commands",

@@ -209,11 +209,17 @@ export class ReactionReader {
       this.#add(change, reaction, { kind: "would vote" });
     } else if (sent.readContext) {
       this.#add(change, reaction, { kind: "confirms read" });
+    } else if (sent.type === MessageType.VOTE_RESPONSE) {
+      this.#add(change, reaction);
     }
   }
 
   /** A message that answers none. */
   #readInitiative(change: PeerChange, sent: Message): void {
+    // A candidate's requests have waited for its disk.
+    const standing =
+      sent.type === MessageType.VOTE && change.memory.reactions.findLast((of) => findEffect(of, "stands")?.term === sent.term);
+    if (standing) return this.#add(change, standing);
     const reaction = current(change);
     const { message, input, effects } = reaction;
     // A pre-candidate that times out again keeps its role and its term.

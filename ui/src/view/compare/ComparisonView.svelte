@@ -20,6 +20,7 @@
   import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import Stage from "../stage/Stage.svelte";
+  import { stepping } from "../session/stepping.svelte";
   import type { MenuItem } from "../widgets/Menu.svelte";
   import { comparison } from "./comparison.svelte";
 
@@ -62,11 +63,11 @@
         can={(capability) => !inLesson && onScreen.can(capability)}
         onaction={act}
         onchoose={(item) => onchoose(item, "other")}
-        playing={onScreen.playing}
-        speedPpm={onScreen.speedPpm}
+        playing={onScreen.playing || stepping.isMoving}
+        speedPpm={onScreen.playing ? onScreen.speedPpm : 0}
         isAsking={contributions.isAsking}
         isGuided={contributions.activity.guided}
-        isFast={onScreen.speedIndex > speedIndexDefault}
+        isFast={onScreen.speedIndex > speedIndexDefault && !stepping.isMoving}
         pointsAt={contributions.focus.pointsAt}
         named={contributions.focus.named}
         showsKeys={contributions.focus.panels?.has("keys")}

@@ -12,6 +12,7 @@
   import { onScreen } from "../session/onScreen.svelte";
   import { panels } from "../session/panels.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { stepping } from "../session/stepping.svelte";
   import { arrangement } from "../shell/arrangement.svelte";
   import { selectOnStage } from "../shell/controls.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
@@ -31,7 +32,7 @@
     sharedSelection.hovered.kind === "none" ? sharedSelection.hovered : resolveEntry(sharedSelection.hovered, onScreen.history),
   );
   const changed = $derived.by(() => {
-    if (onScreen.playing || activity.isSampled || contributions.isAsking) return undefined;
+    if (onScreen.playing || stepping.isMoving || activity.isSampled || contributions.isAsking) return undefined;
     return changedEntries(readRecent(onScreen.history, onScreen.cluster, onScreen.regionId));
   });
 

@@ -14,6 +14,7 @@
   import { speedIndexDefault } from "../session/playbackSpeeds";
   import { preferences } from "../session/preferences.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { stepping } from "../session/stepping.svelte";
   import { arrangement } from "../shell/arrangement.svelte";
   import { choose, selectOnStage } from "../shell/controls.svelte";
   import Stage from "../stage/Stage.svelte";
@@ -50,11 +51,11 @@
   bind:partitioning={dialogs.partition}
   onchoose={(item) => choose(item, "this")}
   onaction={partition}
-  playing={onScreen.playing}
-  speedPpm={onScreen.speedPpm}
+  playing={onScreen.playing || stepping.isMoving}
+  speedPpm={onScreen.playing ? onScreen.speedPpm : 0}
   isAsking={contributions.isAsking}
   isGuided={contributions.activity.guided}
-  isFast={onScreen.speedIndex > speedIndexDefault}
+  isFast={onScreen.speedIndex > speedIndexDefault && !stepping.isMoving}
   pointsAt={focus.pointsAt}
   named={focus.named}
   hidesCommits={focus.hidesCommits}
@@ -66,7 +67,7 @@
   stale={activity.stale}
   isSampled={activity.isSampled}
   trace={sharedSelection.trace}
-  countsTicks={!onScreen.playing && !activity.guided}
+  countsTicks={!onScreen.playing && !stepping.isMoving && !activity.guided}
   onclient={sendsByForm() ? () => (dialogs.send = onScreen.can(Capability.PROPOSE) ? "put" : "get") : undefined}
   showsKeys={focus.panels?.has("keys")}
   showsCommands={contributions.shows("commands")}

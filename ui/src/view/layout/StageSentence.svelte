@@ -5,6 +5,7 @@
   import { joinSentences } from "../../model/words/format";
   import { catalog } from "../../i18n";
   import { stepOutcome } from "../clients/outcomeText";
+  import LinkedSentence from "../learn/LinkedSentence.svelte";
   import { ShownMoment } from "../step/shownMoment.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { eventList } from "../session/eventList.svelte";
@@ -48,7 +49,9 @@
 </script>
 
 <div bind:clientWidth={width}></div>
-<p class:short={isShort} role={isNarrated ? "status" : undefined}>{sentence}</p>
+<p class:short={isShort} role={isNarrated ? "status" : undefined}>
+  {#if onScreen.playing && !isNarrated}{sentence}{:else}<LinkedSentence text={sentence} />{/if}
+</p>
 
 <style>
   p {

@@ -3,6 +3,7 @@
   import type { Named } from "../../lesson/lesson";
   import { nameOf } from "../../lesson/mentions";
   import { lookOf } from "../../lesson/stepFocus";
+  import { resolveEntry } from "../../model/history/resolveSelection";
   import { isSameSelection, noSelection, type Selection } from "../../model/navigation/selection";
   import { isValue } from "../../model/state/shownKeys";
   import { contributions } from "../session/contributions.svelte";
@@ -17,8 +18,10 @@
     tabindex?: number;
     /** Without the colour of a role or a term, which could answer a question. */
     neutral: boolean;
+    /** It looks like the words around it until it is highlighted. */
+    plain?: boolean;
   }
-  const { text, thing, tabindex, neutral }: Props = $props();
+  const { text, thing, tabindex, neutral, plain = false }: Props = $props();
 
   const look = $derived(lookOf(thing, onScreen.cluster, onScreen.regionId));
   const { role, term, committed } = $derived((!neutral && look) || {});
@@ -27,7 +30,8 @@
     return thing.kind === "store" ? { kind: "store", id: thing.storeId } : thing;
   });
   const highlighted = $derived.by(() => {
-    const { hovered } = sharedSelection;
+    if (sharedSelection.hovered.kind === "none") return false;
+    const hovered = resolveEntry(sharedSelection.hovered, onScreen.history);
     if (hovered.kind === "value" && thing.kind === "value") return isValue(thing.text, hovered.text);
     if (hovered.kind !== "entry" || thing.kind !== "entry") return isSameSelection(hovered, counterpart);
     return hovered.index === thing.index && (hovered.storeId === thing.storeId || hovered.storeId === 0 || thing.storeId === 0);
@@ -64,7 +68,11 @@
 {#if look}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (the focus highlights the counterpart, and a role would interrupt the sentence) -->
   <span
-    class={[thing.kind, role && `role-${role}`, { committed: committed && !contributions.focus.hidesCommits, highlighted }]}
+    class={[
+      plain ? "plain" : thing.kind,
+      role && `role-${role}`,
+      { committed: committed && !contributions.focus.hidesCommits, highlighted },
+    ]}
     style:--tint={term ? termColour(term) : undefined}
     data-mention={nameOf(thing)}
     translate={thing.kind === "entry" ? undefined : "no"}
@@ -82,6 +90,12 @@
     border-radius: 1em;
     -webkit-box-decoration-break: clone;
     box-decoration-break: clone;
+  }
+
+  .plain {
+    padding: 0;
+    border: 0;
+    border-radius: 0.2em;
   }
 
   .store {

@@ -9,6 +9,7 @@
   import type { Cluster } from "../../model/state/state";
   import { learn } from "../learn/learn.svelte";
   import LessonText from "../learn/LessonText.svelte";
+  import LinkedSentence from "../learn/LinkedSentence.svelte";
   import { liveConnection } from "../live/liveConnection.svelte";
   import SlideLogs from "../logTable/SlideLogs.svelte";
   import { router } from "../navigation/router.svelte";
@@ -177,7 +178,7 @@
 {#snippet run(title: string, other?: Cluster)}
   <section class="run" aria-label={title}>
     <h2>{title}</h2>
-    <SlideStage {other} onaction={(action) => void commands.act(action, other ? "other" : "this")} />
+    <SlideStage {other} isMoving={moments.isMoving} onaction={(action) => void commands.act(action, other ? "other" : "this")} />
     {#if contributions.shows("logs")}{@render logs(other ?? onScreen.cluster)}{/if}
   </section>
 {/snippet}
@@ -198,7 +199,9 @@
     {@attach fitFont(1.6)}
   >
     <h1>
-      {#if problem}{problem}{:else if lessonText !== null}<LessonText text={lessonText} linked onButton />{:else}{caption}{/if}
+      {#if problem}{problem}{:else if lessonText !== null}<LessonText text={lessonText} linked onButton />{:else}<LinkedSentence
+          text={caption}
+        />{/if}
     </h1>
   </div>
   <LazyComponent onlyWhenWanted wanted={presenting.showsRule} load={() => import("./SlideRule.svelte")} />
@@ -209,7 +212,7 @@
       {:else if compared}
         <div class="figure two">{@render run(compared.ownTitle)}{@render run(compared.title, compared.cluster)}</div>
       {:else}
-        <div class="figure"><SlideStage onaction={act} /><CoreProgress /></div>
+        <div class="figure"><SlideStage isMoving={moments.isMoving} onaction={act} /><CoreProgress /></div>
         {#if hasMap}<ShownMap isOnSlide />{/if}
         {#if hasLogs && (!hasMap || hasRoomForBoth)}{@render logs(onScreen.cluster)}{/if}
       {/if}

@@ -16,7 +16,8 @@
   import type { MenuItem } from "../widgets/Menu.svelte";
   import { storeMenu } from "./slideActions";
 
-  const { other, onaction }: { other?: Cluster; onaction: (action: Action) => void } = $props();
+  /** isMoving: the picture is on its way to a moment, and only pauses between the legs of that. */
+  const { other, isMoving, onaction }: { other?: Cluster; isMoving: boolean; onaction: (action: Action) => void } = $props();
 
   const { focus } = $derived(contributions);
   /** The titles of two runs say how they differ. */
@@ -45,12 +46,12 @@
   bind:partitioning={() => !other && dialogs.partition, (on) => (dialogs.partition = on)}
   onchoose={({ action, run }: MenuItem) => (action ? onaction(action) : run?.())}
   {onaction}
-  playing={onScreen.playing}
-  speedPpm={onScreen.speedPpm}
+  playing={onScreen.playing || isMoving}
+  speedPpm={onScreen.playing ? onScreen.speedPpm : 0}
   history={other ? contributions.of("compared")?.history : onScreen.history}
   isAsking={contributions.isAsking}
   isGuided={contributions.activity.guided}
-  isFast={onScreen.speedIndex > speedIndexDefault}
+  isFast={onScreen.speedIndex > speedIndexDefault && !isMoving}
   pointsAt={focus.pointsAt}
   named={focus.named}
   owners={contributions.of("owners")}

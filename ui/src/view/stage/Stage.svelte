@@ -175,9 +175,6 @@
     onSlide,
   }: Props = $props();
 
-  /** A label stays on its side of a partition by this part of its link. */
-  const boundaryShare = 0.1;
-
   const id = $props.id();
   const focus = $derived(stageFocus(pointsAt, named, trace));
 
@@ -264,8 +261,7 @@
       ...{ cluster, regionId, nowMicros, history, geometry, voterSets, notes, owners, countsTicks },
       ...{ playing, speedPpm, isFast, reducedMotion, isSampled, isAsking, isGuided },
       messages: messages.filter((m) => !heldLayout.hidden.has(m.id)),
-      // The curve of a message that a partition will lose ends at the boundary.
-      shareOf: (m) => (shareOf(m) * curveOf(m).length) / curves.between(m.from, m.to).length - (isAcross(m.from, m.to) ? boundaryShare : 0),
+      shareOf,
       queues: heldLayout.more,
       isAboutMessages: pointsAt.some(({ kind }) => kind === "messages"),
       hasValues: keys.length > 0,

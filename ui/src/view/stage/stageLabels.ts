@@ -11,7 +11,8 @@ import { labelMessage } from "../../model/words/labels/messageLabels";
 import { LossReason } from "../../pb/sessionpb/v1/event_pb";
 import { LabelPlacer, type PlacedLabel } from "./labels/placeLabels";
 import { overlaps, pointOnCurve, type Curve, type Point } from "./layout/geometry";
-import { boxAround, centreOf, cheapest, clamp } from "./layout/space";
+import { boxAround, centreOf, cheapest, clamp, distanceTo } from "./layout/space";
+import type { Layout } from "./layout/stageLayout";
 import type { HeldMessageLayout } from "./messages/heldMessageLayout";
 import { colourOf, type MessageWish } from "./messages/labelledMessages";
 import type { StageGeometry } from "./stageGeometry";
@@ -23,7 +24,8 @@ export interface Arrow {
   /** last: that of the last step. */
   readonly kind: "flying" | "last";
   readonly colour: string;
-  readonly isLost: boolean;
+  /** The part of the curve after which the message was lost; undefined if it was not. */
+  readonly lostAt?: number;
 }
 
 export interface StageLabels {
@@ -68,7 +70,8 @@ export function placeStageLabels(geometry: StageGeometry, wishes: Wishes): Stage
   const last = recent.steps.at(0);
   const lastArrow = arrows.find(({ kind }) => kind === "last");
   let step: PlacedLabel | undefined;
-  if (last && lastArrow) step = placer.onCurve(lastArrow.curve, 0.5, labelStep(last, recent), "step");
+  if (lastArrow?.lostAt) placer.keepFree(boxAround(pointOnCurve(lastArrow.curve, lastArrow.lostAt), shapeSize));
+  if (last && lastArrow) step = placer.onCurve(lastArrow.curve, (lastArrow.lostAt ?? 1) / 2, labelStep(last, recent), "step");
   else if (last?.storeId === 0 && last.effects.length > 0) step = placer.nearMiddle(labelEffects(last), "effect");
   const needed = placeStores(true);
   const ofQueues = wishes.queues.flatMap(({ behind, count }) => {
@@ -77,12 +80,9 @@ export function placeStageLabels(geometry: StageGeometry, wishes: Wishes): Stage
   });
   const ofMessages = new Map<number, PlacedLabel>();
   for (const { message, wordings, share } of wishes.messages) {
-    const placed = placer.onCurve(
-      curves.between(message.from, message.to),
-      clamp(share, message.willBeLost ? 0 : labelShares.min, labelShares.max),
-      wordings,
-      "message",
-    );
+    const curve = curves.between(message.from, message.to);
+    const reach = message.willBeLost ? (boundaryShare(curve, layout) ?? 1) : 1;
+    const placed = placer.onCurve(curve, reach * clamp(share, labelShares.min, labelShares.max), wordings, "message");
     if (placed) ofMessages.set(message.id, placed);
   }
   return { arrows, step, ofMessages, ofQueues, ofStores: [...needed, ...placeStores(false)] };
@@ -113,17 +113,31 @@ export function placeMessage({ ofMessages, step }: StageLabels, id: number, curv
 }
 
 /** At most one for each direction of a link. */
-function listArrows({ curves, placements }: StageGeometry, { recent, messages }: Wishes): Arrow[] {
+function listArrows({ curves, placements, layout }: StageGeometry, { recent, messages }: Wishes): Arrow[] {
   const arrows = new Map<Curve, Arrow>();
   const add = (kind: Arrow["kind"], { message, lost }: Pick<Reaction, "message" | "lost">): void => {
     if (!message || !placements.has(message.from) || !placements.has(message.to)) return;
     const curve = curves.between(message.from, message.to);
     if (!arrows.has(curve))
-      arrows.set(curve, { message, curve, kind, colour: lost ? "bad" : colourOf(message), isLost: lost !== undefined });
+      arrows.set(curve, { message, curve, kind, colour: lost ? "bad" : colourOf(message), lostAt: lost && lossShare(lost, curve, layout) });
   };
   for (const step of recent.steps.slice(0, 1)) add("last", step);
   for (const wish of messages) add("flying", wish);
   return [...arrows.values()].reverse();
+}
+
+/** Where a curve leaves its side of a partition; undefined if it does not. */
+function boundaryShare(curve: Curve, { cells }: Layout): number | undefined {
+  const side = cells.find((cell) => distanceTo(cell, curve.from) === 0);
+  return side && shapeShares.find((t) => distanceTo(side, pointOnCurve(curve, t)) > 0);
+}
+
+/** The parts of its link that a lost message has passed. */
+const lossShares = { atReceiver: 0.88, onTheWay: 0.7 };
+
+function lossShare({ reason }: LostMessage, curve: Curve, layout: Layout): number {
+  if (reason === LossReason.STORE_DOWN || reason === LossReason.REFUSED) return lossShares.atReceiver;
+  return (reason === LossReason.CUT ? boundaryShare(curve, layout) : undefined) ?? lossShares.onTheWay;
 }
 
 function labelStep({ message, lost, before }: Reaction, { refusals }: Recent): Wordings {

@@ -2,7 +2,7 @@
 import { fromCore, t } from "../../../i18n";
 import { EntryType } from "../../../pb/sessionpb/v1/event_pb";
 import type { CommitStatus } from "../../decisions/commit";
-import type { Entry } from "../../state/state";
+import type { Entry, Put } from "../../state/state";
 import { formatSize } from "../format";
 
 /** Events leave out the commands of entries longer than this. */
@@ -24,6 +24,9 @@ export function describeEntry({ type, description, sourceText, sizeBytes }: Entr
       return t("command of {size}", { size: formatSize(sizeBytes) });
   }
 }
+
+/** A word speaks for itself. A number would be taken for an index or a term, and an empty value for nothing. */
+export const namePut = ({ key, value }: Put): string => (/^"?\p{L}/u.test(value) ? value : `${key}=${value}`);
 
 export function describeCommitStatus(status: CommitStatus): string {
   switch (status) {

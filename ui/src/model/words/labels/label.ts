@@ -4,7 +4,7 @@ import { EntryType } from "../../../pb/sessionpb/v1/event_pb";
 import { cutText } from "../../state/bytes";
 import type { Majority } from "../../state/members";
 import type { Entry, LogPosition } from "../../state/state";
-import { describeEntry } from "../describe/entries";
+import { describeEntry, namePut } from "../describe/entries";
 
 /** One or several entries, drawn as in the log table. */
 export interface EntryChip {
@@ -66,6 +66,5 @@ function contentOf(entry: Entry): string {
   if (entry.type === EntryType.EMPTY) return tc("entry", "empty");
   if (entry.puts?.length !== 1) return describeEntry(entry);
   const [{ key, value }] = entry.puts;
-  // A number beside the index would not say what it is.
-  return /^"?\p{L}/u.test(value) ? value : `${shorten(key, contentLengthMax / 2)}=${value}`;
+  return namePut({ key: shorten(key, contentLengthMax / 2), value });
 }

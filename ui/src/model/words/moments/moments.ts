@@ -3,6 +3,7 @@
  * moment, so every page that shows that instant says the same. Later events only decide whether the moment goes on.
  */
 import type { Event } from "../../../pb/sessionpb/v1/event_pb";
+import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { joinSentences } from "../format";
 import { eventAt, firstSeq, lastSeq, stateAt, type History } from "../../history/history";
 import { eventContext, HistoryEvent, turnMicrosMax } from "../../history/historyEvent";
@@ -142,7 +143,9 @@ export class Moment {
 
   /** Takes in an event without a fact, if it completes what the store of the last fact has begun. */
   extend({ seq, timeMicros, kind, group, storeId, message }: HistoryEvent): void {
-    if (kind === "messageDelivered" || timeMicros - this.end.timeMicros > momentMicrosMax) this.#senderId = 0;
+    // A new candidate gets the last pre-votes while its requests wait for its disk.
+    const isLatePreVote = this.#phase === "campaign" && message?.type === MessageType.PRE_VOTE_RESPONSE;
+    if ((kind === "messageDelivered" && !isLatePreVote) || timeMicros - this.end.timeMicros > momentMicrosMax) this.#senderId = 0;
     if (this.#senderId === 0 || storeId !== this.#senderId) return;
     const isSameTurn = timeMicros - this.timeMicros < turnMicrosMax;
     const completesTurn = kind === "progressChanged" || kind === "writeStarted" || message?.readContext;

@@ -17,21 +17,18 @@ import {
 import { cutText, formatBytes } from "../../state/bytes";
 import { formatRequest } from "../../state/requests";
 import { describeResponse, storeName } from "../describe";
-import { describeEntry } from "../describe/entries";
+import { describeEntry, namePut } from "../describe/entries";
 import { spell } from "../describe/failedElection";
 import { runningPeers } from "../../decisions/election";
 import { formatList, joinSentences, withFullStop } from "../format";
 import { findEntry, findPeerOn } from "../../state/regions";
 import { isChanged } from "../../decisions/ruleId";
 import { findMissedWrite } from "../../state/staleRead";
-import type { Cluster, Entry, Message, Peer, Put } from "../../state/state";
+import type { Cluster, Entry, Message, Peer } from "../../state/state";
 import type { Change, Fact, FactFinder } from "./fact";
 import type { Recollection } from "./recollection";
 
 const quotedLengthMax = 32;
-
-/** A word speaks for itself. A number would be taken for an index or a term, and an empty value for nothing. */
-const namePut = ({ key, value }: Put): string => (/^"?\p{L}/u.test(value) ? value : `${key}=${value}`);
 
 /** "entry 3 (Oslo)", "entry 2 (a=1)". */
 function nameEntry(entry: Entry): string {

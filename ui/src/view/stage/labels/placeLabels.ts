@@ -54,6 +54,10 @@ export class LabelPlacer {
     this.#space = new Space(bounds, placements, edge, [...fixed, ...[...this.#texts.values()].flat()]);
   }
 
+  keepFree(box: Box): void {
+    this.#space.take(box);
+  }
+
   /** A place outside the links is best. isNeeded: the label matters more than that no arrow crosses it. */
   besideStore(store: StorePlacement, wordings: Wordings, look: Look, isNeeded: boolean): PlacedLabel | undefined {
     const { linkLines, boundaries, isTight } = this.#layout;

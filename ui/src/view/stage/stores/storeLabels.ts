@@ -117,7 +117,8 @@ function labelUncommitted(peer: Peer): Wordings {
   const last = peer.lastIndex > peer.commit ? findEntry(peer, peer.lastIndex) : undefined;
   if (!last) return [];
   const bare = bareChip(last, peer.commit + 1);
-  return bare.first === bare.last ? [[[entryChip(last)]], [[bare]]] : [[[bare]]];
+  const chip = bare.first === bare.last ? entryChip(last) : bare;
+  return [[[t("in its log:"), chip]], [[chip]], [[bare]]];
 }
 
 function labelTimer({ elapsedTicks: elapsed, timeoutTicks }: Timer): Wordings {
