@@ -126,9 +126,10 @@ async function compareInTurns(browser, program) {
   try {
     const ratios = await medians(rounds, async () => {
       const [before, now] = [await measureOnce(browser, otherPort), await measureOnce(browser, port)];
-      return { work: now.work / before.work, click: now.click / before.click };
+      return { work: now.work / before.work, frame: now.frame / before.frame, click: now.click / before.click };
     });
     printRow("playback: main-thread work, as a share of that before", ratios.work.toFixed(2), "1", ratios.work <= 1);
+    printRow("the same for a frame, p95", ratios.frame.toFixed(2), "1", ratios.frame <= 1);
     printRow("first click, as a share of the time before", ratios.click.toFixed(2), "1", ratios.click <= 1);
   } finally {
     other.kill("SIGTERM");
@@ -146,9 +147,9 @@ async function measureRulesInTurns(browser, url, program) {
 }
 
 async function measureOnce(browser, serverPort) {
-  const { workMillisPerSecond } = await playback(browser, `http://127.0.0.1:${serverPort}/`);
+  const { workMillisPerSecond, workMillisP95 } = await playback(browser, `http://127.0.0.1:${serverPort}/`);
   const { clickMillis } = await firstVisit(browser, serverPort, firstMinute);
-  return { work: workMillisPerSecond, click: clickMillis };
+  return { work: workMillisPerSecond, frame: workMillisP95, click: clickMillis };
 }
 
 printRow("page, Chromium and Node", "median", "target");

@@ -70,3 +70,26 @@ for (const stores of [3, 5, 9]) {
     expect(arrows).toBeGreaterThan(actions / 2);
   });
 }
+
+test("the last step stays, and the sentence, the stage and the log table point at each other", async ({ playground, page }) => {
+  await playground.open();
+  await playground.elect();
+  await playground.order("put city Lima");
+  const appends = playground.stage.getByRole("button", { name: /append #2 Lima$/ });
+  const highlightedCells = page.locator("td.hovered[data-entry-index='2']");
+  const entryInSentence = playground.sentence.getByText("entry 2", { exact: true });
+  await expect(appends).toHaveCount(4);
+  await appends.first().hover();
+  await expect(highlightedCells).toHaveCount(1);
+  await expect(entryInSentence).toHaveClass(/highlighted/);
+  await entryInSentence.hover();
+  await expect(page.locator(".message.highlighted")).toHaveCount(4);
+
+  await playground.button("Step").click();
+  await playground.button("Step").click();
+  await expect(playground.stage.getByRole("img", { name: "Last step: S2 to S1: has #2; S1: counts S2 for #2" })).toBeVisible();
+  await expect(page.locator("[data-store-id='1']")).toHaveAccessibleName(/#2 Lima 2 of 5 confirmed, needs 3/);
+  await expect(page.locator("td.changed")).toHaveAttribute("data-entry-store", "2");
+  await playground.sentence.getByText("S2", { exact: true }).hover();
+  await expect(page.locator("[data-store-id='2']")).toHaveClass(/highlighted/);
+});

@@ -101,7 +101,7 @@
     max-width: 7rem;
     padding: 0;
 
-    :global(:is(p, li:not(.visually-hidden))) {
+    :global(:is(p, .response:not(.visually-hidden))) {
       display: none;
     }
   }

@@ -104,7 +104,7 @@
     {#each operations as operation, at (operation.id)}
       {@const response = describeOutcome(operation)}
       {@const shown = allShown || (at === 0 && isNewestShown)}
-      <li class:visually-hidden={!shown}>
+      <li class="response" class:visually-hidden={!shown}>
         {#if !listed}
           <button class="command" type="button" title={t("Follow this command")} tabindex={shown ? 0 : -1} onclick={() => panels.inspect({ kind: "operation", id: operation.id })}><b translate="no">{formatCommand(operation)}</b></button>
         {:else}

@@ -33,7 +33,7 @@ export class StageFigure {
   readonly #animated: boolean;
   #shown = $state.raw<Shown>({ cluster: noCluster, nowMicros: 0, regionId: 1 });
 
-  /** animated: messages that were just delivered or lost fade, as on the page. */
+  /** animated: messages that were just lost fade, as on the page. */
   constructor(component: StageComponent, theme: Theme, animated = false) {
     this.#animated = animated;
     const host = this.#host;

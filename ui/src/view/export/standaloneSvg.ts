@@ -40,7 +40,7 @@ export function newElement(name: string, attributes: Readonly<Record<string, unk
   return made;
 }
 
-/** Whatever moves on the stage is an HTML element, with a figure, a border or a gradient in it. */
+/** Whatever moves on the stage is an HTML element, with a figure or a gradient in it. */
 function copyElement(element: Element): SVGElement | null {
   if (element instanceof SVGSVGElement) {
     const figure = copyFigure(element);
@@ -49,9 +49,8 @@ function copyElement(element: Element): SVGElement | null {
   }
   const style = getComputedStyle(element);
   const pixels = (value: string) => Number.parseFloat(value) || 0;
-  const [width, height, border] = [style.width, style.height, style.borderTopWidth].map(pixels);
+  const [width, height] = [style.width, style.height].map(pixels);
   const children = [...element.children].flatMap((e) => copyElement(e) ?? []);
-  if (border > 0) children.push(newElement("circle", { cx: width / 2, cy: height / 2, r: (width - border) / 2, fill: "none", stroke: style.borderTopColor, "stroke-width": border }));
   if (style.clipPath !== "none") {
     const colour = style.getPropertyValue("--tint").trim();
     const id = `fade-${colour.replace(/\W/g, "")}`;

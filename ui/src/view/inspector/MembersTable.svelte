@@ -58,7 +58,8 @@
         {@const progress = peer.progress.find((p) => p.peerId === member.peerId)}
         {@const what = memberRoleLabel(member.role)}
         {@const missing = describeMemberProblem(onScreen.cluster, peer.regionId, member.storeId)}
-        <tr>
+        {@const hasMore = leads && (member.role !== PeerRole.VOTER || missing)}
+        <tr class:has-more={hasMore}>
           <td>
             <button type="button" class="as-link" onclick={() => sharedSelection.select({ kind: "store", id: member.storeId })}>{storeName(member.storeId)}</button>
           </td>
@@ -76,7 +77,7 @@
             <td class="wait">{missing}</td>
           {/if}
         </tr>
-        {#if leads && (member.role !== PeerRole.VOTER || missing)}
+        {#if hasMore}
           <tr class="more">
             <td></td>
             <td colspan="4"><span class={member.role === PeerRole.LEARNER ? "learner" : "wait"}>{joinFacts([member.role !== PeerRole.VOTER && what, missing])}</span></td>
@@ -92,7 +93,7 @@
     margin: 0 0 0.3rem;
   }
 
-  tr:has(+ .more) td {
+  .has-more td {
     border-bottom: 0;
     padding-bottom: 0;
   }

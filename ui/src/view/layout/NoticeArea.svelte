@@ -98,12 +98,12 @@
   onfocusin={() => (focused = document.activeElement)}
 >
   {#if noticeRoom.sizeInRow !== "none"}
-    <button class="quiet" type="button" aria-label={tn(count, "Show {count} notice", "Show {count} notices")} onclick={openSheet}>
+    <button class="quiet bell" type="button" aria-label={tn(count, "Show {count} notice", "Show {count} notices")} onclick={openSheet}>
       <Bell aria-hidden="true" />{size === "bell" || count > 1 ? count : t("More")}
     </button>
   {:else if arrangement.form === "stacked"}
     <button
-      class="quiet"
+      class="quiet bell"
       type="button"
       aria-label={t("Notices")}
       aria-expanded={size === "open"}
@@ -164,7 +164,7 @@
     padding: 0;
   }
 
-  section:has(:global([role="alert"])) > button {
+  section:has(:global([role="alert"])) > .bell {
     color: var(--bad);
   }
 

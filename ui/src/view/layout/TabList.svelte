@@ -63,6 +63,7 @@
     {@const { count = 0, words } = counts[item] ?? {}}
     {@const controlled = item === "logs" ? "logs-pane" : "tab-content"}
     <button
+      class="tab"
       id="tab-{item}"
       type="button"
       role="tab"
@@ -135,7 +136,7 @@
       letter-spacing: -0.03em;
     }
 
-    div:has(> :nth-child(9)) > button {
+    div:has(> :nth-child(9)) > .tab {
       flex-basis: 20%;
     }
   }

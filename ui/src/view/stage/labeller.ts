@@ -17,7 +17,7 @@ import { listStoreWishes, type StoreContext } from "./stores/storeLabels";
 
 export interface Instant
   extends
-    Omit<StoreContext, "recent" | "showsReplication" | "hasMessages" | "isSmall">,
+    Omit<StoreContext, "recent" | "showsReplication" | "hasMessages" | "isSmall" | "isTight">,
     Omit<MessageContext, "recent">,
     Pick<Wishes, "hasValues" | "clientStores" | "queues"> {
   readonly geometry: StageGeometry;
@@ -45,6 +45,8 @@ export interface Labelling {
   readonly messageFacts: ReadonlyMap<number, string>;
 }
 
+/** More labels of messages would fill the ring of a phone or a slide. */
+const tightLabelsMax = 4;
 const noFacts: ReadonlyMap<number, string> = new Map();
 
 export class Labeller {
@@ -54,13 +56,14 @@ export class Labeller {
   label(instant: Instant): Labelling {
     const { cluster, geometry, playing, isAsking, isSampled, hasValues, clientStores, queues } = instant;
     const { layout, curves } = geometry;
+    const { isTight } = layout;
     const isFast = playing && (instant.isFast || Boolean(cluster.config?.workloads.length));
     const readable = playing ? instant.messages.filter((message) => isSlow(message, instant.speedPpm)) : instant.messages;
     const recent = isFast ? nothingRecent : recentOf(instant, readable);
     const showsReplication = !isFast && !isAsking && !isSampled && !cluster.stores.at(0)?.inferred;
-    const wishes = listMessageWishes(readable, { ...instant, recent });
+    const wishes = listMessageWishes(readable, { ...instant, recent }).slice(0, isTight ? tightLabelsMax : undefined);
     const hasMessages = wishes.length > 0 || recent.steps.some((step) => step.message && !isRoutineStep(step));
-    const stores = listStoreWishes({ ...instant, recent, showsReplication, hasMessages, isSmall: layout.mode === "small" });
+    const stores = listStoreWishes({ ...instant, recent, showsReplication, hasMessages, isTight, isSmall: layout.mode === "small" });
 
     const travels = playing && !instant.reducedMotion;
     const lengthOf = ({ from, to }: Message): number => curves.between(from, to).length;

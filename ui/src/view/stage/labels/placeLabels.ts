@@ -58,7 +58,7 @@ export class LabelPlacer {
     this.#space.take(box);
   }
 
-  /** A place outside the links is best. isNeeded: the label matters more than that no arrow crosses it. */
+  /** A place outside the links. isNeeded: otherwise it may cover idle links, and on a tight stage even arrows. */
   besideStore(store: StorePlacement, wordings: Wordings, look: Look, isNeeded: boolean): PlacedLabel | undefined {
     const { linkLines, boundaries, isTight } = this.#layout;
     const arrows = [...this.#arrows.values()];
@@ -67,8 +67,8 @@ export class LabelPlacer {
     // Wordings with the same words differ only in their shape, and compete for the best place.
     const texts = new Set(sets.map(({ label }) => labelText(label)));
     const groups = [...texts].map((text) => sets.filter(({ label }) => labelText(label) === text));
-    const attempts = groups.flatMap((alike) => [outside, arrows].map((lines) => ({ alike, lines })));
-    if (isNeeded && isTight) attempts.push(...groups.map((alike) => ({ alike, lines: [] })));
+    const avoided = isNeeded ? [outside, arrows, ...(isTight ? [[]] : [])] : [outside];
+    const attempts = avoided.flatMap((lines) => groups.map((alike) => ({ alike, lines })));
     for (const { alike, lines } of attempts) {
       const isClear = (box: Box): boolean =>
         !boundaries.some((line) => overlaps(line, spanOf(box, store))) && !lines.some((line) => crosses(line, box));

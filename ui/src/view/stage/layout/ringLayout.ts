@@ -10,9 +10,13 @@ const clientCorner = { width: 196, height: 124 };
 /** The room to the left and right of the ring: for a leader's count, and less and less of it. */
 const sideRooms = [185, 160, 108, 60, 30, 0];
 /** In a flatter ring, the links of a store would run along each other. */
-const aspectMax = 2;
+const aspectMax = { wide: 2, narrow: 3.6 };
+/** A high stage has room above the ring, for the labels of the first store. */
+const headroom = { fromHeight: 340, share: 1 / 6, max: 30 };
+const lineHeight = 18;
+const textGap = 4;
 /** A narrow stage needs its width for the labels of messages. */
-const narrowAspectMin = 1.4;
+const narrowWidthMin = 300;
 /** The shortest link has room for a label if possible, and otherwise for a shape. */
 const linkLengthsMin = [100, 60, 36];
 /** The smallest circle with room for the role and the term, and the largest that is of any use. */
@@ -33,6 +37,7 @@ const wideBase: RingShape = { taper: 0.75, sag: 1 };
 const narrowShapes: readonly RingShape[] = [
   { taper: 1, sag: 0.75 },
   { taper: 2.2, sag: 0.75 },
+  { taper: 2.2, sag: 1.6 },
 ];
 
 export function listRings(count: number, room: Room): Arrangement[] {
@@ -71,14 +76,16 @@ function listFigures({ stage, valueLines, isTight }: Room, isWide: boolean): Fig
 
 /** The boxes that the centres of the stores could span. */
 function* listRingBoxes(area: Box, { edge, caption, valuesHeight }: Figure, isWide: boolean): Generator<Box> {
-  // The first store has its text beside it, above its links.
-  const top = isWide ? clamp((area.height - 340) / 6, 0, 30) : 0;
-  for (const side of sideRooms) {
-    for (const bottom of [0, Math.max(caption + valuesHeight, 18) + 4]) {
+  const text = Math.max(caption + valuesHeight, lineHeight) + textGap;
+  // The first store has its text beside it, above its links. Where there is no room for that, it is above the store.
+  const tops = isWide ? [clamp((area.height - headroom.fromHeight) * headroom.share, 0, headroom.max), text] : [0, text];
+  const margins = tops.flatMap((top) => [0, text].map((bottom) => ({ top, bottom })));
+  for (const { top, bottom } of margins) {
+    for (const side of sideRooms) {
       const heightMax = area.height - 2 * edge - top - bottom;
-      const width = Math.min(area.width - 2 * (edge + side), aspectMax * heightMax);
+      const width = Math.min(area.width - 2 * (edge + side), (isWide ? aspectMax.wide : aspectMax.narrow) * heightMax);
       const height = Math.min(heightMax, width);
-      const isNeedlesslyNarrow = width < (isWide ? 1 : narrowAspectMin) * heightMax && side > 0;
+      const isNeedlesslyNarrow = width < (isWide ? heightMax : narrowWidthMin) && side > 0;
       if (height <= 0 || isNeedlesslyNarrow) continue;
       yield { x: area.x + (area.width - width) / 2, y: area.y + edge + top + (heightMax - height) / 2, width, height };
     }

@@ -62,7 +62,7 @@
   }: Props = $props();
 
   /** The curve is drawn with this many straight lines. */
-  const flightSteps = 8;
+  const flightSteps = 5;
   const insetMax = 0.35;
 
   const shape = $derived(messageShape(message.type));
@@ -81,6 +81,7 @@
     return Math.min(insetMax, along / 2 / curve.length);
   });
   const markAt = $derived(set ? `translate(${set.width / 2 - 1} ${-set.height / 2})` : `translate(${size * 0.7 + 4} ${-size * 0.7 - 4})`);
+  const hasHalo = $derived(highlighted || selected || tabbable);
   const held = $derived(message.holdReason !== HoldReason.UNSPECIFIED);
   const label = $derived(
     joinFacts([
@@ -116,18 +117,16 @@
     return `rotate(${pointOnCurve(curve, t).degrees.toFixed(0)}deg) scaleX(${grown.toFixed(2)})`;
   }
 
-  /** Transforms an element as on a point of the curve, and from there on to the end of the flight. */
-  function travel(transformAt: (t: number) => string) {
-    return (element: HTMLElement) => {
-      if (!flight) {
-        element.style.transform = transformAt(at);
-        return;
-      }
-      const { from, to, durationMillis } = flight;
-      const keyframes = Array.from({ length: flightSteps + 1 }, (_, i) => ({ transform: transformAt(from + ((to - from) * i) / flightSteps) }));
-      const animation = animateAlone(element, keyframes, durationMillis);
-      return () => animation?.cancel();
-    };
+  /** Puts the element on its point of the curve, and moves it from there to the end of the flight. */
+  function travel(element: HTMLElement): (() => void) | undefined {
+    if (!flight) {
+      element.style.transform = position(at);
+      return undefined;
+    }
+    const { from, to, durationMillis } = flight;
+    const keyframes = Array.from({ length: flightSteps + 1 }, (_, i) => ({ transform: position(from + ((to - from) * i) / flightSteps) }));
+    const animation = animateAlone(element, keyframes, durationMillis);
+    return () => animation?.cancel();
   }
 </script>
 
@@ -152,30 +151,31 @@
   onclick={handlers.onselect}
   onkeydown={(event) => figureKey(event, handlers)}
   {@attach figureEvents(handlers)}
-  {@attach travel(position)}
+  {@attach travel}
 >
-  {#if !reducedMotion && !held && !set}
+  <!-- A shape that stands still needs a tail to show its direction. -->
+  {#if !reducedMotion && !held && !set && !time}
     <div
       class="tail"
       style:left="{reach - tail}px"
       style:top="{reach - size * 0.8}px"
       style:width="{tail}px"
       style:height="{size * 1.6}px"
-      {@attach travel(direction)}
+      style:transform={direction(at)}
     ><div></div></div>
   {/if}
   <svg viewBox="{-width / 2} {-height / 2} {width} {height}">
     {#if set}
       <g transform="translate({-set.width / 2} {-set.height / 2})" style:--tint="var(--{colourOf(message)})">
         {#if message.copyOf > 0}<rect class="shadow" x="-3" y="-3" width={set.width} height={set.height} rx="11" />{/if}
-        <rect class="halo" x="-3" y="-3" width={set.width + 6} height={set.height + 6} rx="14" />
+        {#if hasHalo}<rect class="halo" x="-3" y="-3" width={set.width + 6} height={set.height + 6} rx="14" />{/if}
         <LabelFigure {set} {degrees} />
       </g>
     {:else}
       {#if message.copyOf > 0}
         <path class="shadow" d={shapePath(shape.shape, size)} transform="translate(-4.5 -4.5)" />
       {/if}
-      <circle class="halo" r={size + 6} />
+      {#if hasHalo}<circle class="halo" r={size + 6} />{/if}
       <path class="shape" d={shapePath(shape.shape, size)} />
     {/if}
     {#if held}
@@ -209,7 +209,7 @@
     border-radius: 11px;
   }
   /* In a paused run, layers would only have to be made again after each jump. */
-  :global(.playing) :is(.message, .tail) {
+  :global(.playing) .message {
     will-change: transform;
   }
   svg {

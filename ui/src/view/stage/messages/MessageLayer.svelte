@@ -1,19 +1,17 @@
-<!-- The messages between stores: those in flight, those held, and briefly those just delivered or lost. -->
+<!-- The messages between stores: those in flight, those held, and briefly those just lost. -->
 <script lang="ts">
   import { untrack } from "svelte";
   import { t } from "../../../i18n";
   import { messageTypeName, storeName } from "../../../model/words/describe";
   import type { Selection } from "../../../model/navigation/selection";
   import type { Cluster, LostMessage, Message } from "../../../model/state/state";
-  import { animateAlone } from "../../widgets/animateAlone";
   import LostMessageFigure from "./LostMessageFigure.svelte";
   import MessageFigure from "./MessageFigure.svelte";
   import type { SetLabel } from "../labels/typeset";
-  import { findEndedMessages, fadingMax, ringMillis, type DeliveredMessage } from "./endedMessages";
+  import { findEndedMessages, fadingMax } from "./endedMessages";
   import type { Curve, Point } from "../layout/geometry";
   import type { HeldMessageLayout } from "./heldMessageLayout";
   import type { RunningTime } from "./messageMotion";
-  import { messageShape } from "./messageShape";
   import { isMessageAbout, findElement, neighbour } from "../layout/stageElements";
   import type { StageFocus } from "../layout/stageFocus";
 
@@ -73,21 +71,17 @@
   const isShown = (m: Message) => m.regionId === regionId || m.regionId === 0;
   const shown = $derived(heldLayout.hidden.size > 0 ? messages.filter((m) => !heldLayout.hidden.has(m.id)) : messages);
 
-  // Lost and delivered messages stay visible briefly, in wall time. After a jump in time, only those lost at that moment
-  // do.
+  // Lost messages stay visible briefly, in wall time. After a jump in time, only those lost at that moment do.
   let lostShown = $state.raw<readonly LostMessage[]>([]);
-  let arrivals = $state.raw<readonly DeliveredMessage[]>([]);
   let before: Cluster | null = null;
   $effect.pre(() => {
     const now = cluster;
     untrack(() => {
       if (before?.seq !== now.seq) {
-        const { continuous, lost, arrived } = findEndedMessages(before, now, playing);
+        const { continuous, lost } = findEndedMessages(before, now, playing);
         const here = lost.filter((l) => isShown(l.message));
-        const landed = arrived.filter(isShown);
-        lostShown = continuous ? [...lostShown, ...here].slice(-fadingMax) : here;
-        const visible = arrivals.filter((a) => Number(a.animation?.currentTime) < ringMillis);
-        arrivals = continuous && !reducedMotion ? [...visible, ...landed.map(arrivalOf)].slice(-fadingMax) : [];
+        if (!continuous) lostShown = here;
+        else if (here.length > 0) lostShown = [...lostShown, ...here].slice(-fadingMax);
       }
       before = now;
     });
@@ -98,22 +92,8 @@
     void regionId;
     untrack(() => {
       lostShown = lostShown.filter((l) => isShown(l.message));
-      arrivals = [];
     });
   });
-
-  function arrivalOf(message: Message): DeliveredMessage {
-    const { to } = curveOf(message);
-    const { size, colour } = messageShape(message.type);
-    return { id: message.id, x: to.x, y: to.y, size: size * scale, tint: colour, animation: null };
-  }
-
-  /** A ring briefly marks where a message was delivered. */
-  function grow(ring: Element, arrival: DeliveredMessage): () => void {
-    const from = { transform: "scale(0.7)", opacity: 0.9, easing: "ease-out" };
-    arrival.animation = animateAlone(ring, [from, { transform: "scale(2.3)", opacity: 0 }], ringMillis);
-    return () => arrival.animation?.cancel();
-  }
 
   const fading = $derived(
     hovered.kind === "message" || hovered.kind === "store" || hovered.kind === "link" ? messages.some((m) => isMessageAbout(m, hovered)) : false,
@@ -168,18 +148,6 @@
       <LostMessageFigure {lost} {scale} curve={curveOf(lost.message)} onfaded={() => (lostShown = lostShown.filter((l) => l !== lost))} />
     {/each}
   </svg>
-  {#each arrivals as arrival (arrival.id)}
-    {@const { x, y, size, tint } = arrival}
-    <div
-      class="ring tint-{tint}"
-      style:left="{(x - size - 1).toFixed(1)}px"
-      style:top="{(y - size - 1).toFixed(1)}px"
-      style:width="{2 * size + 2}px"
-      style:height="{2 * size + 2}px"
-      aria-hidden="true"
-      {@attach (ring) => grow(ring, arrival)}
-    ></div>
-  {/each}
   {#each shown as message (keys.get(message.id))}
     {@const isLit = isMessageAbout(message, hovered)}
     <MessageFigure
@@ -216,11 +184,5 @@
     width: 100%;
     height: 100%;
     overflow: visible;
-  }
-
-  .ring {
-    position: absolute;
-    border: 2px solid var(--tint);
-    border-radius: 50%;
   }
 </style>

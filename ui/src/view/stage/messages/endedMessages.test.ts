@@ -18,14 +18,12 @@ function at(seq: number, messages: readonly number[], lost: readonly [number, nu
     })),
   } as unknown as Cluster;
 }
-const ids = (list: readonly { id: number }[]) => list.map((m) => m.id);
 
 describe("findEndedMessages", () => {
   it("separates delivered from lost messages", () => {
-    const { continuous, lost, arrived } = findEndedMessages(at(10, [1, 2, 3]), at(12, [3], [[2, 12]]), false);
+    const { continuous, lost } = findEndedMessages(at(10, [1, 2, 3]), at(12, [3], [[2, 12]]), false);
     expect(continuous).toBe(true);
     expect(lost.map((l) => l.message.id)).toEqual([2]);
-    expect(ids(arrived)).toEqual([1]);
   });
   it("reports each loss once", () => {
     const first = at(12, [], [[2, 12]]);
@@ -34,14 +32,9 @@ describe("findEndedMessages", () => {
   it("reports only the losses of the current event after a jump", () => {
     const there = at(5, [1], [[7, 3], [8, 5]]);
     for (const before of [null, at(900, [4]), at(1, [])]) {
-      const { continuous, lost, arrived } = findEndedMessages(before?.seq === 1 ? at(-500, []) : before, there, false);
+      const { continuous, lost } = findEndedMessages(before?.seq === 1 ? at(-500, []) : before, there, false);
       expect(continuous).toBe(false);
       expect(lost.map((l) => l.message.id)).toEqual([8]);
-      expect(arrived).toEqual([]);
     }
-  });
-  it("reports no deliveries when there are too many at once", () => {
-    const many = Array.from({ length: 30 }, (_, i) => i);
-    expect(findEndedMessages(at(1, many), at(2, []), true).arrived).toEqual([]);
   });
 });

@@ -54,6 +54,8 @@ export interface StoreContext {
   readonly showsReplication: boolean;
   /** The captions of small figures have the votes and a snapshot's progress. */
   readonly isSmall: boolean;
+  /** A phone or a slide, which stays calm only with fewer words. */
+  readonly isTight: boolean;
 }
 
 /** The shortest form of a line that a user or a clock has made long. */
@@ -65,7 +67,7 @@ export function listStoreWishes(context: StoreContext): StoreWish[] {
 }
 
 function wishesOf(store: Store, context: StoreContext): StoreWish[] {
-  const { cluster, regionId, recent, isSmall } = context;
+  const { cluster, regionId, recent, isSmall, isTight } = context;
   const wishes: StoreWish[] = [];
   const wish = (kind: StoreWish["kind"], wordings: Wordings): void => {
     if (wordings.length > 0) wishes.push({ storeId: store.id, kind, wordings, ...kinds[kind] });
@@ -83,7 +85,9 @@ function wishesOf(store: Store, context: StoreContext): StoreWish[] {
   const note = context.notes?.get(store.id);
 
   if (note) wish("note", plain(note));
-  if (step) wish(step === recent.steps[0] ? "effect" : "same effect", labelEffects(step));
+  const isLast = step !== undefined && step === recent.steps[0];
+  if (isLast) wish("effect", labelEffects(step));
+  else if (step && !isTight) wish("same effect", labelEffects(step).slice(-1));
   for (const line of describeConditions(store, context.nowMicros, context.owners?.get(store.id))) {
     if (!isSmall || line !== roleTextShort) wish("condition", plain(line, fitText(line, conditionColumnsMin)));
   }
@@ -93,12 +97,12 @@ function wishesOf(store: Store, context: StoreContext): StoreWish[] {
 
   const hasJustWon = step !== undefined && findEffect(step, "wins") !== undefined && peer.votes.length > 1;
   if (hasJustWon || (isCandidate && !(isSmall && votesShort))) wish("votes", labelVotes(peer));
-  const isVoteSaid = isSmall || (step !== undefined && findEffect(step, "votes") !== undefined);
+  const isVoteSaid = isSmall || (step !== undefined && (isLast || !isTight) && findEffect(step, "votes") !== undefined);
   if (votedFor > 0 && !isVoteSaid) wish("vote", plain(t("voted {store}", { store: shortStoreName(votedFor) })));
   if (peer.transferTo > 0) wish("condition", plain(t("transfers to {store}", { store: shortStoreName(peer.transferTo) })));
   if (context.showsReplication && !hasJustWon) {
     if (role === "leader") for (const count of labelLeaderCounts(cluster, peer, recent)) wish("count", count);
-    else wish("entries", labelUncommitted(peer));
+    else wish("entries", labelUncommitted(peer).slice(isTight ? 1 : 0));
   }
   const timer = context.countsTicks ? runningTimer(store, regionId) : null;
   const hearsLeader = peer.leader > 0 && peer.timer.elapsedTicks <= (cluster.config?.raft?.heartbeatTicks ?? 1);

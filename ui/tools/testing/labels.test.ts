@@ -1,0 +1,119 @@
+import { beforeAll, expect, test } from "vitest";
+import { changedEntries, readRecent } from "../../src/model/history/recent";
+import { findLeader } from "../../src/model/state/regions";
+import { labelLeaderCounts } from "../../src/model/words/labels/countLabels";
+import { labelText } from "../../src/model/words/labels/label";
+import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
+import { listMessageWishes } from "../../src/view/stage/messages/labelledMessages";
+import { describeLastStep } from "../../src/view/stage/stageLabels";
+import { TypedRun } from "./typedRun";
+
+let run: TypedRun;
+beforeAll(async () => {
+  run = await TypedRun.start();
+});
+
+const recentNow = () => readRecent(run.core.state.history, run.cluster, 1);
+
+function inFlight(isAsking = false) {
+  const { cluster } = run;
+  const wishes = listMessageWishes(cluster.messages, { cluster, recent: recentNow(), isAsking, isAboutMessages: false });
+  return wishes.map(({ wordings }) => labelText(wordings[0]));
+}
+
+/** Types commands, and collects what the stage says after each event of the following time. */
+async function watch(millis: number, ...lines: string[]) {
+  for (const line of lines) await run.type(line);
+  const seen = { steps: new Set<string>(), counts: new Set<string>(), messages: new Set<string>(), asking: new Set<string>() };
+  for (const end = Number(run.core.state.status!.nowMicros) + 1000 * millis; run.cluster.timeMicros < end; await run.step(StepUnit.EVENT)) {
+    const leader = findLeader(run.cluster, 1);
+    seen.steps.add(describeLastStep(recentNow()).replace("Last step: ", ""));
+    for (const [label] of leader ? labelLeaderCounts(run.cluster, leader, recentNow()) : []) seen.counts.add(labelText(label));
+    for (const text of inFlight()) seen.messages.add(text);
+    for (const text of inFlight(true)) seen.asking.add(text);
+  }
+  return { steps: [...seen.steps].join("\n"), counts: [...seen.counts], messages: [...seen.messages], asking: [...seen.asking] };
+}
+
+async function prepare(...lines: string[]) {
+  await run.elect();
+  for (const line of lines) {
+    await run.type(line);
+    await run.pass(300_000);
+  }
+}
+
+test("a put is counted up to its commit, its heartbeats stay quiet, and an open question gets only the request", async () => {
+  await prepare();
+  const { steps, counts, messages, asking } = await watch(400, "put city Lima");
+  expect(counts.slice(0, 3)).toEqual([0, 1, 2].map((got) => `#2 Lima ${got} of 5 confirmed, needs 3`));
+  expect(counts).toContain("#2 Lima 3 of 5 confirmed");
+  expect(messages).toEqual(expect.arrayContaining(["append #2 Lima", "has #2", "#2 is committed"]));
+  expect(messages.join()).not.toContain("heartbeat");
+  expect(steps).toMatch(/S\d to S1: has #2; S1: commits #2, applies #2, answers the client/);
+  expect(asking).toEqual(["append #2 Lima"]);
+});
+
+test("the leader counts only what it has heard, even if all disks have the entry", async () => {
+  await prepare("lose append-response");
+  const { counts } = await watch(300, "put a 1");
+  expect(run.cluster.stores.map(({ peers }) => peers[0].syncedIndex)).toEqual([2, 2, 2, 2, 2]);
+  expect(counts.at(-1)).toBe("#2 a=1 1 of 5 confirmed, needs 3");
+});
+
+test("a learner's confirmation does not count", async () => {
+  await prepare("demote S5", "partition S1 S5 | S2 S3 S4");
+  const { steps, counts } = await watch(100, "put a 1");
+  expect(steps).toContain("S5 to S1: has #3; S1: notes: S5 has #3, a learner does not count");
+  expect(steps).toContain("S1 to S2: append #3 a=1 lost: link is cut");
+  expect(counts.at(-1)).toBe("#3 a=1 1 of 4 confirmed, needs 3");
+});
+
+test("a joint configuration has a count for each half", async () => {
+  await prepare("change remove S4 remove S5 --explicit", "partition S1 S4 S5 | S2 S3");
+  const { counts } = await watch(100, "put a 1");
+  expect(counts.at(-1)).toBe("#3 a=1 old: 3 of 5 confirmed, needs 3 new: 1 of 3 confirmed, needs 2");
+});
+
+test("a majority for an entry of an older term is not shown as enough", async () => {
+  await prepare("lose append-response", "put a 1");
+  const real = findLeader(run.cluster, 1)!;
+  const leader = { ...real, term: real.term + 1, progress: real.progress.map((of) => ({ ...of, match: 2 })) };
+  const labels = labelLeaderCounts(run.cluster, leader, recentNow()).flat().map(labelText);
+  expect(labels[0]).toBe("#2 a=1 5 of 5 confirmed older term: must wait");
+  expect(labels.filter((label) => !label.includes("older term"))).toEqual([]);
+});
+
+test("a read shows its round", async () => {
+  await prepare("put a 1");
+  const { counts, messages } = await watch(100, "get a");
+  expect(messages).toEqual(["do I still lead? for a read", "yes, you lead"]);
+  expect(counts.slice(0, 2)).toEqual([1, 2].map((got) => `still leader? ${got} of 5 confirmed, needs 3`));
+});
+
+test("a refused append shows the two entries that differ, and marks them", async () => {
+  await prepare("partition S1 | S2 S3 S4 S5", "@S1 put a 1");
+  await run.pass(5_000_000);
+  const next = findLeader(run.cluster, 1)!.storeId === 2 ? 3 : 2;
+  await watch(300, `transfer S${next}`);
+  await run.type("heal");
+  while (!inFlight().includes("no: #2 differs") && run.cluster.timeMicros < 10_000_000) await run.step(StepUnit.EVENT);
+  expect(describeLastStep(recentNow())).toContain(`S1: refuses, S${next} has #2 term 2, S1 has #2 term 1`);
+  expect(changedEntries(recentNow())).toEqual([next, 1].map((storeId) => ({ storeId, first: 2, last: 2 })));
+  expect((await watch(100)).steps).toContain("S1: drops its old #2, stores #2–3 on disk, commits #2–3");
+});
+
+test("a refused vote has its reason", async () => {
+  await run.elect((config) => (config.raft!.checkQuorum = false));
+  await watch(300, "crash S5", "put a 1");
+  await watch(0, "crash S1", "restart S5");
+  const { steps, messages } = await watch(100, "timeout S5");
+  expect(messages).toEqual(["would you vote? term 2", "no: log is behind"]);
+  expect(steps).toContain("S2: refuses, its own log is newer");
+});
+
+test("a snapshot shows how much of it was sent", async () => {
+  await prepare("crash S5", "put a 1", "put b 2", "compact");
+  const { steps } = await watch(600, "restart S5");
+  expect(steps).toMatch(/S1 to S5: snapshot to #\d 100% sent; S5: installs the snapshot/);
+});
