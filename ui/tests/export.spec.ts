@@ -50,8 +50,8 @@ test("a picture, data and an animation of a failover can be downloaded", async (
     const svg = readFileSync(await download(dialog, "Download picture"), "utf8");
     // Other programs know neither the page's style sheets nor its variables.
     expect(svg).not.toMatch(/class=|style=|var\(|NaN|undefined/);
-    // The messages in flight have tails.
-    if (subject === "Stage") expect(svg).toContain('<linearGradient id="fade-');
+    // The messages in flight have their labels.
+    if (subject === "Stage") expect(svg).toMatch(/>(append|has #\d+|#\d+ is committed)</);
     const found = await page.evaluate((text) => {
       const picture = new DOMParser().parseFromString(text, "image/svg+xml");
       const ids = new Set([...picture.querySelectorAll("[id]")].map((e) => e.id));

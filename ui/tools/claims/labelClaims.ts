@@ -8,6 +8,7 @@ import { labelEffects } from "../../src/model/words/labels/effectLabels";
 import { labelText, lineText, type Line } from "../../src/model/words/labels/label";
 import { labelMessage } from "../../src/model/words/labels/messageLabels";
 import { PeerRole } from "../../src/pb/metapb/v1/metapb_pb";
+import { ReadMode } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role, SnapshotSignal } from "../../src/pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { claim, effectForms, EffectContext, hasLogged, type Evidence } from "./effectClaims";
@@ -198,6 +199,11 @@ function hasConfirmed({ leader, index, truth, log }: CountContext, storeId: numb
   );
 }
 
+function hasAnsweredRead(log: Evidence["log"], { storeId }: Peer): boolean {
+  const body = log.findLast(({ event }) => event.kind === "operationEnded" && event.storeId === storeId)?.event.event.body;
+  return body?.case === "operationEnded" && body.value.response?.header?.readMode === ReadMode.READ_INDEX;
+}
+
 const isOlder = ({ leader, index, truth }: CountContext): boolean =>
   index > 0 && findEntry(leader, index)!.term < leader.term && !truth.follows(Bug.COMMIT_OLDER_TERMS);
 
@@ -206,8 +212,10 @@ const countForms = [
     c.index = index;
     return hasContent(c.leader, index, content);
   }),
-  claim<CountContext>("still leader?", (_, { truth, leader }) =>
-    truth.now.operations.some((o) => o.toStore === leader.storeId && !o.response),
+  claim<CountContext>(
+    "still leader?",
+    (_, { truth, leader, log }) =>
+      truth.now.operations.some((o) => o.toStore === leader.storeId && !o.response) || hasAnsweredRead(log, leader),
   ),
   claim<CountContext>("older term: must wait", (_, c) => isOlder(c)),
   ...Object.entries(rolesOfHalves).flatMap(([half, roles]) => {

@@ -84,11 +84,24 @@ test("a majority for an entry of an older term is not shown as enough", async ()
   expect(labels.filter((label) => !label.includes("older term"))).toEqual([]);
 });
 
+test("a membership change is never counted among the voters that it leads to", async () => {
+  await prepare();
+  const { steps, counts } = await watch(100, "remove S5");
+  expect(counts.filter((count) => !count.includes("of 5 confirmed"))).toEqual([]);
+  expect(steps).toContain("changes the members");
+});
+
+test("a command without an entry does not bring back the commit of the one before", async () => {
+  await prepare("put a 1");
+  await run.type("transfer S2");
+  expect(describeLastStep(recentNow())).toBe("Last step: S1: answers the client");
+});
+
 test("a read shows its round", async () => {
   await prepare("put a 1");
   const { counts, messages } = await watch(100, "get a");
   expect(messages).toEqual(["do I still lead? for a read", "yes, you lead"]);
-  expect(counts.slice(0, 2)).toEqual([1, 2].map((got) => `still leader? ${got} of 5 confirmed, needs 3`));
+  expect(counts.slice(0, 3)).toEqual([1, 2, 3].map((got) => `still leader? ${got} of 5 confirmed, needs 3`));
 });
 
 test("a refused append shows the two entries that differ, and marks them", async () => {

@@ -87,13 +87,15 @@ export class ReactionReader {
     if (!message || !isEndKnown) return void begin(change, "unknown");
     const reaction: Reaction = { storeId: message.to, input: "message", message, lost, before, beganMicros: event.timeMicros, effects: [] };
     if (!lost) change.memory.reactions.push(reaction);
+    // A store's own heartbeat says nothing about the region.
+    if (message.regionId === 0) return;
     if (isRoutine(before, message)) this.routine = reaction;
     else this.#add(change, reaction);
   }
 
   #readFault(change: Change): void {
     const { event, before, after, storeId } = change;
-    const report = (effect: Effect): void => this.#add(change, begin(change, "unknown"), effect);
+    const report = (...effects: Effect[]): void => this.#add(change, begin(change, "unknown"), ...effects);
     switch (event.kind) {
       case "storeCrashed":
       case "storeStarted":
@@ -104,7 +106,7 @@ export class ReactionReader {
       case "peerDestroyed":
         // Whatever came before may no longer be true of this store.
         this.memories.delete(storeId);
-        return this.#add(change, begin(change, "unknown"));
+        return report();
       case "storePaused":
         return report({ kind: "pauses" });
       case "storeResumed":
@@ -114,6 +116,7 @@ export class ReactionReader {
         const are = cutLinks(after);
         if (are.some((link) => !were.includes(link))) report({ kind: "links cut" });
         else if (are.length < were.length) report({ kind: "links repaired" });
+        else report();
       }
     }
   }
@@ -163,8 +166,11 @@ export class ReactionReader {
         // An error may be the client's own, such as a timeout.
         if (event.group !== "client" || !header || header.error) return;
         // The answer to a write waits until what the store has applied is written.
+        const { id, request } = event.context.operation!;
         const applying = memory.reactions.findLast((of) => covers(findEffect(of, "applies"), Number(header.index)));
-        if (applying && !onlyReads(event.context.operation!.request)) this.#add(change, applying, { kind: "answers" });
+        // A read or a transfer has no entry, and names that of an earlier command.
+        const isOwnEntry = applying?.before.operations.some((operation) => operation.id === id) && !onlyReads(request);
+        if (applying && isOwnEntry) this.#add(change, applying, { kind: "answers" });
         else this.#continue(change, { kind: "answers" });
       }
     }
@@ -173,7 +179,9 @@ export class ReactionReader {
   #readDelivery(change: PeerChange, reaction: Reaction): void {
     const { event, before, memory, was, is } = change;
     const { message, effects } = reaction;
-    if (!message) return;
+    // Journals and the logs of other programs give only a part of a store's state, which is not enough to know what it decides.
+    const isSeenWhole = was.firstIndex > 0 || was.uninitialized;
+    if (!message || !isSeenWhole) return;
     const { type } = message;
     if (type === MessageType.VOTE_RESPONSE || type === MessageType.PRE_VOTE_RESPONSE) {
       const effect = voteEffect(message, was, is);

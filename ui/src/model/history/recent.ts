@@ -14,7 +14,7 @@ export interface Recent {
   /** Why a response refuses, by its id. */
   readonly refusals: ReadonlyMap<number, Refusal>;
   newMatches(leaderId: number): NewMatches;
-  /** The stores that have confirmed a leader for the read that it serves. Undefined if there is none, or that is not known. */
+  /** The stores that have confirmed a leader for the read that it serves or has just answered. Undefined if there is none, or that is not known. */
   readRound(leader: Peer): readonly number[] | undefined;
 }
 
@@ -74,7 +74,9 @@ function isSameBroadcast(a: Message | undefined, b: Message | undefined): boolea
 function findReadRound(reader: ReactionReader, cluster: Cluster, leader: Peer): readonly number[] | undefined {
   const { storeId, regionId, term } = leader;
   const own = cluster.operations.filter(({ toStore }) => toStore === storeId);
-  const read = own.find(({ response }) => !response);
+  const last = reader.notable.at(-1);
+  const hasJustAnswered = last?.storeId === storeId && findEffect(last, "answers") && findEffect(last, "is followed") && !reader.routine;
+  const read = own.find(({ response }) => !response) ?? (hasJustAnswered ? own.at(-1) : undefined);
   if (!read || !onlyReads(read.request) || Number(read.request.header?.regionId) !== regionId) return undefined;
   const isAlone = own.every((other) => other === read || (other.response && other.endedMicros <= read.startedMicros));
   const reactions = reader.memories.get(storeId)?.reactions ?? [];

@@ -2,6 +2,7 @@
 import { fromCore, noWords, t } from "../../i18n";
 import { toSentence } from "../../model/words/format";
 import { lastSeq } from "../../model/history/history";
+import { millisPerUpdate } from "../../source/pageUpdates";
 import type { Change } from "../../source/stateViewer";
 import type { Activity } from "./activity";
 import { announceImportant, announcer } from "./announcer.svelte";
@@ -72,9 +73,13 @@ function receive({ frame, reset, replayed, switched }: Change): void {
     );
   }
   const now = performance.now();
-  if (!onScreen.playing || reset || now - listedMillis > listMillisMin) {
+  if (!onScreen.playing || reset) {
     listedMillis = now;
     current.listSeq = onScreen.seq;
+  } else if (now - listedMillis > listMillisMin) {
+    listedMillis = now;
+    // Between two updates of the stage, so that no frame has to draw both.
+    setTimeout(() => (current.listSeq = onScreen.seq), millisPerUpdate() / 2);
   }
   if (onScreen.playing && !stepping.isMoving && onScreen.seq > before.cluster.seq) announceImportant(lastSeq(before.history));
 }

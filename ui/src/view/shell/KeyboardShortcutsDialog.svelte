@@ -15,7 +15,7 @@
 <Dialog bind:open={dialogs.keys} title={t("Keyboard shortcuts and help")}>
   {#if !onScreen.isInferred}
     <p>
-      {t("Each circle is a store. Its colour shows its role, its ring is its election timer, and below it are its values. Double-click it to look inside. The shapes between the stores are messages. Point at a term with a dotted underline for an explanation.")}
+      {t("Each circle is a store. Its colour shows its role, its ring is its election timer, and beside it are its values. Double-click it to look inside. The shapes between the stores are messages. Point at a term with a dotted underline for an explanation.")}
     </p>
     <p>
       {t("Logs has a row for each store and a cell for each entry, coloured by term and filled once its store knows that it is committed. More controls, next to Play, unfolds other steps, branches and checks. Scenes opens prepared runs, and Present shows a run on a projector.")}

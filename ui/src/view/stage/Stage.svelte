@@ -45,7 +45,7 @@
   import { layoutHeldMessages } from "./messages/heldMessageLayout";
   import { linkMidpoint } from "./links/linkAppearance";
   import { keepTime, type RunningTime } from "./messages/messageMotion";
-  import { LaneAssigner, messageProgress } from "./messages/messageShape";
+  import { LaneAssigner, shownProgress } from "./messages/messageShape";
   import { findElement } from "./layout/stageElements";
   import { stageFocus } from "./layout/stageFocus";
   import { stageGeometry, type StageNeeds } from "./stageGeometry";
@@ -253,7 +253,7 @@
     const passes = playing && speedPpm > 0 && !reducedMotion;
     return (timeBefore = passes ? keepTime(timeBefore, { nowMicros, millis: performance.now(), speed: speedPpm / 1000 }) : null);
   });
-  const shareOf = (m: Message): number => heldLayout.positions.get(m.id) ?? messageProgress(m, nowMicros);
+  const shareOf = (m: Message): number => heldLayout.positions.get(m.id) ?? shownProgress(m, nowMicros, reducedMotion);
 
   const labeller = new Labeller();
   const { labels, travelling, steps, lastStep, storeFacts, messageFacts } = $derived(

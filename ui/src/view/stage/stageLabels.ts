@@ -8,7 +8,7 @@ import { joinClauses, joinFacts, withDetail } from "../../model/words/format";
 import { labelEffects } from "../../model/words/labels/effectLabels";
 import { labelText, lineText, plain, type Wordings } from "../../model/words/labels/label";
 import { labelMessage } from "../../model/words/labels/messageLabels";
-import { LossReason } from "../../pb/sessionpb/v1/event_pb";
+import { HoldReason, LossReason } from "../../pb/sessionpb/v1/event_pb";
 import { LabelPlacer, type PlacedLabel } from "./labels/placeLabels";
 import { overlaps, pointOnCurve, type Curve, type Point } from "./layout/geometry";
 import { boxAround, centreOf, cheapest, clamp, distanceTo } from "./layout/space";
@@ -67,24 +67,31 @@ export function placeStageLabels(geometry: StageGeometry, wishes: Wishes): Stage
       return placed ? { ...placed, wish, key: `${wish.storeId} ${wish.kind} ${alikeBefore.length}` } : [];
     });
 
+  const ofMessages = new Map<number, PlacedLabel>();
+  const placeMessages = (areHeld: boolean): void => {
+    for (const { message, wordings, share } of wishes.messages) {
+      if ((message.holdReason === HoldReason.USER) !== areHeld) continue;
+      const curve = curves.between(message.from, message.to);
+      const reach = message.willBeLost ? (boundaryShare(curve, layout) ?? 1) : 1;
+      const placed = placer.onCurve(curve, reach * clamp(share, labelShares.min, labelShares.max), wordings, "message", areHeld);
+      if (placed) ofMessages.set(message.id, placed);
+    }
+  };
+
+  // What the user holds must not make way for anything.
+  placeMessages(true);
   const last = recent.steps.at(0);
   const lastArrow = arrows.find(({ kind }) => kind === "last");
   let step: PlacedLabel | undefined;
   if (lastArrow?.lostAt) placer.keepFree(boxAround(pointOnCurve(lastArrow.curve, lastArrow.lostAt), shapeSize));
   if (last && lastArrow) step = placer.onCurve(lastArrow.curve, (lastArrow.lostAt ?? 1) / 2, labelStep(last, recent), "step");
-  else if (last?.storeId === 0 && last.effects.length > 0) step = placer.nearMiddle(labelEffects(last), "effect");
+  else if (last?.storeId === 0 && last.effects.length > 0) step = placer.aboutNetwork(labelEffects(last), "effect");
   const needed = placeStores(true);
   const ofQueues = wishes.queues.flatMap(({ behind, count }) => {
     const wordings = plain(t("{more} more held", { more: count }));
     return placer.onCurve(curves.between(behind.from, behind.to), 0, wordings, "plain") ?? [];
   });
-  const ofMessages = new Map<number, PlacedLabel>();
-  for (const { message, wordings, share } of wishes.messages) {
-    const curve = curves.between(message.from, message.to);
-    const reach = message.willBeLost ? (boundaryShare(curve, layout) ?? 1) : 1;
-    const placed = placer.onCurve(curve, reach * clamp(share, labelShares.min, labelShares.max), wordings, "message");
-    if (placed) ofMessages.set(message.id, placed);
-  }
+  placeMessages(false);
   return { arrows, step, ofMessages, ofQueues, ofStores: [...needed, ...placeStores(false)] };
 }
 

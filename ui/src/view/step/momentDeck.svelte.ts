@@ -40,6 +40,9 @@ export class MomentDeck implements Deck {
         : t("Nothing more of note happens in this recording.");
     }
     if (opened > 0) return t("{store} has nothing to write in the next {seconds} seconds, unless you act.", values);
+    if (contributions.of("compared")) {
+      return t("Step follows the first run, where nothing changes in the next {seconds} seconds. Press Play to go on with both.", values);
+    }
     return onScreen.regions.length > 1
       ? t("Nothing changes in this region in the next {seconds} seconds, unless you act.", values)
       : t("Nothing changes in the next {seconds} seconds, unless you act.", values);

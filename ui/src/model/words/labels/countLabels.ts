@@ -5,7 +5,7 @@ import { countConfirmations, findAwaited, type Confirmations } from "../../decis
 import { findEffect } from "../../history/reaction";
 import type { Recent } from "../../history/recent";
 import { hasQuorum, majorities, type Majority } from "../../state/members";
-import { findEntry } from "../../state/regions";
+import { findEntry, findPeerOn } from "../../state/regions";
 import type { Cluster, Peer } from "../../state/state";
 import { joinFacts } from "../format";
 import { bareChip, entryChip, type Line, type Piece, type Wordings } from "./label";
@@ -85,7 +85,9 @@ export function labelLeaderCounts({ config }: Cluster, leader: Peer, recent: Rec
   const bugs = config?.bugs ?? [];
   const newMatches = recent.newMatches(leader.storeId);
   const step = recent.steps.find(({ storeId }) => storeId === leader.storeId);
-  const entry = step && findEffect(step, "commits") && findEntry(leader, leader.commit);
+  // A membership change was committed by other voters than the leader has now.
+  const hasSameVoters = step && findPeerOn(step.before, leader.storeId, leader.regionId)?.region.confVer === leader.region.confVer;
+  const entry = hasSameVoters && findEffect(step, "commits") ? findEntry(leader, leader.commit) : undefined;
   const reached = entry && countConfirmations(leader, entry, bugs, newMatches);
   // The count of an older entry is only worth its room once it seems to be enough.
   const awaited = findAwaited(leader, bugs, newMatches).filter(({ tallies }, at) => at === 0 || hasQuorum(tallies));

@@ -29,6 +29,7 @@ const mostTelling: readonly Kind[] = [
   "stores",
   "writes",
   "commits",
+  "changes members",
   "answers",
 ];
 /** A store reports a commit before the write that brings the entries, but a reader expects it afterwards. */

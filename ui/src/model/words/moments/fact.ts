@@ -31,6 +31,8 @@ export interface Fact {
   readonly entry?: Entry;
   /** The entry is highlighted only in the logs of the stores that the sentence names. */
   readonly highlightsOnlyNamed?: boolean;
+  /** It is told first, although its effects were reported before it. */
+  readonly isCause?: boolean;
   /** It is left out if its moment has anything else to say. */
   readonly isMinor?: boolean;
   /** end: the cluster at the end of the moment. */

@@ -90,7 +90,7 @@ export class Moment {
 
   get #toldTopics(): Topic[] {
     const all = [...this.#topics.values()];
-    const major = all.filter(({ fact }) => !fact.isMinor);
+    const major = all.filter(({ fact }) => !fact.isMinor).sort((a, b) => Number(!a.fact.isCause) - Number(!b.fact.isCause));
     return major.length > 0 ? major : all.slice(-1);
   }
 

@@ -271,7 +271,7 @@ function commit(was: Peer, is: Peer, cluster: Cluster): Fact | undefined {
       ? t("A majority has {entry}, which is from {store}'s own term. So {store} commits it, and all entries before it.", values)
       : t("A majority has {entry}, which is from {store}'s own term. So {store} commits it.", values);
   };
-  return { phase: "commit", topic: `commit ${is.storeId}`, entry, say };
+  return { phase: "commit", topic: `commit ${is.storeId}`, entry, isCause: true, say };
 }
 
 /** The user's own commands. */

@@ -86,8 +86,8 @@ export class LabelPlacer {
     return undefined;
   }
 
-  /** On an arrow, or touching it, and as near to a part of its length as possible. */
-  onCurve(curve: Curve, share: number, wordings: Wordings, look: Look): PlacedLabel | undefined {
+  /** On an arrow, or touching it, and as near to a part of its length as possible. staysPut: whatever other arrows there are. */
+  onCurve(curve: Curve, share: number, wordings: Wordings, look: Look, staysPut = false): PlacedLabel | undefined {
     const whole = labelText(wordings[0]).length;
     const options = this.#typeset(wordings, look).flatMap((set, rank) => {
       const wordingCost = rank * costs.wrapped + (labelText(set.label).length < whole ? costs.shortened : 0);
@@ -95,7 +95,11 @@ export class LabelPlacer {
         (look === "step" ? stepSides : sides).flatMap((side) => {
           const box = this.#space.inside(boxAround(besideCurve(curve, t, side, set), set));
           if (!this.#space.isFree(box)) return [];
-          const cost = wordingCost + Math.abs(t - share) * curve.length + Math.abs(side) * costs.aside + this.#costOfCovering(box, curve);
+          const cost =
+            wordingCost +
+            Math.abs(t - share) * curve.length +
+            Math.abs(side) * costs.aside +
+            (staysPut ? 0 : this.#costOfCovering(box, curve));
           return { set, box, cost };
         }),
       );
@@ -106,12 +110,17 @@ export class LabelPlacer {
     return { set: best.set, box: best.box, align: "middle" };
   }
 
-  /** A label that belongs to no store and no message. */
-  nearMiddle(wordings: Wordings, look: Look): PlacedLabel | undefined {
-    const { bounds } = this.#layout;
-    const middle = centreOf(bounds);
-    const down = { from: { ...middle, y: bounds.y }, bend: middle, to: { ...middle, y: bounds.y + bounds.height }, length: bounds.height };
-    return this.onCurve(down, 0.5, wordings, look);
+  /** On a partition's boundary, or else in a corner. Between the stores, it would seem to be about the link below it. */
+  aboutNetwork(wordings: Wordings, look: Look): PlacedLabel | undefined {
+    const { bounds, boundaries } = this.#layout;
+    const line = boundaries.at(0) ?? { ...bounds, height: 0 };
+    const to = { x: line.x + line.width, y: line.y + line.height };
+    return this.onCurve(
+      { from: line, bend: centreOf(line), to, length: line.width + line.height },
+      boundaries.length > 0 ? 0.5 : 1,
+      wordings,
+      look,
+    );
   }
 
   /** After all wordings comes the last one in short lines. */

@@ -1,5 +1,5 @@
 /** The rings that the stores could stand in, the best first. A ring leaves its inside to the messages, and room around it for text. */
-import { nearestOrder, spread } from "./blockLayout";
+import { nearestOrder } from "./blockLayout";
 import type { Box, Point } from "./geometry";
 import { clamp, distanceTo } from "./space";
 import { clientRow, figureOf, ringRadiusMin, type Arrangement, type Figure, type Room } from "./storeFigure";
@@ -108,10 +108,11 @@ function placeOnRing(count: number, box: Box, { taper, sag }: RingShape, sides: 
   if (!isSplit) return places;
 
   const upperPlaces = places.toSorted((a, b) => a.y - b.y).slice(0, upper.length);
+  const homes = angles.map((angle) => ({ x: Math.sin(angle), y: -Math.cos(angle) }));
   const centres: Point[] = [];
   for (const side of [upper, lower]) {
     const own = places.filter((place) => upperPlaces.includes(place) === (side === upper));
-    for (const [at, place] of nearestOrder(own, side, spread(count, 1, 1, 2)).entries()) centres[side[at]] = place;
+    for (const [at, place] of nearestOrder(own, side, homes).entries()) centres[side[at]] = place;
   }
   return centres;
 }

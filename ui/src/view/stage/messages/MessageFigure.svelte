@@ -15,7 +15,7 @@
   import { figureEvents, figureKey, type FigureHandlers } from "../layout/figureEvents";
   import { colourOf } from "./labelledMessages";
   import { flightAt, type RunningTime } from "./messageMotion";
-  import { messageShape, messageLabel, shapePath, messageProgress } from "./messageShape";
+  import { messageLabel, messageShape, shapePath, shownProgress } from "./messageShape";
 
   interface Props extends FigureHandlers {
     message: Message;
@@ -100,12 +100,7 @@
     isFirst = false;
     return next;
   });
-  // With reduced motion, it jumps between four positions instead of moving.
-  const at = $derived.by(() => {
-    if (heldPosition !== null) return heldPosition;
-    const t = messageProgress(message, nowMicros);
-    return reducedMotion ? 0.125 + Math.min(3, Math.floor(t * 4)) / 4 : t;
-  });
+  const at = $derived(heldPosition ?? shownProgress(message, nowMicros, reducedMotion));
 
   function position(t: number): string {
     const { x, y } = place ?? pointOnCurve(curve, inset + t * (1 - 2 * inset));

@@ -88,6 +88,12 @@ export function messageProgress(message: Message, nowMicros: number): number {
   return (message.summary ? 0.25 + 0.6 * position : position) * pathFraction(message);
 }
 
+/** With reduced motion, a message jumps between four positions instead of moving. */
+export function shownProgress(message: Message, nowMicros: number, reducedMotion: boolean): number {
+  const progress = messageProgress(message, nowMicros);
+  return reducedMotion ? 0.125 + Math.min(3, Math.floor(progress * 4)) / 4 : progress;
+}
+
 /** Where a message was lost. If its receiver was down or refused it, it completed its path. */
 export function lossPosition(lost: LostMessage): number {
   if (lost.reason === LossReason.STORE_DOWN || lost.reason === LossReason.REFUSED) return 1;

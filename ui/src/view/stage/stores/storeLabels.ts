@@ -91,7 +91,8 @@ function wishesOf(store: Store, context: StoreContext): StoreWish[] {
   for (const line of describeConditions(store, context.nowMicros, context.owners?.get(store.id))) {
     if (!isSmall || line !== roleTextShort) wish("condition", plain(line, fitText(line, conditionColumnsMin)));
   }
-  if (snapshot && !isSmall) wish("condition", plain(describeTransfer(snapshot), roleTextShort));
+  const isReceiving = snapshot && snapshot.bytesTotal > 0 && (peer?.applied ?? 0) < snapshot.index;
+  if (isReceiving && !isSmall) wish("condition", [[[describeTransfer(snapshot)], [tc("bytes", "received")]], [[roleTextShort]]]);
   wish("half", labelHalves(context.voterSets.filter(({ voters }) => voters.includes(store.id))));
   if (!peer || !store.up) return wishes;
 
