@@ -93,3 +93,10 @@ test("the last step stays, and the sentence, the stage and the log table point a
   await playground.sentence.getByText("S2", { exact: true }).hover();
   await expect(page.locator("[data-store-id='2']")).toHaveClass(/highlighted/);
 });
+
+test("the first screen of a first visit points at nothing but its instruction", async ({ playground, page }) => {
+  await page.goto("./#learn/first-minute");
+  await expect(playground.button("Crash S1")).toBeVisible();
+  await expect(page.getByRole("button", { name: /on the stage.*city = Kyoto/ })).toHaveCount(5);
+  await expect(page.getByRole("img", { name: /^Last step/ })).toHaveCount(0);
+});

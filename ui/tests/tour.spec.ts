@@ -95,7 +95,7 @@ async function tour(playground: Playground, hands: Hands, picture: (name: string
   await test.step("tick until a store leads", async () => {
     for (let ticks = 1; ticks <= 7; ticks++) {
       await press("Tick");
-      await expect(stage.getByText(new RegExp(`^${ticks} of \\d+$`))).toHaveCount(3);
+      await expect(stage.getByText(new RegExp(`^(timer: )?${ticks} of \\d+ ticks$`))).toHaveCount(3);
     }
     await expect(playground.sentence).toContainText("S1’s election timer has 12 ticks left.");
     await picture("tick");

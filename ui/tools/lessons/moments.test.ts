@@ -57,7 +57,7 @@ it("tells the round of a read", async () => {
   ]);
 });
 
-it("tells what a partition loses, but not again and again", async () => {
+it("reports the messages that a partition loses, but not their repeats", async () => {
   const lines = ["partition S4 S5", "put city Lima", "6 s"];
   const captions = await captionsAfter(...lines);
   expect(captions.join()).toContain("Entry 2 is lost on its way to S4 and S5.");

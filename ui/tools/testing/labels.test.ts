@@ -117,9 +117,10 @@ test("a refused append shows the two entries that differ, and marks them", async
 });
 
 test("a refused vote has its reason", async () => {
-  await run.elect((config) => (config.raft!.checkQuorum = false));
-  await watch(300, "crash S5", "put a 1");
-  await watch(0, "crash S1", "restart S5");
+  await prepare("crash S5", "put a 1", "crash S1", "crash S3", "crash S4");
+  // Until its own timer has fired, S2 would ignore the request.
+  await run.pass(4_000_000);
+  await run.type("restart S5");
   const { steps, messages } = await watch(100, "timeout S5");
   expect(messages).toEqual(["would you vote? term 2", "no: log is behind"]);
   expect(steps).toContain("S2: refuses, its own log is newer");

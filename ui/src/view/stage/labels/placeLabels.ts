@@ -58,7 +58,7 @@ export class LabelPlacer {
     this.#space.take(box);
   }
 
-  /** A place outside the links. isNeeded: otherwise it may cover idle links, and on a tight stage even arrows. */
+  /** A place outside the links. If there is none, a label that isNeeded may cover idle links, and on a tight stage even arrows. */
   besideStore(store: StorePlacement, wordings: Wordings, look: Look, isNeeded: boolean): PlacedLabel | undefined {
     const { linkLines, boundaries, isTight } = this.#layout;
     const arrows = [...this.#arrows.values()];

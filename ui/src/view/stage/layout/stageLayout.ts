@@ -41,7 +41,7 @@ const margin = 6;
 const textGap = 3;
 /** A link that cuts the corner of a text is still better than text inside the ring. */
 const linkTolerances = [0, 8, 16];
-const boundaryLabel = { length: 132, thickness: 14 };
+const boundaryLabel = { length: 176, thickness: 14 };
 /** Links begin this far outside a ring, and pass other stores at that distance. */
 export const linkGaps = { own: 3, other: 14 };
 

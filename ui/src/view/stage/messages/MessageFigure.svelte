@@ -66,7 +66,7 @@
   const insetMax = 0.35;
 
   const shape = $derived(messageShape(message.type));
-  const hasEntries = $derived(shape.carriesEntries && message.entryTerms.length > 0);
+  const hasEntries = $derived(message.entryTerms.length > 0);
   const size = $derived((shape.size + (hasEntries ? 3 : message.reject ? 1 : 0)) * scale);
   /** The radius of the area that reacts to the pointer. */
   const reach = $derived(Math.max(13, size + 4));

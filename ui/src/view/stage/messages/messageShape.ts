@@ -19,13 +19,11 @@ interface MessageShape {
   readonly size: number;
   readonly hollow: boolean;
   readonly colour: MessageColour;
-  /** Is larger if it has entries. */
-  readonly carriesEntries: boolean;
 }
 
 const shapes: Record<MessageType, MessageShape> = {
   [MessageType.UNSPECIFIED]: newShape("circle", 5, "other"),
-  [MessageType.APPEND]: { ...newShape("circle", 6.5, "append"), carriesEntries: true },
+  [MessageType.APPEND]: newShape("circle", 6.5, "append"),
   [MessageType.APPEND_RESPONSE]: newShape("circle", 5, "response"),
   [MessageType.VOTE]: newShape("diamond", 9, "vote"),
   [MessageType.VOTE_RESPONSE]: newShape("diamond", 6.5, "vote"),
@@ -47,7 +45,7 @@ const shapes: Record<MessageType, MessageShape> = {
 };
 
 function newShape(shape: Shape, size: number, colour: MessageColour): MessageShape {
-  return { shape, size, hollow: false, colour, carriesEntries: false };
+  return { shape, size, hollow: false, colour };
 }
 
 export function messageShape(type: MessageType): MessageShape {
