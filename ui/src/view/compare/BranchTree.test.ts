@@ -89,7 +89,9 @@ test("branches stay when a rule is changed, changed back, and the run is restore
   const endMicros = onScreen.nowMicros;
   await playback.switchBranch(1);
   await until("a store leads");
-  await click("Previous event");
+  const { seq } = onScreen;
+  await until("0.1 s pass");
+  await playback.seek(seq);
   await send("crash S5");
   await click("Branches");
   const before = listed();

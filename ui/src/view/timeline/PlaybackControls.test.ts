@@ -65,7 +65,7 @@ test("Tick advances the timers of all stores, also while one is selected, and th
   for (let ticks = 1; ticks <= 3; ticks++) {
     await click("Tick");
     const texts = [...find("main", "Stage").querySelectorAll("text")].map(textOf);
-    expect(texts.filter((text) => text.startsWith(`${ticks} of `))).toHaveLength(5);
+    expect(texts.filter((text) => new RegExp(`^timer: ${ticks} of \\d+ ticks$`).test(text))).toHaveLength(5);
   }
 });
 
