@@ -1,123 +1,20 @@
 /** The captions of Present, the votes on the stage, and the elections that the page says have no winner. */
 import { shownVote } from "../../src/model/decisions/election";
-import { cutText, formatBytes } from "../../src/model/state/bytes";
-import { describeEntry } from "../../src/model/words/describe/entries";
+import { formatBytes } from "../../src/model/state/bytes";
 import { eventSentence } from "../../src/model/words/describe/events";
-import { withFullStop } from "../../src/model/words/format";
-import type { HistoryEvent } from "../../src/model/history/history";
 import { linkState } from "../../src/model/state/linkState";
 import { hasQuorum, isJoint, majorities, quorum, voters, votersAll } from "../../src/model/state/members";
-import { momentMicrosMax } from "../../src/model/words/moments/moments";
 import { findEntry, findPeerOn, listPeers } from "../../src/model/state/regions";
-import type { Cluster, Message, Peer } from "../../src/model/state/state";
+import type { Cluster, Peer } from "../../src/model/state/state";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
-import { parseStores, wrong, type Form } from "./forms";
+import { count, each, forms, hasNamed, id, needsAll, type CaptionContext, type Claim, type Test } from "./captionContext";
+import { parseStores } from "./forms";
+import { lossForms, replyForms } from "./messageCaptionClaims";
 import type { Truth } from "./situation";
 import type { Note } from "./stateClaims";
 import { hasVotedForOther, isCandidateBehind, type Ballot } from "./storeFacts";
 import type { Moment as Logged } from "./whyClaims";
-
-/** An event, and what it has done to its store's peer. */
-interface Happening {
-  readonly event: HistoryEvent;
-  readonly before: Cluster;
-  readonly after: Cluster;
-  readonly was: Peer | undefined;
-  readonly is: Peer | undefined;
-}
-
-/** What has really happened by the end of a moment. */
-export class CaptionContext {
-  readonly regionId: number;
-  readonly end: Cluster;
-  readonly truth: Truth;
-  readonly #log: readonly Logged[];
-  /** The first store and the entry that an earlier sentence of the caption has named. */
-  named = { storeId: 0, index: 0, term: 0 };
-
-  constructor(log: readonly Logged[], regionId: number, end: Cluster, truth: Truth) {
-    this.#log = log.slice(0, end.seq + 1 - log[0].event.seq);
-    this.regionId = regionId;
-    this.end = end;
-    this.truth = truth;
-  }
-
-  /** The cluster when the viewer joined. */
-  get start(): Cluster {
-    return this.#log[0].before;
-  }
-
-  /** What had happened by an earlier state. */
-  through(end: Cluster): CaptionContext {
-    const earlier = new CaptionContext(this.#log, this.regionId, end, this.truth);
-    earlier.named = this.named;
-    return earlier;
-  }
-
-  /** Reports whether something has happened within the moment, or within a longer time. */
-  has(test: (happening: Happening) => unknown, micros = momentMicrosMax): boolean {
-    for (let at = this.#log.length - 1; at >= 0 && this.end.timeMicros - this.#log[at].event.timeMicros <= micros; at--) {
-      const { event, before } = this.#log[at];
-      const after = this.#log[at + 1]?.before ?? this.end;
-      const [was, is] = [before, after].map((cluster) => this.peer(event.storeId, cluster));
-      if ([0, this.regionId].includes(event.regionId) && test({ event, before, after, was, is })) return true;
-    }
-    return false;
-  }
-
-  /** Reports whether a leader has committed the named entry by the end of the moment. */
-  isNamedCommitted(): boolean {
-    return this.truth.facts.isCommitted(this.regionId, this.named, this.#log.at(-1)!.event.step);
-  }
-
-  peer(store: number | string, cluster = this.end): Peer | undefined {
-    return findPeerOn(cluster, typeof store === "string" ? id(store) : store, this.regionId);
-  }
-
-  /** Reports whether a sentence is that of the list of events, which has claims of its own. */
-  isListed(sentence: string): boolean {
-    return this.has(({ event }) => withFullStop(cutText(eventSentence(event), 200)) === sentence);
-  }
-
-  disks(index: number, term: number | undefined, cluster = this.end): number[] {
-    return listPeers(cluster, this.regionId).flatMap((p) =>
-      p.syncedIndex >= index && findEntry(p, index)?.term === term ? p.storeId : [],
-    );
-  }
-}
-
-type Claim = Form<CaptionContext>;
-type Test = (happening: Happening & { was: Peer; is: Peer }, args: readonly string[], context: CaptionContext) => unknown;
-
-const id = (store: string): number => parseStores(store)[0];
-const count = (word: string): number => "one two three four five six seven eight nine".split(" ").indexOf(word) + 1;
-
-/** "[a|b]" gives a singular and a plural form. */
-function forms(text: string, holds: (args: readonly string[], context: CaptionContext) => unknown): Claim[] {
-  const texts = new Set(["$1", "$2"].map((which) => text.replace(/\[([^|]*)\|([^\]]*)\]/g, which)));
-  return [...texts].map((form) => ({ form, check: (args, context) => wrong(Boolean(holds(args, context)), "that has not happened") }));
-}
-
-/** Each store in the first placeholder has had an event of a kind that passes the test. */
-function each(text: string, kind: HistoryEvent["kind"], test: Test = () => true, micros?: number): Claim[] {
-  return forms(text, ([stores, ...args], context) =>
-    parseStores(stores).every((store) =>
-      context.has((h) => h.event.storeId === store && h.event.kind === kind && test(h as never, args, context), micros),
-    ),
-  );
-}
-
-/** Reports whether a log has the entry that is named as "3" or "3 (Oslo)", and remembers it for the next sentence. */
-function hasNamed(peer: Peer | undefined, name: string, context: CaptionContext): boolean {
-  const entry = findEntry(peer, parseInt(name));
-  const content = /\((.*?)…?\)$/s.exec(name)?.[1] ?? "";
-  if (entry) context.named = { storeId: peer!.storeId, index: entry.index, term: entry.term };
-  const put = entry?.puts?.[0];
-  return (
-    entry !== undefined && [describeEntry(entry), put?.value, put && `${put.key}=${put.value}`].some((text) => text?.startsWith(content))
-  );
-}
 
 const stands: Test = ({ is }, [term]) => is.role === Role.CANDIDATE && is.term === Number(term);
 const leads: Test = ({ is, was }, args) => is.role === Role.LEADER && was.role !== Role.LEADER && is.term === Number(args.at(-1));
@@ -366,7 +263,6 @@ const isOn = ([disks, total]: readonly string[], c: CaptionContext): boolean =>
 const ended = (c: CaptionContext, test: (sentence: string) => boolean): boolean =>
   c.has(({ event }) => event.kind === "operationEnded" && event.group === "client" && test(eventSentence(event)));
 const hasEntryOf = ({ entries }: Peer, term: number): boolean => entries.some((entry) => entry.term === term);
-const needsAll = (c: CaptionContext): boolean => c.truth.follows(Bug.COMMIT_NEEDS_ALL);
 const copiesNeeded = (total: string, c: CaptionContext): number => (needsAll(c) ? count(total) : quorum(count(total)));
 const uncut = (text: string): string => text.replace(/…$/, "");
 const isAnswer = ([command, answer]: readonly string[], c: CaptionContext): boolean =>
@@ -477,98 +373,6 @@ const replicationForms = [
         !o.response.header?.error &&
         o.request.requests.some(({ request: r }) => r.case === "put" && formatBytes(r.value.value, 32) === value),
     ),
-  ),
-];
-
-/** Reports whether a store's confirmation of the named entry has been delivered to its leader, or was counted when the viewer joined. */
-function hasConfirmed(store: number, leader: Peer, c: CaptionContext): boolean {
-  const { index } = c.named;
-  const joined = c.peer(leader.storeId, c.start);
-  if (joined?.term === leader.term && joined.progress.some(({ storeId, match }) => storeId === store && match >= index)) return true;
-  return c.has(({ event: { kind, message: m } }) => {
-    const isConfirmation = kind === "messageDelivered" && m?.type === MessageType.APPEND_RESPONSE && !m.reject;
-    return isConfirmation && m.from === store && m.to === leader.storeId && m.term === leader.term && m.index >= index;
-  }, Infinity);
-}
-
-/** The store has refused an append of the leader in the second placeholder. The test gets that append, and the log that it met. */
-const refusesAppend =
-  (test: (append: Message, receiver: Peer, numbers: readonly number[]) => boolean): Test =>
-  ({ event: { message: reply } }, [leader, ...args], c) => {
-    if (reply?.type !== MessageType.APPEND_RESPONSE || !reply.reject || reply.to !== id(leader)) return false;
-    return c.has(({ event: { kind, message: m }, was }) => {
-      const isAppend = kind === "messageDelivered" && m?.type === MessageType.APPEND && m.from === reply.to && m.to === reply.from;
-      return isAppend && m.index === reply.index && was && test(m, was, args.map(Number));
-    }, Infinity);
-  };
-
-const replyForms = [
-  forms("{stores} confirm[s|] entry {n}.", ([stores, index], c) =>
-    c.has(({ event, is }) => {
-      const isLeader = event.kind === "progressChanged" && is?.role === Role.LEADER;
-      return isLeader && hasNamed(is, index, c) && parseStores(stores).every((store) => hasConfirmed(store, is, c));
-    }),
-  ),
-  forms("{store} needs {…} more confirmation[|s] to commit it.", ([store, lacking], c) =>
-    c.has(({ event, is, after }) => {
-      if (event.kind !== "progressChanged" || is?.storeId !== id(store) || isJoint(is.region) || needsAll(c)) return false;
-      const then = c.through(after);
-      const ids = voters(is.region);
-      const got = ids.filter((voter) => (voter === is.storeId ? is.syncedIndex >= c.named.index : hasConfirmed(voter, is, then)));
-      return is.term === c.named.term && is.commit < c.named.index && got.length + count(lacking) === quorum(ids.length);
-    }),
-  ),
-  each(
-    "{stores} refuse[s|] {store}'s append.",
-    "messageSent",
-    refusesAppend(() => true),
-  ),
-  each(
-    "{stores} refuse[s|] {store}'s append: [it lacks|they lack] entry {n}, which must come first.",
-    "messageSent",
-    refusesAppend((append, receiver, [index]) => append.index === index && receiver.lastIndex < index),
-  ),
-  each(
-    "{stores} refuse[s|] {store}'s append: [its|their] entry {n} is from term {n}, and the leader's from term {n}.",
-    "messageSent",
-    refusesAppend((append, receiver, [index, ownTerm, term]) => {
-      const actual = findEntry(receiver, index)?.term ?? receiver.snapshotTerm;
-      return append.index === index && append.logTerm === term && actual === ownTerm && ownTerm !== term;
-    }),
-  ),
-  each("Before {store} answers the read, it asks the others whether it still leads.", "messageSent", ({ event: { message: m }, after }) => {
-    const isAsked = after.operations.some(({ toStore, response }) => toStore === m?.from && !response);
-    return isAsked && m?.type === MessageType.HEARTBEAT && m.readContext;
-  }),
-  each(
-    "{stores} repl[ies|y] that [it|they] still follow[s|] {store}.",
-    "messageSent",
-    ({ event: { message: m } }, [leader]) => m?.type === MessageType.HEARTBEAT_RESPONSE && m.readContext && m.to === id(leader),
-  ),
-];
-
-/** For each store, a message that passes the test has been lost. */
-const areLost = (stores: string, c: CaptionContext, test: (message: Message, store: number) => boolean): boolean =>
-  parseStores(stores).every((store) =>
-    c.has(({ event: { kind, message } }) => kind === "messageLost" && message && !message.reject && test(message, store)),
-  );
-
-const lossForms = [
-  forms("{store}'s request is lost on its way to {stores}.", ([candidate, stores], c) =>
-    areLost(
-      stores,
-      c,
-      (m, store) => [MessageType.VOTE, MessageType.PRE_VOTE].includes(m.type) && m.from === id(candidate) && m.to === store,
-    ),
-  ),
-  forms("The vote[|s] of {stores} for {store} [is|are] lost.", ([stores, candidate], c) =>
-    areLost(stores, c, (m, store) => m.type === MessageType.VOTE_RESPONSE && m.from === store && m.to === id(candidate)),
-  ),
-  forms("Entry {n} is lost on its way to {stores}.", ([index, stores], c) =>
-    areLost(stores, c, (m, store) => m.type === MessageType.APPEND && m.to === store && m.entryTerms[Number(index) - m.index - 1] > 0),
-  ),
-  forms("The confirmation[|s] of entry {n} from {stores} [is|are] lost.", ([index, stores], c) =>
-    areLost(stores, c, (m, store) => m.type === MessageType.APPEND_RESPONSE && m.from === store && m.index === Number(index)),
   ),
 ];
 

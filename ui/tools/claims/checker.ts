@@ -36,7 +36,8 @@ import type { BalanceProgress, Event } from "../../src/pb/sessionpb/v1/event_pb"
 import { describeCrashLoss } from "../../src/model/command/storeCommands";
 import { storeLines } from "../../src/view/stage/tooltip/tooltipText";
 import { balanceForms } from "./balanceClaims";
-import { CaptionContext, captionForms, compareElections, compareVotes } from "./captionClaims";
+import { captionForms, compareElections, compareVotes } from "./captionClaims";
+import { CaptionContext } from "./captionContext";
 import { begins, Causality, isReason } from "./causality";
 import { commitForms } from "./commitClaims";
 import { Coverage } from "./coverage";

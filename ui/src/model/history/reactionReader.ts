@@ -6,8 +6,9 @@ import { LossReason, Role, SnapshotStage } from "../../pb/sessionpb/v1/event_pb"
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { decideAppend, isFromLeader, lastIndexOf } from "../decisions/append";
 import { countConfirmations, decideConfirmation } from "../decisions/confirmations";
+import { answers } from "../decisions/replies";
 import { isRoutine } from "../decisions/routine";
-import { answersVote, decideVote } from "../decisions/vote";
+import { decideVote } from "../decisions/vote";
 import { onlyReads } from "../state/commandRouting";
 import { findEntry, findPeerOn } from "../state/regions";
 import type { Cluster, Message, Peer } from "../state/state";
@@ -311,18 +312,6 @@ function hear({ before, memory: { newMatches }, was }: PeerChange, response: Mes
   if (use !== "ignored" && use !== "known") newMatches.set(from, index);
   const next = use === "counts" ? was.entries.find((entry) => entry.index > was.commit && entry.term === was.term) : undefined;
   return { kind: "hears", use, index, isEnough: next !== undefined && countConfirmations(was, next, bugs, newMatches).isEnough };
-}
-
-/** Reports whether a response can be the reply to a request. A store replies in the order of the requests. */
-function answers(response: Message, request: Message): boolean {
-  if (!isFromLeader(request)) return answersVote(response, request);
-  if (response.to !== request.from) return false;
-  if (response.type === MessageType.HEARTBEAT_RESPONSE) {
-    return request.type === MessageType.HEARTBEAT && response.term === request.term && response.readContext === request.readContext;
-  }
-  if (response.type !== MessageType.APPEND_RESPONSE) return false;
-  if (response.term !== request.term) return response.term > request.term && response.index === 0;
-  return request.type === MessageType.APPEND && (!response.reject || response.index === request.index);
 }
 
 const covers = (range: { first: number; last: number } | undefined, index: number): boolean =>

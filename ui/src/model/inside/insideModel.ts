@@ -2,7 +2,7 @@
 import { msg, t, tc, tn } from "../../i18n";
 import { LossReason } from "../../pb/sessionpb/v1/event_pb";
 import type { RaftCommandRequest, RaftCommandResponse } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { cutText, formatBytes } from "../state/bytes";
+import { formatBytes, shorten } from "../state/bytes";
 import { formatRequest } from "../state/requests";
 import { describeMoreKeys, describeResponse, displayRoleLabel, messageKindLabel, storeName, storeNames } from "../words/describe";
 import { describeEntry } from "../words/describe/entries";
@@ -379,7 +379,7 @@ function answer(cluster: Cluster, response: RaftCommandResponse): { readonly tex
   if (response.header?.error?.reason.case === "staleEpoch") return { text: t("stale epoch: the region has changed"), hasFailed: true };
   const isLeftOut =
     !response.header?.error && response.responses.length === 0 && !response.compareFailed && !response.admin && !response.status;
-  return { text: isLeftOut ? t("an answer of more than 1 KiB") : cut(text, reasonLengthMax), hasFailed: tone !== "good" };
+  return { text: isLeftOut ? t("an answer of more than 1 KiB") : shorten(text, reasonLengthMax), hasFailed: tone !== "good" };
 }
 
 // Pieces.
@@ -412,19 +412,15 @@ function withMore(cards: readonly Row[], count: number): Row[] {
 }
 
 function shortReason(reason: string): string {
-  return cut(fromCoreWithNames(reason), reasonLengthMax);
-}
-
-function cut(text: string, lengthMax: number): string {
-  return text.length > lengthMax ? `${cutText(text, lengthMax - 1)}…` : text;
+  return shorten(fromCoreWithNames(reason), reasonLengthMax);
 }
 
 function code(text: string, lengthMax = commandLengthMax): Span {
-  return { kind: "code", text: cut(text, lengthMax) };
+  return { kind: "code", text: shorten(text, lengthMax) };
 }
 
 function value(text: string): Span {
-  return { kind: "value", text: cut(text, valueLengthMax), value: text };
+  return { kind: "value", text: shorten(text, valueLengthMax), value: text };
 }
 
 function symbol({ type }: Pick<Envelope, "type">): Span {

@@ -49,6 +49,11 @@ export function cutText(text: string, lengthMax: number): string {
   return text.slice(0, lengthMax).replace(/[\ud800-\udbff]$/, "");
 }
 
+/** The text, or its beginning and an ellipsis if it is longer than this. */
+export function shorten(text: string, lengthMax: number): string {
+  return text.length > lengthMax ? `${cutText(text, lengthMax - 1)}…` : text;
+}
+
 export function encodeText(text: string): Uint8Array {
   return encoder.encode(text);
 }

@@ -1,7 +1,7 @@
 /** A label is a few words on the stage, with entries and counts among them. */
 import { t, tc } from "../../../i18n";
 import { EntryType } from "../../../pb/sessionpb/v1/event_pb";
-import { cutText } from "../../state/bytes";
+import { shorten } from "../../state/bytes";
 import type { Majority } from "../../state/members";
 import type { Entry, LogPosition } from "../../state/state";
 import { describeEntry, namePut } from "../describe/entries";
@@ -42,8 +42,6 @@ export const withMore = (first: Piece, more: Piece): Wordings => [[[first, more]
 export const numberEntries = (first: number, last = first): string => (first === last ? `#${first}` : `#${first}–${last}`);
 
 const contentLengthMax = 12;
-
-const shorten = (text: string, lengthMax: number): string => (text.length > lengthMax ? `${cutText(text, lengthMax - 1)}…` : text);
 
 export function bareChip({ index, term }: LogPosition, first = index): EntryChip {
   return { text: numberEntries(first, index), first, last: index, term };

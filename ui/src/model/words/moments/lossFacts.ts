@@ -29,7 +29,7 @@ export function lossFacts(recollection: Recollection): FactFinder {
         return lostVote(message, after);
       case MessageType.APPEND:
       case MessageType.APPEND_RESPONSE:
-        return recollection.isRoutine(after) ? undefined : lostReplication(message, after, recollection);
+        return recollection.isBusy(after) ? undefined : lostReplication(message, after, recollection);
       default:
         return undefined;
     }

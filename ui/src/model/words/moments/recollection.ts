@@ -49,7 +49,7 @@ export class Recollection {
   }
 
   /** While other clients keep writing, single entries are no news. */
-  isRoutine({ config, operations, timeMicros }: Cluster): boolean {
+  isBusy({ config, operations, timeMicros }: Cluster): boolean {
     if (this.#everyEntry) return false;
     if (config?.workloads.length) return true;
     const recent = operations.filter((o) => o.workloadClient > 0 && timeMicros - o.startedMicros < busyMicros);

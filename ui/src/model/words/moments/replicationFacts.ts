@@ -6,7 +6,6 @@ import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import {
   areCommitsFinal,
   CommittedLog,
-  countedVoters,
   decideCommit,
   isHiddenBySnapshot,
   mayCommitWithoutMajority,
@@ -14,7 +13,8 @@ import {
   wasEverCommitted,
   type CommitDecision,
 } from "../../decisions/commit";
-import { cutText, formatBytes } from "../../state/bytes";
+import { countConfirmations } from "../../decisions/confirmations";
+import { formatBytes, shorten } from "../../state/bytes";
 import { formatRequest } from "../../state/requests";
 import { describeResponse, storeName } from "../describe";
 import { describeEntry, namePut } from "../describe/entries";
@@ -36,7 +36,7 @@ function nameEntry(entry: Entry): string {
   if (type === EntryType.EMPTY || type === EntryType.UNSPECIFIED) return t("entry {index}", { index });
   return t("entry {index} ({content})", {
     index,
-    content: cutText(puts?.length === 1 ? namePut(puts[0]) : describeEntry(entry), quotedLengthMax),
+    content: shorten(puts?.length === 1 ? namePut(puts[0]) : describeEntry(entry), quotedLengthMax),
   });
 }
 
@@ -75,26 +75,26 @@ export function replicationFacts(recollection: Recollection): FactFinder {
     const [was, is] = [before, after].map((cluster) => findPeerOn(cluster, storeId, regionId));
     if (!was || !is) return undefined;
     const { body } = event;
-    const isRoutine = recollection.isRoutine(after);
+    const isBusy = recollection.isBusy(after);
     switch (body.case) {
       case "writeStarted": {
         const first = Number(body.value.peers.find((part) => Number(part.regionId) === regionId)?.entries[0]?.index ?? 0);
         const entries = first > 0 ? is.entries.filter(({ index }) => index >= first) : [];
         if (entries.length === 0) return undefined;
         if (is.role === Role.LEADER)
-          return isRoutine
+          return isBusy
             ? undefined
             : append(storeId, entries, runningPeers(after, regionId).filter(({ role }) => role === Role.LEADER).length > 1);
         const dropped = was.entries.find(({ index, term }) => index >= first && findEntry(is, index)?.term !== term);
-        written.set(storeId, dropped ? replace(is, dropped, before) : isRoutine ? undefined : copy(is, entries, after));
+        written.set(storeId, dropped ? replace(is, dropped, before) : isBusy ? undefined : copy(is, entries, after));
         return undefined;
       }
       case "synced":
         return is.syncedIndex >= is.lastIndex ? take(written, storeId) : undefined;
       case "progressChanged":
-        return isRoutine ? undefined : confirm(was, is, confirmations, after);
+        return isBusy ? undefined : confirm(was, is, confirmations, after);
       case "committed":
-        committed.set(storeId, isRoutine ? undefined : commit(was, is, after));
+        committed.set(storeId, isBusy ? undefined : commit(was, is, after));
         return undefined;
       case "applied":
         return is.applied >= is.commit ? take(committed, storeId) : undefined;
@@ -107,7 +107,7 @@ export function replicationFacts(recollection: Recollection): FactFinder {
             "{stores} drop the entries up to {index}, and keep only their result.",
             { stores, index },
           );
-        return isRoutine ? undefined : { phase: is.role === Role.LEADER ? "commit" : "learn", topic: `compact ${index}`, say };
+        return isBusy ? undefined : { phase: is.role === Role.LEADER ? "commit" : "learn", topic: `compact ${index}`, say };
       }
       case "snapshotProgress": {
         const to = Number(body.value.toStore);
@@ -221,15 +221,12 @@ function confirm(was: Peer, leader: Peer, confirmations: ReadonlyMap<number, Mes
   });
   const entry = risen && findEntry(leader, risen.match);
   if (!entry || entry.type === EntryType.EMPTY) return undefined;
-  const { index, term } = entry;
-  const counted = countedVoters(leader, index);
-  if (!counted.includes(risen.storeId)) return undefined;
-  const { reason, tallies } = decideCommit(leader, term, counted, config?.bugs);
+  const { index } = entry;
+  const { tallies, needs } = countConfirmations(leader, entry, config?.bugs ?? [], undefined);
+  if (!tallies.some(({ got }) => got.includes(risen.storeId))) return undefined;
   const [{ half, got, needed }] = tallies;
-  // No number of confirmations commits an entry of an older term.
-  const byAll = decideCommit(leader, term, tallies[0].stores, config?.bugs);
-  const isMajorityEnough = half === "only" && byAll.reason === "majority" && areCommitsFinal(cluster);
-  const lacking = reason === "no majority" && isMajorityEnough && !hasGaps ? needed - got.length : 0;
+  const isMajorityEnough = half === "only" && needs === "majority" && areCommitsFinal(cluster);
+  const lacking = isMajorityEnough && !hasGaps ? needed - got.length : 0;
   const say: Fact["say"] = ({ count, stores }) =>
     joinSentences([
       tn(count, "{stores} confirms entry {index}.", "{stores} confirm entry {index}.", { stores, index }),
@@ -282,7 +279,7 @@ export function clientFact({ event: { kind, group, context }, after, regionId }:
   // The steps of a move would seem to be about the region on the stage. The balance has its own captions.
   if (request.admin && after.balance?.moves.some((m) => m.regionId === request.header?.regionId && Number(m.regionId) !== regionId))
     return undefined;
-  const command = cutText(formatRequest(request), quotedLengthMax);
+  const command = shorten(formatRequest(request), quotedLengthMax);
   if (!response)
     return {
       phase: "request",
@@ -296,7 +293,7 @@ export function clientFact({ event: { kind, group, context }, after, regionId }:
     if (error?.reason.case === "timeout" && error.outcome === Outcome.MAY_APPLY)
       return t("The client gives up on “{command}”: it never got an answer.", { command });
     const missed = findMissedWrite(operation, after.operations, false)?.value;
-    const answer = cutText(describeResponse(response, after.peerStores).text, 3 * quotedLengthMax);
+    const answer = shorten(describeResponse(response, after.peerStores).text, 3 * quotedLengthMax);
     return joinSentences([
       withFullStop(
         toStore > 0 && !error

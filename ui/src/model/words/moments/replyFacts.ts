@@ -3,7 +3,8 @@ import { t, tn } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { decideAppend } from "../../decisions/append";
-import { answersVote, decideVote } from "../../decisions/vote";
+import { answers } from "../../decisions/replies";
+import { decideVote } from "../../decisions/vote";
 import { onlyReads } from "../../state/commandRouting";
 import { findPeerOn } from "../../state/regions";
 import type { Cluster, Message, Peer } from "../../state/state";
@@ -22,12 +23,6 @@ interface Received {
 const requestTypes: ReadonlySet<MessageType> = new Set([MessageType.PRE_VOTE, MessageType.VOTE, MessageType.APPEND]);
 /** Some requests never get a reply. */
 const unansweredMax = 64;
-
-function answers(reply: Message, request: Message): boolean {
-  if (request.type !== MessageType.APPEND) return answersVote(reply, request);
-  const isReturned = reply.type === MessageType.APPEND_RESPONSE && reply.from === request.to && reply.to === request.from;
-  return isReturned && reply.reject && reply.term === request.term && reply.index === request.index;
-}
 
 export function replyFacts(recollection: Recollection): FactFinder {
   const unanswered: Received[] = [];
@@ -113,7 +108,7 @@ function refusedAppend(received: Received, cluster: Cluster, recollection: Recol
   const mismatch = answer === "refused" && reason?.rule === "previous-entry" ? reason : undefined;
   const ownTerm = mismatch?.ownTerm;
   // Under load, appends overtake each other all the time.
-  if (ownTerm === undefined && recollection.isRoutine(cluster)) return undefined;
+  if (ownTerm === undefined && recollection.isBusy(cluster)) return undefined;
   if (recollection.repeats("refused", request, index)) return undefined;
   const say: Fact["say"] = ({ count, stores }) => {
     const values = { stores, index, leader: storeName(from) };
@@ -148,7 +143,7 @@ export function readFacts(recollection: Recollection): FactFinder {
     if (!round || kind !== "messageSent" || !message?.readContext || round.told.has(message.from)) return undefined;
     const { operationId, told } = round;
     const read = after.operations.findLast(({ id }) => id === operationId);
-    if (!read || read.response || recollection.isRoutine(after)) return undefined;
+    if (!read || read.response || recollection.isBusy(after)) return undefined;
     const asks = message.type === MessageType.HEARTBEAT && message.from === read.toStore;
     const replies = message.type === MessageType.HEARTBEAT_RESPONSE && message.to === read.toStore;
     if (!asks && !replies) return undefined;

@@ -1,6 +1,6 @@
 /** What the message diagram says: its title, the labels of its arrows, and what it cannot show. */
 import { t, tc } from "../../../i18n";
-import { cutText } from "../../../model/state/bytes";
+import { shorten } from "../../../model/state/bytes";
 import { formatRequest } from "../../../model/state/requests";
 import { describeResponse, messageKindLabel, storeName } from "../../../model/words/describe";
 import { formatDuration, joinFacts, joinSentences, withDetail, withRemark } from "../../../model/words/format";
@@ -87,7 +87,7 @@ function titleOfElection({ milestones, beganMicros }: Exchange, { seq, hasGaps }
 }
 
 function titleOfCommand({ subject, arrows, beganMicros }: Exchange, seq: number): string {
-  const command = subject.kind === "command" ? cutText(formatRequest(subject.operation.request), commandLengthMax) : "";
+  const command = subject.kind === "command" ? shorten(formatRequest(subject.operation.request), commandLengthMax) : "";
   const response = arrows.find(({ content, sentSeq }) => content.kind === "response" && sentSeq <= seq);
   if (!response) return t("Latest command: {command}", { command });
   return t("Latest command: {command}, ended after {duration}", { command, duration: formatDuration(response.sentMicros - beganMicros) });
