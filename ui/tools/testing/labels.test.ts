@@ -4,7 +4,7 @@ import { findLeader } from "../../src/model/state/regions";
 import { labelLeaderCounts } from "../../src/model/words/labels/countLabels";
 import { labelText } from "../../src/model/words/labels/label";
 import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
-import { listMessageWishes } from "../../src/view/stage/messages/labelledMessages";
+import { listMessageLabels } from "../../src/view/stage/messages/labelledMessages";
 import { describeLastStep } from "../../src/view/stage/stageLabels";
 import { TypedRun } from "./typedRun";
 
@@ -17,8 +17,8 @@ const recentNow = () => readRecent(run.core.state.history, run.cluster, 1);
 
 function inFlight(isAsking = false) {
   const { cluster } = run;
-  const wishes = listMessageWishes(cluster.messages, { cluster, recent: recentNow(), isAsking, isAboutMessages: false });
-  return wishes.map(({ wordings }) => labelText(wordings[0]));
+  const labels = listMessageLabels(cluster.messages, { cluster, recent: recentNow(), isAsking, isAboutMessages: false });
+  return labels.map(({ wordings }) => labelText(wordings[0]));
 }
 
 /** Types commands, and collects what the stage says after each event of the following time. */

@@ -17,8 +17,10 @@
     focus: StageFocus;
     hovered: Selection;
     onpoint: (what: Selection, inside: boolean) => void;
+    /** Without this, the last step's message has no details. */
+    onselect?: (what: Selection) => void;
   }
-  const { labels, description, regionId, focus, hovered, onpoint }: Props = $props();
+  const { labels, description, regionId, focus, hovered, onpoint, onselect }: Props = $props();
 
   const arrow = $derived(labels.arrows.find(({ kind }) => kind === "last"));
   const placeOf = ({ box }: PlacedLabel): string => `translate(${box.x.toFixed(1)} ${box.y.toFixed(1)})`;
@@ -26,7 +28,7 @@
 </script>
 
 {#each labels.ofStores as placed (placed.key)}
-  {@const { storeId, colour, look } = placed.wish}
+  {@const { storeId, colour, look } = placed.content}
   {@const index = placed.set.label.flat().find(isChip)?.last}
   <g
     class:dimmed={focus.dimsStore(storeId)}
@@ -46,9 +48,13 @@
 {#if description}
   <g role="img" aria-label={description}>
     {#if labels.step}
+      <!-- The keyboard reaches the same details through the list of events. -->
       <g
         class:dimmed={arrow && focus.dimsMessage(arrow.message.id)}
         class:reacts={arrow}
+        class:opens={arrow && onselect}
+        role="presentation"
+        onclick={() => arrow && onselect?.({ kind: "message", id: arrow.message.id })}
         style:--tint="var(--{arrow?.colour ?? 'focus'})"
         transform={placeOf(labels.step)}
         {@attach arrow && pointsAt({ kind: "message", id: arrow.message.id })}
@@ -63,5 +69,9 @@
   .reacts {
     pointer-events: auto;
     cursor: default;
+  }
+
+  .opens {
+    cursor: pointer;
   }
 </style>

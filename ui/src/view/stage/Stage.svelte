@@ -269,7 +269,8 @@
     }),
   );
   const step = $derived(steps.at(0));
-  const placeOf = (m: Message): Point | undefined => placeMessage(labels, m.id, curveOf(m), () => shareOf(m));
+  /** A message that moves does not make way for labels. */
+  const placeOf = (m: Message): Point | undefined => (time && !heldLayout.positions.has(m.id) ? undefined : placeMessage(labels, m.id, curveOf(m), () => shareOf(m)));
   const positionOf = (m: Message): Point => placeOf(m) ?? pointOnCurve(curveOf(m), shareOf(m));
 
   // The hovered item and everything related to it is highlighted.
@@ -485,7 +486,7 @@
   <svg viewBox="0 0 {width} {height}" class="captions">
     <Overlay {curves} {placements} edge={layout.edge} />
     <StoreCaptions {focus} {cluster} {regionId} {layout} {slideTo} {keys} {hovered} onpoint={pointAt} />
-    <LabelLayer {labels} description={lastStep} {regionId} {focus} hovered={entryOf(hoveredMessage) ?? hovered} onpoint={pointAt} />
+    <LabelLayer {labels} description={lastStep} {regionId} {focus} hovered={entryOf(hoveredMessage) ?? hovered} onpoint={pointAt} onselect={showsDetails && !onSlide ? onselect : undefined} />
     <VoterSets sets={voterSets} {width} top={changedRulesHeight} />
     {#if changedRules}<text class="changed-rules" x={width / 2} y="15">{changedRules}</text>{/if}
   </svg>

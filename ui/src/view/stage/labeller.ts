@@ -8,18 +8,18 @@ import { joinFacts } from "../../model/words/format";
 import { labelText } from "../../model/words/labels/label";
 import { canvasTheme } from "../widgets/canvasTheme.svelte";
 import { labelFontSize } from "./labels/placeLabels";
-import type { SetLabel } from "./labels/typeset";
-import { listMessageWishes, type MessageContext } from "./messages/labelledMessages";
+import type { TypesetLabel } from "./labels/typeset";
+import { isHeldByUser, listMessageLabels, type MessageContext, type MessageLabel } from "./messages/labelledMessages";
 import { isSlow, travellingLabels } from "./messages/travellingLabels";
 import type { StageGeometry } from "./stageGeometry";
-import { describeLastStep, placeStageLabels, type StageLabels, type Wishes } from "./stageLabels";
-import { listStoreWishes, type StoreContext } from "./stores/storeLabels";
+import { describeLastStep, placeStageLabels, type StageLabels, type WantedLabels } from "./stageLabels";
+import { listStoreLabels, type StoreContext } from "./stores/storeLabels";
 
 export interface Instant
   extends
     Omit<StoreContext, "recent" | "showsReplication" | "hasMessages" | "isSmall" | "isTight">,
     Omit<MessageContext, "recent">,
-    Pick<Wishes, "hasValues" | "clientStores" | "queues"> {
+    Pick<WantedLabels, "hasValues" | "clientStores" | "queues"> {
   readonly geometry: StageGeometry;
   readonly history: History | null;
   /** Those that are drawn. */
@@ -37,7 +37,7 @@ export interface Instant
 
 export interface Labelling {
   readonly labels: StageLabels;
-  readonly travelling: ReadonlyMap<number, SetLabel>;
+  readonly travelling: ReadonlyMap<number, TypesetLabel>;
   readonly steps: Recent["steps"];
   /** For screen readers, whether it has room on the stage or not: the last step, and the labels of stores and of messages, by id. */
   readonly lastStep: string;
@@ -58,17 +58,18 @@ export class Labeller {
     const { layout, curves } = geometry;
     const { isTight } = layout;
     const isFast = playing && (instant.isFast || Boolean(cluster.config?.workloads.length));
-    const readable = playing ? instant.messages.filter((message) => isSlow(message, instant.speedPpm)) : instant.messages;
+    const readable = instant.messages.filter((message) => !playing || isHeldByUser(message) || isSlow(message, instant.speedPpm));
     const recent = isFast ? nothingRecent : recentOf(instant, readable);
     const showsReplication = !isFast && !isAsking && !isSampled && !cluster.stores.at(0)?.inferred;
-    const wishes = listMessageWishes(readable, { ...instant, recent }).slice(0, isTight ? tightLabelsMax : undefined);
-    const hasMessages = wishes.length > 0 || recent.steps.some((step) => step.message && !isRoutineStep(step));
-    const stores = listStoreWishes({ ...instant, recent, showsReplication, hasMessages, isTight, isSmall: layout.mode === "small" });
+    const wanted = listMessageLabels(readable, { ...instant, recent }).slice(0, isTight ? tightLabelsMax : undefined);
+    const hasMessages = wanted.length > 0 || recent.steps.some((step) => step.message && !isRoutineStep(step));
+    const stores = listStoreLabels({ ...instant, recent, showsReplication, hasMessages, isTight, isSmall: layout.mode === "small" });
 
-    const travels = playing && !instant.reducedMotion;
+    const travels = ({ message }: MessageLabel): boolean => playing && !instant.reducedMotion && !isHeldByUser(message);
     const lengthOf = ({ from, to }: Message): number => curves.between(from, to).length;
-    this.#travelling = travellingLabels(travels ? wishes : [], this.#travelling, labelFontSize(layout), lengthOf);
-    const messages = travels ? [] : wishes.map((wish) => ({ ...wish, share: playing ? 0.5 : instant.shareOf(wish.message) }));
+    this.#travelling = travellingLabels(wanted.filter(travels), this.#travelling, labelFontSize(layout), lengthOf);
+    const shareOf = (message: Message): number => (playing && !isHeldByUser(message) ? 0.5 : instant.shareOf(message));
+    const messages = wanted.filter((label) => !travels(label)).map((label) => ({ ...label, share: shareOf(label.message) }));
 
     // The palette changes with the language, and with that the fonts.
     const madeOf = [geometry, canvasTheme.palette, recent.steps.at(0), JSON.stringify([stores, messages, hasValues, clientStores, queues])];
@@ -78,7 +79,7 @@ export class Labeller {
       const factsOf = (id: number): string => joinFacts(told.map(({ storeId, wordings }) => storeId === id && labelText(wordings[0])));
       this.#placed = { madeOf, labels, storeFacts: new Map(told.map(({ storeId }) => [storeId, factsOf(storeId)])) };
     }
-    const messageFacts = playing ? noFacts : new Map(wishes.map(({ message, wordings }) => [message.id, labelText(wordings[0])]));
+    const messageFacts = playing ? noFacts : new Map(wanted.map(({ message, wordings }) => [message.id, labelText(wordings[0])]));
     return { ...this.#placed, travelling: this.#travelling, steps: recent.steps, lastStep: describeLastStep(recent), messageFacts };
   }
 }

@@ -8,15 +8,15 @@ import { joinClauses, joinFacts, withDetail } from "../../model/words/format";
 import { labelEffects } from "../../model/words/labels/effectLabels";
 import { labelText, lineText, plain, type Wordings } from "../../model/words/labels/label";
 import { labelMessage } from "../../model/words/labels/messageLabels";
-import { HoldReason, LossReason } from "../../pb/sessionpb/v1/event_pb";
+import { LossReason } from "../../pb/sessionpb/v1/event_pb";
 import { LabelPlacer, type PlacedLabel } from "./labels/placeLabels";
 import { overlaps, pointOnCurve, type Curve, type Point } from "./layout/geometry";
 import { boxAround, centreOf, cheapest, clamp, distanceTo } from "./layout/space";
 import type { Layout } from "./layout/stageLayout";
 import type { HeldMessageLayout } from "./messages/heldMessageLayout";
-import { colourOf, type MessageWish } from "./messages/labelledMessages";
+import { colourOf, isHeldByUser, type MessageLabel } from "./messages/labelledMessages";
 import type { StageGeometry } from "./stageGeometry";
-import type { StoreWish } from "./stores/storeLabels";
+import type { StoreLabel } from "./stores/storeLabels";
 
 export interface Arrow {
   readonly message: Message;
@@ -32,17 +32,17 @@ export interface StageLabels {
   readonly arrows: readonly Arrow[];
   /** Of the last step's message, or of a change of the network. */
   readonly step?: PlacedLabel;
-  readonly ofStores: readonly (PlacedLabel & { readonly wish: StoreWish; readonly key: string })[];
+  readonly ofStores: readonly (PlacedLabel & { readonly content: StoreLabel; readonly key: string })[];
   /** By id. */
   readonly ofMessages: ReadonlyMap<number, PlacedLabel>;
   /** How many more messages are held on a link than drawn. */
   readonly ofQueues: readonly PlacedLabel[];
 }
 
-export interface Wishes {
-  readonly stores: readonly StoreWish[];
+export interface WantedLabels {
+  readonly stores: readonly StoreLabel[];
   /** share: how far the message has come. */
-  readonly messages: readonly (MessageWish & { readonly share: number })[];
+  readonly messages: readonly (MessageLabel & { readonly share: number })[];
   readonly queues: HeldMessageLayout["more"];
   readonly recent: Recent;
   readonly hasValues: boolean;
@@ -53,24 +53,24 @@ export interface Wishes {
 /** Nearer to a store, its links are too close together to tell which one a label is on. */
 const labelShares = { min: 0.38, max: 0.66 };
 
-export function placeStageLabels(geometry: StageGeometry, wishes: Wishes): StageLabels {
+export function placeStageLabels(geometry: StageGeometry, wanted: WantedLabels): StageLabels {
   const { layout, placements, curves } = geometry;
-  const { recent } = wishes;
-  const arrows = listArrows(geometry, wishes);
-  const clientCurves = wishes.clientStores.flatMap((storeId) => geometry.clientCurve(storeId) ?? []);
-  const placer = new LabelPlacer(layout, wishes.hasValues, [...arrows.map(({ curve }) => curve), ...clientCurves]);
+  const { recent } = wanted;
+  const arrows = listArrows(geometry, wanted);
+  const clientCurves = wanted.clientStores.flatMap((storeId) => geometry.clientCurve(storeId) ?? []);
+  const placer = new LabelPlacer(layout, wanted.hasValues, [...arrows.map(({ curve }) => curve), ...clientCurves]);
   const placeStores = (isNeeded: boolean): StageLabels["ofStores"] =>
-    wishes.stores.flatMap((wish, at) => {
-      const store = placements.get(wish.storeId);
-      const placed = store && wish.isNeeded === isNeeded && placer.besideStore(store, wish.wordings, wish.look, isNeeded);
-      const alikeBefore = wishes.stores.slice(0, at).filter(({ storeId, kind }) => storeId === wish.storeId && kind === wish.kind);
-      return placed ? { ...placed, wish, key: `${wish.storeId} ${wish.kind} ${alikeBefore.length}` } : [];
+    wanted.stores.flatMap((content, at) => {
+      const store = placements.get(content.storeId);
+      const placed = store && content.isNeeded === isNeeded && placer.besideStore(store, content.wordings, content.look, isNeeded);
+      const alikeBefore = wanted.stores.slice(0, at).filter(({ storeId, kind }) => storeId === content.storeId && kind === content.kind);
+      return placed ? { ...placed, content, key: `${content.storeId} ${content.kind} ${alikeBefore.length}` } : [];
     });
 
   const ofMessages = new Map<number, PlacedLabel>();
   const placeMessages = (areHeld: boolean): void => {
-    for (const { message, wordings, share } of wishes.messages) {
-      if ((message.holdReason === HoldReason.USER) !== areHeld) continue;
+    for (const { message, wordings, share } of wanted.messages) {
+      if (isHeldByUser(message) !== areHeld) continue;
       const curve = curves.between(message.from, message.to);
       const reach = message.willBeLost ? (boundaryShare(curve, layout) ?? 1) : 1;
       const placed = placer.onCurve(curve, reach * clamp(share, labelShares.min, labelShares.max), wordings, "message", areHeld);
@@ -87,7 +87,7 @@ export function placeStageLabels(geometry: StageGeometry, wishes: Wishes): Stage
   if (last && lastArrow) step = placer.onCurve(lastArrow.curve, (lastArrow.lostAt ?? 1) / 2, labelStep(last, recent), "step");
   else if (last?.storeId === 0 && last.effects.length > 0) step = placer.aboutNetwork(labelEffects(last), "effect");
   const needed = placeStores(true);
-  const ofQueues = wishes.queues.flatMap(({ behind, count }) => {
+  const ofQueues = wanted.queues.flatMap(({ behind, count }) => {
     const wordings = plain(t("{more} more held", { more: count }));
     return placer.onCurve(curves.between(behind.from, behind.to), 0, wordings, "plain") ?? [];
   });
@@ -120,7 +120,7 @@ export function placeMessage({ ofMessages, step }: StageLabels, id: number, curv
 }
 
 /** At most one for each direction of a link. */
-function listArrows({ curves, placements, layout }: StageGeometry, { recent, messages }: Wishes): Arrow[] {
+function listArrows({ curves, placements, layout }: StageGeometry, { recent, messages }: WantedLabels): Arrow[] {
   const arrows = new Map<Curve, Arrow>();
   const add = (kind: Arrow["kind"], { message, lost }: Pick<Reaction, "message" | "lost">): void => {
     if (!message || !placements.has(message.from) || !placements.has(message.to)) return;
@@ -129,7 +129,7 @@ function listArrows({ curves, placements, layout }: StageGeometry, { recent, mes
       arrows.set(curve, { message, curve, kind, colour: lost ? "bad" : colourOf(message), lostAt: lost && lossShare(lost, curve, layout) });
   };
   for (const step of recent.steps.slice(0, 1)) add("last", step);
-  for (const wish of messages) add("flying", wish);
+  for (const content of messages) add("flying", content);
   return [...arrows.values()].reverse();
 }
 

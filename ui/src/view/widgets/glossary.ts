@@ -41,7 +41,7 @@ export const glossary = {
   "append response": msg("With an append response, a follower confirms the entries that it holds durably, or says where its log differs. In the paper's Figure 2, it only says yes or no."),
   vote: msg("A candidate asks for a vote, with the paper's RequestVote. The smaller shape is the response."),
   heartbeat: msg("With heartbeats, the leader shows that it is still there, so that no follower starts an election. A heartbeat is an empty AppendEntries in the paper, and a message of its own in etcd's raft."),
-  "strong arrow": msg("A strong arrow is the message that has arrived last. The box beside its receiver says what it has changed."),
+  "strong arrow": msg("A strong arrow is the message behind the last step. The box beside its receiver says what it has changed."),
   "dashed arrow": msg("A dashed arrow is a message that is still on its way. #3 means the entry with index 3."),
   count: msg("A dot for each voter. A candidate counts the votes that it has received, and a leader the confirmations of an entry or a read."),
   lost: msg("A lost message does not arrive. The sender is not told."),

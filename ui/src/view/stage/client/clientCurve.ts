@@ -9,12 +9,18 @@ const bends = [0, 0.06, 0.12, 0.2, 0.3, 0.42].flatMap((bend) => (bend === 0 ? 0 
 export const cardHeightMin = 54;
 const cornerGap = 14;
 const ringGap = 5;
+/** Beside the stores, a card of this height is centred. */
+const cardHeightUsual = 140;
+/** Below the stores, a line may start this far to the side, to pass another store. */
+const sidestep = 70;
+/** The length of a box that is as thick as a circle's radius, and whose corners are just outside the circle, in radii. */
+const chordRadii = 1.85;
 /** Crossing anything is worse than any bend. */
 const costs = { store: 3, text: 2, outside: 4, perPixel: 0.0005 };
 
 /** The top of the client's card. It stays in its place when the card grows. */
 export function cardTop({ y, height, beside }: NonNullable<Layout["client"]>): number {
-  return beside ? Math.max(y, y + height / 2 - 70) : y;
+  return beside ? Math.max(y, y + (height - cardHeightUsual) / 2) : y;
 }
 
 /** Of several curves from the client's edge, the one that crosses the fewest stores and their texts. */
@@ -37,7 +43,7 @@ export function clientCurve({ client, placements, edge, bounds }: Layout, to: St
 
 /** A flat box and an upright one, which together are about a circle. */
 function coverCircle(centre: Point, radius: number): Box[] {
-  const [long, short] = [1.85 * radius, radius];
+  const [long, short] = [chordRadii * radius, radius];
   return [boxAround(centre, { width: long, height: short }), boxAround(centre, { width: short, height: long })];
 }
 
@@ -45,7 +51,7 @@ function listStarts(client: NonNullable<Layout["client"]>, to: Point): Point[] {
   const right = client.x + client.width;
   const top = cardTop(client);
   if (client.beside) return [cardHeightMin - 4, cornerGap].map((down) => ({ x: right, y: top + down }));
-  const xs = [to.x, to.x - 70, to.x + 70, client.x + client.width / 2];
+  const xs = [to.x, to.x - sidestep, to.x + sidestep, client.x + client.width / 2];
   return xs.map((x) => ({ x: clamp(x, client.x + cornerGap, right - cornerGap), y: top }));
 }
 

@@ -4,10 +4,10 @@
   import { isChip, type EntryChip } from "../../../model/words/labels/label";
   import { termColour } from "../../widgets/termColour";
   import { alignedX, type Align } from "../layout/space";
-  import { chipFontSize, chipHeight, dotSpacing, type SetLabel } from "./typeset";
+  import { chipFontSize, chipHeight, dotSpacing, type TypesetLabel } from "./typeset";
 
   interface Props {
-    set: SetLabel;
+    set: TypesetLabel;
     align?: Align;
     /** The direction of a message. */
     degrees?: number;

@@ -8,10 +8,10 @@ import { overlaps, pointOnCurve, type Box, type Curve, type Point } from "../lay
 import { alignedX, alignTowards, boxAround, centreOf, cheapest, crosses, distanceTo, polylineOf, Space } from "../layout/space";
 import type { Align, Polyline, Size } from "../layout/space";
 import { textsOf, type Layout, type StorePlacement } from "../layout/stageLayout";
-import { typeset, type Look, type SetLabel } from "./typeset";
+import { typeset, type Look, type TypesetLabel } from "./typeset";
 
 export interface PlacedLabel {
-  readonly set: SetLabel;
+  readonly set: TypesetLabel;
   readonly box: Box;
   readonly align: Align;
 }
@@ -35,7 +35,13 @@ const storeCosts = { offLevel: 0.3, inwards: 0.2, height: 0.6 };
 /** What is bad about a place for a message's label, in pixels of distance from its best place. */
 const costs = { wrapped: 25, shortened: 260, aside: 70, onOtherArrow: 60, onHead: 160 };
 
-export const labelFontSize = ({ isTight, radius }: Layout): number => (isTight ? 12 : radius < 60 ? 13 : 15);
+const fontSizes = { tight: 12, usual: 13, large: 15 };
+const largeRadiusMin = 60;
+
+export function labelFontSize({ isTight, radius }: Layout): number {
+  if (isTight) return fontSizes.tight;
+  return radius < largeRadiusMin ? fontSizes.usual : fontSizes.large;
+}
 
 export class LabelPlacer {
   readonly #layout: Layout;
@@ -124,7 +130,7 @@ export class LabelPlacer {
   }
 
   /** After all wordings comes the last one in short lines. */
-  #typeset(wordings: Wordings, look: Look): SetLabel[] {
+  #typeset(wordings: Wordings, look: Look): TypesetLabel[] {
     const last = wordings.at(-1)!;
     const canWrap = look !== "plain" && last.flat().every((piece) => typeof piece === "string");
     const wrapped = canWrap ? [wrapText(labelText(last), wrappedColumns, Infinity).map((line) => [line])] : [];

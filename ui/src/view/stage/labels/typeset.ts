@@ -9,18 +9,18 @@ import type { Size } from "../layout/space";
  */
 export type Look = "message" | "step" | "effect" | "count" | "plain";
 
-export interface SetLine extends Size {
+export interface TypesetLine extends Size {
   readonly y: number;
   readonly pieces: readonly { readonly piece: Piece; readonly x: number; readonly width: number }[];
 }
 
-export interface SetLabel extends Size {
+export interface TypesetLabel extends Size {
   readonly label: Label;
   readonly look: Look;
   readonly fontSize: number;
   /** Where the lines are between the left and the right edge. */
   readonly inner: { readonly x: number; readonly width: number };
-  readonly lines: readonly SetLine[];
+  readonly lines: readonly TypesetLine[];
 }
 
 /** A message has room on the left for the arrowhead that shows its direction. */
@@ -39,13 +39,13 @@ const chipPadding = 4;
 const pieceGap = 4;
 const leading = 3;
 
-export function typeset(label: Label, look: Look, fontSize: number): SetLabel {
+export function typeset(label: Label, look: Look, fontSize: number): TypesetLabel {
   const { face, left, right, top } = looks[look];
   const widthOf = (piece: Piece): number => {
     if (typeof piece === "string") return canvasTheme.measure(piece, fontSize, face);
     return isChip(piece) ? canvasTheme.measure(piece.text, chipFontSize, "mono") + 2 * chipPadding : piece.stores.length * dotSpacing;
   };
-  const lines: SetLine[] = [];
+  const lines: TypesetLine[] = [];
   let y = top;
   for (const line of label) {
     const pieces = [];

@@ -22,6 +22,7 @@ const linkLengthsMin = [100, 60, 36];
 /** The smallest circle with room for the role and the term, and the largest that is of any use. */
 const fullRadius = { min: 36, max: 72, perHeight: 0.092, perWidth: 0.052 };
 const smallRadii = [27, 24, ringRadiusMin];
+const phoneWidthMax = 420;
 /** On both sides of a partition's boundary. */
 const boundaryGap = 5;
 
@@ -70,7 +71,7 @@ function listFigures({ stage, valueLines, isTight }: Room, isWide: boolean): Fig
   const tight = figureOf("tight", min, valueLines);
   const small = smallRadii.map((radius) => figureOf("small", radius, valueLines));
   if (isWide) return [[figureOf("full", radius, valueLines), tight], small];
-  const isPhone = !isTight && stage.width < 420;
+  const isPhone = !isTight && stage.width < phoneWidthMax;
   return isPhone ? [small] : [[tight], small];
 }
 

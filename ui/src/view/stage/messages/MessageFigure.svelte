@@ -10,7 +10,7 @@
   import { HoldReason } from "../../../pb/sessionpb/v1/event_pb";
   import { animateAlone } from "../../widgets/animateAlone";
   import LabelFigure from "../labels/LabelFigure.svelte";
-  import type { SetLabel } from "../labels/typeset";
+  import type { TypesetLabel } from "../labels/typeset";
   import { pointOnCurve, type Curve, type Point } from "../layout/geometry";
   import { figureEvents, figureKey, type FigureHandlers } from "../layout/figureEvents";
   import { colourOf } from "./labelledMessages";
@@ -23,7 +23,7 @@
     /** The position of a held message on the curve. */
     heldPosition: number | null;
     /** Without one, it is a shape. */
-    set: SetLabel | undefined;
+    set: TypesetLabel | undefined;
     /** Where it stands, if that is not its position on the curve. */
     place: Point | undefined;
     /** What its label says, even if that has no room. */

@@ -7,7 +7,7 @@
   import type { Cluster, LostMessage, Message } from "../../../model/state/state";
   import LostMessageFigure from "./LostMessageFigure.svelte";
   import MessageFigure from "./MessageFigure.svelte";
-  import type { SetLabel } from "../labels/typeset";
+  import type { TypesetLabel } from "../labels/typeset";
   import { findEndedMessages, fadingMax } from "./endedMessages";
   import type { Curve, Point } from "../layout/geometry";
   import type { HeldMessageLayout } from "./heldMessageLayout";
@@ -24,7 +24,7 @@
     heldLayout: HeldMessageLayout;
     curveOf: (message: Message) => Curve;
     /** The label of a message, if it has one. */
-    labelOf: (message: Message) => SetLabel | undefined;
+    labelOf: (message: Message) => TypesetLabel | undefined;
     /** Where a message stands, if a label decides that. */
     placeOf: (message: Message) => Point | undefined;
     /** What the labels say, by id. */

@@ -8,7 +8,7 @@ import { labelMessage } from "../../../model/words/labels/messageLabels";
 import { HoldReason } from "../../../pb/sessionpb/v1/event_pb";
 import { messageShape } from "./messageShape";
 
-export interface MessageWish {
+export interface MessageLabel {
   readonly message: Message;
   readonly wordings: Wordings;
 }
@@ -27,24 +27,25 @@ const labelsMax = 8;
 const labelsInCrowd = 2;
 
 const isHeld = ({ holdReason }: Message): boolean => holdReason !== HoldReason.UNSPECIFIED;
+export const isHeldByUser = ({ holdReason }: Message): boolean => holdReason === HoldReason.USER;
 const isRequest = (message: Message): boolean => isVoteRequest(message) || message.entryTerms.length > 0;
 
 /** What the user has interfered with comes first, then refusals, then requests. */
 function rankOf(message: Message): number {
-  if (message.holdReason === HoldReason.USER || message.delayed) return 0;
+  if (isHeldByUser(message) || message.delayed) return 0;
   if (message.reject) return 1;
   return isHeld(message) ? 4 : isRequest(message) ? 2 : 3;
 }
 
 /** The message that matters most comes first. */
-export function listMessageWishes(
+export function listMessageLabels(
   messages: readonly Message[],
   { cluster, recent, isAsking, isAboutMessages }: MessageContext,
-): MessageWish[] {
+): MessageLabel[] {
   // What another program's messages mean is only partly known, and the marks of the evidence have their place.
   if (cluster.stores.at(0)?.inferred) return [];
   const told = isAsking ? messages.filter(isRequest) : messages;
-  const news = told.filter((message) => message.holdReason === HoldReason.USER || !isRoutine(cluster, message));
+  const news = told.filter((message) => isHeldByUser(message) || !isRoutine(cluster, message));
   const wanted = news.length === 0 && isAboutMessages ? told : news;
   return wanted
     .toSorted((a, b) => rankOf(a) - rankOf(b) || a.dueMicros - b.dueMicros)

@@ -1,8 +1,8 @@
 /** While a run plays, a label travels with its message, and nothing is placed. */
 import type { Message } from "../../../model/state/state";
 import { HoldReason } from "../../../pb/sessionpb/v1/event_pb";
-import { typeset, type SetLabel } from "../labels/typeset";
-import type { MessageWish } from "./labelledMessages";
+import { typeset, type TypesetLabel } from "../labels/typeset";
+import type { MessageLabel } from "./labelledMessages";
 
 /** Nobody can read a label that passes faster. */
 const readingMillisMin = 180;
@@ -16,15 +16,15 @@ export function isSlow({ sentMicros, dueMicros, holdReason }: Message, speedPpm:
 
 /** A message keeps the label that it has in `before`, which would otherwise change on its way. Returns that map if nothing is new. */
 export function travellingLabels(
-  wishes: readonly MessageWish[],
-  before: ReadonlyMap<number, SetLabel>,
+  labels: readonly MessageLabel[],
+  before: ReadonlyMap<number, TypesetLabel>,
   fontSize: number,
   lengthOf: (message: Message) => number,
-): ReadonlyMap<number, SetLabel> {
-  if (wishes.length === before.size && wishes.every(({ message }) => before.has(message.id))) return before;
-  const labelOf = ({ message, wordings }: MessageWish): SetLabel => {
+): ReadonlyMap<number, TypesetLabel> {
+  if (labels.length === before.size && labels.every(({ message }) => before.has(message.id))) return before;
+  const labelOf = ({ message, wordings }: MessageLabel): TypesetLabel => {
     const sets = wordings.filter((label) => label.length === 1).map((label) => typeset(label, "message", fontSize));
     return sets.find(({ width }) => width <= linkShareMax * lengthOf(message)) ?? sets.at(-1)!;
   };
-  return new Map(wishes.map((wish) => [wish.message.id, before.get(wish.message.id) ?? labelOf(wish)]));
+  return new Map(labels.map((label) => [label.message.id, before.get(label.message.id) ?? labelOf(label)]));
 }

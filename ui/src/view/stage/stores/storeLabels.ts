@@ -30,7 +30,7 @@ const kinds = {
 } as const;
 const order = Object.keys(kinds);
 
-export interface StoreWish {
+export interface StoreLabel {
   readonly storeId: number;
   readonly kind: keyof typeof kinds;
   readonly wordings: Wordings;
@@ -61,16 +61,16 @@ export interface StoreContext {
 /** The shortest form of a line that a user or a clock has made long. */
 const conditionColumnsMin = 14;
 
-export function listStoreWishes(context: StoreContext): StoreWish[] {
-  const wishes = context.cluster.stores.flatMap((store) => wishesOf(store, context));
-  return wishes.sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
+export function listStoreLabels(context: StoreContext): StoreLabel[] {
+  const labels = context.cluster.stores.flatMap((store) => labelsOf(store, context));
+  return labels.sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
 }
 
-function wishesOf(store: Store, context: StoreContext): StoreWish[] {
+function labelsOf(store: Store, context: StoreContext): StoreLabel[] {
   const { cluster, regionId, recent, isSmall, isTight } = context;
-  const wishes: StoreWish[] = [];
-  const wish = (kind: StoreWish["kind"], wordings: Wordings): void => {
-    if (wordings.length > 0) wishes.push({ storeId: store.id, kind, wordings, ...kinds[kind] });
+  const labels: StoreLabel[] = [];
+  const add = (kind: StoreLabel["kind"], wordings: Wordings): void => {
+    if (wordings.length > 0) labels.push({ storeId: store.id, kind, wordings, ...kinds[kind] });
   };
   const peer = findPeer(store, regionId);
   const snapshot = findSnapshotTo(cluster, regionId, store.id);
@@ -84,31 +84,31 @@ function wishesOf(store: Store, context: StoreContext): StoreWish[] {
   const step = recent.steps.find(({ storeId }) => storeId === store.id);
   const note = context.notes?.get(store.id);
 
-  if (note) wish("note", plain(note));
+  if (note) add("note", plain(note));
   const isLast = step !== undefined && step === recent.steps[0];
-  if (isLast) wish("effect", labelEffects(step));
-  else if (step && !isTight) wish("same effect", labelEffects(step).slice(-1));
+  if (isLast) add("effect", labelEffects(step));
+  else if (step && !isTight) add("same effect", labelEffects(step).slice(-1));
   for (const line of describeConditions(store, context.nowMicros, context.owners?.get(store.id))) {
-    if (!isSmall || line !== roleTextShort) wish("condition", plain(line, fitText(line, conditionColumnsMin)));
+    if (!isSmall || line !== roleTextShort) add("condition", plain(line, fitText(line, conditionColumnsMin)));
   }
   const isReceiving = snapshot && snapshot.bytesTotal > 0 && (peer?.applied ?? 0) < snapshot.index;
-  if (isReceiving && !isSmall) wish("condition", [[[describeTransfer(snapshot)], [tc("bytes", "received")]], [[roleTextShort]]]);
-  wish("half", labelHalves(context.voterSets.filter(({ voters }) => voters.includes(store.id))));
-  if (!peer || !store.up) return wishes;
+  if (isReceiving && !isSmall) add("condition", [[[describeTransfer(snapshot)], [tc("bytes", "received")]], [[roleTextShort]]]);
+  add("half", labelHalves(context.voterSets.filter(({ voters }) => voters.includes(store.id))));
+  if (!peer || !store.up) return labels;
 
   const hasJustWon = step !== undefined && findEffect(step, "wins") !== undefined && peer.votes.length > 1;
-  if (hasJustWon || (isCandidate && !(isSmall && votesShort))) wish("votes", labelVotes(peer));
+  if (hasJustWon || (isCandidate && !(isSmall && votesShort))) add("votes", labelVotes(peer));
   const isVoteSaid = isSmall || (step !== undefined && (isLast || !isTight) && findEffect(step, "votes") !== undefined);
-  if (votedFor > 0 && !isVoteSaid) wish("vote", plain(t("voted {store}", { store: shortStoreName(votedFor) })));
-  if (peer.transferTo > 0) wish("condition", plain(t("transfers to {store}", { store: shortStoreName(peer.transferTo) })));
+  if (votedFor > 0 && !isVoteSaid) add("vote", plain(t("voted {store}", { store: shortStoreName(votedFor) })));
+  if (peer.transferTo > 0) add("condition", plain(t("transfers to {store}", { store: shortStoreName(peer.transferTo) })));
   if (context.showsReplication && !hasJustWon) {
-    if (role === "leader") for (const count of labelLeaderCounts(cluster, peer, recent)) wish("count", count);
-    else wish("entries", labelUncommitted(peer).slice(isTight ? 1 : 0));
+    if (role === "leader") for (const count of labelLeaderCounts(cluster, peer, recent)) add("count", count);
+    else add("entries", labelUncommitted(peer).slice(isTight ? 1 : 0));
   }
   const timer = context.countsTicks ? runningTimer(store, regionId) : null;
   const hearsLeader = peer.leader > 0 && peer.timer.elapsedTicks <= (cluster.config?.raft?.heartbeatTicks ?? 1);
-  if (timer && !(hearsLeader && context.hasMessages)) wish("timer", labelTimer(timer));
-  return wishes;
+  if (timer && !(hearsLeader && context.hasMessages)) add("timer", labelTimer(timer));
+  return labels;
 }
 
 function labelHalves(sets: readonly VoterSet[]): Wordings {

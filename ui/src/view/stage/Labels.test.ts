@@ -1,0 +1,73 @@
+/** When the page shows labels. tools/testing/labels.test.ts checks what they say. */
+import { fireEvent, within } from "@testing-library/dom";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { click, elect, find, findAll, send, settle, textOf, until, usePage } from "../../../tools/testing/page";
+import { current } from "../session/current.svelte";
+import { extensions } from "../session/extensions";
+import { onScreen } from "../session/onScreen.svelte";
+import { playback } from "../session/playback";
+import { preferences } from "../session/preferences.svelte";
+
+usePage();
+
+const stage = (): string => textOf(find("group", "Cluster"));
+const inFlight = (): string => textOf(find("group", "Messages in flight"));
+const lastSteps = (): HTMLElement[] => findAll("img", /^Last step/);
+
+/** Stops while a confirmation of the entry is on its way. */
+async function beginPut(): Promise<void> {
+  await elect();
+  await until("0.1 s pass");
+  await send("put city Lima");
+  while (!inFlight().includes("has #2")) await click("Next message");
+  expect(stage()).toContain("of 5 confirmed");
+  expect(lastSteps()).toHaveLength(1);
+}
+
+test("an open question hides the last step, the count and the replies, until it ends", async () => {
+  await beginPut();
+  const before = stage();
+  const endQuestion = extensions.use({ isAsking: true });
+  onTestFinished(endQuestion);
+  await settle();
+  expect(stage()).not.toMatch(/confirmed|has #2/);
+  expect(lastSteps()).toEqual([]);
+  endQuestion();
+  await settle();
+  expect(stage()).toBe(before);
+});
+
+test("of a sampled source, the stage labels the messages that it is told of, and shows no last step or count", async () => {
+  await beginPut();
+  const { activity } = current;
+  onTestFinished(() => void (current.activity = activity));
+  current.activity = { ...activity, isSampled: true };
+  await settle();
+  expect(inFlight()).toContain("has #2");
+  expect(stage()).not.toContain("confirmed");
+  expect(lastSteps()).toEqual([]);
+});
+
+test("a click on the last step's label shows the details of its message", async () => {
+  await beginPut();
+  fireEvent.click(within(lastSteps()[0]).getByText(/#2/));
+  await settle();
+  expect(textOf()).toContain("sent at");
+});
+
+test("in slow motion all appends have labels, and at speed only the one that is held", async () => {
+  await elect();
+  await until("0.1 s pass");
+  await send("put city Lima");
+  await send(`hold ${onScreen.cluster.messages.find(({ entryTerms }) => entryTerms.length > 0)!.id}`);
+  preferences.reducedMotion = false;
+  // The imitated document takes a cancelled animation for an error.
+  const cancelAnimation = vi.spyOn(Animation.prototype, "cancel").mockImplementation(() => {});
+  onTestFinished(() => cancelAnimation.mockRestore());
+  playback.play(0);
+  await settle();
+  expect(inFlight().match(/#2/g)).toHaveLength(4);
+  playback.setSpeed(Infinity);
+  await settle();
+  expect(inFlight().match(/#2/g)).toHaveLength(1);
+});
