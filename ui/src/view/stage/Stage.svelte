@@ -270,7 +270,7 @@
   );
   const step = $derived(steps.at(0));
   /** A message that moves does not make way for labels. */
-  const placeOf = (m: Message): Point | undefined => (time && !heldLayout.positions.has(m.id) ? undefined : placeMessage(labels, m.id, curveOf(m), () => shareOf(m)));
+  const placeOf = (m: Message): Point | undefined => (playing && !reducedMotion && !heldLayout.positions.has(m.id) ? undefined : placeMessage(labels, m.id, curveOf(m), () => shareOf(m)));
   const positionOf = (m: Message): Point => placeOf(m) ?? pointOnCurve(curveOf(m), shareOf(m));
 
   // The hovered item and everything related to it is highlighted.

@@ -89,7 +89,9 @@ const isRoutineStep = ({ message, before }: Reaction): boolean => message !== un
 function recentOf({ history, cluster, regionId, playing, isAsking, isSampled, isGuided }: Instant, messages: readonly Message[]): Recent {
   // Between sampled events, causes are not known.
   if (isAsking || isSampled) return nothingRecent;
-  if (playing && !messages.some(({ reject, readContext }) => reject || readContext)) return nothingRecent;
+  // A held message would make each update read the recent events again, for as long as it is held.
+  const needsCause = (message: Message): boolean => (message.reject || message.readContext) && !isHeldByUser(message);
+  if (playing && !messages.some(needsCause)) return nothingRecent;
   const recent = readRecent(history, cluster, regionId);
   const distracts = isGuided && recent.steps.some(isRoutineStep);
   return playing || distracts ? { ...recent, steps: nothingRecent.steps } : recent;
