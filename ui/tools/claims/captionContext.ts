@@ -1,5 +1,5 @@
 /** What the claims of captions are checked against, and the ways to write such a claim. */
-import { cutText } from "../../src/model/state/bytes";
+import { shorten } from "../../src/model/state/bytes";
 import { describeEntry } from "../../src/model/words/describe/entries";
 import { eventSentence } from "../../src/model/words/describe/events";
 import { withFullStop } from "../../src/model/words/format";
@@ -71,7 +71,7 @@ export class CaptionContext {
 
   /** Reports whether a sentence is that of the list of events, which has claims of its own. */
   isListed(sentence: string): boolean {
-    return this.has(({ event }) => withFullStop(cutText(eventSentence(event), 200)) === sentence);
+    return this.has(({ event }) => withFullStop(shorten(eventSentence(event), 200)) === sentence);
   }
 
   disks(index: number, term: number | undefined, cluster = this.end): number[] {

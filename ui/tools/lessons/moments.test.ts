@@ -38,6 +38,12 @@ it.each([
   }
 });
 
+it("ends a shortened command or answer with an ellipsis", async () => {
+  const captions = await captionsAfter(`put a ${"x".repeat(200)}`, "1 s", "scan", "1 s");
+  expect(captions.join()).toMatch(/“put a "x+…”/);
+  expect(captions.at(-1)).toMatch(/: a = "x+…/);
+});
+
 it("ends a moment when its messages are in flight", async () => {
   const { history } = await simulate(...elected, "put a 1", "1 s");
   const typesAt = (words: string): MessageType[] => {

@@ -3,7 +3,7 @@ import { fromCore, t, tn } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { matters } from "../../history/eventFilter";
 import { movesLoop } from "../../history/movesLoop";
-import { cutText } from "../../state/bytes";
+import { shorten } from "../../state/bytes";
 import { eventSentence } from "../describe/events";
 import { listStores } from "../describe/names";
 import { withFullStop } from "../format";
@@ -20,7 +20,7 @@ export function described(phase: Phase, { event }: Change): Fact {
   return {
     phase,
     topic: `event ${event.seq}`,
-    say: () => withFullStop(cutText(eventSentence(event).replace(/[.。]$/, ""), describedLengthMax)),
+    say: () => withFullStop(shorten(eventSentence(event).replace(/[.。]$/, ""), describedLengthMax)),
   };
 }
 

@@ -1,5 +1,5 @@
 /** The label of a bar: the request and its response, as far as there is room. */
-import { cutText } from "../../../model/state/bytes";
+import { shorten } from "../../../model/state/bytes";
 import { formatRequest } from "../../../model/state/requests";
 import { describeResponse } from "../../../model/words/describe";
 import type { Operation } from "../../../model/state/state";
@@ -16,17 +16,13 @@ const charactersMax = 64;
 /** An operation is replaced when its response arrives, so its text is never outdated. */
 const operationTexts = cacheTexts((operation: Operation): OperationTexts => {
   const { request, response } = operation;
-  return { request: shorten(formatRequest(request)), response: response && !isPlainSuccess(response) ? shorten(describeResponse(response).text) : "" };
+  return { request: shorten(formatRequest(request), charactersMax), response: response && !isPlainSuccess(response) ? shorten(describeResponse(response).text, charactersMax) : "" };
 });
 
 /** Writes that were applied, which the bar's shape already shows. */
 function isPlainSuccess({ header, compareFailed, status, admin, responses }: RaftCommandResponse): boolean {
   if (header?.error || header?.repeatedResponse || compareFailed || status || admin) return false;
   return responses.every(({ response }) => response.case === "put" || (response.case === "delete" && response.value.found));
-}
-
-function shorten(text: string): string {
-  return text.length > charactersMax ? `${cutText(text, charactersMax - 1)}…` : text;
 }
 
 /** "get x → 3", "put x 3", "get x"; empty if there is no room. */
