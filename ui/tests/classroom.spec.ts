@@ -315,6 +315,8 @@ test("a teacher asks, and decides about the devices", async ({ device }) => {
   await teacher.getByRole("textbox", { name: "Command" }).fill("timeout S2");
   await teacher.keyboard.press("Enter");
   await expect(question(student)).toContainText("S2 asks whether S1 would vote for it in term 1.");
+  const lastStep = (page: Page) => page.getByRole("img", { name: /^Last step/ });
+  for (const page of [teacher, student]) await expect(lastStep(page)).toHaveCount(0);
   await question(student).getByRole("button", { name: "No" }).click();
   await expect(notices(teacher)).toContainText("1 has answered");
   await button(teacher, "Show the answers").click();

@@ -176,7 +176,7 @@ const replicationForms = [
   }),
   ...ofEntries("applies {entries}", (first, last, c) => [first, last].every((index) => c.had("applied", (_, is) => is.applied === index))),
   effect("counts {store} for #{n}", (numbers, c) => isNewMatch(numbers, c) && !isSenderLearner(c)),
-  effect("notes: {store} has #{n}", isNewMatch),
+  effect("sees that {store} has #{n}", isNewMatch),
   effect("already committed", (_, { was, message }) => was!.commit >= message!.index),
   effect("a learner does not count", (_, c) => isSenderLearner(c)),
   effect("knew that already", (_, c) => {
@@ -195,7 +195,7 @@ const replicationForms = [
   effect("retries from #{n}", ([index], c) => c.message?.reject && c.sent((m) => m.to === c.message!.from && m.index + 1 === index)),
   effect("resets its timer", (_, c) => c.had("messageDelivered", (_, is) => is.timer.elapsedTicks === 0)),
   effect("confirms that {store} leads", ([store], c) => c.message?.from === store && c.sent((m) => m.to === store && m.readContext)),
-  effect("notes: {store} still follows", ([store], c) => isAnswer(c, MessageType.HEARTBEAT_RESPONSE, store) && !c.logged("term")),
+  effect("sees that {store} still follows", ([store], c) => isAnswer(c, MessageType.HEARTBEAT_RESPONSE, store) && !c.logged("term")),
   effect("answers the client", (_, c) => c.had("operationEnded")),
   effect("sends a snapshot", (_, c) => c.had("snapshotProgress")),
   effect("installs the snapshot", (_, c) => c.had("snapshotRestored")),

@@ -1,8 +1,10 @@
 import { beforeAll, expect, test } from "vitest";
 import { changedEntries, readRecent } from "../../src/model/history/recent";
 import { findLeader } from "../../src/model/state/regions";
+import type { Message } from "../../src/model/state/state";
 import { labelLeaderCounts } from "../../src/model/words/labels/countLabels";
 import { labelText } from "../../src/model/words/labels/label";
+import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
 import { listMessageLabels } from "../../src/view/stage/messages/labelledMessages";
 import { describeLastStep } from "../../src/view/stage/stageLabels";
@@ -54,6 +56,19 @@ test("a put is counted up to its commit, its heartbeats stay quiet, and an open 
   expect(asking).toEqual(["append #2 Lima"]);
 });
 
+test("the leader's question about an entry is quiet, unless the follower lacks the entry", async () => {
+  const isProbe = ({ type, entryTerms, index }: Message) => type === MessageType.APPEND && entryTerms.length === 0 && index === 2;
+  const labelsAtProbe = async (...lines: string[]) => {
+    for (const line of lines) await run.type(line);
+    while (!run.cluster.messages.some(isProbe)) await run.step(StepUnit.EVENT);
+    return inFlight();
+  };
+  await prepare("lose append-response");
+  expect(await labelsAtProbe("put a 1")).not.toContain("do you have #2?");
+  await prepare("lose append");
+  expect(await labelsAtProbe("put a 1")).toContain("do you have #2?");
+});
+
 test("the leader counts only what it has heard, even if all disks have the entry", async () => {
   await prepare("lose append-response");
   const { counts } = await watch(300, "put a 1");
@@ -64,7 +79,7 @@ test("the leader counts only what it has heard, even if all disks have the entry
 test("a learner's confirmation does not count", async () => {
   await prepare("demote S5", "partition S1 S5 | S2 S3 S4");
   const { steps, counts } = await watch(100, "put a 1");
-  expect(steps).toContain("S5 to S1: has #3; S1: notes: S5 has #3, a learner does not count");
+  expect(steps).toContain("S5 to S1: has #3; S1: sees that S5 has #3, a learner does not count");
   expect(steps).toContain("S1 to S2: append #3 a=1 lost: link is cut");
   expect(counts.at(-1)).toBe("#3 a=1 1 of 4 confirmed, needs 3");
 });

@@ -75,7 +75,7 @@ function refusalLines(refusal: Refusal): readonly Line[] {
 
 function confirmationLines({ use, index }: EffectOf<"hears">, { message }: Reaction): readonly Line[] {
   const values = { store: shortStoreName(message!.from), entry: numberEntries(index) };
-  const learns = [t("notes: {store} has {entry}", values)];
+  const learns = [t("sees that {store} has {entry}", values)];
   switch (use) {
     case "counts":
       return [[t("counts {store} for {entry}", values)]];
@@ -137,7 +137,7 @@ function describeEffect(effect: Exclude<Effect, { refusal: Refusal } | { kind: "
     case "confirms read":
       return t("confirms that {store} leads", sender);
     case "is followed":
-      return t("notes: {store} still follows", sender);
+      return t("sees that {store} still follows", sender);
     case "answers":
       return t("answers the client");
     case "drops":

@@ -13,7 +13,7 @@ const ringGap = 5;
 const cardHeightUsual = 140;
 /** Below the stores, a line may start this far to the side, to pass another store. */
 const sidestep = 70;
-/** The length of a box that is as thick as a circle's radius, and whose corners are just outside the circle, in radii. */
+/** The length of coverCircle's boxes, in radii. It puts their corners just outside the circle. */
 const chordRadii = 1.85;
 /** Crossing anything is worse than any bend. */
 const costs = { store: 3, text: 2, outside: 4, perPixel: 0.0005 };
