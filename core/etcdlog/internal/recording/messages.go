@@ -68,7 +68,7 @@ func (r *recorder) sendToVoterWithoutLog(x *exchange) {
 			r.lose(sent, "there is no log of "+r.Members[x.voter].Called)
 		} else {
 			middle := (line.At + answer.At) / 2
-			r.arrive(answer, r.conclude(middle, r.conclude(middle, sent, delivered(sent)), r.response(x, answer)))
+			r.arrive(answer, r.conclude(middle, r.conclude(middle, sent, delivered(sent)), r.response(x, line, answer)))
 		}
 	}
 }
@@ -92,7 +92,7 @@ func (r *recorder) sendToVoter(x *exchange, raised map[*fact.Fact]*fact.Fact) {
 		if line.Kind == wording.Ignored {
 			continue
 		}
-		switch sent := r.depart(line, r.response(x, line)); {
+		switch sent := r.depart(line, r.response(x, cmp.Or(arrived[line], line), line)); {
 		case returned[line] != nil:
 			r.arrive(returned[line], sent)
 		case arrived[line] == nil || r.hadDecided(arrived[line], line.At):
@@ -111,10 +111,14 @@ func (r *recorder) request(x *exchange, line *fact.Fact) *sessionpb.Event {
 	return r.sending(x.candidate, x.voter, m)
 }
 
-func (r *recorder) response(x *exchange, line *fact.Fact) *sessionpb.Event {
+// response is the answer in line. asked is the line that its request is made of.
+func (r *recorder) response(x *exchange, asked, line *fact.Fact) *sessionpb.Event {
 	m := &sessionpb.Message{Type: sessionpb.MessageType_MESSAGE_TYPE_VOTE_RESPONSE, Term: line.Term}
 	if m.Reject = line.Rejected || line.Is(wording.Refused); x.preVote {
 		m.Type = sessionpb.MessageType_MESSAGE_TYPE_PRE_VOTE_RESPONSE
+	}
+	if x.preVote && !m.Reject { // Like its request, it has the term that would begin.
+		m.Term = asked.Term + 1
 	}
 	return r.sending(x.voter, x.candidate, m)
 }
