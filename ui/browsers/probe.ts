@@ -33,6 +33,8 @@ const script = `(${recordErrors})();\n${readFileSync(testingLibrary, "utf8")}`;
 const scriptPath = "/probe.js";
 /** WebKit lays out a page differently while a style sheet loads. With this delay, the faults of that state show in every run. */
 const styleSheetDelayMillis = 500;
+/** The sheet with the colours and fonts is the largest, so it may arrive after those that scripts have asked for. */
+const themeDelayMillis = 1500;
 
 interface ProxiedResponse {
   path: string;
@@ -61,7 +63,7 @@ export async function withProbe(port: number, use: (url: string) => Promise<void
     if (isPage) delete headers["accept-encoding"];
     const forwarded = request({ host, port, method, path, headers }, async (response) => {
       responsesByHost.get(headers.host!)?.push({ path, bytes: Number(response.headers["content-length"] ?? 0) });
-      if (path.endsWith(".css")) await setTimeout(styleSheetDelayMillis);
+      if (path.endsWith(".css")) await setTimeout(path.includes("/page-") ? themeDelayMillis : styleSheetDelayMillis);
       if (isPage) delete response.headers["content-length"];
       outgoing.writeHead(response.statusCode!, response.headers);
       if (isPage) outgoing.end((await text(response)).replace("<head>", `<head><script src="${scriptPath}"></script>`));

@@ -17,8 +17,11 @@ export async function slideProblems(): Promise<string[]> {
   for (let node = walker.nextNode(); node; node = walker.nextNode()) {
     const [text, element] = [node.textContent!.trim(), node.parentElement!];
     if (!text || element.closest(".visually-hidden, title") || !isShown(element)) continue;
-    const matrix = element instanceof SVGGraphicsElement ? element.getScreenCTM()! : { a: 1, b: 0 };
-    const size = parseFloat(getComputedStyle(element).fontSize) * Math.hypot(matrix.a, matrix.b);
+    const matrix = element instanceof SVGGraphicsElement ? element.getCTM()! : { a: 1, b: 0 };
+    // WebKit's getScreenCTM leaves out the transforms of the HTML around an SVG.
+    const svg = element.closest("svg");
+    const outerScale = svg ? svg.getBoundingClientRect().width / parseFloat(getComputedStyle(svg).width) : 1;
+    const size = parseFloat(getComputedStyle(element).fontSize) * Math.hypot(matrix.a, matrix.b) * outerScale;
     if (size < innerHeight / (stores > 5 ? 60 : 40) - 0.01) problems.push(`too small, ${size.toFixed(1)} px: ${text}`);
     const box = element
       .closest(".log-box, th, button, svg, .slide-logs, .caption, .aside, .status, .figure, [role=dialog], body")!

@@ -65,7 +65,12 @@ class CanvasTheme {
     read();
     const observer = new MutationObserver(read);
     observer.observe(root, { attributes: true });
-    return () => observer.disconnect();
+    // WebKit starts the page before its style sheet has arrived.
+    addEventListener("load", read);
+    return () => {
+      observer.disconnect();
+      removeEventListener("load", read);
+    };
   }
 
   /** The width of a text in the page's font. */
