@@ -2,7 +2,7 @@
 import { untrack } from "svelte";
 import { t } from "../../i18n";
 import { ownRun } from "../../model/navigation/route";
-import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
+import { Pace, StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import { followRun } from "../../source/simulation/followRun";
 import { learn } from "../learn/learn.svelte";
 import { liveConnection } from "../live/liveConnection.svelte";
@@ -262,6 +262,10 @@ class Following {
     if (!position.playing || far) await this.#goTo(position, signal);
     if (position.playing && !signal.aborted && (!onScreen.playing || onScreen.speedIndex !== position.speed)) {
       playback.play(position.speed);
+    }
+    const { motion } = position;
+    if (motion && !signal.aborted && [motion.untilSeq, motion.speedPpm].every(Number.isSafeInteger)) {
+      await commands.request({ case: "play", value: { pace: Pace.FIXED, untilSeq: BigInt(motion.untilSeq), speedPpm: BigInt(motion.speedPpm) } });
     }
   }
 

@@ -32,6 +32,8 @@ export interface Position {
   readonly seq: number;
   readonly playing: boolean;
   readonly speed: number;
+  /** The teacher steps from this instant to the next moment. That does not count as playing, which has no end. */
+  readonly motion?: { readonly untilSeq: number; readonly speedPpm: number };
   /** The page shows what happens now in a live cluster. */
   readonly present?: boolean;
   /** The room's file with the events around an earlier instant of a live cluster, for devices that have not received them. */

@@ -15,6 +15,7 @@ import { onScreen } from "../session/onScreen.svelte";
 import { panels } from "../session/panels.svelte";
 import { runs } from "../session/runs";
 import { sharedSelection } from "../session/sharedSelection.svelte";
+import { stepping } from "../session/stepping.svelte";
 import { classroom, type Position, type Question, type Shown } from "./classroom.svelte";
 import { clusterToken, sharedFile, shownSource, showsOwnCluster } from "./shownSource.svelte";
 import { withNoticeForEarlierPages } from "./versions";
@@ -146,7 +147,10 @@ class Teaching {
 
   #sendPosition(): void {
     if (!this.#sent || this.#sent !== this.#run) return;
-    const { nowMicros: micros, seq, playing, speedIndex: speed } = onScreen;
+    const { leg } = stepping;
+    const { micros, seq } = leg?.from ?? { micros: onScreen.nowMicros, seq: onScreen.seq };
+    const playing = onScreen.playing && !leg;
+    const speed = onScreen.speedIndex;
     const live = showsOwnCluster() ? liveConnection.position : null;
     // The present needs no positions.
     const present = live && !live.paused && !live.byHand;
@@ -155,7 +159,9 @@ class Teaching {
     const scene = contributions.of("scene");
     const captioned = presenting.isOn || scene ? { note: scene?.seq === seq ? scene.note.slice(0, noteLengthMax) : "" } : undefined;
     const logs = presenting.isOn || (contributions.focus.panels?.has("logs") ?? panels.logs !== "folded");
-    const position: Position = { ...instant, region: onScreen.regionId, opened: sharedSelection.opened, logs, captioned };
+    // Each device numbers the events of a live cluster on its own.
+    const motion = live ? undefined : leg?.motion;
+    const position: Position = { ...instant, motion, region: onScreen.regionId, opened: sharedSelection.opened, logs, captioned };
     const text = JSON.stringify(position);
     const now = performance.now();
     if (text === this.#last || (playing && this.#last.includes(`"playing":true`) && now - this.#lastMillis < playingMillis)) return;

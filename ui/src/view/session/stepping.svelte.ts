@@ -15,7 +15,16 @@ export interface StepProgress {
   cancel(): void;
 }
 
+/** A part of the way to a moment. */
+export interface PlayedLeg {
+  readonly from: { readonly seq: number; readonly micros: number };
+  /** Undefined for a jump. */
+  readonly motion?: { readonly untilSeq: number; readonly speedPpm: number };
+}
+
 class Stepping {
+  /** What Step, or Forward in Present, is playing. */
+  leg: PlayedLeg | null = null;
   progress = $state.raw<StepProgress | null>(null);
   /** The presses that have not begun yet, oldest first. */
   readonly presses: Direction[] = [];

@@ -8,7 +8,8 @@ import { onScreen } from "../session/onScreen.svelte";
 import { playback, playCommand } from "../session/playback";
 import { speeds, speedToProto } from "../session/playbackSpeeds";
 import { preferences } from "../session/preferences.svelte";
-import { jumpTo, planLegs } from "./legs";
+import { stepping } from "../session/stepping.svelte";
+import { jumpTo, planLegs, type Leg } from "./legs";
 import { LookAhead, type Destination, type StartSearch } from "./lookAhead";
 
 /** How often a live cluster's new events are searched. The events of one moment have all arrived after that long. */
@@ -107,8 +108,7 @@ export class Journey {
       // A condition of the user's, or a violation, may pause on the way.
       while (!signal.aborted && onScreen.seq < leg.untilSeq) {
         const from = onScreen.seq;
-        await commands.request({ case: "play", value: this.#isHurried ? jumpTo(to.seq) : leg });
-        await until(() => !onScreen.playing);
+        await playLeg(this.#isHurried ? jumpTo(to.seq) : leg, signal);
         if (onScreen.seq === from) return;
       }
     }
@@ -119,6 +119,19 @@ export class Journey {
     this.#isHurried = true;
     if (this.#targetSeq > 0) await commands.request({ case: "play", value: jumpTo(this.#targetSeq) });
   }
+}
+
+async function playLeg(leg: Leg, signal: AbortSignal): Promise<void> {
+  const motion = leg.speedPpm ? { untilSeq: Number(leg.untilSeq), speedPpm: Number(leg.speedPpm) } : undefined;
+  const played = { from: { seq: onScreen.seq, micros: onScreen.nowMicros }, motion };
+  const end = (): void => {
+    if (stepping.leg === played) stepping.leg = null;
+  };
+  stepping.leg = played;
+  signal.addEventListener("abort", end);
+  await commands.request({ case: "play", value: leg });
+  await until(() => !onScreen.playing);
+  end();
 }
 
 async function until(holds: () => boolean): Promise<void> {
