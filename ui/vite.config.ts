@@ -78,6 +78,7 @@ const longTests = [
   "src/source/simulation/timeTravel.test.ts",
   "tools/claims/language.test.ts",
   "tools/lessons/tasks.test.ts",
+  "tools/testing/labelsOfLogs.test.ts",
 ];
 /** Like components, their names begin with a capital. */
 const componentTests = "src/**/[A-Z]*.test.ts";

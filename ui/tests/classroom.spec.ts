@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import type { Page } from "@playwright/test";
 import { figures } from "../src/model/givenLogs/figures";
-import { passTime, read } from "./clock";
+import { passTime, read, whileTimePasses } from "./clock";
 import { test } from "./devices";
 import { drop, etcdLogs, expect, Playground, violations } from "./playground";
 
@@ -93,6 +93,28 @@ test("a class follows a lesson, predicts together, and tries things alone", asyn
   expect(readFileSync(await votes.path(), "utf8")).toMatch(/^\ufeffNumber,Lesson,Question,Answer,[^]*\?.*,1,2\r\n/);
   await button(teacher, "End it").click();
   await expect(phone.getByRole("alert")).toContainText("The class has ended.");
+});
+
+test("a class moves with the teacher's Step, and never gets ahead of it", async ({ device }) => {
+  const teacher = await device({ reducedMotion: "no-preference" });
+  await teacher.goto("./");
+  await button(teacher, "Pause").click();
+  await button(teacher, "More controls").click();
+  await button(teacher, "Reset").click();
+  await teacher.getByRole("slider", { name: "Speed" }).fill("13");
+  const code = await openClass(teacher);
+  const student = await device();
+  await student.goto(`./#class=${code}`);
+  await expect(student.getByText("t = 0.000 s")).toBeVisible();
+  await expect(bar(student)).toContainText("Following your teacher");
+  await button(teacher, "Step").click();
+  await expect(button(student, "Pause")).toBeVisible();
+  // The teacher's clock stands still, so the student's page has to stop by itself.
+  await whileTimePasses(student, () => button(student, "Play").waitFor());
+  const timedOut = (page: Page) => page.getByRole("img", { name: /^Last step: S1: times out/ });
+  await whileTimePasses(teacher, () => timedOut(teacher).waitFor({ state: "attached" }));
+  await expect(timedOut(student)).toBeAttached();
+  await expect(student.getByText(/in the past/)).toHaveCount(0);
 });
 
 test("a class follows a simulated run", async ({ device }) => {
@@ -298,7 +320,7 @@ test("a teacher asks, and decides about the devices", async ({ device }) => {
   await button(teacher, "Close").click();
   await button(teacher, "Show the answers").click();
   await expect(question(student).getByRole("button", { name: "S3" })).toContainText("1 vote");
-  await expect(student.getByRole("main", { name: "Stage" })).toContainText("1 vote");
+  await expect(student.getByRole("main", { name: "Stage" })).toContainText("1 student");
 
   await button(student, "Try it yourself").click();
   await button(teacher, "Tools").click();

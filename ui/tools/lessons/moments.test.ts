@@ -44,6 +44,13 @@ it("ends a shortened command or answer with an ellipsis", async () => {
   expect(captions.at(-1)).toMatch(/: a = "x+…/);
 });
 
+it("does not call an election failed that a wrong quorum wins", async () => {
+  const { history } = await simulate("bug wrong-quorum", ...elected, "crash S1", "crash S4", "crash S5", "10 s");
+  const story = captionsOf(momentsOf(history)).join(" ");
+  expect(story).toContain("leads term 2");
+  expect(story).not.toContain("Nobody leads");
+});
+
 it("ends a moment when its messages are in flight", async () => {
   const { history } = await simulate(...elected, "put a 1", "1 s");
   const typesAt = (words: string): MessageType[] => {

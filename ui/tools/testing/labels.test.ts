@@ -1,10 +1,12 @@
 import { beforeAll, expect, test } from "vitest";
+import { reverseVote } from "../../src/model/actions/builders";
 import { changedEntries, readRecent } from "../../src/model/history/recent";
 import { findLeader } from "../../src/model/state/regions";
 import type { Message } from "../../src/model/state/state";
-import { labelLeaderCounts } from "../../src/model/words/labels/countLabels";
+import { labelLeaderCounts, labelVotes } from "../../src/model/words/labels/countLabels";
 import { labelText } from "../../src/model/words/labels/label";
-import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { Role } from "../../src/pb/sessionpb/v1/event_pb";
+import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
 import { listMessageLabels } from "../../src/view/stage/messages/labelledMessages";
 import { describeLastStep } from "../../src/view/stage/stageLabels";
@@ -110,6 +112,33 @@ test("a command without an entry does not bring back the commit of the one befor
   await prepare("put a 1");
   await run.type("transfer S2");
   expect(describeLastStep(recentNow())).toBe("Last step: S1: answers the client");
+});
+
+test("with a wrong quorum, no count says what it needs, and the one that commits stays", async () => {
+  await run.elect((config) => config.bugs.push(Bug.WRONG_QUORUM));
+  const { counts } = await watch(100, "put a 1");
+  const { counts: ofRead } = await watch(100, "get a");
+  const candidate = { ...findLeader(run.cluster, 1)!, role: Role.CANDIDATE, votes: [1] };
+  expect(labelText(labelVotes(candidate, run.cluster.config!.bugs)[0])).toBe("1 of 5 votes");
+  expect(counts).toContain("#2 a=1 2 of 5 confirmed");
+  expect([...counts, ...ofRead].join()).not.toContain("needs");
+});
+
+test("a reversed vote is not shown as a lost one", async () => {
+  await prepare("crash S1");
+  const findVote = () => run.cluster.messages.find(({ type }) => type === MessageType.VOTE_RESPONSE);
+  while (!findVote()) await run.step(StepUnit.MESSAGE);
+  await run.core.send({ case: "act", value: { action: reverseVote(findVote()!.id) } });
+  expect(inFlight()).toContain("no vote from me");
+  expect(describeLastStep(recentNow())).toBe("");
+});
+
+test("just after events were left out, there is no last step", async () => {
+  await prepare("put a 1");
+  const stepsAfterGap = (micros: number) =>
+    readRecent(run.core.state.history, { ...run.cluster, gapMicros: run.cluster.timeMicros - micros }, 1).steps;
+  expect(stepsAfterGap(500_000)).toEqual([]);
+  expect(stepsAfterGap(5_000_000)).not.toEqual([]);
 });
 
 test("a read shows its round", async () => {

@@ -84,3 +84,6 @@ export function isChanged(rule: RuleId, bugs: readonly Bug[] = []): boolean {
 export const ruleChanges: readonly Bug[] = Object.keys(rulesOfBugs)
   .map((number): Bug => Number(number))
   .toSorted((a, b) => Number(a < Bug.IGNORE_LOGS_IN_VOTES) - Number(b < Bug.IGNORE_LOGS_IN_VOTES));
+
+/** With a wrong quorum, it depends on who has answered how many answers are enough. */
+export const isQuorumKnown = (bugs: readonly Bug[] = []): boolean => !bugs.includes(Bug.WRONG_QUORUM);

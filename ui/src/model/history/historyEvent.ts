@@ -6,7 +6,7 @@ import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { findFailedElection, type FailedElection } from "../decisions/election";
 import { isHeartbeat } from "../state/messageFate";
 import { findEntry, findPeer } from "../state/regions";
-import { isChanged } from "../decisions/ruleId";
+import { isChanged, isQuorumKnown } from "../decisions/ruleId";
 import type { Cluster, Entry, Message, Operation, Store } from "../state/state";
 
 export type EventKind = NonNullable<Event["body"]["case"]>;
@@ -32,6 +32,9 @@ export const unseenEnd = msg("What became of a message is among the events that 
 
 /** Events of a store that are this close count as one turn. A real cluster may leave events out, so an older input is no known cause. */
 export const turnMicrosMax = 1_000;
+
+/** Only a simulation has a seed, although that may be 0. An event of another source has no step, or counts as one of its own. */
+export const isSimulated = ({ step, seq }: HistoryEvent, config: Config | null): boolean => step > 0 && (Boolean(config?.seed) || step !== seq);
 
 /** What an event refers to but does not contain. */
 export interface EventContext {
@@ -140,6 +143,7 @@ export function eventContext(before: Cluster, event: Event, after: Cluster): Eve
 function showsAllVotes({ hasGaps, stores, config }: Cluster): boolean {
   // With another rule for votes, it is not known who can still get one.
   if (isChanged("up-to-date", config?.bugs) || isChanged("one-vote", config?.bugs)) return false;
+  if (!isQuorumKnown(config?.bugs)) return false;
   return !hasGaps && !stores[0]?.inferred && stores.some(({ peers }) => peers.some(({ firstIndex }) => firstIndex > 0));
 }
 

@@ -1,7 +1,7 @@
 /** What a store has done with one input. */
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import type { AppendReason } from "../decisions/append";
+import { isFromLeader, type AppendReason } from "../decisions/append";
 import type { ConfirmationUse } from "../decisions/confirmations";
 import type { VoteReason } from "../decisions/vote";
 import type { Cluster, LostMessage, Message, Peer } from "../state/state";
@@ -60,6 +60,28 @@ export function roleEffects(was: Peer, is: Peer, { input }: Reaction): Effect[] 
   if (is.leader > 0 && (isNewTerm || is.leader !== was.leader)) effects.push({ kind: "follows", storeId: is.leader });
   return effects;
 }
+
+export function canChangeRole({ message }: Reaction, was: Peer, is: Peer): boolean {
+  if (!message) return true;
+  const { type, from, term, reject } = message;
+  const hasFutureTerm = type === MessageType.PRE_VOTE || (type === MessageType.PRE_VOTE_RESPONSE && !reject);
+  switch (is.role) {
+    case Role.LEADER:
+      return type === MessageType.VOTE_RESPONSE && !reject;
+    case Role.CANDIDATE:
+      return type === MessageType.TIMEOUT_NOW || (type === MessageType.PRE_VOTE_RESPONSE && !reject);
+    case Role.FOLLOWER:
+      if (term !== is.term || hasFutureTerm) return false;
+      if (is.vote > 0 && is.vote !== was.vote) return from === is.vote && type === MessageType.VOTE;
+      if (is.leader > 0) return from === is.leader && (isFromLeader(message) || type === MessageType.SNAPSHOT);
+      return term > was.term || (reject && was.role !== Role.LEADER);
+    default:
+      return false;
+  }
+}
+
+/** At a leader. */
+export const canAddEntry = (reaction: Reaction): boolean => reaction.input === "command" || findEffect(reaction, "wins") !== undefined;
 
 /** The effect of the answer to a request for a vote or a pre-vote. */
 export function voteEffect({ type, reject }: Message, was: Peer, is: Peer): Effect | undefined {

@@ -12,8 +12,8 @@ import { decideVote } from "../decisions/vote";
 import { onlyReads } from "../state/commandRouting";
 import { findEntry, findPeerOn } from "../state/regions";
 import type { Cluster, Message, Peer } from "../state/state";
-import { turnMicrosMax, unseenEnd, type HistoryEvent } from "./historyEvent";
-import { findEffect, roleEffects, voteEffect, type Effect, type Reaction, type Refusal } from "./reaction";
+import { isSimulated, turnMicrosMax, unseenEnd, type HistoryEvent } from "./historyEvent";
+import { canAddEntry, canChangeRole, findEffect, roleEffects, voteEffect, type Effect, type Reaction, type Refusal } from "./reaction";
 import { handlerOf, mayHaveUnseenEntries, touchesLog } from "./unseenEntries";
 
 /** What is known of a store since it has started, or since some of its events were left out. */
@@ -84,6 +84,8 @@ export class ReactionReader {
     }
     if (kind !== "messageDelivered" && kind !== "messageLost") return;
     const lost = kind === "messageLost" ? after.lost.at(-1) : undefined;
+    // A real store knows at once that it has no connection, which would hide why it has tried to send.
+    if (lost?.reason === LossReason.UNSENT && !isSimulated(event, before.config)) return;
     const isEndKnown = event.event.description !== unseenEnd && lost?.reason !== LossReason.UNCONFIRMED;
     if (!message || !isEndKnown) return void begin(change, "unknown");
     const reaction: Reaction = { storeId: message.to, input: "message", message, lost, before, beganMicros: event.timeMicros, effects: [] };
@@ -132,7 +134,7 @@ export class ReactionReader {
         return this.#readSent(change, event.message!);
       case "roleChanged": {
         memory.newMatches.clear();
-        const reaction = current(change);
+        const reaction = current(change, (of) => canChangeRole(of, was, is));
         const effects = roleEffects(was, is, reaction);
         return effects.length > 0 ? this.#add(change, reaction, ...effects) : undefined;
       }
@@ -199,13 +201,15 @@ export class ReactionReader {
       const refusal = reason && { request: message, reason };
       // No event shows that a request is ignored, and only a simulation's settings and timers are known exactly.
       if (answer !== "ignored") memory.unanswered.push({ reaction, request: message, refusal: answer === "refused" ? refusal : undefined });
-      else if (refusal && before.config?.seed) effects.push({ kind: "ignores", refusal });
+      else if (refusal && isSimulated(event, before.config)) effects.push({ kind: "ignores", refusal });
       if (isFromLeader(message) && was.role === Role.FOLLOWER && was.term === message.term) effects.push({ kind: "resets timer" });
     }
   }
 
   #readSent(change: PeerChange, sent: Message): void {
     if (sent.copyOf > 0) return;
+    // The store's own answer no longer counts, and nothing is lost.
+    if (reverses(sent, this.notable.at(-1))) return this.#add(change, begin(change, "unknown"));
     const { unanswered } = change.memory;
     const at = unanswered.findIndex(({ request }) => answers(sent, request));
     if (at < 0) return this.#readInitiative(change, sent);
@@ -246,7 +250,7 @@ export class ReactionReader {
     const last = is.lastIndex;
     const brought = ({ message }: Reaction): boolean =>
       message?.type === MessageType.APPEND && message.term === is.term && message.index < first && lastIndexOf(message) === last;
-    const reaction = is.role === Role.LEADER ? current(change) : causeWhere(change, brought);
+    const reaction = is.role === Role.LEADER ? current(change, canAddEntry) : causeWhere(change, brought);
     const dropped = was.entries.find(({ index, term }) => index >= first && findEntry(is, index)?.term !== term);
     if (dropped) this.#add(change, reaction, { kind: "drops", first: dropped.index, last: was.lastIndex });
     this.#add(change, reaction, { kind: "writes", first, last });
@@ -282,11 +286,15 @@ function begin({ storeId, before, event, memory }: Change, input: Reaction["inpu
   return reaction;
 }
 
-/** The reaction to the input that the store is handling. In a simulation, which has steps, that takes no time. */
-function current(change: Change): Reaction {
-  const { event, memory } = change;
-  const latest = memory.reactions.at(-1);
-  const takesMicros = event.step > 0 ? 0 : turnMicrosMax;
+/**
+ * The reaction to the input that the store is handling. In a simulation, that takes no time. A real store handles several inputs in a
+ * turn, and its journal or log has only some of them, so there it is the latest one that canCause the change.
+ */
+function current(change: Change, canCause: (reaction: Reaction) => boolean = () => true): Reaction {
+  const { event, before, memory } = change;
+  const isExact = isSimulated(event, before.config);
+  const latest = isExact ? memory.reactions.at(-1) : memory.reactions.findLast(canCause);
+  const takesMicros = isExact ? 0 : turnMicrosMax;
   return latest && event.timeMicros - latest.beganMicros <= takesMicros ? latest : begin(change, "unknown");
 }
 
@@ -312,6 +320,13 @@ function hear({ before, memory: { newMatches }, was }: PeerChange, response: Mes
   if (use !== "ignored" && use !== "known") newMatches.set(from, index);
   const next = use === "counts" ? was.entries.find((entry) => entry.index > was.commit && entry.term === was.term) : undefined;
   return { kind: "hears", use, index, isEnough: next !== undefined && countConfirmations(was, next, bugs, newMatches).isEnough };
+}
+
+/** The user reverses a vote by dropping it, and sending the opposite in its place. */
+function reverses(sent: Message, last: Reaction | undefined): boolean {
+  if (last?.lost?.reason !== LossReason.USER || last.beganMicros !== sent.sentMicros) return false;
+  const { type, from, to, reject } = last.lost.message;
+  return sent.type === type && sent.from === from && sent.to === to && sent.reject !== reject;
 }
 
 const covers = (range: { first: number; last: number } | undefined, index: number): boolean =>

@@ -25,12 +25,20 @@ export const recentEvents = 400;
 /** For this long, a step matters more than the heartbeats after it. */
 const notableMicrosMin = 100_000;
 
+/** A busy cluster shows the events just after each gap, for about a second at most; see server/gateway/sampling.go. */
+const afterGapMicros = 2_000_000;
+
+/** Reports whether an instant may be part of a sample, however calm the cluster is now. */
+export const followsGap = ({ gapMicros, timeMicros }: Cluster): boolean =>
+  gapMicros !== undefined && timeMicros - gapMicros < afterGapMicros;
+
 /** The stage and the log table ask about the same instant. */
 const known = new WeakMap<Cluster, { readonly history: History; readonly regionId: number; readonly recent: Recent }>();
 
 export function readRecent(history: History | null, cluster: Cluster, regionId: number): Recent {
   // Of another program, only messages are seen, and its rules may be any.
   if (!history || !eventAt(history, cluster.seq) || cluster.stores.at(0)?.inferred) return nothingRecent;
+  if (followsGap(cluster)) return nothingRecent;
   const kept = known.get(cluster);
   if (kept?.history === history && kept.regionId === regionId) return kept.recent;
 

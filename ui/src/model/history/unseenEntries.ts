@@ -5,7 +5,7 @@ import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { mayChangeLog } from "../decisions/append";
 import { onlyReads } from "../state/commandRouting";
 import type { Cluster, Peer } from "../state/state";
-import { turnMicrosMax, type HistoryEvent } from "./historyEvent";
+import { isSimulated, turnMicrosMax, type HistoryEvent } from "./historyEvent";
 
 /** The store at which an event happens. A client's command belongs to the store that gets it. */
 export const handlerOf = ({ context, storeId }: HistoryEvent): number => context.operation?.toStore ?? storeId;
@@ -41,7 +41,7 @@ export function mayHaveUnseenEntries(
   if (!lastTouch) return isDiskBusy;
   // A leader also adds entries of its own accord.
   if (lastTouch.kind === "writeStarted") return isDiskBusy && peer.role === Role.LEADER;
-  // Even with an idle disk, a store may collect several inputs before it writes. Only simulations have steps.
-  const collectsMicros = lastTouch.step > 0 ? Number(config?.raft?.readyDelayMicros ?? 0) : turnMicrosMax;
+  // Even with an idle disk, a store may collect several inputs before it writes.
+  const collectsMicros = isSimulated(lastTouch, config) ? Number(config?.raft?.readyDelayMicros ?? 0) : turnMicrosMax;
   return isDiskBusy || (collectsMicros > 0 && nowMicros - lastTouch.timeMicros <= collectsMicros);
 }

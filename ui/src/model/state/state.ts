@@ -12,6 +12,8 @@ import type { Config } from "../../pb/sessionpb/v1/run_pb";
 export interface Cluster {
   /** Events before this state were left out, so its stores may be of different moments. */
   readonly hasGaps?: boolean;
+  /** When the latest gap has ended. */
+  readonly gapMicros?: number;
   /** The last event applied; 0 before the first. */
   readonly seq: number;
   /** The virtual time of that event. */

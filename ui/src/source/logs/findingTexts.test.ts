@@ -1,42 +1,16 @@
 /** The page can word all that the real reader of logs finds in the repository's logs. */
-import { readdirSync, readFileSync } from "node:fs";
-import { gunzipSync } from "node:zlib";
-import { create, fromBinary } from "@bufbuild/protobuf";
-import { afterEach, beforeAll, expect, test } from "vitest";
+import { create } from "@bufbuild/protobuf";
+import { afterEach, expect, test } from "vitest";
 import { readCatalog } from "../../../tools/gettext/catalogs";
+import { explain, folders } from "../../../tools/testing/explainedLogs";
 import { activate, english } from "../../i18n";
 import { describeChange, headlineOfChange, wordAnswer } from "../../model/words/phrase";
 import { AnswerSchema, type Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
-import { RecordingSchema, type Recording } from "../../pb/sessionpb/v1/session_pb";
+import { type Recording } from "../../pb/sessionpb/v1/session_pb";
 import { answerWithoutNames } from "../recording/anonymousRecording";
 
-const scope = globalThis as unknown as {
-  Go: new () => { importObject: WebAssembly.Imports; run(instance: WebAssembly.Instance): Promise<void> };
-  raftplayLogs: { open(name: string): void; write(piece: Uint8Array): unknown; close(): void; finish(): { recordings: Uint8Array[] } };
-};
-
-const testdata = "../core/etcdlog/testdata";
-const folders = ["incidents", "troubles"].flatMap((kind) => readdirSync(`${testdata}/${kind}`).map((name) => `${kind}/${name}`));
 const pseudo = readCatalog("en-XA");
-let module: WebAssembly.Module;
-
-beforeAll(async () => {
-  await import(/* @vite-ignore */ new URL("../../../build/wasm_exec.js", import.meta.url).href);
-  module = await WebAssembly.compile(readFileSync("build/tools.wasm"));
-});
 afterEach(() => activate(english));
-
-async function explain(folder: string): Promise<{ recording: Recording; answer: Answer }> {
-  const go = new scope.Go();
-  void go.run(await WebAssembly.instantiate(module, go.importObject));
-  for (const name of readdirSync(`${testdata}/${folder}`).filter((file) => file.endsWith(".gz"))) {
-    scope.raftplayLogs.open(name);
-    scope.raftplayLogs.write(gunzipSync(readFileSync(`${testdata}/${folder}/${name}`)));
-    scope.raftplayLogs.close();
-  }
-  const recording = fromBinary(RecordingSchema, scope.raftplayLogs.finish().recordings[0]);
-  return { recording, answer: fromBinary(AnswerSchema, recording.answer) };
-}
 
 function textsOf(recording: Recording, answer: Answer): string[] {
   const { findings, notes } = wordAnswer(answer);

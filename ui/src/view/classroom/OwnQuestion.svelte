@@ -23,7 +23,7 @@
     if (!asksForStore) return;
     const describe = (answer: number) => {
       const votes = question.results.map((round) => round[answer]);
-      if (votes.some((n) => n > 0)) return tn(votes.at(-1)!, "{count} vote", "{count} votes", { count: votes.join(" → ") });
+      if (votes.some((n) => n > 0)) return tn(votes.at(-1)!, "{count} student", "{count} students", { count: votes.join(" → ") });
       return question.open && classroom.vote === answer ? t("your answer") : "";
     };
     return extensions.use({ notes: new Map(answers.map((_, i) => [i + 1, describe(i)])) });

@@ -150,7 +150,7 @@
       {/if}
       {#if store.up && (peer.role === Role.CANDIDATE || peer.role === Role.PRE_CANDIDATE)}
         <dt><GlossaryTerm of={peer.role === Role.CANDIDATE ? "votes" : "pre-vote"} label={peer.role === Role.CANDIDATE ? termName("votes") : t("pre-votes")} /></dt>
-        <dd>{t("{stores} ({tally})", { stores: storeNames(peer.votes), tally: describeVotes(majorities(peer.region, peer.votes), peer.role === Role.PRE_CANDIDATE) })}</dd>
+        <dd>{t("{stores} ({tally})", { stores: storeNames(peer.votes), tally: describeVotes(majorities(peer.region, peer.votes), peer.role === Role.PRE_CANDIDATE, onScreen.config) })}</dd>
       {/if}
       {#if peer.transferTo > 0}
         <dt><GlossaryTerm of="transfer" label={t("transferring")} /></dt>

@@ -258,7 +258,7 @@
   const labeller = new Labeller();
   const { labels, travelling, steps, lastStep, storeFacts, messageFacts } = $derived(
     labeller.label({
-      ...{ cluster, regionId, nowMicros, history, geometry, voterSets, notes, owners, countsTicks },
+      ...{ cluster, regionId, nowMicros, history, geometry, voterSets, notes, owners, countsTicks, violatingStores },
       ...{ playing, speedPpm, isFast, reducedMotion, isSampled, isAsking, isGuided },
       messages: messages.filter((m) => !heldLayout.hidden.has(m.id)),
       shareOf,

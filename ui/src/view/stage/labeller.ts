@@ -2,7 +2,7 @@
 import { isRoutine } from "../../model/decisions/routine";
 import type { History } from "../../model/history/history";
 import type { Reaction } from "../../model/history/reaction";
-import { nothingRecent, readRecent, type Recent } from "../../model/history/recent";
+import { followsGap, nothingRecent, readRecent, type Recent } from "../../model/history/recent";
 import type { Message } from "../../model/state/state";
 import { joinFacts } from "../../model/words/format";
 import { labelText } from "../../model/words/labels/label";
@@ -19,7 +19,7 @@ export interface Instant
   extends
     Omit<StoreContext, "recent" | "showsReplication" | "hasMessages" | "isSmall" | "isTight">,
     Omit<MessageContext, "recent">,
-    Pick<WantedLabels, "hasValues" | "clientStores" | "queues"> {
+    Pick<WantedLabels, "hasValues" | "clientStores" | "violatingStores" | "queues"> {
   readonly geometry: StageGeometry;
   readonly history: History | null;
   /** Those that are drawn. */
@@ -54,7 +54,8 @@ export class Labeller {
   #travelling: Labelling["travelling"] = new Map();
 
   label(instant: Instant): Labelling {
-    const { cluster, geometry, playing, isAsking, isSampled, hasValues, clientStores, queues } = instant;
+    const { cluster, geometry, playing, isAsking, hasValues, clientStores, violatingStores, queues } = instant;
+    const isSampled = instant.isSampled || followsGap(cluster);
     const { layout, curves } = geometry;
     const { isTight } = layout;
     const isFast = playing && (instant.isFast || Boolean(cluster.config?.workloads.length));
@@ -71,10 +72,11 @@ export class Labeller {
     const shareOf = (message: Message): number => (playing && !isHeldByUser(message) ? 0.5 : instant.shareOf(message));
     const messages = wanted.filter((label) => !travels(label)).map((label) => ({ ...label, share: shareOf(label.message) }));
 
+    const contents = { stores, messages, hasValues, clientStores, violatingStores, queues };
     // The palette changes with the language, and with that the fonts.
-    const madeOf = [geometry, canvasTheme.palette, recent.steps.at(0), JSON.stringify([stores, messages, hasValues, clientStores, queues])];
+    const madeOf = [geometry, canvasTheme.palette, recent.steps.at(0), JSON.stringify(contents)];
     if (!this.#placed?.madeOf.every((part, at) => part === madeOf[at])) {
-      const labels = placeStageLabels(geometry, { stores, messages, recent, hasValues, clientStores, queues });
+      const labels = placeStageLabels(geometry, { ...contents, recent });
       const told = stores.filter(({ kind }) => kind === "count" || kind === "entries");
       const factsOf = (id: number): string => joinFacts(told.map(({ storeId, wordings }) => storeId === id && labelText(wordings[0])));
       this.#placed = { madeOf, labels, storeFacts: new Map(told.map(({ storeId }) => [storeId, factsOf(storeId)])) };

@@ -3,7 +3,7 @@ import { t, tc } from "../../i18n";
 import type { Reaction } from "../../model/history/reaction";
 import type { Recent } from "../../model/history/recent";
 import type { LostMessage, Message } from "../../model/state/state";
-import { storeName } from "../../model/words/describe";
+import { shortStoreName, storeName } from "../../model/words/describe";
 import { joinClauses, joinFacts, withDetail } from "../../model/words/format";
 import { labelEffects } from "../../model/words/labels/effectLabels";
 import { labelText, lineText, plain, type Wordings } from "../../model/words/labels/label";
@@ -48,6 +48,8 @@ export interface WantedLabels {
   readonly hasValues: boolean;
   /** The stores that the client has a line to. */
   readonly clientStores: readonly number[];
+  /** The stores that have the mark of a violation on their left. */
+  readonly violatingStores?: readonly number[];
 }
 
 /** Nearer to a store, its links are too close together to tell which one a label is on. */
@@ -59,6 +61,9 @@ export function placeStageLabels(geometry: StageGeometry, wanted: WantedLabels):
   const arrows = listArrows(geometry, wanted);
   const clientCurves = wanted.clientStores.flatMap((storeId) => geometry.clientCurve(storeId) ?? []);
   const placer = new LabelPlacer(layout, wanted.hasValues, [...arrows.map(({ curve }) => curve), ...clientCurves]);
+  for (const { x, y } of wanted.violatingStores?.flatMap((storeId) => placements.get(storeId) ?? []) ?? []) {
+    placer.keepFree(boxAround({ x: x - layout.edge - shapeSize.width / 2, y }, shapeSize));
+  }
   const placeStores = (isNeeded: boolean): StageLabels["ofStores"] =>
     wanted.stores.flatMap((content, at) => {
       const store = placements.get(content.storeId);
@@ -151,12 +156,13 @@ function labelStep({ message, lost, before }: Reaction, { refusals }: Recent): W
   if (!message) return [];
   const wordings = labelMessage(before, message, refusals.get(message.id));
   if (!lost) return wordings;
-  const short = [tc("a message", "lost")];
+  const short = [lost.reason === LossReason.REFUSED ? describeLoss(lost) : tc("a message", "lost")];
   return [...wordings.slice(0, 2).map((label) => [...label, [describeLoss(lost)]]), ...wordings.map((label) => [...label, short]), [short]];
 }
 
 function describeLoss({ reason, message }: LostMessage): string {
   if (reason === LossReason.STORE_DOWN) return t("lost: {store} is down", { store: storeName(message.to) });
+  if (reason === LossReason.REFUSED) return t("{store} discards it", { store: shortStoreName(message.to) });
   return reason === LossReason.CUT ? t("lost: link is cut") : tc("a message", "lost");
 }
 

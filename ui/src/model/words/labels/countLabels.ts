@@ -1,14 +1,16 @@
 /** What a store waits for: a candidate for votes, and a leader for confirmations of an entry or of a read. All three look alike. */
 import { t, tn } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
+import type { Bug } from "../../../pb/sessionpb/v1/fault_pb";
 import { countConfirmations, findAwaited, type Confirmations } from "../../decisions/confirmations";
+import { isQuorumKnown } from "../../decisions/ruleId";
 import { findEffect } from "../../history/reaction";
 import type { Recent } from "../../history/recent";
 import { hasQuorum, majorities, type Majority } from "../../state/members";
 import { findEntry, findPeerOn } from "../../state/regions";
 import type { Cluster, Peer } from "../../state/state";
 import { joinFacts } from "../format";
-import { bareChip, entryChip, type Line, type Piece, type Wordings } from "./label";
+import { bareChip, entryChip, labelText, type Line, type Piece, type Wordings } from "./label";
 
 /** "2 of 5 votes". Here and wherever else the page counts, "of" is followed by the number of all voters. */
 export function describeVoteCount({ got, stores }: Majority, pre: boolean): string {
@@ -20,6 +22,8 @@ export function describeVoteCount({ got, stores }: Majority, pre: boolean): stri
 
 const describeConfirmed = ({ got, stores }: Majority): string => t("{got} of {total} confirmed", { got: got.length, total: stores.length });
 const describeNeeded = ({ needed }: Majority): string => t("needs {needed}", { needed });
+
+const describeNothing = (): string => "";
 
 interface Count {
   /** What is confirmed, and the same for little room. */
@@ -55,9 +59,10 @@ function labelCount({ subject, tallies, count, needs, remark }: Count): Wordings
 }
 
 /** For a candidate, or a leader that has just won. */
-export function labelVotes({ region, votes, role }: Peer): Wordings {
+export function labelVotes({ region, votes, role }: Peer, bugs: readonly Bug[] = []): Wordings {
   const count = (tally: Majority): string => describeVoteCount(tally, role === Role.PRE_CANDIDATE);
-  return labelCount({ tallies: majorities(region, votes), count, needs: role === Role.LEADER ? () => "" : describeNeeded });
+  const needs = role !== Role.LEADER && isQuorumKnown(bugs) ? describeNeeded : describeNothing;
+  return labelCount({ tallies: majorities(region, votes), count, needs });
 }
 
 function labelConfirmations({ entry, tallies, needs }: Confirmations, isCommitted: boolean): Wordings {
@@ -66,7 +71,7 @@ function labelConfirmations({ entry, tallies, needs }: Confirmations, isCommitte
     if (needs === "all") return t("needs all");
     return needs === "majority" ? describeNeeded(tally) : "";
   };
-  return labelCount({
+  const wordings = labelCount({
     subject: [
       { ...entryChip(entry), isCommitted },
       { ...bareChip(entry), isCommitted },
@@ -76,6 +81,8 @@ function labelConfirmations({ entry, tallies, needs }: Confirmations, isCommitte
     needs: describeNeeds,
     remark: needs === "own term" ? t("older term: must wait") : undefined,
   });
+  // Without these words, a majority would seem to be enough.
+  return needs === "all" && !isCommitted ? wordings.filter((label) => labelText(label).includes(t("needs all"))) : wordings;
 }
 
 /** Each count of a leader, the most important first. The count that has committed an entry in the last step stays. */
@@ -92,13 +99,11 @@ export function labelLeaderCounts({ config }: Cluster, leader: Peer, recent: Rec
   // The count of an older entry is only worth its room once it seems to be enough.
   const awaited = findAwaited(leader, bugs, newMatches).filter(({ tallies }, at) => at === 0 || hasQuorum(tallies));
   const labels = awaited.map((confirmations) => labelConfirmations(confirmations, false));
-  if (reached?.isEnough) labels.unshift(labelConfirmations(reached, true));
+  if (reached?.isEnough || reached?.needs === "unknown") labels.unshift(labelConfirmations(reached, true));
 
   const confirmers = recent.readRound(leader);
   if (!confirmers) return labels;
   const subject = [t("still leader?"), t("still leader?")] as const;
-  return [
-    labelCount({ subject, tallies: majorities(leader.region, confirmers), count: describeConfirmed, needs: describeNeeded }),
-    ...labels,
-  ];
+  const needs = isQuorumKnown(bugs) ? describeNeeded : describeNothing;
+  return [labelCount({ subject, tallies: majorities(leader.region, confirmers), count: describeConfirmed, needs }), ...labels];
 }

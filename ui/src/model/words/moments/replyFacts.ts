@@ -5,6 +5,7 @@ import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { decideAppend } from "../../decisions/append";
 import { answers } from "../../decisions/replies";
 import { decideVote } from "../../decisions/vote";
+import { isSimulated } from "../../history/historyEvent";
 import { onlyReads } from "../../state/commandRouting";
 import { findPeerOn } from "../../state/regions";
 import type { Cluster, Message, Peer } from "../../state/state";
@@ -33,8 +34,9 @@ export function replyFacts(recollection: Recollection): FactFinder {
     const hasUnseenEntries = recollection.hasUnseenEntries(before, receiver, event.timeMicros);
     unanswered.push({ request, receiver, hasUnseenEntries });
     if (unanswered.length > unansweredMax) unanswered.shift();
-    // Only a simulation, which has steps, shows every tick of the timer that decides this.
-    const mayBeIgnored = event.step > 0 && request.type === MessageType.PRE_VOTE && recollection.isAwaited(request, before);
+    // Only a simulation shows every tick of the timer that decides this.
+    const mayBeIgnored =
+      isSimulated(event, before.config) && request.type === MessageType.PRE_VOTE && recollection.isAwaited(request, before);
     return mayBeIgnored ? ignoredPreVote(request, receiver, before) : undefined;
   }
 

@@ -133,7 +133,7 @@
   {#if placement}
     {@const storeId = store.id}
     {@const snapshot = findSnapshotTo(cluster, regionId, storeId)}
-    {@const appearance = storeAppearance(store, peer, regionId, snapshot, shownVote(cluster, peer))}
+    {@const appearance = storeAppearance(store, peer, regionId, snapshot, shownVote(cluster, peer), cluster.config)}
     {@const role = appearance.role}
     {@const selected = selection.kind === "store" && selection.id === storeId}
     {@const clockDirection = Math.sign(store.clock.ratePpm - 1_000_000 || skewMicros(store.clock, nowMicros))}

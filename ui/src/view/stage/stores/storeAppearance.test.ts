@@ -1,8 +1,11 @@
+import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { applyEvent } from "../../../model/state/reducer/clusterReducer";
 import { noCluster, type Peer, type Store } from "../../../model/state/state";
 import { PeerRole } from "../../../pb/metapb/v1/metapb_pb";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
+import { Bug } from "../../../pb/sessionpb/v1/fault_pb";
+import { ConfigSchema } from "../../../pb/sessionpb/v1/run_pb";
 import { EventScript } from "../../../../tools/testing/eventScript";
 import { storeLines } from "../tooltip/tooltipText";
 import { smallCaption, storeAppearance } from "./storeAppearance";
@@ -32,4 +35,11 @@ test("in a joint configuration, votes are counted out of all old and all new vot
   const [store, peer] = candidate(Role.CANDIDATE, [VOTER, VOTER, VOTER, INCOMING_VOTER, INCOMING_VOTER]);
   expect(storeAppearance(store, peer, 1, undefined).facts).toEqual(["2 of 3 old and 2 of 5 new votes, needs 2 and 3"]);
   expect(storeLines(store, peer, 1, 0, null)).toContain("2 of 3 old and 2 of 5 new votes, needs 2 and 3");
+});
+
+test("with a wrong quorum, it is not said how many votes are needed", () => {
+  const [store, peer] = candidate(Role.CANDIDATE, [VOTER, VOTER, VOTER, VOTER, VOTER]);
+  const config = create(ConfigSchema, { bugs: [Bug.WRONG_QUORUM] });
+  expect(storeAppearance(store, peer, 1, undefined, 0, config).facts).toEqual(["2 of 5 votes"]);
+  expect(storeLines(store, peer, 1, 0, config)).toContain("2 of 5 votes");
 });

@@ -7,6 +7,7 @@ import { majorities, displayRole, type DisplayRole } from "../../../model/state/
 import type { Peer, SnapshotTransfer, Store, Timer } from "../../../model/state/state";
 import { describeVoteCount } from "../../../model/words/labels/countLabels";
 import { termName } from "../../widgets/termName";
+import type { Config } from "../../../pb/sessionpb/v1/run_pb";
 import { describeTransfer, describeVotes, formatClock } from "../tooltip/tooltipText";
 
 export interface StoreAppearance {
@@ -38,6 +39,7 @@ export function storeAppearance(
   regionId: number,
   snapshot: SnapshotTransfer | undefined,
   votedFor = 0,
+  config: Config | null = null,
 ): StoreAppearance {
   const role = displayRole(store, peer);
   // Programs differ in the terms of pre-votes, so these cannot be counted.
@@ -56,7 +58,7 @@ export function storeAppearance(
     votedFor,
     facts: [
       ...(votedFor > 0 ? [t("voted {store}", { store: shortStoreName(votedFor) })] : []),
-      ...(isCandidate ? [describeVotes(halves, role === "pre-candidate")] : []),
+      ...(isCandidate ? [describeVotes(halves, role === "pre-candidate", config)] : []),
       ...(peer && peer.transferTo > 0 ? [t("transfers to {store}", { store: storeName(peer.transferTo) })] : []),
       ...(snapshot ? [describeTransfer(snapshot)] : []),
     ],

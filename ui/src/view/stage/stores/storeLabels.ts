@@ -97,7 +97,7 @@ function labelsOf(store: Store, context: StoreContext): StoreLabel[] {
   if (!peer || !store.up) return labels;
 
   const hasJustWon = step !== undefined && findEffect(step, "wins") !== undefined && peer.votes.length > 1;
-  if (hasJustWon || (isCandidate && !(isSmall && votesShort))) add("votes", labelVotes(peer));
+  if (hasJustWon || (isCandidate && !(isSmall && votesShort))) add("votes", labelVotes(peer, cluster.config?.bugs));
   const isVoteSaid = isSmall || (step !== undefined && (isLast || !isTight) && findEffect(step, "votes") !== undefined);
   if (votedFor > 0 && !isVoteSaid) add("vote", plain(t("voted {store}", { store: shortStoreName(votedFor) })));
   if (peer.transferTo > 0) add("condition", plain(t("transfers to {store}", { store: shortStoreName(peer.transferTo) })));

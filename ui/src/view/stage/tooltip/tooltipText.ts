@@ -6,6 +6,7 @@ import { peerCountdown, type PeerCountdown } from "../../../model/decisions/elec
 import { formatDecimal, formatDuration, formatSize, joinFacts } from "../../../model/words/format";
 import { isLearner, majorities, type Majority } from "../../../model/state/members";
 import type { Cluster, Message, Peer, SnapshotTransfer, Store, StoreClock } from "../../../model/state/state";
+import { isQuorumKnown } from "../../../model/decisions/ruleId";
 import { describeVoteCount } from "../../../model/words/labels/countLabels";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { CrashMoment, DiskFault } from "../../../pb/sessionpb/v1/fault_pb";
@@ -42,7 +43,7 @@ export function storeLines(store: Store, peer: Peer | undefined, regionId: numbe
   if (isLearner(peer)) lines.push(t("a learner, which has no vote"));
   else if (countdown) lines.push(describeTimer(countdown));
   if (peer.role === Role.CANDIDATE || peer.role === Role.PRE_CANDIDATE) {
-    lines.push(describeVotes(majorities(peer.region, peer.votes), peer.role === Role.PRE_CANDIDATE));
+    lines.push(describeVotes(majorities(peer.region, peer.votes), peer.role === Role.PRE_CANDIDATE, config));
   }
   if (peer.vote > 0) lines.push(t("voted for {store} in term {term}", { store: storeName(peer.vote), term: peer.term }));
   if (peer.firstIndex > 0) lines.push(describeLog(peer));
@@ -67,7 +68,9 @@ function describeLog({ firstIndex: first, lastIndex: last, commit, applied }: Pe
 }
 
 /** "2 of 5 votes, needs 3", or in a joint configuration "2 of 3 old and 1 of 5 new votes, needs 2 and 3". */
-export function describeVotes([first, second]: readonly Majority[], pre: boolean): string {
+export function describeVotes(halves: readonly Majority[], pre: boolean, config: Config | null): string {
+  if (!isQuorumKnown(config?.bugs)) return joinFacts(halves.map((half) => describeVoteCount(half, pre)));
+  const [first, second] = halves;
   // Translators: {tally} is "2 of 5 votes", where 5 is the number of all voters.
   if (!second) return t("{tally}, needs {needed}", { tally: describeVoteCount(first, pre), needed: first.needed });
   const values = {
