@@ -81,6 +81,11 @@ function copyFigure(element: SVGElement, inherited: Readonly<Record<string, stri
   }
   const transform = element.getAttribute("transform") ?? (isDefinition ? "" : styledTransform(element, style));
   if (transform) copy.setAttribute("transform", transform);
+  // Its room was measured in the page's font, which a file cannot count on.
+  if (element instanceof SVGTextElement && "fitted" in element.dataset) {
+    copy.setAttribute("textLength", element.getComputedTextLength().toFixed(1));
+    copy.setAttribute("lengthAdjust", "spacingAndGlyphs");
+  }
   for (const child of element.childNodes) {
     if (child instanceof Text) copy.append(child.data);
     else if (child instanceof SVGElement) copy.append(...[copyFigure(child, values)].filter((c) => c !== null));

@@ -32,7 +32,7 @@
     {@const y = line.y + line.height / 2}
     {#each line.pieces as { piece, x, width }, at (at)}
       {#if typeof piece === "string"}
-        <text class="words" x={start + x} y={y + fontSize * 0.35}>{piece}</text>
+        <text class="words" data-fitted x={start + x} y={y + fontSize * 0.35}>{piece}</text>
       {:else if isChip(piece)}
         <g class="chip" class:committed={piece.isCommitted} class:pointed={isPointedAt(piece)} style:--term={termColour(piece.term)}>
           <rect x={start + x} y={y - chipHeight / 2} {width} height={chipHeight} rx="4" />
