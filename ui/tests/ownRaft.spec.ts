@@ -92,6 +92,7 @@ test.describe(() => {
     await page.goto(await testAndOpen(info.outputDir, "--seed", "7", "--", "./raft", "-mistake", "always-truncates"));
     await expect(page.getByRole("region", { name: "Result of the test" })).toContainText("rejected an append");
     await expect(page.locator("[data-evidence]").first()).toBeVisible();
+    await expect(page.getByText(/^stderr of/)).toBeVisible();
     await page.screenshot({ path: "../docs/own-raft.png", animations: "disabled" });
   });
 });
