@@ -9,7 +9,9 @@ import type { Cluster } from "../../model/state/state";
 export function stepHint(cluster: Cluster, regionId: number, hasTicked: boolean): string {
   const messages = messagesOfRegion(cluster, regionId);
   if (hasTicked && messages.some(isVoteRequest)) return t("Step shows the election one moment at a time.");
-  if (messages.length > 0) return t("Click a message to drop or delay it.");
+  // The row has room for only one hint, and a waiting command has its own.
+  const isCommandWaiting = cluster.operations.some(({ response, workloadClient }) => !response && workloadClient === 0);
+  if (messages.length > 0) return isCommandWaiting ? "" : t("Click a message to drop or delay it.");
   const awaitsElection = !findLeader(cluster, regionId) && cluster.stores.some((store) => !store.paused && runningTimer(store, regionId));
   if (!awaitsElection) return "";
   return hasTicked

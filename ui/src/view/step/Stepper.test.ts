@@ -107,3 +107,11 @@ test("two compared runs step together, and their difference stays above the stag
   expect(textOf(find("main", "Stage"))).toContain("so it leads term 1");
   await settleUntil(() => comparison.nowMicros === onScreen.nowMicros);
 });
+
+test("a waiting command's hint is the only one in its row", async () => {
+  await elect();
+  await send("put city Lima");
+  await press("s");
+  expect(textOf()).toContain("Play until it is answered");
+  expect(textOf()).not.toContain("Click a message");
+});
