@@ -17,6 +17,8 @@ import (
 	"raftplay/server/client/clienttest"
 )
 
+const breakDelay = 50 * time.Millisecond
+
 // deafConn loses what arrives while deaf is set, and breaks a little later.
 type deafConn struct {
 	net.Conn
@@ -28,7 +30,7 @@ func (c deafConn) Read(p []byte) (int, error) {
 	if !c.deaf.Load() {
 		return n, err
 	}
-	time.Sleep(50 * time.Millisecond)
+	time.Sleep(breakDelay)
 	_ = c.Close()
 	return 0, net.ErrClosed
 }
@@ -67,6 +69,7 @@ func raceTwoOperators(t *testing.T, draw *rand.Rand) {
 	_, err := other.ChangePeers(ctx, 1, clienttest.Change(raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, follower))
 	deaf.Store(false)
 	call.Wait()
+	time.Sleep(breakDelay) // Virtual time stops with the test, and a connection may still be about to break.
 	must(t, err)
 
 	status, err := other.Status(ctx, 1)
