@@ -84,11 +84,12 @@ rest/proto: $(modules)
 	$(computing_job) '.ci/proto-check'
 
 # Compares what the page says in random situations with the truth; `make claims` runs more of them.
+# In seed 93, a store refuses a candidate twice, the second time with entries that no event has shown yet.
 # In seed 700407, a message reaches a paused store in the same step in which a client acts.
 # In seed 930226, a store campaigns for an old term whose entries are all compacted.
 # In the live seed 500, the stores keep no journal and use no pre-votes, and a transfer is among the events that are left out.
 rest/claims: bin/claims $(checker)
-	$(computing_job) '(bin/claims 1 50 && bin/claims 700407 700407 && bin/claims 930226 930226) | node $(checker) --reach-all && .ci/live-claims 2 5 && .ci/live-claims 500 500'
+	$(computing_job) '(bin/claims 1 50 && bin/claims 93 93 && bin/claims 700407 700407 && bin/claims 930226 930226) | node $(checker) --reach-all && .ci/live-claims 2 5 && .ci/live-claims 500 500'
 
 rest/lessons: $(raftplay) $(lessons) $(pictures)
 	$(computing_job) '.ci/lessons'

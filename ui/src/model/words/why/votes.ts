@@ -49,7 +49,7 @@ interface Reason {
   readonly decidedBy?: (event: HistoryEvent) => boolean;
 }
 
-/** Why a store refuses a request for its vote when it arrives; null if it does not. */
+/** Why a store refuses a request for its vote when it arrives; null if it does not. The text is empty if its log is not known. */
 function findReason({ past, regionId }: Explanation, request: HistoryEvent): Reason | null {
   const { from, to, term } = request.message!;
   // A store that has no peer creates one for the request.
@@ -74,7 +74,8 @@ function findReason({ past, regionId }: Explanation, request: HistoryEvent): Rea
     case "loyalty":
       return { text: t("{leader} already leads term {term}", { leader: storeName(reason.leader), term }), decidedBy: (e) => becomes(e, Role.LEADER, regionId, reason.leader) };
     default:
-      return reason?.logs ? describeLogs(reason.logs, to) : null;
+      if (reason?.logs) return describeLogs(reason.logs, to);
+      return evidence.hasUnseenEntries ? { text: "" } : null;
   }
 }
 
