@@ -1,15 +1,20 @@
+import { create } from "@bufbuild/protobuf";
 import { beforeAll, expect, test } from "vitest";
 import { reverseVote } from "../../src/model/actions/builders";
+import { extendHistory, startHistory } from "../../src/model/history/history";
 import { changedEntries, readRecent } from "../../src/model/history/recent";
 import { findLeader } from "../../src/model/state/regions";
 import type { Message } from "../../src/model/state/state";
 import { labelLeaderCounts, labelVotes } from "../../src/model/words/labels/countLabels";
 import { labelText } from "../../src/model/words/labels/label";
-import { Role } from "../../src/pb/sessionpb/v1/event_pb";
+import { eventsOfHistory, MomentReader } from "../../src/model/words/moments/moments";
+import { LossReason, Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
-import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
+import { GapSchema, StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
+import { EventBuffer } from "../../src/source/events/eventBuffer";
 import { listMessageLabels } from "../../src/view/stage/messages/labelledMessages";
 import { describeLastStep } from "../../src/view/stage/stageLabels";
+import { LiveScript } from "./liveScript";
 import { TypedRun } from "./typedRun";
 
 let run: TypedRun;
@@ -116,29 +121,72 @@ test("a command without an entry does not bring back the commit of the one befor
 
 test("with a wrong quorum, no count says what it needs, and the one that commits stays", async () => {
   await run.elect((config) => config.bugs.push(Bug.WRONG_QUORUM));
+  const leader = () => findLeader(run.cluster, 1)!;
   const { counts } = await watch(100, "put a 1");
   const { counts: ofRead } = await watch(100, "get a");
-  const candidate = { ...findLeader(run.cluster, 1)!, role: Role.CANDIDATE, votes: [1] };
-  expect(labelText(labelVotes(candidate, run.cluster.config!.bugs)[0])).toBe("1 of 5 votes");
-  expect(counts).toContain("#2 a=1 2 of 5 confirmed");
   expect([...counts, ...ofRead].join()).not.toContain("needs");
+  expect(labelText(labelVotes({ ...leader(), role: Role.CANDIDATE, votes: [1] }, run.cluster.config!.bugs)[0])).toBe("1 of 5 votes");
+
+  await run.type("put a 2");
+  while (leader().commit < 3) await run.step(StepUnit.EVENT);
+  expect(labelLeaderCounts(run.cluster, leader(), recentNow()).map(([label]) => labelText(label))).toEqual(["#3 a=2 2 of 5 confirmed"]);
 });
 
-test("a reversed vote is not shown as a lost one", async () => {
+test("if a commit needs all, even the shortest wording of a majority says so", async () => {
+  await run.elect((config) => config.bugs.push(Bug.COMMIT_NEEDS_ALL));
+  await watch(100, "crash S5", "put a 1");
+  const [wordings] = labelLeaderCounts(run.cluster, findLeader(run.cluster, 1)!, recentNow());
+  expect(new Set(wordings.map(labelText))).toEqual(new Set(["#2 a=1 4 of 5 confirmed, needs all", "#2 a=1 4 of 5 confirmed needs all"]));
+});
+
+test.each([
+  ["vote", MessageType.VOTE_RESPONSE, "no vote from me"],
+  ["pre-vote", MessageType.PRE_VOTE_RESPONSE, "would not vote"],
+])("a reversed %s is told as reversed, and neither as lost nor as the voter's refusal", async (_, type, label) => {
   await prepare("crash S1");
-  const findVote = () => run.cluster.messages.find(({ type }) => type === MessageType.VOTE_RESPONSE);
-  while (!findVote()) await run.step(StepUnit.MESSAGE);
-  await run.core.send({ case: "act", value: { action: reverseVote(findVote()!.id) } });
-  expect(inFlight()).toContain("no vote from me");
+  const findGrant = () => run.cluster.messages.find((message) => message.type === type && !message.reject);
+  while (!findGrant()) await run.step(StepUnit.MESSAGE);
+  const { id, from, to } = findGrant()!;
+  const reverse = async (messageId: number) => {
+    await run.core.send({ case: "act", value: { action: reverseVote(messageId) } });
+    const events = eventsOfHistory(run.core.state.history);
+    return new MomentReader(events, 0, { regionId: 1, opened: 0 }).readThrough(events, events.lastSeq).moments.at(-1)!.sentences;
+  };
+  const says = (answer: string) => `S${from}'s answer to S${to} is reversed on its way: it now says ${answer}.`;
+  const warning = expect.stringContaining("guarantees no longer apply");
+  expect(await reverse(id)).toEqual([says("no"), warning]);
+  expect(inFlight()).toContain(label);
   expect(describeLastStep(recentNow())).toBe("");
+  expect(await reverse(run.cluster.messages.at(-1)!.id)).toContain(says("yes"));
 });
 
-test("just after events were left out, there is no last step", async () => {
-  await prepare("put a 1");
-  const stepsAfterGap = (micros: number) =>
-    readRecent(run.core.state.history, { ...run.cluster, gapMicros: run.cluster.timeMicros - micros }, 1).steps;
-  expect(stepsAfterGap(500_000)).toEqual([]);
-  expect(stepsAfterGap(5_000_000)).not.toEqual([]);
+/** The last step of a live cluster of three stores, after what `tell` has added to its events. */
+function lastLiveStep(tell: (script: LiveScript, buffer: EventBuffer) => void): string {
+  const script = new LiveScript();
+  const buffer = new EventBuffer();
+  buffer.addKeyframe(script.keyframe(), null);
+  tell(script, buffer);
+  const history = extendHistory(startHistory(buffer.clusterAt(buffer.startSeq)), buffer.eventsBetween(buffer.startSeq, buffer.lastSeq));
+  return describeLastStep(readRecent(history, history.end, 1));
+}
+
+test("just after events were left out, there is no last step", () => {
+  const stepAfterGap = (micros: number) =>
+    lastLiveStep((script, buffer) => {
+      buffer.addKeyframe(script.keyframe(1_000_000), create(GapSchema, { events: 500n }));
+      buffer.addEvents([script.sent(1n, 1, 2, 1_000_000 + micros), script.delivered(1n, 2, 1_000_100 + micros)]);
+    });
+  expect(stepAfterGap(500_000)).toBe("");
+  expect(stepAfterGap(5_000_000)).toContain("S1 to S2: append #1");
+});
+
+test("a message that a real store could not send leaves the last step alone, and one that its receiver refuses is discarded", () => {
+  const stepAfterLoss = (reason: LossReason) =>
+    lastLiveStep((script, buffer) => {
+      buffer.addEvents([script.elected(1, 1000), script.sent(1n, 1, 2, 1100), script.lost(1n, 1, 1200, reason)]);
+    });
+  expect(stepAfterLoss(LossReason.UNSENT)).toBe("Last step: S1: wins term 2");
+  expect(stepAfterLoss(LossReason.REFUSED)).toBe("Last step: S1 to S2: append #1 S2 discards it");
 });
 
 test("a read shows its round", async () => {

@@ -111,7 +111,8 @@ func (r *recorder) request(x *exchange, line *fact.Fact) *sessionpb.Event {
 	return r.sending(x.candidate, x.voter, m)
 }
 
-// response is the answer in line. asked is the line that its request is made of.
+// response builds the voter's answer that line reports. asked is the line from which the request was built, and gives a granted
+// pre-vote its term.
 func (r *recorder) response(x *exchange, asked, line *fact.Fact) *sessionpb.Event {
 	m := &sessionpb.Message{Type: sessionpb.MessageType_MESSAGE_TYPE_VOTE_RESPONSE, Term: line.Term}
 	if m.Reject = line.Rejected || line.Is(wording.Refused); x.preVote {

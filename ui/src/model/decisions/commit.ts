@@ -2,6 +2,7 @@
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import { hasQuorum, majorities, votersAll, type Majority } from "../state/members";
+import { hasGaps, hasSeed } from "../state/origin";
 import { findLeader, listPeers, termAt } from "../state/regions";
 import type { Cluster, LogPosition, Peer } from "../state/state";
 import { comparePositions } from "./logs";
@@ -117,8 +118,8 @@ export class CommittedLog {
     this.#holders = peers.filter((peer) => termAt(peer, end.index) === end.term);
     // By Raft's rules, a leader's commit includes all earlier ones.
     const includesEarlier = !cluster.lacksEarlierCommits || areCommitsFinal(cluster);
-    // Only a simulation has a seed. A live leader can die before it has reported its last commit.
-    this.#isComplete = Boolean(cluster.config?.seed) && point !== undefined && point.term > 0 && includesEarlier;
+    // A live leader can die before it has reported its last commit.
+    this.#isComplete = hasSeed(cluster.config) && point !== undefined && point.term > 0 && includesEarlier;
   }
 
   /** The term of the committed entry at an index; undefined if there is none, or it is not known. */
@@ -155,7 +156,7 @@ export class CommittedLog {
     if (this.#isComplete) return true;
     // The leader that has created the entry would be the first to know.
     if (findLeader(cluster, regionId)?.term === entry.term) return true;
-    const seesAllDisks = !cluster.hasGaps && cluster.stores.every(({ peers }) => peers.some(({ firstIndex }) => firstIndex > 0));
+    const seesAllDisks = !hasGaps(cluster) && cluster.stores.every(({ peers }) => peers.some(({ firstIndex }) => firstIndex > 0));
     return seesAllDisks && areCommitsFinal(cluster) && !hasQuorum(majorities(region, storesWithDurableEntry(cluster, regionId, entry)));
   }
 }

@@ -85,5 +85,5 @@ export const ruleChanges: readonly Bug[] = Object.keys(rulesOfBugs)
   .map((number): Bug => Number(number))
   .toSorted((a, b) => Number(a < Bug.IGNORE_LOGS_IN_VOTES) - Number(b < Bug.IGNORE_LOGS_IN_VOTES));
 
-/** With a wrong quorum, it depends on who has answered how many answers are enough. */
+/** Reports whether a fixed number of answers is a quorum. With the wrong-quorum bug, that number depends on which stores answer. */
 export const isQuorumKnown = (bugs: readonly Bug[] = []): boolean => !bugs.includes(Bug.WRONG_QUORUM);

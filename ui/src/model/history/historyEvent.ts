@@ -5,6 +5,7 @@ import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { findFailedElection, type FailedElection } from "../decisions/election";
 import { isHeartbeat } from "../state/messageFate";
+import { hasGaps, hasSeed } from "../state/origin";
 import { findEntry, findPeer } from "../state/regions";
 import { isChanged, isQuorumKnown } from "../decisions/ruleId";
 import type { Cluster, Entry, Message, Operation, Store } from "../state/state";
@@ -33,8 +34,11 @@ export const unseenEnd = msg("What became of a message is among the events that 
 /** Events of a store that are this close count as one turn. A real cluster may leave events out, so an older input is no known cause. */
 export const turnMicrosMax = 1_000;
 
-/** Only a simulation has a seed, although that may be 0. An event of another source has no step, or counts as one of its own. */
-export const isSimulated = ({ step, seq }: HistoryEvent, config: Config | null): boolean => step > 0 && (Boolean(config?.seed) || step !== seq);
+/**
+ * Reports whether an event is from a simulation. Other sources have no steps, or a step for each event. Steps of several events
+ * therefore identify a simulation even if its seed is 0.
+ */
+export const isSimulated = ({ step, seq }: HistoryEvent, config: Config | null): boolean => step > 0 && (hasSeed(config) || step !== seq);
 
 /** What an event refers to but does not contain. */
 export interface EventContext {
@@ -140,11 +144,12 @@ export function eventContext(before: Cluster, event: Event, after: Cluster): Eve
 }
 
 /** That an election has failed follows from the absence of votes. A store whose log is not known is not seen whole. */
-function showsAllVotes({ hasGaps, stores, config }: Cluster): boolean {
+function showsAllVotes(cluster: Cluster): boolean {
+  const { stores, config } = cluster;
   // With another rule for votes, it is not known who can still get one.
   if (isChanged("up-to-date", config?.bugs) || isChanged("one-vote", config?.bugs)) return false;
   if (!isQuorumKnown(config?.bugs)) return false;
-  return !hasGaps && !stores[0]?.inferred && stores.some(({ peers }) => peers.some(({ firstIndex }) => firstIndex > 0));
+  return !hasGaps(cluster) && !stores[0]?.inferred && stores.some(({ peers }) => peers.some(({ firstIndex }) => firstIndex > 0));
 }
 
 /**
@@ -166,10 +171,10 @@ function findAppliedEntry(before: Cluster, storeId: number, applied: Applied): E
 }
 
 /** A store applies entries while it builds a batch, and its log changes only when that batch goes to the disk. */
-function isYetToAppend({ stores, hasGaps }: Cluster, storeId: number, { regionId, index, term }: Applied): boolean {
-  const store = stores.find((s) => s.id === storeId);
+function isYetToAppend(cluster: Cluster, storeId: number, { regionId, index, term }: Applied): boolean {
+  const store = cluster.stores.find((s) => s.id === storeId);
   const peer = findPeer(store, Number(regionId));
-  if (!peer || peer.firstIndex === 0 || store?.inferred || hasGaps) return false;
+  if (!peer || peer.firstIndex === 0 || store?.inferred || hasGaps(cluster)) return false;
   const own = findEntry(peer, Number(index));
   const replacesOwn = own !== undefined && term > 0n && own.term !== Number(term);
   return replacesOwn || Number(index) > peer.lastIndex;

@@ -80,7 +80,7 @@ export function canChangeRole({ message }: Reaction, was: Peer, is: Peer): boole
   }
 }
 
-/** At a leader. */
+/** Reports whether a reaction can make a leader add an entry: a command does, and so does winning, which adds the empty entry. */
 export const canAddEntry = (reaction: Reaction): boolean => reaction.input === "command" || findEffect(reaction, "wins") !== undefined;
 
 /** The effect of the answer to a request for a vote or a pre-vote. */

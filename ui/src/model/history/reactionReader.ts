@@ -6,7 +6,7 @@ import { LossReason, Role, SnapshotStage } from "../../pb/sessionpb/v1/event_pb"
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { decideAppend, isFromLeader, lastIndexOf } from "../decisions/append";
 import { countConfirmations, decideConfirmation } from "../decisions/confirmations";
-import { answers } from "../decisions/replies";
+import { answers, findReversed } from "../decisions/replies";
 import { isRoutine } from "../decisions/routine";
 import { decideVote } from "../decisions/vote";
 import { onlyReads } from "../state/commandRouting";
@@ -209,7 +209,7 @@ export class ReactionReader {
   #readSent(change: PeerChange, sent: Message): void {
     if (sent.copyOf > 0) return;
     // The store's own answer no longer counts, and nothing is lost.
-    if (reverses(sent, this.notable.at(-1))) return this.#add(change, begin(change, "unknown"));
+    if (findReversed(sent, change.before)) return this.#add(change, begin(change, "unknown"));
     const { unanswered } = change.memory;
     const at = unanswered.findIndex(({ request }) => answers(sent, request));
     if (at < 0) return this.#readInitiative(change, sent);
@@ -320,13 +320,6 @@ function hear({ before, memory: { newMatches }, was }: PeerChange, response: Mes
   if (use !== "ignored" && use !== "known") newMatches.set(from, index);
   const next = use === "counts" ? was.entries.find((entry) => entry.index > was.commit && entry.term === was.term) : undefined;
   return { kind: "hears", use, index, isEnough: next !== undefined && countConfirmations(was, next, bugs, newMatches).isEnough };
-}
-
-/** The user reverses a vote by dropping it, and sending the opposite in its place. */
-function reverses(sent: Message, last: Reaction | undefined): boolean {
-  if (last?.lost?.reason !== LossReason.USER || last.beganMicros !== sent.sentMicros) return false;
-  const { type, from, to, reject } = last.lost.message;
-  return sent.type === type && sent.from === from && sent.to === to && sent.reject !== reject;
 }
 
 const covers = (range: { first: number; last: number } | undefined, index: number): boolean =>

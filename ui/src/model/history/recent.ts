@@ -2,6 +2,7 @@
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import type { NewMatches } from "../decisions/confirmations";
 import { onlyReads } from "../state/commandRouting";
+import { hasGaps } from "../state/origin";
 import { applyEvent } from "../state/reducer/clusterReducer";
 import type { Cluster, Message, Peer } from "../state/state";
 import { eventAt, firstSeq, stateAt, type History } from "./history";
@@ -89,7 +90,7 @@ function findReadRound(reader: ReactionReader, cluster: Cluster, leader: Peer): 
   const isAlone = own.every((other) => other === read || (other.response && other.endedMicros <= read.startedMicros));
   const reactions = reader.memories.get(storeId)?.reactions ?? [];
   const asked = reactions.findLast(({ input }) => input === "command");
-  if (!isAlone || !asked || cluster.hasGaps) return undefined;
+  if (!isAlone || !asked || hasGaps(cluster)) return undefined;
 
   const isOfRound = (m: Message | undefined): boolean =>
     m?.type === MessageType.HEARTBEAT && m.readContext && m.regionId === regionId && m.term === term && m.sentMicros >= asked.beganMicros;
@@ -108,7 +109,7 @@ export interface EntryRange {
 }
 
 /** The entries that the last step has written, committed, confirmed or refused, each in the log where that shows. */
-export function changedEntries({ steps }: Recent): EntryRange[] {
+export function changedEntries({ steps }: Pick<Recent, "steps">): EntryRange[] {
   const entry = (storeId: number, index: number): EntryRange => ({ storeId, first: index, last: index });
   return steps.flatMap(({ storeId, message, effects }) =>
     effects.flatMap((effect) => {
@@ -120,4 +121,9 @@ export function changedEntries({ steps }: Recent): EntryRange[] {
       return isNews ? entry(message.from, effect.index) : [];
     }),
   );
+}
+
+/** Reports whether one of the ranges has an entry of a store's log between two indexes. */
+export function hasEntryOf(ranges: readonly EntryRange[], storeId: number, { first, last }: Omit<EntryRange, "storeId">): boolean {
+  return ranges.some((range) => range.storeId === storeId && range.first <= last && first <= range.last);
 }

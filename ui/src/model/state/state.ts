@@ -10,9 +10,7 @@ import type { CrashDurability, CrashMoment, DiskFault, MessageType } from "../..
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 
 export interface Cluster {
-  /** Events before this state were left out, so its stores may be of different moments. */
-  readonly hasGaps?: boolean;
-  /** When the latest gap has ended. */
+  /** The end of the latest stretch whose events were left out, if there was one. */
   readonly gapMicros?: number;
   /** The last event applied; 0 before the first. */
   readonly seq: number;

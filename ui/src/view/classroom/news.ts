@@ -1,4 +1,5 @@
 /** What the server tells the pages of a class; see server/classroom. */
+import type { Motion } from "../session/stepping.svelte";
 
 /** What the teacher shows, and the version of the teacher's page. A page of 0.2 sends no version. */
 export type Shown = Content & { readonly pageVersion?: string };
@@ -33,7 +34,7 @@ export interface Position {
   readonly playing: boolean;
   readonly speed: number;
   /** The teacher steps from this instant to the next moment. That does not count as playing, which has no end. */
-  readonly motion?: { readonly untilSeq: number; readonly speedPpm: number };
+  readonly motion?: Motion;
   /** The page shows what happens now in a live cluster. */
   readonly present?: boolean;
   /** The room's file with the events around an earlier instant of a live cluster, for devices that have not received them. */

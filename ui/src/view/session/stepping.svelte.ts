@@ -15,11 +15,17 @@ export interface StepProgress {
   cancel(): void;
 }
 
+/** The picture plays up to an event, at a speed in millionths of real time. */
+export interface Motion {
+  readonly untilSeq: number;
+  readonly speedPpm: number;
+}
+
 /** A part of the way to a moment. */
 export interface PlayedLeg {
   readonly from: { readonly seq: number; readonly micros: number };
   /** Undefined for a jump. */
-  readonly motion?: { readonly untilSeq: number; readonly speedPpm: number };
+  readonly motion?: Motion;
 }
 
 class Stepping {

@@ -135,7 +135,7 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
       const { store, eventsLeftOut } = body.value;
       if (!store) return cluster;
       // Messages to the store ended in the events that were left out.
-      const next = eventsLeftOut > 0n ? { ...cluster, hasGaps: true, gapMicros: timeMicros, messages: cluster.messages.filter((m) => m.to !== storeId || m.isWatched) } : cluster;
+      const next = eventsLeftOut > 0n ? { ...cluster, gapMicros: timeMicros, messages: cluster.messages.filter((m) => m.to !== storeId || m.isWatched) } : cluster;
       const before = next.stores.find((s) => s.id === Number(store.id));
       if (!before) return withAddedStore(next, store, timeMicros);
       const reported = withStoreState(next, store);

@@ -8,6 +8,7 @@ import { formatRequest } from "../../state/requests";
 import { describeResponse } from "./responses";
 import { formatDuration } from "../format";
 import type { Traffic } from "../../state/metricsPoints";
+import { hasSeed } from "../../state/origin";
 import { findMissedWrite, readPairs, writtenPairs, type Pair } from "../../state/staleRead";
 import type { Cluster, Operation } from "../../state/state";
 
@@ -59,8 +60,8 @@ export function describeClient(
   const clients = cluster.config?.workloads.reduce((sum, workload) => sum + workload.clients, 0) ?? 0;
   const newest = mine.at(-1);
 
-  // Only a simulation has a seed. A real store may leave operations out of its events.
-  const areAll = Boolean(cluster.config?.seed) && operations.at(-1)?.id === operations.length;
+  // A real store may leave operations out of its events.
+  const areAll = hasSeed(cluster.config) && operations.at(-1)?.id === operations.length;
   const missedBy = (read: Operation): Pair | null => {
     if (read.response && !missedWrites.has(read))
       missedWrites.set(read, findMissedWrite(read, own?.includes(read) ? own : operations, areAll));

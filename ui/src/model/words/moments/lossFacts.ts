@@ -1,10 +1,11 @@
-/** What an audience is told about lost messages: those that the user has dropped, and those that an election or a new entry waits for. */
+/** What an audience is told about lost messages: those that the user has dropped or reversed, and those that a store waits for. */
 import { t, tn } from "../../../i18n";
 import { EntryType, LossReason, Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { lastIndexOf } from "../../decisions/append";
+import { findReversed } from "../../decisions/replies";
 import { findEntry, findPeerOn } from "../../state/regions";
-import type { Cluster, Message } from "../../state/state";
+import type { Cluster, LostMessage, Message } from "../../state/state";
 import { storeName } from "../describe/names";
 import type { Fact, FactFinder } from "./fact";
 import type { Recollection } from "./recollection";
@@ -15,11 +16,14 @@ const toldReasons: ReadonlySet<LossReason> = new Set([LossReason.NETWORK, LossRe
 
 export function lossFacts(recollection: Recollection): FactFinder {
   return (change) => {
-    const { event, after } = change;
+    const { event, before, after } = change;
     const { message } = event;
     const { body } = event.event;
-    if (body.case !== "messageLost" || !message) return undefined;
-    if (body.value.reason === LossReason.USER) return described("fault", change);
+    if (!message) return undefined;
+    const original = body.case === "messageSent" && findReversed(message, before);
+    if (original) return reversal(original);
+    if (body.case !== "messageLost") return undefined;
+    if (body.value.reason === LossReason.USER) return { ...described("fault", change), topic: topicOf(event), storeId: message.to };
     if (!toldReasons.has(body.value.reason) || message.reject || message.copyOf > 0) return undefined;
     switch (message.type) {
       case MessageType.PRE_VOTE:
@@ -34,6 +38,20 @@ export function lossFacts(recollection: Recollection): FactFinder {
         return undefined;
     }
   };
+}
+
+const topicOf = ({ seq }: Pick<LostMessage, "seq">): string => `dropped ${seq}`;
+
+/** It has the topic of the original's loss, and so takes the place of that sentence. */
+function reversal(original: LostMessage): Fact {
+  const { from, to, reject } = original.message;
+  const say = (): string => {
+    const values = { voter: storeName(from), candidate: storeName(to) };
+    return reject
+      ? t("{voter}'s answer to {candidate} is reversed on its way: it now says yes.", values)
+      : t("{voter}'s answer to {candidate} is reversed on its way: it now says no.", values);
+  };
+  return { phase: "fault", topic: topicOf(original), storeId: from, say };
 }
 
 function lostRequest({ from, to }: Message): Fact {

@@ -15,6 +15,7 @@ import {
 } from "../../decisions/commit";
 import { countConfirmations } from "../../decisions/confirmations";
 import { formatBytes, shorten } from "../../state/bytes";
+import { hasGaps } from "../../state/origin";
 import { formatRequest } from "../../state/requests";
 import { describeResponse, storeName } from "../describe";
 import { describeEntry, namePut } from "../describe/entries";
@@ -211,7 +212,7 @@ function replace(peer: Peer, entry: Entry, cluster: Cluster): Fact {
 
 /** A leader counts a follower's copy, and cannot commit the entry yet. */
 function confirm(was: Peer, leader: Peer, confirmations: ReadonlyMap<number, Message>, cluster: Cluster): Fact | undefined {
-  const { config, hasGaps } = cluster;
+  const { config } = cluster;
   const risen = leader.progress.find(({ storeId, match }) => {
     const known = was.progress.find((of) => of.storeId === storeId);
     // A fault or a changed rule can raise a match index without a confirmation.
@@ -226,7 +227,7 @@ function confirm(was: Peer, leader: Peer, confirmations: ReadonlyMap<number, Mes
   if (!tallies.some(({ got }) => got.includes(risen.storeId))) return undefined;
   const [{ half, got, needed }] = tallies;
   const isMajorityEnough = half === "only" && needs === "majority" && areCommitsFinal(cluster);
-  const lacking = isMajorityEnough && !hasGaps ? needed - got.length : 0;
+  const lacking = isMajorityEnough && !hasGaps(cluster) ? needed - got.length : 0;
   const say: Fact["say"] = ({ count, stores }) =>
     joinSentences([
       tn(count, "{stores} confirms entry {index}.", "{stores} confirm entry {index}.", { stores, index }),

@@ -3,10 +3,11 @@ import { t, tn } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { decideAppend } from "../../decisions/append";
-import { answers } from "../../decisions/replies";
+import { answers, findReversed } from "../../decisions/replies";
 import { decideVote } from "../../decisions/vote";
 import { isSimulated } from "../../history/historyEvent";
 import { onlyReads } from "../../state/commandRouting";
+import { hasGaps } from "../../state/origin";
 import { findPeerOn } from "../../state/regions";
 import type { Cluster, Message, Peer } from "../../state/state";
 import { storeName } from "../describe/names";
@@ -56,7 +57,8 @@ export function replyFacts(recollection: Recollection): FactFinder {
     if (!message) return undefined;
     if (requestTypes.has(message.type)) return kind === "messageDelivered" ? receive(message, change) : undefined;
     const mayBeNews = message.reject || message.type === MessageType.PRE_VOTE_RESPONSE;
-    return mayBeNews && kind === "messageSent" && message.copyOf === 0 ? reply(message, change.after) : undefined;
+    const isStoresOwn = kind === "messageSent" && message.copyOf === 0 && !findReversed(message, change.before);
+    return mayBeNews && isStoresOwn ? reply(message, change.after) : undefined;
   };
 }
 
@@ -82,13 +84,13 @@ function ignoredPreVote(request: Message, voter: Peer, { config }: Cluster): Fac
   return { phase: "vote", topic: `ignore ${request.from}`, say };
 }
 
-function refusedVote({ request, receiver, hasUnseenEntries }: Received, { config, hasGaps }: Cluster): Fact | undefined {
+function refusedVote({ request, receiver, hasUnseenEntries }: Received, cluster: Cluster): Fact | undefined {
   const { from, term, type } = request;
-  const { reason } = decideVote(request, receiver, config, { isGranted: false, hasUnseenEntries });
+  const { reason } = decideVote(request, receiver, cluster.config, { isGranted: false, hasUnseenEntries });
   const logs = reason?.rule === "up-to-date" ? reason.logs : undefined;
   const wasToldWithNewTerm = logs && type === MessageType.VOTE && term > receiver.term;
   if (wasToldWithNewTerm) return undefined;
-  if (logs && !hasGaps) return refusalByLogs(from, logs);
+  if (logs && !hasGaps(cluster)) return refusalByLogs(from, logs);
   const hasVoted = reason?.rule === "one-vote";
   const say: Fact["say"] = ({ count, stores }) => {
     const values = { stores, term, candidate: storeName(from) };
@@ -106,7 +108,7 @@ function refusedVote({ request, receiver, hasUnseenEntries }: Received, { config
 function refusedAppend(received: Received, cluster: Cluster, recollection: Recollection): Fact | undefined {
   const { request, receiver, hasUnseenEntries } = received;
   const { from, index, logTerm } = request;
-  const { answer, reason } = decideAppend(request, receiver, cluster.config, hasUnseenEntries || cluster.hasGaps);
+  const { answer, reason } = decideAppend(request, receiver, cluster.config, hasUnseenEntries || hasGaps(cluster));
   const mismatch = answer === "refused" && reason?.rule === "previous-entry" ? reason : undefined;
   const ownTerm = mismatch?.ownTerm;
   // Under load, appends overtake each other all the time.

@@ -2,7 +2,7 @@
 import { Role, type Event, type RoleChanged } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { eventAt, firstSeq, lastSeq, stateAt, type History } from "../../history/history";
-import { unseenEnd, type EventKind, type HistoryEvent } from "../../history/historyEvent";
+import { isSimulated, unseenEnd, type EventKind, type HistoryEvent } from "../../history/historyEvent";
 import { findPeer } from "../../state/regions";
 import type { Cluster, Message, Peer, Store } from "../../state/state";
 
@@ -48,11 +48,10 @@ export class Past {
 
   /** The events are those of real stores. They may be a sample, so nothing follows from the absence of one. */
   get isSample(): boolean {
-    // Each of them counts as a step, and only a simulation has a seed.
     const first = this.#events.eventAt(this.firstSeq);
-    if (!first || first.step !== first.seq || this.start) return false;
+    if (!first || first.step === 0 || this.start) return false;
     const { config, stores } = this.stateBefore(this.firstSeq);
-    return !config?.seed && !stores[0]?.inferred;
+    return !isSimulated(first, config) && !stores[0]?.inferred;
   }
 
   eventAt(seq: number): HistoryEvent | undefined {

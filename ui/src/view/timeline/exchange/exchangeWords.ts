@@ -1,6 +1,7 @@
 /** What the message diagram says: its title, the labels of its arrows, and what it cannot show. */
 import { t, tc } from "../../../i18n";
 import { shorten } from "../../../model/state/bytes";
+import { hasGaps } from "../../../model/state/origin";
 import { formatRequest } from "../../../model/state/requests";
 import { describeResponse, messageKindLabel, storeName } from "../../../model/words/describe";
 import { formatDuration, joinFacts, joinSentences, withDetail, withRemark } from "../../../model/words/format";
@@ -76,12 +77,12 @@ export function titleOf(exchange: Exchange, cluster: Cluster): string {
   return listRegions(cluster).length > 1 ? withRemark(title, t("region {region}", { region: exchange.regionId })) : title;
 }
 
-function titleOfElection({ milestones, beganMicros }: Exchange, { seq, hasGaps }: Cluster): string {
-  const win = milestones.findLast((milestone) => milestone.seq <= seq);
-  if (!win) return hasGaps ? t("Latest election") : t("Latest election: no winner so far");
+function titleOfElection({ milestones, beganMicros }: Exchange, cluster: Cluster): string {
+  const win = milestones.findLast((milestone) => milestone.seq <= cluster.seq);
+  if (!win) return hasGaps(cluster) ? t("Latest election") : t("Latest election: no winner so far");
   const values = { store: storeName(win.storeId), term: win.number };
   // Its beginning may be among the events that were left out.
-  if (hasGaps) return t("Latest election: {store} wins term {term}", values);
+  if (hasGaps(cluster)) return t("Latest election: {store} wins term {term}", values);
   const duration = formatDuration(win.micros - beganMicros);
   return t("Latest election: {store} wins term {term} after {duration}", { ...values, duration });
 }
