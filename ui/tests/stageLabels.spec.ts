@@ -1,4 +1,5 @@
 /** The paused stage at random instants. RAFTPLAY_SEED chooses other instants, and RAFTPLAY_ACTIONS more of them. */
+import { overlaps } from "../src/view/stage/layout/geometry";
 import { Dice } from "../tools/testing/dice";
 import { expect, test } from "./playground";
 import { stageProblems } from "./stageProblems";
@@ -92,6 +93,26 @@ test("the last step stays, and the sentence, the stage and the log table point a
   await expect(page.locator("td.changed")).toHaveAttribute("data-entry-store", "2");
   await playground.sentence.getByText("S2", { exact: true }).hover();
   await expect(page.locator("[data-store-id='2']")).toHaveClass(/highlighted/);
+});
+
+test("a message's tooltip never covers its label", async ({ playground, page }) => {
+  await playground.open();
+  await playground.elect();
+  await playground.order("crash S1");
+  await playground.button("Step").click({ clickCount: 4 });
+  await playground.sentence.getByText("not voted").waitFor();
+  const votes = playground.stage.getByRole("button", { name: /yes, my vote$/ });
+  for (const size of [...laptops, phone]) {
+    await page.setViewportSize(size);
+    expect(await page.evaluate(stageProblems, false)).toEqual([]);
+    await expect(votes).toHaveCount(3);
+    for (const vote of await votes.all()) {
+      await vote.hover();
+      const tooltip = page.getByRole("tooltip").filter({ hasText: (await vote.getAttribute("aria-label"))!.match(/S\d/)![0] + " →" });
+      await expect(tooltip).toBeVisible();
+      expect(overlaps((await tooltip.boundingBox())!, (await vote.boundingBox())!)).toBe(false);
+    }
+  }
 });
 
 test("the first screen of a first visit points at nothing but its instruction", async ({ playground, page }) => {

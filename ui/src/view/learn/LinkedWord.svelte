@@ -135,6 +135,15 @@
   .highlighted,
   span:focus-visible {
     outline: 2px solid var(--focus);
-    outline-offset: 1px;
+    /* Further out, it would hide a full stop or a comma after the words. */
+    outline-offset: -1px;
+  }
+
+  /* These words have no padding that an outline could take. */
+  .plain.highlighted {
+    outline: none;
+    background: color-mix(in srgb, var(--focus) 20%, transparent);
+    text-decoration: underline 2px var(--focus);
+    text-underline-offset: 0.15em;
   }
 </style>

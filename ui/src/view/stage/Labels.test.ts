@@ -2,11 +2,16 @@
 import { fireEvent, within } from "@testing-library/dom";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { click, elect, find, findAll, send, settle, textOf, until, usePage } from "../../../tools/testing/page";
+import { nothingRecent } from "../../model/history/recent";
+import { plain } from "../../model/words/labels/label";
 import { current } from "../session/current.svelte";
 import { extensions } from "../session/extensions";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
 import { preferences } from "../session/preferences.svelte";
+import { overlaps } from "./layout/geometry";
+import { stageGeometry } from "./stageGeometry";
+import { placeStageLabels } from "./stageLabels";
 
 usePage();
 
@@ -70,4 +75,21 @@ test("in slow motion all appends have labels, and at speed only the one that is 
   playback.setSpeed(Infinity);
   await settle();
   expect(inFlight().match(/#2/g)).toHaveLength(1);
+});
+
+test("the mark of a violation has its room beside a store", () => {
+  const storeIds = [1, 2, 3, 4, 5];
+  const needs = { storeIds, partition: null, topHeight: 0, valueLines: 1, hasClient: false };
+  const geometry = stageGeometry(needs, { sizeAt: () => [900, 560], zoomMax: 1, small: false, bottomHeight: 0 });
+  const effect = { kind: "effect", wordings: plain("commits #2"), look: "effect", colour: "focus", isNeeded: true } as const;
+  const stores = storeIds.map((storeId) => ({ ...effect, storeId }));
+  const marks = geometry.layout.placements.map(({ x, y }) => ({ x: x - geometry.layout.edge - 12, y: y - 8, width: 12, height: 16 }));
+  const countCovered = (violatingStores: number[]) => {
+    const wanted = { stores, messages: [], queues: [], recent: nothingRecent, hasValues: false, clientStores: [], violatingStores };
+    const { ofStores } = placeStageLabels(geometry, wanted);
+    expect(ofStores).toHaveLength(5);
+    return marks.filter((mark) => ofStores.some(({ box }) => overlaps(box, mark))).length;
+  };
+  expect(countCovered([])).toBeGreaterThan(0);
+  expect(countCovered(storeIds)).toBe(0);
 });

@@ -29,10 +29,11 @@
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import ClientFigure from "./client/ClientFigure.svelte";
   import LinkLayer from "./links/LinkLayer.svelte";
-  import { Labeller } from "./labeller";
+  import { Labeller, type Labelling } from "./labeller";
+  import type { TypesetLabel } from "./labels/typeset";
   import LabelLayer from "./LabelLayer.svelte";
   import MessageArrows from "./MessageArrows.svelte";
-  import { placeMessage } from "./stageLabels";
+  import { listBoxes, placeMessage } from "./stageLabels";
   import MessageLayer from "./messages/MessageLayer.svelte";
   import PartitionBoundary from "./partition/PartitionBoundary.svelte";
   import StoreCaptions from "./stores/StoreCaptions.svelte";
@@ -269,9 +270,15 @@
     }),
   );
   const step = $derived(steps.at(0));
+  const labelOf = ({ id }: Message): TypesetLabel | undefined => labels.ofMessages.get(id)?.set ?? travelling.get(id);
   /** A message that moves does not make way for labels. */
   const placeOf = (m: Message): Point | undefined => (playing && !reducedMotion && !heldLayout.positions.has(m.id) ? undefined : placeMessage(labels, m.id, curveOf(m), () => shareOf(m)));
   const positionOf = (m: Message): Point => placeOf(m) ?? pointOnCurve(curveOf(m), shareOf(m));
+
+  /** What the labels tell, for an exported picture, whose description and log table must agree with them. */
+  export function told(): Pick<Labelling, "steps" | "lastStep" | "storeFacts"> {
+    return { steps, lastStep, storeFacts };
+  }
 
   // The hovered item and everything related to it is highlighted.
   const hovered = $derived(resolveSelection(hoveredRaw, history));
@@ -300,7 +307,7 @@
     const what = pointed.kind !== "none" ? pointed : selection.kind === "message" ? selection : noSelection;
     // The inspector already shows the details of a selected store or link.
     const quiet = (what.kind === "store" || what.kind === "link") && (!settled || isSameSelection(what, selection));
-    return quiet ? null : tooltipContent(what, { cluster, regionId, nowMicros, messages, layout, links, positionOf });
+    return quiet ? null : tooltipContent(what, { cluster, regionId, nowMicros, messages, layout, links, positionOf, labelOf });
   });
 
   // The menu of a store, a link or a message.
@@ -466,7 +473,7 @@
       {messages}
       {heldLayout}
       {curveOf}
-      labelOf={({ id }) => labels.ofMessages.get(id)?.set ?? travelling.get(id)}
+      {labelOf}
       {placeOf}
       facts={messageFacts}
       {nowMicros}
@@ -493,7 +500,7 @@
 
   {#if tooltip}
     {#key tooltip.key}
-      <Tooltip content={tooltip} {layout} {width} {height} {zoom} />
+      <Tooltip content={tooltip} avoid={listBoxes(layout, labels)} {playing} {width} {height} {zoom} />
     {/key}
   {/if}
   <LazyComponent wanted={partitioning && canPartition} load={() => import("./partition/PartitionTool.svelte")}>

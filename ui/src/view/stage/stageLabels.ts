@@ -10,7 +10,7 @@ import { labelText, lineText, plain, type Wordings } from "../../model/words/lab
 import { labelMessage } from "../../model/words/labels/messageLabels";
 import { LossReason } from "../../pb/sessionpb/v1/event_pb";
 import { LabelPlacer, type PlacedLabel } from "./labels/placeLabels";
-import { overlaps, pointOnCurve, type Curve, type Point } from "./layout/geometry";
+import { overlaps, pointOnCurve, type Box, type Curve, type Point } from "./layout/geometry";
 import { boxAround, centreOf, cheapest, clamp, distanceTo } from "./layout/space";
 import type { Layout } from "./layout/stageLayout";
 import type { HeldMessageLayout } from "./messages/heldMessageLayout";
@@ -98,6 +98,12 @@ export function placeStageLabels(geometry: StageGeometry, wanted: WantedLabels):
   });
   placeMessages(false);
   return { arrows, step, ofMessages, ofQueues, ofStores: [...needed, ...placeStores(false)] };
+}
+
+/** The room that the stores and all labels take. */
+export function listBoxes({ placements }: Layout, { step, ofStores, ofMessages, ofQueues }: StageLabels): Box[] {
+  const labels = [step ?? [], ofStores, [...ofMessages.values()], ofQueues].flat();
+  return [...placements.flatMap(({ circle, values }) => [circle, values]), ...labels.map(({ box }) => box)];
 }
 
 /** The room that a shape needs, with the area around it that reacts to the pointer. */

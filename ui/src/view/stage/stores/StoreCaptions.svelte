@@ -3,8 +3,7 @@
   would make it unreadable. Screen readers get it from StoreLayer.
 -->
 <script lang="ts">
-  import { shownVote } from "../../../model/decisions/election";
-  import { findPeer, findSnapshotTo } from "../../../model/state/regions";
+  import { findPeer } from "../../../model/state/regions";
   import type { Selection } from "../../../model/navigation/selection";
   import type { Cluster, KeyRecord } from "../../../model/state/state";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
@@ -33,7 +32,7 @@
       const placement = layout.placements[i];
       if (!placement) return [];
       const peer = findPeer(store, regionId);
-      const appearance = storeAppearance(store, peer, regionId, findSnapshotTo(cluster, regionId, store.id), shownVote(cluster, peer));
+      const appearance = storeAppearance(cluster, store, regionId);
       return [{ store, peer, placement, appearance }];
     }),
   );

@@ -6,9 +6,8 @@
   import { t } from "../../../i18n";
   import { skewMicros } from "../../../model/state/clock";
   import { describeClock, describeStore, shortStoreName, storeName } from "../../../model/words/describe";
-  import { shownVote } from "../../../model/decisions/election";
   import { joinFacts } from "../../../model/words/format";
-  import { findPeer, findSnapshotTo } from "../../../model/state/regions";
+  import { findPeer } from "../../../model/state/regions";
   import { noSelection, type Selection } from "../../../model/navigation/selection";
   import { valueAt } from "../../../model/state/shownKeys";
   import type { Cluster, KeyRecord, Message, Peer, Store } from "../../../model/state/state";
@@ -132,8 +131,7 @@
   {@const peer = findPeer(store, regionId)}
   {#if placement}
     {@const storeId = store.id}
-    {@const snapshot = findSnapshotTo(cluster, regionId, storeId)}
-    {@const appearance = storeAppearance(store, peer, regionId, snapshot, shownVote(cluster, peer), cluster.config)}
+    {@const appearance = storeAppearance(cluster, store, regionId)}
     {@const role = appearance.role}
     {@const selected = selection.kind === "store" && selection.id === storeId}
     {@const clockDirection = Math.sign(store.clock.ratePpm - 1_000_000 || skewMicros(store.clock, nowMicros))}

@@ -25,7 +25,7 @@ test.each([
   [Role.PRE_CANDIDATE, "2 of 5 pre-votes"],
 ])("the votes of a store in role %i are counted out of all voters, not out of those that it needs", (role, count) => {
   const [store, peer] = candidate(role, [VOTER, VOTER, VOTER, VOTER, VOTER, LEARNER]);
-  const appearance = storeAppearance(store, peer, 1, undefined);
+  const appearance = storeAppearance({ ...noCluster, stores: [store] }, store, 1);
   expect(appearance).toMatchObject({ facts: [`${count}, needs 3`] });
   expect(smallCaption(store, appearance)[0]).toBe(count);
   expect(storeLines(store, peer, 1, 0, null)).toContain(`${count}, needs 3`);
@@ -33,13 +33,13 @@ test.each([
 
 test("in a joint configuration, votes are counted out of all old and all new voters", () => {
   const [store, peer] = candidate(Role.CANDIDATE, [VOTER, VOTER, VOTER, INCOMING_VOTER, INCOMING_VOTER]);
-  expect(storeAppearance(store, peer, 1, undefined).facts).toEqual(["2 of 3 old and 2 of 5 new votes, needs 2 and 3"]);
+  expect(storeAppearance({ ...noCluster, stores: [store] }, store, 1).facts).toEqual(["2 of 3 old and 2 of 5 new votes, needs 2 and 3"]);
   expect(storeLines(store, peer, 1, 0, null)).toContain("2 of 3 old and 2 of 5 new votes, needs 2 and 3");
 });
 
 test("with a wrong quorum, it is not said how many votes are needed", () => {
   const [store, peer] = candidate(Role.CANDIDATE, [VOTER, VOTER, VOTER, VOTER, VOTER]);
   const config = create(ConfigSchema, { bugs: [Bug.WRONG_QUORUM] });
-  expect(storeAppearance(store, peer, 1, undefined, 0, config).facts).toEqual(["2 of 5 votes"]);
+  expect(storeAppearance({ ...noCluster, stores: [store], config }, store, 1).facts).toEqual(["2 of 5 votes"]);
   expect(storeLines(store, peer, 1, 0, config)).toContain("2 of 5 votes");
 });

@@ -2,12 +2,12 @@
 import { t, tc } from "../../../i18n";
 import { formatClockRate } from "../../../model/state/clock";
 import { describeClock, roleLabel, displayRoleLabel, hasKnownTerm, shortStoreName, storeName } from "../../../model/words/describe";
-import { runningTimer } from "../../../model/decisions/election";
+import { runningTimer, shownVote } from "../../../model/decisions/election";
 import { majorities, displayRole, type DisplayRole } from "../../../model/state/members";
-import type { Peer, SnapshotTransfer, Store, Timer } from "../../../model/state/state";
+import { findPeer, findSnapshotTo } from "../../../model/state/regions";
+import type { Cluster, Peer, SnapshotTransfer, Store, Timer } from "../../../model/state/state";
 import { describeVoteCount } from "../../../model/words/labels/countLabels";
 import { termName } from "../../widgets/termName";
-import type { Config } from "../../../pb/sessionpb/v1/run_pb";
 import { describeTransfer, describeVotes, formatClock } from "../tooltip/tooltipText";
 
 export interface StoreAppearance {
@@ -33,14 +33,10 @@ export interface StoreAppearance {
   readonly snapshotFraction: number | null;
 }
 
-export function storeAppearance(
-  store: Store,
-  peer: Peer | undefined,
-  regionId: number,
-  snapshot: SnapshotTransfer | undefined,
-  votedFor = 0,
-  config: Config | null = null,
-): StoreAppearance {
+export function storeAppearance(cluster: Cluster, store: Store, regionId: number): StoreAppearance {
+  const peer = findPeer(store, regionId);
+  const snapshot = findSnapshotTo(cluster, regionId, store.id);
+  const votedFor = shownVote(cluster, peer);
   const role = displayRole(store, peer);
   // Programs differ in the terms of pre-votes, so these cannot be counted.
   const isCandidate = role === "candidate" || (role === "pre-candidate" && !store.inferred);
@@ -58,7 +54,7 @@ export function storeAppearance(
     votedFor,
     facts: [
       ...(votedFor > 0 ? [t("voted {store}", { store: shortStoreName(votedFor) })] : []),
-      ...(isCandidate ? [describeVotes(halves, role === "pre-candidate", config)] : []),
+      ...(isCandidate ? [describeVotes(halves, role === "pre-candidate", cluster.config)] : []),
       ...(peer && peer.transferTo > 0 ? [t("transfers to {store}", { store: storeName(peer.transferTo) })] : []),
       ...(snapshot ? [describeTransfer(snapshot)] : []),
     ],

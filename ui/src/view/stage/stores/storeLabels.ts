@@ -1,6 +1,6 @@
 /** What is written around the stores, besides their captions and values. */
 import { t, tc, tn } from "../../../i18n";
-import { runningTimer, shownVote } from "../../../model/decisions/election";
+import { runningTimer } from "../../../model/decisions/election";
 import type { VoterSet } from "../../../model/decisions/voterSets";
 import { findEffect } from "../../../model/history/reaction";
 import type { Recent } from "../../../model/history/recent";
@@ -74,13 +74,7 @@ function labelsOf(store: Store, context: StoreContext): StoreLabel[] {
   };
   const peer = findPeer(store, regionId);
   const snapshot = findSnapshotTo(cluster, regionId, store.id);
-  const { role, isCandidate, votedFor, roleTextShort, votesShort } = storeAppearance(
-    store,
-    peer,
-    regionId,
-    snapshot,
-    shownVote(cluster, peer),
-  );
+  const { role, isCandidate, votedFor, roleTextShort, votesShort } = storeAppearance(cluster, store, regionId);
   const step = recent.steps.find(({ storeId }) => storeId === store.id);
   const note = context.notes?.get(store.id);
 

@@ -1,30 +1,35 @@
 <!-- A short text next to the hovered element, placed where it covers the least. It never receives pointer events. -->
 <script lang="ts">
   import { untrack } from "svelte";
-  import type { Layout } from "../layout/stageLayout";
+  import type { Box } from "../layout/geometry";
   import type { TooltipContent } from "./tooltipContent";
   import { chooseSide, tooltipBox, type Side } from "./tooltipPlacement";
 
   interface Props {
     content: TooltipContent;
-    /** The tooltip avoids the stores. */
-    layout: Layout;
+    /** The stores and labels, which the tooltip should not cover. */
+    avoid: readonly Box[];
+    playing: boolean;
     /** The size of the drawing, and by how much it is enlarged. */
     width: number;
     height: number;
     zoom: number;
   }
-  let { content, layout, width, height, zoom }: Props = $props();
+  let { content, avoid, playing, width, height, zoom }: Props = $props();
 
   let ownWidth = $state(0);
   let ownHeight = $state(0);
-  const anchor = $derived({ x: content.x * zoom, y: content.y * zoom, distance: content.distance * zoom, ownWidth, ownHeight, width: width * zoom, height: height * zoom });
-  const avoid = $derived(layout.placements.flatMap((p) => [p.circle, p.values]).map((b) => ({ x: b.x * zoom, y: b.y * zoom, width: b.width * zoom, height: b.height * zoom })));
-  // Chosen once, so that the tooltip of a moving message does not jump.
+  const anchor = $derived.by(() => {
+    const { x, y, size, distance } = content;
+    const zoomed = { x: x * zoom, y: y * zoom, size: size && { width: size.width * zoom, height: size.height * zoom }, distance: distance * zoom };
+    return { ...zoomed, ownWidth, ownHeight, width: width * zoom, height: height * zoom };
+  });
+  const avoided = $derived(avoid.map((b) => ({ x: b.x * zoom, y: b.y * zoom, width: b.width * zoom, height: b.height * zoom })));
+  // The side stays while the run plays, so that the tooltip of a moving message does not jump.
   let side = $state<Side | null>(null);
   $effect(() => {
-    if (ownWidth === 0 || side !== null) return;
-    untrack(() => (side = chooseSide(anchor, avoid)));
+    if (ownWidth === 0 || (playing && untrack(() => side) !== null)) return;
+    side = chooseSide(anchor, avoided);
   });
   const box = $derived(tooltipBox(anchor, side ?? "right"));
 </script>

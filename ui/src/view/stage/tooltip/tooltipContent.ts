@@ -5,6 +5,7 @@ import { findPeer } from "../../../model/state/regions";
 import type { Selection } from "../../../model/navigation/selection";
 import type { Cluster, Message } from "../../../model/state/state";
 import type { Point } from "../layout/geometry";
+import type { Size } from "../layout/space";
 import type { Layout } from "../layout/stageLayout";
 import { linkAppearance, linkMidpoint, type StageLink } from "../links/linkAppearance";
 import { messageLines, storeLines } from "./tooltipText";
@@ -16,7 +17,9 @@ export interface TooltipContent {
   readonly lines: readonly string[];
   readonly x: number;
   readonly y: number;
-  /** The tooltip's distance from that point. */
+  /** Of the label that stands at that point, if there is one. */
+  readonly size?: Size;
+  /** The tooltip's distance from that point or label. */
   readonly distance: number;
 }
 
@@ -28,15 +31,14 @@ interface TooltipContext {
   readonly layout: Layout;
   readonly links: readonly StageLink[];
   positionOf(message: Message): Point;
+  labelOf(message: Message): Size | undefined;
 }
 
 export function tooltipContent(what: Selection, on: TooltipContext): TooltipContent | null {
   switch (what.kind) {
     case "message": {
       const m = on.messages.find((one) => one.id === what.id);
-      return m
-        ? { key: `message ${m.id}`, title: messageHeading(m), lines: messageLines(on.cluster, m, on.nowMicros), ...on.positionOf(m), distance: 20 }
-        : null;
+      return m ? messageTooltip(m, on) : null;
     }
     case "link": {
       const at = linkMidpoint(on.links, what);
@@ -48,6 +50,12 @@ export function tooltipContent(what: Selection, on: TooltipContext): TooltipCont
     default:
       return null;
   }
+}
+
+function messageTooltip(message: Message, on: TooltipContext): TooltipContent {
+  const size = on.labelOf(message);
+  const lines = messageLines(on.cluster, message, on.nowMicros);
+  return { key: `message ${message.id}`, title: messageHeading(message), lines, ...on.positionOf(message), size, distance: size ? 10 : 20 };
 }
 
 function messageHeading({ type, from, to }: Message): string {

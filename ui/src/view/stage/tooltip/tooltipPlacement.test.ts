@@ -1,4 +1,6 @@
 import { describe, expect, it } from "vitest";
+import { overlaps } from "../layout/geometry";
+import { boxAround } from "../layout/space";
 import { chooseSide, tooltipBox, type TooltipAnchor } from "./tooltipPlacement";
 
 const around: TooltipAnchor = { x: 400, y: 300, distance: 20, ownWidth: 200, ownHeight: 60, width: 800, height: 600 };
@@ -25,6 +27,16 @@ describe("tooltip placement", () => {
       expect(box.x + box.width).toBeLessThanOrEqual(792);
       expect(box.y + box.height).toBeLessThanOrEqual(592);
       expect(x > box.x && x < box.x + box.width && y > box.y && y < box.y + box.height).toBe(false);
+    }
+  });
+  it("leaves a wide label visible anywhere on a small stage, even if that covers all else", () => {
+    const size = { width: 170, height: 24 };
+    for (let x = size.width / 2; x <= 390 - size.width / 2; x += 20) {
+      for (let y = size.height / 2; y <= 290 - size.height / 2; y += 20) {
+        const at = { x, y, size, distance: 10, ownWidth: 280, ownHeight: 80, width: 390, height: 290 };
+        const aboveAndBelow = [y - 300, y + size.height].map((top) => ({ x: 0, y: top, width: 390, height: 290 }));
+        expect(overlaps(tooltipBox(at, chooseSide(at, aboveAndBelow)), boxAround(at, size)), `at ${x}, ${y}`).toBe(false);
+      }
     }
   });
 });

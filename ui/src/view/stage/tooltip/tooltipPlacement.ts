@@ -1,11 +1,14 @@
 /** Places a tooltip next to its anchor, inside the stage, where it covers the least. */
 import type { Box } from "../layout/geometry";
+import { boxAround, type Size } from "../layout/space";
 
 export type Side = "right" | "left" | "above" | "below";
 
 export interface TooltipAnchor {
   readonly x: number;
   readonly y: number;
+  /** Of a label around that point. The distance then counts from its edge. */
+  readonly size?: Size;
   readonly distance: number;
   readonly ownWidth: number;
   readonly ownHeight: number;
@@ -18,8 +21,9 @@ const margin = 8;
 
 export function tooltipBox(a: TooltipAnchor, side: Side): Box {
   const beside = side === "right" || side === "left";
-  const x = beside ? (side === "right" ? a.x + a.distance : a.x - a.distance - a.ownWidth) : a.x - a.ownWidth / 2;
-  const y = beside ? a.y - a.ownHeight / 2 : side === "below" ? a.y + a.distance : a.y - a.distance - a.ownHeight;
+  const clear = surround(a, a.distance);
+  const x = beside ? (side === "right" ? clear.x + clear.width : clear.x - a.ownWidth) : a.x - a.ownWidth / 2;
+  const y = beside ? a.y - a.ownHeight / 2 : side === "below" ? clear.y + clear.height : clear.y - a.ownHeight;
   return {
     x: Math.max(margin, Math.min(x, a.width - a.ownWidth - margin)),
     y: Math.max(margin, Math.min(y, a.height - a.ownHeight - margin)),
@@ -29,20 +33,16 @@ export function tooltipBox(a: TooltipAnchor, side: Side): Box {
 }
 
 export function chooseSide(a: TooltipAnchor, avoid: readonly Box[]): Side {
-  // Covering the anchor itself is the worst.
-  const self: Box = { x: a.x - a.distance * 0.8, y: a.y - a.distance * 0.8, width: a.distance * 1.6, height: a.distance * 1.6 };
-  let best: Side = "right";
-  let least = Infinity;
-  for (const side of sides) {
-    const box = tooltipBox(a, side);
-    let hidden = 10 * overlapArea(box, self);
-    for (const one of avoid) hidden += overlapArea(box, one);
-    if (hidden < least - 1) {
-      least = hidden;
-      best = side;
-    }
-  }
-  return best;
+  const self = surround(a, a.distance * 0.8);
+  const covered = (side: Side, boxes: readonly Box[]): number =>
+    Math.round(boxes.reduce((sum, box) => sum + overlapArea(tooltipBox(a, side), box), 0));
+  // Covering the anchor itself is worse than covering anything else.
+  return sides.toSorted((one, other) => covered(one, [self]) - covered(other, [self]) || covered(one, avoid) - covered(other, avoid))[0];
+}
+
+/** The anchor with a gap on each side. */
+function surround({ x, y, size = { width: 0, height: 0 } }: TooltipAnchor, gap: number): Box {
+  return boxAround({ x, y }, { width: size.width + 2 * gap, height: size.height + 2 * gap });
 }
 
 function overlapArea(a: Box, b: Box): number {
