@@ -34,6 +34,34 @@ async function download(dialog: Locator, button: string): Promise<string> {
   return (await started).path();
 }
 
+test("a picture has the last step on its stage, in its log table and in its description", async ({ playground, page }) => {
+  await playground.open();
+  await playground.elect();
+  await playground.order("put city Lima");
+  await playground.button("Step").click({ clickCount: 2 });
+  await playground.sentence.getByText("confirms").waitFor();
+  const dialog = await share(playground, "Picture");
+  await dialog.getByRole("combobox", { name: "Format" }).selectOption("SVG");
+  const svg = readFileSync(await download(dialog, "Download picture"), "utf8");
+  const found = await page.evaluate((source) => {
+    // A viewer with another font.
+    const picture = document.body.appendChild(new DOMParser().parseFromString(source, "image/svg+xml").documentElement);
+    const texts = [...picture.querySelectorAll("text")];
+    const words = texts.find((text) => text.textContent === "counts S2 for #2")!;
+    words.setAttribute("font-family", "monospace");
+    const label = words.parentElement!.querySelector("rect")!;
+    const halos = [...picture.querySelectorAll("rect[stroke-width='3'][fill='none']")];
+    return {
+      description: picture.querySelector("desc")!.textContent,
+      overhang: words.getBoundingClientRect().right - label.getBoundingClientRect().right,
+      markedRows: halos.map((halo) => halo.parentElement!.querySelector("text")!.textContent),
+    };
+  }, svg);
+  expect(found.description).toContain("Last step: S2 to S1: has #2; S1: counts S2 for #2. S1: #2 Lima 2 of 5 confirmed, needs 3.");
+  expect(found.overhang).toBeLessThan(0);
+  expect(found.markedRows).toEqual(["S2"]);
+});
+
 test("a picture, data and an animation of a failover can be downloaded", async ({ playground, page }) => {
   const start = await failover(playground);
   const dialog = await share(playground, "Picture");

@@ -72,8 +72,9 @@
       const drawInside = isInside && (await prepareInsideFigures([cluster], opened, regionId, chosen));
       if (stopped.signal.aborted) return;
       const stage = drawInside ? null : new StageFigure(Stage, chosen);
-      const upper = drawInside ? drawInside(0) : showsMap ? stackFigures(drawMap(cluster, readTheme(chosen), { isReported, regionId }), stage!.draw(shown)) : stage!.draw(shown);
-      figure = logs ? stackFigures(upper, drawLogs(logs, upper.width, readTheme(chosen), { isReported: onScreen.hello?.live !== undefined })) : upper;
+      const drawn = stage?.draw(shown);
+      const upper = drawInside ? drawInside(0) : showsMap ? stackFigures(drawMap(cluster, readTheme(chosen), { isReported, regionId }), drawn!) : drawn!;
+      figure = logs ? stackFigures(upper, drawLogs(logs, upper.width, readTheme(chosen), { isReported: onScreen.hello?.live !== undefined, changed: drawn?.changed })) : upper;
       stage?.remove();
     });
     return () => stopped.abort();

@@ -46,9 +46,10 @@ export async function drawAnimation(
   const rowsReserved = Math.max(...instants.map((instant) => instant.cluster.stores.length));
   const hasMap = !drawInside && instants.some(({ cluster }) => listRegions(cluster).length > 1);
   const draw = (instant: Instant, millis: number): Picture => {
-    const main = drawInside ? drawInside(instants.indexOf(instant)) : (instant === instants.at(-1) ? still : stage).draw({ ...instant, regionId }, millis);
+    const drawn = drawInside ? undefined : (instant === instants.at(-1) ? still : stage).draw({ ...instant, regionId }, millis);
+    const main = drawInside ? drawInside(instants.indexOf(instant)) : drawn!;
     const figure = hasMap ? stackFigures(drawMap(instant.cluster, themeValues, { isReported, regionId, rowsReserved }), main) : main;
-    const logs = withLogs && drawLogs(readLogs(instant.cluster, regionId), figure.width, themeValues, { rowsReserved, isReported });
+    const logs = withLogs && drawLogs(readLogs(instant.cluster, regionId), figure.width, themeValues, { rowsReserved, isReported, changed: drawn?.changed });
     return drawPicture(logs ? stackFigures(figure, logs) : figure, caption, formatSeconds(instant.nowMicros));
   };
   // Text is small in a video, which has no problem with more pixels.

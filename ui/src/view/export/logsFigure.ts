@@ -1,5 +1,6 @@
 /** Draws the table of logs for pictures, with the same columns and labels as on the page. */
 import { t } from "../../i18n";
+import { hasEntryOf, type EntryRange } from "../../model/history/recent";
 import { describeCommitStatus } from "../../model/words/describe/entries";
 import { shortStoreName, storeName } from "../../model/words/describe/names";
 import { joinSentences, withDetail, withFullStop } from "../../model/words/format";
@@ -48,13 +49,15 @@ interface Options {
   /** The figure has room for this many rows, so that all frames of an animation have the same size. */
   readonly rowsReserved?: number;
   readonly isReported?: boolean;
+  /** What the last step has changed. */
+  readonly changed?: readonly EntryRange[];
 }
 
 export function drawLogs(
   logs: readonly StoreLog[],
   width: number,
   theme: ThemeValues,
-  { rowsReserved = 0, isReported = false }: Options = {},
+  { rowsReserved = 0, isReported = false, changed = [] }: Options = {},
 ): Figure {
   const layout = layoutTable(logs, width - 2 * margin, {}, isReported);
   const { columns, rows, widths, headerWidth, progressColumns, progressWidth, isCompact } = layout;
@@ -81,6 +84,9 @@ export function drawLogs(
       text(margin, theme("--text"), name, { "font-weight": 700 }),
       text(margin + name.length * 8.5 + 5, theme(row.role === "leader" ? "--leader" : "--muted"), labelStatus(row, layout.isNarrow)),
       ...row.cells.flatMap((cell, i) => drawCell(cell, lefts[i] ?? margin + headerWidth, widths[i] ?? 0, isCompact, theme)),
+      ...row.cells.flatMap((cell, i) =>
+        cell.kind !== "note" && hasEntryOf(changed, row.storeId, cell) ? drawHalo(lefts[i], widths[i], theme) : [],
+      ),
       ...row.progress
         .slice(0, progressColumns)
         .flatMap((of, i) =>
@@ -137,6 +143,12 @@ function drawCell(cell: Cell, left: number, width: number, isCompact: boolean, t
 
 function box(x: number, width: number, looks: Readonly<Record<string, unknown>>): SVGElement {
   return newElement("rect", { x, y: 2, width: Math.max(0, width), height: boxHeight, rx: 4, "stroke-width": 1.25, ...looks });
+}
+
+/** Marks a cell that the last step has changed, as the page does. */
+function drawHalo(left: number, width: number, theme: ThemeValues): SVGElement {
+  const looks = { fill: "none", stroke: theme("--focus"), "stroke-width": 3, opacity: 0.55 };
+  return box(left, width, { ...looks, y: 0, height: rowHeight, rx: 6 });
 }
 
 type EntryLook = Pick<Cell, "committed" | "unaware" | "applied" | "synced">;

@@ -1,8 +1,10 @@
 /** Draws the stage for pictures, in a size and theme of its own, next to the one on the page. */
 import { flushSync, mount, unmount } from "svelte";
 import { extendHistory, startHistory, type History } from "../../model/history/history";
-import { recentEvents } from "../../model/history/recent";
+import { changedEntries, recentEvents, type EntryRange } from "../../model/history/recent";
+import { storeName } from "../../model/words/describe/names";
 import { describeCluster } from "../../model/words/describe/summary";
+import { joinSentences, withDetail, withFullStop } from "../../model/words/format";
 import { noSelection, type Selection, type Trace } from "../../model/navigation/selection";
 import { listRegions } from "../../model/state/regions";
 import { noCluster, type Cluster } from "../../model/state/state";
@@ -27,9 +29,14 @@ interface Shown {
   readonly trace?: Trace | null;
 }
 
+export interface DrawnStage extends Figure {
+  /** The entries that its last step has changed. */
+  readonly changed: readonly EntryRange[];
+}
+
 export class StageFigure {
   readonly #host = document.createElement("div");
-  readonly #stage: Record<string, unknown>;
+  readonly #stage: ReturnType<StageComponent>;
   readonly #animated: boolean;
   #shown = $state.raw<Shown>({ cluster: noCluster, nowMicros: 0, regionId: 1 });
 
@@ -86,7 +93,7 @@ export class StageFigure {
   }
 
   /** elapsedMillis: since the previous figure, for animations. */
-  draw(shown: Shown, elapsedMillis = 0): Figure {
+  draw(shown: Shown, elapsedMillis = 0): DrawnStage {
     this.#shown = shown;
     flushSync();
     for (const animation of this.#host.getAnimations({ subtree: true })) {
@@ -96,7 +103,10 @@ export class StageFigure {
     }
     const style = getComputedStyle(this.#host);
     const read = (name: string) => style.getPropertyValue(name).trim();
-    return { ...stageSize, content: copyElements(this.#host.querySelectorAll(".stage > svg, .stage > .messages")), background: read("--bg"), colour: read("--text"), font: read("--font"), description: describeCluster(shown.cluster, shown.regionId) };
+    const told = this.#stage.told();
+    const facts = [told.lastStep, ...[...told.storeFacts].map(([storeId, fact]) => withDetail(storeName(storeId), fact))];
+    const description = joinSentences([describeCluster(shown.cluster, shown.regionId), ...facts.filter(Boolean).map(withFullStop)]);
+    return { ...stageSize, content: copyElements(this.#host.querySelectorAll(".stage > svg, .stage > .messages")), background: read("--bg"), colour: read("--text"), font: read("--font"), description, changed: changedEntries(told) };
   }
 
   remove(): void {

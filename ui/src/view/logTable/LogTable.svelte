@@ -2,7 +2,7 @@
 <script lang="ts">
   import { tick, untrack } from "svelte";
   import { t, tc } from "../../i18n";
-  import type { EntryRange } from "../../model/history/recent";
+  import { hasEntryOf, type EntryRange } from "../../model/history/recent";
   import { shortStoreName, storeName, shownIndex } from "../../model/words/describe/names";
   import { keepEqual } from "../../model/collections/keepEqual";
   import { turnPage, type Column } from "../../model/logTable/logColumns";
@@ -286,7 +286,7 @@
                 isHovered={hovered.kind === "value"
                   ? writesValue(cell.entry, hovered.text)
                   : cell.entry !== null && isAt(hoveredEntry, storeId, cell)}
-                isChanged={changed.some((of) => of.storeId === storeId && of.first <= cell.last && cell.first <= of.last)}
+                isChanged={hasEntryOf(changed, storeId, cell)}
                 isPointedAt={isPointedAt(pointsAt, storeId, cell)}
               />
             {/each}
