@@ -58,6 +58,7 @@ test("a picture has the last step on its stage, in its log table and in its desc
     };
   }, svg);
   expect(found.description).toContain("Last step: S2 to S1: has #2; S1: counts S2 for #2. S1: #2 Lima 2 of 5 confirmed, needs 3.");
+  expect(found.description).toContain("S3: in its log: #2 Lima.");
   expect(found.overhang).toBeLessThan(0);
   expect(found.markedRows).toEqual(["S2"]);
 });

@@ -77,8 +77,8 @@ export class Labeller {
     const madeOf = [geometry, canvasTheme.palette, recent.steps.at(0), JSON.stringify(contents)];
     if (!this.#placed?.madeOf.every((part, at) => part === madeOf[at])) {
       const labels = placeStageLabels(geometry, { ...contents, recent });
-      const told = stores.filter(({ kind }) => kind === "count" || kind === "entries");
-      const factsOf = (id: number): string => joinFacts(told.map(({ storeId, wordings }) => storeId === id && labelText(wordings[0])));
+      const told = stores.filter(({ fact }) => fact);
+      const factsOf = (id: number): string => joinFacts(told.map(({ storeId, fact }) => storeId === id && fact));
       this.#placed = { madeOf, labels, storeFacts: new Map(told.map(({ storeId }) => [storeId, factsOf(storeId)])) };
     }
     const messageFacts = playing ? noFacts : new Map(wanted.map(({ message, wordings }) => [message.id, labelText(wordings[0])]));

@@ -9,7 +9,7 @@ import type { Cluster, Peer, Store, Timer } from "../../../model/state/state";
 import { shortStoreName } from "../../../model/words/describe";
 import { labelLeaderCounts, labelVotes } from "../../../model/words/labels/countLabels";
 import { labelEffects } from "../../../model/words/labels/effectLabels";
-import { bareChip, entryChip, plain, type Wordings } from "../../../model/words/labels/label";
+import { bareChip, entryChip, labelText, plain, type Wordings } from "../../../model/words/labels/label";
 import { fitText } from "../../widgets/fitText";
 import type { Look } from "../labels/typeset";
 import { describeTransfer } from "../tooltip/tooltipText";
@@ -34,6 +34,8 @@ export interface StoreLabel {
   readonly storeId: number;
   readonly kind: keyof typeof kinds;
   readonly wordings: Wordings;
+  /** A count or a list of entries in full, for screen readers, even if the stage has only shorter wordings. */
+  readonly fact?: string;
   readonly look: Look;
   /** The name of a colour of the palette. */
   readonly colour: string;
@@ -69,8 +71,8 @@ export function listStoreLabels(context: StoreContext): StoreLabel[] {
 function labelsOf(store: Store, context: StoreContext): StoreLabel[] {
   const { cluster, regionId, recent, isSmall, isTight } = context;
   const labels: StoreLabel[] = [];
-  const add = (kind: StoreLabel["kind"], wordings: Wordings): void => {
-    if (wordings.length > 0) labels.push({ storeId: store.id, kind, wordings, ...kinds[kind] });
+  const add = (kind: StoreLabel["kind"], wordings: Wordings, fact?: string): void => {
+    if (wordings.length > 0) labels.push({ storeId: store.id, kind, wordings, fact, ...kinds[kind] });
   };
   const peer = findPeer(store, regionId);
   const snapshot = findSnapshotTo(cluster, regionId, store.id);
@@ -96,8 +98,9 @@ function labelsOf(store: Store, context: StoreContext): StoreLabel[] {
   if (votedFor > 0 && !isVoteSaid) add("vote", plain(t("voted {store}", { store: shortStoreName(votedFor) })));
   if (peer.transferTo > 0) add("condition", plain(t("transfers to {store}", { store: shortStoreName(peer.transferTo) })));
   if (context.showsReplication && !hasJustWon) {
-    if (role === "leader") for (const count of labelLeaderCounts(cluster, peer, recent)) add("count", count);
-    else add("entries", labelUncommitted(peer).slice(isTight ? 1 : 0));
+    const entries = labelUncommitted(peer);
+    if (role === "leader") for (const count of labelLeaderCounts(cluster, peer, recent)) add("count", count, labelText(count[0]));
+    else if (entries.length > 0) add("entries", entries.slice(isTight ? 1 : 0), labelText(entries[0]));
   }
   const timer = context.countsTicks ? runningTimer(store, regionId) : null;
   const hearsLeader = peer.leader > 0 && peer.timer.elapsedTicks <= (cluster.config?.raft?.heartbeatTicks ?? 1);
