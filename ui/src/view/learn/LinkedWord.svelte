@@ -137,11 +137,14 @@
     outline: 2px solid var(--focus);
     /* Further out, it would hide a full stop or a comma after the words. */
     outline-offset: -1px;
+    /* It sets the outline apart from a filled entry of a similar colour. */
+    box-shadow: inset 0 0 0 1.5px var(--panel);
   }
 
   /* These words have no padding that an outline could take. */
   .plain.highlighted {
     outline: none;
+    box-shadow: none;
     background: color-mix(in srgb, var(--focus) 20%, transparent);
     text-decoration: underline 2px var(--focus);
     text-underline-offset: 0.15em;

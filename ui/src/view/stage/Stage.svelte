@@ -42,11 +42,12 @@
   import Tooltip from "./tooltip/Tooltip.svelte";
   import VoterSets, { voterRowHeight } from "./stores/VoterSets.svelte";
   import { slide } from "../widgets/animateAlone";
-  import { pointOnCurve, type Point } from "./layout/geometry";
+  import type { Point } from "./layout/geometry";
   import { layoutHeldMessages } from "./messages/heldMessageLayout";
   import { linkMidpoint } from "./links/linkAppearance";
   import { keepTime, type RunningTime } from "./messages/messageMotion";
   import { LaneAssigner, shownProgress } from "./messages/messageShape";
+  import { pointOnWay } from "./messages/travellingLabels";
   import { findElement } from "./layout/stageElements";
   import { stageFocus } from "./layout/stageFocus";
   import { stageGeometry, type StageNeeds } from "./stageGeometry";
@@ -273,7 +274,7 @@
   const labelOf = ({ id }: Message): TypesetLabel | undefined => labels.ofMessages.get(id)?.set ?? travelling.get(id);
   /** A message that moves does not make way for labels. */
   const placeOf = (m: Message): Point | undefined => (playing && !reducedMotion && !heldLayout.positions.has(m.id) ? undefined : placeMessage(labels, m.id, curveOf(m), () => shareOf(m)));
-  const positionOf = (m: Message): Point => placeOf(m) ?? pointOnCurve(curveOf(m), shareOf(m));
+  const positionOf = (m: Message): Point => placeOf(m) ?? pointOnWay(curveOf(m), shareOf(m), labelOf(m));
 
   /** What the labels tell, for an exported picture, whose description and log table must agree with them. */
   export function told(): Pick<Labelling, "steps" | "lastStep" | "storeFacts"> {

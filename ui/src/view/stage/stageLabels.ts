@@ -100,10 +100,10 @@ export function placeStageLabels(geometry: StageGeometry, wanted: WantedLabels):
   return { arrows, step, ofMessages, ofQueues, ofStores: [...needed, ...placeStores(false)] };
 }
 
-/** The room that the stores and all labels take. */
-export function listBoxes({ placements }: Layout, { step, ofStores, ofMessages, ofQueues }: StageLabels): Box[] {
+/** The room that the stores, the client and the placed labels take. */
+export function listBoxes({ placements, client }: Layout, { step, ofStores, ofMessages, ofQueues }: StageLabels): Box[] {
   const labels = [step ?? [], ofStores, [...ofMessages.values()], ofQueues].flat();
-  return [...placements.flatMap(({ circle, values }) => [circle, values]), ...labels.map(({ box }) => box)];
+  return [...placements.flatMap(({ circle, values }) => [circle, values]), ...(client ? [client] : []), ...labels.map(({ box }) => box)];
 }
 
 /** The room that a shape needs, with the area around it that reacts to the pointer. */

@@ -16,6 +16,7 @@
   import { colourOf } from "./labelledMessages";
   import { flightAt, type RunningTime } from "./messageMotion";
   import { messageLabel, messageShape, shapePath, shownProgress } from "./messageShape";
+  import { pointOnWay } from "./travellingLabels";
 
   interface Props extends FigureHandlers {
     message: Message;
@@ -63,7 +64,6 @@
 
   /** The curve is drawn with this many straight lines. */
   const flightSteps = 5;
-  const insetMax = 0.35;
 
   const shape = $derived(messageShape(message.type));
   const hasEntries = $derived(message.entryTerms.length > 0);
@@ -73,13 +73,6 @@
   const width = $derived(set?.width ?? 2 * reach);
   const height = $derived(Math.max(set?.height ?? 0, 2 * reach));
   const degrees = $derived(pointOnCurve(curve, 0.5).degrees);
-  /** A label travels only as far as it stays between the stores. This is the part of the curve that it leaves out at each end. */
-  const inset = $derived.by(() => {
-    if (!set) return 0;
-    const radians = (degrees * Math.PI) / 180;
-    const along = Math.min(set.width / Math.abs(Math.cos(radians)), (2 * set.height) / Math.abs(Math.sin(radians)));
-    return Math.min(insetMax, along / 2 / curve.length);
-  });
   const markAt = $derived(set ? `translate(${set.width / 2 - 1} ${-set.height / 2})` : `translate(${size * 0.7 + 4} ${-size * 0.7 - 4})`);
   const hasHalo = $derived(highlighted || selected || tabbable);
   const held = $derived(message.holdReason !== HoldReason.UNSPECIFIED);
@@ -103,7 +96,7 @@
   const at = $derived(heldPosition ?? shownProgress(message, nowMicros, reducedMotion));
 
   function position(t: number): string {
-    const { x, y } = place ?? pointOnCurve(curve, inset + t * (1 - 2 * inset));
+    const { x, y } = place ?? pointOnWay(curve, t, set);
     return `translate(${x.toFixed(2)}px, ${y.toFixed(2)}px)`;
   }
 

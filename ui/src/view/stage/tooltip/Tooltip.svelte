@@ -28,8 +28,7 @@
   // The side stays while the run plays, so that the tooltip of a moving message does not jump.
   let side = $state<Side | null>(null);
   $effect(() => {
-    if (ownWidth === 0 || (playing && untrack(() => side) !== null)) return;
-    side = chooseSide(anchor, avoided);
+    if (ownWidth > 0) side = chooseSide(anchor, avoided, playing ? untrack(() => side) : null);
   });
   const box = $derived(tooltipBox(anchor, side ?? "right"));
 </script>

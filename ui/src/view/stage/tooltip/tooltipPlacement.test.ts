@@ -29,6 +29,10 @@ describe("tooltip placement", () => {
       expect(x > box.x && x < box.x + box.width && y > box.y && y < box.y + box.height).toBe(false);
     }
   });
+  it("keeps its side for a moving anchor, until the edge of the stage pushes it onto that", () => {
+    expect(chooseSide(around, [], "above")).toBe("above");
+    expect(chooseSide({ ...around, y: 40 }, [], "above")).toBe("right");
+  });
   it("leaves a wide label visible anywhere on a small stage, even if that covers all else", () => {
     const size = { width: 170, height: 24 };
     for (let x = size.width / 2; x <= 390 - size.width / 2; x += 20) {

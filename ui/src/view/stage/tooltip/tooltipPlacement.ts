@@ -32,10 +32,12 @@ export function tooltipBox(a: TooltipAnchor, side: Side): Box {
   };
 }
 
-export function chooseSide(a: TooltipAnchor, avoid: readonly Box[]): Side {
+/** kept: a side that stays for as long as the anchor is visible beside it. */
+export function chooseSide(a: TooltipAnchor, avoid: readonly Box[], kept: Side | null = null): Side {
   const self = surround(a, a.distance * 0.8);
   const covered = (side: Side, boxes: readonly Box[]): number =>
     Math.round(boxes.reduce((sum, box) => sum + overlapArea(tooltipBox(a, side), box), 0));
+  if (kept && covered(kept, [self]) === 0) return kept;
   // Covering the anchor itself is worse than covering anything else.
   return sides.toSorted((one, other) => covered(one, [self]) - covered(other, [self]) || covered(one, avoid) - covered(other, avoid))[0];
 }
