@@ -1,16 +1,20 @@
 /** The message diagram, on runs of the real core. */
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "vitest";
+import { reverseVote } from "../../src/model/actions/builders";
 import { extendHistory, startHistory, type History } from "../../src/model/history/history";
 import { summarize } from "../../src/model/history/runSummary";
 import { eventsOfHistory } from "../../src/model/words/moments/moments";
 import { noCluster } from "../../src/model/state/state";
 import { EventSchema } from "../../src/pb/sessionpb/v1/event_pb";
+import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
 import { ExchangeReader, type RunEvents } from "../../src/view/timeline/exchange/exchange";
 import { buildExchangeScene, unwrap, type ExchangeScene } from "../../src/view/timeline/exchange/exchangeScene";
 import { explainAbsence, noteOn, titleOf } from "../../src/view/timeline/exchange/exchangeWords";
 import { findCommand, findElection, laterOf } from "../../src/view/timeline/exchange/subject";
 import { nearestLine } from "../../src/view/timeline/messages/hitTest";
+import { TypedRun } from "../testing/typedRun";
 import { simulate } from "./simulatedRun";
 
 const widthOf = (text: string): number => 7.5 * text.length;
@@ -53,6 +57,17 @@ describe("the message diagram", () => {
     // Two votes make a majority of five, so the other two arrive after the win.
     const votes = scene.lines.filter(({ label }) => label.name === "vote");
     expect(votes.filter(({ x1 }) => x1 <= scene.badges[0].x0)).toHaveLength(2);
+  });
+
+  it("shows a reversed vote besides the one that it replaces", async () => {
+    const run = await TypedRun.start();
+    await run.reset();
+    const findVote = () => run.cluster.messages.find(({ type }) => type === MessageType.VOTE_RESPONSE);
+    while (!findVote()) await run.step(StepUnit.MESSAGE);
+    await run.core.send({ case: "act", value: { action: reverseVote(findVote()!.id) } });
+    await run.pass(300_000);
+    const votes = draw(run.core.state.history).lines.filter(({ label }) => label.name === "vote");
+    expect(votes.map(({ label }) => label.detail).sort()).toEqual([...Array(4).fill("granted"), "refused (reversed)"]);
   });
 
   it("shows only the user's command among those of other clients", async () => {

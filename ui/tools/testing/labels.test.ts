@@ -140,8 +140,8 @@ test("if a commit needs all, even the shortest wording of a majority says so", a
 });
 
 test.each([
-  ["vote", MessageType.VOTE_RESPONSE, "no vote from me"],
-  ["pre-vote", MessageType.PRE_VOTE_RESPONSE, "would not vote"],
+  ["vote", MessageType.VOTE_RESPONSE, "no vote from me (reversed)"],
+  ["pre-vote", MessageType.PRE_VOTE_RESPONSE, "would not vote (reversed)"],
 ])("a reversed %s is told as reversed, and neither as lost nor as the voter's refusal", async (_, type, label) => {
   await prepare("crash S1");
   const findGrant = () => run.cluster.messages.find((message) => message.type === type && !message.reject);
@@ -152,12 +152,13 @@ test.each([
     const events = eventsOfHistory(run.core.state.history);
     return new MomentReader(events, 0, { regionId: 1, opened: 0 }).readThrough(events, events.lastSeq).moments.at(-1)!.sentences;
   };
-  const says = (answer: string) => `S${from}'s answer to S${to} is reversed on its way: it now says ${answer}.`;
+  const says = (answer: string) => expect.stringMatching(`S${from} → S${to} is reversed on its way, and now says: .*${answer}`);
   const warning = expect.stringContaining("guarantees no longer apply");
-  expect(await reverse(id)).toEqual([says("no"), warning]);
+  expect(await reverse(id)).toEqual([says("refused"), warning]);
   expect(inFlight()).toContain(label);
+  expect(run.cluster.lost.filter(({ message }) => message.id === id)).toEqual([]);
   expect(describeLastStep(recentNow())).toBe("");
-  expect(await reverse(run.cluster.messages.at(-1)!.id)).toContain(says("yes"));
+  expect(await reverse(run.cluster.messages.at(-1)!.id)).toContainEqual(says("granted"));
 });
 
 /** The last step of a live cluster of three stores, after what `tell` has added to its events. */

@@ -1,4 +1,5 @@
 import { beforeAll, beforeEach, expect, test } from "vitest";
+import { reverseVote } from "../../src/model/actions/builders";
 import type { HistoryEvent } from "../../src/model/history/historyEvent";
 import type { Selection } from "../../src/model/navigation/selection";
 import { eventSentence } from "../../src/model/words/describe/events";
@@ -6,6 +7,7 @@ import type { Answer } from "../../src/model/words/why/answer";
 import { eventsOf, Past } from "../../src/model/words/why/past";
 import { questionsAbout } from "../../src/model/words/why/questions";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
 import { TypedRun } from "./typedRun";
 
 let run: TypedRun;
@@ -73,4 +75,37 @@ test("a candidate is asked about its newest election, which follows the one that
     "S2 asks for votes in term 2, but does not get a majority in time.",
     "S2 knows no leader. Its election timer fires, and it asks for votes in term 3.",
   ]);
+});
+
+test("a reversed vote is explained by the reversal and the voter's own answer, and so is the win that it brings", async () => {
+  await run.type("cut S1 S2");
+  await run.type("put city Kyoto");
+  await run.pass(100_000);
+  await run.type("timeout S2");
+  const findRefusal = () => run.cluster.messages.find(({ type, reject }) => type === MessageType.VOTE_RESPONSE && reject);
+  for (let reversed = 0; reversed < 2; reversed++) {
+    while (!findRefusal()) await run.step(StepUnit.EVENT);
+    await run.core.send({ case: "act", value: { action: reverseVote(findRefusal()!.id) } });
+  }
+  const { id, from } = run.cluster.messages.findLast(({ reversalOf }) => reversalOf)!;
+  expect(sentencesOf(ask({ kind: "message", id })).slice(-2)).toEqual([
+    expect.stringContaining(`S${from} refuses its vote to S2, whose log is behind`),
+    expect.stringContaining(`S${from} → S2 is reversed on its way, and now says: vote granted`),
+  ]);
+  await run.pass(100_000);
+  const answer = ask({ kind: "store", id: 2 });
+  expect(answer.question).toBe("Why did S2 become leader?");
+  expect(sentencesOf(answer).filter((sentence) => sentence.includes("is reversed"))).toHaveLength(2);
+});
+
+test("a store is not asked why it has refused a vote that the user has reversed", async () => {
+  await run.type("timeout S2");
+  const findGrant = () => run.cluster.messages.find(({ type }) => type === MessageType.VOTE_RESPONSE);
+  while (!findGrant()) await run.step(StepUnit.EVENT);
+  await run.core.send({ case: "act", value: { action: reverseVote(findGrant()!.id) } });
+  const { id, from } = run.cluster.messages.findLast(({ reversalOf }) => reversalOf)!;
+  for (const about of [{ kind: "message", id } as const, { kind: "store", id: from } as const]) {
+    const answer = ask(about);
+    expect([answer.question, ...sentencesOf(answer)].join()).not.toMatch(/refuses? (to|its) vote/);
+  }
 });

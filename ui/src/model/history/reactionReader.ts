@@ -6,7 +6,7 @@ import { LossReason, Role, SnapshotStage } from "../../pb/sessionpb/v1/event_pb"
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { decideAppend, isFromLeader, lastIndexOf } from "../decisions/append";
 import { countConfirmations, decideConfirmation } from "../decisions/confirmations";
-import { answers, findReversed } from "../decisions/replies";
+import { answers } from "../decisions/replies";
 import { isRoutine } from "../decisions/routine";
 import { decideVote } from "../decisions/vote";
 import { onlyReads } from "../state/commandRouting";
@@ -209,7 +209,7 @@ export class ReactionReader {
   #readSent(change: PeerChange, sent: Message): void {
     if (sent.copyOf > 0) return;
     // The store's own answer no longer counts, and nothing is lost.
-    if (findReversed(sent, change.before)) return this.#add(change, begin(change, "unknown"));
+    if (sent.reversalOf) return this.#add(change, begin(change, "unknown"));
     const { unanswered } = change.memory;
     const at = unanswered.findIndex(({ request }) => answers(sent, request));
     if (at < 0) return this.#readInitiative(change, sent);

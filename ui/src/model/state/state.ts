@@ -326,6 +326,8 @@ export interface Message {
   readonly isWatched?: boolean;
   /** The message that this is a copy of; 0 for none. */
   readonly copyOf: number;
+  /** The vote that the user has replaced by this opposite one, which its sender has therefore never given. */
+  readonly reversalOf?: number;
   /** Why the message is held. Its due time is meaningless meanwhile. */
   readonly holdReason: HoldReason;
   /** It has left its link and waited for a paused store. */

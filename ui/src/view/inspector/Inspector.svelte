@@ -84,10 +84,13 @@
     if (m.reject && !paperFields) rows.push([tc("property of a message", "rejected"), m.rejectHint > 0 ? t("yes, the log can match up to entry {index}", { index: m.rejectHint }) : t("yes")]);
     if (m.readContext) rows.push([t("purpose"), t("confirms a read")]);
     if (m.copyOf > 0) rows.push([t("copy of"), t("message {number}", { number: m.copyOf })]);
+    if (m.reversalOf) rows.push([t("reversal of"), t("message {number}", { number: m.reversalOf })]);
     rows.push([t("size"), formatSize(m.sizeBytes)], [tc("its number", "message"), m.id], [t("sent at"), formatSeconds(m.sentMicros)]);
     if (flight && flight.outcome !== "flying" && flight.endSeq <= onScreen.seq) {
       const ended = t("{time}, after {duration}", { time: formatSeconds(flight.endMicros), duration: formatDuration(flight.endMicros - m.sentMicros) });
-      rows.push(flight.outcome === "lost" ? termRow("lost", ended) : [tc("at a time", "delivered"), ended]);
+      const isReversed = onScreen.history.flights.some(({ message }) => message.reversalOf === m.id);
+      if (isReversed) rows.push([tc("at a time", "reversed"), ended]);
+      else rows.push(flight.outcome === "lost" ? termRow("lost", ended) : [tc("at a time", "delivered"), ended]);
     } else {
       const now = messageInFlight ?? m;
       const status = messageStatus(cluster, now, onScreen.nowMicros);

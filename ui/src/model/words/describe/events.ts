@@ -222,6 +222,7 @@ function describeTick(who: string, timers: readonly PeerTimer[], { store, config
 function describeSend(m: Message): string {
   const content = messageDetail(m);
   if (m.copyOf > 0) return t("A copy of the {messageTitle} is sent: {content}", { messageTitle: messageTitle(m), content });
+  if (m.reversalOf) return t("The {messageTitle} is reversed on its way, and now says: {content}", { messageTitle: messageTitle(m), content });
   return t("{store} sends {receiver} {aMessage}: {content}", { store: storeName(m.from), receiver: storeName(m.to), aMessage: oneMessageLabel(m), content });
 }
 

@@ -3,9 +3,8 @@ import { t, tn } from "../../../i18n";
 import { EntryType, LossReason, Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { lastIndexOf } from "../../decisions/append";
-import { findReversed } from "../../decisions/replies";
 import { findEntry, findPeerOn } from "../../state/regions";
-import type { Cluster, LostMessage, Message } from "../../state/state";
+import type { Cluster, Message } from "../../state/state";
 import { storeName } from "../describe/names";
 import type { Fact, FactFinder } from "./fact";
 import type { Recollection } from "./recollection";
@@ -16,14 +15,15 @@ const toldReasons: ReadonlySet<LossReason> = new Set([LossReason.NETWORK, LossRe
 
 export function lossFacts(recollection: Recollection): FactFinder {
   return (change) => {
-    const { event, before, after } = change;
+    const { event, after } = change;
     const { message } = event;
     const { body } = event.event;
     if (!message) return undefined;
-    const original = body.case === "messageSent" && findReversed(message, before);
-    if (original) return reversal(original);
+    // With the same topic, a reversal takes the place of the drop that it begins with.
+    const byUser = (id: number, storeId: number): Fact => ({ ...described("fault", change), topic: `dropped ${id}`, storeId });
+    if (body.case === "messageSent" && message.reversalOf) return byUser(message.reversalOf, message.from);
     if (body.case !== "messageLost") return undefined;
-    if (body.value.reason === LossReason.USER) return { ...described("fault", change), topic: topicOf(event), storeId: message.to };
+    if (body.value.reason === LossReason.USER) return byUser(message.id, message.to);
     if (!toldReasons.has(body.value.reason) || message.reject || message.copyOf > 0) return undefined;
     switch (message.type) {
       case MessageType.PRE_VOTE:
@@ -38,20 +38,6 @@ export function lossFacts(recollection: Recollection): FactFinder {
         return undefined;
     }
   };
-}
-
-const topicOf = ({ seq }: Pick<LostMessage, "seq">): string => `dropped ${seq}`;
-
-/** It has the topic of the original's loss, and so takes the place of that sentence. */
-function reversal(original: LostMessage): Fact {
-  const { from, to, reject } = original.message;
-  const say = (): string => {
-    const values = { voter: storeName(from), candidate: storeName(to) };
-    return reject
-      ? t("{voter}'s answer to {candidate} is reversed on its way: it now says yes.", values)
-      : t("{voter}'s answer to {candidate} is reversed on its way: it now says no.", values);
-  };
-  return { phase: "fault", topic: topicOf(original), storeId: from, say };
 }
 
 function lostRequest({ from, to }: Message): Fact {

@@ -3,7 +3,7 @@ import { t, tn } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { decideAppend } from "../../decisions/append";
-import { answers, findReversed } from "../../decisions/replies";
+import { answers } from "../../decisions/replies";
 import { decideVote } from "../../decisions/vote";
 import { isSimulated } from "../../history/historyEvent";
 import { onlyReads } from "../../state/commandRouting";
@@ -57,7 +57,7 @@ export function replyFacts(recollection: Recollection): FactFinder {
     if (!message) return undefined;
     if (requestTypes.has(message.type)) return kind === "messageDelivered" ? receive(message, change) : undefined;
     const mayBeNews = message.reject || message.type === MessageType.PRE_VOTE_RESPONSE;
-    const isStoresOwn = kind === "messageSent" && message.copyOf === 0 && !findReversed(message, change.before);
+    const isStoresOwn = kind === "messageSent" && message.copyOf === 0 && !message.reversalOf;
     return mayBeNews && isStoresOwn ? reply(message, change.after) : undefined;
   };
 }

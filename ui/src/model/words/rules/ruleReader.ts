@@ -228,7 +228,7 @@ function findMarks(step: Step): Mark[] {
     case "messageDelivered":
       return event.message ? markArrival(step, event.message) : [];
     case "messageSent":
-      return event.message && event.message.copyOf === 0 ? markSending(step, event.message) : [];
+      return event.message && event.message.copyOf === 0 && !event.message.reversalOf ? markSending(step, event.message) : [];
     case "roleChanged":
       memory.newMatches.clear();
       return markRoleChange(step, body.value);

@@ -9,7 +9,7 @@ import { hasQuorum, majorities, votersAll } from "../../state/members";
 import type { Message, Peer, Region } from "../../state/state";
 import type { Explanation } from "./answer";
 import { explainLostContact, stops } from "./contact";
-import { becomes, bodyOf, delivered, roleChange, type Past } from "./past";
+import { becomes, bodyOf, delivered, findSending, roleChange, type Past } from "./past";
 
 /** event: a store becomes leader. */
 export function explainLeader(x: Explanation, event: HistoryEvent): void {
@@ -20,6 +20,7 @@ export function explainLeader(x: Explanation, event: HistoryEvent): void {
   const election = past.findLatest(event.seq, (e) => becomes(e, Role.CANDIDATE, regionId, storeId));
   const granted = ballots(past, election, event, MessageType.VOTE, MessageType.VOTE_RESPONSE);
   x.add(event, describeVictory(storeId, term, region, storesOf(past, event.seq, votes)), granted);
+  addReversals(x, event, granted);
   x.because(election);
 }
 
@@ -36,6 +37,7 @@ export function explainCampaign(x: Explanation, event: HistoryEvent): void {
     const granted = ballots(past, start, event, MessageType.PRE_VOTE, MessageType.PRE_VOTE_RESPONSE);
     const voters = listStores(storesOf(past, event.seq, votes));
     if (!sole) x.add(event, t("{store} has the pre-votes of {voters} and asks for votes in term {term}.", { ...values, voters }), granted);
+    addReversals(x, event, granted);
     x.because(start);
     return;
   }
@@ -77,6 +79,14 @@ export function explainCampaign(x: Explanation, event: HistoryEvent): void {
       t("Its election timer fires, and it asks for pre-votes."),
     );
     x.add(event, joinSentences([explainSilence(x, event), fires]));
+  }
+}
+
+/** Adds how the user has reversed any of the votes that an event counts. */
+function addReversals(x: Explanation, event: HistoryEvent, votes: readonly Message[]): void {
+  for (const { id, reversalOf } of votes) {
+    const reversal = reversalOf && findSending(x.past, event.seq, id);
+    if (reversal) x.add(reversal);
   }
 }
 

@@ -179,6 +179,13 @@ export function stepsDown(event: HistoryEvent, regionId: number, storeId = 0): b
 
 /** A store sends a refusal of its vote or pre-vote. */
 export function isRefusal({ kind, message }: HistoryEvent): boolean {
-  const type = kind === "messageSent" && message?.reject ? message.type : undefined;
+  const type = kind === "messageSent" && message?.reject && !message.reversalOf ? message.type : undefined;
   return type === MessageType.VOTE_RESPONSE || type === MessageType.PRE_VOTE_RESPONSE;
+}
+
+/** Reports whether an event sends a vote that the user has reversed. */
+export const isReversal = ({ kind, message }: HistoryEvent): boolean => kind === "messageSent" && message?.reversalOf !== undefined;
+
+export function findSending(past: Past, before: number, messageId: number | undefined): HistoryEvent | undefined {
+  return past.findLast(before, (event) => event.kind === "messageSent" && event.messageId === messageId);
 }

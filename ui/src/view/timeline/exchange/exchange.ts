@@ -9,7 +9,8 @@ import { formatRequest } from "../../../model/state/requests";
 import { isVoteRequest, requestTypes } from "../../../model/words/describe";
 import { unseenEnd } from "../../../model/history/historyEvent";
 import { messageFromProto } from "../../../model/state/reducer/fromProto";
-import type { Message, Operation } from "../../../model/state/state";
+import { markReversal } from "../../../model/state/reversal";
+import type { LostMessage, Message, Operation } from "../../../model/state/state";
 import { requestId, requestIdOf } from "../../../model/words/why/causes";
 import { RaftCommandRequestSchema, type RaftCommandResponse } from "../../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType, LossReason, Role, type Event, type LogEntry } from "../../../pb/sessionpb/v1/event_pb";
@@ -114,6 +115,7 @@ abstract class Picker {
   /** The requests that have arrived and have no response yet, by linkOf. */
   readonly #unanswered = new Map<string, Message>();
   readonly #usedLinks = new Set<string>();
+  #lastLost?: LostMessage;
 
   constructor(public regionId: number) {}
 
@@ -146,7 +148,7 @@ abstract class Picker {
   read(event: Event): void {
     const { body } = event;
     if (body.case === "messageSent") {
-      this.#send(messageFromProto(body.value.message!), event);
+      this.#send(markReversal(messageFromProto(body.value.message!), Number(event.seq), this.#lastLost), event);
     } else if (body.case === "messageDelivered" && event.description !== unseenEnd) {
       this.#end(Number(body.value.id), "arrived", event);
     } else if (body.case === "messageLost" && body.value.reason !== LossReason.UNCONFIRMED) {
@@ -178,7 +180,7 @@ abstract class Picker {
     if (message.regionId !== this.regionId) return;
     const requestType = requestTypes[message.type];
     const belongs = requestType === undefined ? this.picks(message, Number(event.seq)) : this.#takeRequest(message, requestType);
-    if (!belongs) return;
+    if (!belongs && !message.reversalOf) return;
     this.isFull = this.arrows.length >= arrowsMax;
     if (this.isFull) return;
     const content = { kind: "message", message, isAboutCommit: this.isAboutCommit(message) } as const;
@@ -202,13 +204,17 @@ abstract class Picker {
     this.#unanswered.delete(linkOf(repetition, repetition.type));
   }
 
-  #end(id: number, end: Arrow["end"], { seq }: Event): void {
+  #end(id: number, end: Arrow["end"], { seq, timeMicros, body }: Event): void {
     const arrow = this.#open.get(id);
     if (arrow?.content.kind !== "message") return;
     this.#open.delete(id);
     arrow.end = end;
     arrow.endSeq = Number(seq);
     const { message } = arrow.content;
+    if (body.case === "messageLost") {
+      const { reason, detail } = body.value;
+      this.#lastLost = { message, reason, detail, seq: Number(seq), timeMicros: Number(timeMicros) };
+    }
     if (end === "arrived" && this.awaitsResponseTo(message)) this.#unanswered.set(linkOf(message, message.type), message);
   }
 }

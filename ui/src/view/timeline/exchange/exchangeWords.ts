@@ -32,13 +32,13 @@ export function labelArrow({ content }: Arrow, cluster: Cluster): Label {
 }
 
 function labelMessage(message: Message, isAboutCommit: boolean): Label {
-  const { type, term, index, commit, reject, entryTerms } = message;
+  const { type, term, index, commit, entryTerms } = message;
   const name = messageKindLabel(message);
   switch (type) {
     case MessageType.PRE_VOTE_RESPONSE:
-      return { name: tc("a response", "pre-vote"), detail: reject ? tc("a vote", "refused") : tc("a vote", "granted") };
+      return { name: tc("a response", "pre-vote"), detail: labelVote(message) };
     case MessageType.VOTE_RESPONSE:
-      return { name: tc("a response", "vote"), detail: reject ? tc("a vote", "refused") : tc("a vote", "granted") };
+      return { name: tc("a response", "vote"), detail: labelVote(message) };
     case MessageType.APPEND:
       return { name, detail: isAboutCommit ? t("commit {commit}", { commit }) : labelEntries(index + 1, index + entryTerms.length) };
     case MessageType.APPEND_RESPONSE:
@@ -50,6 +50,11 @@ function labelMessage(message: Message, isAboutCommit: boolean): Label {
     default:
       return { name, detail: t("term {term}", { term }) };
   }
+}
+
+function labelVote({ reject, reversalOf }: Message): string {
+  const answer = reject ? tc("a vote", "refused") : tc("a vote", "granted");
+  return reversalOf ? `${answer} ${t("(reversed)")}` : answer;
 }
 
 function labelEntries(first: number, last: number): string {

@@ -1,0 +1,12 @@
+/** The user reverses a vote by dropping it, and sending the opposite in its place. No single event says so. */
+import { LossReason } from "../../pb/sessionpb/v1/event_pb";
+import type { LostMessage, Message } from "./state";
+
+/** Returns a message with its reversalOf, if it has one. seq: the event that sends it. lost: the latest loss before that. */
+export function markReversal(sent: Message, seq: number, lost: LostMessage | undefined): Message {
+  const followsDrop = lost?.reason === LossReason.USER && lost.seq === seq - 1 && lost.timeMicros === sent.sentMicros;
+  if (!followsDrop || sent.copyOf > 0) return sent;
+  const { id, type, from, to, reject } = lost.message;
+  const isOpposite = sent.type === type && sent.from === from && sent.to === to && sent.reject !== reject;
+  return isOpposite ? { ...sent, reversalOf: id } : sent;
+}
