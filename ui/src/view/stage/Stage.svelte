@@ -308,7 +308,7 @@
     const what = pointed.kind !== "none" ? pointed : selection.kind === "message" ? selection : noSelection;
     // The inspector already shows the details of a selected store or link.
     const quiet = (what.kind === "store" || what.kind === "link") && (!settled || isSameSelection(what, selection));
-    return quiet ? null : tooltipContent(what, { cluster, regionId, nowMicros, messages, layout, links, positionOf, labelOf });
+    return quiet ? null : tooltipContent(what, { cluster, regionId, nowMicros, messages, layout, links, positionOf, labelOf, curveOf });
   });
 
   // The menu of a store, a link or a message.

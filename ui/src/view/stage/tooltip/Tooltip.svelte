@@ -22,7 +22,7 @@
   const anchor = $derived.by(() => {
     const { x, y, size, distance } = content;
     const zoomed = { x: x * zoom, y: y * zoom, size: size && { width: size.width * zoom, height: size.height * zoom }, distance: distance * zoom };
-    return { ...zoomed, ownWidth, ownHeight, width: width * zoom, height: height * zoom };
+    return { ...zoomed, degrees: playing ? content.degrees : undefined, ownWidth, ownHeight, width: width * zoom, height: height * zoom };
   });
   const avoided = $derived(avoid.map((b) => ({ x: b.x * zoom, y: b.y * zoom, width: b.width * zoom, height: b.height * zoom })));
   // The side stays while the run plays, so that the tooltip of a moving message does not jump.

@@ -4,7 +4,7 @@ import { messageTypeName, paperRequestNames, describeStore, storeName } from "..
 import { findPeer } from "../../../model/state/regions";
 import type { Selection } from "../../../model/navigation/selection";
 import type { Cluster, Message } from "../../../model/state/state";
-import type { Point } from "../layout/geometry";
+import { pointOnCurve, type Curve, type Point } from "../layout/geometry";
 import type { Size } from "../layout/space";
 import type { Layout } from "../layout/stageLayout";
 import { linkAppearance, linkMidpoint, type StageLink } from "../links/linkAppearance";
@@ -19,6 +19,8 @@ export interface TooltipContent {
   readonly y: number;
   /** Of the label that stands at that point, if there is one. */
   readonly size?: Size;
+  /** The direction of a message. */
+  readonly degrees?: number;
   /** The tooltip's distance from that point or label. */
   readonly distance: number;
 }
@@ -32,6 +34,7 @@ interface TooltipContext {
   readonly links: readonly StageLink[];
   positionOf(message: Message): Point;
   labelOf(message: Message): Size | undefined;
+  curveOf(message: Message): Curve;
 }
 
 export function tooltipContent(what: Selection, on: TooltipContext): TooltipContent | null {
@@ -55,7 +58,9 @@ export function tooltipContent(what: Selection, on: TooltipContext): TooltipCont
 function messageTooltip(message: Message, on: TooltipContext): TooltipContent {
   const size = on.labelOf(message);
   const lines = messageLines(on.cluster, message, on.nowMicros);
-  return { key: `message ${message.id}`, title: messageHeading(message), lines, ...on.positionOf(message), size, distance: size ? 10 : 20 };
+  const { degrees } = pointOnCurve(on.curveOf(message), 0.5);
+  const anchor = { ...on.positionOf(message), size, degrees, distance: size ? 10 : 20 };
+  return { key: `message ${message.id}`, title: messageHeading(message), lines, ...anchor };
 }
 
 function messageHeading({ type, from, to }: Message): string {

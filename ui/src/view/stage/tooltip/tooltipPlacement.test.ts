@@ -33,6 +33,10 @@ describe("tooltip placement", () => {
     expect(chooseSide(around, [], "above")).toBe("above");
     expect(chooseSide({ ...around, y: 40 }, [], "above")).toBe("right");
   });
+  it("is never in the way of a moving anchor", () => {
+    expect(chooseSide({ ...around, degrees: -90 }, [], "above")).toBe("right");
+    expect(chooseSide({ ...around, degrees: -45 }, [], "above")).toBe("left");
+  });
   it("leaves a wide label visible anywhere on a small stage, even if that covers all else", () => {
     const size = { width: 170, height: 24 };
     for (let x = size.width / 2; x <= 390 - size.width / 2; x += 20) {

@@ -1,5 +1,5 @@
 /** Places a tooltip next to its anchor, inside the stage, where it covers the least. */
-import type { Box } from "../layout/geometry";
+import type { Box, Point } from "../layout/geometry";
 import { boxAround, type Size } from "../layout/space";
 
 export type Side = "right" | "left" | "above" | "below";
@@ -9,6 +9,8 @@ export interface TooltipAnchor {
   readonly y: number;
   /** Of a label around that point. The distance then counts from its edge. */
   readonly size?: Size;
+  /** The direction in which it is moving, if it is. */
+  readonly degrees?: number;
   readonly distance: number;
   readonly ownWidth: number;
   readonly ownHeight: number;
@@ -18,6 +20,8 @@ export interface TooltipAnchor {
 
 const sides: readonly Side[] = ["right", "left", "above", "below"];
 const margin = 8;
+/** A message moves in every frame, and its tooltip only when the page is updated. The message may get this far ahead. */
+const leadPixels = 40;
 
 export function tooltipBox(a: TooltipAnchor, side: Side): Box {
   const beside = side === "right" || side === "left";
@@ -34,12 +38,18 @@ export function tooltipBox(a: TooltipAnchor, side: Side): Box {
 
 /** kept: a side that stays for as long as the anchor is visible beside it. */
 export function chooseSide(a: TooltipAnchor, avoid: readonly Box[], kept: Side | null = null): Side {
-  const self = surround(a, a.distance * 0.8);
+  const self = [a, ...pointsAhead(a)].map(({ x, y }) => surround({ ...a, x, y }, a.distance * 0.8));
   const covered = (side: Side, boxes: readonly Box[]): number =>
     Math.round(boxes.reduce((sum, box) => sum + overlapArea(tooltipBox(a, side), box), 0));
-  if (kept && covered(kept, [self]) === 0) return kept;
+  if (kept && covered(kept, self) === 0) return kept;
   // Covering the anchor itself is worse than covering anything else.
-  return sides.toSorted((one, other) => covered(one, [self]) - covered(other, [self]) || covered(one, avoid) - covered(other, avoid))[0];
+  return sides.toSorted((one, other) => covered(one, self) - covered(other, self) || covered(one, avoid) - covered(other, avoid))[0];
+}
+
+function pointsAhead({ x, y, degrees }: TooltipAnchor): Point[] {
+  if (degrees === undefined) return [];
+  const radians = (degrees * Math.PI) / 180;
+  return [{ x: x + leadPixels * Math.cos(radians), y: y + leadPixels * Math.sin(radians) }];
 }
 
 /** The anchor with a gap on each side. */
