@@ -95,6 +95,32 @@ test("the last step stays, and the sentence, the stage and the log table point a
   await expect(page.locator("[data-store-id='2']")).toHaveClass(/highlighted/);
 });
 
+test("a highlighted word leaves the full stop after it as it is", async ({ playground, page }) => {
+  await playground.open();
+  await playground.elect();
+  await playground.order("put city Lima");
+  await playground.button("Step").click({ clickCount: 2 });
+  await expect(playground.sentence).toContainText("S2 confirms entry 2.");
+  const word = playground.sentence.getByText("entry 2", { exact: true });
+  const { next, clip } = await word.evaluate((element) => {
+    const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+    texts.currentNode = element.lastChild!;
+    do texts.nextNode();
+    while (texts.currentNode.textContent === "");
+    const range = new Range();
+    range.setStart(texts.currentNode, 0);
+    range.setEnd(texts.currentNode, 1);
+    const { left, right, y, height } = range.getBoundingClientRect();
+    // Only whole pixels, which the word does not share.
+    return { next: range.toString(), clip: { x: Math.ceil(left), y, width: Math.floor(right) - Math.ceil(left), height } };
+  });
+  expect(next).toBe(".");
+  const before = await page.screenshot({ clip, animations: "disabled" });
+  await word.hover();
+  await expect(word).toHaveClass(/highlighted/);
+  expect(await page.screenshot({ clip, animations: "disabled" })).toEqual(before);
+});
+
 test("a message's tooltip never covers its label", async ({ playground, page }) => {
   await playground.open();
   await playground.elect();

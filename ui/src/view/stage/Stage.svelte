@@ -18,14 +18,13 @@
   import { memberOn } from "../../model/state/members";
   import type { Traffic } from "../../model/state/metricsPoints";
   import { findPeer, findPeerOn, messagesOfRegion, type RegionView } from "../../model/state/regions";
-  import { noSelection, isSameSelection, type Selection, type Trace } from "../../model/navigation/selection";
+  import { noSelection, type Selection, type Trace } from "../../model/navigation/selection";
   import { chooseKeys } from "../../model/state/shownKeys";
   import type { Cluster, Message, Operation, Store } from "../../model/state/state";
   import { findVoterSets } from "../../model/decisions/voterSets";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import type { Menus } from "../widgets/CommandMenu.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
-  import { whyItem, type MenuItem } from "../widgets/Menu.svelte";
+  import type { MenuItem } from "../widgets/Menu.svelte";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import ClientFigure from "./client/ClientFigure.svelte";
   import LinkLayer from "./links/LinkLayer.svelte";
@@ -36,22 +35,20 @@
   import { listBoxes, placeMessage } from "./stageLabels";
   import MessageLayer from "./messages/MessageLayer.svelte";
   import PartitionBoundary from "./partition/PartitionBoundary.svelte";
+  import StageMenu from "./StageMenu.svelte";
   import StoreCaptions from "./stores/StoreCaptions.svelte";
   import StoreLayer from "./stores/StoreLayer.svelte";
   import SvgDefs from "./SvgDefs.svelte";
-  import Tooltip from "./tooltip/Tooltip.svelte";
+  import StageTooltip from "./tooltip/StageTooltip.svelte";
   import VoterSets, { voterRowHeight } from "./stores/VoterSets.svelte";
   import { slide } from "../widgets/animateAlone";
   import type { Point } from "./layout/geometry";
   import { layoutHeldMessages } from "./messages/heldMessageLayout";
-  import { linkMidpoint } from "./links/linkAppearance";
   import { keepTime, type RunningTime } from "./messages/messageMotion";
   import { LaneAssigner, shownProgress } from "./messages/messageShape";
   import { pointOnWay } from "./messages/travellingLabels";
-  import { findElement } from "./layout/stageElements";
   import { stageFocus } from "./layout/stageFocus";
   import { stageGeometry, type StageNeeds } from "./stageGeometry";
-  import { tooltipContent } from "./tooltip/tooltipContent";
   import type { LinkCurves } from "./links/linkCurves";
 
   interface Props {
@@ -294,77 +291,18 @@
     onhover(inside ? what : noSelection);
   }
 
-  // The tooltip is for what the stage's own pointer or focus is on, or else for a selected message.
+  /** What the stage's own pointer or focus is on. */
   let pointed = $state.raw<Selection>(noSelection);
-  let settled = $state(false);
-  $effect(() => {
-    settled = false;
-    if (pointed.kind !== "store" && pointed.kind !== "link") return;
-    const timer = setTimeout(() => (settled = true), 450);
-    return () => clearTimeout(timer);
-  });
-  const tooltip = $derived.by(() => {
-    if (menu || onSlide || (hidesCommits && pointed.kind === "store")) return null;
-    const what = pointed.kind !== "none" ? pointed : selection.kind === "message" ? selection : noSelection;
-    // The inspector already shows the details of a selected store or link.
-    const quiet = (what.kind === "store" || what.kind === "link") && (!settled || isSameSelection(what, selection));
-    return quiet ? null : tooltipContent(what, { cluster, regionId, nowMicros, messages, layout, links, positionOf, labelOf, curveOf });
-  });
 
-  // The menu of a store, a link or a message.
-  let menu = $state.raw<{ of: Selection; title: string; anchor: DOMRect; opener: HTMLElement | SVGElement | null } | null>(null);
-
-  /** Opens the menu at a point in the window. Opened by a key, the menu appears at the item. */
-  function openMenu(of: Selection, title: string, x: number, y: number): void {
-    const opener = findElement(element, of);
-    const box = opener?.getBoundingClientRect();
-    const { left, top } = element!.getBoundingClientRect();
-    const midpoint = of.kind === "link" ? linkMidpoint(links, of) : null;
-    const middle = midpoint && { x: left + midpoint.x * zoom, y: top + midpoint.y * zoom };
-    const within = box && x >= box.left - 4 && x <= box.right + 4 && y >= box.top - 4 && y <= box.bottom + 4;
-    const here = !box || within || (x >= 0 && middle !== null);
-    const at = here ? { x, y } : (middle ?? { x: box.left + box.width / 2, y: box.top + box.height / 2 });
+  let menu: ReturnType<typeof StageMenu> | undefined = $state();
+  const openMenu = (of: Selection, title: string, x: number, y: number): void => {
     onmenu(of);
     // Nothing can be done to another program, and nothing more be asked about it.
-    if (stores[0]?.inferred) return;
-    menu = { of, title, anchor: new DOMRect(at.x, at.y), opener };
-  }
-
-  async function closeMenu(chosen: MenuAction | null): Promise<void> {
-    const opener = menu?.opener;
-    menu = null;
-    await tick();
-    if (opener?.isConnected) opener.focus({ preventScroll: true });
-    pointed = noSelection;
-    if (chosen) onchoose(chosen);
-  }
-
-  /** A menu that is still being loaded cannot take the key itself. */
-  function cancelMenu(event: KeyboardEvent): void {
-    if (event.key !== "Escape" || !menu || event.defaultPrevented) return;
-    event.preventDefault();
-    void closeMenu(null);
-  }
-
-  // A message that was delivered no longer has a menu.
-  $effect(() => {
-    const of = menu?.of;
-    if (of?.kind === "message" && !messages.some((m) => m.id === of.id)) void closeMenu(null);
-  });
+    if (!stores[0]?.inferred) menu?.open(of, title, { x, y });
+  };
+  const allowsTooltip = $derived(!menu?.isOpen() && !onSlide && !(hidesCommits && pointed.kind === "store"));
 
   const followCommand = () => client.operation && onselect({ kind: "operation", id: client.operation.id });
-
-  function questionsAbout(of: Selection): MenuItem[] {
-    if (of.kind === "link" || !onwhy) return [];
-    const inside = of.kind === "store" && onopen ? [{ name: t("Look inside"), detail: t("its event loop at this instant"), refusal: "", action: null, run: () => onopen(of.id) }] : [];
-    return [...inside, whyItem(() => onwhy(of))];
-  }
-
-  function menuItems({ menuActions }: Menus): readonly MenuItem[] {
-    if (!menu) return [];
-    if (onSlide && menu.of.kind === "store") return onSlide.menuOf(menu.of.id);
-    return [...menuActions(menu.of, cluster, regionId, can, nowMicros, awaitDevices), ...questionsAbout(menu.of)];
-  }
 
   // The partition tool opens with its button, its key, or by drawing a line with Shift.
   let lineStart = $state.raw<Point | null>(null);
@@ -388,8 +326,6 @@
     element?.focus({ preventScroll: true });
   }
 </script>
-
-<svelte:document onkeydown={cancelMenu} />
 
 <div
   class="stage"
@@ -499,10 +435,17 @@
     {#if changedRules}<text class="changed-rules" x={width / 2} y="15">{changedRules}</text>{/if}
   </svg>
 
-  {#if tooltip}
-    {#key tooltip.key}
-      <Tooltip content={tooltip} avoid={listBoxes(layout, labels)} {playing} {width} {height} {zoom} />
-    {/key}
+  {#if allowsTooltip}
+    <StageTooltip
+      {pointed}
+      {selection}
+      context={{ cluster, regionId, nowMicros, messages, layout, links, positionOf, labelOf, curveOf }}
+      avoid={listBoxes(layout, labels)}
+      {playing}
+      {width}
+      {height}
+      {zoom}
+    />
   {/if}
   <LazyComponent wanted={partitioning && canPartition} load={() => import("./partition/PartitionTool.svelte")}>
     {#snippet children(PartitionTool)}
@@ -520,9 +463,23 @@
       />
     {/snippet}
   </LazyComponent>
-  <LazyComponent wanted={menu !== null} load={() => import("../widgets/CommandMenu.svelte")}>
-    {#snippet children(Menu)}{#if menu}<Menu title={menu.title} items={menuItems} anchor={menu.anchor} onclose={closeMenu} />{/if}{/snippet}
-  </LazyComponent>
+  <StageMenu
+    bind:this={menu}
+    stage={element}
+    {links}
+    {zoom}
+    {cluster}
+    {regionId}
+    {nowMicros}
+    {messages}
+    {can}
+    {awaitDevices}
+    itemsOfStore={onSlide?.menuOf}
+    {onopen}
+    {onwhy}
+    onclose={() => (pointed = noSelection)}
+    {onchoose}
+  />
   {#if stale}
     <p class="corner age">{stale}</p>
   {:else if isSampled}

@@ -25,7 +25,7 @@ export interface TooltipContent {
   readonly distance: number;
 }
 
-interface TooltipContext {
+export interface TooltipContext {
   readonly cluster: Cluster;
   readonly regionId: number;
   readonly nowMicros: number;

@@ -22,6 +22,8 @@ const sides: readonly Side[] = ["right", "left", "above", "below"];
 const margin = 8;
 /** A message moves in every frame, and its tooltip only when the page is updated. The message may get this far ahead. */
 const leadPixels = 40;
+/** This share of its distance from the anchor must stay free. With all of it, a tooltip that the edge has pushed a little would cover it. */
+const freeShare = 0.8;
 
 export function tooltipBox(a: TooltipAnchor, side: Side): Box {
   const beside = side === "right" || side === "left";
@@ -38,7 +40,7 @@ export function tooltipBox(a: TooltipAnchor, side: Side): Box {
 
 /** kept: a side that stays for as long as the anchor is visible beside it. */
 export function chooseSide(a: TooltipAnchor, avoid: readonly Box[], kept: Side | null = null): Side {
-  const self = [a, ...pointsAhead(a)].map(({ x, y }) => surround({ ...a, x, y }, a.distance * 0.8));
+  const self = [a, ...pointsAhead(a)].map(({ x, y }) => surround({ ...a, x, y }, a.distance * freeShare));
   const covered = (side: Side, boxes: readonly Box[]): number =>
     Math.round(boxes.reduce((sum, box) => sum + overlapArea(tooltipBox(a, side), box), 0));
   if (kept && covered(kept, self) === 0) return kept;
