@@ -123,7 +123,7 @@ export function changedEntries({ steps }: Pick<Recent, "steps">): EntryRange[] {
   );
 }
 
-/** Reports whether one of the ranges has an entry of a store's log between two indexes. */
+/** Reports whether a store's entries from first to last overlap any of the ranges. */
 export function hasEntryOf(ranges: readonly EntryRange[], storeId: number, { first, last }: Omit<EntryRange, "storeId">): boolean {
   return ranges.some((range) => range.storeId === storeId && range.first <= last && first <= range.last);
 }

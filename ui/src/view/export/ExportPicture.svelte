@@ -16,7 +16,7 @@
   import { drawLogs, readTheme, stackFigures } from "./logsFigure";
   import { drawMap } from "./mapFigure";
   import { drawPicture, encodePng, pictureUrl, type Figure } from "./picture";
-  import { StageFigure, type StageComponent } from "./stageFigure.svelte";
+  import { drawStage, type MainFigure, type StageComponent } from "./stageFigure.svelte";
   import { drawTerms } from "./termsFigure";
   import { drawTimeline } from "./timelineFigure";
 
@@ -63,7 +63,7 @@
       return;
     }
     const chosen = theme;
-    const showsMap = withMap;
+    const showsMap = withMap && subject === "stage";
     const logs = withLogs && readLogs(cluster, regionId);
     const isInside = subject === "inside";
     const stopped = new AbortController();
@@ -71,11 +71,9 @@
     queueMicrotask(async () => {
       const drawInside = isInside && (await prepareInsideFigures([cluster], opened, regionId, chosen));
       if (stopped.signal.aborted) return;
-      const stage = drawInside ? null : new StageFigure(Stage, chosen);
-      const drawn = stage?.draw(shown);
-      const upper = drawInside ? drawInside(0) : showsMap ? stackFigures(drawMap(cluster, readTheme(chosen), { isReported, regionId }), drawn!) : drawn!;
-      figure = logs ? stackFigures(upper, drawLogs(logs, upper.width, readTheme(chosen), { isReported: onScreen.hello?.live !== undefined, changed: drawn?.changed })) : upper;
-      stage?.remove();
+      const main: MainFigure = drawInside ? drawInside(0) : drawStage(Stage, chosen, shown);
+      const upper = showsMap ? stackFigures(drawMap(cluster, readTheme(chosen), { isReported, regionId }), main) : main;
+      figure = logs ? stackFigures(upper, drawLogs(logs, upper.width, readTheme(chosen), { isReported: onScreen.hello?.live !== undefined, changed: main.changed })) : upper;
     });
     return () => stopped.abort();
   });

@@ -7,7 +7,7 @@ import { prepareInsideFigures } from "./insideFigures";
 import { drawLogs, readTheme, stackFigures } from "./logsFigure";
 import { drawMap } from "./mapFigure";
 import { drawPicture, paintPicture, type AnimationEncoder, type Picture } from "./picture";
-import { StageFigure, type StageComponent } from "./stageFigure.svelte";
+import { StageFigure, type MainFigure, type StageComponent } from "./stageFigure.svelte";
 import type { Instant } from "./stretch";
 
 export type AnimationFormat = "gif" | "webm" | "mp4";
@@ -46,10 +46,10 @@ export async function drawAnimation(
   const rowsReserved = Math.max(...instants.map((instant) => instant.cluster.stores.length));
   const hasMap = !drawInside && instants.some(({ cluster }) => listRegions(cluster).length > 1);
   const draw = (instant: Instant, millis: number): Picture => {
-    const drawn = drawInside ? undefined : (instant === instants.at(-1) ? still : stage).draw({ ...instant, regionId }, millis);
-    const main = drawInside ? drawInside(instants.indexOf(instant)) : drawn!;
+    const drawer = instant === instants.at(-1) ? still : stage;
+    const main: MainFigure = drawInside ? drawInside(instants.indexOf(instant)) : drawer.draw({ ...instant, regionId }, millis);
     const figure = hasMap ? stackFigures(drawMap(instant.cluster, themeValues, { isReported, regionId, rowsReserved }), main) : main;
-    const logs = withLogs && drawLogs(readLogs(instant.cluster, regionId), figure.width, themeValues, { rowsReserved, isReported, changed: drawn?.changed });
+    const logs = withLogs && drawLogs(readLogs(instant.cluster, regionId), figure.width, themeValues, { rowsReserved, isReported, changed: main.changed });
     return drawPicture(logs ? stackFigures(figure, logs) : figure, caption, formatSeconds(instant.nowMicros));
   };
   // Text is small in a video, which has no problem with more pixels.

@@ -29,9 +29,10 @@ interface Shown {
   readonly trace?: Trace | null;
 }
 
-export interface DrawnStage extends Figure {
+/** The stage, or what takes its place in a picture. */
+export interface MainFigure extends Figure {
   /** The entries that its last step has changed. */
-  readonly changed: readonly EntryRange[];
+  readonly changed?: readonly EntryRange[];
 }
 
 export class StageFigure {
@@ -93,7 +94,7 @@ export class StageFigure {
   }
 
   /** elapsedMillis: since the previous figure, for animations. */
-  draw(shown: Shown, elapsedMillis = 0): DrawnStage {
+  draw(shown: Shown, elapsedMillis = 0): MainFigure {
     this.#shown = shown;
     flushSync();
     for (const animation of this.#host.getAnimations({ subtree: true })) {
@@ -113,6 +114,14 @@ export class StageFigure {
     void unmount(this.#stage);
     this.#host.remove();
   }
+}
+
+/** Draws one instant. */
+export function drawStage(component: StageComponent, theme: Theme, shown: Shown): MainFigure {
+  const stage = new StageFigure(component, theme);
+  const figure = stage.draw(shown);
+  stage.remove();
+  return figure;
 }
 
 /** The events that explain an instant, which may be older than the page's history. */
