@@ -11,7 +11,7 @@ import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
 import { ExchangeReader, type RunEvents } from "../../src/view/timeline/exchange/exchange";
 import { buildExchangeScene, unwrap, type ExchangeScene } from "../../src/view/timeline/exchange/exchangeScene";
-import { explainAbsence, noteOn, titleOf } from "../../src/view/timeline/exchange/exchangeWords";
+import { describeArrow, explainAbsence, noteOn, titleOf } from "../../src/view/timeline/exchange/exchangeWords";
 import { findCommand, findElection, laterOf } from "../../src/view/timeline/exchange/subject";
 import { nearestLine } from "../../src/view/timeline/messages/hitTest";
 import { TypedRun } from "../testing/typedRun";
@@ -66,8 +66,12 @@ describe("the message diagram", () => {
     while (!findVote()) await run.step(StepUnit.MESSAGE);
     await run.core.send({ case: "act", value: { action: reverseVote(findVote()!.id) } });
     await run.pass(300_000);
-    const votes = draw(run.core.state.history).lines.filter(({ label }) => label.name === "vote");
-    expect(votes.map(({ label }) => label.detail).sort()).toEqual([...Array(4).fill("granted"), "refused (reversed)"]);
+    const scene = draw(run.core.state.history);
+    const votes = scene.lines.filter(({ label }) => label.name === "vote");
+    const answers = votes.map(({ arrow, label }) => describeArrow(arrow, label).replace(/^.* vote, /, ""));
+    expect(answers.sort()).toEqual([...Array(3).fill("granted"), "granted (replaced)", "refused (reversed)"]);
+    expect(legendOf(scene)).toContain("replaced");
+    expect(legendOf(scene)).not.toContain("lost");
   });
 
   it("shows only the user's command among those of other clients", async () => {

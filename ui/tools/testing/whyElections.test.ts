@@ -87,11 +87,13 @@ test("a reversed vote is explained by the reversal and the voter's own answer, a
     while (!findRefusal()) await run.step(StepUnit.EVENT);
     await run.core.send({ case: "act", value: { action: reverseVote(findRefusal()!.id) } });
   }
-  const { id, from } = run.cluster.messages.findLast(({ reversalOf }) => reversalOf)!;
-  expect(sentencesOf(ask({ kind: "message", id })).slice(-2)).toEqual([
-    expect.stringContaining(`S${from} refuses its vote to S2, whose log is behind`),
-    expect.stringContaining(`S${from} → S2 is reversed on its way, and now says: vote granted`),
-  ]);
+  const { from, ...reversal } = run.cluster.messages.findLast(({ reversalOf }) => reversalOf)!;
+  for (const id of [reversal.id, reversal.reversalOf!]) {
+    expect(sentencesOf(ask({ kind: "message", id })).slice(-2)).toEqual([
+      expect.stringContaining(`S${from} refuses its vote to S2, whose log is behind`),
+      expect.stringContaining(`S${from} → S2 is reversed on its way, and now says: vote granted`),
+    ]);
+  }
   await run.pass(100_000);
   const answer = ask({ kind: "store", id: 2 });
   expect(answer.question).toBe("Why did S2 become leader?");

@@ -1,14 +1,15 @@
-import type { Event } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
+import { isSendersOwn } from "../state/reversal";
+import type { HistoryEvent } from "./historyEvent";
 
 /** Reports whether somebody who follows a put or an election through a store should stop at an event. Ticks and heartbeats pass. */
-export function movesLoop({ storeId: of, body }: Event, storeId: number): boolean {
-  if (Number(of) !== storeId) return false;
-  switch (body.case) {
+export function movesLoop({ storeId: of, kind, message }: HistoryEvent, storeId: number): boolean {
+  if (of !== storeId) return false;
+  switch (kind) {
     case "messageSent": {
       // Requests go to several stores, and are all in the picture at the next stop.
-      const { type, copyOf } = body.value.message!;
-      return !copyOf && (type === MessageType.APPEND_RESPONSE || type === MessageType.VOTE_RESPONSE);
+      const isResponse = message?.type === MessageType.APPEND_RESPONSE || message?.type === MessageType.VOTE_RESPONSE;
+      return isResponse && isSendersOwn(message);
     }
     case "operationStarted":
     case "operationSent":

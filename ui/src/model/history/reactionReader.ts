@@ -11,6 +11,7 @@ import { isRoutine } from "../decisions/routine";
 import { decideVote } from "../decisions/vote";
 import { onlyReads } from "../state/commandRouting";
 import { findEntry, findPeerOn } from "../state/regions";
+import { isSendersOwn } from "../state/reversal";
 import type { Cluster, Message, Peer } from "../state/state";
 import { isSimulated, turnMicrosMax, unseenEnd, type HistoryEvent } from "./historyEvent";
 import { canAddEntry, canChangeRole, findEffect, roleEffects, voteEffect, type Effect, type Reaction, type Refusal } from "./reaction";
@@ -207,9 +208,9 @@ export class ReactionReader {
   }
 
   #readSent(change: PeerChange, sent: Message): void {
-    if (sent.copyOf > 0) return;
-    // The store's own answer no longer counts, and nothing is lost.
-    if (sent.reversalOf) return this.#add(change, begin(change, "unknown"));
+    // A reversal ends the step before it: the store's own answer no longer counts, and nothing is lost.
+    if (sent.reversalOf) this.#add(change, begin(change, "unknown"));
+    if (!isSendersOwn(sent)) return;
     const { unanswered } = change.memory;
     const at = unanswered.findIndex(({ request }) => answers(sent, request));
     if (at < 0) return this.#readInitiative(change, sent);

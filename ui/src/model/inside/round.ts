@@ -1,5 +1,5 @@
 /** The latest round of a store's loop according to its events: what woke it, and what it has done since. */
-import type { Event } from "../../pb/sessionpb/v1/event_pb";
+import { LossReason, type Event } from "../../pb/sessionpb/v1/event_pb";
 import type { EventKind } from "../history/historyEvent";
 import type { Cluster, Store } from "../state/state";
 import { isInput, type Loop } from "./loop";
@@ -48,7 +48,7 @@ const endsProcess: ReadonlySet<EventKind | undefined> = new Set<EventKind>(["sto
 export function latestRound(past: PastEvents, seq: number, storeId: number, hasSteps: boolean): Round {
   const id = BigInt(storeId);
   const all = past.eventsBetween(Math.max(past.startSeq, seq - lookBackEvents), seq);
-  const own = all.filter((e) => e.storeId === id && isWork(e));
+  const own = all.filter((e, at) => e.storeId === id && isWork(e) && !replacesDrop(e, all[at - 1]));
   const lastEnd = own.findLastIndex((e) => endsProcess.has(e.body.case));
   const recent = own.slice(Math.max(0, lastEnd));
   const begins = (e: Event, at: number): boolean =>
@@ -63,4 +63,10 @@ function isWork(event: Event): boolean {
   if (body.case === "operationEnded" && body.value.response?.header?.error?.reason.case === "timeout") return false;
   if (body.case === "messageSent" && body.value.message?.copyOf) return false;
   return isInput(event) || work.has(body.case) || endsProcess.has(body.case);
+}
+
+/** No store has had a turn since the user dropped a message, so what is sent in its place is the user's, too. */
+function replacesDrop(event: Event, previous: Event | undefined): boolean {
+  const followsDrop = previous?.body.case === "messageLost" && previous.body.value.reason === LossReason.USER;
+  return followsDrop && event.body.case === "messageSent" && event.step === previous.step;
 }

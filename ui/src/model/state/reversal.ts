@@ -10,3 +10,6 @@ export function markReversal(sent: Message, seq: number, lost: LostMessage | und
   const isOpposite = sent.type === type && sent.from === from && sent.to === to && sent.reject !== reject;
   return isOpposite ? { ...sent, reversalOf: id } : sent;
 }
+
+/** Reports whether a store has sent a message itself. Copies and reversals only have its name. */
+export const isSendersOwn = ({ copyOf, reversalOf }: Message): boolean => copyOf === 0 && reversalOf === undefined;

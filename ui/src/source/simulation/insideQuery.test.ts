@@ -102,11 +102,11 @@ test("the stops of a put lead round the loop of its leader, and of a follower", 
   const before = viewer.state.cluster.seq;
   await put("Rome");
   await wait(500_000);
-  const events = simulation.events!.eventsBetween(before, viewer.state.cluster.seq);
+  const events = viewer.state.history.events.filter(({ seq }) => seq > before);
   async function stops(storeId: number): Promise<string[]> {
     const said = [];
     for (const { seq } of events.filter((event) => movesLoop(event, storeId))) {
-      await simulation.send({ case: "seek", value: { seq } });
+      await simulation.send({ case: "seek", value: { seq: BigInt(seq) } });
       const { at, sentence } = (await modelOf(storeId)).now;
       said.push(`${at}: ${sentence}`);
     }

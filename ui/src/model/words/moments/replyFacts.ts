@@ -9,6 +9,7 @@ import { isSimulated } from "../../history/historyEvent";
 import { onlyReads } from "../../state/commandRouting";
 import { hasGaps } from "../../state/origin";
 import { findPeerOn } from "../../state/regions";
+import { isSendersOwn } from "../../state/reversal";
 import type { Cluster, Message, Peer } from "../../state/state";
 import { storeName } from "../describe/names";
 import type { Change, Fact, FactFinder } from "./fact";
@@ -57,8 +58,7 @@ export function replyFacts(recollection: Recollection): FactFinder {
     if (!message) return undefined;
     if (requestTypes.has(message.type)) return kind === "messageDelivered" ? receive(message, change) : undefined;
     const mayBeNews = message.reject || message.type === MessageType.PRE_VOTE_RESPONSE;
-    const isStoresOwn = kind === "messageSent" && message.copyOf === 0 && !message.reversalOf;
-    return mayBeNews && isStoresOwn ? reply(message, change.after) : undefined;
+    return mayBeNews && kind === "messageSent" && isSendersOwn(message) ? reply(message, change.after) : undefined;
   };
 }
 

@@ -107,7 +107,7 @@ function network(before: Cluster, after: Cluster): Fact | undefined {
 }
 
 export function loopFacts(storeId: number): FactFinder {
-  return (change) => (movesLoop(change.event.event, storeId) ? described("loop", change) : undefined);
+  return (change) => (movesLoop(change.event, storeId) ? described("loop", change) : undefined);
 }
 
 /** Another program's reasons are not known. Each message but a heartbeat is a moment of its own, as is each event that matters. */

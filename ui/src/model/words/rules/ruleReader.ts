@@ -12,6 +12,7 @@ import { eventContext, HistoryEvent, turnMicrosMax, type EventKind } from "../..
 import type { Events } from "../moments/moments";
 import { applyEvent } from "../../state/reducer/clusterReducer";
 import { findPeerOn } from "../../state/regions";
+import { isSendersOwn } from "../../state/reversal";
 import type { Cluster, Message, Peer } from "../../state/state";
 import { markIgnoredRequest, markRoleChange, markVoteMessage } from "./electionRules";
 import { findRule } from "./figure2";
@@ -228,7 +229,7 @@ function findMarks(step: Step): Mark[] {
     case "messageDelivered":
       return event.message ? markArrival(step, event.message) : [];
     case "messageSent":
-      return event.message && event.message.copyOf === 0 && !event.message.reversalOf ? markSending(step, event.message) : [];
+      return event.message && isSendersOwn(event.message) ? markSending(step, event.message) : [];
     case "roleChanged":
       memory.newMatches.clear();
       return markRoleChange(step, body.value);

@@ -7,7 +7,7 @@ import { requestTypes } from "../describe/messages";
 import type { EventKind, HistoryEvent } from "../../history/historyEvent";
 import { findEntry } from "../../state/regions";
 import type { Entry, Message, Operation } from "../../state/state";
-import { bodyOf, delivered, roleChange, startsElectionOf, type Past } from "./past";
+import { bodyOf, delivered, findSending, roleChange, startsElectionOf, type Past } from "./past";
 
 interface Subject {
   readonly regionId: number;
@@ -28,7 +28,7 @@ export function causeOf(past: Past, event: HistoryEvent, wanted: Subject): Histo
     case "messageDelivered":
     case "messageLost":
     case "messageHeld": {
-      const sent = past.findLast(seq, (e) => e.kind === "messageSent" && e.messageId === event.messageId);
+      const sent = findSending(past, seq, event.messageId);
       return sent && causeOf(past, sent, wanted);
     }
     case "messageSent":

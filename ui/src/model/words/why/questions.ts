@@ -46,7 +46,8 @@ export function questionsAbout(past: Past, selection: Selection, regionId: numbe
     }
     case "message": {
       const ofMessage = (kind: string) => past.findLast(end, (e) => e.kind === kind && e.messageId === selection.id);
-      return [...askAbout(ofMessage("messageLost") ?? ofMessage("messageHeld")), ...askAbout(ofMessage("messageSent"))];
+      const reversal = past.findLast(end, (e) => isReversal(e) && e.message?.reversalOf === selection.id);
+      return [...askAbout(reversal ?? ofMessage("messageLost") ?? ofMessage("messageHeld")), ...askAbout(ofMessage("messageSent"))];
     }
     case "entry": {
       const { storeId, index } = selection;

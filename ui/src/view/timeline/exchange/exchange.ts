@@ -32,8 +32,8 @@ export interface Arrow {
     | { readonly kind: "response"; readonly operation: Operation; readonly response: RaftCommandResponse };
   readonly sentSeq: number;
   readonly sentMicros: number;
-  /** open: it is in flight, or nobody has reported what became of it. */
-  end: "open" | "arrived" | "lost";
+  /** open: it is in flight, or nobody has reported what became of it. replaced: by its reversal. */
+  end: "open" | "arrived" | "lost" | "replaced";
   /** 0 while it is open. */
   endSeq: number;
 }
@@ -180,7 +180,9 @@ abstract class Picker {
     if (message.regionId !== this.regionId) return;
     const requestType = requestTypes[message.type];
     const belongs = requestType === undefined ? this.picks(message, Number(event.seq)) : this.#takeRequest(message, requestType);
-    if (!belongs && !message.reversalOf) return;
+    const original = message.reversalOf && this.arrows.findLast(({ endSeq }) => endSeq === this.#lastLost?.seq);
+    if (original) original.end = "replaced";
+    else if (!belongs) return;
     this.isFull = this.arrows.length >= arrowsMax;
     if (this.isFull) return;
     const content = { kind: "message", message, isAboutCommit: this.isAboutCommit(message) } as const;

@@ -70,6 +70,7 @@ const labelPadding = 10;
 const columnWidthMax = 260;
 /** How far across its column an arrow gets that does not arrive. */
 const unfinishedPart = 0.8;
+const strokeEnds: Record<Arrow["end"], Stroke["end"]> = { open: "flying", arrived: "arrived", lost: "lost", replaced: "lost" };
 /** An arrow's tip stays clear of a thick lane. */
 const tipGap = 2.5;
 
@@ -119,7 +120,7 @@ export function buildExchangeScene(exchange: Exchange, cluster: Cluster, roleSpa
       x1,
       y1,
       via: [],
-      end: arrow.end === "open" ? "flying" : arrow.end,
+      end: strokeEnds[arrow.end],
       arrow,
       label: labelArrow(arrow, cluster),
       isAhead: arrow.sentSeq > cluster.seq,

@@ -73,6 +73,7 @@ export function labelMilestone({ kind, number }: Milestone): string {
 /** "S1 → S2: vote request, term 2 (lost)". */
 export function describeArrow(arrow: Arrow, { name, detail }: Label): string {
   const text = withDetail(`${laneName(arrow.from)} → ${laneName(arrow.to)}`, joinFacts([name, detail]));
+  if (arrow.end === "replaced") return withRemark(text, tc("a message", "replaced"));
   return arrow.end === "lost" ? withRemark(text, tc("a message", "lost")) : text;
 }
 

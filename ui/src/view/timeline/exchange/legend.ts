@@ -2,6 +2,7 @@
 import { t, tc } from "../../../i18n";
 import { displayRoleLabel } from "../../../model/words/describe";
 import type { LaneTone, Stroke } from "../messages/diagramScene";
+import type { Arrow } from "./exchange";
 
 /** An arrow, a piece of a lane, or nothing but words. */
 export type Sample = (Pick<Stroke, "colour" | "dashed" | "end"> & { readonly isAhead?: boolean }) | LaneTone | null;
@@ -47,7 +48,7 @@ function nameTone(tone: LaneTone): string {
 }
 
 export function layoutLegend(
-  lines: readonly (Stroke & { readonly isAhead: boolean })[],
+  lines: readonly (Stroke & { readonly isAhead: boolean; readonly arrow: Arrow })[],
   tones: ReadonlySet<LaneTone>,
   hasGaps: boolean,
   width: number,
@@ -56,7 +57,8 @@ export function layoutLegend(
   const samples = new Map<string, Sample>();
   for (const line of lines) samples.set(nameStyle(line), { colour: line.colour, dashed: line.dashed, end: "arrived" });
   const plain = { colour: "other", dashed: false } as const;
-  if (lines.some(({ end }) => end === "lost")) samples.set(tc("a message", "lost"), { ...plain, end: "lost" });
+  if (lines.some(({ arrow }) => arrow.end === "lost")) samples.set(tc("a message", "lost"), { ...plain, end: "lost" });
+  if (lines.some(({ arrow }) => arrow.end === "replaced")) samples.set(tc("a message", "replaced"), { ...plain, end: "lost" });
   if (lines.some(({ end }) => end === "flying"))
     samples.set(hasGaps ? t("arrival not reported") : t("no arrival yet"), { ...plain, end: "flying" });
   if (lines.some(({ isAhead }) => isAhead)) samples.set(t("still to come"), { ...plain, end: "arrived", isAhead: true });

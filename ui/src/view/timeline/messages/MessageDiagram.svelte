@@ -6,6 +6,7 @@
   import { eventSentence } from "../../../model/words/describe/events";
   import { formatDuration, formatSeconds, joinClauses } from "../../../model/words/format";
   import { eventAt, HistoryEvent, type History } from "../../../model/history/history";
+  import type { Flight } from "../../../model/history/messageFlights";
   import { summarize } from "../../../model/history/runSummary";
   import { resolveSelection } from "../../../model/history/resolveSelection";
   import { noSelection, type Selection } from "../../../model/navigation/selection";
@@ -127,15 +128,15 @@
     if (hit instanceof HistoryEvent) return { time: hit.timeMicros, title: eventSentence(hit), detail: "" };
     const { flight } = hit;
     if (!flight) return { time, title: "", detail: "" };
-    const took = flight.endMicros - flight.sentMicros;
-    const end =
-      flight.outcome === "delivered"
-        ? t("arrived after {duration}", { duration: formatDuration(took) })
-        : flight.outcome === "lost"
-          ? t("lost after {duration}", { duration: formatDuration(took) })
-          : t("arriving in {duration}", { duration: formatDuration(Math.max(0, flight.endMicros - nowMicros)) });
-    return { time, title: messageTitle(flight.message), detail: joinClauses([messageDetail(flight.message), end]) };
+    return { time, title: messageTitle(flight.message), detail: joinClauses([messageDetail(flight.message), describeEnd(flight)]) };
   });
+
+  function describeEnd({ outcome, isReversed, sentMicros, endMicros }: Flight): string {
+    if (outcome === "flying") return t("arriving in {duration}", { duration: formatDuration(Math.max(0, endMicros - nowMicros)) });
+    const duration = formatDuration(endMicros - sentMicros);
+    if (isReversed) return t("reversed after {duration}", { duration });
+    return outcome === "lost" ? t("lost after {duration}", { duration }) : t("arrived after {duration}", { duration });
+  }
 
   // Paints once for all changes.
   $effect(() => {

@@ -1,0 +1,29 @@
+/** What counts as the work of a store's loop, on runs of the real core. */
+import { expect, test } from "vitest";
+import { duplicateMessage, reverseVote } from "../../src/model/actions/builders";
+import { movesLoop } from "../../src/model/history/movesLoop";
+import { latestRound } from "../../src/model/inside/round";
+import { eventsOfHistory } from "../../src/model/words/moments/moments";
+import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
+import { TypedRun } from "./typedRun";
+
+test.each([
+  ["copy", duplicateMessage],
+  ["reversal", reverseVote],
+])("the %s of a vote is no work of the voter", async (_, change) => {
+  const run = await TypedRun.start();
+  await run.reset();
+  const findVote = () => run.cluster.messages.find(({ type }) => type === MessageType.VOTE_RESPONSE);
+  while (!findVote()) await run.step(StepUnit.EVENT);
+  const { id, from } = findVote()!;
+  await run.core.send({ case: "act", value: { action: change(id) } });
+
+  const { history } = run.core.state;
+  const votes = history.events.filter(
+    (e) => e.kind === "messageSent" && e.storeId === from && e.message?.type === MessageType.VOTE_RESPONSE,
+  );
+  expect(votes.map((event) => movesLoop(event, from))).toEqual([true, false]);
+  const round = latestRound(eventsOfHistory(history), run.cluster.seq, from, true);
+  expect(votes.map(({ event }) => round.events.includes(event))).toEqual([true, false]);
+});
