@@ -28,7 +28,7 @@
     itemsOfStore?: (storeId: number) => readonly MenuItem[];
     onopen?: (storeId: number) => void;
     onwhy?: (about: Selection) => void;
-    /** The focus is back where the menu was opened. */
+    /** The focus is back on the item, or on the stage if the item is gone. */
     onclose: () => void;
     onchoose: (action: MenuAction) => void;
   }
@@ -81,7 +81,7 @@
     const opener = menu?.opener;
     menu = null;
     await tick();
-    if (opener?.isConnected) opener.focus({ preventScroll: true });
+    (opener?.isConnected ? opener : stage)?.focus({ preventScroll: true });
     onclose();
     if (chosen) onchoose(chosen);
   }

@@ -22,7 +22,7 @@ const sides: readonly Side[] = ["right", "left", "above", "below"];
 const margin = 8;
 /** A message moves in every frame, and its tooltip only when the page is updated. The message may get this far ahead. */
 const leadPixels = 40;
-/** This share of its distance from the anchor must stay free. With all of it, a tooltip that the edge has pushed a little would cover it. */
+/** The stage's edge may push a tooltip closer to its anchor. It only counts as covering the anchor within this share of the distance. */
 const freeShare = 0.8;
 
 export function tooltipBox(a: TooltipAnchor, side: Side): Box {
