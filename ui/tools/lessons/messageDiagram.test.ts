@@ -70,8 +70,7 @@ describe("the message diagram", () => {
     const votes = scene.lines.filter(({ label }) => label.name === "vote");
     const answers = votes.map(({ arrow, label }) => describeArrow(arrow, label).replace(/^.* vote, /, ""));
     expect(answers.sort()).toEqual([...Array(3).fill("granted"), "granted (replaced)", "refused (reversed)"]);
-    expect(legendOf(scene)).toContain("replaced");
-    expect(legendOf(scene)).not.toContain("lost");
+    expect(legendOf(scene).filter((text) => /lost|replaced/.test(text))).toEqual(["replaced"]);
   });
 
   it("shows only the user's command among those of other clients", async () => {

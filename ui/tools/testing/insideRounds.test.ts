@@ -1,6 +1,6 @@
 /** What counts as the work of a store's loop, on runs of the real core. */
 import { expect, test } from "vitest";
-import { duplicateMessage, reverseVote } from "../../src/model/actions/builders";
+import { dropMessage, duplicateMessage, reverseVote } from "../../src/model/actions/builders";
 import { movesLoop } from "../../src/model/history/movesLoop";
 import { latestRound } from "../../src/model/inside/round";
 import { eventsOfHistory } from "../../src/model/words/moments/moments";
@@ -26,4 +26,18 @@ test.each([
   expect(votes.map((event) => movesLoop(event, from))).toEqual([true, false]);
   const round = latestRound(eventsOfHistory(history), run.cluster.seq, from, true);
   expect(votes.map(({ event }) => round.events.includes(event))).toEqual([true, false]);
+});
+
+test("the votes that stores send after the user has dropped another are their work", async () => {
+  const run = await TypedRun.start();
+  await run.reset();
+  const findVote = () => run.cluster.messages.find(({ type }) => type === MessageType.VOTE_RESPONSE);
+  while (!findVote()) await run.step(StepUnit.EVENT);
+  await run.core.send({ case: "act", value: { action: dropMessage(findVote()!.id) } });
+  while (!findVote()) await run.step(StepUnit.EVENT);
+
+  const { history } = run.core.state;
+  const { id, from } = findVote()!;
+  const sending = history.events.find(({ kind, messageId }) => kind === "messageSent" && messageId === id)!;
+  expect(latestRound(eventsOfHistory(history), sending.seq, from, true).events).toContain(sending.event);
 });

@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 import { beforeAll, expect, test } from "vitest";
-import { reverseVote } from "../../src/model/actions/builders";
+import { duplicateMessage, reverseVote } from "../../src/model/actions/builders";
 import { extendHistory, startHistory } from "../../src/model/history/history";
 import { changedEntries, readRecent } from "../../src/model/history/recent";
 import { findLeader } from "../../src/model/state/regions";
@@ -158,7 +158,10 @@ test.each([
   expect(inFlight()).toContain(label);
   expect(run.cluster.lost.filter(({ message }) => message.id === id)).toEqual([]);
   expect(describeLastStep(recentNow())).toBe("");
-  expect(await reverse(run.cluster.messages.at(-1)!.id)).toContainEqual(says("granted"));
+  const reversal = run.cluster.messages.at(-1)!;
+  await run.core.send({ case: "act", value: { action: duplicateMessage(reversal.id) } });
+  expect(inFlight().filter((text) => text === label)).toHaveLength(2);
+  expect(await reverse(reversal.id)).toContainEqual(says("granted"));
 });
 
 /** The last step of a live cluster of three stores, after what `tell` has added to its events. */

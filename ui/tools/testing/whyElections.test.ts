@@ -1,5 +1,5 @@
 import { beforeAll, beforeEach, expect, test } from "vitest";
-import { reverseVote } from "../../src/model/actions/builders";
+import { duplicateMessage, reverseVote } from "../../src/model/actions/builders";
 import type { HistoryEvent } from "../../src/model/history/historyEvent";
 import type { Selection } from "../../src/model/navigation/selection";
 import { eventSentence } from "../../src/model/words/describe/events";
@@ -100,13 +100,16 @@ test("a reversed vote is explained by the reversal and the voter's own answer, a
   expect(sentencesOf(answer).filter((sentence) => sentence.includes("is reversed"))).toHaveLength(2);
 });
 
-test("a store is not asked why it has refused a vote that the user has reversed", async () => {
+test("a store is not asked why it has refused a vote that the user has reversed, or reversed and copied", async () => {
   await run.type("timeout S2");
   const findGrant = () => run.cluster.messages.find(({ type }) => type === MessageType.VOTE_RESPONSE);
   while (!findGrant()) await run.step(StepUnit.EVENT);
   await run.core.send({ case: "act", value: { action: reverseVote(findGrant()!.id) } });
   const { id, from } = run.cluster.messages.findLast(({ reversalOf }) => reversalOf)!;
-  for (const about of [{ kind: "message", id } as const, { kind: "store", id: from } as const]) {
+  await run.core.send({ case: "act", value: { action: duplicateMessage(id) } });
+  const copy = { kind: "message", id: run.cluster.messages.at(-1)!.id } as const;
+  expect(sentencesOf(ask(copy)).slice(-2)).toEqual([expect.stringContaining("is reversed"), expect.stringContaining("A copy of")]);
+  for (const about of [{ kind: "message", id } as const, copy, { kind: "store", id: from } as const]) {
     const answer = ask(about);
     expect([answer.question, ...sentencesOf(answer)].join()).not.toMatch(/refuses? (to|its) vote/);
   }

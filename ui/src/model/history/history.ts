@@ -157,7 +157,7 @@ function addEvent(draft: Draft, event: Event): HistoryEvent {
   switch (body.case) {
     case "messageSent":
       if (added.message) flights.push(newFlight(added.message, seq));
-      if (added.message?.reversalOf) replaceById(flights, added.message.reversalOf, (flight) => ({ ...flight, isReversed: true }));
+      if (added.message?.reversalOf) replaceById(flights, added.message.reversalOf, (flight) => ({ ...flight, isReplaced: true }));
       break;
     case "messageHeld":
     case "messageRescheduled": {

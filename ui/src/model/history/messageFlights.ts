@@ -16,8 +16,8 @@ export interface Flight {
   /** 0 while the message is in flight. */
   readonly endSeq: number;
   readonly outcome: "flying" | "delivered" | "lost";
-  /** It has not arrived because its opposite has taken its place. */
-  readonly isReversed?: boolean;
+  /** It has not arrived because its reversal has taken its place. */
+  readonly isReplaced?: boolean;
   /** The message as it was sent. */
   readonly message: Message;
   /** Changes of its path since then: it was held, released or delayed. In ascending order; empty for most messages. */

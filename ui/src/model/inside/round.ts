@@ -65,7 +65,7 @@ function isWork(event: Event): boolean {
   return isInput(event) || work.has(body.case) || endsProcess.has(body.case);
 }
 
-/** No store has had a turn since the user dropped a message, so what is sent in its place is the user's, too. */
+/** What is sent in the step of the user's drop, such as a reversed vote, is the user's: no store has had a turn since. */
 function replacesDrop(event: Event, previous: Event | undefined): boolean {
   const followsDrop = previous?.body.case === "messageLost" && previous.body.value.reason === LossReason.USER;
   return followsDrop && event.body.case === "messageSent" && event.step === previous.step;

@@ -88,7 +88,7 @@
     rows.push([t("size"), formatSize(m.sizeBytes)], [tc("its number", "message"), m.id], [t("sent at"), formatSeconds(m.sentMicros)]);
     if (flight && flight.outcome !== "flying" && flight.endSeq <= onScreen.seq) {
       const ended = t("{time}, after {duration}", { time: formatSeconds(flight.endMicros), duration: formatDuration(flight.endMicros - m.sentMicros) });
-      if (flight.isReversed) rows.push([tc("at a time", "reversed"), ended]);
+      if (flight.isReplaced) rows.push([tc("at a time", "reversed"), ended]);
       else rows.push(flight.outcome === "lost" ? termRow("lost", ended) : [tc("at a time", "delivered"), ended]);
     } else {
       const now = messageInFlight ?? m;

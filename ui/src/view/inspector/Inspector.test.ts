@@ -12,7 +12,7 @@ async function detailsOf(id: number): Promise<string> {
   return textOf(find("tabpanel", /^Details/));
 }
 
-test("the details of a reversed vote lead to its original, which is not called lost", async () => {
+test("the details of a reversed vote name its original, which is not called lost", async () => {
   await elect();
   await send("crash S1");
   const findVote = () => findAll("button", /yes, my vote$/).at(0);

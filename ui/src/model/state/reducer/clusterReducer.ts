@@ -7,7 +7,7 @@ import { clockAfterSet, clockFromProto } from "../clock";
 import { forRegion } from "../commandRouting";
 import { withHold, withDueTime } from "../messagePosition";
 import { findPeerOn, termAt } from "../regions";
-import { markReversal } from "../reversal";
+import { markCopy, markReversal } from "../reversal";
 import type { Cluster, LostMessage, Message, Operation, Peer, Store, Timer } from "../state";
 import { mergeProgress, messageFromProto, operationFromProto, storeFromProto, timerFromProto, violationFromProto } from "./fromProto";
 import { replaceAt, withPeer, withStore } from "./immutableUpdates";
@@ -65,7 +65,8 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
       return withStore(cluster, storeId, (store) => withTimers(store, body.value.timers));
     case "messageSent": {
       if (!body.value.message) return cluster;
-      const message = markReversal(messageFromProto(body.value.message), Number(event.seq), cluster.lost.at(-1));
+      const sent = markCopy(messageFromProto(body.value.message), cluster.messages);
+      const message = markReversal(sent, Number(event.seq), cluster.lost.at(-1));
       const next = { ...cluster, messages: [...cluster.messages, message] };
       // A vote that was reversed is not lost.
       return message.reversalOf ? { ...next, lost: cluster.lost.slice(0, -1) } : next;

@@ -13,7 +13,7 @@ import { bareChip, entryChip, numberEntries, plain, withMore, type Wordings } fr
 /** cluster: a state in which the message is in flight. refusal: why it refuses, if that is known. */
 export function labelMessage(cluster: Cluster, message: Message, refusal?: Refusal): Wordings {
   const wordings = labelContent(cluster, message, refusal);
-  if (!message.reversalOf) return wordings;
+  if (!message.reversalId) return wordings;
   // Without this word, it would contradict the vote beside its sender.
   const reversed = t("(reversed)");
   return wordings.flatMap(([line]) => [[[...line, reversed]], [line, [reversed]]]);

@@ -84,8 +84,8 @@ export function explainCampaign(x: Explanation, event: HistoryEvent): void {
 
 /** Adds how the user has reversed any of the votes that an event counts. */
 function addReversals(x: Explanation, event: HistoryEvent, votes: readonly Message[]): void {
-  for (const { id, reversalOf } of votes) {
-    const reversal = reversalOf && findSending(x.past, event.seq, id);
+  for (const { reversalId } of votes) {
+    const reversal = reversalId && findSending(x.past, event.seq, reversalId);
     if (reversal) x.add(reversal);
   }
 }

@@ -9,7 +9,7 @@ import { causeOf, replacedEntries, writtenEntry } from "./causes";
 import { explainFailedMessage, explainStop } from "./contact";
 import { explainCampaign, explainLeader, explainStepDown } from "./elections";
 import { explainResponse, operationEvent } from "./operations";
-import { becomes, bodyOf, delivered, findSending, isRefusal, isReversal, roleChange, takesRole } from "./past";
+import { becomes, bodyOf, delivered, findSending, isDerived, isRefusal, roleChange, takesRole } from "./past";
 import { explainRefusal } from "./votes";
 
 export function explainEvent(x: Explanation, event: HistoryEvent): void {
@@ -35,16 +35,16 @@ export function explainEvent(x: Explanation, event: HistoryEvent): void {
     case "messageHeld":
       return explainFailedMessage(x, event);
     case "messageDelivered": {
-      const { id, reject, reversalOf } = event.message ?? {};
-      const sending = (reject || reversalOf) && findSending(x.past, event.seq, id);
-      if (!sending || !(isRefusal(sending) || isReversal(sending))) break;
+      const { id, reject, reversalId } = event.message ?? {};
+      const sending = (reject || reversalId) && findSending(x.past, event.seq, id);
+      if (!sending || !(isRefusal(sending) || isDerived(sending))) break;
       x.add(event);
       return x.because(sending);
     }
     case "messageSent":
-      if (!isReversal(event)) break;
+      if (!isDerived(event)) break;
       x.add(event);
-      return x.because(findSending(x.past, event.seq, event.message!.reversalOf));
+      return x.because(findSending(x.past, event.seq, event.message!.reversalOf ?? event.message!.copyOf));
     case "operationEnded":
       return explainResponse(x, event);
     case "operationSent":

@@ -4,6 +4,7 @@ import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { eventAt, firstSeq, lastSeq, stateAt, type History } from "../../history/history";
 import { isSimulated, unseenEnd, type EventKind, type HistoryEvent } from "../../history/historyEvent";
 import { findPeer } from "../../state/regions";
+import { isSendersOwn } from "../../state/reversal";
 import type { Cluster, Message, Peer, Store } from "../../state/state";
 
 /** Events without gaps, and the states between them. A history is one source of them. */
@@ -179,12 +180,14 @@ export function stepsDown(event: HistoryEvent, regionId: number, storeId = 0): b
 
 /** A store sends a refusal of its vote or pre-vote. */
 export function isRefusal({ kind, message }: HistoryEvent): boolean {
-  const type = kind === "messageSent" && message?.reject && !message.reversalOf ? message.type : undefined;
+  const type = kind === "messageSent" && message?.reject && isSendersOwn(message) ? message.type : undefined;
   return type === MessageType.VOTE_RESPONSE || type === MessageType.PRE_VOTE_RESPONSE;
 }
 
-/** Reports whether an event sends a vote that the user has reversed. */
-export const isReversal = ({ kind, message }: HistoryEvent): boolean => kind === "messageSent" && message?.reversalOf !== undefined;
+/** Reports whether an event sends a copy or a reversal of another message. */
+export function isDerived({ kind, message }: HistoryEvent): boolean {
+  return kind === "messageSent" && message !== null && !isSendersOwn(message);
+}
 
 export function findSending(past: Past, before: number, messageId: number | undefined): HistoryEvent | undefined {
   return past.findLast(before, (event) => event.kind === "messageSent" && event.messageId === messageId);

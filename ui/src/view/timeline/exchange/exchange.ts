@@ -180,13 +180,17 @@ abstract class Picker {
     if (message.regionId !== this.regionId) return;
     const requestType = requestTypes[message.type];
     const belongs = requestType === undefined ? this.picks(message, Number(event.seq)) : this.#takeRequest(message, requestType);
-    const original = message.reversalOf && this.arrows.findLast(({ endSeq }) => endSeq === this.#lastLost?.seq);
+    const original = message.reversalOf && this.#findArrow(message.reversalOf);
     if (original) original.end = "replaced";
     else if (!belongs) return;
     this.isFull = this.arrows.length >= arrowsMax;
     if (this.isFull) return;
     const content = { kind: "message", message, isAboutCommit: this.isAboutCommit(message) } as const;
     this.#open.set(message.id, this.addArrow(message.from, message.to, content, event));
+  }
+
+  #findArrow(messageId: number): Arrow | undefined {
+    return this.arrows.findLast(({ content }) => content.kind === "message" && content.message.id === messageId);
   }
 
   /** Reports whether a response answers a picked request, which then no longer waits. */

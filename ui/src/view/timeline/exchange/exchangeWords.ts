@@ -54,7 +54,7 @@ function labelMessage(message: Message, isAboutCommit: boolean): Label {
 
 function labelVote({ reject, reversalOf }: Message): string {
   const answer = reject ? tc("a vote", "refused") : tc("a vote", "granted");
-  return reversalOf ? `${answer} ${t("(reversed)")}` : answer;
+  return reversalOf ? withRemark(answer, tc("a vote", "reversed")) : answer;
 }
 
 function labelEntries(first: number, last: number): string {

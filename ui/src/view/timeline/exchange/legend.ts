@@ -47,6 +47,11 @@ function nameTone(tone: LaneTone): string {
   return tone === "paused" ? tc("store", "paused") : displayRoleLabel(tone, 0);
 }
 
+function nameCross(arrows: readonly Arrow[]): string {
+  if (arrows.every(({ end }) => end === "lost")) return tc("a message", "lost");
+  return arrows.every(({ end }) => end === "replaced") ? tc("a message", "replaced") : tc("a message", "lost or replaced");
+}
+
 export function layoutLegend(
   lines: readonly (Stroke & { readonly isAhead: boolean; readonly arrow: Arrow })[],
   tones: ReadonlySet<LaneTone>,
@@ -57,8 +62,8 @@ export function layoutLegend(
   const samples = new Map<string, Sample>();
   for (const line of lines) samples.set(nameStyle(line), { colour: line.colour, dashed: line.dashed, end: "arrived" });
   const plain = { colour: "other", dashed: false } as const;
-  if (lines.some(({ arrow }) => arrow.end === "lost")) samples.set(tc("a message", "lost"), { ...plain, end: "lost" });
-  if (lines.some(({ arrow }) => arrow.end === "replaced")) samples.set(tc("a message", "replaced"), { ...plain, end: "lost" });
+  const crossed = lines.filter(({ end }) => end === "lost").map(({ arrow }) => arrow);
+  if (crossed.length > 0) samples.set(nameCross(crossed), { ...plain, end: "lost" });
   if (lines.some(({ end }) => end === "flying"))
     samples.set(hasGaps ? t("arrival not reported") : t("no arrival yet"), { ...plain, end: "flying" });
   if (lines.some(({ isAhead }) => isAhead)) samples.set(t("still to come"), { ...plain, end: "arrived", isAhead: true });

@@ -131,10 +131,10 @@
     return { time, title: messageTitle(flight.message), detail: joinClauses([messageDetail(flight.message), describeEnd(flight)]) };
   });
 
-  function describeEnd({ outcome, isReversed, sentMicros, endMicros }: Flight): string {
+  function describeEnd({ outcome, isReplaced, sentMicros, endMicros }: Flight): string {
     if (outcome === "flying") return t("arriving in {duration}", { duration: formatDuration(Math.max(0, endMicros - nowMicros)) });
     const duration = formatDuration(endMicros - sentMicros);
-    if (isReversed) return t("reversed after {duration}", { duration });
+    if (isReplaced) return t("reversed after {duration}", { duration });
     return outcome === "lost" ? t("lost after {duration}", { duration }) : t("arrived after {duration}", { duration });
   }
 
