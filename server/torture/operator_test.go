@@ -156,6 +156,10 @@ func (o *operator) awaitCaughtUp(ctx context.Context) error {
 				if ctx.Err() != nil {
 					return fmt.Errorf("S%d does not catch up: it returns %v, %v for %s, which is %q", store, answer, err, key, want)
 				}
+				// A removal that the operator stopped waiting for may take effect at any later time.
+				if err := o.restoreAll(ctx); err != nil {
+					return fmt.Errorf("S%d lacks %s, and the peers are not restored: %w", store, key, err)
+				}
 				time.Sleep(5 * time.Millisecond)
 			}
 		}
