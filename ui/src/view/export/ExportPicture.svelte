@@ -63,9 +63,9 @@
       return;
     }
     const chosen = theme;
-    const showsMap = withMap && subject === "stage";
-    const logs = withLogs && readLogs(cluster, regionId);
     const isInside = subject === "inside";
+    const showsMap = withMap && !isInside;
+    const logs = withLogs && readLogs(cluster, regionId);
     const stopped = new AbortController();
     // A component cannot be drawn at once inside an effect.
     queueMicrotask(async () => {
