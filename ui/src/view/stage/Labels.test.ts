@@ -77,6 +77,17 @@ test("in slow motion all appends have labels, and at speed only the one that is 
   expect(inFlight().match(/#2/g)).toHaveLength(1);
 });
 
+test("a crashed store that has a value only in its log says so, until it applies the entry again", async () => {
+  await elect();
+  await send("put city Kyoto");
+  await until("all stores have applied entry 2");
+  await send("crash S1");
+  expect(stage().match(/city in its log/g)).toHaveLength(1);
+  await send("restart S1");
+  await until("all stores have applied entry 2");
+  expect(stage()).not.toContain("city in its log");
+});
+
 test("the mark of a violation has its room beside a store", () => {
   const storeIds = [1, 2, 3, 4, 5];
   const needs = { storeIds, partition: null, topHeight: 0, valueLines: 1, hasClient: false };

@@ -62,7 +62,7 @@
   {@const y = box.y + valueHeight * (at + 0.5)}
   {@const baseline = y + valueSize * 0.35}
   {#if value === null && (isUp || isInLog(key))}
-    {@const text = fitKey(key, (key) => (isUp ? t("no {key}", { key }) : t("{key} not applied", { key })))}
+    {@const text = fitKey(key, (key) => (isUp ? t("no {key}", { key }) : t("{key} in its log", { key })))}
     <text
       style:text-anchor={align}
       x={alignedX(box, 0, align)}
