@@ -8,13 +8,19 @@ export function markReversal(sent: Message, seq: number, lost: LostMessage | und
   if (!followsDrop || sent.copyOf > 0) return sent;
   const { id, type, from, to, reject } = lost.message;
   const isOpposite = sent.type === type && sent.from === from && sent.to === to && sent.reject !== reject;
-  return isOpposite ? { ...sent, reversalOf: id, reversalId: sent.id } : sent;
+  return isOpposite ? { ...sent, reversalOf: id } : sent;
 }
 
-/** Returns a message with its reversalId, if it copies a reversed vote among those in flight. */
+/** Returns a message with its copyOfReversal, if it copies a reversed vote among those in flight. */
 export function markCopy(sent: Message, inFlight: readonly Message[]): Message {
-  const reversalId = sent.copyOf > 0 && inFlight.find(({ id }) => id === sent.copyOf)?.reversalId;
-  return reversalId ? { ...sent, reversalId } : sent;
+  const original = sent.copyOf > 0 && inFlight.find(({ id }) => id === sent.copyOf);
+  const copyOfReversal = original && reversalBehind(original);
+  return copyOfReversal ? { ...sent, copyOfReversal } : sent;
+}
+
+/** Returns the id of the reversal that has given a message its answer: the message itself, or one that it copies. */
+export function reversalBehind({ id, reversalOf, copyOfReversal }: Message): number | undefined {
+  return reversalOf ? id : copyOfReversal;
 }
 
 /** Reports whether a store has sent a message itself. Copies and reversals only have its name. */

@@ -328,8 +328,8 @@ export interface Message {
   readonly copyOf: number;
   /** The vote that the user has replaced by this opposite one, which its sender has therefore never given. */
   readonly reversalOf?: number;
-  /** The reversal whose answer it carries: its own id, or that of the reversal that it is a copy of. */
-  readonly reversalId?: number;
+  /** The reversal that this is a copy of, directly or through other copies. */
+  readonly copyOfReversal?: number;
   /** Why the message is held. Its due time is meaningless meanwhile. */
   readonly holdReason: HoldReason;
   /** It has left its link and waited for a paused store. */

@@ -148,6 +148,9 @@ export function withRemark(statement: string, remark: string): string {
   return remark ? t("{statement} ({remark})", { statement, remark }) : statement;
 }
 
+/** A remark in its brackets, for a place apart from its statement. */
+export const asRemark = (remark: string): string => withRemark("", remark).trim();
+
 export function capitalize(text: string): string {
   // These names are written in lower case everywhere.
   if (/^(etcd|raftplay)\b/.test(text)) return text;

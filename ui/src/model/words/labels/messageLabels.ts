@@ -5,17 +5,19 @@ import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { lastIndexOf } from "../../decisions/append";
 import type { Refusal } from "../../history/reaction";
 import { findEntry, findPeerOn } from "../../state/regions";
+import { reversalBehind } from "../../state/reversal";
 import type { Cluster, Message } from "../../state/state";
 import { isSnapshotProbe, messageKindLabel } from "../describe/messages";
 import { shortStoreName } from "../describe/names";
+import { asRemark } from "../format";
 import { bareChip, entryChip, numberEntries, plain, withMore, type Wordings } from "./label";
 
 /** cluster: a state in which the message is in flight. refusal: why it refuses, if that is known. */
 export function labelMessage(cluster: Cluster, message: Message, refusal?: Refusal): Wordings {
   const wordings = labelContent(cluster, message, refusal);
-  if (!message.reversalId) return wordings;
+  if (!reversalBehind(message)) return wordings;
   // Without this word, it would contradict the vote beside its sender.
-  const reversed = t("(reversed)");
+  const reversed = asRemark(tc("a vote", "reversed"));
   return wordings.flatMap(([line]) => [[[...line, reversed]], [line, [reversed]]]);
 }
 

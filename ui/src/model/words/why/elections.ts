@@ -6,6 +6,7 @@ import { listStores, messageTypeLabel, storeName } from "../describe";
 import { formatDuration, joinSentences } from "../format";
 import type { HistoryEvent } from "../../history/historyEvent";
 import { hasQuorum, majorities, votersAll } from "../../state/members";
+import { reversalBehind } from "../../state/reversal";
 import type { Message, Peer, Region } from "../../state/state";
 import type { Explanation } from "./answer";
 import { explainLostContact, stops } from "./contact";
@@ -84,7 +85,7 @@ export function explainCampaign(x: Explanation, event: HistoryEvent): void {
 
 /** Adds how the user has reversed any of the votes that an event counts. */
 function addReversals(x: Explanation, event: HistoryEvent, votes: readonly Message[]): void {
-  for (const { reversalId } of votes) {
+  for (const reversalId of votes.map(reversalBehind)) {
     const reversal = reversalId && findSending(x.past, event.seq, reversalId);
     if (reversal) x.add(reversal);
   }

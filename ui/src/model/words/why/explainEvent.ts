@@ -3,13 +3,14 @@ import { t } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { storeName } from "../describe";
 import type { HistoryEvent } from "../../history/historyEvent";
+import { reversalBehind } from "../../state/reversal";
 import type { Entry } from "../../state/state";
 import type { Explanation } from "./answer";
 import { causeOf, replacedEntries, writtenEntry } from "./causes";
 import { explainFailedMessage, explainStop } from "./contact";
 import { explainCampaign, explainLeader, explainStepDown } from "./elections";
 import { explainResponse, operationEvent } from "./operations";
-import { becomes, bodyOf, delivered, findSending, isDerived, isRefusal, roleChange, takesRole } from "./past";
+import { becomes, bodyOf, delivered, findSending, isRefusal, roleChange, sendsCopyOrReversal, takesRole } from "./past";
 import { explainRefusal } from "./votes";
 
 export function explainEvent(x: Explanation, event: HistoryEvent): void {
@@ -35,14 +36,15 @@ export function explainEvent(x: Explanation, event: HistoryEvent): void {
     case "messageHeld":
       return explainFailedMessage(x, event);
     case "messageDelivered": {
-      const { id, reject, reversalId } = event.message ?? {};
-      const sending = (reject || reversalId) && findSending(x.past, event.seq, id);
-      if (!sending || !(isRefusal(sending) || isDerived(sending))) break;
+      const { message } = event;
+      if (!message || !(message.reject || reversalBehind(message))) break;
+      const sending = findSending(x.past, event.seq, message.id);
+      if (!sending || !(isRefusal(sending) || sendsCopyOrReversal(sending))) break;
       x.add(event);
       return x.because(sending);
     }
     case "messageSent":
-      if (!isDerived(event)) break;
+      if (!sendsCopyOrReversal(event)) break;
       x.add(event);
       return x.because(findSending(x.past, event.seq, event.message!.reversalOf ?? event.message!.copyOf));
     case "operationEnded":

@@ -184,8 +184,7 @@ export function isRefusal({ kind, message }: HistoryEvent): boolean {
   return type === MessageType.VOTE_RESPONSE || type === MessageType.PRE_VOTE_RESPONSE;
 }
 
-/** Reports whether an event sends a copy or a reversal of another message. */
-export function isDerived({ kind, message }: HistoryEvent): boolean {
+export function sendsCopyOrReversal({ kind, message }: HistoryEvent): boolean {
   return kind === "messageSent" && message !== null && !isSendersOwn(message);
 }
 

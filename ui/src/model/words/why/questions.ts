@@ -14,7 +14,7 @@ import { settingSince, stops } from "./contact";
 import { explainNoLeader } from "./elections";
 import { explainEvent } from "./explainEvent";
 import { explainWaiting, operationEvent } from "./operations";
-import { becomes, bodyOf, isDerived, isRefusal, stepsDown, takesRole, type Past } from "./past";
+import { becomes, bodyOf, isRefusal, sendsCopyOrReversal, stepsDown, takesRole, type Past } from "./past";
 import { explainQuiet, quietSince } from "./quiet";
 
 /** The most likely question comes first. */
@@ -109,7 +109,7 @@ function questionAbout(event: HistoryEvent): string {
     if (change.role !== Role.FOLLOWER) return t("Why did {store} start an election?", { store });
     return t("Why did {store} give up its election?", { store });
   }
-  if (isDerived(event)) return t("Why did this happen?");
+  if (sendsCopyOrReversal(event)) return t("Why did this happen?");
   if (isRefusal(event)) return t("Why did {store} refuse to vote for {candidate}?", { store, candidate: sent!.receiver });
   if (event.kind === "storeStateReported" && stops(event, event.storeId, 0)) return t("Why is {store} down?", { store });
   switch (event.kind) {
