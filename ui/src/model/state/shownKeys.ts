@@ -3,7 +3,7 @@ import { firstIndexWhere } from "../collections/binarySearch";
 import { compareBytes } from "./bytes";
 import { listsAllKeys } from "./regions";
 import { readPairs, writtenPairs } from "./staleRead";
-import type { KeyRecord, Operation, Peer } from "./state";
+import type { KeyRecord, Operation, Peer, Put } from "./state";
 
 /**
  * Keys with a value that is named come first, then those that the user has used last, then the first ones. Only those of the first two
@@ -52,4 +52,11 @@ export function valueAt(peer: Peer, { keyBytes }: KeyRecord): string | null | un
   const last = peer.keys.at(-1);
   const isKnown = listsAllKeys(peer) || (last !== undefined && compareBytes(keyBytes, last.keyBytes) <= 0);
   return findKey(peer, keyBytes)?.value ?? (isKnown ? null : undefined);
+}
+
+/** The latest put of a key that a peer has only in its log. A crash can lose what was applied, but keep the entry. */
+export function putOnlyInLog(peer: Peer, key: KeyRecord): Put | undefined {
+  if (valueAt(peer, key) !== null) return undefined;
+  const unapplied = peer.entries.filter(({ index }) => index > peer.applied);
+  return unapplied.flatMap(({ puts }) => puts ?? []).findLast((put) => put.key === key.key);
 }

@@ -77,15 +77,19 @@ test("in slow motion all appends have labels, and at speed only the one that is 
   expect(inFlight().match(/#2/g)).toHaveLength(1);
 });
 
-test("a crashed store that has a value only in its log says so, until it applies the entry again", async () => {
+test("a crashed store that has a value only in its log names it, until it applies the entry again", async () => {
   await elect();
   await send("put city Kyoto");
   await until("all stores have applied entry 2");
   await send("crash S1");
-  expect(stage().match(/city in its log/g)).toHaveLength(1);
+  expect(stage().match(/Kyoto in its log/g)).toHaveLength(1);
+  await send("put city Oslo");
+  await until("the client is answered");
+  expect(stage().match(/Kyoto in its log/g)).toHaveLength(1);
+  expect(findAll("button", /^S1 on the stage, down.*city = Kyoto in its log$/)).toHaveLength(1);
   await send("restart S1");
   await until("all stores have applied entry 2");
-  expect(stage()).not.toContain("city in its log");
+  expect(stage()).not.toContain("Kyoto in its log");
 });
 
 test("the mark of a violation has its room beside a store", () => {

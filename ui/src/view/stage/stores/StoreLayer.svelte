@@ -9,7 +9,7 @@
   import { joinFacts } from "../../../model/words/format";
   import { findPeer } from "../../../model/state/regions";
   import { noSelection, type Selection } from "../../../model/navigation/selection";
-  import { valueAt } from "../../../model/state/shownKeys";
+  import { putOnlyInLog, valueAt } from "../../../model/state/shownKeys";
   import type { Cluster, KeyRecord, Message, Peer, Store } from "../../../model/state/state";
   import { CrashMoment, DiskFault } from "../../../pb/sessionpb/v1/fault_pb";
   import type { Slide } from "../../widgets/animateAlone";
@@ -106,11 +106,15 @@
       ...appearance.facts,
       facts.get(store.id),
       ...describeStoreFaults(store),
-      ...keys.flatMap((key) => {
-        const value = peer && valueAt(peer, key);
-        return value ? [`${key.key} = ${value}`] : [];
-      }),
+      ...keys.map((key) => peer && describeValue(store, peer, key)),
     ]);
+  }
+
+  function describeValue(store: Store, peer: Peer, key: KeyRecord): string {
+    const logged = !store.up && putOnlyInLog(peer, key);
+    if (logged) return t("{value} in its log", { value: `${key.key} = ${logged.value}` });
+    const value = valueAt(peer, key);
+    return value ? `${key.key} = ${value}` : "";
   }
 
   /** It takes the id, so that the listeners stay while the store changes. */

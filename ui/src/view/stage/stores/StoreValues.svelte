@@ -1,8 +1,9 @@
 <!-- A store's values, as it has applied them. Screen readers get them from StoreLayer. -->
 <script lang="ts">
   import { t, tn } from "../../../i18n";
+  import { namePut } from "../../../model/words/describe/entries";
   import { joinFacts } from "../../../model/words/format";
-  import { isValue, valueAt } from "../../../model/state/shownKeys";
+  import { isValue, putOnlyInLog, valueAt } from "../../../model/state/shownKeys";
   import { noSelection, type Selection } from "../../../model/navigation/selection";
   import type { KeyRecord, Peer } from "../../../model/state/state";
   import { columnWidth, countColumns, fitText, squeeze } from "../../widgets/fitText";
@@ -36,8 +37,6 @@
       : tn(peer.keysTotal, "one of {count} key", "one of {count} keys"),
   );
 
-  const isInLog = (key: string): boolean => peer.entries.some((e) => e.index > peer.applied && e.puts?.some((put) => put.key === key));
-
   /** The value gets the room first, then the key. */
   function fit(key: string, value: string): { key: string; value: string; x: number; width: number } {
     const shownValue = fitText(value, columns - 3 - Math.min(countColumns(key), layout.mode === "small" ? 3 : 5));
@@ -51,27 +50,35 @@
     };
   }
 
-  /** Cuts the key in a text, so that the words around it fit. */
-  function fitKey(key: string, word: (key: string) => string): string {
-    return word(fitText(key, Math.max(4, columns - countColumns(word("k")) + 1)));
-  }
+  /** A remark is squeezed rather than cut to less of its subject. */
+  const subjectColumnsMin = 6;
 </script>
 
-{#each keys as { key }, at (at)}
+<!-- A line without an applied value. Its subject is cut, so that the words around it fit. -->
+{#snippet remark(subject: string, word: (subject: string) => string, baseline: number)}
+  {@const room = columns - countColumns(word("k")) + 1}
+  {@const text = word(fitText(subject, Math.max(subjectColumnsMin, room)))}
+  <text
+    style:text-anchor={align}
+    x={alignedX(box, 0, align)}
+    y={baseline}
+    font-size={valueSize}
+    {...squeeze(countColumns(text) * column, box.width)}
+  >
+    {text}
+  </text>
+{/snippet}
+
+{#each keys as record, at (at)}
+  {@const { key } = record}
   {@const value = values[at]}
+  {@const logged = !isUp && putOnlyInLog(peer, record)}
   {@const y = box.y + valueHeight * (at + 0.5)}
   {@const baseline = y + valueSize * 0.35}
-  {#if value === null && (isUp || isInLog(key))}
-    {@const text = fitKey(key, (key) => (isUp ? t("no {key}", { key }) : t("{key} in its log", { key })))}
-    <text
-      style:text-anchor={align}
-      x={alignedX(box, 0, align)}
-      y={baseline}
-      font-size={valueSize}
-      {...squeeze(countColumns(text) * column, box.width)}
-    >
-      {text}
-    </text>
+  {#if value === null && isUp}
+    {@render remark(key, (key) => t("no {key}", { key }), baseline)}
+  {:else if logged}
+    {@render remark(namePut(logged), (value) => t("{value} in its log", { value }), baseline)}
   {:else if value}
     {@const line = fit(key, value)}
     {@const of = { kind: "value", text: value } as const}
