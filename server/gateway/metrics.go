@@ -125,6 +125,10 @@ func (m *clusterMetrics) tick(now int64) bool {
 	for _, c := range m.stores {
 		p.Waiting += c.last().GetWaiting()
 		countsFailures = countsFailures && c.last().Failed != nil
+		// Unlike a counter, a member's report still holds while the next one is late.
+		if member := c.last().GetMember(); member != nil {
+			p.Members = append(p.Members, member)
+		}
 		if c.now == nil {
 			continue
 		}
@@ -137,9 +141,6 @@ func (m *clusterMetrics) tick(now int64) bool {
 		p.EventsLeftOut += counterDelta(a.GetEventsLeftOut(), b.GetEventsLeftOut())
 		commands = addBuckets(commands, a.GetLatencyBuckets(), b.GetLatencyBuckets())
 		syncs = addBuckets(syncs, a.GetSyncBuckets(), b.GetSyncBuckets())
-		if member := b.GetMember(); member != nil {
-			p.Members = append(p.Members, member)
-		}
 		c.before, c.now = b, nil
 	}
 	p.LatencyP50Micros, p.LatencyP99Micros = latency.Percentile(commands, latency.MetricsResolution, 50), latency.Percentile(commands, latency.MetricsResolution, 99)

@@ -46,3 +46,36 @@ func TestMetricsOfAllStoresAreAddedUpEachSecond(t *testing.T) {
 		}
 	})
 }
+
+func TestAPointHasTheNewestReportOfEachConnectedMember(t *testing.T) {
+	m := newClusterMetrics(0)
+	now := int64(0)
+	report := func(storeID, databaseBytes uint64) {
+		member := &sessionpb.MemberMetrics{StoreId: storeID, DatabaseBytes: databaseBytes}
+		m.update(storeID, &rpcpb.StoreMetrics{Member: member}, now)
+	}
+	expectSizes := func(when string, want ...uint64) {
+		t.Helper()
+		now += pointMicrosMax
+		if !m.tick(now) {
+			t.Fatalf("%s, there is no point", when)
+		}
+		var got []uint64
+		for _, member := range m.points[len(m.points)-1].GetMembers() {
+			got = append(got, member.GetDatabaseBytes())
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s, the databases have the sizes %v, want %v", when, got, want)
+		}
+	}
+
+	report(1, 10)
+	report(2, 20)
+	expectSizes("after the first reports", 10, 20)
+	report(1, 11)
+	expectSizes("while the second member is late", 11, 20)
+	report(2, 21)
+	expectSizes("while the first member is late", 11, 21)
+	m.forget(2)
+	expectSizes("after the second member's stream has ended", 11)
+}
