@@ -156,7 +156,7 @@ var importRules = []importRule{
 	{folder: recordings, own: []string{"core/pb", input}, others: []string{protobuf}},
 	// The rare events of a live store, and what those of all stores tell.
 	{folder: journal, own: []string{"core/pb", "core/region", wait}, others: []string{protobuf}},
-	{folder: story, own: []string{"core/event", "core/pb", "core/region", journal, words}, others: []string{protobuf}},
+	{folder: story, own: []string{"core/event", "core/pb", "core/region", "server/health", journal, words}, others: []string{protobuf}},
 	// Only for tests: a checkout that is shaped like the lab of 6.5840.
 	{folder: "server/internal/standin"},
 	{folder: "server/ownraft", exact: true, own: []string{"core/pb", platform, tempdir}},
@@ -191,7 +191,7 @@ var importRules = []importRule{
 	// The services between processes: their schema and its generated code, which core must not carry into wasm.
 	{folder: "server/rpc", own: []string{"core/pb", oserr}, others: []string{protobuf, grpc}},
 	{folder: "server/disk", own: []string{"core/engine", "core/pb", oserr, errtext, ids, wait, words}, others: []string{"github.com/cockroachdb/pebble/v2", protobuf}},
-	{folder: "server/transport", own: []string{"core/pb", "server/rpc", "server/reload", input, dialer, wait, bounds}, others: []string{protobuf, grpc, prometheus}},
+	{folder: "server/transport", own: []string{"core/pb", "server/rpc", "server/reload", input, dialer, wait, bounds, oserr}, others: []string{protobuf, grpc, prometheus}},
 	// Follows files that change, such as certificates and tokens.
 	{folder: "server/reload"},
 	// One live store: the loop around core/store.

@@ -104,6 +104,7 @@ type Client struct {
 	conns     map[string]*storeConn
 	discovery *discovery
 	answered  []uint64 // the stores that answered the last discovery; read-only
+	refusing  []string // the addresses that refused it; read-only
 	// distant has the stores, by address, whose last description came after discoverGrace.
 	distant map[string]uint64
 }

@@ -166,11 +166,14 @@ func (c *Client) endGrace(stores []storeDescription) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.discovery = nil
-	c.answered = nil
+	c.answered, c.refusing = nil, nil
 	for _, s := range stores {
 		delete(c.distant, s.address)
 		if s.isUsable() {
 			c.answered = append(c.answered, s.response.GetStoreId())
+		}
+		if isRefusal(s.err) {
+			c.refusing = append(c.refusing, s.address)
 		}
 	}
 }
@@ -253,12 +256,23 @@ const reasonsMax = 3
 func (c *Client) explainNoLeader(r *metapb.Region) error {
 	c.mu.Lock()
 	answered := slices.AppendSeq(slices.Clone(c.answered), maps.Values(c.distant))
+	refusing := c.refusing
 	c.mu.Unlock()
-	isDown := func(storeID uint64) bool { return !slices.Contains(answered, storeID) }
-	if _, needed, _ := health.LostVoters(r, isDown); needed == 0 || len(answered) == 0 {
-		return nil
+	presenceOf := func(storeID uint64) health.Presence {
+		return health.Evidence{
+			Answered: slices.Contains(answered, storeID),
+			Refused:  slices.Contains(refusing, c.regions.address(storeID)),
+		}.Presence()
 	}
-	return fmt.Errorf("region %d has no leader: %s", r.GetId(), health.WhyNoLeader(r, isDown))
+	runs := func(storeID uint64) bool { return presenceOf(storeID) == health.Runs }
+	mayRun := func(storeID uint64) bool { return presenceOf(storeID) != health.Down }
+	switch {
+	case len(answered) == 0 || region.HasQuorum(r, runs):
+		return nil
+	case region.HasQuorum(r, mayRun):
+		return fmt.Errorf("no leader of region %d answers: %s", r.GetId(), health.WhyNoQuorum(r, presenceOf))
+	}
+	return fmt.Errorf("region %d has no leader: %s", r.GetId(), health.WhyNoQuorum(r, presenceOf))
 }
 
 func (c *Client) storeAddress(ctx context.Context, storeID uint64) (string, error) {
@@ -308,7 +322,7 @@ func (s StoreInfo) Release() string {
 // describe adds what a store at the address has responded.
 func (s *StoreInfo) describe(d *rpcpb.DescribeResponse, err error) {
 	if err == nil && d.GetStoreId() != s.ID {
-		d, err = nil, fmt.Errorf("S%d uses this address now", d.GetStoreId())
+		d, err = nil, addressTakenError{fmt.Errorf("S%d uses this address now", d.GetStoreId())}
 	}
 	s.Version, s.Problems, s.Err = d.GetVersion(), d.GetProblems(), err
 	s.Facts = factsOf(d)

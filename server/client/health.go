@@ -9,6 +9,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/health"
+	"raftplay/server/internal/oserr"
 )
 
 // ClusterHealth is the state of a cluster with the stores and regions that it follows from.
@@ -89,17 +90,26 @@ func (c *Client) assessOnce(ctx context.Context) (*ClusterHealth, error) {
 	h := &ClusterHealth{Stores: c.addLoads(ctx, infos)}
 	h.Regions = c.surveyRegions(ctx, h.Stores)
 	c.findLags(ctx, h.Regions)
-	var stores []health.Store
-	for _, s := range h.Stores {
-		judged := s.forJudging()
-		judged.Starting, judged.TimedOut = s.Load.GetStarting(), judged.TimedOut || s.Err == nil && s.Load == nil
-		stores = append(stores, judged)
-	}
-	h.Report = health.Check(stores, h.regions())
+	h.Report = health.Check(observations(h.Stores), h.regions())
 	for i := range h.Stores {
 		h.Stores[i].Retired = h.Report.Stores[h.Stores[i].ID].Retired
 	}
 	return h, nil
+}
+
+// observations returns what package health needs to know about the stores.
+func observations(all []StoreHealth) (stores []health.Store) {
+	for _, s := range all {
+		observed := s.forJudging()
+		observed.Starting = s.Load.GetStarting()
+		observed.TimedOut = observed.TimedOut || s.Err == nil && s.Load == nil
+		stores = append(stores, observed)
+	}
+	for i, s := range stores {
+		// Connections end with a process, but outlast the beginning of a silence.
+		stores[i].Reached = s.Presence() == health.Down && health.IsReached(s.ID, stores)
+	}
+	return stores
 }
 
 func (h *ClusterHealth) regions() (all []health.Region) {
@@ -110,8 +120,20 @@ func (h *ClusterHealth) regions() (all []health.Region) {
 }
 
 func (s StoreInfo) forJudging() health.Store {
-	return health.Store{ID: s.ID, Version: s.Release(), Answers: s.Err == nil, TimedOut: isTimeout(s.Err), Problems: s.Problems, Facts: s.Facts}
+	return health.Store{
+		ID: s.ID, Version: s.Release(), Problems: s.Problems, Facts: s.Facts,
+		Answers: s.Err == nil, TimedOut: isTimeout(s.Err), Unreachable: s.Err != nil && !isRefusal(s.Err),
+	}
 }
+
+// isRefusal reports whether an error shows that a store does not listen at its address.
+func isRefusal(err error) bool {
+	_, isTaken := errors.AsType[addressTakenError](err)
+	return isTaken || oserr.IsRefusal(err)
+}
+
+// addressTakenError means that another store has answered at the address.
+type addressTakenError struct{ error }
 
 // UnreachableStore returns what follows from the error of a connection to a store.
 func UnreachableStore(id uint64, err error) health.Store {

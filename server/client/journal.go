@@ -11,6 +11,7 @@ import (
 
 	journalpb "raftplay/core/pb/journalpb/v1"
 	"raftplay/server/internal/journal"
+	"raftplay/server/internal/oserr"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -55,8 +56,11 @@ func (c *Client) ReadJournal(ctx context.Context, storeID uint64, request *journ
 	}
 }
 
-// journalError leaves out how a connection has failed, which the story of a store that is down does not need. `ctl status` says that.
+// journalError keeps of a failed connection only whether it was refused. `ctl status` says the rest.
 func journalError(err error) error {
+	if oserr.IsRefusal(err) {
+		return journal.ErrRefused
+	}
 	failed, isOfCall := errors.AsType[*rpcError](err)
 	if errors.Is(err, errNoAnswer) || isOfCall && (failed.code == codes.Unavailable || failed.code == codes.DeadlineExceeded) {
 		return journal.ErrNoAnswer

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
+	"raftplay/server/health"
 )
 
 // questionsMax is how many regions are asked at a time for what their stores have in memory.
@@ -22,6 +22,8 @@ const questionsMax = 512
 type regionSurvey struct {
 	c      *Client
 	stores map[uint64]StoreHealth
+	// observed has the same stores, as package health sees them.
+	observed map[uint64]health.Store
 	// reads has the result of a read, as a func() error, for each leader and set of voters whose quorum is in doubt in this round.
 	reads sync.Map
 }
@@ -39,9 +41,9 @@ type surveyedRegion struct {
 
 // surveyRegions returns the known regions as their leaders see them.
 func (c *Client) surveyRegions(ctx context.Context, stores []StoreHealth) []RegionHealth {
-	s := &regionSurvey{c: c, stores: map[uint64]StoreHealth{}}
-	for _, store := range stores {
-		s.stores[store.ID] = store
+	s := &regionSurvey{c: c, stores: map[uint64]StoreHealth{}, observed: map[uint64]health.Store{}}
+	for i, store := range observations(stores) {
+		s.stores[store.ID], s.observed[store.ID] = stores[i], store
 	}
 	routes := c.regions.all()
 	regions, all := make([]RegionHealth, len(routes)), make([]*surveyedRegion, len(routes))
@@ -75,8 +77,8 @@ func (c *Client) surveyRegions(ctx context.Context, stores []StoreHealth) []Regi
 func (s *regionSurvey) serves(storeID uint64) bool { return s.stores[storeID].Load != nil }
 
 func (s *regionSurvey) isOut(storeID uint64) bool {
-	store, known := s.stores[storeID]
-	return !known || store.forJudging().IsOut()
+	store, known := s.observed[storeID]
+	return !known || store.IsOut()
 }
 
 func (s *regionSurvey) patience(r *surveyedRegion) time.Duration {
@@ -154,7 +156,7 @@ func (s *regionSurvey) conclude(r *surveyedRegion) {
 		if store.Load.GetStarting() {
 			continue
 		}
-		refuses := store.Err != nil && strings.Contains(store.Err.Error(), "connection refused") // gRPC keeps only the text
+		refuses := known && s.observed[id].Presence() == health.Down
 		if isDown(id, known && store.Err == nil, refuses && !r.confirmed, r.Status.GetDetail()) || store.Facts.GetRefusal() != "" {
 			r.Down = append(r.Down, id)
 		}

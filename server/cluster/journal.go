@@ -20,8 +20,9 @@ func (s *Store) openJournal(clusterID uint64) {
 	s.journal = journal.Open(journal.Config{
 		ClusterID: clusterID, StoreID: s.cfg.StoreID, DiskID: s.diskID, Incarnation: s.disk.Incarnation(), Version: s.cfg.Version,
 		File: sparingFile{s.folder.JournalFile(), s}, Elapsed: platform.Elapsed, Logger: s.cfg.Logger,
+		Reserve: s.folder.JournalReserve(), BootID: platform.BootID(),
 	})
-	s.journaled.links = map[uint64]bool{}
+	s.journaled.links = map[uint64]journalpb.RecordKind{}
 }
 
 // sparingFile leaves the last free space to the store, which stops without it.
@@ -58,8 +59,8 @@ func (f sparingFile) Replace(data []byte) error {
 
 // journaledFacts are those that the journal has last been told. They belong to watchFacts.
 type journaledFacts struct {
-	// links says whether that to a store works. It lacks those that have neither worked nor been missed.
-	links     map[uint64]bool
+	// links has the last record about that to each store. It lacks those that have neither worked nor been missed.
+	links     map[uint64]journalpb.RecordKind
 	condition string
 }
 
@@ -69,25 +70,47 @@ func (s *Store) journalFacts(facts *rpcpb.StoreFacts) {
 		return
 	}
 	known := &s.journaled
-	reached, lostFor := s.transport.Links()
-	for _, id := range reached {
-		if works, isKnown := known.links[id]; isKnown && !works {
-			s.journal.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_LINK_BACK, OtherStore: id})
-		}
-		known.links[id] = true
-	}
-	for id, duration := range lostFor {
-		works, isKnown := known.links[id]
-		if works || !isKnown && slices.Contains(facts.GetUnreachedStores(), id) {
-			since := s.journal.Now() - min(duration, time.Since(s.startedAt)).Microseconds()
-			s.journal.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_LINK_LOST, OtherStore: id, SinceMicros: since})
-			known.links[id] = false
-		}
-	}
+	s.journalLinks(facts.GetUnreachedStores())
 	if condition := health.Condition(s.cfg.StoreID, facts); condition != known.condition {
 		known.condition = condition
 		s.journal.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_HEALTH, Text: condition})
 	}
+}
+
+// journalLinks records the links that have changed. One that has never worked matters only if it
+// leads to a store that is missed.
+func (s *Store) journalLinks(missed []uint64) {
+	const (
+		works   = journalpb.RecordKind_RECORD_KIND_LINK_BACK
+		lost    = journalpb.RecordKind_RECORD_KIND_LINK_LOST
+		refused = journalpb.RecordKind_RECORD_KIND_REFUSED
+	)
+	links := s.journaled.links
+	record := func(kind journalpb.RecordKind, storeID uint64, ago time.Duration) {
+		since := s.journal.Now() - min(ago, time.Since(s.startedAt)).Microseconds()
+		s.journal.Add(&journalpb.Record{Kind: kind, OtherStore: storeID, SinceMicros: since})
+		links[storeID] = kind
+	}
+	reached, lostFor := s.transport.Links()
+	for _, id := range reached {
+		if links[id] != works {
+			record(works, id, time.Since(s.transport.LinkTimes(id).ConnectedAt))
+		}
+	}
+	for id, duration := range lostFor {
+		last, isKnown := links[id]
+		if last == works || !isKnown && slices.Contains(missed, id) {
+			record(lost, id, duration)
+		}
+		if at := s.transport.LinkTimes(id).RefusedAt; links[id] == lost && !at.IsZero() {
+			record(refused, id, time.Since(at))
+		}
+	}
+}
+
+// journalFailedStart records why a store stops before it has a node, which would do that.
+func (s *Store) journalFailedStart(err error) {
+	s.journal.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_STOP, Text: err.Error()})
 }
 
 // ServeJournal makes server/api serve the journal.

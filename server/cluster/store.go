@@ -222,6 +222,7 @@ func (s *Store) open() (err error) {
 	s.measureSpace()
 	s.openJournal(clusterID)
 	if s.node, err = node.Open(s.nodeConfig(clusterID, joined)); err != nil {
+		s.journalFailedStart(err)
 		return err
 	}
 	s.node.Isolate(s.isDuplicate())

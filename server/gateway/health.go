@@ -21,6 +21,8 @@ const (
 	judgeRest = 20
 	// statePatience is how long another state has to last before viewers are told. The reports of a split or a transfer take less to arrive.
 	statePatience = 1500 * time.Millisecond
+	// answerPatience is how long a store counts as answering after its last response. It reports every second.
+	answerPatience = 2 * time.Second
 	// detailsMax bounds the problems that viewers get.
 	detailsMax = 20
 )
@@ -32,6 +34,7 @@ func (w *watch) judgeHealth() {
 		began := time.Now()
 		w.mu.Lock()
 		stores, regions, complete := w.reportedCluster()
+		isUndecided := w.awaitsAnswers(stores, regions)
 		unreachable := len(w.unreachable())
 		isSilent := unreachable > 0 && unreachable >= len(w.connections)
 		w.mu.Unlock()
@@ -43,10 +46,38 @@ func (w *watch) judgeHealth() {
 		}
 		steady.noteUnreachable(unreachable)
 		w.mu.Lock()
-		w.health = steady.update(began, judged)
+		if !isUndecided {
+			steady.update(began, judged)
+		}
+		w.health = steady.shown
 		w.mu.Unlock()
 		pause = max(judgeInterval, judgeRest*time.Since(began))
 	}
+}
+
+// awaitsAnswers reports whether a store is missed, and its signs of life are all older than that. The
+// next reports show whether it runs. The caller holds the mutex.
+func (w *watch) awaitsAnswers(stores []health.Store, regions []health.Region) (awaits bool) {
+	isMissed := map[uint64]bool{}
+	for _, r := range regions {
+		for _, member := range r.Region.GetPeers() {
+			if id := member.GetStoreId(); !r.HasLeader || slices.Contains(r.Down, id) {
+				isMissed[id] = true
+			}
+		}
+	}
+	for _, s := range stores {
+		c := w.connections[s.ID]
+		if !isMissed[s.ID] {
+			c.missedAt = time.Time{}
+		} else if c.missedAt.IsZero() {
+			c.missedAt = time.Now()
+		}
+		mayHaveStopped := s.Answers && c.answeredAt.Before(c.missedAt)
+		mayRun := s.Presence() == health.Down && health.IsReached(s.ID, stores)
+		awaits = awaits || mayHaveStopped || mayRun
+	}
+	return awaits
 }
 
 // steadyHealth hides states that pass by themselves. Nil is a state too: the health is not known.
@@ -86,10 +117,23 @@ func (w *watch) reportedCluster() (stores []health.Store, regions []health.Regio
 			byID[id] = health.Store{ID: id, Version: c.version, Paused: true}
 		case facts == nil || w.overview.reports[id] == nil:
 			return nil, nil, false
+		case time.Since(c.answeredAt) > answerPatience:
+			byID[id] = health.Store{ID: id, Version: c.version, TimedOut: true}
 		default:
 			byID[id] = health.Store{ID: id, Version: c.version, Answers: true, Facts: facts}
 		}
 		stores = append(stores, byID[id])
+	}
+	for i, s := range stores {
+		// Connections end with a process, but outlast the beginning of a silence.
+		patience := health.LinkTimeout
+		if s.Presence() == health.Down {
+			patience = answerPatience + judgeInterval
+		}
+		if c := w.connections[s.ID]; c.cause != nil && time.Since(c.failedAt) > patience {
+			stores[i].Reached = health.IsReached(s.ID, stores)
+			byID[s.ID] = stores[i]
+		}
 	}
 	for _, r := range w.overview.regions {
 		regions = append(regions, w.overview.healthOf(r.newest, byID))
@@ -103,6 +147,9 @@ func (w *watch) reportedCluster() (stores []health.Store, regions []health.Regio
 // healthOf returns a region as its members have reported it.
 func (o *overview) healthOf(of *metapb.Region, stores map[uint64]health.Store) health.Region {
 	leader, _ := o.leaderOf(of)
+	if stores[leader].TimedOut {
+		leader = 0 // Its last report may no longer hold.
+	}
 	led := o.reports[leader][of.GetId()]
 	r := health.Region{Region: of}
 	for _, member := range of.GetPeers() {

@@ -43,7 +43,6 @@ func TestViewersAreToldTheHealthThatAClientFinds(t *testing.T) {
 				t.Fatal(err)
 			}
 			await(step.summary)
-			// A client also needs the leader to have missed the store, because these connections do not say that they were refused.
 			v.until("a client finds "+shown().GetSummary(), func() bool {
 				h, err := cl.Assess(t.Context())
 				return err == nil && h.Summary == shown().GetSummary() && healthStates[h.State] == shown().GetState()

@@ -226,7 +226,11 @@ func (c *liveStores) dial(ctx context.Context, address string) (net.Conn, error)
 	c.mu.Lock()
 	listener := c.cluster[1+slices.IndexFunc(c.cluster[1:], func(m *member) bool { return m.address == address })].listener
 	c.mu.Unlock()
-	return listener.DialContext(ctx)
+	conn, err := listener.DialContext(ctx)
+	if err != nil && ctx.Err() == nil {
+		return nil, errDown // as a closed port does
+	}
+	return conn, err
 }
 
 func (c *liveStores) stop(id uint64) {

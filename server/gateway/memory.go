@@ -38,7 +38,7 @@ type memory struct {
 }
 
 func (g *Gateway) startMemory() {
-	cfg := journal.ReaderConfig{StoresMax: g.limits.StoresMax, Now: g.cfg.Now, RecordsLosses: true}
+	cfg := journal.ReaderConfig{StoresMax: g.limits.StoresMax, Now: g.cfg.Now}
 	source, hasJournals := g.cfg.Cluster.(journalSource)
 	ctx, cancel := context.WithCancel(context.Background())
 	m := &memory{hasJournals: hasJournals, cancel: cancel, paused: map[uint64]bool{}, endRead: map[uint64]context.CancelCauseFunc{}}
@@ -97,8 +97,8 @@ func (m *memory) addStore(storeID uint64) {
 	}
 }
 
-// setPaused keeps the journal of a paused store from being read, as that of a suspended process cannot be. Otherwise the history would
-// take the store for one that runs and is cut off.
+// setPaused keeps the journal of a paused store from being read, as that of a suspended process cannot be. The reader would
+// otherwise take seconds to notice.
 func (m *memory) setPaused(storeID uint64, paused bool) {
 	if m == nil {
 		return

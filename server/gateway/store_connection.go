@@ -29,6 +29,10 @@ type storeConnection struct {
 	// failure is why the store is unreachable. It is empty while the store is connected and before the first attempt has ended.
 	failure string
 	cause   error // of the failure
+	// answeredAt is when its last response came, and failedAt when it became unreachable.
+	answeredAt, failedAt time.Time
+	// missedAt is since when a region of the store has lacked it, or has lacked a leader. It is zero otherwise.
+	missedAt time.Time
 	// stateRequestID is the number of the state report to request next, or 0; rate is the event rate to request. wake has a
 	// buffer of one and tells sendRequests that one of them has changed.
 	stateRequestID uint64
@@ -182,6 +186,7 @@ func (w *watch) onResponse(storeID uint64, response *rpcpb.WatchResponse) {
 	defer w.mu.Unlock()
 	now := w.g.micros()
 	w.connections[storeID].silentSince = w.g.wallMicros(now)
+	w.connections[storeID].answeredAt = time.Now()
 	w.overview.update(storeID, response)
 	w.observer.compareReplicas(storeID, response.GetReplicas())
 	if response.GetReplicas() != nil && w.selection == nil {
@@ -211,6 +216,9 @@ func (w *watch) onDisconnect(storeID uint64, err error) {
 		w.merger.disconnected(storeID, reason, w.g.micros(), c.silentSince)
 		w.metrics.forget(storeID)
 		w.overview.forget(storeID)
+	}
+	if c.cause == nil {
+		c.failedAt = time.Now()
 	}
 	c.hello, c.failure, c.cause = nil, reason, err
 	if w.past != nil {

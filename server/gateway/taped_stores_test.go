@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -250,6 +249,7 @@ func (c *tapedStores) recordLinks(s *tapedStore) {
 		if isLost := other.process == nil; isLost && !p.lost[id] {
 			since := min(time.Since(other.changedAt), time.Since(s.changedAt))
 			p.journal.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_LINK_LOST, OtherStore: id, SinceMicros: p.journal.Now() - since.Microseconds()})
+			p.journal.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_REFUSED, OtherStore: id})
 		} else if !isLost && p.lost[id] {
 			p.journal.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_LINK_BACK, OtherStore: id})
 		}
@@ -280,7 +280,7 @@ func (c *tapedStores) publish(s *tapedStore, e *sessionpb.Event) {
 	}
 }
 
-var errDown = errors.New("connection refused")
+var errDown = fmt.Errorf("connection refused: %w", journal.ErrRefused)
 
 // connect returns the process of a store. One that is paused accepts a connection, and does not answer.
 func (c *tapedStores) connect(ctx context.Context, id uint64) (*tapedStore, *tapedProcess, error) {

@@ -51,7 +51,7 @@ func (s *State) UnmarshalText(text []byte) error {
 type Store struct {
 	ID      uint64
 	Version string
-	// Answers is false if the store does not answer.
+	// Answers is false if the store does not answer. Its address has then refused the connection, unless another field names the cause.
 	Answers bool
 	// Problems are what the store reports about itself, such as a slow disk.
 	Problems []string
@@ -63,11 +63,15 @@ type Store struct {
 	Paused bool
 	// Starting means that it has not caught up with all its regions since it started.
 	Starting bool
+	// Unreachable means that it does not answer for a reason that says nothing about its process, such as a missing route.
+	Unreachable bool
+	// Reached means that other stores are connected to it, although it does not answer; see Evidence.
+	Reached bool
 }
 
 // IsOut reports whether a store is known to take no part. One that is silent, or whose certificate has expired, may well lead.
 func (s Store) IsOut() bool {
-	return s.Facts.GetRefusal() != "" || !s.Answers && !s.TimedOut && !s.Facts.GetCertificateExpired()
+	return s.Facts.GetRefusal() != "" || s.Paused || s.Presence() == Down
 }
 
 // Region is what is known about a region.
@@ -187,7 +191,7 @@ func CheckTroubled(regions []Region, total int) Report {
 	var stores []Store
 	for _, id := range ids {
 		isDown := slices.ContainsFunc(regions, func(r Region) bool { return r.isDown(id) })
-		stores = append(stores, Store{ID: id, Answers: !isDown})
+		stores = append(stores, Store{ID: id, Answers: !isDown, Unreachable: isDown})
 	}
 	return CheckView(stores, regions, total)
 }
@@ -343,13 +347,17 @@ func LostVoters(r *metapb.Region, isDown func(storeID uint64) bool) (down []uint
 // checkCoverage reports keys that are in no known region.
 func (r *Report) checkCoverage(stores []Store, regions []Region) {
 	var silent []uint64
+	areDown := true
 	for _, s := range stores {
 		if !s.Answers {
 			silent = append(silent, s.ID)
+			areDown = areDown && s.Presence() == Down
 		}
 	}
 	where := ""
-	if len(silent) > 0 {
+	if !areDown {
+		where = fmt.Sprintf("; %s may have it", words.List(words.Stores(silent)))
+	} else if len(silent) > 0 {
 		where = fmt.Sprintf("; %s may have it, but must be started first", words.List(words.Stores(silent)))
 	}
 	for _, gap := range Gaps(regions) {

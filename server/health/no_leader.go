@@ -29,7 +29,22 @@ func WhyNoLeader(r *metapb.Region, isDown func(storeID uint64) bool) string {
 	return fmt.Sprintf("%d of %d voters are down (%s); start %d of them again", len(down), voters, names, needed)
 }
 
-// whyNoLeader is WhyNoLeader, unless the region needs voters that run but are refused: starting those again would not help.
+// WhyNoQuorum is WhyNoLeader for an observer who cannot tell of every store whether it is down.
+func WhyNoQuorum(r *metapb.Region, presenceOf func(storeID uint64) Presence) string {
+	silent, _, voters := LostVoters(r, func(id uint64) bool { return presenceOf(id) != Runs })
+	isDown := func(id uint64) bool { return presenceOf(id) == Down }
+	names := strings.Join(words.Stores(silent), ", ")
+	switch {
+	case !slices.ContainsFunc(silent, func(id uint64) bool { return !isDown(id) }):
+		return WhyNoLeader(r, isDown)
+	case len(silent) == 1:
+		return fmt.Sprintf("a voter that it needs does not answer (%s); check that store and its network", names)
+	}
+	return fmt.Sprintf("%d of %d voters do not answer (%s); check those stores and their network",
+		len(silent), voters, names)
+}
+
+// whyNoLeader is WhyNoQuorum, unless the region needs voters that run but are refused: starting those again would not help.
 func (c *cluster) whyNoLeader(r *Region) string {
 	isRefused := func(storeID uint64) bool { return c.factsOf(storeID).GetRefusal() != "" }
 	refused, needed, voters := LostVoters(r.Region, isRefused)
@@ -40,14 +55,23 @@ func (c *cluster) whyNoLeader(r *Region) string {
 		"stop all stores and run `raftplay recover` on one that is not refused", len(refused), voters, strings.Join(words.Stores(refused), ", "))
 }
 
-// whyVotersAreMissing is WhyNoLeader, unless a voter that the region needs is only paused.
+// whyVotersAreMissing is WhyNoQuorum, unless a voter that the region needs is only paused, or refused.
 func (c *cluster) whyVotersAreMissing(r *metapb.Region, isMissing func(storeID uint64) bool) string {
 	missing, _, voters := LostVoters(r, isMissing)
 	paused := slices.DeleteFunc(slices.Clone(missing), func(storeID uint64) bool { return !c.byID[storeID].Paused })
-	if len(paused) == 0 {
-		return WhyNoLeader(r, isMissing)
+	isRefused := func(storeID uint64) bool { return c.factsOf(storeID).GetRefusal() != "" }
+	switch left := voters - len(missing); {
+	case len(paused) > 0:
+		return fmt.Sprintf("only %d of %d voters can take part; resume %s", left, voters, words.List(words.Stores(paused)))
+	case slices.ContainsFunc(missing, isRefused):
+		return fmt.Sprintf("only %d of %d voters can take part; check %s", left, voters, words.List(words.Stores(missing)))
 	}
-	return fmt.Sprintf("only %d of %d voters can take part; resume %s", voters-len(missing), voters, words.List(words.Stores(paused)))
+	return WhyNoQuorum(r, func(storeID uint64) Presence {
+		if s, isKnown := c.byID[storeID]; isKnown || isMissing(storeID) {
+			return s.Presence()
+		}
+		return Runs // A store's own view leaves out those that it does not miss.
+	})
 }
 
 // whyUnknown names the voters of a region that have not answered.

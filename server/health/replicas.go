@@ -1,6 +1,7 @@
 package health
 
 import (
+	"fmt"
 	"slices"
 
 	metapb "raftplay/core/pb/metapb/v1"
@@ -70,17 +71,39 @@ func (r *Report) checkVoterCounts(c *cluster) {
 		return
 	}
 	lacking, usual := shortages(c.regions)
+	others := describeUsualVoters(c.regions, usual)
 	for _, l := range lacking {
 		if len(l.lost) == 0 {
 			id := l.region.Region.GetId()
-			r.add(Degraded, "region %d has only %d voters, and most others have %d; add one with `raftplay ctl peer add STORE --region %d`",
-				id, len(region.Voters(l.region.Region)[0]), 2*usual+1, id)
+			r.add(Degraded, "region %d has only %s, and %s; add one with `raftplay ctl peer add STORE --region %d`",
+				id, countVoters(len(region.Voters(l.region.Region)[0])), others, id)
 		}
 	}
 	answering := slices.DeleteFunc(slices.Clone(c.stores), func(s Store) bool { return !s.Answers })
 	if usual == 0 && len(answering) >= region.VotersForFailover {
 		r.add(Healthy, "there are enough stores for three voters in each region, which survive a failure: run `raftplay ctl balance --voters 3`")
 	}
+}
+
+func countVoters(voters int) string {
+	if voters == 1 {
+		return "1 voter"
+	}
+	return fmt.Sprintf("%d voters", voters)
+}
+
+// describeUsualVoters says how many voters the regions have that survive the usual number of failures.
+func describeUsualVoters(regions []Region, usual int) string {
+	var counts []int
+	for i := range regions {
+		if r := regions[i].Region; survives(r) >= usual {
+			counts = append(counts, len(region.Voters(r)[0]))
+		}
+	}
+	if fewest := slices.Min(counts); fewest < slices.Max(counts) {
+		return fmt.Sprintf("most others have at least %d", fewest)
+	}
+	return fmt.Sprintf("most others have %d", counts[0])
 }
 
 // checkReplicasOn reports what is wrong with the replicas on one store.
@@ -100,7 +123,7 @@ func (r *Report) checkReplicasOn(c *cluster, s Store, lacking []shortage) {
 			without = append(without, id)
 		}
 		for _, p := range l.region.Region.GetPeers() {
-			if p.GetRole() != metapb.PeerRole_PEER_ROLE_VOTER && !l.region.isDown(p.GetStoreId()) && !slices.Contains(spares, p.GetStoreId()) {
+			if l.region.isRepair(p) && !slices.Contains(spares, p.GetStoreId()) {
 				spares = append(spares, p.GetStoreId())
 			}
 		}
@@ -125,19 +148,25 @@ func (r *Report) checkReplicasOn(c *cluster, s Store, lacking []shortage) {
 			s.ID, lack(without), s.ID)
 	case len(without) > 0 && isPartlyCut:
 		r.add(Degraded, "%s, so %s; check the network between them, and their logs", c.nameCut(cut), lack(without))
-	case len(without) > 0 && s.Answers:
+	case len(without) > 0 && s.Presence() == Runs:
 		r.add(Degraded, "S%d runs, but the other stores do not hear from it, so %s; check its log, its disk and its network",
 			s.ID, lack(without))
+	case len(without) > 0 && s.Presence() == Silent:
+		r.add(Degraded, "S%d does not answer, so %s; check its process, its machine and its network", s.ID, lack(without))
 	case len(without) > 0 && len(spares) > 0:
 		r.add(Degraded, "S%d is down, so %s; a new one is being added on %s",
 			s.ID, lack(without), words.List(words.Stores(spares)))
 	case len(without) > 0:
 		r.add(Degraded, "S%d is down, so %s; start it again, or replace it with `raftplay ctl replace %d --with STORE`",
 			s.ID, lack(without), s.ID)
+	case learns && s.Presence() != Down:
+		r.add(Degraded, "the leaders do not hear from S%d, which has only learners; check that store and its network", s.ID)
 	case learns:
 		r.add(Degraded, "S%d is down, but has only learners; start it again", s.ID)
-	case s.TimedOut && !s.Answers && !isDown && hasReplica(s.ID, regions):
+	case s.TimedOut && s.Presence() == Silent && !isDown && hasReplica(s.ID, regions):
 		r.add(Degraded, "S%d did not answer before the timeout, so its state is unknown", s.ID)
+	case s.Unreachable && s.Presence() == Silent && !isDown && hasReplica(s.ID, regions):
+		r.add(Degraded, "S%d cannot be reached from here, so its state is unknown", s.ID)
 	case !s.Answers && !isDown && hasReplica(s.ID, regions):
 		r.add(Degraded, "S%d does not answer, although other stores reach it", s.ID)
 	}

@@ -1,10 +1,6 @@
 package node
 
-import (
-	"sync"
-
-	journalpb "raftplay/core/pb/journalpb/v1"
-)
+import "sync"
 
 // Pause holds up the store as SIGSTOP does a process, until resume is called: it neither ticks nor handles messages, which wait in the
 // queues. A batch that is being written may still reach the disk. Kill works meanwhile, and Stop waits.
@@ -14,11 +10,11 @@ func (n *Node) Pause() (resume func()) {
 		if l == nil {
 			return
 		}
-		since := n.cfg.Journal.Now()
+		// The journal only notices pauses of the whole process.
+		resumeJournal := n.cfg.Journal.Pause()
 		select {
 		case <-resumed:
-			// The journal only notices pauses of the whole process.
-			n.cfg.Journal.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_PAUSE, SinceMicros: since})
+			resumeJournal()
 		case <-n.killed:
 		}
 	})

@@ -81,13 +81,13 @@ func TestAStoreReportsMembersThatAreDownAndRegionsWithoutALeader(t *testing.T) {
 		time.Sleep(4 * time.Second)
 		check("at once", 0, 1, "")
 		time.Sleep(3 * time.Minute)
-		lacks := fmt.Sprintf("S%d is down, so region 1 lacks a replica; start it again, or replace it with `raftplay ctl replace %d --with STORE`", first, first)
+		lacks := fmt.Sprintf("S%d does not answer, so region 1 lacks a replica; check its process, its machine and its network", first)
 		check("with one store down", 0, 1, "", lacks)
 
 		c.network.setCut(func(_, to uint64) bool { return to != leader })
 		c.kill(second)
 		time.Sleep(10 * time.Second)
-		none := fmt.Sprintf("region 1 has no leader: 2 of 3 voters are down (S%d, S%d); start one of them again", first, second)
+		none := fmt.Sprintf("region 1 has no leader: 2 of 3 voters do not answer (S%d, S%d); check those stores and their network", first, second)
 		check("with two stores down", 1, 2, seenFromHere+none, lacks, none)
 
 		c.network.setCut(nil)

@@ -50,7 +50,7 @@ func (n *Node) judgeView(r regionReport) health.Report {
 	stores := []health.Store{{ID: self, Answers: true, Facts: facts.of(self)}}
 	for _, id := range n.Partners().All {
 		if slices.Contains(unreached, id) {
-			stores = append(stores, health.Store{ID: id})
+			stores = append(stores, health.Store{ID: id, Unreachable: true})
 		} else {
 			stores = append(stores, health.Store{ID: id, Answers: true, Facts: facts.of(id)})
 		}

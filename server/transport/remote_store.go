@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"raftplay/server/internal/dialer"
+	"raftplay/server/internal/oserr"
 	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -37,6 +38,7 @@ type remoteStore struct {
 	announce  wait.Signal   // signalled when this store has news for the other one
 	connected bool
 	lostAt    time.Time // when it was last connected, or became known
+	times     LinkTimes
 	lastError string
 }
 
@@ -210,6 +212,7 @@ func (r *remoteStore) openQueues() error {
 		return errCut
 	}
 	r.connected = true
+	r.times = LinkTimes{ConnectedAt: time.Now()}
 	r.connects.Add(1)
 	r.messages.setOpen(true)
 	r.snapshots.setOpen(true)
@@ -240,6 +243,9 @@ func (r *remoteStore) onDisconnect(address string, connectedFor time.Duration, e
 	r.mu.Lock()
 	wasOpen, isNew := connectedFor > 0, connectedFor > 0 || r.lastError != reason
 	r.lastError = reason
+	if r.times.RefusedAt.IsZero() && oserr.IsRefusal(err) {
+		r.times.RefusedAt = time.Now()
+	}
 	if !wasOpen {
 		r.addresses.rotate()
 	}

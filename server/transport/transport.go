@@ -132,6 +132,22 @@ func (t *Transport) Links() (connected []uint64, lostFor map[uint64]time.Duratio
 	return connected, lostFor
 }
 
+// LinkTimes says when a store was last connected to, and when its address first refused a connection after that. Each may be zero.
+type LinkTimes struct{ ConnectedAt, RefusedAt time.Time }
+
+// LinkTimes returns those of the link to a store.
+func (t *Transport) LinkTimes(storeID uint64) LinkTimes {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	r := t.remotes[storeID]
+	if r == nil {
+		return LinkTimes{}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.times
+}
+
 // Want keeps trying to connect to a store as often as if there were messages for it. Two followers have none for each other until they
 // need the link for an election.
 func (t *Transport) Want(storeID uint64) {

@@ -28,11 +28,15 @@ type Copy struct {
 	ReadMicros int64
 	// Problem says why the store's journal cannot be read at present; empty: it can.
 	Problem string
+	// FirstRefusalMicros and LastRefusalMicros are when the store's address has refused the reader, since it last answered; 0: never.
+	FirstRefusalMicros, LastRefusalMicros int64
 	// WriteProblem says why the store cannot write it.
 	WriteProblem string
 	// IsObserved says that the reader has made the records from what it has seen, with its own times. The one with the StoreID 0 says when
 	// stores did not answer it.
 	IsObserved bool
+	// IsOfCommand says that the reader is a command, not a server.
+	IsOfCommand bool
 
 	diskID, incarnation uint64
 	leads               []int64
@@ -59,6 +63,7 @@ func (c *Copy) Receive(response *journalpb.ReadResponse, records []*journalpb.Re
 		isNews = isNews || c.Problem != "" || c.WriteProblem != response.GetWriteProblem()
 		c.Problem, c.WriteProblem = "", response.GetWriteProblem()
 		c.ReadMicros = nowMicros
+		c.FirstRefusalMicros, c.LastRefusalMicros = 0, 0
 	}
 	c.add(records, len(response.GetRecords()))
 	return isNews || slices.ContainsFunc(records, func(r *journalpb.Record) bool { return ClassOf(r) != OfCounts })

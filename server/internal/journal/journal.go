@@ -2,6 +2,7 @@
 //
 //	journal.go   a store's journal: in memory, and written to a file in the background
 //	frames.go    the format of that file
+//	reserve.go   what survives a full disk, and when the store last ran
 //	trim.go      what gives way when a journal is full
 //	recorder.go  which of a store's events become records
 //	contacts.go  when another store counts as silent
@@ -39,10 +40,10 @@ const (
 	// closeWait is how long a store that stops waits for its journal.
 	closeWait = 2 * time.Second
 
-	// clockInterval is how often a journal looks at the clocks.
-	clockInterval = 250 * time.Millisecond
+	// ClockInterval is how often a journal looks at the clocks, so a pause may begin that much later than its record says.
+	ClockInterval = 250 * time.Millisecond
 	// pauseMicrosMin is how late that look must be to count as a pause of the process, and jumpMicrosMin how far the time of day must jump.
-	pauseMicrosMin = 1_250_000
+	pauseMicrosMin = 900_000
 	jumpMicrosMin  = 1_000_000
 	// HeartbeatInterval is how often a reader gets a response without records.
 	HeartbeatInterval = 500 * time.Millisecond
@@ -65,6 +66,9 @@ type Config struct {
 	Version                                 string
 	// File may be nil. The journal then ends with the process.
 	File File
+	// Reserve may be nil. BootID changes whenever the machine starts, or is empty.
+	Reserve Reserve
+	BootID  string
 	// Elapsed reads a clock that is never set. It defaults to Go's monotonic one.
 	Elapsed func() time.Duration
 	// Wall reads the time of day. It defaults to time.Now.
@@ -87,6 +91,11 @@ type Journal struct {
 	frames     []byte
 	index      []position
 	lastNumber uint64
+	// saved is the last record that the file is known to have.
+	saved position
+	// awakeMicros is when the process was last seen to run. isPaused says that the store pretends not to.
+	awakeMicros int64
+	isPaused    bool
 	// mustSync says that a record other than counts has not been written.
 	mustSync bool
 	// isOverfull says that a record was refused since the last one that was added.
@@ -120,7 +129,11 @@ func Open(cfg Config) *Journal {
 	j := &Journal{cfg: cfg, done: make(chan struct{}), unwritten: wait.NewSignal(), grown: make(chan struct{})}
 	j.zeroMicros = cfg.Wall().UnixMicro() - cfg.Elapsed().Microseconds()
 	loss := j.load()
-	j.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_START, Text: cfg.Version})
+	j.saved = lastPosition(j.index)
+	start := &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_START, Text: cfg.Version}
+	loss = cmp.Or(loss, j.loadReserve(start))
+	j.awakeMicros = j.Now()
+	j.Add(start)
 	if loss != "" {
 		cfg.Logger.Warn("a part of the journal is lost; the store's data is not affected", "store", cfg.StoreID, "reason", loss)
 		j.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_GAP, Text: loss})
@@ -128,7 +141,15 @@ func Open(cfg Config) *Journal {
 	ctx, cancel := context.WithCancel(context.Background())
 	j.cancel = cancel
 	go j.watchClocks(ctx)
-	go j.keepWritten(ctx)
+	written := make(chan struct{})
+	go func() {
+		defer close(written)
+		j.keepWritten(ctx)
+	}()
+	go func() {
+		defer close(j.done)
+		j.keepReserve(written)
+	}()
 	return j
 }
 
@@ -194,6 +215,55 @@ func (j *Journal) Add(r *journalpb.Record) {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	j.noticePause()
+	j.add(r)
+}
+
+// noticePause records a pause that has just ended. It precedes each record and each response, which
+// would otherwise prove that the process has run all the time. The caller holds the mutex.
+func (j *Journal) noticePause() {
+	before := j.awakeMicros
+	j.awakeMicros = j.Now()
+	if j.awakeMicros-before >= pauseMicrosMin {
+		j.add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_PAUSE, SinceMicros: before})
+	}
+}
+
+// Pause makes the journal seem like that of a suspended process, until resume is called.
+func (j *Journal) Pause() (resume func()) {
+	if j == nil {
+		return func() {}
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.isPaused = true
+	since := j.Now()
+	return func() {
+		j.mu.Lock()
+		defer j.mu.Unlock()
+		j.isPaused = false
+		j.add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_PAUSE, SinceMicros: since})
+	}
+}
+
+// awaitResume returns when the journal is not paused, or with an error if ctx ends before.
+func (j *Journal) awaitResume(ctx context.Context) error {
+	for {
+		j.mu.Lock()
+		isPaused, grown := j.isPaused, j.grown
+		j.mu.Unlock()
+		if !isPaused {
+			return nil
+		}
+		select {
+		case <-grown:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+func (j *Journal) add(r *journalpb.Record) {
 	if len(j.frames) > heldBytesMax {
 		j.isOverfull = true
 		return
@@ -219,23 +289,21 @@ func (j *Journal) append(r *journalpb.Record) {
 
 // watchClocks records when the process has not run, and when the time of day is set.
 func (j *Journal) watchClocks(ctx context.Context) {
-	before, ahead := j.Now(), int64(0)
-	for wait.Sleep(ctx, clockInterval) {
+	ahead := int64(0)
+	for wait.Sleep(ctx, ClockInterval) {
+		j.mu.Lock()
+		j.noticePause()
+		j.mu.Unlock()
 		now, wall := j.Now(), j.cfg.Wall().UnixMicro()
-		if now-before >= pauseMicrosMin {
-			j.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_PAUSE, SinceMicros: before})
-		}
 		if change := wall - now - ahead; max(change, -change) >= jumpMicrosMin {
 			ahead = wall - now
 			j.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_CLOCK, WallMicros: wall})
 		}
-		before = now
 	}
 }
 
 // keepWritten trims and writes the journal until ctx ends, and then once more.
 func (j *Journal) keepWritten(ctx context.Context) {
-	defer close(j.done)
 	for ctx.Err() == nil {
 		select {
 		case <-j.unwritten:
@@ -259,6 +327,7 @@ func (j *Journal) write() bool {
 	j.trim()
 	j.mu.Lock()
 	frames, mustSync, isKilled := j.frames, j.mustSync, j.isKilled
+	last := lastPosition(j.index)
 	j.mustSync = false
 	j.mu.Unlock()
 
@@ -272,11 +341,12 @@ func (j *Journal) write() bool {
 	}
 	// An append that has failed may have written a part.
 	j.writtenBytes, j.mustReplace = len(frames), err != nil
-	j.setWriteProblem(err)
+	j.noteWrite(last, err)
 	return err == nil
 }
 
-func (j *Journal) setWriteProblem(err error) {
+// noteWrite takes the result of writing the records up to last.
+func (j *Journal) noteWrite(last position, err error) {
 	problem := ""
 	if err != nil {
 		problem = cutText(err.Error())
@@ -284,9 +354,12 @@ func (j *Journal) setWriteProblem(err error) {
 	j.mu.Lock()
 	isNew := j.writeProblem == "" && problem != ""
 	j.writeProblem = problem
+	if err == nil {
+		j.saved = last
+	}
 	j.mu.Unlock()
 	if isNew {
-		j.cfg.Logger.Warn("the journal cannot be written, so a restart would lose its newest events", "store", j.cfg.StoreID, "reason", problem)
+		j.cfg.Logger.Warn("the journal cannot be written, so a restart may lose its newest events", "store", j.cfg.StoreID, "reason", problem)
 	}
 }
 
@@ -338,6 +411,9 @@ func (j *Journal) Kill() {
 // Serve sends a reader the records that it lacks, and then new ones, until ctx ends or send fails. The first response has no records, so
 // that it measures the clock with little delay. The reader still gets what was added before ctx ended.
 func (j *Journal) Serve(ctx context.Context, request *journalpb.ReadRequest, send func(*journalpb.ReadResponse) error) error {
+	if err := j.awaitResume(ctx); err != nil {
+		return err
+	}
 	first := j.emptyResponse()
 	last := position{incarnation: request.GetIncarnation(), number: request.GetNumber()}
 	if request.GetDiskId() != j.cfg.DiskID || last.incarnation > j.cfg.Incarnation {
@@ -347,6 +423,9 @@ func (j *Journal) Serve(ctx context.Context, request *journalpb.ReadRequest, sen
 		return err
 	}
 	for {
+		if err := j.awaitResume(ctx); err != nil {
+			return err
+		}
 		isLast := ctx.Err() != nil
 		response := j.emptyResponse()
 		grown := j.fill(response, &last)
@@ -382,6 +461,7 @@ func (j *Journal) emptyResponse() *journalpb.ReadResponse {
 func (j *Journal) fill(response *journalpb.ReadResponse, last *position) <-chan struct{} {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	j.noticePause()
 	from := sort.Search(len(j.index), func(i int) bool { return last.isBefore(j.index[i].incarnation, j.index[i].number) })
 	begin := 0
 	if from > 0 {

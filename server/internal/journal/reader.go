@@ -27,6 +27,9 @@ var ErrNotKept = errors.New("its version keeps no journal")
 // ErrNoAnswer says that a store is down, or cannot be reached.
 var ErrNoAnswer = errors.New("there is no answer")
 
+// ErrRefused is an ErrNoAnswer of a store whose address refuses connections.
+var ErrRefused = fmt.Errorf("%w", ErrNoAnswer)
+
 var (
 	// errSilent differs from the error of a broken connection only in when the store has stopped answering.
 	errSilent = fmt.Errorf("%w", ErrNoAnswer)
@@ -40,8 +43,8 @@ type ReaderConfig struct {
 	StoresMax int
 	// Now returns the time of day.
 	Now func() time.Time
-	// RecordsLosses makes the reader record when it cannot reach a store. No journal says when the last running store went down.
-	RecordsLosses bool
+	// IsCommand says that the reader is a command, not a server.
+	IsCommand bool
 }
 
 // Reader keeps copies of the journals of all stores up to date. It is safe for concurrent use.
@@ -153,7 +156,15 @@ func (r *Reader) fail(s *readStore, err error) {
 	now := r.cfg.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if hasAnswered := s.err == nil && !s.answeredAt.IsZero(); hasAnswered && r.cfg.RecordsLosses {
+	if errors.Is(err, ErrRefused) {
+		if s.FirstRefusalMicros == 0 {
+			s.FirstRefusalMicros = now.UnixMicro()
+			r.News.Notify()
+		}
+		s.LastRefusalMicros = now.UnixMicro()
+	}
+	// No journal says when the last running store went down.
+	if hasAnswered := s.err == nil && !s.answeredAt.IsZero(); hasAnswered {
 		since := now
 		if errors.Is(err, errSilent) {
 			since = s.answeredAt
@@ -178,7 +189,7 @@ func (r *Reader) Observe(storeID uint64, record *journalpb.Record, micros int64)
 
 func (r *Reader) observe(storeID uint64, record *journalpb.Record, micros int64) {
 	if r.observed[storeID] == nil {
-		r.observed[storeID] = &Copy{StoreID: storeID, IsObserved: true}
+		r.observed[storeID] = &Copy{StoreID: storeID, IsObserved: true, IsOfCommand: r.cfg.IsCommand}
 	}
 	r.observed[storeID].Observe(record, micros)
 	r.News.Notify()

@@ -23,6 +23,11 @@ func IsDiskFull(err error) bool { return isAny(err, diskFull) }
 // IsLockHeld reports whether locking a file failed because another process holds the lock.
 func IsLockHeld(err error) bool { return isAny(err, lockHeld) }
 
+// IsRefusal reports whether a connection has failed because nothing listens at the address. It looks at the text, as gRPC keeps only that.
+func IsRefusal(err error) bool {
+	return err != nil && strings.Contains(InUnixWords(err.Error()), "connection refused")
+}
+
 func isAny(err error, kinds []error) bool {
 	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
 }

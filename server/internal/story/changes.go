@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	journalpb "raftplay/core/pb/journalpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
@@ -17,6 +18,9 @@ func (s *Story) findChanges(timeline []*item) {
 	seen := map[epoch]bool{}
 	unwell := map[*start]*incident{}
 	for _, it := range timeline {
+		if it.GetRegionId() != 0 && !s.isWanted(it.GetRegionId()) && !s.isWanted(it.GetNewRegionId()) {
+			continue
+		}
 		switch it.GetKind() {
 		case journalpb.RecordKind_RECORD_KIND_MEMBERS, journalpb.RecordKind_RECORD_KIND_SPLIT:
 			of := epoch{it.GetRegionId(), it.GetRegion().GetRegionEpoch().GetConfVer(), it.GetRegion().GetRegionEpoch().GetVersion()}
@@ -45,26 +49,39 @@ func (s *Story) addGap(it *item, text string) {
 	in.addEvent(Event{Micros: it.at, Kind: KindGap, Sentence: say(text), StoreID: it.store})
 }
 
-// addHealth ends the store's last problem, if any, and returns the incident of its new one, or nil.
-func (s *Story) addHealth(it *item, before *incident) *incident {
-	if before != nil {
-		before.isOngoing, before.faultTo = false, it.at
-		before.addLine(it.at, sayAt(it.at, fmt.Sprintf("That ended at %s, after %s", timeValue(it.at), duration(it.at-before.from))))
-	}
-	if it.GetText() == "" {
-		if before != nil {
-			before.addEvent(Event{Micros: it.at, Kind: KindHealth, Sentence: say(fmt.Sprintf("S%d was well again", it.store)), StoreID: it.store})
-		}
+// addHealth returns the incident of the store's problem, or nil if it is well. One problem that turns
+// into another stays one incident.
+func (s *Story) addHealth(it *item, in *incident) *incident {
+	e := Event{Micros: it.at, Kind: KindHealth, StoreID: it.store}
+	e.Text = fmt.Sprintf("S%d reported a problem: %s", it.store, it.GetText())
+	switch {
+	case it.GetText() == "" && in == nil:
 		return nil
+	case it.GetText() == "":
+		in.isOngoing, in.faultTo = false, it.at
+		text := fmt.Sprintf("S%d was well again at %s, after %s", it.store, timeValue(it.at), duration(it.at-in.from))
+		in.addLine(it.at, sayAt(it.at, text))
+		e.Text = fmt.Sprintf("S%d was well again", it.store)
+		in.addEvent(e)
+		return nil
+	case in == nil:
+		in = s.addFault(it, span{it.at, it.start.end()})
+		if s.coverageOf(it.store).isCurrent(it.start) {
+			in.isOngoing, in.faultTo = true, forever
+		}
+		in.stores = []uint64{it.store}
+		in.addLine(it.at, e.Sentence)
+	default:
+		if len(in.lines) > listedMax {
+			// Of a problem that keeps changing, the first states and the newest one are told.
+			in.lines, in.hasParts = in.lines[:listedMax], true
+		}
+		in.addLine(it.at, sayAt(it.at, fmt.Sprintf("At %s, S%d reported: %s", timeValue(it.at), it.store, it.GetText())))
 	}
-	in := s.addFault(it, span{it.at, it.start.end()})
-	if s.coverageOf(it.store).isCurrent(it.start) {
-		in.isOngoing, in.faultTo = true, forever
+	if !strings.Contains(in.topic, e.Text) {
+		in.topic += e.Text
 	}
-	in.stores = []uint64{it.store}
-	text := say(fmt.Sprintf("S%d reported a problem: %s", it.store, it.GetText()))
-	in.addLine(it.at, text)
-	in.addEvent(Event{Micros: it.at, Kind: KindHealth, Sentence: text, StoreID: it.store})
+	in.addEvent(e)
 	return in
 }
 
@@ -86,16 +103,30 @@ func (s *Story) addRegionChange(it *item) {
 		in.addChange(Event{Micros: it.at, Kind: KindSplit, Sentence: say(text), RegionID: id})
 		return
 	}
-	var stores []uint64
-	for _, peer := range slices.Concat(it.GetRegionBefore().GetPeers(), it.GetRegion().GetPeers()) {
-		stores = append(stores, peer.GetStoreId())
-	}
+	before, now := it.GetRegionBefore(), it.GetRegion()
+	stores := slices.Concat(storesOf(before), storesOf(now))
 	slices.Sort(stores)
 	for _, storeID := range slices.Compact(stores) {
-		if text := describeMember(storeID, id, roleOn(it.GetRegionBefore(), storeID), roleOn(it.GetRegion(), storeID)); text != "" {
-			s.chain(chainOfMoves, it).addChange(Event{Micros: it.at, Kind: KindMembers, Sentence: say(text), RegionID: id, StoreID: storeID})
+		c := &roleChange{regionID: id, store: storeID, before: roleOn(before, storeID), now: roleOn(now, storeID)}
+		c.isOfBalance = region.PeerOn(now, storeID).GetMovesFromStore() != 0
+		if c.before != c.now {
+			e := Event{Micros: it.at, Kind: KindMembers, Sentence: say(c.describe()), RegionID: id, StoreID: storeID, change: c}
+			s.incidentOfMembers(it).addChange(e)
 		}
 	}
+}
+
+// catchUpMicrosMax is how long a learner may catch up, and its promotion still belong to its entry.
+const catchUpMicrosMax = 60 * second
+
+// incidentOfMembers returns the incident for a membership change.
+func (s *Story) incidentOfMembers(it *item) *incident {
+	in := s.chains[chainOfMoves]
+	swapsVoters := it.GetRegion().GetJoint()
+	if in != nil && swapsVoters && in.regions[it.GetRegionId()] && it.at-in.to <= catchUpMicrosMax {
+		return in
+	}
+	return s.chain(chainOfMoves, it)
 }
 
 // keyBytesMax is how much of a key a sentence has.
@@ -115,60 +146,79 @@ func roleOn(r *metapb.Region, storeID uint64) metapb.PeerRole {
 	}
 }
 
-func describeMember(storeID, regionID uint64, before, now metapb.PeerRole) string {
-	switch {
-	case before == now:
-		return ""
-	case now == metapb.PeerRole_PEER_ROLE_VOTER:
-		return fmt.Sprintf("S%d became a voter of region %d", storeID, regionID)
-	case now == metapb.PeerRole_PEER_ROLE_LEARNER:
-		return fmt.Sprintf("S%d became a learner of region %d", storeID, regionID)
-	}
-	return fmt.Sprintf("S%d left region %d", storeID, regionID)
-}
-
 func (s *Story) addSnapshot(it *item) {
 	e := Event{Micros: it.at, Kind: KindSnapshot, RegionID: it.GetRegionId(), StoreID: it.store, OtherStore: it.GetOtherStore()}
 	if it.is(journalpb.RecordKind_RECORD_KIND_SNAPSHOT_DONE) {
 		e.Text = fmt.Sprintf("S%d sent S%d a snapshot of region %d", it.store, e.OtherStore, e.RegionID)
 	} else {
+		e.hasFailed = true
 		e.Text = fmt.Sprintf("A snapshot of region %d from S%d to S%d failed: %s", e.RegionID, it.store, e.OtherStore, it.GetText())
 	}
-	in := s.chain(chainOfMoves, it)
-	in.addChange(e)
+	began := it
 	items := s.ofRegions[e.RegionID]
 	for _, before := range slices.Backward(items[:firstFrom(items, it.at+1)]) {
 		if before.is(journalpb.RecordKind_RECORD_KIND_SNAPSHOT_STARTED) && before.start == it.start && before.GetOtherStore() == e.OtherStore {
-			in.replayFrom = min(in.replayFrom, before.at)
+			began = before
 			break
 		}
 	}
+	// However long a snapshot takes, it belongs to what was going on when it began.
+	in := s.chain(chainOfMoves, began)
+	in.addChange(e)
+	in.replayFrom = min(in.replayFrom, began.at)
 }
 
-// changesListedMax is enough for the move of one replica.
+// changesListedMax is enough for the addition of one replica.
 const changesListedMax = 4
 
 func (t *entryWriter) tellChanges(changes []Event) {
-	if len(changes) <= changesListedMax {
+	members := ofKind(changes, KindMembers)
+	net := netChanges(members)
+	if len(changes) <= changesListedMax && !slices.ContainsFunc(net, (*roleChange).isMove) {
 		for _, e := range changes {
 			t.add(e.Micros, e.Sentence)
 		}
 		return
 	}
 	t.isSummary = true
-	counts := map[Kind]int{}
-	for _, e := range changes {
-		counts[e.Kind]++
+	t.tellNetChanges(net)
+	took := changes[len(changes)-1].Micros - changes[0].Micros
+	if len(net) > 0 && took >= second {
+		t.add(t.in.from, say(fmt.Sprintf("That took %s", duration(took))))
 	}
-	first, last := changes[0], changes[len(changes)-1]
-	within := duration(last.Micros - first.Micros)
-	switch first.Kind {
-	case KindSplit:
-		t.add(first.Micros, say(fmt.Sprintf("There were %d splits within %s", len(changes), within)))
-	case KindTransfer:
-		t.add(first.Micros, say(fmt.Sprintf("%d transfers of a leadership are not known to have succeeded", len(changes))))
-	default:
-		t.add(first.Micros, say(fmt.Sprintf("Replicas were changed or copied for %s (membership changes: %d, snapshots: %d)",
-			within, counts[KindMembers], counts[KindSnapshot])))
+	if len(net) == 0 {
+		t.count(members, fmt.Sprintf("%d membership changes undid each other", len(members)))
 	}
+	splits, transfers := ofKind(changes, KindSplit), ofKind(changes, KindTransfer)
+	t.count(splits, fmt.Sprintf("There were %d splits within %s", len(splits), duration(took)))
+	t.count(transfers, fmt.Sprintf("%d transfers of a leadership are not known to have succeeded", len(transfers)))
+
+	var sent, failed []Event
+	for _, e := range ofKind(changes, KindSnapshot) {
+		isForNewMember := slices.ContainsFunc(net, func(c *roleChange) bool { return c.store == e.OtherStore })
+		if e.hasFailed {
+			failed = append(failed, e)
+		} else if !isForNewMember {
+			sent = append(sent, e)
+		}
+	}
+	t.count(sent, fmt.Sprintf("%d snapshots were sent to %s", len(sent), listReceivers(sent)))
+	t.count(failed, fmt.Sprintf("%d snapshots for %s failed", len(failed), listReceivers(failed)))
+}
+
+// count adds the sentence of a single event, or else one that counts them.
+func (t *entryWriter) count(events []Event, counted string) {
+	if len(events) == 1 {
+		t.add(events[0].Micros, events[0].Sentence)
+	} else if len(events) > 1 {
+		t.add(events[0].Micros, say(counted))
+	}
+}
+
+func listReceivers(snapshots []Event) string {
+	var storeIDs []uint64
+	for _, e := range snapshots {
+		storeIDs = append(storeIDs, e.OtherStore)
+	}
+	return listDistinct(storeIDs)
 }

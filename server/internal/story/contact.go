@@ -2,22 +2,19 @@ package story
 
 import (
 	"cmp"
-	"fmt"
-	"maps"
 	"slices"
+	"time"
 
 	journalpb "raftplay/core/pb/journalpb/v1"
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/health"
 )
 
+// This file reads what the stores have observed of each other. faults.go draws the conclusions.
+
 const (
-	// reconnectMicros is how long after the end of an outage the contacts of its store may still be lost because of it.
-	reconnectMicros = 5 * second
-	// noticeMicros is how much earlier than an outage a loss may seem to be noticed, because times are not exact.
-	noticeMicros = second / 2
-	// lossMicrosMin is how long a loss must last to be told. A reconnect takes less.
-	lossMicrosMin = second
-	// togetherMicros is how far apart the beginnings of cuts, or the ends of outages, may be in one entry.
-	togetherMicros = 10 * second
+	linkTimeoutMicros  = int64(health.LinkTimeout / time.Microsecond)
+	linkPatienceMicros = int64(health.LinkPatience / time.Microsecond)
 )
 
 // loss is a time in which one store could not send to another, or waited in vain for its messages.
@@ -26,178 +23,259 @@ type loss struct {
 	observer, other uint64
 	begin           *item
 	span
-	// hasEnded says that contact was restored at span.to, and isOpen that it has not been. With neither, the observer's journal ends there.
+	// hasEnded says that contact was restored at span.to, and isOpen that it has not been. With
+	// neither, the observer's journal ends there.
 	hasEnded, isOpen bool
+	noticedAt        int64
+	// isFromStart says that the link has not worked since its observer started, so it does not show
+	// when the other store went away.
+	isFromStart bool
+	// refusedAt is when the other store's address first refused a connection, or 0.
+	refusedAt int64
+	// lapsedAt is when the observer of a silence stopped expecting messages, or 0.
+	lapsedAt int64
+
+	// whole is the loss as it was observed. This one may be what is left of it after an outage.
+	whole *loss
+	after *outage
+	// toldIn has the incidents that tell a whole loss.
+	toldIn []*incident
 }
 
 // isOfLink reports whether a connection was lost. Otherwise the other store has only been silent.
 func (l *loss) isOfLink() bool { return l.begin.isOfLink() }
 
-// noticedAt returns when it was recorded, or the end of the outage that explains its beginning.
-func (l *loss) noticedAt() int64 { return max(l.from, l.begin.at) }
-
 func (it *item) isOfLink() bool {
 	return it.is(journalpb.RecordKind_RECORD_KIND_LINK_LOST) || it.is(journalpb.RecordKind_RECORD_KIND_LINK_BACK)
 }
 
-// findLosses returns them by their beginnings.
-func (s *Story) findLosses() (losses []*loss) {
-	for _, it := range s.ofStores {
-		if id := it.returningStore(); id != 0 {
-			s.returns[id] = append(s.returns[id], it.at)
-		}
-	}
-	type channel struct {
-		start  *start
-		other  uint64
-		isLink bool
-	}
-	open := map[channel]*loss{}
-	for _, it := range s.ofStores {
-		on := channel{it.start, it.GetOtherStore(), it.isOfLink()}
-		switch last := open[on]; it.GetKind() {
-		case journalpb.RecordKind_RECORD_KIND_LINK_LOST, journalpb.RecordKind_RECORD_KIND_SILENCE:
-			if last == nil || last.hasEnded && last.to <= it.at {
-				open[on] = s.beginLoss(it)
-				losses = append(losses, open[on])
-			}
-		case journalpb.RecordKind_RECORD_KIND_LINK_BACK:
-			if last != nil && !last.hasEnded {
-				last.to, last.hasEnded, last.isOpen = it.at, true, false
-			}
-		default:
-		}
-	}
-	slices.SortStableFunc(losses, func(a, b *loss) int { return cmp.Compare(a.from, b.from) })
-	return losses
+func (l *loss) endAt(at int64) {
+	l.to = max(at, l.from)
+	l.hasEnded, l.isOpen = true, false
 }
 
-// beginLoss returns a loss that lasts as long as its observer's journal, unless it is a silence that has ended.
-func (s *Story) beginLoss(it *item) *loss {
-	l := &loss{observer: it.store, other: it.GetOtherStore(), begin: it, span: span{it.since(), it.start.end()}}
-	if it.start.of.IsObserved || s.coverageOf(it.store).isCurrent(it.start) {
-		l.to, l.isOpen = max(s.now, it.at), true
+// channel is what one start of a store observes of another store.
+type channel struct {
+	start *start
+	other uint64
+}
+
+func (it *item) channel() channel { return channel{it.start, it.GetOtherStore()} }
+
+// replica is a region in one start of a store.
+type replica struct {
+	start    *start
+	regionID uint64
+}
+
+// contactReader goes through the records of all stores.
+type contactReader struct {
+	s      *Story
+	losses []*loss
+	// links has the losses of each link, and silences the silence that has not ended.
+	links     map[channel][]*loss
+	silences  map[channel]*loss
+	hasWorked map[channel]bool
+	// expects counts the replicas that expect messages on a channel. Two followers have nothing to
+	// say to each other, so a silence between them is no fault.
+	expects  map[channel]int
+	expected map[replica][]uint64
+	leads    map[replica]bool
+	// messages has some of the times at which a store has heard another one.
+	messages map[channel][]int64
+	// wakes has the times at which a store has started, or has continued after a pause.
+	wakes map[uint64][]int64
+}
+
+// findLosses returns them by their beginnings. It also finds the times at which stores have returned.
+func (s *Story) findLosses(timeline []*item) []*loss {
+	r := &contactReader{
+		s: s, links: map[channel][]*loss{}, silences: map[channel]*loss{}, hasWorked: map[channel]bool{},
+		expects: map[channel]int{}, expected: map[replica][]uint64{}, leads: map[replica]bool{},
+		messages: map[channel][]int64{}, wakes: map[uint64][]int64{},
 	}
-	// Two followers have nothing to say to each other, so a silence also ends when any other store hears from the silent one.
-	if back := s.firstReturn(l.other, it.at); !l.isOfLink() && back <= l.to {
-		l.to, l.hasEnded, l.isOpen = back, true, false
+	for _, it := range timeline {
+		r.read(it)
 	}
+	slices.SortStableFunc(r.losses, func(a, b *loss) int { return cmp.Compare(a.from, b.from) })
+	for _, l := range r.losses {
+		s.lossesOf[l.other] = append(s.lossesOf[l.other], l)
+	}
+	for _, l := range r.losses {
+		if l.lapsedAt != 0 {
+			r.endLapsed(l)
+		}
+	}
+	r.addHeardReturns()
+	for _, times := range s.returns {
+		slices.Sort(times)
+	}
+	return r.losses
+}
+
+func (r *contactReader) read(it *item) {
+	on := it.channel()
+	switch it.GetKind() {
+	case journalpb.RecordKind_RECORD_KIND_START, journalpb.RecordKind_RECORD_KIND_PAUSE:
+		r.wakes[it.store] = append(r.wakes[it.store], it.at)
+		r.addReturn(it.store, it.at)
+	case journalpb.RecordKind_RECORD_KIND_LINK_LOST:
+		r.readLinkLost(it)
+	case journalpb.RecordKind_RECORD_KIND_REFUSED:
+		if l := r.lostLink(on); l != nil {
+			l.refusedAt = it.since()
+		}
+	case journalpb.RecordKind_RECORD_KIND_LINK_BACK:
+		if l := r.lostLink(on); l != nil {
+			l.endAt(it.since())
+		}
+		r.hasWorked[on] = true
+		r.addReturn(on.other, it.since())
+	case journalpb.RecordKind_RECORD_KIND_SILENCE:
+		if last := r.silences[on]; r.expects[on] > 0 && (last == nil || last.lapsedAt != 0) {
+			r.silences[on] = r.beginLoss(it)
+		}
+	case journalpb.RecordKind_RECORD_KIND_HEARD:
+		if l := r.silences[on]; l != nil {
+			l.endAt(it.at)
+			delete(r.silences, on)
+		}
+		r.messages[on] = append(r.messages[on], it.at)
+	case journalpb.RecordKind_RECORD_KIND_RECEIVED:
+		if known := r.messages[on]; len(known) == 0 || it.at-known[len(known)-1] > noticeMicros {
+			r.messages[on] = append(known, it.at)
+		}
+	case journalpb.RecordKind_RECORD_KIND_ROLE, journalpb.RecordKind_RECORD_KIND_PEER_DESTROYED:
+		r.readRole(it)
+	case journalpb.RecordKind_RECORD_KIND_MEMBERS:
+		if r.leads[replica{it.start, it.GetRegionId()}] {
+			r.expect(it, storesOf(it.GetRegion()))
+		}
+	default:
+	}
+}
+
+func (r *contactReader) addReturn(storeID uint64, at int64) {
+	r.s.returns[storeID] = append(r.s.returns[storeID], at)
+}
+
+// lostLink returns the loss of a link that has not come back, or nil.
+func (r *contactReader) lostLink(on channel) *loss {
+	if losses := r.links[on]; len(losses) > 0 && !losses[len(losses)-1].hasEnded {
+		return losses[len(losses)-1]
+	}
+	return nil
+}
+
+func (r *contactReader) readLinkLost(it *item) {
+	on := it.channel()
+	if r.lostLink(on) != nil {
+		return
+	}
+	l := r.beginLoss(it)
+	r.links[on] = append(r.links[on], l)
+	// Stores of 0.3 do not record their first connection. But they record the end of a connection
+	// at once, and wait before they record that there has been none.
+	hasWaited := it.at-l.from >= linkPatienceMicros && l.from-it.start.begin() <= togetherMicros
+	hasNeverWorked := hasWaited || l.from-it.start.begin() <= sameStepMicros
+	if it.store != 0 && !r.hasWorked[on] && hasNeverWorked {
+		l.from, l.isFromStart = it.start.begin(), true
+	}
+}
+
+// beginLoss adds a loss that lasts as long as its observer's journal.
+func (r *contactReader) beginLoss(it *item) *loss {
+	l := &loss{observer: it.store, other: it.GetOtherStore(), begin: it, noticedAt: it.at}
+	l.whole = l
+	l.span = span{it.since(), r.s.knownUntil(it.start)}
+	if it.start.of.IsObserved || r.s.coverageOf(it.store).isCurrent(it.start) {
+		l.to, l.isOpen = max(r.s.now, it.at), true
+	}
+	r.losses = append(r.losses, l)
 	return l
 }
 
-// findFaults finds the outages, and the cuts between stores that were both running.
-func (s *Story) findFaults() {
-	losses := s.findLosses()
-	s.findOwnOutages(losses)
-	for _, l := range losses {
-		if s.isExplained(l) {
-			continue
-		}
-		other := s.coverageOf(l.other)
-		switch isCovered := other.covers(l.noticedAt() + noticeMicros); {
-		case l.to-l.from < lossMicrosMin && l.hasEnded:
-		case !isCovered:
-			// Its journal may be about to show that it runs.
-			s.IsProvisional = s.IsProvisional || other.isRead() && l.begin.at+noticeMicros > other.own.ReadMicros
-			s.addSilentOutage(l)
-		case l.observer != 0:
-			s.cuts = append(s.cuts, l)
-		}
+// readRole notes that a follower expects messages from its leader, and any other role from all members.
+func (r *contactReader) readRole(it *item) {
+	role := it.GetRole()
+	r.leads[replica{it.start, it.GetRegionId()}] = role.GetRole() == sessionpb.Role_ROLE_LEADER
+	switch {
+	case role == nil || role.GetRole() == sessionpb.Role_ROLE_FOLLOWER:
+		r.expect(it, []uint64{role.GetLeaderStore()})
+	case it.GetRegion() != nil:
+		r.expect(it, storesOf(it.GetRegion()))
 	}
-	s.dateSilentOutages()
-	slices.SortStableFunc(s.outages, func(a, b *outage) int { return cmp.Compare(a.listedAt(), b.listedAt()) })
-	s.tellOutages()
-	s.tellCuts()
 }
 
-// isExplained reports whether an outage of either store is the reason for a loss. If the loss lasts longer, it begins when the outage ends.
-func (s *Story) isExplained(l *loss) bool {
-	for _, storeID := range []uint64{l.other, l.observer} {
-		for _, o := range s.outagesOf[storeID] {
-			if noticed := l.noticedAt(); noticed < o.from-noticeMicros || noticed-reconnectMicros > o.to {
+// expect replaces the stores from which the replica of an item expects messages.
+func (r *contactReader) expect(it *item, storeIDs []uint64) {
+	for _, id := range storeIDs {
+		on := channel{it.start, id}
+		r.expects[on]++
+		// A leader that has stepped down soon campaigns.
+		if l := r.silences[on]; l != nil && it.at-l.lapsedAt < linkTimeoutMicros {
+			l.lapsedAt = 0
+		}
+	}
+	of := replica{it.start, it.GetRegionId()}
+	for _, id := range r.expected[of] {
+		on := channel{it.start, id}
+		r.expects[on]--
+		if l := r.silences[on]; l != nil && r.expects[on] == 0 {
+			l.lapsedAt = cmp.Or(l.lapsedAt, it.at)
+		}
+	}
+	r.expected[of] = storeIDs
+}
+
+// endLapsed ends a silence that no message needs to end. If the network was its cause, a connection
+// between the two stores has timed out, and the silence lasts as long as that is lost.
+func (r *contactReader) endLapsed(l *loss) {
+	timeout := span{l.from, l.noticedAt + linkTimeoutMicros}
+	end, hasLostLink := l.lapsedAt, false
+	for _, ends := range [][2]uint64{{l.observer, l.other}, {l.other, l.observer}} {
+		for _, link := range r.s.lossesOf[ends[1]] {
+			if link.observer != ends[0] || !link.overlaps(timeout) || !link.isOfLink() {
 				continue
 			}
-			if storeID == l.other {
-				o.losses = append(o.losses, l)
+			if !link.hasEnded && link.to >= l.to {
+				return
 			}
-			if l.to-reconnectMicros <= o.to {
-				s.IsProvisional = s.IsProvisional || l.isOpen && o.to != forever
-				return true
+			end, hasLostLink = max(end, link.to), true
+		}
+	}
+	switch wake := firstAfter(r.wakes[l.other], l.from); {
+	case hasLostLink:
+	case timeout.has(wake):
+		end = max(end, wake)
+	case timeout.has(l.to):
+		r.s.IsProvisional = r.s.IsProvisional || l.isOpen
+		return
+	}
+	if end < l.to {
+		l.endAt(end)
+	}
+}
+
+// addHeardReturns takes a message as a sign of life if its receiver is still connected to its sender a
+// moment later. Otherwise it may have waited in a queue while its sender died.
+func (r *contactReader) addHeardReturns() {
+	for on, times := range r.messages {
+		knownUntil := r.s.knownUntil(on.start)
+		for _, at := range times {
+			later := at + noticeMicros
+			isLost := slices.ContainsFunc(r.links[on], func(l *loss) bool { return l.has(later) })
+			if later <= knownUntil && !isLost && !on.start.of.IsObserved {
+				r.addReturn(on.other, at)
 			}
-			l.from = max(l.from, o.to)
 		}
-	}
-	return false
-}
-
-// tellCuts makes one incident of the cuts that begin together.
-func (s *Story) tellCuts() {
-	slices.SortStableFunc(s.cuts, func(a, b *loss) int { return cmp.Compare(a.from, b.from) })
-	for rest := s.cuts; len(rest) > 0; {
-		count, end := 1, rest[0].to
-		for ; count < len(rest) && rest[count].from <= min(end, rest[0].from+togetherMicros); count++ {
-			end = max(end, rest[count].to)
-		}
-		s.tellCut(rest[:count], end)
-		rest = rest[count:]
 	}
 }
 
-func (s *Story) tellCut(losses []*loss, end int64) {
-	from := losses[0].from
-	in := s.addFault(losses[0].begin, span{from, end})
-	others := map[uint64][]uint64{}
-	for _, l := range losses {
-		if !slices.Contains(others[l.observer], l.other) {
-			others[l.observer] = append(others[l.observer], l.other)
-			others[l.other] = append(others[l.other], l.observer)
-		}
+// firstAfter returns the first of some ascending times that is after one, or forever.
+func firstAfter(times []int64, after int64) int64 {
+	if i, _ := slices.BinarySearch(times, after+1); i < len(times) {
+		return times[i]
 	}
-	in.addLosses(losses)
-	in.stores = slices.Sorted(maps.Keys(others))
-	for {
-		// The store that has lost most contacts is the likeliest to be cut off.
-		most := slices.MaxFunc(in.stores, func(a, b uint64) int { return cmp.Compare(len(others[a]), len(others[b])) })
-		lost := slices.Sorted(slices.Values(others[most]))
-		if len(lost) == 0 {
-			break
-		}
-		in.addLine(from, say(fmt.Sprintf("S%d lost contact with %s, although they were running", most, listStores(lost))))
-		for _, id := range lost {
-			others[id] = slices.DeleteFunc(others[id], func(other uint64) bool { return other == most })
-		}
-		delete(others, most)
-	}
-	switch {
-	case slices.ContainsFunc(losses, func(l *loss) bool { return l.isOpen }):
-		in.isOngoing, in.faultTo = true, forever
-		in.addLine(forever, say("Contact has not been restored"))
-	case slices.ContainsFunc(losses, func(l *loss) bool { return l.hasEnded && l.to == end }):
-		in.addLine(end, sayAt(end, fmt.Sprintf("Contact was restored at %s, after %s", timeValue(end), duration(end-from))))
-	}
-}
-
-// addLosses adds their events. A silence says nothing new if the connection was lost too.
-func (in *incident) addLosses(losses []*loss) {
-	for _, l := range losses {
-		isSameLink := func(other *loss) bool {
-			return other.isOfLink() && other.observer == l.observer && other.other == l.other
-		}
-		if l.observer == 0 || !l.isOfLink() && slices.ContainsFunc(losses, isSameLink) {
-			continue
-		}
-		lost := Event{Micros: max(l.from, in.faultFrom), Kind: KindLinkLost, StoreID: l.observer, OtherStore: l.other}
-		back := Event{Micros: l.to, Kind: KindLinkBack, StoreID: l.observer, OtherStore: l.other}
-		if l.isOfLink() {
-			lost.Text = fmt.Sprintf("S%d lost its connection to S%d", l.observer, l.other)
-			back.Text = fmt.Sprintf("S%d was connected to S%d again", l.observer, l.other)
-		} else {
-			lost.Text = fmt.Sprintf("S%d heard nothing more from S%d", l.observer, l.other)
-			back.Text = fmt.Sprintf("S%d was heard again", l.other)
-		}
-		in.addEvent(lost)
-		if l.hasEnded {
-			in.addEvent(back)
-		}
-	}
+	return forever
 }

@@ -3,20 +3,15 @@ package story
 import (
 	"fmt"
 	"maps"
-	"math"
 	"slices"
+	"time"
 
 	journalpb "raftplay/core/pb/journalpb/v1"
-	"raftplay/core/region"
 	"raftplay/server/internal/journal"
 )
 
-// span is a time from one instant to another, both included.
-type span struct{ from, to int64 }
-
-const forever = math.MaxInt64
-
-func (s span) has(at int64) bool { return s.from <= at && at <= s.to }
+// overdueMicros is how long a journal that is being read may send nothing, and still be believed to have no news.
+const overdueMicros = 3 * int64(journal.HeartbeatInterval/time.Microsecond)
 
 // coverage says which times the reader has of one store.
 type coverage struct {
@@ -29,6 +24,8 @@ type coverage struct {
 	observedFrom int64
 	// keptFrom has the time of the oldest record of each class, if older ones have given way.
 	keptFrom [journal.Classes]int64
+	// wholeFrom is since when no record was damaged or refused, and none about stores was folded.
+	wholeFrom int64
 	// isNew says that the journal begins with the store's first start.
 	isNew bool
 }
@@ -47,6 +44,9 @@ func (s *Story) addCoverage(of *journal.Copy, starts []*start) {
 		for _, it := range part.items {
 			if it.GetIsOldest() {
 				c.keptFrom[journal.ClassOf(it.Record)] = it.at
+			}
+			if it.is(journalpb.RecordKind_RECORD_KIND_GAP) || it.GetFolded() > 0 && it.GetRegionId() == 0 {
+				c.wholeFrom = it.at
 			}
 		}
 	}
@@ -90,6 +90,52 @@ func (c *coverage) isCurrent(part *start) bool {
 // isRead reports whether the reader gets the store's journal at present.
 func (c *coverage) isRead() bool { return c.own != nil && c.own.Problem == "" }
 
+// isRefused reports whether the store's address has refused the reader since it last answered.
+func (c *coverage) isRefused() bool { return c.own != nil && c.own.FirstRefusalMicros != 0 }
+
+func (s *Story) isUpToDate(c *coverage) bool {
+	return c.isRead() && s.now-c.own.ReadMicros <= overdueMicros
+}
+
+// knownUntil returns the last time at which a start is known to have run.
+func (s *Story) knownUntil(part *start) int64 {
+	if starts := s.coverageOf(part.of.StoreID).starts; len(starts) > 0 && part == starts[len(starts)-1] {
+		return max(part.end(), part.of.ReadMicros)
+	}
+	return part.end()
+}
+
+// trustedFrom returns since when a journal lacks nothing but votes.
+func (c *coverage) trustedFrom() int64 {
+	return max(c.wholeFrom, c.keptFrom[journal.OfStore], c.keptFrom[journal.OfRegions])
+}
+
+// trustedSpans returns the times for which the lack of a record proves something.
+func (s *Story) trustedSpans(c *coverage) []span {
+	spans := slices.Clone(c.covered)
+	for i := range spans {
+		spans[i].from = max(spans[i].from, c.trustedFrom())
+	}
+	if len(spans) > 0 && s.isUpToDate(c) {
+		spans[len(spans)-1].to = forever
+	}
+	return spans
+}
+
+func (s *Story) hasJournals() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.coverages)), func(c *coverage) bool { return len(c.starts) > 0 })
+}
+
+// knowsDowntimesFrom reports whether the journals would show any downtime since a time.
+func (s *Story) knowsDowntimesFrom(at int64) bool {
+	for _, c := range s.coverages {
+		if at < max(c.trustedFrom(), c.keptFrom[journal.OfVotes]) {
+			return false
+		}
+	}
+	return s.hasJournals() && at >= s.layout.completeFrom
+}
+
 // Offset returns what to add to the times that a store has recorded in one of its starts.
 func (s *Story) Offset(storeID, incarnation uint64) int64 {
 	for _, part := range slices.Backward(s.coverageOf(storeID).starts) {
@@ -130,10 +176,12 @@ func (s *Story) writeNotes() {
 		keptFrom = max(keptFrom, c.keptFrom[journal.OfStore], c.keptFrom[journal.OfRegions])
 		switch {
 		case c.own == nil, c.observedFrom != forever && len(c.starts) == 0:
+		case c.own.Problem != "" && s.isRetired(id):
+			// Nobody waits for it.
 		case c.own.Problem != "":
 			unread[c.own.Problem] = append(unread[c.own.Problem], id)
 		case c.own.WriteProblem != "":
-			text := fmt.Sprintf("S%d cannot write its journal, so a restart would lose the newest events: %s", id, c.own.WriteProblem)
+			text := fmt.Sprintf("S%d cannot write its journal, so a restart may lose the newest events: %s", id, c.own.WriteProblem)
 			s.Notes = append(s.Notes, say(text))
 		}
 	}
@@ -170,35 +218,4 @@ func (s *Story) noteObserved() {
 		text := fmt.Sprintf("There is no journal on %s, so this is what this server has seen since %s", listStores(ids), timeValue(since))
 		s.Notes = append(s.Notes, sayAt(since, text))
 	}
-}
-
-// regionOn returns a region that has a member on one of some stores at a time, or 0.
-func (s *Story) regionOn(storeIDs []uint64, at int64) uint64 {
-	for _, id := range s.regionIDs {
-		if r := s.regionAt(id, at); slices.ContainsFunc(storeIDs, func(storeID uint64) bool { return region.PeerOn(r, storeID) != nil }) {
-			return id
-		}
-	}
-	return 0
-}
-
-// returningStore returns the store of which an item says that it works again, or 0.
-func (it *item) returningStore() uint64 {
-	switch it.GetKind() {
-	case journalpb.RecordKind_RECORD_KIND_START, journalpb.RecordKind_RECORD_KIND_PAUSE:
-		return it.store
-	case journalpb.RecordKind_RECORD_KIND_LINK_BACK, journalpb.RecordKind_RECORD_KIND_HEARD:
-		return it.GetOtherStore()
-	default:
-		return 0
-	}
-}
-
-// firstReturn returns when a store was next known to work after a time, or forever.
-func (s *Story) firstReturn(storeID uint64, after int64) int64 {
-	times := s.returns[storeID]
-	if i, _ := slices.BinarySearch(times, after+1); i < len(times) {
-		return times[i]
-	}
-	return forever
 }

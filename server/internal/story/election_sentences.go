@@ -35,10 +35,12 @@ func (t *entryWriter) tellElections(elections []*election) {
 
 func (t *entryWriter) countElections(elections []*election) {
 	regions, transfers, sightings := map[uint64]bool{}, 0, 0
+	var from, to []uint64
 	for _, e := range elections {
 		regions[e.regionID] = true
 		if e.transfer != nil {
 			transfers++
+			from, to = append(from, e.transfer.store), append(to, e.store)
 		} else if e.isSighting {
 			sightings++
 		}
@@ -48,7 +50,7 @@ func (t *entryWriter) countElections(elections []*election) {
 	case len(regions) < len(elections):
 		t.add(first, sayAt(last, fmt.Sprintf("There were %d changes of leader until %s", len(elections), timeValue(last))))
 	case transfers == len(elections):
-		t.add(first, say(fmt.Sprintf("The leadership of %d regions was handed over within %s", len(regions), duration(last-t.in.from))))
+		t.add(first, say(fmt.Sprintf("%s handed the leadership of %d regions to %s", listDistinct(from), len(regions), listDistinct(to))))
 	case sightings == len(elections):
 		t.add(first, say(fmt.Sprintf("The leaders of %d regions were seen, but not their elections", len(regions))))
 	case last-t.in.from <= laterMicrosMax:

@@ -8,7 +8,6 @@ import (
 
 	journalpb "raftplay/core/pb/journalpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/core/region"
 	"raftplay/server/internal/journal"
 )
 
@@ -92,6 +91,9 @@ type finding struct {
 func (s *Story) findElections() {
 	var found []finding
 	for _, id := range s.regionIDs {
+		if !s.isWanted(id) {
+			continue
+		}
 		r := &regionReader{
 			s: s, items: s.ofRegions[id], found: &found,
 			byTerm: map[uint64]*election{}, candidates: map[[2]uint64]bool{}, campaigns: map[*start]*campaign{},
@@ -257,12 +259,14 @@ func (r *regionReader) finish() {
 	}
 }
 
-// causeOf returns the fault that is the likeliest reason for something in a region at a time, or nil. That is the first outage which the
-// leader cannot have survived. Otherwise it is the leader's last fault before the trouble began or, if it had none and any member's will do,
-// the last one of those.
+// causeOf returns the fault that is the likeliest reason for something in a region at a time, or nil. That is the cause of its downtime, or
+// the first outage which the leader cannot have survived. Otherwise it is the leader's last fault before the trouble began or, if it had
+// none and any member's will do, the last one of those.
 func (s *Story) causeOf(regionID uint64, at int64, since trouble, anyMember bool) (cause *incident) {
-	end, _ := slices.BinarySearchFunc(s.faults, at+1, func(in *incident, at int64) int { return cmp.Compare(in.faultFrom, at) })
-	faults := s.faults[max(0, end-faultsSearchedMax):end]
+	if d := s.downtimeAt(regionID, at); d != nil && d.of != nil {
+		return d.of
+	}
+	faults := s.faultsUntil(at)
 	troubledAt := cmp.Or(since.troubledAt, at)
 	isRecent := func(in *incident) bool { return in.faultTo >= troubledAt-aftermathMicros }
 	if leader := since.previous; leader != nil {
@@ -284,7 +288,7 @@ func (s *Story) causeOf(regionID uint64, at int64, since trouble, anyMember bool
 	}
 	of := s.regionAt(regionID, at)
 	for _, in := range faults {
-		affects := slices.ContainsFunc(in.stores, func(id uint64) bool { return region.PeerOn(of, id) != nil })
+		affects := hasMemberOn(of, in.stores)
 		if affects && isRecent(in) && (cause == nil || in.faultFrom <= troubledAt) {
 			cause = in
 		}
@@ -292,9 +296,15 @@ func (s *Story) causeOf(regionID uint64, at int64, since trouble, anyMember bool
 	return cause
 }
 
+// faultsUntil returns the latest faults that may have begun by a time.
+func (s *Story) faultsUntil(at int64) []*incident {
+	end, _ := slices.BinarySearchFunc(s.faults, at+1, func(in *incident, at int64) int { return cmp.Compare(in.faultFrom, at) })
+	return s.faults[max(0, end-faultsSearchedMax):end]
+}
+
 // endsLeadershipBy reports whether a fault is an outage that had restarted its store by a time, or still lasted then.
 func (in *incident) endsLeadershipBy(at int64) bool {
-	if len(in.outages) == 0 || in.outages[0].kind == undated {
+	if len(in.outages) == 0 || in.outages[0].latest > at {
 		return false
 	}
 	return in.outages[0].isRestart() || in.faultTo >= at
@@ -308,6 +318,9 @@ func (s *Story) transferIncident(it *item) *incident {
 				return in
 			}
 		}
+	}
+	if in := s.moveAt(it.at); in != nil {
+		return in
 	}
 	return s.chain(chainOfTransfers, it)
 }
@@ -327,7 +340,7 @@ func (s *Story) addElection(e *election) {
 		e.of = s.causeOf(e.regionID, at, e.trouble, e.previous == nil || e.lostMajority)
 	}
 	// The winner ran, so its crash, of which only the end is known, came later.
-	if o := s.outageAt(e.store, at); o != nil && o.kind == undated && o.of == e.of {
+	if o := s.outageAt(e.store, at); o != nil && o.latest > at && o.of == e.of {
 		e.of = nil
 	}
 	if e.of == nil && e.isSighting {
@@ -335,6 +348,7 @@ func (s *Story) addElection(e *election) {
 	} else if e.of == nil {
 		e.of = s.chain(chainOfElections, e.first)
 	}
+	s.claimDowntime(e.regionID, at, e.of)
 	e.of.replayFrom = min(e.of.replayFrom, cmp.Or(e.troubledAt, at))
 	e.of.elections = append(e.of.elections, e)
 	e.of.addEvent(Event{Micros: at, Kind: KindLeader, Sentence: say(e.describe()), RegionID: e.regionID, StoreID: e.store, Term: e.term})
@@ -365,6 +379,7 @@ func (s *Story) addStepDown(it *item, since trouble) {
 		in = s.chain(chainOfStepDowns, it)
 		in.isFault = true
 	}
+	s.claimDowntime(it.GetRegionId(), it.at, in)
 	in.stepDowns = append(in.stepDowns, it)
 	text := fmt.Sprintf("S%d heard from no majority of region %d, and stepped down", it.store, it.GetRegionId())
 	in.addEvent(Event{Micros: it.at, Kind: KindStepDown, Sentence: say(text), RegionID: it.GetRegionId(), StoreID: it.store, Term: it.GetTerm()})
@@ -376,6 +391,7 @@ func (s *Story) addCampaign(c *campaign) {
 	if in == nil {
 		in = s.chain(chainOfCampaigns, it)
 	}
+	s.claimDowntime(it.GetRegionId(), it.at, in)
 	in.campaigns = append(in.campaigns, c)
 	text := fmt.Sprintf("S%d campaigned %s without success in region %d", it.store, howOften(c.failures), it.GetRegionId())
 	in.addEvent(Event{Micros: it.at, Kind: KindCampaign, Sentence: say(text), RegionID: it.GetRegionId(), StoreID: it.store})

@@ -50,8 +50,15 @@ type incident struct {
 	faultFrom, faultTo int64
 	isFault, isOngoing bool
 	outages            []*outage
+	isCut              bool
+	// lastReturn is that of its stores, for an entry of its own. It is zero if there is none.
+	lastReturn line
+	// topic is the same for faults that repeat each other. The first one of those hasParts, and each other isJoined.
+	topic              string
+	hasParts, isJoined bool
 
 	// These get their sentences when all are known.
+	downtimes []*downtime
 	changes   []Event
 	elections []*election
 	stepDowns []*item
@@ -141,11 +148,13 @@ func (s *Story) sentences(in *incident, regionID uint64) (all []Sentence, isSumm
 	t.tellStepDowns(inRegion(in.stepDowns, regionID, (*item).GetRegionId))
 	t.tellCampaigns(inRegion(in.campaigns, regionID, func(c *campaign) uint64 { return c.first.GetRegionId() }))
 	t.tellElections(inRegion(in.elections, regionID, func(e *election) uint64 { return e.regionID }))
+	t.tellContext()
+	all = s.describeEffects(in, regionID)
 	slices.SortStableFunc(t.lines, func(a, b line) int { return cmp.Compare(a.at, b.at) })
 	for _, l := range t.lines {
 		all = append(all, l.Sentence)
 	}
-	return all, t.isSummary
+	return all, t.isSummary || in.hasParts
 }
 
 func inRegion[T any](all []T, regionID uint64, regionOf func(T) uint64) []T {
@@ -208,10 +217,13 @@ func (t *entryWriter) inRegion(regionID uint64) string {
 // firstRegionID is that of a cluster's only region.
 const firstRegionID = 1
 
+func compareIncidents(a, b *incident) int { return cmp.Compare(a.from, b.from) }
+
 func (s *Story) writeEntries() {
-	slices.SortStableFunc(s.incidents, func(a, b *incident) int { return cmp.Compare(a.from, b.from) })
+	s.incidents = slices.DeleteFunc(s.incidents, func(in *incident) bool { return in.isJoined })
+	slices.SortStableFunc(s.incidents, compareIncidents)
 	for i, in := range s.incidents {
-		slices.SortStableFunc(in.events, func(a, b Event) int { return cmp.Compare(a.Micros, b.Micros) })
+		slices.SortStableFunc(in.events, compareEvents)
 		entry := &Entry{ID: in.id, Micros: in.from, EndMicros: in.to, IsFault: in.isFault, IsOngoing: in.isOngoing, Events: in.events}
 		entry.Sentences, entry.IsSummary = s.sentences(in, 0)
 		if regionID := s.mainRegion(in); regionID != 0 {
@@ -223,10 +235,10 @@ func (s *Story) writeEntries() {
 		s.Entries = append(s.Entries, entry)
 
 		// Otherwise the list would end with what happened while the store was away.
-		isOvertaken := i+1 < len(s.incidents) && s.incidents[i+1].from < in.faultTo
-		if len(in.outages) > 0 && in.outages[0].listedAt() < in.outages[0].to && in.faultTo != forever && isOvertaken {
-			back := []Sentence{describeReturn(in.stores, in.faultTo-in.from)}
-			s.Entries = append(s.Entries, &Entry{ID: hashOf(in.id, 0), Micros: in.faultTo, EndMicros: in.faultTo, Sentences: back, replay: entry.replay})
+		if back := in.lastReturn; i+1 < len(s.incidents) && s.incidents[i+1].from < back.at {
+			s.Entries = append(s.Entries, &Entry{
+				ID: hashOf(in.id, 0), Micros: back.at, EndMicros: back.at, Sentences: []Sentence{back.Sentence}, replay: entry.replay,
+			})
 		}
 	}
 	slices.SortStableFunc(s.Entries, func(a, b *Entry) int { return cmp.Compare(a.Micros, b.Micros) })
@@ -240,7 +252,7 @@ func (s *Story) mainRegion(in *incident) uint64 {
 	if i := slices.IndexFunc(in.events, func(e Event) bool { return e.RegionID != 0 }); i >= 0 {
 		return in.events[i].RegionID
 	}
-	if len(in.outages) == 0 && !slices.ContainsFunc(in.events, func(e Event) bool { return e.Kind == KindLinkLost }) {
+	if len(in.outages) == 0 && !in.isCut {
 		return 0
 	}
 	return s.regionOn(in.stores, in.from)

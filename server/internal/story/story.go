@@ -4,11 +4,22 @@
 //
 //	timeline.go            the records of all journals on one clock, causes first
 //	coverage.go            which times each journal has
-//	contact.go             when a store lost contact with another, and the cuts that no outage explains
-//	outages.go             when a store did not run, or did not answer
+//	bounds.go              times and lengths that are known only within bounds
+//	layout.go              which regions there were, and which stores they need
+//	contact.go             what was observed: when a store lost contact with another
+//	outages.go             when a store's own journal says that it did not run
+//	faults.go              what is concluded: whether a store that was missed was running
+//	outage_sentences.go    the entries for stores that did not run, or did not answer
+//	cuts.go                the entries for stores that ran, and lost contact
+//	conditions.go          all that is known about the stores, for each instant
+//	downtime.go            when a region, or the whole cluster, served no key
+//	effects.go             which fault has caused that, and its sentences
 //	elections.go           leaders, step-downs and failed campaigns, and which fault each belongs to
 //	election_sentences.go  their sentences
 //	changes.go             membership changes, splits, snapshots, health, and gaps
+//	moves.go               replacements and balances
+//	repeats.go             faults that repeat, and rolling restarts
+//	follow.go              the new events in each version of a story
 //	incident.go            the events that belong together, and their sentences
 //	past.go                the messages for viewers
 //	replay.go              an incident as a recording: its first state, its outages and its cuts
@@ -21,7 +32,6 @@ import (
 	"time"
 
 	journalpb "raftplay/core/pb/journalpb/v1"
-	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/server/internal/journal"
 	"raftplay/server/internal/words"
 )
@@ -37,20 +47,29 @@ type Story struct {
 	// IsProvisional says that it may change within seconds, even without new records.
 	IsProvisional bool
 
-	now       int64
-	coverages map[uint64]*coverage
+	now int64
+	// onlyRegion is the region whose events are told, or 0 for all.
+	onlyRegion uint64
+	layout     layout
+	coverages  map[uint64]*coverage
 	// ofStores has the items that are about no region, and ofRegions the others.
 	ofStores  []*item
 	ofRegions map[uint64][]*item
 	regionIDs []uint64
 	// returns has the times at which a store was known to work again, ascending.
-	returns   map[uint64][]int64
+	returns map[uint64][]int64
+	// lossesOf has the losses of contact with each store, by their beginnings.
+	lossesOf  map[uint64][]*loss
 	outages   []*outage
 	outagesOf map[uint64][]*outage
 	cuts      []*loss
 	elections map[uint64][]*election
 	// lostMajority has the records of leaders that stepped down for that reason.
 	lostMajority map[*item]bool
+	// downtimes has those of each region, and troubled the times at which any region had one.
+	downtimes map[uint64][]*downtime
+	troubled  []span
+	periods   []period
 
 	incidents []*incident
 	byID      map[uint64]*incident
@@ -60,6 +79,8 @@ type Story struct {
 	chains map[chainKind]*incident
 	// splits has the incident that created a region.
 	splits map[uint64]*incident
+	// moves are the replacements and balances.
+	moves []*incident
 }
 
 // Entry is what belongs together, such as a failure, the election that it has caused, and its end.
@@ -79,12 +100,33 @@ type Entry struct {
 
 // Event is one fact. Its fields are zero where they do not apply.
 type Event struct {
-	Micros int64
-	Kind   Kind
+	// If its time is known only within bounds, they are EarliestMicros and Micros.
+	Micros, EarliestMicros int64
+	Kind                   Kind
 	Sentence
 	RegionID, StoreID, OtherStore, Term uint64
 
 	of *incident
+	// change belongs to KindMembers, and hasFailed to KindSnapshot.
+	change    *roleChange
+	hasFailed bool
+}
+
+func (e *Event) setTime(bounds span) {
+	e.Micros = bounds.to
+	if bounds.to-bounds.from > exactMicrosMax {
+		e.EarliestMicros = bounds.from
+	}
+}
+
+// WithBounds returns the event's sentence, and another if its time is uncertain by more than a clock shows.
+//
+//raftplay:untranslated
+func (e *Event) WithBounds() []Sentence {
+	if e.EarliestMicros == 0 || e.Micros-e.EarliestMicros <= second {
+		return []Sentence{e.Sentence}
+	}
+	return []Sentence{e.Sentence, sayAt(e.EarliestMicros, "That may have been as early as "+timeValue(e.EarliestMicros))}
 }
 
 // Kind is what `raftplay ctl events --json` prints.
@@ -107,6 +149,9 @@ const (
 	KindSplit    Kind = "split"
 	KindSnapshot Kind = "snapshot"
 	KindGap      Kind = "gap"
+
+	KindUnavailable Kind = "unavailable"
+	KindAvailable   Kind = "available"
 )
 
 // Tell builds the history as of a time of day, in microseconds since 1970. With a region, it leaves out what is only about others.
@@ -115,10 +160,11 @@ func Tell(copies []journal.Copy, regionID uint64, nowMicros int64) *Story {
 		now: nowMicros, coverages: map[uint64]*coverage{}, ofRegions: map[uint64][]*item{}, returns: map[uint64][]int64{},
 		elections: map[uint64][]*election{}, byID: map[uint64]*incident{}, chains: map[chainKind]*incident{}, splits: map[uint64]*incident{},
 		outagesOf: map[uint64][]*outage{}, lostMajority: map[*item]bool{},
+		onlyRegion: regionID, lossesOf: map[uint64][]*loss{}, downtimes: map[uint64][]*downtime{},
 	}
 	journals := make([][]*start, len(copies))
 	for i := range copies {
-		journals[i] = readStarts(&copies[i], regionID)
+		journals[i] = readStarts(&copies[i])
 	}
 	starts := slices.Concat(journals...)
 	linkCauses(starts)
@@ -132,10 +178,17 @@ func Tell(copies []journal.Copy, regionID uint64, nowMicros int64) *Story {
 		s.addCoverage(&copies[i], journals[i])
 	}
 
-	s.findFaults()
+	s.findLayout(timeline)
+	s.findFaults(timeline)
 	s.findChanges(timeline)
+	s.findMoves()
 	slices.SortStableFunc(s.faults, func(a, b *incident) int { return cmp.Compare(a.faultFrom, b.faultFrom) })
+	s.findDowntimes()
+	s.findCauses()
 	s.findElections()
+	s.tellDowntimes()
+	s.joinRollingRestarts()
+	s.joinRepetitions()
 	s.writeEntries()
 	s.writeNotes()
 	return s
@@ -156,22 +209,7 @@ func (s *Story) sort(it *item) {
 // HasRegion reports whether any journal has an event of a region.
 func (s *Story) HasRegion(regionID uint64) bool { return s.ofRegions[regionID] != nil }
 
-// regionAt returns a region as it was at a time, or as it was first recorded. It returns nil if no record has it.
-func (s *Story) regionAt(regionID uint64, at int64) *metapb.Region {
-	items := s.ofRegions[regionID]
-	next := firstFrom(items, at)
-	for _, it := range slices.Backward(items[:next]) {
-		if len(it.GetRegion().GetPeers()) > 0 {
-			return it.GetRegion()
-		}
-	}
-	for _, it := range items[next:] {
-		if r := cmp.Or(it.GetRegionBefore(), it.GetRegion()); len(r.GetPeers()) > 0 {
-			return r
-		}
-	}
-	return nil
-}
+func (s *Story) isWanted(regionID uint64) bool { return s.onlyRegion == 0 || regionID == s.onlyRegion }
 
 // firstFrom returns the index of the first item at a time or later.
 func firstFrom(items []*item, at int64) int {
@@ -182,3 +220,8 @@ func firstFrom(items []*item, at int64) int {
 func duration(micros int64) string { return words.Duration(time.Duration(micros) * time.Microsecond) }
 
 func listStores(ids []uint64) string { return words.List(words.Stores(ids)) }
+
+// listDistinct names each of some stores once.
+func listDistinct(ids []uint64) string {
+	return listStores(slices.Compact(slices.Sorted(slices.Values(ids))))
+}

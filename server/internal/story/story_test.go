@@ -29,6 +29,8 @@ type script struct {
 	// skews are how far the stores' clocks are ahead.
 	skews   [3]time.Duration
 	ballots uint64
+	// refusing has the stores whose addresses refuse the reader, if their journals are missing.
+	refusing []uint64
 }
 
 func micros(seconds float64) int64 { return night.UnixMicro() + int64(seconds*1e6) }
@@ -118,10 +120,16 @@ func (s *script) tell(at float64, missing ...uint64) *Story {
 		slices.SortStableFunc(c.Records, func(a, b *journalpb.Record) int {
 			return cmp.Or(cmp.Compare(a.GetIncarnation(), b.GetIncarnation()), cmp.Compare(a.GetMicros(), b.GetMicros()))
 		})
+		c.Records = slices.DeleteFunc(slices.Clone(c.Records), func(r *journalpb.Record) bool {
+			return r.GetIncarnation() == s.incarnations[i] && r.GetMicros()-s.skews[i].Microseconds() > micros(at)
+		})
 		c.ReadMicros, c.SkewMicros = micros(at), -s.skews[i].Microseconds()
 		c.Offsets = map[uint64]int64{s.incarnations[i]: c.SkewMicros}
 		if slices.Contains(missing, c.StoreID) {
 			*c = journal.Copy{StoreID: c.StoreID, Problem: journal.ErrNoAnswer.Error()}
+			if slices.Contains(s.refusing, c.StoreID) {
+				c.FirstRefusalMicros, c.LastRefusalMicros = micros(at), micros(at)
+			}
 		}
 	}
 	return Tell(copies[:], 0, micros(at))
@@ -146,7 +154,10 @@ func wantEntries(t *testing.T, s *Story, want ...string) {
 	}
 }
 
-const probablyCrashed = "It had probably crashed or been killed: its journal records no shutdown, and may have lost its last second."
+const (
+	probablyCrashed = " had probably crashed or been killed: its journal records no shutdown."
+	harmless        = " No region was left without a leader."
+)
 
 func (s *script) failOver(regions uint64) *script {
 	s.kill(1, 727)
@@ -160,7 +171,7 @@ func (s *script) failOver(regions uint64) *script {
 func TestAFailoverIsOneEntryWhateverTheClocksSay(t *testing.T) {
 	for _, skews := range [][]time.Duration{nil, {time.Hour, -5 * time.Minute, 26 * time.Hour}} {
 		wantEntries(t, newScript(1, skews...).failOver(1).tell(3_600),
-			"03:12:07 S1 stopped answering. S3 was elected 1.8 s later. S1 came back at 03:14:40, after 2 min 33 s. "+probablyCrashed)
+			"03:12:07 No key was served for 1.8 s. S1 stopped answering. S3 was elected 1.8 s later. S1 came back at 03:14:40, after 2 min 33 s. S1"+probablyCrashed)
 	}
 }
 
@@ -168,7 +179,7 @@ func TestAClockThatWasSetBetweenTwoStartsIsCorrectedByTheBallots(t *testing.T) {
 	s := newScript(1, 3*time.Hour)
 	s.skews[0] = 0
 	told := s.failOver(1).tell(3_600)
-	wantEntries(t, told, "03:12:07 S1 stopped answering. S3 was elected 1.8 s later. S1 came back at 03:14:40, after 2 min 33 s. "+probablyCrashed)
+	wantEntries(t, told, "03:12:07 No key was served for 1.8 s. S1 stopped answering. S3 was elected 1.8 s later. S1 came back at 03:14:40, after 2 min 33 s. S1"+probablyCrashed)
 	if got, want := spell(told.Entries[0].Sentences), "S1, S2 and S3 started. S1 was elected 1.0 s later."; got != want {
 		t.Errorf("it begins with %q, want %q", got, want)
 	}
@@ -177,7 +188,7 @@ func TestAClockThatWasSetBetweenTwoStartsIsCorrectedByTheBallots(t *testing.T) {
 func TestOneFailureInAThousandRegionsIsOneEntryThatUnfolds(t *testing.T) {
 	const regions = 1_000
 	told := newScript(regions).failOver(regions).tell(3_600)
-	wantEntries(t, told, "03:12:07 S1 stopped answering. 1000 regions had new leaders within 1.8 s. S1 came back at 03:14:40, after 2 min 33 s. "+probablyCrashed)
+	wantEntries(t, told, "03:12:07 No key was served for 1.8 s. S1 stopped answering. 1000 regions had new leaders within 1.8 s. S1 came back at 03:14:40, after 2 min 33 s. S1"+probablyCrashed)
 	entry, leaders := told.Listed()[1], 0
 	for first := 0; first < int(entry.GetEvents()); first += detailEventsMax {
 		for _, e := range told.Details(entry.GetId(), first).GetEvents() {
@@ -239,6 +250,8 @@ func TestAReplayHasTheVotesInTheirOrder(t *testing.T) {
 func TestAStoreThatIsStillDownIsSaidToBe(t *testing.T) {
 	s := newScript(1)
 	s.kill(3, 60)
+	wantEntries(t, s.tell(120, 3), "03:01:00 S3 stopped answering. S3 has not come back. S3 may be down, suspended or cut off.")
+	s.refusing = []uint64{3}
 	told := s.tell(120, 3)
 	wantEntries(t, told, "03:01:00 S3 stopped answering. S3 has not come back.")
 	if since := told.SilentSince(3); since != micros(60) {
@@ -253,7 +266,7 @@ func TestTheReturnOfAStoreIsListedAfterWhatHappenedMeanwhile(t *testing.T) {
 	s.elect(1, 2, 1, 2, 70.01)
 	s.restart(3, 80)
 	wantEntries(t, s.tell(120),
-		"03:01:00 S3 stopped answering. S3 came back at 03:01:20, after 20 s. "+probablyCrashed,
+		"03:01:00 S3 stopped answering. S3 came back at 03:01:20, after 20 s. S3"+probablyCrashed+harmless,
 		"03:01:10 S1 handed the leadership to S2.",
 		"03:01:20 S3 is back after 20 s.")
 }
@@ -262,15 +275,16 @@ func TestAPauseAStopAndAProblemAreToldApart(t *testing.T) {
 	s := newScript(1)
 	s.add(1, 61, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_SILENCE, OtherStore: 2, SinceMicros: micros(60)})
 	s.add(2, 67, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_PAUSE, SinceMicros: micros(60)})
+	s.note(1, heard, 2, 67)
 	s.add(3, 120, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_STOP, Text: "the disk has failed"})
 	s.kill(3, 120)
 	s.restart(3, 150)
 	s.add(2, 180, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_HEALTH, Text: "its disk is slow"})
 	s.add(2, 185, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_HEALTH})
 	wantEntries(t, s.tell(300),
-		"03:01:00 S2 stopped running. S2 came back at 03:01:07, after 7.0 s. The process was suspended, or its machine was asleep or overloaded.",
-		"03:02:00 S3 stopped because of an error: the disk has failed. S3 came back at 03:02:30, after 30 s.",
-		"03:03:00 S2 reported a problem: its disk is slow. That ended at 03:03:05, after 5.0 s.")
+		"03:01:00 S2 stopped running. S2 came back at 03:01:07, after 6.9 s. S2 had been suspended, or the machine was asleep or overloaded."+harmless,
+		"03:02:00 S3 stopped because of an error: the disk has failed. S3 came back at 03:02:30, after 30 s."+harmless,
+		"03:03:00 S2 reported a problem: its disk is slow. S2 was well again at 03:03:05, after 5.0 s.")
 }
 
 func TestAnElectionIsNotPutDownToAFaultThatTheLeaderSurvived(t *testing.T) {
@@ -278,6 +292,7 @@ func TestAnElectionIsNotPutDownToAFaultThatTheLeaderSurvived(t *testing.T) {
 		"a pause": func(s *script) {
 			s.add(2, 61, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_SILENCE, OtherStore: 1, SinceMicros: micros(60)})
 			s.add(1, 61.3, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_PAUSE, SinceMicros: micros(60)})
+			s.note(2, heard, 1, 61.3)
 		},
 		"a slow disk": func(s *script) {
 			s.add(1, 60, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_HEALTH, Text: "its disk is slow"})
@@ -295,7 +310,7 @@ func TestAnElectionIsNotPutDownToAFaultThatTheLeaderSurvived(t *testing.T) {
 			s.kill(1, 66)
 			s.elect(1, 2, 3, 2, 67.5)
 			s.restart(1, 90)
-			wantLastElectionIn(t, s.tell(120), "S1 stopped answering.")
+			wantLastElectionIn(t, s.tell(120), "No key was served for 1.5 s. S1 stopped answering.")
 		})
 	}
 	t.Run("a pause, and then a cut", func(t *testing.T) {

@@ -21,8 +21,13 @@ type item struct {
 	isPlaced      bool
 }
 
-// since returns Record.SinceMicros on the reader's clock.
-func (it *item) since() int64 { return it.at - max(it.GetMicros()-it.GetSinceMicros(), 0) }
+// since returns Record.SinceMicros on the reader's clock or, if it has none, the time of the record.
+func (it *item) since() int64 {
+	if it.GetSinceMicros() == 0 {
+		return it.at
+	}
+	return it.at - max(it.GetMicros()-it.GetSinceMicros(), 0)
+}
 
 func (it *item) is(kind journalpb.RecordKind) bool { return it.GetKind() == kind }
 
@@ -30,6 +35,8 @@ func (it *item) is(kind journalpb.RecordKind) bool { return it.GetKind() == kind
 type start struct {
 	of          *journal.Copy
 	incarnation uint64
+	// next is the start that has followed it, or nil if the journal lacks that.
+	next *start
 	// items lacks the counts. firstMicros and lastMicros include them, and are on the start's clock.
 	items                   []*item
 	firstMicros, lastMicros int64
@@ -63,8 +70,8 @@ func (s *start) end() int64 {
 	return max(s.lastMicros+s.offset, s.items[len(s.items)-1].at)
 }
 
-// readStarts divides a journal into its starts. With a region, it leaves out the records of all others.
-func readStarts(of *journal.Copy, regionID uint64) (starts []*start) {
+// readStarts divides a journal into its starts.
+func readStarts(of *journal.Copy) (starts []*start) {
 	items := make([]item, 0, len(of.Records))
 	var last *start
 	for _, r := range of.Records {
@@ -78,8 +85,7 @@ func readStarts(of *journal.Copy, regionID uint64) (starts []*start) {
 		if r.GetKind() == journalpb.RecordKind_RECORD_KIND_CLOCK {
 			last.offset = of.SkewMicros + r.GetWallMicros() - r.GetMicros()
 		}
-		isWanted := regionID == 0 || r.GetRegionId() == 0 || r.GetRegionId() == regionID || r.GetNewRegionId() == regionID
-		if isWanted && journal.ClassOf(r) != journal.OfCounts {
+		if journal.ClassOf(r) != journal.OfCounts {
 			items = append(items, item{Record: r, store: of.StoreID, start: last})
 			last.items = append(last.items, &items[len(items)-1])
 		}
@@ -91,8 +97,19 @@ func readStarts(of *journal.Copy, regionID uint64) (starts []*start) {
 		if i > 0 {
 			addPrecedence(starts[i-1], starts[i-1].lastMicros, s, s.firstMicros)
 		}
+		if i > 0 && starts[i-1].incarnation+1 == s.incarnation {
+			starts[i-1].follow(s)
+		}
 	}
 	return starts
+}
+
+// follow connects a start with the next one, which may know how long it has run.
+func (s *start) follow(next *start) {
+	s.next = next
+	if began := next.find(journalpb.RecordKind_RECORD_KIND_START); began != nil {
+		s.lastMicros = max(s.lastMicros, began.GetRanUntilMicros())
+	}
 }
 
 func addPrecedence(first *start, firstMicros int64, second *start, secondMicros int64) {

@@ -42,7 +42,7 @@ const (
 	RecordKind_RECORD_KIND_CLOCK RecordKind = 6
 	// text: what is wrong with the store from now on, if anything.
 	RecordKind_RECORD_KIND_HEALTH RecordKind = 7
-	// It has been unable to send to other_store since since_micros; it can again.
+	// It has been unable to send to other_store since since_micros; it has been able to since since_micros, if that is set.
 	RecordKind_RECORD_KIND_LINK_LOST RecordKind = 8
 	RecordKind_RECORD_KIND_LINK_BACK RecordKind = 9
 	// It has waited in vain for a message of other_store since since_micros; it has received one, from other_incarnation.
@@ -67,6 +67,8 @@ const (
 	RecordKind_RECORD_KIND_PEER_DESTROYED RecordKind = 22
 	// What the store has counted since since_micros. A second in which it has counted nothing has no record.
 	RecordKind_RECORD_KIND_COUNTS RecordKind = 23
+	// The address of other_store, to which the link is lost, has refused connections since since_micros.
+	RecordKind_RECORD_KIND_REFUSED RecordKind = 24
 )
 
 // Enum value maps for RecordKind.
@@ -96,6 +98,7 @@ var (
 		21: "RECORD_KIND_SNAPSHOT_RESTORED",
 		22: "RECORD_KIND_PEER_DESTROYED",
 		23: "RECORD_KIND_COUNTS",
+		24: "RECORD_KIND_REFUSED",
 	}
 	RecordKind_value = map[string]int32{
 		"RECORD_KIND_UNSPECIFIED":       0,
@@ -122,6 +125,7 @@ var (
 		"RECORD_KIND_SNAPSHOT_RESTORED": 21,
 		"RECORD_KIND_PEER_DESTROYED":    22,
 		"RECORD_KIND_COUNTS":            23,
+		"RECORD_KIND_REFUSED":           24,
 	}
 )
 
@@ -178,8 +182,11 @@ type Record struct {
 	NewRegionId      uint64 `protobuf:"varint,19,opt,name=new_region_id,json=newRegionId,proto3" json:"new_region_id,omitempty"`
 	OtherIncarnation uint64 `protobuf:"varint,20,opt,name=other_incarnation,json=otherIncarnation,proto3" json:"other_incarnation,omitempty"`
 	WallMicros       int64  `protobuf:"varint,21,opt,name=wall_micros,json=wallMicros,proto3" json:"wall_micros,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Of a start: the start before still ran at the first time, and had ended by the second, both on its own clock. 0: unknown.
+	RanUntilMicros int64 `protobuf:"varint,22,opt,name=ran_until_micros,json=ranUntilMicros,proto3" json:"ran_until_micros,omitempty"`
+	EndedByMicros  int64 `protobuf:"varint,23,opt,name=ended_by_micros,json=endedByMicros,proto3" json:"ended_by_micros,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Record) String() string {
@@ -341,6 +348,20 @@ func (x *Record) GetOtherIncarnation() uint64 {
 func (x *Record) GetWallMicros() int64 {
 	if x != nil {
 		return x.WallMicros
+	}
+	return 0
+}
+
+func (x *Record) GetRanUntilMicros() int64 {
+	if x != nil {
+		return x.RanUntilMicros
+	}
+	return 0
+}
+
+func (x *Record) GetEndedByMicros() int64 {
+	if x != nil {
+		return x.EndedByMicros
 	}
 	return 0
 }
@@ -756,7 +777,7 @@ var File_journalpb_v1_journal_proto protoreflect.FileDescriptor
 
 const file_journalpb_v1_journal_proto_rawDesc = "" +
 	"\n" +
-	"\x1ajournalpb/v1/journal.proto\x12\fjournalpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x18sessionpb/v1/fault.proto\"\xda\x05\n" +
+	"\x1ajournalpb/v1/journal.proto\x12\fjournalpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x18sessionpb/v1/fault.proto\"\xac\x06\n" +
 	"\x06Record\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\x04R\vincarnation\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x16\n" +
@@ -782,7 +803,9 @@ const file_journalpb_v1_journal_proto_rawDesc = "" +
 	"\rnew_region_id\x18\x13 \x01(\x04R\vnewRegionId\x12+\n" +
 	"\x11other_incarnation\x18\x14 \x01(\x04R\x10otherIncarnation\x12\x1f\n" +
 	"\vwall_micros\x18\x15 \x01(\x03R\n" +
-	"wallMicros\"\x88\x02\n" +
+	"wallMicros\x12(\n" +
+	"\x10ran_until_micros\x18\x16 \x01(\x03R\x0eranUntilMicros\x12&\n" +
+	"\x0fended_by_micros\x18\x17 \x01(\x03R\rendedByMicros\"\x88\x02\n" +
 	"\n" +
 	"RoleChange\x12&\n" +
 	"\x04role\x18\x01 \x01(\x0e2\x12.sessionpb.v1.RoleR\x04role\x123\n" +
@@ -832,7 +855,7 @@ const file_journalpb_v1_journal_proto_rawDesc = "" +
 	"isComplete\x12#\n" +
 	"\rwrite_problem\x18\n" +
 	" \x01(\tR\fwriteProblem\x12\x1b\n" +
-	"\tstore_ids\x18\v \x03(\x04R\bstoreIds*\xfe\x04\n" +
+	"\tstore_ids\x18\v \x03(\x04R\bstoreIds*\x97\x05\n" +
 	"\n" +
 	"RecordKind\x12\x1b\n" +
 	"\x17RECORD_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
@@ -859,7 +882,8 @@ const file_journalpb_v1_journal_proto_rawDesc = "" +
 	"\x1bRECORD_KIND_SNAPSHOT_FAILED\x10\x14\x12!\n" +
 	"\x1dRECORD_KIND_SNAPSHOT_RESTORED\x10\x15\x12\x1e\n" +
 	"\x1aRECORD_KIND_PEER_DESTROYED\x10\x16\x12\x16\n" +
-	"\x12RECORD_KIND_COUNTS\x10\x17B)Z'raftplay/core/pb/journalpb/v1;journalpbb\x06proto3"
+	"\x12RECORD_KIND_COUNTS\x10\x17\x12\x17\n" +
+	"\x13RECORD_KIND_REFUSED\x10\x18B)Z'raftplay/core/pb/journalpb/v1;journalpbb\x06proto3"
 
 var file_journalpb_v1_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_journalpb_v1_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 6)

@@ -1,12 +1,11 @@
 package ctl
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -26,8 +25,6 @@ const (
 	journalsMax = 1_000
 	// followInterval is how often --follow looks for news. An event waits for one interval, so that the other journals can add to it.
 	followInterval = 250 * time.Millisecond
-	// sameEventMicros is how far the time of an event may move when another journal adds to it.
-	sameEventMicros = 2_000_000
 )
 
 // eventLine is a line of `ctl events --json`.
@@ -39,6 +36,8 @@ type eventLine struct {
 	Store  uint64     `json:"store,omitempty"`
 	Other  uint64     `json:"otherStore,omitempty"`
 	Term   uint64     `json:"term,omitempty"`
+	// Earliest is set if the event is only known to have happened between then and Time.
+	Earliest string `json:"earliest,omitempty"`
 }
 
 func (o *ctl) eventsCommand() *cobra.Command {
@@ -54,7 +53,7 @@ func (o *ctl) eventsCommand() *cobra.Command {
 		Example: "  raftplay ctl events\n  raftplay ctl events --since 2h --region 1\n  raftplay ctl events --since 03:00 --follow --json",
 		Args:    cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
-			p := &eventPrinter{ctl: o, printed: map[eventIdentity][]int64{}}
+			p := &eventPrinter{ctl: o}
 			if command.Flags().Changed("since") {
 				since, err := parse.Since(sinceText, time.Now())
 				if err != nil {
@@ -80,19 +79,13 @@ func (o *ctl) eventsCommand() *cobra.Command {
 type eventPrinter struct {
 	*ctl
 	sinceMicros int64
-	// printed has the times of the events that were printed, and notes the last notes.
-	printed map[eventIdentity][]int64
-	notes   []story.Sentence
-}
-
-// eventIdentity is what stays the same when the story learns more about an event.
-type eventIdentity struct {
-	kind                              story.Kind
-	regionID, store, otherStore, term uint64
+	follower    story.Follower
+	// notes are the last ones.
+	notes []story.Sentence
 }
 
 func (p *eventPrinter) run(ctx context.Context, c *client.Client, follows bool) error {
-	reader := journal.NewReader(journal.ReaderConfig{Read: c.ReadJournal, StoresMax: journalsMax, Now: time.Now})
+	reader := journal.NewReader(journal.ReaderConfig{Read: c.ReadJournal, StoresMax: journalsMax, Now: time.Now, IsCommand: true})
 	defer reader.Close()
 	copies, err := p.readAll(ctx, c, reader)
 	if err != nil {
@@ -116,13 +109,9 @@ func (p *eventPrinter) run(ctx context.Context, c *client.Client, follows bool) 
 		now := time.Now()
 		told = story.Tell(reader.Copies(), p.regionID, now.UnixMicro())
 		p.printNotes(told)
-		events := p.newEvents(told)
-		due := len(events)
-		for due > 0 && events[due-1].Micros > now.Add(-followInterval).UnixMicro() {
-			due--
-		}
-		isDue = told.IsProvisional || due < len(events)
-		if err := p.printEvents(events[:due]); err != nil {
+		events, hasMore := p.follower.Next(told, now.Add(-followInterval).UnixMicro())
+		isDue = told.IsProvisional || hasMore
+		if err := p.printEvents(events); err != nil {
 			return err
 		}
 		// A long story must not take all the time of a processor.
@@ -163,11 +152,10 @@ func (p *eventPrinter) readAll(ctx context.Context, c *client.Client, reader *jo
 
 func (p *eventPrinter) printHistory(told *story.Story) error {
 	defer p.printNotes(told)
-	events := p.newEvents(told)
+	events, _ := p.follower.Next(told, math.MaxInt64)
 	if p.json {
 		return p.printEvents(events)
 	}
-	p.markPrinted(events)
 	for _, entry := range told.Entries {
 		if entry.EndMicros < p.sinceMicros && !entry.IsOngoing {
 			continue
@@ -179,62 +167,33 @@ func (p *eventPrinter) printHistory(told *story.Story) error {
 	return nil
 }
 
-// newEvents returns those that have not been printed, oldest first. Each printed event stands for only one of the story, so that one which
-// repeats quickly is still new.
-func (p *eventPrinter) newEvents(told *story.Story) (events []story.Event) {
-	var all []story.Event
-	for _, entry := range told.Entries {
-		all = append(all, entry.Events...)
-	}
-	slices.SortStableFunc(all, func(a, b story.Event) int { return cmp.Compare(a.Micros, b.Micros) })
-	unmatched := maps.Clone(p.printed)
-	for _, e := range all {
-		id := identityOf(e)
-		times := unmatched[id]
-		first, _ := slices.BinarySearch(times, e.Micros-sameEventMicros)
-		switch {
-		case e.Micros < p.sinceMicros:
-		case first < len(times) && times[first] <= e.Micros+sameEventMicros, e.Kind == story.KindLeader && len(times) > 0:
-			unmatched[id] = times[min(first+1, len(times)):]
-		default:
-			events = append(events, e)
-		}
-	}
-	return events
-}
-
-func identityOf(e story.Event) eventIdentity {
-	return eventIdentity{e.Kind, e.RegionID, e.StoreID, e.OtherStore, e.Term}
-}
-
-func (p *eventPrinter) markPrinted(events []story.Event) {
-	for _, e := range events {
-		id := identityOf(e)
-		at, _ := slices.BinarySearch(p.printed[id], e.Micros)
-		p.printed[id] = slices.Insert(p.printed[id], at, e.Micros)
-	}
-}
-
 // jsonTimeLayout is RFC 3339 with all digits, so that times sort as text.
 const jsonTimeLayout = "2006-01-02T15:04:05.000000Z07:00"
 
 func (p *eventPrinter) printEvents(events []story.Event) error {
-	p.markPrinted(events)
 	for _, e := range events {
-		var err error
-		if p.json {
-			err = json.NewEncoder(p.Stdout).Encode(eventLine{
-				Time: time.UnixMicro(e.Micros).Format(jsonTimeLayout), Kind: e.Kind, Text: e.In(time.Local, e.Micros) + ".",
-				Region: e.RegionID, Store: e.StoreID, Other: e.OtherStore, Term: e.Term,
-			})
-		} else {
-			err = p.printLine(e.Micros, e.Sentence)
+		if e.Micros < p.sinceMicros {
+			continue
 		}
-		if err != nil {
+		if err := p.printEvent(e); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (p *eventPrinter) printEvent(e story.Event) error {
+	if !p.json {
+		return p.printLine(e.Micros, e.WithBounds()...)
+	}
+	line := eventLine{
+		Time: time.UnixMicro(e.Micros).Format(jsonTimeLayout), Kind: e.Kind, Text: e.In(time.Local, e.Micros) + ".",
+		Region: e.RegionID, Store: e.StoreID, Other: e.OtherStore, Term: e.Term,
+	}
+	if e.EarliestMicros != 0 {
+		line.Earliest = time.UnixMicro(e.EarliestMicros).Format(jsonTimeLayout)
+	}
+	return json.NewEncoder(p.Stdout).Encode(line)
 }
 
 func (p *eventPrinter) printLine(micros int64, sentences ...story.Sentence) error {

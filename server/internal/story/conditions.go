@@ -1,0 +1,136 @@
+package story
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	journalpb "raftplay/core/pb/journalpb/v1"
+	"raftplay/server/internal/journal"
+)
+
+// conditions is what is known about all stores from one time to the next change.
+type conditions struct {
+	from   int64
+	stores map[uint64]storeCondition
+}
+
+// storeCondition is what is known about one store. Nothing is known about the zero value.
+type storeCondition struct {
+	// These count the reasons to say that the store does not run, and that it may not.
+	down, mayBeDown int
+	// Its journal has all its victories since victoriesFrom, and all leaders that it has followed
+	// since leadersFrom. Each is 0 if the journal lacks that for the present.
+	victoriesFrom, leadersFrom int64
+	// startedAt is its last known start.
+	startedAt int64
+	// unheard has the stores from which it gets no message.
+	unheard []uint64
+}
+
+// conditionChange changes the condition of a store.
+type conditionChange struct {
+	at    int64
+	store uint64
+	apply func(*storeCondition)
+}
+
+type conditionChanges []conditionChange
+
+// addSpan calls change with 1 at the beginning of a span, and with -1 at its end.
+func (c *conditionChanges) addSpan(storeID uint64, during span, change func(of *storeCondition, by int)) {
+	if during.from >= during.to {
+		return
+	}
+	*c = append(*c, conditionChange{during.from, storeID, func(of *storeCondition) { change(of, 1) }})
+	if during.to != forever {
+		*c = append(*c, conditionChange{during.to, storeID, func(of *storeCondition) { change(of, -1) }})
+	}
+}
+
+// findConditions returns them in the order of their times, beginning at 0.
+func (s *Story) findConditions() []conditions {
+	var changes conditionChanges
+	for _, o := range s.outages {
+		changes.addSpan(o.store, o.down, func(of *storeCondition, by int) { of.down += by })
+		changes.addSpan(o.store, o.possible(), func(of *storeCondition, by int) { of.mayBeDown += by })
+	}
+	for id, c := range s.coverages {
+		for _, known := range s.trustedSpans(c) {
+			changes.addSpan(id, known, func(of *storeCondition, by int) { of.victoriesFrom = known.fromIf(by > 0) })
+			votes := span{max(known.from, c.keptFrom[journal.OfVotes]), known.to}
+			changes.addSpan(id, votes, func(of *storeCondition, by int) { of.leadersFrom = votes.fromIf(by > 0) })
+		}
+		for _, part := range c.starts {
+			at := part.begin()
+			changes = append(changes, conditionChange{at, id, func(of *storeCondition) { of.startedAt = at }})
+		}
+	}
+	s.addSilences(&changes)
+	slices.SortStableFunc(changes, func(a, b conditionChange) int { return cmp.Compare(a.at, b.at) })
+
+	all := []conditions{{stores: map[uint64]storeCondition{}}}
+	for _, change := range changes {
+		if last := all[len(all)-1]; change.at > last.from {
+			all = append(all, conditions{change.at, maps.Clone(last.stores)})
+		}
+		stores := all[len(all)-1].stores
+		changed := stores[change.store]
+		change.apply(&changed)
+		stores[change.store] = changed
+	}
+	return all
+}
+
+// fromIf returns the beginning of a span while it lasts, and 0 afterwards.
+func (s span) fromIf(lasts bool) int64 {
+	if lasts {
+		return s.from
+	}
+	return 0
+}
+
+// possible returns the longest time for which the store may not have run.
+func (o *outage) possible() span {
+	possible := span{o.downAt, o.to}
+	if o.to == forever && !o.isOngoing() {
+		possible.to = slices.MaxFunc(o.losses, func(a, b *loss) int { return cmp.Compare(a.to, b.to) }).to
+	}
+	return possible
+}
+
+// addSilences adds each one up to the next message, whether or not it is told as a fault.
+func (s *Story) addSilences(changes *conditionChanges) {
+	silentSince := map[channel]int64{}
+	add := func(on channel, until int64) {
+		changes.addSpan(on.start.of.StoreID, span{silentSince[on], until}, func(of *storeCondition, by int) {
+			of.unheard = slices.Clone(of.unheard)
+			if at := slices.Index(of.unheard, on.other); by < 0 {
+				of.unheard = slices.Delete(of.unheard, at, at+1)
+			} else {
+				of.unheard = append(of.unheard, on.other)
+			}
+		})
+		delete(silentSince, on)
+	}
+	for _, it := range s.ofStores {
+		on := it.channel()
+		switch _, isSilent := silentSince[on]; {
+		case it.at < s.coverageOf(it.store).wholeFrom:
+		case it.is(journalpb.RecordKind_RECORD_KIND_SILENCE) && !isSilent:
+			silentSince[on] = it.since()
+		case it.is(journalpb.RecordKind_RECORD_KIND_HEARD) && isSilent:
+			add(on, it.at)
+		}
+	}
+	for on := range silentSince {
+		switch c := s.coverageOf(on.start.of.StoreID); {
+		case on.start.next != nil:
+			add(on, on.start.next.begin())
+		case c.isCurrent(on.start) && s.isUpToDate(c):
+			add(on, forever)
+		default:
+			add(on, s.knownUntil(on.start))
+		}
+	}
+}

@@ -1,0 +1,263 @@
+package story
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	journalpb "raftplay/core/pb/journalpb/v1"
+	metapb "raftplay/core/pb/metapb/v1"
+	"raftplay/server/internal/journal"
+)
+
+const (
+	linkLost = journalpb.RecordKind_RECORD_KIND_LINK_LOST
+	linkBack = journalpb.RecordKind_RECORD_KIND_LINK_BACK
+	refused  = journalpb.RecordKind_RECORD_KIND_REFUSED
+	heard    = journalpb.RecordKind_RECORD_KIND_HEARD
+	stop     = journalpb.RecordKind_RECORD_KIND_STOP
+)
+
+// note has a store record something about another one.
+func (s *script) note(storeID uint64, kind journalpb.RecordKind, other uint64, at float64) {
+	s.add(storeID, at, &journalpb.Record{Kind: kind, OtherStore: other})
+}
+
+// miss has a store notice after a second that another one is silent.
+func (s *script) miss(storeID, other uint64, since float64) {
+	silence := journalpb.RecordKind_RECORD_KIND_SILENCE
+	s.add(storeID, since+1, &journalpb.Record{Kind: silence, OtherStore: other, SinceMicros: micros(since)})
+}
+
+func (s *script) stepDown(storeID, term uint64, at float64) {
+	s.role(storeID, 1, term, at, &journalpb.RoleChange{Role: follower, RoleBefore: leader, TermBefore: term})
+}
+
+// followed returns the new events of a story, such as "down 3" or "link_lost 1 3".
+func followed(f *Follower, s *Story) (lines []string) {
+	events, _ := f.Next(s, s.now)
+	for _, e := range events {
+		lines = append(lines, strings.ReplaceAll(fmt.Sprint(e.Kind, " ", e.StoreID, e.OtherStore), " 0", ""))
+	}
+	return lines
+}
+
+func wantFollowed(t *testing.T, f *Follower, s *Story, want ...string) {
+	t.Helper()
+	if got := followed(f, s); !slices.Equal(got, want) {
+		t.Errorf("the new events are %q, want %q", got, want)
+	}
+}
+
+func TestAPartitionIsNeverToldAsAnOutage(t *testing.T) {
+	s := newScript(1)
+	s.cut(3, 1, 60)
+	s.cut(3, 2, 60.1)
+	s.link(3, 70, linkBack)
+	s.note(3, linkBack, 1, 70.1)
+	s.note(3, linkBack, 2, 70.1)
+	var f Follower
+	followed(&f, s.tell(59))
+	var lines []string
+	for at := 59.0; at < 80; at += 0.1 {
+		lines = append(lines, followed(&f, s.tell(at))...)
+	}
+	slices.Sort(lines)
+	want := []string{
+		"link_back 1 3", "link_back 2 3", "link_back 3 1", "link_back 3 2",
+		"link_lost 1 3", "link_lost 2 3", "link_lost 3 1", "link_lost 3 2",
+	}
+	if !slices.Equal(lines, want) {
+		t.Errorf("the events are %q, want %q", lines, want)
+	}
+}
+
+func TestAStoreThatOnlySeemedDownIsBack(t *testing.T) {
+	s := newScript(1)
+	var f Follower
+	followed(&f, s.tell(59))
+	s.link(3, 60, linkLost)
+	wantFollowed(t, &f, s.tell(65, 3), "down 3", "link_lost 1 3", "link_lost 2 3")
+	s.link(3, 70, linkBack)
+	wantFollowed(t, &f, s.tell(71), "link_back 1 3", "link_back 2 3", "back 3")
+	wantFollowed(t, &f, s.tell(90))
+}
+
+func TestAStoreThatAnotherOneReachesRuns(t *testing.T) {
+	s := newScript(1)
+	s.note(2, linkLost, 3, 60)
+	s.refusing = []uint64{3}
+	wantEntries(t, s.tell(62, 3))
+	wantEntries(t, s.tell(70, 3), "03:01:00 S2 lost contact with S3, although they were running. Contact has not been restored.")
+}
+
+func TestASilenceBetweenTwoFollowersIsNoFault(t *testing.T) {
+	s := newScript(1)
+	s.miss(2, 1, 60)
+	s.elect(1, 3, 2, 2, 61.5)
+	s.add(1, 63, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_PAUSE, SinceMicros: micros(60)})
+	s.role(1, 1, 2, 63.01, &journalpb.RoleChange{Role: follower, RoleBefore: leader, TermBefore: 1, LeaderStore: 3})
+	s.miss(1, 2, 63) // Nobody answers the last heartbeats of a former leader.
+	wantEntries(t, s.tell(120), "03:01:00 No key was served for 1.4 s. S1 stopped running. S3 was elected 1.5 s later. "+
+		"S1 came back at 03:01:03, after 2.9 s. S1 had been suspended, or the machine was asleep or overloaded.")
+}
+
+func TestALostMajorityIsCertainOnlyIfTheStoresAreKnownToBeDown(t *testing.T) {
+	s := newScript(1)
+	for _, id := range []uint64{2, 3} {
+		s.note(1, linkLost, id, 60)
+		s.note(1, refused, id, 60)
+	}
+	s.stepDown(1, 1, 62)
+	const cause = " S2 and S3 stopped answering. S1, which heard from no majority, stepped down 2.0 s later. " +
+		"S2 and S3 have not come back."
+	wantEntries(t, s.tell(78, 2, 3), "03:01:00 Perhaps no key has been served for 18 s: too few stores answer to be sure."+
+		cause+" S2 and S3 may be down, suspended or cut off.")
+	s.refusing = []uint64{2, 3}
+	wantEntries(t, s.tell(78, 2, 3), "03:01:00 No key has been served for 18 s."+cause)
+}
+
+func TestTheCostIsToldWithTheFaultThatTookTheMajority(t *testing.T) {
+	s := newScript(1)
+	s.kill(3, 30)
+	s.note(1, linkLost, 2, 60)
+	s.stepDown(1, 1, 62)
+	s.start(2, 77)
+	s.note(1, linkBack, 2, 77)
+	s.elect(1, 1, 2, 2, 78)
+	s.restart(3, 100)
+	wantLastElectionIn(t, s.tell(120), "No key was served for 18 s. S2 stopped answering. That overlapped with an outage of S3.")
+}
+
+func TestAnOutageOfAllStoresIsToldAsFarAsItIsKnown(t *testing.T) {
+	for hasStamps, want := range map[bool]string{
+		true: "03:01:00 No key was served for about 21 s. S1, S2 and S3 stopped answering. " +
+			"S1 and S2 came back at 03:01:20, after about 19 s. S1 was elected at 03:01:21. S3 came back at 03:01:34, after about 33 s.",
+		false: "03:00:50 No key was served for between 1.5 s and 32 s. S1, S2 and S3 stopped answering at some time before 03:01:20. " +
+			"S1 and S2 came back at 03:01:20, after at most 30 s. S1 was elected at 03:01:21. " +
+			"S3 came back at 03:01:34, after between 14 s and 44 s.",
+	} {
+		s := newScript(1)
+		for i, at := range []float64{80, 80, 94} {
+			s.add(uint64(i+1), 50, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_COUNTS})
+			s.start(uint64(i+1), at)
+			if start := s.copies[i].Records[len(s.copies[i].Records)-1]; hasStamps {
+				start.RanUntilMicros, start.EndedByMicros = micros(60.1), micros(61.1)
+			}
+		}
+		s.elect(1, 1, 2, 2, 81.5)
+		for _, id := range []uint64{1, 2} {
+			s.add(id, 82.3, &journalpb.Record{Kind: linkLost, OtherStore: 3, SinceMicros: micros(80.2)})
+		}
+		s.link(3, 94.1, linkBack)
+		wantEntries(t, s.tell(120), want+" S1, S2 and S3 had probably crashed or been killed: their journals record no shutdown.")
+	}
+}
+
+func TestRegionsWithOtherLeadersAreNotCounted(t *testing.T) {
+	s := newScript(60)
+	for regionID := range uint64(3) {
+		s.elect(regionID+1, 3, 2, 2, 30)
+		s.elect(regionID+1, 1, 2, 3, 61.5+float64(regionID)/2)
+	}
+	s.kill(3, 60)
+	s.restart(3, 80)
+	wantLastElectionIn(t, s.tell(120), "3 of 60 regions had no leader for about 2.0 s. S3 stopped answering.")
+}
+
+func TestVotesThatHaveMadeRoomProveNoDowntime(t *testing.T) {
+	s := newScript(1).failOver(1)
+	for id := range uint64(2) {
+		c := &s.copies[id]
+		c.Records = slices.DeleteFunc(c.Records, func(r *journalpb.Record) bool { return journal.ClassOf(r) == journal.OfVotes })
+		s.add(id+1, 2_000, &journalpb.Record{
+			Kind: journalpb.RecordKind_RECORD_KIND_SENT, RegionId: 1, Ballot: &journalpb.Ballot{}, IsOldest: true,
+		})
+	}
+	// Only the missing journal knows that S3 has led ever since.
+	wantEntries(t, s.tell(3_600, 3), "03:12:07 S1 stopped answering. S1 came back at 03:14:40, after 2 min 33 s. S1"+probablyCrashed)
+}
+
+func TestACrashLoopIsOneEntry(t *testing.T) {
+	s := newScript(1)
+	for at := 60.0; at < 90; at += 5 {
+		s.kill(3, at)
+		s.restart(3, at+3)
+	}
+	const loop = "03:01:00 S3 stopped answering. That happened 6 times, most recently at 03:01:25. "
+	wantEntries(t, s.tell(120), loop+"S3 came back at 03:01:28, after 3.0 s. S3"+probablyCrashed+harmless)
+	s.refusing = []uint64{3}
+	wantEntries(t, s.tell(87, 3), loop+"S3 has not come back.")
+}
+
+func TestARollingRestartIsOneEntry(t *testing.T) {
+	s := newScript(1)
+	for i, id := range []uint64{3, 2, 1} {
+		at := 60 + 10*float64(i)
+		s.note(id, stop, 0, at)
+		s.kill(id, at)
+		s.restart(id, at+2)
+	}
+	s.elect(1, 2, 3, 2, 81.5)
+	wantEntries(t, s.tell(120), "03:01:00 No key was served for 1.5 s. "+
+		"S3, S2 and S1 were restarted one after another within 22 s, and each was away for at most 2.0 s. S2 was elected 22 s later.")
+}
+
+func TestAProblemThatGetsWorseHasNotEnded(t *testing.T) {
+	s := newScript(1)
+	for i, text := range []string{"the disk of S2 is nearly full", "the disk of S2 is full"} {
+		s.add(2, 60+float64(i), &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_HEALTH, Text: text})
+	}
+	wantEntries(t, s.tell(120),
+		"03:01:00 S2 reported a problem: the disk of S2 is nearly full. At 03:01:01, S2 reported: the disk of S2 is full.")
+}
+
+// move records the steps in which S4 takes the place of S3.
+func (s *script) move(regionID uint64, at float64, movesFrom uint64) {
+	const voter = metapb.PeerRole_PEER_ROLE_VOTER
+	var before *metapb.Region
+	for step, roles := range [][]metapb.PeerRole{
+		{voter, voter, voter},
+		{voter, voter, voter, metapb.PeerRole_PEER_ROLE_LEARNER},
+		{voter, voter, metapb.PeerRole_PEER_ROLE_LEAVING_VOTER, metapb.PeerRole_PEER_ROLE_INCOMING_VOTER},
+		{voter, voter, noRole, voter},
+	} {
+		now := &metapb.Region{Id: regionID, RegionEpoch: &metapb.RegionEpoch{ConfVer: uint64(step + 1), Version: 1}, Joint: step == 2}
+		for i, role := range roles {
+			if role != noRole {
+				now.Peers = append(now.Peers, &metapb.Peer{Id: uint64(101 + i), StoreId: uint64(i + 1), Role: role})
+			}
+		}
+		if step > 0 {
+			now.Peers[len(now.Peers)-1].MovesFromStore = movesFrom
+			members := journalpb.RecordKind_RECORD_KIND_MEMBERS
+			s.add(1, at+5*float64(step-1), &journalpb.Record{Kind: members, RegionId: regionID, Region: now, RegionBefore: before})
+		}
+		before = now
+	}
+}
+
+func TestAReplacedStoreIsNoLongerMissed(t *testing.T) {
+	s := newScript(2)
+	s.kill(3, 60)
+	s.move(1, 120, 0)
+	s.move(2, 120, 0)
+	told := s.tell(300, 3)
+	wantEntries(t, told,
+		"03:01:00 S3 stopped answering. S3 was replaced by S4 at 03:02:10."+harmless,
+		"03:02:00 S4 has replaced S3 in 2 regions. That took 5.0 s.")
+	if told.Entries[1].IsOngoing || len(told.Notes) > 0 {
+		t.Errorf("the outage goes on, or there are the notes %v", told.Notes)
+	}
+}
+
+func TestABalanceIsOneEntryWithItsTransfers(t *testing.T) {
+	s := newScript(3)
+	s.move(1, 120, 3)
+	s.move(2, 120, 3)
+	s.add(1, 126, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_TRANSFER, RegionId: 3, OtherStore: 2})
+	s.elect(3, 2, 1, 2, 126.01)
+	wantEntries(t, s.tell(300),
+		"03:02:00 A balance moved 2 replicas from S3 to S4. That took 5.0 s. S1 handed the leadership to S2 in region 3.")
+}
