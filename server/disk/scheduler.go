@@ -13,6 +13,9 @@ import (
 
 // scheduler starts as many compactions as Pebble's own would, but none that may not fit on the disk. One that runs out of space stops the
 // store, which could have gone on reading and deleting.
+//
+// A move compaction writes no table, but waits like the others: Pebble decides on a move only after
+// the grant, which cannot be taken back. Delete-only compactions need no grant, and always run.
 type scheduler struct {
 	dir dataDir
 	// garbageBytes is what the reclaimer has measured in the tables that it is compacting.
@@ -60,25 +63,33 @@ func (s *scheduler) Register(_ int, db pebble.DBForCompaction) {
 // Unregister implements pebble.CompactionScheduler.
 func (s *scheduler) Unregister() { s.stop() }
 
-// TrySchedule implements pebble.CompactionScheduler.
+// TrySchedule implements pebble.CompactionScheduler. Pebble calls it with its mutex and its
+// manifest lock held, so it must not wait for the disk. An earlier measurement may no longer hold.
+// So it leaves every compaction to grantWaiting, which it wakes.
 func (s *scheduler) TrySchedule() (bool, pebble.CompactionGrantHandle) {
-	withinLimit := s.running.Add(1) <= int64(s.db.GetAllowedWithoutPermission())
-	if withinLimit && (s.stalled.Load() || s.dir.fitsCompaction(s.garbageBytes.Load(), 0)) {
-		return true, s
-	}
-	s.running.Add(-1)
+	s.changed.Notify()
 	return false, nil
 }
 
-// grantWaiting starts the compactions that TrySchedule has refused, as far as it allows them now.
+// mayStart reports whether one more compaction may start. It measures the disk.
+func (s *scheduler) mayStart() bool {
+	if s.running.Load() >= int64(s.db.GetAllowedWithoutPermission()) {
+		return false
+	}
+	return s.stalled.Load() || s.dir.fitsCompaction(s.garbageBytes.Load(), 0)
+}
+
+// grantWaiting starts waiting compactions, each after a measurement of its own. Only one goroutine
+// calls it, and holds none of Pebble's locks.
 func (s *scheduler) grantWaiting() {
 	for {
 		if waiting, _ := s.db.GetWaitingCompaction(); !waiting {
 			return
 		}
-		if granted, _ := s.TrySchedule(); !granted {
+		if !s.mayStart() {
 			return
 		}
+		s.running.Add(1)
 		if !s.db.Schedule(s) {
 			s.running.Add(-1)
 			return
