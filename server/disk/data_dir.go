@@ -67,7 +67,7 @@ func (f dataDir) wrapError(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return errtext.Errorf(ErrPermission, "no permission for folder %s: %v", f.dir, err)
 	}
-	if err = classify(err); errors.Is(err, ErrCorrupt) {
+	if err = classify(f.nameInodes(err)); errors.Is(err, ErrCorrupt) {
 		err = fmt.Errorf("%w; %s", err, f.replaceAdvice())
 	}
 	return fmt.Errorf("folder %s cannot be opened: %w", f.dir, err)

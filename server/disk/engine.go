@@ -86,7 +86,7 @@ func open(o Options, folder *Folder) (*Engine, error) {
 	}
 	e := &Engine{
 		folder: folder, identity: folder.identity, config: o, readOnly: folder.loss != nil,
-		failure:   &failure{storeID: o.StoreID, log: o.Log},
+		failure:   &failure{storeID: o.StoreID, dir: folder.dataDir, log: o.Log},
 		synced:    pebble.Sync,
 		written:   wait.NewSignal(),
 		idRanges:  map[uint8]idRange{},

@@ -44,6 +44,7 @@ func classify(err error) error {
 // failure keeps the first error of the disk. The engine has stopped once there is one.
 type failure struct {
 	storeID uint64
+	dir     dataDir
 	log     *slog.Logger
 
 	mu  sync.RWMutex
@@ -55,13 +56,15 @@ func (f *failure) fail(err error) error {
 	f.mu.Lock()
 	first := f.err == nil
 	if first {
-		f.err = fmt.Errorf("store %d's disk failed: %w", f.storeID, classify(err))
+		f.err = fmt.Errorf("store %d's disk failed: %w", f.storeID, classify(f.dir.nameInodes(err)))
 	}
 	reason := f.err
 	f.mu.Unlock()
 	if first {
 		advice := "check the disk, then start the store again"
 		switch {
+		case errors.Is(reason, errNoInodes):
+			advice = "delete files of other programs to free inodes, then start the store again"
 		case errors.Is(reason, ErrFull):
 			advice = "free some space, then start the store again"
 		case errors.Is(reason, ErrCorrupt):

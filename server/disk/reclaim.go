@@ -156,8 +156,12 @@ func (r *reclaimer) round(ctx context.Context) error {
 // mayFlush reports whether a flush that is not urgent should begin. If it would not fit, it waits, so that reads and deletes go on. But a
 // disk without any space cannot take the next write either: the flush then stops the store, before a majority has come to depend on it.
 func (r *reclaimer) mayFlush() bool {
-	free := r.e.folder.dataDir.freeBytes()
-	return free < exhaustedBytes || free >= flushBytes(r.e.db.Metrics().WAL.Size)
+	dir := r.e.folder.dataDir
+	free := dir.freeBytes()
+	needed := flushBytes(r.e.db.Metrics().WAL.Size)
+	// Without inodes, the open log still takes writes, so there is no reason to stop early.
+	fits := free >= needed && dir.inodes().fits(needed)
+	return fits || free < exhaustedBytes
 }
 
 // findGarbage returns spans that are worth compacting. It reads those with changes first, and then continues the sweep.

@@ -29,6 +29,10 @@ type Space struct {
 	FreeBytes, TotalBytes uint64
 	// WorkBytes is the most that flushes and compactions need, even if nothing more is committed.
 	WorkBytes uint64
+	// TotalInodes is 0 if the file system reports no inode count.
+	FreeInodes, TotalInodes uint64
+	// WorkInodes estimates how many files it takes to write WorkBytes.
+	WorkInodes uint64
 }
 
 // Space measures the space. known is false if the file system does not say, or the engine has stopped. It may wait for a disk that hangs.
@@ -47,7 +51,11 @@ func (e *Engine) Space() (space Space, known bool) {
 	taken := uint64(max(m.Compact.InProgressBytes, 0)) + m.Table.Local.ObsoleteSize
 	compaction := min(m.Table.Local.LiveSize, compactionReserveBytes)
 	work := flushBytes(m.WAL.Size) + compaction - min(taken, compaction)
-	return Space{FreeBytes: usage.AvailBytes, TotalBytes: usage.TotalBytes, WorkBytes: work}, true
+	inodes := d.inodes()
+	return Space{
+		FreeBytes: usage.AvailBytes, TotalBytes: usage.TotalBytes, WorkBytes: work,
+		FreeInodes: inodes.free, TotalInodes: inodes.total, WorkInodes: inodesFor(work),
+	}, true
 }
 
 // Written is signalled when enough has been committed to change the Space noticeably.
@@ -91,11 +99,13 @@ func (f dataDir) fileBytes(counts func(name string) bool) (sum uint64) {
 // fitsCompaction reports whether any compaction fits besides some other bytes. garbageBytes of the tables are known not to be written again.
 func (f dataDir) fitsCompaction(garbageBytes, otherBytes uint64) bool {
 	free := f.freeBytes()
-	if free >= compactionReserveBytes+otherBytes {
+	inodes := f.inodes()
+	fits := func(bytes uint64) bool { return free >= bytes && inodes.fits(bytes) }
+	if fits(compactionReserveBytes + otherBytes) {
 		return true
 	}
 	tables := f.fileBytes(func(name string) bool { return strings.HasSuffix(name, tableSuffix) })
-	return free >= tables-min(garbageBytes, tables)+otherBytes
+	return fits(tables - min(garbageBytes, tables) + otherBytes)
 }
 
 // checkSpaceToStart returns an ErrFull if Pebble could not turn its logs into tables. It would fail halfway, and leave files that it deletes
@@ -115,7 +125,7 @@ func (f dataDir) checkSpaceToStart() error {
 	}))
 	free := f.freeBytes()
 	if free >= needed {
-		return nil
+		return f.checkInodesToStart(needed)
 	}
 	return fmt.Errorf("%w: the store needs %s of free space to start, and has %s; free at least %s more", ErrFull,
 		wholeMebibytes(needed), words.Size(free), wholeMebibytes(needed-free))
