@@ -30,13 +30,13 @@ groups:
         expr: max by (job) (raftplay_refuses_writes) == 1
         labels: {severity: critical}
         annotations:
-          summary: "Some regions refuse puts, because their disks are full: free some space, or delete keys."
+          summary: "Some regions refuse puts, because their disks are full: free some space or inodes, or delete keys."
       - alert: RaftplayDiskNearlyFull
         expr: raftplay_disk_nearly_full == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The disk of S{{ $labels.store }} is nearly full: free some space, or add a store and balance."
+          summary: "The disk of S{{ $labels.store }} is nearly full: free some space or inodes, or add a store and balance."
       - alert: RaftplayStoreUnreached
         expr: raftplay_stores_unreached > 0
         for: 1m

@@ -27,6 +27,8 @@ const (
 type factBoard struct {
 	// space is the last measurement, or nil.
 	space atomic.Pointer[rpcpb.DiskSpace]
+	// byteSpace is the same without the inodes, whose state must not move the thresholds for bytes.
+	byteSpace atomic.Pointer[rpcpb.DiskSpace]
 
 	mu sync.Mutex
 	// byStore has the latest facts of this store and of others, and incarnations says which start of another store they are from.
@@ -91,12 +93,19 @@ func (s *Store) measureSpace() {
 		return
 	}
 	before := s.board.space.Load()
-	space := health.NewDiskSpace(before, measured.FreeBytes, measured.TotalBytes, measured.WorkBytes)
+	bytes := health.NewDiskSpace(s.board.byteSpace.Load(),
+		measured.FreeBytes, measured.TotalBytes, measured.WorkBytes)
+	inodes := health.NewDiskInodes(before.GetInodes(),
+		measured.FreeInodes, measured.TotalInodes, measured.WorkInodes)
+	space := health.WithInodes(bytes, inodes)
+	s.board.byteSpace.Store(bytes)
 	s.board.space.Store(space)
 	switch log := s.cfg.Logger; {
-	case space.GetFull() == before.GetFull() && space.GetNearlyFull() == before.GetNearlyFull():
+	case proto.Equal(spaceState(space), spaceState(before)):
 	case space.GetNearlyFull():
 		log.Warn(health.DescribeSpace(space), "store", s.cfg.StoreID)
+	case before.GetLimitedByInodes():
+		log.Info("the disk has enough inodes again", "store", s.cfg.StoreID, "freeInodes", inodes.GetFree())
 	default:
 		log.Info("the disk has enough space again", "store", s.cfg.StoreID, "freeBytes", space.GetFreeBytes())
 	}
@@ -135,9 +144,18 @@ func isNews(announced, previous, now *rpcpb.StoreFacts) bool {
 func withoutMeasurements(facts *rpcpb.StoreFacts) *rpcpb.StoreFacts {
 	f := proto.CloneOf(facts)
 	f.UptimeMicros = 0
-	f.Space = &rpcpb.DiskSpace{Full: f.GetSpace().GetFull(), NearlyFull: f.GetSpace().GetNearlyFull()}
+	f.Space = spaceState(f.GetSpace())
 	clear(f.Problems)
 	return f
+}
+
+// spaceState returns only whether a disk is full or nearly full, and why.
+func spaceState(space *rpcpb.DiskSpace) *rpcpb.DiskSpace {
+	return &rpcpb.DiskSpace{
+		Full:            space.GetFull(),
+		NearlyFull:      space.GetNearlyFull(),
+		LimitedByInodes: space.GetLimitedByInodes(),
+	}
 }
 
 // hearFacts keeps the facts of a member that this store has accepted, unless later ones have overtaken them.

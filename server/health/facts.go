@@ -29,7 +29,7 @@ func whyUndependable(storeID uint64, facts *rpcpb.StoreFacts) string {
 	case facts.GetCertificateExpired():
 		return fmt.Sprintf("the certificate of S%d has expired", storeID)
 	case facts.GetSpace().GetFull():
-		return fmt.Sprintf("the disk of S%d is full", storeID)
+		return WhyNoRoom(storeID, facts.GetSpace(), 0)
 	case facts.GetDiskHangs():
 		return fmt.Sprintf("the disk of S%d hangs", storeID)
 	}

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/core/region"
 	"raftplay/server/internal/words"
@@ -17,6 +19,9 @@ const (
 	marginDivisor  = 10
 	marginBytesMin = 2 << 20
 	marginBytesMax = 256 << 20
+	// Inodes have a margin too. Even the smallest holds the tables of a few flushes.
+	marginInodesMin = 32
+	marginInodesMax = 256
 
 	// A snapshot is on the disk twice until it is installed, and compactions need as much again. That stops growing beyond
 	// replicaCostBytesMax, because only a few regions are installed or compacted at a time.
@@ -28,18 +33,24 @@ func marginOf(totalBytes uint64) uint64 {
 	return min(max(totalBytes/marginDivisor, marginBytesMin), marginBytesMax)
 }
 
+// thresholds returns the free bytes or inodes below which a disk is full, and nearly full.
+func thresholds(work, margin uint64, wasFull, wasNearlyFull bool) (reserved, comfortable uint64) {
+	reserved = work + margin
+	comfortable = reserved + margin
+	if wasFull {
+		reserved += margin / 2
+	}
+	if wasNearlyFull {
+		comfortable += margin / 2
+	}
+	return reserved, comfortable
+}
+
 // NewDiskSpace decides whether a disk is full. workBytes is what its engine needs for flushes and compactions. before is the previous
 // result, or nil: a state ends only with half a margin more than it began with, so that it does not come and go.
 func NewDiskSpace(before *rpcpb.DiskSpace, freeBytes, totalBytes, workBytes uint64) *rpcpb.DiskSpace {
 	margin := marginOf(totalBytes)
-	reserved := workBytes + margin
-	comfortable := reserved + margin
-	if before.GetFull() {
-		reserved += margin / 2
-	}
-	if before.GetNearlyFull() {
-		comfortable += margin / 2
-	}
+	reserved, comfortable := thresholds(workBytes, margin, before.GetFull(), before.GetNearlyFull())
 	space := &rpcpb.DiskSpace{
 		FreeBytes: freeBytes, TotalBytes: totalBytes, ReservedBytes: reserved,
 		Full: freeBytes < reserved, NearlyFull: freeBytes < comfortable,
@@ -51,10 +62,45 @@ func NewDiskSpace(before *rpcpb.DiskSpace, freeBytes, totalBytes, workBytes uint
 	return space
 }
 
+// NewDiskInodes is NewDiskSpace for inodes. It returns nil if total is 0, which means no limit.
+func NewDiskInodes(before *rpcpb.DiskInodes, free, total, work uint64) *rpcpb.DiskInodes {
+	if total == 0 {
+		return nil
+	}
+	margin := min(max(total/marginDivisor, marginInodesMin), marginInodesMax)
+	reserved, comfortable := thresholds(work, margin, before.GetOut(), before.GetNearlyOut())
+	return &rpcpb.DiskInodes{
+		Free: free, Total: total, Reserved: reserved,
+		Out: free < reserved, NearlyOut: free < comfortable,
+	}
+}
+
+// WithInodes combines the results of NewDiskSpace and NewDiskInodes, and changes neither. The worse
+// state counts. In a tie, the bytes are the cause, because a file system that allocates inodes on
+// demand runs out of them when it runs out of bytes.
+func WithInodes(bytes *rpcpb.DiskSpace, inodes *rpcpb.DiskInodes) *rpcpb.DiskSpace {
+	space := proto.CloneOf(bytes)
+	space.Inodes = inodes
+	space.Full = bytes.Full || inodes.GetOut()
+	space.NearlyFull = bytes.NearlyFull || inodes.GetNearlyOut()
+	space.LimitedByInodes = space.Full != bytes.Full || space.NearlyFull != bytes.NearlyFull
+	if space.NearlyFull {
+		space.ReplicaRoomBytes = 0
+	}
+	return space
+}
+
+func isOutOfInodes(space *rpcpb.DiskSpace) bool {
+	return space.GetFull() && space.GetLimitedByInodes()
+}
+
 // WriteRoom returns how many bytes a disk can take before it is full. There is no limit if its space is unknown.
 func WriteRoom(space *rpcpb.DiskSpace) uint64 {
 	if space == nil {
 		return math.MaxUint64
+	}
+	if space.GetInodes().GetOut() {
+		return 0
 	}
 	return space.GetFreeBytes() - min(space.GetReservedBytes(), space.GetFreeBytes())
 }
@@ -62,6 +108,14 @@ func WriteRoom(space *rpcpb.DiskSpace) uint64 {
 // DescribeSpace returns the problem of a disk that is full or nearly full, or "".
 func DescribeSpace(space *rpcpb.DiskSpace) string {
 	switch left := words.Size(space.GetFreeBytes()); {
+	case isOutOfInodes(space):
+		return fmt.Sprintf(
+			"the disk is out of inodes: it has %d left, and the store needs %d; delete files of other programs",
+			space.GetInodes().GetFree(), space.GetInodes().GetReserved())
+	case space.GetLimitedByInodes():
+		return fmt.Sprintf(
+			"the disk is nearly out of inodes: it has %d left, so the store takes no new replicas; delete files of other programs",
+			space.GetInodes().GetFree())
 	case space.GetFull():
 		return fmt.Sprintf("the disk is full: it has %s left, and the store needs %s; free some space, or delete keys",
 			left, words.Size(space.GetReservedBytes()))
@@ -74,6 +128,10 @@ func DescribeSpace(space *rpcpb.DiskSpace) string {
 // WhyNoRoom returns why a store's disk cannot take new replicas with so many bytes of keys and values, or "".
 func WhyNoRoom(storeID uint64, space *rpcpb.DiskSpace, bytes uint64) string {
 	switch {
+	case isOutOfInodes(space):
+		return fmt.Sprintf("the disk of S%d is out of inodes", storeID)
+	case space.GetLimitedByInodes():
+		return fmt.Sprintf("the disk of S%d is nearly out of inodes", storeID)
 	case space.GetFull():
 		return fmt.Sprintf("the disk of S%d is full", storeID)
 	case space.GetNearlyFull():
@@ -124,7 +182,28 @@ func describeRefusal(regionIDs []uint64, total int, cause string) string {
 	return fmt.Sprintf("%s: %s", subject(regionIDs, total, "refuses writes that add data", "refuse writes that add data"), cause)
 }
 
+// describeFull names what each of the disks lacks.
 func describeFull(full []uint64, factsOf func(storeID uint64) *rpcpb.StoreFacts) string {
+	var lackBytes, lackInodes []uint64
+	for _, id := range full {
+		if isOutOfInodes(factsOf(id).GetSpace()) {
+			lackInodes = append(lackInodes, id)
+		} else {
+			lackBytes = append(lackBytes, id)
+		}
+	}
+	if len(lackInodes) == 0 {
+		return describeLackOfBytes(lackBytes, factsOf)
+	}
+	inodes := fmt.Sprintf("there are too few free inodes on %s; delete files of other programs",
+		words.List(words.Stores(lackInodes)))
+	if len(lackBytes) == 0 {
+		return inodes
+	}
+	return fmt.Sprintf("%s; in addition, %s", describeLackOfBytes(lackBytes, factsOf), inodes)
+}
+
+func describeLackOfBytes(full []uint64, factsOf func(storeID uint64) *rpcpb.StoreFacts) string {
 	var left uint64
 	for _, id := range full {
 		left = max(left, factsOf(id).GetSpace().GetFreeBytes())

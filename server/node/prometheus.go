@@ -118,7 +118,7 @@ var healthDescs = []healthDesc{
 		}),
 	indicator("disk_nearly_full", "1 if the disk is nearly full, or full.",
 		func(_ *Node, own *rpcpb.StoreFacts) bool { return own.GetSpace().GetNearlyFull() }),
-	indicator("disk_full", "1 if the disk has less free space than the store keeps in reserve.",
+	indicator("disk_full", "1 if the disk has fewer free bytes or inodes than the store keeps in reserve.",
 		func(_ *Node, own *rpcpb.StoreFacts) bool { return own.GetSpace().GetFull() }),
 	diskBytes("disk_free_bytes", "Free space on the file system of the data folder.", (*rpcpb.DiskSpace).GetFreeBytes),
 	diskBytes("disk_reserved_bytes", "Free space below which the disk counts as full.", (*rpcpb.DiskSpace).GetReservedBytes),

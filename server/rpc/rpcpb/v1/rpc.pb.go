@@ -345,10 +345,15 @@ type DiskSpace struct {
 	// About how many bytes of keys and values new replicas may bring. 0: the disk is nearly full.
 	ReplicaRoomBytes uint64 `protobuf:"varint,4,opt,name=replica_room_bytes,json=replicaRoomBytes,proto3" json:"replica_room_bytes,omitempty"`
 	// Both end only when there is clearly more space. A disk that is full is also nearly full.
-	NearlyFull    bool `protobuf:"varint,5,opt,name=nearly_full,json=nearlyFull,proto3" json:"nearly_full,omitempty"`
-	Full          bool `protobuf:"varint,6,opt,name=full,proto3" json:"full,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// A lack of inodes sets them too.
+	NearlyFull bool `protobuf:"varint,5,opt,name=nearly_full,json=nearlyFull,proto3" json:"nearly_full,omitempty"`
+	Full       bool `protobuf:"varint,6,opt,name=full,proto3" json:"full,omitempty"`
+	// Absent if the file system reports no inode count.
+	Inodes *DiskInodes `protobuf:"bytes,7,opt,name=inodes,proto3" json:"inodes,omitempty"`
+	// The inodes are why the disk is full or nearly full: its bytes alone would be in a better state.
+	LimitedByInodes bool `protobuf:"varint,8,opt,name=limited_by_inodes,json=limitedByInodes,proto3" json:"limited_by_inodes,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DiskSpace) String() string {
@@ -409,6 +414,85 @@ func (x *DiskSpace) GetFull() bool {
 	return false
 }
 
+func (x *DiskSpace) GetInodes() *DiskInodes {
+	if x != nil {
+		return x.Inodes
+	}
+	return nil
+}
+
+func (x *DiskSpace) GetLimitedByInodes() bool {
+	if x != nil {
+		return x.LimitedByInodes
+	}
+	return false
+}
+
+// DiskInodes says how many more files a file system can hold.
+type DiskInodes struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Free  uint64                 `protobuf:"varint,1,opt,name=free,proto3" json:"free,omitempty"`
+	Total uint64                 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
+	// The free inodes that the store keeps for flushes, compactions and deletes.
+	Reserved uint64 `protobuf:"varint,3,opt,name=reserved,proto3" json:"reserved,omitempty"`
+	// Like DiskSpace's nearly_full and full, for the inodes alone.
+	NearlyOut     bool `protobuf:"varint,4,opt,name=nearly_out,json=nearlyOut,proto3" json:"nearly_out,omitempty"`
+	Out           bool `protobuf:"varint,5,opt,name=out,proto3" json:"out,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiskInodes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *DiskInodes) ProtoReflect() protoreflect.Message {
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *DiskInodes) GetFree() uint64 {
+	if x != nil {
+		return x.Free
+	}
+	return 0
+}
+
+func (x *DiskInodes) GetTotal() uint64 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *DiskInodes) GetReserved() uint64 {
+	if x != nil {
+		return x.Reserved
+	}
+	return 0
+}
+
+func (x *DiskInodes) GetNearlyOut() bool {
+	if x != nil {
+		return x.NearlyOut
+	}
+	return false
+}
+
+func (x *DiskInodes) GetOut() bool {
+	if x != nil {
+		return x.Out
+	}
+	return false
+}
+
 // LogPosition is a peer's term and the last index of its log.
 type LogPosition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -425,7 +509,7 @@ func (x *LogPosition) String() string {
 }
 
 func (x *LogPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[3]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -479,7 +563,7 @@ func (x *StoreStart) String() string {
 }
 
 func (x *StoreStart) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[4]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -527,7 +611,7 @@ func (x *KnownStore) String() string {
 }
 
 func (x *KnownStore) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[5]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -594,7 +678,7 @@ func (x *IdentifyRequest) String() string {
 }
 
 func (x *IdentifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[6]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -636,7 +720,7 @@ func (x *IdentifyResponse) String() string {
 }
 
 func (x *IdentifyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[7]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -699,7 +783,7 @@ func (x *StreamHeader) String() string {
 }
 
 func (x *StreamHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[8]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -773,7 +857,7 @@ func (x *SendRequest) String() string {
 }
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[9]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -818,7 +902,7 @@ func (x *MessageEnvelope) String() string {
 }
 
 func (x *MessageEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[10]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -868,7 +952,7 @@ func (x *SendResponse) String() string {
 }
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[11]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -892,7 +976,7 @@ func (x *SendSnapshotRequest) String() string {
 }
 
 func (x *SendSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[12]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -928,7 +1012,7 @@ func (x *SendSnapshotResponse) String() string {
 }
 
 func (x *SendSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[13]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -951,7 +1035,7 @@ func (x *ExportRequest) String() string {
 }
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[14]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -984,7 +1068,7 @@ func (x *ExportResponse) String() string {
 }
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[15]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1024,7 +1108,7 @@ func (x *ExportedRegion) String() string {
 }
 
 func (x *ExportedRegion) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[16]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1073,7 +1157,7 @@ func (x *DescribeRequest) String() string {
 }
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[17]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1136,7 +1220,7 @@ func (x *DescribeResponse) String() string {
 }
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[18]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1240,7 +1324,7 @@ func (x *StoreAddress) String() string {
 }
 
 func (x *StoreAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[19]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1287,7 +1371,7 @@ func (x *RegionInfo) String() string {
 }
 
 func (x *RegionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[20]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1331,7 +1415,7 @@ func (x *CommandRequest) String() string {
 }
 
 func (x *CommandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[21]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1361,7 +1445,7 @@ func (x *CommandResponse) String() string {
 }
 
 func (x *CommandResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[22]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1399,7 +1483,7 @@ func (x *StreamRequest) String() string {
 }
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[23]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1462,7 +1546,7 @@ func (x *StreamResponse) String() string {
 }
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[24]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1524,7 +1608,7 @@ func (x *WatchRequest) String() string {
 }
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[25]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1575,7 +1659,7 @@ func (x *RegionSelection) String() string {
 }
 
 func (x *RegionSelection) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[26]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1613,7 +1697,7 @@ func (x *WatchResponse) String() string {
 }
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[27]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1673,7 +1757,7 @@ func (x *ReplicaChanges) String() string {
 }
 
 func (x *ReplicaChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[28]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1721,7 +1805,7 @@ func (x *ReplicaReport) String() string {
 }
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[29]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1809,7 +1893,7 @@ func (x *WatchHello) String() string {
 }
 
 func (x *WatchHello) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[30]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1894,7 +1978,7 @@ func (x *RaftTiming) String() string {
 }
 
 func (x *RaftTiming) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[31]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1968,7 +2052,7 @@ func (x *ObservedEvent) String() string {
 }
 
 func (x *ObservedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[32]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2042,7 +2126,7 @@ func (x *StoreMetrics) String() string {
 }
 
 func (x *StoreMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[33]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2192,7 +2276,7 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\arefusal\x18\n" +
 	" \x01(\tR\arefusal\x12\x1a\n" +
 	"\bstopping\x18\v \x01(\bR\bstopping\x12\x1a\n" +
-	"\bproblems\x18\f \x03(\tR\bproblems\"\xd5\x01\n" +
+	"\bproblems\x18\f \x03(\tR\bproblems\"\xaf\x02\n" +
 	"\tDiskSpace\x12\x1d\n" +
 	"\n" +
 	"free_bytes\x18\x01 \x01(\x04R\tfreeBytes\x12\x1f\n" +
@@ -2202,7 +2286,17 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x12replica_room_bytes\x18\x04 \x01(\x04R\x10replicaRoomBytes\x12\x1f\n" +
 	"\vnearly_full\x18\x05 \x01(\bR\n" +
 	"nearlyFull\x12\x12\n" +
-	"\x04full\x18\x06 \x01(\bR\x04full\"m\n" +
+	"\x04full\x18\x06 \x01(\bR\x04full\x12,\n" +
+	"\x06inodes\x18\a \x01(\v2\x14.rpcpb.v1.DiskInodesR\x06inodes\x12*\n" +
+	"\x11limited_by_inodes\x18\b \x01(\bR\x0flimitedByInodes\"\x83\x01\n" +
+	"\n" +
+	"DiskInodes\x12\x12\n" +
+	"\x04free\x18\x01 \x01(\x04R\x04free\x12\x14\n" +
+	"\x05total\x18\x02 \x01(\x04R\x05total\x12\x1a\n" +
+	"\breserved\x18\x03 \x01(\x04R\breserved\x12\x1d\n" +
+	"\n" +
+	"nearly_out\x18\x04 \x01(\bR\tnearlyOut\x12\x10\n" +
+	"\x03out\x18\x05 \x01(\bR\x03out\"m\n" +
 	"\vLogPosition\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x17\n" +
 	"\apeer_id\x18\x02 \x01(\x04R\x06peerId\x12\x12\n" +
@@ -2401,120 +2495,122 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x04Read\x12\x19.journalpb.v1.ReadRequest\x1a\x1a.journalpb.v1.ReadResponse0\x01B$Z\"raftplay/server/rpc/rpcpb/v1;rpcpbb\x06proto3"
 
 var file_rpcpb_v1_rpc_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_rpcpb_v1_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_rpcpb_v1_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_rpcpb_v1_rpc_proto_goTypes = []any{
 	(Refusal)(0),                    // 0: rpcpb.v1.Refusal
 	(*StoreIdentity)(nil),           // 1: rpcpb.v1.StoreIdentity
 	(*StoreFacts)(nil),              // 2: rpcpb.v1.StoreFacts
 	(*DiskSpace)(nil),               // 3: rpcpb.v1.DiskSpace
-	(*LogPosition)(nil),             // 4: rpcpb.v1.LogPosition
-	(*StoreStart)(nil),              // 5: rpcpb.v1.StoreStart
-	(*KnownStore)(nil),              // 6: rpcpb.v1.KnownStore
-	(*IdentifyRequest)(nil),         // 7: rpcpb.v1.IdentifyRequest
-	(*IdentifyResponse)(nil),        // 8: rpcpb.v1.IdentifyResponse
-	(*StreamHeader)(nil),            // 9: rpcpb.v1.StreamHeader
-	(*SendRequest)(nil),             // 10: rpcpb.v1.SendRequest
-	(*MessageEnvelope)(nil),         // 11: rpcpb.v1.MessageEnvelope
-	(*SendResponse)(nil),            // 12: rpcpb.v1.SendResponse
-	(*SendSnapshotRequest)(nil),     // 13: rpcpb.v1.SendSnapshotRequest
-	(*SendSnapshotResponse)(nil),    // 14: rpcpb.v1.SendSnapshotResponse
-	(*ExportRequest)(nil),           // 15: rpcpb.v1.ExportRequest
-	(*ExportResponse)(nil),          // 16: rpcpb.v1.ExportResponse
-	(*ExportedRegion)(nil),          // 17: rpcpb.v1.ExportedRegion
-	(*DescribeRequest)(nil),         // 18: rpcpb.v1.DescribeRequest
-	(*DescribeResponse)(nil),        // 19: rpcpb.v1.DescribeResponse
-	(*StoreAddress)(nil),            // 20: rpcpb.v1.StoreAddress
-	(*RegionInfo)(nil),              // 21: rpcpb.v1.RegionInfo
-	(*CommandRequest)(nil),          // 22: rpcpb.v1.CommandRequest
-	(*CommandResponse)(nil),         // 23: rpcpb.v1.CommandResponse
-	(*StreamRequest)(nil),           // 24: rpcpb.v1.StreamRequest
-	(*StreamResponse)(nil),          // 25: rpcpb.v1.StreamResponse
-	(*WatchRequest)(nil),            // 26: rpcpb.v1.WatchRequest
-	(*RegionSelection)(nil),         // 27: rpcpb.v1.RegionSelection
-	(*WatchResponse)(nil),           // 28: rpcpb.v1.WatchResponse
-	(*ReplicaChanges)(nil),          // 29: rpcpb.v1.ReplicaChanges
-	(*ReplicaReport)(nil),           // 30: rpcpb.v1.ReplicaReport
-	(*WatchHello)(nil),              // 31: rpcpb.v1.WatchHello
-	(*RaftTiming)(nil),              // 32: rpcpb.v1.RaftTiming
-	(*ObservedEvent)(nil),           // 33: rpcpb.v1.ObservedEvent
-	(*StoreMetrics)(nil),            // 34: rpcpb.v1.StoreMetrics
-	(*v1.RaftMessage)(nil),          // 35: raftserverpb.v1.RaftMessage
-	(*v11.Pair)(nil),                // 36: raftcmdpb.v1.Pair
-	(*v12.Region)(nil),              // 37: metapb.v1.Region
-	(*v12.Peer)(nil),                // 38: metapb.v1.Peer
-	(*v11.RaftCommandRequest)(nil),  // 39: raftcmdpb.v1.RaftCommandRequest
-	(*v11.RaftCommandResponse)(nil), // 40: raftcmdpb.v1.RaftCommandResponse
-	(*v13.Event)(nil),               // 41: sessionpb.v1.Event
-	(*v13.MemberMetrics)(nil),       // 42: sessionpb.v1.MemberMetrics
-	(*v13.LostReplicas)(nil),        // 43: sessionpb.v1.LostReplicas
-	(*v14.ReadRequest)(nil),         // 44: journalpb.v1.ReadRequest
-	(*v14.ReadResponse)(nil),        // 45: journalpb.v1.ReadResponse
+	(*DiskInodes)(nil),              // 4: rpcpb.v1.DiskInodes
+	(*LogPosition)(nil),             // 5: rpcpb.v1.LogPosition
+	(*StoreStart)(nil),              // 6: rpcpb.v1.StoreStart
+	(*KnownStore)(nil),              // 7: rpcpb.v1.KnownStore
+	(*IdentifyRequest)(nil),         // 8: rpcpb.v1.IdentifyRequest
+	(*IdentifyResponse)(nil),        // 9: rpcpb.v1.IdentifyResponse
+	(*StreamHeader)(nil),            // 10: rpcpb.v1.StreamHeader
+	(*SendRequest)(nil),             // 11: rpcpb.v1.SendRequest
+	(*MessageEnvelope)(nil),         // 12: rpcpb.v1.MessageEnvelope
+	(*SendResponse)(nil),            // 13: rpcpb.v1.SendResponse
+	(*SendSnapshotRequest)(nil),     // 14: rpcpb.v1.SendSnapshotRequest
+	(*SendSnapshotResponse)(nil),    // 15: rpcpb.v1.SendSnapshotResponse
+	(*ExportRequest)(nil),           // 16: rpcpb.v1.ExportRequest
+	(*ExportResponse)(nil),          // 17: rpcpb.v1.ExportResponse
+	(*ExportedRegion)(nil),          // 18: rpcpb.v1.ExportedRegion
+	(*DescribeRequest)(nil),         // 19: rpcpb.v1.DescribeRequest
+	(*DescribeResponse)(nil),        // 20: rpcpb.v1.DescribeResponse
+	(*StoreAddress)(nil),            // 21: rpcpb.v1.StoreAddress
+	(*RegionInfo)(nil),              // 22: rpcpb.v1.RegionInfo
+	(*CommandRequest)(nil),          // 23: rpcpb.v1.CommandRequest
+	(*CommandResponse)(nil),         // 24: rpcpb.v1.CommandResponse
+	(*StreamRequest)(nil),           // 25: rpcpb.v1.StreamRequest
+	(*StreamResponse)(nil),          // 26: rpcpb.v1.StreamResponse
+	(*WatchRequest)(nil),            // 27: rpcpb.v1.WatchRequest
+	(*RegionSelection)(nil),         // 28: rpcpb.v1.RegionSelection
+	(*WatchResponse)(nil),           // 29: rpcpb.v1.WatchResponse
+	(*ReplicaChanges)(nil),          // 30: rpcpb.v1.ReplicaChanges
+	(*ReplicaReport)(nil),           // 31: rpcpb.v1.ReplicaReport
+	(*WatchHello)(nil),              // 32: rpcpb.v1.WatchHello
+	(*RaftTiming)(nil),              // 33: rpcpb.v1.RaftTiming
+	(*ObservedEvent)(nil),           // 34: rpcpb.v1.ObservedEvent
+	(*StoreMetrics)(nil),            // 35: rpcpb.v1.StoreMetrics
+	(*v1.RaftMessage)(nil),          // 36: raftserverpb.v1.RaftMessage
+	(*v11.Pair)(nil),                // 37: raftcmdpb.v1.Pair
+	(*v12.Region)(nil),              // 38: metapb.v1.Region
+	(*v12.Peer)(nil),                // 39: metapb.v1.Peer
+	(*v11.RaftCommandRequest)(nil),  // 40: raftcmdpb.v1.RaftCommandRequest
+	(*v11.RaftCommandResponse)(nil), // 41: raftcmdpb.v1.RaftCommandResponse
+	(*v13.Event)(nil),               // 42: sessionpb.v1.Event
+	(*v13.MemberMetrics)(nil),       // 43: sessionpb.v1.MemberMetrics
+	(*v13.LostReplicas)(nil),        // 44: sessionpb.v1.LostReplicas
+	(*v14.ReadRequest)(nil),         // 45: journalpb.v1.ReadRequest
+	(*v14.ReadResponse)(nil),        // 46: journalpb.v1.ReadResponse
 }
 var file_rpcpb_v1_rpc_proto_depIdxs = []int32{
-	6,  // 0: rpcpb.v1.StoreIdentity.stores:type_name -> rpcpb.v1.KnownStore
-	5,  // 1: rpcpb.v1.StoreIdentity.starts:type_name -> rpcpb.v1.StoreStart
-	4,  // 2: rpcpb.v1.StoreIdentity.positions:type_name -> rpcpb.v1.LogPosition
+	7,  // 0: rpcpb.v1.StoreIdentity.stores:type_name -> rpcpb.v1.KnownStore
+	6,  // 1: rpcpb.v1.StoreIdentity.starts:type_name -> rpcpb.v1.StoreStart
+	5,  // 2: rpcpb.v1.StoreIdentity.positions:type_name -> rpcpb.v1.LogPosition
 	2,  // 3: rpcpb.v1.StoreIdentity.facts:type_name -> rpcpb.v1.StoreFacts
 	3,  // 4: rpcpb.v1.StoreFacts.space:type_name -> rpcpb.v1.DiskSpace
-	4,  // 5: rpcpb.v1.KnownStore.acknowledged:type_name -> rpcpb.v1.LogPosition
-	1,  // 6: rpcpb.v1.IdentifyRequest.caller:type_name -> rpcpb.v1.StoreIdentity
-	1,  // 7: rpcpb.v1.IdentifyResponse.callee:type_name -> rpcpb.v1.StoreIdentity
-	0,  // 8: rpcpb.v1.IdentifyResponse.refusal:type_name -> rpcpb.v1.Refusal
-	9,  // 9: rpcpb.v1.SendRequest.header:type_name -> rpcpb.v1.StreamHeader
-	11, // 10: rpcpb.v1.SendRequest.messages:type_name -> rpcpb.v1.MessageEnvelope
-	35, // 11: rpcpb.v1.MessageEnvelope.message:type_name -> raftserverpb.v1.RaftMessage
-	9,  // 12: rpcpb.v1.SendSnapshotRequest.header:type_name -> rpcpb.v1.StreamHeader
-	11, // 13: rpcpb.v1.SendSnapshotRequest.message:type_name -> rpcpb.v1.MessageEnvelope
-	17, // 14: rpcpb.v1.ExportResponse.region:type_name -> rpcpb.v1.ExportedRegion
-	36, // 15: rpcpb.v1.ExportResponse.pairs:type_name -> raftcmdpb.v1.Pair
-	37, // 16: rpcpb.v1.ExportedRegion.region:type_name -> metapb.v1.Region
-	20, // 17: rpcpb.v1.DescribeResponse.stores:type_name -> rpcpb.v1.StoreAddress
-	21, // 18: rpcpb.v1.DescribeResponse.regions:type_name -> rpcpb.v1.RegionInfo
-	2,  // 19: rpcpb.v1.DescribeResponse.facts:type_name -> rpcpb.v1.StoreFacts
-	37, // 20: rpcpb.v1.RegionInfo.region:type_name -> metapb.v1.Region
-	38, // 21: rpcpb.v1.RegionInfo.leader:type_name -> metapb.v1.Peer
-	39, // 22: rpcpb.v1.CommandRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	40, // 23: rpcpb.v1.CommandResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	39, // 24: rpcpb.v1.StreamRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	24, // 25: rpcpb.v1.StreamRequest.more:type_name -> rpcpb.v1.StreamRequest
-	40, // 26: rpcpb.v1.StreamResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	25, // 27: rpcpb.v1.StreamResponse.more:type_name -> rpcpb.v1.StreamResponse
-	27, // 28: rpcpb.v1.WatchRequest.selection:type_name -> rpcpb.v1.RegionSelection
-	31, // 29: rpcpb.v1.WatchResponse.hello:type_name -> rpcpb.v1.WatchHello
-	33, // 30: rpcpb.v1.WatchResponse.events:type_name -> rpcpb.v1.ObservedEvent
-	34, // 31: rpcpb.v1.WatchResponse.metrics:type_name -> rpcpb.v1.StoreMetrics
-	29, // 32: rpcpb.v1.WatchResponse.replicas:type_name -> rpcpb.v1.ReplicaChanges
-	30, // 33: rpcpb.v1.ReplicaChanges.reports:type_name -> rpcpb.v1.ReplicaReport
-	37, // 34: rpcpb.v1.ReplicaReport.region:type_name -> metapb.v1.Region
-	20, // 35: rpcpb.v1.WatchHello.stores:type_name -> rpcpb.v1.StoreAddress
-	32, // 36: rpcpb.v1.WatchHello.timing:type_name -> rpcpb.v1.RaftTiming
-	41, // 37: rpcpb.v1.ObservedEvent.event:type_name -> sessionpb.v1.Event
-	42, // 38: rpcpb.v1.StoreMetrics.member:type_name -> sessionpb.v1.MemberMetrics
-	43, // 39: rpcpb.v1.StoreMetrics.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	2,  // 40: rpcpb.v1.StoreMetrics.facts:type_name -> rpcpb.v1.StoreFacts
-	10, // 41: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
-	13, // 42: rpcpb.v1.PeerService.SendSnapshot:input_type -> rpcpb.v1.SendSnapshotRequest
-	7,  // 43: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
-	18, // 44: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
-	22, // 45: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
-	24, // 46: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
-	15, // 47: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
-	26, // 48: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
-	44, // 49: rpcpb.v1.JournalService.Read:input_type -> journalpb.v1.ReadRequest
-	12, // 50: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
-	14, // 51: rpcpb.v1.PeerService.SendSnapshot:output_type -> rpcpb.v1.SendSnapshotResponse
-	8,  // 52: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
-	19, // 53: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
-	23, // 54: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
-	25, // 55: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
-	16, // 56: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
-	28, // 57: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
-	45, // 58: rpcpb.v1.JournalService.Read:output_type -> journalpb.v1.ReadResponse
-	50, // [50:59] is the sub-list for method output_type
-	41, // [41:50] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	4,  // 5: rpcpb.v1.DiskSpace.inodes:type_name -> rpcpb.v1.DiskInodes
+	5,  // 6: rpcpb.v1.KnownStore.acknowledged:type_name -> rpcpb.v1.LogPosition
+	1,  // 7: rpcpb.v1.IdentifyRequest.caller:type_name -> rpcpb.v1.StoreIdentity
+	1,  // 8: rpcpb.v1.IdentifyResponse.callee:type_name -> rpcpb.v1.StoreIdentity
+	0,  // 9: rpcpb.v1.IdentifyResponse.refusal:type_name -> rpcpb.v1.Refusal
+	10, // 10: rpcpb.v1.SendRequest.header:type_name -> rpcpb.v1.StreamHeader
+	12, // 11: rpcpb.v1.SendRequest.messages:type_name -> rpcpb.v1.MessageEnvelope
+	36, // 12: rpcpb.v1.MessageEnvelope.message:type_name -> raftserverpb.v1.RaftMessage
+	10, // 13: rpcpb.v1.SendSnapshotRequest.header:type_name -> rpcpb.v1.StreamHeader
+	12, // 14: rpcpb.v1.SendSnapshotRequest.message:type_name -> rpcpb.v1.MessageEnvelope
+	18, // 15: rpcpb.v1.ExportResponse.region:type_name -> rpcpb.v1.ExportedRegion
+	37, // 16: rpcpb.v1.ExportResponse.pairs:type_name -> raftcmdpb.v1.Pair
+	38, // 17: rpcpb.v1.ExportedRegion.region:type_name -> metapb.v1.Region
+	21, // 18: rpcpb.v1.DescribeResponse.stores:type_name -> rpcpb.v1.StoreAddress
+	22, // 19: rpcpb.v1.DescribeResponse.regions:type_name -> rpcpb.v1.RegionInfo
+	2,  // 20: rpcpb.v1.DescribeResponse.facts:type_name -> rpcpb.v1.StoreFacts
+	38, // 21: rpcpb.v1.RegionInfo.region:type_name -> metapb.v1.Region
+	39, // 22: rpcpb.v1.RegionInfo.leader:type_name -> metapb.v1.Peer
+	40, // 23: rpcpb.v1.CommandRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	41, // 24: rpcpb.v1.CommandResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	40, // 25: rpcpb.v1.StreamRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	25, // 26: rpcpb.v1.StreamRequest.more:type_name -> rpcpb.v1.StreamRequest
+	41, // 27: rpcpb.v1.StreamResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	26, // 28: rpcpb.v1.StreamResponse.more:type_name -> rpcpb.v1.StreamResponse
+	28, // 29: rpcpb.v1.WatchRequest.selection:type_name -> rpcpb.v1.RegionSelection
+	32, // 30: rpcpb.v1.WatchResponse.hello:type_name -> rpcpb.v1.WatchHello
+	34, // 31: rpcpb.v1.WatchResponse.events:type_name -> rpcpb.v1.ObservedEvent
+	35, // 32: rpcpb.v1.WatchResponse.metrics:type_name -> rpcpb.v1.StoreMetrics
+	30, // 33: rpcpb.v1.WatchResponse.replicas:type_name -> rpcpb.v1.ReplicaChanges
+	31, // 34: rpcpb.v1.ReplicaChanges.reports:type_name -> rpcpb.v1.ReplicaReport
+	38, // 35: rpcpb.v1.ReplicaReport.region:type_name -> metapb.v1.Region
+	21, // 36: rpcpb.v1.WatchHello.stores:type_name -> rpcpb.v1.StoreAddress
+	33, // 37: rpcpb.v1.WatchHello.timing:type_name -> rpcpb.v1.RaftTiming
+	42, // 38: rpcpb.v1.ObservedEvent.event:type_name -> sessionpb.v1.Event
+	43, // 39: rpcpb.v1.StoreMetrics.member:type_name -> sessionpb.v1.MemberMetrics
+	44, // 40: rpcpb.v1.StoreMetrics.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	2,  // 41: rpcpb.v1.StoreMetrics.facts:type_name -> rpcpb.v1.StoreFacts
+	11, // 42: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
+	14, // 43: rpcpb.v1.PeerService.SendSnapshot:input_type -> rpcpb.v1.SendSnapshotRequest
+	8,  // 44: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
+	19, // 45: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
+	23, // 46: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
+	25, // 47: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
+	16, // 48: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
+	27, // 49: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
+	45, // 50: rpcpb.v1.JournalService.Read:input_type -> journalpb.v1.ReadRequest
+	13, // 51: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
+	15, // 52: rpcpb.v1.PeerService.SendSnapshot:output_type -> rpcpb.v1.SendSnapshotResponse
+	9,  // 53: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
+	20, // 54: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
+	24, // 55: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
+	26, // 56: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
+	17, // 57: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
+	29, // 58: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
+	46, // 59: rpcpb.v1.JournalService.Read:output_type -> journalpb.v1.ReadResponse
+	51, // [51:60] is the sub-list for method output_type
+	42, // [42:51] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_rpcpb_v1_rpc_proto_init() }
@@ -2522,15 +2618,15 @@ func file_rpcpb_v1_rpc_proto_init() {
 	if File_rpcpb_v1_rpc_proto != nil {
 		return
 	}
-	file_rpcpb_v1_rpc_proto_msgTypes[29].OneofWrappers = []any{}
-	file_rpcpb_v1_rpc_proto_msgTypes[33].OneofWrappers = []any{}
+	file_rpcpb_v1_rpc_proto_msgTypes[30].OneofWrappers = []any{}
+	file_rpcpb_v1_rpc_proto_msgTypes[34].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpcpb_v1_rpc_proto_rawDesc), len(file_rpcpb_v1_rpc_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   4,
 		},
