@@ -102,3 +102,20 @@ func TestADeviceThatAnswersNoPingsIsDisconnected(t *testing.T) {
 		}
 	})
 }
+
+// A reason would keep a store from connecting again.
+func TestADeviceWhoseFirstMessageIsLateIsDisconnectedWithoutAReason(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := serveInMemory(t, DefaultLimits)
+		for _, path := range []string{"", storePath} {
+			conn, _, err := dialer.Dial(s.url+path, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer conn.Close()
+			if _, message, err := conn.ReadMessage(); err == nil {
+				t.Errorf("the socket at %q was sent %q", path, message)
+			}
+		}
+	})
+}

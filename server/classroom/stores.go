@@ -2,6 +2,7 @@ package classroom
 
 import (
 	"errors"
+	"net"
 	"net/http"
 	"regexp"
 	"strings"
@@ -38,16 +39,20 @@ func (s *Rooms) serveStore(c *socket, r *http.Request) {
 // the room has given to the same tab.
 func (s *Rooms) readStore(conn *socket, l *clusters.Link, token string) error {
 	conn.SetReadLimit(clusters.FrameBytesMax)
-	next := func() *rpcpb.DeviceFrame {
+	next := func() (*rpcpb.DeviceFrame, error) {
 		_, raw, err := conn.ReadMessage()
-		f := &rpcpb.DeviceFrame{}
-		if err != nil || proto.Unmarshal(raw, f) != nil {
-			return nil
+		if err != nil {
+			return nil, err
 		}
-		return f
+		f := &rpcpb.DeviceFrame{}
+		return f, proto.Unmarshal(raw, f)
 	}
-	hello := next().GetHello()
-	if hello == nil || !storeDevice.MatchString(hello.GetDevice()) {
+	first, err := next()
+	if failed, is := errors.AsType[net.Error](err); is && failed.Timeout() {
+		return nil // A store that is given a reason does not connect again.
+	}
+	hello := first.GetHello()
+	if err != nil || hello == nil || !storeDevice.MatchString(hello.GetDevice()) {
 		return room.ErrMessage
 	}
 	r := s.registry().Find(strings.ToUpper(hello.GetRoom()))
@@ -70,7 +75,7 @@ func (s *Rooms) readStore(conn *socket, l *clusters.Link, token string) error {
 	defer r.Clusters.Disconnect(l)
 	_ = conn.SetReadDeadline(time.Time{})
 	limiter := rate.NewLimiter(framesPerSecond, framesBurst)
-	for f := next(); f != nil; f = next() {
+	for f, err := next(); err == nil; f, err = next() {
 		time.Sleep(limiter.ReserveN(time.Now(), 1+proto.Size(f)/frameBytes).Delay())
 		if err := r.Clusters.Receive(l, f); err != nil {
 			return err
