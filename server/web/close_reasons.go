@@ -1,6 +1,9 @@
 package web
 
-import "fmt"
+import (
+	"fmt"
+	"time"
+)
 
 // Close codes of the websocket (RFC 6455, 7.4.1, and its registry). After CloseGoingAway and CloseTryLater the page
 // reconnects by itself.
@@ -40,6 +43,12 @@ var (
 	reasonTextMessage    = newCloseReason(CloseUnsupported, "requests must be binary messages, not text")
 	reasonMalformed      = newCloseReason(CloseInvalid, "a message is not a valid request")
 )
+
+// reasonTimeout makes the page reconnect. A timeout is rarely the page's fault: its machine may have
+// slept, or its network may have stalled.
+func reasonTimeout(format string, limit time.Duration) *CloseReason {
+	return newCloseReason(CloseTryLater, format, limit)
+}
 
 func reasonMessageTooLarge(most int) *CloseReason {
 	return newCloseReason(CloseTooLarge, "a message is too large: at most %d bytes are accepted", most)

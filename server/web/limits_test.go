@@ -39,7 +39,7 @@ func TestAnEndlessMessageEndsTheConnection(t *testing.T) {
 		code     int
 		sentence string
 	}{
-		{"of nothing", nil, ClosePolicy, "too slow: a message was not complete within 100ms"},
+		{"of nothing", nil, CloseTryLater, "too slow: a message was not complete within 100ms"},
 		{"of bytes", make([]byte, 1000), CloseTooLarge, "a message is too large: at most 65536 bytes are accepted"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -135,7 +135,7 @@ func TestAViewerThatDoesNotAttachInTimeIsDisconnected(t *testing.T) {
 	t.Run("in silence", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			// While reading, it responds to pings, which must not extend the timeout.
-			expectClose(t, startInMemory(t, options).dial(t), ClosePolicy, sentence)
+			expectClose(t, startInMemory(t, options).dial(t), CloseTryLater, sentence)
 		})
 	})
 	t.Run("byte by byte", func(t *testing.T) {
@@ -146,7 +146,7 @@ func TestAViewerThatDoesNotAttachInTimeIsDisconnected(t *testing.T) {
 				t.Fatal(err)
 			}
 			flood(t, conn, []byte{0})
-			expectClose(t, conn, ClosePolicy, sentence)
+			expectClose(t, conn, CloseTryLater, sentence)
 		})
 	})
 }
@@ -156,7 +156,7 @@ func TestAViewerThatDoesNotAnswerPingsIsDisconnected(t *testing.T) {
 		h := startInMemory(t, Options{})
 		conn := h.dialAttached(t, "")
 		conn.SetPingHandler(func(string) error { return nil })
-		expectClose(t, conn, ClosePolicy, "too slow: no response to pings for 30s")
+		expectClose(t, conn, CloseTryLater, "too slow: no response to pings for 30s")
 	})
 }
 

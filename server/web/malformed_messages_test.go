@@ -107,7 +107,7 @@ func TestALengthInAHeaderAllocatesNoMemory(t *testing.T) {
 	if _, err := conn.NetConn().Write(rawFrame(final|binaryFrame, 1<<62, []byte("few"))); err != nil {
 		t.Fatal(err)
 	}
-	expectClose(t, conn, ClosePolicy, "too slow: a message was not complete within 100ms")
+	expectClose(t, conn, CloseTryLater, "too slow: a message was not complete within 100ms")
 }
 
 func TestAnIncompleteMessageIsNotHandled(t *testing.T) {

@@ -235,7 +235,7 @@ func (v *viewer) writeMessage(own, shared []byte) error {
 
 func (v *viewer) writeFailed(err error) error {
 	if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
-		return newCloseReason(ClosePolicy, "too slow: a frame was not received within %s", v.h.limits.WriteTimeout)
+		return reasonTimeout("too slow: a frame was not received within %s", v.h.limits.WriteTimeout)
 	}
 	return errConnectionLost
 }
@@ -437,11 +437,11 @@ func (r *reader) readFailed(err error) error {
 		case !failed.Timeout():
 			return errConnectionLost
 		case r.first:
-			return newCloseReason(ClosePolicy, "too slow: the first request did not arrive within %s", r.h.limits.FirstTimeout)
+			return reasonTimeout("too slow: the first request did not arrive within %s", r.h.limits.FirstTimeout)
 		case r.inMessage:
-			return newCloseReason(ClosePolicy, "too slow: a message was not complete within %s", r.h.limits.MessageTimeout)
+			return reasonTimeout("too slow: a message was not complete within %s", r.h.limits.MessageTimeout)
 		}
-		return newCloseReason(ClosePolicy, "too slow: no response to pings for %s", r.h.limits.PongTimeout)
+		return reasonTimeout("too slow: no response to pings for %s", r.h.limits.PongTimeout)
 	}
 	if errors.Is(err, websocket.ErrReadLimit) { // a length that overflows
 		return reasonMessageTooLarge(r.h.limits.RequestBytesMax)

@@ -125,10 +125,10 @@ describe("server connection", () => {
     expect(FakeSocket.all.length).toBe(1);
   });
 
-  it("does not reconnect on its own after being too slow", () => {
+  it("does not reconnect on its own after sending too many commands", () => {
     const { wire, links } = connected();
     wire.receive({ hello });
-    wire.receive({ closed: "too slow: a frame was not taken within 10s" });
+    wire.receive({ closed: "too many commands: more than 16 requests are waiting" });
     wire.closeWith(1008);
     expect(last(links)).toMatchObject({ kind: "closed", token: false });
   });
