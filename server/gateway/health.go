@@ -125,15 +125,8 @@ func (w *watch) reportedCluster() (stores []health.Store, regions []health.Regio
 		stores = append(stores, byID[id])
 	}
 	for i, s := range stores {
-		// Connections end with a process, but outlast the beginning of a silence.
-		patience := health.LinkTimeout
-		if s.Presence() == health.Down {
-			patience = answerPatience + judgeInterval
-		}
-		if c := w.connections[s.ID]; c.cause != nil && time.Since(c.failedAt) > patience {
-			stores[i].Reached = health.IsReached(s.ID, stores)
-			byID[s.ID] = stores[i]
-		}
+		stores[i].Reached = w.staysReached(s, stores)
+		byID[s.ID] = stores[i]
 	}
 	for _, r := range w.overview.regions {
 		regions = append(regions, w.overview.healthOf(r.newest, byID))
@@ -142,6 +135,27 @@ func (w *watch) reportedCluster() (stores []health.Store, regions []health.Regio
 		return cmp.Or(bytes.Compare(a.Region.GetStartKey(), b.Region.GetStartKey()), cmp.Compare(a.Region.GetId(), b.Region.GetId()))
 	})
 	return stores, regions, len(regions) > 0
+}
+
+// staysReached reports whether other stores have reached an unreachable one for so long that neither
+// their reports nor the watch's last attempt can be out of date.
+func (w *watch) staysReached(s health.Store, stores []health.Store) bool {
+	c := w.connections[s.ID]
+	if c.cause == nil || !health.IsReached(s.ID, stores) {
+		c.reachedAt = time.Time{}
+		return false
+	}
+	if c.reachedAt.IsZero() {
+		c.reachedAt = time.Now()
+		if time.Since(c.answeredAt) > answerPatience {
+			w.wantsStores.Notify() // It is back, perhaps at another address.
+		}
+	}
+	// Connections end with a process, but outlast the beginning of a silence.
+	if s.Presence() == health.Down {
+		return time.Since(c.reachedAt) > answerPatience
+	}
+	return time.Since(c.reachedAt) > health.LinkTimeout
 }
 
 // healthOf returns a region as its members have reported it.

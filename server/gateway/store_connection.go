@@ -29,8 +29,10 @@ type storeConnection struct {
 	// failure is why the store is unreachable. It is empty while the store is connected and before the first attempt has ended.
 	failure string
 	cause   error // of the failure
-	// answeredAt is when its last response came, and failedAt when it became unreachable.
-	answeredAt, failedAt time.Time
+	// answeredAt is when its last response came.
+	answeredAt time.Time
+	// reachedAt is since when other stores say that they reach it, although it is unreachable. It is zero otherwise.
+	reachedAt time.Time
 	// missedAt is since when a region of the store has lacked it, or has lacked a leader. It is zero otherwise.
 	missedAt time.Time
 	// stateRequestID is the number of the state report to request next, or 0; rate is the event rate to request. wake has a
@@ -216,9 +218,6 @@ func (w *watch) onDisconnect(storeID uint64, err error) {
 		w.merger.disconnected(storeID, reason, w.g.micros(), c.silentSince)
 		w.metrics.forget(storeID)
 		w.overview.forget(storeID)
-	}
-	if c.cause == nil {
-		c.failedAt = time.Now()
 	}
 	c.hello, c.failure, c.cause = nil, reason, err
 	if w.past != nil {

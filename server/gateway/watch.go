@@ -55,6 +55,8 @@ type watch struct {
 	window samplingWindow
 
 	overview overview
+	// wantsStores makes the watch ask the cluster for its stores at once.
+	wantsStores wait.Signal
 	// health is nil if it is not known. It is replaced, never changed.
 	health *sessionpb.Health
 	// past is nil until the story has been told. wantsStory is notified when the first viewer comes.
@@ -84,7 +86,7 @@ func startWatch(g *Gateway) *watch {
 		roundMicros: now - g.limits.RoundInterval.Microseconds(), window: samplingWindow{startedMicros: now},
 		overview: newOverview(), interests: map[*Session]*viewerInterest{},
 	}
-	w.wantsStory = wait.NewSignal()
+	w.wantsStory, w.wantsStores = wait.NewSignal(), wait.NewSignal()
 	w.observer = observer{w: w, stores: map[uint64]*observedStore{}, ballots: map[uint64]*sessionpb.Message{}}
 	w.merger.onEvent = func(e *sessionpb.Event, subject eventSubject, leftOut uint64) {
 		w.log.append(e, subject, leftOut)
@@ -178,8 +180,11 @@ func (w *watch) discoverStores() {
 			}
 		}
 		w.mu.Unlock()
-		if !wait.Sleep(w.ctx, pause) {
+		select {
+		case <-w.ctx.Done():
 			return
+		case <-w.wantsStores:
+		case <-time.After(pause):
 		}
 	}
 }

@@ -18,9 +18,9 @@ import (
 
 // eventLine is a line of `raftplay ctl events --json`.
 type eventLine struct {
-	Time                time.Time
-	Kind, Text          string
-	Region, Store, Term uint64
+	Time, Earliest                  time.Time
+	Kind, Text                      string
+	Region, Store, OtherStore, Term uint64
 }
 
 func parseEvent(t *testing.T, line string) (e eventLine) {

@@ -13,13 +13,13 @@ import (
 )
 
 // startWithLinkProxy starts three stores with a proxy between them. Clients connect directly.
-func startWithLinkProxy(t testing.TB) (*processCluster, *linkProxy) {
+func startWithLinkProxy(t testing.TB, args ...string) (*processCluster, *linkProxy) {
 	t.Helper()
 	g := newProcessCluster(t, 3)
 	inside := g.peers
 	x := newLinkProxy(t, inside)
 	g.peers = x.outside
-	g.args = func(id uint64) []string { return []string{"--listen", inside[id]} }
+	g.args = func(id uint64) []string { return append([]string{"--listen", inside[id]}, args...) }
 	g.env = x.env
 	g.startAll()
 	return g, x

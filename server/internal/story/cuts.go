@@ -89,6 +89,9 @@ func (s *Story) tellEndOfCut(in *incident, g *cutGroup) {
 	case slices.ContainsFunc(g.losses, func(l *loss) bool { return l.hasEnded && l.to == g.to }):
 		text := fmt.Sprintf("Contact was restored at %s, after %s", timeValue(g.to), duration(g.to-g.from))
 		in.addLine(g.to, sayAt(g.to, text))
+	default:
+		in.isEndUnknown = true
+		in.addLine(forever, say("The journals do not show how long the contact stayed lost"))
 	}
 }
 

@@ -275,7 +275,7 @@ func (s *Story) findBlackouts(downtimes []*downtime) []*downtime {
 		total := s.layout.regionsAt(c.at)
 		isPossible := total > 0 && possible == total
 		if d := found.note(c.at, isPossible, isPossible && certain == total); d != nil {
-			d.of, d.anchor = c.of.of, c.of.anchor
+			d.of, d.anchor, d.members = c.of.of, c.of.anchor, c.of.members
 		}
 	}
 	return found.lasting(s.now)

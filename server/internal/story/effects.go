@@ -172,9 +172,13 @@ func (s *Story) describeEffects(in *incident, regionID uint64) (effects []Senten
 		}
 		// Regions never get their leaders all at once, which is not worth a sentence.
 		longer := slices.DeleteFunc(ofRegions[p], func(d *downtime) bool {
-			return slices.ContainsFunc(blackouts[p], func(all *downtime) bool {
-				return all.overlaps(d.span) && d.span.lengthAt(s.now)-all.span.lengthAt(s.now) <= aboutMicrosMax
-			})
+			var told int64
+			for _, blackout := range blackouts[p] {
+				if blackout.overlaps(d.span) {
+					told += blackout.span.lengthAt(s.now)
+				}
+			}
+			return told > 0 && d.span.lengthAt(s.now)-told <= aboutMicrosMax
 		})
 		if len(longer) > 0 {
 			effects = append(effects, s.describeDowntimes(longer, p))
@@ -248,13 +252,14 @@ func (t *entryWriter) tellContext() {
 	}
 	if len(in.downtimes) == 0 {
 		during := span{in.faultFrom, in.faultTo}
-		if in.faultTo != forever && s.knowsDowntimesFrom(in.faultFrom) && !slices.ContainsFunc(s.troubled, during.overlaps) {
+		hasEnded := in.faultTo != forever && !in.isEndUnknown
+		if hasEnded && s.knowsDowntimesFrom(in.faultFrom) && !slices.ContainsFunc(s.troubled, during.overlaps) {
 			t.add(forever, say("No region was left without a leader"))
 		}
 		return
 	}
 	longest := slices.MaxFunc(in.downtimes, func(a, b *downtime) int {
-		return cmp.Compare(a.span.lengthAt(s.now), b.span.lengthAt(s.now))
+		return cmp.Or(cmp.Compare(a.span.lengthAt(s.now), b.span.lengthAt(s.now)), cmp.Compare(a.regionID, b.regionID))
 	})
 	others := storesWith(s.outages, func(o *outage) bool {
 		isOther := o.of != nil && o.of != in && o.kind != started && (in.isCut || !slices.Contains(in.stores, o.store))
@@ -262,5 +267,11 @@ func (t *entryWriter) tellContext() {
 	})
 	if len(others) > 0 {
 		t.add(in.from, say(fmt.Sprintf("That overlapped with an outage of %s", listStores(others))))
+	}
+	hasMet := func(l *loss) bool {
+		return l.overlaps(longest.span) && hasMemberOn(longest.members, []uint64{l.observer})
+	}
+	if !in.isCut && slices.ContainsFunc(s.cuts, hasMet) {
+		t.add(in.from, say("That overlapped with a loss of contact between running stores"))
 	}
 }

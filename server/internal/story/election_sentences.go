@@ -61,6 +61,16 @@ func (t *entryWriter) countElections(elections []*election) {
 }
 
 func (t *entryWriter) tellStepDowns(stepDowns []*item) {
+	regions, stores := map[uint64]bool{}, map[uint64]bool{}
+	for _, it := range stepDowns {
+		regions[it.GetRegionId()], stores[it.store] = true, true
+	}
+	if len(stores) == 1 && len(regions) > 1 {
+		t.isSummary = true
+		first := stepDowns[0]
+		t.add(first.at, say(fmt.Sprintf("S%d, which heard from no majority, stepped down in %d regions", first.store, len(regions))))
+		return
+	}
 	if len(stepDowns) > listedMax {
 		t.isSummary = true
 		t.add(stepDowns[0].at, say(fmt.Sprintf("Leaders heard from no majority, and stepped down %d times", len(stepDowns))))

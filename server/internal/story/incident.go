@@ -46,11 +46,11 @@ type incident struct {
 	events     []Event
 
 	// A fault affects some stores from faultFrom at the earliest to faultTo, which may be forever.
-	stores             []uint64
-	faultFrom, faultTo int64
-	isFault, isOngoing bool
-	outages            []*outage
-	isCut              bool
+	stores              []uint64
+	faultFrom, faultTo  int64
+	isFault, isOngoing  bool
+	outages             []*outage
+	isCut, isEndUnknown bool
 	// lastReturn is that of its stores, for an entry of its own. It is zero if there is none.
 	lastReturn line
 	// topic is the same for faults that repeat each other. The first one of those hasParts, and each other isJoined.

@@ -63,30 +63,42 @@ func joinRestarts(run []*incident) {
 	in.addLine(in.from, say(text))
 }
 
-// joinRepetitions joins the faults of one topic that follow each other closely.
+// joinRepetitions joins the faults of one topic that follow each other closely. Any fault that does
+// not repeat comes between them, so that it is listed beside those that it has met.
 func (s *Story) joinRepetitions() {
-	runs := map[string][]*incident{}
-	for _, in := range s.faults {
-		if in.topic == "" || in.isJoined {
+	faults := slices.DeleteFunc(slices.Clone(s.faults), func(in *incident) bool { return in.topic == "" || in.isJoined })
+	repeats := map[*incident]bool{}
+	for _, in := range slices.Concat(findRepetitions(faults)...) {
+		repeats[in] = true
+	}
+	first := 0
+	for end := range len(faults) + 1 {
+		if end < len(faults) && repeats[faults[end]] {
 			continue
 		}
-		run := runs[in.topic]
-		if len(run) > 0 && in.faultFrom-repeatBreakMicros > run[len(run)-1].faultTo {
+		for _, run := range findRepetitions(faults[first:end]) {
 			joinRepeated(run)
-			run = nil
 		}
-		runs[in.topic] = append(run, in)
+		first = end + 1
 	}
-	for _, run := range runs {
-		joinRepeated(run)
+}
+
+func findRepetitions(faults []*incident) (runs [][]*incident) {
+	newest := map[string]int{}
+	for _, in := range faults {
+		at, isKnown := newest[in.topic]
+		if isKnown && in.faultFrom-repeatBreakMicros <= runs[at][len(runs[at])-1].faultTo {
+			runs[at] = append(runs[at], in)
+			continue
+		}
+		newest[in.topic] = len(runs)
+		runs = append(runs, []*incident{in})
 	}
+	return slices.DeleteFunc(runs, func(run []*incident) bool { return len(run) < repeatsMin })
 }
 
 // joinRepeated keeps how the first fault has begun, and how the last one has ended.
 func joinRepeated(run []*incident) {
-	if len(run) < repeatsMin {
-		return
-	}
 	in, last := join(run), run[len(run)-1]
 	in.lines = slices.DeleteFunc(in.lines, func(l line) bool { return l.at > in.from })
 	text := fmt.Sprintf("That happened %d times, most recently at %s", len(run), timeValue(last.from))
