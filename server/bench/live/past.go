@@ -22,7 +22,7 @@ const (
 	transfersPerRound = 5
 	// transferPause lets the transfers meet different parts of a second.
 	transferPause  = 1_370 * time.Millisecond
-	leaderDelayMax = time.Second
+	leaderDelayMax = 300 * time.Millisecond
 
 	journalRegions = 1_000
 	// fullJournalBytes is what a journal has at least once it has been trimmed.
