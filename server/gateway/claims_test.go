@@ -1,8 +1,10 @@
 package gateway
 
 import (
+	"cmp"
 	"encoding/json"
 	"flag"
+	"math"
 	"math/rand/v2"
 	"os"
 	"sync"
@@ -35,7 +37,7 @@ type watchedRun struct {
 	// Connections has the frames of each of a viewer's connections, and Past is what a recording gets at the end.
 	Connections [][][]byte `json:"connections"`
 	Past        []byte     `json:"past"`
-	// Truth is a frame with the events of the run, without those of logs, disks and clients.
+	// Truth is a frame with the events of the run, without those of logs, disks and clients, but with prompt commits.
 	Truth []byte `json:"truth"`
 }
 
@@ -88,6 +90,7 @@ func watchTape(t *testing.T, seed uint64, events tape) *watchedRun {
 	limits := Limits{EventsPerSecondMax: []int{200, 1_000, 20_000}[chance.IntN(3)]}
 	stores := &tapedStores{
 		began: time.Now(), chance: rand.New(rand.NewPCG(seed, 62)), keepsJournals: seed%7 != 3, clocksJump: seed%5 == 2,
+		keepsReserves: seed%3 != 0, bootID: []string{"", "", "the same"}[seed%3],
 		stores: map[uint64]*tapedStore{}, flights: map[uint64]tapedFlight{},
 	}
 	watched := &watchedRun{Seed: seed, ZeroMicros: stores.began.UnixMicro(), ClocksJump: stores.clocksJump, Truth: encodeTruth(events)}
@@ -151,6 +154,11 @@ func checkLeaders(t *testing.T, g *Gateway, stores *tapedStores, events tape) {
 			}
 		}
 	}
+	var follower story.Follower
+	follower.Next(told, math.MaxInt64)
+	if again, _ := follower.Next(told, math.MaxInt64); len(again) > 0 {
+		t.Errorf("--follow would print this again and again: %v", again)
+	}
 	// Otherwise, journals that record no leader at all would pass.
 	if stores.keepsJournals && len(listed) == 0 {
 		t.Errorf("none of %d leaders is listed", len(elected))
@@ -169,11 +177,29 @@ func checkLeaders(t *testing.T, g *Gateway, stores *tapedStores, events tape) {
 	}
 }
 
+// promptMicrosMax is how soon after its first write an entry must be committed to show that its region
+// serves. A slower one may have got most of its acknowledgements before a fault.
+const promptMicrosMax = 300_000
+
 func encodeTruth(events tape) []byte {
 	truth := &sessionpb.Frame{}
+	type position struct{ regionID, index uint64 }
+	writtenAt := map[position]int64{}
 	for _, e := range events {
-		switch e.GetBody().(type) {
-		case *sessionpb.Event_WriteStarted, *sessionpb.Event_Written, *sessionpb.Event_Synced, *sessionpb.Event_Committed, *sessionpb.Event_Applied,
+		switch b := e.GetBody().(type) {
+		case *sessionpb.Event_WriteStarted:
+			for _, w := range b.WriteStarted.GetPeers() {
+				for i := range uint64(len(w.GetEntries())) {
+					at := position{w.GetRegionId(), w.GetFirstIndex() + i}
+					writtenAt[at] = cmp.Or(writtenAt[at], e.GetTimeMicros())
+				}
+			}
+		case *sessionpb.Event_Committed:
+			at := position{b.Committed.GetRegionId(), b.Committed.GetIndex()}
+			if e.GetTimeMicros()-writtenAt[at] <= promptMicrosMax {
+				truth.Events = append(truth.Events, e)
+			}
+		case *sessionpb.Event_Written, *sessionpb.Event_Synced, *sessionpb.Event_Applied,
 			*sessionpb.Event_ProgressChanged, *sessionpb.Event_OperationStarted, *sessionpb.Event_OperationSent, *sessionpb.Event_OperationEnded:
 		default:
 			truth.Events = append(truth.Events, e)

@@ -29,6 +29,9 @@ type tapedStores struct {
 	chance  *rand.Rand
 	// keepsJournals is false for stores of an earlier version. clocksJump sets a store's clock anew at each start, and now and then.
 	keepsJournals, clocksJump bool
+	// keepsReserves is false for stores of 0.3. With a bootID, only processes crash, and no machine.
+	keepsReserves bool
+	bootID        string
 
 	mu      sync.Mutex
 	raft    *sessionpb.RaftOptions
@@ -45,6 +48,7 @@ type tapedFlight struct {
 type tapedStore struct {
 	id, diskID, incarnation uint64
 	file                    *journaltest.File
+	reserve                 journal.Reserve
 	clock                   tapedClock
 	// changedAt is when it last started or stopped. process is nil while it is down.
 	changedAt time.Time
@@ -151,6 +155,9 @@ func (c *tapedStores) apply(e *sessionpb.Event) (ended []*journal.Journal) {
 
 func (c *tapedStores) add(id uint64) {
 	s := &tapedStore{id: id, diskID: 100 + id, file: &journaltest.File{}}
+	if c.keepsReserves {
+		s.reserve = &journaltest.Reserve{}
+	}
 	if c.chance.IntN(3) > 0 {
 		c.setClock(s)
 	}
@@ -175,6 +182,7 @@ func (c *tapedStores) start(s *tapedStore) {
 	if c.keepsJournals {
 		p.journal = journal.Open(journal.Config{
 			ClusterID: 7, StoreID: s.id, DiskID: s.diskID, Incarnation: s.incarnation, File: s.file,
+			Reserve: s.reserve, BootID: c.bootID,
 			Elapsed: func() time.Duration {
 				now, _, _ := s.clock.now()
 				return now.Sub(c.began)

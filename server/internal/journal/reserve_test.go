@@ -11,20 +11,10 @@ import (
 	"raftplay/server/internal/journal/journaltest"
 )
 
-type memoryReserve [ReserveBytes]byte
-
-func (m *memoryReserve) Load(bytes int) ([]byte, error) { return slices.Clone(m[:bytes]), nil }
-func (m *memoryReserve) Close() error                   { return nil }
-
-func (m *memoryReserve) Overwrite(data []byte, _ bool) error {
-	copy(m[:len(data)], data)
-	return nil
-}
-
 // machine has the files of one store.
 type machine struct {
 	file    journaltest.File
-	reserve memoryReserve
+	reserve journaltest.Reserve
 	starts  uint64
 }
 

@@ -19,6 +19,7 @@ const placeholders: Readonly<Record<string, string>> = {
   "{span}": "([\\d.]+ m?s|\\d+ min \\d+ s|\\d+ h \\d+ min)",
   "{clock}": "((?:[\\d-]{10} )?[\\d:]{8})",
   "{where}": "((?: in region \\d+| in \\d+ regions)?)",
+  "{regions}": "(Region \\d+|\\d+(?: of \\d+)? regions)",
   "{size}": "([\\d.]+ (?:B|KiB|MiB))",
   "{entry}": "(it|entry \\d+)",
   "{named}": "(\\d+(?: \\(.*\\))?)",

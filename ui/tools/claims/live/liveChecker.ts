@@ -11,6 +11,7 @@ import { decodeFrame } from "../../../src/pb/sessionpb/v1/decoder_pb";
 import { Role } from "../../../src/pb/sessionpb/v1/event_pb";
 import { EventBuffer } from "../../../src/source/events/eventBuffer";
 import { Findings } from "../findings";
+import { effectForms } from "./effectClaims";
 import { pastForms } from "./pastClaims";
 import { RunTruth } from "./runTruth";
 import { sampleForms, trueRolesOf } from "./sampleClaims";
@@ -27,6 +28,8 @@ interface Line {
 
 /** How far a time may be off if no clock was set. */
 const errorMicros = 400_000;
+
+const historyForms = [...effectForms, ...pastForms];
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, "base64");
 
@@ -61,7 +64,7 @@ export class LiveChecker {
   }
 
   report(verbose: boolean): boolean {
-    return this.#findings.report(verbose, { history: pastForms, answers: sampleForms });
+    return this.#findings.report(verbose, { history: historyForms, answers: sampleForms });
   }
 
   #receive(): { buffer: EventBuffer; known: KnownPast | null } {
@@ -83,6 +86,7 @@ export class LiveChecker {
       truth: this.#truth,
       from: Number(timeMicros),
       to: Number(endMicros),
+      lastFrom: Number(sentences.find(({ text }) => text.includes("most recently"))?.timeMicros ?? timeMicros),
       storeIds: storeIds.map(Number),
       isOngoing,
       errorMicros: this.#line.clocksJump ? Infinity : errorMicros,
@@ -90,7 +94,7 @@ export class LiveChecker {
     const what = `${(entry.from - this.#line.zeroMicros) / 1e6} s, "${wordSentences(sentences, entry.from)}"`;
     for (const sentence of sentences) {
       const context = { ...entry, namedMicros: Number(sentence.timeMicros) };
-      this.#findings.checkSentences("history", what, [wordSentences([sentence], entry.from)], pastForms, context);
+      this.#findings.checkSentences("history", what, [wordSentences([sentence], entry.from)], historyForms, context);
     }
   }
 

@@ -10,7 +10,9 @@ export interface PastContext {
   readonly from: number;
   readonly to: number;
   readonly namedMicros: number;
-  /** The stores that did not run or answer, which "it" and "they" stand for. */
+  /** When the last one of its repetitions begins. */
+  readonly lastFrom: number;
+  /** The stores that did not run or answer. */
   readonly storeIds: readonly number[];
   readonly isOngoing: boolean;
   /** How far a time may be off: Infinity if clocks were set. */
@@ -29,7 +31,7 @@ const during = (c: PastContext): Span => around(c, c.from, c.to);
 const storeOf = (text: string): number => parseStores(text)[0];
 const regionOf = (where: string): number => Number(/region (\d+)/.exec(where)?.[1] ?? 0);
 const unitMicros: Readonly<Record<string, number>> = { ms: 1e3, s: 1e6, min: 60e6, h: 3600e6 };
-const spanOf = (text: string): number =>
+export const spanOf = (text: string): number =>
   [...text.matchAll(/([\d.]+) (\w+)/g)].reduce((sum, [, n, unit]) => sum + Number(n) * unitMicros[unit], 0);
 
 const each = (stores: readonly number[], holds: (id: number) => boolean, problem: string): string | null =>
@@ -98,6 +100,42 @@ function checkMember(store: string, region: string, c: PastContext, roles: reado
   });
 }
 
+const voterRoles = [PeerRole.VOTER, PeerRole.INCOMING_VOTER];
+const learnerRoles = [PeerRole.LEARNER, PeerRole.DEMOTING_VOTER];
+const goneRoles = [undefined, PeerRole.LEAVING_VOTER];
+
+/** Each of the stores must have got one of the roles, in so many regions altogether. */
+function checkMembers(stores: string, count: string, c: PastContext, roles: readonly (PeerRole | undefined)[]): string | null {
+  const regionIds = [...new Set(c.truth.roles.map(({ regionId }) => String(regionId)))];
+  const counts = parseStores(stores).map((id) => regionIds.filter((region) => !checkMember(`S${id}`, region, c, roles)).length);
+  return wrong(!counts.includes(0) && counts.reduce((sum, n) => sum + n) >= Number(count), `they did in ${counts.join()} regions`);
+}
+
+const checkMoves = (count: string, from: string, to: string, c: PastContext): string | null =>
+  checkMembers(from, count, c, goneRoles) ?? checkMembers(to, count, c, voterRoles);
+
+function checkRetired(store: string, c: PastContext): string | null {
+  const changes = c.truth.facts.flatMap(({ event: { body } }) => (body.case === "regionChanged" ? [body.value.region!] : []));
+  const ascending = changes.toSorted((a, b) => Number(a.regionEpoch!.confVer - b.regionEpoch!.confVer));
+  const members = [...new Map(ascending.map((region) => [region.id, region.peers])).values()].flat();
+  return wrong(!members.some((p) => Number(p.storeId) === storeOf(store)), "it has a replica");
+}
+
+function checkAnySilence(c: PastContext, span: Span): string | null {
+  const wasSilent = c.truth.starts.some(({ storeId }) => c.truth.wasSilent(storeId, 0, span, silenceMicrosMin));
+  return wrong(wasSilent, "all stores were heard");
+}
+
+function checkAnyOutage(_: readonly string[], c: PastContext): string | null {
+  const hasEnded = c.truth.outages.some((o) => o.to >= c.from - c.errorMicros);
+  return wrong(hasEnded, "all journals go on");
+}
+
+function checkRepetitions([count]: readonly string[], c: PastContext): string | null {
+  if (c.storeIds.length === 0) return checkAnySilence(c, around(c, c.namedMicros));
+  return each(c.storeIds, (id) => c.truth.outagesIn(id, during(c)).length >= Number(count), "it had fewer outages");
+}
+
 function checkSnapshot(from: string, to: string, region: string, stage: SnapshotStage, c: PastContext): string | null {
   return happened(c, ({ storeId, event: { body } }) => {
     const progress = body.case === "snapshotProgress" ? body.value : undefined;
@@ -118,12 +156,8 @@ const isSplit = ({ event: { body } }: Fact, regionId = 0n): boolean =>
   body.case === "peerCreated" && body.value.origin === PeerOrigin.SPLIT && (regionId === 0n || body.value.peer?.region?.id === regionId);
 
 /** A journal that ends with a crash may lack the stop that an error has caused. */
-const checkCrash = (_: readonly string[], c: PastContext): string | null =>
-  each(
-    c.storeIds,
-    (id) => c.truth.outagesIn(id, around(c, c.namedMicros || c.from, c.to)).some((o) => o.kind !== "paused"),
-    "it has not crashed",
-  );
+const checkCrash = ([stores]: readonly string[], c: PastContext): string | null =>
+  each(parseStores(stores), (id) => c.truth.outagesIn(id, around(c, c.from, c.to)).some((o) => o.kind !== "paused"), "it has not crashed");
 
 const checkReturn = (stores: string, c: PastContext, at: number): string | null =>
   each(parseStores(stores), (id) => c.truth.ran(id, around(c, at - togetherMicros, at)), "it was not running");
@@ -144,7 +178,10 @@ function checkAtLeast(count: string, c: PastContext, kind: string): string | nul
 
 export const pastForms: readonly Form<PastContext>[] = [
   { form: "{stores} started.", check: checkStart },
-  { form: "{stores} started again.", check: checkStart },
+  {
+    form: "{stores} stopped answering at some time before {clock}.",
+    check: ([stores], c) => each(parseStores(stores), (id) => hadOutage(c, id, around(c, c.from, c.namedMicros)), "it was running"),
+  },
   { form: "{stores} stopped answering.", check: checkSilence },
   {
     form: "{stores} stopped answering this server.",
@@ -155,23 +192,30 @@ export const pastForms: readonly Form<PastContext>[] = [
     check: ([stores], c) =>
       each(parseStores(stores), (id) => hadOutage(c, id, around(c, c.from, c.from + noticeMicros), "paused"), "it was not paused"),
   },
-  { form: "{stores} came back at {clock}, after {span}.", check: ([stores], c) => checkReturn(stores, c, c.namedMicros) },
-  { form: "{store} is back after {span}.", check: ([store], c) => checkReturn(store, c, c.from) },
-  { form: "{stores} are back after {span}.", check: ([stores], c) => checkReturn(stores, c, c.from) },
+  { form: "{stores} came back at {clock}, after {…}.", check: ([stores], c) => checkReturn(stores, c, c.namedMicros) },
+  { form: "{store} is back after {…}.", check: ([store], c) => checkReturn(store, c, c.from) },
+  { form: "{stores} are back after {…}.", check: ([stores], c) => checkReturn(stores, c, c.from) },
   { form: "{store} has not come back.", check: checkAbsence },
   { form: "{stores} have not come back.", check: checkAbsence },
+  { form: "{store} had probably crashed or been killed: its journal records no shutdown.", check: checkCrash },
+  { form: "{stores} had probably crashed or been killed: their journals record no shutdown.", check: checkCrash },
+  { form: "{stores} may be down, suspended or cut off.", check: checkAbsence },
+  { form: "That happened {n} times, most recently at {clock}.", check: checkRepetitions },
   {
-    form: "It had probably crashed or been killed: its journal records no shutdown, and may have lost its last second.",
-    check: checkCrash,
+    form: "That overlapped with an outage of {stores}.",
+    check: ([stores], c) =>
+      each(parseStores(stores), (id) => hadOutage(c, id, around(c, c.from, c.isOngoing ? Infinity : c.to)), "it was running"),
+  },
+  { form: "That overlapped with a loss of contact between running stores.", check: (_, c) => checkAnySilence(c, during(c)) },
+  { form: "The journals do not show how long the contact stayed lost.", check: checkAnyOutage },
+  { form: "No region needs {store}.", check: ([store], c) => checkRetired(store, c) },
+  { form: "{store} left its last region at {clock}.", check: ([store], c) => checkRetired(store, c) },
+  {
+    form: "{store} was replaced by {stores} at {clock}.",
+    check: ([store, others], c) => checkRetired(store, c) ?? checkMembers(others, "1", c, voterRoles),
   },
   {
-    form: "They had probably crashed or been killed: their journals record no shutdown, and may have lost their last second.",
-    check: checkCrash,
-  },
-  { form: "It had probably crashed or been killed after {clock}: its journal records no shutdown.", check: checkCrash },
-  { form: "They had probably crashed or been killed after {clock}: their journals record no shutdown.", check: checkCrash },
-  {
-    form: "The process was suspended, or its machine was asleep or overloaded.",
+    form: "{stores} had been suspended, or the machine was asleep or overloaded.",
     check: (_, c) => each(c.storeIds, (id) => hadOutage(c, id, during(c), "paused"), "it was not paused"),
   },
   {
@@ -190,7 +234,7 @@ export const pastForms: readonly Form<PastContext>[] = [
   {
     form: "Contact was restored at {clock}, after {span}.",
     check: ([, span], c) =>
-      wrong(Math.abs(c.namedMicros - c.from - spanOf(span)) <= roundingMicros + c.errorMicros, "the times do not fit"),
+      wrong(Math.abs(c.namedMicros - c.lastFrom - spanOf(span)) <= roundingMicros + c.errorMicros, "the times do not fit"),
   },
   { form: "Contact has not been restored.", check: (_, c) => wrong(c.isOngoing, "the entry has ended") },
 
@@ -229,7 +273,7 @@ export const pastForms: readonly Form<PastContext>[] = [
   },
   {
     form: "{store}, which heard from no majority, stepped down at {clock}{where}.",
-    check: ([store, , where], c) => checkStepDown(store, where, c),
+    check: ([store, , where], c) => checkStepDown(store, where, { ...c, from: c.namedMicros, to: c.namedMicros }),
   },
   { form: "{store} campaigned once without success{where}.", check: ([store, where], c) => checkCampaigns(store, 1, where, c) },
   {
@@ -237,7 +281,7 @@ export const pastForms: readonly Form<PastContext>[] = [
     check: ([store, count, where], c) => checkCampaigns(store, Number(count), where, c),
   },
   { form: "There were {n} changes of leader until {clock}.", check: ([count], c) => checkCount(count, c) },
-  { form: "The leadership of {n} regions was handed over within {span}.", check: ([count], c) => checkCount(count, c) },
+  { form: "{stores} handed the leadership of {n} regions to {stores}.", check: ([, count], c) => checkCount(count, c) },
   { form: "The leaders of {n} regions were seen, but not their elections.", check: ([count], c) => checkCount(count, c) },
   { form: "{n} regions had new leaders within {span}.", check: ([count], c) => checkCount(count, c) },
   { form: "{n} regions had new leaders by {clock}.", check: ([count], c) => checkCount(count, c) },
@@ -248,13 +292,13 @@ export const pastForms: readonly Form<PastContext>[] = [
 
   {
     form: "{store} became a voter of region {n}.",
-    check: ([store, region], c) => checkMember(store, region, c, [PeerRole.VOTER, PeerRole.INCOMING_VOTER]),
+    check: ([store, region], c) => checkMember(store, region, c, voterRoles),
   },
   {
     form: "{store} became a learner of region {n}.",
-    check: ([store, region], c) => checkMember(store, region, c, [PeerRole.LEARNER, PeerRole.DEMOTING_VOTER]),
+    check: ([store, region], c) => checkMember(store, region, c, learnerRoles),
   },
-  { form: "{store} left region {n}.", check: ([store, region], c) => checkMember(store, region, c, [undefined, PeerRole.LEAVING_VOTER]) },
+  { form: "{store} left region {n}.", check: ([store, region], c) => checkMember(store, region, c, goneRoles) },
   {
     form: "Region {n} was split at {…}, where the new region {n} begins.",
     check: ([, , region], c) => happened(c, (fact) => isSplit(fact, BigInt(region))),
@@ -268,10 +312,24 @@ export const pastForms: readonly Form<PastContext>[] = [
     form: "A snapshot of region {n} from {store} to {store} failed: {…}.",
     check: ([region, from, to], c) => checkSnapshot(from, to, region, SnapshotStage.FAILED, c),
   },
+  { form: "{store} became a voter of {n} regions.", check: ([store, count], c) => checkMembers(store, count, c, voterRoles) },
+  { form: "{store} became a learner of {n} regions.", check: ([store, count], c) => checkMembers(store, count, c, learnerRoles) },
+  { form: "{store} left {n} regions.", check: ([store, count], c) => checkMembers(store, count, c, goneRoles) },
   {
-    form: "Replicas were changed or copied for {span} (membership changes: {n}, snapshots: {n}).",
-    check: ([, changes, snapshots], c) => checkAtLeast(changes, c, "regionChanged") ?? checkAtLeast(snapshots, c, "snapshotProgress"),
+    form: "{store} has replaced {store}{where}.",
+    check: ([to, from, where], c) => checkMoves(/(\d+) regions/.exec(where)?.[1] ?? "1", from, to, c),
   },
+  { form: "A balance moved {n} replicas from {stores} to {stores}.", check: ([count, from, to], c) => checkMoves(count, from, to, c) },
+  {
+    form: "A balance moved a replica of region {n} from {store} to {store}.",
+    check: ([region, from, to], c) => checkMember(from, region, c, goneRoles) ?? checkMember(to, region, c, voterRoles),
+  },
+  { form: "A balance added {n} replicas on {stores}.", check: ([count, stores], c) => checkMembers(stores, count, c, voterRoles) },
+  { form: "A balance added a replica of region {n} on {store}.", check: ([region, store], c) => checkMember(store, region, c, voterRoles) },
+  { form: "That took {span}.", check: ([span], c) => wrong(spanOf(span) <= c.to - c.from + roundingMicros, "the entry is shorter") },
+  { form: "{n} membership changes undid each other.", check: ([count], c) => checkAtLeast(count, c, "regionChanged") },
+  { form: "{n} snapshots were sent to {stores}.", check: ([count], c) => checkAtLeast(count, c, "snapshotProgress") },
+  { form: "{n} snapshots for {stores} failed.", check: ([count], c) => checkAtLeast(count, c, "snapshotProgress") },
   {
     form: "{n} transfers of a leadership are not known to have succeeded.",
     check: ([count], c) => checkAtLeast(count, c, "transferStarted"),

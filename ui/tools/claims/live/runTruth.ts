@@ -44,6 +44,8 @@ export class RunTruth {
   readonly ballots: Message[] = [];
   readonly outages: Outage[] = [];
   readonly starts: { readonly storeId: number; readonly micros: number }[] = [];
+  /** When entries were committed promptly, by region. */
+  readonly commits = new Map<number, number[]>();
   /** When messages have arrived, by sender and receiver. */
   readonly #arrivals = new Map<string, number[]>();
   readonly #peerStores = new Map<bigint, number>();
@@ -68,6 +70,10 @@ export class RunTruth {
         inputs.set(storeId, { step, kind: MessageType[sent.type] });
       } else if (body.case === "ticked" || body.case === "timedOut") {
         inputs.set(storeId, { step, kind: "timer" });
+      } else if (body.case === "committed") {
+        const regionId = Number(body.value.regionId);
+        if (!this.commits.has(regionId)) this.commits.set(regionId, []);
+        this.commits.get(regionId)!.push(micros);
       } else if (body.case === "roleChanged") {
         const input = inputs.get(storeId);
         // A store's own peer is known from its messages, unless it is the only voter.
@@ -131,6 +137,12 @@ export class RunTruth {
       counts.set(`${m.type} ${m.toStore}`, (counts.get(`${m.type} ${m.toStore}`) ?? 0) + 1);
     }
     return [...counts.values()].reduce((sum, count) => sum + count, 0);
+  }
+
+  /** Reports whether a store was the last one elected in a region, during a whole time. */
+  ledThroughout(storeId: number, regionId: number, [from, to]: Span): boolean {
+    const last = this.became(Role.LEADER, 0, regionId, [-Infinity, to]).at(-1);
+    return last?.storeId === storeId && last.micros < from;
   }
 
   leaderOf(regionId: number, term: number): TrueRole | undefined {
