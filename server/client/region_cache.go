@@ -87,9 +87,15 @@ func (r *regionCache) addDescription(address string, d *rpcpb.DescribeResponse) 
 	}
 	r.reached[d.GetStoreId()] = address
 	for _, s := range d.GetStores() {
-		if s.GetStoreId() != 0 && s.GetAddress() != "" && len(r.advertised) < endpointsMax {
-			r.advertised[s.GetStoreId()] = s.GetAddress()
+		id := s.GetStoreId()
+		if id == 0 || s.GetAddress() == "" || len(r.advertised) >= endpointsMax {
+			continue
 		}
+		hasMoved := s.GetAddress() != r.advertised[id] && r.reached[id] == r.advertised[id]
+		if hasMoved && id != d.GetStoreId() {
+			delete(r.reached, id)
+		}
+		r.advertised[id] = s.GetAddress()
 	}
 	for _, seen := range d.GetRegions() {
 		r.addLocked(seen.GetRegion(), seen.GetLeader().GetStoreId(), seen.GetTerm())
