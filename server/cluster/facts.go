@@ -47,6 +47,7 @@ func (s *Store) facts() *rpcpb.StoreFacts {
 		Space: s.board.space.Load(), DiskSlow: s.node.DiskStaysSlow(), DiskHangs: s.node.Slow() != nil,
 		CertificateExpired: s.expired() != nil,
 		ReachedStores:      reached, ServingStores: partners.Serving, Refusal: s.refusal(),
+		HeardStores: s.receiver.Heard(),
 	}
 	for _, id := range partners.All {
 		if lostFor[id] >= health.LinkPatience {
@@ -144,6 +145,7 @@ func isNews(announced, previous, now *rpcpb.StoreFacts) bool {
 func withoutMeasurements(facts *rpcpb.StoreFacts) *rpcpb.StoreFacts {
 	f := proto.CloneOf(facts)
 	f.UptimeMicros = 0
+	f.HeardStores = nil
 	f.Space = spaceState(f.GetSpace())
 	clear(f.Problems)
 	return f

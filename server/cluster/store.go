@@ -227,12 +227,12 @@ func (s *Store) open() (err error) {
 	}
 	s.node.Isolate(s.isDuplicate())
 	s.loadAcknowledged()
-	s.openedNode.Store(s.node)
 	s.receiver = transport.NewServer(transport.ServerConfig{
 		ClusterID: clusterID, StoreID: cfg.StoreID, Inbox: s.nodeInbox(), Admit: s.admitStream,
 		OnAddress: s.transport.SetAddress, OnSender: s.identify(connlimit.Member), Logger: cfg.Logger,
 		SnapshotTraffic: s.snapshotTraffic,
 	})
+	s.openedNode.Store(s.node)
 	s.publishFacts()
 	s.connectToAll()
 	for id, address := range s.alternatives {

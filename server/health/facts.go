@@ -55,6 +55,13 @@ func Condition(storeID uint64, facts *rpcpb.StoreFacts) string {
 	return WhyNoRoom(storeID, facts.GetSpace(), 0)
 }
 
+// IsFullCondition reports whether a Condition says that a store's disk takes no more data.
+func IsFullCondition(storeID uint64, condition string) bool {
+	ofBytes := &rpcpb.DiskSpace{Full: true}
+	ofInodes := &rpcpb.DiskSpace{Full: true, LimitedByInodes: true}
+	return condition == WhyNoRoom(storeID, ofBytes, 0) || condition == WhyNoRoom(storeID, ofInodes, 0)
+}
+
 // WhyNoReplicas returns why a store cannot take new replicas with so many bytes of keys and values, or "".
 func WhyNoReplicas(storeID uint64, facts *rpcpb.StoreFacts, bytes uint64) string {
 	if reason := whyUndependable(storeID, facts); reason != "" {

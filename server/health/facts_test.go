@@ -118,7 +118,7 @@ func TestEachCutTakesOneSentenceWithTheReplicaThatItCosts(t *testing.T) {
 		{[]link{{2, 3}, {3, 1}}, whole.down(2), []string{"S2 cannot reach S3, so region 1 lacks a replica", "S3 cannot reach S1"}},
 		// No single link is the cause if the store has none left.
 		{[]link{{2, 3}, {2, 1}}, whole.down(2), []string{
-			"S2 runs, but the other stores do not hear from it, so region 1 lacks a replica", "S2 cannot reach S1", "S2 cannot reach S3"}},
+			"S2 runs, but not all other stores hear from it, so region 1 lacks a replica", "S2 cannot reach S1", "S2 cannot reach S3"}},
 	} {
 		var got []string
 		for _, problem := range Check(storesWithCuts(c.cuts), []Region{c.region}).Problems {

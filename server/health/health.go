@@ -264,6 +264,9 @@ func (r *Report) checkLeaders(c *cluster) (blamed map[uint64]bool) {
 			unknown.add(c.whyUnknown(of.Region), of)
 		default:
 			leaderless.add(c.whyNoLeader(of), of)
+			if _, needed, _ := LostVoters(of.Region, of.isDown); needed == 0 {
+				continue // The reason names no store.
+			}
 			for _, id := range of.Down {
 				blamed[id] = true
 			}

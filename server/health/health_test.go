@@ -117,7 +117,7 @@ func TestAReportSaysWhatIsWrongAndWhatToDo(t *testing.T) {
 		{"no region", storesExcept(3, 1, 2), nil, Unavailable, []string{"no store that answers has the region of any key; S1 and S2 may have it, but must be started first"}},
 		{"a slow disk", slow, []Region{regionOn(1, "", "", 1, 2, 3)}, Degraded, []string{"S1: the disk has been writing for 12s"}},
 		{"a disk that hangs", slow, []Region{regionOn(1, "", "", 1, 2, 3).down(1)}, Degraded, []string{
-			"S1 runs, but the other stores do not hear from it, so region 1 lacks a replica; check its log, its disk and its network",
+			"S1 runs, but not all other stores hear from it, so region 1 lacks a replica; check its log, its disk and its network",
 			"S1: the disk has been writing for 12s"}},
 		{"an upgrade", upgrading, []Region{regionOn(1, "", "", 1, 2, 3)}, Healthy,
 			[]string{"the stores run different versions, 1.0 (S1) and 1.1 (S2, S3): complete the upgrade"}},

@@ -54,10 +54,13 @@ func (s Store) Presence() Presence {
 	return Evidence{Answered: s.Answers, Reached: s.Reached, Refused: !hasOtherCause}.Presence()
 }
 
-// IsReached reports whether one of the stores that answer says that it is connected to a store.
+// IsReached reports whether one of the stores that answer says that it is connected to a store,
+// in either direction.
 func IsReached(storeID uint64, stores []Store) bool {
 	return slices.ContainsFunc(stores, func(s Store) bool {
-		return s.Answers && slices.Contains(s.Facts.GetReachedStores(), storeID)
+		sends := slices.Contains(s.Facts.GetReachedStores(), storeID)
+		receives := slices.Contains(s.Facts.GetHeardStores(), storeID)
+		return s.Answers && (sends || receives)
 	})
 }
 

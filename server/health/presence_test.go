@@ -3,6 +3,8 @@ package health
 import (
 	"strings"
 	"testing"
+
+	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
 func TestAStoreThatIsMissedIsDownOnlyWithEvidence(t *testing.T) {
@@ -27,5 +29,23 @@ func TestAStoreThatIsMissedIsDownOnlyWithEvidence(t *testing.T) {
 				t.Errorf("%s: %q, want %q", name, got, want)
 			}
 		}
+	}
+}
+
+func TestAConnectionInEitherDirectionShowsThatAStoreRuns(t *testing.T) {
+	for _, facts := range []*rpcpb.StoreFacts{{ReachedStores: []uint64{2}}, {HeardStores: []uint64{2}}} {
+		stores := []Store{{ID: 1, Answers: true, Facts: facts}}
+		if !IsReached(2, stores) || IsReached(3, stores) {
+			t.Errorf("only S2 should count as reached with %v", facts)
+		}
+	}
+}
+
+func TestADeadStoreIsNamedEvenIfTheOthersCouldElectALeader(t *testing.T) {
+	leaderless := regionOn(1, "", "", 1, 2, 3).down(3)
+	leaderless.HasLeader = false
+	problems := Check(storesExcept(3, 3), []Region{leaderless}).Problems
+	if len(problems) != 2 || !strings.HasPrefix(problems[1].Text, "S3 is down") {
+		t.Errorf("the problems are %v", problems)
 	}
 }

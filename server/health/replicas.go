@@ -149,7 +149,7 @@ func (r *Report) checkReplicasOn(c *cluster, s Store, lacking []shortage) {
 	case len(without) > 0 && isPartlyCut:
 		r.add(Degraded, "%s, so %s; check the network between them, and their logs", c.nameCut(cut), lack(without))
 	case len(without) > 0 && s.Presence() == Runs:
-		r.add(Degraded, "S%d runs, but the other stores do not hear from it, so %s; check its log, its disk and its network",
+		r.add(Degraded, "S%d runs, but not all other stores hear from it, so %s; check its log, its disk and its network",
 			s.ID, lack(without))
 	case len(without) > 0 && s.Presence() == Silent:
 		r.add(Degraded, "S%d does not answer, so %s; check its process, its machine and its network", s.ID, lack(without))

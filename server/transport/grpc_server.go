@@ -52,8 +52,9 @@ type ServerConfig struct {
 type Server struct {
 	rpcpb.UnimplementedPeerServiceServer
 	rpcpb.UnimplementedLinkServiceServer
-	cfg    ServerConfig
-	stores *storeRegistry
+	cfg     ServerConfig
+	stores  *storeRegistry
+	senders senders
 
 	streams                     atomic.Int64
 	delivered, invalid, refused atomic.Uint64
@@ -124,6 +125,7 @@ func serve[Request any, R withHeader[Request]](
 	if err != nil {
 		return err
 	}
+	defer s.senders.open(from.storeID)()
 	if s.cfg.OnSender != nil {
 		s.cfg.OnSender(stream.Context())
 	}

@@ -233,3 +233,18 @@ func TestABrokenConnectionIsReopened(t *testing.T) {
 		}
 	})
 }
+
+func TestAStoreIsHeardOnlyWhileItPings(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		one, two, p := connectThroughProxy(t, fastPings())
+		eventually(t, "it has been pinged several times", func() bool { return two.learned.Load() > 20 })
+		if heard := two.server.Heard(); len(heard) != 1 || heard[0] != 1 {
+			t.Errorf("S2 hears %v", heard)
+		}
+		p.setBlackHole(true)
+		eventually(t, "it is no longer heard", func() bool { return len(two.server.Heard()) == 0 })
+		if !one.status(2).Connected {
+			t.Error("that took until the connection timed out")
+		}
+	})
+}

@@ -230,7 +230,9 @@ type StoreFacts struct {
 	// It has begun to stop.
 	Stopping bool `protobuf:"varint,11,opt,name=stopping,proto3" json:"stopping,omitempty"`
 	// What an operator should see to, each in one sentence, apart from the space.
-	Problems      []string `protobuf:"bytes,12,rep,name=problems,proto3" json:"problems,omitempty"`
+	Problems []string `protobuf:"bytes,12,rep,name=problems,proto3" json:"problems,omitempty"`
+	// The stores that are connected to it, and have just shown that they run.
+	HeardStores   []uint64 `protobuf:"varint,13,rep,packed,name=heard_stores,json=heardStores,proto3" json:"heard_stores,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -331,6 +333,13 @@ func (x *StoreFacts) GetStopping() bool {
 func (x *StoreFacts) GetProblems() []string {
 	if x != nil {
 		return x.Problems
+	}
+	return nil
+}
+
+func (x *StoreFacts) GetHeardStores() []uint64 {
+	if x != nil {
+		return x.HeardStores
 	}
 	return nil
 }
@@ -2260,7 +2269,7 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\ruptime_micros\x18\t \x01(\x03R\fuptimeMicros\x12%\n" +
 	"\x0erefused_starts\x18\n" +
 	" \x03(\x04R\rrefusedStarts\x12*\n" +
-	"\x05facts\x18\v \x01(\v2\x14.rpcpb.v1.StoreFactsR\x05facts\"\xd2\x03\n" +
+	"\x05facts\x18\v \x01(\v2\x14.rpcpb.v1.StoreFactsR\x05facts\"\xf5\x03\n" +
 	"\n" +
 	"StoreFacts\x12#\n" +
 	"\ruptime_micros\x18\x01 \x01(\x03R\fuptimeMicros\x12)\n" +
@@ -2276,7 +2285,8 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\arefusal\x18\n" +
 	" \x01(\tR\arefusal\x12\x1a\n" +
 	"\bstopping\x18\v \x01(\bR\bstopping\x12\x1a\n" +
-	"\bproblems\x18\f \x03(\tR\bproblems\"\xaf\x02\n" +
+	"\bproblems\x18\f \x03(\tR\bproblems\x12!\n" +
+	"\fheard_stores\x18\r \x03(\x04R\vheardStores\"\xaf\x02\n" +
 	"\tDiskSpace\x12\x1d\n" +
 	"\n" +
 	"free_bytes\x18\x01 \x01(\x04R\tfreeBytes\x12\x1f\n" +

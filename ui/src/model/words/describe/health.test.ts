@@ -12,7 +12,7 @@ test.each([
   "7 of 20 regions have no leader: 2 of 3 voters are down (S2, S3); start one of them again",
   "region 1 is in an unknown state: no leader answered before the timeout; check S1 and S2",
   "regions 1 and 2 lack a replica until S3 has received 2 snapshots (5.0 MiB)",
-  "S3 runs, but the other stores do not hear from it, so region 1 lacks a replica; check its log, its disk and its network",
+  "S3 runs, but not all other stores hear from it, so region 1 lacks a replica; check its log, its disk and its network",
   "S2 cannot reach S3; check the network between them, and their logs",
   "S2 and S3 cannot reach each other; check the network between them, and their logs",
   "S2 cannot reach S3, so region 1 lacks a replica; check the network between them, and their logs",
