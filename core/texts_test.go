@@ -73,6 +73,18 @@ var otherTexts = []string{
 	"the data", "1 snapshot", "1 snapshot ({v1})", "{d1} snapshots", "{d1} snapshots ({v2})",
 	// Durations of server/internal/words.
 	"{d1} min {d2} s", "{d1} h {d2} min", "{d1} d {d2} h",
+	// The health in recordings of 0.3.
+	"S{d1} runs, but the other stores do not hear from it, so {s2}; check its log, its disk and its network",
+	// The history in recordings of 0.3.
+	"That ended at {v1}, after {s2}", "S{d1} was heard again", "{s1} started again",
+	"Replicas were changed or copied for {s1} (membership changes: {d2}, snapshots: {d3})",
+	"S{d1} cannot write its journal, so a restart would lose the newest events: {s2}",
+	"The leadership of {d1} regions was handed over within {s2}",
+	"They had probably crashed or been killed: their journals record no shutdown, and may have lost their last second",
+	"It had probably crashed or been killed: its journal records no shutdown, and may have lost its last second",
+	"They had probably crashed or been killed after {v1}: their journals record no shutdown",
+	"It had probably crashed or been killed after {v1}: its journal records no shutdown",
+	"The process was suspended, or its machine was asleep or overloaded",
 	// etcd/raft.
 	"raft proposal dropped", "raft: cannot step raft local message", "raft: cannot step as peer not found",
 	"requested index is unavailable due to compaction", "requested entry at index is unavailable",

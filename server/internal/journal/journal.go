@@ -416,7 +416,7 @@ func (j *Journal) Serve(ctx context.Context, request *journalpb.ReadRequest, sen
 	}
 	first := j.emptyResponse()
 	last := position{incarnation: request.GetIncarnation(), number: request.GetNumber()}
-	if request.GetDiskId() != j.cfg.DiskID || last.incarnation > j.cfg.Incarnation {
+	if request.GetDiskId() != j.cfg.DiskID || j.endsBefore(last) {
 		first.IsOtherJournal, last = true, position{}
 	}
 	if err := send(first); err != nil {
@@ -448,6 +448,15 @@ func awaitRecords(ctx context.Context, grown <-chan struct{}) {
 	case <-time.After(HeartbeatInterval):
 	case <-ctx.Done():
 	}
+}
+
+// endsBefore reports whether a reader has a record that the journal has not made yet. The store then
+// runs from an old copy of its data.
+func (j *Journal) endsBefore(last position) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	newest := position{incarnation: j.cfg.Incarnation, number: j.lastNumber}
+	return newest.isBefore(last.incarnation, last.number)
 }
 
 func (j *Journal) emptyResponse() *journalpb.ReadResponse {

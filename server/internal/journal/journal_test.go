@@ -253,9 +253,13 @@ func TestAReaderFollowsRestartsAndForgetsAnotherDisk(t *testing.T) {
 			{Config{DiskID: 9, Incarnation: 1, File: file}, "1 START; 1 HEALTH slow"},
 			{Config{DiskID: 9, Incarnation: 2, File: file}, "1 START; 1 HEALTH slow; 2 START; 2 HEALTH slow"},
 			{Config{DiskID: 10, Incarnation: 1}, "1 START; 1 HEALTH slow"},
+			{Config{DiskID: 10, Incarnation: 2, Version: "newer"}, "1 START; 1 HEALTH slow; 2 START newer; 2 HEALTH slow"},
+			// An old copy of the directory repeats the number of that start.
+			{Config{DiskID: 10, Incarnation: 2}, "2 START; 2 HEALTH slow"},
 		} {
 			j := Open(step.cfg)
 			journals <- j
+			synctest.Wait()
 			j.Add(health("slow"))
 			time.Sleep(time.Second)
 			if got := describe(r.Copies()[0].Records); got != step.want {

@@ -32,6 +32,7 @@ func (s *Story) findChanges(timeline []*item) {
 			s.addSnapshot(it)
 		case journalpb.RecordKind_RECORD_KIND_HEALTH:
 			unwell[it.start] = s.addHealth(it, unwell[it.start])
+			s.unwell[it] = unwell[it.start]
 		case journalpb.RecordKind_RECORD_KIND_GAP:
 			s.addGap(it, fmt.Sprintf("Some events before this time are missing from the journal of S%d: %s", it.store, it.GetText()))
 		default:

@@ -26,6 +26,8 @@ type storeCondition struct {
 	startedAt int64
 	// unheard has the stores from which it gets no message.
 	unheard []uint64
+	// full is the record that says that its disk is full, or nil.
+	full *item
 }
 
 // conditionChange changes the condition of a store.
@@ -67,6 +69,7 @@ func (s *Story) findConditions() []conditions {
 		}
 	}
 	s.addSilences(&changes)
+	s.addFullDisks(&changes)
 	slices.SortStableFunc(changes, func(a, b conditionChange) int { return cmp.Compare(a.at, b.at) })
 
 	all := []conditions{{stores: map[uint64]storeCondition{}}}
@@ -124,13 +127,18 @@ func (s *Story) addSilences(changes *conditionChanges) {
 		}
 	}
 	for on := range silentSince {
-		switch c := s.coverageOf(on.start.of.StoreID); {
-		case on.start.next != nil:
-			add(on, on.start.next.begin())
-		case c.isCurrent(on.start) && s.isUpToDate(c):
-			add(on, forever)
-		default:
-			add(on, s.knownUntil(on.start))
+		if next := on.start.next; next != nil {
+			add(on, next.begin())
+		} else {
+			add(on, s.holdsUntil(on.start))
 		}
 	}
+}
+
+// holdsUntil returns up to when the last records of a start describe its store.
+func (s *Story) holdsUntil(part *start) int64 {
+	if c := s.coverageOf(part.of.StoreID); c.isCurrent(part) && s.isUpToDate(c) {
+		return forever
+	}
+	return s.knownUntil(part)
 }

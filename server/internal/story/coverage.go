@@ -58,7 +58,7 @@ func (s *Story) addCoverage(of *journal.Copy, starts []*start) {
 	}
 	c.own, c.starts = of, starts
 	for i, part := range starts {
-		if i == 0 || part.incarnation != starts[i-1].incarnation+1 {
+		if i == 0 || starts[i-1].next != part {
 			c.covered = append(c.covered, span{from: part.firstMicros + part.offset})
 		}
 		c.covered[len(c.covered)-1].to = part.end()
@@ -126,14 +126,19 @@ func (s *Story) hasJournals() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(s.coverages)), func(c *coverage) bool { return len(c.starts) > 0 })
 }
 
-// knowsDowntimesFrom reports whether the journals would show any downtime since a time.
-func (s *Story) knowsDowntimesFrom(at int64) bool {
-	for _, c := range s.coverages {
-		if at < max(c.trustedFrom(), c.keptFrom[journal.OfVotes]) {
+// knowsDowntimes reports whether the journals would show any downtime during a fault of some stores.
+// That takes the journals of all other members: a store that was away has not seen them fail.
+func (s *Story) knowsDowntimes(during span, faulty []uint64) bool {
+	for id, c := range s.coverages {
+		if during.from < max(c.trustedFrom(), c.keptFrom[journal.OfVotes]) {
+			return false
+		}
+		isKnown := c.covers(during.from) && c.covers(during.to)
+		if !isKnown && !slices.Contains(faulty, id) && s.regionOn([]uint64{id}, during.from) != 0 {
 			return false
 		}
 	}
-	return s.hasJournals() && at >= s.layout.completeFrom
+	return s.hasJournals() && during.from >= s.layout.completeFrom
 }
 
 // Offset returns what to add to the times that a store has recorded in one of its starts.

@@ -97,18 +97,21 @@ func (s *Story) findDowntimes() {
 	}
 	all := s.findConditions()
 	for _, id := range s.regionIDs {
-		found := s.findDowntimesOf(id, all)
-		s.IsProvisional = s.IsProvisional || found.open != nil
+		found, refusals := s.findDowntimesOf(id, all)
+		s.IsProvisional = s.IsProvisional || found.open != nil || refusals.open != nil
+		if s.isWanted(id) {
+			s.tellRefusals(refusals.lasting(s.now))
+		}
 		s.downtimes[id] = found.lasting(s.now)
 	}
 }
 
-func (s *Story) findDowntimesOf(regionID uint64, changes []conditions) (found downtimeList) {
+func (s *Story) findDowntimesOf(regionID uint64, changes []conditions) (found, refusals downtimeList) {
 	items, at := s.ofRegions[regionID], s.layout.bornAt[regionID]
 	r := regionState{leftAt: map[uint64]int64{}, followedAt: map[uint64]int64{}}
 	r.setMembers(s.regionAt(regionID, at))
 	if at <= 0 || r.members == nil {
-		return found
+		return found, refusals
 	}
 	first := items[0]
 	changes = changes[sort.Search(len(changes), func(i int) bool { return changes[i].from > at })-1:]
@@ -125,6 +128,10 @@ func (s *Story) findDowntimesOf(regionID uint64, changes []conditions) (found do
 			d.regionID, d.members, d.leader = regionID, r.members, r.leader()
 			d.anchor = cmp.Or(r.elected, first)
 		}
+		full := r.fullVoter()
+		if d := refusals.note(at, full != nil, full != nil); d != nil {
+			d.regionID, d.anchor = regionID, full
+		}
 		at = forever
 		if len(changes) > 0 {
 			at = changes[0].from
@@ -133,7 +140,7 @@ func (s *Story) findDowntimesOf(regionID uint64, changes []conditions) (found do
 			at = min(at, items[0].at)
 		}
 	}
-	return found
+	return found, refusals
 }
 
 func (r *regionState) setMembers(members *metapb.Region) {

@@ -120,6 +120,7 @@ func (s *Story) tellDowntime(d *downtime) {
 	// The time between the two events has to be certain as a whole.
 	longest := slices.MaxFunc(d.certain, func(a, b span) int { return cmp.Compare(a.lengthAt(s.now), b.lengthAt(s.now)) })
 	p.begin.setTime(span{d.from, longest.from})
+	p.provenTo = longest.to
 	if d.to != forever {
 		p.end.setTime(span{longest.to, d.to})
 		if p.end.EarliestMicros == 0 {
@@ -170,66 +171,88 @@ func (s *Story) describeEffects(in *incident, regionID uint64) (effects []Senten
 		if len(blackouts[p]) > 0 {
 			effects = append(effects, s.describeDowntimes(blackouts[p], p))
 		}
-		// Regions never get their leaders all at once, which is not worth a sentence.
-		longer := slices.DeleteFunc(ofRegions[p], func(d *downtime) bool {
-			var told int64
-			for _, blackout := range blackouts[p] {
-				if blackout.overlaps(d.span) {
-					told += blackout.span.lengthAt(s.now)
-				}
-			}
-			return told > 0 && d.span.lengthAt(s.now)-told <= aboutMicrosMax
-		})
-		if len(longer) > 0 {
+		if longer := s.outlasting(ofRegions[p], blackouts[p]); len(longer) > 0 {
 			effects = append(effects, s.describeDowntimes(longer, p))
 		}
 	}
-	return effects
+	return append(effects, s.describeRefusals(in, regionID)...)
+}
+
+// outlasting returns the downtimes of the regions that have lost clearly more time than the whole
+// cluster. Regions never get their leaders all at once, which is not worth a sentence.
+func (s *Story) outlasting(downtimes, blackouts []*downtime) []*downtime {
+	sums := s.sumLengths(slices.Concat(downtimes, blackouts))
+	return slices.DeleteFunc(downtimes, func(d *downtime) bool {
+		return len(blackouts) > 0 && sums[d.regionID].most-sums[0].most <= aboutMicrosMax
+	})
+}
+
+// sumLengths adds up the downtimes of each region.
+func (s *Story) sumLengths(downtimes []*downtime) map[uint64]length {
+	sums := map[uint64]length{}
+	for _, d := range downtimes {
+		sums[d.regionID] = sums[d.regionID].plus(d.lengthAt(s.now))
+	}
+	return sums
+}
+
+// cost is what some downtimes add up to.
+type cost struct {
+	// regions names them, and count is their number.
+	regions string
+	count   int
+	// each holds for every region, and howLong is the same in words.
+	each    length
+	howLong string
+}
+
+func (s *Story) costOf(downtimes []*downtime) cost {
+	sums := s.sumLengths(downtimes)
+	last := slices.MaxFunc(downtimes, func(a, b *downtime) int { return cmp.Compare(a.from, b.from) })
+	c := cost{count: len(sums)}
+	c.regions = nameRegions(last.regionID, c.count, s.layout.regionsAt(last.from))
+	for _, sum := range sums {
+		c.each = c.each.hull(sum)
+	}
+	c.howLong = c.each.words()
+	if c.count < len(downtimes) {
+		c.howLong = fmt.Sprintf("%s in total", c.howLong)
+	}
+	return c
 }
 
 // describeDowntimes describes some of one phase, which are all of the cluster, or all of regions.
 func (s *Story) describeDowntimes(downtimes []*downtime, p phase) Sentence {
-	sums := map[uint64]length{}
-	var last int64
-	for _, d := range downtimes {
-		sums[d.regionID] = sums[d.regionID].plus(d.lengthAt(s.now))
-		last = max(last, d.from)
+	c := s.costOf(downtimes)
+	if downtimes[0].regionID != 0 {
+		return describeLeaderless(p, c)
 	}
-	var each length
-	for _, sum := range sums {
-		each = each.hull(sum)
-	}
-	howLong := each.words()
-	if len(sums) < len(downtimes) {
-		howLong = fmt.Sprintf("%s in total", howLong)
-	}
-	if id := downtimes[0].regionID; id != 0 {
-		return describeLeaderless(p, nameRegions(id, len(sums), s.layout.regionsAt(last)), len(sums), howLong, each.most)
-	}
+	most := duration(c.each.most)
 	switch p {
 	case lasts:
-		return say(fmt.Sprintf("No key has been served for %s", howLong))
+		return say(fmt.Sprintf("No key has been served for %s", c.howLong))
 	case mayLast:
-		return say(fmt.Sprintf("Perhaps no key has been served for %s: too few stores answer to be sure", duration(each.most)))
+		return say(fmt.Sprintf("Perhaps no key has been served for %s: too few stores answer to be sure", most))
 	case isOver:
-		return say(fmt.Sprintf("No key was served for %s", howLong))
+		return say(fmt.Sprintf("No key was served for %s", c.howLong))
 	default:
-		return say(fmt.Sprintf("Perhaps no key was served for up to %s: the journals do not prove it", duration(each.most)))
+		return say(fmt.Sprintf("Perhaps no key was served for up to %s: the journals do not prove it", most))
 	}
 }
 
-func describeLeaderless(p phase, regions string, count int, howLong string, mostMicros int64) Sentence {
+func describeLeaderless(p phase, c cost) Sentence {
+	most := duration(c.each.most)
 	switch {
-	case p == lasts && count == 1:
-		return say(fmt.Sprintf("%s has had no leader for %s", regions, howLong))
+	case p == lasts && c.count == 1:
+		return say(fmt.Sprintf("%s has had no leader for %s", c.regions, c.howLong))
 	case p == lasts:
-		return say(fmt.Sprintf("%s have had no leader for %s", regions, howLong))
+		return say(fmt.Sprintf("%s have had no leader for %s", c.regions, c.howLong))
 	case p == mayLast:
-		return say(fmt.Sprintf("%s may have had no leader for %s: too few stores answer to be sure", regions, duration(mostMicros)))
+		return say(fmt.Sprintf("%s may have had no leader for %s: too few stores answer to be sure", c.regions, most))
 	case p == isOver:
-		return say(fmt.Sprintf("%s had no leader for %s", regions, howLong))
+		return say(fmt.Sprintf("%s had no leader for %s", c.regions, c.howLong))
 	}
-	return say(fmt.Sprintf("%s may have had no leader for up to %s: the journals do not prove it", regions, duration(mostMicros)))
+	return say(fmt.Sprintf("%s may have had no leader for up to %s: the journals do not prove it", c.regions, most))
 }
 
 // nameRegions begins a sentence about some regions. The total is 0 if it is unknown.
@@ -253,7 +276,7 @@ func (t *entryWriter) tellContext() {
 	if len(in.downtimes) == 0 {
 		during := span{in.faultFrom, in.faultTo}
 		hasEnded := in.faultTo != forever && !in.isEndUnknown
-		if hasEnded && s.knowsDowntimesFrom(in.faultFrom) && !slices.ContainsFunc(s.troubled, during.overlaps) {
+		if hasEnded && s.knowsDowntimes(during, in.stores) && !slices.ContainsFunc(s.troubled, during.overlaps) {
 			t.add(forever, say("No region was left without a leader"))
 		}
 		return

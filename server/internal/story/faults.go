@@ -144,7 +144,8 @@ func (s *Story) isReached(l *loss) (isReached, isKnown bool) {
 			continue
 		}
 		hasMissed := slices.ContainsFunc(s.lossesOf[l.other], func(own *loss) bool {
-			return own.observer == id && own.overlaps(timeout)
+			// The rest of a loss begins just as the other losses of that store end.
+			return own.observer == id && own.overlaps(timeout) && own.to > l.from+noticeMicros
 		})
 		wasAway := slices.ContainsFunc(s.outagesOf[id], func(o *outage) bool { return o.overlaps(timeout) })
 		switch {
@@ -178,6 +179,9 @@ func (s *Story) addSilentOutage(l *loss) *outage {
 
 // weighOutage finds when a store is known not to have run, now that all its losses are known.
 func (s *Story) weighOutage(o *outage) {
+	if o.kind == crashed {
+		return // Its witnesses have settled that.
+	}
 	if o.kind == silent && o.from == o.latest {
 		o.dateAt(min(dateOf(o.losses), o.to))
 	}

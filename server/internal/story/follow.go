@@ -13,6 +13,8 @@ type period struct {
 	span
 	// end has no kind while none is known.
 	begin, end Event
+	// provenTo is up to when it is known to have lasted.
+	provenTo int64
 	// isTold is false if it is too short or too doubtful for that. It may have been told before.
 	isTold bool
 }
@@ -20,6 +22,7 @@ type period struct {
 // addPeriod adds its events to two incidents, which are nil if it is not told.
 func (s *Story) addPeriod(p period, ofBegin, ofEnd *incident) {
 	p.isTold = ofBegin != nil
+	p.provenTo = cmp.Or(p.provenTo, p.to)
 	s.periods = append(s.periods, p)
 	if !p.isTold {
 		return
@@ -132,11 +135,8 @@ func (f *Follower) followPeriod(p period, n *news) {
 	}
 	all := f.periods[of]
 	next := sort.Search(len(all), func(i int) bool { return all[i].from > p.to })
-	var known *followedPeriod
-	if next > 0 && all[next-1].overlaps(p.span) && all[next-1].version != f.version {
-		known = all[next-1]
-	}
-	if known != nil && known.hasEnded && min(p.to, n.until)-sameEventMicros > known.to {
+	known := f.match(all[:next], p.span)
+	if known != nil && known.hasEnded && min(p.provenTo, n.until)-sameEventMicros > known.to {
 		// It has gone on after what seemed to be its end.
 		p.from = known.to
 		p.begin.Micros, p.begin.EarliestMicros = max(p.begin.Micros, known.to), 0
@@ -154,6 +154,24 @@ func (f *Follower) followPeriod(p period, n *news) {
 		known.to = p.to
 		known.hasEnded = p.end.Kind != "" && n.take(p.end)
 	}
+}
+
+// match returns the last known period that overlaps a time and stands for no other, or nil. One that
+// begins only at its end may be the next period, so it is the last choice.
+func (f *Follower) match(known []*followedPeriod, during span) (found *followedPeriod) {
+	for _, candidate := range slices.Backward(known) {
+		if candidate.to < during.from {
+			break
+		}
+		if candidate.version == f.version {
+			continue
+		}
+		found = candidate
+		if candidate.from <= max(during.from, during.to-noticeMicros) {
+			break
+		}
+	}
+	return found
 }
 
 // endWithdrawn ends the periods that a story no longer has, such as the silence of a store whose

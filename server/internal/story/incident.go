@@ -59,6 +59,7 @@ type incident struct {
 
 	// These get their sentences when all are known.
 	downtimes []*downtime
+	refusals  []*downtime
 	changes   []Event
 	elections []*election
 	stepDowns []*item

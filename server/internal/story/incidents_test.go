@@ -155,6 +155,15 @@ func TestAnOutageOfAllStoresIsToldAsFarAsItIsKnown(t *testing.T) {
 	}
 }
 
+func TestASilenceBeforeACrashProvesNoDowntime(t *testing.T) {
+	s := newScript(1)
+	s.miss(2, 1, 60) // S1 still has the majority with S3.
+	s.kill(1, 65)
+	s.elect(1, 3, 2, 2, 66.5)
+	s.restart(1, 80)
+	wantLastElectionIn(t, s.tell(120), "No key was served for between 1.5 s and 6.5 s.")
+}
+
 func TestRegionsWithOtherLeadersAreNotCounted(t *testing.T) {
 	s := newScript(60)
 	for regionID := range uint64(3) {
@@ -247,6 +256,9 @@ func TestAReplacedStoreIsNoLongerMissed(t *testing.T) {
 	wantEntries(t, told,
 		"03:01:00 S3 stopped answering. S3 was replaced by S4 at 03:02:10."+harmless,
 		"03:02:00 S4 has replaced S3 in 2 regions. That took 5.0 s.")
+	if lines := followed(&Follower{}, told); !slices.Contains(lines, "retired 3") {
+		t.Errorf("no event ends the outage: %q", lines)
+	}
 	if told.Entries[1].IsOngoing || len(told.Notes) > 0 {
 		t.Errorf("the outage goes on, or there are the notes %v", told.Notes)
 	}
@@ -260,4 +272,141 @@ func TestABalanceIsOneEntryWithItsTransfers(t *testing.T) {
 	s.elect(3, 2, 1, 2, 126.01)
 	wantEntries(t, s.tell(300),
 		"03:02:00 A balance moved 2 replicas from S3 to S4. That took 5.0 s. S1 handed the leadership to S2 in region 3.")
+}
+
+func TestAStoreThatOnlyTheReaderStillMissesIsBack(t *testing.T) {
+	s := newScript(1)
+	s.kill(3, 60)
+	s.link(3, 70, linkBack)
+	var reader journal.Copy
+	reader.IsObserved = true
+	reader.Observe(&journalpb.Record{Kind: linkLost, OtherStore: 3}, micros(60))
+	var f Follower
+	followed(&f, s.tell(59))
+	var lines []string
+	for at := 60.0; at < 90; at += 0.25 {
+		lines = append(lines, followed(&f, Tell(append(s.read(at, 3), reader), 0, micros(at)))...)
+	}
+	want := []string{"down 3", "link_lost 1 3", "link_lost 2 3", "back 3", "link_back 1 3", "link_back 2 3"}
+	if !slices.Equal(lines, want) {
+		t.Errorf("the events are %q, want %q", lines, want)
+	}
+}
+
+func TestPeriodsThatTouchAreFollowedOnce(t *testing.T) {
+	s := &Story{now: micros(90)}
+	for _, during := range []span{{micros(60), micros(70)}, {micros(70), forever}} {
+		p := period{span: during, begin: Event{Micros: during.from, Kind: KindDown, StoreID: 3}}
+		if during.to != forever {
+			p.end = Event{Micros: during.to, Kind: KindBack, StoreID: 3}
+		}
+		s.addPeriod(p, &incident{}, &incident{})
+	}
+	var f Follower
+	wantFollowed(t, &f, s, "down 3", "back 3", "down 3")
+	wantFollowed(t, &f, s)
+}
+
+func TestADoubtDoesNotReopenADowntime(t *testing.T) {
+	tell := func(to int64) *Story {
+		s := &Story{now: micros(90)}
+		p := period{span: span{micros(60), to}, provenTo: micros(70)}
+		p.begin = Event{Micros: p.from, Kind: KindUnavailable}
+		p.end = Event{Micros: to, Kind: KindAvailable}
+		s.addPeriod(p, &incident{}, &incident{})
+		return s
+	}
+	var f Follower
+	wantFollowed(t, &f, tell(micros(70)), "unavailable", "available")
+	wantFollowed(t, &f, tell(micros(80)))
+}
+
+func TestOneJournalDoesNotShowThatAFaultWasHarmless(t *testing.T) {
+	s := newScript(1)
+	s.add(2, 70, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_PAUSE, SinceMicros: micros(60)})
+	const pause = "03:01:00 S2 stopped running. S2 came back at 03:01:10, after 10 s. " +
+		"S2 had been suspended, or the machine was asleep or overloaded."
+	wantEntries(t, s.tell(120), pause+harmless)
+	wantEntries(t, s.tell(120, 1, 3), pause)
+}
+
+func TestARegionIsNeverSaidToHaveLostLessThanTheCluster(t *testing.T) {
+	in := &incident{}
+	lose := func(regionID uint64, from, to float64) {
+		during := span{micros(from), micros(to)}
+		in.downtimes = append(in.downtimes, &downtime{regionID: regionID, span: during, certain: []span{during}})
+	}
+	for regionID := range uint64(3) {
+		lose(regionID, 70, 74)
+		lose(regionID, 80, 84)
+	}
+	lose(1, 60, 61.5)
+	lose(2, 60, 65)
+	got := spell((&Story{now: micros(120)}).describeEffects(in, 0))
+	if want := "No key was served for 8.0 s in total. Region 2 had no leader for 13 s in total."; got != want {
+		t.Errorf("the effects are %q, want %q", got, want)
+	}
+}
+
+func TestAnOldCopyOfAStoreDoesNotHideThatItRanLater(t *testing.T) {
+	s := newScript(1)
+	s.note(3, stop, 0, 60)
+	s.kill(3, 60)
+	s.link(3, 60.3, linkBack)
+	s.kill(3, 70)
+	s.start(3, 80)
+	wantEntries(t, s.tell(82),
+		"03:01:00 S3 was stopped. S3 came back at 03:01:00, after 300 ms."+harmless,
+		"03:01:10 S3 stopped answering. S3 came back at 03:01:20, after 10 s."+harmless)
+}
+
+func TestAConnectionThatOutlastsAStopShowsARestartUnlessItsStoreWasSuspended(t *testing.T) {
+	for isSuspended, want := range map[bool]string{false: "after at most 500 ms.", true: "after 20 s."} {
+		s := newScript(1)
+		s.note(2, linkBack, 3, 0.1)
+		s.note(3, stop, 0, 60)
+		if isSuspended {
+			s.add(2, 70, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_PAUSE, SinceMicros: micros(55)})
+		}
+		s.note(2, linkLost, 3, 70)
+		s.start(3, 80)
+		entries := s.tell(82).Entries
+		at := slices.IndexFunc(entries, func(e *Entry) bool { return e.Micros == micros(60) })
+		if got := spell(entries[at].Sentences); !strings.Contains(got, want) {
+			t.Errorf("the stop is told as %q, want %q", got, want)
+		}
+	}
+}
+
+func TestACrashBetweenTwoRestartsKeepsThemApart(t *testing.T) {
+	s := newScript(1)
+	s.note(3, stop, 0, 60)
+	s.kill(3, 60)
+	s.restart(3, 62)
+	s.kill(3, 70)
+	s.restart(3, 75)
+	s.note(2, stop, 0, 80)
+	s.kill(2, 80)
+	s.restart(2, 82)
+	if told := s.tell(120); len(told.Entries) != 4 {
+		t.Errorf("there are %d entries, want the start and three outages", len(told.Entries))
+	}
+}
+
+func TestFullDisksAreToldWithThePutsThatTheyCost(t *testing.T) {
+	s := newScript(2)
+	report := func(storeID uint64, at float64, text string) {
+		s.add(storeID, at, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_HEALTH, Text: text})
+	}
+	report(3, 60, "the disk of S3 is full")
+	report(2, 65, "the disk of S2 is nearly out of inodes")
+	report(2, 70, "the disk of S2 is out of inodes")
+	report(3, 90, "")
+	const problems = " S2 reported a problem: the disk of S2 is nearly out of inodes. " +
+		"At 03:01:10, S2 reported: the disk of S2 is out of inodes."
+	wantEntries(t, s.tell(80), "03:01:00 S3 reported a problem: the disk of S3 is full.",
+		"03:01:05 2 of 2 regions could take no puts for the last 10 s, because too few disks have room."+problems)
+	wantEntries(t, s.tell(120),
+		"03:01:00 S3 reported a problem: the disk of S3 is full. S3 was well again at 03:01:30, after 30 s.",
+		"03:01:05 2 of 2 regions refused puts for 20 s, because too few disks had room."+problems)
 }

@@ -128,8 +128,8 @@ func (s *Story) tellRetirement(in *incident, storeID uint64) {
 		in.addLine(forever, say(fmt.Sprintf("No region needs S%d", storeID)))
 		return
 	case len(successors) > 0:
-		names := listStores(slices.Sorted(slices.Values(successors)))
-		in.addLine(at, sayAt(at, fmt.Sprintf("S%d was replaced by %s at %s", storeID, names, timeValue(at))))
+		text := fmt.Sprintf("S%d was replaced by %s at %s", storeID, listDistinct(successors), timeValue(at))
+		in.addLine(at, sayAt(at, text))
 	default:
 		in.addLine(at, sayAt(at, fmt.Sprintf("S%d left its last region at %s", storeID, timeValue(at))))
 	}

@@ -138,6 +138,9 @@ func (s *Story) tellAbsences(in *incident) {
 	for _, o := range in.outages {
 		if o.to == forever && s.isRetired(o.store) {
 			s.tellRetirement(in, o.store)
+			text := fmt.Sprintf("No region needs S%d", o.store)
+			at := max(s.layout.leftAt[o.store], o.downAt)
+			in.addEvent(Event{Micros: at, Kind: KindRetired, Sentence: say(text), StoreID: o.store})
 		} else if o.to == forever {
 			in.faultTo = forever
 		}

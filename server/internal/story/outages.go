@@ -119,6 +119,9 @@ func (s *Story) addStop(part *start) {
 	}
 	if part.next != nil {
 		o.to, o.hasOwnEnd = max(part.next.begin(), stop.at), true
+	} else if part.resumed != (span{}) {
+		o.to = part.resumed.to
+		o.latest = o.downAt + part.resumed.lengthAt(forever) // This makes its length as uncertain.
 	} else {
 		// Its last messages arrive after it has stopped.
 		o.to = firstAfter(s.returns[stop.store], stop.at+noticeMicros)
@@ -128,27 +131,31 @@ func (s *Story) addStop(part *start) {
 
 // addCrash dates a crash by those who have noticed it. Without a witness, it has only bounds.
 func (s *Story) addCrash(ended *start, began *item) {
-	o := &outage{store: began.store, kind: crashed, anchor: began, latest: began.at, hasOwnEnd: true}
+	o := &outage{store: began.store, kind: crashed, anchor: began, hasOwnEnd: true}
 	o.span = span{min(ended.end(), began.at), began.at}
-	// A record after the last stamp shows that the stamps were not renewed to the end.
-	if endedBy := began.GetEndedByMicros(); endedBy > ended.lastMicros {
-		o.latest = min(o.latest, endedBy+ended.offset)
-	}
+	o.latest = min(began.at, ended.endedBy())
 	var witnessed []*loss
+	brokenAt := int64(forever)
 	for _, l := range s.lossesOf[o.store] {
 		if l.noticedAt < o.from || l.from > o.latest || l.hasEnded && l.to < o.to-noticeMicros || wasCut(ended, l.observer) {
 			continue
 		}
 		if l.isFromStart || l.followsPause() {
 			o.latest = min(o.latest, max(l.from, o.from+second))
-		} else {
-			witnessed = append(witnessed, l)
+			continue
+		}
+		witnessed = append(witnessed, l)
+		if l.isOfLink() {
+			brokenAt = min(brokenAt, l.from)
 		}
 	}
+	// A silence says when it stopped answering its observer. It may have gone on with the others.
+	endedBy := min(o.latest, brokenAt)
 	if len(witnessed) > 0 {
 		o.dateAt(dateOf(witnessed))
 	}
 	s.addOutage(o)
+	o.down = span{max(endedBy, o.latest), o.to}
 }
 
 // followsPause reports whether the observer had just been suspended, so that the loss may be older.

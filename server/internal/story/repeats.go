@@ -18,13 +18,15 @@ const (
 )
 
 // joinRollingRestarts joins the stops of different stores, of which each was back before the next.
+// Any other fault ends that, so that its cost is not taken for that of the restarts.
 func (s *Story) joinRollingRestarts() {
 	var run []*incident
 	for _, in := range s.faults {
-		if len(in.outages) == 0 || in.outages[0].kind != stopped {
+		if len(in.outages) > 0 && in.outages[0].kind == started {
 			continue
 		}
-		isRestart := len(in.outages) == 1 && in.outages[0].to-in.from <= restartMicrosMax
+		isStop := len(in.outages) == 1 && in.outages[0].kind == stopped
+		isRestart := isStop && in.outages[0].to-in.from <= restartMicrosMax
 		if !isRestart || !continuesRestarts(run, in) {
 			joinRestarts(run)
 			run = nil
@@ -128,6 +130,7 @@ func join(run []*incident) *incident {
 		in.stepDowns = append(in.stepDowns, part.stepDowns...)
 		in.campaigns = append(in.campaigns, part.campaigns...)
 		in.downtimes = append(in.downtimes, part.downtimes...)
+		in.refusals = append(in.refusals, part.refusals...)
 	}
 	for _, e := range in.elections {
 		e.of = in

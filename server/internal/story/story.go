@@ -4,6 +4,7 @@
 //
 //	timeline.go            the records of all journals on one clock, causes first
 //	coverage.go            which times each journal has
+//	old_copies.go          starts that a journal lacks
 //	bounds.go              times and lengths that are known only within bounds
 //	layout.go              which regions there were, and which stores they need
 //	contact.go             what was observed: when a store lost contact with another
@@ -14,6 +15,7 @@
 //	conditions.go          all that is known about the stores, for each instant
 //	downtime.go            when a region, or the whole cluster, served no key
 //	effects.go             which fault has caused that, and its sentences
+//	full_disks.go          when a region refused puts
 //	elections.go           leaders, step-downs and failed campaigns, and which fault each belongs to
 //	election_sentences.go  their sentences
 //	changes.go             membership changes, splits, snapshots, health, and gaps
@@ -81,6 +83,8 @@ type Story struct {
 	splits map[uint64]*incident
 	// moves are the replacements and balances.
 	moves []*incident
+	// unwell has the incident of each record of a problem.
+	unwell map[*item]*incident
 }
 
 // Entry is what belongs together, such as a failure, the election that it has caused, and its end.
@@ -152,6 +156,7 @@ const (
 
 	KindUnavailable Kind = "unavailable"
 	KindAvailable   Kind = "available"
+	KindRetired     Kind = "retired"
 )
 
 // Tell builds the history as of a time of day, in microseconds since 1970. With a region, it leaves out what is only about others.
@@ -161,6 +166,7 @@ func Tell(copies []journal.Copy, regionID uint64, nowMicros int64) *Story {
 		elections: map[uint64][]*election{}, byID: map[uint64]*incident{}, chains: map[chainKind]*incident{}, splits: map[uint64]*incident{},
 		outagesOf: map[uint64][]*outage{}, lostMajority: map[*item]bool{},
 		onlyRegion: regionID, lossesOf: map[uint64][]*loss{}, downtimes: map[uint64][]*downtime{},
+		unwell: map[*item]*incident{},
 	}
 	journals := make([][]*start, len(copies))
 	for i := range copies {
@@ -174,6 +180,7 @@ func Tell(copies []journal.Copy, regionID uint64, nowMicros int64) *Story {
 		s.sort(it)
 	}
 	slices.Sort(s.regionIDs)
+	s.findLostStarts(starts)
 	for i := range copies {
 		s.addCoverage(&copies[i], journals[i])
 	}

@@ -112,8 +112,12 @@ func (s *script) elect(regionID, winner, voter, term uint64, at float64) {
 	s.role(voter, regionID, term, at+0.003, &journalpb.RoleChange{Role: follower, RoleBefore: follower, TermBefore: term, LeaderStore: winner})
 }
 
-// tell reads the journals at a time. That of a missing store cannot be read.
 func (s *script) tell(at float64, missing ...uint64) *Story {
+	return Tell(s.read(at, missing...), 0, micros(at))
+}
+
+// read returns the journals at a time. That of a missing store cannot be read.
+func (s *script) read(at float64, missing ...uint64) []journal.Copy {
 	copies := s.copies
 	for i := range copies {
 		c := &copies[i]
@@ -132,7 +136,7 @@ func (s *script) tell(at float64, missing ...uint64) *Story {
 			}
 		}
 	}
-	return Tell(copies[:], 0, micros(at))
+	return copies[:]
 }
 
 func spell(sentences []Sentence) (text string) {

@@ -37,6 +37,8 @@ type start struct {
 	incarnation uint64
 	// next is the start that has followed it, or nil if the journal lacks that.
 	next *start
+	// resumed bounds when the store ran again, if only other journals know of that start.
+	resumed span
 	// items lacks the counts. firstMicros and lastMicros include them, and are on the start's clock.
 	items                   []*item
 	firstMicros, lastMicros int64
@@ -68,6 +70,22 @@ func (s *start) end() int64 {
 		return s.lastMicros + s.offset
 	}
 	return max(s.lastMicros+s.offset, s.items[len(s.items)-1].at)
+}
+
+// endedBy returns when it had ended at the latest, by its own journal. That is forever if it is unknown.
+func (s *start) endedBy() int64 {
+	if stop := s.find(journalpb.RecordKind_RECORD_KIND_STOP); stop != nil {
+		return stop.at
+	}
+	if s.next == nil {
+		return forever
+	}
+	// A record after the last stamp shows that the stamps were not renewed to the end.
+	began := s.next.find(journalpb.RecordKind_RECORD_KIND_START)
+	if began != nil && began.GetEndedByMicros() > s.lastMicros {
+		return began.GetEndedByMicros() + s.offset
+	}
+	return forever
 }
 
 // readStarts divides a journal into its starts.
