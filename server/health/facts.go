@@ -55,11 +55,14 @@ func Condition(storeID uint64, facts *rpcpb.StoreFacts) string {
 	return WhyNoRoom(storeID, facts.GetSpace(), 0)
 }
 
-// IsFullCondition reports whether a Condition says that a store's disk takes no more data.
-func IsFullCondition(storeID uint64, condition string) bool {
-	ofBytes := &rpcpb.DiskSpace{Full: true}
-	ofInodes := &rpcpb.DiskSpace{Full: true, LimitedByInodes: true}
-	return condition == WhyNoRoom(storeID, ofBytes, 0) || condition == WhyNoRoom(storeID, ofInodes, 0)
+// RoomIn returns what a Condition says about a store's disk. It may say neither.
+func RoomIn(storeID uint64, condition string) (isFull, hasRoom bool) {
+	says := func(full bool) bool {
+		ofBytes := &rpcpb.DiskSpace{Full: full, NearlyFull: true}
+		ofInodes := &rpcpb.DiskSpace{Full: full, NearlyFull: true, LimitedByInodes: true}
+		return condition == WhyNoRoom(storeID, ofBytes, 0) || condition == WhyNoRoom(storeID, ofInodes, 0)
+	}
+	return says(true), says(false) || condition == ""
 }
 
 // WhyNoReplicas returns why a store cannot take new replicas with so many bytes of keys and values, or "".

@@ -3,6 +3,7 @@ package story
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	journalpb "raftplay/core/pb/journalpb/v1"
@@ -100,6 +101,7 @@ func (s *Story) findLosses(timeline []*item) []*loss {
 	slices.SortStableFunc(r.losses, func(a, b *loss) int { return cmp.Compare(a.from, b.from) })
 	for _, l := range r.losses {
 		s.lossesOf[l.other] = append(s.lossesOf[l.other], l)
+		s.noticeDelayMax = max(s.noticeDelayMax, l.noticedAt-l.from)
 	}
 	for _, l := range r.losses {
 		if l.lapsedAt != 0 {
@@ -115,6 +117,9 @@ func (s *Story) findLosses(timeline []*item) []*loss {
 
 func (r *contactReader) read(it *item) {
 	on := it.channel()
+	if it.GetFolded() > 0 {
+		r.forgetFolded(it)
+	}
 	switch it.GetKind() {
 	case journalpb.RecordKind_RECORD_KIND_START, journalpb.RecordKind_RECORD_KIND_PAUSE:
 		r.wakes[it.store] = append(r.wakes[it.store], it.at)
@@ -152,6 +157,27 @@ func (r *contactReader) read(it *item) {
 			r.expect(it, storesOf(it.GetRegion()))
 		}
 	default:
+	}
+}
+
+// forgetFolded drops the open loss that an item would end or continue, because its true end may be
+// among the repetitions that the journal has only counted.
+func (r *contactReader) forgetFolded(it *item) {
+	on := it.channel()
+	l := r.silences[on]
+	if it.isOfLink() {
+		l = r.lostLink(on)
+	} else if !it.is(journalpb.RecordKind_RECORD_KIND_SILENCE) && !it.is(journalpb.RecordKind_RECORD_KIND_HEARD) {
+		return
+	}
+	if l == nil || l.begin.GetFolded() > 0 {
+		return
+	}
+	r.losses = slices.DeleteFunc(r.losses, func(other *loss) bool { return other == l })
+	if it.isOfLink() {
+		r.links[on] = r.links[on][:len(r.links[on])-1]
+	} else {
+		delete(r.silences, on)
 	}
 }
 
@@ -270,6 +296,14 @@ func (r *contactReader) addHeardReturns() {
 			}
 		}
 	}
+}
+
+// lossesNear returns the losses of a store that may have been noticed during a time, or have begun then.
+func (s *Story) lossesNear(storeID uint64, during span) []*loss {
+	all := s.lossesOf[storeID]
+	first := sort.Search(len(all), func(i int) bool { return all[i].from >= during.from-s.noticeDelayMax })
+	end := sort.Search(len(all), func(i int) bool { return all[i].from > during.to })
+	return all[first:max(first, end)]
 }
 
 // firstAfter returns the first of some ascending times that is after one, or forever.

@@ -122,6 +122,16 @@ func (s *Story) trustedSpans(c *coverage) []span {
 	return spans
 }
 
+// lacksRecordsAfter reports whether a journal has lost or only counted some records since a time.
+func (s *Story) lacksRecordsAfter(at int64) bool {
+	for _, c := range s.coverages {
+		if c.wholeFrom > at {
+			return true
+		}
+	}
+	return false
+}
+
 func (s *Story) hasJournals() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(s.coverages)), func(c *coverage) bool { return len(c.starts) > 0 })
 }

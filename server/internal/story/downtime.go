@@ -130,7 +130,7 @@ func (s *Story) findDowntimesOf(regionID uint64, changes []conditions) (found, r
 		}
 		full := r.fullVoter()
 		if d := refusals.note(at, full != nil, full != nil); d != nil {
-			d.regionID, d.anchor = regionID, full
+			d.regionID, d.members, d.anchor = regionID, r.members, full
 		}
 		at = forever
 		if len(changes) > 0 {

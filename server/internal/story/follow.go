@@ -22,6 +22,7 @@ type period struct {
 // addPeriod adds its events to two incidents, which are nil if it is not told.
 func (s *Story) addPeriod(p period, ofBegin, ofEnd *incident) {
 	p.isTold = ofBegin != nil
+	p.to = max(p.to, p.from)
 	p.provenTo = cmp.Or(p.provenTo, p.to)
 	s.periods = append(s.periods, p)
 	if !p.isTold {
@@ -156,19 +157,19 @@ func (f *Follower) followPeriod(p period, n *news) {
 	}
 }
 
-// match returns the last known period that overlaps a time and stands for no other, or nil. One that
-// begins only at its end may be the next period, so it is the last choice.
+// match returns the known period that overlaps a time and stands for no other, or nil. Of several, it
+// takes one with the same end, or else the last. One that begins only at the end of the time may be
+// the next period, so it is the last choice.
 func (f *Follower) match(known []*followedPeriod, during span) (found *followedPeriod) {
 	for _, candidate := range slices.Backward(known) {
-		if candidate.to < during.from {
-			break
-		}
-		if candidate.version == f.version {
-			continue
-		}
-		found = candidate
-		if candidate.from <= max(during.from, during.to-noticeMicros) {
-			break
+		switch {
+		case candidate.to < during.from:
+			return found
+		case candidate.version == f.version:
+		case candidate.to == during.to:
+			return candidate
+		case found == nil || found.from > max(during.from, during.to-noticeMicros):
+			found = candidate
 		}
 	}
 	return found

@@ -15,7 +15,10 @@ import (
 func (s *Story) addFullDisks(changes *conditionChanges) {
 	newest := map[*start]*item{}
 	add := func(it *item, until int64) {
-		if it != nil && health.IsFullCondition(it.store, it.GetText()) {
+		if it == nil {
+			return
+		}
+		if isFull, _ := health.RoomIn(it.store, it.GetText()); isFull {
 			changes.addSpan(it.store, span{it.at, until}, func(of *storeCondition, by int) {
 				of.full = nil
 				if by > 0 {
@@ -51,10 +54,15 @@ func (r *regionState) fullVoter() (last *item) {
 	return last
 }
 
-// tellRefusals adds those of a region to the incidents of the disks.
+// tellRefusals adds those of a region to the incidents that have taken its last majority with room.
 func (s *Story) tellRefusals(refusals []*downtime) {
 	for _, d := range refusals {
 		in := s.unwell[d.anchor]
+		for _, id := range storesOf(d.members) {
+			if o := s.outageAt(id, d.from); o != nil && o.of != nil && o.down.from == d.from {
+				in = o.of
+			}
+		}
 		in.refusals = append(in.refusals, d)
 		e := Event{Micros: d.from, Kind: KindHealth, RegionID: d.regionID}
 		e.Text = fmt.Sprintf("Region %d began to refuse puts, because too few disks had room", d.regionID)
@@ -64,31 +72,41 @@ func (s *Story) tellRefusals(refusals []*downtime) {
 		}
 		e.Micros = d.to
 		e.Text = fmt.Sprintf("Region %d was no longer known to lack room for puts", d.regionID)
-		if s.becameWellAt(d.to) {
+		if s.gotRoomAt(d.to) {
 			e.Text = fmt.Sprintf("Region %d had room for puts again", d.regionID)
 		}
 		in.addEvent(e)
 	}
 }
 
-// becameWellAt reports whether a store's problem has ended at exactly a time.
-func (s *Story) becameWellAt(at int64) bool {
+// gotRoomAt reports whether a store has recorded at exactly a time that its disk has room.
+func (s *Story) gotRoomAt(at int64) bool {
 	then := s.ofStores[firstFrom(s.ofStores, at):firstFrom(s.ofStores, at+1)]
 	return slices.ContainsFunc(then, func(it *item) bool {
-		return it.is(journalpb.RecordKind_RECORD_KIND_HEALTH) && it.GetText() == ""
+		_, hasRoom := health.RoomIn(it.store, it.GetText())
+		return it.is(journalpb.RecordKind_RECORD_KIND_HEALTH) && hasRoom
 	})
 }
 
-// describeRefusals returns a sentence about those of an incident, if it has any.
-func (s *Story) describeRefusals(in *incident, regionID uint64) []Sentence {
-	refusals := inRegion(in.refusals, regionID, func(d *downtime) uint64 { return d.regionID })
-	if len(refusals) == 0 {
-		return nil
+// describeRefusals returns a sentence about those of an incident that last, and one about the others.
+func (s *Story) describeRefusals(in *incident, regionID uint64) (all []Sentence) {
+	var lasting, ended []*downtime
+	for _, d := range inRegion(in.refusals, regionID, func(d *downtime) uint64 { return d.regionID }) {
+		if d.to == forever {
+			lasting = append(lasting, d)
+		} else {
+			ended = append(ended, d)
+		}
 	}
-	c := s.costOf(refusals)
-	text := fmt.Sprintf("%s refused puts for %s, because too few disks had room", c.regions, c.howLong)
-	if slices.ContainsFunc(refusals, (*downtime).isCertainNow) {
-		text = fmt.Sprintf("%s could take no puts for the last %s, because too few disks have room", c.regions, c.howLong)
+	if len(lasting) > 0 {
+		c := s.costOf(lasting)
+		text := fmt.Sprintf("%s could take no puts for the last %s, because too few disks have room", c.regions, c.howLong)
+		all = append(all, say(text))
 	}
-	return []Sentence{say(text)}
+	if len(ended) > 0 {
+		c := s.costOf(ended)
+		text := fmt.Sprintf("%s refused puts for %s, because too few disks had room", c.regions, c.howLong)
+		all = append(all, say(text))
+	}
+	return all
 }

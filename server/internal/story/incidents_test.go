@@ -410,3 +410,60 @@ func TestFullDisksAreToldWithThePutsThatTheyCost(t *testing.T) {
 		"03:01:00 S3 reported a problem: the disk of S3 is full. S3 was well again at 03:01:30, after 30 s.",
 		"03:01:05 2 of 2 regions refused puts for 20 s, because too few disks had room."+problems)
 }
+
+func TestAStopBesideAFullDiskIsToldWithThePutsThatItCost(t *testing.T) {
+	s := newScript(1)
+	s.add(3, 60, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_HEALTH, Text: "the disk of S3 is full"})
+	s.note(2, stop, 0, 100)
+	s.kill(2, 100)
+	s.restart(2, 200)
+	const want = "Region 1 refused puts for 1 min 40 s, because too few disks had room. S2 was stopped."
+	if got := spell(s.tell(300).Entries[2].Sentences); !strings.HasPrefix(got, want) {
+		t.Errorf("the stop is told as %q, want %q", got, want)
+	}
+}
+
+func TestALinkIsBackAfterARestartOfItsObserver(t *testing.T) {
+	s := newScript(1)
+	var f Follower
+	followed(&f, s.tell(59))
+	s.cut(2, 3, 60)
+	wantFollowed(t, &f, s.tell(70), "link_lost 2 3", "link_lost 3 2")
+	s.note(3, stop, 0, 80)
+	s.start(3, 85)
+	s.note(2, linkBack, 3, 85.1)
+	s.note(3, linkBack, 2, 85.2)
+	wantFollowed(t, &f, s.tell(100), "stop 3", "back 3", "link_back 2 3", "link_back 3 2")
+}
+
+func TestAPauseDuringAStopIsFollowedOnce(t *testing.T) {
+	s := newScript(1)
+	var f Follower
+	followed(&f, s.tell(59))
+	s.note(3, journalpb.RecordKind_RECORD_KIND_STOPPING, 0, 60)
+	s.add(3, 64, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_PAUSE, SinceMicros: micros(60.5)})
+	s.note(3, stop, 0, 65)
+	s.start(3, 75)
+	wantFollowed(t, &f, s.tell(100), "stop 3", "down 3", "back 3", "back 3")
+	wantFollowed(t, &f, s.tell(101))
+}
+
+func TestALoopThatTheJournalsHaveOnlyCountedIsNoLongOutage(t *testing.T) {
+	s := newScript(1)
+	s.link(3, 0.1, linkBack)
+	for at := 60.0; at < 1_060; at += 10 {
+		s.kill(3, at)
+		s.restart(3, at+3)
+	}
+	copies := s.read(2_000)
+	for i := range copies {
+		copies[i].Records = journal.Fold(copies[i].Records, func(*journalpb.Record) bool { return true })
+	}
+	var all string
+	for _, entry := range Tell(copies, 0, micros(2_000)).Entries {
+		all += spell(entry.Sentences) + "\n"
+	}
+	if strings.Contains(all, " min ") || !strings.Contains(all, "That happened at least") {
+		t.Errorf("a hundred outages of 3 s are told as:\n%s", all)
+	}
+}

@@ -3,6 +3,7 @@ package story
 import (
 	"maps"
 	"slices"
+	"sort"
 
 	journalpb "raftplay/core/pb/journalpb/v1"
 )
@@ -20,9 +21,14 @@ func (s *Story) findLostStarts(starts []*start) {
 		between := span{part.endedBy(), part.next.begin()}
 		provesRun := func(c span) bool {
 			// A connection outlasts the failure of a machine until it times out.
-			return between.has(c.to) && between.has(max(c.from, c.to-linkTimeoutMicros))
+			return between.has(max(c.from, c.to-linkTimeoutMicros))
 		}
 		known := connections[part.of.StoreID]
+		endingFrom := func(at int64) int {
+			return sort.Search(len(known), func(i int) bool { return known[i].to >= at })
+		}
+		known = known[:endingFrom(between.to)]
+		known = known[endingFrom(between.from):]
 		at := slices.IndexFunc(known, provesRun)
 		if at < 0 {
 			continue
@@ -35,7 +41,8 @@ func (s *Story) findLostStarts(starts []*start) {
 	}
 }
 
-// findConnections returns for each store the connections to it that have begun and ended.
+// findConnections returns for each store the connections to it that have begun and ended, in the
+// order of their ends.
 func (s *Story) findConnections() map[uint64][]span {
 	connectedAt := map[channel]int64{}
 	connections := map[uint64][]span{}

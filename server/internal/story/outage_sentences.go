@@ -194,7 +194,7 @@ func (s *Story) addOutageEvents(o *outage) {
 	for _, l := range o.losses {
 		l.whole.toldIn = append(l.whole.toldIn, in)
 	}
-	p := period{span: o.span}
+	p := period{span: span{o.downAt, o.to}}
 	p.begin = Event{Micros: o.from, Kind: KindDown, Sentence: describeOutage([]*outage{o}), StoreID: o.store}
 	switch o.kind {
 	case started:

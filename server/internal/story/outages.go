@@ -136,7 +136,7 @@ func (s *Story) addCrash(ended *start, began *item) {
 	o.latest = min(began.at, ended.endedBy())
 	var witnessed []*loss
 	brokenAt := int64(forever)
-	for _, l := range s.lossesOf[o.store] {
+	for _, l := range s.lossesNear(o.store, span{o.from, o.latest}) {
 		if l.noticedAt < o.from || l.from > o.latest || l.hasEnded && l.to < o.to-noticeMicros || wasCut(ended, l.observer) {
 			continue
 		}

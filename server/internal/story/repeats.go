@@ -59,7 +59,8 @@ func joinRestarts(run []*incident) {
 		longest = max(longest, o.length().most)
 	}
 	in.stores = slices.Sorted(slices.Values(order))
-	in.topic, in.lines = "", nil
+	in.topic = fmt.Sprint(in.id) // It repeats nothing.
+	in.lines = nil
 	text := fmt.Sprintf("%s were restarted one after another within %s, and each was away for at most %s",
 		listStores(order), duration(in.faultTo-in.from), duration(longest))
 	in.addLine(in.from, say(text))
@@ -79,7 +80,7 @@ func (s *Story) joinRepetitions() {
 			continue
 		}
 		for _, run := range findRepetitions(faults[first:end]) {
-			joinRepeated(run)
+			s.joinRepeated(run)
 		}
 		first = end + 1
 	}
@@ -100,10 +101,13 @@ func findRepetitions(faults []*incident) (runs [][]*incident) {
 }
 
 // joinRepeated keeps how the first fault has begun, and how the last one has ended.
-func joinRepeated(run []*incident) {
+func (s *Story) joinRepeated(run []*incident) {
 	in, last := join(run), run[len(run)-1]
 	in.lines = slices.DeleteFunc(in.lines, func(l line) bool { return l.at > in.from })
 	text := fmt.Sprintf("That happened %d times, most recently at %s", len(run), timeValue(last.from))
+	if s.lacksRecordsAfter(in.from) {
+		text = fmt.Sprintf("That happened at least %d times, most recently at %s", len(run), timeValue(last.from))
+	}
 	in.addLine(in.from, sayAt(last.from, text))
 	for _, l := range last.lines {
 		if l.at > last.from {

@@ -12,6 +12,7 @@
 //	faults.go              what is concluded: whether a store that was missed was running
 //	outage_sentences.go    the entries for stores that did not run, or did not answer
 //	cuts.go                the entries for stores that ran, and lost contact
+//	link_events.go         the events for each link that was lost and regained
 //	conditions.go          all that is known about the stores, for each instant
 //	downtime.go            when a region, or the whole cluster, served no key
 //	effects.go             which fault has caused that, and its sentences
@@ -61,7 +62,10 @@ type Story struct {
 	// returns has the times at which a store was known to work again, ascending.
 	returns map[uint64][]int64
 	// lossesOf has the losses of contact with each store, by their beginnings.
-	lossesOf  map[uint64][]*loss
+	lossesOf map[uint64][]*loss
+	// noticeDelayMax is the longest time that one of them took to be noticed.
+	noticeDelayMax int64
+
 	outages   []*outage
 	outagesOf map[uint64][]*outage
 	cuts      []*loss

@@ -201,6 +201,7 @@ export const pastForms: readonly Form<PastContext>[] = [
   { form: "{stores} had probably crashed or been killed: their journals record no shutdown.", check: checkCrash },
   { form: "{stores} may be down, suspended or cut off.", check: checkAbsence },
   { form: "That happened {n} times, most recently at {clock}.", check: checkRepetitions },
+  { form: "That happened at least {n} times, most recently at {clock}.", check: checkRepetitions },
   {
     form: "That overlapped with an outage of {stores}.",
     check: ([stores], c) =>
