@@ -147,9 +147,10 @@ func (w *watch) staysReached(s health.Store, stores []health.Store) bool {
 	}
 	if c.reachedAt.IsZero() {
 		c.reachedAt = time.Now()
-		if time.Since(c.answeredAt) > answerPatience {
-			w.wantsStores.Notify() // It is back, perhaps at another address.
-		}
+	}
+	if min(time.Since(c.answeredAt), time.Since(c.soughtAt)) > answerPatience {
+		c.soughtAt = time.Now()
+		w.wantsStores.Notify() // It may be back at another address.
 	}
 	// Connections end with a process, but outlast the beginning of a silence.
 	if s.Presence() == health.Down {

@@ -33,6 +33,8 @@ type storeConnection struct {
 	answeredAt time.Time
 	// reachedAt is since when other stores say that they reach it, although it is unreachable. It is zero otherwise.
 	reachedAt time.Time
+	// soughtAt is when the watch last asked for its address because of that.
+	soughtAt time.Time
 	// missedAt is since when a region of the store has lacked it, or has lacked a leader. It is zero otherwise.
 	missedAt time.Time
 	// stateRequestID is the number of the state report to request next, or 0; rate is the event rate to request. wake has a
