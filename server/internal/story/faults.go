@@ -223,9 +223,11 @@ func (o *outage) firstRefusal(ofReader int64) int64 {
 // connection breaks when its process ends, while a silence begins with the last message before.
 func dateOf(losses []*loss) int64 {
 	first := losses[0]
+	// A silence is noticed after an election timeout, and that has several heartbeats.
+	heartbeatMicrosMax := max(noticeMicros, (first.begin.at-first.from)/2)
 	date := first.from
 	for _, l := range losses {
-		if l.from < max(first.begin.at, first.from+noticeMicros) && l.after == nil {
+		if l.from < first.from+heartbeatMicrosMax && l.after == nil {
 			date = max(date, l.from)
 		}
 	}

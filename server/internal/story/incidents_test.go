@@ -467,3 +467,12 @@ func TestALoopThatTheJournalsHaveOnlyCountedIsNoLongOutage(t *testing.T) {
 		t.Errorf("a hundred outages of 3 s are told as:\n%s", all)
 	}
 }
+
+func TestAConnectionThatBreaksDuringASilenceDoesNotDateIt(t *testing.T) {
+	s := newScript(1)
+	s.add(2, 61.9, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_SILENCE, OtherStore: 1, SinceMicros: micros(60)})
+	s.link(1, 61.8, linkLost)
+	if since := s.tell(70, 1).SilentSince(1); since != micros(60) {
+		t.Errorf("S1 is silent since %s", timeValue(since))
+	}
+}
