@@ -109,6 +109,10 @@ func (s *Story) judge(l *loss) *outage {
 // evidenceOn returns what is known about a store since it was missed, and whether that is all.
 func (s *Story) evidenceOn(l *loss) (evidence health.Evidence, isComplete bool) {
 	other, since := s.coverageOf(l.other), l.noticedAt+noticeMicros
+	if l.hasEnded {
+		// An outage that began only just before the end, or after it, is not the cause.
+		since = min(since, max(l.to-lossMicrosMin, l.from+noticeMicros))
+	}
 	evidence.Answered = other.covers(since)
 	evidence.Refused = other.isRefused()
 	// A reader that was itself suspended misses all stores for a moment.

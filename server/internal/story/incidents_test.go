@@ -476,3 +476,20 @@ func TestAConnectionThatBreaksDuringASilenceDoesNotDateIt(t *testing.T) {
 		t.Errorf("S1 is silent since %s", timeValue(since))
 	}
 }
+
+func TestACrashJustAfterACutDoesNotTurnItIntoAnOutage(t *testing.T) {
+	s := newScript(1)
+	s.miss(2, 1, 60)
+	s.note(2, heard, 1, 61.1)
+	s.kill(1, 61.3)
+	copies := s.read(65)
+	copies[0] = s.read(61)[0]
+	copies[0].Problem = journal.ErrNoAnswer.Error()
+	var outages []string
+	for _, o := range Tell(copies, 0, micros(65)).outagesOf[1][1:] {
+		outages = append(outages, fmt.Sprint(o.from-micros(0), o.to == forever))
+	}
+	if want := []string{"61300000 true"}; !slices.Equal(outages, want) {
+		t.Errorf("S1 has the outages %q, want %q", outages, want)
+	}
+}
