@@ -190,7 +190,7 @@ func periodsOf(events []shownEvent) (periods []toldPeriod) {
 
 func (t *incidentTruth) untrueEvents(events []shownEvent) (problems []string) {
 	for _, e := range events {
-		if e.Time.After(t.began) && (e.Time.After(e.shownAt) || !t.isTrue(e)) {
+		if e.Time.After(t.began) && (e.Time.After(e.shownAt) || !t.isTrue(e) || t.lacksLeader(e, events)) {
 			problems = append(problems, fmt.Sprintf("this is untrue: %v", e))
 		}
 	}
@@ -209,6 +209,21 @@ func (t *incidentTruth) untrueEvents(events []shownEvent) (problems []string) {
 		}
 	}
 	return problems
+}
+
+// lacksLeader reports whether an event calls a region available whose last leader has been killed.
+func (t *incidentTruth) lacksLeader(e shownEvent, events []shownEvent) bool {
+	var elected shownEvent
+	for _, other := range events {
+		isBefore := other.Time.Before(e.Time.Add(stallMin))
+		if other.Kind == "leader" && other.Region == e.Region && other.Term > elected.Term && isBefore {
+			elected = other
+		}
+	}
+	return e.Kind == "available" && slices.ContainsFunc(t.faults, func(f *causedFault) bool {
+		wasMeanwhile := f.outer.from.After(elected.Time) && f.inner.from.Before(e.Time.Add(-stallMin))
+		return f.kind == sigkill && f.store == elected.Store && wasMeanwhile
+	})
 }
 
 func (t *incidentTruth) isTrue(e shownEvent) bool {

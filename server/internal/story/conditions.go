@@ -22,8 +22,8 @@ type storeCondition struct {
 	// Its journal has all its victories since victoriesFrom, and all leaders that it has followed
 	// since leadersFrom. Each is 0 if the journal lacks that for the present.
 	victoriesFrom, leadersFrom int64
-	// startedAt is its last known start.
-	startedAt int64
+	// startedAt is its last known start, and mayHaveStartedAt one that only other stores suggest.
+	startedAt, mayHaveStartedAt int64
 	// unheard has the stores from which it gets no message.
 	unheard []uint64
 	// full is the record that says that its disk is full, or nil.
@@ -56,6 +56,10 @@ func (s *Story) findConditions() []conditions {
 	for _, o := range s.outages {
 		changes.addSpan(o.store, o.down, func(of *storeCondition, by int) { of.down += by })
 		changes.addSpan(o.store, o.possible(), func(of *storeCondition, by int) { of.mayBeDown += by })
+		if o.to != forever && o.suggestsRestart() {
+			note := func(of *storeCondition) { of.mayHaveStartedAt = o.to }
+			changes = append(changes, conditionChange{o.to, o.store, note})
+		}
 	}
 	for id, c := range s.coverages {
 		for _, known := range s.trustedSpans(c) {
@@ -91,6 +95,14 @@ func (s span) fromIf(lasts bool) int64 {
 		return s.from
 	}
 	return 0
+}
+
+// suggestsRestart reports whether the store's process has probably ended, while its journal lacks the
+// next start.
+func (o *outage) suggestsRestart() bool {
+	wasRefused := slices.ContainsFunc(o.losses, func(l *loss) bool { return l.refusedAt != 0 })
+	hasEnded := o.kind == stopped || o.kind == failed || wasRefused || o.down != span{}
+	return hasEnded && !o.hasOwnEnd
 }
 
 // possible returns the longest time for which the store may not have run.

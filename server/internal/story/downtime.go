@@ -123,7 +123,7 @@ func (s *Story) findDowntimesOf(regionID uint64, changes []conditions) (found, r
 		for ; len(items) > 0 && (items[0].at <= at || items[0].GetBallot() != nil); items = items[1:] {
 			r.read(items[0])
 		}
-		isPossible := !r.surelyServes()
+		isPossible := !r.surelyServes(found.open != nil)
 		if d := found.note(at, isPossible, isPossible && !r.mayServe()); d != nil {
 			d.regionID, d.members, d.leader = regionID, r.members, r.leader()
 			d.anchor = cmp.Or(r.elected, first)
@@ -192,11 +192,15 @@ func (r *regionState) mayServe() bool {
 	return r.knownLeaderServes(runs) || r.mayHaveUnknownLeader(runs)
 }
 
-// surelyServes reports whether the journals give no reason to doubt that.
-func (r *regionState) surelyServes() bool {
+// surelyServes reports whether the journals give no reason to doubt that. Only a known leader ends a
+// doubt that has arisen.
+func (r *regionState) surelyServes(isInDoubt bool) bool {
 	runs := func(id uint64) bool { return r.stores[id].down == 0 && r.stores[id].mayBeDown == 0 }
-	if r.knownLeaderServes(runs) {
+	if r.knownLeaderServes(runs) && r.stores[r.leader()].mayHaveStartedAt <= r.elected.at {
 		return true
+	}
+	if isInDoubt {
+		return false
 	}
 	missesLeader := func(id uint64) bool { return runs(id) && r.isLeaderless(id) }
 	return r.mayHaveUnknownLeader(runs) && !slices.ContainsFunc(r.voters[0], missesLeader)

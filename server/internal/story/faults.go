@@ -149,7 +149,8 @@ func (s *Story) isReached(l *loss) (isReached, isKnown bool) {
 		}
 		hasMissed := slices.ContainsFunc(s.lossesOf[l.other], func(own *loss) bool {
 			// The rest of a loss begins just as the other losses of that store end.
-			return own.observer == id && own.overlaps(timeout) && own.to > l.from+noticeMicros
+			hadEnded := own.hasEnded && own.to <= l.from+noticeMicros
+			return own.observer == id && own.overlaps(timeout) && !hadEnded
 		})
 		wasAway := slices.ContainsFunc(s.outagesOf[id], func(o *outage) bool { return o.overlaps(timeout) })
 		switch {
@@ -175,6 +176,10 @@ func (s *Story) addSilentOutage(l *loss) *outage {
 	for _, covered := range s.coverageOf(l.other).covered {
 		if covered.to < min(o.to, l.noticedAt+noticeMicros) {
 			o.from = max(o.from, covered.to)
+		}
+		// A connection times out only some time after its store has fallen silent.
+		if late := l.from - covered.to; l.isOfLink() && overdueMicros < late && late <= linkTimeoutMicros {
+			o.from = min(o.from, covered.to)
 		}
 	}
 	s.addOutage(o)

@@ -190,7 +190,10 @@ func (f *Follower) endWithdrawn(s *Story, n *news) {
 		case of.kind == KindDown && s.coverageOf(of.store).isRead():
 			end.Kind, end.Text = KindBack, fmt.Sprintf("S%d answers again, and its journal shows no outage", of.store)
 		case of.kind == KindUnavailable && !slices.ContainsFunc(s.troubled, span{s.now, s.now}.overlaps):
-			end.Kind, end.Text = KindAvailable, "All regions have a working leader again"
+			end.Kind, end.Text = KindAvailable, "Keys are served again"
+			if of.regionID != 0 {
+				end.Text = fmt.Sprintf("Region %d has a working leader again", of.regionID)
+			}
 			end.EarliestMicros = last.from
 		default:
 			continue

@@ -493,3 +493,40 @@ func TestACrashJustAfterACutDoesNotTurnItIntoAnOutage(t *testing.T) {
 		t.Errorf("S1 has the outages %q, want %q", outages, want)
 	}
 }
+
+func TestALeaderThatHasRestartedEndsNoDowntime(t *testing.T) {
+	s := newScript(1)
+	s.refusing = []uint64{1}
+	var f Follower
+	followed(&f, s.tell(59))
+	s.kill(1, 60)
+	s.note(2, refused, 1, 60)
+	wantFollowed(t, &f, s.tell(60.8, 1), "down 1", "link_lost 2 1", "link_lost 3 1", "unavailable")
+	s.link(1, 61, linkBack)
+	wantFollowed(t, &f, s.tell(61.2, 1), "back 1", "link_back 2 1", "link_back 3 1")
+}
+
+func TestJournalsThatFallSilentEndNoDowntime(t *testing.T) {
+	s := newScript(1)
+	s.note(1, stop, 0, 60)
+	tell := func(at float64) *Story {
+		copies := s.read(60.1)
+		copies[0].Problem = journal.ErrNoAnswer.Error()
+		copies[0].FirstRefusalMicros, copies[0].LastRefusalMicros = micros(60), micros(at)
+		return Tell(copies, 0, micros(at))
+	}
+	var f Follower
+	followed(&f, newScript(1).tell(59))
+	wantFollowed(t, &f, tell(61), "stop 1", "unavailable")
+	wantFollowed(t, &f, tell(62))
+}
+
+func TestAConnectionThatTimesOutDatesNoOutage(t *testing.T) {
+	s := newScript(1)
+	s.link(3, 63.5, linkLost)
+	copies := s.read(64)
+	copies[2] = s.read(60)[2]
+	copies[2].Problem = journal.ErrNoAnswer.Error()
+	wantEntries(t, Tell(copies, 0, micros(64)), "03:01:00 S3 stopped answering at some time before 03:01:03. "+
+		"S3 has not come back. S3 may be down, suspended or cut off.")
+}
