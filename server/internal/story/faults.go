@@ -21,6 +21,9 @@ const (
 	lossMicrosMin = second
 	// refusalMicrosMax is how long a refusal holds. The reader tries again sooner.
 	refusalMicrosMax = 3 * second
+	// lateMicrosMin is how long a store must have sent the reader nothing to be in doubt. That is one
+	// and a half of a journal's heartbeats.
+	lateMicrosMin = overdueMicros / 2
 )
 
 // findFaults finds the outages, and the cuts between stores that were both running.
@@ -177,8 +180,8 @@ func (s *Story) addSilentOutage(l *loss) *outage {
 		if covered.to < min(o.to, l.noticedAt+noticeMicros) {
 			o.from = max(o.from, covered.to)
 		}
-		// A connection times out only some time after its store has fallen silent.
-		if late := l.from - covered.to; l.isOfLink() && overdueMicros < late && late <= linkTimeoutMicros {
+		// A witness may have missed it only when it next asked, or when a connection timed out.
+		if late := l.from - covered.to; lateMicrosMin < late && late <= linkTimeoutMicros {
 			o.from = min(o.from, covered.to)
 		}
 	}
