@@ -22,6 +22,8 @@ type storeCondition struct {
 	// Its journal has all its victories since victoriesFrom, and all leaders that it has followed
 	// since leadersFrom. Each is 0 if the journal lacks that for the present.
 	victoriesFrom, leadersFrom int64
+	// isUnread says that the reader has its journal only up to an earlier time.
+	isUnread bool
 	// startedAt is its last known start, and mayHaveStartedAt one that only other stores suggest.
 	startedAt, mayHaveStartedAt int64
 	// unheard has the stores from which it gets no message.
@@ -62,7 +64,12 @@ func (s *Story) findConditions() []conditions {
 		}
 	}
 	for id, c := range s.coverages {
-		for _, known := range s.trustedSpans(c) {
+		trusted := s.trustedSpans(c)
+		if len(trusted) > 0 {
+			unread := span{trusted[len(trusted)-1].to, forever}
+			changes.addSpan(id, unread, func(of *storeCondition, _ int) { of.isUnread = true })
+		}
+		for _, known := range trusted {
 			changes.addSpan(id, known, func(of *storeCondition, by int) { of.victoriesFrom = known.fromIf(by > 0) })
 			votes := span{max(known.from, c.keptFrom[journal.OfVotes]), known.to}
 			changes.addSpan(id, votes, func(of *storeCondition, by int) { of.leadersFrom = votes.fromIf(by > 0) })

@@ -202,8 +202,8 @@ func (r *regionState) surelyServes(isInDoubt bool) bool {
 	if isInDoubt {
 		return false
 	}
-	missesLeader := func(id uint64) bool { return runs(id) && r.isLeaderless(id) }
-	return r.mayHaveUnknownLeader(runs) && !slices.ContainsFunc(r.voters[0], missesLeader)
+	mayMissLeader := func(id uint64) bool { return runs(id) && (r.isLeaderless(id) || r.stores[id].isUnread) }
+	return r.mayHaveUnknownLeader(runs) && !slices.ContainsFunc(r.voters[0], mayMissLeader)
 }
 
 func (r *regionState) knownLeaderServes(runs func(storeID uint64) bool) bool {

@@ -507,18 +507,21 @@ func TestALeaderThatHasRestartedEndsNoDowntime(t *testing.T) {
 }
 
 func TestJournalsThatFallSilentEndNoDowntime(t *testing.T) {
-	s := newScript(1)
-	s.note(1, stop, 0, 60)
-	tell := func(at float64) *Story {
-		copies := s.read(60.1)
-		copies[0].Problem = journal.ErrNoAnswer.Error()
-		copies[0].FirstRefusalMicros, copies[0].LastRefusalMicros = micros(60), micros(at)
-		return Tell(copies, 0, micros(at))
+	for _, silentAt := range []float64{59.9, 60.1} {
+		s := newScript(1)
+		s.note(1, stop, 0, 60)
+		tell := func(at float64) *Story {
+			copies := s.read(silentAt)
+			copies[0] = s.read(60)[0]
+			copies[0].Problem = journal.ErrNoAnswer.Error()
+			copies[0].FirstRefusalMicros, copies[0].LastRefusalMicros = micros(60), micros(at)
+			return Tell(copies, 0, micros(at))
+		}
+		var f Follower
+		followed(&f, newScript(1).tell(59))
+		wantFollowed(t, &f, tell(61), "stop 1", "unavailable")
+		wantFollowed(t, &f, tell(62))
 	}
-	var f Follower
-	followed(&f, newScript(1).tell(59))
-	wantFollowed(t, &f, tell(61), "stop 1", "unavailable")
-	wantFollowed(t, &f, tell(62))
 }
 
 func TestAConnectionThatTimesOutDatesNoOutage(t *testing.T) {
