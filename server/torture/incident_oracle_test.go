@@ -340,12 +340,13 @@ type shownHealth struct {
 	interval
 	isHealthy, isServing bool
 	texts                []string
+	// reconnect is how much longer it may complain, because it has to find a store that is back.
+	reconnect time.Duration
 }
 
 var (
 	calledDown    = regexp.MustCompile(`S\d is down,|(is|are) down \(.*?\)`)
-	calledSilent  = regexp.MustCompile(`S\d (does|did) not answer|not answer \(.*?\)`)
-	calledRemote  = regexp.MustCompile(`S\d cannot be reached from here`)
+	calledSilent  = regexp.MustCompile(`S\d (does|did) not answer|not answer \(.*?\)|S\d cannot be reached`)
 	calledRunning = regexp.MustCompile(`S\d runs`)
 	calledApart   = regexp.MustCompile(`S\d (and|cannot reach) S\d( cannot reach|[,;])`)
 	storeName     = regexp.MustCompile(`S\d`)
@@ -366,18 +367,15 @@ func (t *incidentTruth) untrueHealth(reports []shownHealth) (problems []string) 
 			}
 		}
 		out := t.outThroughout(h.interval)
+		recently := h.grown(h.reconnect, 0)
 		want(!h.isHealthy || len(out) == 0, "healthy")
 		want(!h.isServing || len(out) <= 1, "all keys are served")
 		for _, text := range h.texts {
 			for _, id := range storesIn(text, calledDown) {
-				want(t.had(id, h.interval, sigkill, sigterm), text)
+				want(t.had(id, recently, sigkill, sigterm), text)
 			}
 			for _, id := range storesIn(text, calledSilent) {
-				want(t.wasAway(id, h.interval), text)
-			}
-			for _, id := range storesIn(text, calledRemote) {
-				// That is about the observer's connection, and holds until it has found the store again.
-				want(t.wasAway(id, h.grown(aftermathMax, 0)), text)
+				want(t.wasAway(id, recently), text)
 			}
 			for _, id := range storesIn(text, calledRunning) {
 				want(!slices.Contains(out, id) && !t.isOnlyOut(id, h), text)
@@ -388,7 +386,7 @@ func (t *incidentTruth) untrueHealth(reports []shownHealth) (problems []string) 
 			want(!strings.Contains(text, "enough of its voters run") || len(out) <= 1, text)
 			want(!strings.Contains(text, "being added"), text)
 			if strings.Contains(text, "no leader:") {
-				want(t.writesStalled(h.interval), text)
+				want(t.writesStalled(recently), text)
 			}
 		}
 	}
