@@ -9,7 +9,7 @@ import (
 func TestAStoreThatHasMovedIsSoughtAtItsNewAddress(t *testing.T) {
 	for reachedAt, want := range map[string]string{"old:1": "new:1", "for-clients:1": "for-clients:1"} {
 		describe := func(by uint64, address string) *rpcpb.DescribeResponse {
-			return &rpcpb.DescribeResponse{StoreId: by, Stores: []*rpcpb.KnownStore{{StoreId: 2, Address: address}}}
+			return &rpcpb.DescribeResponse{StoreId: by, Stores: []*rpcpb.StoreAddress{{StoreId: 2, Address: address}}}
 		}
 		cache := newRegionCache()
 		cache.addDescription(reachedAt, describe(2, "old:1"))
