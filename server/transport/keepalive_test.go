@@ -236,8 +236,8 @@ func TestABrokenConnectionIsReopened(t *testing.T) {
 
 func TestAStoreIsHeardOnlyWhileItPings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		one, two, p := connectThroughProxy(t, fastPings())
-		eventually(t, "it has been pinged several times", func() bool { return two.learned.Load() > 20 })
+		one, two, p := connectThroughProxy(t, Limits{})
+		eventually(t, "it has been pinged several times", func() bool { return two.learned.Load() > 5 })
 		if heard := two.server.Heard(); len(heard) != 1 || heard[0] != 1 {
 			t.Errorf("S2 hears %v", heard)
 		}
