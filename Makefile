@@ -20,7 +20,7 @@ lists      := $(wildcard core/pb/sessionpb/v1/*.txt core/condition/*.txt)
 # Includes folders, so that deleting a file also triggers a build, except for wasm, which is also the name of a target.
 go_files   := $(lists) $(filter-out wasm,$(shell find core internal/sizes internal/knownbug server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
 core_files := $(filter core core/% internal/%,$(go_files))
-store_files := $(filter $(foreach folder,classroom/device node rpc health latency internal/bounds internal/cmderr internal/ids internal/oserr internal/wait internal/words,server/$(folder)/%) wasm/store/%,$(go_files))
+store_files := $(filter $(foreach folder,classroom/device node rpc health latency internal/bounds internal/cmderr internal/evidence internal/ids internal/oserr internal/wait internal/words,server/$(folder)/%) wasm/store/%,$(go_files))
 ui_sources  = $(shell find $(addprefix ui/,$(1)) ! -name '*.test.ts')
 # The page, and of its tools only those that its build runs.
 ui_files   := $(call ui_sources,src public locales index.html svelte.config.js vite.config.ts tools/vite) $(lists) \

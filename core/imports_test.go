@@ -44,6 +44,7 @@ const (
 	cmderr     = "server/internal/cmderr"
 	ids        = "server/internal/ids"
 	words      = "server/internal/words"
+	evidence   = "server/internal/evidence"
 	tempdir    = "server/internal/tempdir"
 	jsbytes    = "wasm/internal/jsbytes"
 	recordings = "server/internal/recordingfile"
@@ -136,6 +137,7 @@ var importRules = []importRule{
 	{folder: cmderr, own: []string{"core/pb"}},
 	// Lists in sentences.
 	{folder: words},
+	{folder: evidence},
 	// What differs between Unix and Windows.
 	{folder: oserr, others: []string{"golang.org/x/sys"}},
 	{folder: platform, others: []string{"golang.org/x/sys"}},
@@ -156,7 +158,7 @@ var importRules = []importRule{
 	{folder: recordings, own: []string{"core/pb", input}, others: []string{protobuf}},
 	// The rare events of a live store, and what those of all stores tell.
 	{folder: journal, own: []string{"core/pb", "core/region", wait}, others: []string{protobuf}},
-	{folder: story, own: []string{"core/event", "core/pb", "core/region", "server/health", journal, words}, others: []string{protobuf}},
+	{folder: story, own: []string{"core/event", "core/pb", "core/region", evidence, journal, words}, others: []string{protobuf}},
 	// Only for tests: a checkout that is shaped like the lab of 6.5840.
 	{folder: "server/internal/standin"},
 	{folder: "server/ownraft", exact: true, own: []string{"core/pb", platform, tempdir}},
@@ -210,7 +212,7 @@ var importRules = []importRule{
 	{folder: "server/client/clienttest", own: []string{"core", "server/api", "server/loopback", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},
 	{folder: "server/client", own: []string{cmderr, "core/balance", "core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait, errtext, words, journal}, others: []string{protobuf, grpc}},
 	// Decides whether a cluster is healthy, for clients and stores.
-	{folder: "server/health", own: []string{"core/pb", "core/region", "server/rpc", words}},
+	{folder: "server/health", own: []string{"core/pb", "core/region", "server/rpc", evidence, words}},
 	// The file that `raftplay ctl export` writes.
 	{folder: "server/backup", own: []string{"core/pb", "server/client", "server/rpc", input}, others: []string{"golang.org/x/sync"}},
 	{folder: "server/gateway", own: []string{

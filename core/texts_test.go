@@ -36,7 +36,7 @@ var foldersWithTexts = strings.Fields(`
 	core/etcdlog/internal/phrase core/etcdlog/internal/recording core/etcdlog/internal/report core/etcdlog/internal/trouble
 	core/sim core/store wasm wasm/store wasm/tools
 	server/classroom server/classroom/device server/classroom/internal/clusters server/classroom/internal/room server/classroom/internal/share
-	server/client server/cluster server/disk server/etcd server/gateway server/health server/internal/cmderr server/internal/journal server/internal/story server/node
+	server/client server/cluster server/disk server/etcd server/gateway server/health server/internal/cmderr server/internal/evidence server/internal/journal server/internal/story server/node
 	server/ownraft/internal/diagnosis server/ownraft/internal/lab server/ownraft/internal/lab/journal
 	server/ownraft/internal/recording server/ownraft/internal/rules server/ownraft/internal/tester server/raftplay/internal/serve/load server/transport server/web`)
 

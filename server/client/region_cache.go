@@ -21,6 +21,8 @@ type regionCache struct {
 	// advertised holds the addresses that stores announce, reached those at which a store has responded. The latter take
 	// precedence, because a store may have another address for clients than for stores.
 	advertised, reached map[uint64]string
+	// formerly holds the addresses that stores have announced before their present ones.
+	formerly map[uint64]string
 }
 
 // regionRoute is a region and the store that leads it, 0 if unknown. The region is read-only.
@@ -31,7 +33,7 @@ type regionRoute struct {
 }
 
 func newRegionCache() *regionCache {
-	return &regionCache{advertised: map[uint64]string{}, reached: map[uint64]string{}}
+	return &regionCache{advertised: map[uint64]string{}, reached: map[uint64]string{}, formerly: map[uint64]string{}}
 }
 
 // add adds a region unless a newer one is known. A leader of 0 means unknown.
@@ -91,9 +93,8 @@ func (r *regionCache) addDescription(address string, d *rpcpb.DescribeResponse) 
 		if id == 0 || s.GetAddress() == "" || len(r.advertised) >= endpointsMax {
 			continue
 		}
-		hasMoved := s.GetAddress() != r.advertised[id] && r.reached[id] == r.advertised[id]
-		if hasMoved && id != d.GetStoreId() {
-			delete(r.reached, id)
+		if s.GetAddress() != r.advertised[id] {
+			r.formerly[id] = r.advertised[id]
 		}
 		r.advertised[id] = s.GetAddress()
 	}
@@ -166,6 +167,16 @@ func (r *regionCache) address(storeID uint64) string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return cmp.Or(r.reached[storeID], r.advertised[storeID])
+}
+
+// followMove is called when a store does not respond. Unlike forgetAddress, it keeps an address that
+// is only for clients, so it suits a caller that starts no discovery.
+func (r *regionCache) followMove(storeID uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.reached[storeID] == r.formerly[storeID] {
+		delete(r.reached, storeID)
+	}
 }
 
 // forgetAddress is called when no store responds at an address any more. A store that was there may have moved to its

@@ -55,16 +55,6 @@ func Condition(storeID uint64, facts *rpcpb.StoreFacts) string {
 	return WhyNoRoom(storeID, facts.GetSpace(), 0)
 }
 
-// RoomIn returns what a Condition says about a store's disk. It may say neither.
-func RoomIn(storeID uint64, condition string) (isFull, hasRoom bool) {
-	says := func(full bool) bool {
-		ofBytes := &rpcpb.DiskSpace{Full: full, NearlyFull: true}
-		ofInodes := &rpcpb.DiskSpace{Full: full, NearlyFull: true, LimitedByInodes: true}
-		return condition == WhyNoRoom(storeID, ofBytes, 0) || condition == WhyNoRoom(storeID, ofInodes, 0)
-	}
-	return says(true), says(false) || condition == ""
-}
-
 // WhyNoReplicas returns why a store cannot take new replicas with so many bytes of keys and values, or "".
 func WhyNoReplicas(storeID uint64, facts *rpcpb.StoreFacts, bytes uint64) string {
 	if reason := whyUndependable(storeID, facts); reason != "" {

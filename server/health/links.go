@@ -3,13 +3,13 @@ package health
 import (
 	"fmt"
 	"slices"
-	"time"
 
+	"raftplay/server/internal/evidence"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
 // LinkPatience is how long a store may be unable to send to another one before the link counts as cut. A reconnect takes less.
-const LinkPatience = 2 * time.Second
+const LinkPatience = evidence.LinkPatience
 
 // link is the way from one store to another.
 type link struct{ from, to uint64 }

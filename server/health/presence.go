@@ -2,51 +2,25 @@ package health
 
 import (
 	"slices"
-	"time"
 
 	metapb "raftplay/core/pb/metapb/v1"
+	"raftplay/server/internal/evidence"
 )
 
-// "S1 does not hear S2" is an observation. This file has what may be concluded from observations,
-// for the history, the page, the commands and the log of a store.
+// Evidence is what has been observed of a store since somebody began to miss it.
+type Evidence = evidence.Evidence
 
-// LinkTimeout is how long a connection to a silent store may still seem to work. Only one that lasts
-// longer shows that the store runs.
-const LinkTimeout = 6 * time.Second
-
-// Evidence is what has been observed of a store since somebody began to miss it. Older signs of life
-// do not count.
-type Evidence struct {
-	// Answered: it has answered the observer, or has written to its journal.
-	Answered bool
-	// Reached: another store still has a working connection to it.
-	Reached bool
-	// Refused: its address has refused the observer's connection, or belongs to another store.
-	Refused bool
-}
-
-// Presence is what is concluded about a store that somebody misses.
-type Presence uint8
+// Presence is what follows from Evidence.
+type Presence = evidence.Presence
 
 const (
-	// Silent means only that it does not answer. It may be down, suspended or cut off.
-	Silent Presence = iota
-	// Runs means that its process works, so the fault is in a link, or inside the store.
-	Runs
-	// Down means that it has no process.
-	Down
+	// Silent means only that a store does not answer. It may be down, suspended or cut off.
+	Silent = evidence.Silent
+	// Runs means that its process works, and Down that it has none.
+	Runs, Down = evidence.Runs, evidence.Down
+	// LinkTimeout is how long a connection to a silent store may still seem to work.
+	LinkTimeout = evidence.LinkTimeout
 )
-
-// Presence draws the conclusion. A sign of life outweighs a refusal, which may be a firewall's.
-func (e Evidence) Presence() Presence {
-	switch {
-	case e.Answered || e.Reached:
-		return Runs
-	case e.Refused:
-		return Down
-	}
-	return Silent
-}
 
 // Presence returns whether a store runs.
 func (s Store) Presence() Presence {

@@ -5,10 +5,9 @@ import (
 	"math"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/core/region"
+	"raftplay/server/internal/evidence"
 	"raftplay/server/internal/words"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -79,8 +78,10 @@ func NewDiskInodes(before *rpcpb.DiskInodes, free, total, work uint64) *rpcpb.Di
 // state counts. In a tie, the bytes are the cause, because a file system that allocates inodes on
 // demand runs out of them when it runs out of bytes.
 func WithInodes(bytes *rpcpb.DiskSpace, inodes *rpcpb.DiskInodes) *rpcpb.DiskSpace {
-	space := proto.CloneOf(bytes)
-	space.Inodes = inodes
+	space := &rpcpb.DiskSpace{
+		FreeBytes: bytes.FreeBytes, TotalBytes: bytes.TotalBytes, ReservedBytes: bytes.ReservedBytes,
+		ReplicaRoomBytes: bytes.ReplicaRoomBytes, Inodes: inodes,
+	}
 	space.Full = bytes.Full || inodes.GetOut()
 	space.NearlyFull = bytes.NearlyFull || inodes.GetNearlyOut()
 	space.LimitedByInodes = space.Full != bytes.Full || space.NearlyFull != bytes.NearlyFull
@@ -128,14 +129,8 @@ func DescribeSpace(space *rpcpb.DiskSpace) string {
 // WhyNoRoom returns why a store's disk cannot take new replicas with so many bytes of keys and values, or "".
 func WhyNoRoom(storeID uint64, space *rpcpb.DiskSpace, bytes uint64) string {
 	switch {
-	case isOutOfInodes(space):
-		return fmt.Sprintf("the disk of S%d is out of inodes", storeID)
-	case space.GetLimitedByInodes():
-		return fmt.Sprintf("the disk of S%d is nearly out of inodes", storeID)
-	case space.GetFull():
-		return fmt.Sprintf("the disk of S%d is full", storeID)
-	case space.GetNearlyFull():
-		return fmt.Sprintf("the disk of S%d is nearly full", storeID)
+	case space.GetFull() || space.GetNearlyFull():
+		return evidence.LackOfRoom(storeID, space.GetFull(), space.GetLimitedByInodes())
 	case space != nil && bytes > space.GetReplicaRoomBytes():
 		return fmt.Sprintf("the disk of S%d has room for only %s of replicas, not for %s", storeID,
 			words.Size(space.GetReplicaRoomBytes()), words.Size(bytes))

@@ -8,14 +8,14 @@ import (
 
 	journalpb "raftplay/core/pb/journalpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/health"
+	"raftplay/server/internal/evidence"
 )
 
 // This file reads what the stores have observed of each other. faults.go draws the conclusions.
 
 const (
-	linkTimeoutMicros  = int64(health.LinkTimeout / time.Microsecond)
-	linkPatienceMicros = int64(health.LinkPatience / time.Microsecond)
+	linkTimeoutMicros  = int64(evidence.LinkTimeout / time.Microsecond)
+	linkPatienceMicros = int64(evidence.LinkPatience / time.Microsecond)
 )
 
 // loss is a time in which one store could not send to another, or waited in vain for its messages.

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"sort"
 
-	"raftplay/server/health"
+	"raftplay/server/internal/evidence"
 )
 
-// This file collects the evidence about each store that somebody has missed. Package health says what
+// This file collects the evidence about each store that somebody has missed. Package evidence says what
 // follows from it. Nothing is told while evidence is on its way.
 
 const (
@@ -93,11 +93,11 @@ func (s *Story) judge(l *loss) *outage {
 	if l.hasEnded && l.to-l.from < lossMicrosMin {
 		return nil
 	}
-	evidence, isComplete := s.evidenceOn(l)
+	seen, isComplete := s.evidenceOn(l)
 	switch known := min(l.to, s.knownUntil(l.begin.start)); {
 	case !isComplete:
 		s.IsProvisional = true
-	case evidence.Presence() != health.Runs:
+	case seen.Presence() != evidence.Runs:
 		return s.addSilentOutage(l)
 	case l.observer == 0:
 		// Only the reader has missed it, which a note says while it lasts.
@@ -110,28 +110,28 @@ func (s *Story) judge(l *loss) *outage {
 }
 
 // evidenceOn returns what is known about a store since it was missed, and whether that is all.
-func (s *Story) evidenceOn(l *loss) (evidence health.Evidence, isComplete bool) {
+func (s *Story) evidenceOn(l *loss) (seen evidence.Evidence, isComplete bool) {
 	other, since := s.coverageOf(l.other), l.noticedAt+noticeMicros
 	if l.hasEnded {
 		// An outage that began only just before the end, or after it, is not the cause.
 		since = min(since, max(l.to-lossMicrosMin, l.from+noticeMicros))
 	}
-	evidence.Answered = other.covers(since)
-	evidence.Refused = other.isRefused()
+	seen.Answered = other.covers(since)
+	seen.Refused = other.isRefused()
 	// A reader that was itself suspended misses all stores for a moment.
-	mayReconnect := l.observer == 0 && s.now-l.noticedAt < lossMicrosMin && !evidence.Refused
+	mayReconnect := l.observer == 0 && s.now-l.noticedAt < lossMicrosMin && !seen.Refused
 	switch {
-	case evidence.Answered:
-		return evidence, true
+	case seen.Answered:
+		return seen, true
 	case other.isRead() && since > other.own.ReadMicros:
-		return evidence, false
+		return seen, false
 	case s.isMissedByReaderAndStore(l):
-		return evidence, true
+		return seen, true
 	case mayReconnect:
-		return evidence, false
+		return seen, false
 	}
-	evidence.Reached, isComplete = s.isReached(l)
-	return evidence, isComplete
+	seen.Reached, isComplete = s.isReached(l)
+	return seen, isComplete
 }
 
 // isMissedByReaderAndStore reports whether both have lost the store of a loss at the same moment. One
@@ -205,7 +205,7 @@ func (s *Story) weighOutage(o *outage) {
 		return
 	}
 	c := s.coverageOf(o.store)
-	if (health.Evidence{Refused: c.isRefused()}).Presence() != health.Down {
+	if (evidence.Evidence{Refused: c.isRefused()}).Presence() != evidence.Down {
 		return
 	}
 	down := span{o.firstRefusal(c.own.FirstRefusalMicros), o.to}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	journalpb "raftplay/core/pb/journalpb/v1"
-	"raftplay/server/health"
+	"raftplay/server/internal/evidence"
 )
 
 // A region refuses puts while no majority of its voters has room. It still serves reads and deletes,
@@ -18,7 +18,7 @@ func (s *Story) addFullDisks(changes *conditionChanges) {
 		if it == nil {
 			return
 		}
-		if isFull, _ := health.RoomIn(it.store, it.GetText()); isFull {
+		if isFull, _ := evidence.RoomIn(it.store, it.GetText()); isFull {
 			changes.addSpan(it.store, span{it.at, until}, func(of *storeCondition, by int) {
 				of.full = nil
 				if by > 0 {
@@ -83,7 +83,7 @@ func (s *Story) tellRefusals(refusals []*downtime) {
 func (s *Story) gotRoomAt(at int64) bool {
 	then := s.ofStores[firstFrom(s.ofStores, at):firstFrom(s.ofStores, at+1)]
 	return slices.ContainsFunc(then, func(it *item) bool {
-		_, hasRoom := health.RoomIn(it.store, it.GetText())
+		_, hasRoom := evidence.RoomIn(it.store, it.GetText())
 		return it.is(journalpb.RecordKind_RECORD_KIND_HEALTH) && hasRoom
 	})
 }

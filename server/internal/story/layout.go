@@ -9,7 +9,6 @@ import (
 	journalpb "raftplay/core/pb/journalpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/core/region"
-	"raftplay/server/health"
 	"raftplay/server/internal/journal"
 )
 
@@ -49,10 +48,10 @@ func (s *Story) findLayout(timeline []*item) {
 			newest[id] = it.GetRegion()
 		}
 	}
-	var regions []health.Region
+	var regions []*metapb.Region
 	for id, r := range newest {
 		if l.bornAt[id] != 0 {
-			regions = append(regions, health.Region{Region: r})
+			regions = append(regions, r)
 		}
 		for _, storeID := range storesOf(r) {
 			l.isMember[storeID] = true
@@ -64,15 +63,21 @@ func (s *Story) findLayout(timeline []*item) {
 	s.layout = l
 }
 
-func coverAllKeys(regions []health.Region) bool {
-	// Records have only the beginnings of keys, so several regions may seem to begin at one.
-	regions = slices.DeleteFunc(regions, func(r health.Region) bool {
-		return len(r.Region.GetEndKey()) > 0 && bytes.Equal(r.Region.GetStartKey(), r.Region.GetEndKey())
-	})
-	slices.SortFunc(regions, func(a, b health.Region) int {
-		return bytes.Compare(a.Region.GetStartKey(), b.Region.GetStartKey())
-	})
-	return len(health.Gaps(regions)) == 0
+func coverAllKeys(regions []*metapb.Region) bool {
+	slices.SortFunc(regions, func(a, b *metapb.Region) int { return bytes.Compare(a.GetStartKey(), b.GetStartKey()) })
+	var end []byte
+	for _, r := range regions {
+		switch {
+		case bytes.Compare(r.GetStartKey(), end) > 0:
+			return false
+		case len(r.GetEndKey()) == 0:
+			return true
+		case bytes.Compare(r.GetEndKey(), end) > 0:
+			// Records have only the beginnings of keys, so several regions may seem to begin at one.
+			end = r.GetEndKey()
+		}
+	}
+	return false
 }
 
 func (l *layout) addBirth(regionID uint64, at int64) {
