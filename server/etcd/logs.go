@@ -29,6 +29,8 @@ const (
 	// An election is read when no line of raft has come for quietMin, or after busyMax.
 	quietMin = 100 * time.Millisecond
 	busyMax  = 400 * time.Millisecond
+	// restMax keeps a stall of the machine, which looks like a slow reading, from delaying the next.
+	restMax = 3 * time.Second
 	// recentBytesMax is how much of each log is kept, and read at first.
 	recentBytesMax = 2 << 20
 	// outputBytesMax is how much of a command's output a warning includes, and sentMax how many messages are remembered.
@@ -184,7 +186,7 @@ func (l *logs) follow(ctx context.Context) {
 		began := time.Now()
 		l.passOn()
 		// A member in trouble may log many lines. Reading them takes at most a fifth of a core.
-		if !wait.Sleep(ctx, 4*time.Since(began)) {
+		if !wait.Sleep(ctx, min(4*time.Since(began), restMax)) {
 			return
 		}
 	}

@@ -51,7 +51,7 @@ func (w *watch) judgeHealth() {
 		}
 		w.health = steady.shown
 		w.mu.Unlock()
-		pause = max(judgeInterval, judgeRest*time.Since(began))
+		pause = max(judgeInterval, time.Duration(len(regions))*judgeRestPerRegion)
 	}
 }
 
@@ -74,7 +74,7 @@ func (w *watch) awaitsAnswers(stores []health.Store, regions []health.Region) (a
 			c.missedAt = time.Now()
 		}
 		mayHaveStopped := s.Answers && c.answeredAt.Before(c.missedAt)
-		mayRun := s.Presence() == health.Down && health.IsReached(s.ID, stores)
+		mayRun := s.IsDown() && health.IsReached(s.ID, stores)
 		awaits = awaits || mayHaveStopped || mayRun
 	}
 	return awaits

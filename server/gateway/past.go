@@ -22,6 +22,8 @@ const (
 	// tellInterval is the least time between two stories, and tellRest how many times as long as one took the next one waits, if that is longer.
 	tellInterval = 50 * time.Millisecond
 	tellRest     = 3
+	// tellPauseMax keeps a stall of the machine, which looks like a slow story, from delaying the next.
+	tellPauseMax = 3 * time.Second
 	// retellInterval is when a provisional story is told again.
 	retellInterval = 500 * time.Millisecond
 )
@@ -58,7 +60,7 @@ func (w *watch) keepTelling() {
 			if w.tell().story.IsProvisional {
 				retell = time.After(retellInterval)
 			}
-			pause = max(pause, tellRest*time.Since(began)) - time.Since(began)
+			pause = min(max(pause, tellRest*time.Since(began))-time.Since(began), tellPauseMax)
 		}
 		select {
 		case <-m.News:

@@ -167,13 +167,15 @@ func (p toldPeriod) isOutageOf(storeID uint64) bool {
 var endingKinds = map[string]string{"down": "back", "stop": "back", "link_lost": "link_back", "unavailable": "available"}
 
 func periodsOf(events []shownEvent) (periods []toldPeriod) {
-	for _, begin := range events {
+	for i, begin := range events {
 		if endingKinds[begin.Kind] == "" {
 			continue
 		}
 		p := toldPeriod{begin, interval{begin.Time, never}}
-		for _, e := range events {
-			if e.Store != begin.Store || e.Time.Before(begin.Time) {
+		for j, e := range events {
+			// A period may begin just as the one before it ends.
+			isEarlier := e.Time.Before(begin.Time) || e.Time.Equal(begin.Time) && j < i
+			if e.Store != begin.Store || isEarlier {
 				continue
 			}
 			isEnd := e.Kind == endingKinds[begin.Kind] && e.Region == begin.Region && e.OtherStore == begin.OtherStore
@@ -340,13 +342,12 @@ type shownHealth struct {
 	interval
 	isHealthy, isServing bool
 	texts                []string
-	// reconnect is how much longer it may complain, because it has to find a store that is back.
-	reconnect time.Duration
 }
 
 var (
 	calledDown    = regexp.MustCompile(`S\d is down,|(is|are) down \(.*?\)`)
-	calledSilent  = regexp.MustCompile(`S\d (does|did) not answer|not answer \(.*?\)|S\d cannot be reached`)
+	calledSilent  = regexp.MustCompile(`S\d (does|did) not answer|not answer \(.*?\)`)
+	calledRemote  = regexp.MustCompile(`S\d cannot be reached from here`)
 	calledRunning = regexp.MustCompile(`S\d runs`)
 	calledApart   = regexp.MustCompile(`S\d (and|cannot reach) S\d( cannot reach|[,;])`)
 	storeName     = regexp.MustCompile(`S\d`)
@@ -367,15 +368,18 @@ func (t *incidentTruth) untrueHealth(reports []shownHealth) (problems []string) 
 			}
 		}
 		out := t.outThroughout(h.interval)
-		recently := h.grown(h.reconnect, 0)
 		want(!h.isHealthy || len(out) == 0, "healthy")
 		want(!h.isServing || len(out) <= 1, "all keys are served")
 		for _, text := range h.texts {
 			for _, id := range storesIn(text, calledDown) {
-				want(t.had(id, recently, sigkill, sigterm), text)
+				want(t.had(id, h.interval, sigkill, sigterm), text)
 			}
 			for _, id := range storesIn(text, calledSilent) {
-				want(t.wasAway(id, recently), text)
+				want(t.wasAway(id, h.interval), text)
+			}
+			for _, id := range storesIn(text, calledRemote) {
+				// That is about the observer's connection, and holds until it has found the store again.
+				want(t.wasAway(id, h.grown(aftermathMax, 0)), text)
 			}
 			for _, id := range storesIn(text, calledRunning) {
 				want(!slices.Contains(out, id) && !t.isOnlyOut(id, h), text)
@@ -386,7 +390,7 @@ func (t *incidentTruth) untrueHealth(reports []shownHealth) (problems []string) 
 			want(!strings.Contains(text, "enough of its voters run") || len(out) <= 1, text)
 			want(!strings.Contains(text, "being added"), text)
 			if strings.Contains(text, "no leader:") {
-				want(t.writesStalled(recently), text)
+				want(t.writesStalled(h.interval), text)
 			}
 		}
 	}

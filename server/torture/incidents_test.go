@@ -268,10 +268,6 @@ func (r *incidentRun) askHealth(ctx context.Context) {
 // two, and a new state has to last before it is shown.
 const pageLagMax = 6 * time.Second
 
-// pageReconnectMax is for a store that has restarted. Here it has another address for clients than for
-// stores, so the gateway first has to discover it again, and then waits out a backoff.
-const pageReconnectMax = 3 * time.Second
-
 // viewHealth keeps what the page's bar shows.
 func (r *incidentRun) viewHealth(ctx context.Context) {
 	stores := gateway.NewClientCluster(openForFaults(r, r.x.endpoints()))
@@ -289,7 +285,6 @@ func (r *incidentRun) viewHealth(ctx context.Context) {
 			}
 			h := frame.GetStatus().GetLive().GetHealth()
 			shown := shownHealth{by: "the page", interval: interval{asked.Add(-pageLagMax), time.Now()}, texts: h.GetDetails()}
-			shown.reconnect = pageReconnectMax
 			shown.isHealthy = h.GetState() == sessionpb.HealthState_HEALTH_STATE_HEALTHY
 			shown.isServing = shown.isHealthy || h.GetState() == sessionpb.HealthState_HEALTH_STATE_DEGRADED
 			r.locked(func() { r.reports = append(r.reports, shown) })
