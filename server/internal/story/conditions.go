@@ -26,8 +26,9 @@ type storeCondition struct {
 	isUnread bool
 	// startedAt is its last known start, and mayHaveStartedAt one that only other stores suggest.
 	startedAt, mayHaveStartedAt int64
-	// unheard has the stores from which it gets no message.
-	unheard []uint64
+	// unheard has the stores from which it gets no message, and mayBeUnheard those from which it got
+	// none when its journal ended.
+	unheard, mayBeUnheard []uint64
 	// full is the record that says that its disk is full, or nil.
 	full *item
 }
@@ -126,12 +127,7 @@ func (s *Story) addSilences(changes *conditionChanges) {
 	silentSince := map[channel]int64{}
 	add := func(on channel, until int64) {
 		changes.addSpan(on.start.of.StoreID, span{silentSince[on], until}, func(of *storeCondition, by int) {
-			of.unheard = slices.Clone(of.unheard)
-			if at := slices.Index(of.unheard, on.other); by < 0 {
-				of.unheard = slices.Delete(of.unheard, at, at+1)
-			} else {
-				of.unheard = append(of.unheard, on.other)
-			}
+			of.unheard = withStore(of.unheard, on.other, by > 0)
 		})
 		delete(silentSince, on)
 	}
@@ -148,10 +144,33 @@ func (s *Story) addSilences(changes *conditionChanges) {
 	for on := range silentSince {
 		if next := on.start.next; next != nil {
 			add(on, next.begin())
-		} else {
-			add(on, s.holdsUntil(on.start))
+			continue
 		}
+		end := s.holdsUntil(on.start)
+		add(on, end)
+		changes.addSpan(on.start.of.StoreID, s.doubtAfter(end), func(of *storeCondition, by int) {
+			of.mayBeUnheard = withStore(of.mayBeUnheard, on.other, by > 0)
+		})
 	}
+}
+
+// withStore returns a copy of a list that has a store once more, or once less.
+func withStore(storeIDs []uint64, storeID uint64, isAdded bool) []uint64 {
+	storeIDs = slices.Clone(storeIDs)
+	if isAdded {
+		return append(storeIDs, storeID)
+	}
+	at := slices.Index(storeIDs, storeID)
+	return slices.Delete(storeIDs, at, at+1)
+}
+
+// doubtAfter returns for how long a silence may have gone on unseen after the end of its journal. Any
+// later, a leader that it deprives of its majority would have stepped down.
+func (s *Story) doubtAfter(end int64) span {
+	if end > s.now-linkTimeoutMicros {
+		return span{end, forever}
+	}
+	return span{end, end + linkTimeoutMicros}
 }
 
 // holdsUntil returns up to when the last records of a start describe its store.

@@ -235,15 +235,16 @@ func (r *contactReader) readRole(it *item) {
 
 // expect replaces the stores from which the replica of an item expects messages.
 func (r *contactReader) expect(it *item, storeIDs []uint64) {
+	of := replica{it.start, it.GetRegionId()}
+	wasLeaderless := !slices.ContainsFunc(r.expected[of], func(id uint64) bool { return id != 0 })
 	for _, id := range storeIDs {
 		on := channel{it.start, id}
 		r.expects[on]++
 		// A leader that has stepped down soon campaigns.
-		if l := r.silences[on]; l != nil && it.at-l.lapsedAt < linkTimeoutMicros {
+		if l := r.silences[on]; l != nil && wasLeaderless && it.at-l.lapsedAt < linkTimeoutMicros {
 			l.lapsedAt = 0
 		}
 	}
-	of := replica{it.start, it.GetRegionId()}
 	for _, id := range r.expected[of] {
 		on := channel{it.start, id}
 		r.expects[on]--

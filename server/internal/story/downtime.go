@@ -189,14 +189,19 @@ func (r *regionState) readRole(it *item) {
 // mayServe reports whether anything but a downtime fits the journals.
 func (r *regionState) mayServe() bool {
 	runs := func(id uint64) bool { return r.stores[id].down == 0 }
-	return r.knownLeaderServes(runs) || r.mayHaveUnknownLeader(runs)
+	hears := func(id, other uint64) bool { return !slices.Contains(r.stores[id].unheard, other) }
+	return r.knownLeaderServes(runs, hears) || r.mayHaveUnknownLeader(runs)
 }
 
 // surelyServes reports whether the journals give no reason to doubt that. Only a known leader ends a
 // doubt that has arisen.
 func (r *regionState) surelyServes(isInDoubt bool) bool {
 	runs := func(id uint64) bool { return r.stores[id].down == 0 && r.stores[id].mayBeDown == 0 }
-	if r.knownLeaderServes(runs) && r.stores[r.leader()].mayHaveStartedAt <= r.elected.at {
+	hears := func(id, other uint64) bool {
+		store := r.stores[id]
+		return !slices.Contains(store.unheard, other) && !slices.Contains(store.mayBeUnheard, other)
+	}
+	if r.knownLeaderServes(runs, hears) && r.stores[r.leader()].mayHaveStartedAt <= r.elected.at {
 		return true
 	}
 	if isInDoubt {
@@ -206,14 +211,14 @@ func (r *regionState) surelyServes(isInDoubt bool) bool {
 	return r.mayHaveUnknownLeader(runs) && !slices.ContainsFunc(r.voters[0], mayMissLeader)
 }
 
-func (r *regionState) knownLeaderServes(runs func(storeID uint64) bool) bool {
+func (r *regionState) knownLeaderServes(runs func(storeID uint64) bool, hears func(storeID, other uint64) bool) bool {
 	leaderID := r.leader()
 	leader := r.stores[leaderID]
 	if leaderID == 0 || r.hasSteppedDown || leader.startedAt > r.elected.at || !runs(leaderID) {
 		return false
 	}
 	return r.hasQuorum(func(id uint64) bool {
-		isCut := slices.Contains(leader.unheard, id) || slices.Contains(r.stores[id].unheard, leaderID)
+		isCut := !hears(leaderID, id) || !hears(id, leaderID)
 		// Without the leader's journal, only its followers show that it still leads.
 		hasLeft := leader.victoriesFrom == 0 && r.isLeaderless(id)
 		return id == leaderID || runs(id) && !isCut && !hasLeft

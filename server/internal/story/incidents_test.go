@@ -533,3 +533,49 @@ func TestAConnectionThatTimesOutDatesNoOutage(t *testing.T) {
 	wantEntries(t, Tell(copies, 0, micros(64)), "03:01:00 S3 stopped answering at some time before 03:01:03. "+
 		"S3 has not come back. S3 may be down, suspended or cut off.")
 }
+
+func TestASilenceDoesNotEndWithTheJournalThatRecordsIt(t *testing.T) {
+	s := newScript(1)
+	s.refusing = []uint64{3}
+	s.kill(3, 30)
+	s.note(1, refused, 3, 30)
+	s.miss(2, 1, 60)
+	tell := func(at float64) *Story {
+		copies := s.read(at, 3)
+		copies[1] = s.read(61.2)[1]
+		copies[1].Problem = journal.ErrNoAnswer.Error()
+		return Tell(copies, 0, micros(at))
+	}
+	var f Follower
+	if lines := followed(&f, s.tell(61.2, 3)); !slices.Contains(lines, "unavailable") {
+		t.Fatalf("the events are %q", lines)
+	}
+	if lines := followed(&f, tell(61.5)); slices.Contains(lines, "available") {
+		t.Errorf("the events are %q", lines)
+	}
+	// A leader without a majority would have stepped down by now.
+	if lines := followed(&f, tell(70)); !slices.Contains(lines, "available") {
+		t.Errorf("the events are %q", lines)
+	}
+}
+
+func TestALaterCampaignDoesNotProlongTheSilenceOfAFormerLeader(t *testing.T) {
+	s := newScript(1)
+	s.miss(2, 1, 60)
+	s.add(1, 63, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_PAUSE, SinceMicros: micros(60)})
+	s.elect(1, 3, 2, 2, 61.5)
+	s.miss(2, 3, 65)
+	s.role(2, 1, 2, 66.5, &journalpb.RoleChange{Role: candidate, RoleBefore: follower, TermBefore: 2})
+	s.role(2, 1, 2, 69, &journalpb.RoleChange{Role: follower, RoleBefore: candidate, TermBefore: 2, LeaderStore: 3})
+	s.note(2, heard, 3, 69)
+	for _, e := range s.tell(68).Entries {
+		if text := spell(e.Sentences); strings.Contains(text, "lost contact with S1") {
+			t.Error(text)
+		}
+	}
+	var f Follower
+	followed(&f, s.tell(64))
+	if lines := followed(&f, s.tell(75)); slices.Contains(lines, "link_lost 2 1") {
+		t.Errorf("the events are %q", lines)
+	}
+}
