@@ -157,19 +157,35 @@ func (f *Follower) followPeriod(p period, n *news) {
 	}
 }
 
-// match returns the known period that overlaps a time and stands for no other, or nil. Of several, it
-// takes one with the same end, or else the last. One that begins only at the end of the time may be
-// the next period, so it is the last choice.
-func (f *Follower) match(known []*followedPeriod, during span) (found *followedPeriod) {
-	for _, candidate := range slices.Backward(known) {
-		switch {
-		case candidate.to < during.from:
-			return found
-		case candidate.version == f.version:
-		case candidate.to == during.to:
-			return candidate
-		case found == nil || found.from > max(during.from, during.to-noticeMicros):
-			found = candidate
+// match returns the known period that a time stands for, or nil.
+func (f *Follower) match(known []*followedPeriod, during span) *followedPeriod {
+	candidates := f.unmatchedSince(known, during.from)
+	if len(candidates) == 0 {
+		return nil
+	}
+	for _, p := range candidates {
+		if p.to == during.to {
+			return p
+		}
+	}
+	for _, p := range candidates {
+		// One that begins only at the end of the time may be the next period.
+		if p.from <= max(during.from, during.to-noticeMicros) {
+			return p
+		}
+	}
+	return candidates[len(candidates)-1]
+}
+
+// unmatchedSince returns the periods that last until a time or longer, and that stand for none of the
+// present story yet. The newest comes first.
+func (f *Follower) unmatchedSince(known []*followedPeriod, since int64) (found []*followedPeriod) {
+	for _, p := range slices.Backward(known) {
+		if p.to < since {
+			break
+		}
+		if p.version != f.version {
+			found = append(found, p)
 		}
 	}
 	return found

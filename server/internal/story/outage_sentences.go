@@ -112,7 +112,7 @@ func storesWith(outages []*outage, has func(*outage) bool) (storeIDs []uint64) {
 func (o *outage) isVague() bool { return o.latest-o.downAt > aboutMicrosMax }
 
 // length returns that of an outage that has ended.
-func (o *outage) length() length { return length{o.to - o.latest, o.to - o.downAt} }
+func (o *outage) length() length { return length{max(o.to-o.endError-o.latest, 0), o.to - o.downAt} }
 
 // tellReturns gives one sentence to the stores that have come back together.
 func (in *incident) tellReturns() {

@@ -34,6 +34,8 @@ type outage struct {
 	// latest is the time by which it had begun, if downAt is only the earliest. With isUndated, it may be older even than that.
 	latest    int64
 	isUndated bool
+	// endError is how much earlier than span.to it may have ended.
+	endError int64
 	// hasOwnEnd says that the store's own journal has its end.
 	hasOwnEnd bool
 	// down is the part in which the store is known not to have run, or zero.
@@ -120,8 +122,7 @@ func (s *Story) addStop(part *start) {
 	if part.next != nil {
 		o.to, o.hasOwnEnd = max(part.next.begin(), stop.at), true
 	} else if part.resumed != (span{}) {
-		o.to = part.resumed.to
-		o.latest = o.downAt + part.resumed.lengthAt(forever) // This makes its length as uncertain.
+		o.to, o.endError = part.resumed.to, part.resumed.lengthAt(forever)
 	} else {
 		// Its last messages arrive after it has stopped.
 		o.to = firstAfter(s.returns[stop.store], stop.at+noticeMicros)
