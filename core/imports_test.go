@@ -210,14 +210,14 @@ var importRules = []importRule{
 	{folder: "server/api", own: []string{"core/pb", "server/rpc", "server/auth", wait, bounds, cmderr}, others: []string{protobuf, grpc, "golang.org/x/sync"}},
 	// Only for tests: real stores behind real sockets.
 	{folder: "server/client/clienttest", own: []string{"core", "server/api", "server/loopback", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},
-	{folder: "server/client", own: []string{cmderr, "core/balance", "core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait, errtext, words, journal}, others: []string{protobuf, grpc}},
+	{folder: "server/client", own: []string{cmderr, "core/balance", "core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait, errtext, words, journal, evidence}, others: []string{protobuf, grpc}},
 	// Decides whether a cluster is healthy, for clients and stores.
 	{folder: "server/health", own: []string{"core/pb", "core/region", "server/rpc", evidence, words}},
 	// The file that `raftplay ctl export` writes.
 	{folder: "server/backup", own: []string{"core/pb", "server/client", "server/rpc", input}, others: []string{"golang.org/x/sync"}},
 	{folder: "server/gateway", own: []string{
 		"core/balance", "core/event", "core/pb", "core/region", "server/client", "server/health", "server/latency", "server/rpc",
-		recordings, input, wait, bounds, errtext, journal, story,
+		recordings, input, wait, bounds, errtext, journal, story, evidence,
 	}, others: []string{protobuf, timeRate}},
 	{folder: "server/raftwatch/example", own: []string{"server/raftwatch"}, others: []string{raft, protobuf}},
 	// Lets other programs on raft show themselves on the page.

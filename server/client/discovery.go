@@ -16,6 +16,7 @@ import (
 	"raftplay/server/health"
 	"raftplay/server/internal/dialer"
 	"raftplay/server/internal/errtext"
+	"raftplay/server/internal/evidence"
 	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -258,21 +259,22 @@ func (c *Client) explainNoLeader(r *metapb.Region) error {
 	answered := slices.AppendSeq(slices.Clone(c.answered), maps.Values(c.distant))
 	refusing := c.refusing
 	c.mu.Unlock()
-	presenceOf := func(storeID uint64) health.Presence {
-		return health.Evidence{
+	presenceOf := func(storeID uint64) evidence.Presence {
+		return evidence.Evidence{
 			Answered: slices.Contains(answered, storeID),
 			Refused:  slices.Contains(refusing, c.regions.address(storeID)),
 		}.Presence()
 	}
-	runs := func(storeID uint64) bool { return presenceOf(storeID) == health.Runs }
-	mayRun := func(storeID uint64) bool { return presenceOf(storeID) != health.Down }
+	runs := func(storeID uint64) bool { return presenceOf(storeID) == evidence.Runs }
+	isDown := func(storeID uint64) bool { return presenceOf(storeID) == evidence.Down }
+	mayRun := func(storeID uint64) bool { return !isDown(storeID) }
 	switch {
 	case len(answered) == 0 || region.HasQuorum(r, runs):
 		return nil
 	case region.HasQuorum(r, mayRun):
-		return fmt.Errorf("no leader of region %d answers: %s", r.GetId(), health.WhyNoQuorum(r, presenceOf))
+		return fmt.Errorf("no leader of region %d answers: %s", r.GetId(), health.WhyNoQuorum(r, runs, isDown))
 	}
-	return fmt.Errorf("region %d has no leader: %s", r.GetId(), health.WhyNoQuorum(r, presenceOf))
+	return fmt.Errorf("region %d has no leader: %s", r.GetId(), health.WhyNoQuorum(r, runs, isDown))
 }
 
 func (c *Client) storeAddress(ctx context.Context, storeID uint64) (string, error) {

@@ -107,7 +107,7 @@ func observations(all []StoreHealth) (stores []health.Store) {
 	}
 	for i, s := range stores {
 		// Connections end with a process, but outlast the beginning of a silence.
-		stores[i].Reached = s.Presence() == health.Down && health.IsReached(s.ID, stores)
+		stores[i].Reached = s.IsDown() && health.IsReached(s.ID, stores)
 	}
 	return stores
 }

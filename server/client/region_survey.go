@@ -156,7 +156,7 @@ func (s *regionSurvey) conclude(r *surveyedRegion) {
 		if store.Load.GetStarting() {
 			continue
 		}
-		refuses := known && s.observed[id].Presence() == health.Down
+		refuses := known && s.observed[id].IsDown()
 		if isDown(id, known && store.Err == nil, refuses && !r.confirmed, r.Status.GetDetail()) || store.Facts.GetRefusal() != "" {
 			r.Down = append(r.Down, id)
 		}

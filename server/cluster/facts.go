@@ -98,7 +98,8 @@ func (s *Store) measureSpace() {
 		measured.FreeBytes, measured.TotalBytes, measured.WorkBytes)
 	inodes := health.NewDiskInodes(before.GetInodes(),
 		measured.FreeInodes, measured.TotalInodes, measured.WorkInodes)
-	space := health.WithInodes(bytes, inodes)
+	space := proto.CloneOf(bytes)
+	health.LimitByInodes(space, inodes)
 	s.board.byteSpace.Store(bytes)
 	s.board.space.Store(space)
 	switch log := s.cfg.Logger; {

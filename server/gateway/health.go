@@ -12,13 +12,15 @@ import (
 	"raftplay/core/region"
 	"raftplay/server/client"
 	"raftplay/server/health"
+	"raftplay/server/internal/evidence"
 	"raftplay/server/internal/wait"
 )
 
 const (
 	judgeInterval = 500 * time.Millisecond
-	// judgeRest is how many times as long as a judgment took the next one waits, if that is longer. It matters with thousands of regions.
-	judgeRest = 20
+	// judgeRestPerRegion keeps the judgments of a large cluster below a tenth of a core. Their measured
+	// time would not do: on a busy machine it includes waiting, and the shown health would go stale.
+	judgeRestPerRegion = 200 * time.Microsecond
 	// statePatience is how long another state has to last before viewers are told. The reports of a split or a transfer take less to arrive.
 	statePatience = 1500 * time.Millisecond
 	// answerPatience is how long a store counts as answering after its last response. It reports every second.
@@ -153,10 +155,10 @@ func (w *watch) staysReached(s health.Store, stores []health.Store) bool {
 		w.wantsStores.Notify() // It may be back at another address.
 	}
 	// Connections end with a process, but outlast the beginning of a silence.
-	if s.Presence() == health.Down {
+	if s.IsDown() {
 		return time.Since(c.reachedAt) > answerPatience
 	}
-	return time.Since(c.reachedAt) > health.LinkTimeout
+	return time.Since(c.reachedAt) > evidence.LinkTimeout
 }
 
 // healthOf returns a region as its members have reported it.

@@ -6,7 +6,6 @@
 package health
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -65,13 +64,13 @@ type Store struct {
 	Starting bool
 	// Unreachable means that it does not answer for a reason that says nothing about its process, such as a missing route.
 	Unreachable bool
-	// Reached means that other stores are connected to it, although it does not answer; see Evidence.
+	// Reached means that other stores are connected to it, although it does not answer.
 	Reached bool
 }
 
 // IsOut reports whether a store is known to take no part. One that is silent, or whose certificate has expired, may well lead.
 func (s Store) IsOut() bool {
-	return s.Facts.GetRefusal() != "" || s.Paused || s.Presence() == Down
+	return s.Facts.GetRefusal() != "" || s.Paused || s.IsDown()
 }
 
 // Region is what is known about a region.
@@ -354,7 +353,7 @@ func (r *Report) checkCoverage(stores []Store, regions []Region) {
 	for _, s := range stores {
 		if !s.Answers {
 			silent = append(silent, s.ID)
-			areDown = areDown && s.Presence() == Down
+			areDown = areDown && s.IsDown()
 		}
 	}
 	where := ""
@@ -379,16 +378,7 @@ func (r *Report) checkCoverage(stores []Store, regions []Region) {
 
 // Gaps returns the key ranges between regions, which are in key order.
 func Gaps(regions []Region) (gaps []*metapb.Region) {
-	var end []byte
-	for i := range regions {
-		if start := regions[i].Region.GetStartKey(); bytes.Compare(start, end) > 0 {
-			gaps = append(gaps, &metapb.Region{StartKey: end, EndKey: start})
-		}
-		if end = regions[i].Region.GetEndKey(); len(end) == 0 {
-			return gaps
-		}
-	}
-	return append(gaps, &metapb.Region{StartKey: end})
+	return region.Gaps(regions, func(r Region) *metapb.Region { return r.Region })
 }
 
 // IsRetired reports whether a store that does not answer is no longer needed: it has no replica of any region. Its id stays known for ever,

@@ -17,7 +17,7 @@ func TestALackOfInodesIsNamedAndDoesNotComeAndGo(t *testing.T) {
 		want string
 	}{{200, ""}, {199, nearly}, {99, out}, {149, out}, {150, nearly}, {249, nearly}, {250, ""}} {
 		inodes = NewDiskInodes(inodes, step.free, 1000, 0)
-		facts := &rpcpb.StoreFacts{Space: WithInodes(bytes, inodes)}
+		facts := &rpcpb.StoreFacts{Space: withInodes(bytes, inodes)}
 		if got := Condition(1, facts); got != step.want || WhyNoReplicas(1, facts, 0) != got {
 			t.Errorf("%+v: got %q", step, got)
 		}
@@ -32,7 +32,7 @@ func TestALackOfInodesIsNamedAndDoesNotComeAndGo(t *testing.T) {
 
 func TestADiskWithoutAnInodeCountDependsOnlyOnItsBytes(t *testing.T) {
 	bytes := NewDiskSpace(nil, gibibyte, gibibyte, 0)
-	if got := WithInodes(bytes, NewDiskInodes(nil, 0, 0, 12)); !proto.Equal(got, bytes) {
+	if got := withInodes(bytes, NewDiskInodes(nil, 0, 0, 12)); !proto.Equal(got, bytes) {
 		t.Errorf("got %v", got)
 	}
 }
@@ -41,11 +41,17 @@ func TestARefusalNamesWhatEachDiskLacks(t *testing.T) {
 	freeBytes := map[uint64]uint64{1: mebibyte, 2: gibibyte}
 	factsOf := func(id uint64) *rpcpb.StoreFacts {
 		bytes := NewDiskSpace(nil, freeBytes[id], gibibyte, 0)
-		return &rpcpb.StoreFacts{Space: WithInodes(bytes, NewDiskInodes(nil, 0, 1000, 0))}
+		return &rpcpb.StoreFacts{Space: withInodes(bytes, NewDiskInodes(nil, 0, 1000, 0))}
 	}
 	const want = "the disk of S1 is full, with 1.0 MiB left; free some space, or delete keys; " +
 		"in addition, there are too few free inodes on S2; delete files of other programs"
 	if got := describeFull([]uint64{1, 2}, factsOf); got != want {
 		t.Errorf("got %q", got)
 	}
+}
+
+func withInodes(bytes *rpcpb.DiskSpace, inodes *rpcpb.DiskInodes) *rpcpb.DiskSpace {
+	space := proto.CloneOf(bytes)
+	LimitByInodes(space, inodes)
+	return space
 }

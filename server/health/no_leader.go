@@ -30,9 +30,8 @@ func WhyNoLeader(r *metapb.Region, isDown func(storeID uint64) bool) string {
 }
 
 // WhyNoQuorum is WhyNoLeader for an observer who cannot tell of every store whether it is down.
-func WhyNoQuorum(r *metapb.Region, presenceOf func(storeID uint64) Presence) string {
-	silent, _, voters := LostVoters(r, func(id uint64) bool { return presenceOf(id) != Runs })
-	isDown := func(id uint64) bool { return presenceOf(id) == Down }
+func WhyNoQuorum(r *metapb.Region, runs, isDown func(storeID uint64) bool) string {
+	silent, _, voters := LostVoters(r, func(id uint64) bool { return !runs(id) })
 	names := strings.Join(words.Stores(silent), ", ")
 	switch {
 	case !slices.ContainsFunc(silent, func(id uint64) bool { return !isDown(id) }):
@@ -66,12 +65,16 @@ func (c *cluster) whyVotersAreMissing(r *metapb.Region, isMissing func(storeID u
 	case slices.ContainsFunc(missing, isRefused):
 		return fmt.Sprintf("only %d of %d voters can take part; check %s", left, voters, words.List(words.Stores(missing)))
 	}
-	return WhyNoQuorum(r, func(storeID uint64) Presence {
-		if s, isKnown := c.byID[storeID]; isKnown || isMissing(storeID) {
-			return s.Presence()
+	observed := func(storeID uint64) Store {
+		if s, isKnown := c.byID[storeID]; isKnown {
+			return s
 		}
-		return Runs // A store's own view leaves out those that it does not miss.
-	})
+		// A store's own view leaves out those that it does not miss.
+		return Store{Answers: !isMissing(storeID)}
+	}
+	runs := func(storeID uint64) bool { return observed(storeID).runs() }
+	isDown := func(storeID uint64) bool { return observed(storeID).IsDown() }
+	return WhyNoQuorum(r, runs, isDown)
 }
 
 // whyUnknown names the voters of a region that have not answered.

@@ -7,25 +7,17 @@ import (
 	"raftplay/server/internal/evidence"
 )
 
-// Evidence is what has been observed of a store since somebody began to miss it.
-type Evidence = evidence.Evidence
+// IsDown reports whether a store is known to have no process. One that is only silent may be down,
+// suspended or cut off.
+func (s Store) IsDown() bool { return s.presence() == evidence.Down }
 
-// Presence is what follows from Evidence.
-type Presence = evidence.Presence
+func (s Store) runs() bool { return s.presence() == evidence.Runs }
 
-const (
-	// Silent means only that a store does not answer. It may be down, suspended or cut off.
-	Silent = evidence.Silent
-	// Runs means that its process works, and Down that it has none.
-	Runs, Down = evidence.Runs, evidence.Down
-	// LinkTimeout is how long a connection to a silent store may still seem to work.
-	LinkTimeout = evidence.LinkTimeout
-)
+func (s Store) isOnlySilent() bool { return s.presence() == evidence.Silent }
 
-// Presence returns whether a store runs.
-func (s Store) Presence() Presence {
+func (s Store) presence() evidence.Presence {
 	hasOtherCause := s.TimedOut || s.Unreachable || s.Paused || s.Facts.GetCertificateExpired()
-	return Evidence{Answered: s.Answers, Reached: s.Reached, Refused: !hasOtherCause}.Presence()
+	return evidence.Evidence{Answered: s.Answers, Reached: s.Reached, Refused: !hasOtherCause}.Presence()
 }
 
 // IsReached reports whether one of the stores that answer says that it is connected to a store,

@@ -148,10 +148,10 @@ func (r *Report) checkReplicasOn(c *cluster, s Store, lacking []shortage) {
 			s.ID, lack(without), s.ID)
 	case len(without) > 0 && isPartlyCut:
 		r.add(Degraded, "%s, so %s; check the network between them, and their logs", c.nameCut(cut), lack(without))
-	case len(without) > 0 && s.Presence() == Runs:
+	case len(without) > 0 && s.runs():
 		r.add(Degraded, "S%d runs, but not all other stores hear from it, so %s; check its log, its disk and its network",
 			s.ID, lack(without))
-	case len(without) > 0 && s.Presence() == Silent:
+	case len(without) > 0 && s.isOnlySilent():
 		r.add(Degraded, "S%d does not answer, so %s; check its process, its machine and its network", s.ID, lack(without))
 	case len(without) > 0 && len(spares) > 0:
 		r.add(Degraded, "S%d is down, so %s; a new one is being added on %s",
@@ -159,13 +159,13 @@ func (r *Report) checkReplicasOn(c *cluster, s Store, lacking []shortage) {
 	case len(without) > 0:
 		r.add(Degraded, "S%d is down, so %s; start it again, or replace it with `raftplay ctl replace %d --with STORE`",
 			s.ID, lack(without), s.ID)
-	case learns && s.Presence() != Down:
+	case learns && !s.IsDown():
 		r.add(Degraded, "the leaders do not hear from S%d, which has only learners; check that store and its network", s.ID)
 	case learns:
 		r.add(Degraded, "S%d is down, but has only learners; start it again", s.ID)
-	case s.TimedOut && s.Presence() == Silent && !isDown && hasReplica(s.ID, regions):
+	case s.TimedOut && s.isOnlySilent() && !isDown && hasReplica(s.ID, regions):
 		r.add(Degraded, "S%d did not answer before the timeout, so its state is unknown", s.ID)
-	case s.Unreachable && s.Presence() == Silent && !isDown && hasReplica(s.ID, regions):
+	case s.Unreachable && s.isOnlySilent() && !isDown && hasReplica(s.ID, regions):
 		r.add(Degraded, "S%d cannot be reached from here, so its state is unknown", s.ID)
 	case !s.Answers && !isDown && hasReplica(s.ID, regions):
 		r.add(Degraded, "S%d does not answer, although other stores reach it", s.ID)

@@ -74,21 +74,17 @@ func NewDiskInodes(before *rpcpb.DiskInodes, free, total, work uint64) *rpcpb.Di
 	}
 }
 
-// WithInodes combines the results of NewDiskSpace and NewDiskInodes, and changes neither. The worse
-// state counts. In a tie, the bytes are the cause, because a file system that allocates inodes on
-// demand runs out of them when it runs out of bytes.
-func WithInodes(bytes *rpcpb.DiskSpace, inodes *rpcpb.DiskInodes) *rpcpb.DiskSpace {
-	space := &rpcpb.DiskSpace{
-		FreeBytes: bytes.FreeBytes, TotalBytes: bytes.TotalBytes, ReservedBytes: bytes.ReservedBytes,
-		ReplicaRoomBytes: bytes.ReplicaRoomBytes, Inodes: inodes,
-	}
-	space.Full = bytes.Full || inodes.GetOut()
-	space.NearlyFull = bytes.NearlyFull || inodes.GetNearlyOut()
-	space.LimitedByInodes = space.Full != bytes.Full || space.NearlyFull != bytes.NearlyFull
+// LimitByInodes adds the result of NewDiskInodes to that of NewDiskSpace. The worse state counts. In a
+// tie, the bytes are the cause, because a file system that allocates inodes on demand runs out of them
+// when it runs out of bytes.
+func LimitByInodes(space *rpcpb.DiskSpace, inodes *rpcpb.DiskInodes) {
+	space.Inodes = inodes
+	space.LimitedByInodes = inodes.GetOut() && !space.Full || inodes.GetNearlyOut() && !space.NearlyFull
+	space.Full = space.Full || inodes.GetOut()
+	space.NearlyFull = space.NearlyFull || inodes.GetNearlyOut()
 	if space.NearlyFull {
 		space.ReplicaRoomBytes = 0
 	}
-	return space
 }
 
 func isOutOfInodes(space *rpcpb.DiskSpace) bool {
