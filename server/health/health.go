@@ -6,6 +6,7 @@
 package health
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -378,7 +379,16 @@ func (r *Report) checkCoverage(stores []Store, regions []Region) {
 
 // Gaps returns the key ranges between regions, which are in key order.
 func Gaps(regions []Region) (gaps []*metapb.Region) {
-	return region.Gaps(regions, func(r Region) *metapb.Region { return r.Region })
+	var end []byte
+	for i := range regions {
+		if start := regions[i].Region.GetStartKey(); bytes.Compare(start, end) > 0 {
+			gaps = append(gaps, &metapb.Region{StartKey: end, EndKey: start})
+		}
+		if end = regions[i].Region.GetEndKey(); len(end) == 0 {
+			return gaps
+		}
+	}
+	return append(gaps, &metapb.Region{StartKey: end})
 }
 
 // IsRetired reports whether a store that does not answer is no longer needed: it has no replica of any region. Its id stays known for ever,

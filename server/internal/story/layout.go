@@ -63,9 +63,23 @@ func (s *Story) findLayout(timeline []*item) {
 	s.layout = l
 }
 
+// coverAllKeys lets regions overlap. health.Gaps must not, because there an outdated parent would hide
+// that a region is missing.
 func coverAllKeys(regions []*metapb.Region) bool {
 	slices.SortFunc(regions, func(a, b *metapb.Region) int { return bytes.Compare(a.GetStartKey(), b.GetStartKey()) })
-	return len(region.Gaps(regions, func(r *metapb.Region) *metapb.Region { return r })) == 0
+	var end []byte
+	for _, r := range regions {
+		switch {
+		case bytes.Compare(r.GetStartKey(), end) > 0:
+			return false
+		case len(r.GetEndKey()) == 0:
+			return true
+		case bytes.Compare(r.GetEndKey(), end) > 0:
+			// Records have only the beginnings of keys, so several regions may seem to begin at one.
+			end = r.GetEndKey()
+		}
+	}
+	return false
 }
 
 func (l *layout) addBirth(regionID uint64, at int64) {
