@@ -185,7 +185,7 @@ func (l *logs) follow(ctx context.Context) {
 		}
 		began := time.Now()
 		l.passOn()
-		// A member in trouble may log many lines. Reading them takes at most a fifth of a core.
+		// A member in trouble may log many lines. This keeps reading them to about a fifth of a core.
 		if !wait.Sleep(ctx, min(4*time.Since(began), restMax)) {
 			return
 		}

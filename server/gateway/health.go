@@ -18,7 +18,7 @@ import (
 
 const (
 	judgeInterval = 500 * time.Millisecond
-	// judgeRestPerRegion keeps the judgments of a large cluster below a tenth of a core. Their measured
+	// judgeRestPerRegion keeps the judgments of a large cluster to about a tenth of a core. Their measured
 	// time would not do: on a busy machine it includes waiting, and the shown health would go stale.
 	judgeRestPerRegion = 200 * time.Microsecond
 	// statePatience is how long another state has to last before viewers are told. The reports of a split or a transfer take less to arrive.

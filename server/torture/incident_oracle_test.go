@@ -346,8 +346,7 @@ type shownHealth struct {
 
 var (
 	calledDown    = regexp.MustCompile(`S\d is down,|(is|are) down \(.*?\)`)
-	calledSilent  = regexp.MustCompile(`S\d (does|did) not answer|not answer \(.*?\)`)
-	calledRemote  = regexp.MustCompile(`S\d cannot be reached from here`)
+	calledSilent  = regexp.MustCompile(`S\d (does|did) not answer|not answer \(.*?\)|S\d cannot be reached`)
 	calledRunning = regexp.MustCompile(`S\d runs`)
 	calledApart   = regexp.MustCompile(`S\d (and|cannot reach) S\d( cannot reach|[,;])`)
 	storeName     = regexp.MustCompile(`S\d`)
@@ -376,10 +375,6 @@ func (t *incidentTruth) untrueHealth(reports []shownHealth) (problems []string) 
 			}
 			for _, id := range storesIn(text, calledSilent) {
 				want(t.wasAway(id, h.interval), text)
-			}
-			for _, id := range storesIn(text, calledRemote) {
-				// That is about the observer's connection, and holds until it has found the store again.
-				want(t.wasAway(id, h.grown(aftermathMax, 0)), text)
 			}
 			for _, id := range storesIn(text, calledRunning) {
 				want(!slices.Contains(out, id) && !t.isOnlyOut(id, h), text)

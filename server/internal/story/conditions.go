@@ -24,6 +24,9 @@ type storeCondition struct {
 	victoriesFrom, leadersFrom int64
 	// isUnread says that the reader has its journal only up to an earlier time.
 	isUnread bool
+	// awaitedSince is where its journal ends, for as long as others may not have noticed a fault that
+	// began there. It is 0 otherwise.
+	awaitedSince int64
 	// startedAt is its last known start, and mayHaveStartedAt one that only other stores suggest.
 	startedAt, mayHaveStartedAt int64
 	// unheard has the stores from which it gets no message, and mayBeUnheard those from which it got
@@ -69,6 +72,8 @@ func (s *Story) findConditions() []conditions {
 		if len(trusted) > 0 {
 			unread := span{trusted[len(trusted)-1].to, forever}
 			changes.addSpan(id, unread, func(of *storeCondition, _ int) { of.isUnread = true })
+			awaited := s.doubtAfter(c.covered[len(c.covered)-1].to, linkTimeoutMicros)
+			changes.addSpan(id, awaited, func(of *storeCondition, by int) { of.awaitedSince = awaited.fromIf(by > 0) })
 		}
 		for _, known := range trusted {
 			changes.addSpan(id, known, func(of *storeCondition, by int) { of.victoriesFrom = known.fromIf(by > 0) })
@@ -124,31 +129,35 @@ func (o *outage) possible() span {
 
 // addSilences adds each one up to the next message, whether or not it is told as a fault.
 func (s *Story) addSilences(changes *conditionChanges) {
-	silentSince := map[channel]int64{}
+	silences := map[channel]*item{}
 	add := func(on channel, until int64) {
-		changes.addSpan(on.start.of.StoreID, span{silentSince[on], until}, func(of *storeCondition, by int) {
+		changes.addSpan(on.start.of.StoreID, span{silences[on].since(), until}, func(of *storeCondition, by int) {
 			of.unheard = withStore(of.unheard, on.other, by > 0)
 		})
-		delete(silentSince, on)
+		delete(silences, on)
 	}
 	for _, it := range s.ofStores {
 		on := it.channel()
-		switch _, isSilent := silentSince[on]; {
+		switch _, isSilent := silences[on]; {
 		case it.at < s.coverageOf(it.store).wholeFrom:
 		case it.is(journalpb.RecordKind_RECORD_KIND_SILENCE) && !isSilent:
-			silentSince[on] = it.since()
+			silences[on] = it
 		case it.is(journalpb.RecordKind_RECORD_KIND_HEARD) && isSilent:
 			add(on, it.at)
 		}
 	}
-	for on := range silentSince {
+	for on, silence := range silences {
 		if next := on.start.next; next != nil {
 			add(on, next.begin())
 			continue
 		}
 		end := s.holdsUntil(on.start)
 		add(on, end)
-		changes.addSpan(on.start.of.StoreID, s.doubtAfter(end), func(of *storeCondition, by int) {
+		// It may have gone on unseen. But a leader without a majority steps down within two election
+		// timeouts, and noticing a silence takes one.
+		electionTimeout := silence.at - silence.since()
+		unseen := s.doubtAfter(end, max(2*electionTimeout, linkTimeoutMicros))
+		changes.addSpan(on.start.of.StoreID, unseen, func(of *storeCondition, by int) {
 			of.mayBeUnheard = withStore(of.mayBeUnheard, on.other, by > 0)
 		})
 	}
@@ -164,13 +173,12 @@ func withStore(storeIDs []uint64, storeID uint64, isAdded bool) []uint64 {
 	return slices.Delete(storeIDs, at, at+1)
 }
 
-// doubtAfter returns for how long a silence may have gone on unseen after the end of its journal. Any
-// later, a leader that it deprives of its majority would have stepped down.
-func (s *Story) doubtAfter(end int64) span {
-	if end > s.now-linkTimeoutMicros {
-		return span{end, forever}
+// doubtAfter returns the time of a doubt that passes by itself. It has no end until that has come.
+func (s *Story) doubtAfter(from, micros int64) span {
+	if from > s.now-micros {
+		return span{from, forever}
 	}
-	return span{end, end + linkTimeoutMicros}
+	return span{from, from + micros}
 }
 
 // holdsUntil returns up to when the last records of a start describe its store.

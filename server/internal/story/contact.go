@@ -235,16 +235,14 @@ func (r *contactReader) readRole(it *item) {
 
 // expect replaces the stores from which the replica of an item expects messages.
 func (r *contactReader) expect(it *item, storeIDs []uint64) {
-	of := replica{it.start, it.GetRegionId()}
-	wasLeaderless := !slices.ContainsFunc(r.expected[of], func(id uint64) bool { return id != 0 })
 	for _, id := range storeIDs {
 		on := channel{it.start, id}
 		r.expects[on]++
-		// A leader that has stepped down soon campaigns.
-		if l := r.silences[on]; l != nil && wasLeaderless && it.at-l.lapsedAt < linkTimeoutMicros {
+		if l := r.silences[on]; l != nil && r.goesOn(l, it.at) {
 			l.lapsedAt = 0
 		}
 	}
+	of := replica{it.start, it.GetRegionId()}
 	for _, id := range r.expected[of] {
 		on := channel{it.start, id}
 		r.expects[on]--
@@ -253,6 +251,13 @@ func (r *contactReader) expect(it *item, storeIDs []uint64) {
 		}
 	}
 	r.expected[of] = storeIDs
+}
+
+// goesOn reports whether a lapsed silence still counts when messages are expected again, as when a
+// leader that has stepped down campaigns. One that an outage explains is over with that outage.
+func (r *contactReader) goesOn(l *loss, at int64) bool {
+	hasWoken := firstAfter(r.wakes[l.other], l.from) <= at
+	return at-l.lapsedAt < linkTimeoutMicros && !hasWoken
 }
 
 // endLapsed ends a silence that no message needs to end. If the network was its cause, a connection

@@ -201,8 +201,10 @@ func (r *regionState) surelyServes(isInDoubt bool) bool {
 		store := r.stores[id]
 		return !slices.Contains(store.unheard, other) && !slices.Contains(store.mayBeUnheard, other)
 	}
-	if r.knownLeaderServes(runs, hears) && r.stores[r.leader()].mayHaveStartedAt <= r.elected.at {
-		return true
+	if leader := r.stores[r.leader()]; r.knownLeaderServes(runs, hears) && leader.mayHaveStartedAt <= r.elected.at {
+		// While its followers were away, it may have stopped without a witness.
+		lacksSignOfLife := leader.awaitedSince > r.elected.at
+		return !isInDoubt || !lacksSignOfLife
 	}
 	if isInDoubt {
 		return false

@@ -234,14 +234,22 @@ func (o *outage) firstRefusal(ofReader int64) int64 {
 // dateOf returns when a store went away, from its losses in the order of their beginnings. A
 // connection breaks when its process ends, while a silence begins with the last message before.
 func dateOf(losses []*loss) int64 {
-	first := losses[0]
-	// A silence is noticed after an election timeout, and that has several heartbeats.
-	heartbeatMicrosMax := max(noticeMicros, (first.begin.at-first.from)/2)
-	date := first.from
+	date, latest := losses[0].from, losses[0].nextMessageBy()
 	for _, l := range losses {
-		if l.from < first.from+heartbeatMicrosMax && l.after == nil {
+		if l.from < latest && l.after == nil {
 			date = max(date, l.from)
+			latest = min(latest, l.nextMessageBy())
 		}
 	}
 	return date
+}
+
+// nextMessageBy returns when a store that still ran would have sent the observer another message.
+func (l *loss) nextMessageBy() int64 {
+	// A silence is noticed only after several heartbeats.
+	heartbeatMicrosMax := max(noticeMicros, (l.begin.at-l.from)/2)
+	if l.observer == 0 {
+		heartbeatMicrosMax = min(heartbeatMicrosMax, lateMicrosMin)
+	}
+	return l.from + heartbeatMicrosMax
 }
