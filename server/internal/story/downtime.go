@@ -24,6 +24,8 @@ type downtime struct {
 	// span ends with forever if it lasts. certain has the parts of it that the journals prove.
 	span
 	certain []span
+	// headStart is how much earlier it may have begun, because a member's journal is overdue.
+	headStart int64
 	// members is the region at the beginning, and leader the store that had led it, or 0.
 	members *metapb.Region
 	leader  uint64
@@ -32,7 +34,7 @@ type downtime struct {
 }
 
 func (d *downtime) lengthAt(now int64) length {
-	l := length{most: d.span.lengthAt(now)}
+	l := length{most: d.headStart + d.span.lengthAt(now)}
 	for _, part := range d.certain {
 		l.least += part.lengthAt(now)
 	}
@@ -127,6 +129,7 @@ func (s *Story) findDowntimesOf(regionID uint64, changes []conditions) (found, r
 		if d := found.note(at, isPossible, isPossible && !r.mayServe()); d != nil {
 			d.regionID, d.members, d.leader = regionID, r.members, r.leader()
 			d.anchor = cmp.Or(r.elected, first)
+			d.headStart = at - r.overdueSince(at)
 		}
 		full := r.fullVoter()
 		if d := refusals.note(at, full != nil, full != nil); d != nil {
@@ -201,16 +204,31 @@ func (r *regionState) surelyServes(isInDoubt bool) bool {
 		store := r.stores[id]
 		return !slices.Contains(store.unheard, other) && !slices.Contains(store.mayBeUnheard, other)
 	}
-	if leader := r.stores[r.leader()]; r.knownLeaderServes(runs, hears) && leader.mayHaveStartedAt <= r.elected.at {
-		// While its followers were away, it may have stopped without a witness.
-		lacksSignOfLife := leader.awaitedSince > r.elected.at
-		return !isInDoubt || !lacksSignOfLife
+	takesPart := func(id uint64) bool {
+		// While the others were away, it may have stopped without a witness.
+		lacksSignOfLife := isInDoubt && r.stores[id].awaitedSince > r.elected.at
+		return runs(id) && !lacksSignOfLife
+	}
+	if r.knownLeaderServes(takesPart, hears) && r.stores[r.leader()].mayHaveStartedAt <= r.elected.at {
+		return true
 	}
 	if isInDoubt {
 		return false
 	}
 	mayMissLeader := func(id uint64) bool { return runs(id) && (r.isLeaderless(id) || r.stores[id].isUnread) }
 	return r.mayHaveUnknownLeader(runs) && !slices.ContainsFunc(r.voters[0], mayMissLeader)
+}
+
+// overdueSince returns where the first overdue journal of a member ends whose fate is not known yet.
+// Without one, it returns the given time.
+func (r *regionState) overdueSince(at int64) int64 {
+	for _, member := range r.members.GetPeers() {
+		store := r.stores[member.GetStoreId()]
+		if store.isUnread && store.awaitedSince != 0 && store.mayBeDown == 0 {
+			at = min(at, store.awaitedSince)
+		}
+	}
+	return at
 }
 
 func (r *regionState) knownLeaderServes(runs func(storeID uint64) bool, hears func(storeID, other uint64) bool) bool {
@@ -294,6 +312,7 @@ func (s *Story) findBlackouts(downtimes []*downtime) []*downtime {
 		isPossible := total > 0 && possible == total
 		if d := found.note(c.at, isPossible, isPossible && certain == total); d != nil {
 			d.of, d.anchor, d.members = c.of.of, c.of.anchor, c.of.members
+			d.headStart = c.of.headStart
 		}
 	}
 	return found.lasting(s.now)

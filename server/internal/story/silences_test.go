@@ -60,16 +60,18 @@ func TestASilenceDoesNotEndWithTheJournalThatRecordsIt(t *testing.T) {
 	}
 }
 
-func TestAFollowerThatWakesEndsNoDowntimeBeforeItsLeaderShowsThatItRuns(t *testing.T) {
-	s := newScriptWithoutS3()
-	s.pause(2, 60, 62.5)
-	copies := s.read(63, 3)
-	copies[0] = s.read(59.8)[0]
-	var f Follower
-	lines := followed(&f, Tell(copies, 0, micros(63)))
-	wantTold(t, lines, "unavailable", true)
-	wantTold(t, lines, "available", false)
-	wantTold(t, followed(&f, s.tell(63.5, 3)), "available", true)
+func TestAStoreThatWakesEndsNoDowntimeBeforeTheOtherShowsThatItRuns(t *testing.T) {
+	for woken, other := range map[uint64]int{2: 0, 1: 1} {
+		s := newScriptWithoutS3()
+		s.pause(woken, 60, 62.5)
+		copies := s.read(63, 3)
+		copies[other] = s.read(59.8)[other]
+		var f Follower
+		lines := followed(&f, Tell(copies, 0, micros(63)))
+		wantTold(t, lines, "unavailable", true)
+		wantTold(t, lines, "available", false)
+		wantTold(t, followed(&f, s.tell(63.5, 3)), "available", true)
+	}
 }
 
 func TestACampaignDoesNotReviveASilenceThatAnOutageHasExplained(t *testing.T) {
@@ -110,5 +112,20 @@ func TestALaterCutDoesNotDateASilence(t *testing.T) {
 	}
 	if got := story.Entries[len(story.Entries)-1].Micros; got != micros(60) {
 		t.Errorf("the outage is dated %d µs after the last message", got-micros(60))
+	}
+}
+
+func TestADowntimeMayHaveBegunWhenAJournalFellSilent(t *testing.T) {
+	s := newScriptWithoutS3()
+	s.note(2, stop, 0, 62)
+	copies := s.read(62.5, 3)
+	copies[0] = s.read(60)[0]
+	copies[1].Problem = journal.ErrRefused.Error()
+	copies[1].FirstRefusalMicros, copies[1].LastRefusalMicros = micros(62), micros(62.5)
+	var f Follower
+	events, _ := f.Next(Tell(copies, 0, micros(62.5)), forever)
+	at := slices.IndexFunc(events, func(e Event) bool { return e.Kind == KindUnavailable })
+	if at < 0 || events[at].Micros != micros(62) || events[at].EarliestMicros != micros(60) {
+		t.Errorf("the events are %+v", events)
 	}
 }
