@@ -24,9 +24,11 @@ type storeCondition struct {
 	victoriesFrom, leadersFrom int64
 	// isUnread says that the reader has its journal only up to an earlier time.
 	isUnread bool
-	// awaitedSince is where its journal ends, for as long as others may not have noticed a fault that
-	// began there. It is 0 otherwise.
-	awaitedSince int64
+	// unseenSince is where the reader's copy of its journal ends, even if that is up to date. It is 0
+	// before that time, and once others would have noticed a fault that began then.
+	unseenSince int64
+	// isOverdue says that the rest of its journal is late meanwhile, and that no outage explains that.
+	isOverdue bool
 	// startedAt is its last known start, and mayHaveStartedAt one that only other stores suggest.
 	startedAt, mayHaveStartedAt int64
 	// unheard has the stores from which it gets no message, and mayBeUnheard those from which it got
@@ -72,8 +74,7 @@ func (s *Story) findConditions() []conditions {
 		if len(trusted) > 0 {
 			unread := span{trusted[len(trusted)-1].to, forever}
 			changes.addSpan(id, unread, func(of *storeCondition, _ int) { of.isUnread = true })
-			awaited := s.doubtAfter(c.covered[len(c.covered)-1].to, linkTimeoutMicros)
-			changes.addSpan(id, awaited, func(of *storeCondition, by int) { of.awaitedSince = awaited.fromIf(by > 0) })
+			s.addUnseen(&changes, id, c)
 		}
 		for _, known := range trusted {
 			changes.addSpan(id, known, func(of *storeCondition, by int) { of.victoriesFrom = known.fromIf(by > 0) })
@@ -100,6 +101,16 @@ func (s *Story) findConditions() []conditions {
 		stores[change.store] = changed
 	}
 	return all
+}
+
+// addUnseen adds the time just after the end of a store's journal.
+func (s *Story) addUnseen(changes *conditionChanges, storeID uint64, c *coverage) {
+	unseen := s.doubtAfter(c.covered[len(c.covered)-1].to, linkTimeoutMicros)
+	isExplained := slices.ContainsFunc(s.outagesOf[storeID], func(o *outage) bool { return o.to > unseen.from })
+	changes.addSpan(storeID, unseen, func(of *storeCondition, by int) {
+		of.unseenSince = unseen.fromIf(by > 0)
+		of.isOverdue = by > 0 && !s.isUpToDate(c) && !isExplained
+	})
 }
 
 // fromIf returns the beginning of a span while it lasts, and 0 afterwards.
@@ -153,10 +164,7 @@ func (s *Story) addSilences(changes *conditionChanges) {
 		}
 		end := s.holdsUntil(on.start)
 		add(on, end)
-		// It may have gone on unseen. But a leader without a majority steps down within two election
-		// timeouts, and noticing a silence takes one.
-		electionTimeout := silence.at - silence.since()
-		unseen := s.doubtAfter(end, max(2*electionTimeout, linkTimeoutMicros))
+		unseen := s.doubtAfter(end, s.stepDownMicrosMax(silence))
 		changes.addSpan(on.start.of.StoreID, unseen, func(of *storeCondition, by int) {
 			of.mayBeUnheard = withStore(of.mayBeUnheard, on.other, by > 0)
 		})
@@ -173,12 +181,22 @@ func withStore(storeIDs []uint64, storeID uint64, isAdded bool) []uint64 {
 	return slices.Delete(storeIDs, at, at+1)
 }
 
-// doubtAfter returns the time of a doubt that passes by itself. It has no end until that has come.
-func (s *Story) doubtAfter(from, micros int64) span {
-	if from > s.now-micros {
+// stepDownMicrosMax returns how long a leader can last if a silence has taken its majority. That is two
+// election timeouts, and noticing the silence has taken one, unless its observer was suspended.
+func (s *Story) stepDownMicrosMax(silence *item) int64 {
+	noticing := span{silence.since(), silence.at}
+	if slices.ContainsFunc(s.outagesOf[silence.store], func(o *outage) bool { return o.overlaps(noticing) }) {
+		return linkTimeoutMicros
+	}
+	return max(2*noticing.lengthAt(forever), linkTimeoutMicros)
+}
+
+// doubtAfter returns the span of a doubt that passes by itself. While it lasts, it ends with forever.
+func (s *Story) doubtAfter(from, lengthMicros int64) span {
+	if from > s.now-lengthMicros {
 		return span{from, forever}
 	}
-	return span{from, from + micros}
+	return span{from, from + lengthMicros}
 }
 
 // holdsUntil returns up to when the last records of a start describe its store.

@@ -16,6 +16,8 @@ import (
 const (
 	linkTimeoutMicros  = int64(evidence.LinkTimeout / time.Microsecond)
 	linkPatienceMicros = int64(evidence.LinkPatience / time.Microsecond)
+	// silenceNoticeMicros is how long a store with the usual timers takes to record a silence.
+	silenceNoticeMicros = 5 * second / 2
 )
 
 // loss is a time in which one store could not send to another, or waited in vain for its messages.
@@ -238,8 +240,8 @@ func (r *contactReader) expect(it *item, storeIDs []uint64) {
 	for _, id := range storeIDs {
 		on := channel{it.start, id}
 		r.expects[on]++
-		if l := r.silences[on]; l != nil && r.goesOn(l, it.at) {
-			l.lapsedAt = 0
+		if l := r.silences[on]; l != nil && it.at-l.lapsedAt < linkTimeoutMicros {
+			r.silences[on] = r.resume(l, it.at)
 		}
 	}
 	of := replica{it.start, it.GetRegionId()}
@@ -253,11 +255,19 @@ func (r *contactReader) expect(it *item, storeIDs []uint64) {
 	r.expected[of] = storeIDs
 }
 
-// goesOn reports whether a lapsed silence still counts when messages are expected again, as when a
-// leader that has stepped down campaigns. One that an outage explains is over with that outage.
-func (r *contactReader) goesOn(l *loss, at int64) bool {
-	hasWoken := firstAfter(r.wakes[l.other], l.from) <= at
-	return at-l.lapsedAt < linkTimeoutMicros && !hasWoken
+// resume returns the silence that goes on when messages are expected again, as when a leader that has
+// stepped down campaigns. If the other store woke about when the silence lapsed, its outage may explain
+// all before, and so this is a new silence.
+func (r *contactReader) resume(l *loss, at int64) *loss {
+	if firstAfter(r.wakes[l.other], max(l.from, l.lapsedAt-reconnectMicros)) > at {
+		l.lapsedAt = 0
+		return l
+	}
+	next := *l
+	next.whole, next.lapsedAt = &next, 0
+	next.from, next.noticedAt = at, at
+	r.losses = append(r.losses, &next)
+	return &next
 }
 
 // endLapsed ends a silence that no message needs to end. If the network was its cause, a connection
@@ -289,19 +299,34 @@ func (r *contactReader) endLapsed(l *loss) {
 	}
 }
 
-// addHeardReturns takes a message as a sign of life if its receiver is still connected to its sender a
-// moment later. Otherwise it may have waited in a queue while its sender died.
+// addHeardReturns takes a message as a sign of life if contact with its sender has lasted. Otherwise
+// it may have waited in a queue while its sender died, or was suspended.
 func (r *contactReader) addHeardReturns() {
 	for on, times := range r.messages {
-		knownUntil := r.s.knownUntil(on.start)
+		if on.start.of.IsObserved {
+			continue
+		}
+		knownUntil, sender := r.s.knownUntil(on.start), r.s.coverageOf(on.other)
 		for _, at := range times {
 			later := at + noticeMicros
 			isLost := slices.ContainsFunc(r.links[on], func(l *loss) bool { return l.has(later) })
-			if later <= knownUntil && !isLost && !on.start.of.IsObserved {
+			isSilenceKnown := sender.covers(later) || at+silenceNoticeMicros <= knownUntil
+			switch {
+			case isLost || r.fallsSilent(on, span{at, later}):
+			case later <= knownUntil && isSilenceKnown:
 				r.addReturn(on.other, at)
+			case !sender.isRead() && r.s.coverageOf(on.start.of.StoreID).isCurrent(on.start):
+				r.s.IsProvisional = true
 			}
 		}
 	}
+}
+
+// fallsSilent reports whether a loss on a channel begins during a time.
+func (r *contactReader) fallsSilent(on channel, during span) bool {
+	return slices.ContainsFunc(r.s.lossesNear(on.other, during), func(l *loss) bool {
+		return l.begin.start == on.start && during.has(l.from)
+	})
 }
 
 // lossesNear returns the losses of a store that may have been noticed during a time, or have begun then.

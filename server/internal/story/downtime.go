@@ -24,8 +24,8 @@ type downtime struct {
 	// span ends with forever if it lasts. certain has the parts of it that the journals prove.
 	span
 	certain []span
-	// headStart is how much earlier it may have begun, because a member's journal is overdue.
-	headStart int64
+	// startError is how much earlier it may have begun, because a member's journal is overdue.
+	startError int64
 	// members is the region at the beginning, and leader the store that had led it, or 0.
 	members *metapb.Region
 	leader  uint64
@@ -34,7 +34,7 @@ type downtime struct {
 }
 
 func (d *downtime) lengthAt(now int64) length {
-	l := length{most: d.headStart + d.span.lengthAt(now)}
+	l := length{most: d.startError + d.span.lengthAt(now)}
 	for _, part := range d.certain {
 		l.least += part.lengthAt(now)
 	}
@@ -116,6 +116,7 @@ func (s *Story) findDowntimesOf(regionID uint64, changes []conditions) (found, r
 		return found, refusals
 	}
 	first := items[0]
+	unprovenSince := int64(forever)
 	changes = changes[sort.Search(len(changes), func(i int) bool { return changes[i].from > at })-1:]
 	for at != forever {
 		for ; len(changes) > 0 && changes[0].from <= at; changes = changes[1:] {
@@ -129,7 +130,12 @@ func (s *Story) findDowntimesOf(regionID uint64, changes []conditions) (found, r
 		if d := found.note(at, isPossible, isPossible && !r.mayServe()); d != nil {
 			d.regionID, d.members, d.leader = regionID, r.members, r.leader()
 			d.anchor = cmp.Or(r.elected, first)
-			d.headStart = at - r.overdueSince(at)
+			d.startError = at - min(at, unprovenSince)
+		}
+		if !isPossible && r.needsOverdueStore() {
+			unprovenSince = min(unprovenSince, at)
+		} else {
+			unprovenSince = forever
 		}
 		full := r.fullVoter()
 		if d := refusals.note(at, full != nil, full != nil); d != nil {
@@ -199,17 +205,14 @@ func (r *regionState) mayServe() bool {
 // surelyServes reports whether the journals give no reason to doubt that. Only a known leader ends a
 // doubt that has arisen.
 func (r *regionState) surelyServes(isInDoubt bool) bool {
-	runs := func(id uint64) bool { return r.stores[id].down == 0 && r.stores[id].mayBeDown == 0 }
-	hears := func(id, other uint64) bool {
-		store := r.stores[id]
-		return !slices.Contains(store.unheard, other) && !slices.Contains(store.mayBeUnheard, other)
-	}
+	runs := r.surelyRuns
 	takesPart := func(id uint64) bool {
-		// While the others were away, it may have stopped without a witness.
-		lacksSignOfLife := isInDoubt && r.stores[id].awaitedSince > r.elected.at
+		// During a downtime, a store can stop without a witness. So its end takes a sign of life: the
+		// store's journal, or an election after the end of that.
+		lacksSignOfLife := isInDoubt && r.stores[id].unseenSince > r.elected.at
 		return runs(id) && !lacksSignOfLife
 	}
-	if r.knownLeaderServes(takesPart, hears) && r.stores[r.leader()].mayHaveStartedAt <= r.elected.at {
+	if r.knownLeaderServes(takesPart, r.surelyHears) && r.stores[r.leader()].mayHaveStartedAt <= r.elected.at {
 		return true
 	}
 	if isInDoubt {
@@ -219,16 +222,23 @@ func (r *regionState) surelyServes(isInDoubt bool) bool {
 	return r.mayHaveUnknownLeader(runs) && !slices.ContainsFunc(r.voters[0], mayMissLeader)
 }
 
-// overdueSince returns where the first overdue journal of a member ends whose fate is not known yet.
-// Without one, it returns the given time.
-func (r *regionState) overdueSince(at int64) int64 {
-	for _, member := range r.members.GetPeers() {
-		store := r.stores[member.GetStoreId()]
-		if store.isUnread && store.awaitedSince != 0 && store.mayBeDown == 0 {
-			at = min(at, store.awaitedSince)
-		}
+// needsOverdueStore reports whether the region serves only if a store with an overdue journal runs.
+func (r *regionState) needsOverdueStore() bool {
+	isOverdue := func(p *metapb.Peer) bool { return r.stores[p.GetStoreId()].isOverdue }
+	if !slices.ContainsFunc(r.members.GetPeers(), isOverdue) {
+		return false
 	}
-	return at
+	runs := func(id uint64) bool { return r.surelyRuns(id) && !r.stores[id].isOverdue }
+	return !r.knownLeaderServes(runs, r.surelyHears)
+}
+
+func (r *regionState) surelyRuns(storeID uint64) bool {
+	return r.stores[storeID].down == 0 && r.stores[storeID].mayBeDown == 0
+}
+
+func (r *regionState) surelyHears(storeID, other uint64) bool {
+	store := r.stores[storeID]
+	return !slices.Contains(store.unheard, other) && !slices.Contains(store.mayBeUnheard, other)
 }
 
 func (r *regionState) knownLeaderServes(runs func(storeID uint64) bool, hears func(storeID, other uint64) bool) bool {
@@ -312,7 +322,7 @@ func (s *Story) findBlackouts(downtimes []*downtime) []*downtime {
 		isPossible := total > 0 && possible == total
 		if d := found.note(c.at, isPossible, isPossible && certain == total); d != nil {
 			d.of, d.anchor, d.members = c.of.of, c.of.anchor, c.of.members
-			d.headStart = c.of.headStart
+			d.startError = c.of.startError
 		}
 	}
 	return found.lasting(s.now)

@@ -119,7 +119,7 @@ func (s *Story) tellDowntime(d *downtime) {
 	}
 	// The time between the two events has to be certain as a whole.
 	longest := slices.MaxFunc(d.certain, func(a, b span) int { return cmp.Compare(a.lengthAt(s.now), b.lengthAt(s.now)) })
-	p.begin.setTime(span{d.from - d.headStart, longest.from})
+	p.begin.setTime(span{d.from - d.startError, longest.from})
 	p.provenTo = longest.to
 	if d.to != forever {
 		p.end.setTime(span{longest.to, d.to})

@@ -246,7 +246,7 @@ func dateOf(losses []*loss) int64 {
 
 // nextMessageBy returns when a store that still ran would have sent the observer another message.
 func (l *loss) nextMessageBy() int64 {
-	// A silence is noticed only after several heartbeats.
+	// A silence is noticed only after several heartbeats, and a broken connection at once.
 	heartbeatMicrosMax := max(noticeMicros, (l.begin.at-l.from)/2)
 	if l.observer == 0 {
 		heartbeatMicrosMax = min(heartbeatMicrosMax, lateMicrosMin)

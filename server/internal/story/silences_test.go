@@ -75,26 +75,70 @@ func TestAStoreThatWakesEndsNoDowntimeBeforeTheOtherShowsThatItRuns(t *testing.T
 }
 
 func TestACampaignDoesNotReviveASilenceThatAnOutageHasExplained(t *testing.T) {
-	for _, regionID := range []uint64{1, 2} {
-		s := newScript(1)
-		s.miss(2, 1, 60)
-		s.elect(1, 3, 2, 2, 61.5)
-		s.pause(1, 60, 63)
-		s.role(2, regionID, 2, 66.5, &journalpb.RoleChange{Role: candidate, RoleBefore: follower, TermBefore: 2})
-		s.role(2, regionID, 2, 69, &journalpb.RoleChange{Role: follower, RoleBefore: candidate, TermBefore: 2, LeaderStore: 3})
-		var f Follower
-		followed(&f, s.tell(64))
-		wantTold(t, followed(&f, s.tell(75)), "link_lost 2 1", false)
+	s := newScript(1)
+	s.miss(2, 1, 60)
+	s.elect(1, 3, 2, 2, 61.5)
+	s.pause(1, 60, 63)
+	s.role(2, 1, 2, 66.5, &journalpb.RoleChange{Role: candidate, RoleBefore: follower, TermBefore: 2})
+	s.note(2, heard, 1, 66.6)
+	if text := spellAll(s.tell(75)); strings.Contains(text, "lost contact") {
+		t.Error(text)
 	}
 }
 
 func TestASilenceGoesOnIfItsObserverSoonExpectsMessagesAgain(t *testing.T) {
-	s := newScript(1)
-	s.miss(1, 2, 60)
-	s.elect(1, 3, 1, 2, 70)
-	s.elect(1, 1, 3, 3, 73)
-	if text := spellAll(s.tell(120)); !strings.Contains(text, "Contact has not been restored") {
+	// The pause of the other store is none, long before the lapse, or just before it.
+	for pauseAt, want := range map[float64]int{0: 1, 80: 1, 98: 2} {
+		s := newScript(1)
+		s.miss(1, 2, 60)
+		if pauseAt != 0 {
+			s.pause(2, pauseAt, pauseAt+1.2)
+		}
+		s.elect(1, 3, 1, 2, 100)
+		s.elect(1, 1, 3, 3, 103)
+		text := spellAll(s.tell(120))
+		if !strings.Contains(text, "Contact has not been restored") || strings.Count(text, "lost contact") != want {
+			t.Errorf("with a pause at %v: %s", pauseAt, text)
+		}
+	}
+}
+
+func TestASuspendedObserverDoesNotProlongTheDoubtAboutItsSilence(t *testing.T) {
+	s := newScriptWithoutS3()
+	s.pause(2, 35.5, 3635)
+	s.add(2, 3635.5, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_SILENCE, OtherStore: 1, SinceMicros: micros(35)})
+	copies := s.read(3700, 3)
+	copies[1] = s.read(3635.6)[1]
+	copies[1].Problem = journal.ErrNoAnswer.Error()
+	if text := spellAll(Tell(copies, 0, micros(3700))); strings.Contains(text, "Perhaps") {
 		t.Error(text)
+	}
+}
+
+func TestAnOverdueStoreThatNoMajorityNeededWidensNoDowntime(t *testing.T) {
+	s := newScript(1)
+	s.kill(1, 60)
+	s.elect(1, 3, 2, 2, 61.5)
+	s.restart(1, 70)
+	copies := s.read(90)
+	copies[1] = s.read(56)[1]
+	copies[1].Problem = journal.ErrNoAnswer.Error()
+	wantLastElectionIn(t, Tell(copies, 0, micros(90)), "No key was served for 1.5 s.")
+}
+
+func TestAMessageThatHasWaitedInTheNetworkIsNoReturn(t *testing.T) {
+	for _, hasWaited := range []bool{true, false} {
+		s := newScript(1)
+		s.miss(1, 3, 60)
+		s.note(2, linkLost, 3, 65)
+		s.note(1, heard, 3, 70)
+		if hasWaited {
+			s.miss(1, 3, 70.1)
+		}
+		var f Follower
+		wantTold(t, followed(&f, s.tell(69, 3)), "down 3", true)
+		wantTold(t, followed(&f, s.tell(70.8, 3)), "back 3", false)
+		wantTold(t, followed(&f, s.tell(75, 3)), "back 3", !hasWaited)
 	}
 }
 
