@@ -161,7 +161,7 @@ func TestAMovedStoreIsFoundAtItsAdvertisedAddress(t *testing.T) {
 	if got := r.address(2); got != "old:2" {
 		t.Errorf("while it still responds there, S2 is at %s, want old:2", got)
 	}
-	r.forgetAddress("old:2")
+	r.noteSilence("old:2")
 	if got := r.addresses(nil); r.address(2) != "new:2" || !slices.Equal(got, []string{"new:2", "outside:1"}) {
 		t.Errorf("S2 is at %s, and the known addresses are %v", r.address(2), got)
 	}

@@ -36,7 +36,7 @@ func (c *Client) ReadJournal(ctx context.Context, storeID uint64, request *journ
 		stream, err = rpcpb.NewJournalServiceClient(conn.conn).Read(ctx, request)
 		return err
 	}); err != nil {
-		c.regions.followMove(storeID)
+		conn.noteSilence()
 		return journalError(err)
 	}
 	c.spawn(func() { conn.followAddresses(ctx) }) // If the client is closed, the stream ends.

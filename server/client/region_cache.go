@@ -169,22 +169,22 @@ func (r *regionCache) address(storeID uint64) string {
 	return cmp.Or(r.reached[storeID], r.advertised[storeID])
 }
 
-// followMove is called when a store does not respond. Unlike forgetAddress, it keeps an address that
-// is only for clients, so it suits a caller that starts no discovery.
-func (r *regionCache) followMove(storeID uint64) {
+// noteSilence is called when no store responds at an address. If its store has announced another one
+// since, it has moved. Otherwise the address stays, because it may be the only one that clients can use.
+// The result is then the store's advertised address, if that is another one to try.
+func (r *regionCache) noteSilence(address string) (alternative string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.reached[storeID] == r.formerly[storeID] {
-		delete(r.reached, storeID)
+	for id, at := range r.reached {
+		switch {
+		case at != address || at == r.advertised[id]:
+		case at == r.formerly[id]:
+			delete(r.reached, id)
+		default:
+			alternative = r.advertised[id]
+		}
 	}
-}
-
-// forgetAddress is called when no store responds at an address any more. A store that was there may have moved to its
-// advertised address.
-func (r *regionCache) forgetAddress(address string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	maps.DeleteFunc(r.reached, func(id uint64, at string) bool { return at == address && r.advertised[id] != "" })
+	return alternative
 }
 
 // addresses returns the endpoints and all known addresses of stores, sorted and without duplicates.

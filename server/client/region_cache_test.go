@@ -14,7 +14,7 @@ func TestAStoreThatHasMovedIsSoughtAtItsNewAddress(t *testing.T) {
 		cache := newRegionCache()
 		cache.addDescription(reachedAt, describe(2, "old:1"))
 		cache.addDescription("other:1", describe(1, "new:1"))
-		cache.followMove(2)
+		cache.noteSilence(reachedAt)
 		if got := cache.address(2); got != want {
 			t.Errorf("after a response at %s, its address is %s, want %s", reachedAt, got, want)
 		}

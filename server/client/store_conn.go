@@ -37,6 +37,8 @@ type storeConn struct {
 	bytesRead atomic.Int64
 	// awaitingData counts the exports that wait for data. followAddresses pauses meanwhile.
 	awaitingData atomic.Int32
+	// triesAlternative is set while noteSilence waits for a response from another address.
+	triesAlternative atomic.Bool
 
 	mu      sync.Mutex
 	stream  *commandStream // nil while there is none
@@ -347,7 +349,7 @@ func (s *storeConn) describeFrom(ctx context.Context, regionID uint64) (*rpcpb.D
 	}
 	if err != nil {
 		if !errors.Is(ctx.Err(), context.Canceled) { // not if the caller gave up early
-			s.c.regions.forgetAddress(s.address)
+			s.noteSilence()
 		}
 		if !slices.Contains(s.c.cfg.Endpoints, s.address) {
 			err = &learnedAddressError{err}
@@ -359,4 +361,19 @@ func (s *storeConn) describeFrom(ctx context.Context, regionID uint64) (*rpcpb.D
 		s.c.regions.addDescription(s.address, d)
 	}
 	return d, nil
+}
+
+// noteSilence looks for a store that does not respond here. If it responds at its advertised address,
+// that takes the place of this one.
+func (s *storeConn) noteSilence() {
+	alternative := s.c.regions.noteSilence(s.address)
+	if alternative == "" || s.triesAlternative.Swap(true) {
+		return
+	}
+	s.c.spawn(func() {
+		defer s.triesAlternative.Store(false)
+		if conn, err := s.c.connTo(alternative); err == nil {
+			_, _ = conn.describeFrom(s.c.ctx, afterAllRegions) // The next silence tries again.
+		}
+	})
 }
