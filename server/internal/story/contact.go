@@ -26,10 +26,13 @@ type loss struct {
 	observer, other uint64
 	begin           *item
 	span
-	// hasEnded says that contact was restored at span.to, and isOpen that it has not been. With
-	// neither, the observer's journal ends there.
+	// hasEnded says that the observer stopped missing the other store at span.to, and isOpen that it
+	// still misses it. With neither, the observer's journal ends there.
 	hasEnded, isOpen bool
 	noticedAt        int64
+	// restoredAt is when a message or a new connection showed contact again, or 0. A silence can end
+	// without that, when its observer stops expecting messages.
+	restoredAt int64
 	// isFromStart says that the link has not worked since its observer started, so it does not show
 	// when the other store went away.
 	isFromStart bool
@@ -55,6 +58,11 @@ func (it *item) isOfLink() bool {
 func (l *loss) endAt(at int64) {
 	l.to = max(at, l.from)
 	l.hasEnded, l.isOpen = true, false
+}
+
+func (l *loss) restoreAt(at int64) {
+	l.endAt(at)
+	l.restoredAt = l.to
 }
 
 // channel is what one start of a store observes of another store.
@@ -134,7 +142,7 @@ func (r *contactReader) read(it *item) {
 		}
 	case journalpb.RecordKind_RECORD_KIND_LINK_BACK:
 		if l := r.lostLink(on); l != nil {
-			l.endAt(it.since())
+			l.restoreAt(it.since())
 		}
 		r.hasWorked[on] = true
 		r.addReturn(on.other, it.since())
@@ -144,7 +152,7 @@ func (r *contactReader) read(it *item) {
 		}
 	case journalpb.RecordKind_RECORD_KIND_HEARD:
 		if l := r.silences[on]; l != nil {
-			l.endAt(it.at)
+			l.restoreAt(it.at)
 			delete(r.silences, on)
 		}
 		r.messages[on] = append(r.messages[on], it.at)

@@ -22,6 +22,15 @@ func (g *cutGroup) takes(l *loss) bool {
 	return l.from <= g.to && (l.from-g.from <= togetherMicros || slices.ContainsFunc(g.losses, isSamePair))
 }
 
+// isRestored reports whether a journal shows contact at the end of the group. That may be a little
+// before the end, because a store misses others until each of its regions has found its leader.
+func (g *cutGroup) isRestored() bool {
+	nearEnd := span{g.to - reconnectMicros, g.to + noticeMicros}
+	showsContact := func(l *loss) bool { return nearEnd.has(l.restoredAt) }
+	endsWithJournal := func(l *loss) bool { return !l.hasEnded && l.to == g.to }
+	return slices.ContainsFunc(g.losses, showsContact) && !slices.ContainsFunc(g.losses, endsWithJournal)
+}
+
 func (l *loss) pair() [2]uint64 { return [2]uint64{min(l.observer, l.other), max(l.observer, l.other)} }
 
 // tellCuts makes one incident of the cuts that begin together.
@@ -86,7 +95,7 @@ func (s *Story) tellEndOfCut(in *incident, g *cutGroup) {
 				s.tellRetirement(in, id)
 			}
 		}
-	case slices.ContainsFunc(g.losses, func(l *loss) bool { return l.hasEnded && l.to == g.to }):
+	case g.isRestored():
 		text := fmt.Sprintf("Contact was restored at %s, after %s", timeValue(g.to), duration(g.to-g.from))
 		in.addLine(g.to, sayAt(g.to, text))
 	default:

@@ -173,3 +173,62 @@ func TestADowntimeMayHaveBegunWhenAJournalFellSilent(t *testing.T) {
 		t.Errorf("the events are %+v", events)
 	}
 }
+
+func TestContactIsNotRestoredWithoutEvidence(t *testing.T) {
+	hang := func(s *script) {
+		s.miss(1, 2, 60)
+		s.elect(1, 3, 1, 2, 100)
+	}
+	for name, write := range map[string]func(s *script){
+		"a change of leader": hang,
+		"an early pause": func(s *script) {
+			hang(s)
+			s.pause(2, 63, 65)
+		},
+		"an early reconnect": func(s *script) {
+			hang(s)
+			s.note(1, linkLost, 2, 62)
+			s.note(1, linkBack, 2, 64)
+		},
+		"a message long afterwards": func(s *script) {
+			hang(s)
+			s.note(1, heard, 2, 140)
+		},
+		"a stop of the store that cannot connect": func(s *script) {
+			hang(s)
+			s.note(2, linkLost, 1, 60)
+			s.note(2, stop, 0, 120)
+			s.kill(2, 120)
+			s.restart(2, 150)
+		},
+		"a stop just after one of two links is back": func(s *script) {
+			s.note(2, linkLost, 1, 60)
+			s.note(2, linkLost, 3, 60)
+			s.note(2, linkBack, 1, 99.7)
+			s.note(2, stop, 0, 100)
+			s.kill(2, 100)
+			s.restart(2, 150)
+		},
+	} {
+		s := newScript(1)
+		write(s)
+		text := spellAll(s.tell(200))
+		if strings.Contains(text, "was restored") || !strings.Contains(text, "do not show how long the contact stayed lost") {
+			t.Errorf("after %s: %s", name, text)
+		}
+	}
+}
+
+func TestOneMessageShowsTheEndOfAShortCut(t *testing.T) {
+	for _, followsAt := range []float64{64.01, 65.2} {
+		s := newScript(1)
+		s.miss(1, 2, 60)
+		s.miss(1, 3, 60)
+		s.elect(1, 3, 2, 2, 61.5)
+		s.note(1, heard, 3, 64)
+		s.role(1, 1, 2, followsAt, &journalpb.RoleChange{Role: follower, RoleBefore: leader, TermBefore: 1, LeaderStore: 3})
+		if text := spellAll(s.tell(120)); !strings.Contains(text, "Contact was restored") {
+			t.Errorf("if S1 follows S3 at %v: %s", followsAt, text)
+		}
+	}
+}

@@ -126,9 +126,12 @@ function checkAnySilence(c: PastContext, span: Span): string | null {
   return wrong(wasSilent, "all stores were heard");
 }
 
-function checkAnyOutage(_: readonly string[], c: PastContext): string | null {
+/** A journal must have ended, or a change of leaders or members must have left two stores with nothing to say to each other. */
+function checkUnseenEnd(_: readonly string[], c: PastContext): string | null {
   const hasEnded = c.truth.outages.some((o) => o.to >= c.from - c.errorMicros);
-  return wrong(hasEnded, "all journals go on");
+  const hasNewRoles = c.truth.became(Role.FOLLOWER, 0, 0, during(c)).length > 0;
+  const hasNewMembers = happened(c, ({ event }) => event.body.case === "regionChanged") === null;
+  return wrong(hasEnded || hasNewRoles || hasNewMembers, "all journals go on, with the same leaders and members");
 }
 
 function checkRepetitions([count]: readonly string[], c: PastContext): string | null {
@@ -208,7 +211,7 @@ export const pastForms: readonly Form<PastContext>[] = [
       each(parseStores(stores), (id) => hadOutage(c, id, around(c, c.from, c.isOngoing ? Infinity : c.to)), "it was running"),
   },
   { form: "That overlapped with a loss of contact between running stores.", check: (_, c) => checkAnySilence(c, during(c)) },
-  { form: "The journals do not show how long the contact stayed lost.", check: checkAnyOutage },
+  { form: "The journals do not show how long the contact stayed lost.", check: checkUnseenEnd },
   { form: "No region needs {store}.", check: ([store], c) => checkRetired(store, c) },
   { form: "{store} left its last region at {clock}.", check: ([store], c) => checkRetired(store, c) },
   {
