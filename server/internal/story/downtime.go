@@ -207,8 +207,8 @@ func (r *regionState) mayServe() bool {
 func (r *regionState) surelyServes(isInDoubt bool) bool {
 	runs := r.surelyRuns
 	takesPart := func(id uint64) bool {
-		// During a downtime, a store can stop without a witness. So its end takes a sign of life: the
-		// store's journal, or an election after the end of that.
+		// During a downtime, a store can stop without a witness. So it helps to end the downtime only
+		// if its journal goes on, or if the election is newer than the end of its journal.
 		lacksSignOfLife := isInDoubt && r.stores[id].unseenSince > r.elected.at
 		return runs(id) && !lacksSignOfLife
 	}
