@@ -36,7 +36,7 @@ test("every mistake is listed with its line, also several in one step", async ()
       /^until S2 is down within 1 s: This did not happen/,
       /^until pigs fly: /,
       /^back to step 7: No step before/,
-      /^## Who\?: Mark one answer/,
+      /^## Who\?: Mark each right answer/,
       /^check S2 is down: .* wrong attempt 1/,
       /^check S2 is down: The solution does not solve/,
     ].map((pattern): unknown => expect.stringMatching(pattern)),

@@ -90,6 +90,16 @@ export interface Question {
   readonly answers: readonly Answer[];
 }
 
+/** The indexes of a question's right answers. */
+export function rightAnswers({ answers }: Question): number[] {
+  return answers.flatMap(({ right }, index) => (right ? index : []));
+}
+
+/** The reader can then choose several answers, and is right only with exactly these. */
+export function hasSeveralRight(question: Question): boolean {
+  return rightAnswers(question).length > 1;
+}
+
 export interface Answer {
   readonly text: string;
   readonly right: boolean;

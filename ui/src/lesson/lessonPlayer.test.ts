@@ -33,9 +33,9 @@ test("a question that the reader returns to is still answered", async () => {
   const player = new LessonPlayer(asking, { state: noSessionState, send, play: send }, () => {});
   await player.start();
   expect(player.canContinue).toBe(false);
-  player.choose(1);
+  player.choose([1]);
   await player.next();
-  expect([player.stepIndex, player.answer]).toEqual([1, -1]);
+  expect([player.stepIndex, player.chosen]).toEqual([1, null]);
   await player.back();
-  expect([player.stepIndex, player.answer, player.canContinue]).toEqual([0, 1, true]);
+  expect([player.stepIndex, player.chosen, player.canContinue]).toEqual([0, [1], true]);
 });

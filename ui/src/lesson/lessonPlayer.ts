@@ -47,8 +47,8 @@ export class LessonPlayer {
   running = false;
   /** Resolves when the cluster is where the step ends. */
   arrived: Promise<void> = Promise.resolve();
-  /** The answer chosen for the step's question, from 0; -1: none yet, and answers.length: "I don't know". */
-  answer = -1;
+  /** The answers chosen for the step's question, from 0; null: none yet, and empty: "I don't know". */
+  chosen: readonly number[] | null = null;
   /** How many of the task's hints are shown. */
   hints = 0;
   /** null unless the step is a task that has begun. */
@@ -65,7 +65,7 @@ export class LessonPlayer {
   refusal = "";
 
   /** The answers given so far, by step. A step that the reader returns to shows its answer again. */
-  readonly answers = new Map<number, number>();
+  readonly answers = new Map<number, readonly number[]>();
 
   readonly #cluster: LessonCluster;
   readonly #changed: () => void;
@@ -109,7 +109,7 @@ export class LessonPlayer {
 
   /** The reader can go on: there is no question without an answer. */
   get canContinue(): boolean {
-    return !this.atEnd && (!this.step.question || this.answer >= 0);
+    return !this.atEnd && (!this.step.question || this.chosen !== null);
   }
 
   /** Begins the lesson, or continues at a step, which counts from 0. */
@@ -157,9 +157,9 @@ export class LessonPlayer {
     await this.#revisit(this.stepIndex);
   }
 
-  choose(answer: number): void {
-    this.answer = answer;
-    this.answers.set(this.stepIndex, answer);
+  choose(answers: readonly number[]): void {
+    this.chosen = answers;
+    this.answers.set(this.stepIndex, answers);
     this.#changed();
   }
 
@@ -302,7 +302,7 @@ export class LessonPlayer {
     if (this.#watchesTask) void this.#cluster.send({ case: "setWatches", value: {} });
     if (index !== this.stepIndex) this.hints = 0;
     this.#target = index;
-    Object.assign(this, { stepIndex: index, running: false, answer: this.answers.get(index) ?? -1, taskAttempt: null, wandered: false, mistake: null, actions: 0, refusal: "" });
+    Object.assign(this, { stepIndex: index, running: false, chosen: this.answers.get(index) ?? null, taskAttempt: null, wandered: false, mistake: null, actions: 0, refusal: "" });
     this.#hurried = this.#attempting = this.#watchesTask = false;
     return this.#turn;
   }

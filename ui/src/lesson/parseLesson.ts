@@ -98,7 +98,7 @@ class Parser {
       notes.shift();
     }
     if (text.length === 0) this.report(line, t("The step has no text"));
-    if (question && answers.filter((a) => a.right).length !== 1) this.report(question.line, t("Mark one answer with [x] as the right one"));
+    if (question && !answers.some((a) => a.right)) this.report(question.line, t("Mark each right answer with [x]"));
     const { task, ...directives } = this.#directives(lines, hints, solution, wrong);
     if (!task && (hints.length > 0 || solution.length > 0 || wrong.length > 0)) {
       this.report(line, t("Hints and solutions belong to a task, which needs a line such as: check two stores lead"));

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { Lesson } from "./lesson";
 import { nameOf } from "./mentions";
 import { parseLesson } from "./parseLesson";
-import { namedAt, panelsAt } from "./stepFocus";
+import { feedbackTo, namedAt, panelsAt } from "./stepFocus";
 
 const block = (lines: string): string => `\n\n\`\`\`\n${lines}\n\`\`\``;
 const lessonOf = (...steps: string[]): Lesson =>
@@ -46,10 +46,18 @@ test("the first minute has no table, and the command line only for a command and
 
 test("feedback and hints name things only once they are shown", () => {
   const lesson = lessonOf(question("It has entry 2."), `Crash one.\n\n> Try S4.\n\n> Or S5.${block("check a store is down")}`);
-  const named = (stepIndex: number, answer: number, hints = 0): string =>
-    namedAt(lesson, { stepIndex, answer, hints }).map(nameOf).join(", ");
-  expect(named(0, -1)).toBe("S1, value Oslo, S2, S3");
-  expect(named(0, 0)).toBe("S1, value Oslo, S2, S3, S4");
-  expect(named(0, 2)).toBe("S1, value Oslo, S2, S3, entry 2");
-  expect([0, 1].map((hints) => named(1, -1, hints))).toEqual(["", "S4"]);
+  const named = (stepIndex: number, chosen: number[] | null, hints = 0): string =>
+    namedAt(lesson, { stepIndex, chosen, hints }).map(nameOf).join(", ");
+  expect(named(0, null)).toBe("S1, value Oslo, S2, S3");
+  expect(named(0, [0])).toBe("S1, value Oslo, S2, S3, S4");
+  expect(named(0, [])).toBe("S1, value Oslo, S2, S3, entry 2");
+  expect([0, 1].map((hints) => named(1, null, hints))).toEqual(["", "S4"]);
+});
+
+test("of several right answers, the feedback is about the reader's mistakes, or else about the right ones", () => {
+  const answers = "- [x] S1\n  One.\n- [x] S2\n  Two.\n- [ ] S3\n  Three.";
+  const { steps, mistakes } = parseLesson(`# T\n\nP\n\n\`\`\`scene\n\`\`\`\n\nText\n\n## Who can win?\n\n${answers}`);
+  expect(mistakes).toEqual([]);
+  const feedback = [null, [], [1, 0], [0], [0, 2], [0, 1, 2]].map((chosen) => feedbackTo(steps[0], chosen));
+  expect(feedback).toEqual(["", "One. Two.", "One. Two.", "Two.", "Two. Three.", "Three."]);
 });

@@ -4,7 +4,8 @@ import { displayRole, type DisplayRole } from "../model/state/members";
 import { writesValue } from "../model/logTable/storeLogs";
 import { findEntry, findPeer } from "../model/state/regions";
 import type { Cluster } from "../model/state/state";
-import type { Lesson, Named, PanelName, Part, Step } from "./lesson";
+import { joinSentences } from "../model/words/format";
+import { hasSeveralRight, type Answer, type Lesson, type Named, type PanelName, type Part, type Question, type Step } from "./lesson";
 import { linkedWords, linkMentions, nameOf, writtenBy, type Written } from "./mentions";
 import { parseBlocks, plainText } from "./richText";
 import { isClientRequest } from "./script";
@@ -12,8 +13,8 @@ import { isClientRequest } from "./script";
 /** How far the reader is within a step; LessonPlayer has these fields. */
 export interface Reading {
   readonly stepIndex: number;
-  /** -1: none yet. */
-  readonly answer: number;
+  /** null: none yet. */
+  readonly chosen: readonly number[] | null;
   readonly hints: number;
 }
 
@@ -43,21 +44,31 @@ function textsAtFirst({ text, question }: Step): string[] {
   return [text, ...(question ? [question.text, ...question.answers.map((answer) => answer.text)] : [])];
 }
 
-/** Those who only ask for the answer get the feedback of the right one. */
-export function feedbackTo({ question }: Step, answer: number): string {
-  const answers = answer < 0 ? [] : (question?.answers ?? []);
-  return (answers[answer] ?? answers.find(({ right }) => right))?.feedback ?? "";
+/**
+ * The answers whose feedback the reader gets: the chosen one, or of several right ones, those that
+ * were ticked or left out by mistake. Those who made no mistake, or only ask, get the right ones.
+ */
+export function explainedAnswers(question: Question, chosen: readonly number[]): Answer[] {
+  const isMistake = ({ right }: Answer, index: number): boolean =>
+    chosen.includes(index) ? !right : right && hasSeveralRight(question);
+  const mistakes = question.answers.filter(isMistake);
+  return mistakes.length > 0 ? mistakes : question.answers.filter(({ right }) => right);
+}
+
+export function feedbackTo({ question }: Step, chosen: Reading["chosen"]): string {
+  const explained = question && chosen ? explainedAnswers(question, chosen) : [];
+  return joinSentences(explained.map(({ feedback }) => feedback));
 }
 
 /** What the words name that the reader sees. Feedback and hints count only once they are shown. */
-export function namedAt(lesson: Lesson, { stepIndex, answer, hints }: Reading, written = writtenInLesson(lesson)): Named[] {
+export function namedAt(lesson: Lesson, { stepIndex, chosen, hints }: Reading, written = writtenInLesson(lesson)): Named[] {
   const step = lesson.steps[stepIndex];
-  return namedIn([...textsAtFirst(step), feedbackTo(step, answer), ...(step.task?.hints.slice(0, hints) ?? [])], lesson, written);
+  return namedIn([...textsAtFirst(step), feedbackTo(step, chosen), ...(step.task?.hints.slice(0, hints) ?? [])], lesson, written);
 }
 
 /** Reports whether a question is open that the reader could answer by looking up whether an entry is committed. */
-export function asksAboutCommit({ question }: Step, answer: number): boolean {
-  return question !== null && answer < 0 && /\b(commit|applied|majority)|提交|多数/i.test(question.text);
+export function asksAboutCommit({ question }: Step, chosen: Reading["chosen"]): boolean {
+  return question !== null && chosen === null && /\b(commit|applied|majority)|提交|多数/i.test(question.text);
 }
 
 export function isInLogs(part: Part | Named): boolean {

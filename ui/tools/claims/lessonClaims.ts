@@ -43,8 +43,8 @@ function checkStep(lesson: Lesson, stepIndex: number, pictures: readonly Picture
   const panels = panelsAt(lesson, stepIndex, opening);
   const written = [...writtenInLesson(lesson), ...writtenInRun(pictures[0].cluster)];
   const readings = [
-    ...Array.from({ length: (task?.hints.length ?? 0) + 1 }, (_, hints) => ({ stepIndex, answer: -1, hints })),
-    ...(question?.answers ?? []).map((_, answer) => ({ stepIndex, answer, hints: 0 })),
+    ...Array.from({ length: (task?.hints.length ?? 0) + 1 }, (_, hints) => ({ stepIndex, chosen: null, hints })),
+    ...(question?.answers ?? []).map((_, answer) => ({ stepIndex, chosen: [answer], hints: 0 })),
   ];
   const isMoving = script.some((line) => "hidden" in line && !line.hidden);
   const found = new Map<string, Set<string>>();

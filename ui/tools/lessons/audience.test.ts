@@ -15,9 +15,9 @@ const read = (file: string): string => readFileSync(folder + file, "utf8");
 
 it("hides commits for the questions that ask about them, and only until the answer", () => {
   const steps = readdirSync(folder).flatMap((file) => parseLesson(read(file)).steps.map((step) => ({ file, step })));
-  const hiding = (answer: number): string[] => steps.filter(({ step }) => asksAboutCommit(step, answer)).map(({ file }) => file);
-  expect(hiding(-1)).toEqual(["10-who-has-what.md", "11-who-knows.md", "12-figure-8.md", "21-new-member.md", "22-two-majorities.md"]);
-  expect(hiding(0)).toEqual([]);
+  const hiding = (chosen: number[] | null): string[] => steps.filter(({ step }) => asksAboutCommit(step, chosen)).map(({ file }) => file);
+  expect(hiding(null)).toEqual(["10-who-has-what.md", "11-who-knows.md", "12-figure-8.md", "21-new-member.md", "22-two-majorities.md"]);
+  expect(hiding([0])).toEqual([]);
 });
 
 it("has no cell that says whether Oslo is committed while that is asked", async () => {

@@ -1,19 +1,24 @@
 <!-- The answers to a question, with a letter each, and how a class has voted. -->
 <script lang="ts">
   import Check from "@lucide/svelte/icons/check";
+  import Square from "@lucide/svelte/icons/square";
+  import SquareCheck from "@lucide/svelte/icons/square-check";
   import X from "@lucide/svelte/icons/x";
   import { t, tc, tn } from "../../i18n";
   import LessonText from "./LessonText.svelte";
 
   interface Props {
     answers: readonly { readonly index: number; readonly text: string }[];
-    /** -1: none. */
-    chosen: number;
-    /** The right answer, once it has been revealed; otherwise -1. */
-    right?: number;
+    chosen: readonly number[];
+    /** The right answers, once they have been revealed. */
+    right?: readonly number[];
+    /** Several answers can be chosen, so each has a box to tick. */
+    several?: boolean;
     disabled: (index: number) => boolean;
     /** The number of votes for each answer, in each round. */
     results: readonly (readonly number[])[];
+    /** How many have voted in each round. If each has one vote, that is the sum. */
+    voters?: readonly number[];
     onchoose: (index: number) => void;
     /** The answers are names, in small boxes without letters. A name is not Markdown. */
     brief?: boolean;
@@ -22,9 +27,9 @@
     linked?: boolean | "neutral";
   }
 
-  const { answers, chosen, right = -1, disabled, results, onchoose, brief = false, compact = false, linked = false }: Props = $props();
+  const { answers, chosen, right = [], several = false, disabled, results, voters, onchoose, brief = false, compact = false, linked = false }: Props = $props();
 
-  const sum = (votes: readonly number[]): number => votes.reduce((total, n) => total + n, 0);
+  const totals = $derived(results.map((votes, round) => voters?.[round] ?? votes.reduce((total, n) => total + n, 0)));
 
   function describeVotes(votes: number, total: number, round: number): string {
     if (brief) return tn(votes, "{count} vote", "{count} votes");
@@ -35,14 +40,17 @@
 
 <div role="group" class:brief aria-label={t("Answers")}>
   {#each answers as { index, text }, at (index)}
-    {@const wrong = right >= 0 && index !== right && index === chosen}
+    {@const isChosen = chosen.includes(index)}
+    {@const isRight = right.includes(index)}
+    {@const wrong = right.length > 0 && !isRight && isChosen}
+    {@const Box = isChosen ? SquareCheck : Square}
     {@const latest = compact ? results.at(-1) : undefined}
-    <button class="answer" class:tallied={latest} style:--share={latest && `${(100 * latest[index]) / Math.max(1, sum(latest))}%`} class:right={index === right} class:wrong type="button" aria-pressed={chosen === index} disabled={disabled(index)} onclick={() => onchoose(index)}>
-      {#if !brief}<span class="muted" aria-hidden="true">{String.fromCharCode(65 + at)}</span>{/if}<span>{#if brief}{text}{:else}<LessonText {text} inline onButton {linked} />{/if}</span>
-      {#if index === right}<Check class="good" role="img" aria-label={t("Right answer")} />{:else if wrong}<X class="bad" role="img" aria-label={t("Wrong answer")} />{/if}
+    <button class="answer" class:tallied={latest} style:--share={latest && `${(100 * latest[index]) / Math.max(1, totals.at(-1)!)}%`} class:right={isRight} class:wrong type="button" aria-pressed={isChosen} disabled={disabled(index)} onclick={() => onchoose(index)}>
+      {#if !brief}<span class="muted" aria-hidden="true">{#if several}<Box class="box" />{/if}{String.fromCharCode(65 + at)}</span>{/if}<span>{#if brief}{#if several}<Box class="box" aria-hidden="true" />{/if}{text}{:else}<LessonText {text} inline onButton {linked} />{/if}</span>
+      {#if isRight}<Check class="good" role="img" aria-label={t("Right answer")} />{:else if wrong}<X class="bad" role="img" aria-label={t("Wrong answer")} />{/if}
       {#if latest}<b class="nowrap" title={tn(latest[index], "{count} vote", "{count} votes")}>{results.map((votes) => votes[index]).join(" → ")}</b>{/if}
       {#each compact ? [] : results as votes, round}
-        {@const total = sum(votes)}
+        {@const total = totals[round]}
         <span class="votes" style:--share="{(100 * votes[index]) / Math.max(1, total)}%">
           {describeVotes(votes[index], total, round)}
         </span>
@@ -99,6 +107,14 @@
     width: 1.3em;
     height: 1.3em;
     stroke-width: 3;
+  }
+
+  .answer :global(.box) {
+    display: inline;
+    width: 1em;
+    height: 1em;
+    margin-right: 0.35em;
+    vertical-align: -0.15em;
   }
 
   .answer.right,

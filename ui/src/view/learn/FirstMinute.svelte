@@ -15,9 +15,9 @@
   const touch = matchMedia("(pointer: coarse)").matches;
   const step = $derived(learn.step);
   /** The visitor's prediction, whose verdict is shown during the step after it. */
-  let prediction = $state.raw<{ answer: number; stepIndex: number }>();
+  let prediction = $state.raw<{ chosen: readonly number[]; stepIndex: number }>();
 
-  const guessing = $derived(!!step?.question && learn.player!.answer < 0);
+  const guessing = $derived(!!step?.question && !learn.player!.chosen);
   const waiting = $derived(onScreen.condition.kind === "failed" || coreStatus.problem ? "" : t("A cluster of five computers is starting…"));
   const headline = $derived(step?.question && guessing && !learn.player!.running ? step.question.text : (step?.text ?? waiting));
 
@@ -25,9 +25,9 @@
   $effect(() => {
     const { player } = learn;
     if (!player) return;
-    const { answer, stepIndex, solved } = player;
-    if (step?.question && answer >= 0) prediction = { answer, stepIndex };
-    if ((answer >= 0 || solved) && !learn.starting) untrack(() => void player.next());
+    const { chosen, stepIndex, solved } = player;
+    if (step?.question && chosen) prediction = { chosen, stepIndex };
+    if ((chosen || solved) && !learn.starting) untrack(() => void player.next());
   });
 
   /** The way on has the focus, so that Enter is enough. */
@@ -46,7 +46,7 @@
       <LessonText text={step?.text ?? ""} inline />
       <span>{touch ? t("Tap one of them.") : t("Click one of them, or press its number.")}</span>
     {:else if prediction && learn.player?.stepIndex === prediction.stepIndex + 1}
-      <Verdict question={learn.lesson!.steps[prediction.stepIndex].question!} answer={prediction.answer} />
+      <Verdict question={learn.lesson!.steps[prediction.stepIndex].question!} chosen={prediction.chosen} />
     {:else if step?.task && !learn.player?.solved}
       {step.task.failures[learn.player?.taskAttempt?.failure ?? -1]?.reason}
     {/if}

@@ -3,7 +3,7 @@
   import { tick, untrack } from "svelte";
   import { t, tc } from "../../i18n";
   import { answerOrder } from "../../lesson/answerOrder";
-  import { isForTeachers } from "../../lesson/lesson";
+  import { hasSeveralRight, isForTeachers, rightAnswers } from "../../lesson/lesson";
   import { decodeName } from "../../lesson/lessonAddress";
   import { lookOf, namedIn } from "../../lesson/stepFocus";
   import { onScreen } from "../session/onScreen.svelte";
@@ -30,7 +30,8 @@
   const follows = $derived(classVote?.follows === true);
   /** The lesson, if its author has dropped it on this page. */
   const own = $derived(!!learn.file && !follows && !!learn.player);
-  const waitsForAnswer = $derived(!!step?.question && !!learn.player && learn.player.answer < 0);
+  const waitsForAnswer = $derived(!!step?.question && !!learn.player && !learn.player.chosen);
+  const several = $derived(!!step?.question && hasSeveralRight(step.question));
   /** Otherwise, the look of the answers would show which of them name something that exists. */
   const namedInAnswers = $derived(original?.question ? namedIn(original.question.answers.map((a) => a.text), learn.player!.lesson, learn.written) : []);
   const answersExist = $derived(namedInAnswers.every((thing) => lookOf(thing, onScreen.cluster, onScreen.regionId)));
@@ -45,9 +46,9 @@
     });
   }
 
-  async function giveUp(button: HTMLElement): Promise<void> {
+  async function answer(button: HTMLElement, chosen: readonly number[]): Promise<void> {
     const hadFocus = document.activeElement === button;
-    learn.choose(step!.question!.answers.length);
+    learn.player?.choose(chosen);
     await tick();
     if (hadFocus) card?.parentElement?.querySelector<HTMLElement>("footer .primary")?.focus({ preventScroll: true });
   }
@@ -93,24 +94,30 @@
       {#if step.question}
         <section class="question" aria-label={t("Prediction")}>
           <h3><LessonText text={step.question.text} inline linked /></h3>
+          {#if several && waitsForAnswer}<p class="note">{t("Several answers are right. Tick all of them.")}</p>{/if}
           <AnswerList
             answers={answers.map((index) => ({ index, text: step.question!.answers[index].text }))}
-            chosen={(follows ? classVote?.chosen : learn.player.answer) ?? -1}
-            right={waitsForAnswer ? -1 : step.question.answers.findIndex((a) => a.right)}
-            disabled={(index) => (follows ? !classVote?.open : learn.starting || (!waitsForAnswer && learn.player?.answer !== index))}
+            chosen={learn.marked}
+            {several}
+            right={waitsForAnswer ? [] : rightAnswers(step.question)}
+            disabled={(index) => (follows ? !classVote?.open : learn.starting || (!waitsForAnswer && (several || !learn.marked.includes(index))))}
             results={classVote?.results ?? []}
+            voters={classVote?.voters}
             compact={preferences.textSize !== "normal"}
             linked={!waitsForAnswer || (answersExist && "neutral")}
-            onchoose={(index) => learn.choose(index)}
+            onchoose={(index) => learn.press(index)}
           />
           <!-- Screen readers announce only what changes in an element that was already there. -->
           <p class="feedback" role="status">
             {#if !waitsForAnswer}
-              <span {@attach reveal}><Verdict question={step.question} answer={learn.player.answer} /></span>
-            {:else if follows && classVote?.open}{classVote.chosen < 0 ? (classVote.results.length > 0 ? t("What do you think now?") : t("What do you think?")) : t("Your teacher will show the answers. Until then, you can change yours.")}{/if}
+              <span {@attach reveal}><Verdict question={step.question} chosen={learn.player.chosen ?? []} /></span>
+            {:else if follows && classVote?.open}{classVote.chosen.length === 0 ? (classVote.results.length > 0 ? t("What do you think now?") : t("What do you think?")) : t("Your teacher will show the answers. Until then, you can change yours.")}{/if}
           </p>
           {#if waitsForAnswer && !follows}
-            <button class="as-link" type="button" disabled={learn.starting} onclick={(event) => giveUp(event.currentTarget)}>{t("I don’t know")}</button>
+            {#if several}
+              <button class="btn primary confirm" type="button" disabled={learn.starting || learn.marked.length === 0} onclick={(event) => answer(event.currentTarget, learn.marked)}>{t("Check my answers")}</button>
+            {/if}
+            <button class="as-link" type="button" disabled={learn.starting} onclick={(event) => answer(event.currentTarget, [])}>{t("I don’t know")}</button>
           {/if}
         </section>
       {/if}
@@ -200,6 +207,10 @@
   h3 {
     margin: 0 0 0.7rem;
     font-size: 1.25rem;
+  }
+
+  .confirm {
+    margin-right: 0.7rem;
   }
 
   .feedback {

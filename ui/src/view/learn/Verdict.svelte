@@ -1,35 +1,46 @@
-<!-- Says whether a prediction was right, and if not, which answer was. -->
+<!-- Says whether a prediction was right, and if not, which answers were. -->
 <script lang="ts">
   import Check from "@lucide/svelte/icons/check";
   import X from "@lucide/svelte/icons/x";
   import { t } from "../../i18n";
   import type { Question } from "../../lesson/lesson";
+  import { explainedAnswers } from "../../lesson/stepFocus";
   import LessonText from "./LessonText.svelte";
 
   interface Props {
     question: Question;
-    /** The index of the reader's answer; beyond the last one if the reader gave none. */
-    answer: number;
+    /** The indexes of the reader's answers; empty if the reader gave none. */
+    chosen: readonly number[];
   }
-  const { question, answer }: Props = $props();
+  const { question, chosen }: Props = $props();
 
-  const chosen = $derived(question.answers.at(answer));
-  const right = $derived(question.answers.find((a) => a.right));
+  const right = $derived(question.answers.filter((answer) => answer.right));
+  const isRight = $derived(question.answers.every((answer, index) => answer.right === chosen.includes(index)));
+  const explained = $derived(explainedAnswers(question, chosen));
 </script>
 
-{#if chosen}
+{#if chosen.length > 0}
   <span>
-    {#if chosen.right}
+    {#if isRight}
       <b class="good"><Check aria-hidden="true" /> {t("Your answer is right.")}</b>
+    {:else if chosen.some((index) => question.answers[index]?.right)}
+      <b class="bad"><X aria-hidden="true" /> {t("Your answer is only partly right.")}</b>
     {:else}
       <b class="bad"><X aria-hidden="true" /> {t("Your answer is wrong.")}</b>
     {/if}
-    <LessonText text={chosen.feedback} linked />
+    {#if right.length < 2}<LessonText text={explained[0]?.feedback ?? ""} linked />{/if}
   </span>
 {/if}
-{#if right && !chosen?.right}
-  <span><b>{t("The right answer is:")}</b> <LessonText text={right.text} inline linked /></span>
-  {#if !chosen}<span><LessonText text={right.feedback} linked /></span>{/if}
+{#if right.length > 1}
+  {#each explained as answer (answer)}
+    <span>
+      <b>{answer.right ? t("Right:") : t("Wrong:")} <LessonText text={answer.text} inline linked /></b>
+      <LessonText text={answer.feedback} linked />
+    </span>
+  {/each}
+{:else if right.length === 1 && !isRight}
+  <span><b>{t("The right answer is:")}</b> <LessonText text={right[0].text} inline linked /></span>
+  {#if chosen.length === 0}<span><LessonText text={right[0].feedback} linked /></span>{/if}
 {/if}
 
 <style>

@@ -2,7 +2,7 @@
 import { fromCore, t, tn } from "../../i18n";
 import { checkInBackground } from "../../lesson/backgroundCheck";
 import { lessonsFolder, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../lesson/catalog";
-import { waitCommand, type Lesson, type Mistake } from "../../lesson/lesson";
+import { hasSeveralRight, waitCommand, type Lesson, type Mistake } from "../../lesson/lesson";
 import { LessonPlayer } from "../../lesson/lessonPlayer";
 import { pinIfBuiltIn, refuseLesson, type CheckedLesson } from "../../lesson/lessonRevision";
 import type { Written } from "../../lesson/mentions";
@@ -63,11 +63,13 @@ interface ClassVote {
   readonly follows: boolean;
   /** This page can vote. */
   readonly open: boolean;
-  /** The answer that this page has voted for; -1: none. */
-  readonly chosen: number;
+  /** The answers that this page has voted for. */
+  readonly chosen: readonly number[];
   /** The number of votes for each answer, in each round that was shown. */
   readonly results: readonly (readonly number[])[];
-  choose(answer: number): void;
+  /** How many have voted in each of these rounds, if each could choose several answers. */
+  readonly voters?: readonly number[];
+  choose(answers: readonly number[]): void;
 }
 
 /** What one lesson shows of the page. A view follows only the fields that it reads. */
@@ -103,6 +105,11 @@ class Learn {
   progress = $state.raw<Progress>(loadProgress());
 
   classVote = $state.raw<ClassVote | null>(null);
+
+  /** The answers that the reader has ticked so far, where several are right. */
+  #ticked = $state.raw<readonly number[]>([]);
+  /** The answers that are shown as the reader's. */
+  readonly marked = $derived(this.classVote?.follows ? this.classVote.chosen : (this.current?.player.chosen ?? this.#ticked));
 
   readonly opening = $derived(this.name === firstMinute && !this.file);
   readonly items = $derived<readonly CatalogItem[]>(this.catalog ? [...this.catalog.chapters.flatMap((c) => c.lessons), ...this.catalog.challenges] : []);
@@ -174,9 +181,16 @@ class Learn {
     void this.#begin(lesson, route.step, viewer, signal);
   }
 
-  choose(answer: number): void {
-    if (this.classVote?.follows) this.classVote.choose(answer);
-    else this.player?.choose(answer);
+  /** A press on an answer. Where several are right, it only ticks or unticks that one. */
+  press(answer: number): void {
+    const question = this.player?.step.question;
+    if (!question) return;
+    const isOfSeveral = hasSeveralRight(question);
+    const others = isOfSeveral ? this.marked.filter((other) => other !== answer) : [];
+    const answers = isOfSeveral && this.marked.includes(answer) ? others : [...others, answer];
+    if (this.classVote?.follows) this.classVote.choose(answers);
+    else if (isOfSeveral) this.#ticked = answers;
+    else this.player?.choose(answers);
   }
 
   /** Carries out a command as if the reader had typed it. A notice says why if it is refused. */
@@ -303,6 +317,7 @@ class Learn {
     this.#updateFocus();
     if (stepBefore === player.step) return;
     this.#shownStep = player.step;
+    this.#ticked = [];
     announcer.announce(plainText(parseBlocks(this.#translated.steps[player.stepIndex].text, player.lesson.references)).trim());
     // The steps that the player only passes on its way get no address. It knows its target once this call has returned.
     queueMicrotask(() => this.player === player && !this.opening && router.update({ ...router.route, step: player.target } as Route));
@@ -322,8 +337,8 @@ class Learn {
     const player = this.current?.player;
     const names = [storeName(storeId), `S${storeId}`];
     const answer = player?.step.question?.answers.findIndex((a) => names.includes(a.text)) ?? -1;
-    if (!player || player.running || player.answer >= 0 || answer < 0) return false;
-    this.choose(answer);
+    if (!player || player.running || player.chosen || answer < 0) return false;
+    this.press(answer);
     return true;
   }
 
@@ -338,8 +353,8 @@ class Learn {
     this.#focus.panels = player ? panelsAt(player.lesson, player.stepIndex, this.opening) : new Set();
     this.#focus.named = player ? namedAt(player.lesson, player, this.written) : [];
     this.#focus.typed = player?.step.typed ?? "";
-    this.#focus.isAsking = player !== undefined && !player.wandered && player.step.question !== null && player.answer < 0;
-    this.#focus.hidesCommits = player !== undefined && !player.wandered && asksAboutCommit(player.step, player.answer);
+    this.#focus.isAsking = player !== undefined && !player.wandered && player.step.question !== null && !player.chosen;
+    this.#focus.hidesCommits = player !== undefined && !player.wandered && asksAboutCommit(player.step, player.chosen);
     this.#focus.pointsAt = player && !player.wandered ? player.step.pointsAt : [];
     if (isNewStep) sharedSelection.opened = player ? openedAt(player.lesson, player.stepIndex) : 0;
     if (isNewStep && player) {

@@ -74,7 +74,7 @@
   const lessonText = $derived.by(() => {
     const { player } = learn;
     if (!step || !player || (player.wandered && !step.task)) return null;
-    return feedbackTo(step, player.answer) || step.text;
+    return feedbackTo(step, player.chosen) || step.text;
   });
   /** On the way to a moment, the previous caption stays. */
   let captionBefore = "";

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { t, tc } from "../../i18n";
   import { answerOrder } from "../../lesson/answerOrder";
-  import { isForTeachers } from "../../lesson/lesson";
+  import { hasSeveralRight, isForTeachers, rightAnswers } from "../../lesson/lesson";
   import AnswerList from "../learn/AnswerList.svelte";
   import { learn } from "../learn/learn.svelte";
   import LessonText from "../learn/LessonText.svelte";
@@ -10,7 +10,7 @@
 
   const { step, classVote } = $derived(learn);
   const original = $derived(learn.player?.step);
-  const answer = $derived(learn.player?.answer ?? -1);
+  const isAnswered = $derived(Boolean(learn.player?.chosen));
 </script>
 
 {#if step?.question && original?.question}
@@ -19,12 +19,14 @@
     <h2><LessonText {text} inline /></h2>
     <AnswerList
       answers={answerOrder(original.question).map((index) => ({ index, text: answers[index].text }))}
-      chosen={classVote?.follows ? classVote.chosen : answer}
-      right={answer < 0 ? -1 : answers.findIndex(({ right }) => right)}
-      disabled={() => learn.starting || answer >= 0}
+      chosen={learn.marked}
+      several={hasSeveralRight(step.question)}
+      right={isAnswered ? rightAnswers(step.question) : []}
+      disabled={() => learn.starting || isAnswered}
       compact
       results={classVote?.results ?? []}
-      onchoose={(index) => learn.choose(index)}
+      voters={classVote?.voters}
+      onchoose={(index) => learn.press(index)}
     />
   </section>
 {:else if step?.task}

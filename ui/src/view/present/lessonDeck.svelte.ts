@@ -22,7 +22,7 @@ class LessonDeck implements Deck {
     if (!player || learn.classVote?.follows || learn.starting) return;
     const { question, task } = player.step;
     if (player.running) return learn.next();
-    if (question && player.answer < 0) return learn.choose(question.answers.length);
+    if (question && !player.chosen) return player.choose(learn.marked);
     this.#shown = task?.solution.length && !player.solved && this.#shown !== task ? task : null;
     const shown = this.#shown ? player.showSolution() : player.atEnd ? learn.next() : player.next();
     this.#moves++;
