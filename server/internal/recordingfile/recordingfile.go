@@ -168,6 +168,11 @@ func checkCounts(s *sessionpb.RecordingSegment, stores map[uint64]struct{}) erro
 // nestingMax is how deep messages may be nested in a recording.
 const nestingMax = 100
 
+// HasMoreValues reports whether an encoded message of this type has more than most messages and repeated values, without decoding it.
+func HasMoreValues(encoded []byte, message proto.Message, most int) bool {
+	return countValues(encoded, message.ProtoReflect().Descriptor(), most, 0) > most
+}
+
 // countValues returns how many messages and repeated values an encoded message contains, without decoding it. It stops when there are
 // more than most, or at the first invalid byte, which decoding will report. Messages that are nested too deeply count as too many.
 func countValues(encoded []byte, message protoreflect.MessageDescriptor, most, depth int) (values int) {

@@ -1,4 +1,4 @@
-// Package runs reads the runs and recordings that the page has saved, and plays runs (play.go), for `raftplay sim` and `raftplay trace`.
+// Package runs reads the runs and recordings that the page has saved or shared, and plays runs (play.go), for `raftplay sim` and `raftplay trace`.
 package runs
 
 import (
@@ -19,7 +19,7 @@ import (
 	"raftplay/server/raftplay/internal/cli"
 )
 
-// ReadTrace reads a recording or an exported run. One of them is nil.
+// ReadTrace reads a recording, or a run as ReadRun does. One of them is nil.
 func ReadTrace(name string, stdin io.Reader) (recording *sessionpb.Recording, run *sessionpb.Run, err error) {
 	err = readContent(name, stdin, "is neither a recording nor an exported run", func(content *input.Content) (err error) {
 		if content.Kind() == input.Recording {
@@ -32,7 +32,7 @@ func ReadTrace(name string, stdin io.Reader) (recording *sessionpb.Recording, ru
 	return recording, run, err
 }
 
-// ReadRun reads a run that the page has exported.
+// ReadRun reads a run that the page has exported or shared. name is a file with the run or its link, or the link itself.
 func ReadRun(name string, stdin io.Reader) (run *sessionpb.Run, err error) {
 	err = readContent(name, stdin, "is not an exported run", func(content *input.Content) (err error) {
 		run, err = decodeRun(content)
@@ -43,7 +43,7 @@ func ReadRun(name string, stdin io.Reader) (run *sessionpb.Run, err error) {
 
 // readContent passes a file's content to decode, and returns errors as sentences about the file. isOther says that it is not the wanted kind.
 func readContent(name string, stdin io.Reader, isOther string, decode func(*input.Content) error) error {
-	file, called, err := cli.OpenInput(name, stdin)
+	file, called, err := open(name, stdin)
 	if err != nil {
 		return err
 	}
@@ -56,6 +56,20 @@ func readContent(name string, stdin io.Reader, isOther string, decode func(*inpu
 		return fmt.Errorf("%s %s: %w", called, isOther, err)
 	}
 	return input.Named(called, err)
+}
+
+// open is cli.OpenInput for a name that may also be a link. A file of that name comes first.
+func open(name string, stdin io.Reader) (file io.ReadCloser, called string, err error) {
+	file, called, err = cli.OpenInput(name, stdin)
+	switch {
+	case err == nil:
+		return file, called, nil
+	case isLink(name):
+		return io.NopCloser(strings.NewReader(name)), "the link", nil
+	case strings.HasPrefix(name, "http://") || strings.HasPrefix(name, "https://"):
+		return nil, "", errors.New("the link has no run: copy one with #run= from Share, and put it in quotes")
+	}
+	return nil, "", err
 }
 
 var (
@@ -76,7 +90,14 @@ func decodeRun(content *input.Content) (*sessionpb.Run, error) {
 		return nil, err
 	}
 	if head = bytes.TrimSpace(head); len(head) > 0 && head[0] != '{' && head[0] != '[' {
-		return nil, errNoObject
+		if !isLink(string(head)) {
+			return nil, errNoObject
+		}
+		link, err := input.ReadAll(decoded, linkBytesMax)
+		if err != nil {
+			return nil, err
+		}
+		return decodeLink(string(link))
 	}
 	text, err := input.ReadJSON(decoded, input.RunLimits)
 	if err != nil {

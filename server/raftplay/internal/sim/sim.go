@@ -81,6 +81,7 @@ func runCommand(p *cli.Program) *cobra.Command {
 			"  raftplay sim run --workload registers,bank:8 # simulated clients: 4 and 8 of them\n" +
 			"  raftplay sim run --paper --change-rule demand-a-newer-log --until \"a store leads\"\n" +
 			"  raftplay sim run --actions run.json          # a run exported by the page\n" +
+			"  raftplay sim run --actions 'https://raft.example/#run=…'\n" +
 			"  raftplay sim run --actions old.json --revision latest\n" +
 			"  raftplay sim run --for 10s --tla run.ndjson  # a trace for etcd's TLA+ specification",
 		Args: cobra.NoArgs,
@@ -111,7 +112,7 @@ func runCommand(p *cli.Program) *cobra.Command {
 	flags.Uint32Var(&o.stores, "stores", defaults.GetStores(), "`number` of stores")
 	flags.DurationVar(&o.duration, "for", time.Minute, "virtual time to simulate")
 	flags.StringVar(&o.until, "until", "", "end the run once this `condition` is true, as in \"two stores lead\"")
-	flags.StringVar(&o.actions, "actions", "", "replay a run that the page has exported to this `file`; - is standard input")
+	flags.StringVar(&o.actions, "actions", "", "replay a run that the page has exported to this `file`, or the run in a share link; - is standard input")
 	flags.StringVar(&o.revision, "revision", "",
 		"`revision` of the simulation: "+revisionChoices()+". By default, a saved run keeps its own")
 	flags.BoolVar(&o.exercise, "exercise", false, "run with random crashes, message losses, elections and traffic")

@@ -39,6 +39,10 @@ func Command(p *cli.Program) *cobra.Command {
 	return command
 }
 
+// Only the page can play a lesson.
+const checkAdvice = "your lessons have not been checked: to check them all, add #check to the address of the site, " +
+	"or to that of `raftplay serve` with the same --lessons\n"
+
 func writeSite(p *cli.Program, folder, lessons string) error {
 	files, err := site.FromPage(p.Site)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -46,7 +50,7 @@ func writeSite(p *cli.Program, folder, lessons string) error {
 	} else if err != nil {
 		return err
 	}
-	own := ""
+	own, advice := "", ""
 	if lessons != "" {
 		lessonFiles, err := cli.OpenLessons(lessons)
 		if err != nil {
@@ -63,6 +67,7 @@ func writeSite(p *cli.Program, folder, lessons string) error {
 			p.Warnf("left out %v", err)
 		}
 		own = fmt.Sprintf(", with %s of your own", notation.Count(added.Lessons, "lesson"))
+		advice = checkAdvice
 	}
 	target, err := site.Open(folder)
 	if err != nil {
@@ -71,6 +76,6 @@ func writeSite(p *cli.Program, folder, lessons string) error {
 	if err := target.Write(files); err != nil {
 		return fmt.Errorf("the site is incomplete, and the command can be repeated: %w", err)
 	}
-	_, err = fmt.Fprintf(p.Stdout, "wrote the site to %s%s\nupload the whole folder to a web server; browsers do not run it from a disk\n", folder, own)
+	_, err = fmt.Fprintf(p.Stdout, "wrote the site to %s%s\nupload the whole folder to a web server; browsers do not run it from a disk\n%s", folder, own, advice)
 	return err
 }
