@@ -1,0 +1,254 @@
+/** Divides a transcript into the steps of a lesson, and chooses the sentences that each one tells. */
+import { t } from "../../i18n";
+import type { HistoryEvent } from "../../model/history/history";
+import { shorten } from "../../model/state/bytes";
+import { findPeerOn } from "../../model/state/regions";
+import type { Cluster } from "../../model/state/state";
+import { joinSentences } from "../../model/words/format";
+import type { Moment } from "../../model/words/moments/moments";
+import { inRegion } from "../../model/words/moments/situation";
+import { Role } from "../../pb/sessionpb/v1/event_pb";
+import type { Stop } from "./stop";
+import { firstRegionId, guessConditions } from "./stopConditions";
+import type { GivenCommand, Transcript } from "./transcript";
+
+/** A longer lesson has several commands, or more of what they cause, in one step. */
+export const stepsMax = 40;
+/** A step tells this many moments at most. Some captions have two sentences. */
+const momentsMax = 2;
+const sentencesMax = 3;
+/** Between two commands, this many moments of a kind end a step. More would only repeat them. */
+const repeatsMax = 2;
+/** A time that stands for a moment ends at most this long after it. */
+const leewayMicros = 100_000;
+const quotedLengthMax = 60;
+
+/** How much a moment matters. */
+const weights = {
+  /** It is told only if nothing else happens. */
+  routine: -1,
+  detail: 0,
+  vote: 1,
+  timeout: 2,
+  commit: 3,
+  copy: 4,
+  campaign: 5,
+  change: 6,
+  answer: 7,
+  command: 8,
+  election: 9,
+  violation: 10,
+} as const;
+/** A moment of this weight can end a step. */
+const keyWeightMin = weights.commit;
+
+/** A moment, as a step tells it. */
+export interface Happening {
+  readonly moment: Moment;
+  readonly weight: number;
+  readonly stop: Stop;
+}
+
+/** Perhaps a command, and then what happens up to a key moment or the next command. */
+export interface Passage {
+  readonly command?: GivenCommand;
+  readonly happenings: Happening[];
+  /** The next command or the end, if that follows it. */
+  until?: Stop;
+}
+
+function weighEvent({ event: { body }, storeId }: HistoryEvent, end: Cluster): number {
+  switch (body.case) {
+    case "violation":
+      return weights.violation;
+    case "roleChanged":
+      if (body.value.role === Role.LEADER) return weights.election;
+      if (body.value.roleBefore === Role.LEADER) return weights.change;
+      if (body.value.role === Role.CANDIDATE) return weights.campaign;
+      return body.value.role === Role.FOLLOWER ? weights.vote : weights.timeout;
+    case "operationEnded":
+      return weights.answer;
+    case "storeCrashed":
+    case "storeStopped":
+    case "snapshotRestored":
+    case "regionChanged":
+      return weights.change;
+    case "synced":
+      return weights.copy;
+    case "applied":
+    case "committed":
+      return findPeerOn(end, storeId, firstRegionId)?.role === Role.LEADER ? weights.commit : weights.routine;
+    default:
+      return weights.detail;
+  }
+}
+
+/**
+ * Ends a moment at the weightiest event of its last step. A script that stops there does not show
+ * the rest of that step, so the text must not tell it.
+ */
+function trim(moment: Moment): Moment {
+  const events = moment.events.toSorted((a, b) => b.seq - a.seq);
+  const inLastStep = events.filter(({ step }) => step === events[0].step);
+  const key = heaviest(inLastStep.toReversed(), (event) => weighEvent(event, moment.end))!;
+  return key === events[0] ? moment : moment.copyThrough(key.seq);
+}
+
+/** Of several with the same weight, the last. */
+function heaviest<Item>(items: readonly Item[], weigh: (item: Item) => number): Item | undefined {
+  return items.toSorted((a, b) => weigh(a) - weigh(b)).at(-1);
+}
+
+/** The event by which all that a moment says has happened. */
+function lastToldEvent({ events }: Moment, transcript: Transcript): HistoryEvent {
+  const last = heaviest(events, ({ seq }) => seq)!;
+  const { body } = last.event;
+  const isOnlyCommit = events.length === 1 && body.case === "applied";
+  return (isOnlyCommit && transcript.findCommit(last.storeId, body.value.index)) || last;
+}
+
+/** nextMicros: when the next moment begins, or the next command is given. */
+function toHappening(moment: Moment, transcript: Transcript, nextMicros: number): Happening {
+  const weight = Math.max(...moment.events.map((event) => weighEvent(event, moment.end)));
+  const last = lastToldEvent(moment, transcript);
+  const { seq, timeMicros: micros } = last;
+  const max = Math.min(nextMicros, micros + leewayMicros);
+  const times = max > micros ? { min: micros + 1, max } : undefined;
+  return { moment, weight, stop: { seq, seqMin: seq, micros, conditions: guessConditions(last, moment.end), times } };
+}
+
+export const beginMicros = (moment: Moment): number => moment.copyThrough(moment.firstSeq).end.timeMicros;
+
+/** The passages of a whole transcript. Only the first ones can be without a command before them. */
+export function findPassages(transcript: Transcript): Passage[] {
+  const { commands, moments, end } = transcript;
+  let next = 0;
+  return [undefined, ...commands].flatMap((command, at) => {
+    const until = commands[at]?.stop ?? end;
+    const first = next;
+    while (next < moments.length && moments[next].end.seq <= until.seq) next++;
+    const happenings = moments.slice(first, next).map((moment, at, all) => {
+      const following = all.at(at + 1);
+      const isImmediate = moment.end.timeMicros === command?.stop.micros;
+      const nextMicros = following ? beginMicros(following) : until.micros;
+      const happening = toHappening(isImmediate ? moment : trim(moment), transcript, nextMicros);
+      return isImmediate ? { ...happening, weight: Math.max(happening.weight, weights.command) } : happening;
+    });
+    const passages = divide(command, happenings);
+    passages.at(-1)!.until = until;
+    return passages;
+  });
+}
+
+/** Ends a passage at each key moment but the last. */
+function divide(command: GivenCommand | undefined, happenings: readonly Happening[]): Passage[] {
+  const counts = new Map<number, number>();
+  const ends = happenings.filter(({ weight }, at) => {
+    // An answer comes so soon after its commit that one step tells both.
+    const isAnswered = weight === weights.commit && happenings.at(at + 1)?.weight === weights.answer;
+    if (weight < keyWeightMin || isAnswered) return false;
+    counts.set(weight, (counts.get(weight) ?? 0) + 1);
+    return weight >= weights.answer || counts.get(weight)! <= repeatsMax;
+  });
+  const cuts = new Set(ends.slice(0, -1));
+  const passages: Passage[] = [{ command, happenings: [] }];
+  for (const happening of happenings) {
+    passages.at(-1)!.happenings.push(happening);
+    if (cuts.has(happening)) passages.push({ happenings: [] });
+  }
+  return passages;
+}
+
+/** The weightiest of some happenings, if it is worth a wait of its own. */
+export function keyHappening(happenings: readonly Happening[]): Happening | undefined {
+  const keys = happenings.filter(({ weight }) => weight >= keyWeightMin);
+  return heaviest(keys, ({ weight }) => weight);
+}
+
+/** The passages of each step. There are at most countMax steps. */
+export function groupIntoSteps(passages: readonly Passage[], countMax: number): Passage[][] {
+  const beginnings = passages.flatMap((passage, at) => {
+    const before = passages[at - 1];
+    if (!before) return [];
+    // Commands that are given together, and have one caption, share a step.
+    const isTogether = before.happenings.length === 0 && before.command?.stop.micros === passage.command?.stop.micros;
+    if (isTogether) return [];
+    return { passage, weight: passage.command ? Infinity : before.happenings.at(-1)!.weight };
+  });
+  const kept = new Set<Passage>();
+  for (const weight of [...new Set(beginnings.map(({ weight }) => weight))].sort((a, b) => b - a)) {
+    const equals = beginnings.filter((beginning) => beginning.weight === weight);
+    for (const { passage } of pickEvenly(equals, countMax - 1 - kept.size)) kept.add(passage);
+  }
+  const steps: Passage[][] = [];
+  for (const passage of passages) {
+    if (steps.length === 0 || kept.has(passage)) steps.push([]);
+    steps.at(-1)!.push(passage);
+  }
+  return steps;
+}
+
+function pickEvenly<Item>(items: readonly Item[], count: number): readonly Item[] {
+  if (items.length <= count) return items;
+  return Array.from({ length: count }, (_, at) => items[Math.floor(((at + 0.5) * items.length) / count)]);
+}
+
+/** One topic of a caption can have two sentences. */
+const countSentences = (text: string): number => text.split(/[.?!] (?=\p{Lu})|[。？！](?!$)/u).length;
+
+/** Something that a step may say. */
+interface Statement {
+  readonly weight: number;
+  readonly happening?: Happening;
+  /** Returns "" if it needs more sentences than there is room for. */
+  word(room: number): string;
+}
+
+function wordMoment(moment: Moment, room: number): string {
+  const [first, ...others] = moment.sentences;
+  const sentences = [first];
+  for (const sentence of others) if (countSentences(joinSentences([...sentences, sentence])) <= room) sentences.push(sentence);
+  const text = joinSentences(sentences);
+  if (countSentences(text) > room && room < sentencesMax) return "";
+  return moment.captionWithRegion === moment.caption ? text : inRegion(text, moment.end, firstRegionId);
+}
+
+function statementsOf({ command, happenings }: Passage): Statement[] {
+  const told = happenings.map((happening): Statement => {
+    return { weight: happening.weight, happening, word: (room) => wordMoment(happening.moment, room) };
+  });
+  return command && happenings.length === 0 ? [quote(command)] : told;
+}
+
+function quote({ line }: GivenCommand): Statement {
+  const command = shorten(line, quotedLengthMax);
+  return { weight: weights.detail, word: () => t("The command “{command}” is given.", { command }) };
+}
+
+/** What a step says, as plain text, and the happenings that it tells. */
+export function tell(passages: readonly Passage[]): { readonly text: string; readonly told: readonly Happening[] } {
+  // A command without a caption has its caption with the commands that follow it at once.
+  const isCovered = (passage: Passage, at: number): boolean =>
+    passage.happenings.length === 0 && at + 1 < passages.length && passage.command?.stop.micros === passages[at + 1].command?.stop.micros;
+  const statements = passages.filter((passage, at) => !isCovered(passage, at)).flatMap(statementsOf);
+  const texts = new Map<Statement, string>();
+  let room = sentencesMax;
+  for (const statement of statements.toSorted((a, b) => b.weight - a.weight)) {
+    if (room <= 0 || texts.size === (statement.weight === weights.routine ? 1 : momentsMax)) break;
+    const text = statement.word(room);
+    if (text === "" || [...texts.values()].includes(text)) continue;
+    texts.set(statement, text);
+    room -= countSentences(text);
+  }
+  const chosen = statements.filter((statement) => texts.has(statement));
+  return {
+    text: joinSentences(chosen.map((statement) => texts.get(statement))),
+    told: chosen.flatMap(({ happening }) => happening ?? []),
+  };
+}
+
+/** Reports whether some passages have no more than the first election, which a scene can skip. */
+export function isOnlyFirstElection(passages: readonly Passage[]): boolean {
+  const notable = passages.flatMap(({ happenings }) => happenings).filter(({ weight }) => weight >= weights.change);
+  return notable.length === 1 && notable[0].weight === weights.election;
+}

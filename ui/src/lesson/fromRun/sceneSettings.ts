@@ -1,0 +1,129 @@
+/** Writes the configuration of a run as a scene. It is the inverse of scene.ts. */
+import { clone, create, equals } from "@bufbuild/protobuf";
+import { msg, say, t, type Message } from "../../i18n";
+import * as build from "../../model/actions/builders";
+import { changesARule } from "../../model/decisions/ruleId";
+import { writeLogs } from "../../model/givenLogs/logText";
+import { bugDescriptions } from "../../model/words/describe/plantedBugs";
+import { DiskSchema, NetworkSchema } from "../../pb/sessionpb/v1/fault_pb";
+import { ConfigSchema, RaftOptionsSchema, type Action, type Config, type RaftOptions } from "../../pb/sessionpb/v1/run_pb";
+import { sceneConfig } from "../scene";
+import { addSceneLogs } from "../sceneLogs";
+import { writeDuration } from "./durations";
+
+export interface WrittenScene {
+  readonly settings: readonly string[];
+  /** The lines of the logs block; empty if there is none. */
+  readonly logs: readonly string[];
+  /** What these lines start. */
+  readonly config: Config;
+  /** Actions at time 0, for the settings that only commands can give. */
+  readonly setup: readonly Action[];
+  readonly leftOut: readonly string[];
+}
+
+export async function writeScene(wanted: Config, defaults: Config): Promise<WrittenScene> {
+  const leftOut: string[] = [];
+  const read = (lines: readonly string[], report: () => void = () => {}): Config => {
+    const numbered = lines.map((text, line) => ({ line, text }));
+    return sceneConfig(numbered, defaults, report);
+  };
+  const settings: string[] = [];
+  for (const write of settingWriters) {
+    for (const setting of [write(wanted, read(settings)) || []].flat()) {
+      let isValid = true;
+      read([setting], () => (isValid = false));
+      if (isValid) settings.push(setting);
+      else leftOut.push(t("A lesson cannot have the setting “{setting}”, so it uses the default.", { setting }));
+    }
+  }
+
+  let config = { ...read(settings), revision: wanted.revision };
+  let logs = writeGivenLogs(wanted);
+  if (logs.length > 0) {
+    const lines = logs.map((text, line) => ({ line, text }));
+    const withLogs = await addSceneLogs(config, { line: 0, lines });
+    if ("sentence" in withLogs) {
+      leftOut.push(t("The lesson starts with empty logs instead of the given ones: {reason}", { reason: withLogs.sentence }));
+      logs = [];
+    } else {
+      config = withLogs;
+    }
+  }
+  for (const name of nameDifferences(wanted, config)) {
+    leftOut.push(t("A lesson cannot set {setting}, so it uses the default.", { setting: say(name) }));
+  }
+  return { settings: [`revision ${wanted.revision}`, ...settings], logs, config, setup: setupActions(wanted, config), leftOut };
+}
+
+/** has: what the lines so far would start. */
+type SettingWriter = (wanted: Config, has: Config) => string | readonly string[] | false;
+
+const ticks = (count: number): string => `${count} ${count === 1 ? "tick" : "ticks"}`;
+
+function option<Key extends keyof RaftOptions>(name: string, key: Key, write: (value: RaftOptions[Key]) => string): SettingWriter {
+  return (wanted, has) => wanted.raft![key] !== has.raft![key] && `${name} ${write(wanted.raft![key])}`;
+}
+
+const onOrOff = (isOn: boolean): string => (isOn ? "on" : "off");
+
+/** In the order of their lines: some settings change others. */
+const settingWriters: readonly SettingWriter[] = [
+  ({ seed }) => `seed ${seed}`,
+  ({ stores, givenLogs }, has) => givenLogs.length === 0 && stores !== has.stores && `stores ${stores}`,
+  ({ members }) => members > 0 && `members ${members}`,
+  ({ raft }) => raft!.answerOldTerms && "as in the paper",
+  option("pre-vote", "preVote", onOrOff),
+  option("quorum check", "checkQuorum", onOrOff),
+  option("lease reads", "leaseReads", onOrOff),
+  option("election timeout", "electionTicksMin", ticks),
+  option("heartbeat", "heartbeatTicks", ticks),
+  option("one entry per append", "oneEntryPerAppend", onOrOff),
+  ({ network }, has) => {
+    const { latencyMicros, jitterMicros } = network!;
+    if (latencyMicros === has.network!.latencyMicros && jitterMicros === has.network!.jitterMicros) return false;
+    const jitter = jitterMicros > 0n ? ` ± ${writeDuration(Number(jitterMicros))}` : "";
+    return `latency ${writeDuration(Number(latencyMicros))}${jitter}`;
+  },
+  ({ clientTimeoutMicros: micros }, has) => micros !== has.clientTimeoutMicros && `client timeout ${writeDuration(Number(micros))}`,
+  ({ bugs }) => bugs.map((bug) => `${changesARule(bug) ? "change rule" : "bug"} ${bugDescriptions[bug].englishName}`),
+];
+
+function writeGivenLogs({ givenLogs }: Config): string[] {
+  return givenLogs.map(({ name, terms, down }, at) => writeLogs([{ name: name || `S${at + 1}`, log: terms, down, unknown: false }]));
+}
+
+const optionNames: Partial<Record<keyof RaftOptions, Message>> = {
+  baseTickMicros: msg("the length of a tick"),
+  regionBytesMax: msg("the size at which a region splits"),
+  logEntriesMax: msg("when logs are compacted"),
+  logEntriesKept: msg("when logs are compacted"),
+  snapshotChunkBytesMax: msg("the size of a snapshot's chunks"),
+  hibernateTicks: msg("when regions hibernate"),
+};
+
+/** Options that have a setting are reported with their line, if that is refused. */
+const optionsWithSetting: readonly string[] = ["electionTicksMin", "heartbeatTicks"];
+const otherOptions = msg("the optimizations and limits of the stores");
+
+/** The settings that neither a scene nor a command can give. */
+function nameDifferences(wanted: Config, has: Config): Message[] {
+  const keys = RaftOptionsSchema.fields.map(({ localName }) => localName as keyof RaftOptions);
+  const differs = (key: keyof RaftOptions): boolean => !equals(RaftOptionsSchema, has.raft!, { ...has.raft!, [key]: wanted.raft![key] });
+  const names = keys.filter((key) => !optionsWithSetting.includes(key) && differs(key)).map((key) => optionNames[key] ?? otherOptions);
+  const disk = wanted.disk ?? create(DiskSchema);
+  if (!equals(DiskSchema, disk, has.disk!)) names.push(msg("the speed of all disks"));
+  return [...new Map(names.map((name) => [name.text, name])).values()];
+}
+
+function setupActions(original: Config, has: Config): Action[] {
+  const { network, links, filters, disks, clocks, workloads } = clone(ConfigSchema, original);
+  return [
+    ...(equals(NetworkSchema, network!, has.network!) ? [] : [build.setNetwork(network!)]),
+    ...(links.length > 0 ? [build.setLinks(links)] : []),
+    ...(filters.length > 0 ? [build.setFilters(filters)] : []),
+    ...disks.map(({ storeId, disk }) => build.setDisk(disk, Number(storeId))),
+    ...clocks.map(({ storeId, clock }) => build.setClock(Number(storeId), clock ?? {})),
+    ...(workloads.length > 0 ? [build.setWorkloads(workloads)] : []),
+  ];
+}
