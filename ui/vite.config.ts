@@ -69,6 +69,7 @@ const chunkGroups = [
 const replaceModules = ["src/lesson/heldPicture.test.ts", "src/lesson/openings.test.ts", "src/source/simulation/loadWasm.test.ts", "src/places.test.ts", "src/source/simulation/insideQuery.test.ts", "src/source/simulation/linearizabilityCheck.test.ts", "src/source/simulation/longSession.test.ts", "src/source/simulation/reload.test.ts", "src/source/simulation/timeTravel.test.ts"];
 /** These play random walks, long runs, many files or all lessons, so `make test` leaves them to `make test-all`. */
 const longTests = [
+  "src/lesson/handIn/handIn.test.ts",
   "src/lesson/openings.test.ts",
   "src/places.test.ts",
   "src/source/logs/findingTexts.test.ts",

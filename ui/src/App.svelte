@@ -35,6 +35,7 @@
 
 <div
   class="app {arrangement.layout} {arrangement.form}"
+  class:wide-card={activity.card?.layout === "wide"}
   class:shares-stage={panels.sheet && !arrangement.isStageCovered}
   style:--side="{paneSizes.shown.side}vw"
   style:--logs="{paneSizes.shown.logs}dvh"

@@ -17,9 +17,12 @@ const findPlace: FindPlace = async (route, signal) => {
       return findPlayground(route.link);
     case "learn": {
       const part = await import("./view/activities/lessonActivity").catch(() => null);
+      if (part && route.tool === "edit") return (await import("./view/editor/editorActivity")).findEditor(route);
       if (part) return part.findLesson(route);
       return () => t("The lessons could not be loaded. {advice}", { advice: loadAdvice() });
     }
+    case "solution":
+      return (await import("./view/handIn/handInActivity")).findHandIn(route);
     case "live":
       if (isStaticSite) return () => t("This site cannot show a live cluster. For that, run “raftplay serve” on your own computer.");
       return { route, activity: (await import("./view/activities/liveActivity")).savedCluster() };

@@ -12,7 +12,7 @@ const listed = (name: string): string[] => document.querySelector<HTMLMetaElemen
 const classes = document.querySelector("[name=raftplay-site]") ? [] : ["classroom.json"];
 
 function filesOfFirstPlace(): readonly string[] {
-  if (location.hash) return location.hash.startsWith("#learn") ? listed("lesson") : [];
+  if (location.hash) return /^#(learn|lesson=)/.test(location.hash) ? listed("lesson") : [];
   try {
     const isKnown = Object.keys(localStorage).some((key) => key.startsWith("raftplay"));
     return isKnown || location.search.includes("embed") ? [] : [...listed("lesson"), ...listed("first-minute"), ...classes];

@@ -44,7 +44,7 @@ export async function checkLesson(lesson: Lesson, cluster: UnseenCluster, signal
 }
 
 function describeUnsolved(solution: readonly ScriptLine[]): string {
-  if (solution.length === 0) return t("The task needs a block that begins with ```solution");
+  if (solution.length === 0) return t("The task has no solution yet. Solve it in the editor, or add a block that begins with ```solution");
   return solution.at(-1)?.kind === "command"
     ? t("The solution does not solve the task. If its last command takes time, add a line with until and the task's condition")
     : t("The solution does not solve the task");

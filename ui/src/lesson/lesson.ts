@@ -1,6 +1,9 @@
 /** A lesson as its file describes it: see docs/lessons.md. */
 import type { MarkdownLine, References } from "./markdown";
 
+/** Of a lesson's file, and of its text in UTF-8. */
+export const lessonBytesMax = 1 << 20;
+
 export interface Lesson {
   readonly title: string;
   /** What the reader will see, in a sentence. */

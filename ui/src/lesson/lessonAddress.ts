@@ -50,7 +50,7 @@ export function linkedLesson(href: string): { name: string; step: number } | nul
 
 /** Where a link leads; "" if it has to stay text. Only what is listed here is followed. */
 export function linkAddress(href: string): string {
-  if (/^(https?:\/\/|mailto:|#(learn|rules)(\/|$)|#run=)/i.test(href)) return href;
+  if (/^(https?:\/\/|mailto:|#(learn|rules)(\/|$)|#(run|lesson)=)/i.test(href)) return href;
   const lesson = linkedLesson(href);
   if (!lesson) return "";
   return /^readme$/i.test(lesson.name) ? "#learn" : `#learn/${lesson.name}${lesson.step > 1 ? `/${lesson.step}` : ""}`;

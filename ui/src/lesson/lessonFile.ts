@@ -3,9 +3,8 @@ import { msg, WordedError } from "../i18n";
 import { describeProblem, FileProblem, tooLarge } from "../source/files/fileProblem";
 import { readSavedFile } from "../source/files/savedFile";
 import { decodeText } from "../source/files/savedText";
+import { lessonBytesMax } from "./lesson";
 
-/** Of the file, and of its text in UTF-8. */
-const lessonBytesMax = 1 << 20;
 const imageBytesMax = 16 << 20;
 
 /** Rejects with a sentence that names the file and the cause. */

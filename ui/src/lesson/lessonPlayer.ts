@@ -13,6 +13,7 @@ import { toSentence } from "../model/words/format";
 import { RunSchema, type Action, type Config, type Run } from "../pb/sessionpb/v1/run_pb";
 import { Future, Pace, type Reply, type WatchMet } from "../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../source/source";
+import { continuesLesson, isSamePosition, positionOf, readersActions, type Attempt } from "./attempt";
 import type { Lesson, Mistake, ScriptLine, Step, Task } from "./lesson";
 import { sceneConfig } from "./scene";
 import { addSceneLogs } from "./sceneLogs";
@@ -40,7 +41,8 @@ interface Position {
 const scriptWatch = 1;
 
 export class LessonPlayer {
-  readonly lesson: Lesson;
+  /** An editor replaces it by a version that has other words, but plays the same. */
+  lesson: Lesson;
   /** The current step, from 0. */
   stepIndex = 0;
   /** The step's script is being carried out. */
@@ -101,6 +103,16 @@ export class LessonPlayer {
 
   get solved(): boolean {
     return this.taskAttempt?.solved ?? false;
+  }
+
+  /** A script, such as the task's solution, has acted in the reader's place. */
+  get isShown(): boolean {
+    return this.#attempting;
+  }
+
+  /** The run where the step's task begins; undefined before that. */
+  get taskStart(): Run | undefined {
+    return this.taskAttempt ? this.#ends[this.stepIndex].run : undefined;
   }
 
   get atEnd(): boolean {
@@ -189,6 +201,43 @@ export class LessonPlayer {
   }
 
   /**
+   * Goes on with an earlier attempt at the step's task, which must have begun, and finds out again
+   * whether it is solved. Resolves with false if the attempt belongs to another run.
+   */
+  async resume(attempt: Attempt): Promise<boolean> {
+    const { task } = this.step;
+    const ofLesson = this.#ends[this.stepIndex];
+    if (!task || !ofLesson || !continuesLesson(ofLesson.run, attempt)) return false;
+    const turn = this.#begin(this.stepIndex);
+    const resetTo = async (run: Run): Promise<boolean> => {
+      const reply = turn === this.#turn ? await this.#cluster.send({ case: "reset", value: { run, restorePosition: true } }) : null;
+      return reply !== null && !reply.failure && turn === this.#turn;
+    };
+    this.#cluster.holdPicture?.(true);
+
+    const { run, start } = attempt;
+    const atStart = { ...run, ...positionOf(start), actions: run.actions.slice(0, start.actionsDone) };
+    const hasOwnStart = !isSamePosition(ofLesson.run, start);
+    const hasStart = !hasOwnStart || (await resetTo(atStart));
+    const { seq, nowMicros } = hasOwnStart ? this.#cluster.state.status! : ofLesson;
+    const isResumed = hasStart && (await resetTo(run));
+    if (!isResumed) await resetTo(ofLesson.run);
+    if (turn !== this.#turn) return false;
+
+    if (isResumed) {
+      if (hasOwnStart) this.#ends[this.stepIndex] = { ...ofLesson, run: atStart, seq, nowMicros };
+      this.actions = readersActions(ofLesson.run, run).filter((index) => index >= start.actionsDone).length;
+      this.wandered = this.#readerActed = true;
+    }
+    await this.#newAttempt(task).resume(this.actions > 0 && this.actions === task.rules.commandsMax);
+    if (turn !== this.#turn) return false;
+    this.#cluster.holdPicture?.(false);
+    await this.#compare();
+    this.#changed();
+    return isResumed;
+  }
+
+  /**
    * Why the current task does not allow a command's actions; null if it does. The caller then
    * carries each out with act.
    */
@@ -269,7 +318,7 @@ export class LessonPlayer {
     this.#changed();
     if (scene || unseen) this.#cluster.holdPicture?.(true);
     if (scene) await this.#startScene(scene, turn);
-    else if (script.length > 0) await this.#restore(this.#ends[index - 1]);
+    else if (script.length > 0 || this.#beginsAfresh(index)) await this.#restore(this.#ends[index - 1]);
     await this.#runScript(script, turn, unseen);
     if (turn !== this.#turn) return;
     if (!unseen) this.#cluster.holdPicture?.(false);
@@ -282,6 +331,12 @@ export class LessonPlayer {
     if (turn !== this.#turn) return;
     this.running = false;
     this.#changed();
+  }
+
+  /** A task does not begin with what the reader has tried before it, unless the lesson asked for that. */
+  #beginsAfresh(index: number): boolean {
+    const { task, typed } = this.lesson.steps[index - 1] ?? {};
+    return this.step.task !== null && !task && !typed;
   }
 
   /** Shows a step that has already been played, without playing it again. */
@@ -362,7 +417,7 @@ export class LessonPlayer {
     this.#readerActed = false;
   }
 
-  async #beginTask(task: Task): Promise<void> {
+  #newAttempt(task: Task): TaskAttempt {
     this.#watchesTask = true;
     this.taskAttempt = new TaskAttempt(task, {
       cluster: this.#cluster,
@@ -370,7 +425,11 @@ export class LessonPlayer {
       isTyped: this.step.typed !== "",
       actionsOf: (command) => this.parse(command).actions,
     });
-    if (!(await this.taskAttempt.begin())?.failure) return;
+    return this.taskAttempt;
+  }
+
+  async #beginTask(task: Task): Promise<void> {
+    if (!(await this.#newAttempt(task).begin())?.failure) return;
     // The reply does not say which of the conditions has the mistake.
     for (const { line, condition } of [...task.failures, { ...task.check, condition: task.check.text }]) {
       await this.#send(line, { case: "setWatches", value: { watches: [{ id: scriptWatch, condition }] } });

@@ -26,9 +26,14 @@ export function withRevision(lesson: Lesson, value: NamedRevision["value"]): Les
   return { ...lesson, revision: { line: 1, value } };
 }
 
-/** The built-in lessons never fall back, so the page need not check them. source: the text of the lesson's file. */
+/** source: the text of the lesson's file. */
+export function isBuiltIn(source: string): boolean {
+  return COURSE_HASHES.includes(hashText(source));
+}
+
+/** The built-in lessons never fall back, so the page need not check them. */
 export function pinIfBuiltIn(lesson: Lesson, source: string): Lesson {
-  return COURSE_HASHES.includes(hashText(source)) ? withRevision(lesson, "latest") : lesson;
+  return isBuiltIn(source) ? withRevision(lesson, "latest") : lesson;
 }
 
 /** Why the core cannot play the revision that a lesson names; null if it can. */

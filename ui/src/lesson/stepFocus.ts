@@ -49,8 +49,7 @@ function textsAtFirst({ text, question }: Step): string[] {
  * were ticked or left out by mistake. Those who made no mistake, or only ask, get the right ones.
  */
 export function explainedAnswers(question: Question, chosen: readonly number[]): Answer[] {
-  const isMistake = ({ right }: Answer, index: number): boolean =>
-    chosen.includes(index) ? !right : right && hasSeveralRight(question);
+  const isMistake = ({ right }: Answer, index: number): boolean => (chosen.includes(index) ? !right : right && hasSeveralRight(question));
   const mistakes = question.answers.filter(isMistake);
   return mistakes.length > 0 ? mistakes : question.answers.filter(({ right }) => right);
 }

@@ -54,6 +54,12 @@ function turnsOf(solution: readonly ScriptLine[]): Turn[] {
   return turns;
 }
 
+/** How long time can run after the last command that a task allows: first visibly, then at once. */
+export function outcomeMicrosMax({ solution }: Task): number {
+  const solutionMicros = turnsOf(solution).at(-1)?.microsMax ?? 0;
+  return Math.max(waitMicrosMax, solutionMicros) + Math.max(outcomeMicrosMin, solutionMicros);
+}
+
 /** "partition" for a ring as well. */
 function generalCommand(action: Action): string | undefined {
   const definition = commandsCovering(action, noCluster).at(0);
@@ -135,6 +141,16 @@ export class TaskAttempt {
   /** Resolves with the cluster's reply to the watches. */
   begin(): Promise<Reply | null> {
     return this.#enqueue(() => this.#watch());
+  }
+
+  /** Takes the place of begin if the cluster already has the reader's commands. isSpent: the task allows no more. */
+  async resume(isSpent: boolean): Promise<void> {
+    const { seq } = this.#around.cluster.state.status!;
+    // The reader has been told of earlier misses, and the solution's earlier turns are over.
+    this.#failuresAfterSeq = seq;
+    this.#turnEnds = [];
+    this.#hasCommandsLeft = !isSpent;
+    await this.begin();
   }
 
   /** From now on, it sends nothing. */

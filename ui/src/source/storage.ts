@@ -1,6 +1,7 @@
 /** The browser's storage, for this tab or for all of them. It may be forbidden, be full, or hold anything. */
 function storage(open: () => Storage): {
   get(key: string): string;
+  keys(): string[];
   json<T>(key: string): Partial<T>;
   set(key: string, text: string): boolean;
 } {
@@ -13,6 +14,7 @@ function storage(open: () => Storage): {
   };
   return {
     get: (key) => attempt(() => open().getItem(key), "")!,
+    keys: () => attempt(() => Object.keys(open()), []),
     json: (key) => attempt(() => JSON.parse(open().getItem(key)!), {}),
     /** "" removes the entry. Reports whether the browser has stored it. */
     set: (key, text) => attempt(() => (text ? open().setItem(key, text) : open().removeItem(key)) ?? true, false),
@@ -21,3 +23,6 @@ function storage(open: () => Storage): {
 
 export const tabStorage = storage(() => sessionStorage);
 export const sharedStorage = storage(() => localStorage);
+
+/** Each draft of a lesson has a key in sharedStorage that begins with this. */
+export const draftKeyPrefix = "raftplay.draft.";

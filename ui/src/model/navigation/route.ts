@@ -2,8 +2,20 @@
 export type Route =
   /** link: the share link that the run comes from; "" for the user's own run, and "#teacher" for that of a class. */
   | { readonly kind: "playground"; readonly link: string }
-  /** name: as it stands in a URL; "" for the list of lessons. file: the id of the user's files that have the lesson. */
-  | { readonly kind: "learn"; readonly name: string; readonly step: number; readonly file?: string }
+  /**
+   * name: as it stands in a URL; "" for the list of lessons. file: the id of the files that have the lesson. link: the one that
+   * carries the lesson. tool: the editor with the user's draft, or the check of all of a teacher's lessons.
+   */
+  | {
+      readonly kind: "learn";
+      readonly name: string;
+      readonly step: number;
+      readonly file?: string;
+      readonly link?: string;
+      readonly tool?: "edit" | "check";
+    }
+  /** What a student has handed in. */
+  | { readonly kind: "solution"; readonly link: string }
   | { readonly kind: "live" }
   | { readonly kind: "recording"; readonly file: string; readonly cluster: number }
   /** A cluster that the class shows. over: where the page returns afterwards. */
@@ -21,6 +33,8 @@ export const ownRun: Route & { kind: "playground" } = { kind: "playground", link
 export const teachersRun = { kind: "playground", link: "#teacher" } as const;
 
 export const lessonRoute = (name = "", step = 0): Route => ({ kind: "learn", name, step });
+
+export const editorRoute = (step = 0): Route => ({ kind: "learn", name: "", step, tool: "edit" });
 
 /** The id of the files that a place shows; "" if it shows none. */
 export const fileOf = (route: Route): string => ("file" in route && route.file) || "";
@@ -42,15 +56,25 @@ export function parseRoute(hash: string): Route {
   const text = decode(hash)
     .replace(insidePattern, "")
     .replace(/^(#|%23|\/|\s)+/, "");
-  const compact = decode(text).replace(/[\s\p{Cf}\\]/gu, "");
+  // A reply quotes each line of a wrapped link with >.
+  const compact = decode(text).replace(/[\s\p{Cf}\\>]/gu, "");
   const [, word, rest] = /^([a-z]*)(.*)/i.exec(compact)!;
   const [, value] = /^=([\w-]*)/.exec(rest.replace(/—/g, "--")) ?? [];
   const [, name = "", number] = text.split(/\/|%2F/i);
   const [id] = /^\w*/.exec(name)!;
-  const at = Math.max(0, (parseInt(number) || 0) - 1);
+  const indexOf = (written: string): number => Math.max(0, (parseInt(written) || 0) - 1);
+  const at = indexOf(number);
   switch (word.toLowerCase()) {
     case "run":
       return { kind: "playground", link: `#run=${value ?? ""}` };
+    case "lesson":
+      return value === undefined ? { kind: "unknown", text } : { kind: "learn", name: "", step: indexOf(name), link: `#lesson=${value}` };
+    case "solution":
+      return { kind: "solution", link: `#solution=${value ?? ""}` };
+    case "edit":
+      return editorRoute(indexOf(name));
+    case "check":
+      return { kind: "learn", name: "", step: 0, tool: "check" };
     case "class":
       return rest[0] === "=" ? { kind: "join", code: rest.slice(1) } : { kind: "class", over: parseRoute(hash.replace(/^[#/]*[^/]*/, "")) };
     case "learn":
@@ -76,8 +100,11 @@ export function formatRoute(route: Route): string {
   const path = (word: string, name: string, at = 0): string => `#${[word, name, at && at + 1].filter(Boolean).join("/")}`;
   switch (route.kind) {
     case "playground":
+    case "solution":
       return route.link;
     case "learn":
+      if (route.link) return path(route.link.slice(1), "", route.step);
+      if (route.tool) return path(route.tool, "", route.step);
       return route.file ? path("file", route.file, route.step) : path("learn", route.name, route.step);
     case "recording":
       return path("recording", route.file, route.cluster);

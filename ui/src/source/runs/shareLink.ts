@@ -20,9 +20,25 @@ export class ShareLinkError extends WordedError {
 }
 
 export async function encodeShareLink(run: Run): Promise<string> {
-  const bytes = toBinary(RunSchema, run);
+  return prefix + (await packForLink(toBinary(RunSchema, run)));
+}
+
+/** Rejects with a TooLargeError if the result would be too long for any link. */
+export async function packForLink(bytes: Uint8Array): Promise<string> {
   const packed = await readStream(new Blob([bytes as BlobPart]).stream().pipeThrough(new CompressionStream("deflate-raw")), packedBytesMax);
-  return prefix + base64url(packed);
+  return base64url(packed);
+}
+
+/** Rejects with a TooLargeError above bytesMax, and with another error if the text is damaged. */
+export async function unpackFromLink(text: string, bytesMax: number): Promise<Uint8Array> {
+  // No base64 has this length, so its last letter was added.
+  const packed = fromBase64url(text.length % 4 === 1 ? text.slice(0, -1) : text);
+  try {
+    return await readStream(new Blob([packed as BlobPart]).stream().pipeThrough(new DecompressionStream("deflate-raw")), bytesMax);
+  } catch (error) {
+    if (error instanceof TooLargeError) throw error;
+    return (await import("./unpackStart")).unpackStart(packed, bytesMax);
+  }
 }
 
 export function isShareLink(hash: string): boolean {
@@ -34,13 +50,7 @@ export async function decodeShareLink(hash: string): Promise<Run | null> {
   if (!isShareLink(hash)) return null;
   let run: Run;
   try {
-    const text = hash.slice(prefix.length);
-    // No base64 has this length, so its last letter was added.
-    const packed = fromBase64url(text.length % 4 === 1 ? text.slice(0, -1) : text);
-    const bytes = await readStream(
-      new Blob([packed as BlobPart]).stream().pipeThrough(new DecompressionStream("deflate-raw")),
-      runBytesMax,
-    ).catch(async (error: unknown) => (error instanceof TooLargeError ? Promise.reject(error) : (await import("./unpackStart")).unpackStart(packed, runBytesMax)));
+    const bytes = await unpackFromLink(hash.slice(prefix.length), runBytesMax);
     // A value takes at least one byte, so most links need no counting.
     if (bytes.length > linkValuesMax && (await import("./countValues")).countValues(bytes, RunSchema, linkValuesMax) > linkValuesMax) {
       throw new ShareLinkError(() => t("The run in this link has more than the limit of 1,500,000 values"), () => t("Ask for a shorter run."));

@@ -1,5 +1,6 @@
 /** A lesson, or the list of lessons, as an activity. A lesson has a simulation of its own, so that the run in the playground is kept. */
 import { sayError, t, type Wording } from "../../i18n";
+import { hashText } from "../../lesson/hashText";
 import { canonicalName, decodeName, meantName, withoutExtension } from "../../lesson/lessonAddress";
 import { parseInline, plainText } from "../../lesson/richText";
 import { lessonRoute, type Route } from "../../model/navigation/route";
@@ -19,6 +20,8 @@ import LessonCard from "../learn/LessonCard.svelte";
 import LessonList from "../learn/LessonList.svelte";
 
 export async function findLesson(route: Route & { kind: "learn" }): Promise<Place | Wording> {
+  if (route.link) return findLinkedLesson(route, route.link);
+  if (route.tool === "check") return findCheck(route);
   const standIn = route.file === undefined ? loadOpening(route.name) : undefined;
   // The first minute does not wait for the list.
   const listed = learn.loadCatalog(route.file === undefined ? route.name : "");
@@ -32,7 +35,13 @@ export async function findLesson(route: Route & { kind: "learn" }): Promise<Plac
     const text = await readLessonFile(file, file.name).catch((error: Error) => error);
     if (text instanceof Error) return () => sayError(text);
     // The devices of a class get the file under its encoded name.
-    const lesson = { name: canonicalName(withoutExtension(file.name)), text, file, images: await readImages(files) };
+    const lesson: LoadedLesson = {
+      origin: "file",
+      name: canonicalName(withoutExtension(file.name)),
+      text,
+      file,
+      images: await readImages(files),
+    };
     return { route, activity: lessonActivity(route, lesson), arrived: () => void keepFiles(route.file) };
   }
   const isKnown = name === firstMinute || !learn.catalog || learn.items.some((item) => item.name === name);
@@ -43,8 +52,29 @@ export async function findLesson(route: Route & { kind: "learn" }): Promise<Plac
   return { route: found, activity: lessonActivity({ ...route, name }, lesson, name === route.name ? standIn : loadOpening(name)) };
 }
 
+/** A class gets the lesson as a file, whose id is the same after a reload. */
+async function findLinkedLesson(route: Route & { kind: "learn" }, link: string): Promise<Place | Wording> {
+  const { decodeLessonLink } = await import("../../lesson/lessonLink");
+  const text = await decodeLessonLink(link).catch((error: Error) => error);
+  if (text instanceof Error) return () => sayError(text);
+  const name = `link${hashText(text)}`;
+  const lesson: LoadedLesson = { origin: "link", name, text, file: new File([text], `${name}.md`) };
+  return { route: { ...route, file: name }, activity: lessonActivity(route, lesson) };
+}
+
+async function findCheck(route: Route & { kind: "learn" }): Promise<Place> {
+  const [{ default: component }, problem] = await Promise.all([import("../learn/CheckAll.svelte"), learn.loadCatalog("README")]);
+  const activity: Activity = {
+    ...lessonActivity(route, problem),
+    get card() {
+      return { component, label: t("Check of your lessons"), layout: "alone" } as const;
+    },
+  };
+  return { route, activity };
+}
+
 /** lesson: for the list, a sentence about what went wrong, or "". */
-function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson | string, standIn?: CreateStandIn): Activity {
+export function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson | string, standIn?: CreateStandIn): Activity {
   const viewer = new StateViewer();
   const source = new Simulation(viewer);
   const common = { viewer, source, guided: true };
@@ -64,6 +94,7 @@ function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson |
   return {
     ...common,
     focus,
+    lesson: lesson.origin === "draft" ? "edited" : "played",
     get title() {
       return plainText(parseInline(learn.lesson?.title ?? "")) || learn.item?.title || t("Learn");
     },

@@ -8,6 +8,7 @@ import { joinSentences, toSentence } from "../../model/words/format";
 import { isUntouched, revisionRefusal } from "../../model/runs/revision";
 import { ownRun, teachersRun } from "../../model/navigation/route";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import { noteOf, withNote } from "../../source/runs/runNote";
 import { decodeShareLink, ShareLinkError } from "../../source/runs/shareLink";
 import type { RunKeeper } from "../../source/simulation/runStore";
 import { hasStoredRun, saveRun, takeSavedRun, type RunAtExit } from "../../source/simulation/savedRun";
@@ -149,7 +150,8 @@ class Playground implements Activity {
 
   #greet(run: Run, first: Run): void {
     const { link } = this;
-    const opened = runs.describeOpened(run);
+    // The core does not know the sender's note, so a run that has been there has lost it.
+    const opened = runs.describeOpened(withNote(run, noteOf(first)));
     const again = (): unknown => runs.reset(first, { restorePosition: link !== "", play: !link, keepPrevious: true });
     const continues = left.has(link) ? msg("This run continues where you left it.") : msg("Your run continues after the reload.");
     if (run !== first) notices.show(offer(continues, link ? msg("Open it as it was sent") : msg("Start a new run"), again, opened));

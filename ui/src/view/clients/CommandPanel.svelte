@@ -32,6 +32,7 @@
   import WholeFlags from "../widgets/WholeFlags.svelte";
   import { arrangement } from "../shell/arrangement.svelte";
   import { whenIdle } from "../widgets/whenIdle";
+  import { takeFocus } from "../widgets/takeFocus";
   import ClientButtons, { sendsByForm } from "./ClientButtons.svelte";
   import ReplyRow from "./ReplyRow.svelte";
   import ResponseList from "./ResponseList.svelte";
@@ -127,7 +128,7 @@
   export function beginCommand(text: string): void {
     edit((begun = text));
     error = confirmation = "";
-    input.focus();
+    takeFocus(input);
   }
 
   /** Sends an example from the help. One that would change a real cluster waits for Enter, because there is no way back. */

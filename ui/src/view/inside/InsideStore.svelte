@@ -12,6 +12,7 @@
   import { noSelection, type Selection } from "../../model/navigation/selection";
   import type { Cluster } from "../../model/state/state";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
+  import { takeFocus } from "../widgets/takeFocus";
   import InsideFigure from "./InsideFigure.svelte";
   import { layoutInside, zoomFor } from "./insideLayout";
   import type { Measure } from "./rowLayout";
@@ -96,11 +97,11 @@
   });
 
   /** The focus goes back when the store is closed. */
-  function takeFocus(element: HTMLElement): () => void {
+  function holdFocus(element: HTMLElement): () => void {
     const [area, opener] = [element.parentElement, document.activeElement];
     untrack(() => {
       onhover(noSelection);
-      if (takesFocus && !presenting) element.focus();
+      if (takesFocus && !presenting) takeFocus(element);
     });
     let lastId = 0;
     $effect(() => void (lastId = storeId || lastId));
@@ -126,7 +127,7 @@
   aria-busy={shown.isBehind}
   data-seq={model?.seq}
   tabindex="-1"
-  {@attach takeFocus}
+  {@attach holdFocus}
 >
   {#if !presenting}<header>
       <button class="btn" type="button" title={t("Back to the stage (Esc)")} aria-label={t("Back to the stage")} onclick={() => onopen(0)}>

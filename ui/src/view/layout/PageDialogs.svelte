@@ -9,6 +9,7 @@
 <LazyComponent stays wanted={dialogs.share} load={() => import("../export/ShareDialog.svelte")}>
   {#snippet children(ShareDialog)}<ShareDialog {Stage} />{/snippet}
 </LazyComponent>
+<LazyComponent stays onlyWhenWanted wanted={dialogs.shareLesson} load={() => import("../learn/ShareLesson.svelte")} />
 <LazyComponent stays wanted={dialogs.scenes} load={() => import("../newRun/ScenesDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.run} load={() => import("../newRun/NewRunDialog.svelte")} />
 <LazyComponent stays onlyWhenWanted wanted={dialogs.givenLogs !== null} load={() => import("../givenLogs/GivenLogsDialog.svelte")} />

@@ -7,6 +7,7 @@
   import { coreStatus } from "../session/coreStatus.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { onScreen } from "../session/onScreen.svelte";
+  import { takeFocus } from "../widgets/takeFocus";
   import LessonText from "./LessonText.svelte";
   import Verdict from "./Verdict.svelte";
   import { learn } from "./learn.svelte";
@@ -33,7 +34,7 @@
   /** The way on has the focus, so that Enter is enough. */
   let wayOn: HTMLElement | undefined = $state();
   $effect(() => {
-    if (document.activeElement === document.body) wayOn?.focus();
+    if (document.activeElement === document.body) takeFocus(wayOn);
   });
 
   const openPlayground = () => void router.navigate(router.playground);

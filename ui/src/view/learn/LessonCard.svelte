@@ -8,6 +8,7 @@
   import { lookOf, namedIn } from "../../lesson/stepFocus";
   import { onScreen } from "../session/onScreen.svelte";
   import { preferences } from "../session/preferences.svelte";
+  import { takeFocus } from "../widgets/takeFocus";
   import AnswerList from "./AnswerList.svelte";
   import LessonCheck from "./LessonCheck.svelte";
   import LessonText from "./LessonText.svelte";
@@ -29,7 +30,7 @@
   const { classVote } = $derived(learn);
   const follows = $derived(classVote?.follows === true);
   /** The lesson, if its author has dropped it on this page. */
-  const own = $derived(!!learn.file && !follows && !!learn.player);
+  const own = $derived(learn.origin === "file" && !follows && !!learn.player);
   const waitsForAnswer = $derived(!!step?.question && !!learn.player && !learn.player.chosen);
   const several = $derived(!!step?.question && hasSeveralRight(step.question));
   /** Otherwise, the look of the answers would show which of them name something that exists. */
@@ -56,7 +57,7 @@
   let card: HTMLElement | undefined = $state();
   // "Next" cannot keep the focus while a question waits for its answer.
   $effect(() => {
-    if (waitsForAnswer && document.activeElement === document.body) card?.querySelector<HTMLElement>("[aria-pressed]")?.focus({ preventScroll: true });
+    if (waitsForAnswer && document.activeElement === document.body) takeFocus(card?.querySelector<HTMLElement>("[aria-pressed]"), { preventScroll: true });
   });
   // A new step is read from its beginning.
   $effect(() => {
@@ -84,6 +85,7 @@
       <button class="as-link" type="button" onclick={() => void learn.open()}>{t("All lessons")}</button>
       {#if number > 0}<span class="muted">{t("Lesson {number} of {total}", { number, total: lessonsTotal })}</span>{:else if learn.item}<span class="muted">{t("Challenge")}</span>{/if}
     </nav>
+    {#if learn.origin === "link"}<p class="note origin">{t("This lesson comes from a link. Its sender wrote it, not raftplay.")}</p>{/if}
     <h2><LessonText text={title} inline /></h2>
     {#if !learn.player || !step}
       {#if learn.error}<p class="mistake" role="alert">{learn.error}</p>{:else}<p class="muted">{t("The cluster is starting…")}</p>{/if}
@@ -94,7 +96,7 @@
       {#if step.question}
         <section class="question" aria-label={t("Prediction")}>
           <h3><LessonText text={step.question.text} inline linked /></h3>
-          {#if several && waitsForAnswer}<p class="note">{t("Several answers are right. Tick all of them.")}</p>{/if}
+          {#if several && waitsForAnswer}<p class="note">{t("Several answers are right. Tick each right one.")}</p>{/if}
           <AnswerList
             answers={answers.map((index) => ({ index, text: step.question!.answers[index].text }))}
             chosen={learn.marked}
@@ -114,9 +116,6 @@
             {:else if follows && classVote?.open}{classVote.chosen.length === 0 ? (classVote.results.length > 0 ? t("What do you think now?") : t("What do you think?")) : t("Your teacher will show the answers. Until then, you can change yours.")}{/if}
           </p>
           {#if waitsForAnswer && !follows}
-            {#if several}
-              <button class="btn primary confirm" type="button" disabled={learn.starting || learn.marked.length === 0} onclick={(event) => answer(event.currentTarget, learn.marked)}>{t("Check my answers")}</button>
-            {/if}
             <button class="as-link" type="button" disabled={learn.starting} onclick={(event) => answer(event.currentTarget, [])}>{t("I don’t know")}</button>
           {/if}
         </section>
@@ -133,7 +132,10 @@
       {/each}
       {#if mistake && !own && learn.check !== "running"}<p class="mistake" role="alert">{t("Line {line} of the lesson: {mistake}", { line: mistake.line, mistake: mistake.sentence })}</p>{/if}
     {/if}
-    {#if own}<LessonCheck quiet={learn.player?.stepIndex !== 0} />{/if}
+    {#if own}
+      <LessonCheck check={learn.check} quiet={learn.player?.stepIndex !== 0} />
+      {#if learn.mistakes.length > 0}<p class="note advice">{t("Correct the file, and drop it on the page again.")}</p>{/if}
+    {/if}
   </div>
 
   {#if learn.player && step && !follows}
@@ -142,11 +144,13 @@
     {/if}
     <footer>
       <button class="btn" type="button" disabled={learn.starting || learn.player.stepIndex === 0} onclick={() => void learn.back()}>{tc("previous step of a lesson", "Back")}</button>
-      {#if learn.player.atEnd && !learn.player.running}
+      {#if several && waitsForAnswer && !learn.player.running}
+        <button class="btn primary" type="button" disabled={learn.starting || learn.marked.length === 0} onclick={(event) => answer(event.currentTarget, learn.marked)}>{t("Check my answers")}</button>
+      {:else if learn.player.atEnd && !learn.player.running}
         {#if learn.following}
           <button class="btn" class:primary={!step.task || learn.player.solved} type="button" onclick={() => void learn.next()}>{t("Next lesson")}</button>
         {:else}
-          <button class="btn primary" type="button" onclick={() => void learn.open()}>{t("All lessons")}</button>
+          <button class="btn" class:primary={!step.task} type="button" onclick={() => void learn.open()}>{t("All lessons")}</button>
         {/if}
       {:else}
         <button class="btn" class:primary={!step.task || learn.player.solved} type="button" disabled={learn.starting || (!learn.player.running && !learn.player.canContinue)} onclick={() => void learn.next()}>
@@ -209,10 +213,6 @@
     font-size: 1.25rem;
   }
 
-  .confirm {
-    margin-right: 0.7rem;
-  }
-
   .feedback {
     margin: 0;
   }
@@ -224,6 +224,16 @@
   .note {
     color: var(--muted);
     font-size: 1rem;
+  }
+
+  .origin {
+    margin: 0.4rem 0 0.3rem;
+    padding-left: 0.6rem;
+    border-left: 3px solid var(--leader);
+  }
+
+  .advice {
+    margin-top: 0.5rem;
   }
 
   .mistake {

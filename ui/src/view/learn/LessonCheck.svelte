@@ -1,17 +1,19 @@
-<!-- What the check has found in a lesson that its author has dropped on the page. -->
+<!-- What the check has found in a lesson, for its author. -->
 <script lang="ts">
   import { t, tn } from "../../i18n";
+  import type { CheckedLesson } from "../../lesson/lessonRevision";
   import { ruleWarnings } from "../../lesson/taskRules";
-  import { learn } from "./learn.svelte";
 
   interface Props {
+    check: CheckedLesson | Error | "running" | null;
     /** Only mistakes are worth showing. */
-    quiet: boolean;
+    quiet?: boolean;
+    /** Shows a line of the lesson. */
+    online?: (line: number) => void;
   }
-  const { quiet }: Props = $props();
+  const { check, quiet = false, online }: Props = $props();
 
   const shownMax = 200;
-  const { check } = $derived(learn);
   const result = $derived(check === "running" || check instanceof Error ? null : check);
   const mistakes = $derived(result?.mistakes ?? []);
   const warnings = $derived(result && !quiet ? ruleWarnings(result.lesson) : []);
@@ -21,17 +23,22 @@
   });
 </script>
 
-<div role="status">
+<div role="status" class:compact={online}>
   {#if mistakes.length > 0}
     <details open>
       <summary>{tn(mistakes.length, "Your lesson has one mistake", "Your lesson has {count} mistakes")}</summary>
       <ul>
         {#each mistakes.slice(0, shownMax) as mistake (mistake)}<li>
-            <b>{t("Line {line}:", { line: mistake.line })}</b>
+            {#if online}
+              <button class="as-link" type="button" onclick={() => online(mistake.line)}>
+                {t("Line {line}:", { line: mistake.line })}
+              </button>
+            {:else}
+              <b>{t("Line {line}:", { line: mistake.line })}</b>
+            {/if}
             {mistake.sentence}
           </li>{/each}
       </ul>
-      <p>{t("Correct the file, and drop it on the page again.")}</p>
     </details>
   {:else if !quiet}
     <p>{status}</p>
@@ -56,6 +63,12 @@
     margin-top: 1rem;
     padding-top: 0.6rem;
     border-top: 1px solid var(--line);
+  }
+
+  .compact > :first-child {
+    margin-top: 0;
+    padding-top: 0;
+    border-top: 0;
   }
 
   summary,

@@ -1,8 +1,10 @@
 <!-- All lessons by chapter, and the challenges. -->
 <script lang="ts">
   import Check from "@lucide/svelte/icons/check";
-  import { fromCore, msg, t } from "../../i18n";
+  import { msg, t } from "../../i18n";
   import type { CatalogItem } from "../../lesson/catalog";
+  import { editorRoute, formatRoute } from "../../model/navigation/route";
+  import { draftKeyPrefix, sharedStorage } from "../../source/storage";
   import { openFiles } from "../navigation/openFiles";
   import Rich from "../widgets/Rich.svelte";
   import { learn } from "./learn.svelte";
@@ -10,6 +12,8 @@
   const finished = $derived(new Set(learn.progress.finished));
   const started = $derived(finished.size > 0 || learn.progress.at !== null);
   const next = $derived(learn.items.find((i) => i.name === learn.progress.at?.name) ?? learn.nextUnfinished);
+
+  const hasDraft = sharedStorage.keys().some((key) => key.startsWith(draftKeyPrefix));
 
   let chooser: HTMLInputElement | undefined = $state();
 
@@ -29,7 +33,7 @@
     <button type="button" class:next={item === next} onclick={() => open(item)}>
       <span class="muted number">{number}</span>
       <span class="title">{item.title}</span>
-      {#if finished.has(item.name)}<Check aria-label={t("Finished")} />{:else}<span class="muted">{item.note}</span>{/if}
+      {#if finished.has(item.name)}<Check aria-label={t("Finished")} />{:else}<span class="muted">{learn.progress.seen.includes(item.name) ? t("seen, not solved") : item.note}</span>{/if}
     </button>
   </li>
 {/snippet}
@@ -39,7 +43,7 @@
     <h2>{t("Learn Raft")}</h2>
     <p>{t("Several computers keep the same data, and none of it is lost when one of them fails. Find out how: predict what happens, then break a real cluster.")}</p>
     {#if next}<button class="btn primary" type="button" onclick={() => open(next)}>{started ? t("Continue: {title}", { title: next.title }) : t("Start")}</button>{/if}
-    {#if learn.error || learn.catalog?.problem}<p class="bad" role="alert">{learn.error || fromCore(learn.catalog?.problem ?? "")}</p>{/if}
+    {#if learn.error || learn.listProblem}<p class="bad" role="alert">{learn.error || learn.listProblem}</p>{/if}
   </div>
   {#if learn.catalog}
     <section aria-label={t("Lessons")}>
@@ -62,6 +66,10 @@
     <h3>{t("Then write your own")}</h3>
     <p><Rich message={msg("Write a Raft in any language, and run <code>raftplay test --open -- ./my-raft</code>. That tests it under faults, and shows its first mistake on the stage. The manual has a skeleton to start from, in <code>docs/own-raft.md</code>. For the Raft lab of MIT's 6.5840, run <code>raftplay lab</code>.")} /></p>
   </section>
+  <p class="own muted">
+    {t("To write a lesson, do something in the simulation, and then choose “Make a lesson”.")}
+    {#if hasDraft}<a class="as-link" href={formatRoute(editorRoute())}>{t("Continue your draft")}</a>{/if}
+  </p>
   <p class="own muted">
     <Rich message={msg("<choose>Open a lesson of your own</choose>, or drop its Markdown file here. The page checks it for mistakes.")}>
       {#snippet choose(words: string)}<button class="as-link" type="button" onclick={() => chooser?.click()}>{words}</button>{/snippet}
@@ -117,6 +125,10 @@
   .own {
     margin: 2.4rem 0 0;
     font-size: 1rem;
+  }
+
+  .own + .own {
+    margin-top: 0.6rem;
   }
 
   .challenges ol {

@@ -7,6 +7,7 @@
   import { waitCommand, type Task } from "../../lesson/lesson";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
+  import LazyComponent from "../widgets/LazyComponent.svelte";
   import LessonText from "./LessonText.svelte";
   import { learn } from "./learn.svelte";
 
@@ -19,9 +20,11 @@
   const { task, reveal }: Props = $props();
 
   const solved = $derived(learn.player?.solved === true);
+  const isShown = $derived(learn.player?.isShown === true);
   const isOver = $derived(learn.player?.taskAttempt?.isOver === true);
   const hints = $derived(learn.player?.hints ?? 0);
   const actions = $derived(learn.player?.actions ?? 0);
+  const solution = $derived(solved && learn.origin !== "draft" ? learn.attempt : null);
 
   let section: HTMLElement | undefined = $state();
   let help: HTMLElement | undefined = $state();
@@ -69,14 +72,19 @@
       </button>
     </div>
   {/if}
-  <p role="status" class:done={solved} class:lost={learn.lost} class:clock={!solved && !learn.lost}>
-    {#if solved}
+  <p role="status" class:done={solved && !isShown} class:lost={learn.lost} class:clock={!solved && !learn.lost}>
+    {#if solved && isShown}
+      {t("You have seen a solution. To solve the task yourself, start it again.")}
+    {:else if solved}
       {actions > 0 ? tn(actions, "Solved with {count} command.", "Solved with {count} commands.") : t("Solved.")}
     {:else}
       <LessonText text={learn.lost || learn.timeStatus} inline />
     {/if}
   </p>
   <div class="button-row" bind:this={help}>
+    <LazyComponent wanted={solution !== null} load={() => import("./HandIn.svelte")}>
+      {#snippet children(HandIn)}{#if solution}<HandIn attempt={solution} />{/if}{/snippet}
+    </LazyComponent>
     {#if learn.player?.wandered || isOver}
       <button class="btn" class:primary={learn.lost} type="button" onclick={() => void learn.player?.returnToLesson()}>
         {t("Start the task again")}
@@ -92,6 +100,7 @@
       </button>
     {/if}
   </div>
+  <LazyComponent wanted load={() => import("./TaskFingerprint.svelte")} />
 </section>
 
 <style>

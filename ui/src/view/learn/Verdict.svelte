@@ -3,7 +3,7 @@
   import Check from "@lucide/svelte/icons/check";
   import X from "@lucide/svelte/icons/x";
   import { t } from "../../i18n";
-  import type { Question } from "../../lesson/lesson";
+  import type { Answer, Question } from "../../lesson/lesson";
   import { explainedAnswers } from "../../lesson/stepFocus";
   import LessonText from "./LessonText.svelte";
 
@@ -17,6 +17,11 @@
   const right = $derived(question.answers.filter((answer) => answer.right));
   const isRight = $derived(question.answers.every((answer, index) => answer.right === chosen.includes(index)));
   const explained = $derived(explainedAnswers(question, chosen));
+
+  function labelOf(answer: Answer): string {
+    if (!answer.right) return t("Wrong:");
+    return chosen.length === 0 || chosen.includes(question.answers.indexOf(answer)) ? t("Right:") : t("You missed:");
+  }
 </script>
 
 {#if chosen.length > 0}
@@ -34,7 +39,7 @@
 {#if right.length > 1}
   {#each explained as answer (answer)}
     <span>
-      <b>{answer.right ? t("Right:") : t("Wrong:")} <LessonText text={answer.text} inline linked /></b>
+      <b>{labelOf(answer)} <LessonText text={answer.text} inline linked /></b>
       <LessonText text={answer.feedback} linked />
     </span>
   {/each}

@@ -27,6 +27,7 @@ import { onScreen } from "../session/onScreen.svelte";
 import { panels } from "../session/panels.svelte";
 import { playback } from "../session/playback";
 import { sharedSelection } from "../session/sharedSelection.svelte";
+import { KeptAttempt } from "./keptAttempt.svelte";
 import { loadProgress, saveProgress, type Progress } from "./progress";
 import { tabOfStep } from "./stepTab";
 
@@ -35,10 +36,14 @@ export const firstMinute = "first-minute";
 
 const lateMillisMax = 300;
 
+/** Where a lesson comes from. course: it is in the server's list. draft: it is open in the editor. */
+export type Origin = "course" | "file" | "link" | "draft";
+
 export interface LoadedLesson {
+  readonly origin: Origin;
   readonly name: string;
   readonly text: string;
-  /** The user's file; none if the server has it. */
+  /** The user's file, or the text of a link as a file for a class. */
   readonly file?: File;
   /** The addresses of the images that were dropped with it, by their names in lower case. */
   readonly images?: ReadonlyMap<string, string>;
@@ -51,7 +56,7 @@ export async function fetchLesson(name: string): Promise<LoadedLesson | string> 
   try {
     const response = await fetch(`${lessonsFolder}${name}.md`);
     if (response.status === 422) return fromCore(await response.text());
-    return response.ok ? { name, text: await response.text(), changedAt: response.headers.get("last-modified") } : "";
+    return response.ok ? { origin: "course", name, text: await response.text(), changedAt: response.headers.get("last-modified") } : "";
   } catch {
     return t("The lesson could not be loaded. {advice}", { advice: loadAdvice() });
   }
@@ -88,9 +93,11 @@ class Learn {
   #focus = new StepFocus();
   #list = $state.raw<Catalog | null>(null);
   readonly catalog = $derived(this.#list && translateCatalog(this.#list));
+  readonly listProblem = $derived(fromCore(this.#list?.problem ?? ""));
   /** The name of the open lesson; empty: the list is shown. */
   name = $state("");
-  /** The file of the open lesson; null if the server has it. */
+  origin = $state<Origin>("course");
+  /** The file of the open lesson; null if it has none. */
   file = $state.raw<File | null>(null);
   images = $state.raw<LoadedLesson["images"]>();
   /** A new object whenever the player has changed. */
@@ -102,6 +109,12 @@ class Learn {
   error = $state("");
   /** The check of a teacher's lesson; null if the open lesson needs none. */
   check = $state.raw<CheckedLesson | Error | "running" | null>(null);
+  readonly mistakes = $derived(typeof this.check === "object" && this.check && "mistakes" in this.check ? this.check.mistakes : []);
+  #kept = $state.raw<KeptAttempt | null>(null);
+  /** What the reader has done in the open task; null before the first command, and while the solution is shown. */
+  readonly attempt = $derived(this.#kept?.latest ?? null);
+  /** Starts the open lesson again, or another version of it, at a step. */
+  #restart: (lesson: Lesson, step: number) => Promise<void> = async () => {};
   progress = $state.raw<Progress>(loadProgress());
 
   classVote = $state.raw<ClassVote | null>(null);
@@ -111,17 +124,18 @@ class Learn {
   /** The answers that are shown as the reader's. */
   readonly marked = $derived(this.classVote?.follows ? this.classVote.chosen : (this.current?.player.chosen ?? this.#ticked));
 
-  readonly opening = $derived(this.name === firstMinute && !this.file);
+  readonly opening = $derived(this.name === firstMinute && this.origin === "course");
   readonly items = $derived<readonly CatalogItem[]>(this.catalog ? [...this.catalog.chapters.flatMap((c) => c.lessons), ...this.catalog.challenges] : []);
-  readonly item = $derived(this.items.find((i) => i.name === this.name));
-  readonly chapter = $derived(this.catalog?.chapters.find((c) => c.lessons.some((l) => l.name === this.name)));
-  readonly following = $derived(this.items[this.items.findIndex((i) => i.name === this.name) + 1]);
+  readonly item = $derived(this.origin === "course" ? this.items.find((i) => i.name === this.name) : undefined);
+  readonly chapter = $derived(this.catalog?.chapters.find((c) => this.item && c.lessons.includes(this.item)));
+  readonly following = $derived(this.origin === "course" ? this.items[this.items.findIndex((i) => i.name === this.name) + 1] : undefined);
   /** The first lesson that is not finished. */
   readonly nextUnfinished = $derived(this.items.find((i) => !this.progress.finished.includes(i.name)));
 
   readonly #lesson = $derived(this.current?.player.lesson);
-  #source = $state("");
-  readonly #translated = $derived(parseTranslatedLesson(this.#source));
+  /** The text of the open lesson. */
+  source = $state("");
+  readonly #translated = $derived(parseTranslatedLesson(this.source));
   /** The open lesson and its step in the page's language. The player has the original, which decides everything but the words. */
   readonly lesson = $derived(this.current ? this.#translated : undefined);
   readonly step = $derived(this.current ? this.#translated.steps[this.current.player.stepIndex] : undefined);
@@ -171,14 +185,32 @@ class Learn {
   enter(route: Route & { kind: "learn" }, lesson: LoadedLesson, viewer: StateViewer, focus: StepFocus, signal: AbortSignal): void {
     this.#focus = focus;
     this.#commands = Promise.resolve();
-    Object.assign(this, { name: lesson.name, file: lesson.file ?? null, images: lesson.images, error: "", check: null });
+    this.#kept = new KeptAttempt(lesson.text, signal);
+    this.#restart = (version, step) => this.#play(version, step, viewer, signal);
+    Object.assign(this, { origin: lesson.origin, source: lesson.text, name: lesson.name, file: lesson.file ?? null, images: lesson.images, error: "", check: null });
     signal.addEventListener("abort", () => {
       this.player?.stop();
-      Object.assign(this, { current: null, name: "", file: null, images: undefined });
+      Object.assign(this, { current: null, origin: "course", name: "", file: null, images: undefined });
       this.#remember({});
     });
     this.#updateFocus();
-    void this.#begin(lesson, route.step, viewer, signal);
+    void this.#begin(lesson, route.step, signal);
+  }
+
+  /** For the editor: plays another version of the lesson, from a step. */
+  replay(source: string, lesson: Lesson, step: number): void {
+    this.player?.stop();
+    Object.assign(this, { source, current: null, error: "" });
+    if (lesson.steps.length > 0) void this.#restart(lesson, step);
+  }
+
+  /** For the editor: the open lesson gets other words, and the stage stays as it is. */
+  reword(source: string, lesson: Lesson): void {
+    const player = this.player!;
+    this.source = source;
+    player.lesson = lesson;
+    this.#shownStep = player.step;
+    this.#onChange(player);
   }
 
   /** A press on an answer. Where several are right, it only ticks or unticks that one. */
@@ -239,13 +271,13 @@ class Learn {
   }
 
   /** Few lessons fall back, so the reader does not wait for the check. One that does starts again, at the step that it has reached. */
-  async #begin(loaded: LoadedLesson, step: number, viewer: StateViewer, signal: AbortSignal): Promise<void> {
+  async #begin(loaded: LoadedLesson, step: number, signal: AbortSignal): Promise<void> {
     const lesson = pinIfBuiltIn(parseLesson(loaded.text), loaded.text);
     if (loaded.changedAt && !isStaticSite) this.#reloadWhenChanged(loaded, signal);
     if (lesson.steps.length === 0) return this.#refuse(lesson.mistakes[0]);
-    this.#source = loaded.text;
-    void this.#play(lesson, step, viewer, signal);
-    if (lesson.revision && !loaded.file) return;
+    void this.#restart(lesson, step);
+    // The editor has its own check. Only the author of a file wants one that cannot change the revision.
+    if (loaded.origin === "draft" || (lesson.revision && loaded.origin !== "file")) return;
 
     this.check = "running";
     const check = await checkInBackground(lesson, signal).catch((error: Error) => error);
@@ -253,7 +285,7 @@ class Learn {
     this.check = check;
     if (check instanceof Error || !check.fallback) return;
     const reached = this.#lacksCluster ? step : this.player!.target;
-    await this.#play(check.lesson, reached, viewer, signal);
+    await this.#restart(check.lesson, reached);
   }
 
   #refuse({ line, sentence }: Mistake): void {
@@ -288,6 +320,7 @@ class Learn {
     if (refusal) return this.#refuse(refusal);
     this.current = { player };
     await player.start(first);
+    await this.#kept?.follow(player, () => this.player === player);
   }
 
   #wasRunning = false;
@@ -315,17 +348,31 @@ class Learn {
     const stepBefore = this.#shownStep;
     this.current = { player };
     this.#updateFocus();
+    // By then, the simulation knows the position of the frame that has ended a watch.
+    queueMicrotask(() => this.#kept?.update());
+    this.#recordProgress(player, stepBefore !== player.step);
     if (stepBefore === player.step) return;
     this.#shownStep = player.step;
     this.#ticked = [];
     announcer.announce(plainText(parseBlocks(this.#translated.steps[player.stepIndex].text, player.lesson.references)).trim());
     // The steps that the player only passes on its way get no address. It knows its target once this call has returned.
     queueMicrotask(() => this.player === player && !this.opening && router.update({ ...router.route, step: player.target } as Route));
-    // Those who have crashed a leader in their first minute have done what the first lesson is about.
-    const done = this.opening ? (this.items[0]?.name ?? "") : this.name;
-    const finished = player.atEnd && done ? [done] : [];
-    if (this.opening && player.atEnd) this.#remember({ finished });
-    if (!this.opening) this.#remember({ finished, at: player.atEnd ? null : { name: this.name, step: player.stepIndex } });
+  }
+
+  /** Only the listed lessons count. One that ends with a task is finished when the reader has solved that. */
+  #recordProgress({ atEnd, step, stepIndex, solved, isShown }: LessonPlayer, isNewStep: boolean): void {
+    if (this.origin !== "course") return;
+    if (this.opening) {
+      // Those who have crashed a leader in their first minute have done what the first lesson is about.
+      if (isNewStep && atEnd) this.#remember({ finished: this.items.slice(0, 1).map(({ name }) => name) });
+      return;
+    }
+    const { name } = this;
+    if (atEnd && (!step.task || (solved && !isShown))) {
+      if (isNewStep || this.progress.at?.name === name || !this.progress.finished.includes(name)) this.#remember({ finished: [name], at: null });
+    } else if (atEnd && isShown) {
+      if (!this.progress.seen.includes(name)) this.#remember({ seen: [name] });
+    } else if (isNewStep) this.#remember({ at: { name, step: stepIndex } });
   }
 
   #remember(changed: Partial<Progress>): void {

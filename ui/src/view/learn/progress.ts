@@ -5,14 +5,18 @@ const storageKey = "raftplay.lessons";
 
 export interface Progress {
   readonly finished: readonly string[];
+  /** The lessons that end with a task whose solution the reader has been shown. */
+  readonly seen: readonly string[];
   /** The lesson and the step, from 0, at which the reader stopped. */
   readonly at: { readonly name: string; readonly step: number } | null;
 }
 
 export function loadProgress(): Progress {
-  const { finished, at } = sharedStorage.json<Progress>(storageKey);
+  const { finished, seen, at } = sharedStorage.json<Progress>(storageKey);
+  const names = (list: unknown): string[] => (Array.isArray(list) ? list.filter((name) => typeof name === "string") : []);
   return {
-    finished: Array.isArray(finished) ? finished.filter((name) => typeof name === "string") : [],
+    finished: names(finished),
+    seen: names(seen),
     at: typeof at?.name === "string" && Number.isInteger(at.step) ? { name: at.name, step: at.step } : null,
   };
 }
@@ -20,7 +24,8 @@ export function loadProgress(): Progress {
 /** Adds to what all tabs have saved, and returns the result. known: what this tab knows, in case the browser stores nothing. */
 export function saveProgress(known: Progress, changed: Partial<Progress>): Progress {
   const stored = sharedStorage.get(storageKey) ? loadProgress() : known;
-  const progress = { ...stored, ...changed, finished: [...new Set([...stored.finished, ...(changed.finished ?? [])])] };
+  const joined = (list: "finished" | "seen"): string[] => [...new Set([...stored[list], ...(changed[list] ?? [])])];
+  const progress = { ...stored, ...changed, finished: joined("finished"), seen: joined("seen") };
   sharedStorage.set(storageKey, JSON.stringify(progress));
   return progress;
 }

@@ -8,19 +8,27 @@ function without(names: string, href: string): string {
   return href.replace(new RegExp(`(?<=^[^#]*[?&])(${names})(=[^&#]*)?(&|(?=#|$))`, "g"), "").replace(/^([^#]*)[?&](?=#|$)/, "$1");
 }
 
+function withFlag(name: string, href: string): string {
+  return href.replace(/^[^#]*/, (page) => `${page}${page.includes("?") ? "&" : "?"}${name}`);
+}
+
 export const address = {
   /** The page is in an iframe of another one, which shows a lesson or a run and nothing else: ?embed#learn/03-network-splits */
   embedded: new URLSearchParams(location.search).has("embed"),
   hash: (): string => location.hash,
   search: (): string => location.search,
   /** The address of this page with another hash, for other people, who have their own language and screen. */
-  with: (hash: string): string => without("lang|present", location.href.replace(/#.*/, "")) + hash,
+  with: (hash: string): string => without("lang|present|embed", location.href.replace(/#.*/, "")) + hash,
+  /** The same for an iframe. */
+  embedding: (hash: string): string => withFlag("embed", address.with(hash)),
+  /** Other computers cannot open the addresses of this page. */
+  isLocal: (): boolean => /^((.+\.)?localhost|127(\.\d+){3}|0\.0\.0\.0|\[::1\])$/.test(location.hostname),
   /** Removes ?lang=, which would override the user's choice after a reload. */
   forgetLanguage: (): void => history.replaceState(null, "", without("lang", location.href)),
   presents: (): boolean => new URLSearchParams(location.search).has("present"),
   setPresents(on: boolean): void {
     const href = without("present", location.href);
-    history.replaceState(null, "", on ? href.replace(/^[^#]*/, (page) => `${page}${page.includes("?") ? "&" : "?"}present`) : href);
+    history.replaceState(null, "", on ? withFlag("present", href) : href);
   },
   reload: (): void => location.reload(),
   /** The user has gone back or forward, or has changed the address. */

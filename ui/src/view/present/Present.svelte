@@ -29,6 +29,7 @@
   import ShownMap from "../stageArea/ShownMap.svelte";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
+  import { takeFocus } from "../widgets/takeFocus";
   import { fitFont } from "./fitFont";
   import { isLive } from "../step/journey.svelte";
   import { lessonDeck } from "./lessonDeck.svelte";
@@ -150,13 +151,13 @@
 
   let slide: HTMLElement;
   // Also after a scene has opened, when Space would press Scenes again.
-  $effect(() => void (onScreen.runNumber && slide.focus()));
+  $effect(() => void (onScreen.runNumber && takeFocus(slide)));
   onMount(() => {
     const remove = extensions.use({ key, beforeAct });
     return () => {
       remove();
       // Space would press the button again, where the user wants to play.
-      void tick().then(() => document.querySelector<HTMLElement>("main .stage")?.focus({ preventScroll: true }));
+      void tick().then(() => takeFocus(document.querySelector<HTMLElement>("main .stage"), { preventScroll: true }));
     };
   });
 </script>

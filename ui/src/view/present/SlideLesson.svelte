@@ -31,7 +31,7 @@
   </section>
 {:else if step?.task}
   <p role="status" class:good={learn.player?.solved} class:bad={learn.lost}>
-    {#if learn.player?.solved}{t("Solved.")}
+    {#if learn.player?.solved}{learn.player.isShown ? t("This is one solution.") : t("Solved.")}
     {:else if learn.lost}{learn.lost}
     {:else if learn.player?.wandered && !lessonDeck.solution}<LessonText text={learn.timeStatus} inline />
     {:else if step.task.solution.length > 0 && !learn.player?.running}{t("Try it, or press Forward to see a solution.")}{/if}

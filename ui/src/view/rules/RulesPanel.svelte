@@ -15,6 +15,7 @@
   import { stepping } from "../session/stepping.svelte";
   import { panels } from "../session/panels.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { takeFocus } from "../widgets/takeFocus";
   import RuleChanges from "./RuleChanges.svelte";
 
   const { selected } = $derived(sharedSelection);
@@ -101,7 +102,7 @@
     const changes = item.querySelector("details");
     if (changes) changes.open = true;
     scrollTo(item);
-    item.focus({ preventScroll: true });
+    takeFocus(item, { preventScroll: true });
   });
 
   // The list follows the steps of a paused run. It stays where it is while the user works in it.

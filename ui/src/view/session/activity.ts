@@ -141,9 +141,11 @@ export interface ActivityTraits extends Contribution {
   readonly ownsRun?: boolean;
   /** It decides by itself which panels and charts are shown, and when the run plays. */
   readonly guided?: boolean;
+  /** It shows a lesson, so that is what the user shares. */
+  readonly lesson?: "played" | "edited";
   readonly pauseConditions?: Readonly<Pick<PauseConditions, "list" | "lastMet">>;
-  /** On the left of the stage. layout: it is alone on the page, or alone with the stage. */
-  readonly card?: { readonly component: Component; readonly label: string; readonly layout?: "alone" | "opening" };
+  /** On the left of the stage. layout: it is alone on the page, alone with the stage, or wider than usual. */
+  readonly card?: { readonly component: Component; readonly label: string; readonly layout?: "alone" | "opening" | "wide" };
   /** The first tab of the panel. */
   readonly explanation?: Component;
   readonly storeDetails?: Component<{ storeId: number }>;

@@ -6,6 +6,7 @@ const closed = {
   keys: false,
   keyTable: false,
   share: false,
+  shareLesson: false,
   run: false,
   scenes: false,
   /** fromStage: the editor begins with the logs on the stage. settings: those for the run that it starts, if not the defaults. */

@@ -15,6 +15,7 @@
   import { contributions } from "../session/contributions.svelte";
   import { extensions } from "../session/extensions";
   import { onScreen } from "../session/onScreen.svelte";
+  import { reportMissingPart } from "../shell/controls.svelte";
   import { isSmallScreen } from "../widgets/smallScreen";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import LanguageMenu from "./LanguageMenu.svelte";
@@ -31,7 +32,7 @@
   let { isBare, hasPanel, height = $bindable(), children }: Props = $props();
 
   /** The badges need room, so what is used less often is in a menu. */
-  const hasMenu = new MediaQuery("(max-width: 1180px)");
+  const hasMenu = new MediaQuery("(max-width: 1220px)");
   const isCrowded = $derived(isSmallScreen() && contributions.of("follows") === true);
   let menu: HTMLElement;
 
@@ -48,6 +49,12 @@
   const canStartRuns = $derived(seed !== undefined && contributions.activity.ownsRun === true);
   /** Whether there are any badges to show. */
   const hasBadges = $derived((onScreen.config?.bugs.length ?? 0) > 0 || onScreen.checkResults.assumptionsViolated.length > 0 || shownViolation.violations.length > 0);
+
+  const lesson = $derived(contributions.of("follows") ? undefined : contributions.activity.lesson);
+
+  function openEditor(way: "makeLesson" | "editOpenLesson"): void {
+    import("../editor/openEditor").then((part) => part[way](), reportMissingPart);
+  }
 
   function nextSize(): void {
     preferences.setTextSize(sizes[(sizes.indexOf(preferences.textSize) + 1) % sizes.length]);
@@ -89,7 +96,14 @@
   <div id="page-menu" popover={hasMenu.current ? "auto" : undefined} bind:this={menu} onclickcapture={closeMenu}>
     {#if isSmallScreen()}{@render modes()}{@render forProjector()}{/if}
     {#if isCrowded}{@render newRun()}{/if}
-    {#if onScreen.capabilities.size > 0 && !contributions.activity.guided && !onScreen.isInferred}
+    {#if canStartRuns && !contributions.of("follows")}
+      <button class="btn" type="button" title={t("Turn this run into a lesson, with questions and a task")} disabled={!onScreen.can(Capability.EXPORT_RUN)} onclick={() => openEditor("makeLesson")}>{t("Make a lesson")}</button>
+    {:else if lesson === "played"}
+      <button class="btn" type="button" title={t("Open this lesson in the editor. The original stays as it is")} onclick={() => openEditor("editOpenLesson")}>{t("Edit the lesson")}</button>
+    {/if}
+    {#if lesson}
+      <button class="btn" type="button" onclick={() => (dialogs.shareLesson = true)}>{t("Share")}</button>
+    {:else if onScreen.capabilities.size > 0 && !contributions.activity.guided && !onScreen.isInferred}
       <button class="btn" type="button" onclick={() => (dialogs.share = true)}>{onScreen.capabilities.has(Capability.EXPORT_RUN) ? t("Share") : t("Export")}</button>
     {/if}
     {@render children()}

@@ -1,0 +1,77 @@
+/** What a reader has done in a task, as data. It outlasts a reload, and can be handed in. */
+import { create, equals, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { ActionSchema, ConfigSchema, RunSchema, type Run } from "../pb/sessionpb/v1/run_pb";
+import { base64url, fromBase64url } from "../source/runs/shareLink";
+
+export type RunPosition = Pick<Run, "steps" | "nowMicros" | "actionsDone">;
+
+export interface Attempt {
+  /** The lesson's run with the reader's actions, at the position that the reader has reached. */
+  readonly run: Run;
+  /** Where the task began. A task that follows another one begins where the reader has left that. */
+  readonly start: RunPosition;
+}
+
+/** An attempt in JSON: two runs in base64url, of which the start has only a position. */
+export interface WrittenAttempt {
+  readonly run: string;
+  readonly start: string;
+}
+
+export function writeAttempt({ run, start }: Attempt): WrittenAttempt {
+  const position = create(RunSchema, positionOf(start));
+  return { run: base64url(toBinary(RunSchema, run)), start: base64url(toBinary(RunSchema, position)) };
+}
+
+/** Returns null for anything that writeAttempt has not written. */
+export function readAttempt(written: Partial<WrittenAttempt>): Attempt | null {
+  // A run at its beginning has no bytes.
+  const read = (text?: string): Run => (text === "" ? create(RunSchema) : fromBinary(RunSchema, fromBase64url(text!)));
+  try {
+    const attempt = { run: read(written.run), start: read(written.start) };
+    return attempt.run.config ? attempt : null;
+  } catch {
+    return null;
+  }
+}
+
+export function positionOf({ steps, nowMicros, actionsDone }: RunPosition): RunPosition {
+  return { steps, nowMicros, actionsDone };
+}
+
+export function isSamePosition(a: RunPosition, b: RunPosition): boolean {
+  return isInOrder(a, b) && isInOrder(b, a);
+}
+
+function isInOrder(before: RunPosition, after: RunPosition): boolean {
+  return before.steps <= after.steps && before.nowMicros <= after.nowMicros && before.actionsDone <= after.actionsDone;
+}
+
+/** The position just before an action of a run. */
+export function positionBefore({ actions }: Run, index: number): RunPosition {
+  return { steps: actions[index].afterStep, nowMicros: actions[index].atMicros, actionsDone: index };
+}
+
+/**
+ * The indexes of the actions that the reader has added to the lesson's run. A scene that repeats
+ * another one has actions that are still to come, and these are the lesson's.
+ */
+export function readersActions(ofLesson: Run, run: Run): number[] {
+  const done = run.actions.slice(0, run.actionsDone);
+  const isLessons = (at: number): boolean => at < ofLesson.actions.length && equals(ActionSchema, done[at], ofLesson.actions[at]);
+  const first = done.findIndex((_, at) => !isLessons(at));
+  return first < 0 ? [] : [...done.keys()].slice(first);
+}
+
+/** Reports whether an attempt goes on from where the lesson's run stands, and changes nothing before. */
+export function continuesLesson(ofLesson: Run, { run, start }: Attempt): boolean {
+  if (!equals(ConfigSchema, run.config!, ofLesson.config!)) return false;
+  if (run.byTime || run.actionsDone > run.actions.length) return false;
+  const added = readersActions(ofLesson, run);
+  // The position of an action that goes by time alone is not known here.
+  if (added.some((index) => run.actions[index].byTime)) return false;
+  const before = added.filter((index) => index < start.actionsDone).map((index) => positionBefore(run, index));
+  const after = added.filter((index) => index >= start.actionsDone).map((index) => positionBefore(run, index));
+  const positions = [ofLesson, ...before, start, ...after, run];
+  return positions.slice(1).every((position, at) => isInOrder(positions[at], position));
+}

@@ -1,0 +1,162 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { beforeAll, expect, test } from "vitest";
+import { WasmCluster } from "../../../tools/lessons/wasmCluster";
+import type { Attempt } from "../attempt";
+import { packText } from "../lessonLink";
+import { LessonPlayer } from "../lessonPlayer";
+import { parseLesson } from "../parseLesson";
+import { parseScriptLine } from "../script";
+import { decodeHandIn, encodeHandIn } from "./handInLink";
+import { judgeHandIn } from "./judgeHandIn";
+import { taskFingerprint } from "./taskFingerprint";
+
+let cluster: WasmCluster;
+beforeAll(async () => {
+  cluster = await WasmCluster.start(new URL("../../../build/", import.meta.url));
+});
+
+const block = (lines: string, info = ""): string => `\`\`\`${info}\n${lines}\n\`\`\`\n`;
+const lessonWith = (task: string, scene = "seed 68\nuntil S1 leads"): string =>
+  `# Title\n\nPromise.\n\n${block(scene, "scene")}\nFirst.\n\n${block("0.5 s")}\n---\n\nYour turn.\n\n${block(task)}`;
+
+async function begin(source: string, step: number): Promise<LessonPlayer> {
+  const player = new LessonPlayer(parseLesson(source), cluster, () => {}, { instantly: true });
+  cluster.onWatchMet = (met) => player.watchMet(met);
+  await player.start(step);
+  return player;
+}
+
+async function exportAttempt(player: LessonPlayer): Promise<Attempt> {
+  const reply = await cluster.send({ case: "exportRun", value: {} });
+  if (reply?.result.case !== "run") throw new Error("no run");
+  return { run: reply.result.value, start: player.taskStart! };
+}
+
+async function attemptWith(lines: string, source: string, step = 1): Promise<Attempt> {
+  const player = await begin(source, step);
+  await player.attempt(lines.split("\n").map((text) => parseScriptLine({ line: 1, text })));
+  return exportAttempt(player);
+}
+
+/** Through a link, as a teacher gets it. */
+async function judge(source: string, attempt: Attempt, step = 1) {
+  const handIn = await decodeHandIn(await encodeHandIn({ source, lesson: parseLesson(source), step, attempt }));
+  const judgement = await judgeHandIn(handIn, cluster);
+  const fingerprint = taskFingerprint(handIn.lesson, step, attempt.run.config!.revision);
+  return { ...judgement, flaw: judgement.flaw?.() ?? "", fingerprint };
+}
+
+const twoLeaders = "check two stores lead";
+const printed: unknown = expect.stringMatching(/^partition S1/);
+const solution = "partition S1\nuntil two stores lead";
+
+test("a solution is judged as one, with its commands and their times", async () => {
+  const source = lessonWith(twoLeaders);
+  const attempt = await attemptWith(`get city\n0.1 s\n${solution}`, source);
+  const start = Number(attempt.start.nowMicros);
+  expect(await judge(source, attempt)).toMatchObject({
+    flaw: "",
+    hasOwnStart: false,
+    commands: [
+      { text: "get city", micros: start, isBeforeTask: false },
+      { text: printed, micros: start + 100_000, isBeforeTask: false },
+    ],
+  });
+});
+
+test.each([
+  ["ends too early", "partition S1\n0.1 s", "", "does not become true"],
+  ["uses a forbidden command", solution, "without partition", "without partition"],
+  ["uses a command that is not listed", solution, "only crash", "allows only crash"],
+  ["has too many commands", `get city\n${solution}`, "at most 1 command", "only one command"],
+  ["is lost before it succeeds", solution, "lost when S1 steps down or 0.2 s pass: Too slow.", "is lost. Too slow."],
+])("an attempt that %s is no solution", async (_, lines, rule, flaw) => {
+  const attempt = await attemptWith(lines, lessonWith(twoLeaders));
+  expect((await judge(lessonWith(`${twoLeaders}\n${rule}`), attempt)).flaw).toContain(flaw);
+});
+
+test("an attempt cannot wait for longer than the page would after the last command", async () => {
+  const check = "check S2 is down for 70 s";
+  const attempt = await attemptWith("crash S2\n71 s", lessonWith(check));
+  expect((await judge(lessonWith(check), attempt)).flaw).toBe("");
+  expect((await judge(lessonWith(`${check}\nat most 1 command`), attempt)).flaw).toContain("waits longer");
+});
+
+test.each([
+  ["another seed", "seed 69\nuntil a store leads"],
+  ["a changed rule", "seed 68\nchange rule Ignore logs in votes\nuntil S1 leads"],
+  ["a command before the lesson's own time has passed", "seed 68\nclock S5 2x\nuntil a store leads"],
+])("a run with %s is not accepted for the lesson", async (_, scene) => {
+  const attempt = await attemptWith("crash S2", lessonWith("check S2 is down", scene));
+  expect(await judge(lessonWith("check S2 is down"), attempt)).toMatchObject({
+    flaw: expect.stringContaining("does not continue") as string,
+    endSeq: 0,
+  });
+});
+
+test("commands that claim to have come before the task are not hidden", async () => {
+  const { run } = await attemptWith(solution, lessonWith(twoLeaders));
+  const start = { steps: run.actions[0].afterStep, nowMicros: run.actions[0].atMicros, actionsDone: 1 };
+  const judged = await judge(lessonWith(`${twoLeaders}\nwithout partition`), { run, start });
+  expect(judged).toMatchObject({ flaw: "", hasOwnStart: true, commands: [{ text: printed, isBeforeTask: true }] });
+});
+
+test("a task does not begin with what the reader has tried in the step before it", async () => {
+  const player = await begin(lessonWith("check S2 is down"), 0);
+  const [action] = player.parse("crash S2").actions;
+  await cluster.send({ case: "act", value: { action } });
+  await player.next();
+  expect([player.stepIndex, player.solved]).toEqual([1, false]);
+});
+
+test("a resumed attempt has its commands counted, and can still be solved or started again", async () => {
+  const source = lessonWith("check S2 and S3 are down\nat most 2 commands");
+  const attempt = await attemptWith("crash S2\n0.2 s", source);
+  const player = await begin(source, 1);
+  expect(await player.resume(attempt)).toBe(true);
+  expect(player).toMatchObject({ actions: 1, solved: false, isShown: false });
+  const [action] = player.parse("crash S3").actions;
+  await player.act(action, () => cluster.send({ case: "act", value: { action } }));
+  expect(player).toMatchObject({ actions: 2, solved: true });
+  await player.returnToLesson();
+  expect(cluster.state.cluster.stores.every(({ up }) => up)).toBe(true);
+});
+
+test("the fingerprint changes with all that decides a task, and with no wording", () => {
+  const source = lessonWith(twoLeaders);
+  const of = (text: string, revision = 2): string => taskFingerprint(parseLesson(text), 1, revision);
+  expect(of(source)).toMatch(/^\w{4}-\w{4}-\w{4}$/);
+  const reworded = `${source.replace("Your turn.", "Try it.\n\n> A hint").replace("Title", "Other")}\n---\n\nMore.`;
+  expect(of(reworded.replaceAll("\n", "\r\n"))).toBe(of(source));
+  const changed = [
+    ...["without crash", "only crash", "at most 2 commands", "lost when S2 is down: No."].map((rule) =>
+      lessonWith(`${twoLeaders}\n${rule}`),
+    ),
+    lessonWith("check a store leads"),
+    source.replace("seed 68", "seed 69"),
+    source.replace("0.5 s", "0.6 s"),
+    source.replace("until S1 leads", "until S2 leads"),
+  ];
+  expect(new Set([of(source), of(source, 1), ...changed.map((text) => of(text))]).size).toBe(changed.length + 2);
+});
+
+test.each(["null", "[]", "{", '{"lesson":"# T","step":0,"run":"","start":""}'])("a link with %s is damaged", async (json) => {
+  await expect(decodeHandIn(`#solution=${await packText(json)}`)).rejects.toThrow("cut off or damaged");
+});
+
+const folder = "public/lessons/en";
+const tasks = readdirSync(folder).flatMap((name) => {
+  const source = readFileSync(`${folder}/${name}`, "utf8");
+  return parseLesson(source).steps.flatMap(({ task }, step) => (task ? { name, source, step } : []));
+});
+
+test.each(tasks)("the solution of step $step of $name can be handed in", async ({ source, step }) => {
+  const player = await begin(source, step);
+  await player.showSolution();
+  const attempt = await exportAttempt(player);
+  const fingerprint = taskFingerprint(player.lesson, step, attempt.run.config!.revision);
+  const { actions } = player;
+  const judged = await judge(source, attempt, step);
+  expect(judged).toMatchObject({ flaw: "", hasOwnStart: false, fingerprint });
+  expect(judged.commands).toHaveLength(actions);
+});

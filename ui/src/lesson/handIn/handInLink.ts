@@ -1,0 +1,51 @@
+/** The link that a student hands in: #solution= with the lesson up to the task, and the attempt. */
+import { readAttempt, writeAttempt, type Attempt, type WrittenAttempt } from "../attempt";
+import { lessonBytesMax, type Lesson } from "../lesson";
+import { damagedLink, packText, unpackText } from "../lessonLink";
+import { parseLesson } from "../parseLesson";
+
+/** A lesson of the largest size, escaped for JSON, and a run. */
+const handInBytesMax = 4 * lessonBytesMax;
+
+/** It has no verdict. Whoever opens the link judges the attempt again. */
+export interface HandIn {
+  /** The text of the lesson. */
+  readonly source: string;
+  readonly lesson: Lesson;
+  /** The step with the task, from 0. */
+  readonly step: number;
+  readonly attempt: Attempt;
+}
+
+interface WrittenHandIn extends WrittenAttempt {
+  readonly lesson: string;
+  readonly step: number;
+}
+
+/** Later steps and the data of images would only make the link longer. */
+export async function encodeHandIn({ source, lesson, step, attempt }: HandIn): Promise<string> {
+  const linesKept = (lesson.steps[step + 1]?.line ?? Infinity) - 1;
+  const lines = source.split(/\r\n?|\n/).slice(0, linesKept);
+  const text = lines.join("\n").replace(/data:image\/\w+;base64,[\w+/=]+/gi, "data:");
+  const written: WrittenHandIn = { lesson: text, step, ...writeAttempt(attempt) };
+  return `#solution=${await packText(JSON.stringify(written))}`;
+}
+
+/** Rejects with a WordedError if the link is damaged or too large. */
+export async function decodeHandIn(link: string): Promise<HandIn> {
+  const written = parseJson(await unpackText(link, handInBytesMax));
+  const { lesson: source, step } = written;
+  if (typeof source !== "string" || source.length > lessonBytesMax || typeof step !== "number") throw damagedLink();
+  const lesson = parseLesson(source);
+  const attempt = readAttempt(written);
+  if (!attempt || !lesson.steps[step]?.task || !lesson.steps[0].scene) throw damagedLink();
+  return { source, lesson, step, attempt };
+}
+
+function parseJson(text: string): Partial<WrittenHandIn> {
+  try {
+    return JSON.parse(text) ?? {};
+  } catch {
+    return {};
+  }
+}

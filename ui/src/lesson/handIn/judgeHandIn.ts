@@ -1,0 +1,120 @@
+/** Plays the lesson in a hand-in, and then the student's actions under the task's rules. */
+import { t, tn, type Wording } from "../../i18n";
+import type { CommandLimits } from "../../model/command/limits";
+import { limitsOf } from "../../model/command/limitsOf";
+import { printAction } from "../../model/command/printAction";
+import { joinSentences } from "../../model/words/format";
+import type { Action, Run } from "../../pb/sessionpb/v1/run_pb";
+import { continuesLesson, isSamePosition, positionBefore, readersActions } from "../attempt";
+import type { UnseenCluster } from "../checkLesson";
+import type { Task } from "../lesson";
+import { LessonPlayer } from "../lessonPlayer";
+import { refuseLesson, withRevision } from "../lessonRevision";
+import { outcomeMicrosMax } from "../taskAttempt";
+import { taskRefusal } from "../taskRules";
+import type { HandIn } from "./handInLink";
+
+/** The run is repeated once for each command. The tasks of the course need fewer than ten. */
+export const handInCommandsMax = 200;
+
+export interface GivenCommand {
+  readonly micros: number;
+  /** "" if no line gives this action. */
+  readonly text: string;
+  /** It was given in an earlier step, so the task's rules did not apply. */
+  readonly isBeforeTask: boolean;
+}
+
+export interface Judgement {
+  /** Why the attempt is no solution; null if it is one. */
+  readonly flaw: Wording | null;
+  readonly commands: readonly GivenCommand[];
+  /** The task did not begin where the lesson alone leaves the cluster. */
+  readonly hasOwnStart: boolean;
+  /** The last event of the attempt; 0 if it cannot be played. */
+  readonly endSeq: number;
+}
+
+interface Given {
+  readonly action: Action;
+  /** With the cluster just before the action. */
+  readonly limits: CommandLimits;
+  readonly isBeforeTask: boolean;
+}
+
+const unplayable = (flaw: Wording): Judgement => ({ flaw, commands: [], hasOwnStart: false, endSeq: 0 });
+
+const isOtherRun: Wording = () => t("The run in this link does not continue the one that its lesson begins.");
+
+export async function judgeHandIn(handIn: HandIn, cluster: UnseenCluster): Promise<Judgement> {
+  const { step, attempt } = handIn;
+  const { run, start } = attempt;
+  // The fingerprint has the revision of the run, so the student cannot choose one unnoticed.
+  const lesson = withRevision(handIn.lesson, run.config!.revision);
+  const refusal = (): string => refuseLesson(lesson, cluster.state.hello)?.sentence ?? "";
+  if (refusal()) return unplayable(refusal);
+
+  const player = new LessonPlayer(lesson, cluster, () => {}, { instantly: true });
+  cluster.onWatchMet = (met) => player.watchMet(met);
+  await player.start(step);
+  const ofLesson = player.taskStart;
+  if (!ofLesson || !continuesLesson(ofLesson, attempt)) return unplayable(isOtherRun);
+  const added = readersActions(ofLesson, run);
+  if (added.length > handInCommandsMax) {
+    return unplayable(() => t("The attempt has more than the limit of {count} commands.", { count: handInCommandsMax }));
+  }
+
+  player.stop();
+  await cluster.send({ case: "setWatches", value: {} });
+  const given: Given[] = [];
+  for (const index of added) {
+    const limits = await limitsBefore(run, index, cluster);
+    if (!limits) return unplayable(isOtherRun);
+    given.push({ action: run.actions[index], limits, isBeforeTask: index < start.actionsDone });
+  }
+  if (!(await player.resume(attempt))) return unplayable(isOtherRun);
+  player.stop();
+
+  const inTask = given.filter(({ isBeforeTask }) => !isBeforeTask);
+  return {
+    flaw: brokenRule(player.step.task!, inTask, run) ?? whyUnsolved(player),
+    commands: given.map(({ action, limits, isBeforeTask }) => ({
+      micros: Number(action.atMicros),
+      text: printAction(action, limits),
+      isBeforeTask,
+    })),
+    hasOwnStart: !isSamePosition(ofLesson, start),
+    endSeq: cluster.state.cluster.seq,
+  };
+}
+
+/** Resolves with null if the run never has that position. */
+async function limitsBefore(run: Run, index: number, cluster: UnseenCluster): Promise<CommandLimits | null> {
+  const before = { ...run, ...positionBefore(run, index) };
+  const reply = await cluster.send({ case: "reset", value: { run: before, restorePosition: true } });
+  return reply && !reply.failure ? limitsOf(cluster.state.cluster, cluster.state.hello) : null;
+}
+
+function brokenRule(task: Task, given: readonly Given[], run: Run): Wording | null {
+  const { commandsMax } = task.rules;
+  if (commandsMax > 0 && given.length > commandsMax) {
+    return () => tn(commandsMax, "The task allows only one command.", "The task allows only {count} commands.");
+  }
+  const refusals = given.map(
+    ({ action, limits }, done) =>
+      () =>
+        taskRefusal(task.rules, [action], done, limits),
+  );
+  const refusal = refusals.find((wording) => wording() !== "");
+  if (refusal) return refusal;
+  const isSpent = commandsMax > 0 && given.length === commandsMax;
+  const isLate = isSpent && run.nowMicros - given.at(-1)!.action.atMicros > outcomeMicrosMax(task);
+  return isLate ? () => t("After its last command, the attempt waits longer than the task allows.") : null;
+}
+
+function whyUnsolved({ solved, taskAttempt, step }: LessonPlayer): Wording | null {
+  if (solved) return null;
+  const failure = taskAttempt?.isLost ? step.task!.failures[taskAttempt.failure] : undefined;
+  if (failure) return () => joinSentences([t("This attempt is lost."), failure.reason]);
+  return () => t("The task’s condition does not become true in this run.");
+}

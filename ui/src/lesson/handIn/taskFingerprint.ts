@@ -1,0 +1,36 @@
+/** A short name for a task, by which a teacher recognises it in what students hand in. */
+import { sha256 } from "@noble/hashes/sha2.js";
+import type { Lesson, Scene, Task } from "../lesson";
+import type { MarkdownLine } from "../markdown";
+import { outcomeMicrosMax } from "../taskAttempt";
+
+/** Crockford's base 32, which has no letters that look alike. */
+const alphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+/** With 60 bits, a student cannot search for an easier task that has the same fingerprint. */
+const groups = 3;
+const groupLength = 4;
+
+const texts = (lines: readonly MarkdownLine[]): string[] => lines.map(({ text }) => text);
+
+function describeScene({ repeats, settings, logs, script }: Scene): unknown {
+  const repeated = repeats && [repeats.step, repeats.from, repeats.without];
+  return [repeated, texts(settings), logs && texts(logs.lines), texts(script)];
+}
+
+function describeTask(task: Task): unknown {
+  const { only, without, commandsMax } = task.rules;
+  const losses = task.failures.filter(({ isFinal }) => isFinal).map(({ condition }) => condition);
+  return [task.check.text, only, without, commandsMax, losses, commandsMax && outcomeMicrosMax(task)];
+}
+
+/**
+ * It covers all that decides whether an attempt solves the task, and no wording, so a teacher can
+ * still correct a sentence. revision: the one on which the lesson plays.
+ */
+export function taskFingerprint({ steps }: Lesson, step: number, revision: number): string {
+  const played = steps.slice(0, step + 1).map(({ scene, script }) => [scene && describeScene(scene), texts(script)]);
+  const described = JSON.stringify([revision, played, describeTask(steps[step].task!)]);
+  const hash = sha256(new TextEncoder().encode(described));
+  const letters = Array.from(hash, (byte) => alphabet[byte % alphabet.length]).join("");
+  return Array.from({ length: groups }, (_, at) => letters.slice(at * groupLength, (at + 1) * groupLength)).join("-");
+}

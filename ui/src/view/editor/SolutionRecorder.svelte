@@ -1,0 +1,29 @@
+<!-- Lets the author solve the task on the stage. The first solution is written into the text at once. -->
+<script lang="ts">
+  import { untrack } from "svelte";
+  import { t } from "../../i18n";
+  import type { Task } from "../../lesson/lesson";
+  import { learn } from "../learn/learn.svelte";
+  import TaskControls from "../learn/TaskControls.svelte";
+  import { editor } from "./editor.svelte";
+
+  const { task }: { task: Task } = $props();
+
+  const hasSolution = $derived(task.solution.length > 0);
+  const isSolved = $derived(learn.attempt !== null && learn.player?.solved === true && learn.player.actions > 0);
+
+  $effect(() => {
+    if (isSolved && !hasSolution) untrack(() => void editor.writeSolution());
+  });
+</script>
+
+{#if editor.isWritingSolution}
+  <p role="status">{t("Writing down your solution…")}</p>
+{:else if isSolved}
+  <p><button class="btn primary" type="button" onclick={() => void editor.writeSolution()}>{t("Make this the solution")}</button></p>
+{:else if hasSolution}
+  <p class="muted">{t("The task has a solution. To replace it, solve the task again.")}</p>
+{:else}
+  <p><b>{t("Now solve the task on the stage. What you do becomes its solution.")}</b></p>
+{/if}
+<TaskControls {task} reveal={() => {}} />

@@ -1,0 +1,40 @@
+/** Judges the hand-in that the page shows, and plays it on the stage. */
+import { positionOf } from "../../lesson/attempt";
+import type { HandIn } from "../../lesson/handIn/handInLink";
+import { judgeHandIn, type Judgement } from "../../lesson/handIn/judgeHandIn";
+import { withUnseenSimulation } from "../../lesson/unseenSimulation";
+import { commands } from "../session/commands";
+import { onScreen } from "../session/onScreen.svelte";
+import { playCommand } from "../session/playback";
+import { runs } from "../session/runs";
+
+class ShownHandIn {
+  handIn = $state.raw<HandIn | null>(null);
+  /** null while it is being judged. */
+  judgement = $state.raw<Judgement | Error | null>(null);
+
+  async open(handIn: HandIn, signal: AbortSignal): Promise<void> {
+    this.handIn = handIn;
+    this.judgement = null;
+    // The judge has a simulation of its own, so that nothing on the page can disturb it.
+    const judgement = await withUnseenSimulation((cluster) => judgeHandIn(handIn, cluster), signal).catch((error: Error) => error);
+    if (signal.aborted) return;
+    this.judgement = judgement;
+    await onScreen.loaded();
+    if (!signal.aborted) await this.play();
+  }
+
+  /** Plays from the beginning of the task to the end of the attempt. */
+  async play(): Promise<void> {
+    const { handIn, judgement } = this;
+    if (!handIn || !judgement || judgement instanceof Error || judgement.endSeq === 0) return;
+    const { signal } = onScreen;
+    const { run, start } = handIn.attempt;
+    // Actions that were still to come have not been judged.
+    const actions = run.actions.slice(0, run.actionsDone);
+    const reply = await runs.replaceRun({ ...run, ...positionOf(start), actions }, true, false);
+    if (reply && !reply.failure && !signal.aborted) await commands.request(playCommand(judgement.endSeq));
+  }
+}
+
+export const shownHandIn = new ShownHandIn();

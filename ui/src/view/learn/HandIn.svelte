@@ -1,0 +1,37 @@
+<!-- Gives a student the link to hand in for a solved task. -->
+<script lang="ts">
+  import { t } from "../../i18n";
+  import type { Attempt } from "../../lesson/attempt";
+  import { encodeHandIn } from "../../lesson/handIn/handInLink";
+  import { handInCommandsMax } from "../../lesson/handIn/judgeHandIn";
+  import { address } from "../navigation/address";
+  import CopyField from "../widgets/CopyField.svelte";
+  import Dialog from "../widgets/Dialog.svelte";
+  import { learn } from "./learn.svelte";
+  import TaskFingerprint from "./TaskFingerprint.svelte";
+
+  const { attempt }: { attempt: Attempt } = $props();
+
+  let open = $state(false);
+
+  async function makeLink(): Promise<string> {
+    const { lesson, stepIndex } = learn.player!;
+    return address.with(await encodeHandIn({ source: learn.source, lesson, step: stepIndex, attempt }));
+  }
+</script>
+
+<button class="btn" class:primary={learn.origin !== "course"} type="button" aria-haspopup="dialog" onclick={() => (open = true)}>
+  {t("Hand in…")}
+</button>
+
+<Dialog bind:open title={t("Hand in your solution")}>
+  {#if learn.player!.actions > handInCommandsMax}
+    <p role="status">{t("The attempt has more than the limit of {count} commands.", { count: handInCommandsMax })}</p>
+  {:else}
+    <p>{t("Send this link to your teacher. It has the task and your commands, but not your name.")}</p>
+    {#await makeLink() then link}
+      <CopyField label={t("Link to your solution")} text={link} action={t("Copy link")} isPrimary />
+    {/await}
+    <TaskFingerprint />
+  {/if}
+</Dialog>
