@@ -7,6 +7,7 @@ import type { AddressInfo } from "node:net";
 import { extname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Page } from "@playwright/test";
+import { lessonLink } from "./lessonLink";
 import { drop, etcdLogs, expect, test as base } from "./playground";
 
 interface Host {
@@ -27,7 +28,8 @@ const test = base.extend<{ host: Host }>({
       join(lessons, "Week 3 第一课.md"),
       "# Who leads?\n\nYou find out.\n\n```scene\nseed 68\nuntil S1 leads\n```\n\nS1 leads this class.\n",
     );
-    execFileSync("../bin/raftplay", ["site", join(outputDir, "course", "raft"), "--lessons", lessons]);
+    const output = execFileSync("../bin/raftplay", ["site", join(outputDir, "course", "raft"), "--lessons", lessons]);
+    expect(String(output)).toContain("to check them all, add #check");
     const server = createServer(({ method = "", url = "" }, response) => {
       const path = decodeURIComponent(new URL(url, "http://host").pathname).replace(/\/$/, "/index.html");
       try {
@@ -66,6 +68,19 @@ test("runs after at most 4 MB, offers nothing that needs a server, and plays les
   await page.goto(`${host.url}#learn/12-figure-8`);
   await expect(lesson).toContainText("Lesson 12 of 42");
   expect(host.requests.filter(({ method }) => method !== "GET")).toEqual([]);
+});
+
+test("checks all of the teacher's lessons, and opens a lesson from a link", async ({ page, host }, { outputDir }) => {
+  const broken = "# Broken\n\nYou find out.\n\n```scene\nseed 68\nfrobnicate S9\n```\n\nText.\n";
+  writeFileSync(join(outputDir, "lessons", "broken.md"), broken);
+  execFileSync("../bin/raftplay", ["site", join(outputDir, "course", "raft"), "--lessons", join(outputDir, "lessons")]);
+  await page.goto(`${host.url}#check`);
+  await expect(page.getByText("2 lessons were checked. One needs your attention.")).toBeVisible();
+  await expect(page.getByRole("region", { name: "Broken" })).toContainText(/Line 7:.*frobnicate/);
+  await expect(page.getByRole("region", { name: "Who leads?" })).toContainText("without a mistake");
+
+  await page.goto(host.url + lessonLink(broken.replace("frobnicate S9", "until S1 leads")));
+  await expect(page.getByRole("button", { name: /^S1 on the stage.*leader/ })).toBeVisible();
 });
 
 test.describe(() => {

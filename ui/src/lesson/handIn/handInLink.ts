@@ -5,7 +5,7 @@ import { damagedLink, packText, unpackText } from "../lessonLink";
 import { parseLesson } from "../parseLesson";
 
 /** A lesson of the largest size, escaped for JSON, and a run. */
-const handInBytesMax = 4 * lessonBytesMax;
+const handInBytesMax = 4 << 20;
 
 /** It has no verdict. Whoever opens the link judges the attempt again. */
 export interface HandIn {
