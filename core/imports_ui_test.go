@@ -113,7 +113,7 @@ var uiMayImport = map[string][]string{
 	// Not part of the page.
 	"tools/claims":    {"lesson", "model", "pb", "source", "tools/lessons", "view/logTable", "view/stage"},
 	"tools/gettext":   {"i18n", "lesson", "model"},
-	"tools/lessons":   {"lesson", "model", "pb", "source", "view/logTable", "view/session", "view/timeline"},
+	"tools/lessons":   {"lesson", "model", "pb", "source", "tools/testing/dice", "tools/testing/typedRun", "view/logTable", "view/session", "view/timeline"},
 	"tools/lint":      {},
 	"tools/reporters": {},
 	"tools/testing": {"App.svelte", "i18n", "lesson", "model", "pb", "places", "source", "tools/lessons", "view/givenLogs", "view/navigation",

@@ -2,37 +2,54 @@
 import { clone, equals } from "@bufbuild/protobuf";
 import * as build from "../../model/actions/builders";
 import { commandActions } from "../../model/command/commandActions";
+import { definitions } from "../../model/command/definitions";
 import type { CommandLimits } from "../../model/command/limits";
 import { parseCommand } from "../../model/command/parseCommand";
-import { printAction } from "../../model/command/printAction";
+import { guessLines, printAction } from "../../model/command/printAction";
 import { tokenize, type Token } from "../../model/command/tokenizer";
 import { encodeText } from "../../model/state/bytes";
-import type { Network } from "../../pb/sessionpb/v1/fault_pb";
-import { ActionSchema, type Action } from "../../pb/sessionpb/v1/run_pb";
+import { linkState } from "../../model/state/linkState";
+import type { Link, Network } from "../../pb/sessionpb/v1/fault_pb";
+import { ActionSchema, type Action, type Config } from "../../pb/sessionpb/v1/run_pb";
 import { isSetting } from "../scene";
 
 export interface Command {
   readonly line: string;
   /** What the line does, without a position. */
-  readonly action: Action;
+  readonly actions: readonly Action[];
 }
 
-/** The command for an action, in the cluster just before it; null if there is none. */
-export function writeCommand(wanted: Action, limits: CommandLimits, isInScene: boolean): Command | null {
-  for (const action of equivalents(wanted)) {
-    let line = printAction(action, limits);
-    // Only the number of a store keeps a scene from reading "latency 50ms a b" as a setting.
-    if (isInScene && isSetting(line)) line = printAction(action, withoutNames(limits));
-    const command = { line: withoutComments(line), action };
-    if (line && playsAsWritten(command, limits)) return command;
+/** The command for some actions, in the cluster just before them; null if there is none. */
+export function writeCommand(wanted: readonly Action[], limits: CommandLimits, isInScene: boolean): Command | null {
+  const [first, ...rest] = wanted.map(withoutPosition);
+  for (const action of equivalents(first)) {
+    const lines = rest.length > 0 ? guessAllLines(action, limits) : [print(action, limits, isInScene)];
+    const commands = lines.map((line) => ({ line: withoutComments(line), actions: [action, ...rest] }));
+    const exact = commands.find((command) => playsAsWritten(command, limits));
+    if (exact) return exact;
   }
   return null;
 }
 
-/** Reports whether a command's line gives its action in a state of the cluster. */
-export function playsAsWritten({ line, action }: Command, limits: CommandLimits): boolean {
-  const actions = commandActions(parseCommand(line, limits), limits.cluster!, limits.regionSelected);
-  return actions.length === 1 && equals(ActionSchema, actions[0], action);
+/** Reports whether a command's line gives its actions in a state of the cluster. */
+export function playsAsWritten({ line, actions }: Command, limits: CommandLimits): boolean {
+  const given = commandActions(parseCommand(line, limits), limits.cluster!, limits.regionSelected);
+  const isSame = (action: Action, at: number): boolean => equals(ActionSchema, action, actions[at]);
+  return given.length === actions.length && given.every(isSame);
+}
+
+function print(action: Action, limits: CommandLimits, isInScene: boolean): string {
+  const line = printAction(action, limits);
+  // Only the number of a store keeps a scene from reading "latency 50ms a b" as a setting.
+  return isInScene && isSetting(line) ? printAction(action, withoutNames(limits)) : line;
+}
+
+function guessAllLines(action: Action, { cluster }: CommandLimits): string[] {
+  return definitions.flatMap((definition) => guessLines(definition, action, cluster!));
+}
+
+function withoutPosition(action: Action): Action {
+  return { ...action, afterStep: 0n, atMicros: 0n, byTime: false };
 }
 
 function withoutNames(limits: CommandLimits): CommandLimits {
@@ -40,15 +57,19 @@ function withoutNames(limits: CommandLimits): CommandLimits {
   return { ...limits, cluster: { ...limits.cluster!, stores } };
 }
 
-/** The action without its position, and the forms in which today's commands ask for the same. */
-function equivalents(positioned: Action): Action[] {
-  const action = { ...positioned, afterStep: 0n, atMicros: 0n, byTime: false };
+/** The action, and the form in which a command asks for the same. */
+function equivalents(action: Action): Action[] {
   const other = clone(ActionSchema, action);
   const body = other.action;
-  if (body.case === "timeOutStore" && body.value.regionId <= 1n) body.value.regionId = 1n - body.value.regionId;
-  // Runs of version 0.2 lack this flag, which only matters around a split.
-  else if (body.case === "propose" && body.value.retry) body.value.followKey = !body.value.followKey;
-  else return [action];
+  if (body.case === "timeOutStore" && body.value.regionId <= 1n) {
+    // Region 0 stands for the first region.
+    body.value.regionId = body.value.regionId === 0n ? 1n : 0n;
+  } else if (body.case === "propose" && body.value.retry) {
+    // Runs of version 0.2 lack this flag, which only matters around a split.
+    body.value.followKey = !body.value.followKey;
+  } else {
+    return [action];
+  }
   return [action, other];
 }
 
@@ -56,16 +77,20 @@ function equivalents(positioned: Action): Action[] {
 function withoutComments(line: string): string {
   const hasMark = (text: string): boolean => text.includes("<!--");
   if (!hasMark(line)) return line;
-  const write = (token: Token): string => (token.quoted || hasMark(token.text) ? escaped(token) : (token.typed ?? token.text));
+  const write = (token: Token): string => {
+    const word = token.typed ?? token.text;
+    return token.quoted || hasMark(word) ? quoteBytes(token.bytes ?? encodeText(word)) : word;
+  };
   return tokenize(line).map(write).join(" ");
 }
 
-function escaped({ bytes, typed, text }: Token): string {
+function quoteBytes(bytes: Uint8Array): string {
   const write = (byte: number): string => {
     const character = String.fromCharCode(byte);
-    return /[ -~]/.test(character) && !/['\\<]/.test(character) ? character : `\\x${byte.toString(16).padStart(2, "0")}`;
+    const isPlain = /[ -~]/.test(character) && !/['\\<]/.test(character);
+    return isPlain ? character : `\\x${byte.toString(16).padStart(2, "0")}`;
   };
-  return `$'${Array.from(bytes ?? encodeText(typed ?? text), write).join("")}'`;
+  return `$'${Array.from(bytes, write).join("")}'`;
 }
 
 /** The settings of the network that one command changes together. */
@@ -89,29 +114,47 @@ function networksBetween(from: Network, to: Network): Network[] {
   return networks.slice(1);
 }
 
-const prefixes = <Item>(items: readonly Item[]): Item[][] => items.map((_, at) => items.slice(0, at + 1));
+/** The states of a link on the way to the wanted one. */
+function linksBetween(config: Config, wanted: Link): Link[] {
+  const before = linkState(config, Number(wanted.fromStore), Number(wanted.toStore));
+  const { cut, clogged } = before;
+  const from = before.network ?? config.network!;
+  const networks = wanted.network ? networksBetween(from, wanted.network) : [];
+  const stages = networks.map((network) => ({ ...wanted, network, cut, clogged }));
+  const isDone = stages.length > 0 && wanted.cut === cut && wanted.clogged === clogged;
+  return isDone ? stages : [...stages, wanted];
+}
+
+/** Empties a list, and then adds the wanted items one by one. */
+function listsBetween<Item>(from: readonly Item[], to: readonly Item[]): Item[][] {
+  const prefixes = to.map((_, at) => to.slice(0, at + 1));
+  return from.length > 0 ? [[], ...prefixes] : prefixes;
+}
 
 /**
- * Smaller actions that together do what one does, for dialogs and configurations that change more
- * than a command can; empty if there are none.
+ * For dialogs, menus and configurations that do what no single command does: the actions of each of
+ * several commands that together do the same. Empty if there are none.
  */
-export function splitAction({ action }: Action, { cluster }: CommandLimits): Action[] {
+export function splitAction(whole: Action, { cluster }: CommandLimits): Action[][] {
   const config = cluster!.config!;
+  const { action } = whole;
   switch (action.case) {
     case "setNetwork":
-      return networksBetween(config.network!, action.value.network!).map(build.setNetwork);
-    case "setLinks":
-      return action.value.links.flatMap((link) => {
-        const before = config.links.find(({ fromStore, toStore }) => fromStore === link.fromStore && toStore === link.toStore);
-        const networks = link.network ? networksBetween(before?.network ?? config.network!, link.network) : [];
-        const stages = networks.map((network) => ({ ...link, network, cut: before?.cut ?? false, clogged: before?.clogged ?? false }));
-        const isDone = stages.length > 0 && link.cut === Boolean(before?.cut) && link.clogged === Boolean(before?.clogged);
-        return [...stages, ...(isDone ? [] : [link])].map((stage) => build.setLinks([stage]));
-      });
+      return networksBetween(config.network!, action.value.network!).map((to) => [build.setNetwork(to)]);
+    case "setLinks": {
+      const links = action.value.links.flatMap((link) => linksBetween(config, link));
+      return links.map((link) => [build.setLinks([link])]);
+    }
     case "setFilters":
-      return [...(config.filters.length > 0 ? [[]] : []), ...prefixes(action.value.filters)].map(build.setFilters);
+      return listsBetween(config.filters, action.value.filters).map((to) => [build.setFilters(to)]);
     case "setWorkloads":
-      return [...(config.workloads.length > 0 ? [[]] : []), ...prefixes(action.value.workloads)].map(build.setWorkloads);
+      return listsBetween(config.workloads, action.value.workloads).map((to) => [build.setWorkloads(to)]);
+    case "failDisk": {
+      // The command that ends the fault of a disk also ends its slowness.
+      const storeId = Number(action.value.storeId);
+      const slow = config.disks.find((own) => Number(own.storeId) === storeId)?.disk;
+      return slow ? [[whole, build.setDisk(undefined, storeId)], [build.setDisk(slow, storeId)]] : [];
+    }
     default:
       return [];
   }

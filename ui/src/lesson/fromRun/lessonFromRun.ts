@@ -21,7 +21,7 @@ import { findPassages, groupIntoSteps, isOnlyFirstElection, stepsMax, tell, type
 import { escapeParagraph } from "./plainMarkdown";
 import { Playhead } from "./playhead";
 import { writeScene, type WrittenScene } from "./sceneSettings";
-import { firstRegionId, partOf } from "./stopConditions";
+import { firstRegionId, partOf } from "./stops";
 import { transcribe, type Transcript } from "./transcript";
 import { printLine, ScriptWriter, type Line } from "./waits";
 
@@ -41,7 +41,7 @@ export async function lessonFromRun(run: Run, cluster: UnseenCluster, signal: Ab
   const beginning = create(RunSchema, { config: scene.config });
 
   await playhead.open(beginning);
-  const isExact = scene.leftOut.length === 0 && scene.setup.length === 0;
+  const isExact = scene.leftOut.length === 0;
   const transcript = await transcribe(run, playhead, { setup: scene.setup, actionsDone: 0, isExact });
   await playhead.open(beginning);
   const text = await writeLesson(scene, transcript, playhead);

@@ -8,9 +8,9 @@ import { joinSentences } from "../../model/words/format";
 import type { Moment } from "../../model/words/moments/moments";
 import { inRegion } from "../../model/words/moments/situation";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
-import type { Stop } from "./stop";
-import { firstRegionId, guessConditions } from "./stopConditions";
-import type { GivenCommand, Transcript } from "./transcript";
+import type { Command } from "./actionLines";
+import { firstRegionId, guessConditions, type Stop } from "./stops";
+import type { Transcript } from "./transcript";
 
 /** A longer lesson has several commands, or more of what they cause, in one step. */
 export const stepsMax = 40;
@@ -28,8 +28,8 @@ const weights = {
   /** It is told only if nothing else happens. */
   routine: -1,
   detail: 0,
-  vote: 1,
-  timeout: 2,
+  timeout: 1,
+  vote: 2,
   commit: 3,
   copy: 4,
   campaign: 5,
@@ -47,11 +47,13 @@ export interface Happening {
   readonly moment: Moment;
   readonly weight: number;
   readonly stop: Stop;
+  /** It happens at the instant of a command, so its caption tells that command. */
+  readonly isImmediate?: boolean;
 }
 
 /** Perhaps a command, and then what happens up to a key moment or the next command. */
 export interface Passage {
-  readonly command?: GivenCommand;
+  readonly command?: Command;
   readonly happenings: Happening[];
   /** The next command or the end, if that follows it. */
   until?: Stop;
@@ -104,7 +106,9 @@ function lastToldEvent({ events }: Moment, transcript: Transcript): HistoryEvent
   const last = heaviest(events, ({ seq }) => seq)!;
   const { body } = last.event;
   const isOnlyCommit = events.length === 1 && body.case === "applied";
-  return (isOnlyCommit && transcript.findCommit(last.storeId, body.value.index)) || last;
+  const commit = isOnlyCommit && transcript.findCommit(last.storeId, body.value.index);
+  // A store may commit the same index again after a crash.
+  return commit && commit.seq < last.seq ? commit : last;
 }
 
 /** nextMicros: when the next moment begins, or the next command is given. */
@@ -119,29 +123,25 @@ function toHappening(moment: Moment, transcript: Transcript, nextMicros: number)
 
 export const beginMicros = (moment: Moment): number => moment.copyThrough(moment.firstSeq).end.timeMicros;
 
-/** The passages of a whole transcript. Only the first ones can be without a command before them. */
+/** The passages of a whole transcript, in order. */
 export function findPassages(transcript: Transcript): Passage[] {
-  const { commands, moments, end } = transcript;
-  let next = 0;
-  return [undefined, ...commands].flatMap((command, at) => {
-    const until = commands[at]?.stop ?? end;
-    const first = next;
-    while (next < moments.length && moments[next].end.seq <= until.seq) next++;
-    const happenings = moments.slice(first, next).map((moment, at, all) => {
-      const following = all.at(at + 1);
-      const isImmediate = moment.end.timeMicros === command?.stop.micros;
-      const nextMicros = following ? beginMicros(following) : until.micros;
-      const happening = toHappening(isImmediate ? moment : trim(moment), transcript, nextMicros);
-      return isImmediate ? { ...happening, weight: Math.max(happening.weight, weights.command) } : happening;
+  return transcript.episodes.flatMap(({ command, beginMicros: commandMicros, moments, end }) => {
+    const happenings = moments.map((moment, at) => {
+      const following = moments.at(at + 1);
+      const nextMicros = following ? beginMicros(following) : end.micros;
+      const isImmediate = command && moment.end.timeMicros === commandMicros;
+      if (!isImmediate) return toHappening(trim(moment), transcript, nextMicros);
+      const happening = toHappening(moment, transcript, nextMicros);
+      return { ...happening, weight: Math.max(happening.weight, weights.command), isImmediate };
     });
     const passages = divide(command, happenings);
-    passages.at(-1)!.until = until;
+    passages.at(-1)!.until = end;
     return passages;
   });
 }
 
 /** Ends a passage at each key moment but the last. */
-function divide(command: GivenCommand | undefined, happenings: readonly Happening[]): Passage[] {
+function divide(command: Command | undefined, happenings: readonly Happening[]): Passage[] {
   const counts = new Map<number, number>();
   const ends = happenings.filter(({ weight }, at) => {
     // An answer comes so soon after its commit that one step tells both.
@@ -170,9 +170,6 @@ export function groupIntoSteps(passages: readonly Passage[], countMax: number): 
   const beginnings = passages.flatMap((passage, at) => {
     const before = passages[at - 1];
     if (!before) return [];
-    // Commands that are given together, and have one caption, share a step.
-    const isTogether = before.happenings.length === 0 && before.command?.stop.micros === passage.command?.stop.micros;
-    if (isTogether) return [];
     return { passage, weight: passage.command ? Infinity : before.happenings.at(-1)!.weight };
   });
   const kept = new Set<Passage>();
@@ -217,20 +214,18 @@ function statementsOf({ command, happenings }: Passage): Statement[] {
   const told = happenings.map((happening): Statement => {
     return { weight: happening.weight, happening, word: (room) => wordMoment(happening.moment, room) };
   });
-  return command && happenings.length === 0 ? [quote(command)] : told;
+  const hasCaption = happenings.some(({ isImmediate }) => isImmediate);
+  return command && !hasCaption ? [quote(command), ...told] : told;
 }
 
-function quote({ line }: GivenCommand): Statement {
+function quote({ line }: Command): Statement {
   const command = shorten(line, quotedLengthMax);
-  return { weight: weights.detail, word: () => t("The command “{command}” is given.", { command }) };
+  return { weight: weights.command, word: () => t("You give the command “{command}”.", { command }) };
 }
 
 /** What a step says, as plain text, and the happenings that it tells. */
 export function tell(passages: readonly Passage[]): { readonly text: string; readonly told: readonly Happening[] } {
-  // A command without a caption has its caption with the commands that follow it at once.
-  const isCovered = (passage: Passage, at: number): boolean =>
-    passage.happenings.length === 0 && at + 1 < passages.length && passage.command?.stop.micros === passages[at + 1].command?.stop.micros;
-  const statements = passages.filter((passage, at) => !isCovered(passage, at)).flatMap(statementsOf);
+  const statements = passages.flatMap(statementsOf);
   const texts = new Map<Statement, string>();
   let room = sentencesMax;
   for (const statement of statements.toSorted((a, b) => b.weight - a.weight)) {

@@ -5,10 +5,11 @@ import type { CommandLimits } from "../../model/command/limits";
 import { limitsOf } from "../../model/command/limitsOf";
 import { historyEventsMax, type History } from "../../model/history/history";
 import type { Cluster } from "../../model/state/state";
-import type { Action, Run } from "../../pb/sessionpb/v1/run_pb";
+import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { Pace, StepUnit, type Reply, type WatchSchema } from "../../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../../source/source";
 import type { UnseenCluster } from "../checkLesson";
+import type { Command } from "./actionLines";
 
 type Watch = MessageInitShape<typeof WatchSchema>;
 
@@ -49,7 +50,11 @@ export class Playhead {
     return Number(this.#core.state.status!.steps);
   }
 
-  /** What the commands of a lesson may name in a state of the cluster. */
+  /** What the commands of a lesson may name now. */
+  get limits(): CommandLimits {
+    return this.limitsAt(this.cluster);
+  }
+
   limitsAt(cluster: Cluster): CommandLimits {
     return limitsOf(cluster, this.#core.state.hello);
   }
@@ -60,10 +65,13 @@ export class Playhead {
     await this.#require({ case: "reset", value: { run: past, restorePosition: true } });
   }
 
-  /** Reports whether the cluster has accepted the action. */
-  async act(action: Action): Promise<boolean> {
-    const { failure } = await this.#send({ case: "act", value: { action } });
-    return !failure;
+  /** Reports whether the cluster has accepted the command. */
+  async give({ actions }: Command): Promise<boolean> {
+    for (const action of actions) {
+      const { failure } = await this.#send({ case: "act", value: { action } });
+      if (failure) return false;
+    }
+    return true;
   }
 
   /** Stops before anything that is due at that time, as a time in a script does. */
@@ -95,7 +103,8 @@ export class Playhead {
    * others was first met, in that order; undefined if it was not.
    */
   async playUntil(goal: Watch, others: readonly Watch[] = []): Promise<(number | undefined)[]> {
-    const watches = [{ ...goal, pause: true }, ...others].map((watch, at) => ({ ...watch, id: goalId + at }));
+    const all = [{ ...goal, pause: true }, ...others];
+    const watches = all.map((watch, at) => ({ ...watch, id: goalId + at }));
     const metSeqs: (number | undefined)[] = watches.map(() => undefined);
     let hasEnded = false;
     this.#core.onWatchMet = ({ id, seq, expired }) => {
@@ -103,7 +112,8 @@ export class Playhead {
       hasEnded ||= id === goalId;
     };
     // In a browser, commands that are sent together take only one frame.
-    await Promise.all([this.#require({ case: "setWatches", value: { watches } }), this.#playStretch()]);
+    const watching = this.#require({ case: "setWatches", value: { watches } });
+    await Promise.all([watching, this.#playStretch()]);
     while (!hasEnded) await this.#playStretch();
     this.#core.onWatchMet = () => {};
     return metSeqs;

@@ -1,12 +1,14 @@
 /** Writes the configuration of a run as a scene. It is the inverse of scene.ts. */
-import { clone, create, equals } from "@bufbuild/protobuf";
+import { create, equals } from "@bufbuild/protobuf";
 import { msg, say, t, type Message } from "../../i18n";
 import * as build from "../../model/actions/builders";
 import { changesARule } from "../../model/decisions/ruleId";
 import { writeLogs } from "../../model/givenLogs/logText";
 import { bugDescriptions } from "../../model/words/describe/plantedBugs";
-import { DiskSchema, NetworkSchema } from "../../pb/sessionpb/v1/fault_pb";
-import { ConfigSchema, RaftOptionsSchema, type Action, type Config, type RaftOptions } from "../../pb/sessionpb/v1/run_pb";
+import { DiskSchema, NetworkSchema, type Bug, type Network } from "../../pb/sessionpb/v1/fault_pb";
+import { RaftOptionsSchema, type Action, type Config, type RaftOptions } from "../../pb/sessionpb/v1/run_pb";
+import type { Mistake } from "../lesson";
+import type { MarkdownLine } from "../markdown";
 import { sceneConfig } from "../scene";
 import { addSceneLogs } from "../sceneLogs";
 import { writeDuration } from "./durations";
@@ -24,36 +26,33 @@ export interface WrittenScene {
 
 export async function writeScene(wanted: Config, defaults: Config): Promise<WrittenScene> {
   const leftOut: string[] = [];
-  const read = (lines: readonly string[], report: () => void = () => {}): Config => {
-    const numbered = lines.map((text, line) => ({ line, text }));
-    return sceneConfig(numbered, defaults, report);
-  };
-  const settings: string[] = [];
-  for (const write of settingWriters) {
-    for (const setting of [write(wanted, read(settings)) || []].flat()) {
-      let isValid = true;
-      read([setting], () => (isValid = false));
-      if (isValid) settings.push(setting);
-      else leftOut.push(t("A lesson cannot have the setting “{setting}”, so it uses the default.", { setting }));
-    }
+  const logs = writeGivenLogs(wanted);
+  const read = logs.length > 0 ? await addSceneLogs(defaults, { line: 0, lines: numbered(logs) }) : defaults;
+  const hasMistake = "sentence" in read;
+  if (hasMistake) {
+    const reason = read.sentence;
+    leftOut.push(t("The lesson starts with empty logs instead of the given ones: {reason}", { reason }));
   }
 
-  let config = { ...read(settings), revision: wanted.revision };
-  let logs = writeGivenLogs(wanted);
-  if (logs.length > 0) {
-    const lines = logs.map((text, line) => ({ line, text }));
-    const withLogs = await addSceneLogs(config, { line: 0, lines });
-    if ("sentence" in withLogs) {
-      leftOut.push(t("The lesson starts with empty logs instead of the given ones: {reason}", { reason: withLogs.sentence }));
-      logs = [];
-    } else {
-      config = withLogs;
+  const settings = [`revision ${wanted.revision}`];
+  let config = { ...(hasMistake ? defaults : read), revision: wanted.revision };
+  for (const write of settingWriters) {
+    for (const setting of [write(wanted, config) || []].flat()) {
+      const mistakes: Mistake[] = [];
+      config = sceneConfig(numbered([setting]), config, (mistake) => mistakes.push(mistake));
+      if (mistakes.length === 0) settings.push(setting);
+      else leftOut.push(t("A lesson cannot have “{setting}”, so it uses the default.", { setting }));
     }
   }
-  for (const name of nameDifferences(wanted, config)) {
-    leftOut.push(t("A lesson cannot set {setting}, so it uses the default.", { setting: say(name) }));
+  for (const setting of nameDifferences(wanted, config)) {
+    leftOut.push(t("A lesson cannot set {setting}, so it uses the default.", { setting }));
   }
-  return { settings: [`revision ${wanted.revision}`, ...settings], logs, config, setup: setupActions(wanted, config), leftOut };
+  const setup = setupActions(wanted, config);
+  return { settings, logs: hasMistake ? [] : logs, config, setup, leftOut };
+}
+
+function numbered(lines: readonly string[]): MarkdownLine[] {
+  return lines.map((text, line) => ({ line, text }));
 }
 
 /** has: what the lines so far would start. */
@@ -70,7 +69,7 @@ const onOrOff = (isOn: boolean): string => (isOn ? "on" : "off");
 /** In the order of their lines: some settings change others. */
 const settingWriters: readonly SettingWriter[] = [
   ({ seed }) => `seed ${seed}`,
-  ({ stores, givenLogs }, has) => givenLogs.length === 0 && stores !== has.stores && `stores ${stores}`,
+  ({ stores }, has) => stores !== has.stores && `stores ${stores}`,
   ({ members }) => members > 0 && `members ${members}`,
   ({ raft }) => raft!.answerOldTerms && "as in the paper",
   option("pre-vote", "preVote", onOrOff),
@@ -79,18 +78,27 @@ const settingWriters: readonly SettingWriter[] = [
   option("election timeout", "electionTicksMin", ticks),
   option("heartbeat", "heartbeatTicks", ticks),
   option("one entry per append", "oneEntryPerAppend", onOrOff),
-  ({ network }, has) => {
-    const { latencyMicros, jitterMicros } = network!;
-    if (latencyMicros === has.network!.latencyMicros && jitterMicros === has.network!.jitterMicros) return false;
-    const jitter = jitterMicros > 0n ? ` ± ${writeDuration(Number(jitterMicros))}` : "";
-    return `latency ${writeDuration(Number(latencyMicros))}${jitter}`;
+  ({ network }, has) => writeLatency(network!) !== writeLatency(has.network!) && writeLatency(network!),
+  ({ clientTimeoutMicros }, has) => {
+    const timeout = writeDuration(Number(clientTimeoutMicros));
+    return clientTimeoutMicros !== has.clientTimeoutMicros && `client timeout ${timeout}`;
   },
-  ({ clientTimeoutMicros: micros }, has) => micros !== has.clientTimeoutMicros && `client timeout ${writeDuration(Number(micros))}`,
-  ({ bugs }) => bugs.map((bug) => `${changesARule(bug) ? "change rule" : "bug"} ${bugDescriptions[bug].englishName}`),
+  ({ bugs }) => bugs.map(writeBug),
 ];
 
+function writeLatency({ latencyMicros, jitterMicros }: Network): string {
+  const jitter = jitterMicros > 0n ? ` ± ${writeDuration(Number(jitterMicros))}` : "";
+  return `latency ${writeDuration(Number(latencyMicros))}${jitter}`;
+}
+
+function writeBug(bug: Bug): string {
+  return `${changesARule(bug) ? "change rule" : "bug"} ${bugDescriptions[bug].englishName}`;
+}
+
 function writeGivenLogs({ givenLogs }: Config): string[] {
-  return givenLogs.map(({ name, terms, down }, at) => writeLogs([{ name: name || `S${at + 1}`, log: terms, down, unknown: false }]));
+  return givenLogs.map(({ name, terms, down }, at) => {
+    return writeLogs([{ name: name || `S${at + 1}`, log: terms, down, unknown: false }]);
+  });
 }
 
 const optionNames: Partial<Record<keyof RaftOptions, Message>> = {
@@ -107,17 +115,20 @@ const optionsWithSetting: readonly string[] = ["electionTicksMin", "heartbeatTic
 const otherOptions = msg("the optimizations and limits of the stores");
 
 /** The settings that neither a scene nor a command can give. */
-function nameDifferences(wanted: Config, has: Config): Message[] {
-  const keys = RaftOptionsSchema.fields.map(({ localName }) => localName as keyof RaftOptions);
-  const differs = (key: keyof RaftOptions): boolean => !equals(RaftOptionsSchema, has.raft!, { ...has.raft!, [key]: wanted.raft![key] });
-  const names = keys.filter((key) => !optionsWithSetting.includes(key) && differs(key)).map((key) => optionNames[key] ?? otherOptions);
+function nameDifferences(wanted: Config, has: Config): Set<string> {
+  const names = new Set<string>();
+  for (const { localName } of RaftOptionsSchema.fields) {
+    const key = localName as keyof RaftOptions;
+    const isSame = equals(RaftOptionsSchema, has.raft!, { ...has.raft!, [key]: wanted.raft![key] });
+    if (!isSame && !optionsWithSetting.includes(key)) names.add(say(optionNames[key] ?? otherOptions));
+  }
   const disk = wanted.disk ?? create(DiskSchema);
-  if (!equals(DiskSchema, disk, has.disk!)) names.push(msg("the speed of all disks"));
-  return [...new Map(names.map((name) => [name.text, name])).values()];
+  if (!equals(DiskSchema, disk, has.disk!)) names.add(t("the speed of all disks"));
+  return names;
 }
 
-function setupActions(original: Config, has: Config): Action[] {
-  const { network, links, filters, disks, clocks, workloads } = clone(ConfigSchema, original);
+function setupActions(wanted: Config, has: Config): Action[] {
+  const { network, links, filters, disks, clocks, workloads } = wanted;
   return [
     ...(equals(NetworkSchema, network!, has.network!) ? [] : [build.setNetwork(network!)]),
     ...(links.length > 0 ? [build.setLinks(links)] : []),

@@ -37,11 +37,12 @@ export async function solutionFromRun(
   const writer = new ScriptWriter(playhead, firstSeqOfInstant(playhead));
   const passages = findPassages(transcript);
   const lastAt = passages.findLastIndex(({ command }) => command);
-  const last = transcript.commands.at(-1);
+  const last = transcript.episodes.at(-1)!.command;
   await writer.write(passages.slice(0, Math.max(0, lastAt)), "all", last);
   if (last) await writer.give(last);
 
-  const result = await waitForResult(playhead, plainCondition(condition), startSeq, transcript.end.micros);
+  const attemptMicros = Number(end.nowMicros - start.nowMicros);
+  const result = await waitForResult(playhead, plainCondition(condition), startSeq, attemptMicros);
   const unsolved = result ? [] : [t("These commands do not make the task's condition true.")];
   return { lines: [...writer.takeLines(), ...(result ?? [])].map(printLine), leftOut: [...transcript.leftOut, ...unsolved] };
 }
@@ -53,14 +54,14 @@ function firstSeqOfInstant({ history, seq, micros }: Playhead): number {
   return history.events.find(({ step, timeMicros }) => step === last.step && timeMicros === micros)!.seq;
 }
 
-/** The wait from the last command until the task is solved; null if it is not by about endMicros. */
-async function waitForResult(playhead: Playhead, condition: string, startSeq: number, endMicros: number): Promise<Line[] | null> {
+/** The wait from the last command until the task is solved; null if it takes much longer than the attempt. */
+async function waitForResult(playhead: Playhead, condition: string, startSeq: number, attemptMicros: number): Promise<Line[] | null> {
   const { seq: fromSeq, micros: fromMicros } = playhead;
   // The task counts from its beginning, but an until only from its own line. Of "a then b", only b may be left.
   const parts = condition.split(/\s+then\s+/i);
   const canSplit = !/["()]/.test(condition);
   const candidates = canSplit ? parts.map((_, at) => parts.slice(at).join(" then ")) : [condition];
-  const microsMax = BigInt(endMicros + secondMicros);
+  const microsMax = BigInt(attemptMicros + secondMicros);
   const [solvedSeq, ...metSeqs] = await playhead.playUntil(
     { condition, afterSeq: BigInt(startSeq), microsMax },
     candidates.map((candidate) => ({ condition: candidate })),

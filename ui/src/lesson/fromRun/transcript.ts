@@ -3,9 +3,8 @@
  * from this repetition, so they are true even if something of the run is left out.
  */
 import { t, tn } from "../../i18n";
-import { eventAt, firstSeq, type HistoryEvent } from "../../model/history/history";
+import { eventAt, firstSeq, type History, type HistoryEvent } from "../../model/history/history";
 import { predatesRevisions } from "../../model/runs/revision";
-import type { Cluster } from "../../model/state/state";
 import { formatDuration } from "../../model/words/format";
 import { eventsOfHistory, MomentReader, type Moment } from "../../model/words/moments/moments";
 import type { Action, Run } from "../../pb/sessionpb/v1/run_pb";
@@ -13,170 +12,199 @@ import { splitAction, writeCommand, type Command } from "./actionLines";
 import { nameAction } from "./actionNames";
 import { secondMicros } from "./durations";
 import type { Playhead } from "./playhead";
-import type { Stop } from "./stop";
-import { firstRegionId, guessConditions } from "./stopConditions";
+import { firstRegionId, guessConditions, type Stop } from "./stops";
 
-/** Each takes a few frames of the page, and nobody would read more. */
+/** Each command takes a few frames of the page, and nobody would read more. */
 export const commandsMax = 200;
 
-export interface GivenCommand extends Command {
-  /** Where it is given, and the cluster there. */
-  readonly stop: Stop;
-  readonly before: Cluster;
+/** A command, and what happens until the next one. */
+export interface Episode {
+  /** The first episode has none. */
+  readonly command?: Command;
+  readonly beginMicros: number;
+  readonly moments: readonly Moment[];
+  /** Where the next command is given, or the run ends. */
+  readonly end: Stop;
 }
 
 export interface Transcript {
   /** The commands that stand for settings. */
   readonly setup: readonly Command[];
-  /** The cluster after them. */
-  readonly start: Cluster;
-  readonly commands: readonly GivenCommand[];
-  readonly moments: readonly Moment[];
-  /** The event at which a store has committed an entry, which is a little before it applies it. */
+  readonly episodes: readonly Episode[];
+  /** The event at which a store last committed an entry, which is before it applies it. */
   findCommit(storeId: number, index: bigint): HistoryEvent | undefined;
-  readonly end: Stop;
   readonly leftOut: readonly string[];
 }
 
-/** A position of a run; see sessionpb.Run. */
-interface Position {
-  readonly steps: number;
-  readonly micros: number;
-  readonly byTime: boolean;
-}
-
+/** What the playhead has already done. */
 export interface Beginning {
-  /** Actions that stand for settings. */
+  /** Actions that stand for settings, and are still to be carried out. */
   readonly setup: readonly Action[];
-  /** How many of the run's actions have already happened. */
   readonly actionsDone: number;
-  /** The cluster is the run's own, so their steps have the same numbers. */
+  /** The cluster is the same as the run's, so their steps have the same numbers. */
   readonly isExact: boolean;
 }
 
+/** See sessionpb.Action. */
+type Position = Pick<Action, "afterStep" | "atMicros" | "byTime">;
+
 /** Plays from where the playhead is to the run's position. */
-export function transcribe(run: Run, playhead: Playhead, beginning: Beginning): Promise<Transcript> {
-  return new Transcriber(playhead, beginning.isExact && !predatesRevisions(run.version)).transcribe(run, beginning);
+export function transcribe(run: Run, playhead: Playhead, from: Beginning): Promise<Transcript> {
+  const isExact = from.isExact && !predatesRevisions(run.version);
+  return new Transcriber(playhead, isExact).transcribe(run, from);
 }
 
 class Transcriber {
   readonly #playhead: Playhead;
   readonly #reader: MomentReader;
   readonly #commits = new Map<string, HistoryEvent>();
-  readonly #leftOut: string[] = [];
+  readonly #leftOut = new Set<string>();
+  readonly #episodes: Episode[] = [];
   #isExact: boolean;
-  /** The last event of the latest command, or of the beginning. */
-  #commandSeq: number;
+  /** The episode in progress, and the last event of its command. */
+  #current: { readonly command?: Command; readonly beginMicros: number; readonly seq: number };
 
   constructor(playhead: Playhead, isExact: boolean) {
+    const { history, seq, micros } = playhead;
+    const viewpoint = { regionId: firstRegionId, opened: 0 };
     this.#playhead = playhead;
     this.#isExact = isExact;
-    this.#commandSeq = playhead.seq;
-    this.#reader = new MomentReader(eventsOfHistory(playhead.history), playhead.seq, { regionId: firstRegionId, opened: 0 });
+    this.#current = { beginMicros: micros, seq };
+    this.#reader = new MomentReader(eventsOfHistory(history), seq, viewpoint);
   }
 
-  async transcribe(run: Run, beginning: Beginning): Promise<Transcript> {
+  async transcribe(run: Run, from: Beginning): Promise<Transcript> {
     const playhead = this.#playhead;
     playhead.onEvents = () => this.#read();
-    const setup: Command[] = [];
-    for (const action of beginning.setup) setup.push(...(await this.#give(action, true)));
-    const start = playhead.cluster;
+    for (const action of from.setup) await this.#give([action], true);
+    const setup = [...this.#episodes.splice(0), this.#current];
+    this.#read();
+    this.#reader.moments.splice(0);
+    this.#current = { beginMicros: playhead.micros, seq: playhead.seq };
 
-    const isDone = (action: Action, at: number): boolean => (run.byTime ? action.atMicros <= run.nowMicros : at < run.actionsDone);
-    const done = run.actions.filter(isDone);
-    const commands: GivenCommand[] = [];
-    let end = { steps: Number(run.steps), micros: Number(run.nowMicros), byTime: run.byTime };
-    for (const action of done.slice(beginning.actionsDone)) {
-      const position = { steps: Number(action.afterStep), micros: Number(action.atMicros), byTime: action.byTime };
-      if (commands.length >= commandsMax) {
-        const values = { count: commandsMax, time: formatDuration(position.micros) };
-        this.#leftOut.push(t("The lesson ends at {time}, after the first {count} commands.", values));
-        end = position;
-        break;
-      }
-      await this.#moveTo(position);
-      commands.push(...(await this.#give(action, false)));
-    }
-    const ahead = run.actions.length - done.length;
-    if (ahead > 0) {
-      this.#leftOut.push(
-        tn(
-          ahead,
-          "{count} action comes after the moment on the stage, and is left out.",
-          "{count} actions come after the moment on the stage, and are left out.",
-        ),
-      );
-    }
+    const end = await this.#giveAll(run, from.actionsDone);
     await this.#moveTo(end);
     playhead.onEvents = () => {};
+    this.#endEpisode(await this.#stopAtEnd());
     return {
-      setup,
-      start,
-      commands,
-      moments: this.#reader.moments.filter(({ end }) => end.seq > start.seq),
+      setup: setup.flatMap(({ command }) => command ?? []),
+      episodes: this.#episodes,
       findCommit: (storeId, index) => this.#commits.get(`${storeId} ${index}`),
-      end: await this.#stopAtEnd(),
-      leftOut: this.#leftOut,
+      leftOut: [...this.#leftOut],
     };
   }
 
   #read(): void {
     const { history, seq } = this.#playhead;
-    for (const event of history.events.slice(this.#reader.seq + 1 - firstSeq(history))) {
+    for (const event of eventsFrom(history, this.#reader.seq + 1)) {
       const { body } = event.event;
-      if (body.case === "committed" && event.regionId === firstRegionId) this.#commits.set(`${event.storeId} ${body.value.index}`, event);
+      if (body.case !== "committed" || event.regionId !== firstRegionId) continue;
+      this.#commits.set(`${event.storeId} ${body.value.index}`, event);
     }
     this.#reader.skimThrough(history, seq);
   }
 
-  async #moveTo({ steps, micros, byTime }: Position): Promise<void> {
+  /** Gives the run's actions from one on. Returns where the lesson ends. */
+  async #giveAll(run: Run, first: number): Promise<Position> {
+    const { actions, steps, nowMicros, byTime } = run;
+    const isDue = ({ atMicros }: Action): boolean => atMicros <= nowMicros;
+    const done = byTime ? actions.filter(isDue).length : run.actionsDone;
+    if (done < actions.length) this.#leftOut.add(describeAhead(actions.length - done));
+
+    for (let at = first; at < done;) {
+      const action = actions[at];
+      if (at - first >= commandsMax) {
+        const values = { count: commandsMax, time: formatDuration(Number(action.atMicros)) };
+        this.#leftOut.add(t("The lesson ends at {time}, after {count} actions.", values));
+        return action;
+      }
+      await this.#moveTo(action);
+      const pair = actions.slice(at, Math.min(at + 2, done));
+      const given = this.#isOneCommand(pair) ? pair : [action];
+      await this.#give(given, false);
+      at += given.length;
+    }
+    return { afterStep: steps, atMicros: nowMicros, byTime };
+  }
+
+  /** "disk S1 ok" can be two actions, of which the first has no command of its own. */
+  #isOneCommand(pair: readonly Action[]): boolean {
+    const [first, second] = [pair[0], pair.at(1)];
+    const isTogether = first.atMicros === second?.atMicros && first.afterStep === second.afterStep;
+    const { limits } = this.#playhead;
+    const hasCommand = (actions: readonly Action[]) => writeCommand(actions, limits, false) !== null;
+    return isTogether && !hasCommand([first]) && hasCommand(pair);
+  }
+
+  async #moveTo({ afterStep, atMicros, byTime }: Position): Promise<void> {
     const playhead = this.#playhead;
+    const [steps, micros] = [Number(afterStep), Number(atMicros)];
     await playhead.passTo(micros);
     if (playhead.micros > micros || (!byTime && playhead.steps === steps)) return;
     if (byTime || !this.#isExact) return playhead.finishInstant();
     while (playhead.steps < steps && playhead.micros === micros) await playhead.step(1);
   }
 
-  /** Gives the commands for an action, and returns those that the cluster has accepted. */
-  async #give(action: Action, isSetup: boolean): Promise<GivenCommand[]> {
-    const playhead = this.#playhead;
-    const limits = playhead.limitsAt(playhead.cluster);
-    const parts = writeCommand(action, limits, isSetup) ? [] : splitAction(action, limits);
-    const given: GivenCommand[] = [];
-    for (const part of parts.length > 0 ? parts : [action]) {
-      const before = playhead.cluster;
-      const stop = this.#stopHere();
-      const command = writeCommand(part, playhead.limitsAt(before), isSetup);
-      const values = { action: nameAction(part), time: formatDuration(playhead.micros) };
-      if (!command) {
-        this.#leaveOut(t("No command can do what was done at {time}: {action}.", values));
-        this.#isExact = false;
-      } else if (await playhead.act(command.action)) {
-        given.push({ ...command, stop, before });
-        this.#commandSeq = playhead.seq;
-      } else {
-        this.#leaveOut(t("The cluster refuses “{command}” at {time}, so it is left out.", { command: command.line, time: values.time }));
-      }
+  /** Gives the command for some actions, or else those for the parts of the action. */
+  async #give(actions: readonly Action[], isSetup: boolean): Promise<void> {
+    const { limits } = this.#playhead;
+    const hasCommand = writeCommand(actions, limits, isSetup) !== null;
+    const parts = hasCommand ? [] : splitAction(actions[0], limits);
+    // Each of these commands starts all clients again, with their next random numbers.
+    if (actions[0].action.case === "setWorkloads" && parts.length > 1) {
+      this.#deviate(t("The workloads start one by one, so their clients send other commands."));
     }
-    return given;
+    for (const part of parts.length > 0 ? parts : [actions]) await this.#giveCommand(part, isSetup);
   }
 
-  #leaveOut(sentence: string): void {
-    if (!this.#leftOut.includes(sentence)) this.#leftOut.push(sentence);
+  async #giveCommand(actions: readonly Action[], isSetup: boolean): Promise<void> {
+    const playhead = this.#playhead;
+    const command = writeCommand(actions, playhead.limits, isSetup);
+    const time = formatDuration(playhead.micros);
+    if (!command) {
+      const action = nameAction(actions[0]);
+      this.#deviate(t("No command can do what was done at {time}: {action}.", { time, action }));
+      return;
+    }
+    const stop = this.#stopHere();
+    // Without the earlier moments, the reader begins a new one for the command.
+    const moments = this.#reader.moments.splice(0);
+    if (!(await playhead.give(command))) {
+      const values = { command: command.line, time };
+      this.#leftOut.add(t("The cluster refuses “{command}” at {time}, so it is left out.", values));
+      this.#reader.moments.unshift(...moments);
+      return;
+    }
+    this.#endEpisode(stop, moments);
+    this.#current = { command, beginMicros: playhead.micros, seq: playhead.seq };
+  }
+
+  #endEpisode(end: Stop, moments = this.#reader.moments): void {
+    const { command, beginMicros } = this.#current;
+    this.#episodes.push({ command, beginMicros, moments, end });
+  }
+
+  #deviate(sentence: string): void {
+    this.#leftOut.add(sentence);
+    this.#isExact = false;
   }
 
   /** The stop for a command. It has no leeway, or the run would go another way. */
   #stopHere(): Stop {
     const { seq, micros, history, cluster } = this.#playhead;
     const last = eventAt(history, seq);
-    if (!last || last.timeMicros < micros) return { seq, micros, conditions: [], seqMin: seq + 1, times: { min: micros, max: micros } };
+    if (last?.timeMicros !== micros) {
+      return { seq, seqMin: seq + 1, micros, conditions: [], times: { min: micros, max: micros } };
+    }
+    // A command shows the rest of its step, so any event of that step will do.
+    const isInStep = (other: number): boolean => eventAt(history, other)?.step === last.step;
     let seqMin = seq;
-    while (seqMin - 1 > this.#commandSeq && eventAt(history, seqMin - 1)?.step === last.step) seqMin--;
-    const events = history.events.slice(seqMin - firstSeq(history), seq + 1 - firstSeq(history));
-    // Messages are only the consequences of what a step is about.
-    const byInterest = events.toSorted((a, b) => Number(a.message !== null) - Number(b.message !== null));
-    const conditions = new Set(byInterest.flatMap((event) => guessConditions(event, cluster)));
-    return { seq, micros, conditions: [...conditions], seqMin };
+    while (seqMin - 1 > this.#current.seq && isInStep(seqMin - 1)) seqMin--;
+    // A change of state says more than the messages that come with it.
+    const rank = ({ message }: HistoryEvent): number => (message ? 1 : 0);
+    const events = eventsFrom(history, seqMin).sort((a, b) => rank(a) - rank(b));
+    const conditions = new Set(events.flatMap((event) => guessConditions(event, cluster)));
+    return { seq, seqMin, micros, conditions: [...conditions] };
   }
 
   /** Nothing follows the end, so any time between its last event and the next one will do. */
@@ -187,6 +215,19 @@ class Transcriber {
     await playhead.step(secondMicros);
     const max = playhead.micros;
     // Without a command after it, the rest of a step would stay unseen.
-    return { ...stop, seqMin: Math.max(stop.seq, stop.seqMin), times: min <= max ? { min, max } : undefined };
+    const seqMin = Math.max(stop.seq, stop.seqMin);
+    return { ...stop, seqMin, times: min <= max ? { min, max } : undefined };
   }
+}
+
+function eventsFrom(history: History, seq: number): HistoryEvent[] {
+  return history.events.slice(seq - firstSeq(history));
+}
+
+function describeAhead(count: number): string {
+  return tn(
+    count,
+    "{count} action comes after the moment on the stage, and is left out.",
+    "{count} actions come after the moment on the stage, and are left out.",
+  );
 }

@@ -8,8 +8,7 @@ import { playsAsWritten, type Command } from "./actionLines";
 import { roundDuration, secondMicros, unitsMicros, writeDuration } from "./durations";
 import { beginMicros, keyHappening, type Happening, type Passage } from "./outline";
 import { passes, type Playhead } from "./playhead";
-import type { Stop } from "./stop";
-import type { GivenCommand } from "./transcript";
+import type { Stop } from "./stops";
 
 /** A longer time in which nothing is told is skipped, except for about its last second. */
 const idleMicrosMax = 5 * secondMicros;
@@ -48,16 +47,16 @@ export class ScriptWriter {
     return lines;
   }
 
-  async give({ line, action }: Command): Promise<void> {
-    await this.#playhead.act(action);
-    this.#add({ kind: "command", text: line });
+  async give(command: Command): Promise<void> {
+    await this.#playhead.give(command);
+    this.#add({ kind: "command", text: command.line });
   }
 
   /**
    * Writes some passages. told: the happenings that the reader has to see. next: the command that
    * follows the last passage, if any.
    */
-  async write(passages: readonly Passage[], told: readonly Happening[] | "all", next?: GivenCommand): Promise<void> {
+  async write(passages: readonly Passage[], told: readonly Happening[] | "all", next?: Command): Promise<void> {
     let unwritten: Happening[] = [];
     for (const [at, { command, until, happenings }] of passages.entries()) {
       const following = passages.at(at + 1);
@@ -93,15 +92,17 @@ export class ScriptWriter {
     const playhead = this.#playhead;
     const fromMicros = playhead.micros;
     const isAtEvent = stop.seqMin <= stop.seq;
-    if (fromMicros > stop.micros || (fromMicros === stop.micros && playhead.seq >= Math.min(stop.seq, stop.seqMin))) {
-      if (command && !playsAsWritten(command, playhead.limitsAt(playhead.cluster))) await this.#waitForEvent(stop.seq, fromMicros);
-      return;
+    const hasSeen = playhead.seq >= Math.min(stop.seq, stop.seqMin);
+    if (fromMicros > stop.micros || (fromMicros === stop.micros && hasSeen)) {
+      const isReady = !command || playsAsWritten(command, playhead.limits);
+      return isReady ? undefined : this.#waitForEvent(stop.seq, fromMicros);
     }
     if (isAtEvent && (await this.#waitForCondition(stop, command))) return;
     if (!stop.times) return this.#waitForEvent(stop.seq, fromMicros);
 
     const min = Math.max(stop.times.min - fromMicros, 1);
-    const micros = roundDuration(Math.max(stop.micros - fromMicros, min), min, stop.times.max - fromMicros);
+    const wanted = Math.max(stop.micros - fromMicros, min);
+    const micros = roundDuration(wanted, min, stop.times.max - fromMicros);
     await playhead.passTo(fromMicros + micros);
     this.#add({ kind: "time", micros });
   }
