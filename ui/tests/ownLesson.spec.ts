@@ -130,7 +130,10 @@ test("a stranger's lesson loads nothing, and leaves the user's run and progress 
 });
 
 test("a challenge whose solution was shown is seen, and finished only when the reader solves it", async ({ page, playground }) => {
-  const listed = page.getByRole("list", { name: "Challenges" }).getByRole("button", { name: /Two leaders/ });
+  const listed = page
+    .getByRole("list", { name: "Challenges" })
+    .getByRole("button", { name: /Two leaders/ })
+    .first();
   await page.goto("./#learn/challenge-01-two-leaders");
   await expect(playground.button("partition S1")).toBeEnabled();
   for (const name of ["Hint", "Another hint", "Show me"]) await playground.button(name).click();
@@ -182,7 +185,7 @@ for (const [what, query, step] of [
     await expect(leader).toBeAttached();
     await expect(page.locator("input")).toBeFocused();
     expect(await page.evaluate(() => scrollY)).toBe(0);
-    await leader.click();
+    await page.locator("iframe").click();
     await expect(page.locator("iframe")).toBeFocused();
   });
 }

@@ -10,7 +10,7 @@
   const { task }: { task: Task } = $props();
 
   const hasSolution = $derived(task.solution.length > 0);
-  const isSolved = $derived(learn.attempt !== null && learn.player?.solved === true && learn.player.actions > 0);
+  const isSolved = $derived(learn.solution !== null && learn.player?.solved === true && learn.player.actions > 0);
 
   $effect(() => {
     if (isSolved && !hasSolution) untrack(() => void editor.writeSolution());

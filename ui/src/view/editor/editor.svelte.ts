@@ -121,7 +121,7 @@ class Editor {
   /** Writes what the user has just done in the task into its solution block. */
   async writeSolution(): Promise<void> {
     const { player } = learn;
-    const [start, end] = [player?.taskStart, learn.attempt?.run];
+    const [start, end] = [player?.taskStart, learn.solution?.run];
     if (!player?.step.task || !start || !end || this.isWritingSolution) return;
     const { signal } = onScreen;
     const { stepIndex } = player;

@@ -24,7 +24,7 @@
   const isOver = $derived(learn.player?.taskAttempt?.isOver === true);
   const hints = $derived(learn.player?.hints ?? 0);
   const actions = $derived(learn.player?.actions ?? 0);
-  const solution = $derived(solved && learn.origin !== "draft" ? learn.attempt : null);
+  const solution = $derived(solved && learn.origin !== "draft" ? learn.solution : null);
 
   let section: HTMLElement | undefined = $state();
   let help: HTMLElement | undefined = $state();

@@ -16,8 +16,8 @@ interface Stored extends WrittenAttempt {
 
 /** One opened lesson's. */
 export class KeptAttempt {
-  /** null unless the reader has tried something. It stays as it was when the attempt ended. */
-  latest = $state.raw<Attempt | null>(null);
+  /** The attempt as it was when it solved the task; null if the reader has not solved it. */
+  solution = $state.raw<Attempt | null>(null);
 
   readonly #lesson: string;
   readonly #beforeReload: Partial<Stored>;
@@ -57,9 +57,10 @@ export class KeptAttempt {
     const { taskAttempt, taskStart, wandered, isShown, stepIndex, hints } = this.#player;
     if (taskAttempt && taskAttempt === this.#ended) return;
     const run = runs.simulation?.knownPosition?.run;
-    this.latest = run && taskStart && wandered && !isShown ? { run, start: taskStart } : null;
+    const attempt = run && taskStart && wandered && !isShown ? { run, start: taskStart } : null;
+    this.solution = taskAttempt?.solved ? attempt : null;
     this.#ended = taskAttempt?.isOver ? taskAttempt : null;
-    const stored: Stored | null = this.latest && { lesson: this.#lesson, step: stepIndex, hints, ...writeAttempt(this.latest) };
+    const stored: Stored | null = attempt && { lesson: this.#lesson, step: stepIndex, hints, ...writeAttempt(attempt) };
     tabStorage.set(storageKey, stored ? JSON.stringify(stored) : "");
   }
 }

@@ -111,8 +111,8 @@ class Learn {
   check = $state.raw<CheckedLesson | Error | "running" | null>(null);
   readonly mistakes = $derived(typeof this.check === "object" && this.check && "mistakes" in this.check ? this.check.mistakes : []);
   #kept = $state.raw<KeptAttempt | null>(null);
-  /** What the reader has done in the open task; null before the first command, and while the solution is shown. */
-  readonly attempt = $derived(this.#kept?.latest ?? null);
+  /** The reader's own solution of the open task; null if there is none. */
+  readonly solution = $derived(this.#kept?.solution ?? null);
   /** Starts the open lesson again, or another version of it, at a step. */
   #restart: (lesson: Lesson, step: number) => Promise<void> = async () => {};
   progress = $state.raw<Progress>(loadProgress());
