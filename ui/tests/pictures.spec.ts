@@ -77,3 +77,20 @@ test("the docs' pictures of the live view", picture, async ({ playground, page }
   await expect(page.getByRole("region", { name: /^Why/ })).toContainText("has the votes of");
   await save(page, "live-replay");
 });
+
+test("the docs' picture of the lesson editor", picture, async ({ playground, page }) => {
+  await playground.open();
+  await playground.elect();
+  await playground.order("crash S1");
+  await playground.until("another store leads");
+  await playground.button("Make a lesson").click();
+  await playground.button("Add a question").click();
+  const text = page.getByRole("textbox", { name: "The lesson, in Markdown" });
+  const answers = "- [x] Their timers run out.\n  Silence is all that they can see.\n- [ ] S1 tells them.\n  A crashed store sends nothing.";
+  const written = (await text.inputValue()).replace("A new lesson", "The leader crashes");
+  await text.fill(written.replace(/## What will[^]*is wrong\./, `## How will the others notice a crash of S1?\n\n${answers}`));
+  await text.press("ControlOrMeta+Home");
+  await expect(page.getByText("Checking your lesson")).toBeVisible();
+  await expect(page.getByText("Checked: your lesson")).toBeVisible();
+  await save(page, "editor");
+});
