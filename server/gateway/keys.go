@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -46,8 +47,13 @@ func (s *Session) currentKeySource() (scannable, error) {
 	return s.keySource(hello)
 }
 
-// offerKeys adds the capability to the viewer's own hello, if it may list the keys.
+// offerKeys makes the viewer's own hello say whether it may read and list the keys.
 func (s *Session) offerKeys(hello *sessionpb.Hello) {
+	if s.onlyWatches {
+		hello.Capabilities = slices.DeleteFunc(hello.Capabilities, func(c sessionpb.Capability) bool {
+			return c == sessionpb.Capability_CAPABILITY_READ
+		})
+	}
 	if _, err := s.keySource(hello); err == nil {
 		hello.Capabilities = append(hello.Capabilities, sessionpb.Capability_CAPABILITY_GET_KEYS)
 	}

@@ -194,6 +194,10 @@ func TestOnlyThoseWhoMayReadGetKeys(t *testing.T) {
 		} {
 			reply := each.v.getKeys(&sessionpb.GetKeys{KeysMax: 1})
 			isOffered := slices.Contains(each.v.hello.GetCapabilities(), sessionpb.Capability_CAPABILITY_GET_KEYS)
+			offersRead := slices.Contains(each.v.hello.GetCapabilities(), sessionpb.Capability_CAPABILITY_READ)
+			if offersRead != (each.who == "a viewer") { // An operator's PROPOSE includes it.
+				t.Errorf("%s has the capabilities %v", each.who, each.v.hello.GetCapabilities())
+			}
 			hasKeys := len(reply.GetKeys().GetRows()) > 0
 			if mayRead := each.failure == ""; reply.GetFailure() != each.failure || isOffered != mayRead || hasKeys != mayRead {
 				t.Errorf("%s gets %v, with the capabilities %v", each.who, reply, each.v.hello.GetCapabilities())

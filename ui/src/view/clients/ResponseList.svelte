@@ -91,7 +91,7 @@
 
 {#if operations.length === 0}
   {#if !message && !contributions.activity.guided && onScreen.lacks(Capability.READ) && onScreen.condition.kind !== "loading"}
-    <p class="muted">{contributions.words.noCommands}</p>
+    <p class="muted">{contributions.of("follows") ? t("You can only watch.") : contributions.words.noCommands}</p>
   {/if}
 {:else}
   {#if waitsForPlay && !allShown}
