@@ -1,4 +1,5 @@
 // Package classroom relays what a teacher's page shows to the pages of a class, and collects their votes. Rooms are only in memory.
+// After a restart, the teacher's page restores its room (internal/room/copy.go).
 //
 // This package has the network: the websockets of pages (connection.go) and of stores (stores.go), and files. The rest is in three
 // packages, each of which only imports those below it:

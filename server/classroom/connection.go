@@ -39,6 +39,8 @@ type connection struct {
 	// answers are those to requests for keys. keys has an element for each request without an answer.
 	answers chan clusters.KeyAnswer
 	keys    chan struct{}
+	// wantsCopy makes the writer ask a teacher's page for its copy of the room.
+	wantsCopy wait.Signal
 	// ctx ends with the connection, or with the rooms. Its cause is context.Canceled, or a reason that the page is told.
 	ctx    context.Context
 	cancel context.CancelCauseFunc
@@ -48,6 +50,7 @@ type connection struct {
 func (s *Rooms) servePage(socket *socket, r *http.Request) {
 	connlimit.LimitWriteBuffer(socket.NetConn(), socketBufferBytes)
 	c := &connection{socket: socket, answers: make(chan clusters.KeyAnswer), keys: make(chan struct{}, keyRequestsMax)}
+	c.wantsCopy = wait.NewSignal()
 	c.ctx, c.cancel = context.WithCancelCause(s.ctx)
 	// A deadline would not do: the next message, or the next fragment of one, sets its own.
 	context.AfterFunc(c.ctx, func() { time.AfterFunc(closeTimeout, func() { _ = c.Close() }) })
@@ -68,7 +71,13 @@ func (s *Rooms) read(c *connection) error {
 	case first == nil:
 		return err
 	case first.Open != nil:
-		err = s.registry().Open(c.page, first.Open.Code, first.Open.Secret)
+		var kept room.Copy
+		if first.Open.KeepsCopy {
+			if kept, err = c.requestCopy(); kept == nil {
+				return err
+			}
+		}
+		err = s.registry().Open(c.page, first.Open.Code, first.Open.Secret, kept)
 		limiter = rate.NewLimiter(teacherPerSecond, teacherBurst)
 		c.SetReadLimit(room.MessageBytesMax)
 	case first.Join != nil:
@@ -107,6 +116,21 @@ func (s *Rooms) read(c *connection) error {
 			c.page.Rename(m.Name)
 		}
 	}
+}
+
+// requestCopy returns the copy that a teacher's page has of its room, or nil if the connection
+// ends. The page waits to be asked, because a server up to version 0.3 would refuse so large a message.
+func (c *connection) requestCopy() (room.Copy, error) {
+	c.SetReadLimit(room.CopyBytesMax)
+	c.wantsCopy.Notify()
+	m, err := c.next()
+	if m == nil {
+		return nil, err
+	}
+	if m.Copy == nil {
+		return nil, room.ErrMessage
+	}
+	return m.Copy, nil
 }
 
 // next returns nil if the connection has ended.
@@ -163,6 +187,8 @@ func (c *connection) write() {
 			for message := c.page.News(); message != nil && err == nil; message = c.page.News() {
 				err = c.send(message)
 			}
+		case <-c.wantsCopy:
+			err = sendField("wantsCopy", true)
 		case answer := <-c.answers:
 			err = sendField("answer", answer)
 		case <-c.heartbeat:

@@ -3,7 +3,6 @@ package classroom
 import (
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"strings"
 	"testing"
@@ -17,7 +16,7 @@ const (
 	askOther  = `{"ask":{"id":"b/1","answers":2}}`
 	askOwn    = `{"ask":{"id":"own/1","answers":2,"own":{"text":" =Which store?"}}}`
 	askNone   = `{"ask":{"id":""}}`
-	tableHead = "\ufeffNumber,Lesson,Question,Answer,First vote,Second vote\r\n"
+	tableHead = "\ufeffNumber,Lesson,Question,Answer,First vote,Second vote,Voters in first vote,Voters in second vote,Right\r\n"
 )
 
 func downloadVotes(t *testing.T, url, code string, secret any) (status int, file string) {
@@ -109,12 +108,12 @@ func TestOnlyTheTeacherGetsTheVotes(t *testing.T) {
 	teacher.send(askLeader)
 	teacher.await("counts.questions", 3.0)
 
-	want := tableHead + strings.ReplaceAll(`1,"Köln, 東京","Who ""leads""?",S1,1,0
-1,"Köln, 東京","Who ""leads""?",'=1+1,0,1
-2,,'=Which store?,S1,1,
-2,,'=Which store?,S2,0,
-3,,b/1,Answer 1,0,
-3,,b/1,Answer 2,1,
+	want := tableHead + strings.ReplaceAll(`1,"Köln, 東京","Who ""leads""?",S1,1,0,1,1,
+1,"Köln, 東京","Who ""leads""?",'=1+1,0,1,1,1,
+2,,'=Which store?,S1,1,,1,,
+2,,'=Which store?,S2,0,,1,,
+3,,b/1,Answer 1,0,,1,,
+3,,b/1,Answer 2,1,,1,,
 `, "\n", "\r\n")
 	if _, file := downloadVotes(t, url, code, teacher.told["secret"]); file != want {
 		t.Errorf("the file is\n%s\nand not\n%s", file, want)
@@ -140,7 +139,7 @@ func TestTheVotesForStoresHaveTheNamesOfTheStage(t *testing.T) {
 	student.vote("own/1", 1)
 	teacher.await("counts.questions", 1.0)
 
-	want := tableHead + "1,,Who wins?,top,0,\r\n1,,Who wins?,a,1,\r\n"
+	want := tableHead + "1,,Who wins?,top,0,,1,,\r\n1,,Who wins?,a,1,,1,,\r\n"
 	if _, file := downloadVotes(t, url, code, teacher.told["secret"]); file != want {
 		t.Errorf("the file is\n%s\nand not\n%s", file, want)
 	}
@@ -150,15 +149,8 @@ func TestServersShareTheVotesOfEarlierQuestions(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	broker := startNATS(t, "127.0.0.1:-1")
-	share := func() (*Rooms, string) {
-		rooms, url := serveRooms(t, sharingLimits)
-		if err := rooms.Share("nats://"+broker.address, slog.New(slog.DiscardHandler)); err != nil {
-			t.Fatal(err)
-		}
-		return rooms, url
-	}
-	first, firstURL := share()
-	_, secondURL := share()
+	first, firstURL := serveShared(t, broker)
+	_, secondURL := serveShared(t, broker)
 	teacher, code := openRoom(t, firstURL)
 	a, b := enter(t, firstURL, code), enter(t, secondURL, code)
 	teacher.send(askLeader)
@@ -178,7 +170,7 @@ func TestServersShareTheVotesOfEarlierQuestions(t *testing.T) {
 
 	// The teacher's server fails, and one that starts only now takes its place.
 	first.Close()
-	_, thirdURL := share()
+	_, thirdURL := serveShared(t, broker)
 	b = enter(t, thirdURL, code, b)
 	b.awaitVote("own/1", 1)
 	teacher = connect(t, thirdURL, `{"open":{"code":%q,"secret":%q}}`, code, secret)

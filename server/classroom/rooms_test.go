@@ -34,6 +34,7 @@ type page struct {
 	t    testing.TB
 	conn *websocket.Conn
 	told map[string]any
+	copy roomCopy // nil unless it is a teacher's page that keeps one
 }
 
 func serve(t testing.TB, limits Limits) (url string) {
@@ -118,6 +119,7 @@ func (p *page) read() bool {
 	if err := json.Unmarshal(raw, &p.told); err != nil {
 		p.t.Fatal(err)
 	}
+	p.copy.update(p.told)
 	return true
 }
 

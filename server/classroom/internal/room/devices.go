@@ -30,7 +30,7 @@ func (g *Registry) Join(c *Page, code, token string) error {
 	id, known := r.verify(token)
 	d := r.devices[id]
 	switch {
-	case r.ended:
+	case r.ended || r.isOpening:
 		return ErrWrongCode
 	case r.single[c.address] && r.perAddress()[c.address] > 0 && (d == nil || len(d.pages) == 0):
 		return errSingle
@@ -110,7 +110,7 @@ func (r *Room) makePlace(devicesMax int, address string) bool {
 }
 
 func (r *Room) hasOpenVote(d *device) bool {
-	return r.poll != nil && r.poll.Open && r.poll.answerOf(d.id) >= 0
+	return r.poll != nil && r.poll.Open && r.poll.choiceOf(d.id) != 0
 }
 
 func (r *Room) remove(d *device, reason error) {
@@ -118,7 +118,7 @@ func (r *Room) remove(d *device, reason error) {
 	r.Clusters.Remove(d.id)
 	// With several servers, a device that has left may be connected to another one.
 	if r.hasOpenVote(d) && (len(d.pages) > 0 || r.shared == nil) {
-		r.cast(d, -1)
+		r.cast(d, 0)
 	}
 	for _, c := range d.pages {
 		c.end(reason)
@@ -168,13 +168,21 @@ func (r *Room) removeCrowd() {
 	if address == "" {
 		return
 	}
-	r.single[address] = true
+	r.allowOnlyOne(address)
 	for _, d := range r.devices {
 		if d.address == address {
 			r.remove(d, errSingle)
 		}
 	}
 	inform(r.teachers...)
+}
+
+// allowOnlyOne admits a device at an address only while no other one is connected from there.
+func (r *Room) allowOnlyOne(address string) {
+	if !r.single[address] {
+		r.single[address] = true
+		r.singleEdition = r.nextEdition()
+	}
 }
 
 // Rename gives a student's device the name that its user has typed, if the teacher allows that.

@@ -15,7 +15,11 @@ type Request struct {
 		// Code and Secret are those of the teacher's room, if there is one already.
 		Code   string `json:"code"`
 		Secret string `json:"secret"`
+		// KeepsCopy says that the page keeps a copy of the room. The server then asks for it.
+		KeepsCopy bool `json:"keepsCopy"`
 	} `json:"open"`
+	// Copy is the response to that.
+	Copy Copy `json:"copy"`
 	Join *struct {
 		Code string `json:"code"`
 		// Device is the token that the server has given to this device before; empty for a new one.
@@ -39,7 +43,9 @@ type Request struct {
 	Ask    *question `json:"ask"`
 	Reveal bool      `json:"reveal"`
 	Again  bool      `json:"again"`
-	Rules  *rules    `json:"rules"`
+	// Right tells the class which answers are right, and ends the round.
+	Right []int  `json:"right"`
+	Rules *rules `json:"rules"`
 	// TimerMillis starts a timer that everybody sees; 0 ends it.
 	TimerMillis *uint32 `json:"timerMillis"`
 	// RemoveCrowd removes devices that probably belong to one person.
@@ -64,6 +70,9 @@ type Page struct {
 	informed bool
 	// seen is the room's revision that the page knows.
 	seen uint64
+	// copied is the edition of the room that a teacher's page has, if it keeps a copy.
+	keepsCopy bool
+	copied    uint64
 }
 
 // NewPage returns a page that is in no room yet.
@@ -106,9 +115,7 @@ func (c *Page) News() []byte {
 	c.seen = r.revision
 	switch {
 	case c.IsTeacher():
-		if told := r.since(from, partQuestion); len(told) > 0 {
-			return encode(told)
-		}
+		return c.teacherNews(from)
 	case from < r.revision:
 		if r.last.message == nil || r.last.from != from || r.last.to != r.revision {
 			r.last.from, r.last.to, r.last.message = from, r.revision, encode(r.since(from, partShown))
@@ -120,6 +127,27 @@ func (c *Page) News() []byte {
 	}
 	c.informed = true
 	return encode(c.about())
+}
+
+// teacherNews adds the changes of the copy to each message, so that the page never shows anything
+// that it could not restore.
+func (c *Page) teacherNews(from uint64) []byte {
+	r := c.Room
+	message := r.since(from, partQuestion)
+	if len(message) == 0 && !c.informed {
+		c.informed = true
+		message = c.about()
+	}
+	if c.keepsCopy {
+		if changes := r.copySince(c.copied); changes != nil {
+			message["copy"] = changes
+		}
+		c.copied = r.edition
+	}
+	if len(message) == 0 {
+		return nil
+	}
+	return encode(message)
 }
 
 // since returns the parts that have changed since a revision, from one kind on.
@@ -169,7 +197,7 @@ func (c *Page) about() map[string]any {
 		message["live"] = r.watching
 	}
 	if r.poll != nil {
-		message["vote"] = vote{Question: r.poll.ID, Answer: r.poll.answerOf(c.device.id)}
+		message["vote"] = vote{Question: r.poll.ID, chosen: r.poll.choiceOf(c.device.id).message()}
 	}
 	return message
 }

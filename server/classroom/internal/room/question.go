@@ -26,10 +26,16 @@ type question struct {
 	// Own is a question of the teacher's. The pages know those of lessons, and Lesson is only for the table of votes.
 	Own    *ownQuestion    `json:"own,omitempty"`
 	Lesson *lessonQuestion `json:"lesson,omitempty"`
+	// Several says that a device may choose more than one answer.
+	Several bool `json:"several,omitempty"`
 	// Open says that votes are accepted.
 	Open bool `json:"open"`
 	// Results has the number of votes for each answer, in each round that the teacher has revealed.
 	Results [][]int `json:"results"`
+	// Voters has the number of devices that have voted in each of those rounds.
+	Voters []int `json:"voters"`
+	// Right has the right answers, once the teacher has revealed them.
+	Right []int `json:"right,omitempty"`
 }
 
 type ownQuestion struct {
@@ -50,6 +56,8 @@ type voteRequest struct {
 	CandidateLog [2]uint64 `json:"candidateLog"`
 	VoterLog     [2]uint64 `json:"voterLog"`
 	VotedFor     uint64    `json:"votedFor"`
+	// Region is 0 for pages up to version 0.3.
+	Region uint64 `json:"region,omitempty"`
 }
 
 type lessonQuestion struct {
@@ -92,6 +100,32 @@ func (own *ownQuestion) isValid(answers int) bool {
 		}
 	}
 	return len(own.Answers) <= ownAnswersMax
+}
+
+// hasValidResults is for a question from another server or from a copy. It also adds the voters,
+// which servers up to version 0.3 do not count: there, each has one vote.
+func (q *question) hasValidResults() bool {
+	if q.round() < 0 || q.round() >= roundsMax {
+		return false
+	}
+	for round, result := range q.Results {
+		if len(result) != q.Answers {
+			return false
+		}
+		if round == len(q.Voters) {
+			q.Voters = append(q.Voters, sum(result))
+		}
+	}
+	right, isValid := choiceOf(q.Right, q.Answers)
+	q.Right = right.answers()
+	return isValid && len(q.Voters) == len(q.Results)
+}
+
+func sum(numbers []int) (total int) {
+	for _, n := range numbers {
+		total += n
+	}
+	return total
 }
 
 // round counts from 0.

@@ -67,16 +67,17 @@ func (g *Registry) Codes() []string {
 	return slices.Collect(maps.Keys(g.rooms))
 }
 
-// Open makes p the teacher of a room. With the code and secret of a room that this server does not know, because it was restarted, the
-// room continues.
-func (g *Registry) Open(p *Page, code, secret string) error {
+// Open makes p the teacher of a room. With the code and secret of a room that this server does not
+// know, because it was restarted, the room continues from the page's copy. kept is nil for a page
+// that keeps no copy.
+func (g *Registry) Open(p *Page, code, secret string, kept Copy) error {
 	for {
 		r, err := g.findOrOpen(code, secret)
 		if err != nil {
 			return err
 		}
 		// If the room has ended meanwhile, the registry has forgotten it.
-		if err := r.admitTeacher(p); err != clusters.ErrEnded {
+		if err := r.admitTeacher(p, kept); err != clusters.ErrEnded {
 			return err
 		}
 	}
@@ -98,10 +99,12 @@ func (g *Registry) findOrOpen(code, secret string) (*Room, error) {
 	if len(code) != codeLength || strings.Trim(code, codeLetters) != "" || len(secret) < len(rand.Text()) {
 		code, secret = g.newCode(), rand.Text()
 	}
-	return g.add(code, secret), nil
+	r := g.add(code, secret)
+	r.isOpening = true // Nobody else can find the room yet.
+	return r, nil
 }
 
-func (r *Room) admitTeacher(p *Page) error {
+func (r *Room) admitTeacher(p *Page, kept Copy) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
@@ -110,6 +113,9 @@ func (r *Room) admitTeacher(p *Page) error {
 	case len(r.teachers) >= r.of.cfg.Limits.ConnectionsPerDeviceMax:
 		return errManyTabs
 	}
+	r.restore(kept)
+	r.isOpening = false
+	p.keepsCopy = kept != nil
 	p.Room, r.teachers = r, append(r.teachers, p)
 	r.teachersChanged()
 	p.HasNews.Notify()

@@ -2,7 +2,8 @@
 //
 // A room keeps the newest state of each kind and sends a page what has changed since its last message (page.go), so a device that joins
 // late, reconnects or reads slowly gets the present at once, and nothing has to be queued for it. Other servers are told in the same way
-// (updates.go). Unless they take the room's lock themselves, unexported methods expect their caller to hold it.
+// (updates.go), and so is the teacher's page, whose copy restores the room (copy.go).
+// Unless they take the room's lock themselves, unexported methods expect their caller to hold it.
 package room
 
 import (
@@ -51,6 +52,8 @@ type Room struct {
 	mu sync.Mutex
 	// ended means that the room has no pages, file or clusters, and gets none. The registry has forgotten it, or is closed.
 	ended bool
+	// isOpening means that a teacher has made the room, and has yet to restore it. No device can join.
+	isOpening bool
 	// devices are those that are connected, and some that were. The teacher is not one of them.
 	devices  map[string]*device
 	teachers []*Page
@@ -70,7 +73,14 @@ type Room struct {
 	poll    *poll
 	ballots int
 	// latest is the latest time that the room has seen.
-	latest    int64
+	latest int64
+	// changed is when each kind of state has changed, at any server.
+	changed [sharedTotal]int64
+	// edition increases with each change that a teacher's copy needs. editions has that of the
+	// last change of each kind of state, and singleEdition that of single.
+	edition, singleEdition uint64
+	editions               [sharedTotal]uint64
+
 	rules     rules
 	timerEnds time.Time
 	// single has the addresses that only one device may have.

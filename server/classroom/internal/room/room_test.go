@@ -36,7 +36,7 @@ func TestARoomForgetsItsOldestQuestionsAtItsLimits(t *testing.T) {
 		for n := range kept + forgotten {
 			r.ask(&Request{Ask: &question{ID: fmt.Sprint(n), Answers: 2}})
 			for i := range class {
-				r.cast(&class[i], 1)
+				r.cast(&class[i], 1<<1)
 			}
 		}
 		if rows := r.votesTable(); len(rows) != 1+2*kept || rows[1][2] != fmt.Sprint(forgotten) || r.ballots != kept*devices {
@@ -63,7 +63,7 @@ func TestANewcomerToAFullRoomSparesTheOpenVotesOfThoseWhoHaveLeft(t *testing.T) 
 	for n := range devices {
 		p := join()
 		if n%2 == 0 {
-			p.Vote(&vote{Question: "q", Answer: 1})
+			p.Vote(&vote{Question: "q", chosen: chosen{Answer: 1}})
 		}
 		p.Leave()
 	}

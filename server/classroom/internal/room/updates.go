@@ -59,8 +59,8 @@ type sharedState struct {
 type sharedRoom struct {
 	servers Servers
 	opened  int64
-	// changed is when each kind of state has changed, and told the last change that the others know.
-	changed, told [sharedTotal]int64
+	// told is the last change of each kind of state that the others know.
+	told [sharedTotal]int64
 	// untoldPolls and untoldBallots are those that the others do not know.
 	untoldPolls   map[*poll]bool
 	untoldBallots map[ballotName]bool
@@ -75,18 +75,40 @@ func newSharedRoom(servers Servers, opened int64) *sharedRoom {
 	}
 }
 
-// share tells the other servers about a kind of state that has changed here.
+// share tells the other servers and the teacher's copy about a kind of state that has changed here.
 func (r *Room) share(kind int) {
-	if r.shared != nil && kind != partClusters {
-		r.shared.changed[kind] = r.now()
+	if kind == partClusters {
+		return
+	}
+	r.changed[kind] = r.now()
+	r.editions[kind] = r.nextEdition()
+	if r.shared != nil {
 		r.shared.servers.Changed(r.code)
 	}
+}
+
+func (r *Room) state(kind int) sharedState {
+	if kind == sharedTimer {
+		return sharedState{Changed: r.changed[kind], Value: encode(r.timerEnds)}
+	}
+	return sharedState{Changed: r.changed[kind], Value: r.parts[kind].value}
+}
+
+func (r *Room) moreValues() (values []json.RawMessage) {
+	for _, p := range r.more {
+		values = append(values, p.value)
+	}
+	return values
 }
 
 // TellEverything makes the next updates complete.
 func (r *Room) TellEverything() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.tellEverything()
+}
+
+func (r *Room) tellEverything() {
 	r.shared.told, r.shared.toldPresence = [sharedTotal]int64{}, nil
 	r.shareAllPolls()
 }
@@ -105,31 +127,23 @@ func (r *Room) Updates() (updates []*Update) {
 func (r *Room) nextUpdate() *Update {
 	h := r.shared
 	now := presence{Devices: r.connected(), Teacher: len(r.teachers) > 0, Clusters: r.hasClusters()}
-	if h.told == h.changed && len(h.untoldPolls)+len(h.untoldBallots) == 0 && h.toldPresence != nil && *h.toldPresence == now {
+	if h.told == r.changed && len(h.untoldPolls)+len(h.untoldBallots) == 0 && h.toldPresence != nil && *h.toldPresence == now {
 		return nil
 	}
 	u := &Update{
 		Code: r.code, Secret: r.secret, Opened: h.opened, Presence: now, States: map[string]sharedState{}, Votes: map[string]sharedVote{},
 	}
-	for kind, changed := range h.changed {
+	for kind, changed := range r.changed {
 		if changed == h.told[kind] {
 			continue
 		}
-		state := sharedState{Changed: changed}
-		if kind == sharedTimer {
-			state.Value = encode(r.timerEnds)
-		} else {
-			state.Value = r.parts[kind].value
-		}
-		u.States[sharedNames[kind]] = state
+		u.States[sharedNames[kind]] = r.state(kind)
 		if kind == partShown {
-			for _, p := range r.more {
-				u.More = append(u.More, p.value)
-			}
+			u.More = r.moreValues()
 		}
 	}
 	r.addUntoldPolls(u)
-	h.told, h.toldPresence = h.changed, &now
+	h.told, h.toldPresence = r.changed, &now
 	return u
 }
 
@@ -219,16 +233,25 @@ func (r *Room) merge(u *Update) {
 	h.opened = min(h.opened, u.Opened)
 	for kind, name := range sharedNames {
 		state, told := u.States[name]
-		if !told || state.Changed <= h.changed[kind] || !r.take(kind, state, u.More) {
-			continue
+		if told && r.takeIfNewer(kind, state, u.More) {
+			h.told[kind] = state.Changed
 		}
-		h.changed[kind], h.told[kind] = state.Changed, state.Changed
-		r.latest = max(r.latest, state.Changed)
 	}
 	r.mergePolls(u)
 }
 
-// take replaces a kind of state by what another server has sent. It returns false if that is not valid.
+// takeIfNewer reports whether it has taken over a kind of state.
+func (r *Room) takeIfNewer(kind int, state sharedState, more []json.RawMessage) bool {
+	if state.Changed <= r.changed[kind] || !r.take(kind, state, more) {
+		return false
+	}
+	r.changed[kind] = state.Changed
+	r.editions[kind] = r.nextEdition()
+	r.latest = max(r.latest, state.Changed)
+	return true
+}
+
+// take replaces a kind of state by that of another server or of a copy. It returns false if that is not valid.
 func (r *Room) take(kind int, state sharedState, more []json.RawMessage) bool {
 	value := state.Value
 	switch kind {
@@ -245,6 +268,7 @@ func (r *Room) take(kind int, state sharedState, more []json.RawMessage) bool {
 			if p = r.takeQuestion(q, state.Changed); p == nil {
 				return false
 			}
+			value = encode(p.question)
 		}
 		r.show(p)
 	case partRules:

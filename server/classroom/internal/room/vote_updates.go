@@ -16,6 +16,10 @@ type sharedPoll struct {
 	Changed  int64    `json:"changed"`
 }
 
+func (p *poll) shared() sharedPoll {
+	return sharedPoll{Question: p.question, Asked: p.asked, Changed: p.changed}
+}
+
 // sharedVote is the last vote of a device in one round of a question.
 type sharedVote struct {
 	// Poll is the key of the question. Servers of version 0.2 only send its ID.
@@ -24,8 +28,7 @@ type sharedVote struct {
 	Round    int    `json:"round"`
 	// Device is only set in Update.EarlierVotes.
 	Device string `json:"device,omitempty"`
-	// Answer is -1 if the device was removed.
-	Answer  int   `json:"answer"`
+	chosen
 	Changed int64 `json:"changed"`
 }
 
@@ -73,7 +76,7 @@ func (r *Room) addUntoldPolls(u *Update) {
 		if len(u.Polls) == pollsPerUpdate {
 			return
 		}
-		u.Polls = append(u.Polls, sharedPoll{Question: p.question, Asked: p.asked, Changed: p.changed})
+		u.Polls = append(u.Polls, p.shared())
 		delete(h.untoldPolls, p)
 	}
 	for name := range h.untoldBallots {
@@ -82,7 +85,7 @@ func (r *Room) addUntoldPolls(u *Update) {
 		}
 		p := name.poll
 		b := p.ballots[name.round][name.device]
-		v := sharedVote{Poll: p.key, Round: name.round, Answer: b.answer, Changed: b.changed}
+		v := sharedVote{Poll: p.key, Round: name.round, chosen: b.choice.message(), Changed: b.changed}
 		if p == r.poll && name.round == p.round() {
 			v.Question = p.ID
 			u.Votes[name.device] = v
@@ -96,18 +99,24 @@ func (r *Room) addUntoldPolls(u *Update) {
 
 // takeQuestion takes over the state of a question if that is newer. It returns nil if the question is not valid.
 func (r *Room) takeQuestion(q *question, changed int64) *poll {
-	if !q.isValid() || q.round() < 0 || q.round() >= roundsMax {
+	if !q.isValid() || !q.hasValidResults() {
 		return nil
-	}
-	for _, result := range q.Results {
-		if len(result) != q.Answers {
-			return nil
-		}
 	}
 	p := r.pollOf(q.key())
 	if changed > p.changed {
 		p.question, p.changed = *q, changed
+		p.edition = r.nextEdition()
 		r.latest = max(r.latest, changed)
+	}
+	return p
+}
+
+// takePoll is takeQuestion with the time at which the question was first asked.
+func (r *Room) takePoll(told sharedPoll) *poll {
+	p := r.takeQuestion(&told.Question, told.Changed)
+	if p != nil && told.Asked < p.asked {
+		p.asked = told.Asked
+		p.edition = r.nextEdition()
 	}
 	return p
 }
@@ -115,9 +124,7 @@ func (r *Room) takeQuestion(q *question, changed int64) *poll {
 // mergePolls takes over the questions and votes that another server knows better.
 func (r *Room) mergePolls(u *Update) {
 	for _, told := range u.Polls {
-		if p := r.takeQuestion(&told.Question, told.Changed); p != nil {
-			p.asked = min(p.asked, told.Asked)
-		}
+		r.takePoll(told)
 	}
 	for device, v := range u.Votes {
 		v.Device = device
@@ -132,15 +139,21 @@ func (r *Room) mergePolls(u *Update) {
 }
 
 func (r *Room) takeVote(v sharedVote) {
-	if v.Poll == "" || v.Round < 0 || v.Round >= roundsMax {
+	if answers, isValid := v.choice(answersMax); isValid && v.Poll != "" {
+		r.takeBallot(r.pollOf(v.Poll), v.Round, v.Device, ballot{choice: answers, changed: v.Changed})
+	}
+}
+
+// takeBallot takes over the ballot of a device if it is newer.
+func (r *Room) takeBallot(p *poll, round int, device string, b ballot) {
+	if round < 0 || round >= roundsMax || b.changed <= p.ballots[round][device].changed {
 		return
 	}
-	p := r.pollOf(v.Poll)
-	if v.Changed <= p.ballots[v.Round][v.Device].changed || !r.record(p, v.Round, v.Device, ballot{answer: v.Answer, changed: v.Changed}) {
+	if !r.record(p, round, device, b) {
 		return
 	}
-	r.latest = max(r.latest, v.Changed)
-	if d := r.devices[v.Device]; d != nil && p == r.poll {
+	r.latest = max(r.latest, b.changed)
+	if d := r.devices[device]; d != nil && p == r.poll {
 		inform(d.pages...)
 	}
 }

@@ -13,6 +13,8 @@ import (
 // While the poll is open, the teacher only sees how many have voted. When the teacher reveals it, poll.tally adds up the ballots, and
 // the result is final: it becomes part of the question, which all pages are told. A second round has ballots of its own.
 //
+// If a question allows several answers, a ballot counts for each of them, and for one voter.
+//
 // A device that is removed from the room, for example to make space for another, loses its vote in an open poll (Room.remove).
 // Ballots that were cast at other servers pass through Room.record as well, if they are newer than the device's ballot here.
 
@@ -24,7 +26,7 @@ const (
 
 type vote struct {
 	Question string `json:"question"`
-	Answer   int    `json:"answer"`
+	chosen
 }
 
 // poll is a question with its votes.
@@ -36,12 +38,14 @@ type poll struct {
 	asked, changed int64
 	// ballots has the last vote of each device in each round, at any server.
 	ballots [roundsMax]map[string]ballot
+	// edition and ballotsEdition are those of the last change of the question, and of a ballot.
+	edition, ballotsEdition uint64
 }
 
 type ballot struct {
-	// answer is -1 if the device was removed.
-	answer  int
+	choice  choice
 	changed int64
+	edition uint64
 }
 
 // Vote accepts the vote of a student if it answers the question that is asked and open.
@@ -50,16 +54,19 @@ func (c *Page) Vote(v *vote) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p := r.poll
-	if p == nil || !p.Open || p.ID != v.Question || v.Answer < 0 || v.Answer >= p.Answers || r.devices[c.device.id] != c.device {
+	if p == nil || !p.Open || p.ID != v.Question || r.devices[c.device.id] != c.device {
 		return // It crossed the teacher's request on its way.
 	}
-	r.cast(c.device, v.Answer)
+	answers, isValid := v.choice(p.Answers)
+	if isValid && (p.Several || answers.size() == 1) {
+		r.cast(c.device, answers)
+	}
 }
 
 // cast records what a device of this server answers to the question that is asked.
-func (r *Room) cast(d *device, answer int) {
+func (r *Room) cast(d *device, answers choice) {
 	p := r.poll
-	if r.record(p, p.round(), d.id, ballot{answer: answer, changed: r.now()}) {
+	if r.record(p, p.round(), d.id, ballot{choice: answers, changed: r.now()}) {
 		r.shareBallot(p, p.round(), d.id)
 		inform(r.teachers...)
 	}
@@ -78,6 +85,8 @@ func (r *Room) record(p *poll, round int, device string, b ballot) bool {
 	if p.ballots[round] == nil {
 		p.ballots[round] = map[string]ballot{}
 	}
+	b.edition = r.nextEdition()
+	p.ballotsEdition = b.edition
 	p.ballots[round][device] = b
 	return true
 }
@@ -89,19 +98,34 @@ func (p *poll) tally(round int) []int {
 	}
 	tally := make([]int, p.Answers)
 	for _, b := range p.ballots[round] {
-		if b.answer >= 0 && b.answer < p.Answers {
-			tally[b.answer]++
+		for answer := range tally {
+			if b.choice.has(answer) {
+				tally[answer]++
+			}
 		}
 	}
 	return tally
 }
 
-// voted returns the number of votes in a round.
-func (p *poll) voted(round int) (votes int) {
-	for _, n := range p.tally(round) {
-		votes += n
+// voted returns the number of devices that have voted in a round.
+func (p *poll) voted(round int) (voters int) {
+	if round < len(p.Voters) {
+		return p.Voters[round]
 	}
-	return votes
+	for _, b := range p.ballots[round] {
+		if b.choice != 0 {
+			voters++
+		}
+	}
+	return voters
+}
+
+// closeRound makes the result of the open round final.
+func (p *poll) closeRound() {
+	round := p.round()
+	p.Voters = append(p.Voters, p.voted(round))
+	p.Results = append(p.Results, p.tally(round))
+	p.Open = false
 }
 
 // hasVotes is cheap, because the teacher is told about all polls after each vote.
@@ -114,13 +138,8 @@ func (p *poll) size() (ballots int) {
 	return ballots
 }
 
-// answerOf returns what a device has answered in the last round; -1: nothing.
-func (p *poll) answerOf(device string) int {
-	if b, voted := p.ballots[p.round()][device]; voted {
-		return b.answer
-	}
-	return -1
-}
+// choiceOf returns what a device has answered in the last round.
+func (p *poll) choiceOf(device string) choice { return p.ballots[p.round()][device].choice }
 
 // counts are for the teacher.
 type counts struct {
@@ -157,31 +176,48 @@ func (r *Room) ask(m *Request) {
 		r.show(nil)
 		r.set(partQuestion, json.RawMessage("null"))
 		return
-	case m.Ask != nil && m.Ask.ID != "" && m.Ask.isValid() && (p == nil || p.key != m.Ask.key()):
+	case m.Ask != nil && m.Ask.ID != "" && m.Ask.isValid() && !p.is(m.Ask):
 		// A question continues where it was left, unless nobody has voted.
 		if p = r.pollOf(m.Ask.key()); !p.hasVotes() {
 			p.question = *m.Ask
-			p.Open, p.Results = true, [][]int{}
+			p.Open, p.Results, p.Voters, p.Right = true, [][]int{}, []int{}, nil
 		}
+		p.Several = m.Ask.Several
 		r.show(p)
+	case len(m.Right) > 0 && p != nil:
+		right, isValid := choiceOf(m.Right, p.Answers)
+		if !isValid {
+			return
+		}
+		if p.Open {
+			p.closeRound()
+		}
+		p.Right = right.answers()
 	case m.Reveal && p != nil && p.Open:
-		p.Open, p.Results = false, append(p.Results, p.tally(p.round()))
+		p.closeRound()
 	case m.Again && p != nil && !p.Open && len(p.Results) < roundsMax:
-		p.Open = true
+		p.Open, p.Right = true, nil
 	default:
 		return
 	}
 	p.changed = r.now()
+	p.edition = r.nextEdition()
 	r.sharePoll(p)
 	r.set(partQuestion, encode(p.question))
 	inform(r.teachers...)
+}
+
+// is reports whether a poll, which may be nil, has this question. Several is not part of the key,
+// because servers up to version 0.3 must arrive at the same one.
+func (p *poll) is(q *question) bool {
+	return p != nil && p.key == q.key() && p.Several == q.Several
 }
 
 // show makes a poll the one that is asked, and reminds devices of their votes. It may be nil.
 func (r *Room) show(p *poll) {
 	r.poll = p
 	for id, d := range r.devices {
-		if p != nil && p.answerOf(id) >= 0 {
+		if p != nil && p.choiceOf(id) != 0 {
 			inform(d.pages...)
 		}
 	}

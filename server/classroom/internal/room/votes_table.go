@@ -21,22 +21,47 @@ func (r *Room) VotesCSV() []byte {
 
 // votesTable has a row for each answer of each question with votes, in the order in which they were first asked.
 func (r *Room) votesTable() [][]string {
-	rows := [][]string{{"Number", "Lesson", "Question", "Answer", "First vote", "Second vote"}}
+	rows := [][]string{{
+		"Number", "Lesson", "Question", "Answer", "First vote", "Second vote",
+		"Voters in first vote", "Voters in second vote", "Right",
+	}}
 	polls := slices.DeleteFunc(slices.Collect(maps.Values(r.polls)), func(p *poll) bool { return !p.hasVotes() })
 	slices.SortFunc(polls, func(a, b *poll) int { return cmp.Compare(a.asked, b.asked) })
 	for n, p := range polls {
-		texts, first := p.texts(), len(rows)
-		for _, answer := range texts.Answers {
-			rows = append(rows, append([]string{strconv.Itoa(n + 1), texts.Title, texts.Text, answer}, make([]string, roundsMax)...))
-		}
-		for round := range p.round() + 1 {
-			for answer, votes := range p.tally(round) {
-				row := rows[first+answer]
-				row[len(row)-roundsMax+round] = strconv.Itoa(votes)
-			}
-		}
+		rows = append(rows, p.rows(n+1)...)
 	}
 	return rows
+}
+
+// rows leaves the cells of a round empty if that has not begun.
+func (p *poll) rows(number int) (rows [][]string) {
+	var tallies [][]int
+	var voters [roundsMax]string
+	for round := range p.round() + 1 {
+		tallies = append(tallies, p.tally(round))
+		voters[round] = strconv.Itoa(p.voted(round))
+	}
+	texts := p.texts()
+	for answer, text := range texts.Answers {
+		var votes [roundsMax]string
+		for round, tally := range tallies {
+			votes[round] = strconv.Itoa(tally[answer])
+		}
+		about := []string{strconv.Itoa(number), texts.Title, texts.Text, text}
+		rows = append(rows, slices.Concat(about, votes[:], voters[:], []string{p.verdict(answer)}))
+	}
+	return rows
+}
+
+// verdict says whether an answer is right. It is empty until the teacher has revealed that.
+func (q *question) verdict(answer int) string {
+	switch {
+	case len(q.Right) == 0:
+		return ""
+	case slices.Contains(q.Right, answer):
+		return "yes"
+	}
+	return "no"
 }
 
 // texts returns a text for the question and for each answer. A page of version 0.2 has only sent the ID of a lesson's question.
