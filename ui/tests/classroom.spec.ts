@@ -2,23 +2,10 @@
 import { readFileSync } from "node:fs";
 import type { Page } from "@playwright/test";
 import { figures } from "../src/model/givenLogs/figures";
+import { answers, bar, button, notices, openClass } from "./classPages";
 import { passTime, read, whileTimePasses } from "./clock";
 import { test } from "./devices";
 import { drop, etcdLogs, expect, Playground, violations } from "./playground";
-
-const button = (page: Page, name: string | RegExp) => page.getByRole("button", { name, exact: typeof name === "string" });
-const bar = (page: Page) => new Playground(page).topBar;
-const notices = (page: Page) => new Playground(page).notices;
-const answers = (page: Page) => page.getByRole("group", { name: "Answers" }).getByRole("button");
-
-/** Returns the code of the class. */
-async function openClass(teacher: Page): Promise<string> {
-  await button(teacher, "Classroom").click();
-  await button(teacher, "Open a class").click();
-  const code = await teacher.getByRole("dialog").getByText(/^[A-Z]{5}$/).innerText();
-  await button(teacher, "Close").click();
-  return code;
-}
 
 test("a class follows a lesson, predicts together, and tries things alone", async ({ device }) => {
   const teacher = await device();
@@ -90,7 +77,7 @@ test("a class follows a lesson, predicts together, and tries things alone", asyn
   await button(teacher, /^Code /).click();
   await button(teacher, "End the class").click();
   const [votes] = await Promise.all([teacher.waitForEvent("download"), button(teacher, "Download the votes").click()]);
-  expect(readFileSync(await votes.path(), "utf8")).toMatch(/^\ufeffNumber,Lesson,Question,Answer,[^]*\?.*,1,2\r\n/);
+  expect(readFileSync(await votes.path(), "utf8")).toMatch(/^\ufeffNumber,Lesson,Question,Answer,[^]*\?.*,1,2,2,2,(yes|no)\r\n/);
   await button(teacher, "End it").click();
   await expect(phone.getByRole("alert")).toContainText("The class has ended.");
 });

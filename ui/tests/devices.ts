@@ -1,26 +1,29 @@
 /** A server of the test's own that allows classes, and devices that use it. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { writeFileSync } from "node:fs";
 import type { BrowserContextOptions, Page } from "@playwright/test";
 import { test as base } from "./playground";
 
 /** Opens the page on a device of its own. */
-type Device = (options?: BrowserContextOptions) => Promise<Page>;
+export type Device = (options?: BrowserContextOptions) => Promise<Page>;
 
-class Server {
+export class Server {
   port = 0;
   process!: ChildProcess;
   readonly stores: number;
+  readonly flags: readonly string[];
 
-  constructor(stores: number) {
+  constructor(stores: number, flags: readonly string[]) {
     this.stores = stores;
+    this.flags = flags;
   }
 
   async start(): Promise<void> {
     const listen = `127.0.0.1:${this.port}`;
     this.process = spawn(
       "../bin/raftplay",
-      ["serve", "--classroom", "--stores", `${this.stores}`, "--listen", listen, "--host", "class.test"],
+      ["serve", "--classroom", "--stores", `${this.stores}`, "--listen", listen, "--host", "class.test", ...this.flags],
       { stdio: ["ignore", "pipe", "inherit"] },
     );
     const [printed] = (await once(this.process.stdout!, "data")) as [Buffer];
@@ -34,11 +37,15 @@ class Server {
   }
 }
 
-export const test = base.extend<{ stores: number; server: Server; device: Device }>({
+export const test = base.extend<{ stores: number; operatorToken: string; server: Server; device: Device }>({
   /** Of the server's live cluster. */
   stores: [0, { option: true }],
-  server: async ({ stores }, use) => {
-    const server = new Server(stores);
+  /** With "", that cluster has no tokens. */
+  operatorToken: ["", { option: true }],
+  server: async ({ stores, operatorToken }, use, testInfo) => {
+    const tokenFile = testInfo.outputPath("operator.token");
+    if (operatorToken) writeFileSync(tokenFile, operatorToken, { mode: 0o600 });
+    const server = new Server(stores, operatorToken ? ["--operator-token-file", tokenFile] : []);
     await server.start();
     await use(server);
     await server.stop();

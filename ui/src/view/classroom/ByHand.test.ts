@@ -9,8 +9,8 @@ import { byHand } from "./byHand.svelte";
 usePage();
 
 async function answerFor(voter: number): Promise<string | undefined> {
-  byHand.request = onScreen.cluster.messages.findLast((message) => isVoteRequest(message) && message.to === voter)!;
-  await byHand.answer();
+  const request = onScreen.cluster.messages.findLast((message) => isVoteRequest(message) && message.to === voter)!;
+  await byHand.answer(request);
   return notices.current?.sentence;
 }
 

@@ -8,13 +8,21 @@
   import { classroom } from "./classroom.svelte";
   import ClusterControls from "./ClusterControls.svelte";
   import OwnQuestion from "./OwnQuestion.svelte";
-  import { sharedFile } from "./shownSource.svelte";
+  import { sharedFile, showsOwnCluster } from "./shownSource.svelte";
   import StudentName from "./StudentName.svelte";
   import { teaching } from "./teach.svelte";
   import { versionNotice } from "./versions";
   import { whyNotFollowing } from "./whyNotFollowing";
 
   const { teaches, question, counts } = $derived(classroom);
+  const withheld = $derived.by(() => {
+    if (showsOwnCluster()) {
+      return t(
+        "Your class does not see this cluster. If you show it, your students see its keys and values without a token, in the logs and events. They cannot send commands.",
+      );
+    }
+    return learn.file ? t("Your class does not see this lesson") : t("Your class does not see this recording");
+  });
 </script>
 
 {#snippet notice(sentence: string, isBad = false)}
@@ -31,11 +39,14 @@
         <span role="status">{tn(counts.voted, "{count} has answered", "{count} have answered")}</span>
         {#if question.open}
           <button class="btn primary" type="button" onclick={() => classroom.send({ reveal: true })}>{t("Show the answers")}</button>
-        {:else if question.results.length < 2}
+        {:else if classroom.canVoteAgain}
           <button class="btn" type="button" onclick={() => classroom.send({ again: true })}>{t("Vote again")}</button>
         {/if}
+        {#if !question.open && classroom.hiddenRight.length > 0}
+          <button class="btn primary" type="button" onclick={() => classroom.revealRight()}>{t("Show what is right")}</button>
+        {/if}
         {#if question.own && !question.open && !byHand.ready}
-          <button class="quiet" type="button" onclick={() => classroom.ask(null, 0)}>{t("End the question")}</button>
+          <button class="quiet" type="button" onclick={() => classroom.endQuestion()}>{t("End the question")}</button>
         {/if}
         {#if byHand.ready}<button class="btn primary" type="button" onclick={() => void byHand.answer()}>
             {t("Answer as most have")}
@@ -44,7 +55,7 @@
     {/if}
     {#if sharedFile.needsConsent && !classroom.clusters}
       <div class="notice">
-        <span role="status">{learn.file ? t("Your class does not see this lesson") : t("Your class does not see this recording")}</span>
+        <span role="status">{withheld}</span>
         <button class="btn" type="button" onclick={() => sharedFile.consent()}>{t("Show it to the class")}</button>
       </div>
     {:else}

@@ -8,6 +8,7 @@
 <script lang="ts">
   import { fromCore, t, tc, tn } from "../../i18n";
   import { learn } from "../learn/learn.svelte";
+  import { router } from "../navigation/router.svelte";
   import { extensions } from "../session/extensions";
   import Badge from "../widgets/Badge.svelte";
   import Dialog from "../widgets/Dialog.svelte";
@@ -20,7 +21,6 @@
   import { following } from "./follow.svelte";
   import Invitation from "./Invitation.svelte";
   import OwnQuestion from "./OwnQuestion.svelte";
-  import { openShown } from "./shownSource.svelte";
   import SlideStatus from "./SlideStatus.svelte";
   import StudentName from "./StudentName.svelte";
   import { teaching } from "./teach.svelte";
@@ -65,10 +65,16 @@
   // The lesson's card shows the votes next to the answers.
   $effect(() => {
     const asked = question && learn.player && question.id === `${learn.name}/${learn.player.stepIndex}` ? question : null;
-    const results = asked?.results ?? [];
-    if (classroom.follows && classroom.shown) {
-      learn.classVote = { follows: true, open: asked?.open ?? false, chosen: classroom.vote, results, choose: (answer) => classroom.choose(answer) };
-    } else learn.classVote = teaches ? { follows: false, open: false, chosen: -1, results, choose: () => {} } : null;
+    const follows = classroom.follows && classroom.shown !== null;
+    const classVote = {
+      follows,
+      open: follows && asked?.open === true,
+      chosen: asked ? classroom.vote : [],
+      results: asked?.results ?? [],
+      voters: asked?.voters,
+      choose: (answers: readonly number[]): void => classroom.choose(answers),
+    };
+    learn.classVote = follows || teaches ? classVote : null;
   });
 
   $effect(() => {
@@ -85,12 +91,13 @@
     });
   });
 
-  /** In Present, Forward first shows the votes, and then ends a question of the teacher's own. */
+  /** In Present, Forward first shows the votes, then the right answers, and then ends a question of the teacher's own. */
   function forward(): boolean {
     if (!teaches || !classroom.connected || !question || (!question.own && counts.voted === 0)) return false;
     if (question.open) classroom.send({ reveal: true });
     else if (byHand.ready) void byHand.answer();
-    else if (question.own) classroom.ask(null, 0);
+    else if (classroom.hiddenRight.length > 0) classroom.revealRight();
+    else if (question.own) classroom.endQuestion();
     return question.open || Boolean(question.own);
   }
 
@@ -107,7 +114,11 @@
   /** The lesson opens first, so that the class stays where it is. */
   async function continueClass(): Promise<void> {
     const saved = classroom.closedClass!;
-    if (saved.step) await openShown(saved.step);
+    const { step } = saved;
+    if (step?.lesson !== undefined) {
+      const name = step.file ? "" : step.lesson;
+      await router.navigate({ kind: "learn", name, step: step.step, file: step.file }, { led: true });
+    }
     classroom.resume(saved);
   }
 

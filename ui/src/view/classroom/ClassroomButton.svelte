@@ -23,6 +23,7 @@
   import { router } from "../navigation/router.svelte";
   import { joinSentences } from "../../model/words/format";
   import { formatRoute, lessonRoute } from "../../model/navigation/route";
+  import { wasInClass } from "./classOfTab";
   import { serverClasses } from "./serverClasses";
 
   let allowed = $state<boolean>();
@@ -33,6 +34,8 @@
     allowed = classes?.isAllowed;
     // Somebody who opens the page during a class probably wants to join it, unless the address names something else.
     if (classes?.isOpen && !classroom) void open(!router.wasLinked);
+    // A server that was restarted has no class until its teacher's page is back.
+    else if (allowed && wasInClass() && !classroom) void open(false);
   });
 
   async function open(asks: boolean): Promise<void> {

@@ -17,6 +17,20 @@
     return own.stores ?? firstStoreNames(question.answers);
   });
   const canVote = $derived(question.open && !classroom.teaches);
+  const isCompact = $derived(presenting.isOn || (classroom.teaches && !asksForStore));
+  const note = $derived.by(() => {
+    if (!question.several) return "";
+    if (question.open) return t("You can choose several answers.");
+    // The votes do not add up to this number.
+    const voters = question.voters ?? [];
+    return tn(voters.at(-1) ?? 0, "{count} has answered", "{count} have answered", { count: voters.join(" → ") });
+  });
+
+  function press(answer: number): void {
+    const others = classroom.vote.filter((other) => other !== answer);
+    const takesBack = question.several && classroom.vote.includes(answer);
+    classroom.choose(takesBack ? others : [...others, answer]);
+  }
 
   // The stage shows the votes for stores, and a press on a store is a vote.
   $effect(() => {
@@ -24,14 +38,14 @@
     const describe = (answer: number) => {
       const votes = question.results.map((round) => round[answer]);
       if (votes.some((n) => n > 0)) return tn(votes.at(-1)!, "{count} student", "{count} students", { count: votes.join(" → ") });
-      return question.open && classroom.vote === answer ? t("your answer") : "";
+      return question.open && classroom.vote.includes(answer) ? t("your answer") : "";
     };
     return extensions.use({ notes: new Map(answers.map((_, i) => [i + 1, describe(i)])) });
   });
   $effect(() => {
     if (!asksForStore || !canVote) return;
     const pick = (storeId: number) => {
-      classroom.choose(storeId - 1);
+      if (storeId <= question.answers) press(storeId - 1);
       return true;
     };
     return extensions.use({ pick });
@@ -40,7 +54,19 @@
 
 <section aria-label={t("Question")}>
   <h2>{questionText(own)}</h2>
-  <AnswerList answers={answers.map((text, index) => ({ index, text }))} chosen={classroom.vote} disabled={() => !canVote} results={question.results} brief={asksForStore} compact={presenting.isOn || (classroom.teaches && !asksForStore)} onchoose={(index) => classroom.choose(index)} />
+  {#if note}<p class="muted">{note}</p>{/if}
+  <AnswerList
+    answers={answers.map((text, index) => ({ index, text }))}
+    chosen={classroom.vote}
+    right={question.right}
+    several={question.several}
+    disabled={() => !canVote}
+    results={question.results}
+    voters={question.voters}
+    brief={asksForStore}
+    compact={isCompact}
+    onchoose={press}
+  />
 </section>
 
 <style>
@@ -93,6 +119,10 @@
     font-size: 1.175em;
     line-height: 1.3;
     overflow-wrap: anywhere;
+  }
+
+  p {
+    margin: 0 0 0.3rem;
   }
 
   section > :global([role="group"]:not(.brief)) {

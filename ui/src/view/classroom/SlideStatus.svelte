@@ -12,7 +12,7 @@
   <span role="status">{t("Connecting…")}</span>
 {:else if question}
   <span role="status">{tn(counts.voted, "{count} has answered", "{count} have answered")}</span>
-  {#if !question.open && question.results.length < 2}
+  {#if classroom.canVoteAgain}
     <button class="btn" type="button" onclick={() => classroom.send({ again: true })}>{t("Vote again")}</button>
   {/if}
 {/if}

@@ -2,73 +2,140 @@
 import { untrack } from "svelte";
 import { t } from "../../i18n";
 import { deliverMessage, reverseVote } from "../../model/actions/builders";
-import { answersVote, findLostVote } from "../../model/decisions/vote";
-import { isVoteRequest, storeName } from "../../model/words/describe";
-import { findPeer, logEnd } from "../../model/state/regions";
-import type { LogPosition, Message, Peer } from "../../model/state/state";
+import { answersVote } from "../../model/decisions/vote";
+import { storeName } from "../../model/words/describe";
+import type { Message } from "../../model/state/state";
 import { judgeClassVote } from "../../model/words/outcome/reversedVote";
-import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
+import { router } from "../navigation/router.svelte";
 import { commands } from "../session/commands";
 import { contributions } from "../session/contributions.svelte";
 import { notices, type Notice } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
+import { stepping } from "../session/stepping.svelte";
 import { classroom } from "./classroom.svelte";
-import type { VoteRequest } from "./news";
 import { voteQuestion } from "./voteQuestion";
+import { arrivedRequests, electionOf, electionOfMessage, lastSentSeq, openRequests, type OpenRequest } from "./voteRequests";
 
 /** A store answers once its vote is on its disk. */
 const answerEventsMax = 300;
+/** Earlier elections have no requests in flight any more. */
+const askedElectionsMax = 50;
 
+/** It keeps nothing of its own across a reload: the class has the question, and the run has the request. */
 class ByHand {
-  on = $state(false);
-  /** The request that the class has been asked about. */
-  request = $state.raw<Message | null>(null);
+  readonly isOn = $derived(classroom.notes.asksAboutVotes);
+  readonly #facts = $derived(classroom.teaches ? classroom.question?.own?.voteRequest : undefined);
+  /** The request that the class is asked about, as long as it can be delivered. */
+  readonly #request = $derived.by(() => {
+    const asked = this.#facts;
+    if (!asked || !contributions.activity.ownsRun) return undefined;
+    // Pages and servers up to version 0.3 name no region.
+    const election = electionOf({ region: onScreen.regionId, ...asked });
+    const isAsked = ({ facts }: OpenRequest): boolean => facts.voter === asked.voter && electionOf(facts) === election;
+    return openRequests(onScreen.cluster).find(isAsked)?.message;
+  });
   /** The class has answered, and the store can do the same. */
-  readonly ready = $derived(this.request !== null && classroom.question?.own !== undefined && !classroom.question.open);
-  /** The elections that the class was asked about. In each, it answers for one store. */
-  #asked = new Set<string>();
+  readonly ready = $derived(this.#request !== undefined && classroom.question?.open === false);
+  /** The number of the run that is watched; null until the run has returned after a reload. */
+  #runNumber = $state<number | null>(null);
+  /** The page is on its way to a request, or lets a store answer. */
+  #isBusy = $state(false);
+  /** A question that the server has yet to confirm. */
+  #sent = $state.raw<{ readonly id: string; readonly election: string } | null>(null);
+  /** The last event that has been searched for requests. */
+  #seenSeq = Infinity;
 
   /** Must be called while a component is created. */
   start(): void {
     $effect(() => {
-      if (!this.on || !contributions.activity.ownsRun || classroom.question?.own || this.request) return;
-      const request = onScreen.cluster.messages.find((m) => isVoteRequest(m) && !m.willBeLost && !this.#asked.has(election(m)));
-      if (request) untrack(() => void this.#ask(request));
+      if (!router.hasPlace) return;
+      const begun = untrack(() => contributions.activity.begun);
+      void Promise.resolve(begun).then(() => (this.#runNumber = onScreen.runNumber));
     });
-    // The message that was asked about belongs to the run.
     $effect(() => {
-      void onScreen.runNumber;
-      void this.on;
-      untrack(() => {
-        this.#asked.clear();
-        if (this.request) classroom.ask(null, 0);
-        this.request = null;
-      });
+      if (this.#runNumber === null || this.#runNumber === onScreen.runNumber) return;
+      this.#runNumber = onScreen.runNumber;
+      this.#seenSeq = Infinity;
+      untrack(() => this.#forgetElections());
+    });
+    $effect(() => {
+      const sent = this.#sent;
+      const isConfirmed = sent !== null && sent.id === classroom.question?.id;
+      if (isConfirmed) untrack(() => this.#noteAsked(sent.election));
+      if (isConfirmed || !classroom.connected) this.#sent = null;
+    });
+    $effect(() => {
+      const election = this.isOn ? this.#findElection() : undefined;
+      this.#seenSeq = this.isOn ? onScreen.seq : Infinity;
+      if (election) untrack(() => void this.#whileBusy(this.#ask(election)));
     });
   }
 
-  async #ask(request: Message): Promise<void> {
-    this.#asked.add(election(request));
-    this.request = request;
+  setOn(asksAboutVotes: boolean): void {
+    classroom.note({ asksAboutVotes });
+    this.#forgetElections();
+  }
+
+  #forgetElections(): void {
+    if (!classroom.teaches) return;
+    classroom.note({ askedElections: [] });
+    if (this.#facts || this.#sent) classroom.endQuestion();
+    this.#sent = null;
+  }
+
+  /** In each election, the class answers for one store. */
+  #noteAsked(election: string): void {
+    const askedElections = [...classroom.notes.askedElections, election];
+    classroom.note({ askedElections: askedElections.slice(-askedElectionsMax) });
+  }
+
+  /** The first election that the class can be asked about now, and has not been. */
+  #findElection(): string | undefined {
+    const isFree = classroom.connected && !classroom.question?.own && !this.#sent && !this.#isBusy;
+    if (!isFree || this.#runNumber === null || !contributions.activity.ownsRun) return undefined;
+    // During fast playback, a request is sent and arrives between two updates of the page.
+    const isPlaying = onScreen.playing && !stepping.isMoving;
+    const missed = isPlaying ? arrivedRequests(onScreen.history, this.#seenSeq) : [];
+    const requests = [...missed, ...openRequests(onScreen.cluster).map(({ message }) => message)];
+    const { askedElections } = classroom.notes;
+    return requests.map(electionOfMessage).find((election) => !askedElections.includes(election));
+  }
+
+  async #whileBusy(work: Promise<void>): Promise<void> {
+    this.#isBusy = true;
+    await work.finally(() => (this.#isBusy = false));
+  }
+
+  /** Pauses, goes back to the requests of an election if they have arrived, and asks about one. */
+  async #ask(election: string): Promise<void> {
+    const { runNumber, playing } = onScreen;
+    const isCancelled = (): boolean => onScreen.runNumber !== runNumber || !this.isOn;
     await playback.paused();
-    const voter = onScreen.cluster.stores.find((s) => s.id === request.to);
-    const peer = voter && findPeer(voter, request.regionId);
-    const end = peer && logEnd(peer);
-    if (!voter?.up || voter.paused || !end || !isInFlight(request)) this.request = null;
-    else classroom.ask(voteQuestion(voteRequestOf(request, peer, end)), 0);
+    if (isCancelled()) return;
+    const sentSeq = lastSentSeq(onScreen.history, election);
+    if (!chooseRequest(election) && sentSeq > 0) await playback.seek(sentSeq);
+    if (isCancelled()) return;
+    const request = chooseRequest(election);
+    if (request) {
+      this.#sent = { id: classroom.ask(voteQuestion(request.facts)), election };
+      return;
+    }
+    this.#noteAsked(election);
+    if (playing) playback.play();
   }
 
   /** Lets the store answer as most of the class have. */
-  async answer(): Promise<void> {
-    const { request } = this;
+  answer(request = this.#request): Promise<void> {
+    return request && !this.#isBusy ? this.#whileBusy(this.#answer(request)) : Promise.resolve();
+  }
+
+  async #answer(request: Message): Promise<void> {
     const [yes = 0, no = 0] = classroom.question?.results.at(-1) ?? [];
-    this.request = null;
-    classroom.ask(null, 0);
-    if (!request) return;
+    classroom.endQuestion();
     const voter = storeName(request.to);
-    if (!isInFlight(request) || (await commands.act(deliverMessage(request.id), "this")) === null) return;
+    if ((await commands.act(deliverMessage(request.id), "this")) === null) return;
     const { runNumber } = onScreen;
     const own = await this.#waitForAnswer(request, runNumber);
     if (onScreen.runNumber !== runNumber) return;
@@ -103,26 +170,10 @@ class ByHand {
   }
 }
 
-function election({ from, term, type, regionId }: Message): string {
-  return `${from} ${term} ${type} ${regionId}`;
-}
-
-function isInFlight({ id }: Message): boolean {
-  return onScreen.cluster.messages.some((m) => m.id === id);
-}
-
-function voteRequestOf(request: Message, peer: Peer, end: LogPosition): VoteRequest {
-  // The class is judged by the paper, in which no vote is forgotten.
-  const vote = [findLostVote(peer, onScreen.cluster.config?.bugs), peer].find((of) => of?.term === request.term)?.vote;
-  return {
-    candidate: request.from,
-    voter: request.to,
-    preVote: request.type === MessageType.PRE_VOTE,
-    term: request.term,
-    candidateLog: [request.logTerm, request.index],
-    voterLog: [end.term, end.index],
-    votedFor: vote ?? 0,
-  };
+/** It prefers a request that the voter will respond to. */
+function chooseRequest(election: string): OpenRequest | undefined {
+  const requests = openRequests(onScreen.cluster).filter(({ facts }) => electionOf(facts) === election);
+  return requests.find(({ isIgnored }) => !isIgnored) ?? requests[0];
 }
 
 export const byHand = new ByHand();

@@ -4,8 +4,9 @@ import { t } from "../../i18n";
 import { watchForProblem } from "../../source/live/connectionProblem";
 import { steadyTimeout } from "../../source/live/steadyTimer";
 import { WatchedSocket } from "../../source/live/watchedSocket";
+import { noNotes, withChanges, withinLimit, type RoomCopy, type TeacherNotes } from "./classRecord";
 import { Memberships, type Membership } from "./membership";
-import type { Clusters, Counts, KeyAnswer, LiveAccess, News, Position, Question, Rules, Shown } from "./news";
+import type { Clusters, Counts, KeyAnswer, LiveAccess, News, Position, Question, Rules, Shown, Vote } from "./news";
 import { codeIn } from "./typedCode";
 import { isFromOtherVersion, pageVersion, withoutNoticeForEarlierPages } from "./versions";
 
@@ -13,9 +14,17 @@ export type { KeyAnswer, Position, Question, Shown };
 
 const noRules: Rules = { locked: false, closed: false, ownNames: false, back: 0 };
 const noCounts: Counts = { devices: 0, voted: 0, crowd: 0 };
+const roundsMax = 2;
 const retryMillis = 1500;
 /** How often a class that has disappeared is looked for: its server may have been restarted. */
 const lostMax = 20;
+/** The copy of the room changes with each vote and each position, so it is stored this much later. */
+const saveCopyMillis = 500;
+
+interface AskOptions {
+  readonly several?: boolean;
+  readonly right?: readonly number[];
+}
 
 class Classroom {
   role = $state<Membership["role"]>("");
@@ -49,8 +58,24 @@ class Classroom {
   file = $state("");
   live = $state.raw<LiveAccess | null>(null);
   onAnswer: (answer: KeyAnswer) => void = () => {};
-  /** This student's answer to the question; -1: none. */
-  vote = $state(-1);
+  /** The last vote of this student, and the round that it belongs to. */
+  #ballot = $state.raw<{ readonly round: string; readonly answers: readonly number[] } | null>(null);
+  /** This student's answers to the question. */
+  readonly vote = $derived(this.#ballot?.round === roundOf(this.question) ? this.#ballot.answers : []);
+  /** What only the teacher's page knows. It is changed with note(). */
+  notes = $state.raw(noNotes);
+  /** The right answers to the teacher's own question, while they can still be revealed. */
+  readonly hiddenRight = $derived.by(() => {
+    const { question, notes } = this;
+    // A server that counts no voters cannot reveal them either.
+    const canReveal = question?.voters !== undefined && !question.right;
+    return canReveal && notes.right?.question === question.id ? notes.right.answers : [];
+  });
+  readonly canVoteAgain = $derived.by(() => {
+    if (!this.question || this.question.open) return false;
+    const isSolved = Boolean(this.question.own && this.question.right);
+    return this.question.results.length < roundsMax && !isSolved;
+  });
   /** This student tries something alone. */
   away = $state(false);
 
@@ -73,7 +98,11 @@ class Classroom {
   #step: Shown | null = null;
   #ownName = "";
   /** Until the server confirms them. A request replaces all rules, so the next change has to build on these. */
-  #rulesSent: Rules | null = null;
+  #rulesSent = $state.raw<Rules | null>(null);
+  /** The rules as the teacher's controls show them. */
+  readonly wantedRules = $derived((this.connected && this.#rulesSent) || this.rules);
+  #roomCopy: RoomCopy = [];
+  #saveTimer: ReturnType<typeof setTimeout> | undefined;
   #socket: WatchedSocket<string> | null = null;
   /** Ends the wait for the next connection. */
   #cancelRetry = () => {};
@@ -81,6 +110,10 @@ class Classroom {
   #stopWatching: (() => void) | null = null;
   #lost = 0;
   #first = true;
+
+  constructor() {
+    addEventListener("pagehide", () => this.#saveTimer && this.#save());
+  }
 
   /** Joins the class that an address names, returns to the class of this tab, or asks. */
   enter(linked: string, asks: boolean): void {
@@ -96,6 +129,9 @@ class Classroom {
     this.#enter(saved.role, saved.code);
     Object.assign(this, { secret: saved.secret, clusters: saved.clusters ?? null, dialogOpen: false });
     this.#ownName = saved.ownName ?? "";
+    this.#roomCopy = Array.isArray(saved.roomCopy) ? saved.roomCopy : [];
+    this.#step = saved.step ?? null;
+    this.notes = { ...noNotes, ...saved.notes };
     this.#memberships.continueAs(saved);
     this.#connect();
   }
@@ -127,7 +163,7 @@ class Classroom {
     this.#connect();
   }
 
-  /** Sends a request of the teacher or a student. Without a connection it is lost; the teacher's page sends everything again later. */
+  /** Sends a request of the teacher or a student. Without a connection it is lost. */
   send(request: object): void {
     if (this.connected) this.#socket?.send(JSON.stringify(request));
   }
@@ -135,8 +171,15 @@ class Classroom {
   /** Shows something to the class. live is the teacher's token for the server's live cluster. */
   show(shown: Shown, live?: string): void {
     this.send({ shown: { ...shown, pageVersion }, live });
-    this.#step = shown.lesson !== undefined && !shown.file ? shown : null;
+    this.#step = shown.lesson !== undefined ? shown : null;
     untrack(() => this.connected && this.#save());
+  }
+
+  note(changed: Partial<TeacherNotes>): void {
+    untrack(() => {
+      this.notes = { ...this.notes, ...changed };
+      this.#save();
+    });
   }
 
   rename(name: string): void {
@@ -144,20 +187,36 @@ class Classroom {
     this.send({ name });
   }
 
-  choose(answer: number): void {
-    if (!this.question?.open) return;
-    this.vote = answer;
-    if (this.connected) this.#sendVote();
+  /** Replaces this student's vote. If the question takes one answer, the last one counts. */
+  choose(answers: readonly number[]): void {
+    const { question } = this;
+    if (!question?.open || (answers.length === 0 && !question.several)) return;
+    const round = roundOf(question);
+    this.#ballot = { round, answers: question.several ? answers : answers.slice(-1) };
+    if (this.connected) this.#sendVote(question);
   }
 
-  #sendVote(): void {
-    this.#socket?.send(JSON.stringify({ vote: { question: this.question?.id, answer: this.vote } }));
+  #sendVote({ id }: Question): void {
+    const answers = this.vote.length > 1 ? this.vote : undefined;
+    const vote: Vote = { question: id, answer: this.vote[0] ?? -1, answers };
+    this.#socket?.send(JSON.stringify({ vote }));
   }
 
-  /** Asks a question of the teacher's own; null ends it. Without answers, the class points at one of the stores. */
-  ask(own: Question["own"] | null, stores: number): void {
-    const id = own ? `own/${Date.now()}` : "";
-    this.send({ ask: { id, answers: own?.answers?.length || stores, own } });
+  /** Asks a question of the teacher's own, and returns its ID. */
+  ask(own: NonNullable<Question["own"]>, { several, right = [] }: AskOptions = {}): string {
+    const id = `own/${Date.now()}`;
+    this.note({ right: { question: id, answers: right } });
+    const answers = own.answers?.length || own.stores?.length;
+    this.send({ ask: { id, answers, several, own } });
+    return id;
+  }
+
+  endQuestion(): void {
+    this.send({ ask: { id: "", answers: 0 } });
+  }
+
+  revealRight(): void {
+    this.send({ right: this.hiddenRight });
   }
 
   setRules(changed: Partial<Rules>): void {
@@ -174,17 +233,25 @@ class Classroom {
   }
 
   #enter(role: Membership["role"], code: string): void {
-    Object.assign(this, { role, code, failure: "", away: false, shown: null, position: null, question: null, vote: -1, rules: noRules, timerEnds: 0, name: "", clusters: null });
+    Object.assign(this, { role, code, failure: "", away: false, shown: null, position: null, question: null, rules: noRules, timerEnds: 0, name: "", clusters: null });
     Object.assign(this, { counts: noCounts, closedClass: null });
+    this.#forgetRecord();
     this.#disconnect();
   }
 
   #leave(failure: string): void {
     Object.assign(this, { role: "", code: "", failure, question: null, shown: null, clusters: null });
+    this.#forgetRecord();
     this.#disconnect();
     this.#forgetProblem();
     this.#save();
     if (failure) this.dialogOpen = true;
+  }
+
+  #forgetRecord(): void {
+    this.#ballot = this.#step = null;
+    this.#roomCopy = [];
+    this.notes = noNotes;
   }
 
   #forgetProblem(): void {
@@ -205,14 +272,20 @@ class Classroom {
     this.#first = true;
     this.#stopWatching ??= watchForProblem(url, (problem) => (this.#problem = problem));
     const { code } = this;
-    const first = this.teaches ? { open: { code, secret: this.secret } } : { join: { code, device: this.device } };
+    const open = { code, secret: this.secret, keepsCopy: true };
+    const first = this.teaches ? { open } : { join: { code, device: this.device } };
+    let hasNews = false;
     const socket: WatchedSocket<string> = new WatchedSocket(url, {
       opened: () => {
         this.#forgetProblem();
         socket.send(JSON.stringify(first));
-        if (this.teaches && this.clusters) socket.send(JSON.stringify({ clusters: { restore: listStores(this.clusters) } }));
       },
-      received: (data) => this.#receive(JSON.parse(data) as News),
+      received: (data) => {
+        const news = JSON.parse(data) as News;
+        if (this.teaches && !hasNews) this.#restore(socket, news);
+        hasNews = true;
+        if (!news.wantsCopy) this.#receive(news);
+      },
       closed: () => {
         this.connected = false;
         this.#unreachable = true;
@@ -220,6 +293,12 @@ class Classroom {
       },
     });
     this.#socket = socket;
+  }
+
+  /** Begins each connection of a teacher, because the page cannot know whether the server was restarted. */
+  #restore(socket: WatchedSocket<string>, { wantsCopy }: News): void {
+    if (wantsCopy) socket.send(JSON.stringify({ copy: withinLimit(this.#roomCopy) }));
+    if (this.clusters) socket.send(JSON.stringify({ clusters: { restore: listStores(this.clusters) } }));
   }
 
   #receive(news: News): void {
@@ -230,6 +309,9 @@ class Classroom {
       if (ended || this.#lost++ >= lostMax) this.#leave(news.failure);
       return;
     }
+    // The first message of a connection has everything that there is, so what it lacks no longer holds.
+    if (this.#first) news = { question: null, rules: noRules, ...news };
+    if (news.copy) this.#updateCopy(news.copy);
     if (news.code) {
       if (!this.teaches || !this.code) this.dialogOpen = this.teaches;
       this.code = news.code;
@@ -240,8 +322,8 @@ class Classroom {
       this.file = news.file ?? "";
       if (news.live?.id !== this.live?.id) this.live = news.live ?? null;
       this.#lost = 0;
-      this.#save();
       const isNew = !this.connected;
+      if (isNew || !this.teaches) this.#save();
       this.connected = true;
       if (isNew) this.#rulesSent = null;
       if (isNew && this.#ownName && !this.teaches && this.#ownName !== news.name) this.send({ name: this.#ownName });
@@ -251,18 +333,13 @@ class Classroom {
     else if (news.timerMillis !== undefined) this.timerEnds = news.timerMillis > 0 ? Date.now() + news.timerMillis : 0;
     if (news.rules) this.rules = news.rules;
     if (news.rules && this.#rulesSent && areSameRules(this.#rulesSent, this.rules)) this.#rulesSent = null;
-    if (news.question !== undefined) {
-      if (roundOf(news.question) !== roundOf(this.question)) this.vote = -1;
-      this.question = news.question;
-      // Another server may not know the vote, or one that was restarted.
-      if (this.question?.open && this.vote >= 0) this.#sendVote();
-    }
-    if (news.vote?.question === this.question?.id && this.vote < 0) this.vote = news.vote?.answer ?? -1;
+    if (news.question !== undefined) this.#receiveQuestion(news.question);
+    if (news.vote) this.#receiveVote(news.vote);
     if (news.shown) this.shown = news.shown;
     if (news.more && this.shown && "run" in this.shown) this.shown = { ...this.shown, more: [...(this.shown.more ?? []), ...news.more] };
     if (news.position !== undefined) this.position = news.position && withoutNoticeForEarlierPages(news.position);
     if (news.counts) this.counts = news.counts;
-    // The first message of a connection has everything that there is. A server that was restarted has no clusters until the teacher's page restores them.
+    // A server that was restarted has no clusters until the teacher's page restores them.
     if ((this.#first && !this.teaches) || news.clusters !== undefined) {
       this.clustersEnded = !this.#first && !news.clusters;
       this.clusters = news.clusters ?? null;
@@ -272,9 +349,33 @@ class Classroom {
     if (news.answer) this.onAnswer(news.answer);
   }
 
+  #receiveQuestion(question: Question | null): void {
+    this.question = question;
+    // The vote may have been given without a connection, or to a server that has failed since.
+    if (question?.open && this.#ballot?.round === roundOf(question)) this.#sendVote(question);
+  }
+
+  /** While the round is open, a vote of this page may still be on its way. */
+  #receiveVote({ question, answer, answers }: Vote): void {
+    if (question !== this.question?.id) return;
+    const round = roundOf(this.question);
+    const isOwnNewer = this.question.open && this.#ballot?.round === round;
+    if (!isOwnNewer) this.#ballot = answer < 0 ? null : { round, answers: answers ?? [answer] };
+  }
+
+  #updateCopy(changes: RoomCopy): void {
+    this.#roomCopy = withChanges(this.#roomCopy, changes);
+    this.#saveTimer ??= setTimeout(() => this.#save(), saveCopyMillis);
+  }
+
   #save(): void {
-    const { role, code, secret, device } = this;
-    this.#memberships.save({ role, code, secret, device, ...(this.teaches ? { clusters: this.clusters, step: this.#step } : { ownName: this.#ownName }) });
+    clearTimeout(this.#saveTimer);
+    this.#saveTimer = undefined;
+    this.#roomCopy = withinLimit(this.#roomCopy);
+    const { role, code, secret, device, clusters, notes } = this;
+    const ofTeacher = { clusters, notes, roomCopy: this.#roomCopy, step: this.#step };
+    const ofRole = this.teaches ? ofTeacher : { ownName: this.#ownName };
+    this.#memberships.save({ role, code, secret, device, ...ofRole });
   }
 }
 

@@ -39,6 +39,9 @@ class Following {
   /** Increases whenever the page has to open it again. */
   #returns = $state(0);
   readonly #mayWatch = $derived(classroom.role === "student" && classroom.live !== null);
+  /** The same rules arrive again with each connection, which calls nobody back. */
+  readonly #callsBack = $derived(classroom.rules.back);
+  readonly #isLocked = $derived(classroom.rules.locked);
   readonly #begun = $derived((onScreen.seq > 0 || !onScreen.isSimulated) && onScreen.condition.kind === "running");
   readonly #position = $derived(classroom.follows && classroom.shown?.lesson === undefined && this.#begun && !contributions.activity.guided ? classroom.position : null);
   readonly #region = $derived(onScreen.regions.find((r) => r.id === this.#position?.region)?.id);
@@ -114,7 +117,7 @@ class Following {
       if (classroom.follows && learn.player?.wandered) untrack(() => this.#leave());
     });
     $effect(() => {
-      if (classroom.rules.back > 0 || classroom.rules.locked) untrack(() => classroom.away && void this.back());
+      if (this.#callsBack > 0 || this.#isLocked) untrack(() => classroom.away && void this.back());
     });
     // The server's live cluster can only be watched while the teacher shows it.
     $effect(() => {
@@ -177,9 +180,8 @@ class Following {
     if (!player || learn.starting) return undefined;
     untrack(() => void player.goTo(shown.step));
     if (player.stepIndex !== shown.step) return undefined;
-    if (shown.answered && player.answer < 0 && !player.running && player.step.question) {
-      const answer = classroom.vote >= 0 ? classroom.vote : player.step.question.answers.length;
-      untrack(() => player.choose(answer));
+    if (shown.answered && !player.chosen && !player.running && player.step.question) {
+      untrack(() => player.choose(classroom.vote));
     }
     if (shown.running || !player.running) return undefined;
     const timer = setTimeout(() => player.running && void player.next(), lateMillisMax);

@@ -3,6 +3,8 @@
  * place of one that was closed.
  */
 import { storeDeviceKey, TabClaims } from "../../source/tabs";
+import { tabKey } from "./classOfTab";
+import type { RoomCopy, TeacherNotes } from "./classRecord";
 import type { Clusters, Shown } from "./news";
 
 export interface Membership {
@@ -10,8 +12,10 @@ export interface Membership {
   readonly code: string;
   readonly secret: string;
   readonly device: string;
-  /** What only the teacher's page remembers if the server is restarted. */
+  /** With these, the teacher's page restores its room if the server is restarted. */
+  readonly roomCopy?: RoomCopy;
   readonly clusters?: Clusters | null;
+  readonly notes?: TeacherNotes;
   /** The step of a lesson that the teacher shows. */
   readonly step?: Shown | null;
   /** The name that the student has typed, which only one server knows. */
@@ -24,7 +28,6 @@ interface Copy extends Membership {
   readonly savedMillis: number;
 }
 
-const tabKey = "raftplay.class";
 const copyPrefix = `${tabKey}.`;
 const keptMillis = 12 * 60 * 60 * 1000;
 /** How long a tab waits for the one whose place it wants. */

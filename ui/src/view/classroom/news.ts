@@ -1,5 +1,6 @@
 /** What the server tells the pages of a class; see server/classroom. */
 import type { Motion } from "../session/stepping.svelte";
+import type { RoomCopy } from "./classRecord";
 
 /** What the teacher shows, and the version of the teacher's page. A page of 0.2 sends no version. */
 export type Shown = Content & { readonly pageVersion?: string };
@@ -62,16 +63,24 @@ export interface Question {
   };
   /** The texts of a question of a lesson, for the table of votes. */
   readonly lesson?: { readonly title: string; readonly text: string; readonly answers: readonly string[] };
+  /** A device may choose more than one answer. */
+  readonly several?: boolean;
   /** Votes are accepted. */
   readonly open: boolean;
   /** The number of votes for each answer, in each round that the teacher has revealed. */
   readonly results: readonly (readonly number[])[];
+  /** How many devices have voted in each of these rounds. Servers up to 0.3 do not say. */
+  readonly voters?: readonly number[];
+  /** The right answers, once the teacher has revealed them. */
+  readonly right?: readonly number[];
 }
 
 /** What a store is asked, for each device to word. The question's text says the same in English, for earlier pages and servers. */
 export interface VoteRequest {
   readonly candidate: number;
   readonly voter: number;
+  /** Versions up to 0.3 do not send it. */
+  readonly region?: number;
   readonly preVote: boolean;
   readonly term: number;
   /** The term and the index of each one's last entry. */
@@ -139,13 +148,25 @@ export interface News {
   /** How long ago the timer has ended, unless the teacher has stopped it. */
   readonly timeUpMillis?: number;
   readonly counts?: Counts;
-  readonly vote?: { readonly question: string; readonly answer: number };
+  readonly vote?: Vote;
+  /** The server asks for the teacher's copy of the room, before it says anything else. */
+  readonly wantsCopy?: boolean;
+  /** What has changed in that copy. */
+  readonly copy?: RoomCopy;
   readonly clusters?: Clusters | null;
   readonly clustersElsewhere?: boolean;
   readonly file?: string;
   readonly live?: LiveAccess;
   readonly answer?: KeyAnswer;
   readonly failure?: string;
+}
+
+export interface Vote {
+  readonly question: string;
+  /** The first answer, or -1 for none. Versions up to 0.3 know only this field. */
+  readonly answer: number;
+  /** All answers, if there are several. */
+  readonly answers?: readonly number[];
 }
 
 /** With this, a student's page can watch the server's live cluster while the teacher shows it. */

@@ -10,7 +10,6 @@ import { learn } from "../learn/learn.svelte";
 import type { Excerpt } from "../../source/live/liveCluster";
 import type { PlaybackPosition } from "../../source/playback/playback";
 import { decodeRecording, encodeRecording } from "../../source/recording/recording";
-import { tabStorage } from "../../source/storage";
 import { liveActivity } from "../activities/liveActivity";
 import { liveConnection } from "../live/liveConnection.svelte";
 import { openedRecording } from "../recording/openedRecording.svelte";
@@ -36,14 +35,19 @@ function describeRefusal(status: number): string {
 const eventsMillisMax = 2000;
 /** Pages that lack less than this of a live cluster do not fetch it. */
 const missingMicrosMax = 3_000_000;
-
-const consentKey = "raftplay.consent";
+/** The name under which the teacher agrees to show a live cluster that has tokens. */
+const clusterConsent = "live cluster";
 
 /** The room's name for the recording or the lesson from a file that this page shows, or for what it shows of a live cluster's past. */
 function openFile(): string {
   const { route } = router;
   if (route.kind === "live") return sharedFile.past?.id ?? "";
   return fileOf(route) + ((route.kind === "recording" && route.cluster) || "");
+}
+
+/** The name of what this page shows, if the class may only see that with the teacher's consent; otherwise "". */
+function privateSource(): string {
+  return clusterToken() ? clusterConsent : fileOf(router.route);
 }
 
 async function readOpenFile(): Promise<Blob> {
@@ -61,10 +65,10 @@ class SharedFile {
   /** The file that this page shows, once the room has it; "" before. */
   readonly id = $derived(openFile() === classroom.file ? classroom.file : "");
   #sending = "";
-  /** The files that were opened during the class, or that the teacher has agreed to show. */
-  #agreed = $state(tabStorage.get(consentKey));
-  /** Whether the teacher has to agree before the class gets the file that this page shows. */
-  readonly needsConsent = $derived(fileOf(router.route) !== "" && !this.#agreed.includes(` ${classroom.code}/${fileOf(router.route)} `));
+  /** Whether the teacher has yet to agree that the class sees this. Opening a file during the class counts as that. */
+  readonly needsConsent = $derived(privateSource() !== "" && !classroom.notes.consents.includes(privateSource()));
+  /** The class is about to get the file that this page shows. */
+  readonly isOnItsWay = $derived(openFile() !== "" && !this.id && !this.needsConsent && !this.failure);
 
   /** Sends each file that the teacher opens to the room. Must be called while a component is created. */
   start(): void {
@@ -91,14 +95,14 @@ class SharedFile {
     }
   }
 
-  consent(id = fileOf(router.route)): void {
-    this.#agreed += ` ${classroom.code}/${id} `;
-    tabStorage.set(consentKey, this.#agreed);
+  consent(id = privateSource()): void {
+    classroom.note({ consents: [...new Set(classroom.notes.consents).add(id)] });
   }
 
   async #send(id: string): Promise<void> {
     if (id === this.#sending) return;
     this.#sending = id;
+    this.#failure = { of: "", sentence: "" };
     let sentence = "";
     try {
       const body = await readOpenFile();
@@ -123,7 +127,8 @@ export const showsOwnCluster = (): boolean => router.route.kind === "live" && li
 /** What the teacher's page shows, if it is a recording or the server's live cluster. */
 export function shownSource(): Shown | null {
   if (router.route.kind === "recording") return sharedFile.id ? { file: sharedFile.id, name: contributions.activity.title } : null;
-  return showsOwnCluster() && onScreen.condition.kind === "running" ? { live: true } : null;
+  const isConnected = showsOwnCluster() && onScreen.condition.kind === "running";
+  return isConnected && !sharedFile.needsConsent ? { live: true } : null;
 }
 
 /** With this token, the server lets the teacher's class watch its live cluster. */

@@ -2,7 +2,8 @@
 import { create } from "@bufbuild/protobuf";
 import { untrack } from "svelte";
 import { t } from "../../i18n";
-import { formatRoute } from "../../model/navigation/route";
+import { hasSeveralRight, rightAnswers } from "../../lesson/lesson";
+import type { LessonPlayer } from "../../lesson/lessonPlayer";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { continues } from "../../source/simulation/branchLists";
 import { encodeShareLink } from "../../source/runs/shareLink";
@@ -34,34 +35,57 @@ const noteLengthMax = 200;
 /** The server counts the votes on another wording apart, so a question keeps its words when the teacher changes the language. */
 const firstWordings = new Map<string, Question["lesson"]>();
 
+/** A player has a target only once its cluster is there. */
+const stepOf = (player: LessonPlayer): number => Math.max(player.target, player.stepIndex);
+
+const questionId = (player: LessonPlayer): string => `${learn.name}/${stepOf(player)}`;
+
+const isReplay = (): boolean => contributions.activity.past?.isReplay === true;
+
 class Teaching {
   #tooLong = $state(false);
+  /** The server disconnects a student's page that sends as much as a teacher's. */
+  readonly #isTeaching = $derived(classroom.teaches && classroom.connected);
   /** Why the class does not see what the page shows, in a sentence; "" if it does. */
   readonly unseen = $derived.by(() => {
     if (classroom.clusters) return "";
+    if (isReplay()) return t("Your class does not see this replay. Show it on the projector.");
     if (router.route.kind === "live") return showsOwnCluster() ? "" : t("Your class can only watch the live cluster of this page’s own server.");
     if (sharedFile.failure) return sharedFile.failure;
-    return this.#run && this.#tooLong ? t("This run has too many actions for your class to follow.") : "";
+    if (this.#run && this.#tooLong) return t("This run has too many actions for your class to follow.");
+    // Each device plays a lesson itself, with the lesson's own comparisons.
+    const title = this.#step ? undefined : contributions.of("compared")?.ownTitle;
+    return title ? t("Of these two runs, your class sees only “{title}”.", { title }) : "";
+  });
+
+  /** The page is still on its way to what it will show, as after a reload. */
+  readonly #isArriving = $derived.by(() => {
+    const { route, target, hasPlace } = router;
+    return !hasPlace || (!learn.player && target !== route) || (learn.name !== "" && !learn.player && !learn.error);
   });
 
   /** Of a lesson, until the teacher tries something else. */
   readonly #step = $derived.by<Shown | null>(() => {
     const { player, file } = learn;
     if (!player || player.wandered || (file && !sharedFile.id)) return null;
-    return { lesson: learn.name, ...(file && { file: sharedFile.id }), step: player.target, running: player.running, answered: player.answer >= 0, ...(presenting.isOn && { logs: true }) };
+    return { lesson: learn.name, ...(file && { file: sharedFile.id }), step: stepOf(player), running: player.running, answered: player.chosen !== null, ...(presenting.isOn && { logs: true }) };
   });
+  /** What the class is to be asked; null if its question is to stay as it is. */
   readonly #question = $derived.by(() => {
     const { player, file } = learn;
     const question = player?.step.question;
-    if (classroom.question?.own) return null;
+    if (classroom.question?.own || this.#isArriving || (file && sharedFile.isOnItsWay)) return null;
+    // After a reload, the step that the class votes on is played again.
+    const isPlayed = player && (player.running || player.stepIndex !== stepOf(player));
+    if (isPlayed && questionId(player) === classroom.question?.id) return null;
     const isSeen = !file || sharedFile.id !== "";
-    if (!isSeen || !question || question.answers.length < 2 || player.running) return { id: "", answers: 0 };
+    if (!isSeen || !question || question.answers.length < 2 || isPlayed) return { id: "", answers: 0 };
     const cut = (text: string) => text.slice(0, textLengthMax);
     const lesson = { title: cut(player.lesson.title), text: cut(question.text), answers: question.answers.map((a) => cut(a.text)) };
-    const [id, answers] = [`${learn.name}/${player.stepIndex}`, question.answers.length];
+    const [id, answers] = [questionId(player), question.answers.length];
     const key = `${file ? sharedFile.id : ""} ${id} ${answers}`;
     if (!firstWordings.has(key)) firstWordings.set(key, lesson);
-    return { id, answers, lesson: firstWordings.get(key) };
+    return { id, answers, several: hasSeveralRight(question), lesson: firstWordings.get(key) };
   });
   readonly #source = $derived(shownSource());
   /** Changes with everything that makes it another run. */
@@ -81,28 +105,49 @@ class Teaching {
   start(): void {
     sharedFile.start();
     $effect(() => {
-      if (!classroom.connected || !this.#step) return;
+      if (!this.#isTeaching || !this.#step) return;
       this.#sent = "";
       this.#known = null;
       classroom.show(this.#step);
     });
     $effect(() => {
-      // After a reload, the class still has its question.
-      const loading = !learn.player && formatRoute(router.target).startsWith("#learn/");
-      if (classroom.connected && !loading && this.#question) classroom.send({ ask: this.#question });
-    });
-    // Whoever says what is right has ended the vote.
-    $effect(() => {
-      if (this.#step?.lesson !== undefined && this.#step.answered && classroom.question?.open && !classroom.question.own) classroom.send({ reveal: true });
+      if (this.#isTeaching && this.#question) classroom.send({ ask: this.#question });
     });
     $effect(() => {
-      if (!classroom.connected) this.#known = null;
+      if (classroom.teaches && !this.#isArriving) this.#keepChosen();
+    });
+    $effect(() => this.#revealWithLesson());
+    $effect(() => {
+      if (!this.#isTeaching) this.#known = null;
       else if (this.#run) void this.#sendRun(this.#run);
     });
     $effect(() => {
       const timer = setInterval(() => this.#sendPosition(), pausedMillis);
       return () => clearInterval(timer);
     });
+  }
+
+  /** A class that has seen the right answer still sees it after a reload of this page. */
+  #keepChosen(): void {
+    const { player, starting } = learn;
+    const kept = classroom.notes.chosen;
+    if (player?.chosen) {
+      const chosen = { question: questionId(player), answers: player.chosen };
+      if (JSON.stringify(chosen) !== JSON.stringify(kept)) classroom.note({ chosen });
+    } else if (player && kept?.question === questionId(player)) {
+      const hasArrived = !starting && !player.running && player.stepIndex === stepOf(player);
+      if (hasArrived) untrack(() => player.choose(kept.answers));
+    } else if (kept) classroom.note({ chosen: null });
+  }
+
+  /** Whoever says what is right has ended the vote. */
+  #revealWithLesson(): void {
+    const { player } = learn;
+    const { question } = classroom;
+    if (!this.#isTeaching || !player?.chosen || !player.step.question) return;
+    if (question?.id !== questionId(player) || question.right) return;
+    // A server up to version 0.3 only knows how to end the round.
+    classroom.send({ reveal: true, right: rightAnswers(player.step.question) });
   }
 
   async #sendRun(name: string): Promise<void> {
@@ -146,7 +191,7 @@ class Teaching {
   #lastMillis = 0;
 
   #sendPosition(): void {
-    if (!this.#sent || this.#sent !== this.#run) return;
+    if (!this.#isTeaching || !this.#sent || this.#sent !== this.#run || isReplay()) return;
     const { leg } = stepping;
     const { micros, seq } = leg?.from ?? { micros: onScreen.nowMicros, seq: onScreen.seq };
     const playing = onScreen.playing && !leg;

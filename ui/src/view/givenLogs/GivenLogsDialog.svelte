@@ -4,6 +4,7 @@
   import { t } from "../../i18n";
   import { serversOnStage } from "../../model/givenLogs/logText";
   import { changedRulesLabel } from "../../model/words/describe/plantedBugs";
+  import { contributions } from "../session/contributions.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import Dialog from "../widgets/Dialog.svelte";
@@ -35,6 +36,9 @@
 </script>
 
 <Dialog bind:open={() => dialogs.givenLogs !== null, (open) => open || (dialogs.givenLogs = null)} title={t("Enter logs")} isWide>
+  {#if contributions.of("isWatched")}
+    <p class="muted">{t("Your class does not see this dialog. It sees the logs once you start the run.")}</p>
+  {/if}
   <LogEditor changes={changedRulesLabel([...new Set(bugs)])} notice={draft.text === textBefore ? notice : ""} />
   <StartBar settings={dialogs.givenLogs?.settings ?? null} />
 </Dialog>

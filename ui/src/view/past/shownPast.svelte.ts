@@ -22,8 +22,8 @@ class ShownPast {
   replay = $state.raw<Replay | null>(null);
   /** The time of day at the time 0 of the live cluster or the recording; 0 if the page counts seconds. */
   zeroMicros = $state(0);
-  /** A class sees what its teacher sees, and cannot be taken into a replay. */
-  readonly canReplay = $derived(!contributions.of("follows") && !contributions.of("isWatched"));
+  /** A page that follows a teacher's stays with the live cluster. */
+  readonly canReplay = $derived(!contributions.of("follows"));
   #source: { readonly replays: Replays; readonly archive: PastArchive } | null = null;
   /** The region that was shown before the replay. */
   #regionBefore = 0;

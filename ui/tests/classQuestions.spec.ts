@@ -1,0 +1,200 @@
+/** What a class is asked, and what its teacher is told. randomClass.spec.ts mixes this with reloads and restarts. */
+import type { Locator, Page } from "@playwright/test";
+import { figures } from "../src/model/givenLogs/figures";
+import { answers, ask, bar, button, downloadVotes, killServer, notices, openClass, voteOption, withTools } from "./classPages";
+import { whileTimePasses } from "./clock";
+import { test, type Device } from "./devices";
+import { drop, expect, Playground, violations } from "./playground";
+
+const question = (page: Page): Locator => page.getByRole("region", { name: "Question", exact: true });
+
+async function join(device: Device, code: string): Promise<Page> {
+  const student = await device();
+  await student.goto(`./#class=${code}`);
+  return student;
+}
+
+/** The teacher shows a paused simulation. */
+async function teach(device: Device): Promise<{ teacher: Page; playground: Playground; code: string }> {
+  const teacher = await device();
+  const playground = new Playground(teacher);
+  await playground.open();
+  return { teacher, playground, code: await openClass(teacher) };
+}
+
+for (const [speed, stop] of [
+  ["Story", 6],
+  ["100×", 13],
+] as const) {
+  test(`at the speed ${speed}, a class is asked about the election after a crash, also after a reload`, async ({ device }) => {
+    const { teacher, playground, code } = await teach(device);
+    const leader = await playground.elect();
+    const student = await join(device, code);
+    await withTools(teacher, (tools) => tools.getByLabel(voteOption).check());
+    await playground.order(`crash ${leader}`);
+    await playground.setSpeed(stop);
+    await button(teacher, "Play").click();
+    await whileTimePasses(teacher, () => question(teacher).waitFor());
+    await expect(question(student)).toContainText(/S\d asks whether S\d would vote for it in term 2/);
+    await expect(question(student)).not.toContainText(leader);
+    await answers(student).filter({ hasText: "No" }).click();
+    await expect(notices(teacher)).toContainText("1 has answered");
+
+    await teacher.reload();
+    await button(teacher, "Show the answers").click();
+    await withTools(teacher, (tools) => expect(tools.getByLabel(voteOption)).toBeChecked());
+    await button(teacher, "Answer as most have").click();
+    await expect(teacher.getByText(/^S\d (says no, as your class wanted|does not answer)/)).toBeVisible();
+  });
+}
+
+test("a class is not asked about requests that cannot arrive", async ({ device }) => {
+  const { teacher, playground } = await teach(device);
+  await withTools(teacher, (tools) => tools.getByLabel(voteOption).check());
+  for (const command of ["crash S1", "pause S2", "cut S5 S3", "timeout S5"]) await playground.order(command);
+  await expect(question(teacher)).toContainText("S5 asks whether S4 would vote");
+  // Without its voter, the question can only be ended.
+  await playground.order("crash S4");
+  await button(teacher, "Show the answers").click();
+  await button(teacher, "End the question").click();
+  await expect(question(teacher)).toBeHidden();
+});
+
+test("after a restart, a closed class has its question and its votes, and admits only its devices", async ({ device, server }) => {
+  const { teacher, code } = await teach(device);
+  const [absent, early, late] = [await join(device, code), await join(device, code), await join(device, code)];
+  await expect(bar(teacher)).toContainText("3 devices");
+  await ask(teacher, { text: "Safe?", lines: ["Sure", "Never"] });
+  await withTools(teacher, (tools) => tools.getByLabel("Let nobody else join").check());
+  for (const page of [absent, early]) await answers(page).first().click();
+  await expect(notices(teacher)).toContainText("2 have answered");
+  await absent.close();
+  await button(early, "Try it yourself").click();
+
+  await killServer(server, [teacher, early, late]);
+  await withTools(teacher, (tools) => expect(tools.getByLabel("Let nobody else join")).toBeDisabled());
+  await server.start();
+  await expect(bar(teacher)).toContainText("2 devices");
+  await expect(bar(early)).toContainText("Only you see this");
+  await expect((await join(device, code)).getByRole("alert")).toContainText("lets nobody else join");
+  await answers(late).last().click();
+  await expect(notices(teacher)).toContainText("3 have answered");
+  await button(teacher, "Show the answers").click();
+  await expect(answers(late)).toContainText(["2 of 3", "1 of 3"]);
+  await button(teacher, "End the question").click();
+  await expect(question(late)).toBeHidden();
+});
+
+test("a class continues in a new tab with its lesson from a file, after a restart", async ({ device, server }) => {
+  const { teacher, code } = await teach(device);
+  const text = "# Ours\n\nOur own lesson.\n\nLook.\n\n## Safe?\n\n- [x] Sure\n  Yes.\n- [ ] Never\n  No.\n";
+  await drop(teacher, [{ name: "ours.md", text }]);
+  const student = await join(device, code);
+  await answers(student).filter({ hasText: "Sure" }).click();
+  await expect(notices(teacher)).toContainText("1 has answered");
+  await student.close();
+  await teacher.goto("about:blank");
+  await server.stop("SIGKILL");
+  await server.start();
+
+  const again = await teacher.context().newPage();
+  await again.goto("./");
+  await button(again, "Classroom").click();
+  await button(again, `Continue your class ${code}`).click();
+  await expect(notices(again)).toContainText("1 has answered");
+  await answers(await join(device, code))
+    .filter({ hasText: "Never" })
+    .click();
+  await expect(notices(again)).toContainText("2 have answered");
+});
+
+test("a class says who can win in Figure 7, and learns the right answers only from its teacher", async ({ device }) => {
+  const { teacher, code } = await teach(device);
+  await button(teacher, "Enter logs").click();
+  const editor = teacher.getByRole("dialog", { name: "Enter logs" });
+  await expect(editor).toContainText("Your class does not see this dialog.");
+  await editor.getByRole("textbox").fill(figures["7"]);
+  await expect(editor.getByText("a, c and d", { exact: true })).toBeVisible();
+  await editor.getByRole("button", { name: "Play" }).click();
+  const phone = await device({ viewport: { width: 390, height: 664 }, hasTouch: true });
+  const received: string[] = [];
+  phone.on("websocket", (socket) => socket.on("framereceived", ({ payload }) => received.push(String(payload))));
+  await phone.goto(`./#class=${code}`);
+  const laptop = await join(device, code);
+
+  await ask(teacher, { text: "Who can win?", right: ["a", "c", "d"] });
+  for (const name of ["a", "b", "c", "b"]) await question(phone).getByRole("button", { name, exact: true }).click();
+  await expect(answers(phone).and(phone.locator("[aria-pressed=true]"))).toHaveText(["a", "c"]);
+  for (const name of ["a", "e"]) await button(laptop, new RegExp(`^${name} on the stage`)).click();
+  await expect(notices(teacher)).toContainText("2 have answered");
+  await expect.poll(async () => (await downloadVotes(teacher)).map((row) => row.split(",")[4]).join("")).toBe("0201010");
+  await button(teacher, "Show the answers").click();
+  await expect(question(phone)).toContainText("2 have answered");
+  expect(received.join()).toContain("Who can win?");
+  expect(received.join()).not.toContain('"right"');
+
+  await button(teacher, "Present").click();
+  await button(teacher, "Forward").click();
+  for (const page of [teacher, phone, laptop]) {
+    const right = answers(page).filter({ has: page.getByRole("img", { name: "Right answer" }) });
+    await expect(right).toHaveText([/^\s*a/, /^\s*c/, /^\s*d/]);
+  }
+  expect(await violations(phone, { part: "[aria-label=Question]" })).toEqual([]);
+  await button(teacher, "Forward").click();
+  await expect(question(phone)).toBeHidden();
+});
+
+test("a teacher is told that the class sees one run of Try both", async ({ device }) => {
+  const { teacher, playground } = await teach(device);
+  await playground.elect();
+  await button(teacher, "More controls").click();
+  await button(teacher, "Branches").click();
+  await button(teacher, "Try both").click();
+  await expect(notices(teacher)).toContainText("Of these two runs, your class sees only “");
+});
+
+test("a student's page sends nothing that is a teacher's", async ({ device }) => {
+  const { teacher, playground, code } = await teach(device);
+  const student = await device();
+  const sent: string[] = [];
+  student.on("websocket", (socket) => socket.on("framesent", ({ payload }) => sent.push(String(payload))));
+  await student.goto(`./#class=${code}`);
+  await playground.order("crash S2");
+  await expect(new Playground(student).store(/^S2, down/)).toBeVisible();
+  await teacher.goto("./#learn/06-missed-write/2");
+  await answers(student).first().click();
+  await expect(notices(teacher)).toContainText("1 has answered");
+  expect(new Set(sent.flatMap((message) => Object.keys(JSON.parse(message) as object)))).toEqual(new Set(["join", "vote"]));
+});
+
+test.describe("with a live cluster that has tokens", () => {
+  const operatorToken = "a-token-for-one-test";
+  test.use({ stores: 3, operatorToken });
+
+  test("a teacher decides whether the class sees it, and is told that it sees no replay", async ({ device }) => {
+    const { teacher, playground, code } = await teach(device);
+    const student = await join(device, code);
+    await button(teacher, "Live cluster").click();
+    await teacher.getByLabel("Token").fill(operatorToken);
+    await teacher.keyboard.press("Enter");
+    await expect(notices(teacher)).toContainText("your students see its keys and values without a token");
+    const leader = await playground.leaderName();
+    await expect(new Playground(student).stores.getByRole("listitem")).toHaveCount(5);
+    await button(teacher, "Show it to the class").click();
+    await expect(new Playground(student).stores.getByRole("listitem")).toHaveCount(3);
+    await expect(student.getByText("You can only watch.")).toBeVisible();
+    await expect(button(student, "Read")).toHaveCount(0);
+
+    await teacher.reload();
+    await playground.menu(leader, "Crash");
+    await expect(new Playground(student).store(new RegExp(`^${leader}, down`))).toBeVisible();
+    await playground.events
+      .getByRole("button", { name: new RegExp(`${leader} stopped answering.* was elected`) })
+      .first()
+      .click();
+    await expect(notices(teacher)).toContainText("Your class does not see this replay.");
+    await expect(new Playground(student).store(new RegExp(`^${leader}, down`))).toBeVisible();
+    await button(teacher, "Back to now").click();
+    await expect(teacher.getByText("Your class does not see")).toHaveCount(0);
+  });
+});
