@@ -31,6 +31,14 @@ export async function withTools<T>(teacher: Page, use: (tools: Locator) => Promi
   return result;
 }
 
+/** Returns when the server has confirmed it. */
+export function setOption(teacher: Page, label: string, isOn: boolean): Promise<void> {
+  return withTools(teacher, async (tools) => {
+    await tools.getByLabel(label).setChecked(isOn);
+    await expect(tools.locator("[aria-busy=true]")).toHaveCount(0);
+  });
+}
+
 export interface TypedQuestion {
   readonly text: string;
   /** Without any, the class chooses among the stores. */

@@ -1,7 +1,7 @@
 /** What a class is asked, and what its teacher is told. randomClass.spec.ts mixes this with reloads and restarts. */
 import type { Locator, Page } from "@playwright/test";
 import { figures } from "../src/model/givenLogs/figures";
-import { answers, ask, bar, button, downloadVotes, killServer, notices, openClass, voteOption, withTools } from "./classPages";
+import { answers, ask, bar, button, downloadVotes, killServer, notices, openClass, setOption, voteOption, withTools } from "./classPages";
 import { whileTimePasses } from "./clock";
 import { test, type Device } from "./devices";
 import { drop, expect, Playground, violations } from "./playground";
@@ -30,7 +30,7 @@ for (const [speed, stop] of [
     const { teacher, playground, code } = await teach(device);
     const leader = await playground.elect();
     const student = await join(device, code);
-    await withTools(teacher, (tools) => tools.getByLabel(voteOption).check());
+    await setOption(teacher, voteOption, true);
     await playground.order(`crash ${leader}`);
     await playground.setSpeed(stop);
     await button(teacher, "Play").click();
@@ -50,7 +50,7 @@ for (const [speed, stop] of [
 
 test("a class is not asked about requests that cannot arrive", async ({ device }) => {
   const { teacher, playground } = await teach(device);
-  await withTools(teacher, (tools) => tools.getByLabel(voteOption).check());
+  await setOption(teacher, voteOption, true);
   for (const command of ["crash S1", "pause S2", "cut S5 S3", "timeout S5"]) await playground.order(command);
   await expect(question(teacher)).toContainText("S5 asks whether S4 would vote");
   // Without its voter, the question can only be ended.
@@ -65,7 +65,7 @@ test("after a restart, a closed class has its question and its votes, and admits
   const [absent, early, late] = [await join(device, code), await join(device, code), await join(device, code)];
   await expect(bar(teacher)).toContainText("3 devices");
   await ask(teacher, { text: "Safe?", lines: ["Sure", "Never"] });
-  await withTools(teacher, (tools) => tools.getByLabel("Let nobody else join").check());
+  await setOption(teacher, "Let nobody else join", true);
   for (const page of [absent, early]) await answers(page).first().click();
   await expect(notices(teacher)).toContainText("2 have answered");
   await absent.close();
@@ -106,6 +106,14 @@ test("a class continues in a new tab with its lesson from a file, after a restar
     .filter({ hasText: "Never" })
     .click();
   await expect(notices(again)).toContainText("2 have answered");
+
+  await answers(again).filter({ hasText: "Sure" }).click();
+  await expect(button(again, "Vote again")).toBeVisible();
+  await again.reload();
+  for (const page of [again, await join(device, code)]) {
+    await expect(page.getByRole("img", { name: "Right answer" })).toBeVisible();
+    await expect(answers(page)).toContainText(["1 of 2", "1 of 2"]);
+  }
 });
 
 test("a class says who can win in Figure 7, and learns the right answers only from its teacher", async ({ device }) => {
@@ -151,6 +159,8 @@ test("a teacher is told that the class sees one run of Try both", async ({ devic
   await button(teacher, "Branches").click();
   await button(teacher, "Try both").click();
   await expect(notices(teacher)).toContainText("Of these two runs, your class sees only “");
+  await button(teacher, "Present").click();
+  await expect(teacher.getByRole("main")).toContainText("Your class does not see all of this");
 });
 
 test("a student's page sends nothing that is a teacher's", async ({ device }) => {

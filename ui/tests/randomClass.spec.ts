@@ -4,13 +4,13 @@
  */
 import type { Page } from "@playwright/test";
 import { Dice } from "../tools/testing/dice";
-import { answers, ask, bar, button, downloadVotes, killServer, notices, openClass, voteOption, withTools } from "./classPages";
+import { answers, ask, bar, button, downloadVotes, killServer, notices, openClass, setOption, voteOption, withTools } from "./classPages";
 import { test, type Device, type Server } from "./devices";
 import { drop, expect, Playground } from "./playground";
 
 const firstSeed = Number(process.env.RAFTPLAY_SEED || 1);
 const seedCount = Number(process.env.RAFTPLAY_SEEDS || 2);
-const turnsPerSeed = 10;
+const turnsPerSeed = 8;
 const studentsMax = 3;
 /** A candidate has four requests, and one of their voters may be down. */
 const voteRequestsMax = 3;
@@ -127,6 +127,7 @@ class Class {
   isInLesson = false;
   isS5Down = false;
   code = "";
+  firstQuestion = 0;
   teacher!: Page;
   readonly dice: Dice;
   readonly server: Server;
@@ -152,7 +153,7 @@ class Class {
   }
 
   async set(option: Option, isOn: boolean): Promise<void> {
-    await withTools(this.teacher, (tools) => tools.getByLabel(options[option]).setChecked(isOn));
+    await setOption(this.teacher, options[option], isOn);
     this.isOn[option] = isOn;
   }
 
@@ -212,10 +213,13 @@ async function endQuestion(c: Class, { kind }: Poll): Promise<string> {
   return "answer as most have";
 }
 
+/** A class takes them in turn, so that even a short one has each kind. */
+const questions = [askOwn, openLesson, askAboutVote];
+
 /** Takes the question one step further, or asks one. */
 const teach: Action = async (c) => {
   const { poll } = c;
-  if (!poll) return c.dice.pick([askOwn, askOwn, askAboutVote, openLesson])(c);
+  if (!poll) return questions[(c.firstQuestion + c.polls.length) % questions.length](c);
   if (poll.isOpen) {
     poll.isOpen = false;
     return c.press("Show the answers");
@@ -288,6 +292,8 @@ const restart: Action = async (c) => {
   await killServer(c.server, c.pages);
   const voted = await someoneVotes(c);
   await c.server.start();
+  await comparePages(c);
+  if (c.poll?.isOpen) await compareTable(c);
   return `restart, and meanwhile ${voted}`;
 };
 
@@ -363,13 +369,15 @@ async function compareTable(c: Class): Promise<void> {
         return [name, twoRounds(poll.votesFor(name)), twoRounds(poll.voters), poll.showsRight ? verdict : ""].join();
       }),
     );
-  const rows = await downloadVotes(c.teacher);
-  expect(rows.map((row) => row.split(",").slice(-6).join()).sort()).toEqual(expected.sort());
+  const lastColumns = (row: string): string => row.split(",").slice(-6).join();
+  const download = async (): Promise<string[]> => (await downloadVotes(c.teacher)).map(lastColumns).sort();
+  await expect.poll(download).toEqual(expected.sort());
 }
 
 for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
   test(`all pages of a random class with seed ${seed} agree`, async ({ server, device }) => {
     const c = new Class(new Dice(seed * 7919), server, device);
+    c.firstQuestion = seed;
     c.teacher = await device();
     await c.teacher.goto("./");
     await new Playground(c.teacher).pause();
@@ -385,6 +393,8 @@ for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
       for (let turn = 0; turn < turnsPerSeed; turn++) {
         await act(teach);
         for (let votes = c.poll?.isOpen ? 1 + c.dice.below(3) : 0; votes > 0; votes--) await act(someoneVotes);
+        // No page shows whether a changed vote has arrived.
+        if (c.poll?.isOpen) await compareTable(c);
         await act(c.dice.pick([changeRule, changeRule, changeTimer, changeRun]));
         await act(c.dice.pick(disturbances));
         await compareOptions(c);

@@ -21,9 +21,11 @@
   const note = $derived.by(() => {
     if (!question.several) return "";
     if (question.open) return t("You can choose several answers.");
-    // The votes do not add up to this number.
+    if (classroom.teaches) return "";
+    // The votes do not add up to this number, which a teacher has beside the controls.
     const voters = question.voters ?? [];
-    return tn(voters.at(-1) ?? 0, "{count} has answered", "{count} have answered", { count: voters.join(" → ") });
+    const count = voters.join(" → ");
+    return tn(voters.at(-1) ?? 0, "{count} has answered", "{count} have answered", { count });
   });
 
   function press(answer: number): void {
@@ -59,7 +61,7 @@
     answers={answers.map((text, index) => ({ index, text }))}
     chosen={classroom.vote}
     right={question.right}
-    several={question.several}
+    several={question.several && canVote}
     disabled={() => !canVote}
     results={question.results}
     voters={question.voters}
@@ -119,6 +121,13 @@
     font-size: 1.175em;
     line-height: 1.3;
     overflow-wrap: anywhere;
+  }
+
+  /* The mark of a right answer fits beside a store's name. */
+  section > :global(.brief .answer > svg) {
+    width: 1em;
+    height: 1em;
+    vertical-align: -0.15em;
   }
 
   p {

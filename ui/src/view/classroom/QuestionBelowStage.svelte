@@ -12,7 +12,7 @@
 </script>
 
 {#if own}
-  {#key `${text} ${hasStores}`}
+  {#key `${text} ${hasStores} ${classroom.question?.open}`}
     <div class="beginning" {@attach (element) => element.scrollIntoView({ block: "nearest" })}></div>
   {/key}
   <div class="below-stage"><OwnQuestion /></div>

@@ -2,10 +2,14 @@
 <script lang="ts">
   import { t, tc, tn } from "../../i18n";
   import { classroom } from "./classroom.svelte";
+  import { sharedFile } from "./shownSource.svelte";
+  import { teaching } from "./teach.svelte";
   import Timer from "./Timer.svelte";
 
   const { question, counts } = $derived(classroom);
   const isCrowded = $derived(question !== null || classroom.timerEnds > 0);
+  /** A slide has no room for the notices that say why. */
+  const isUnseen = $derived(teaching.unseen !== "" || (sharedFile.needsConsent && !classroom.clusters));
 </script>
 
 {#if !classroom.connected}
@@ -15,6 +19,9 @@
   {#if classroom.canVoteAgain}
     <button class="btn" type="button" onclick={() => classroom.send({ again: true })}>{t("Vote again")}</button>
   {/if}
+{/if}
+{#if classroom.connected && isUnseen}
+  <span role="status">{t("Your class does not see all of this")}</span>
 {/if}
 {#if classroom.connected}
   <button class="btn" type="button" aria-haspopup="dialog" onclick={() => (classroom.dialogOpen = true)}>

@@ -55,7 +55,7 @@
     <Plan />
   </section>
 
-  <fieldset class="devices" {disabled}>
+  <fieldset class="devices" {disabled} aria-busy={rules !== classroom.rules}>
     <h2>{tn(counts.devices, "{count} device", "{count} devices")}</h2>
     {#if counts.crowd > 0}
       <p>{t("{crowd} of them have the same address, and most others have their own. They may belong to one person.", { crowd: counts.crowd })}</p>

@@ -16,7 +16,14 @@ import { playback } from "../session/playback";
 import { stepping } from "../session/stepping.svelte";
 import { classroom } from "./classroom.svelte";
 import { voteQuestion } from "./voteQuestion";
-import { arrivedRequests, electionOf, electionOfMessage, lastSentSeq, openRequests, type OpenRequest } from "./voteRequests";
+import {
+  arrivedRequests,
+  electionOf,
+  electionOfMessage,
+  lastSentSeq,
+  openRequests,
+  type OpenRequest,
+} from "./voteRequests";
 
 /** A store answers once its vote is on its disk. */
 const answerEventsMax = 300;
@@ -33,7 +40,8 @@ class ByHand {
     if (!asked || !contributions.activity.ownsRun) return undefined;
     // Pages and servers up to version 0.3 name no region.
     const election = electionOf({ region: onScreen.regionId, ...asked });
-    const isAsked = ({ facts }: OpenRequest): boolean => facts.voter === asked.voter && electionOf(facts) === election;
+    const isAsked = ({ facts }: OpenRequest): boolean =>
+      facts.voter === asked.voter && electionOf(facts) === election;
     return openRequests(onScreen.cluster).find(isAsked)?.message;
   });
   /** The class has answered, and the store can do the same. */

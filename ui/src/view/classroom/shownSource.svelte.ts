@@ -45,7 +45,7 @@ function openFile(): string {
   return fileOf(route) + ((route.kind === "recording" && route.cluster) || "");
 }
 
-/** The name of what this page shows, if the class may only see that with the teacher's consent; otherwise "". */
+/** Names what this page shows if the class needs the teacher's consent to see it; otherwise "". */
 function privateSource(): string {
   return clusterToken() ? clusterConsent : fileOf(router.route);
 }
@@ -65,8 +65,11 @@ class SharedFile {
   /** The file that this page shows, once the room has it; "" before. */
   readonly id = $derived(openFile() === classroom.file ? classroom.file : "");
   #sending = "";
-  /** Whether the teacher has yet to agree that the class sees this. Opening a file during the class counts as that. */
-  readonly needsConsent = $derived(privateSource() !== "" && !classroom.notes.consents.includes(privateSource()));
+  /** The teacher has yet to agree that the class sees this. To open a file during the class is to agree. */
+  readonly needsConsent = $derived.by(() => {
+    const name = privateSource();
+    return name !== "" && !classroom.notes.consents.includes(name);
+  });
   /** The class is about to get the file that this page shows. */
   readonly isOnItsWay = $derived(openFile() !== "" && !this.id && !this.needsConsent && !this.failure);
 

@@ -61,7 +61,9 @@ class Teaching {
   /** The page is still on its way to what it will show, as after a reload. */
   readonly #isArriving = $derived.by(() => {
     const { route, target, hasPlace } = router;
-    return !hasPlace || (!learn.player && target !== route) || (learn.name !== "" && !learn.player && !learn.error);
+    if (!hasPlace) return true;
+    const awaitsPlayer = learn.name !== "" && !learn.error;
+    return !learn.player && (target !== route || awaitsPlayer);
   });
 
   /** Of a lesson, until the teacher tries something else. */
