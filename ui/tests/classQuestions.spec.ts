@@ -1,5 +1,6 @@
 /** What a class is asked, and what its teacher is told. randomClass.spec.ts mixes this with reloads and restarts. */
 import type { Locator, Page } from "@playwright/test";
+import { encodeLessonLink } from "../src/lesson/lessonLink";
 import { figures } from "../src/model/givenLogs/figures";
 import { answers, ask, bar, button, downloadVotes, killServer, notices, openClass, setOption, voteOption, withTools } from "./classPages";
 import { whileTimePasses } from "./clock";
@@ -85,36 +86,42 @@ test("after a restart, a closed class has its question and its votes, and admits
   await expect(question(late)).toBeHidden();
 });
 
-test("a class continues in a new tab with its lesson from a file, after a restart", async ({ device, server }) => {
-  const { teacher, code } = await teach(device);
-  const text = "# Ours\n\nOur own lesson.\n\nLook.\n\n## Safe?\n\n- [x] Sure\n  Yes.\n- [ ] Never\n  No.\n";
-  await drop(teacher, [{ name: "ours.md", text }]);
-  const student = await join(device, code);
-  await answers(student).filter({ hasText: "Sure" }).click();
-  await expect(notices(teacher)).toContainText("1 has answered");
-  await student.close();
-  await teacher.goto("about:blank");
-  await server.stop("SIGKILL");
-  await server.start();
+for (const origin of ["file", "link"]) {
+  test(`a class continues in a new tab with its lesson from a ${origin}, after a restart`, async ({ device, server }) => {
+    const { teacher, code } = await teach(device);
+    const text = "# Ours\n\nOur own lesson.\n\nLook.\n\n## Safe?\n\n- [x] Sure\n  Yes.\n- [ ] Never\n  No.\n";
+    if (origin === "file") await drop(teacher, [{ name: "ours.md", text }]);
+    else {
+      await teacher.goto(`./${await encodeLessonLink(text)}`);
+      await button(teacher, "Show it to the class").click();
+    }
+    const student = await join(device, code);
+    await answers(student).filter({ hasText: "Sure" }).click();
+    await expect(notices(teacher)).toContainText("1 has answered");
+    await student.close();
+    await teacher.goto("about:blank");
+    await server.stop("SIGKILL");
+    await server.start();
 
-  const again = await teacher.context().newPage();
-  await again.goto("./");
-  await button(again, "Classroom").click();
-  await button(again, `Continue your class ${code}`).click();
-  await expect(notices(again)).toContainText("1 has answered");
-  await answers(await join(device, code))
-    .filter({ hasText: "Never" })
-    .click();
-  await expect(notices(again)).toContainText("2 have answered");
+    const again = await teacher.context().newPage();
+    await again.goto("./");
+    await button(again, "Classroom").click();
+    await button(again, `Continue your class ${code}`).click();
+    await expect(notices(again)).toContainText("1 has answered");
+    await answers(await join(device, code))
+      .filter({ hasText: "Never" })
+      .click();
+    await expect(notices(again)).toContainText("2 have answered");
 
-  await answers(again).filter({ hasText: "Sure" }).click();
-  await expect(button(again, "Vote again")).toBeVisible();
-  await again.reload();
-  for (const page of [again, await join(device, code)]) {
-    await expect(page.getByRole("img", { name: "Right answer" })).toBeVisible();
-    await expect(answers(page)).toContainText(["1 of 2", "1 of 2"]);
-  }
-});
+    await answers(again).filter({ hasText: "Sure" }).click();
+    await expect(button(again, "Vote again")).toBeVisible();
+    await again.reload();
+    for (const page of [again, await join(device, code)]) {
+      await expect(page.getByRole("img", { name: "Right answer" })).toBeVisible();
+      await expect(answers(page)).toContainText(["1 of 2", "1 of 2"]);
+    }
+  });
+}
 
 test("a class says who can win in Figure 7, and learns the right answers only from its teacher", async ({ device }) => {
   const { teacher, code } = await teach(device);
@@ -161,6 +168,16 @@ test("a teacher is told that the class sees one run of Try both", async ({ devic
   await expect(notices(teacher)).toContainText("Of these two runs, your class sees only “");
   await button(teacher, "Present").click();
   await expect(teacher.getByRole("main")).toContainText("Your class does not see all of this");
+});
+
+test("a class stays where it is while its teacher edits a lesson", async ({ device }) => {
+  const { teacher, playground, code } = await teach(device);
+  await playground.order("crash S2");
+  const early = await join(device, code);
+  await expect(new Playground(early).store(/^S2, down/)).toBeVisible();
+  await button(teacher, "Make a lesson").click();
+  await expect(notices(teacher)).toContainText("Your class does not see this page.");
+  await expect(new Playground(await join(device, code)).store(/^S2, down/)).toBeVisible();
 });
 
 test("a student's page sends nothing that is a teacher's", async ({ device }) => {

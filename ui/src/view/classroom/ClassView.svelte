@@ -117,7 +117,8 @@
     const { step } = saved;
     if (step?.lesson !== undefined) {
       const name = step.file ? "" : step.lesson;
-      await router.navigate({ kind: "learn", name, step: step.step, file: step.file }, { led: true });
+      const link = saved.notes?.lessonLink;
+      await router.navigate({ kind: "learn", name, step: step.step, file: step.file, link }, { led: true });
     }
     classroom.resume(saved);
   }

@@ -27,6 +27,8 @@ export interface TeacherNotes {
   readonly right: AnswersTo | null;
   /** What the teacher has chosen to reveal the answer to the lesson's question. */
   readonly chosen: AnswersTo | null;
+  /** The link that carries the lesson which was shown last, for a new tab. */
+  readonly lessonLink?: string;
   /** The files and the live cluster that the teacher has agreed to show. */
   readonly consents: readonly string[];
 }

@@ -42,6 +42,12 @@ const questionId = (player: LessonPlayer): string => `${learn.name}/${stepOf(pla
 
 const isReplay = (): boolean => contributions.activity.past?.isReplay === true;
 
+/** The editor, the check of all lessons, or a solution that a student has handed in. */
+function isPrivatePage(): boolean {
+  const { route } = router;
+  return route.kind === "solution" || (route.kind === "learn" && route.tool !== undefined);
+}
+
 class Teaching {
   #tooLong = $state(false);
   /** The server disconnects a student's page that sends as much as a teacher's. */
@@ -49,6 +55,7 @@ class Teaching {
   /** Why the class does not see what the page shows, in a sentence; "" if it does. */
   readonly unseen = $derived.by(() => {
     if (classroom.clusters) return "";
+    if (isPrivatePage()) return t("Your class does not see this page.");
     if (isReplay()) return t("Your class does not see this replay. Show it on the projector.");
     if (router.route.kind === "live") return showsOwnCluster() ? "" : t("Your class can only watch the live cluster of this page’s own server.");
     if (sharedFile.failure) return sharedFile.failure;
@@ -69,7 +76,7 @@ class Teaching {
   /** Of a lesson, until the teacher tries something else. */
   readonly #step = $derived.by<Shown | null>(() => {
     const { player, file } = learn;
-    if (!player || player.wandered || (file && !sharedFile.id)) return null;
+    if (!player || player.wandered || isPrivatePage() || (file && !sharedFile.id)) return null;
     return { lesson: learn.name, ...(file && { file: sharedFile.id }), step: stepOf(player), running: player.running, answered: player.chosen !== null, ...(presenting.isOn && { logs: true }) };
   });
   /** What the class is to be asked; null if its question is to stay as it is. */
@@ -80,7 +87,7 @@ class Teaching {
     // After a reload, the step that the class votes on is played again.
     const isPlayed = player && (player.running || player.stepIndex !== stepOf(player));
     if (isPlayed && questionId(player) === classroom.question?.id) return null;
-    const isSeen = !file || sharedFile.id !== "";
+    const isSeen = !isPrivatePage() && (!file || sharedFile.id !== "");
     if (!isSeen || !question || question.answers.length < 2 || isPlayed) return { id: "", answers: 0 };
     const cut = (text: string) => text.slice(0, textLengthMax);
     const lesson = { title: cut(player.lesson.title), text: cut(question.text), answers: question.answers.map((a) => cut(a.text)) };
@@ -92,6 +99,7 @@ class Teaching {
   readonly #source = $derived(shownSource());
   /** Changes with everything that makes it another run. */
   readonly #run = $derived.by(() => {
+    if (isPrivatePage()) return "";
     if (this.#source) return JSON.stringify(this.#source);
     const isRun = contributions.activity.ownsRun || (learn.player?.wandered && !sharedFile.needsConsent);
     return isRun && onScreen.status && onScreen.seq > 0 ? `${onScreen.runNumber} ${onScreen.runsBegun} ${onScreen.status.branchId} ${onScreen.status.actions}` : "";
@@ -119,6 +127,11 @@ class Teaching {
       if (classroom.teaches && !this.#isArriving) this.#keepChosen();
     });
     $effect(() => this.#revealWithLesson());
+    $effect(() => {
+      const { route } = router;
+      if (!this.#isTeaching || !this.#step || route.kind !== "learn") return;
+      if (route.link !== classroom.notes.lessonLink) classroom.note({ lessonLink: route.link });
+    });
     $effect(() => {
       if (!this.#isTeaching) this.#known = null;
       else if (this.#run) void this.#sendRun(this.#run);
