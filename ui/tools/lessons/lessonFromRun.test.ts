@@ -181,12 +181,13 @@ describe("a lesson", { timeout }, () => {
 describe("what a lesson cannot have is named", { timeout }, () => {
   test("an action without a command, and the texts follow the lesson", async () => {
     await begin();
-    const run = await act(2.5, "crash S1", 0.1, build.setElectionTimeout(5, 12), 3);
-    expect(typed.cluster.stores[1].peers[0].leader).toBe(5);
+    // With these disks, no vote is synced before the run ends.
+    const slowDisks = build.setDisk({ writeMicros: 1000n, fsyncMicros: 1_000_000n });
+    const run = await act(2.5, "crash S1", 0.1, slowDisks, 2);
     const { text, leftOut } = await write(run);
     expect(leftOut).toEqual([
-      "No command can do what was done at 2.6 s: a new election timeout for S5.",
-      "At the end of the lesson, the leaders differ from those of your run. Its texts say what happens in the lesson.",
+      "No command can do what was done at 2.6 s: a new speed for all disks.",
+      "At the end of the lesson, the leaders and the logs differ from those of your run. Its texts say what happens in the lesson.",
     ]);
     expect(text).toContain("S3 has received three of five votes");
   });

@@ -12,6 +12,8 @@ export function writeDuration(micros: number): string {
 
 /** The roundest duration from min to max that is close to the wanted one, which is in that range. */
 export function roundDuration(wanted: number, min: number, max: number): number {
-  const near = unitsMicros.flatMap((unit) => [Math.floor(wanted / unit) * unit, Math.ceil(wanted / unit) * unit]);
+  const near = unitsMicros.flatMap((unit) => {
+    return [Math.floor(wanted / unit) * unit, Math.ceil(wanted / unit) * unit];
+  });
   return near.find((micros) => micros >= min && micros <= max) ?? wanted;
 }

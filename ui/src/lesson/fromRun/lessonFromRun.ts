@@ -49,7 +49,8 @@ export async function lessonFromRun(run: Run, cluster: UnseenCluster, signal: Ab
   await playhead.open(run);
   const ending = playhead.cluster;
   const mistakes = await play(text, cluster, signal);
-  const leftOut = [...scene.leftOut, ...transcript.leftOut, ...mistakes, compareEndings(ending, playhead.cluster)];
+  const difference = compareEndings(ending, playhead.cluster);
+  const leftOut = [...scene.leftOut, ...transcript.leftOut, ...mistakes, difference];
   return { text, leftOut: leftOut.filter(Boolean) };
 }
 
@@ -60,30 +61,37 @@ async function writeLesson(scene: WrittenScene, transcript: Transcript, playhead
   const prelude = passages.splice(0, countPrelude(passages, scene));
   await writer.write(prelude, "all", passages[0]?.command);
 
-  const count = playhead.cluster.stores.length;
-  const opening = [
-    `# ${t("A new lesson")}`,
-    tn(count, "You watch what happens to {count} store, step by step.", "You watch what happens to {count} stores, step by step."),
-    block("scene", [...scene.settings, ...writer.takeLines().map(printLine)]),
-    block("logs", scene.logs),
-    escapeParagraph(describeOpening(playhead.cluster, scene)),
-    block("", scene.logs.length > 0 ? ["show logs"] : []),
-  ];
-  const steps = [opening];
-
-  const groups = groupIntoSteps(passages, stepsMax - 1);
+  const steps = [writeOpening(scene, writer.takeLines(), playhead.cluster)];
+  const groups = groupIntoSteps(passages, stepsMax - steps.length);
   let showsMap = false;
   for (const [at, group] of groups.entries()) {
     const { text, told } = tell(group);
     await writer.write(group, told, groups[at + 1]?.[0].command);
     const lines = writer.takeLines();
-    const hasRegions = listRegions(playhead.cluster).length > 1;
-    const directives = [...pointAt(lines), ...(hasRegions && !showsMap ? ["show map"] : [])];
-    showsMap ||= hasRegions;
-    const paragraph = escapeParagraph(text || joinSentences([t("Time passes."), describeSituation(playhead.cluster, firstRegionId)]));
-    if (text || lines.length > 0) steps.push([paragraph, block("", [...lines.map(printLine), ...directives])]);
+    const script = [...lines.map(printLine), ...pointAt(lines)];
+    if (!showsMap && listRegions(playhead.cluster).length > 1) {
+      script.push("show map");
+      showsMap = true;
+    }
+    steps.push(joinBlocks([escapeParagraph(text), block("", script)]));
   }
-  return `${steps.map((parts) => parts.filter(Boolean).join("\n\n")).join("\n\n---\n\n")}\n`;
+  return `${steps.join("\n\n---\n\n")}\n`;
+}
+
+/** The title, and a first step in which nothing happens yet, so that a question can go there. */
+function writeOpening(scene: WrittenScene, script: readonly Line[], cluster: Cluster): string {
+  const count = cluster.stores.length;
+  const hasLogs = scene.logs.length > 0;
+  const size = tn(count, "The cluster has {count} store.", "The cluster has {count} stores.");
+  const introduction = hasLogs ? t("The stores start with these logs.") : size;
+  return joinBlocks([
+    `# ${t("A new lesson")}`,
+    t("You watch what happens in a cluster, step by step."),
+    block("scene", [...scene.settings, ...script.map(printLine)]),
+    block("logs", scene.logs),
+    escapeParagraph(joinSentences([introduction, describeSituation(cluster, firstRegionId)])),
+    block("", hasLogs ? ["show logs"] : []),
+  ]);
 }
 
 /**
@@ -91,25 +99,10 @@ async function writeLesson(scene: WrittenScene, transcript: Transcript, playhead
  * to teach. With given logs, the first election is what the lesson is about.
  */
 function countPrelude(passages: readonly Passage[], { logs }: WrittenScene): number {
-  const prelude = passages.slice(
-    0,
-    Math.max(
-      0,
-      passages.findIndex(({ command }) => command),
-    ),
-  );
-  const isEmpty = prelude.every(({ happenings }) => happenings.length === 0);
-  return isEmpty || (logs.length === 0 && isOnlyFirstElection(prelude)) ? prelude.length : 0;
-}
-
-function describeOpening(cluster: Cluster, { logs }: WrittenScene): string {
-  const count = cluster.stores.length;
-  return joinSentences([
-    logs.length > 0
-      ? t("The stores start with these logs.")
-      : tn(count, "The cluster has {count} store.", "The cluster has {count} stores."),
-    describeSituation(cluster, firstRegionId),
-  ]);
+  const count = passages.findIndex(({ command }) => command);
+  const prelude = count < 0 ? passages : passages.slice(0, count);
+  if (prelude.every(({ happenings }) => happenings.length === 0)) return prelude.length;
+  return count > 0 && logs.length === 0 && isOnlyFirstElection(prelude) ? count : 0;
 }
 
 /** Only a step's last condition says what is there when the reader looks. */
@@ -117,6 +110,10 @@ function pointAt(lines: readonly Line[]): string[] {
   const last = lines.at(-1);
   const part = last?.kind === "until" ? partOf(last.condition) : "";
   return part ? [`point at ${part}`] : [];
+}
+
+function joinBlocks(blocks: readonly string[]): string {
+  return blocks.filter(Boolean).join("\n\n");
 }
 
 function block(info: string, lines: readonly string[]): string {

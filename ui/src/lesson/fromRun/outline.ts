@@ -78,8 +78,10 @@ function weighEvent({ event: { body }, storeId }: HistoryEvent, end: Cluster): n
     case "synced":
       return weights.copy;
     case "applied":
-    case "committed":
-      return findPeerOn(end, storeId, firstRegionId)?.role === Role.LEADER ? weights.commit : weights.routine;
+    case "committed": {
+      const leads = findPeerOn(end, storeId, firstRegionId)?.role === Role.LEADER;
+      return leads ? weights.commit : weights.routine;
+    }
     default:
       return weights.detail;
   }
@@ -96,7 +98,7 @@ function trim(moment: Moment): Moment {
   return key === events[0] ? moment : moment.copyThrough(key.seq);
 }
 
-/** Of several with the same weight, the last. */
+/** The heaviest item. Of several with the same weight, it is the last. */
 function heaviest<Item>(items: readonly Item[], weigh: (item: Item) => number): Item | undefined {
   return items.toSorted((a, b) => weigh(a) - weigh(b)).at(-1);
 }
@@ -118,7 +120,8 @@ function toHappening(moment: Moment, transcript: Transcript, nextMicros: number)
   const { seq, timeMicros: micros } = last;
   const max = Math.min(nextMicros, micros + leewayMicros);
   const times = max > micros ? { min: micros + 1, max } : undefined;
-  return { moment, weight, stop: { seq, seqMin: seq, micros, conditions: guessConditions(last, moment.end), times } };
+  const conditions = guessConditions(last, moment.end);
+  return { moment, weight, stop: { seq, seqMin: seq, micros, conditions, times } };
 }
 
 export const beginMicros = (moment: Moment): number => moment.copyThrough(moment.firstSeq).end.timeMicros;
@@ -204,7 +207,10 @@ interface Statement {
 function wordMoment(moment: Moment, room: number): string {
   const [first, ...others] = moment.sentences;
   const sentences = [first];
-  for (const sentence of others) if (countSentences(joinSentences([...sentences, sentence])) <= room) sentences.push(sentence);
+  for (const sentence of others) {
+    const fits = countSentences(joinSentences([...sentences, sentence])) <= room;
+    if (fits) sentences.push(sentence);
+  }
   const text = joinSentences(sentences);
   if (countSentences(text) > room && room < sentencesMax) return "";
   return moment.captionWithRegion === moment.caption ? text : inRegion(text, moment.end, firstRegionId);
@@ -223,8 +229,14 @@ function quote({ line }: Command): Statement {
   return { weight: weights.command, word: () => t("You give the command “{command}”.", { command }) };
 }
 
-/** What a step says, as plain text, and the happenings that it tells. */
-export function tell(passages: readonly Passage[]): { readonly text: string; readonly told: readonly Happening[] } {
+export interface Telling {
+  /** Plain text, not Markdown. */
+  readonly text: string;
+  readonly told: readonly Happening[];
+}
+
+/** What a step says: the weightiest of its moments, in their order. */
+export function tell(passages: readonly Passage[]): Telling {
   const statements = passages.flatMap(statementsOf);
   const texts = new Map<Statement, string>();
   let room = sentencesMax;
@@ -244,6 +256,7 @@ export function tell(passages: readonly Passage[]): { readonly text: string; rea
 
 /** Reports whether some passages have no more than the first election, which a scene can skip. */
 export function isOnlyFirstElection(passages: readonly Passage[]): boolean {
-  const notable = passages.flatMap(({ happenings }) => happenings).filter(({ weight }) => weight >= weights.change);
+  const all = passages.flatMap(({ happenings }) => happenings);
+  const notable = all.filter(({ weight }) => weight >= weights.change);
   return notable.length === 1 && notable[0].weight === weights.election;
 }

@@ -30,7 +30,8 @@ export async function solutionFromRun(
 ): Promise<WrittenSolution> {
   const playhead = new Playhead(cluster, signal);
   await playhead.open(start);
-  const transcript = await transcribe(end, playhead, { setup: [], actionsDone: start.actionsDone, isExact: true });
+  const from = { setup: [], actionsDone: start.actionsDone, isExact: true };
+  const transcript = await transcribe(end, playhead, from);
 
   await playhead.open(start);
   const startSeq = playhead.seq;
@@ -44,20 +45,28 @@ export async function solutionFromRun(
   const attemptMicros = Number(end.nowMicros - start.nowMicros);
   const result = await waitForResult(playhead, plainCondition(condition), startSeq, attemptMicros);
   const unsolved = result ? [] : [t("These commands do not make the task's condition true.")];
-  return { lines: [...writer.takeLines(), ...(result ?? [])].map(printLine), leftOut: [...transcript.leftOut, ...unsolved] };
+  const lines = [...writer.takeLines(), ...(result ?? [])].map(printLine);
+  return { lines, leftOut: [...transcript.leftOut, ...unsolved] };
 }
 
-/** A run's position does not say which events of its last step the task has seen; 0 if it has seen all. */
+/**
+ * The earliest event at which the task may have begun, because a run's position does not say how
+ * much of its last step was shown. 0 if time has passed since that step.
+ */
 function firstSeqOfInstant({ history, seq, micros }: Playhead): number {
   const last = eventAt(history, seq);
   if (last?.timeMicros !== micros) return 0;
   return history.events.find(({ step, timeMicros }) => step === last.step && timeMicros === micros)!.seq;
 }
 
-/** The wait from the last command until the task is solved; null if it takes much longer than the attempt. */
+/**
+ * The wait from the last command until the task is solved; null if that takes much longer than the
+ * attempt did.
+ */
 async function waitForResult(playhead: Playhead, condition: string, startSeq: number, attemptMicros: number): Promise<Line[] | null> {
   const { seq: fromSeq, micros: fromMicros } = playhead;
-  // The task counts from its beginning, but an until only from its own line. Of "a then b", only b may be left.
+  // The task counts from its beginning, but an until only from its own line.
+  // Of "a then b", only b may be left.
   const parts = condition.split(/\s+then\s+/i);
   const canSplit = !/["()]/.test(condition);
   const candidates = canSplit ? parts.map((_, at) => parts.slice(at).join(" then ")) : [condition];
