@@ -139,6 +139,13 @@ describe("a lesson", { timeout }, () => {
     await writeWhole(await act(2.5, ...faults, "disk S2 ok", ...faults, build.failDisk(2, 0), "put a 1", 1));
   });
 
+  test("writes the end of one of a link's two faults as several commands", async () => {
+    await begin();
+    const unclog = build.setLinks([{ fromStore: 1n, toStore: 2n, cut: true }]);
+    const text = await writeWhole(await act(2.5, "clog S1 > S2", 0.3, "cut S1 > S2", unclog, "put a 1", 1));
+    expect(text.match(/^(clog|cut|repair)/gm)).toEqual(["clog", "cut", "repair", "cut"]);
+  });
+
   test("plays actions that have only a time, as in a run from another revision", async () => {
     await begin();
     const run = await act(2.5, "crash S1", "until a store asks for votes", "put a 1", 3);

@@ -114,15 +114,20 @@ function networksBetween(from: Network, to: Network): Network[] {
   return networks.slice(1);
 }
 
-/** The states of a link on the way to the wanted one. */
+/** The states of a link on the way to the wanted one, each a command away from the one before. */
 function linksBetween(config: Config, wanted: Link): Link[] {
-  const before = linkState(config, Number(wanted.fromStore), Number(wanted.toStore));
-  const { cut, clogged } = before;
-  const from = before.network ?? config.network!;
-  const networks = wanted.network ? networksBetween(from, wanted.network) : [];
-  const stages = networks.map((network) => ({ ...wanted, network, cut, clogged }));
-  const isDone = stages.length > 0 && wanted.cut === cut && wanted.clogged === clogged;
-  return isDone ? stages : [...stages, wanted];
+  const { cut, clogged, network } = linkState(config, Number(wanted.fromStore), Number(wanted.toStore));
+  const stages: Link[] = [{ ...wanted, cut, clogged, network: network ?? undefined }];
+  const change = (part: Partial<Link>): number => stages.push({ ...stages.at(-1)!, ...part });
+  // No command ends just one of a link's faults.
+  const endsAFault = (cut && !wanted.cut) || (clogged && !wanted.clogged) || (network && !wanted.network);
+  if (endsAFault) change({ cut: false, clogged: false, network: undefined });
+  const from = stages.at(-1)!;
+  const networks = wanted.network ? networksBetween(from.network ?? config.network!, wanted.network) : [];
+  for (const next of networks) change({ network: next });
+  if (wanted.clogged && !from.clogged) change({ clogged: true });
+  if (wanted.cut && !from.cut) change({ cut: true });
+  return stages.slice(1);
 }
 
 /** Empties a list, and then adds the wanted items one by one. */
