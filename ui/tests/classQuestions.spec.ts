@@ -91,10 +91,7 @@ for (const origin of ["file", "link"]) {
     const { teacher, code } = await teach(device);
     const text = "# Ours\n\nOur own lesson.\n\nLook.\n\n## Safe?\n\n- [x] Sure\n  Yes.\n- [ ] Never\n  No.\n";
     if (origin === "file") await drop(teacher, [{ name: "ours.md", text }]);
-    else {
-      await teacher.goto(`./${await encodeLessonLink(text)}`);
-      await button(teacher, "Show it to the class").click();
-    }
+    else await teacher.goto(`./${await encodeLessonLink(text)}`);
     const student = await join(device, code);
     await answers(student).filter({ hasText: "Sure" }).click();
     await expect(notices(teacher)).toContainText("1 has answered");

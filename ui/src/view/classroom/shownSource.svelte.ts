@@ -47,7 +47,9 @@ function openFile(): string {
 
 /** Names what this page shows if the class needs the teacher's consent to see it; otherwise "". */
 function privateSource(): string {
-  return clusterToken() ? clusterConsent : fileOf(router.route);
+  if (clusterToken()) return clusterConsent;
+  // A lesson in a link is made to be passed on.
+  return "link" in router.route ? "" : fileOf(router.route);
 }
 
 async function readOpenFile(): Promise<Blob> {
