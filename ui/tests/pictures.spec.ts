@@ -86,7 +86,8 @@ test("the docs' picture of the lesson editor", picture, async ({ playground, pag
   await playground.button("Make a lesson").click();
   await playground.button("Add a question").click();
   const text = page.getByRole("textbox", { name: "The lesson, in Markdown" });
-  const answers = "- [x] Their timers run out.\n  Silence is all that they can see.\n- [ ] S1 tells them.\n  A crashed store sends nothing.";
+  const answers =
+    "- [x] Their timers run out.\n  Silence is all that they can see.\n- [ ] S1 tells them.\n  A crashed store sends nothing.";
   const written = (await text.inputValue()).replace("A new lesson", "The leader crashes");
   await text.fill(written.replace(/## What will[^]*is wrong\./, `## How will the others notice a crash of S1?\n\n${answers}`));
   await text.press("ControlOrMeta+Home");

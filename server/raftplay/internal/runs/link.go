@@ -32,7 +32,7 @@ var (
 	errDamagedLink = input.Problemf(errInvalidRun, "is cut off or damaged: copy the whole link")
 )
 
-// unwrap undoes what mail and chat programs do to a link, as parseRoute does in the page: they
+// unwrap undoes what mail and chat programs do to a link, as the page does: they
 // escape it, break and quote its lines, and turn two hyphens into a dash.
 func unwrap(link string) string {
 	link = escaped.ReplaceAllStringFunc(link, func(escapes string) string {

@@ -107,9 +107,9 @@ export function addQuestion(text: string, index: number): Edit {
   return isTaken ? insertStep(text, index, [t("Make a prediction."), "", ...lines], question) : current.append(["", ...lines], question);
 }
 
-/** Adds a last step, which begins where the lesson ends. */
-export function addTask(text: string, condition: string): Edit {
-  const words = t("Your turn. Make this true: {condition}.", { condition: `\`${condition}\`` });
+/** Adds a last step, which begins where the lesson ends. named: the condition with the names on the stage. */
+export function addTask(text: string, condition: string, named = condition): Edit {
+  const words = t("Your turn. Make this true: {condition}.", { condition: `\`${named}\`` });
   const last = parseLesson(text).steps.length - 1;
   return insertStep(text, last, [words, "", fence, `check ${condition}`, fence], words);
 }

@@ -140,6 +140,10 @@
     padding: 0 0.7rem 0.5rem;
   }
 
+  [role="group"] > .btn {
+    padding-inline: 0.5rem;
+  }
+
   .head,
   .steps {
     padding-top: 0.5rem;

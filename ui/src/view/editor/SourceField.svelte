@@ -132,7 +132,7 @@
     position: absolute;
     left: 0;
     width: calc(var(--gutter) - 0.7em);
-    color: var(--faint);
+    color: var(--muted);
     text-align: right;
     white-space: nowrap;
     content: counter(line);
@@ -140,13 +140,13 @@
   }
 
   .current {
-    background: var(--raised);
-    box-shadow: inset 3px 0 var(--focus);
+    background: color-mix(in srgb, var(--focus) 12%, transparent);
+    box-shadow: inset 5px 0 var(--focus);
   }
 
   .wrong {
-    background: color-mix(in srgb, var(--bad) 14%, var(--bg));
-    box-shadow: inset 3px 0 var(--bad);
+    background: color-mix(in srgb, var(--bad) 14%, transparent);
+    box-shadow: inset 5px 0 var(--bad);
   }
 
   textarea {

@@ -3,7 +3,9 @@
   import { tick } from "svelte";
   import { t } from "../../i18n";
   import { addTask } from "../../lesson/editing/lessonEdits";
+  import { withStoreNumbers } from "../../model/command/conditionNames";
   import { conditionGroups } from "../../model/command/conditions";
+  import { onScreen } from "../session/onScreen.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import { editor } from "./editor.svelte";
 
@@ -26,7 +28,7 @@
     typed = "";
     // The text cannot take the focus while the dialog is open.
     await tick();
-    editor.edit((text) => addTask(text, chosen));
+    editor.edit((text) => addTask(text, withStoreNumbers(chosen, onScreen.cluster), chosen));
   }
 </script>
 
