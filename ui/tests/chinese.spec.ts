@@ -43,7 +43,7 @@ async function finish(ui: TranslatedPage): Promise<{ questions: number; tasks: n
       while (!(await ui.get("button", "Show me").isVisible())) await task.getByRole("button").last().click();
       await expectNoEnglish(ui.page);
       await ui.click("Show me");
-      const solved = task.getByText(ui.name("Solved with {count} command."));
+      const solved = task.getByText(ui.name("You have seen a solution. To solve the task yourself, start it again."));
       await solved.or(ui.get("button", "Skip ahead")).first().waitFor();
       await endStep(ui);
       await solved.waitFor();

@@ -1,7 +1,7 @@
 /** A teacher's own lesson: from a run to a link, and from a student's solution back to the teacher. */
 import { randomBytes } from "node:crypto";
 import type { Locator, Page } from "@playwright/test";
-import { whileTimePasses } from "./clock";
+import { read, whileTimePasses } from "./clock";
 import { lessonLink } from "./lessonLink";
 import { expect, Playground, test, violations } from "./playground";
 
@@ -32,7 +32,7 @@ test("a run becomes a lesson with a question and a task, and a student hands in 
   await playground.button("Add a task…").click();
   await page.getByRole("dialog").getByRole("button", { name: "no store leads" }).click();
   await playground.button("Add the task").click();
-  await expect(page.getByText("Now solve the task on the stage.")).toBeVisible();
+  await expect(page.getByText("Now solve the task yourself.")).toBeVisible();
   const fingerprint = await fingerprintOn(page);
   await playground.order("crash S3");
   await expect(source(page)).toHaveValue(/check no store leads\n```\n\n```solution\ncrash S3\n```/);
@@ -68,6 +68,7 @@ test("a run becomes a lesson with a question and a task, and a student hands in 
   });
   await expect(page.getByRole("list", { name: "The student’s commands" }).getByRole("listitem")).toHaveText([/crash S2/, /crash S3/]);
   expect(await fingerprintOn(page)).toBe(fingerprint);
+  await expect(page.getByText("This is the task of your draft “A new lesson”.")).toBeVisible();
   expect(await violations(page)).toEqual([]);
 });
 
@@ -89,6 +90,7 @@ test("the editor names a mistake with its line, undoes its buttons, and keeps an
   expect(await source(page).evaluate((field: HTMLTextAreaElement) => field.selectionStart)).toBe(broken.indexOf("frobnicate"));
 
   await playground.button("Simulation").click();
+  await playground.button("Share").click();
   await playground.button("Make a lesson").click();
   await expect(source(page)).toHaveValue(/^# A new lesson/);
   await playground.button("Other drafts").click();
@@ -149,6 +151,28 @@ test("a challenge whose solution was shown is seen, and finished only when the r
   await expect(playground.button("Hand in…")).toBeVisible();
   await playground.button("All lessons").click();
   await expect(listed.getByLabel("Finished")).toBeVisible();
+  await listed.click();
+  await playground.button("Hand in your earlier solution…").click();
+  await page.goto(await page.getByLabel("Link to your solution").inputValue());
+  await expect(page.getByText("Solved with 1 command.")).toBeVisible();
+});
+
+test("a task that follows another one keeps its start through a reload", async ({ page, playground }) => {
+  const task = (store: string): string => `Crash ${store}.\n\n\`\`\`\ncheck ${store} is down\n\`\`\``;
+  await page.goto(`./${lessonLink(lessonWith(`${task("S2")}\n\n---\n\n${task("S3")}`))}`);
+  const first = await fingerprintOn(page);
+  await playground.order("crash S2");
+  await expect(playground.button("Hand in…")).toBeVisible();
+  await read(page);
+  await playground.button("Next").click();
+  await expect.poll(() => fingerprintOn(page)).not.toBe(first);
+  await page.reload();
+  await expect(page.getByRole("button", { name: /^S2 on the stage.*down/ })).toBeVisible();
+  await playground.order("crash S3");
+  await playground.button("Hand in…").click();
+  await page.goto(await page.getByLabel("Link to your solution").inputValue());
+  await expect(page.getByText("Solved, but not from the lesson’s own start.")).toBeVisible();
+  await expect(page.getByRole("listitem").filter({ hasText: "crash S2" })).toContainText("before the task");
 });
 
 test("the note of a shared run stays after an action and a reload", async ({ page, playground }) => {

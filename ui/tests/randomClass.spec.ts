@@ -195,7 +195,7 @@ const openLesson: Action = async (c) => {
 async function showRight(c: Class, poll: Poll): Promise<string> {
   poll.showsRight = true;
   if (poll.kind !== "lesson") return c.press("Show what is right");
-  await button(c.teacher, "I don’t know").click();
+  await button(c.teacher, "Show what is right").click();
   return "reveal the lesson's answer";
 }
 

@@ -39,7 +39,7 @@ export async function checkLesson(lesson: Lesson, cluster: UnseenCluster, signal
     if (signal.aborted || player.running) break;
   }
   player.stop();
-  const all = [...found, ...player.mistakes].map(({ line, sentence }) => ({ line, sentence: toSentence(sentence) }));
+  const all = [...found, ...player.mistakes].map((mistake) => ({ ...mistake, sentence: toSentence(mistake.sentence) }));
   return all.sort((a, b) => a.line - b.line);
 }
 
@@ -67,10 +67,10 @@ async function checkTask(player: LessonPlayer, task: Task, signal: AbortSignal):
   if (await solves([parseScriptLine({ line, text: "20 s" })])) sentences.push(t("The task is solved by doing nothing for 20 s"));
   for (const [i, attempt] of wrong.entries())
     if (await solves(attempt)) sentences.push(t("The task is solved by wrong attempt {number}", { number: i + 1 }));
-  if (!(await solves(solution))) sentences.push(describeUnsolved(solution));
+  const unsolved = (await solves(solution)) ? [] : [{ line, sentence: describeUnsolved(solution), isUnfinished: solution.length === 0 }];
   if (player.refusal) sentences.push(t("The solution breaks the rules: {refusal}", { refusal: player.refusal }));
   sentences.push(...unusable.map((command) => player.parse(command).mistake?.() ?? ""));
   const failure = failures[player.taskAttempt?.failure ?? -1];
   const untrue = failure ? [{ line: failure.line, sentence: t("This also happens in the solution") }] : [];
-  return [...sentences.map((sentence) => ({ line, sentence })), ...untrue];
+  return [...sentences.map((sentence) => ({ line, sentence })), ...unsolved, ...untrue];
 }

@@ -26,6 +26,8 @@ export interface NamedRevision {
 export interface Mistake {
   readonly line: number;
   readonly sentence: string;
+  /** A task lacks its solution, which the editor is about to record. */
+  readonly isUnfinished?: boolean;
 }
 
 export interface Step {

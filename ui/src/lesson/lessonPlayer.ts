@@ -63,6 +63,8 @@ export class LessonPlayer {
   readonly mistakes: Mistake[] = [];
   /** The number of actions since the task began. */
   actions = 0;
+  /** How many of them there were when the task was solved. */
+  actionsToSolve = 0;
   /** Why the task did not allow a command of an attempt, which was therefore left out; "" if it allowed all of them. */
   refusal = "";
 
@@ -208,6 +210,7 @@ export class LessonPlayer {
     const { task } = this.step;
     const ofLesson = this.#ends[this.stepIndex];
     if (!task || !ofLesson || !continuesLesson(ofLesson.run, attempt)) return false;
+    if (isSamePosition(ofLesson.run, attempt.run)) return true;
     const turn = this.#begin(this.stepIndex);
     const resetTo = async (run: Run): Promise<boolean> => {
       const reply = turn === this.#turn ? await this.#cluster.send({ case: "reset", value: { run, restorePosition: true } }) : null;
@@ -227,7 +230,8 @@ export class LessonPlayer {
     if (isResumed) {
       if (hasOwnStart) this.#ends[this.stepIndex] = { ...ofLesson, run: atStart, seq, nowMicros };
       this.actions = readersActions(ofLesson.run, run).filter((index) => index >= start.actionsDone).length;
-      this.wandered = this.#readerActed = true;
+      this.wandered = !isSamePosition(start, run);
+      this.#readerActed = true;
     }
     await this.#newAttempt(task).resume(this.actions > 0 && this.actions === task.rules.commandsMax);
     if (turn !== this.#turn) return false;
@@ -244,6 +248,8 @@ export class LessonPlayer {
   admit(...actions: readonly Action[]): Wording | null {
     const { task } = this.step;
     if (!task) return null;
+    const isBeforeTask = this.taskAttempt !== null && this.#cluster.state.status!.seq < this.#ends[this.stepIndex].seq;
+    if (isBeforeTask) return () => t("You have gone back to before the task began. Go forward again to act.");
     const done = this.taskAttempt ? this.actions : 0;
     const limits = this.#limits;
     const refusal = (): string => taskRefusal(task.rules, actions, done, limits);
@@ -293,6 +299,7 @@ export class LessonPlayer {
   watchMet(met: WatchMet): void {
     if (met.id === scriptWatch) this.#waiting?.(met);
     else if (this.taskAttempt) {
+      if (!this.solved) this.actionsToSolve = this.actions;
       this.taskAttempt.watchMet(met);
       this.wandered ||= !this.running && this.#cluster.state.status?.seq !== this.#ends[this.stepIndex].seq;
       this.#changed();

@@ -23,6 +23,3 @@ function storage(open: () => Storage): {
 
 export const tabStorage = storage(() => sessionStorage);
 export const sharedStorage = storage(() => localStorage);
-
-/** Each draft of a lesson has a key in sharedStorage that begins with this. */
-export const draftKeyPrefix = "raftplay.draft.";

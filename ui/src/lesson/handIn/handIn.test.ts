@@ -109,6 +109,14 @@ test("a task does not begin with what the reader has tried in the step before it
   expect([player.stepIndex, player.solved]).toEqual([1, false]);
 });
 
+test("a reader who has gone back to before the task cannot act there", async () => {
+  const player = await begin(lessonWith("check S2 is down"), 1);
+  const { actions } = player.parse("crash S2");
+  expect(player.admit(...actions)).toBeNull();
+  await cluster.send({ case: "seek", value: { seq: 5n } });
+  expect(player.admit(...actions)?.()).toContain("before the task began");
+});
+
 test("a resumed attempt has its commands counted, and can still be solved or started again", async () => {
   const source = lessonWith("check S2 and S3 are down\nat most 2 commands");
   const attempt = await attemptWith("crash S2\n0.2 s", source);
@@ -118,6 +126,8 @@ test("a resumed attempt has its commands counted, and can still be solved or sta
   const [action] = player.parse("crash S3").actions;
   await player.act(action, () => cluster.send({ case: "act", value: { action } }));
   expect(player).toMatchObject({ actions: 2, solved: true });
+  await player.act(action, () => cluster.send({ case: "act", value: { action: player.parse("crash S4").actions[0] } }));
+  expect(player).toMatchObject({ actions: 3, actionsToSolve: 2 });
   await player.returnToLesson();
   expect(cluster.state.cluster.stores.every(({ up }) => up)).toBe(true);
 });
@@ -128,6 +138,8 @@ test("the fingerprint changes with all that decides a task, and with no wording"
   expect(of(source)).toMatch(/^\w{4}-\w{4}-\w{4}$/);
   const reworded = `${source.replace("Your turn.", "Try it.\n\n> A hint").replace("Title", "Other")}\n---\n\nMore.`;
   expect(of(reworded.replaceAll("\n", "\r\n"))).toBe(of(source));
+  const withStep = source.replace("First.", "Before.\n\n---\n\nFirst.");
+  expect(taskFingerprint(parseLesson(withStep), 2, 2)).toBe(of(source));
   const changed = [
     ...["without crash", "only crash", "at most 2 commands", "lost when S2 is down: No."].map((rule) =>
       lessonWith(`${twoLeaders}\n${rule}`),

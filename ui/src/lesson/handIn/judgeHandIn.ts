@@ -59,6 +59,7 @@ export async function judgeHandIn(handIn: HandIn, cluster: UnseenCluster): Promi
   await player.start(step);
   const ofLesson = player.taskStart;
   if (!ofLesson || !continuesLesson(ofLesson, attempt)) return unplayable(isOtherRun);
+  if (isSamePosition(ofLesson, run)) return unplayable(() => t("The link has no attempt at the task."));
   const added = readersActions(ofLesson, run);
   if (added.length > handInCommandsMax) {
     return unplayable(() => t("The attempt has more than the limit of {count} commands.", { count: handInCommandsMax }));

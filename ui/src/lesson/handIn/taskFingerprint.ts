@@ -1,6 +1,6 @@
 /** A short name for a task, by which a teacher recognises it in what students hand in. */
 import { sha256 } from "@noble/hashes/sha2.js";
-import type { Lesson, Scene, Task } from "../lesson";
+import type { Lesson, Scene, ScriptLine, Step, Task } from "../lesson";
 import type { MarkdownLine } from "../markdown";
 import { outcomeMicrosMax } from "../taskAttempt";
 
@@ -17,6 +17,14 @@ function describeScene({ repeats, settings, logs, script }: Scene): unknown {
   return [repeated, texts(settings), logs && texts(logs.lines), texts(script)];
 }
 
+/** Where one step ends and the next begins matters only if a line names a step. */
+function describeSteps(steps: readonly Step[]): unknown {
+  const described = steps.map(({ scene, script }) => [...(scene ? [describeScene(scene)] : []), ...texts(script)]);
+  const goesBack = (script: readonly ScriptLine[] = []): boolean => script.some(({ kind }) => kind === "back");
+  const namesSteps = steps.some(({ scene, script }) => scene?.repeats || goesBack(scene?.script) || goesBack(script));
+  return namesSteps ? described : described.flat();
+}
+
 function describeTask(task: Task): unknown {
   const { only, without, commandsMax } = task.rules;
   const losses = task.failures.filter(({ isFinal }) => isFinal).map(({ condition }) => condition);
@@ -28,9 +36,15 @@ function describeTask(task: Task): unknown {
  * still correct a sentence. revision: the one on which the lesson plays.
  */
 export function taskFingerprint({ steps }: Lesson, step: number, revision: number): string {
-  const played = steps.slice(0, step + 1).map(({ scene, script }) => [scene && describeScene(scene), texts(script)]);
+  const played = describeSteps(steps.slice(0, step + 1));
   const described = JSON.stringify([revision, played, describeTask(steps[step].task!)]);
   const hash = sha256(new TextEncoder().encode(described));
   const letters = Array.from(hash, (byte) => alphabet[byte % alphabet.length]).join("");
   return Array.from({ length: groups }, (_, at) => letters.slice(at * groupLength, (at + 1) * groupLength)).join("-");
+}
+
+/** Reports whether a lesson has the task with a fingerprint. revision: the one on which that task was played. */
+export function hasTask(lesson: Lesson, fingerprint: string, revision: number): boolean {
+  const isIt = ({ task }: Step, step: number): boolean => task !== null && taskFingerprint(lesson, step, revision) === fingerprint;
+  return lesson.revision?.value === revision && lesson.steps.some(isIt);
 }

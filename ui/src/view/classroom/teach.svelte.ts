@@ -55,6 +55,7 @@ class Teaching {
   /** Why the class does not see what the page shows, in a sentence; "" if it does. */
   readonly unseen = $derived.by(() => {
     if (classroom.clusters) return "";
+    if (learn.origin === "draft") return t("Your class does not see the editor. To show your lesson, choose “Play the lesson”.");
     if (isPrivatePage()) return t("Your class does not see this page.");
     if (isReplay()) return t("Your class does not see this replay. Show it on the projector.");
     if (router.route.kind === "live") return showsOwnCluster() ? "" : t("Your class can only watch the live cluster of this page’s own server.");

@@ -2,9 +2,10 @@
 <script lang="ts">
   import { locale, t } from "../../i18n";
   import { editorRoute } from "../../model/navigation/route";
+  import { deleteDraft, listDrafts, type Draft } from "../../source/storedDrafts";
   import { router } from "../navigation/router.svelte";
   import Dialog from "../widgets/Dialog.svelte";
-  import { drafts, type Draft } from "./drafts.svelte";
+  import { drafts } from "./drafts.svelte";
 
   let open = $state(false);
   /** Those that were deleted while the dialog has been open, and can still be restored. */
@@ -12,7 +13,7 @@
   const openKey = $derived(drafts.open?.key);
   const others = $derived.by(() => {
     void open;
-    return drafts.list().filter(({ key }) => key !== openKey);
+    return listDrafts().filter(({ key }) => key !== openKey);
   });
 
   const titleOf = ({ text }: Draft): string => /^#\s+(.+)/m.exec(text)?.[1] ?? t("No title");
@@ -26,7 +27,7 @@
   }
 
   function remove(draft: Draft): void {
-    drafts.remove(draft);
+    deleteDraft(draft);
     deleted = [...deleted, draft];
   }
 </script>

@@ -20,6 +20,15 @@
   const current = $derived(step < total ? linesOfStep(text.split("\n"), lesson, step) : null);
   const leftOut = $derived(drafts.open?.leftOut ?? []);
 
+  /** While the author solves the task, it is no mistake that it has no solution. */
+  const check = $derived.by(() => {
+    const { check } = learn;
+    const taskLine = lesson.steps.at(step)?.task?.check.line;
+    const mistakes = learn.mistakes.filter(({ line, isUnfinished }) => !isUnfinished || line !== taskLine);
+    const isWhole = mistakes.length === learn.mistakes.length;
+    return { isWhole, mistakes, shown: isWhole ? check : { lesson, mistakes } };
+  });
+
   let field: SourceField;
   let asksForTask = $state(false);
 
@@ -76,7 +85,7 @@
     label={t("The lesson, in Markdown")}
     {text}
     {current}
-    wrong={new Set(learn.mistakes.map(({ line }) => line))}
+    wrong={new Set(check.mistakes.map(({ line }) => line))}
     onchange={(changed) => drafts.change({ text: changed })}
     oncaret={(line) => editor.caretMoved(line)}
   />
@@ -85,11 +94,13 @@
     {#if !drafts.isStored}
       <p class="bad" role="alert">{t("The browser does not store this draft. Before you leave, save it as a file under “Get a link”.")}</p>
     {/if}
-    <LessonCheck check={learn.check} online={showMistake} />
+    <LessonCheck check={check.shown} quiet={!check.isWhole} online={showMistake} />
     {#if learn.step?.task}
       <SolutionRecorder task={learn.step.task} />
     {:else if learn.step?.question}
-      <p class="muted">{t("Mark each right answer with [x]. The indented line below an answer is shown to those who choose it.")}</p>
+      <p class="muted">
+        {t("Mark each right answer with [x]. The indented line below an answer is shown to those who choose it. Answers are shuffled.")}
+      </p>
     {:else if learn.player?.wandered}
       <p class="wait">
         {t("What you do on the stage is not recorded here. To add it to this step, write its command into the step’s block.")}

@@ -37,6 +37,8 @@ class Editor {
   /** The step that the stage shows, or is on its way to, from 0. A player has no target before it starts. */
   readonly step = $derived(Math.max(learn.player?.target ?? 0, learn.player?.stepIndex ?? 0));
   isWritingSolution = $state(false);
+  /** The text just after a solution was written into it. */
+  textWithSolution = $state("");
 
   /** The text of `lesson`. */
   #parsed = "";
@@ -133,6 +135,7 @@ class Editor {
       // Another player means that the task has changed meanwhile.
       if (learn.player !== player) return;
       this.edit((text) => setSolution(text, stepIndex, solution.lines));
+      this.textWithSolution = this.text;
       drafts.change({ leftOut: [...new Set([...drafts.open!.leftOut, ...solution.leftOut])] });
     } catch (error) {
       if (!signal.aborted) notices.error(() => t("Your solution could not be written down. {reason}", { reason: sayError(error) }));

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { untrack } from "svelte";
+  import { tick, untrack } from "svelte";
   import { toJson } from "@bufbuild/protobuf";
   import { msg, t, tc } from "../../i18n";
   import { joinSentences } from "../../model/words/format";
@@ -15,10 +15,12 @@
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { address } from "../navigation/address";
   import { openFiles } from "../navigation/openFiles";
+  import { contributions } from "../session/contributions.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
   import { runs } from "../session/runs";
+  import { reportMissingPart } from "../shell/controls.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import Rich from "../widgets/Rich.svelte";
   import { download } from "../widgets/download";
@@ -80,6 +82,14 @@
     download(text, "application/json", `raftplay-run-${run.config?.seed ?? 0n}.json`);
   }
 
+  async function makeLesson(): Promise<void> {
+    const editor = await import("../editor/openEditor").catch(reportMissingPart);
+    dialogs.share = false;
+    // The dialog lets the run play on when it closes.
+    await tick();
+    await editor?.makeLesson();
+  }
+
   async function importRun(input: HTMLInputElement): Promise<void> {
     const file = input.files?.[0];
     if (!file) return;
@@ -130,12 +140,15 @@
       <dt class="muted">{t("Actions")}</dt>
       <dd class="mono">{run?.actions.length ?? 0}</dd>
     </dl>
-    <div class="row">
+    <div class="button-row">
       <button class="btn" type="button" disabled={!run} onclick={save}>{t("Export run")}</button>
       <label class="btn file">
         {t("Import run…")}
         <input type="file" onchange={(e) => void importRun(e.currentTarget)} />
       </label>
+      {#if contributions.activity.ownsRun && !contributions.of("follows")}
+        <button class="btn" type="button" disabled={!run} onclick={makeLesson}>{t("Make a lesson")}</button>
+      {/if}
     </div>
     <p class="muted"><Rich message={msg("Runs with the same hash are identical. <code>raftplay sim run --actions FILE</code> prints the hash of an exported run.")} /></p>
   {/if}

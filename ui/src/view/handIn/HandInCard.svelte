@@ -3,9 +3,11 @@
   import Check from "@lucide/svelte/icons/check";
   import X from "@lucide/svelte/icons/x";
   import { t, tn } from "../../i18n";
-  import { taskFingerprint } from "../../lesson/handIn/taskFingerprint";
+  import { hasTask, taskFingerprint } from "../../lesson/handIn/taskFingerprint";
+  import { parseLesson } from "../../lesson/parseLesson";
   import { parseBlocks, parseInline, plainText } from "../../lesson/richText";
   import { formatSeconds, formatSeries } from "../../model/words/format";
+  import { listDrafts } from "../../source/storedDrafts";
   import { shownHandIn } from "./shownHandIn.svelte";
 
   /** The student could have changed these words, so they get neither much room nor any emphasis. */
@@ -14,6 +16,14 @@
 
   const { lesson, step, attempt } = $derived(shownHandIn.handIn!);
   const { check, rules } = $derived(lesson.steps[step].task!);
+  const { revision } = $derived(attempt.run.config!);
+  const fingerprint = $derived(taskFingerprint(lesson, step, revision));
+  /** The teacher's own lesson with this task, if it was written in this browser. */
+  const draft = $derived(
+    listDrafts()
+      .map(({ text }) => parseLesson(text))
+      .find((own) => hasTask(own, fingerprint, revision)),
+  );
   const outcome = $derived(shownHandIn.judgement);
   const judgement = $derived(outcome instanceof Error ? null : outcome);
   const count = $derived(judgement?.commands.filter(({ isBeforeTask }) => !isBeforeTask).length ?? 0);
@@ -44,9 +54,13 @@
   </div>
   <p>
     {t("Fingerprint of the task:")}
-    <b class="mono nowrap" translate="no">{taskFingerprint(lesson, step, attempt.run.config!.revision)}</b>
+    <b class="mono nowrap" translate="no">{fingerprint}</b>
   </p>
-  <p class="muted">{t("Compare it with the one below the task in your lesson. If they differ, this is another task.")}</p>
+  {#if draft}
+    <p class="good">{t("This is the task of your draft “{title}”.", { title: quote(plainText(parseInline(draft.title))) })}</p>
+  {:else}
+    <p class="muted">{t("Compare it with the one below the task in your lesson. If they differ, this is another task.")}</p>
+  {/if}
 
   {#if judgement?.endSeq}
     <h3 id="hand-in-commands">{t("The student’s commands")}</h3>
@@ -70,7 +84,7 @@
       <li>check {quote(check.text)}</li>
       {#if rules.only.length > 0}<li>only {quote(formatSeries(rules.only))}</li>{/if}
       {#if rules.without.length > 0}<li>without {quote(formatSeries(rules.without))}</li>{/if}
-      {#if rules.commandsMax > 0}<li>{`at most ${rules.commandsMax} commands`}</li>{/if}
+      {#if rules.commandsMax > 0}<li>{`at most ${rules.commandsMax} ${rules.commandsMax === 1 ? "command" : "commands"}`}</li>{/if}
     </ul>
   </blockquote>
   <p class="muted">{t("The link cannot show who found this solution.")}</p>

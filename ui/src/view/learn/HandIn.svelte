@@ -8,6 +8,7 @@
   import CopyField from "../widgets/CopyField.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import { learn } from "./learn.svelte";
+  import LocalLinkWarning from "./LocalLinkWarning.svelte";
   import TaskFingerprint from "./TaskFingerprint.svelte";
 
   const { attempt }: { attempt: Attempt } = $props();
@@ -20,18 +21,25 @@
   }
 </script>
 
-<button class="btn" class:primary={learn.origin !== "course"} type="button" aria-haspopup="dialog" onclick={() => (open = true)}>
-  {t("Hand in…")}
+<button
+  class="btn"
+  class:primary={learn.origin !== "course" && learn.solution}
+  type="button"
+  aria-haspopup="dialog"
+  onclick={() => (open = true)}
+>
+  {learn.solution ? t("Hand in…") : t("Hand in your earlier solution…")}
 </button>
 
 <Dialog bind:open title={t("Hand in your solution")}>
-  {#if learn.player!.actions > handInCommandsMax}
+  {#if attempt.run.actionsDone - attempt.start.actionsDone > handInCommandsMax}
     <p role="status">{t("The attempt has more than the limit of {count} commands.", { count: handInCommandsMax })}</p>
   {:else}
     <p>{t("Send this link to your teacher. It has the task and your commands, but not your name.")}</p>
     {#await makeLink() then link}
       <CopyField label={t("Link to your solution")} text={link} action={t("Copy link")} isPrimary />
     {/await}
+    <LocalLinkWarning />
     <TaskFingerprint />
   {/if}
 </Dialog>

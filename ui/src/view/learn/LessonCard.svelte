@@ -85,7 +85,7 @@
       <button class="as-link" type="button" onclick={() => void learn.open()}>{t("All lessons")}</button>
       {#if number > 0}<span class="muted">{t("Lesson {number} of {total}", { number, total: lessonsTotal })}</span>{:else if learn.item}<span class="muted">{t("Challenge")}</span>{/if}
     </nav>
-    {#if learn.origin === "link"}<p class="note origin">{t("This lesson comes from a link. Its sender wrote it, not raftplay.")}</p>{/if}
+    {#if learn.isFromStranger}<p class="note origin">{t("This lesson comes from a link. Its sender wrote it, not raftplay.")}</p>{/if}
     <h2><LessonText text={title} inline /></h2>
     {#if !learn.player || !step}
       {#if learn.error}<p class="mistake" role="alert">{learn.error}</p>{:else}<p class="muted">{t("The cluster is starting…")}</p>{/if}
@@ -96,7 +96,7 @@
       {#if step.question}
         <section class="question" aria-label={t("Prediction")}>
           <h3><LessonText text={step.question.text} inline linked /></h3>
-          {#if several && waitsForAnswer}<p class="note">{t("Several answers are right. Tick each right one.")}</p>{/if}
+          {#if several && waitsForAnswer}<p class="note">{follows ? t("Several answers are right. Each tick is part of your vote at once.") : t("Several answers are right. Tick each right one.")}</p>{/if}
           <AnswerList
             answers={answers.map((index) => ({ index, text: step.question!.answers[index].text }))}
             chosen={learn.marked}
@@ -115,7 +115,7 @@
               <span {@attach reveal}><Verdict question={step.question} chosen={learn.player.chosen ?? []} /></span>
             {:else if follows && classVote?.open}{classVote.chosen.length === 0 ? (classVote.results.length > 0 ? t("What do you think now?") : t("What do you think?")) : t("Your teacher will show the answers. Until then, you can change yours.")}{/if}
           </p>
-          {#if waitsForAnswer && !follows}
+          {#if waitsForAnswer && !classVote}
             <button class="as-link" type="button" disabled={learn.starting} onclick={(event) => answer(event.currentTarget, [])}>{t("I don’t know")}</button>
           {/if}
         </section>
@@ -144,7 +144,9 @@
     {/if}
     <footer>
       <button class="btn" type="button" disabled={learn.starting || learn.player.stepIndex === 0} onclick={() => void learn.back()}>{tc("previous step of a lesson", "Back")}</button>
-      {#if several && waitsForAnswer && !learn.player.running}
+      {#if classVote && waitsForAnswer && !learn.player.running}
+        <button class="btn" class:primary={classVote.results.length > 0} type="button" disabled={learn.starting} onclick={(event) => answer(event.currentTarget, [])}>{t("Show what is right")}</button>
+      {:else if several && waitsForAnswer && !learn.player.running}
         <button class="btn primary" type="button" disabled={learn.starting || learn.marked.length === 0} onclick={(event) => answer(event.currentTarget, learn.marked)}>{t("Check my answers")}</button>
       {:else if learn.player.atEnd && !learn.player.running}
         {#if learn.following}

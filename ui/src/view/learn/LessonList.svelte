@@ -4,7 +4,7 @@
   import { msg, t } from "../../i18n";
   import type { CatalogItem } from "../../lesson/catalog";
   import { editorRoute, formatRoute } from "../../model/navigation/route";
-  import { draftKeyPrefix, sharedStorage } from "../../source/storage";
+  import { listDrafts } from "../../source/storedDrafts";
   import { openFiles } from "../navigation/openFiles";
   import Rich from "../widgets/Rich.svelte";
   import { learn } from "./learn.svelte";
@@ -13,7 +13,7 @@
   const started = $derived(finished.size > 0 || learn.progress.at !== null);
   const next = $derived(learn.items.find((i) => i.name === learn.progress.at?.name) ?? learn.nextUnfinished);
 
-  const hasDraft = sharedStorage.keys().some((key) => key.startsWith(draftKeyPrefix));
+  const hasDraft = listDrafts().length > 0;
 
   let chooser: HTMLInputElement | undefined = $state();
 

@@ -14,6 +14,7 @@
   import Rich from "../widgets/Rich.svelte";
   import { embedCode } from "./embedCode";
   import { learn } from "./learn.svelte";
+  import LocalLinkWarning from "./LocalLinkWarning.svelte";
 
   const fileNameLengthMax = 60;
 
@@ -47,13 +48,7 @@
       {#if !isListed}<p>{t("The link contains the whole lesson, with its answers. After a change, send a new link.")}</p>{/if}
       {#if hasImageFiles}<p>{t("It does not contain image files. Readers see an image’s description instead.")}</p>{/if}
       <CopyField label={t("Link to the lesson")} text={address.with(hash)} action={t("Copy link")} isPrimary />
-      {#if address.isLocal()}
-        <p class="wait">
-          {t(
-            "This address works only on your computer. For others, replace the part before # with the address of a raftplay that they can reach.",
-          )}
-        </p>
-      {/if}
+      <LocalLinkWarning />
       <CopyField label={t("Code to embed it in a web page")} text={embedCode(address.embedding(hash), title)} action={t("Copy code")} />
       {#if !isStaticSite}
         <p class="muted">

@@ -23,8 +23,9 @@
   const isShown = $derived(learn.player?.isShown === true);
   const isOver = $derived(learn.player?.taskAttempt?.isOver === true);
   const hints = $derived(learn.player?.hints ?? 0);
+  const actionsToSolve = $derived(learn.player?.actionsToSolve ?? 0);
   const actions = $derived(learn.player?.actions ?? 0);
-  const solution = $derived(solved && learn.origin !== "draft" ? learn.solution : null);
+  const solution = $derived(learn.origin === "draft" ? null : learn.lastSolution);
 
   let section: HTMLElement | undefined = $state();
   let help: HTMLElement | undefined = $state();
@@ -76,7 +77,7 @@
     {#if solved && isShown}
       {t("You have seen a solution. To solve the task yourself, start it again.")}
     {:else if solved}
-      {actions > 0 ? tn(actions, "Solved with {count} command.", "Solved with {count} commands.") : t("Solved.")}
+      {actionsToSolve > 0 ? tn(actionsToSolve, "Solved with {count} command.", "Solved with {count} commands.") : t("Solved.")}
     {:else}
       <LessonText text={learn.lost || learn.timeStatus} inline />
     {/if}

@@ -40,7 +40,7 @@
   {#each explained as answer (answer)}
     <span>
       <b>{labelOf(answer)} <LessonText text={answer.text} inline linked /></b>
-      <LessonText text={answer.feedback} linked />
+      {#if answer.feedback}<br /><LessonText text={answer.feedback} linked />{/if}
     </span>
   {/each}
 {:else if right.length === 1 && !isRight}

@@ -1,11 +1,13 @@
-/** The reader's own attempt at the open task. The tab keeps it for a reload, and it can be handed in. */
+/** The reader's own attempts at tasks. The tab keeps the open one for a reload, and solutions to be handed in. */
 import { readAttempt, writeAttempt, type Attempt, type WrittenAttempt } from "../../lesson/attempt";
 import { hashText } from "../../lesson/hashText";
 import type { LessonPlayer } from "../../lesson/lessonPlayer";
 import { tabStorage } from "../../source/storage";
 import { runs } from "../session/runs";
 
-const storageKey = "raftplay.attempt";
+const attemptKey = "raftplay.attempt";
+/** The hash of a lesson's text and a step follow. */
+const solutionKeyPrefix = "raftplay.solution.";
 
 interface Stored extends WrittenAttempt {
   /** The hash of the lesson's text. */
@@ -14,10 +16,12 @@ interface Stored extends WrittenAttempt {
   readonly hints: number;
 }
 
-/** One opened lesson's. */
+/** Those of one opened lesson. */
 export class KeptAttempt {
-  /** The attempt as it was when it solved the task; null if the reader has not solved it. */
+  /** The open attempt as it was when it solved the task; null if it has not. */
   solution = $state.raw<Attempt | null>(null);
+  /** The last one that has solved this task, even if the reader has been elsewhere since. */
+  lastSolution = $state.raw<Attempt | null>(null);
 
   readonly #lesson: string;
   readonly #beforeReload: Partial<Stored>;
@@ -28,22 +32,23 @@ export class KeptAttempt {
   /** source: the lesson's text. signal: the reader has left the lesson. */
   constructor(source: string, signal: AbortSignal) {
     this.#lesson = hashText(source);
-    this.#beforeReload = tabStorage.json<Stored>(storageKey);
+    this.#beforeReload = tabStorage.json<Stored>(attemptKey);
     // Time may have passed since the player's last change.
     addEventListener("pagehide", () => this.update(), { signal });
     signal.addEventListener("abort", () => {
       this.#player = null;
-      tabStorage.set(storageKey, "");
+      tabStorage.set(attemptKey, "");
     });
   }
 
   /** Continues the attempt from before a reload if it was at this step, and keeps all later ones. */
   async follow(player: LessonPlayer, isCurrent: () => boolean): Promise<void> {
+    if (!isCurrent()) return;
     this.#player = null;
     const { lesson, step, hints = 0 } = this.#beforeReload;
     const isSameTask = lesson === this.#lesson && step === player.stepIndex && player.taskAttempt !== null;
     const attempt = isSameTask && !player.wandered ? readAttempt(this.#beforeReload) : null;
-    if (attempt && isCurrent()) {
+    if (attempt) {
       player.hints = Math.min(Number(hints) || 0, player.step.task!.hints.length);
       await player.resume(attempt);
     }
@@ -56,11 +61,16 @@ export class KeptAttempt {
     if (!this.#player) return;
     const { taskAttempt, taskStart, wandered, isShown, stepIndex, hints } = this.#player;
     if (taskAttempt && taskAttempt === this.#ended) return;
-    const run = runs.simulation?.knownPosition?.run;
-    const attempt = run && taskStart && wandered && !isShown ? { run, start: taskStart } : null;
-    this.solution = taskAttempt?.solved ? attempt : null;
     this.#ended = taskAttempt?.isOver ? taskAttempt : null;
+    // An attempt without a command matters too: it may begin with the solution of an earlier task.
+    const run = wandered ? runs.simulation?.knownPosition?.run : taskStart;
+    const attempt = run && taskStart && !isShown ? { run, start: taskStart } : null;
     const stored: Stored | null = attempt && { lesson: this.#lesson, step: stepIndex, hints, ...writeAttempt(attempt) };
-    tabStorage.set(storageKey, stored ? JSON.stringify(stored) : "");
+    tabStorage.set(attemptKey, stored ? JSON.stringify(stored) : "");
+
+    const solutionKey = `${solutionKeyPrefix}${this.#lesson}.${stepIndex}`;
+    this.solution = taskAttempt?.solved && wandered ? attempt : null;
+    if (this.solution) tabStorage.set(solutionKey, JSON.stringify(stored));
+    this.lastSolution = this.solution ?? readAttempt(tabStorage.json(solutionKey));
   }
 }

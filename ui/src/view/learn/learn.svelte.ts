@@ -16,6 +16,7 @@ import { joinSentences, toSentence } from "../../model/words/format";
 import { lessonRoute, type Route } from "../../model/navigation/route";
 import type { StateViewer } from "../../source/stateViewer";
 import { isStaticSite, loadAdvice } from "../../source/staticSite";
+import { listDrafts } from "../../source/storedDrafts";
 import { openComparison } from "../compare/openComparison";
 import { router } from "../navigation/router.svelte";
 import { noFocus, type Focus } from "../session/activity";
@@ -113,6 +114,8 @@ class Learn {
   #kept = $state.raw<KeptAttempt | null>(null);
   /** The reader's own solution of the open task; null if there is none. */
   readonly solution = $derived(this.#kept?.solution ?? null);
+  /** The same, or else one from earlier in this tab. */
+  readonly lastSolution = $derived(this.#kept?.lastSolution ?? null);
   /** Starts the open lesson again, or another version of it, at a step. */
   #restart: (lesson: Lesson, step: number) => Promise<void> = async () => {};
   progress = $state.raw<Progress>(loadProgress());
@@ -135,6 +138,8 @@ class Learn {
   readonly #lesson = $derived(this.current?.player.lesson);
   /** The text of the open lesson. */
   source = $state("");
+  /** The lesson comes from a link, and is none of this browser's drafts. */
+  readonly isFromStranger = $derived(this.origin === "link" && !listDrafts().some(({ text }) => text === this.source));
   readonly #translated = $derived(parseTranslatedLesson(this.source));
   /** The open lesson and its step in the page's language. The player has the original, which decides everything but the words. */
   readonly lesson = $derived(this.current ? this.#translated : undefined);

@@ -72,7 +72,7 @@
         {t("{delay} behind", { delay: formatAge(liveConnection.position.behindMicros) })}
       </span>{/if}
     {#if onScreen.regions.length > 1 && sharedSelection.opened === 0}<span>{t("region {region}", { region: onScreen.regionId })}</span>{/if}
-    {#if learn.origin === "link" && !contributions.of("isWatched")}<span>{t("from a link")}</span>{/if}
+    {#if learn.isFromStranger}<span>{t("from a link")}</span>{/if}
     {#if learn.player}<span>{learn.player.stepIndex + 1} / {learn.player.lesson.steps.length}</span>{/if}
   </div>
   {#if !isAsking && (!guided || learn.step?.task || learn.player?.wandered)}

@@ -50,6 +50,8 @@
   /** Whether there are any badges to show. */
   const hasBadges = $derived((onScreen.config?.bugs.length ?? 0) > 0 || onScreen.checkResults.assumptionsViolated.length > 0 || shownViolation.violations.length > 0);
 
+  /** Until the user has made the run their own, only Share offers to make a lesson of it. */
+  const hasOwnRun = $derived(Boolean(onScreen.status?.actions || onScreen.config?.givenLogs.length || onScreen.config?.bugs.length));
   const lesson = $derived(contributions.of("follows") ? undefined : contributions.activity.lesson);
 
   function openEditor(way: "makeLesson" | "editOpenLesson"): void {
@@ -66,6 +68,12 @@
 {#snippet newRun()}
   {#if canStartRuns}
     <button class="btn" type="button" title={t("This run has seed {seed}. Start one with other stores, another seed or other options", { seed: seed! })} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.run = !extensions.isHeld())}>{t("New run")}</button>
+  {/if}
+{/snippet}
+
+{#snippet makeLesson()}
+  {#if canStartRuns && !contributions.of("follows")}
+    <button class="btn" type="button" title={t("Turn this run into a lesson, with questions and a task")} disabled={!onScreen.can(Capability.EXPORT_RUN)} onclick={() => openEditor("makeLesson")}>{t("Make a lesson")}</button>
   {/if}
 {/snippet}
 
@@ -88,6 +96,8 @@
     {#each contributions.allWith("badge") as part (part)}<part.badge />{/each}
     <LazyComponent wanted={hasBadges || onScreen.isOlderRevision} load={() => import("./RunBadges.svelte")} />
   </div>
+  <!-- It comes first, so that no other button moves when it appears. -->
+  {#if hasOwnRun && !hasMenu.current}{@render makeLesson()}{/if}
   {#if !isCrowded}{@render newRun()}{/if}
   {#if !isSmallScreen()}{@render forProjector()}{/if}
   {#if hasMenu.current}
@@ -96,9 +106,8 @@
   <div id="page-menu" popover={hasMenu.current ? "auto" : undefined} bind:this={menu} onclickcapture={closeMenu}>
     {#if isSmallScreen()}{@render modes()}{@render forProjector()}{/if}
     {#if isCrowded}{@render newRun()}{/if}
-    {#if canStartRuns && !contributions.of("follows")}
-      <button class="btn" type="button" title={t("Turn this run into a lesson, with questions and a task")} disabled={!onScreen.can(Capability.EXPORT_RUN)} onclick={() => openEditor("makeLesson")}>{t("Make a lesson")}</button>
-    {:else if lesson === "played"}
+    {#if hasMenu.current}{@render makeLesson()}{/if}
+    {#if lesson === "played"}
       <button class="btn" type="button" title={t("Open this lesson in the editor. The original stays as it is")} onclick={() => openEditor("editOpenLesson")}>{t("Edit the lesson")}</button>
     {/if}
     {#if lesson}
