@@ -173,7 +173,7 @@ test("a class stays where it is while its teacher edits a lesson", async ({ devi
   const early = await join(device, code);
   await expect(new Playground(early).store(/^S2, down/)).toBeVisible();
   await button(teacher, "Make a lesson").click();
-  await expect(notices(teacher)).toContainText("Your class does not see this page.");
+  await expect(notices(teacher)).toContainText("Your class does not see the editor.");
   await expect(new Playground(await join(device, code)).store(/^S2, down/)).toBeVisible();
 });
 

@@ -37,6 +37,7 @@ test("a run becomes a lesson with a question and a task, and a student hands in 
   await playground.order("crash S3");
   await expect(source(page)).toHaveValue(/check no store leads\n```\n\n```solution\ncrash S3\n```/);
   await isChecked(page);
+  await expect(playground.command).toBeFocused();
   expect(await violations(page)).toEqual([]);
 
   const draft = await source(page).inputValue();

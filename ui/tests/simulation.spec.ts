@@ -63,7 +63,7 @@ test("a share link leads to the same event, and its hash is the run's", { tag: "
   await expect(note).toBeVisible();
   await other.reload();
   await expect(other.getByText("Your run continues after the reload.")).toBeVisible();
-  await expect(note).toBeHidden();
+  await expect(note).toBeVisible();
   await other.close();
 
   const output = JSON.parse(execFileSync("../bin/raftplay", ["sim", "run", "--actions", file, "--json"], { encoding: "utf8" }));

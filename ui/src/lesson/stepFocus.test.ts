@@ -58,6 +58,7 @@ test("of several right answers, the feedback is about the reader's mistakes, or 
   const answers = "- [x] S1\n  One.\n- [x] S2\n  Two.\n- [ ] S3\n  Three.";
   const { steps, mistakes } = parseLesson(`# T\n\nP\n\n\`\`\`scene\n\`\`\`\n\nText\n\n## Who can win?\n\n${answers}`);
   expect(mistakes).toEqual([]);
+  const [one, two, three] = ["**S1**: One.", "**S2**: Two.", "**S3**: Three."];
   const feedback = [null, [], [1, 0], [0], [0, 2], [0, 1, 2]].map((chosen) => feedbackTo(steps[0], chosen));
-  expect(feedback).toEqual(["", "One. Two.", "One. Two.", "Two.", "Two. Three.", "Three."]);
+  expect(feedback).toEqual(["", `${one} ${two}`, `${one} ${two}`, two, `${two} ${three}`, three]);
 });

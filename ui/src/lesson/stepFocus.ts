@@ -4,7 +4,7 @@ import { displayRole, type DisplayRole } from "../model/state/members";
 import { writesValue } from "../model/logTable/storeLogs";
 import { findEntry, findPeer } from "../model/state/regions";
 import type { Cluster } from "../model/state/state";
-import { joinSentences } from "../model/words/format";
+import { joinSentences, withDetail } from "../model/words/format";
 import { hasSeveralRight, type Answer, type Lesson, type Named, type PanelName, type Part, type Question, type Step } from "./lesson";
 import { linkedWords, linkMentions, nameOf, writtenBy, type Written } from "./mentions";
 import { parseBlocks, plainText } from "./richText";
@@ -56,7 +56,9 @@ export function explainedAnswers(question: Question, chosen: readonly number[]):
 
 export function feedbackTo({ question }: Step, chosen: Reading["chosen"]): string {
   const explained = question && chosen ? explainedAnswers(question, chosen) : [];
-  return joinSentences(explained.map(({ feedback }) => feedback));
+  // Among several, an explanation must say which answer it is about.
+  const isOfSeveral = question !== null && hasSeveralRight(question);
+  return joinSentences(explained.map(({ text, feedback }) => (isOfSeveral && feedback ? withDetail(`**${text}**`, feedback) : feedback)));
 }
 
 /** What the words name that the reader sees. Feedback and hints count only once they are shown. */

@@ -110,8 +110,21 @@ export function addQuestion(text: string, index: number): Edit {
 /** Adds a last step, which begins where the lesson ends. named: the condition with the names on the stage. */
 export function addTask(text: string, condition: string, named = condition): Edit {
   const words = t("Your turn. Make this true: {condition}.", { condition: `\`${named}\`` });
-  const last = parseLesson(text).steps.length - 1;
-  return insertStep(text, last, [words, "", fence, `check ${condition}`, fence], words);
+  const { steps } = parseLesson(text);
+  const lines = [...commonStart(steps), `check ${condition}`];
+  return insertStep(text, steps.length - 1, [words, "", fence, ...lines, fence], words);
+}
+
+/**
+ * After a task, each reader's cluster is where that reader has left it. These lines bring all of
+ * them to where the task's solution ends. There are none if no task has come since the last script.
+ */
+function commonStart(steps: readonly Step[]): string[] {
+  const lastPlayed = steps.findLastIndex(({ scene, script }) => scene || script.length > 0);
+  const firstTask = steps.findIndex(({ task }, at) => task && at >= lastPlayed);
+  if (firstTask < 0) return [];
+  const solutions = steps.slice(firstTask).flatMap(({ task }) => task?.solution ?? []);
+  return [`back to step ${firstTask + 1}`, ...solutions.map(({ text }) => text)];
 }
 
 /** Replaces the solution of a step's task, or gives it one. */

@@ -37,7 +37,7 @@
 {/if}
 
 <Dialog bind:open title={t("Other drafts")}>
-  <p>{t("Your drafts stay in this browser until you delete them.")}</p>
+  <p>{t("Drafts that you have changed stay in this browser until you delete them.")}</p>
   <ul>
     {#each others as draft (draft.key)}
       {@const isDeleted = deleted.includes(draft)}

@@ -74,7 +74,7 @@
       class="btn"
       type="button"
       disabled={total < 2}
-      title={t("What happens in it moves to the next step")}
+      title={lesson.steps.at(step + 1)?.scene === null ? t("What happens in it moves to the next step") : undefined}
       onclick={() => editor.edit(removeStep)}
     >
       {t("Remove the step")}
@@ -95,7 +95,7 @@
       <p class="bad" role="alert">{t("The browser does not store this draft. Before you leave, save it as a file under “Get a link”.")}</p>
     {/if}
     <LessonCheck check={check.shown} quiet={!check.isWhole} online={showMistake} />
-    {#if learn.step?.task}
+    {#if learn.step?.task && !learn.player?.mistake}
       <SolutionRecorder task={learn.step.task} />
     {:else if learn.step?.question}
       <p class="muted">

@@ -64,7 +64,7 @@
   }
 
   /** What follows the line matters more than what is above it. */
-  function scrollToLine(line: number): void {
+  export function scrollToLine(line: number): void {
     const row = copy?.children[line - 1] as HTMLElement | undefined;
     if (row) box.scrollTop = row.offsetTop - box.clientHeight / 4;
   }

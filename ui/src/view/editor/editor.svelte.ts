@@ -2,7 +2,7 @@
  * Keeps the stage and the check in step with the draft's text. Both follow after a pause in typing,
  * and the check has a worker of its own, so typing waits for neither.
  */
-import { untrack } from "svelte";
+import { tick, untrack } from "svelte";
 import { sayError, t } from "../../i18n";
 import { checkInBackground } from "../../lesson/backgroundCheck";
 import { setSolution, stepAtLine, whatPlays, type Edit } from "../../lesson/editing/lessonEdits";
@@ -27,6 +27,7 @@ export interface TextField {
   apply(edit: Edit): void;
   /** Puts the caret at a line, and scrolls there. */
   showLine(line: number, options?: { readonly focus: boolean }): void;
+  scrollToLine(line: number): void;
 }
 
 class Editor {
@@ -134,9 +135,14 @@ class Editor {
       this.catchUp();
       // Another player means that the task has changed meanwhile.
       if (learn.player !== player) return;
-      this.edit((text) => setSolution(text, stepIndex, solution.lines));
-      this.textWithSolution = this.text;
-      drafts.change({ leftOut: [...new Set([...drafts.open!.leftOut, ...solution.leftOut])] });
+      // The focus stays where it is, because the user may still be typing commands.
+      const { text, line } = setSolution(this.text, stepIndex, solution.lines);
+      drafts.change({ text, leftOut: [...new Set([...drafts.open!.leftOut, ...solution.leftOut])] });
+      this.textWithSolution = text;
+      this.#caretLine = line;
+      this.catchUp();
+      await tick();
+      this.field?.scrollToLine(line);
     } catch (error) {
       if (!signal.aborted) notices.error(() => t("Your solution could not be written down. {reason}", { reason: sayError(error) }));
     } finally {

@@ -4,6 +4,7 @@
   import type { Attempt } from "../../lesson/attempt";
   import { encodeHandIn } from "../../lesson/handIn/handInLink";
   import { handInCommandsMax } from "../../lesson/handIn/judgeHandIn";
+  import { lessonLinkLengthMax } from "../../lesson/lessonLink";
   import { address } from "../navigation/address";
   import CopyField from "../widgets/CopyField.svelte";
   import Dialog from "../widgets/Dialog.svelte";
@@ -38,6 +39,9 @@
     <p>{t("Send this link to your teacher. It has the task and your commands, but not your name.")}</p>
     {#await makeLink() then link}
       <CopyField label={t("Link to your solution")} text={link} action={t("Copy link")} isPrimary />
+      {#if link.length > lessonLinkLengthMax}
+        <p class="wait">{t("This link is very long, and a mail program may cut it. Send it in a text file.")}</p>
+      {/if}
     {/await}
     <LocalLinkWarning />
     <TaskFingerprint />
