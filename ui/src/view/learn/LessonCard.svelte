@@ -54,6 +54,7 @@
     if (hadFocus) card?.parentElement?.querySelector<HTMLElement>("footer .primary")?.focus({ preventScroll: true });
   }
 
+  let hasActed = false;
   let card: HTMLElement | undefined = $state();
   // "Next" cannot keep the focus while a question waits for its answer.
   $effect(() => {
@@ -64,7 +65,9 @@
     void original;
     untrack(() => {
       // If the card is too small for everything, the title that the reader already knows goes first.
-      const text = learn.player?.stepIndex || original?.task ? card?.querySelector<HTMLElement>(".text") : null;
+      // A link can open any step, so who has written a stranger's lesson is in view until the reader does something.
+      const showsOrigin = learn.isFromStranger && !hasActed;
+      const text = !showsOrigin && (learn.player?.stepIndex || original?.task) ? card?.querySelector<HTMLElement>(".text") : null;
       card?.scrollTo({ top: text && card.clientHeight < 400 ? text.offsetTop - 8 : 0 });
     });
   });
@@ -78,6 +81,8 @@
   });
   $effect(() => original && card && keepPictureInView(original, card.parentElement!));
 </script>
+
+<svelte:window onclickcapture={() => (hasActed = true)} onkeydowncapture={() => (hasActed = true)} />
 
 <div class="card step-card">
   <div class="content" bind:this={card}>

@@ -206,8 +206,17 @@ class Learn {
   replay(source: string, lesson: Lesson, step: number): void {
     this.player?.stop();
     Object.assign(this, { source, current: null, error: "" });
-    if (lesson.steps.length > 0) void this.#restart(lesson, step);
+    if (lesson.steps.length === 0) return;
+    const replay = (this.#replay = { lesson, step: Math.min(step, lesson.steps.length - 1) });
+    void this.#restart(lesson, step).then(() => {
+      if (this.#replay !== replay) return;
+      this.#replay = null;
+      if (this.player) this.#updateFocus();
+    });
   }
+
+  /** The panels of the step that a replay leads to stay while the steps before it pass unseen. */
+  #replay: { readonly lesson: Lesson; readonly step: number } | null = null;
 
   /** For the editor: the open lesson gets other words, and the stage stays as it is. */
   reword(source: string, lesson: Lesson): void {
@@ -402,7 +411,8 @@ class Learn {
     const stepBefore = this.#focus.step;
     const isNewStep = stepBefore !== (player?.step ?? null);
     this.#focus.step = player?.step ?? null;
-    this.#focus.panels = player ? panelsAt(player.lesson, player.stepIndex, this.opening) : new Set();
+    const replayed = this.#replay?.lesson === player?.lesson ? this.#replay?.step : undefined;
+    this.#focus.panels = player ? panelsAt(player.lesson, replayed ?? player.stepIndex, this.opening) : new Set();
     this.#focus.named = player ? namedAt(player.lesson, player, this.written) : [];
     this.#focus.typed = player?.step.typed ?? "";
     this.#focus.isAsking = player !== undefined && !player.wandered && player.step.question !== null && !player.chosen;
