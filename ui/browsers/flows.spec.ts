@@ -257,3 +257,26 @@ test("Figure 7 gets its answers, and starts a run", async ({ served, tab }) => {
   await tab.click("button", "Start paused");
   await tab.shows(/The stores start with your logs, in term 7/);
 });
+
+test("a lesson gets a task in the editor, and its solution is handed in", async ({ served, tab }) => {
+  await tab.open(`${served}#learn/05-tie`);
+  await tab.find("button", /^S1 on the stage/);
+  await tab.click("button", "Edit the lesson");
+  await tab.click("button", "Add a task…");
+  await tab.enter("S4 is down");
+  await tab.shows(/Now solve the task yourself/);
+  await tab.shows(/Fingerprint of the task/);
+  await tab.send("crash S4");
+  await tab.shows(/Your solution is now in the text/);
+  await tab.shows(/Checked: your lesson plays to its end/);
+  await tab.click("button", "Get a link");
+  await expect.poll(() => tab.text("textbox", "Link to the lesson")).toContain("#lesson=");
+  await tab.open(`${await tab.text("textbox", "Link to the lesson")}/99`);
+  await tab.find("button", "Edit the lesson");
+  await tab.shows(/Fingerprint of the task/);
+  await tab.click("button", "crash S4");
+  await tab.click("button", "Hand in…");
+  await tab.open(await tab.text("textbox", "Link to your solution"));
+  await tab.shows(/This is the task of your draft/);
+  await tab.shows(/Solved with 1 command/);
+});

@@ -24,7 +24,8 @@ export class KeptAttempt {
   lastSolution = $state.raw<Attempt | null>(null);
 
   readonly #lesson: string;
-  readonly #beforeReload: Partial<Stored>;
+  /** It stays until it fits, because a lesson that falls back starts again on another revision. */
+  #beforeReload: Partial<Stored>;
   /** Until the stored attempt is back, nothing may overwrite it. */
   #player: LessonPlayer | null = null;
   #ended: LessonPlayer["taskAttempt"] = null;
@@ -50,7 +51,7 @@ export class KeptAttempt {
     const attempt = isSameTask && !player.wandered ? readAttempt(this.#beforeReload) : null;
     if (attempt) {
       player.hints = Math.min(Number(hints) || 0, player.step.task!.hints.length);
-      await player.resume(attempt);
+      if (await player.resume(attempt)) this.#beforeReload = {};
     }
     if (!isCurrent()) return;
     this.#player = player;
