@@ -34,7 +34,7 @@
   // Afterwards, the page returns to what it showed before.
   $effect(() => (isRunning ? () => classPlace.end() : undefined));
   $effect(() => {
-    if (shown) untrack(show);
+    if (shown && !classroom.areClustersSaved) untrack(show);
   });
 
   const show = () => void classPlace.show(() => liveActivity(clusterUrl(shown), classroom.secret));

@@ -50,6 +50,8 @@ class Classroom {
   name = $state("");
   /** null unless the teacher has asked for stores. */
   clusters = $state.raw<Clusters | null>(null);
+  /** The clusters are only what the teacher's page has saved, and the server may not have them yet. */
+  areClustersSaved = $state(false);
   /** The class has clusters, but on another server than this page. */
   clustersElsewhere = $state(false);
   /** The teacher has ended the clusters or the class, so nobody needs their stores any more. After a failure, they are kept. */
@@ -128,6 +130,7 @@ class Classroom {
   resume(saved: Membership): void {
     this.#enter(saved.role, saved.code);
     Object.assign(this, { secret: saved.secret, clusters: saved.clusters ?? null, dialogOpen: false });
+    this.areClustersSaved = this.clusters !== null;
     this.#ownName = saved.ownName ?? "";
     this.#roomCopy = Array.isArray(saved.roomCopy) ? saved.roomCopy : [];
     this.#step = saved.step ?? null;
@@ -343,6 +346,7 @@ class Classroom {
     if ((this.#first && !this.teaches) || news.clusters !== undefined) {
       this.clustersEnded = !this.#first && !news.clusters;
       this.clusters = news.clusters ?? null;
+      this.areClustersSaved = false;
       if (this.connected || this.teaches) this.#save();
     }
     this.#first = false;
