@@ -167,6 +167,7 @@ test.describe("on a phone", () => {
       expect(await more.boundingBox()).toEqual(place);
     }
     await playground.button("Actions for S2").press("Enter");
+    await expect(page.getByRole("menuitem").first()).toBeFocused();
     expect(await smallTargets(page)).toEqual([]);
     await page.keyboard.press("Escape");
     for (const dialog of ["New run", "Write", "Share", "Keyboard shortcuts and help"]) {

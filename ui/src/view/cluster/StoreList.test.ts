@@ -70,3 +70,18 @@ test("an election timeout is set by hand", async () => {
   expect(findAll("dialog", "Election timeout of S2")).toEqual([]);
   expect(items("Events").join()).toContain("S2's election timeout is set to 50 ticks");
 });
+
+test.each([
+  ["Escape", (button: HTMLElement) => fireEvent.keyDown(button, { key: "Escape" })],
+  ["a press elsewhere", () => fireEvent.pointerDown(document.body)],
+])("%s closes a store's menu, even one that is still being loaded", async (_, dismiss) => {
+  const button = find("button", "Actions for S2");
+  for (const isLoaded of [false, true]) {
+    button.click();
+    if (isLoaded) await settle();
+    expect(findAll("menu")).toHaveLength(isLoaded ? 1 : 0);
+    dismiss(button);
+    await settle();
+    expect(findAll("menu")).toEqual([]);
+  }
+});

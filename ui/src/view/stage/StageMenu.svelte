@@ -7,7 +7,7 @@
   import type { Selection } from "../../model/navigation/selection";
   import type { Cluster, Message } from "../../model/state/state";
   import type { Menus } from "../widgets/CommandMenu.svelte";
-  import LazyComponent from "../widgets/LazyComponent.svelte";
+  import LazyMenu from "../widgets/LazyMenu.svelte";
   import { whyItem, type MenuItem } from "../widgets/Menu.svelte";
   import type { Point } from "./layout/geometry";
   import { findElement } from "./layout/stageElements";
@@ -86,13 +86,6 @@
     if (chosen) onchoose(chosen);
   }
 
-  /** A menu that is still being loaded cannot take the key itself. */
-  function cancel(event: KeyboardEvent): void {
-    if (event.key !== "Escape" || !menu || event.defaultPrevented) return;
-    event.preventDefault();
-    void close(null);
-  }
-
   // A message that was delivered no longer has a menu.
   $effect(() => {
     const of = menu?.of;
@@ -114,8 +107,4 @@
   }
 </script>
 
-<svelte:document onkeydown={cancel} />
-
-<LazyComponent wanted={menu !== null} load={() => import("../widgets/CommandMenu.svelte")}>
-  {#snippet children(Menu)}{#if menu}<Menu title={menu.title} items={listItems} anchor={menu.anchor} onclose={close} />{/if}{/snippet}
-</LazyComponent>
+<LazyMenu title={menu?.title ?? ""} items={listItems} anchor={menu?.anchor ?? null} onclose={close} />

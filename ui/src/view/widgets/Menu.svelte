@@ -1,6 +1,6 @@
 <!--
-  An open menu of actions (WAI-ARIA menu pattern): arrow keys, Home, End and first letters move the focus. Escape, Tab
-  and a press outside close it. A submenu takes the menu's place.
+  An open menu of actions (WAI-ARIA menu pattern): arrow keys, Home, End and first letters move the focus. Escape and
+  Tab close it. A submenu takes the menu's place.
 -->
 <script module lang="ts">
   import { t } from "../../i18n";
@@ -110,15 +110,9 @@
     }
     event.preventDefault();
   }
-
-  function closeOnOutsidePress(event: PointerEvent): void {
-    const target = event.target as Element;
-    // The button that opened the menu closes it itself.
-    if (!menu.contains(target) && !target.closest('[aria-haspopup="menu"][aria-expanded="true"]')) onclose(null);
-  }
 </script>
 
-<svelte:window onpointerdowncapture={closeOnOutsidePress} onresize={() => onclose(null)} onblur={() => onclose(null)} />
+<svelte:window onresize={() => onclose(null)} onblur={() => onclose(null)} />
 
 <div
   bind:this={menu}

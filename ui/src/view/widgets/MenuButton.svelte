@@ -2,7 +2,7 @@
 <script lang="ts">
   import Ellipsis from "@lucide/svelte/icons/ellipsis";
   import type { Menus } from "./CommandMenu.svelte";
-  import LazyComponent from "./LazyComponent.svelte";
+  import LazyMenu from "./LazyMenu.svelte";
   import type { MenuItem } from "./Menu.svelte";
 
   interface Props {
@@ -33,9 +33,7 @@
 <button bind:this={button} type="button" aria-label={label} aria-haspopup="menu" aria-expanded={anchor !== null} onclick={() => (anchor = anchor ? null : button.getBoundingClientRect())} {onkeydown}>
   <Ellipsis aria-hidden="true" size="1.1rem" />
 </button>
-<LazyComponent wanted={anchor !== null} load={() => import("./CommandMenu.svelte")}>
-  {#snippet children(Menu)}{#if anchor}<Menu title={label} {items} {anchor} onclose={close} />{/if}{/snippet}
-</LazyComponent>
+<LazyMenu title={label} {items} {anchor} onclose={close} />
 
 <style>
   button {
