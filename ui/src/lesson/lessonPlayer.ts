@@ -28,12 +28,16 @@ export interface LessonCluster extends PlayedCluster {
   holdPicture?(isHeld: boolean): void;
 }
 
-/** Where a step has ended. The sequence number alone does not say how much time has passed since the event. */
-interface Position {
-  /** With the position in steps and time. */
-  readonly run: Run;
+/** The sequence number alone does not say how much time has passed since the event. */
+interface Instant {
   readonly seq: bigint;
   readonly nowMicros: bigint;
+}
+
+/** Where a step has ended. */
+interface Position extends Instant {
+  /** With the position in steps and time. */
+  readonly run: Run;
   /** Which of the lesson's clusters it is, from 0. */
   readonly cluster: number;
 }
@@ -133,7 +137,8 @@ export class LessonPlayer {
 
   /** The step that the player is at, or is on its way to. */
   get target(): number {
-    return this.#target;
+    // A page shows a step's text before the player starts.
+    return Math.max(this.#target, this.stepIndex);
   }
 
   /** Goes to a step, whether or not the reader has finished the current one. */
@@ -407,21 +412,34 @@ export class LessonPlayer {
     if (!repeated || !whole) return;
     // A comparison belongs to the run that is shown.
     this.#cluster.holdPicture?.(false);
+    const turn = this.#turn;
+    const before = this.#cluster.state.status!;
     await this.#cluster.compare?.(whole.run, repeated.config, repeated.without);
+    // The reader may have let time pass while the other run was loading, which must not move the end of the step.
+    const isInStep = turn === this.#turn && this.running && !this.wandered;
+    if (isInStep && !this.#standsAt(before)) await this.#seek(before, Future.KEEP);
   }
 
   async #restore(to: Position | undefined): Promise<void> {
-    const { status } = this.#cluster.state;
-    if (!to || (to.cluster === this.#clusters && status?.seq === to.seq && status.nowMicros === to.nowMicros && !status.playing)) return;
-    if (to.cluster === this.#clusters) {
-      const future = this.#readerActed ? Future.BRANCH : Future.DISCARD;
-      await this.#send(this.step.line, { case: "seek", value: { seq: to.seq, nowMicros: to.nowMicros, future } });
-    } else {
+    if (!to || (to.cluster === this.#clusters && this.#standsAt(to))) return;
+    // A scene that repeats another one can have actions that are still to come, and a seek would drop them.
+    const canSeek = to.cluster === this.#clusters && to.run.actionsDone === to.run.actions.length;
+    if (canSeek) await this.#seek(to, this.#readerActed ? Future.BRANCH : Future.DISCARD);
+    else {
       await this.#send(this.step.line, { case: "reset", value: { run: to.run, restorePosition: true } });
       this.#clusters = to.cluster;
       await this.#compare();
     }
     this.#readerActed = false;
+  }
+
+  #standsAt({ seq, nowMicros }: Instant): boolean {
+    const { status } = this.#cluster.state;
+    return status?.seq === seq && status.nowMicros === nowMicros && !status.playing;
+  }
+
+  async #seek({ seq, nowMicros }: Instant, future: Future): Promise<void> {
+    await this.#send(this.step.line, { case: "seek", value: { seq, nowMicros, future } });
   }
 
   #newAttempt(task: Task): TaskAttempt {

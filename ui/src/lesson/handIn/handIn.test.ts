@@ -1,9 +1,10 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { WasmCluster } from "../../../tools/lessons/wasmCluster";
+import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import type { Attempt } from "../attempt";
 import { packText } from "../lessonLink";
-import { LessonPlayer } from "../lessonPlayer";
+import { LessonPlayer, type LessonCluster } from "../lessonPlayer";
 import { parseLesson } from "../parseLesson";
 import { parseScriptLine } from "../script";
 import { decodeHandIn, encodeHandIn } from "./handInLink";
@@ -62,6 +63,32 @@ test("a solution is judged as one, with its commands and their times", async () 
       { text: printed, micros: start + 100_000, isBeforeTask: false },
     ],
   });
+});
+
+test.each([
+  ["same as step 2", ""],
+  ["same as step 2 from step 1", ""],
+  ["same as step 2 from step 1", "0.7 s"],
+])("after `%s` and `%s`, time that passes while the other run loads does not move the task's start", async (scene, script) => {
+  const steps = `${block("0.5 s\ncrash S2\n0.5 s")}\n---\n\nYour turn.\n\n${block(scene, "scene")}\n${block(`${script}\ncheck S2 is down and S3 is down`)}`;
+  const source = `# Title\n\nPromise.\n\n${block("seed 68\nuntil S1 leads", "scene")}\nFirst.\n\n---\n\nSecond.\n\n${steps}`;
+  const impatient: LessonCluster = {
+    get state() {
+      return cluster.state;
+    },
+    send: (command) => cluster.send(command),
+    play: () => cluster.play(),
+    compare: () => cluster.send({ case: "step", value: { unit: StepUnit.TIME, nowMicros: cluster.state.status!.nowMicros + 600_000n } }),
+  };
+  const player = new LessonPlayer(parseLesson(source), impatient, () => {}, { instantly: true });
+  cluster.onWatchMet = (met) => player.watchMet(met);
+  await player.start(2);
+  // The second attempt needs the scene's crash of S2, too.
+  for (let attempts = 0; attempts < 2; attempts++) {
+    await player.attempt(["0.6 s", "crash S3", "until S3 is down"].map((text) => parseScriptLine({ line: 1, text })));
+    expect(player.solved).toBe(true);
+  }
+  expect(await judge(source, await exportAttempt(player), 2)).toMatchObject({ flaw: "", hasOwnStart: false });
 });
 
 test.each([

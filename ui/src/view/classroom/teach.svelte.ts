@@ -35,10 +35,7 @@ const noteLengthMax = 200;
 /** The server counts the votes on another wording apart, so a question keeps its words when the teacher changes the language. */
 const firstWordings = new Map<string, Question["lesson"]>();
 
-/** A player has a target only once its cluster is there. */
-const stepOf = (player: LessonPlayer): number => Math.max(player.target, player.stepIndex);
-
-const questionId = (player: LessonPlayer): string => `${learn.name}/${stepOf(player)}`;
+const questionId = (player: LessonPlayer): string => `${learn.name}/${player.target}`;
 
 const isReplay = (): boolean => contributions.activity.past?.isReplay === true;
 
@@ -78,7 +75,7 @@ class Teaching {
   readonly #step = $derived.by<Shown | null>(() => {
     const { player, file } = learn;
     if (!player || player.wandered || isPrivatePage() || (file && !sharedFile.id)) return null;
-    return { lesson: learn.name, ...(file && { file: sharedFile.id }), step: stepOf(player), running: player.running, answered: player.chosen !== null, ...(presenting.isOn && { logs: true }) };
+    return { lesson: learn.name, ...(file && { file: sharedFile.id }), step: player.target, running: player.running, answered: player.chosen !== null, ...(presenting.isOn && { logs: true }) };
   });
   /** What the class is to be asked; null if its question is to stay as it is. */
   readonly #question = $derived.by(() => {
@@ -86,7 +83,7 @@ class Teaching {
     const question = player?.step.question;
     if (classroom.question?.own || this.#isArriving || (file && sharedFile.isOnItsWay)) return null;
     // After a reload, the step that the class votes on is played again.
-    const isPlayed = player && (player.running || player.stepIndex !== stepOf(player));
+    const isPlayed = player && (player.running || player.stepIndex !== player.target);
     if (isPlayed && questionId(player) === classroom.question?.id) return null;
     const isSeen = !isPrivatePage() && (!file || sharedFile.id !== "");
     if (!isSeen || !question || question.answers.length < 2 || isPlayed) return { id: "", answers: 0 };
@@ -151,7 +148,7 @@ class Teaching {
       const chosen = { question: questionId(player), answers: player.chosen };
       if (JSON.stringify(chosen) !== JSON.stringify(kept)) classroom.note({ chosen });
     } else if (player && kept?.question === questionId(player)) {
-      const hasArrived = !starting && !player.running && player.stepIndex === stepOf(player);
+      const hasArrived = !starting && !player.running && player.stepIndex === player.target;
       if (hasArrived) untrack(() => player.choose(kept.answers));
     } else if (kept) classroom.note({ chosen: null });
   }
