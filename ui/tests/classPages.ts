@@ -13,7 +13,7 @@ export const voteOption = "Ask the class whenever a store asks for a vote";
 
 /** Returns the code of the class. */
 export async function openClass(teacher: Page): Promise<string> {
-  await button(teacher, "Classroom").click();
+  await new Playground(teacher).fromPageMenu("Classroom");
   await button(teacher, "Open a class").click();
   const code = await teacher
     .getByRole("dialog")

@@ -1,13 +1,12 @@
 /** What a lecturer does in Present. slides.spec.ts has the layout of all scenes and lessons. */
 import type { Page } from "@playwright/test";
+import { answers, button, openClass } from "./classPages";
 import { whileTimePasses } from "./clock";
 import { test as withServer } from "./devices";
 import { drop, etcdLogs, expect, Playground, test, violations } from "./playground";
 import { slideProblems } from "./slideProblems";
 
-const button = (page: Page, name: string | RegExp) => page.getByRole("button", { name, exact: typeof name === "string" });
 const caption = (page: Page) => page.getByRole("main").getByRole("heading", { level: 1 });
-const answers = (page: Page) => page.getByRole("group", { name: "Answers" }).getByRole("button");
 const projector = { width: 1024, height: 768 };
 
 /** Returns the caption of the slide that a key leads to, which must be readable. */
@@ -151,13 +150,7 @@ withServer.describe("with a server", () => {
   withServer("phones get the caption and the logs, and the slide shows the votes", async ({ device }) => {
     const teacher = await device({ viewport: projector });
     await teacher.goto("./");
-    await new Playground(teacher).fromPageMenu("Classroom");
-    await button(teacher, "Open a class").click();
-    const code = await teacher
-      .getByRole("dialog")
-      .getByText(/^[A-Z]{5}$/)
-      .innerText();
-    await button(teacher, "Close").click();
+    const code = await openClass(teacher);
     const phone = await device({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
     await phone.goto(`./#class=${code}`);
     await openScene(teacher, "Figure 8");

@@ -21,6 +21,7 @@
   import { playback } from "../session/playback";
   import { runs } from "../session/runs";
   import { reportMissingPart } from "../shell/controls.svelte";
+  import CopyField from "../widgets/CopyField.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import Rich from "../widgets/Rich.svelte";
   import { download } from "../widgets/download";
@@ -35,7 +36,6 @@
   let note = $state("");
   let link = $state("");
   let hash = $state("");
-  let confirmation = $state("");
   let error = $state("");
 
   // The run is paused while the dialog is open.
@@ -46,7 +46,7 @@
 
   async function load(): Promise<void> {
     run = null;
-    note = link = hash = confirmation = error = "";
+    note = link = hash = error = "";
     part = parts[0];
     if (!hasLink) return;
     const exported = await runs.exportRun();
@@ -60,20 +60,10 @@
 
   async function share(shared: Run): Promise<void> {
     run = shared;
-    confirmation = "";
     const encoded = await encodeShareLink(shared).catch(() => "");
     if (run !== shared) return;
     if (encoded) link = address.with(withInside(encoded, sharedSelection.opened));
     else error = t("This run is too large for a link. Export it as a file instead.");
-  }
-
-  async function copy(): Promise<void> {
-    try {
-      await navigator.clipboard.writeText(link);
-      confirmation = t("The link was copied.");
-    } catch {
-      confirmation = t("The browser did not allow copying. Select the link and copy it manually.");
-    }
   }
 
   function save(): void {
@@ -127,12 +117,7 @@
       bind:value={note}
       oninput={() => run && void share(withNote(run, note))}
     />
-    <label for="share-link">{partNames.link}</label>
-    <div class="row">
-      <input id="share-link" class="field mono" readonly value={link} onfocus={(e) => e.currentTarget.select()} />
-      <button class="btn primary" type="button" disabled={link === ""} onclick={() => void copy()}>{t("Copy link")}</button>
-    </div>
-    {#if confirmation}<p role="status">{confirmation}</p>{/if}
+    <CopyField label={partNames.link} text={link} action={t("Copy link")} isPrimary />
     {#if error}<p class="bad" role="alert">{error}</p>{/if}
     <dl>
       <dt class="muted">{t("Hash of the run")}</dt>
@@ -196,11 +181,6 @@
   .parts label:has(:checked) {
     border-color: var(--focus);
     background: var(--hover);
-  }
-
-  .row {
-    display: flex;
-    gap: 0.6rem;
   }
 
   dl {

@@ -1,4 +1,5 @@
 /** The page's address and the browser's history. No other file of the page touches them. */
+import { isLocalHost } from "./localHost";
 
 // A chat program has escaped the # after a query. The server deals with one in the path.
 if (!location.hash && location.search.includes("%23")) history.replaceState(null, "", location.href.replace("%23", "#"));
@@ -22,7 +23,7 @@ export const address = {
   /** The same for an iframe. */
   embedding: (hash: string): string => withFlag("embed", address.with(hash)),
   /** Other computers cannot open the addresses of this page. */
-  isLocal: (): boolean => /^((.+\.)?localhost|127(\.\d+){3}|0\.0\.0\.0|\[::1\])$/.test(location.hostname),
+  isLocal: (): boolean => isLocalHost(location.host),
   /** Removes ?lang=, which would override the user's choice after a reload. */
   forgetLanguage: (): void => history.replaceState(null, "", without("lang", location.href)),
   presents: (): boolean => new URLSearchParams(location.search).has("present"),
