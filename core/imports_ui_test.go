@@ -81,7 +81,7 @@ var uiMayImport = map[string][]string{
 		"view/session", "view/session/commands", "view/session/extensions", "view/shell", "view/stage", "view/stageArea", "view/step",
 		"view/learn", "view/timeline", "view/widgets"},
 	"view/learn": {"i18n", "lesson", "model", "source", "view/compare", "view/navigation", "view/session",
-		"view/session/commands", "view/session/playback", "view/session/runs", "view/widgets"},
+		"view/session/commands", "view/session/playback", "view/session/runs", "view/shell", "view/widgets"},
 	"view/live": {"i18n", "model", "pb", "source", "view/navigation", "view/past", "view/session", "view/session/commands",
 		"view/session/runs", "view/widgets"},
 	"view/metrics":    {"i18n", "model", "pb", "view/live", "view/past", "view/recording", "view/session"},

@@ -66,7 +66,7 @@ const chunkGroups = [
 ];
 
 /** These tests call vi.mock. */
-const replaceModules = ["src/lesson/heldPicture.test.ts", "src/lesson/openings.test.ts", "src/source/simulation/loadWasm.test.ts", "src/places.test.ts", "src/source/simulation/insideQuery.test.ts", "src/source/simulation/linearizabilityCheck.test.ts", "src/source/simulation/longSession.test.ts", "src/source/simulation/reload.test.ts", "src/source/simulation/timeTravel.test.ts"];
+const replaceModules = ["src/lesson/handIn/backgroundJudge.test.ts", "src/lesson/heldPicture.test.ts", "src/lesson/openings.test.ts", "src/source/simulation/loadWasm.test.ts", "src/places.test.ts", "src/source/simulation/insideQuery.test.ts", "src/source/simulation/linearizabilityCheck.test.ts", "src/source/simulation/longSession.test.ts", "src/source/simulation/reload.test.ts", "src/source/simulation/timeTravel.test.ts"];
 /** These play random walks, long runs, many files or all lessons, so `make test` leaves them to `make test-all`. */
 const longTests = [
   "src/lesson/handIn/handIn.test.ts",

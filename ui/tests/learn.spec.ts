@@ -122,13 +122,20 @@ test.describe("with a finger", () => {
     await expect(task.getByRole("status")).toHaveText("Solved with 3 commands.");
   });
 
-  test("the card leaves the command line of a task free", async ({ page }) => {
+  test("the card leaves the command line of a task free, or has a button that leads to it", async ({ page }) => {
     await page.goto("./#learn/03-network-splits/9");
     await expect(card(page).getByRole("button", { name: "repair" })).toBeEnabled();
     const gap = async (): Promise<number> => {
       const field = (await page.getByRole("textbox", { name: "Command" }).boundingBox())!;
       return (await card(page).boundingBox())!.y - field.y - field.height;
     };
+    await expect.poll(gap).toBeGreaterThanOrEqual(0);
+
+    // On a lower screen, the logs take its place until the reader wants to type.
+    await page.setViewportSize({ width: 390, height: 664 });
+    await expect.poll(gap).toBeLessThan(0);
+    await card(page).getByRole("button", { name: "Type…" }).tap();
+    await expect(page.getByRole("textbox", { name: "Command" })).toBeFocused();
     await expect.poll(gap).toBeGreaterThanOrEqual(0);
   });
 

@@ -37,6 +37,9 @@ test("a run becomes a lesson with a question and a task, and a student hands in 
   await playground.order("crash S3");
   await expect(source(page)).toHaveValue(/check no store leads\n```\n\n```solution\ncrash S3\n```/);
   await isChecked(page);
+  // The task has begun again, so the command is no longer confirmed.
+  await expect(page.getByRole("button", { name: /^S3 on the stage.*leader/ })).toBeVisible();
+  await expect(page.getByText("S3 crashes.", { exact: true })).toHaveCount(0);
   await expect(playground.command).toBeFocused();
   expect(await violations(page)).toEqual([]);
 
@@ -104,6 +107,11 @@ test("the editor names a mistake with its line, undoes its buttons, and keeps an
   const download = page.waitForEvent("download");
   await playground.button("Save as a file").click();
   expect((await download).suggestedFilename()).toBe("Two leaders.md");
+
+  await page.keyboard.press("Escape");
+  await source(page).fill(lessonWith("文".repeat(360_000)));
+  await playground.button("Play the lesson").click();
+  await expect(playground.notices).toContainText("The lesson cannot be played. It is larger than the limit of 1 MiB.");
 });
 
 test("a stranger's lesson loads nothing, and leaves the user's run and progress alone", async ({ page, playground, baseURL }) => {
@@ -176,6 +184,18 @@ test("a task that follows another one keeps its start through a reload", async (
   await expect(page.getByRole("listitem").filter({ hasText: "crash S2" })).toContainText("before the task");
 });
 
+test("a command is confirmed below the stage only until the lesson takes it back", async ({ page, playground }) => {
+  const confirmation = page.getByRole("paragraph").filter({ hasText: /^S2 crashes\.\s*$/ });
+  await page.goto(`./${lessonLink(lessonWith("First.\n\n---\n\nCrash S3.\n\n```\ncheck S3 is down\n```"))}/2`);
+  for (const name of ["Start the task again", "Back"]) {
+    await playground.order("crash S2");
+    await expect(confirmation).toBeVisible();
+    await playground.button(name).click();
+    await expect(page.getByRole("button", { name: /^S2 on the stage.*follower/ })).toBeVisible();
+    await expect(confirmation).toHaveCount(0);
+  }
+});
+
 test("the note of a shared run stays after an action and a reload", async ({ page, playground }) => {
   await playground.open();
   await playground.button("Share").click();
@@ -193,11 +213,12 @@ test("the note of a shared run stays after an action and a reload", async ({ pag
 
 for (const [what, query, step] of [
   ["a slide", "?embed&present", "Text."],
-  ["a question", "?embed", "Text.\n\n## Who?\n\n- [x] S1\n- [ ] S2"],
+  // The answers of a first step are disabled while the cluster starts.
+  ["a question", "?embed", "Text.\n\n---\n\nText.\n\n## Who?\n\n- [x] S1\n- [ ] S2"],
   ["a typed command", "?embed", "Text.\n\n```\ntype get city\n```"],
 ]) {
   test(`${what} far down a course's page takes the keyboard only after a click`, async ({ page }) => {
-    const frame = `<iframe src="./${query}${lessonLink(lessonWith(step))}" width="1200" height="700"></iframe>`;
+    const frame = `<iframe src="./${query}${lessonLink(lessonWith(step))}/2" width="1200" height="700"></iframe>`;
     const body = `<input autofocus><div style="height: 3000px"></div>${frame}`;
     await page.route("**/course.html", (route) => route.fulfill({ contentType: "text/html", body }));
     // The page of a server may only be embedded where that was allowed.

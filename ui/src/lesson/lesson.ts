@@ -105,6 +105,12 @@ export function hasSeveralRight(question: Question): boolean {
   return rightAnswers(question).length > 1;
 }
 
+/** The reader's answers after a press on one. It replaces the others, unless several can be chosen. */
+export function answersAfterPress(chosen: readonly number[], answer: number, isOfSeveral: boolean): number[] {
+  if (!isOfSeveral) return [answer];
+  return chosen.includes(answer) ? chosen.filter((other) => other !== answer) : [...chosen, answer];
+}
+
 export interface Answer {
   readonly text: string;
   readonly right: boolean;

@@ -1,6 +1,7 @@
 <!-- A question that the teacher has typed. Its answers are texts, or the stores on the stage. -->
 <script lang="ts">
   import { t, tn } from "../../i18n";
+  import { answersAfterPress } from "../../lesson/lesson";
   import { firstStoreNames } from "../../model/words/describe/names";
   import AnswerList from "../learn/AnswerList.svelte";
   import { presenting } from "../navigation/presenting.svelte";
@@ -29,9 +30,7 @@
   });
 
   function press(answer: number): void {
-    const others = classroom.vote.filter((other) => other !== answer);
-    const takesBack = question.several && classroom.vote.includes(answer);
-    classroom.choose(takesBack ? others : [...others, answer]);
+    classroom.choose(answersAfterPress(classroom.vote, answer, question.several === true));
   }
 
   // The stage shows the votes for stores, and a press on a store is a vote.

@@ -19,8 +19,8 @@ export function stepOutcome(): string {
 export function actionOutcome(): string {
   const { latest } = intervention;
   if (!latest) return contributions.of("compared") ? (stepping.progress?.sentence ?? "") : "";
-  // A lesson says for itself what happens.
-  if (contributions.activity.guided) return latest.words ?? "";
+  // A lesson says for itself what happens, so the line only confirms an action that the picture has reached.
+  if (contributions.activity.guided) return onScreen.seq < latest.throughSeq ? "" : (latest.words ?? "");
   return isStep(latest) && !contributions.of("headline") ? "" : describe(latest);
 }
 

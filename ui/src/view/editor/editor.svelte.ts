@@ -3,7 +3,7 @@
  * and the check has a worker of its own, so typing waits for neither.
  */
 import { tick, untrack } from "svelte";
-import { sayError, t } from "../../i18n";
+import { sayError, t, WordedError } from "../../i18n";
 import { checkInBackground } from "../../lesson/backgroundCheck";
 import { setSolution, stepAtLine, whatPlays, type Edit } from "../../lesson/editing/lessonEdits";
 import { solutionFromRun } from "../../lesson/fromRun/solutionFromRun";
@@ -21,6 +21,8 @@ import { drafts } from "./drafts.svelte";
 /** Longer than the time between two keys, even of someone who types slowly. */
 const typingPauseMillis = 500;
 
+const tooLarge = (): string => t("It is larger than the limit of {mebibytes} MiB.", { mebibytes: lessonBytesMax >> 20 });
+
 /** The field with the text. */
 export interface TextField {
   /** Makes a change that the user can undo. */
@@ -35,15 +37,15 @@ class Editor {
   readonly text = $derived(drafts.open?.text ?? "");
   /** The lesson in the text, as of the last pause in typing. */
   lesson = $state.raw<Lesson>(parseLesson(""));
-  /** The step that the stage shows, or is on its way to, from 0. A player has no target before it starts. */
-  readonly step = $derived(Math.max(learn.player?.target ?? 0, learn.player?.stepIndex ?? 0));
+  /** The step that the stage shows, or is on its way to, from 0. */
+  readonly step = $derived(learn.player?.target ?? 0);
   isWritingSolution = $state(false);
   /** The text just after a solution was written into it. */
   textWithSolution = $state("");
 
   /** The text of `lesson`. */
   #parsed = "";
-  /** The line at which the user has last put the caret; 0 once the step was chosen in another way. */
+  /** The line of the caret, or of the latest change by the editor itself; 0 before either. */
   #caretLine = 0;
   #checking = new AbortController();
 
@@ -88,7 +90,7 @@ class Editor {
     this.#checking.abort();
     const { signal } = (this.#checking = new AbortController());
     if (new Blob([this.text]).size > lessonBytesMax) {
-      learn.check = new Error(t("It is larger than the limit of {mebibytes} MiB.", { mebibytes: lessonBytesMax >> 20 }));
+      learn.check = new WordedError(tooLarge);
       return;
     }
     learn.check = "running";
@@ -154,7 +156,9 @@ class Editor {
   async play(): Promise<void> {
     const { signal } = onScreen;
     const link = await encodeLessonLink(this.text);
-    if (link && !signal.aborted) await router.navigate({ kind: "learn", name: "", step: 0, link });
+    if (signal.aborted) return;
+    if (link) await router.navigate({ kind: "learn", name: "", step: 0, link });
+    else notices.refuse(() => t("The lesson cannot be played. {reason}", { reason: tooLarge() }));
   }
 }
 

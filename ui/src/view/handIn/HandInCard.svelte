@@ -2,7 +2,7 @@
 <script lang="ts">
   import Check from "@lucide/svelte/icons/check";
   import X from "@lucide/svelte/icons/x";
-  import { t, tn } from "../../i18n";
+  import { sayError, t, tn } from "../../i18n";
   import { hasTask, taskFingerprint } from "../../lesson/handIn/taskFingerprint";
   import { parseLesson } from "../../lesson/parseLesson";
   import { parseBlocks, parseInline, plainText } from "../../lesson/richText";
@@ -33,7 +33,7 @@
   <h2>{t("A student’s solution")}</h2>
   <div class="verdict" role="status">
     {#if outcome instanceof Error}
-      <p class="bad">{t("The solution could not be judged. {reason}", { reason: outcome.message })}</p>
+      <p class="bad">{t("The solution could not be judged. {reason}", { reason: sayError(outcome) })}</p>
     {:else if !judgement}
       <p class="muted">{t("Playing it again, to judge it…")}</p>
     {:else if judgement.flaw}

@@ -1,8 +1,8 @@
 /** Judges the hand-in that the page shows, and plays it on the stage. */
 import { positionOf } from "../../lesson/attempt";
+import { judgeInBackground } from "../../lesson/handIn/backgroundJudge";
 import type { HandIn } from "../../lesson/handIn/handInLink";
-import { judgeHandIn, type Judgement } from "../../lesson/handIn/judgeHandIn";
-import { withUnseenSimulation } from "../../lesson/unseenSimulation";
+import type { Judgement } from "../../lesson/handIn/judgeHandIn";
 import { commands } from "../session/commands";
 import { onScreen } from "../session/onScreen.svelte";
 import { playCommand } from "../session/playback";
@@ -16,8 +16,7 @@ class ShownHandIn {
   async open(handIn: HandIn, signal: AbortSignal): Promise<void> {
     this.handIn = handIn;
     this.judgement = null;
-    // The judge has a simulation of its own, so that nothing on the page can disturb it.
-    const judgement = await withUnseenSimulation((cluster) => judgeHandIn(handIn, cluster), signal).catch((error: Error) => error);
+    const judgement = await judgeInBackground(handIn, signal).catch((error: Error) => error);
     if (signal.aborted) return;
     this.judgement = judgement;
     await onScreen.loaded();

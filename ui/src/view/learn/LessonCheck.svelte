@@ -1,6 +1,6 @@
 <!-- What the check has found in a lesson, for its author. -->
 <script lang="ts">
-  import { t, tn } from "../../i18n";
+  import { sayError, t, tn } from "../../i18n";
   import type { CheckedLesson } from "../../lesson/lessonRevision";
   import { ruleWarnings } from "../../lesson/taskRules";
 
@@ -18,7 +18,7 @@
   const mistakes = $derived(result?.mistakes ?? []);
   const warnings = $derived(result && !quiet ? ruleWarnings(result.lesson) : []);
   const status = $derived.by(() => {
-    if (check instanceof Error) return t("Your lesson could not be checked. {reason}", { reason: check.message });
+    if (check instanceof Error) return t("Your lesson could not be checked. {reason}", { reason: sayError(check) });
     return result ? t("Checked: your lesson plays to its end without a mistake.") : t("Checking your lesson…");
   });
 </script>

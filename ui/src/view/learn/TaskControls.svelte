@@ -7,7 +7,9 @@
   import { waitCommand, type Task } from "../../lesson/lesson";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
+  import { controls } from "../shell/controls.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
+  import { isSmallScreen } from "../widgets/smallScreen";
   import LessonText from "./LessonText.svelte";
   import { learn } from "./learn.svelte";
 
@@ -71,6 +73,10 @@
           <Play aria-hidden="true" /><span class="mono" translate="no">{waitCommand}</span>
         {/if}
       </button>
+      <!-- If a phone has no room for both, it shows the logs, and the card covers the command line. -->
+      {#if isSmallScreen() && controls.commandPanel}
+        <button class="btn" type="button" title={t("Type a command")} onclick={() => controls.commandPanel?.focus()}>{t("Type…")}</button>
+      {/if}
     </div>
   {/if}
   <p role="status" class:done={solved && !isShown} class:lost={learn.lost} class:clock={!solved && !learn.lost}>

@@ -2,7 +2,7 @@
 import { fromCore, t, tn } from "../../i18n";
 import { checkInBackground } from "../../lesson/backgroundCheck";
 import { lessonsFolder, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../lesson/catalog";
-import { hasSeveralRight, waitCommand, type Lesson, type Mistake } from "../../lesson/lesson";
+import { answersAfterPress, hasSeveralRight, waitCommand, type Lesson, type Mistake } from "../../lesson/lesson";
 import { LessonPlayer } from "../../lesson/lessonPlayer";
 import { pinIfBuiltIn, refuseLesson, type CheckedLesson } from "../../lesson/lessonRevision";
 import type { Written } from "../../lesson/mentions";
@@ -23,6 +23,7 @@ import { noFocus, type Focus } from "../session/activity";
 import { announcer } from "../session/announcer.svelte";
 import { coreStatus } from "../session/coreStatus.svelte";
 import { commands } from "../session/commands";
+import { intervention } from "../session/intervention.svelte";
 import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { panels } from "../session/panels.svelte";
@@ -232,8 +233,7 @@ class Learn {
     const question = this.player?.step.question;
     if (!question) return;
     const isOfSeveral = hasSeveralRight(question);
-    const others = isOfSeveral ? this.marked.filter((other) => other !== answer) : [];
-    const answers = isOfSeveral && this.marked.includes(answer) ? others : [...others, answer];
+    const answers = answersAfterPress(this.marked, answer, isOfSeveral);
     if (this.classVote?.follows) this.classVote.choose(answers);
     else if (isOfSeveral) this.#ticked = answers;
     else this.player?.choose(answers);
@@ -359,6 +359,8 @@ class Learn {
     this.#wasRunning = player.running;
     // A class can vote again, so only its teacher reveals an answer. In the first minute, an answer leads on by itself.
     if (this.classVote || this.opening) player.answers.clear();
+    // The lesson has the stage again, so what was said about the reader's last action no longer holds.
+    if (!player.wandered) intervention.latest = null;
     const stepBefore = this.#shownStep;
     this.current = { player };
     this.#updateFocus();

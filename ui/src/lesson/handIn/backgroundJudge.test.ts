@@ -1,0 +1,19 @@
+import { create } from "@bufbuild/protobuf";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { imitateBrowser } from "../../../tools/testing/processWorker";
+import { RunSchema } from "../../pb/sessionpb/v1/run_pb";
+import { parseLesson } from "../parseLesson";
+import { judgeInBackground } from "./backgroundJudge";
+
+vi.mock("../../source/simulation/loadWasm", async () => ({ loadWasm: (await import("../../../tools/testing/processWorker")).compileWasm }));
+vi.mock("../checkLesson", () => ({ checkMillisMax: 0 }));
+
+test("a hand-in whose lesson plays for days gets a sentence when the time limit has passed", async () => {
+  onTestFinished(imitateBrowser());
+  vi.stubGlobal("document", { hidden: false, addEventListener: () => {}, removeEventListener: () => {} });
+  const source = "# Title\n\nPromise.\n\n```scene\nseed 68\n```\n\nWait.\n\n```\n500000 s\ncheck S2 is down\n```\n";
+  const run = create(RunSchema, { config: { revision: 2 } });
+  const handIn = { source, lesson: parseLesson(source), step: 0, attempt: { run, start: run } };
+  expect(handIn.lesson.mistakes.filter(({ isUnfinished }) => !isUnfinished)).toEqual([]);
+  await expect(judgeInBackground(handIn, new AbortController().signal)).rejects.toThrow("takes too long");
+});
