@@ -112,6 +112,8 @@ test("the editor names a mistake with its line, undoes its buttons, and keeps an
   await source(page).fill(lessonWith("文".repeat(360_000)));
   await playground.button("Play the lesson").click();
   await expect(playground.notices).toContainText("The lesson cannot be played. It is larger than the limit of 1 MiB.");
+  await source(page).fill(broken);
+  await expect(page.getByText("The lesson cannot be played.").filter({ visible: true })).toHaveCount(0);
 });
 
 test("a stranger's lesson loads nothing, and leaves the user's run and progress alone", async ({ page, playground, baseURL }) => {
@@ -184,7 +186,7 @@ test("a task that follows another one keeps its start through a reload", async (
   await expect(page.getByRole("listitem").filter({ hasText: "crash S2" })).toContainText("before the task");
 });
 
-test("a command is confirmed below the stage only until the lesson takes it back", async ({ page, playground }) => {
+test("a command is confirmed or refused below the stage only until the lesson takes it back", async ({ page, playground }) => {
   const confirmation = page.getByRole("paragraph").filter({ hasText: /^S2 crashes\.\s*$/ });
   await page.goto(`./${lessonLink(lessonWith("First.\n\n---\n\nCrash S3.\n\n```\ncheck S3 is down\n```"))}/2`);
   for (const name of ["Start the task again", "Back"]) {
@@ -194,6 +196,32 @@ test("a command is confirmed below the stage only until the lesson takes it back
     await expect(page.getByRole("button", { name: /^S2 on the stage.*follower/ })).toBeVisible();
     await expect(confirmation).toHaveCount(0);
   }
+
+  await read(page);
+  await playground.button("Next").click();
+  await playground.order("crash S2");
+  await playground.command.fill("crash S2");
+  await playground.command.press("Enter");
+  const refusal = page.getByRole("alert").filter({ hasText: "S2 is already down." });
+  await expect(refusal).toBeVisible();
+  await playground.button("Start the task again").click();
+  await expect(refusal).toHaveCount(0);
+});
+
+test("going back to the lesson takes the reader's command out of both compared runs", async ({ page, playground }) => {
+  const crashed = page.getByRole("button", { name: /^S2 on the stage.*down/ });
+  const first = "First.\n\n```\nget city\n0.1 s\nbutton Compare\n```";
+  const both = "Both.\n\n```scene\nsame as step 1\npre-vote off\n```";
+  await page.goto(`./${lessonLink(lessonWith(`${first}\n\n---\n\n${both}`))}`);
+  await expect(playground.button("Compare")).toBeEnabled();
+  await read(page);
+  await playground.button("Compare").click();
+  await expect(card(page).locator("footer")).toContainText("All lessons");
+  await expect(page.getByRole("button", { name: /^S1 on the stage.*leader/ })).toHaveCount(2);
+  await playground.order("crash S2");
+  await expect(crashed).toHaveCount(2);
+  await playground.button("Back to the lesson").click();
+  await expect(page.getByRole("button", { name: /^S2 on the stage.*follower/ })).toHaveCount(2);
 });
 
 test("the note of a shared run stays after an action and a reload", async ({ page, playground }) => {

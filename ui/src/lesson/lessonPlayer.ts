@@ -345,10 +345,10 @@ export class LessonPlayer {
     this.#changed();
   }
 
-  /** A task does not begin with what the reader has tried before it, unless the lesson asked for that. */
+  /** A step does not begin with what the reader has tried before it, unless the lesson asked for that. */
   #beginsAfresh(index: number): boolean {
     const { task, typed } = this.lesson.steps[index - 1] ?? {};
-    return this.step.task !== null && !task && !typed;
+    return !task && !typed;
   }
 
   /** Shows a step that has already been played, without playing it again. */
@@ -421,16 +421,20 @@ export class LessonPlayer {
   }
 
   async #restore(to: Position | undefined): Promise<void> {
-    if (!to || (to.cluster === this.#clusters && this.#standsAt(to))) return;
+    if (!to) return;
+    const isSameCluster = to.cluster === this.#clusters;
+    const readerActed = this.#readerActed;
+    if (isSameCluster && !readerActed && this.#standsAt(to)) return;
     // A scene that repeats another one can have actions that are still to come, and a seek would drop them.
-    const canSeek = to.cluster === this.#clusters && to.run.actionsDone === to.run.actions.length;
-    if (canSeek) await this.#seek(to, this.#readerActed ? Future.BRANCH : Future.DISCARD);
+    const canSeek = isSameCluster && to.run.actionsDone === to.run.actions.length;
+    if (canSeek) await this.#seek(to, readerActed ? Future.BRANCH : Future.DISCARD);
     else {
       await this.#send(this.step.line, { case: "reset", value: { run: to.run, restorePosition: true } });
       this.#clusters = to.cluster;
-      await this.#compare();
     }
     this.#readerActed = false;
+    // A reset ends a comparison, and the reader's commands may have gone to the other run, too.
+    if (!canSeek || readerActed) await this.#compare();
   }
 
   #standsAt({ seq, nowMicros }: Instant): boolean {

@@ -128,12 +128,13 @@ test("commands that claim to have come before the task are not hidden", async ()
   expect(judged).toMatchObject({ flaw: "", hasOwnStart: true, commands: [{ text: printed, isBeforeTask: true }] });
 });
 
-test("a task does not begin with what the reader has tried in the step before it", async () => {
-  const player = await begin(lessonWith("check S2 is down"), 0);
+test.each([0, 1])("a task does not begin with what the reader has tried before it, with %i steps of words in between", async (count) => {
+  const source = lessonWith("check S2 is down").replace("Your turn.", `${"Words.\n\n---\n\n".repeat(count)}Your turn.`);
+  const player = await begin(source, 0);
   const [action] = player.parse("crash S2").actions;
   await cluster.send({ case: "act", value: { action } });
-  await player.next();
-  expect([player.stepIndex, player.solved]).toEqual([1, false]);
+  while (!player.atEnd) await player.next();
+  expect([player.stepIndex, player.solved]).toEqual([1 + count, false]);
 });
 
 test("a reader who has gone back to before the task cannot act there", async () => {

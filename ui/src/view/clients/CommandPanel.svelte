@@ -98,7 +98,7 @@
   }
 
   $effect(() => {
-    void onScreen.runNumber;
+    void intervention.epoch;
     void catalog();
     intervention.latest = null;
     error = confirmation = offer = "";
@@ -272,11 +272,16 @@
     confirmAction(t("Load: {workloads}.", { workloads: describeWorkloads(next) }));
   }
 
-  /** The core's reason for a refusal is shown below the command line. */
+  /** The core's reason for a refusal is shown below the command line. Resolves with true if there is something to confirm. */
   async function showOutcome(acting: Promise<number | null>): Promise<boolean> {
-    if ((await acting) !== null) return true;
+    const { epoch } = intervention;
+    const isDone = (await acting) !== null;
+    // A lesson can take the stage back before the reply is there.
+    const isOutdated = epoch !== intervention.epoch;
+    if (isDone) return !isOutdated;
     if (signal.aborted) return false;
     const refusal = notices.takeRefusal();
+    if (refusal && isOutdated) return false;
     error = refusal?.sentence ?? contributions.words.noResponse;
     failure = refusal?.failure ?? "";
     return false;

@@ -14,7 +14,7 @@ import { withUnseenSimulation } from "../../lesson/unseenSimulation";
 import { learn } from "../learn/learn.svelte";
 import { router } from "../navigation/router.svelte";
 import { dialogs } from "../session/dialogs.svelte";
-import { notices } from "../session/notices.svelte";
+import { notices, type Notice } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { drafts } from "./drafts.svelte";
 
@@ -48,6 +48,8 @@ class Editor {
   /** The line of the caret, or of the latest change by the editor itself; 0 before either. */
   #caretLine = 0;
   #checking = new AbortController();
+  /** It says why an earlier text could not be played. */
+  #refusal: Notice | null = null;
 
   enter(signal: AbortSignal): void {
     this.#parsed = this.text;
@@ -75,6 +77,7 @@ class Editor {
   catchUp(): void {
     if (this.text === this.#parsed) return;
     const text = (this.#parsed = this.text);
+    notices.dismiss(this.#refusal);
     // Parsing a text far beyond the limit would hold up the page.
     const lesson = (this.lesson = parseLesson(text.slice(0, lessonBytesMax)));
     const step = this.#caretLine > 0 ? stepAtLine(lesson, this.#caretLine) : this.step;
@@ -155,10 +158,11 @@ class Editor {
   /** Opens the lesson as a link would, where it can also be presented and held in a class. */
   async play(): Promise<void> {
     const { signal } = onScreen;
+    this.catchUp();
     const link = await encodeLessonLink(this.text);
     if (signal.aborted) return;
     if (link) await router.navigate({ kind: "learn", name: "", step: 0, link });
-    else notices.refuse(() => t("The lesson cannot be played. {reason}", { reason: tooLarge() }));
+    else this.#refusal = notices.refuse(() => t("The lesson cannot be played. {reason}", { reason: tooLarge() }));
   }
 }
 

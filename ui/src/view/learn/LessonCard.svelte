@@ -161,7 +161,7 @@
         {/if}
       {:else}
         <button class="btn" class:primary={!step.task || learn.player.solved} type="button" disabled={learn.starting || (!learn.player.running && !learn.player.canContinue)} onclick={() => void learn.next()}>
-          {learn.player.running ? t("Skip ahead") : step.task && !learn.player.solved ? t("Skip the task") : tc("next step of a lesson", "Next")}
+          {learn.player.running ? t("Skip ahead") : step.task && !learn.player.solved ? t("Skip the task") : step.button || tc("next step of a lesson", "Next")}
         </button>
       {/if}
       <ol class="dots" aria-label={t("Step {number} of {total}", { number: learn.player.stepIndex + 1, total: learn.player.lesson.steps.length })}>

@@ -338,6 +338,7 @@ class Learn {
   }
 
   #wasRunning = false;
+  #hadWandered = false;
   /** The reader did not wait for the end of the step. */
   #hurried = false;
   /** When a step has ended by itself. */
@@ -359,9 +360,10 @@ class Learn {
     this.#wasRunning = player.running;
     // A class can vote again, so only its teacher reveals an answer. In the first minute, an answer leads on by itself.
     if (this.classVote || this.opening) player.answers.clear();
-    // The lesson has the stage again, so what was said about the reader's last action no longer holds.
-    if (!player.wandered) intervention.latest = null;
     const stepBefore = this.#shownStep;
+    const hasReturned = this.#hadWandered && !player.wandered;
+    this.#hadWandered = player.wandered;
+    if (hasReturned || stepBefore !== player.step) intervention.forget();
     this.current = { player };
     this.#updateFocus();
     // By then, the simulation knows the position of the frame that has ended a watch.

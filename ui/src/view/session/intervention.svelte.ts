@@ -9,6 +9,14 @@ export interface RunIntervention extends Intervention {
 
 class LatestIntervention {
   latest = $state.raw<RunIntervention | null>(null);
+  /** A new object whenever all that was said about the user's commands has ceased to hold. */
+  epoch = $state.raw({});
+
+  /** The stage no longer shows what the user has done. */
+  forget(): void {
+    this.latest = null;
+    this.epoch = {};
+  }
 
   /** The user has done something. null: a command, whose outcome the client shows. */
   note(latest: RunIntervention | null): void {

@@ -188,7 +188,7 @@ class Runs {
     writableScreen.runNumber++;
     stepping.cancel();
     current.regionChosen = 0;
-    intervention.latest = null;
+    intervention.forget();
     if (!current.activity.guided) sharedSelection.opened = 0;
     sharedSelection.select({ kind: "none" });
     sharedSelection.hover({ kind: "none" });
