@@ -102,9 +102,9 @@ func (own *ownQuestion) isValid(answers int) bool {
 	return len(own.Answers) <= ownAnswersMax
 }
 
-// hasValidResults is for a question from another server or from a copy. It also adds the voters,
-// which servers up to version 0.3 do not count: there, each has one vote.
-func (q *question) hasValidResults() bool {
+// completeResults reports whether the results from another server or from a copy are valid. It adds
+// the number of voters, which servers up to version 0.3 do not send: there, each voter has one vote.
+func (q *question) completeResults() bool {
 	if q.round() < 0 || q.round() >= roundsMax {
 		return false
 	}

@@ -99,7 +99,7 @@ func (r *Room) addUntoldPolls(u *Update) {
 
 // takeQuestion takes over the state of a question if that is newer. It returns nil if the question is not valid.
 func (r *Room) takeQuestion(q *question, changed int64) *poll {
-	if !q.isValid() || !q.hasValidResults() {
+	if !q.isValid() || !q.completeResults() {
 		return nil
 	}
 	p := r.pollOf(q.key())

@@ -98,7 +98,7 @@
   }
 
   $effect(() => {
-    void intervention.epoch;
+    void intervention.generation;
     void catalog();
     intervention.latest = null;
     error = confirmation = offer = "";
@@ -274,10 +274,10 @@
 
   /** The core's reason for a refusal is shown below the command line. Resolves with true if there is something to confirm. */
   async function showOutcome(acting: Promise<number | null>): Promise<boolean> {
-    const { epoch } = intervention;
+    const { generation } = intervention;
     const isDone = (await acting) !== null;
-    // A lesson can take the stage back before the reply is there.
-    const isOutdated = epoch !== intervention.epoch;
+    // A lesson may have restarted its task, or gone to another step, before the reply came.
+    const isOutdated = generation !== intervention.generation;
     if (isDone) return !isOutdated;
     if (signal.aborted) return false;
     const refusal = notices.takeRefusal();

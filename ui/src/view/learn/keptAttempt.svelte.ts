@@ -6,7 +6,7 @@ import { tabStorage } from "../../source/storage";
 import { runs } from "../session/runs";
 
 const attemptKey = "raftplay.attempt";
-/** The hash of a lesson's text and a step follow. */
+/** The rest of a key is the hash of the lesson's text, and the step. */
 const solutionKeyPrefix = "raftplay.solution.";
 
 interface Stored extends WrittenAttempt {
@@ -16,7 +16,7 @@ interface Stored extends WrittenAttempt {
   readonly hints: number;
 }
 
-/** Those of one opened lesson. */
+/** The attempts at the tasks of the open lesson. */
 export class KeptAttempt {
   /** The open attempt as it was when it solved the task; null if it has not. */
   solution = $state.raw<Attempt | null>(null);

@@ -9,13 +9,13 @@ export interface RunIntervention extends Intervention {
 
 class LatestIntervention {
   latest = $state.raw<RunIntervention | null>(null);
-  /** A new object whenever all that was said about the user's commands has ceased to hold. */
-  epoch = $state.raw({});
+  /** forget replaces it, so that views drop their own messages about earlier commands, too. */
+  generation = $state.raw({});
 
   /** The stage no longer shows what the user has done. */
   forget(): void {
     this.latest = null;
-    this.epoch = {};
+    this.generation = {};
   }
 
   /** The user has done something. null: a command, whose outcome the client shows. */
