@@ -188,11 +188,17 @@ test("a task that follows another one keeps its start through a reload", async (
 
 test("a command is confirmed or refused below the stage only until the lesson takes it back", async ({ page, playground }) => {
   const confirmation = page.getByRole("paragraph").filter({ hasText: /^S2 crashes\.\s*$/ });
-  await page.goto(`./${lessonLink(lessonWith("First.\n\n---\n\nCrash S3.\n\n```\ncheck S3 is down\n```"))}/2`);
+  await page.goto(`./${lessonLink(lessonWith("First.\n\n---\n\nCrash S3.\n\n```\nshow timeline\ncheck S3 is down\n```"))}/2`);
+  await playground.order("crash S2");
+  await expect(confirmation).toBeVisible();
+  await page.getByRole("slider", { name: "Position in the run" }).press("Home");
+  await expect(confirmation).toHaveCount(0);
+  await playground.button("Start the task again").click();
+
   for (const name of ["Start the task again", "Back"]) {
     await playground.order("crash S2");
     await expect(confirmation).toBeVisible();
-    await playground.button(name).click();
+    await card(page).getByRole("button", { name, exact: true }).click();
     await expect(page.getByRole("button", { name: /^S2 on the stage.*follower/ })).toBeVisible();
     await expect(confirmation).toHaveCount(0);
   }
