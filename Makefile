@@ -18,7 +18,7 @@ revision = $(if $(REVISION),--revision $(REVISION))
 # Go and the page embed these lists.
 lists      := $(wildcard core/pb/sessionpb/v1/*.txt core/condition/*.txt)
 # Includes folders, so that deleting a file also triggers a build, except for wasm, which is also the name of a target.
-go_files   := $(lists) $(filter-out wasm,$(shell find core internal/sizes internal/knownbug server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
+go_files   := $(lists) $(filter-out wasm,$(shell find core internal/find internal/sizes internal/knownbug server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
 core_files := $(filter core core/% internal/%,$(go_files))
 store_files := $(filter $(foreach folder,classroom/device node rpc health latency internal/bounds internal/cmderr internal/evidence internal/ids internal/oserr internal/wait internal/words,server/$(folder)/%) wasm/store/%,$(go_files))
 ui_sources  = $(shell find $(addprefix ui/,$(1)) ! -name '*.test.ts')
@@ -160,6 +160,10 @@ swarm: $(raftplay) ## simulate many runs with random faults: make swarm SEEDS=10
 .PHONY: hunt
 hunt: need-go ## time how soon the swarm finds each real bug of the releases, and list what it never reaches: make hunt [BUG=name|none] [LIMIT=5m] [START=seed] [SAVE=1]
 	@.ci/hunt "$${BUG:-}" $(if $(LIMIT),-limit "$$LIMIT") $(if $(START),-start "$$START") $(if $(filter-out 0,$(SAVE)),-save server/swarm/testdata/known-bugs)
+
+.PHONY: finds
+finds: need-go ## search again for the runs that "Show what breaks" opens: make finds [BUG=stale-read]
+	@go run ./server/swarm/internal/finds ui/public/finds $(BUG)
 
 .PHONY: claims
 claims: bin/claims $(checker) ## compare what the page says in random situations with the truth: make claims RUNS=2000 [SEED=7]

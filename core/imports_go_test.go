@@ -60,18 +60,19 @@ func checkGo(name string, source []byte) []string {
 	report := func(at token.Pos, what, rule string) {
 		problems = append(problems, fmt.Sprintf("%s:%d: %s: %s", name, files.Position(at).Line, what, rule))
 	}
+	isDeterministic := withinAny(name, []string{"core", "internal/find"}) && !ast.IsGenerated(file)
 	for _, spec := range file.Imports {
 		imported, _ := strconv.Unquote(spec.Path.Value)
 		if rule := checkImport(name, imported); rule != "" {
 			report(spec.Pos(), "imports "+imported, rule)
 		}
-		if within(name, "core") && !ast.IsGenerated(file) {
+		if isDeterministic {
 			if rule := checkCoreImport(name, imported, spec); rule != "" {
 				report(spec.Pos(), "imports "+imported, rule)
 			}
 		}
 	}
-	if within(name, "core") && !ast.IsGenerated(file) {
+	if isDeterministic {
 		checkCore(name, file, report)
 	}
 	return problems

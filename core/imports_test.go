@@ -87,7 +87,7 @@ var importRules = []importRule{
 	// A live store in a browser.
 	{folder: "wasm/store", own: []string{"core", "server/classroom/device", "server/rpc", jsbytes}, others: []string{protobuf}},
 	{folder: jsbytes},
-	{folder: "wasm/tools", own: []string{"core", jsbytes}, others: []string{protobuf}},
+	{folder: "wasm/tools", own: []string{"core", "internal/find", jsbytes}, others: []string{protobuf}},
 	{folder: "wasm", own: []string{"core"}},
 	// What the families of commands share.
 	{folder: commands + "settings", own: []string{input, parse}, others: []string{cobra, pflag, "github.com/goccy/go-yaml"}},
@@ -113,7 +113,7 @@ var importRules = []importRule{
 		cli, commands + "connect", commands + "daemon", commands + "settings", "core", "server/auth", "server/classroom", "server/client", "server/cluster",
 		"server/connlimit", "server/etcd", "server/gateway", "server/transport", "server/web", input, parse, tempdir,
 	}, others: []string{cobra, pflag, "github.com/pkg/browser"}},
-	{folder: commands + "sim", own: []string{cli, commands + "runs", "core", "server/swarm", input, platform, words}, others: []string{cobra, protobuf}},
+	{folder: commands + "sim", own: []string{cli, commands + "runs", "core", "internal/find", "server/swarm", input, platform, words}, others: []string{cobra, protobuf}},
 	{folder: commands + "site", own: []string{cli, commands + "notation", "server/internal/site", "server/web"}, others: []string{cobra}},
 	{folder: commands + "store", own: []string{
 		cli, commands + "daemon", commands + "notation", commands + "settings", "core", "server/client", "server/cluster", "server/connlimit",
@@ -238,6 +238,7 @@ var importRules = []importRule{
 	// Random situations for the claims checker in ui/tools/claims.
 	{folder: "server/claims", own: []string{"core"}, others: []string{protobuf, raft}},
 	{folder: "server/swarm/internal/hunt", own: []string{"core/pb", "server/swarm"}, others: []string{protobuf, "golang.org/x/tools/cover"}},
+	{folder: "server/swarm/internal/finds", own: []string{"core", "internal/find"}, others: []string{protobuf}},
 	{folder: "server/swarm", own: []string{"core", "server/internal/oracle"}, others: []string{raft, protobuf}},
 	// Contains only tests.
 	{folder: "server/torture"},
@@ -265,6 +266,8 @@ var importRules = []importRule{
 	{folder: "static"},
 	// Only for tests: what a test needs, and whether it is long.
 	{folder: "internal/skip"},
+	// The search behind `find`, for the page and the command line.
+	{folder: "internal/find", own: []string{"core"}, others: []string{protobuf}},
 	// The limits in bytes, which every package may use.
 	{folder: "internal/sizes"},
 	// The names of the bugs that released revisions had.

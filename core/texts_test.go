@@ -34,7 +34,7 @@ var foldersWithTexts = strings.Fields(`
 	core/givenlogs core/givenlogs/logtext
 	core/etcdlog/internal/account core/etcdlog/internal/cause core/etcdlog/internal/fact core/etcdlog/internal/finding
 	core/etcdlog/internal/phrase core/etcdlog/internal/recording core/etcdlog/internal/report core/etcdlog/internal/trouble
-	core/sim core/store wasm wasm/store wasm/tools
+	core/sim core/store internal/find wasm wasm/store wasm/tools
 	server/classroom server/classroom/device server/classroom/internal/clusters server/classroom/internal/room server/classroom/internal/share
 	server/client server/cluster server/disk server/etcd server/gateway server/health server/internal/cmderr server/internal/evidence server/internal/journal server/internal/story server/node
 	server/ownraft/internal/diagnosis server/ownraft/internal/lab server/ownraft/internal/lab/journal

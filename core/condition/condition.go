@@ -50,6 +50,8 @@ type node struct {
 	trueSince int64
 	// done is how many parts of an opThen have been true.
 	done int
+	// nearness is that of the last evaluation.
+	nearness int
 }
 
 // Start makes the condition consider only what happens from now on.
@@ -72,9 +74,19 @@ func (n *node) start(m *mark) {
 }
 
 func (n *node) holds(s *State, next *int64) bool {
+	holds := n.evaluate(s, next)
+	n.nearness = NearnessMax
+	if !holds {
+		n.nearness = min(n.estimateNearness(s), NearnessMax-1)
+	}
+	return holds
+}
+
+func (n *node) evaluate(s *State, next *int64) bool {
 	switch n.op {
 	case opPhrase:
 		n.phrase.State = s
+		n.phrase.near = phraseNearness{}
 		holds := n.phrase.isTrue()
 		if n.phrase.due > s.micros {
 			*next = min(*next, n.phrase.due)

@@ -108,8 +108,9 @@ func anotherLeads(p *phrase) bool { return p.storesWith(leading)&^p.since.leader
 
 func leadInSameTerm(p *phrase) bool {
 	return p.are(p.largest(func(s *sessionpb.StoreState) (found storeSet) {
-		for id := range p.of {
-			if v := p.of[s.Id]; v[leading]*p.of[id][leading] != 0 && v[term] == p.of[id][term] {
+		v := &p.of[s.Id]
+		for id := 0; id < len(p.of) && v[leading] != 0; id++ {
+			if p.of[id][leading] != 0 && v[term] == p.of[id][term] {
 				found |= 1 << id
 			}
 		}
@@ -196,8 +197,8 @@ func entryVanished(p *phrase) bool {
 }
 
 func leaderWithoutCommit(p *phrase) bool {
-	for id, v := range p.of {
-		if v[leading] != 0 && v[committed] < p.leaderSince[id] {
+	for id := range p.of {
+		if v := &p.of[id]; v[leading] != 0 && v[committed] < p.leaderSince[id] {
 			return true
 		}
 	}
@@ -217,7 +218,7 @@ func nextIsAhead(p *phrase) bool {
 	for _, s := range p.Stores {
 		for _, of := range peer(s).Progress {
 			for _, member := range peer(s).Region.Peers {
-				if member.Id == of.PeerId && (p.named == 0 || p.named == member.StoreId) && p.count.is(int(of.Next-of.Match)) {
+				if member.Id == of.PeerId && (p.named == 0 || p.named == member.StoreId) && p.reaches(p.count, int(of.Next-of.Match)) {
 					return true
 				}
 			}
@@ -310,7 +311,7 @@ func regionsHaveLeaders(p *phrase) bool {
 			n++
 		}
 	}
-	return p.countsRegions(n)
+	return p.reaches(p.regionCount(), n)
 }
 
 func balanceIsDone(p *phrase) bool {

@@ -3,7 +3,6 @@ package condition
 import (
 	"errors"
 	"fmt"
-	"math/bits"
 	"slices"
 	"strings"
 
@@ -16,7 +15,8 @@ type phrase struct {
 	form  *form
 	since *mark
 	// due is when the phrase becomes true by time alone.
-	due int64
+	due  int64
+	near phraseNearness
 
 	// stores are the stores that "two stores" stands for, or else howMany of them.
 	stores  storeSet
@@ -49,6 +49,10 @@ func parsePhrase(words []word) (*phrase, []word, error) {
 	text := strings.Join(given, " ")
 	if text == "" {
 		return nil, nil, errors.New(`the condition ends too early: write, for example, "two stores lead"`)
+	}
+	if at := slices.IndexFunc(words[:len(given)], word.isImpossibleStore); at >= 0 {
+		name := strings.ToUpper(words[at].word)
+		return nil, nil, fmt.Errorf("there can be no store %s: stores are numbered from S1 to S%d", name, storesMax)
 	}
 	return nil, nil, fmt.Errorf("there is no condition %q. Did you mean %q?", text, suggest(words[:len(given)], text))
 }
@@ -226,7 +230,7 @@ func (p *phrase) isTrue() bool {
 	case p.form.holds != nil:
 		return p.form.holds(p)
 	case of >= values:
-		return p.count.is(p.totals[of+p.choice] - p.since.totals[of+p.choice])
+		return p.reaches(p.count, p.totals[of+p.choice]-p.since.totals[of+p.choice])
 	case of == synced && p.stores == 0:
 		return p.are(p.largest(func(s *sessionpb.StoreState) storeSet {
 			// A compacted log does not say which entry it had.
@@ -260,9 +264,9 @@ func (p *phrase) isTrueFor(s *sessionpb.StoreState) bool {
 	case of == role:
 		return v == uint64(p.choice)+1
 	case of >= synced && of <= lastEntry:
-		return v >= p.index
+		return p.reachesIn(s.Id, count{n: int(p.index), compare: '>'}, int(v))
 	case of == term:
-		return p.count.is(int(v))
+		return p.reachesIn(s.Id, p.count, int(v))
 	case of == voteTerm:
 		return v == uint64(p.totals[terms])
 	case of >= crashed:
@@ -276,7 +280,8 @@ func (p *phrase) isTrueFor(s *sessionpb.StoreState) bool {
 func (p *phrase) are(given storeSet) bool {
 	wanted := p.stores
 	if wanted == 0 && p.howMany.compare != all {
-		return p.howMany.is(bits.OnesCount16(uint16(given)))
+		p.near.stores = max(p.near.stores, p.howMany.nearness(given.size()))
+		return p.howMany.is(given.size())
 	}
 	if wanted == 0 {
 		voters, learners := p.members()
@@ -285,6 +290,7 @@ func (p *phrase) are(given storeSet) bool {
 			wanted = p.storesWith(up) | p.storesWith(down)
 		}
 	}
+	p.near.stores = max(p.near.stores, fraction((wanted&given).size(), wanted.size()))
 	return wanted&^given == 0
 }
 
@@ -298,7 +304,7 @@ func (p *phrase) havePeers(counts func(*sessionpb.StoreState, *sessionpb.PeerSta
 				n++
 			}
 		}
-		if p.countsRegions(n) {
+		if p.reachesIn(s.Id, p.regionCount(), n) {
 			found |= 1 << s.Id
 		}
 	}
@@ -308,18 +314,18 @@ func (p *phrase) havePeers(counts func(*sessionpb.StoreState, *sessionpb.PeerSta
 	return p.are(found)
 }
 
-// countsRegions reports whether n regions are as many as the phrase asks for.
-func (p *phrase) countsRegions(n int) bool {
+// regionCount returns how many regions the phrase asks for.
+func (p *phrase) regionCount() count {
 	if p.count.compare == all {
-		return n == len(p.regions())
+		return count{n: len(p.regions()), compare: '='}
 	}
-	return p.count.is(n)
+	return p.count
 }
 
 // largest returns the largest of the sets that belong to the stores.
 func (p *phrase) largest(of func(*sessionpb.StoreState) storeSet) (largest storeSet) {
 	for _, s := range p.Stores {
-		if set := of(s); bits.OnesCount16(uint16(set)) > bits.OnesCount16(uint16(largest)) {
+		if set := of(s); set.size() > largest.size() {
 			largest = set
 		}
 	}

@@ -2,6 +2,7 @@ package condition
 
 import (
 	"bytes"
+	"math/bits"
 
 	"google.golang.org/protobuf/proto"
 
@@ -142,6 +143,8 @@ type mark struct {
 
 // storeSet has a bit for each store.
 type storeSet uint16
+
+func (s storeSet) size() int { return bits.OnesCount16(uint16(s)) }
 
 func (s *State) mark() *mark {
 	m := &mark{seq: s.seq, micros: s.micros, totals: s.totals, leaders: s.storesWith(leading)}
@@ -291,8 +294,13 @@ func (s *State) Event(e *sessionpb.Event) {
 		}
 	case *sessionpb.Event_MessageSent:
 		s.send(b.MessageSent.Message)
+		return
 	case *sessionpb.Event_MessageLost:
 		s.totals[messagesLost]++
+		return
+	case *sessionpb.Event_MessageDelivered, *sessionpb.Event_Ticked:
+		// Most events are ticks and messages, which change nothing in a store that a condition can ask for.
+		return
 	case *sessionpb.Event_SnapshotProgress:
 		if b.SnapshotProgress.RegionId == firstRegion && b.SnapshotProgress.Stage == sessionpb.SnapshotStage_SNAPSHOT_STAGE_STARTED {
 			s.totals[snapshotsBegun]++
@@ -315,8 +323,12 @@ func (s *State) Event(e *sessionpb.Event) {
 		s.endOperation(b.OperationEnded.Id, b.OperationEnded.Response, s.micros)
 	}
 	s.Apply(e)
-	if of = s.Store(e.StoreId); of != nil {
-		s.refresh(of)
+	// A store names its leader and its vote by peers, so it is also affected when another one loses its peer.
+	losesPeer := e.GetPeerDestroyed() != nil || e.GetStoreStarted().GetWiped()
+	for _, of := range s.Stores {
+		if of.Id == e.StoreId || losesPeer {
+			s.refresh(of)
+		}
 	}
 }
 

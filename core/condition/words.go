@@ -69,6 +69,12 @@ func (w word) store() uint64 {
 	return 0
 }
 
+// isImpossibleStore reports whether a word has the form of a store's name, with a number that none can have.
+func (w word) isImpossibleStore() bool {
+	digits, isName := strings.CutPrefix(w.word, "s")
+	return isName && digits != "" && strings.Trim(digits, "0123456789") == "" && w.store() == 0
+}
+
 var numbers = []string{"no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"}
 
 // number returns a word's number, or -1.

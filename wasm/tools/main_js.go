@@ -1,6 +1,6 @@
 // Command tools runs in a browser's worker. It writes the events of a run, a live cluster or a recording in the formats of other tools,
-// and reads the logs of etcd clusters. It is a module of its own, which the page loads when it is first needed; see exportWorker.ts and
-// logWorker.ts in ui/src/source.
+// reads the logs of etcd clusters, and searches for runs. It is a module of its own, which the page loads when it is first needed; see
+// exportWorker.ts, logWorker.ts and searchWorker.ts in ui/src/source.
 package main
 
 import (
@@ -16,6 +16,7 @@ func main() {
 	js.Global().Set("raftplayExport", js.FuncOf(func(_ js.Value, args []js.Value) any {
 		return write(args[0].String(), int64(args[1].Float()), args[2])
 	}))
+	js.Global().Set("raftplayFind", js.FuncOf(search))
 	setLogReader()
 	select {}
 }

@@ -1,5 +1,6 @@
 // Package sim is `raftplay sim`, which runs simulated clusters: `sim run` one of them, whose summary is in result.go, and `sim swarm`
-// (swarm.go) many with random faults. `sim analyze` (analyze.go) answers questions about given logs.
+// (swarm.go) many with random faults. `sim find` (find.go) searches for a run, and `sim analyze` (analyze.go) answers
+// questions about given logs.
 package sim
 
 import (
@@ -33,7 +34,7 @@ func Command(p *cli.Program) *cobra.Command {
 		Use:     "sim",
 		Short:   "Run simulated clusters on the command line",
 		Example: "  raftplay sim run --seed 7",
-	}, runCommand(p), swarmCommand(p), analyzeCommand(p))
+	}, runCommand(p), swarmCommand(p), findCommand(p), analyzeCommand(p))
 }
 
 // runFlags holds the flags of `raftplay sim run`.
@@ -64,7 +65,6 @@ type runFlags struct {
 
 func runCommand(p *cli.Program) *cobra.Command {
 	var o runFlags
-	defaults := sim.DefaultConfig()
 	command := &cobra.Command{
 		Use:   "run",
 		Short: "Run a simulated cluster, and print a summary and the hash of the run",
@@ -107,14 +107,11 @@ func runCommand(p *cli.Program) *cobra.Command {
 			return p.Schedule(func(ctx context.Context) error { return o.simulate(ctx, p) })
 		},
 	}
+	o.addSettings(command)
 	flags := command.Flags()
-	flags.Uint64Var(&o.seed, "seed", defaults.GetSeed(), "`number` that determines everything random in the run")
-	flags.Uint32Var(&o.stores, "stores", defaults.GetStores(), "`number` of stores")
 	flags.DurationVar(&o.duration, "for", time.Minute, "virtual time to simulate")
 	flags.StringVar(&o.until, "until", "", "end the run once this `condition` is true, as in \"two stores lead\"")
 	flags.StringVar(&o.actions, "actions", "", "replay a run that the page has exported to this `file`, or the run in a share link; - is standard input")
-	flags.StringVar(&o.revision, "revision", "",
-		"`revision` of the simulation: "+revisionChoices()+". By default, a saved run keeps its own")
 	flags.BoolVar(&o.exercise, "exercise", false, "run with random crashes, message losses, elections and traffic")
 	flags.BoolVar(&o.regions, "regions", false, "run with random splits, membership changes and snapshots")
 	flags.BoolVar(&o.swarm, "swarm", false, "replay the run that raftplay sim swarm simulates for the seed; implies --recover")
@@ -124,11 +121,6 @@ func runCommand(p *cli.Program) *cobra.Command {
 	flags.BoolVar(&o.long, "long", false, "with --swarm: "+longUsage)
 	flags.BoolVar(&o.live, "live", false, "with --swarm: "+liveUsage)
 	flags.BoolVar(&o.balance, "balance", false, "with --swarm: "+balanceUsage)
-	flags.StringSliceVar(&o.bugs, "bug", nil, "add a `bug` to every store; raftplay sim swarm --help lists them")
-	flags.StringSliceVar(&o.changes, "change-rule", nil, changeUsage())
-	flags.BoolVar(&o.paper, "paper", false, paperUsage)
-	flags.StringSliceVar(&o.workload, "workload", nil,
-		"`kinds` of simulated clients: registers, sets, counters or bank, optionally with their number, as in bank:8")
 	flags.BoolVar(&o.events, "events", false, "print every event as one line of JSON")
 	flags.BoolVar(&o.json, "json", false, "print the summary as one line of JSON")
 	flags.StringVar(&o.tla, "tla", "", "write what raft does to this `file`, for etcd's specification Traceetcdraft.tla; see docs/bugs.md")
@@ -141,6 +133,20 @@ func runCommand(p *cli.Program) *cobra.Command {
 		}
 	}
 	return command
+}
+
+// addSettings adds the flags that describe a cluster.
+func (o *runFlags) addSettings(command *cobra.Command) {
+	defaults, flags := sim.DefaultConfig(), command.Flags()
+	flags.Uint64Var(&o.seed, "seed", defaults.GetSeed(), "`number` that determines everything random in the run")
+	flags.Uint32Var(&o.stores, "stores", defaults.GetStores(), "`number` of stores")
+	flags.StringVar(&o.revision, "revision", "",
+		"`revision` of the simulation: "+revisionChoices()+". By default, a saved run keeps its own")
+	flags.StringSliceVar(&o.bugs, "bug", nil, "add a `bug` to every store; raftplay sim swarm --help lists them")
+	flags.StringSliceVar(&o.changes, "change-rule", nil, changeUsage())
+	flags.BoolVar(&o.paper, "paper", false, paperUsage)
+	flags.StringSliceVar(&o.workload, "workload", nil,
+		"`kinds` of simulated clients: registers, sets, counters or bank, optionally with their number, as in bank:8")
 }
 
 // run returns the run that the flags describe. Only the swarm plans another run for another revision.
@@ -184,24 +190,24 @@ func (o *runFlags) swarmRun(revision *uint32) (*sessionpb.Run, error) {
 	return options.Plan(o.seed), nil
 }
 
-func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
+// configuredRun returns the run with the revision, the bugs and the rules of the flags, and the revision that it had before.
+func (o *runFlags) configuredRun(stdin io.Reader) (run *sessionpb.Run, ownRevision uint32, err error) {
 	revision, err := parseRevision(o.revision)
 	if err != nil {
-		return cli.Usage(err)
+		return nil, 0, err
 	}
-	run, err := o.run(p.Stdin, revision)
-	if err != nil {
-		return cli.Usage(err)
+	if run, err = o.run(stdin, revision); err != nil {
+		return nil, 0, err
 	}
-	ownRevision := run.GetConfig().GetRevision()
+	ownRevision = run.GetConfig().GetRevision()
 	if revision != nil {
 		if run, err = sim.WithRevision(run, *revision); err != nil {
-			return cli.Usage(err)
+			return nil, 0, err
 		}
 	}
 	bugs, err := parseBugs(o.bugs, o.changes)
 	if err != nil {
-		return cli.Usage(err)
+		return nil, 0, err
 	}
 	if run.GetConfig() != nil {
 		isNew := func(bug sessionpb.Bug) bool { return slices.Contains(bugs, bug) }
@@ -209,6 +215,14 @@ func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
 	}
 	if o.paper && run.GetConfig().GetRaft() != nil {
 		sim.FollowThePaper(run.Config.Raft)
+	}
+	return run, ownRevision, nil
+}
+
+func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
+	run, ownRevision, err := o.configuredRun(p.Stdin)
+	if err != nil {
+		return cli.Usage(err)
 	}
 	until, err := newUntil(o.until)
 	if err != nil {

@@ -64,7 +64,7 @@ func (g *generator) sendAdmin(t target, admin *raftcmdpb.AdminRequest) {
 }
 
 func (g *generator) split(t target) {
-	if len(g.cues.regions) >= regionsMax {
+	if len(g.cues.regions) >= regionsMax && g.continuation == nil {
 		return
 	}
 	split := &raftcmdpb.SplitRequest{SplitKey: g.splitKey(g.regionOf(t))}
@@ -81,11 +81,15 @@ func (g *generator) split(t target) {
 
 // splitKey mostly returns a key at which a region can be split.
 func (g *generator) splitKey(r *metapb.Region) []byte {
-	inside := slices.DeleteFunc(slices.Clone(keys[:]), func(key string) bool {
+	choices := keys[:]
+	if g.continuation != nil {
+		choices = typedSplitKeys[:]
+	}
+	inside := slices.DeleteFunc(slices.Clone(choices), func(key string) bool {
 		return key == string(r.GetStartKey()) || !region.Contains(r, []byte(key))
 	})
 	if len(inside) == 0 || g.OneIn(16) {
-		inside = keys[:]
+		inside = choices
 	}
 	return []byte(oneOf(&g.dice, inside...))
 }

@@ -46,6 +46,8 @@ type clients struct {
 	written map[string][]byte
 	// values and inBursts count what the run has sent.
 	values, inBursts int64
+	// compares is set if some writes of a continuation have a condition.
+	compares bool
 }
 
 type requestKind func(key []byte) *raftcmdpb.Request
@@ -92,6 +94,8 @@ func (g *generator) command(t target) {
 	c := &g.clients
 	switch {
 	case g.cues.operations >= operationsMax:
+	case g.continuation != nil:
+		g.typeCommand(t)
 	case g.OneIn(16):
 		g.askForStatus(t)
 	case len(c.writes) > 0 && g.OneIn(6):
@@ -194,7 +198,9 @@ func (g *generator) compare(key []byte) *raftcmdpb.Compare {
 func (g *generator) put(key []byte) *raftcmdpb.Request {
 	c := &g.clients
 	value := []byte{}
-	if size := oneOf(&g.dice, c.valueSizes...); size > 0 {
+	if g.continuation != nil {
+		value = g.typedValue()
+	} else if size := oneOf(&g.dice, c.valueSizes...); size > 0 {
 		c.values++
 		value = strconv.AppendInt(value, c.values, 10)
 		value = append(value, bytes.Repeat([]byte{'.'}, max(size-len(value), 0))...)

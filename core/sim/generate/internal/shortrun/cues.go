@@ -60,6 +60,8 @@ type cues struct {
 	// habits is nil until the cluster is set up.
 	habits  map[cueKind]*habit
 	waiters []*waiter
+	// atElection is called once, when the next store becomes a leader.
+	atElection func(storeID uint64)
 }
 
 // habit is how a run reacts to one kind of cue. It stays the same, so that a run tries one race
@@ -184,6 +186,11 @@ func (g *generator) reactToCues() {
 	for _, c := range g.cues.fresh {
 		if g.cues.habits != nil {
 			g.reactTo(c)
+		}
+		isElection := c.kind == cueKind{event: roleChanged, detail: int32(sessionpb.Role_ROLE_LEADER)}
+		if elected := g.cues.atElection; elected != nil && isElection {
+			g.cues.atElection = nil
+			g.after(0, func() { elected(c.store) })
 		}
 	}
 	g.cues.fresh = g.cues.fresh[:0]

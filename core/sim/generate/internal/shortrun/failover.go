@@ -28,7 +28,7 @@ func (g *generator) failOver(t target) {
 			g.after(g.Between(0, span), func() { g.muffle(leader, id) })
 		}
 	}
-	heartbeatMicros := int64(g.run.Config.Raft.HeartbeatTicks) * tickMicros
+	heartbeatMicros := int64(g.run.Config.Raft.HeartbeatTicks) * g.run.Config.Raft.BaseTickMicros
 	g.after(span+g.Between(0, 4*heartbeatMicros), func() { g.replaceLeader(leader) })
 }
 

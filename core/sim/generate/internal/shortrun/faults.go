@@ -67,11 +67,15 @@ func (g *generator) countCredit() {
 	} else {
 		g.faults.credit -= g.faults.outageCost
 	}
-	g.after(tickMicros, g.countCredit)
+	g.after(g.run.Config.Raft.BaseTickMicros, g.countCredit)
 }
 
 // hasCredit requires enough for an outage of half an election timeout, or that one has begun.
+// A continuation always has credit, because an outage may be what a search is for.
 func (g *generator) hasCredit() bool {
+	if g.continuation != nil {
+		return true
+	}
 	needed := g.faults.outageCost * int(g.run.Config.Raft.ElectionTicksMin) / 2
 	return g.faults.credit >= needed || g.faults.credit > 0 && !g.worksWithout(0)
 }
@@ -260,7 +264,7 @@ func (g *generator) skewClock(t target) {
 
 // hurryElection lets a peer campaign as early as the leases allow.
 func (g *generator) hurryElection(t target) {
-	if raft := g.run.Config.Raft; raft.LeaseReads {
+	if raft := g.run.Config.Raft; raft.LeaseReads && g.continuation == nil {
 		g.act(&sessionpb.SetElectionTimeout{StoreId: t.store, RegionId: t.region, TimeoutTicks: raft.ElectionTicksMin})
 		return
 	}

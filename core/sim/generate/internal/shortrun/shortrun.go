@@ -9,6 +9,9 @@
 //   - A cue is an event that starts a move or ends a fault (cues.go). Rare events are preferred.
 //   - A seed lowers the limits of the stores (config.go).
 //   - The generator holds still while the cluster seems stuck (stalls.go).
+//
+// For the search behind `find`, it also continues somebody's run, with actions that they could have
+// typed (continuation.go).
 package shortrun
 
 import (
@@ -55,6 +58,9 @@ type generator struct {
 	faults  faults
 	// lastPeerID is the last one that a command has named.
 	lastPeerID uint64
+	// continuation is nil in a run of the swarm.
+	continuation *Continuation
+	terms        shortTerms
 }
 
 type plannedStep struct {
@@ -83,7 +89,12 @@ func Generate(w *sim.World, observers ...sim.Observer) (run *sessionpb.Run, hasP
 	g.cues.learn(w.Store(1).Region(sim.FirstRegionID))
 	w.Observe(append(slices.Clip(observers), &g.cues)...)
 	g.begin()
-	g.play()
+	g.play(actionsMax)
+	// A run that ends without faults is quicker to check.
+	if !g.isStalled && g.isCalm() && !g.OneIn(8) {
+		g.act(&sessionpb.Heal{})
+	}
+	g.guarded(func() { w.RunUntil(w.Now()) })
 	g.run.NowMicros = w.Now()
 	g.guarded(func() { w.Observe(observers...) })
 	return g.run, g.hasPanicked
@@ -92,7 +103,7 @@ func Generate(w *sim.World, observers ...sim.Observer) (run *sessionpb.Run, hasP
 // begin plans what needs no cue: a leader, some data and regions, and then steady traffic and moves.
 func (g *generator) begin() {
 	election := g.electionMicros()
-	g.mix = g.drawMix()
+	g.mix = g.drawMix(themeOf(g.run.Config.Seed))
 	g.endMicros = g.mix.elections * election
 	g.beginClients()
 	g.beginFaults()
@@ -104,14 +115,18 @@ func (g *generator) begin() {
 		g.after(g.Between(election/2, election), func() { g.split(g.anyTarget()) })
 	}
 	g.after(election, g.beginCues)
+	g.beginMoves()
+	g.stallPatienceMicros = g.scale(election/2, 3*election)
+	g.watchForStalls(nil)
+}
+
+func (g *generator) beginMoves() {
 	g.every(g.mix.commandMicros, func() { g.command(g.anyTarget()) })
 	g.every(g.mix.changeMicros, func() {
 		t := g.near(g.focus)
 		g.whenSettled(t, func() { g.change(t) })
 	})
 	g.every(g.mix.faultMicros, func() { g.fault(g.near(g.anyTarget())) })
-	g.stallPatienceMicros = g.scale(election/2, 3*election)
-	g.watchForStalls(nil)
 }
 
 // change sends one of the run's changes to the target's region, or to all regions at once.
@@ -131,9 +146,12 @@ func (g *generator) inAllRegions(m move, t target) {
 	}
 }
 
-func (g *generator) play() {
+func (g *generator) play(actionsMax int) {
 	for len(g.run.Actions) < actionsMax && !g.isStalled && g.isCalm() {
-		next := min(g.agenda[0].micros, g.endMicros)
+		next := g.endMicros
+		if len(g.agenda) > 0 {
+			next = min(g.agenda[0].micros, next)
+		}
 		if !g.guarded(func() { g.w.RunWhile(next, g.cues.isEmpty) }) {
 			return
 		}
@@ -149,14 +167,12 @@ func (g *generator) play() {
 		g.agenda = g.agenda[1:]
 		step.do()
 	}
-	// A run that ends without faults is quicker to check.
-	if !g.isStalled && g.isCalm() && !g.OneIn(8) {
-		g.act(&sessionpb.Heal{})
-	}
-	g.guarded(func() { g.w.RunUntil(g.w.Now()) })
 }
 
-func (g *generator) isCalm() bool { return !g.w.IsFlooded() }
+// isCalm reports whether the run may go on.
+func (g *generator) isCalm() bool {
+	return !g.w.IsFlooded() && (g.continuation == nil || !g.continuation.IsOver())
+}
 
 // guarded calls into the world, unless that has panicked. A panic of the generator is not caught.
 func (g *generator) guarded(call func()) (isIntact bool) {
@@ -171,6 +187,9 @@ func (g *generator) guarded(call func()) (isIntact bool) {
 // act takes an action now, and reports whether the world has accepted it.
 func (g *generator) act(body proto.Message) (isAccepted bool) {
 	action := sim.NewAction(body)
+	if g.continuation != nil && !g.makeTypable(action) {
+		return false
+	}
 	action.ByTime, action.AtMicros = true, g.w.Now()
 	g.guarded(func() {
 		// A replay takes the action after all that is due at its time.
@@ -187,6 +206,9 @@ func (g *generator) act(body proto.Message) (isAccepted bool) {
 
 func (g *generator) after(micros int64, do func()) {
 	due := g.w.Now() + micros
+	if g.continuation != nil {
+		due = g.roundUp(due)
+	}
 	at := sort.Search(len(g.agenda), func(i int) bool { return g.agenda[i].micros > due })
 	g.agenda = slices.Insert(g.agenda, at, plannedStep{due, do})
 }
@@ -211,7 +233,12 @@ func (g *generator) roundTripMicros() int64 {
 	return 2*(g.latencyMicros()+cfg.Raft.ReadyDelayMicros) + cfg.Disk.WriteMicros + cfg.Disk.FsyncMicros + cfg.Disk.JitterMicros
 }
 
-func (g *generator) anyStore() uint64 { return 1 + g.Below(uint64(g.w.Stores())) }
+func (g *generator) anyStore() uint64 {
+	if c := g.continuation; c != nil && len(c.Stores) > 0 && g.OneIn(2) {
+		return min(oneOf(&g.dice, c.Stores...), uint64(g.w.Stores()))
+	}
+	return 1 + g.Below(uint64(g.w.Stores()))
+}
 
 func (g *generator) anyTarget() target {
 	return target{store: g.anyStore(), other: g.anyStore(), region: oneOf(&g.dice, g.cues.regions...).GetId()}

@@ -46,7 +46,7 @@ type mix struct {
 // faultElectionsMax is for how many election timeouts a fault lasts. The store's own timeouts are shorter.
 const faultElectionsMax = 16
 
-func (g *generator) drawMix() mix {
+func (g *generator) drawMix(t theme) mix {
 	d, election := &g.dice, g.electionMicros()
 	m := mix{
 		changes: weigh[move](d, g.burst, g.burst, g.split, g.compact, g.transfer, g.changeMembers, g.changeMembers),
@@ -65,7 +65,7 @@ func (g *generator) drawMix() mix {
 		movingKinds:    uint64(g.scale(1, 4)),
 		lateKinds:      oneOf[uint64](d, 1, 2, 4, 64),
 	}
-	switch themeOf(g.run.Config.Seed) {
+	switch t {
 	case mixed:
 	case snapshots:
 		m.changes = weigh[move](d, g.command, g.split, g.compact, g.transfer, g.changeMembers, g.changeMembers, g.changeMembers)

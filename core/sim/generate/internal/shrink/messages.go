@@ -35,20 +35,22 @@ func messageID(a *sessionpb.Action) *uint64 {
 
 // followMessages plays a run, and returns the messages that its actions name. If it is given those
 // of an earlier form of the run, it first points each action to the most similar message.
-func followMessages(run *sessionpb.Run, earlier messagesByID, observers []sim.Observer) (named messagesByID) {
+func (s *shrinker) followMessages(run *sessionpb.Run, earlier messagesByID) (named messagesByID) {
 	namesMessage := func(a *sessionpb.Action) bool { return messageID(a) != nil }
-	if !run.GetByTime() || !slices.ContainsFunc(run.GetActions(), namesMessage) {
+	if !run.GetByTime() || !slices.ContainsFunc(run.GetActions()[s.fixed:], namesMessage) {
 		return nil
 	}
 	var flying inFlight
-	w, err := sim.New(run.GetConfig(), append(slices.Clip(observers), &flying)...)
+	// A panic of the store may be the very property that is kept.
+	defer func() { _ = recover() }()
+	w, err := sim.Play(s.fixedPart(run), s.observers...)
 	if err != nil {
 		return nil
 	}
-	// A panic of the store may be the very property that is kept.
-	defer func() { _ = recover() }()
+	flying = w.Keyframe().GetMessages()
+	w.Observe(append(slices.Clip(s.observers), &flying)...)
 	named = messagesByID{}
-	for _, a := range run.GetActions() {
+	for _, a := range run.GetActions()[s.fixed:] {
 		if w.RunWhile(a.GetAtMicros(), func() bool { return !w.IsFlooded() }) {
 			break
 		}
@@ -64,6 +66,16 @@ func followMessages(run *sessionpb.Run, earlier messagesByID, observers []sim.Ob
 		_, _ = w.Act(a) // A replay skips refused actions, too.
 	}
 	return named
+}
+
+// fixedPart returns the run up to the last fixed action.
+func (s *shrinker) fixedPart(whole *sessionpb.Run) *sessionpb.Run {
+	run := &sessionpb.Run{Config: whole.Config, Actions: whole.Actions[:s.fixed], ActionsDone: uint32(s.fixed)}
+	if s.fixed > 0 {
+		last := run.Actions[s.fixed-1]
+		run.Steps, run.NowMicros, run.ByTime = last.AfterStep, last.AtMicros, last.ByTime
+	}
+	return run
 }
 
 // inFlight is an observer that has the messages on their way, oldest first.

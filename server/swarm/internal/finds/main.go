@@ -1,0 +1,97 @@
+// Command finds writes, for each planted bug, a short run that shows what the bug breaks. The page
+// opens these runs. `make finds` runs it; name bugs after the folder to write only theirs.
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"log"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/encoding/protojson"
+
+	findpb "raftplay/core/pb/findpb/v1"
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/sim"
+	"raftplay/internal/find"
+)
+
+const (
+	// Each bug gets the shortest find of this many seeds.
+	seeds = 6
+	// runsMax ends the search of one seed. It is no time, so that the files do not depend on the machine.
+	runsMax = 8_000
+)
+
+func main() {
+	log.SetFlags(0)
+	if len(os.Args) < 2 {
+		log.Fatal("usage: finds FOLDER [BUG…]")
+	}
+	for _, bug := range plantedBugs() {
+		if wanted := os.Args[2:]; len(wanted) > 0 && !slices.Contains(wanted, slug(bug)) {
+			continue
+		}
+		found, err := shortestFind(bug)
+		if err == nil {
+			err = write(filepath.Join(os.Args[1], slug(bug)+".json"), found)
+		}
+		if err != nil {
+			log.Fatalf("%s: %v", slug(bug), err)
+		}
+		log.Printf("%s: %d actions", slug(bug), len(found.GetCommands()))
+	}
+}
+
+func plantedBugs() (bugs []sessionpb.Bug) {
+	for bug := sessionpb.Bug(1); !sim.IsRuleChange(bug); bug++ {
+		bugs = append(bugs, bug)
+	}
+	return bugs
+}
+
+// slug is bugSlug in ui/src/model/words/describe/plantedBugs.ts.
+func slug(bug sessionpb.Bug) string {
+	return strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(bug.String(), "BUG_"), "_", "-"))
+}
+
+func shortestFind(bug sessionpb.Bug) (shortest *findpb.Find, err error) {
+	for seed := uint64(1); seed <= seeds; seed++ {
+		cfg := sim.DefaultConfig()
+		cfg.Seed = seed
+		cfg.Bugs = []sessionpb.Bug{bug}
+		if bug == sessionpb.Bug_BUG_SNAPSHOT_APPLIED_HALF {
+			// The few keys that one types would fit into the first chunk.
+			cfg.Raft.SnapshotChunkBytesMax = sim.Limits().GetSnapshotChunkBytesMin()
+		}
+		goesOn := func(p find.Progress) bool { return p.IsShrinking || p.Runs < runsMax }
+		found, _, err := find.Search(&sessionpb.Run{Config: cfg}, find.Harm(), seed, goesOn)
+		if err != nil {
+			return nil, err
+		}
+		if found != nil && (shortest == nil || len(found.GetCommands()) < len(shortest.GetCommands())) {
+			shortest = found
+		}
+	}
+	if shortest == nil {
+		return nil, fmt.Errorf("nothing was found in %d runs", seeds*runsMax)
+	}
+	return shortest, nil
+}
+
+// write removes protojson's white space, which varies from one build to the next.
+func write(name string, found *findpb.Find) error {
+	text, err := protojson.Marshal(found)
+	if err != nil {
+		return err
+	}
+	var compact bytes.Buffer
+	if err := json.Compact(&compact, text); err != nil {
+		return err
+	}
+	return os.WriteFile(name, append(compact.Bytes(), '\n'), 0o644)
+}

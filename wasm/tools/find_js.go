@@ -1,0 +1,51 @@
+package main
+
+import (
+	"runtime/debug"
+	"syscall/js"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/find"
+	"raftplay/wasm/internal/jsbytes"
+)
+
+// A search keeps little, and leaves much behind. With this, the collector runs at about 32 MB.
+const findGCPercent = 800
+
+// askEvery limits the calls into JavaScript.
+const askEvery = 100 * time.Millisecond
+
+// search takes an encoded run, a condition, what to add to the run's seed, and a function that gets the
+// progress and returns whether to go on. It returns {runs}, with {find} or {failure} if there is one.
+func search(_ js.Value, args []js.Value) any {
+	debug.SetGCPercent(findGCPercent)
+	run := &sessionpb.Run{}
+	if err := proto.Unmarshal(jsbytes.FromJS(args[0]), run); err != nil {
+		return map[string]any{"runs": 0, "failure": err.Error()}
+	}
+	goal, err := find.ParseGoal(args[1].String())
+	if err != nil {
+		return map[string]any{"runs": 0, "failure": err.Error()}
+	}
+	var asked time.Time
+	found, progress, err := find.Search(run, goal, run.GetConfig().GetSeed()+uint64(args[2].Int()), func(now find.Progress) bool {
+		if time.Since(asked) < askEvery {
+			return true
+		}
+		asked = time.Now()
+		return args[3].Invoke(map[string]any{"runs": now.Runs, "isShrinking": now.IsShrinking, "actions": now.Actions}).Bool()
+	})
+	result := map[string]any{"runs": progress.Runs}
+	var encoded []byte
+	if err == nil && found != nil {
+		encoded, err = proto.Marshal(found)
+		result["find"] = jsbytes.ToJS(encoded)
+	}
+	if err != nil {
+		return map[string]any{"runs": progress.Runs, "failure": err.Error()}
+	}
+	return result
+}
