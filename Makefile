@@ -100,7 +100,7 @@ dist-test: dist ## install and run the archives, the packages and `make install`
 	@go test -count=1 -timeout 0 -v -run . ./server/internal/disttest -dist
 
 .PHONY: wasm
-wasm: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings) ## build what runs in the browser: simulation, openings of lessons, exporters, reader of logs, live store, answers about given logs
+wasm: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings) ## build what runs in the browser: simulation, openings of lessons, exporters, reader of logs, search, live store, answers about given logs
 
 .PHONY: ui
 ui: $(page) ## build the page into static/dist

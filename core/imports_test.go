@@ -243,7 +243,7 @@ var importRules = []importRule{
 	// Contains only tests.
 	{folder: "server/torture"},
 	// Measures core natively and in wasm, and compares it with bare raft.
-	{folder: "server/bench/core", own: []string{"core"}, others: []string{raft, protobuf}},
+	{folder: "server/bench/core", own: []string{"core", "internal/find"}, others: []string{raft, protobuf}},
 	{folder: "server/bench/runhash", own: []string{"core", "server/swarm"}},
 	{folder: "server/bench", own: []string{"core/event", "core/pb", "server/client", "server/cluster", "server/internal/slowlink", wait},
 		others: []string{protobuf, "github.com/gorilla/websocket", "golang.org/x/sync"}},

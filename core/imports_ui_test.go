@@ -120,7 +120,7 @@ var uiMayImport = map[string][]string{
 	"tools/lint":      {},
 	"tools/reporters": {},
 	"tools/testing": {"App.svelte", "i18n", "lesson", "model", "pb", "places", "source", "tools/lessons", "view/givenLogs", "view/navigation",
-		"view/session", "view/session/current.svelte", "view/session/playback", "view/session/runs"},
+		"view/find", "view/randomFaults", "view/session", "view/session/current.svelte", "view/session/playback", "view/session/runs"},
 	"tools/vite": {"i18n", "tools/gettext"},
 }
 

@@ -72,6 +72,7 @@ const longTests = [
   "src/lesson/handIn/handIn.test.ts",
   "src/lesson/openings.test.ts",
   "src/places.test.ts",
+  "src/source/find/runSearch.test.ts",
   "src/source/logs/findingTexts.test.ts",
   "src/source/recording/recording.test.ts",
   "src/source/simulation/longSession.test.ts",

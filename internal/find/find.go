@@ -40,6 +40,7 @@ func Search(run *sessionpb.Run, goal *Goal, seed uint64, goesOn func(Progress) b
 	return found, s.progress, err
 }
 
+//raftplay:untranslated
 var errStopped = errors.New("the search was stopped")
 
 type search struct {

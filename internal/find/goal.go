@@ -32,6 +32,8 @@ func ParseGoal(text string) (*Goal, error) {
 }
 
 // Harm is the goal of showing what a bug breaks: a check fails, or a client gets a wrong answer.
+//
+//raftplay:untranslated
 func Harm() *Goal {
 	goal, err := ParseGoal("a check fails")
 	if err != nil {

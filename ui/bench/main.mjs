@@ -1,7 +1,7 @@
 /** Measures the page: its start, its frames during playback, and the path from events in wasm to the page's state. Prints a
  *  table with the medians of several rounds. Flags select parts: --logs for the page with the table of logs open, --slow for
  *  playback on a slow processor, --jumps for going to any instant of a long run, --first for a first visit on a slow network,
- *  --long for a long session, --present for Present, --map for the map of a live cluster, --given for given logs,
+ *  --long for a long session, --present for Present, --map for the map of a live cluster, --given for given logs, --find for the search,
  *  --rules for the panel of rules, --step for Step, --page for the rest.
  *  If RAFTPLAY_BEFORE names the program of another commit, --turns compares playback and the first click with it, and --rules playback
  *  and simulation. */
@@ -10,6 +10,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { commonArgs, executablePath } from "../chromium.js";
 import { addressedLesson, firstMinute, firstMinuteInChinese, firstVisit } from "./firstVisit.mjs";
+import { measureFind } from "./find.mjs";
 import { measureGivenLogs } from "./givenLogs.mjs";
 import { measureLongSession } from "./longSession.mjs";
 import { measureMap } from "./manyRegions.mjs";
@@ -168,6 +169,7 @@ try {
   if (wants("present")) await measurePresent(browser, url);
   if (wants("step")) await measureStep(browser, url, rounds);
   if (wants("given")) await measureGivenLogs(browser, url, rounds);
+  if (wants("find")) await measureFind(browser, url);
   if (wants("rules")) await measureRulesInTurns(browser, url, process.env.RAFTPLAY_BEFORE);
   if (wants("map")) await measureMap(browser, port + 1);
   if (wants("long")) await measureLongSession(browser, url);

@@ -17,6 +17,7 @@ func main() {
 	onlyLogs := flag.Bool("logs", false, "only measure how logs are explained")
 	onlyPlans := flag.Bool("plans", false, "only measure how a balance is planned")
 	onlyGiven := flag.Bool("given", false, "only measure the answers about given logs")
+	onlyFind := flag.Bool("find", false, "only measure the search for runs")
 	flag.Parse()
 	rounds := max(*givenRounds, 1)
 	switch {
@@ -26,10 +27,13 @@ func main() {
 		printPlans(rounds)
 	case *onlyGiven:
 		printGivenLogs(runtime.GOOS)
+	case *onlyFind:
+		printFind(runtime.GOOS)
 	case runtime.GOOS == "js":
 		debug.SetGCPercent(400) // as in wasm/heap_js.go
 		printMessages(rounds, *length, "wasm under Node", "50", "20")
 		printGivenLogs("wasm under Node")
+		printFind("wasm under Node")
 	default:
 		printMessages(rounds, *length, native, "", "100")
 		printLogs(min(rounds, 5))
@@ -37,6 +41,7 @@ func main() {
 		printPutCosts()
 		printPlans(rounds)
 		printSwarm(min(rounds, 3))
+		printFind(native)
 	}
 }
 

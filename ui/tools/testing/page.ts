@@ -2,6 +2,7 @@
  * For component tests: the page in an imitated document, with the real session and core. Nothing is laid out or painted, and no key does
  * what a browser does by default; ui/tests has the tests that need that. Each action ends when the page has shown all that comes of it.
  */
+import { readFileSync } from "node:fs";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { fireEvent, screen, within, type ByRoleMatcher } from "@testing-library/dom";
 import { flushSync, mount, unmount } from "svelte";
@@ -13,6 +14,7 @@ import { RunSchema } from "../../src/pb/sessionpb/v1/run_pb";
 import { RequestSchema } from "../../src/pb/sessionpb/v1/session_pb";
 import type { Server } from "../../src/model/givenLogs/analysis";
 import { analyzer } from "./analyzer";
+import { searchInProcess } from "./processSearch";
 import { compileWasm, ProcessWorker } from "./processWorker";
 import type { ToWorker } from "../../src/source/simulation/workerMessages";
 
@@ -34,8 +36,13 @@ vi.doMock("../../src/source/givenLogs/backgroundAnalyzer", () => ({
   refuteInBackground: (servers: readonly Server[]) => Promise.resolve(analyzer.refute(servers)),
   makeExercise: (seed: number) => Promise.resolve(analyzer.exercise(seed)),
 }));
+vi.doMock("../../src/source/find/backgroundSearch", () => ({ searchInBackground: searchInProcess }));
 vi.stubGlobal("Worker", WorkerWithTestClock);
-vi.stubGlobal("fetch", () => Promise.resolve(new Response("", { status: 404 })));
+vi.stubGlobal("fetch", (address: unknown) => {
+  const isFind = String(address).startsWith("finds/");
+  const body = isFind ? readFileSync(`${import.meta.dirname}/../../public/${address}`, "utf8") : "";
+  return Promise.resolve(new Response(body, { status: isFind ? 200 : 404 }));
+});
 vi.stubGlobal("requestIdleCallback", () => 0);
 // The imitation has neither popovers nor canvases.
 const blankCanvas = new Proxy({}, { get: () => (text: unknown) => ({ width: 8 * String(text).length }) });
@@ -48,6 +55,8 @@ const { default: App } = await import("../../src/App.svelte");
 // A later test file would get the module without its replacement.
 await import("../../src/view/givenLogs/draft.svelte");
 await import("../../src/source/givenLogs/impossibleStart");
+const { finder } = await import("../../src/view/find/finder.svelte");
+const { randomFaults } = await import("../../src/view/randomFaults/randomFaults.svelte");
 const { openAddress } = await import("../../src/places");
 const { Simulation } = await import("../../src/source/simulation/simulation");
 const { router } = await import("../../src/view/navigation/router.svelte");
@@ -114,6 +123,8 @@ export function usePage(): void {
   });
   afterEach(async () => {
     closeDialogs();
+    finder.close();
+    randomFaults.stop();
     await settle();
     await unmount(app);
   });

@@ -115,11 +115,11 @@ func (o *findFlags) search(ctx context.Context, p *cli.Program, condition string
 	result.Hash = hasher.Sum(player.World)
 	switch {
 	case file != nil:
-		if err = writeRun(file, found.GetRun()); err == nil {
+		if err = encodeRun(file, found.GetRun()); err == nil {
 			err = file.Commit()
 		}
 	case o.output == "-":
-		err = writeRun(p.Stdout, found.GetRun())
+		err = encodeRun(p.Stdout, found.GetRun())
 	}
 	return errors.Join(result.print(listing, o.json), err)
 }
@@ -147,8 +147,8 @@ func (o *findFlags) await(
 	return found, progress, err
 }
 
-// writeRun indents by itself, because protojson varies its white space from one build to the next.
-func writeRun(out io.Writer, run *sessionpb.Run) error {
+// encodeRun indents by itself, because protojson varies its white space from one build to the next.
+func encodeRun(out io.Writer, run *sessionpb.Run) error {
 	text, err := protojson.Marshal(run)
 	if err != nil {
 		return err

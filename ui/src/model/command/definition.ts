@@ -117,6 +117,7 @@ export type ParsedCommand =
   | { readonly kind: "recover" }
   /** text: as it was typed. condition: as the simulation reads it. */
   | { readonly kind: "until"; readonly text: string; readonly condition: string; readonly once: boolean }
+  | { readonly kind: "find"; readonly text: string; readonly condition: string }
   /** Bug.UNSPECIFIED restores all rules. */
   | { readonly kind: "changeRule"; readonly change: Bug }
   | { readonly kind: "help" }

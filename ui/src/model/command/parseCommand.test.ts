@@ -33,6 +33,8 @@ function descriptionOf(line: string): string {
       return "recover";
     case "until":
       return `${parsed.once ? "until" : "whenever"}: ${parsed.condition}`;
+    case "find":
+      return `find: ${parsed.condition}`;
     case "changeRule":
       return `rule ${parsed.change}`;
     case "help":
@@ -46,6 +48,7 @@ describe("parseCommand accepts", () => {
   test.each([
     ["put city Kyoto", "any: put city Kyoto"],
     ['put "the city" "New York"', 'any: put "the city" "New York"'],
+    ["Find  three stores lead", "find: three stores lead"],
     ["  GET city ", "any: get city"],
     ["get city --log", "any: get city --log"],
     ["seek c", "any: seek c"],

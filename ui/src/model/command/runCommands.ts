@@ -44,6 +44,19 @@ export const timeCommands: readonly CommandDefinition[] = [
 export const runCommands: readonly CommandDefinition[] = [
   clientsCommand,
   {
+    name: "find",
+    needs: Capability.RESET,
+    examples: [
+      {
+        template: "find three stores lead",
+        does: msg("searches for faults that make this true, and shows them as a new branch; it takes the conditions of until"),
+      },
+    ],
+    takes: "condition",
+    parse: ({ args: [{ text }] }, { cluster }) => ({ kind: "find", text, condition: withStoreNumbers(text, cluster) }),
+    complete: completeWatch,
+  },
+  {
     name: "change rule",
     needs: Capability.RESET,
     examples: [

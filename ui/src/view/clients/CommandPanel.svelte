@@ -233,6 +233,17 @@
         if (error) return;
         break;
       }
+      case "find": {
+        if (!contributions.offersSearch) {
+          error = t("A search is possible only in the playground.");
+          return;
+        }
+        const part = await import("../find/finder.svelte").catch(() => null);
+        if (signal.aborted) return;
+        if (part) await showOutcome(part.finder.findCondition(parsed.text, parsed.condition));
+        else error = t("A part of the page could not be loaded. {advice}", { advice: loadAdvice() });
+        break;
+      }
       case "clients":
         await setClients(text, parsed);
         break;

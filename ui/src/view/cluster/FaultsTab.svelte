@@ -3,6 +3,8 @@
   import { t } from "../../i18n";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import RecoveryButton from "../checks/RecoveryButton.svelte";
+  import RandomFaultsSwitch from "../randomFaults/RandomFaultsSwitch.svelte";
+  import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import FaultsPanel from "./FaultsPanel.svelte";
   import NetworkPanel from "./NetworkPanel.svelte";
@@ -14,6 +16,7 @@
       <h2>{t("Faults")}</h2>
       <RecoveryButton />
     </div>
+    {#if contributions.offersSearch}<RandomFaultsSwitch />{/if}
     <div class="faults"><FaultsPanel /></div>
   </section>
   {#if !onScreen.lacks(Capability.SLOW_LINKS)}

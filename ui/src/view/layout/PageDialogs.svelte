@@ -11,6 +11,7 @@
 </LazyComponent>
 <LazyComponent stays onlyWhenWanted wanted={dialogs.shareLesson} load={() => import("../learn/ShareLesson.svelte")} />
 <LazyComponent stays wanted={dialogs.scenes} load={() => import("../newRun/ScenesDialog.svelte")} />
+<LazyComponent stays onlyWhenWanted wanted={dialogs.find} load={() => import("../find/FindDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.run} load={() => import("../newRun/NewRunDialog.svelte")} />
 <LazyComponent stays onlyWhenWanted wanted={dialogs.givenLogs !== null} load={() => import("../givenLogs/GivenLogsDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.link !== null} load={() => import("../cluster/LinkDialog.svelte")} />

@@ -24,6 +24,7 @@
     faults: t("Faults"),
     regions: t("Regions"),
     metrics: t("Metrics"),
+    find: t("Find"),
   });
   const items: readonly Item[] = $derived(arrangement.hasSheets ? ["logs", ...panels.tabs] : panels.tabs);
   const selected = $derived.by(() => {
@@ -45,7 +46,7 @@
     const closes = arrangement.hasSheets && item === selected && !panels.reference;
     if (closes) return panels.showStage();
     panels.show(item);
-    if (ownsRun) preferences.setTab(item);
+    if (ownsRun && item !== "find") preferences.setTab(item);
   }
 
   function onkeydown(event: KeyboardEvent, at: number): void {

@@ -11,6 +11,7 @@
   import TabList from "./TabList.svelte";
 
   const { explanation: Explanation, metrics, past } = $derived(contributions.activity);
+  const FindTab = $derived(contributions.of("findTab"));
   const tab = $derived(arrangement.showsPanel ? panels.tab : undefined);
   /** An answer about logs stays, because it chooses the election that the timeline shows. */
   const hasAnswer = $derived(panels.tabs.includes("explanation") && !past?.isReplay);
@@ -55,6 +56,7 @@
     <LazyComponent wanted={tab === "faults"} load={() => import("../cluster/FaultsTab.svelte")} />
     <LazyComponent wanted={tab === "regions"} load={() => import("./RegionsTab.svelte")} />
     {#if metrics}<LazyComponent wanted={tab === "metrics"} load={metrics} />{/if}
+    {#if tab === "find"}<FindTab />{/if}
   </div>
 </aside>
 

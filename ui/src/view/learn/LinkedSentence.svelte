@@ -6,10 +6,11 @@
   const { text }: { text: string } = $props();
 </script>
 
-{#each linkMentions([text], []) as node, at (at)}
+<!-- A word gets a new element when it names something else, so that it never reads a node of another kind. -->
+{#each linkMentions([text], []) as node, at (typeof node === "object" && "things" in node ? `${at} ${nameOf(node.things[0])}` : at)}
   {#if typeof node === "string"}
     {node}
   {:else if "things" in node}
-    {#key nameOf(node.things[0])}<LinkedWord text={node.text} thing={node.things[0]} neutral plain />{/key}
+    <LinkedWord text={node.text} thing={node.things[0]} neutral plain />
   {/if}
 {/each}

@@ -3,6 +3,7 @@
   import { t, tn } from "../../i18n";
   import { bugGroups, bugDescriptions } from "../../model/words/describe/plantedBugs";
   import type { Bug } from "../../pb/sessionpb/v1/fault_pb";
+  import ShowWhatBreaks from "../find/ShowWhatBreaks.svelte";
 
   interface Props {
     bugs: readonly Bug[];
@@ -23,6 +24,7 @@
     <fieldset>
       <legend>{group.title}</legend>
       {#each group.bugs as bug (bug)}
+        <div class="bug">
         <label>
           <input
             type="checkbox"
@@ -31,8 +33,9 @@
             onchange={(e) => toggle(bug, e.currentTarget.checked)}
           />
           <span>{bugDescriptions[bug].name}</span>
-          <span id="{id}-{bug}" class="muted effect">{bugDescriptions[bug].effect}</span>
         </label>
+        <p><span id="{id}-{bug}" class="muted">{bugDescriptions[bug].effect}</span> <ShowWhatBreaks {bug} /></p>
+        </div>
       {/each}
     </fieldset>
   {/each}
@@ -59,11 +62,14 @@
     grid-template-columns: auto minmax(0, 1fr);
     align-items: baseline;
     column-gap: 0.55rem;
+  }
+
+  .bug {
     padding: 0.2rem 0;
   }
 
-  .effect {
-    grid-column: 2;
+  .bug p {
+    margin: 0 0 0 1.9rem;
   }
 
   input {

@@ -2,9 +2,8 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { bugDescriptions } from "../../model/words/describe/plantedBugs";
-  import { formatRoute, lessonRoute } from "../../model/navigation/route";
-  import { lessonsOfChanges } from "../../model/words/rules/figure2";
   import type { Bug } from "../../pb/sessionpb/v1/fault_pb";
+  import ShowWhatBreaks from "../find/ShowWhatBreaks.svelte";
   import { chosenRun } from "../session/chosenRun.svelte";
   import { canChangeRules, changeRule, tryBoth } from "./changeRules";
 
@@ -28,7 +27,6 @@
     {/each}
   </summary>
   {#each changes as change (change)}
-    {@const lesson = lessonsOfChanges[change]}
     <div class="change">
       <label>
         <input
@@ -42,7 +40,7 @@
       </label>
       <p id="{id}-{change}" class="muted">{bugDescriptions[change].effect}</p>
       <p class="actions">
-        {#if lesson}<a class="as-link" href={formatRoute(lessonRoute(lesson))}>{t("Show what breaks")}</a>{/if}
+        <ShowWhatBreaks bug={change} />
         {#if active.includes(change) && canChangeRules()}
           <button class="as-link" type="button" onclick={() => void tryBoth()}>{t("Try both")}</button>
         {/if}

@@ -35,6 +35,16 @@ export interface Focus {
 /** Everything is shown, and nothing is dimmed. */
 export const noFocus: Focus = { step: null, panels: null, pointsAt: [], named: [], typed: "", hidesCommits: false, isAsking: false };
 
+/** Where a find ends. Step and Play stop there. */
+export interface Goal {
+  readonly seq: number;
+  /** It is later than the event if time alone makes the condition true. */
+  readonly micros: number;
+  readonly sentence: Wording;
+  /** The find's commands, in order. Step stops at each, and says its sentence if nothing else happens there. */
+  readonly stops: readonly { readonly seq: number; readonly sentence: Wording }[];
+}
+
 /** What an activity, or something that adds to it, brings to the page. Of two that bring the same, the later one counts. */
 export interface Contribution {
   readonly focus?: Focus;
@@ -53,6 +63,9 @@ export interface Contribution {
   readonly isAsking?: boolean;
   /** The scene that the run is. note: in English, about the event `seq`, at which it opens. Play pauses after the event `keySeq`. */
   readonly scene?: { readonly note: string; readonly seq: number; readonly keySeq: number };
+  /** The tab of a search, and the end of its find while the stage has that. */
+  readonly findTab?: Component;
+  readonly goal?: Goal;
   /** A second stage. */
   readonly beside?: Component<{ onchoose: (item: MenuAction, inRun: RunChoice) => void }>;
   /** The run on the second stage, and the titles of both. */
@@ -106,6 +119,8 @@ export interface Handlers {
   pick?(storeId: number): boolean;
   /** Reports whether it has used up a press of Forward in Present. */
   forward?(): boolean;
+  /** Step has found that nothing more happens. Resolves with true if this has acted. */
+  atRest?(): Promise<boolean>;
   watchMet?(met: WatchMet): void;
   userMoved?(): void;
   filesOpened?(id: string): void;

@@ -86,6 +86,12 @@ class Commands {
     return reply.result.case === "act" ? Number(reply.result.value.operationId) : 0;
   }
 
+  /** For an action that the user has not asked for. It goes to the run on the screen, and leaves no message. Reports whether it was taken. */
+  async actUnasked(action: Action): Promise<boolean> {
+    const reply = await current.activity.source.send({ case: "act", value: { action } });
+    return reply?.failure === "";
+  }
+
   /** Reports whether the user may do this now. If not, a notice says why. */
   #admit(actions: readonly Action[]): boolean {
     for (const part of current.parts) {

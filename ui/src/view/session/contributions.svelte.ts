@@ -9,6 +9,8 @@ class Contributions {
   readonly focus = $derived(this.of("focus") ?? noFocus);
   /** A question is open, which the picture must not answer. */
   readonly isAsking = $derived(this.focus.isAsking || Boolean(this.of("isAsking")));
+  /** The run is the user's own, so a search or random faults may change it. */
+  readonly offersSearch = $derived(this.activity.ownsRun === true && !this.of("follows"));
 
   /** The newest comes first. */
   allWith(key: "badge" | "notice"): Contribution[] {

@@ -9,6 +9,7 @@ const closed = {
   shareLesson: false,
   run: false,
   scenes: false,
+  find: false,
   /** fromStage: the editor begins with the logs on the stage. settings: those for the run that it starts, if not the defaults. */
   givenLogs: null as { readonly fromStage: boolean; readonly settings?: Config } | null,
   files: false,

@@ -42,6 +42,7 @@ class Panels {
       faults: takesFaults && !card,
       regions: (hasDetails || contributions.shows("map")) && !test,
       metrics: hasCharts && metrics !== undefined,
+      find: contributions.of("findTab") !== undefined,
     };
     return tabNames.filter((tab) => offered[tab]);
   });

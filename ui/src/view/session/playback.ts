@@ -4,7 +4,7 @@ import type { Intervention } from "../../model/words/outcome/outcome";
 import { toSentence } from "../../model/words/format";
 import { filterEventsBefore, hasMessageEnded, matchesFilter } from "../../model/history/eventFilter";
 import { eventAt } from "../../model/history/history";
-import { Capability, StepUnit, type Reply } from "../../pb/sessionpb/v1/session_pb";
+import { Capability, Pace, StepUnit, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../../source/source";
 import { announceShownEvent } from "./announcer.svelte";
 import { current } from "./current.svelte";
@@ -26,7 +26,7 @@ class Playback {
   play(speedIndex = onScreen.speedIndex): void {
     writableScreen.speedIndex = speedIndex;
     stepping.cancel();
-    const keySeq = current.last("scene")?.keySeq ?? 0;
+    const keySeq = current.last("goal")?.seq ?? current.last("scene")?.keySeq ?? 0;
     void current.send(...(onScreen.playing ? [] : watches()), playCommand(keySeq > onScreen.seq ? keySeq : 0));
   }
 
@@ -60,6 +60,13 @@ class Playback {
     // It may have been true already.
     if (once && !playing && !signal.aborted && pauseConditions.list.includes(added)) void current.send(playCommand());
     return 0;
+  }
+
+  /** Reports whether the simulation can read a condition. If not, a notice says why. */
+  async checkCondition(condition: string): Promise<boolean> {
+    const trial: CommandInit = { case: "setWatches", value: { watches: [{ condition }] } };
+    const reply = await current.send(trial, current.activity.pauseConditions!.command);
+    return reply?.failure === "";
   }
 
   removePauseCondition(id: number): void {
@@ -156,6 +163,19 @@ class Playback {
 
   async seek(seq: number): Promise<void> {
     await goTo(seq);
+    announceShownEvent();
+  }
+
+  /** Goes to an event that the branch may not have reached yet, and on to a time before the next one. */
+  async seekInstant(seq: number, micros: number): Promise<void> {
+    const { signal } = onScreen;
+    // A condition or a violation may pause on the way.
+    for (let from = -1; onScreen.headSeq < seq && onScreen.seq > from && !signal.aborted;) {
+      from = onScreen.seq;
+      await pauseAndSend({ case: "play", value: { pace: Pace.INSTANT, untilSeq: BigInt(seq) } });
+    }
+    if (signal.aborted) return;
+    await pauseAndSend({ case: "seek", value: { seq: BigInt(seq), nowMicros: BigInt(micros) } });
     announceShownEvent();
   }
 

@@ -14,6 +14,7 @@ export const tabNames = [
   "faults",
   "regions",
   "metrics",
+  "find",
 ] as const;
 export type Tab = (typeof tabNames)[number];
 

@@ -3,9 +3,11 @@ import { t } from "../../i18n";
 import { storeName } from "../../model/words/describe/names";
 import { momentBefore, MomentReader } from "../../model/words/moments/moments";
 import { contributions } from "../session/contributions.svelte";
+import { extensions } from "../session/extensions";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
 import type { Deck } from "./deck";
+import { GoalReader } from "./goalReader";
 import { Journey, seekTo } from "./journey.svelte";
 import { nameFuture, restSeconds } from "./lookAhead";
 import { viewpoint } from "./shownMoment.svelte";
@@ -52,9 +54,13 @@ export class MomentDeck implements Deck {
     if (this.#journey.isMoving) return this.#journey.hurry();
     if (this.#journey.isWaiting || onScreen.seq === 0) return;
     const hasLoad = onScreen.isSimulated && Boolean(onScreen.config?.workloads.length);
+    const goal = contributions.of("goal");
     let passedSeq = 0;
     const isAtEnd = await this.#journey.go(
-      (events, from) => new MomentReader(events, from, viewpoint()),
+      (events, from) => {
+        const reader = new MomentReader(events, from, viewpoint());
+        return goal ? new GoalReader(reader, goal) : reader;
+      },
       (found) => {
         if (hasLoad && !found.isFound) passedSeq = found.seq;
         const opening = contributions.of("scene")?.seq ?? 0;
@@ -63,7 +69,7 @@ export class MomentDeck implements Deck {
       hasLoad ? loadEventsMax : undefined,
     );
     if (passedSeq === onScreen.seq) this.#loadInstant = nameInstant();
-    if (isAtEnd) this.#lastInstant = nameInstant();
+    if (isAtEnd && !(await extensions.handler("atRest")?.())) this.#lastInstant = nameInstant();
   }
 
   async back(): Promise<void> {

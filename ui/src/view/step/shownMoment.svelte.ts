@@ -2,6 +2,7 @@
 import { translateListed } from "../../lesson/catalog";
 import type { Part } from "../../lesson/lesson";
 import { firstSeq, lastSeq } from "../../model/history/history";
+import { joinSentences } from "../../model/words/format";
 import { MomentReader, type Viewpoint } from "../../model/words/moments/moments";
 import { describeSituation } from "../../model/words/moments/situation";
 import { contributions } from "../session/contributions.svelte";
@@ -45,7 +46,15 @@ export class ShownMoment {
   readonly situation = $derived(
     onScreen.cluster.stores.length > 0 ? describeSituation(onScreen.cluster, onScreen.regionId) : contributions.words.starting,
   );
-  readonly caption = $derived(translateListed(this.note) || (this.#latest.moment?.captionWithRegion ?? this.situation));
+  readonly caption = $derived.by(() => {
+    if (this.note) return translateListed(this.note);
+    const told = this.#latest.moment?.captionWithRegion;
+    const goal = contributions.of("goal");
+    if (!goal || onScreen.playing) return told ?? this.situation;
+    const { seq, nowMicros } = onScreen;
+    if (seq === goal.seq && nowMicros >= goal.micros) return joinSentences([told, goal.sentence()]);
+    return told ?? goal.stops.find((stop) => stop.seq === seq)?.sentence() ?? this.situation;
+  });
   /** The cluster has gone on for a while since the caption's moment. */
   readonly isOutdated = $derived.by(() => {
     const { moment } = this.#latest;

@@ -1,6 +1,7 @@
 <script lang="ts">
   import MenuIcon from "@lucide/svelte/icons/menu";
   import Moon from "@lucide/svelte/icons/moon";
+  import Search from "@lucide/svelte/icons/search";
   import Sun from "@lucide/svelte/icons/sun";
   import type { Snippet } from "svelte";
   import { MediaQuery } from "svelte/reactivity";
@@ -77,6 +78,14 @@
   {/if}
 {/snippet}
 
+{#snippet search()}
+  {#if canStartRuns && contributions.offersSearch}
+    <button class="btn search" type="button" title={t("Search for a run in which something happens")} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.find = !extensions.isHeld())}>
+      <Search aria-hidden="true" /><span>{t("Can this happen?")}</span>
+    </button>
+  {/if}
+{/snippet}
+
 {#snippet forProjector()}
   {#if canStartRuns}
     <button class="btn" type="button" title={t("Open a run just before something interesting happens")} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.scenes = !extensions.isHeld())}>{t("Scenes")}</button>
@@ -106,6 +115,7 @@
   <div id="page-menu" popover={hasMenu.current ? "auto" : undefined} bind:this={menu} onclickcapture={closeMenu}>
     {#if isSmallScreen()}{@render modes()}{@render forProjector()}{/if}
     {#if isCrowded}{@render newRun()}{/if}
+    {@render search()}
     {#if hasMenu.current}{@render makeLesson()}{/if}
     {#if lesson === "played"}
       <button class="btn" type="button" title={t("Open this lesson in the editor. The original stays as it is")} onclick={() => openEditor("editOpenLesson")}>{t("Edit the lesson")}</button>
@@ -205,6 +215,22 @@
     &:not(:has(.badges :global(.chip))) {
       padding: 0;
       border: 0;
+    }
+  }
+
+  .search :global(svg) {
+    display: none;
+  }
+
+  /* The badges need the room. */
+  @media (min-width: 1221px) and (max-width: 1359px) {
+    .search :global(svg) {
+      display: block;
+    }
+
+    .search span {
+      position: absolute;
+      clip-path: inset(50%);
     }
   }
 

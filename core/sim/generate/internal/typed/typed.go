@@ -1,5 +1,5 @@
 // Package typed writes actions as the commands that one types on the page. It knows only those that
-// a search uses. ui/src/source/find/search.test.ts gives its lines to the page's parser.
+// a search uses. ui/src/model/find/typedLines.test.ts gives its lines to the page's parser.
 package typed
 
 import (

@@ -15,6 +15,8 @@ import {
 } from "../../decisions/commit";
 import { countConfirmations } from "../../decisions/confirmations";
 import { formatBytes, shorten } from "../../state/bytes";
+import { linkState } from "../../state/linkState";
+import { hasQuorum, majorities, votersAll } from "../../state/members";
 import { hasGaps } from "../../state/origin";
 import { formatRequest } from "../../state/requests";
 import { describeResponse, storeName } from "../describe";
@@ -149,8 +151,15 @@ function append(leader: Peer, entries: readonly Entry[], cluster: Cluster): Fact
   };
 }
 
+/** Reports whether a follower's leader is cut off from so many voters that it cannot commit. */
+function followsCutOffLeader({ leader, region }: Peer, { config }: Cluster): boolean {
+  const reached = votersAll(region).filter((id) => !linkState(config, leader, id).cut);
+  return !hasQuorum(majorities(region, reached));
+}
+
 function copy(is: Peer, entries: readonly Entry[], cluster: Cluster): Fact | undefined {
-  const entry = entries.findLast(({ type }) => type !== EntryType.EMPTY);
+  // The commit of an empty entry tells that it has been copied. Without one, it decides later elections unseen.
+  const entry = entries.findLast(({ type }) => type !== EntryType.EMPTY) ?? (followsCutOffLeader(is, cluster) && entries[0]);
   if (!entry) return undefined;
   if (isGiven(entry, cluster)) {
     const say: Fact["say"] = ({ count, stores }) =>
