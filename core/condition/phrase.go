@@ -309,7 +309,9 @@ func (p *phrase) havePeers(counts func(*sessionpb.StoreState, *sessionpb.PeerSta
 		}
 	}
 	if p.howMany.compare == all { // not only the members of the first region
-		return found == p.storesWith(up)|p.storesWith(down)
+		every := p.storesWith(up) | p.storesWith(down)
+		p.near.stores = fraction(found.size(), every.size())
+		return found == every
 	}
 	return p.are(found)
 }
