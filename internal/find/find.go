@@ -9,6 +9,7 @@
 package find
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -24,18 +25,22 @@ import (
 type Progress struct {
 	// Runs counts the continuations that have been tried to their end, without those of shrinking.
 	Runs int
-	// IsShrinking is set once the goal has been met, and Actions is how many that takes so far.
-	IsShrinking bool
-	Actions     int
+	// SoFar is nil until the goal has been met. It is then an unfinished find, which is replaced
+	// from time to time by a shorter one.
+	SoFar *findpb.Find
 }
 
-// Search returns a find, or nil if goesOn has ended the search before. The search begins at the
-// position of the run, and ignores its later actions. goesOn is called many times a second.
+// IsShrinking reports whether the goal has been met.
+func (p Progress) IsShrinking() bool { return p.SoFar != nil }
+
+// Search returns a find. If goesOn ends the search before, it returns an unfinished one, or nil.
+// The search begins at the position of the run, and ignores its later actions. goesOn is called
+// many times a second.
 func Search(run *sessionpb.Run, goal *Goal, seed uint64, goesOn func(Progress) bool) (*findpb.Find, Progress, error) {
 	s := &search{start: run, goal: goal, seed: seed, goesOn: goesOn}
 	found, err := s.find()
 	if errors.Is(err, errStopped) {
-		err = nil
+		found, err = s.progress.SoFar, nil
 	}
 	return found, s.progress, err
 }
@@ -110,6 +115,8 @@ const (
 	actionsWelcome        = 2
 	furtherStepsPerAction = 40_000
 	furtherStepsMax       = 300_000
+	// After this much work for one find, nobody wants to wait for a second.
+	costlyShrinkSteps = 1_000_000
 )
 
 // findShortest returns the shortest of the first few finds.
@@ -118,15 +125,17 @@ func (s *search) findShortest(start lead) (lead, error) {
 	if !isMet {
 		return lead{}, err
 	}
-	s.progress.IsShrinking = true
-	shortest := s.shrink(met, len(met.actions))
+	stepsAtMet := s.steps
+	shortest := s.shrink(met)
 	stepsAtFirst := s.steps
-	for len(shortest.actions) > actionsWelcome {
-		further := min(uint64(len(shortest.actions)-actionsWelcome)*furtherStepsPerAction, furtherStepsMax)
+	isCostly := stepsAtFirst-stepsAtMet > costlyShrinkSteps
+	for len(shortest.actions) > actionsWelcome && !isCostly {
+		further := min(uint64(len(shortest.actions))*furtherStepsPerAction, furtherStepsMax)
 		if met, isMet, err = s.explore(start, stepsAtFirst+further); !isMet {
 			break
 		}
-		if other := s.shrink(met, len(shortest.actions)); len(other.actions) < len(shortest.actions) {
+		other := s.shrink(met)
+		if cmp.Or(cmp.Compare(len(other.actions), len(shortest.actions)), cmp.Compare(other.micros, shortest.micros)) < 0 {
 			shortest = other
 		}
 	}
@@ -201,14 +210,14 @@ func (s *search) try(from lead, number uint64, isBrief bool) (*attempt, error) {
 // timeouts. So `timeout` is left out where waiting does the same.
 const slackElections = 2
 
-// shrink leaves out actions until each remaining one is needed. shortest is the length of the best find so far.
-func (s *search) shrink(met lead, shortest int) lead {
+// shrink leaves out actions until each remaining one is needed.
+func (s *search) shrink(met lead) lead {
 	fixed := len(s.start.Actions)
 	raft := s.start.GetConfig().GetRaft()
 	slackMicros := slackElections * int64(raft.GetElectionTicksMin()) * raft.GetBaseTickMicros()
 	keep := func(run *sessionpb.Run, shorter lead) {
 		met = shorter
-		s.progress.Actions = min(len(met.actions), shortest)
+		s.offer(met)
 		run.Actions = slices.Concat(s.start.Actions, met.actions)
 		run.NowMicros = met.micros + slackMicros
 	}
@@ -227,6 +236,22 @@ func (s *search) shrink(met lead, shortest int) lead {
 		return a.isMet, !s.isStopped()
 	})
 	return met
+}
+
+// offer keeps a find for the case that the search is stopped, if it is clearly shorter than the last one.
+func (s *search) offer(met lead) {
+	const percentMax = 90
+	if soFar := s.progress.SoFar; soFar != nil && 100*len(met.actions) >= percentMax*len(soFar.Commands) {
+		return
+	}
+	// Listing must not be cut short, or a stop would lose the find.
+	goesOn := s.goesOn
+	s.goesOn = func(Progress) bool { return true }
+	if found, err := s.list(met); err == nil {
+		found.Unfinished = true
+		s.progress.SoFar = found
+	}
+	s.goesOn = goesOn
 }
 
 // list plays a continuation that meets the goal as the page will, and describes it.

@@ -24,7 +24,7 @@ func searchFor(t *testing.T, run *sessionpb.Run, text string, seed uint64, runsM
 	if err != nil {
 		t.Fatal(err)
 	}
-	found, _, err := Search(run, goal, seed, func(p Progress) bool { return p.IsShrinking || p.Runs < runsMax })
+	found, _, err := Search(run, goal, seed, func(p Progress) bool { return p.IsShrinking() || p.Runs < runsMax })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func searchFor(t *testing.T, run *sessionpb.Run, text string, seed uint64, runsM
 func mustFind(t *testing.T, run *sessionpb.Run, text string) *findpb.Find {
 	t.Helper()
 	found := searchFor(t, run, text, 1, runsMax)
-	if found == nil {
+	if found == nil || found.Unfinished {
 		t.Fatalf("%q is not found", text)
 	}
 	seq, micros := whenMet(t, found, found.Run.Actions, text)
@@ -162,6 +162,18 @@ func TestTheSameSeedGivesTheSameFind(t *testing.T) {
 	}
 }
 
+func TestASearchThatIsStoppedWhileItShrinksKeepsItsFind(t *testing.T) {
+	const text = "three stores lead"
+	goal, _ := ParseGoal(text)
+	found, _, err := Search(usedRun(), goal, 1, func(p Progress) bool { return !p.IsShrinking() })
+	if err != nil || !found.GetUnfinished() {
+		t.Fatalf("%v, %v", found, err)
+	}
+	if seq, _ := whenMet(t, found, found.Run.Actions, text); seq != found.Seq {
+		t.Errorf("it is met at event %d, not %d", seq, found.Seq)
+	}
+}
+
 func TestUnusualRunsCanBeContinued(t *testing.T) {
 	allDown := newRun(func(cfg *sessionpb.Config) { cfg.Stores = 2 })
 	allDown.Actions = []*sessionpb.Action{at(0, &sessionpb.CrashStore{StoreId: 1}), at(0, &sessionpb.CrashStore{StoreId: 2})}
@@ -198,7 +210,7 @@ func TestWithIntactRulesNothingFailsAndNoAnswerIsWrong(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			const runs = 1_000
-			found, progress, err := Search(run, Harm(), 1, func(p Progress) bool { return p.IsShrinking || p.Runs < runs })
+			found, progress, err := Search(run, Harm(), 1, func(p Progress) bool { return p.IsShrinking() || p.Runs < runs })
 			if found != nil || err != nil || progress.Runs != runs {
 				t.Errorf("after %d runs: %v, %v %s %v", progress.Runs, err, found.GetViolation(), found.GetWrongAnswer(), found.GetCommands())
 			}

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { expect, test, violations } from "./playground";
 
 test("a question is found as on the command line, and can be stopped while the run plays", async ({ page, playground }) => {
+  test.slow();
   const loaded: string[] = [];
   page.on("request", (request) => /tools-|finder|searchWorker/.test(request.url()) && loaded.push(request.url()));
   await playground.open();
@@ -35,4 +36,10 @@ test("a question is found as on the command line, and can be stopped while the r
   await expect(playground.stores.getByRole("listitem", { name: /^S1, down/ })).toBeVisible();
   await playground.panel.getByRole("button", { name: "Stop", exact: true }).click();
   await expect(playground.panel.getByText(/Stopped after [\d,]+ runs\. That does not prove/)).toBeVisible();
+
+  // This is found at once, and takes minutes to shorten.
+  await playground.send("find S5's term is 30");
+  await expect(playground.panel.getByText(/commands so far/)).toBeVisible({ timeout: 120_000 });
+  await playground.panel.getByRole("button", { name: "Stop", exact: true }).click();
+  await expect(rows.last()).toContainText("true: S5's term is 30");
 });

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	findpb "raftplay/core/pb/findpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/find"
 	"raftplay/wasm/internal/jsbytes"
@@ -31,21 +32,33 @@ func search(_ js.Value, args []js.Value) any {
 		return map[string]any{"runs": 0, "failure": err.Error()}
 	}
 	var asked time.Time
-	found, progress, err := find.Search(run, goal, run.GetConfig().GetSeed()+uint64(args[2].Int()), func(now find.Progress) bool {
-		if time.Since(asked) < askEvery {
+	var reported *findpb.Find
+	seed := run.GetConfig().GetSeed() + uint64(args[2].Int())
+	found, progress, err := find.Search(run, goal, seed, func(now find.Progress) bool {
+		if time.Since(asked) < askEvery && now.SoFar == reported {
 			return true
 		}
 		asked = time.Now()
-		return args[3].Invoke(map[string]any{"runs": now.Runs, "isShrinking": now.IsShrinking, "actions": now.Actions}).Bool()
+		report := map[string]any{"runs": now.Runs, "isShrinking": now.IsShrinking()}
+		if now.SoFar != reported {
+			reported = now.SoFar
+			report["find"] = encode(reported)
+		}
+		return args[3].Invoke(report).Bool()
 	})
-	result := map[string]any{"runs": progress.Runs}
-	var encoded []byte
-	if err == nil && found != nil {
-		encoded, err = proto.Marshal(found)
-		result["find"] = jsbytes.ToJS(encoded)
-	}
-	if err != nil {
+	switch {
+	case err != nil:
 		return map[string]any{"runs": progress.Runs, "failure": err.Error()}
+	case found == nil:
+		return map[string]any{"runs": progress.Runs}
 	}
-	return result
+	return map[string]any{"runs": progress.Runs, "find": encode(found)}
+}
+
+func encode(found *findpb.Find) js.Value {
+	encoded, err := proto.Marshal(found)
+	if err != nil {
+		panic(err) // Its texts are valid, because they have come from JavaScript or from the checks.
+	}
+	return jsbytes.ToJS(encoded)
 }

@@ -85,7 +85,7 @@ test("every-directive.md has every command and every condition in the run whose 
   const script = steps.slice(steps.findLastIndex((step) => step.scene)).flatMap((step) => [...(step.scene?.script ?? []), ...step.script]);
   const commands = script.filter(({ kind }) => kind === "command").map(({ text }) => text);
   // These are no actions, so they do nothing in a lesson. It has an until of its own.
-  const isAction = (command: string): boolean => !/^(help|recover|until|pause when|change rule)\b/.test(command);
+  const isAction = (command: string): boolean => !/^(help|recover|until|pause when|change rule|find)\b/.test(command);
   const withoutNumbers = (command: string): string => command.replace(/\d+/g, "1");
   const usages = commandManual(() => true).groups.flatMap((group) => group.commands.map(({ usage }) => usage));
   expectAll(usages.filter(isAction).map(withoutNumbers), commands.map(withoutNumbers));

@@ -1,6 +1,5 @@
 /** For tests: the real search of tools.wasm, in this process instead of a browser's worker. */
 import { readFileSync } from "node:fs";
-import "../../build/wasm_exec.js";
 import { runSearch, type SearchProgress, type SearchRequest, type SearchResult } from "../../src/source/find/runSearch";
 
 let compiled: Promise<WebAssembly.Module> | undefined;
@@ -15,7 +14,9 @@ export async function searchInProcess(
   request: SearchRequest,
   report: (progress: SearchProgress) => void = () => {},
 ): Promise<SearchResult> {
-  compiled ??= WebAssembly.compile(readFileSync(`${import.meta.dirname}/../../build/tools.wasm`));
+  const folder = `${import.meta.dirname}/../../build`;
+  await import(/* @vite-ignore */ `${folder}/wasm_exec.js`);
+  compiled ??= WebAssembly.compile(readFileSync(`${folder}/tools.wasm`));
   await searchLimit.begins;
   return runSearch(await compiled, { ...request, millisMax: searchLimit.millisMax }, report);
 }

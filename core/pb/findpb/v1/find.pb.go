@@ -39,7 +39,9 @@ type Find struct {
 	// The first violation after the start, if there is one by then.
 	Violation *v1.Violation `protobuf:"bytes,7,opt,name=violation,proto3" json:"violation,omitempty"`
 	// Otherwise, if the search was for a wrong answer: why the clients' history is not linearizable.
-	WrongAnswer   string `protobuf:"bytes,8,opt,name=wrong_answer,json=wrongAnswer,proto3" json:"wrong_answer,omitempty"`
+	WrongAnswer string `protobuf:"bytes,8,opt,name=wrong_answer,json=wrongAnswer,proto3" json:"wrong_answer,omitempty"`
+	// The search was stopped while it shortened the find, so some commands may not be needed.
+	Unfinished    bool `protobuf:"varint,9,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -116,6 +118,13 @@ func (x *Find) GetWrongAnswer() string {
 	return ""
 }
 
+func (x *Find) GetUnfinished() bool {
+	if x != nil {
+		return x.Unfinished
+	}
+	return false
+}
+
 // Command is an action as one would type it.
 type Command struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -178,7 +187,7 @@ var File_findpb_v1_find_proto protoreflect.FileDescriptor
 
 const file_findpb_v1_find_proto_rawDesc = "" +
 	"\n" +
-	"\x14findpb/v1/find.proto\x12\tfindpb.v1\x1a\x18sessionpb/v1/event.proto\x1a\x16sessionpb/v1/run.proto\"\xa8\x02\n" +
+	"\x14findpb/v1/find.proto\x12\tfindpb.v1\x1a\x18sessionpb/v1/event.proto\x1a\x16sessionpb/v1/run.proto\"\xc8\x02\n" +
 	"\x04Find\x12#\n" +
 	"\x03run\x18\x01 \x01(\v2\x11.sessionpb.v1.RunR\x03run\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x1b\n" +
@@ -188,7 +197,10 @@ const file_findpb_v1_find_proto_rawDesc = "" +
 	"\fstart_micros\x18\x05 \x01(\x03R\vstartMicros\x12.\n" +
 	"\bcommands\x18\x06 \x03(\v2\x12.findpb.v1.CommandR\bcommands\x125\n" +
 	"\tviolation\x18\a \x01(\v2\x17.sessionpb.v1.ViolationR\tviolation\x12!\n" +
-	"\fwrong_answer\x18\b \x01(\tR\vwrongAnswer\"x\n" +
+	"\fwrong_answer\x18\b \x01(\tR\vwrongAnswer\x12\x1e\n" +
+	"\n" +
+	"unfinished\x18\t \x01(\bR\n" +
+	"unfinished\"x\n" +
 	"\aCommand\x12\x12\n" +
 	"\x04line\x18\x01 \x01(\tR\x04line\x12\x16\n" +
 	"\x06micros\x18\x02 \x01(\x03R\x06micros\x12\x10\n" +

@@ -107,7 +107,7 @@ func (o *findFlags) search(ctx context.Context, p *cli.Program, condition string
 	hasher := sim.NewHasher()
 	player, err := runs.NewPlayer(p, found.GetRun(), hasher)
 	if err == nil {
-		err = runs.Play(ctx, p, player, found.GetRun(), func() bool { return false })
+		err = runs.Play(context.WithoutCancel(ctx), p, player, found.GetRun(), func() bool { return false })
 	}
 	if err != nil {
 		return err
@@ -134,15 +134,20 @@ func (o *findFlags) await(
 	began := time.Now()
 	found, progress, err := find.Search(start, goal, o.seed, func(now find.Progress) bool {
 		shown.Note(func() string {
-			if now.IsShrinking {
-				return fmt.Sprintf("found; shortening it, %d actions left", now.Actions)
+			if now.IsShrinking() {
+				return fmt.Sprintf("found; shortening it, %d actions left", len(now.SoFar.GetCommands()))
 			}
 			return fmt.Sprintf("%d runs tried", now.Runs)
 		})
-		return ctx.Err() == nil && (now.IsShrinking || time.Since(began) < o.timeout)
+		return ctx.Err() == nil && (now.IsShrinking() || time.Since(began) < o.timeout)
 	})
-	if err == nil && found == nil && ctx.Err() != nil {
+	switch {
+	case err != nil && progress.Runs == 0:
+		err = cli.Usagef("the run cannot be repeated with these settings: %w", err)
+	case err == nil && found == nil && ctx.Err() != nil:
 		err = fmt.Errorf("interrupted after %d runs", progress.Runs)
+	case found.GetUnfinished():
+		p.Warnf("interrupted while the find was shortened, so some of its commands may not be needed")
 	}
 	return found, progress, err
 }

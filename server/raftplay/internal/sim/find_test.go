@@ -56,7 +56,7 @@ func TestAFindCanGoToStandardOutput(t *testing.T) {
 }
 
 func TestAFindNamesItsViolation(t *testing.T) {
-	if found := findAsJSON(t, "--change-rule", "ignore-prev-log-term", "a check fails"); !strings.HasPrefix(found.Violation, "log matching: ") {
+	if found := findAsJSON(t, "--change-rule", "append-clears-the-vote", "a check fails"); !strings.HasPrefix(found.Violation, "one vote per term: ") {
 		t.Errorf("%+v", found)
 	}
 }

@@ -68,7 +68,7 @@ func shortestFind(bug sessionpb.Bug) (shortest *findpb.Find, err error) {
 			// The few keys that one types would fit into the first chunk.
 			cfg.Raft.SnapshotChunkBytesMax = sim.Limits().GetSnapshotChunkBytesMin()
 		}
-		goesOn := func(p find.Progress) bool { return p.IsShrinking || p.Runs < runsMax }
+		goesOn := func(p find.Progress) bool { return p.IsShrinking() || p.Runs < runsMax }
 		found, _, err := find.Search(&sessionpb.Run{Config: cfg}, find.Harm(), seed, goesOn)
 		if err != nil {
 			return nil, err

@@ -35,9 +35,9 @@ export const questions: readonly Question[] = [
     ruledOut: { property: "leader-completeness", change: Bug.PREFER_THE_LONGER_LOG },
   },
   {
-    title: msg("Can two logs agree on an entry, and differ before it?"),
+    title: msg("Can two stores apply different entries at one index?"),
     condition: "a check fails",
-    ruledOut: { property: "log-matching", change: Bug.IGNORE_PREV_LOG_TERM },
+    ruledOut: { property: "state-machine-safety", change: Bug.IGNORE_PREV_LOG_TERM },
   },
   {
     title: msg("Can an entry be on every disk, and stay uncommitted?"),

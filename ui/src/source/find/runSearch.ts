@@ -13,9 +13,10 @@ export interface SearchRequest {
 export interface SearchProgress {
   readonly runs: number;
   readonly millis: number;
-  /** A run has been found, which needs so many actions so far. */
+  /** A run has been found. */
   readonly isShrinking: boolean;
-  readonly actions: number;
+  /** Encoded; set when there is a shorter one than before. */
+  readonly find?: Uint8Array;
 }
 
 export interface SearchResult {

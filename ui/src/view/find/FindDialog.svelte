@@ -138,6 +138,7 @@
   }
 
   li button {
+    align-content: center;
     padding-block: 0.15rem;
     color: var(--link);
   }

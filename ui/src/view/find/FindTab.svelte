@@ -26,7 +26,7 @@
       case "loading":
         return t("Loading…");
       case "searching":
-        return state.progress.isShrinking ? t("Found. Looking for a shorter way…") : t("Searching…");
+        return state.soFar ? t("Found. Looking for a shorter way…") : t("Searching…");
       case "stopped":
         return joinSentences([tn(runs, "Stopped after {count} run.", "Stopped after {count} runs."), provesNothing]);
       case "none":
@@ -38,6 +38,12 @@
           return tn(state.find.commands.length, "It takes {count} command.", "It takes {count} commands.");
         return state.find.run!.nowMicros === state.find.startMicros ? t("It is true already.") : t("It happens without any command.");
     }
+  });
+
+  const againLabel = $derived.by(() => {
+    if (finder.isElsewhere) return t("Search in this run");
+    if (state.kind === "failed") return t("Try again");
+    return state.kind === "found" ? t("Find another") : t("Search on");
   });
 
   /** The button that was pressed is about to go. */
@@ -60,9 +66,9 @@
         <button class="quiet" type="button" onclick={() => act(() => finder.stop())}>{t("Stop")}</button>
       {:else if state.kind === "found" && !finder.isShown}
         <button class="quiet" type="button" onclick={() => act(() => finder.show())}>{t("Show it")}</button>
-      {:else if asked.start || state.kind !== "found"}
+      {:else if state.kind === "failed" ? state.mayRetry : asked.start || state.kind !== "found"}
         <button class="quiet" type="button" onclick={() => act(() => finder.searchAgain())}>
-          {state.kind === "found" ? t("Find another") : state.kind === "failed" ? t("Try again") : t("Search on")}
+          {againLabel}
         </button>
       {/if}
       <button class="quiet" type="button" aria-label={t("Close the search")} title={t("Close the search")} onclick={close}>
@@ -74,23 +80,28 @@
       <span role="status" class:bad={state.kind === "failed"}>{status}</span>
       {#if state.kind === "searching"}
         <span class="muted">
-          {state.progress.isShrinking
-            ? tn(state.progress.actions, "{count} command so far", "{count} commands so far")
+          {state.soFar
+            ? tn(state.soFar.commands.length, "{count} command so far", "{count} commands so far")
             : tn(runs, "{count} run tried", "{count} runs tried")}
         </span>
+      {:else if state.kind === "found" && state.find.unfinished}
+        <span class="muted">{t("You stopped the search, so some of them may not be needed.")}</span>
       {:else if state.kind === "found" && asked.bug !== undefined}
         <span class="muted">{bugDescriptions[asked.bug].effect}</span>
       {/if}
     </p>
     {#if isBusy}
-      {@const isTimed = state.kind === "searching" && !state.progress.isShrinking}
+      {@const isTimed = state.kind === "searching" && !state.soFar}
       {#if isTimed}
-        <progress aria-label={t("Time of the search")} max={millisFor(asked)} value={state.progress.millis}></progress>
+        <progress aria-label={t("Time of the search")} max={millisFor(asked)} value={state.millis}></progress>
       {:else}
         <progress aria-label={t("Time of the search")}></progress>
       {/if}
     {/if}
     {#if state.kind === "found"}<FoundCommands find={state.find} {asked} />{/if}
+    {#if finder.isElsewhere}
+      <p class="muted">{t("This search began in an earlier run, and has that run’s settings and rules.")}</p>
+    {/if}
     {#if ruledOut && state.kind !== "found"}
       <p>{t("Raft rules this out. The paper’s Figure 3 guarantees:")} <b>{say(ruleOf(ruledOut.property).statement)}</b></p>
       <p>

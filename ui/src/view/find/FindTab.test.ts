@@ -21,6 +21,7 @@ import { until as waitFor } from "../../../tools/testing/processWorker";
 import { bugGroups, isExamChange } from "../../model/words/describe/plantedBugs";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import { openComparison } from "../compare/openComparison";
+import { randomFaults } from "../randomFaults/randomFaults.svelte";
 import { contributions } from "../session/contributions.svelte";
 import { dialogs } from "../session/dialogs.svelte";
 import { notices } from "../session/notices.svelte";
@@ -140,6 +141,43 @@ test("a user who has acted during the search keeps the stage", async () => {
   await click(findAll("button", "Show it")[0]);
   await shown();
   expect(onScreen.branches).toHaveLength(2);
+});
+
+test("the way back to the user's run outlasts several finds that nobody has touched", async () => {
+  await elect();
+  await send("crash S2");
+  for (const bug of [Bug.NO_FSYNC, Bug.FORGET_VOTE, Bug.FORGET_TERM]) {
+    finder.showWhatBreaks(bug);
+    await waitFor(() => onScreen.config?.bugs[0] === bug);
+    await shown();
+  }
+  await click("Restore the run with your actions");
+  await waitFor(() => onScreen.config?.bugs.length === 0);
+  expect(onScreen.cluster.stores[1].up).toBe(false);
+});
+
+test("after a rule change, the search goes on in the new run", async () => {
+  searchLimit.millisMax = 0;
+  await send("find a check fails");
+  await waitFor(() => finder.state.kind === "none");
+  searchLimit.millisMax = Infinity;
+  await send("change rule raise-match-index");
+  await waitFor(() => onScreen.config?.bugs.length === 1);
+  await settle();
+  expect(textOf(find("tabpanel"))).toContain("This search began in an earlier run");
+  await click("Search in this run");
+  await shown();
+  expect(onScreen.config?.bugs).toEqual([Bug.RAISE_MATCH_INDEX]);
+});
+
+test("random faults wait until a find has reached its end", async () => {
+  await elect();
+  await send("find S2 is down for 10 s");
+  await shown();
+  const { actions } = onScreen.status!;
+  await randomFaults.start();
+  for (let leap = 0; leap < 4; leap++) await until("2 s pass");
+  expect(onScreen.status?.actions).toBe(actions);
 });
 
 test("a comparison must end before a search", async () => {

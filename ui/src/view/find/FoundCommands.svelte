@@ -7,7 +7,8 @@
   import type { Find } from "../../pb/findpb/v1/find_pb";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
-  import { finder, type Asked } from "./finder.svelte";
+  import { finder } from "./finder.svelte";
+  import type { Asked } from "./shownFind";
 
   const { find, asked }: { find: Find; asked: Asked } = $props();
 
@@ -59,7 +60,9 @@
 
 <style>
   li button {
-    flex-wrap: nowrap;
+    display: grid;
+    grid-template-columns: auto minmax(0, 1fr);
+    align-content: center;
     align-items: baseline;
     padding-block: 0.1rem;
   }

@@ -7,8 +7,9 @@ import { bugDescriptions } from "../../model/words/describe/plantedBugs";
 import { joinSentences } from "../../model/words/format";
 import { FindSchema, type Find } from "../../pb/findpb/v1/find_pb";
 import type { Bug } from "../../pb/sessionpb/v1/fault_pb";
-import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import { RunSchema } from "../../pb/sessionpb/v1/run_pb";
 import { searchInBackground } from "../../source/find/backgroundSearch";
+import { passesThrough } from "../../source/find/foundBranch";
 import type { SearchProgress } from "../../source/find/runSearch";
 import { loadStoredFind } from "../../source/find/storedFinds";
 import { loadAdvice } from "../../source/staticSite";
@@ -20,28 +21,13 @@ import { onScreen } from "../session/onScreen.svelte";
 import { panels } from "../session/panels.svelte";
 import { playback } from "../session/playback";
 import { runs } from "../session/runs";
-import FindTab from "./FindTab.svelte";
-import { goalOf, openFind, waitForGoal, whyNoSearch } from "./shownFind";
-
-/** What is asked. */
-export interface Asked {
-  readonly title: Wording;
-  /** As it was typed; "" for a stored find. */
-  readonly text: string;
-  /** As the simulation reads it. */
-  readonly condition: string;
-  /** It stands where the search begins. Undefined for a stored find. */
-  readonly start?: Run;
-  readonly question?: Question;
-  /** The planted bug or the changed rule that is to be shown. */
-  readonly bug?: Bug;
-}
+import { goalOf, openFind, waitForGoal, whyNoSearch, type Asked } from "./shownFind";
 
 export type SearchState =
   | { readonly kind: "loading" }
-  | { readonly kind: "searching"; readonly progress: SearchProgress }
+  | { readonly kind: "searching"; readonly millis: number; readonly soFar: Find | undefined }
   | { readonly kind: "none" | "stopped" }
-  | { readonly kind: "failed"; readonly sentence: Wording }
+  | { readonly kind: "failed"; readonly sentence: Wording; readonly mayRetry: boolean }
   | { readonly kind: "found"; readonly find: Find };
 
 const searchMillis = 30_000;
@@ -65,6 +51,12 @@ class Finder {
   readonly #goal = $derived(this.asked && this.state.kind === "found" ? goalOf(this.state.find, this.asked) : undefined);
   /** The stage is on the find's branch. */
   readonly isShown = $derived(this.#goal !== undefined);
+
+  /** A typed search began in a run that has since been replaced, or repeated with other rules. */
+  readonly isElsewhere = $derived.by(() => {
+    const { start, question } = this.asked ?? {};
+    return start !== undefined && !question && !onScreen.branches.some((branch) => passesThrough(branch, start));
+  });
 
   /** Searches from the instant on the stage. Resolves with null if it was refused, and a notice then says why. */
   async findCondition(text: string, condition: string): Promise<number | null> {
@@ -93,14 +85,18 @@ class Finder {
 
   /** Goes on with other random runs. */
   searchAgain(): void {
+    if (this.isElsewhere) return void this.findCondition(this.asked!.text, this.asked!.condition);
     if (this.#refuses()) return;
     this.#round++;
     void this.#run(this.asked!);
   }
 
+  /** What has been found by then is kept. */
   stop(): void {
     this.#search.abort();
-    this.state = { kind: "stopped" };
+    const find = this.state.kind === "searching" && this.state.soFar;
+    this.state = find ? { kind: "found", find } : { kind: "stopped" };
+    void this.show();
   }
 
   /** Puts the find on the stage, at the instant at which its search began. */
@@ -133,7 +129,7 @@ class Finder {
     if (this.#removeTab) return;
     const goal = (): ReturnType<typeof goalOf> => this.#goal;
     const removeExtension = extensions.use({
-      findTab: FindTab,
+      hasSearch: true,
       get goal() {
         return goal();
       },
@@ -170,15 +166,17 @@ class Finder {
     if (!start) return { kind: "found", find: await loadStoredFind(bug!, signal) };
     const runsBefore = this.runs;
     const request = { run: toBinary(RunSchema, start), condition, round: this.#round, millisMax: millisFor(asked) };
+    let soFar: Find | undefined;
     const report = (progress: SearchProgress): void => {
       if (signal.aborted) return;
-      this.state = { kind: "searching", progress };
+      if (progress.find) soFar = fromBinary(FindSchema, progress.find);
+      this.state = { kind: "searching", millis: progress.millis, soFar };
       this.runs = runsBefore + progress.runs;
     };
     const { runs: tried, find, failure } = await searchInBackground(request, report, signal);
     signal.throwIfAborted();
     this.runs = runsBefore + tried;
-    if (failure) return { kind: "failed", sentence: () => sentenceFromCore(failure) };
+    if (failure) return { kind: "failed", sentence: () => sentenceFromCore(failure), mayRetry: false };
     return find ? { kind: "found", find: fromBinary(FindSchema, find) } : { kind: "none" };
   }
 }
@@ -193,7 +191,7 @@ function describeFailure(error: unknown): SearchState {
     error instanceof WordedError
       ? t("The search could not be loaded: {reason}.", { reason: error.wording() })
       : t("The search could not be loaded.");
-  return { kind: "failed", sentence: () => joinSentences([cause(), loadAdvice()]) };
+  return { kind: "failed", sentence: () => joinSentences([cause(), loadAdvice()]), mayRetry: true };
 }
 
 export const finder = new Finder();

@@ -1,10 +1,13 @@
 /** Puts a find on the stage, and says where Step and Play stop in it. */
 import { untrack } from "svelte";
-import { t } from "../../i18n";
+import { t, type Wording } from "../../i18n";
 import { lineWithNames } from "../../model/find/commandWords";
+import type { Question } from "../../model/find/questions";
 import { sentenceFromCore } from "../../model/words/describe/names";
 import { joinSentences } from "../../model/words/format";
 import type { Find } from "../../pb/findpb/v1/find_pb";
+import type { Bug } from "../../pb/sessionpb/v1/fault_pb";
+import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import type { Branch } from "../../pb/sessionpb/v1/session_pb";
 import { newBranchFor, passesThrough, runAtStart } from "../../source/find/foundBranch";
 import type { Goal } from "../session/activity";
@@ -15,7 +18,20 @@ import { panels } from "../session/panels.svelte";
 import { playback } from "../session/playback";
 import { runs, type KeptBranches } from "../session/runs";
 import { stepping } from "../session/stepping.svelte";
-import type { Asked } from "./finder.svelte";
+
+/** What is asked. */
+export interface Asked {
+  readonly title: Wording;
+  /** As it was typed; "" for a stored find. */
+  readonly text: string;
+  /** As the simulation reads it. */
+  readonly condition: string;
+  /** It stands where the search begins. Undefined for a stored find. */
+  readonly start?: Run;
+  readonly question?: Question;
+  /** The planted bug or the changed rule that is to be shown. */
+  readonly bug?: Bug;
+}
 
 /** "" if the page can search now, and show what it finds. */
 export function whyNoSearch(): string {
@@ -43,10 +59,10 @@ export function goalOf(find: Find, asked: Asked): Goal | undefined {
   };
 }
 
-function describeEnd({ violation, wrongAnswer }: Find, { text }: Asked): string {
-  if (wrongAnswer) return t("That answer is wrong: no order of the commands explains it.");
+function describeEnd({ violation, wrongAnswer }: Find, { text, question }: Asked): string {
+  if (wrongAnswer) return t("That answer is wrong: the history is no longer linearizable.");
   if (violation && (text === "" || /^a check fails$/i.test(text))) return sentenceFromCore(violation.message);
-  return t("Now this is true: {condition}.", { condition: text });
+  return question ? t("So yes, it can happen.") : t("Now this is true: {condition}.", { condition: text });
 }
 
 /** For an effect. Step and Play stop at an event, but a condition such as "… for 10 s" becomes true some time after that. */
@@ -71,8 +87,10 @@ export async function openFind(find: Find, asked: Asked): Promise<void> {
   } else if (branches) {
     await runs.reset(start, { restorePosition: true, branches });
   } else {
-    const sentence = (): string => joinSentences([t("The find is a new run."), t("Press Step to follow it.")]);
-    await runs.reset(start, { restorePosition: true, keepPrevious: true, sentence });
+    const isAtStart = (): boolean => BigInt(onScreen.seq) === find.startSeq && goalOf(find, asked) !== undefined;
+    const sentence = (): string =>
+      isAtStart() ? joinSentences([t("The find is a new run."), t("Press Step to follow it.")]) : t("You have opened a find as a new run.");
+    await runs.reset(start, { restorePosition: true, keepPrevious: true, sentence, isReadyMade: start.actionsDone === 0 });
   }
   if (signal.aborted) return;
   if (branches && goalOf(find, asked)) {

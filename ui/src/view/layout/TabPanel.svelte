@@ -11,7 +11,6 @@
   import TabList from "./TabList.svelte";
 
   const { explanation: Explanation, metrics, past } = $derived(contributions.activity);
-  const FindTab = $derived(contributions.of("findTab"));
   const tab = $derived(arrangement.showsPanel ? panels.tab : undefined);
   /** An answer about logs stays, because it chooses the election that the timeline shows. */
   const hasAnswer = $derived(panels.tabs.includes("explanation") && !past?.isReplay);
@@ -56,7 +55,7 @@
     <LazyComponent wanted={tab === "faults"} load={() => import("../cluster/FaultsTab.svelte")} />
     <LazyComponent wanted={tab === "regions"} load={() => import("./RegionsTab.svelte")} />
     {#if metrics}<LazyComponent wanted={tab === "metrics"} load={metrics} />{/if}
-    {#if tab === "find"}<FindTab />{/if}
+    <LazyComponent onlyWhenWanted wanted={tab === "find"} load={() => import("../find/FindTab.svelte")} />
   </div>
 </aside>
 

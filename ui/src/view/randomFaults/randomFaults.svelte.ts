@@ -60,9 +60,11 @@ class RandomFaults {
     end?.();
   }
 
-  /** Reports whether it has acted. In the past, an action would begin a branch. */
+  /** Reports whether it has acted. In the past, an action would begin a branch. Within a find, it would change the end. */
   async #act(): Promise<boolean> {
-    if (this.#isActing || onScreen.inPast || onScreen.cluster.stores.length === 0) return false;
+    const goal = contributions.of("goal");
+    const isInFind = goal !== undefined && (onScreen.seq < goal.seq || onScreen.nowMicros < goal.micros);
+    if (this.#isActing || onScreen.inPast || isInFind || onScreen.cluster.stores.length === 0) return false;
     this.#isActing = true;
     const hasActed = await commands.actUnasked(drawNextAction(this.done, onScreen.cluster, onScreen.regionId, Math.random));
     this.#isActing = false;

@@ -63,8 +63,8 @@ export interface Contribution {
   readonly isAsking?: boolean;
   /** The scene that the run is. note: in English, about the event `seq`, at which it opens. Play pauses after the event `keySeq`. */
   readonly scene?: { readonly note: string; readonly seq: number; readonly keySeq: number };
-  /** The tab of a search, and the end of its find while the stage has that. */
-  readonly findTab?: Component;
+  /** A search has a tab. Its goal is the end of its find, while the stage has that. */
+  readonly hasSearch?: boolean;
   readonly goal?: Goal;
   /** A second stage. */
   readonly beside?: Component<{ onchoose: (item: MenuAction, inRun: RunChoice) => void }>;

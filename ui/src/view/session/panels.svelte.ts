@@ -42,7 +42,7 @@ class Panels {
       faults: takesFaults && !card,
       regions: (hasDetails || contributions.shows("map")) && !test,
       metrics: hasCharts && metrics !== undefined,
-      find: contributions.of("findTab") !== undefined,
+      find: contributions.of("hasSearch") === true,
     };
     return tabNames.filter((tab) => offered[tab]);
   });

@@ -7,6 +7,7 @@ import { latestRevision } from "../../model/runs/revision";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import type { Branch, BranchList, Reply } from "../../pb/sessionpb/v1/session_pb";
 import { describeNote, describeOtherVersion } from "../../source/runs/runFile";
+import { isSameRun } from "../../source/simulation/branchLists";
 import type { BranchLabel, KnownRun } from "../../source/simulation/knownRun";
 import type { RunAtExit } from "../../source/simulation/savedRun";
 import type { Simulation } from "../../source/simulation/simulation";
@@ -40,11 +41,16 @@ interface ResetOptions {
   readonly keepPrevious?: boolean;
   readonly sentence?: Wording;
   readonly branches?: KeptBranches;
+  /** None of its actions is the user's. */
+  readonly isReadyMade?: boolean;
 }
 
 class Runs {
   /** That of the latest run. */
   #logsCheck: { warning?: Notice } = {};
+  /** The runs that were opened as ready-made, or restored as such. */
+  readonly #readyMade = new WeakSet<Run>();
+  #opened: Run | undefined;
 
   /** The simulation that is shown; null for a live cluster or a recording. */
   get simulation(): Simulation | null {
@@ -71,6 +77,8 @@ class Runs {
     const { runs: runsBefore, status } = current.state;
     const previous = before && this.#setAside(before);
     const { branches } = options;
+    this.#opened = run;
+    if (options.isReadyMade) this.#readyMade.add(run);
     const reply = await this.replaceRun(run, options.restorePosition === true, options.play === true, branches?.list);
     if (branches && !reply?.failure && !signal.aborted) {
       await this.simulation?.completeRestore({ run, seq: 0n, branches }, branches.events);
@@ -98,7 +106,10 @@ class Runs {
   #setAside(run: Run): PreviousRun {
     const branches = this.keepBranches();
     // A run stops being a scene at the user's first action.
-    const hasOwnActions = run.actions.length > 0 && !current.last("scene");
+    const opened = this.#opened;
+    const isReadyMade = opened !== undefined && this.#readyMade.has(opened) && isSameRun(run, opened);
+    if (isReadyMade) this.#readyMade.add(run);
+    const hasOwnActions = run.actions.length > 0 && !current.last("scene") && !isReadyMade;
     return { run, branches, hasWork: hasOwnActions || branches !== undefined };
   }
 

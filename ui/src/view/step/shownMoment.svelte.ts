@@ -1,8 +1,9 @@
 /** The caption of the instant that the page shows. */
 import { translateListed } from "../../lesson/catalog";
 import type { Part } from "../../lesson/lesson";
-import { firstSeq, lastSeq } from "../../model/history/history";
-import { joinSentences } from "../../model/words/format";
+import { eventAt, firstSeq, lastSeq } from "../../model/history/history";
+import { eventSentence } from "../../model/words/describe/events";
+import { joinSentences, withFullStop } from "../../model/words/format";
 import { MomentReader, type Viewpoint } from "../../model/words/moments/moments";
 import { describeSituation } from "../../model/words/moments/situation";
 import { contributions } from "../session/contributions.svelte";
@@ -16,6 +17,12 @@ const continuedEventsMax = 3_000;
 const readingMicros = 3_000_000;
 
 export const viewpoint = (): Viewpoint => ({ regionId: onScreen.regionId, opened: sharedSelection.opened });
+
+/** A find can end in the middle of a moment, which then has no caption yet. "" if time has passed since the event. */
+function describeLastEvent(): string {
+  const event = eventAt(onScreen.history, onScreen.seq);
+  return event?.timeMicros === onScreen.nowMicros && event.kind !== "violation" ? withFullStop(eventSentence(event)) : "";
+}
 
 export class ShownMoment {
   #reader: MomentReader | null = null;
@@ -52,7 +59,7 @@ export class ShownMoment {
     const goal = contributions.of("goal");
     if (!goal || onScreen.playing) return told ?? this.situation;
     const { seq, nowMicros } = onScreen;
-    if (seq === goal.seq && nowMicros >= goal.micros) return joinSentences([told, goal.sentence()]);
+    if (seq === goal.seq && nowMicros >= goal.micros) return joinSentences([told ?? describeLastEvent(), goal.sentence()]);
     return told ?? goal.stops.find((stop) => stop.seq === seq)?.sentence() ?? this.situation;
   });
   /** The cluster has gone on for a while since the caption's moment. */

@@ -105,13 +105,14 @@ func keyLine(command *raftcmdpb.RaftCommandRequest) string {
 	default:
 		return ""
 	}
-	for _, c := range command.GetCompares() {
-		if c.GetAbsent() {
-			return join(line, "if absent", quote(c.GetKey()))
-		}
-		return join(line, "if", quote(c.GetKey()), "=", quote(c.GetValue()))
+	if len(command.GetCompares()) == 0 {
+		return line
 	}
-	return line
+	c := command.GetCompares()[0]
+	if c.GetAbsent() {
+		return join(line, "if absent", quote(c.GetKey()))
+	}
+	return join(line, "if", quote(c.GetKey()), "=", quote(c.GetValue()))
 }
 
 func changeLine(change *raftcmdpb.ChangePeersRequest) string {

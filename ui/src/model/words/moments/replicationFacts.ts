@@ -159,19 +159,22 @@ function followsCutOffLeader({ leader, region }: Peer, { config }: Cluster): boo
 
 function copy(is: Peer, entries: readonly Entry[], cluster: Cluster): Fact | undefined {
   // The commit of an empty entry tells that it has been copied. Without one, it decides later elections unseen.
-  const entry = entries.findLast(({ type }) => type !== EntryType.EMPTY) ?? (followsCutOffLeader(is, cluster) && entries[0]);
+  const tellsEmpty = followsCutOffLeader(is, cluster);
+  const entry = entries.findLast(({ type }) => type !== EntryType.EMPTY) ?? (tellsEmpty && entries[0]);
   if (!entry) return undefined;
   if (isGiven(entry, cluster)) {
     const say: Fact["say"] = ({ count, stores }) =>
       tn(count, "{stores} copies what it lacks from the leader.", "{stores} copy what they lack from the leader.", { stores });
     return { phase: "copy", topic: "copy given", say };
   }
+  const last = tellsEmpty ? entries.at(-1)! : entry;
   const say: Fact["say"] = ({ count, stores }, end) =>
     joinSentences([
       tn(count, "{stores} copies {entry} from the leader.", "{stores} copy {entry} from the leader.", { stores, entry: nameEntry(entry) }),
       describeSpread(end, is, entry),
+      last !== entry && t("The empty entry {index}, from term {term}, comes with it.", { index: last.index, term: last.term }),
     ]);
-  return { phase: "copy", topic: `copy ${topicOf(entry)}`, entry, say };
+  return { phase: "copy", topic: `copy ${topicOf(entry)} ${last.index}`, entry, say };
 }
 
 /** How far an entry is from its commit; "" if it is committed. */

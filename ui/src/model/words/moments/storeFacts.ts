@@ -6,6 +6,7 @@ import { movesLoop } from "../../history/movesLoop";
 import { shorten } from "../../state/bytes";
 import { eventSentence } from "../describe/events";
 import { listStores } from "../describe/names";
+import { changesSettings } from "../describe/settingsChanges";
 import { withFullStop } from "../format";
 import { isInteresting } from "../../history/interestingEvents";
 import { changedLinks, findSides } from "../../state/linkState";
@@ -35,8 +36,12 @@ export function faultFact(change: Change): Fact | undefined {
     case "storeStarted":
     case "storeStateReported":
       return body.case === "storeStarted" && body.value.wiped ? described("fault", change) : upOrDown(change);
-    case "settingsChanged":
-      return network(before, after) ?? described("fault", change);
+    case "settingsChanged": {
+      // Healing sets the network again, even if only stores were down.
+      const storeIds = after.stores.map(({ id }) => id);
+      const isMinor = !changesSettings(body.value, before.config, storeIds);
+      return network(before, after) ?? { ...described("fault", change), isMinor };
+    }
     case "faultScheduled":
       return { ...described("fault", change), isMinor: true };
     case "violation":

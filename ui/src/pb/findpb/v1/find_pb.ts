@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file findpb/v1/find.proto.
  */
 export const file_findpb_v1_find: GenFile = /*@__PURE__*/
-  fileDesc("ChRmaW5kcGIvdjEvZmluZC5wcm90bxIJZmluZHBiLnYxItkBCgRGaW5kEh4KA3J1bhgBIAEoCzIRLnNlc3Npb25wYi52MS5SdW4SCwoDc2VxGAIgASgEEhEKCXN0YXJ0X3NlcRgDIAEoBBITCgtzdGFydF9zdGVwcxgEIAEoBBIUCgxzdGFydF9taWNyb3MYBSABKAMSJAoIY29tbWFuZHMYBiADKAsyEi5maW5kcGIudjEuQ29tbWFuZBIqCgl2aW9sYXRpb24YByABKAsyFy5zZXNzaW9ucGIudjEuVmlvbGF0aW9uEhQKDHdyb25nX2Fuc3dlchgIIAEoCSJcCgdDb21tYW5kEgwKBGxpbmUYASABKAkSDgoGbWljcm9zGAIgASgDEgsKA3NlcRgDIAEoBBImCgdtZXNzYWdlGAQgASgLMhUuc2Vzc2lvbnBiLnYxLk1lc3NhZ2VCI1ohcmFmdHBsYXkvY29yZS9wYi9maW5kcGIvdjE7ZmluZHBiYgZwcm90bzM", [file_sessionpb_v1_event, file_sessionpb_v1_run]);
+  fileDesc("ChRmaW5kcGIvdjEvZmluZC5wcm90bxIJZmluZHBiLnYxIu0BCgRGaW5kEh4KA3J1bhgBIAEoCzIRLnNlc3Npb25wYi52MS5SdW4SCwoDc2VxGAIgASgEEhEKCXN0YXJ0X3NlcRgDIAEoBBITCgtzdGFydF9zdGVwcxgEIAEoBBIUCgxzdGFydF9taWNyb3MYBSABKAMSJAoIY29tbWFuZHMYBiADKAsyEi5maW5kcGIudjEuQ29tbWFuZBIqCgl2aW9sYXRpb24YByABKAsyFy5zZXNzaW9ucGIudjEuVmlvbGF0aW9uEhQKDHdyb25nX2Fuc3dlchgIIAEoCRISCgp1bmZpbmlzaGVkGAkgASgIIlwKB0NvbW1hbmQSDAoEbGluZRgBIAEoCRIOCgZtaWNyb3MYAiABKAMSCwoDc2VxGAMgASgEEiYKB21lc3NhZ2UYBCABKAsyFS5zZXNzaW9ucGIudjEuTWVzc2FnZUIjWiFyYWZ0cGxheS9jb3JlL3BiL2ZpbmRwYi92MTtmaW5kcGJiBnByb3RvMw", [file_sessionpb_v1_event, file_sessionpb_v1_run]);
 
 /**
  * Find is an ordinary run, with what is needed to list and tell it.
@@ -75,6 +75,13 @@ export type Find = Message<"findpb.v1.Find"> & {
    * @generated from field: string wrong_answer = 8;
    */
   wrongAnswer: string;
+
+  /**
+   * The search was stopped while it shortened the find, so some commands may not be needed.
+   *
+   * @generated from field: bool unfinished = 9;
+   */
+  unfinished: boolean;
 };
 
 /**
