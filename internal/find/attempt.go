@@ -71,7 +71,9 @@ func (a *attempt) mustStop() bool {
 func (a *attempt) isOver() bool { return a.isMet || a.mustStop() }
 
 // play takes some actions at their times, and goes on up to a time, unless the goal is met before.
+// A panic of a store, which released revisions can have, ends the attempt as it does in the generator.
 func (a *attempt) play(actions []*sessionpb.Action, endMicros int64) {
+	defer func() { _ = recover() }()
 	for _, action := range actions {
 		if !a.runUntil(action.GetAtMicros()) {
 			return

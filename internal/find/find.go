@@ -170,8 +170,9 @@ func (s *search) explore(start lead, stepsMax uint64) (met lead, isMet bool, err
 		s.progress.Runs++
 		reached := a.lead()
 		switch {
-		case a.isMet:
+		case a.isMet && s.repeats(reached):
 			return reached, true, nil
+		case a.isMet:
 		case reached.nearness > best.nearness:
 			best, failures = reached, 0
 		case followsLead:
@@ -183,6 +184,17 @@ func (s *search) explore(start lead, stepsMax uint64) (met lead, isMet bool, err
 		}
 	}
 	return lead{}, false, nil
+}
+
+// repeats reports whether a lead meets the goal without the generator. It may not if an action was
+// refused halfway, as `heal` is when a planted bug keeps a store from starting.
+func (s *search) repeats(met lead) bool {
+	a, err := s.begin(s.goal.names.Checks)
+	if err != nil {
+		return false
+	}
+	a.play(met.actions, met.micros)
+	return a.isMet
 }
 
 func (s *search) try(from lead, number uint64, isBrief bool) (*attempt, error) {

@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	// Each bug gets the shortest find of this many seeds.
-	seeds = 6
+	// Each bug gets the plainest find of this many seeds.
+	seeds = 10
 	// runsMax ends the search of one seed. It is no time, so that the files do not depend on the machine.
 	runsMax = 8_000
 )
@@ -36,7 +36,7 @@ func main() {
 		if wanted := os.Args[2:]; len(wanted) > 0 && !slices.Contains(wanted, slug(bug)) {
 			continue
 		}
-		found, err := shortestFind(bug)
+		found, err := plainestFind(bug)
 		if err == nil {
 			err = write(filepath.Join(os.Args[1], slug(bug)+".json"), found)
 		}
@@ -59,7 +59,7 @@ func slug(bug sessionpb.Bug) string {
 	return strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(bug.String(), "BUG_"), "_", "-"))
 }
 
-func shortestFind(bug sessionpb.Bug) (shortest *findpb.Find, err error) {
+func plainestFind(bug sessionpb.Bug) (plainest *findpb.Find, err error) {
 	for seed := uint64(1); seed <= seeds; seed++ {
 		cfg := sim.DefaultConfig()
 		cfg.Seed = seed
@@ -73,14 +73,30 @@ func shortestFind(bug sessionpb.Bug) (shortest *findpb.Find, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if found != nil && (shortest == nil || len(found.GetCommands()) < len(shortest.GetCommands())) {
-			shortest = found
+		if found != nil && (plainest == nil || effort(found) < effort(plainest)) {
+			plainest = found
 		}
 	}
-	if shortest == nil {
+	if plainest == nil {
 		return nil, fmt.Errorf("nothing was found in %d runs", seeds*runsMax)
 	}
-	return shortest, nil
+	return plainest, nil
+}
+
+// effort estimates how hard a find is to follow. Regions, members and single messages take more
+// explaining than crashes, partitions and keys.
+func effort(found *findpb.Find) (total int) {
+	const unusualEffort = 4
+	for i, a := range found.GetRun().GetActions() {
+		admin := a.GetPropose().GetRequest().GetAdmin()
+		changesRegion := admin.GetSplit() != nil || admin.GetChangePeers() != nil
+		if changesRegion || a.GetSetFilters() != nil || found.GetCommands()[i].GetMessage() != nil {
+			total += unusualEffort
+		} else {
+			total++
+		}
+	}
+	return total
 }
 
 // write removes protojson's white space, which varies from one build to the next.
