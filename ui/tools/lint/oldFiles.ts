@@ -7,7 +7,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename, join, posix } from "node:path";
 
 /** Folders whose files nobody writes by hand, or whose form matters: lessons have a syntax of their own. */
-const skippedFolders = /^(build|test-results|playwright-report|src\/pb|public\/lessons)$|(^|\/)(node_modules|testdata|\.[^/]+)$/;
+const skippedFolders =
+  /^(build|test-results|playwright-report|src\/pb|public\/finds|public\/lessons)$|(^|\/)(node_modules|testdata|\.[^/]+)$/;
 const lintedFiles = /\.([cm]?[jt]s|svelte|css|html|json|webmanifest|md|ya?ml)$/;
 const fingerprintLinesMax = 12;
 
