@@ -14,6 +14,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"raftplay/core/condition"
 	findpb "raftplay/core/pb/findpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
@@ -73,7 +74,10 @@ func plainestFind(bug sessionpb.Bug) (plainest *findpb.Find, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if found != nil && (plainest == nil || effort(found) < effort(plainest)) {
+		if found == nil || !showsCause(bug, found) {
+			continue
+		}
+		if plainest == nil || effort(found) < effort(plainest) {
 			plainest = found
 		}
 	}
@@ -81,6 +85,25 @@ func plainestFind(bug sessionpb.Bug) (plainest *findpb.Find, err error) {
 		return nil, fmt.Errorf("nothing was found in %d runs", seeds*runsMax)
 	}
 	return plainest, nil
+}
+
+// showsCause reports whether a find fits the description of its bug. A stale read can also come from
+// a new leader that has not yet applied a write, but that is what "read before apply" shows.
+func showsCause(bug sessionpb.Bug, found *findpb.Find) bool {
+	if bug != sessionpb.Bug_BUG_STALE_READ {
+		return true
+	}
+	player, err := sim.NewPlayer(found.GetRun())
+	for more := err == nil; more; {
+		more, err = player.Next()
+	}
+	deposed, parseErr := condition.Parse("two stores lead")
+	if err != nil || parseErr != nil {
+		return false
+	}
+	end := condition.NewState(player.World.Keyframe())
+	deposed.Start(end)
+	return deposed.Holds(end)
 }
 
 // effort estimates how hard a find is to follow. Regions, members and single messages take more
