@@ -156,6 +156,33 @@ test("the way back to the user's run outlasts several finds that nobody has touc
   expect(onScreen.cluster.stores[1].up).toBe(false);
 });
 
+test("the way back to the user's run outlasts a question with several finds", async () => {
+  await elect();
+  await send("crash S2");
+  await click("Can this happen?");
+  await click("Can a term end without a leader?");
+  await shown();
+  while (onScreen.branches.length === 1) {
+    await click("Find another");
+    await shown();
+  }
+  finder.showWhatBreaks(Bug.NO_FSYNC);
+  await waitFor(() => onScreen.config?.bugs[0] === Bug.NO_FSYNC);
+  await shown();
+  await click("Restore the run with your actions");
+  await waitFor(() => onScreen.config?.bugs.length === 0);
+  expect(onScreen.cluster.stores[1].up).toBe(false);
+});
+
+test("a notice does not ask to follow a find that is closed", async () => {
+  await elect();
+  finder.showWhatBreaks(Bug.NO_FSYNC);
+  await shown();
+  await waitFor(() => notices.current?.sentence.includes("Press Step to follow it."));
+  await click("Close the search");
+  expect(notices.current?.sentence).toBe("You have opened a find as a new run.");
+});
+
 test("after a rule change, the search goes on in the new run", async () => {
   searchLimit.millisMax = 0;
   await send("find a check fails");

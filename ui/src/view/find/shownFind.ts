@@ -81,16 +81,17 @@ export async function openFind(find: Find, asked: Asked): Promise<void> {
   // A find that only waits, or one that has been on the stage before, needs no further branch.
   const known = shown.find((branch) => branch.headSeq >= find.startSeq && passesThrough(branch, find.run!));
   const branches = known ? undefined : withNewBranch(find, shown, asked);
+  const isReadyMade = asked.question !== undefined || asked.start === undefined;
   if (known) {
     if (!isCurrent(known)) await playback.switchBranch(known.id);
     await playback.seekInstant(Number(find.startSeq), Number(find.startMicros));
   } else if (branches) {
-    await runs.reset(start, { restorePosition: true, branches });
+    await runs.reset(start, { restorePosition: true, branches, isReadyMade });
   } else {
-    const isAtStart = (): boolean => BigInt(onScreen.seq) === find.startSeq && goalOf(find, asked) !== undefined;
+    const isAtStart = (): boolean => BigInt(onScreen.seq) === find.startSeq && contributions.of("goal")?.seq === Number(find.seq);
     const sentence = (): string =>
       isAtStart() ? joinSentences([t("The find is a new run."), t("Press Step to follow it.")]) : t("You have opened a find as a new run.");
-    await runs.reset(start, { restorePosition: true, keepPrevious: true, sentence, isReadyMade: start.actionsDone === 0 });
+    await runs.reset(start, { restorePosition: true, keepPrevious: true, sentence, isReadyMade });
   }
   if (signal.aborted) return;
   if (branches && goalOf(find, asked)) {

@@ -65,6 +65,15 @@ test("the run pauses at a violation", async () => {
   expect(counts()[2]).toBeGreaterThan(0);
 });
 
+test("the switch goes off when another run begins", async () => {
+  await toggle();
+  await pass(5);
+  await runs.restartRun();
+  await pass(5);
+  expect(onScreen.status?.actions).toBe(0);
+  expect(contributions.activity.pauseConditions?.list).toEqual([]);
+});
+
 test("Step brings the next action when nothing else would happen", async () => {
   await elect();
   await toggle();

@@ -29,13 +29,14 @@ class RandomFaults {
 
   async start(): Promise<void> {
     if (this.isOn || !this.isPossible) return;
-    const { signal } = onScreen;
+    const { signal, runNumber } = onScreen;
     const conditions = contributions.activity.pauseConditions!;
     const wasWatched = conditions.list.some(({ text, once }) => text === violation && !once);
     const removeExtension = extensions.use({ badge: RandomFaultsBadge, atRest: () => this.#act() });
     const stopEffects = $effect.root(() => {
       $effect(() => {
-        if (!this.isPossible) return untrack(() => this.stop());
+        // The next run may be a scene, which these faults would spoil.
+        if (!this.isPossible || onScreen.runNumber !== runNumber) return untrack(() => this.stop());
         const isPlaying = onScreen.playing && !stepping.isMoving;
         if (isPlaying && onScreen.nowMicros >= nextDueMicros(this.done, onScreen.cluster)) untrack(() => void this.#act());
       });

@@ -48,9 +48,8 @@ interface ResetOptions {
 class Runs {
   /** That of the latest run. */
   #logsCheck: { warning?: Notice } = {};
-  /** The runs that were opened as ready-made, or restored as such. */
-  readonly #readyMade = new WeakSet<Run>();
-  #opened: Run | undefined;
+  /** Runs of which no action is the user's. */
+  readonly #readyMade: Run[] = [];
 
   /** The simulation that is shown; null for a live cluster or a recording. */
   get simulation(): Simulation | null {
@@ -77,8 +76,7 @@ class Runs {
     const { runs: runsBefore, status } = current.state;
     const previous = before && this.#setAside(before);
     const { branches } = options;
-    this.#opened = run;
-    if (options.isReadyMade) this.#readyMade.add(run);
+    if (options.isReadyMade) this.#readyMade.push(run);
     const reply = await this.replaceRun(run, options.restorePosition === true, options.play === true, branches?.list);
     if (branches && !reply?.failure && !signal.aborted) {
       await this.simulation?.completeRestore({ run, seq: 0n, branches }, branches.events);
@@ -105,12 +103,11 @@ class Runs {
 
   #setAside(run: Run): PreviousRun {
     const branches = this.keepBranches();
+    const all = branches?.list.branches.map((branch) => branch.run!) ?? [run];
+    const isReadyMade = all.every((one) => this.#readyMade.some((other) => isSameRun(one, other)));
     // A run stops being a scene at the user's first action.
-    const opened = this.#opened;
-    const isReadyMade = opened !== undefined && this.#readyMade.has(opened) && isSameRun(run, opened);
-    if (isReadyMade) this.#readyMade.add(run);
-    const hasOwnActions = run.actions.length > 0 && !current.last("scene") && !isReadyMade;
-    return { run, branches, hasWork: hasOwnActions || branches !== undefined };
+    const hasOwnActions = run.actions.length > 0 && !current.last("scene");
+    return { run, branches, hasWork: !isReadyMade && (hasOwnActions || branches !== undefined) };
   }
 
   /** Restoring replaces a run like any other reset, so it can be undone in turn. */
