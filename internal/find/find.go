@@ -173,6 +173,7 @@ func (s *search) explore(start lead, stepsMax uint64) (met lead, isMet bool, err
 		case a.isMet && s.repeats(reached):
 			return reached, true, nil
 		case a.isMet:
+			// It does not repeat, so it is no good as a lead either.
 		case reached.nearness > best.nearness:
 			best, failures = reached, 0
 		case followsLead:

@@ -74,10 +74,14 @@ func plainestFind(bug sessionpb.Bug) (plainest *findpb.Find, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if found == nil || !showsCause(bug, found) {
+		if found == nil {
 			continue
 		}
-		if plainest == nil || effort(found) < effort(plainest) {
+		isFitting, err := showsCause(bug, found)
+		if err != nil {
+			return nil, err
+		}
+		if isFitting && (plainest == nil || effort(found) < effort(plainest)) {
 			plainest = found
 		}
 	}
@@ -87,23 +91,23 @@ func plainestFind(bug sessionpb.Bug) (plainest *findpb.Find, err error) {
 	return plainest, nil
 }
 
-// showsCause reports whether a find fits the description of its bug. A stale read can also come from
-// a new leader that has not yet applied a write, but that is what "read before apply" shows.
-func showsCause(bug sessionpb.Bug, found *findpb.Find) bool {
+// showsCause reports whether a find fits the description of its bug. A stale read must come from a
+// deposed leader. One from a new leader that has not yet applied a write is "read before apply".
+func showsCause(bug sessionpb.Bug, found *findpb.Find) (bool, error) {
 	if bug != sessionpb.Bug_BUG_STALE_READ {
-		return true
+		return true, nil
 	}
-	player, err := sim.NewPlayer(found.GetRun())
-	for more := err == nil; more; {
-		more, err = player.Next()
+	hasDeposedLeader, err := condition.Parse("two stores lead")
+	if err != nil {
+		return false, err
 	}
-	deposed, parseErr := condition.Parse("two stores lead")
-	if err != nil || parseErr != nil {
-		return false
+	world, err := sim.Play(found.GetRun())
+	if err != nil {
+		return false, err
 	}
-	end := condition.NewState(player.World.Keyframe())
-	deposed.Start(end)
-	return deposed.Holds(end)
+	end := condition.NewState(world.Keyframe())
+	hasDeposedLeader.Start(end)
+	return hasDeposedLeader.Holds(end), nil
 }
 
 // effort estimates how hard a find is to follow. Regions, members and single messages take more

@@ -143,20 +143,7 @@ test("a user who has acted during the search keeps the stage", async () => {
   expect(onScreen.branches).toHaveLength(2);
 });
 
-test("the way back to the user's run outlasts several finds that nobody has touched", async () => {
-  await elect();
-  await send("crash S2");
-  for (const bug of [Bug.NO_FSYNC, Bug.FORGET_VOTE, Bug.FORGET_TERM]) {
-    finder.showWhatBreaks(bug);
-    await waitFor(() => onScreen.config?.bugs[0] === bug);
-    await shown();
-  }
-  await click("Restore the run with your actions");
-  await waitFor(() => onScreen.config?.bugs.length === 0);
-  expect(onScreen.cluster.stores[1].up).toBe(false);
-});
-
-test("the way back to the user's run outlasts a question with several finds", async () => {
+test("the way back to the user's run outlasts any finds that were only clicked", async () => {
   await elect();
   await send("crash S2");
   await click("Can this happen?");
@@ -166,11 +153,14 @@ test("the way back to the user's run outlasts a question with several finds", as
     await click("Find another");
     await shown();
   }
-  finder.showWhatBreaks(Bug.NO_FSYNC);
-  await waitFor(() => onScreen.config?.bugs[0] === Bug.NO_FSYNC);
-  await shown();
+  for (const bug of [Bug.NO_FSYNC, Bug.FORGET_VOTE]) {
+    finder.showWhatBreaks(bug);
+    await waitFor(() => onScreen.config?.bugs[0] === bug);
+    await shown();
+  }
   await click("Restore the run with your actions");
   await waitFor(() => onScreen.config?.bugs.length === 0);
+  expect(onScreen.status?.actions).toBe(1);
   expect(onScreen.cluster.stores[1].up).toBe(false);
 });
 
