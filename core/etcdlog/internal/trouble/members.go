@@ -123,7 +123,7 @@ func learnerGuide() Guide {
 }
 
 // NotJoined is a member that has not got its first proposal committed.
-var NotJoined = declare(Trouble{Kind: "not_joined", Severity: Symptom, Passes: UntilLeaderFound, Causes: failures, IsUndecided: true,
+var NotJoined = declare(Trouble{Kind: "not_joined", Severity: Symptom, Passes: UntilLeaderFound, Causes: failures + "slow_start ", IsUndecided: true,
 	Repeats: "no_leader member_without_leader leader_lost election member_removed ", Brief: "{members} could not join",
 	EtcdLines: []Pattern{"failed to publish local member to cluster through raft|name=local-member-attributes", "publish error: etcdserver: "},
 	Says:      "{member} could not announce itself to the cluster{often}, so it serves no clients. That takes a leader and a majority.",

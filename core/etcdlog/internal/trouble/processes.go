@@ -52,6 +52,27 @@ var ServiceFailed = declare(Trouble{Kind: "crash", Severity: Serious, Causes: Ex
 	Says:      "The service of etcd ended with an error{often}.{lastLine}",
 	Details:   []Detail{{Regexp: `status=(2[0-4]\d/[A-Z_]+)`, Says: "systemd uses the status {status} when it cannot start a program at all."}}})
 
+// The gaps allow for older versions of systemd, which have no colon after the unit, or a capital after it.
+var _ = declare(Trouble{Kind: "service_timeout", As: "slow_start", Severity: Serious, Causes: Exits + absence,
+	EtcdLines: []Pattern{"etcd.service{}tart operation timed out"},
+	Says:      "systemd ended the start of etcd{often}, because etcd had not reported in time that it was ready.",
+	Brief:     "systemd ended a slow start of etcd",
+	Guide: Guide{general: "etcd is ready once it has loaded its data and joined a majority. Check that the other members run. " +
+		"If loading takes long, raise TimeoutStartSec in the unit."}})
+
+var _ = declare(Trouble{Kind: "service_timeout", Severity: Serious, Causes: "killed ",
+	EtcdLines: []Pattern{"etcd.service{}stop-sigterm{}timed out"},
+	Says:      "etcd did not stop in the time that systemd allows{often}.",
+	Guide:     Guide{general: "Its last lines show what it was waiting for. TimeoutStopSec in the unit sets that time."}})
+
+var _ = declare(Trouble{Kind: "service_timeout", Severity: Serious, IsFallback: true, IsUndecided: true,
+	EtcdLines: []Pattern{"etcd.service: Failed with result 'timeout'", "etcd.service failed because a timeout was exceeded"},
+	Says:      "systemd gave up waiting for etcd to start or to stop{often}."})
+
+var _ = declare(Trouble{Kind: "restart_loop", Severity: Serious, IsFallback: true, IsUndecided: true,
+	EtcdLines: []Pattern{"etcd.service{}tart request repeated too quickly", "start request repeated too quickly for etcd.service"},
+	Says:      "systemd refused to start etcd again{often}, because it had been started too often."})
+
 var _ = declare(Trouble{Kind: "killed", Severity: Serious, Explains: Killed, Causes: "restart_loop restarted " + absence,
 	EtcdLines: []Pattern{"etcd.service: {}ain process exited, code=killed, status=9"}, Says: "etcd was killed with SIGKILL{often}.",
 	Guide: Guide{general: "`journalctl -k` shows whether it was the out-of-memory killer. systemd also kills services that are slow to stop."}})

@@ -121,7 +121,8 @@ const (
 
 // Consequences says what the findings cause that are about leaders and processes, and not about a trouble.
 var Consequences = map[string]Kinds{
-	"no_leader": outage, "member_without_leader": outage, "leader_lost": outage, "leader_changed": outage, "leader_changes": outage,
+	"no_leader": outage + "slow_start ", "member_without_leader": outage + "slow_start ",
+	"leader_lost": outage, "leader_changed": outage, "leader_changes": outage,
 	"election": delays + "leader_ignored ", "leader_ignored": "leader_ignored ", "lost_contact": delays + absence,
 	"restart_loop": absence + delays, "stopped": absence + failures, "restarted": absence + failures,
 }

@@ -51,7 +51,8 @@ func (m *Match) identifyRafts() {
 	m.Group = groupOf(m.Line)
 }
 
-// identifyCrash is for a fatal line of unknown wording. Its error may show that this is a log that can be read, but not whose.
+// identifyCrash is for a fatal line of unknown wording. Its error may show that this is a log that can be read, but not whose. The name
+// of its program shows both.
 func (m *Match) identifyCrash() {
 	var proof trouble.Proof
 	if t := m.troubleOfError(); t != nil {
@@ -59,6 +60,7 @@ func (m *Match) identifyCrash() {
 	}
 	isPDs := m.Format == logline.Bracketed && logline.Contains(m.Text, "pd-server/", "[PD:etcd:", "[PD:server:")
 	isServers := proof == trouble.EtcdsServer && m.Format != logline.Logfmt || logline.Contains(m.Caller, "/etcdserver.", "/etcdmain.", "/mvcc.")
+	isServers = isServers || hasEtcdsName(m.Line)
 	m.IsCertain = isPDs || isServers || proof != 0 || logline.Contains(m.Caller, "go.etcd.io/", "/etcd/")
 	m.IsRust = m.IsCertain && logline.Contains(m.Message, ".rs:")
 	m.IsEmbedders = !isServers && isEmbedders(m.Line)
@@ -119,6 +121,11 @@ func unitOf(line *logline.Line) []byte { return line.Origin[bytes.LastIndexByte(
 
 // HasEtcdsUnit reports whether the prefix of a line names etcd as its program.
 func HasEtcdsUnit(line *logline.Line) bool { return string(unitOf(line)) == "etcd" }
+
+// hasEtcdsName is HasEtcdsUnit, but also for a numbered container, such as etcd-1.
+func hasEtcdsName(line *logline.Line) bool {
+	return string(bytes.TrimRight(unitOf(line), "-_0123456789")) == "etcd"
+}
 
 func hasK3sUnit(line *logline.Line) bool {
 	unit := unitOf(line)

@@ -1,0 +1,39 @@
+package etcdlog
+
+import "testing"
+
+const nilPointer = "runtime error: invalid memory address or nil pointer dereference"
+
+func TestAPanicAloneIsEtcdsIfItsPrefixSaysSo(t *testing.T) {
+	says := []string{"ended with a panic", nilPointer}
+	checkAll(t, []proofCase{
+		{"the journal", inJournal + "panic: " + nilPointer + "\n", "crash", says},
+		{"a container", "etcd-1  | panic: " + nilPointer + "\n", "crash", says},
+		{"a pod", "[pod/etcd-box/etcd] panic: " + nilPointer + "\n", "crash", says},
+		{"a fatal error of Go", inJournal + "fatal error: concurrent map writes\n", "crash", []string{"concurrent map writes"}},
+	})
+	for _, prefix := range []string{"", "May 04 10:00:01 etcd-1 nginx[9]: ", "May 04 10:00:01 box etcdctl[9]: ", "etcd-operator  | "} {
+		if a := answerTo(prefix + "panic: " + nilPointer + "\n"); len(a.logs.Unrecognized()) != 1 {
+			t.Errorf("the panic after %q is taken for etcd's:\n%s", prefix, a.report)
+		}
+	}
+}
+
+func TestWhatSystemdHasDoneToEtcdIsNamed(t *testing.T) {
+	const (
+		systemd = "May 04 10:01:31 box systemd[1]: "
+		loading = inJournal + "restarting member $A in cluster 1f at commit index 900\n" + inJournal + "$A became follower at term 9\n"
+		result  = systemd + "etcd.service: Failed with result 'timeout'.\n"
+	)
+	slowStart := []string{"systemd ended the start of etcd", "TimeoutStartSec", "!gave up"}
+	checkAll(t, []proofCase{
+		{"a slow start", loading + systemd + "etcd.service: start operation timed out. Terminating.\n" + result, "service_timeout", slowStart},
+		{"with a capital", systemd + "etcd.service: Start operation timed out. Terminating.\n", "service_timeout", slowStart},
+		{"without a colon", systemd + "etcd.service start operation timed out. Terminating.\n", "service_timeout", slowStart},
+		{"a slow stop", systemd + "etcd.service: State 'stop-sigterm' timed out. Killing.\n" + result, "service_timeout",
+			[]string{"did not stop", "TimeoutStopSec", "!start"}},
+		{"only the result", result, "service_timeout", []string{"to start or to stop"}},
+		{"too many starts", systemd + "etcd.service: Start request repeated too quickly.\n", "restart_loop", []string{"refused to start etcd again"}},
+		{"another service", loading + systemd + "nginx.service: start operation timed out. Terminating.\n", "nothing", nil},
+	})
+}
