@@ -144,6 +144,7 @@ func BenchmarkLecturePagesThatJoinLate(b *testing.B) {
 		_ = browser.kill()
 	}
 	report(b, "", delays)
+	b.Log("target: a median of at most 3 s")
 }
 
 // report adds the median and the maximum to what the benchmark prints.
@@ -223,4 +224,5 @@ func BenchmarkLecturePages(b *testing.B) {
 	}
 	report(b, "", slices.Concat(delays[:2]...))
 	report(b, "-throttled", delays[2])
+	b.Log("targets: a median of at most 300 ms, and of 1 s when throttled")
 }

@@ -14,6 +14,6 @@ export async function medians(rounds, measure) {
 }
 
 export function printRow(what, value, target = "", met = true) {
-  const note = met ? "" : "  not met, see docs/benchmarks.md";
+  const note = met ? "" : "  missed";
   console.log(`${what.padEnd(66)} ${String(value).padStart(12)} ${String(target).padStart(23)}${note}`);
 }

@@ -63,7 +63,7 @@ func printMessages(rounds int, length time.Duration, platform, idleTarget, logsT
 	printShare := func(what string, speeds []float64, target float64) {
 		share, note := median(speeds)/median(raw), ""
 		if share < target {
-			note = "  not met, see docs/benchmarks.md"
+			note = "  missed"
 		}
 		fmt.Printf("%-66s %12.0f %14.2f %8.2f%s\n", what, median(speeds), share, target, note)
 	}

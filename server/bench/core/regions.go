@@ -32,6 +32,7 @@ func printRegions(rounds int, length time.Duration) {
 	compare("%d regions, 256 commands waiting in all (commands/s)", "%12.0f", busy, func(n int) float64 { return proposals(n, 256, length) })
 	compare("a tick of a store with %d idle regions that sleep (µs)", "%12.2f", idle, func(n int) float64 { return tickCost(n, 30) })
 	compare("a tick of a store with %d idle regions that never sleep (µs)", "%12.2f", idle, func(n int) float64 { return tickCost(n, 0) })
+	fmt.Println("targets: commands/s do not fall with more regions; a tick with 1,000 sleeping regions takes at most 20 times as long as with one")
 
 	took, _ := snapshot(false)
 	_, peak := snapshot(true)

@@ -9,6 +9,12 @@ import (
 	"raftplay/server/client"
 )
 
+// The targets.
+const (
+	snapshotMemoryRatioMax = 1.2
+	overwritesMegabytesMax = 400
+)
+
 // measureSnapshotMemory compares the peak memory of stores that receive 150 MB and ten times as much, in regions of 50 MB.
 func measureSnapshotMemory(ctx context.Context, p plan) error {
 	var peaks []float64
@@ -30,6 +36,7 @@ func measureSnapshotMemory(ctx context.Context, p plan) error {
 		}
 	}
 	fmt.Printf("\nPeak memory of a store that receives snapshots: %.0f MB for 150 MB, %.0f MB for 1.5 GB; ratio %.2f.\n", peaks[0], peaks[1], peaks[1]/peaks[0])
+	fmt.Printf("target at most %v%s\n", snapshotMemoryRatioMax, unless(peaks[1]/peaks[0] <= snapshotMemoryRatioMax))
 	return nil
 }
 
@@ -47,6 +54,7 @@ func measureOverwrites(ctx context.Context, p plan) error {
 				peak = max(peak, last)
 			}
 			fmt.Printf("A store's disk after 2 GB of overwrites of 10 MB (regions: %d): %d MB, and at most %d MB meanwhile.\n", regions, last/megabyte, peak/megabyte)
+			fmt.Printf("target at most %d MB%s\n", overwritesMegabytesMax, unless(peak/megabyte <= overwritesMegabytesMax))
 			return nil
 		})
 		if err != nil {

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"time"
 )
 
 // result is one measurement, as `raftplay bench`, bench-etcd and bench-dragonboat print it.
@@ -71,7 +72,22 @@ func (p plan) loadNewCluster(ctx context.Context) ([]result, error) {
 	return p.load(ctx, s.endpoints, p.clients, "0", "100")
 }
 
+// One client's ratio changes by tens of percent from one round to the next, so etcd takes many short turns unless flags say otherwise.
+const (
+	etcdRounds     = 30
+	etcdTurnLength = time.Second
+)
+
+// etcdRatiosMin are the targets for raftplay's commands a second, as multiples of etcd's, by result.key.
+var etcdRatiosMin = map[string]float64{"put 1": 1.4, "put 64": 2.5, "put 256": 3, "get 1": 1.8, "get 64": 3, "get 256": 4}
+
 func compareWithEtcd(ctx context.Context, p plan) error {
+	if !p.isSet["rounds"] {
+		p.rounds = etcdRounds
+	}
+	if !p.isSet["for"] {
+		p.length = etcdTurnLength
+	}
 	var c comparison
 	ours := func() ([]result, error) { return p.loadNewCluster(ctx) }
 	theirs := func() ([]result, error) {
@@ -83,7 +99,26 @@ func compareWithEtcd(ctx context.Context, p plan) error {
 	if err := c.takeTurns(p.rounds, ours, theirs); err != nil {
 		return err
 	}
-	return c.print(p.rounds, "etcd")
+	if err := c.print(p.rounds, "etcd"); err != nil {
+		return err
+	}
+	c.printEtcdTargets()
+	return nil
+}
+
+func (c *comparison) printEtcdTargets() {
+	keys, theirs := groupResults(c.theirs)
+	_, ours := groupResults(c.ours)
+	for _, key := range keys {
+		ratioMin, hasTarget := etcdRatiosMin[key]
+		if !hasTarget {
+			continue
+		}
+		ratios := sortedRatios(ours[key], theirs[key])
+		isFaster := ratios[len(ratios)/2] >= ratioMin
+		hasLowerP99 := medians(ours[key]).P99Micros < medians(theirs[key]).P99Micros
+		fmt.Printf("%s: target a ratio of at least %v%s; a p99 below etcd's%s\n", key, ratioMin, unless(isFaster), unless(hasLowerP99))
+	}
 }
 
 // earlierShareMin is how much of an earlier version's speed puts and gets are to keep.

@@ -26,6 +26,8 @@ type plan struct {
 	length                  time.Duration
 	rounds                  int
 	gigabyte                bool
+	// isSet has the names of the flags that were given.
+	isSet map[string]bool
 	// only names the single part to measure, if set. rate is the number of puts a second for viewers and balance; 0 means
 	// their defaults.
 	only    string
@@ -46,8 +48,9 @@ func main() {
 	flag.StringVar(&p.dragonboat, "dragonboat", "", "bench-dragonboat binary, with which puts over many regions are compared")
 	flag.StringVar(&p.earlier, "earlier", "", "raftplay binary of an earlier version, with which puts, gets and the swarm are compared")
 	flag.StringVar(&p.clients, "clients", "1,64,256", "numbers of concurrent clients, each measured separately")
-	flag.DurationVar(&p.length, "for", 5*time.Second, "length of one measurement")
-	flag.IntVar(&p.rounds, "rounds", 3, "number of rounds; each measures everything once, and the medians are printed")
+	flag.DurationVar(&p.length, "for", 5*time.Second, fmt.Sprintf("length of one measurement; for load, %v unless given", etcdTurnLength))
+	flag.IntVar(&p.rounds, "rounds", 3,
+		fmt.Sprintf("number of rounds, whose medians are printed; for load, %d unless given", etcdRounds))
 	flag.BoolVar(&p.gigabyte, "gigabyte", true, "also measure how long a store with 1 GiB of data takes to start")
 	flag.StringVar(&p.only, "only", "", "measure only this part: load, earlier, regions, balance, viewer, viewers, past, idle, import, links, memory, disk, health, scans, large, keys or swarm")
 	flag.BoolVar(&p.pprof, "pprof", false, "serve profiles of the process that serves the viewers")
@@ -58,6 +61,8 @@ func main() {
 	flag.StringVar(&p.stallingStore, stallingStoreFlag, "",
 		"only run a store with this data directory, as the part large does")
 	flag.Parse()
+	p.isSet = map[string]bool{}
+	flag.Visit(func(f *flag.Flag) { p.isSet[f.Name] = true })
 	p.rounds = max(p.rounds, 1)
 	for count := range strings.SplitSeq(*counts, ",") {
 		n, err := strconv.Atoi(count)

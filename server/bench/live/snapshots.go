@@ -23,7 +23,8 @@ const (
 
 // measureSlowLinks replaces a store by one behind a slow link.
 func measureSlowLinks(ctx context.Context, p plan) error {
-	fmt.Printf("\nReplacing a store by one behind a slow link. All connections have a round trip of %v.\n\n", roundTrip)
+	fmt.Printf("\nReplacing a store by one behind a slow link. All connections have a round trip of %v.\n", roundTrip)
+	fmt.Print("The targets are 1.3 times the link's time plus 3 s, 1.2 times the bytes, and no election.\n\n")
 	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(table, "Mbit/s\tregions\tMB\tlink's time\ttarget\ttook\tbytes against data\telections\t")
 	for _, c := range []struct{ megabits, megabytes int }{{2, 4}, {20, 20}, {200, 60}} {

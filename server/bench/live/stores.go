@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"raftplay/server/client"
@@ -53,16 +54,27 @@ func (s *stores) open(ctx context.Context, raftplay string) (err error) {
 	return s.ready(ctx)
 }
 
+// listenOnNewPort avoids the ports of the other stores, which the system may offer again until those have started.
+func (s *stores) listenOnNewPort() (net.Listener, error) {
+	for {
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil || !slices.Contains(s.listen, listener.Addr().String()) {
+			return listener, err
+		}
+		defer listener.Close() // only at the end, so that the next port differs
+	}
+}
+
 // addAddress chooses the address of the next store.
 func (s *stores) addAddress() error {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
+	free, err := s.listenOnNewPort()
 	if err != nil {
 		return err
 	}
 	defer free.Close()
 	address, end := free.Addr().String(), free
 	if s.behindLinks {
-		if end, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
+		if end, err = s.listenOnNewPort(); err != nil {
 			return err
 		}
 		link := &slowlink.Link{}

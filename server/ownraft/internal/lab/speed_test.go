@@ -49,6 +49,7 @@ func BenchmarkRecording(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(median(added), "µs-added/RPC")
 	b.ReportMetric(median(shares), "%-added")
+	b.Log("target: at most 20 µs or 10 % added")
 }
 
 // BenchmarkReport goes from a journal to the report and the recording.
@@ -81,4 +82,5 @@ func BenchmarkReport(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(median(times), "s/100,000-RPCs")
 	b.ReportMetric(median(growths), "times-for-10x")
+	b.Log("targets: at most 2 s for 100,000 RPCs, and at most 12 times the time for ten times as many")
 }

@@ -120,6 +120,7 @@ func BenchmarkRoutingAndChecking(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(percentile(rates, 50), "messages/s")
 	b.ReportMetric(percentile(growths, 50), "times-for-10x")
+	b.Log("targets: at least 20,000 messages/s, and at most 12 times the time for ten times the messages")
 }
 
 // pingPong is a node. n1 has itself elected and times its appends, and n2 accepts everything.
@@ -178,4 +179,5 @@ func BenchmarkAddedLatency(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(percentile(medians, 50), "ms-median")
 	b.ReportMetric(percentile(tails, 50), "ms-p99")
+	b.Log("target: a median of at most 1 ms")
 }
