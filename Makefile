@@ -18,7 +18,7 @@ revision = $(if $(REVISION),--revision $(REVISION))
 # Go and the page embed these lists.
 lists      := $(wildcard core/pb/sessionpb/v1/*.txt core/condition/*.txt)
 # Includes folders, so that deleting a file also triggers a build, except for wasm, which is also the name of a target.
-go_files   := $(lists) $(filter-out wasm,$(shell find core internal/find internal/sizes internal/knownbug server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
+go_files   := $(lists) $(filter-out wasm,$(shell find core internal/find internal/sizes internal/knownbug internal/usertext server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
 core_files := $(filter core core/% internal/%,$(go_files))
 store_files := $(filter $(foreach folder,classroom/device node rpc health latency internal/bounds internal/cmderr internal/evidence internal/ids internal/oserr internal/wait internal/words,server/$(folder)/%) wasm/store/%,$(go_files))
 ui_sources  = $(shell find $(addprefix ui/,$(1)) ! -name '*.test.ts')

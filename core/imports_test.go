@@ -272,6 +272,8 @@ var importRules = []importRule{
 	{folder: "internal/sizes"},
 	// The names of the bugs that released revisions had.
 	{folder: "internal/knownbug"},
+	// Users' text in terminals, JSON and sentences, which every package may use.
+	{folder: "internal/usertext", own: []string{"core/pb/raftcmdpb"}},
 }
 
 func TestGoFilesFollowImportRules(t *testing.T) {
@@ -358,7 +360,7 @@ func checkImport(file, imported string) string {
 	}
 	if own, ok := strings.CutPrefix(imported, "raftplay/"); ok {
 		hasOnlyConstants := own == "core" || own == "internal/sizes" || own == "internal/knownbug"
-		if hasOnlyConstants || within(own, r.folder) || withinAny(own, r.own) {
+		if hasOnlyConstants || own == "internal/usertext" || within(own, r.folder) || withinAny(own, r.own) {
 			return ""
 		}
 		return fmt.Sprintf("%s may import %s: use %s through one of these, or let the caller pass it in",

@@ -12,6 +12,7 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/usertext"
 )
 
 // The texts use the page's words, but are shorter: they have to fit on an arrow.
@@ -374,15 +375,9 @@ func found(is bool, text string) string {
 	return "not found"
 }
 
-// quotedBytesMax is how much of a key or value is shown.
-const quotedBytesMax = 40
-
 // quote returns a key or value, with quotes if it is empty, long, or not a word.
 func quote(b []byte) string {
-	if len(b) > quotedBytesMax {
-		return strconv.Quote(string(raftcmdpb.Cut(b, quotedBytesMax))) + "…"
-	}
-	quoted := strconv.Quote(string(b))
+	quoted := usertext.Quote(b)
 	if len(b) == 0 || quoted != `"`+string(b)+`"` || strings.ContainsAny(quoted[1:len(quoted)-1], " ;=") {
 		return quoted
 	}

@@ -13,6 +13,7 @@ import (
 	etcdpb "raftplay/core/pb/etcdpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/usertext"
 )
 
 // jsonLines writes one JSON object per line. Its fields are in the order of the schema and there is no white space, so that equal
@@ -181,11 +182,12 @@ func (x *Exporter) appendBytes(b []byte, field protoreflect.FieldDescriptor, v [
 }
 
 func printable(v []byte) bool {
-	return utf8.Valid(v) && strings.IndexFunc(string(v), func(r rune) bool { return !isVisible(r) && r != '\n' && r != '\t' }) < 0
+	return utf8.Valid(v) && strings.IndexFunc(string(v), func(r rune) bool { return !usertext.IsVisible(r) && r != '\n' && r != '\t' }) < 0
 }
 
 // appendText appends a JSON string. Unprintable characters are escaped, in particular control sequences of terminals.
 func appendText(b []byte, text string) []byte {
+	start := len(b)
 	b = append(b, '"')
 	for _, r := range text {
 		switch {
@@ -195,13 +197,14 @@ func appendText(b []byte, text string) []byte {
 			b = append(b, '\\', 'n')
 		case r == '\t':
 			b = append(b, '\\', 't')
-		case r < 0x20 || r >= 0x7f && r < 0xa0 || r == '\u2028' || r == '\u2029': // Some readers end a line at the last two.
+		case r < ' ':
 			b = fmt.Appendf(b, `\u%04x`, r)
 		default:
 			b = utf8.AppendRune(b, r)
 		}
 	}
-	return append(b, '"')
+	b = append(b, '"')
+	return append(b[:start], usertext.JSON(b[start:])...)
 }
 
 // appendEnum appends the name of an enum value, or the number of an unknown one.

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/usertext"
 )
 
 const (
@@ -228,7 +229,7 @@ func escapeMermaid(text string) string {
 		plain := unicode.IsLetter(r) || unicode.IsDigit(r) || r >= utf8.RuneSelf || strings.ContainsRune(` .,()='"/_+-`, r) ||
 			r == ':' && strings.HasPrefix(text[i:], ": ") && !strings.HasSuffix(strings.ToLower(text[max(i-4, 0):i]), "wrap")
 		switch {
-		case !isVisible(r):
+		case !usertext.IsVisible(r):
 			b.WriteByte('?')
 		case plain:
 			b.WriteRune(r)

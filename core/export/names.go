@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/usertext"
 )
 
 // names gives every store a name that nothing else in an export has.
@@ -83,8 +84,5 @@ func numberedStore(id uint64) string { return "S" + strconv.FormatUint(id, 10) }
 
 // wordsOf splits a text at spaces and at what cannot be seen.
 func wordsOf(text string) []string {
-	return strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || !isVisible(r) })
+	return strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || !usertext.IsVisible(r) })
 }
-
-// isVisible reports whether a character belongs in a line of text. Emoji and some scripts need the two joiners.
-func isVisible(r rune) bool { return unicode.IsGraphic(r) || r == '\u200c' || r == '\u200d' }

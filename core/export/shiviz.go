@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/usertext"
 )
 
 // shivizHeader is the regular expression with which ShiViz reads the lines, and an empty one that would separate several runs.
@@ -161,7 +162,7 @@ func (v *shiViz) line(host string, micros int64, text string) {
 // oneLine replaces line breaks and other characters that cannot be seen by spaces.
 func oneLine(text string) string {
 	return strings.Map(func(r rune) rune {
-		if !isVisible(r) {
+		if !usertext.IsVisible(r) {
 			return ' '
 		}
 		return r

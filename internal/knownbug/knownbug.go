@@ -7,7 +7,7 @@ import "context"
 // Bug is the name of one. The empty name stands for today's store.
 type Bug string
 
-// The bugs of revision 0, in the order of docs/compatibility.md.
+// The bugs of revision 0, in the order of docs/bugs.md.
 const (
 	NewVoterDeleted    Bug = "new-voter-deleted"
 	RemovalNotSynced   Bug = "removal-not-synced"

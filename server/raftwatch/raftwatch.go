@@ -7,12 +7,9 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -26,6 +23,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/store"
+	"raftplay/internal/usertext"
 	"raftplay/server/api"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -242,23 +240,10 @@ func (w *Watched) describe(entries []*raftpb.Entry, describe func([]byte) string
 	return converted
 }
 
-// printable returns the beginning of a program's text, with escapes for control characters and for bytes that are not UTF-8, which
-// protobuf would refuse to send.
+// printable returns the beginning of a program's text as valid UTF-8, which protobuf requires.
 func printable(text string) string {
-	var b strings.Builder
-	for text != "" && b.Len() < textBytesMax {
-		r, size := utf8.DecodeRuneInString(text)
-		if r == utf8.RuneError && size == 1 || unicode.IsControl(r) {
-			b.WriteString(strings.Trim(strconv.Quote(text[:size]), `"`))
-		} else {
-			b.WriteRune(r)
-		}
-		text = text[size:]
-	}
-	if text != "" {
-		b.WriteString("…")
-	}
-	return b.String()
+	// The first cut saves work on a long text, and the second is for the room that escapes take.
+	return usertext.Shorten(usertext.Terminal(usertext.Shorten(text, 2*textBytesMax)), textBytesMax)
 }
 
 var changeVerbs = map[raftpb.ConfChangeType]string{

@@ -217,7 +217,7 @@ func TestAnIdleNodeIsShownWithAnyBytesInItsLog(t *testing.T) {
 	n.leave()
 	_ = n.raft.Campaign() // The checks below notice if these fail.
 	n.handle(t)
-	want := map[string]string{"京\xff\x00\n": `京\xff\x00\n`, strings.Repeat("京", 1_000): strings.Repeat("京", 86) + "…"}
+	want := map[string]string{"京\xff\x00\n": `京\xff\x00\n`, strings.Repeat("京", 1_000): strings.Repeat("京", 85) + "…"}
 	for data := range want {
 		_ = n.raft.Propose([]byte(data))
 	}

@@ -1,6 +1,7 @@
 /** Which activity a route leads to. All but the playground are loaded when they are first needed. */
 import { t } from "./i18n";
 import { lessonRoute, ownRun } from "./model/navigation/route";
+import { cutText } from "./model/state/bytes";
 import { hasStoredRun } from "./source/simulation/savedRun";
 import { isStaticSite, loadAdvice } from "./source/staticSite";
 import { router, type FindPlace } from "./view/navigation/router.svelte";
@@ -46,7 +47,7 @@ const findPlace: FindPlace = async (route, signal) => {
     case "unknown":
       return () =>
         t("This page has no place called “#{text}”. Check the address, or choose a place at the top.", {
-          text: route.text.slice(0, 40),
+          text: cutText(route.text, 40),
         });
   }
 };

@@ -67,7 +67,8 @@ test("a picture, data and an animation of a failover can be downloaded", async (
   const start = await failover(playground);
   const dialog = await share(playground, "Picture");
   expect(await violations(page, { part: "dialog[open]" })).toEqual([]);
-  await dialog.getByRole("textbox", { name: "Caption" }).fill("After <the> failover");
+  await dialog.getByRole("textbox", { name: "Caption" }).fill("After <the> failover\x1b\uffff");
+  const caption = "After <the> failover\ufffd\ufffd";
   await dialog.getByRole("combobox", { name: "Format" }).selectOption("SVG");
   for (const [subject, says] of [
     ["Stage", /leads in term 2\..*S\d: down\./],
@@ -87,8 +88,8 @@ test("a picture, data and an animation of a failover can be downloaded", async (
       const missing = [...text.matchAll(/url\(#([^)]*)\)/g)].filter(([, id]) => !ids.has(id));
       return { errors: picture.querySelectorAll("parsererror").length, title: picture.querySelector("title")?.textContent, missing: missing.length, texts: [...picture.querySelectorAll("text")].map((t) => t.textContent) };
     }, svg);
-    expect(found).toMatchObject({ errors: 0, missing: 0, title: "After <the> failover" });
-    expect(found.texts).toEqual(expect.arrayContaining(["S1", "S5", "After <the> failover"]));
+    expect(found).toMatchObject({ errors: 0, missing: 0, title: caption });
+    expect(found.texts).toEqual(expect.arrayContaining(["S1", "S5", caption]));
     if (subject === "Stage") expect(found.texts).toEqual(expect.arrayContaining(["t2 empty", "match, next"]));
   }
 

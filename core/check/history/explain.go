@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/usertext"
 )
 
 // explainMax is the largest number of transactions that are all searched for a simple explanation.
@@ -134,7 +135,7 @@ func (a observation) String() string {
 	if !a.found {
 		return keyText(a.key) + " = nothing"
 	}
-	return keyText(a.key) + " = " + quote(a.value)
+	return keyText(a.key) + " = " + usertext.Quote(a.value)
 }
 
 // observations returns the values that a transaction found before it changed them.
@@ -225,19 +226,9 @@ func (t *transaction) describeResponse() string {
 	return strings.Join(all, ", ")
 }
 
-// quotedBytesMax is how much of a key or value a sentence quotes.
-const quotedBytesMax = 40
-
-func quote(bytes []byte) string {
-	if len(bytes) > quotedBytesMax {
-		return fmt.Sprintf("%q…", raftcmdpb.Cut(bytes, quotedBytesMax))
-	}
-	return fmt.Sprintf("%q", bytes)
-}
-
 // keyText returns a key without quotes if it is readable that way.
 func keyText(key []byte) string {
-	quoted := quote(key)
+	quoted := usertext.Quote(key)
 	if quoted == `"`+string(key)+`"` && !strings.ContainsAny(quoted, " =,") {
 		return string(key)
 	}

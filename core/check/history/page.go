@@ -12,6 +12,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/usertext"
 )
 
 // Annotation is an interval on porcupine's page, in the same row as all others with its tag.
@@ -108,7 +109,7 @@ func newPageGroup(g *keyGroup) *pageGroup {
 	}
 	group.values[unobserved] = "a value that nobody read"
 	for bytes, v := range s.in.values {
-		group.values[v] = quote([]byte(bytes))
+		group.values[v] = usertext.Quote([]byte(bytes))
 	}
 	return group
 }

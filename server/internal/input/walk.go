@@ -13,9 +13,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"golang.org/x/text/transform"
+
+	"raftplay/internal/usertext"
 )
 
 const (
@@ -63,7 +64,7 @@ type Walk struct {
 func (w *Walk) Path(path string) error {
 	file, err := os.Open(path)
 	if err != nil {
-		return Named(Printable(path), err)
+		return Named(usertext.FileName(path), err)
 	}
 	defer file.Close()
 	if info, err := file.Stat(); err != nil || !info.IsDir() {
@@ -76,18 +77,18 @@ func (w *Walk) Path(path string) error {
 
 // Stream reads a file that is open.
 func (w *Walk) Stream(name string, in io.Reader) error {
-	name = Printable(name)
+	name = usertext.FileName(name)
 	w.content(name, w.source(name, "", 0, in), 0)
 	return w.err
 }
 
 func (w *Walk) folder(folder string) {
 	entries, err := os.ReadDir(folder)
-	w.fail(Printable(folder), err)
+	w.fail(usertext.FileName(folder), err)
 	for _, entry := range entries {
 		path := filepath.Join(folder, entry.Name())
-		switch name := Printable(path); {
-		case !w.count(Printable(folder)):
+		switch name := usertext.FileName(path); {
+		case !w.count(usertext.FileName(folder)):
 			return
 		case isClutter(entry.Name()):
 		case entry.IsDir():
@@ -106,7 +107,7 @@ func (w *Walk) fileInFolder(path string) error {
 		return err
 	}
 	if info.Size() == 0 { // Reading such a file in /proc may never end.
-		w.Ignored(Printable(path))
+		w.Ignored(usertext.FileName(path))
 		return nil
 	}
 	file, err := os.Open(path)
@@ -239,19 +240,8 @@ func (w *Walk) entries(name, format string, a archive, depth int) {
 
 func entryName(entry string) string {
 	parts := strings.FieldsFunc(entry, func(r rune) bool { return r == '/' || r == '\\' })
-	name := []rune(Printable(strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "." }), "/")))
+	name := []rune(usertext.FileName(strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "." }), "/")))
 	return string(name[max(0, len(name)-entryNameMax):])
-}
-
-// Printable replaces the characters of a name that a terminal would obey or hide. The text of a log has a milder rule in core/etcdlog,
-// which keeps joiners, and turns tabs and line ends into spaces.
-func Printable(name string) string {
-	return strings.Map(func(r rune) rune {
-		if !unicode.IsGraphic(r) {
-			return unicode.ReplacementChar
-		}
-		return r
-	}, name)
 }
 
 var errJournal = Problemf(ErrUnsupported, "is a binary journal of systemd: turn it into text with `journalctl --file FILE -o short-iso-precise`")

@@ -3,12 +3,12 @@ package story
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	journalpb "raftplay/core/pb/journalpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/core/region"
+	"raftplay/internal/usertext"
 )
 
 // findChanges finds the events that need no other record to be understood.
@@ -96,10 +96,7 @@ func (s *Story) addRegionChange(it *item) {
 	if it.is(journalpb.RecordKind_RECORD_KIND_SPLIT) {
 		in := s.chain(chainOfSplits, it)
 		s.splits[it.GetNewRegionId()] = in
-		key := strconv.Quote(string(it.GetRegion().GetEndKey()))
-		if len(it.GetRegion().GetEndKey()) > keyBytesMax {
-			key = strconv.Quote(string(it.GetRegion().GetEndKey()[:keyBytesMax])) + "…"
-		}
+		key := usertext.Quote(it.GetRegion().GetEndKey())
 		text := fmt.Sprintf("Region %d was split at %s, where the new region %d begins", id, key, it.GetNewRegionId())
 		in.addChange(Event{Micros: it.at, Kind: KindSplit, Sentence: say(text), RegionID: id})
 		return
@@ -129,9 +126,6 @@ func (s *Story) incidentOfMembers(it *item) *incident {
 	}
 	return s.chain(chainOfMoves, it)
 }
-
-// keyBytesMax is how much of a key a sentence has.
-const keyBytesMax = 40
 
 // roleOn returns the role that a store has in a region once a joint configuration has ended.
 func roleOn(r *metapb.Region, storeID uint64) metapb.PeerRole {

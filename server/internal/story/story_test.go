@@ -340,3 +340,18 @@ func wantLastElectionIn(t *testing.T, s *Story, beginning string) {
 		t.Errorf("the election is in %q, want an entry that begins with %q", got, beginning)
 	}
 }
+
+func TestTheKeyOfASplitIsEscapedAndCutBetweenCharacters(t *testing.T) {
+	for key, want := range map[string]string{
+		"m\u009b\u202e":               `"m\u009b\u202e"`,
+		"M" + strings.Repeat("é", 40): `"M` + strings.Repeat("é", 19) + `"…`,
+	} {
+		s := newScript(1)
+		left := &metapb.Region{Id: 1, EndKey: []byte(key)}
+		s.add(1, 60, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_SPLIT, RegionId: 1, NewRegionId: 2, Region: left})
+		entries := s.tell(60.5).Entries
+		if got := spell(entries[len(entries)-1].Sentences); !strings.HasPrefix(got, "Region 1 was split at "+want+", where") {
+			t.Errorf("the split at %q is told as %q", key, got)
+		}
+	}
+}

@@ -1,3 +1,4 @@
 export { fromCore, fromTest } from "./coreText";
 export * from "./text";
+export * from "./userText";
 export * from "./wording";

@@ -3,6 +3,7 @@
  * calls of t, tc, tn, msg and msgn, so their texts are literals. See docs/translating.md.
  */
 import { anyOf, fullWidth, han } from "./scripts";
+import { inSentence } from "./userText";
 
 /** Translations by English text, or by context, U+0004 and text, as in gettext. A text with a count has one for each plural form. */
 export type Translations = Readonly<Record<string, string | readonly string[] | undefined>>;
@@ -156,7 +157,7 @@ export function fill(text: string, values: Values | undefined): string {
   const parts = text.split(/\{(\w+)\}/);
   for (let at = 1; at < parts.length; at += 2) {
     const value = values[parts[at]] ?? `{${parts[at]}}`;
-    parts[at] = typeof value === "object" ? say(value) : String(value);
+    parts[at] = typeof value === "object" ? say(value) : inSentence(String(value));
   }
   return joinParts(parts);
 }

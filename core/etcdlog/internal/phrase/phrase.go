@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"raftplay/core/etcdlog/internal/lists"
 	etcdpb "raftplay/core/pb/etcdpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/usertext"
 )
 
 // Template is English with placeholders such as {member}. All are collected in ui/locales/core.pot. One that begins
@@ -247,18 +247,11 @@ func OneIf(condition bool) int {
 // TextBytesMax is how much of a line is evidence, and nameBytesMax how much of a name counts.
 const TextBytesMax, nameBytesMax = 500, 253
 
-// Printable replaces what could move the cursor of a terminal, or change the order in which text is shown.
-func Printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		switch {
-		case r == '\t', r == '\n', r == '\r', r == '\u2028', r == '\u2029':
-			return ' '
-		case unicode.IsControl(r) || r > unicode.MaxASCII && unicode.Is(unicode.Bidi_Control, r):
-			return unicode.ReplacementChar
-		}
-		return r
-	}, text)
-}
+// lineBreaks has the tab too, which separates the fields of some loggers.
+var lineBreaks = strings.NewReplacer("\t", " ", "\n", " ", "\r", " ", "\u2028", " ", "\u2029", " ")
+
+// Printable returns a part of a log as one line, in which nothing is hidden or acts on a terminal.
+func Printable(text string) string { return usertext.Terminal(lineBreaks.Replace(text)) }
 
 // PlainName makes a name fit into sentences, in which backticks mark commands.
 func PlainName(name []byte) string {

@@ -18,7 +18,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftplay/server/internal/input"
+	"raftplay/internal/usertext"
 	"raftplay/server/internal/words"
 	"raftplay/server/ownraft/internal/trace"
 )
@@ -231,7 +231,7 @@ func (d *Dialect) Describe() []string {
 	}
 	lines = slices.Concat(lines, gaps[:min(len(gaps), listedMax)], d.unused)
 	for i, line := range lines {
-		lines[i] = input.Printable(shorten(line, 200))
+		lines[i] = usertext.Terminal(shorten(line, 200))
 	}
 	return lines
 }

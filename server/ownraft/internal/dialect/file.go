@@ -13,7 +13,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/parser"
 
-	"raftplay/server/internal/input"
+	"raftplay/internal/usertext"
 	"raftplay/server/internal/words"
 	"raftplay/server/ownraft/internal/trace"
 )
@@ -133,7 +133,7 @@ func ParseCorrections(text []byte) (*Corrections, error) {
 func parseYAML(text string) (*Corrections, error) {
 	file, err := parser.ParseBytes([]byte(text), 0)
 	if syntax, ok := errors.AsType[yaml.Error](err); ok && syntax.GetToken() != nil {
-		return nil, fmt.Errorf("line %d: this is not YAML: %s", syntax.GetToken().Position.Line, input.Printable(syntax.GetMessage()))
+		return nil, fmt.Errorf("line %d: this is not YAML: %s", syntax.GetToken().Position.Line, usertext.Terminal(syntax.GetMessage()))
 	} else if err != nil {
 		return nil, fmt.Errorf("this is not YAML: %w", err)
 	}
@@ -148,7 +148,7 @@ func parseYAML(text string) (*Corrections, error) {
 }
 
 func errorAt(node ast.Node, format string, args ...any) error {
-	return fmt.Errorf("line %d: %s", node.GetToken().Position.Line, input.Printable(fmt.Sprintf(format, args...)))
+	return fmt.Errorf("line %d: %s", node.GetToken().Position.Line, usertext.Terminal(fmt.Sprintf(format, args...)))
 }
 
 // eachItem visits the items of a mapping. A name, or a list of names, counts as items without values.

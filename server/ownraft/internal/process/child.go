@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"raftplay/internal/usertext"
 	"raftplay/server/internal/input"
 	"raftplay/server/internal/wait"
 )
@@ -181,7 +182,7 @@ func (c *child) readLines(s *stream, pipe io.Reader) {
 	for reader := bufio.NewReaderSize(pipe, 64<<10); ; {
 		part, err := reader.ReadSlice('\n')
 		if line = append(line, part...); s == &c.stderr && len(line) > logLineBytesMax {
-			line = append(line[:logLineBytesMax], "…"...)
+			line = []byte(beginning(string(line)))
 		}
 		now, full := time.Now(), s.backlog.Load() > backlogBytesMax
 		switch {
@@ -219,12 +220,7 @@ func (c *child) remember(s *stream, line []byte) string {
 	return text
 }
 
-func beginning(text string) string {
-	if len(text) > logLineBytesMax {
-		return text[:logLineBytesMax] + "…"
-	}
-	return text
-}
+func beginning(text string) string { return usertext.Shorten(text, logLineBytesMax) }
 
 // unreadFor returns for how long the child has left its input alone. Until it has answered init, that has its own limit.
 func (c *child) unreadFor(now time.Duration) time.Duration {

@@ -5,9 +5,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
+	"raftplay/internal/usertext"
 	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/trace"
 )
@@ -133,15 +133,15 @@ func around(middle, n, budget int, cost func(i int) int) (from, to int) {
 
 var colours = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
-// printable returns a program's text as valid UTF-8 in which nothing is hidden or reordered. A long one loses its middle, because
-// fields may follow a long list of entries.
+// printable returns a program's text as valid UTF-8 in which nothing is hidden or reordered. Escapes could make it four times as long, so
+// it replaces such characters instead. A long text loses its middle, because fields may follow a long list of entries.
 func printable(text string, bytesMax int) string {
 	if len(text) > bytesMax {
 		head, tail := runeStart(text, bytesMax/2), runeStart(text, len(text)-bytesMax/2)
 		text = fmt.Sprintf("%s[… %d B …]%s", text[:head], tail-head, text[tail:])
 	}
 	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) && r != '\t' || unicode.Is(unicode.Bidi_Control, r) {
+		if r != '\t' && !usertext.IsVisible(r) {
 			return utf8.RuneError
 		}
 		return r

@@ -3,15 +3,13 @@ package report
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
 	"io/fs"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf16"
 
+	"raftplay/internal/usertext"
 	"raftplay/server/ownraft/internal/diagnosis"
 	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/trace"
@@ -251,22 +249,4 @@ func printed(t *trace.Trace, node, seq int) (lines []string) {
 }
 
 // WriteJSON writes one object on one line.
-func (r *Report) WriteJSON(w io.Writer) error {
-	var text, safe strings.Builder
-	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(false)
-	if err := encoder.Encode(r); err != nil {
-		return err
-	}
-	for _, c := range text.String() {
-		if c == '\n' || unicode.IsGraphic(c) {
-			safe.WriteRune(c)
-			continue
-		}
-		for _, unit := range utf16.AppendRune(nil, c) {
-			fmt.Fprintf(&safe, `\u%04x`, unit)
-		}
-	}
-	_, err := io.WriteString(w, safe.String())
-	return err
-}
+func (r *Report) WriteJSON(w io.Writer) error { return usertext.WriteJSON(w, r) }

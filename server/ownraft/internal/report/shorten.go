@@ -4,29 +4,14 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode"
 	"unicode/utf8"
+
+	"raftplay/internal/usertext"
 )
 
-// Visible spells out all that a terminal would obey or hide, as in \x1b and \u202e.
-func Visible(text string) string {
-	var out strings.Builder
-	for len(text) > 0 {
-		c, size := utf8.DecodeRuneInString(text)
-		switch {
-		case c == '\t':
-			out.WriteString("  ")
-		case !unicode.IsGraphic(c) || c == utf8.RuneError && size == 1:
-			out.WriteString(strings.Trim(strconv.Quote(text[:size]), `"`))
-		default:
-			out.WriteRune(c)
-		}
-		text = text[size:]
-	}
-	return out.String()
-}
+// Visible is usertext.Terminal without tabs, whose width would spoil the columns.
+func Visible(text string) string { return usertext.Terminal(strings.ReplaceAll(text, "\t", "  ")) }
 
 func length(text string) int { return utf8.RuneCountInString(text) }
 

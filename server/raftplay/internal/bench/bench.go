@@ -4,7 +4,6 @@ package bench
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"raftplay/internal/usertext"
 	"raftplay/server/latency"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/connect"
@@ -144,7 +144,7 @@ func (o *bench) line(clients int, l *result) *resultLine {
 
 func (l *resultLine) print(out io.Writer, table *tabwriter.Writer) error {
 	if table == nil {
-		return json.NewEncoder(out).Encode(l)
+		return usertext.WriteJSON(out, l)
 	}
 	fmt.Fprintf(table, "%s\t%d\t%d\t%v\t%v\t%d\t\n", l.Op, l.Clients, l.PerSecond,
 		time.Duration(l.P50Micros)*time.Microsecond, time.Duration(l.P99Micros)*time.Microsecond, l.Errors)

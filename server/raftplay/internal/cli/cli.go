@@ -17,6 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"raftplay/internal/usertext"
 	"raftplay/server/raftplay/internal/settings"
 )
 
@@ -111,7 +112,7 @@ func withoutCredentials(err error) error {
 
 // Warnf prints a line to standard error, after the name of the program.
 func (p *Program) Warnf(format string, values ...any) {
-	fmt.Fprintf(p.Stderr, "raftplay: %s\n", fmt.Sprintf(format, values...))
+	fmt.Fprintf(p.Stderr, "raftplay: %s\n", usertext.TerminalLines(fmt.Sprintf(format, values...)))
 }
 
 // ErrPrinted is the error of a command that failed and has printed the reason as its result.

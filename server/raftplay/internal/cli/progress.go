@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/term"
+
+	"raftplay/internal/usertext"
 )
 
 // Progress shows a progress bar on a terminal once a command has taken longer than a second.
@@ -54,7 +56,7 @@ func (p *Progress) Count(done, total uint64, what string) {
 // Note updates a line of text, for work of unknown size. It only calls text if that is shown.
 func (p *Progress) Note(text func() string) {
 	if p.due() {
-		p.replaceLine(text() + " ")
+		p.replaceLine(usertext.Terminal(text()) + " ")
 	}
 }
 

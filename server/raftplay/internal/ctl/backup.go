@@ -3,7 +3,6 @@ package ctl
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftplay/core"
+	"raftplay/internal/usertext"
 	"raftplay/server/backup"
 	"raftplay/server/client"
 	"raftplay/server/internal/platform"
@@ -71,7 +71,7 @@ func (o *ctl) export(ctx context.Context, name string) error {
 		return fmt.Errorf("nothing was exported: %w", err)
 	}
 	if o.json {
-		return json.NewEncoder(messages).Encode(totals)
+		return usertext.WriteJSON(messages, totals)
 	}
 	_, err = fmt.Fprintf(messages, "exported %s in %s\n", notation.Count(totals.Keys, "key"), notation.Count(totals.Regions, "region"))
 	return err

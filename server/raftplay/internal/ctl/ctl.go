@@ -17,13 +17,14 @@ package ctl
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"raftplay/internal/usertext"
 	"raftplay/server/client"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/connect"
@@ -110,10 +111,12 @@ func (o *ctl) printState(result any) { _ = o.print(result, func(io.Writer) {}) }
 // print prints a result as one line of JSON, or with the given function.
 func (o *ctl) print(result any, forPeople func(out io.Writer)) error {
 	if o.json {
-		return json.NewEncoder(o.Stdout).Encode(result)
+		return usertext.WriteJSON(o.Stdout, result)
 	}
-	forPeople(o.Stdout)
-	return nil
+	var text strings.Builder
+	forPeople(&text)
+	_, err := io.WriteString(o.Stdout, usertext.TerminalLines(text.String()))
+	return err
 }
 
 // printf prints a result as one line of JSON, or else a line of text.

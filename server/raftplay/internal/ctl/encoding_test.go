@@ -117,3 +117,20 @@ func TestALongValueInAnErrorIsCutBetweenCharacters(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAKeyThatWouldActOnATerminalIsEscapedInEveryOutput(t *testing.T) {
+	const key = "m\u009b2J\u202e"
+	cluster := clienttest.Start(t, clienttest.Options{Stores: 1})
+	for _, args := range [][]string{
+		{"put", key, key, "--json"}, {"split", key, "--json"},
+		{"status"}, {"status", "--json"}, {"scan"}, {"scan", "--json"}, {"get", key, "--json"},
+	} {
+		got := ctlArgs(t, cluster, args...)
+		if strings.ContainsAny(got, "\u009b\u202e") {
+			t.Errorf("ctl %q prints %q", args, got)
+		}
+		if args[0] == "status" && len(args) == 2 && !strings.Contains(got, `"m\u009b2J\u202e"`) {
+			t.Errorf("the key is not in %q", got)
+		}
+	}
+}

@@ -2,17 +2,15 @@ package ctl
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
-	"unicode"
 
 	"github.com/spf13/cobra"
 
+	"raftplay/internal/usertext"
 	"raftplay/server/client"
 	"raftplay/server/internal/journal"
 	"raftplay/server/internal/parse"
@@ -193,7 +191,7 @@ func (p *eventPrinter) printEvent(e story.Event) error {
 	if e.EarliestMicros != 0 {
 		line.Earliest = time.UnixMicro(e.EarliestMicros).Format(jsonTimeLayout)
 	}
-	return json.NewEncoder(p.Stdout).Encode(line)
+	return usertext.WriteJSON(p.Stdout, line)
 }
 
 func (p *eventPrinter) printLine(micros int64, sentences ...story.Sentence) error {
@@ -201,7 +199,7 @@ func (p *eventPrinter) printLine(micros int64, sentences ...story.Sentence) erro
 	for _, s := range sentences {
 		line += " " + s.In(time.Local, micros) + "."
 	}
-	_, err := fmt.Fprintln(p.Stdout, withoutControls(line))
+	_, err := fmt.Fprintln(p.Stdout, usertext.Terminal(line))
 	return err
 }
 
@@ -209,18 +207,8 @@ func (p *eventPrinter) printLine(micros int64, sentences ...story.Sentence) erro
 func (p *eventPrinter) printNotes(told *story.Story) {
 	for _, note := range told.Notes {
 		if !slices.Contains(p.notes, note) {
-			fmt.Fprintf(p.Stderr, "raftplay: %s.\n", withoutControls(note.In(time.Local, time.Now().UnixMicro())))
+			fmt.Fprintf(p.Stderr, "raftplay: %s.\n", usertext.Terminal(note.In(time.Local, time.Now().UnixMicro())))
 		}
 	}
 	p.notes = told.Notes
-}
-
-// withoutControls keeps the error of a store from breaking the line, or from commanding the terminal.
-func withoutControls(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
-			return ' '
-		}
-		return r
-	}, text)
 }

@@ -4,7 +4,6 @@ package explain
 import (
 	"bufio"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftplay/core/etcdlog"
+	"raftplay/internal/usertext"
 	"raftplay/server/raftplay/internal/cli"
 )
 
@@ -76,10 +76,8 @@ func explain(ctx context.Context, p *cli.Program, args []string, options flags) 
 
 func writeJSONLines[T, J any](to io.Writer, all []T, convert func(*T) J) error {
 	buffered := bufio.NewWriter(to)
-	out := json.NewEncoder(buffered)
-	out.SetEscapeHTML(false)
 	for i := range all {
-		if err := out.Encode(convert(&all[i])); err != nil {
+		if err := usertext.WriteJSON(buffered, convert(&all[i])); err != nil {
 			return err
 		}
 	}

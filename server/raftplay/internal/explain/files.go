@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"raftplay/core/etcdlog"
+	"raftplay/internal/usertext"
 	"raftplay/server/internal/input"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/notation"
@@ -138,7 +139,7 @@ func (r *logReader) summary(args []string) (sentences []string, found bool) {
 		sentences = append(sentences, "no lines of etcd or TiKV in "+someNames(ignored)+
 			`. Of other programs on their raft libraries, raftplay needs lines such as "became candidate at term 3"`)
 	case len(sentences) == 0 && !found: // empty folders and archives
-		sentences = append(sentences, "no lines of etcd or TiKV in "+input.Printable(someNames(args)))
+		sentences = append(sentences, "no lines of etcd or TiKV in "+usertext.Terminal(someNames(args)))
 	}
 	return sentences, found
 }

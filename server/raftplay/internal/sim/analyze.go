@@ -2,7 +2,6 @@ package sim
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +12,7 @@ import (
 
 	"raftplay/core/givenlogs"
 	"raftplay/core/givenlogs/logtext"
+	"raftplay/internal/usertext"
 	"raftplay/server/internal/input"
 	"raftplay/server/raftplay/internal/cli"
 )
@@ -46,7 +46,7 @@ func analyzeCommand(p *cli.Program) *cobra.Command {
 					for _, warning := range r.warnings() {
 						p.Warnf("%s", warning)
 					}
-					return json.NewEncoder(p.Stdout).Encode(r.summary())
+					return usertext.WriteJSON(p.Stdout, r.summary())
 				}
 				_, err = io.WriteString(p.Stdout, r.String())
 				return err
@@ -69,7 +69,7 @@ func readLogs(name string, stdin io.Reader) (logtext.Reading, error) {
 	}
 	reading, err := logtext.Read(string(text))
 	if problem := new(logtext.ParseError); errors.As(err, &problem) {
-		return reading, fmt.Errorf("%s: %w%s", input.Printable(called), err, listChoices(problem))
+		return reading, fmt.Errorf("%s: %w%s", usertext.Terminal(called), err, listChoices(problem))
 	}
 	return reading, nil
 }
@@ -167,7 +167,7 @@ func (r report) summarizeReading() readingSummary {
 		FirstIndex: r.indexAt(1),
 	}
 	for _, part := range r.reading.Ignored {
-		s.Ignored = append(s.Ignored, partSummary{Line: part.Line, Text: input.Printable(part.Text)})
+		s.Ignored = append(s.Ignored, partSummary{Line: part.Line, Text: usertext.Terminal(part.Text)})
 	}
 	for _, server := range r.Servers {
 		own := serverSummary{Name: server.Name, Commands: server.Commands, Down: server.Down, Leader: server.Leads}

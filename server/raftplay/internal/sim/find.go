@@ -17,6 +17,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/internal/find"
+	"raftplay/internal/usertext"
 	"raftplay/server/internal/platform"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/runs"
@@ -159,7 +160,7 @@ func encodeRun(out io.Writer, run *sessionpb.Run) error {
 		return err
 	}
 	var indented bytes.Buffer
-	if err := json.Indent(&indented, append(text, '\n'), "", "  "); err != nil {
+	if err := json.Indent(&indented, append(usertext.JSON(text), '\n'), "", "  "); err != nil {
 		return err
 	}
 	_, err = indented.WriteTo(out)
@@ -207,7 +208,7 @@ func newFindResult(condition string, found *findpb.Find, progress find.Progress)
 
 func (r *findResult) print(out io.Writer, asJSON bool) error {
 	if asJSON {
-		return json.NewEncoder(out).Encode(r)
+		return usertext.WriteJSON(out, r)
 	}
 	var text bytes.Buffer
 	line := func(micros int64, words string) { fmt.Fprintf(&text, "%9.3f s  %s\n", float64(micros)/1e6, words) }
@@ -222,6 +223,6 @@ func (r *findResult) print(out io.Writer, asJSON bool) error {
 		fmt.Fprintf(&text, "violation of %s\n", r.Violation)
 	}
 	fmt.Fprintf(&text, "runs tried %d\nhash %s\n", r.Runs, r.Hash)
-	_, err := out.Write(text.Bytes())
+	_, err := io.WriteString(out, usertext.TerminalLines(text.String()))
 	return err
 }

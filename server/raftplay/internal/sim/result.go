@@ -13,6 +13,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/internal/usertext"
 	"raftplay/server/swarm"
 )
 
@@ -162,7 +163,7 @@ func (s *simResult) failure() error {
 // print writes the result as readable lines, or as one line of JSON.
 func (s *simResult) print(out io.Writer, asJSON bool) error {
 	if asJSON {
-		return json.NewEncoder(out).Encode(s)
+		return usertext.WriteJSON(out, s)
 	}
 	leader := "none"
 	if s.Leader != 0 {
@@ -196,7 +197,7 @@ func (s *simResult) print(out io.Writer, asJSON bool) error {
 		line("until", "%s: true after event %d", s.Until, s.UntilEvent)
 	}
 	fmt.Fprintf(&text, "hash %s\n", s.Hash)
-	_, err := out.Write(text.Bytes())
+	_, err := io.WriteString(out, usertext.TerminalLines(text.String()))
 	return err
 }
 
@@ -217,5 +218,5 @@ func (p *eventPrinter) Event(e *sessionpb.Event) {
 		panic(fmt.Sprintf("event %d is not JSON: %v", e.GetSeq(), err))
 	}
 	p.line.WriteByte('\n')
-	_, _ = p.out.Write(p.line.Bytes())
+	_, _ = p.out.Write(usertext.JSON(p.line.Bytes()))
 }

@@ -3,7 +3,6 @@ package sim
 import (
 	"bufio"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -15,6 +14,7 @@ import (
 
 	"raftplay/core"
 	"raftplay/core/sim"
+	"raftplay/internal/usertext"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/swarm"
 )
@@ -228,7 +228,7 @@ func printFailure(ctx context.Context, p *cli.Program, out *bufio.Writer, o *swa
 		line.Minimized = name
 	}
 	if o.json {
-		return json.NewEncoder(out).Encode(&line)
+		return usertext.WriteJSON(out, &line)
 	}
 	more := ""
 	if n := len(line.Failures) - 1; n > 0 {
@@ -268,7 +268,7 @@ func printSwarm(out *bufio.Writer, o *swarmFlags, s *swarm.Summary) (missing []s
 		}
 	}
 	if o.json {
-		return missing, json.NewEncoder(out).Encode(&swarmSummary{
+		return missing, usertext.WriteJSON(out, &swarmSummary{
 			Passed: s.Passed, Failed: s.Failed, Undecided: s.Undecided, Acknowledged: s.Acknowledged, Faults: s.Faults,
 			LeaderChanges: s.LeaderChanges, TimeMicros: s.Micros, Events: s.Events, Coverage: lines,
 		})

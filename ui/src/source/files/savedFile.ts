@@ -7,6 +7,7 @@ import { damaged, FileProblem, headBytes, tooLarge } from "./fileProblem";
 import { joinPieces } from "./readStream";
 import { decodeText, startOfText, textProblem } from "./savedText";
 import { msg, type Message } from "../../i18n";
+import { cutText } from "../../model/state/bytes";
 
 export type FileKind = "run" | "recording" | "backup" | "unknown";
 
@@ -115,7 +116,7 @@ function checkNames(entries: Iterable<string>): void {
   const files = all.filter((name) => !isClutter.test(name));
   if (files.length === 0) throw new FileProblem(msg("{file} is an archive without a file in it."));
   if (files.length === 1) return;
-  const names = files.slice(0, namesMax).map((name) => JSON.stringify(name.slice(0, 100)));
+  const names = files.slice(0, namesMax).map((name) => JSON.stringify(cutText(name, 100)));
   if (files.length > namesMax) names.push("…");
   throw new FileProblem(
     msg("{file} is an archive with several files ({names}): unpack it, and use one of them.", { names: names.join(", ") }),

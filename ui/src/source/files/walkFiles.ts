@@ -45,8 +45,8 @@ class Fault extends Error {
   }
 }
 
-/** Replaces the characters that would hide or reorder a name. */
-export const printable = (name: string): string => name.replace(/[^\p{L}\p{M}\p{N}\p{P}\p{S}\p{Zs}]/gu, "\ufffd");
+/** Replaces the characters that would hide or reorder a name. Emoji and some scripts need the joiners. */
+export const printable = (name: string): string => name.replace(/[^\p{L}\p{M}\p{N}\p{P}\p{S}\p{Zs}\p{Join_Control}]/gu, "\ufffd");
 
 /** Most files of a bundle from Kubernetes. They quote lines of logs at most. */
 const isYaml = (name: string): boolean => /\.ya?ml$/.test(name);

@@ -4,6 +4,7 @@ import { withUnseenSimulation } from "../../lesson/unseenSimulation";
 import { joinSentences, showClockTimes, toSentence } from "../../model/words/format";
 import { applyPast } from "../../model/past/knownPast";
 import { revision02, revisionRefusal } from "../../model/runs/revision";
+import { cutText } from "../../model/state/bytes";
 import type { Route } from "../../model/navigation/route";
 import type { Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
 import type { Recording } from "../../pb/sessionpb/v1/session_pb";
@@ -102,7 +103,7 @@ async function openRun(name: string, { problem, content }: SavedFile, signal: Ab
       // Translators: {reason} comes from the browser or a library that reads JSON, and is in English.
       t("{file} is not an exported run ({reason}).", {
         file: name,
-        reason: (error instanceof Error ? error.message : String(error)).slice(0, 200),
+        reason: cutText(error instanceof Error ? error.message : String(error), 200),
       });
   }
 }

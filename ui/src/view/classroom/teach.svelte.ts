@@ -4,6 +4,7 @@ import { untrack } from "svelte";
 import { t } from "../../i18n";
 import { hasSeveralRight, rightAnswers } from "../../lesson/lesson";
 import type { LessonPlayer } from "../../lesson/lessonPlayer";
+import { cutText } from "../../model/state/bytes";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { continues } from "../../source/simulation/branchLists";
 import { encodeShareLink } from "../../source/runs/shareLink";
@@ -87,7 +88,7 @@ class Teaching {
     if (isPlayed && questionId(player) === classroom.question?.id) return null;
     const isSeen = !isPrivatePage() && (!file || sharedFile.id !== "");
     if (!isSeen || !question || question.answers.length < 2 || isPlayed) return { id: "", answers: 0 };
-    const cut = (text: string) => text.slice(0, textLengthMax);
+    const cut = (text: string) => cutText(text, textLengthMax);
     const lesson = { title: cut(player.lesson.title), text: cut(question.text), answers: question.answers.map((a) => cut(a.text)) };
     const [id, answers] = [questionId(player), question.answers.length];
     const key = `${file ? sharedFile.id : ""} ${id} ${answers}`;
@@ -215,7 +216,7 @@ class Teaching {
     void sharedFile.keepPast(live && !present ? live : null);
     const instant = present ? { micros: 0, seq: 0, playing, speed, present } : { micros, seq, playing, speed, ...(live && { past: sharedFile.id }) };
     const scene = contributions.of("scene");
-    const captioned = presenting.isOn || scene ? { note: scene?.seq === seq ? scene.note.slice(0, noteLengthMax) : "" } : undefined;
+    const captioned = presenting.isOn || scene ? { note: scene?.seq === seq ? cutText(scene.note, noteLengthMax) : "" } : undefined;
     const logs = presenting.isOn || (contributions.focus.panels?.has("logs") ?? panels.logs !== "folded");
     // Each device numbers the events of a live cluster on its own.
     const motion = live ? undefined : leg?.motion;

@@ -1,7 +1,7 @@
 <script lang="ts">
   import { tick, untrack } from "svelte";
   import { toJson } from "@bufbuild/protobuf";
-  import { msg, t, tc } from "../../i18n";
+  import { inJson, msg, t, tc } from "../../i18n";
   import { joinSentences } from "../../model/words/format";
   import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
   import { noteCharactersMax, withNote } from "../../source/runs/runNote";
@@ -69,7 +69,7 @@
   function save(): void {
     if (!run) return;
     const text = JSON.stringify({ ...(toJson(RunSchema, run) as object), note: note || undefined }, null, 2);
-    download(text, "application/json", `raftplay-run-${run.config?.seed ?? 0n}.json`);
+    download(inJson(text), "application/json", `raftplay-run-${run.config?.seed ?? 0n}.json`);
   }
 
   async function makeLesson(): Promise<void> {

@@ -1,5 +1,5 @@
 /** A picture for other programs: a figure with a caption and a description, as SVG or PNG. */
-import { catalog, t } from "../../i18n";
+import { catalog, inXml, t } from "../../i18n";
 import { wrapText } from "../widgets/fitText";
 import { newElement, portableFonts } from "./standaloneSvg";
 
@@ -42,7 +42,7 @@ export function drawPicture({ content, width, height, background, colour, font, 
     ...(time ? [newElement("text", { ...text, x: width - margin, y: height + captionPixels, "text-anchor": "end" }, time)] : []),
     ...lines.map((line, i) => newElement("text", { ...text, x: margin, y: height + captionPixels + i * lineHeight }, line)),
   );
-  return { svg: new XMLSerializer().serializeToString(root), width, height: total };
+  return { svg: inXml(new XMLSerializer().serializeToString(root)), width, height: total };
 }
 
 const measure = document.createElement("canvas").getContext("2d")!;

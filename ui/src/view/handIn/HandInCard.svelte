@@ -6,13 +6,14 @@
   import { hasTask, taskFingerprint } from "../../lesson/handIn/taskFingerprint";
   import { parseLesson } from "../../lesson/parseLesson";
   import { parseBlocks, parseInline, plainText } from "../../lesson/richText";
+  import { shorten } from "../../model/state/bytes";
   import { formatSeconds, formatSeries } from "../../model/words/format";
   import { listDrafts } from "../../source/storedDrafts";
   import { shownHandIn } from "./shownHandIn.svelte";
 
   /** The student could have changed these words, so they get neither much room nor any emphasis. */
   const quotedLengthMax = 300;
-  const quote = (text: string): string => (text.length > quotedLengthMax ? `${text.slice(0, quotedLengthMax)}…` : text);
+  const quote = (text: string): string => shorten(text, quotedLengthMax);
 
   const { lesson, step, attempt } = $derived(shownHandIn.handIn!);
   const { check, rules } = $derived(lesson.steps[step].task!);

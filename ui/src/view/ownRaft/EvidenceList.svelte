@@ -1,6 +1,7 @@
 <!-- Numbered events, each of which leads to its moment. -->
 <script lang="ts">
   import { fromTest, t } from "../../i18n";
+  import { shorten } from "../../model/state/bytes";
   import { formatSeconds } from "../../model/words/format";
   import { onScreen } from "../session/onScreen.svelte";
   import { panels } from "../session/panels.svelte";
@@ -8,6 +9,9 @@
   import type { Evidence } from "./recordedTest";
 
   const { evidence }: { evidence: readonly Evidence[] } = $props();
+
+  /** The inspector has the whole message. */
+  const quotedLengthMax = 400;
 
   function goTo({ seq, event: { body } }: Evidence): void {
     // The chart of clients scrolls to a selected operation.
@@ -25,7 +29,7 @@
         <button type="button" aria-current={seq === onScreen.seq} onclick={() => goTo(piece)}>
           <span class="number" class:ahead={seq > onScreen.seq}>{number}</span>
           <span>{fromTest(note)} <span class="muted nowrap">· {formatSeconds(Number(event.timeMicros))}</span></span>
-          {#if origin.text}<code class="muted" translate="no">{origin.method} {origin.text.slice(0, 400)}</code>{/if}
+          {#if origin.text}<code class="muted" translate="no">{origin.method} {shorten(origin.text, quotedLengthMax)}</code>{/if}
         </button>
       </li>
     {/each}
