@@ -48,8 +48,8 @@ var _ = declare(Trouble{Kind: "slow_reads", Severity: Symptom, Causes: delays + 
 	Brief:     "reads waited",
 	Guide:     Guide{general: "Look at the leader's log and its disk at that time, and at the round trips between the members."}})
 
-// SlowRequests are by far the most frequent lines.
-var SlowRequests = declare(Trouble{Kind: "slow_requests", Severity: Symptom, Causes: failures + pdOutage + "lease_lost ", HarmlessMillis: 500,
+// These are by far the most frequent lines.
+var _ = declare(Trouble{Kind: "slow_requests", Severity: Symptom, Causes: failures + pdOutage + "lease_lost ", HarmlessMillis: 500,
 	EtcdLines: []Pattern{"apply request took too long|took=took", "request stats|took=time spent", "apply entries took too long [{took} for ",
 		"read-only range request {} took too long ({took})", `request "{} took too long ({took})`},
 	PDLines: []Pattern{"kv gets too slow|took=cost", "txn runs too slow|took=cost"},
