@@ -453,9 +453,14 @@ func TestTiKVOneOfTwoRemoved(t *testing.T) {
 			demoted := c.start(leader, 1, adminCommand(changePeers(addLearner(leader))))
 			c.start(leader, 1, command(putRequest("k", "lost")))
 			c.wait(demoted)
+			// The answer to this question has landmarks, which would tell the voter too. But a voter of 0.3 ignores those.
+			isQuestion := func(m *sessionpb.Message) bool { return m.GetType() == sessionpb.MessageType_MESSAGE_TYPE_CHECK_PEER }
+			isLastWord := c.cut
+			c.cut = func(m *sessionpb.Message) bool { return isLastWord(m) || isQuestion(m) }
 			c.pass(second)
-			c.cut = nil
+			c.cut = isQuestion
 			c.must("the remaining member leads", 30*second, func() bool { return c.leaderOf(1) == left })
+			c.cut = nil
 			c.mustPut("k", "w")
 			c.mustSettle(1, c.stores(), map[string]string{"k": "w"})
 		})
