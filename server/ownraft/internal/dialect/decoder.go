@@ -89,7 +89,9 @@ type entryText struct{ json, termPath string }
 
 const knownEntriesMax = 1 << 14
 
-func (r *reader) request(f *form, b body) trace.RPC { return f.readRequest(b, r.entries(f, b)) }
+func (r *reader) request(f *form, b body) trace.RPC {
+	return f.readRequest(b, f.withoutResent(b, r.entries(f, b)))
+}
 
 func (f *form) readRequest(b body, entries []trace.Entry) trace.RPC {
 	rpc := trace.NewRPC(f.kind)

@@ -1,8 +1,8 @@
 // Package dialect works out what the messages of somebody else's Raft mean.
 //
 // Infer takes a sample of a trace and groups it by type (sample.go). It finds which groups answer which (answering.go), their kinds
-// (kinds.go), the fields of requests (requests.go), how entries are numbered (numbering.go), and the fields of replies (replies.go,
-// outcome.go). It goes by names where they are unmistakable (names.go), and otherwise by how values behave.
+// (kinds.go), the fields of requests (requests.go), how entries are numbered (numbering.go, placeholder.go), and the fields of
+// replies (replies.go, outcome.go). It goes by names where they are unmistakable (names.go), and otherwise by how values behave.
 // A Decoder applies the result, and finds the requests of each reply (pairing.go).
 //
 // A lab's messages name their handlers and their requests, so they take a shorter way to the same forms (lab.go, lab_numbering.go,
@@ -48,10 +48,12 @@ type form struct {
 	// corrected marks the settings that the user has made.
 	corrected [settingCount]bool
 
-	// The rest is for the appends of a lab. command is a path within an entry.
-	command string
-	// noEntries means that none were sent, and repeatsPrevious that they begin with the previous entry.
-	noEntries, repeatsPrevious bool
+	// repeatsPrevious means that the entries of an append begin with the previous entry.
+	repeatsPrevious bool
+
+	// The rest is for the appends of a lab. command is a path within an entry, and noEntries means that none were sent.
+	command   string
+	noEntries bool
 }
 
 // setting is one fact about a form. It is the path of a field unless noted, and empty if unknown.
@@ -172,7 +174,8 @@ func (d *Dialect) Equal(other *Dialect) bool {
 		return d == other
 	}
 	return slices.Equal(d.unused, other.unused) && slices.EqualFunc(d.forms, other.forms, func(a, b *form) bool {
-		return a.name == b.name && a.kind == b.kind && a.settings == b.settings && slices.Equal(a.to, b.to)
+		return a.name == b.name && a.kind == b.kind && a.settings == b.settings &&
+			a.repeatsPrevious == b.repeatsPrevious && slices.Equal(a.to, b.to)
 	})
 }
 

@@ -10,18 +10,15 @@ import (
 // cannot pass for a way of counting.
 func (s *sample) numberAppends(appends []*group) {
 	indexed := filter(appends, func(g *group) bool { return g.has(indexField) })
-	if len(indexed) == 0 {
+	if len(indexed) == 0 || !s.findEmptyIndex(indexed[0]) {
 		for _, g := range appends {
+			g.set(indexField, "")
 			g.set(commitField, "")
 		}
 		return
 	}
 	main := indexed[0]
-	main.setNumber(emptyIndex, s.firstIndex(main))
-	if empty := main.number(emptyIndex); !main.corrected[emptyIndex] && s.countsFromAlias(main) {
-		main.setNumber(emptyIndex, empty-1)
-		main.setNumber(emptyAlias, empty)
-	}
+	main.repeatsPrevious = s.resendsPrevious(main)
 	for _, g := range indexed {
 		g.set(emptyIndex, main.settings[emptyIndex])
 		g.set(emptyAlias, main.settings[emptyAlias])
@@ -35,6 +32,25 @@ func (s *sample) numberAppends(appends []*group) {
 	}
 }
 
+// findEmptyIndex sets where an empty log ends. It reports false if that is in doubt, and the user has not asked for the index.
+func (s *sample) findEmptyIndex(g *group) bool {
+	empty, source := s.firstIndex(g)
+	if source != nil && s.beginsWithPlaceholder(g, source) {
+		chosen, known := s.emptyWithPlaceholder(g, empty)
+		if !known && !g.corrected[emptyIndex] && !g.corrected[indexField] {
+			return false
+		}
+		g.setNumber(emptyIndex, chosen)
+		return true
+	}
+	g.setNumber(emptyIndex, empty)
+	if !g.corrected[emptyIndex] && s.countsFromAlias(g) {
+		g.setNumber(emptyIndex, empty-1)
+		g.setNumber(emptyAlias, empty)
+	}
+	return true
+}
+
 // startsWithLogs reports whether the first candidate has entries already: a configuration, or those of an earlier run.
 func (s *sample) startsWithLogs() bool {
 	return slices.ContainsFunc(s.requests(trace.Vote), func(v *group) bool {
@@ -43,8 +59,9 @@ func (s *sample) startsWithLogs() bool {
 	})
 }
 
-// firstIndex returns the index before the first entry that a leader has made. A dummy is part of the empty log.
-func (s *sample) firstIndex(g *group) int {
+// firstIndex returns the index before the first entry that a leader has made. A dummy is part of the empty log. source is the append
+// from the start of the log that shows it, or nil.
+func (s *sample) firstIndex(g *group) (index int, source *message) {
 	var campaign trace.Position
 	votes := filter(s.requests(trace.Vote), func(v *group) bool { return v.has(indexField) })
 	if len(votes) > 0 {
@@ -59,11 +76,13 @@ func (s *sample) firstIndex(g *group) int {
 	for _, m := range blank {
 		entries := s.reader.entries(g.form, m.body)
 		if dummies := slices.IndexFunc(entries, func(e trace.Entry) bool { return e.Term > blankTerm }); dummies >= 0 {
-			return g.n(m, indexField) + dummies
+			return g.n(m, indexField) + dummies, m
 		}
 	}
 	if len(blank) > 0 {
-		return g.n(blank[0], indexField) + count(s.reader.entries(g.form, blank[0].body), func(e trace.Entry) bool { return e.Term == 0 })
+		first := blank[0]
+		dummies := count(s.reader.entries(g.form, first.body), func(e trace.Entry) bool { return e.Term == 0 || g.isPlaceholder(e) })
+		return g.n(first, indexField) + dummies, first
 	}
 	lowest := g.n(g.messages[0], indexField)
 	for _, m := range g.messages {
@@ -71,9 +90,9 @@ func (s *sample) firstIndex(g *group) int {
 	}
 	// The leader may have begun after its own no-op.
 	if len(votes) > 0 && g.has(logTermField) && campaign.Term <= blankTerm && lowest > 0 {
-		return min(lowest, campaign.Index)
+		return min(lowest, campaign.Index), nil
 	}
-	return lowest
+	return lowest, nil
 }
 
 // countsFromAlias reports whether the first entry has the same index as an empty log, as with unsigned or optional indexes from 0.
@@ -92,7 +111,7 @@ func (s *sample) countsFromAlias(g *group) bool {
 		events := before(g.sent[s.link(m.From, m.To)], m.Seq)
 		for _, seq := range events[max(0, len(events)-4*recentMax):] {
 			if a := s.at(seq); g.n(a, logTermField) <= 0 && g.n(a, indexField) == empty {
-				entries := s.reader.entries(g.form, a.body)
+				entries := g.withoutResent(a.body, s.reader.entries(g.form, a.body))
 				if lengths = append(lengths, len(entries)); len(entries) > len(longest) {
 					longest = entries
 				}

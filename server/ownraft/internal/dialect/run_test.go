@@ -72,10 +72,21 @@ type style struct {
 	entry             string
 	// dummy is an entry that is sent before the first.
 	dummy     string
+	resends   resends
 	omitEmpty bool
 	// wrap changes the finished body.
 	wrap func(string) string
 }
+
+// resends is when an append begins with the entry that it names as the previous one.
+type resends uint8
+
+const (
+	resendsNothing resends = iota
+	resendsDummy
+	resendsDummyAfterTerm1
+	resendsPrevious
+)
 
 var (
 	choice   = regexp.MustCompile(`<([^|]*)\|([^>]*)>`)
@@ -119,17 +130,23 @@ func (s style) body(m, request testraft.Message) string {
 		template = s.beaten
 	}
 	var entries, terms []string
+	first := m.Log.Index + 1
+	if s.resends == resendsPrevious && m.Kind == trace.Append && m.Log.Index > 0 {
+		first--
+		m.Entries = slices.Concat([]testraft.Entry{m.Sender.Log[first-1]}, m.Entries)
+	}
 	for i, e := range m.Entries {
 		command := "null"
 		if c := e.Command; c.Client != "" {
 			command = fmt.Sprintf(`{"key":%d,"type":%q,"value":%s}`, c.Key, []string{"read", "write"}[c.Function], c.Value)
 		}
-		index := m.Log.Index + 1 + i
+		index := first + i
 		entries = append(entries, fill(s.entry, index <= m.Commit, map[string]any{"term": e.Term, "index": index, "command": command}))
 		terms = append(terms, strconv.Itoa(e.Term))
 	}
-	if s.dummy != "" && m.Kind == trace.Append && m.Log.Index == 0 {
-		m.Log.Index, entries = -1, slices.Insert(entries, 0, s.dummy)
+	if s.dummy != "" && m.Kind == trace.Append && m.Log.Index == 0 && (s.resends != resendsDummyAfterTerm1 || m.Term > 1) {
+		entries = slices.Insert(entries, 0, s.dummy)
+		m.Log.Index -= oneIf(s.resends == resendsNothing)
 	}
 	body := fill("{"+template+"}", m.OK || m.IsRequest() && m.Log.Index > 0, map[string]any{
 		"id": m.ID, "re": m.InReplyTo, "term": m.Term, "index": m.Log.Index, "logterm": m.Log.Term, "commit": m.Commit, "ok": m.OK,
@@ -149,7 +166,7 @@ func (s style) body(m, request testraft.Message) string {
 // allow removes the options that a style has no messages for.
 func (s style) allow(o testraft.Options) testraft.Options {
 	o.PreVote = o.PreVote && s.preVote != ""
-	o.SnapshotEvery *= oneIf(s.snapshot != "")
+	o.SnapshotEvery *= oneIf(s.snapshot != "" && s.resends != resendsPrevious)
 	if !strings.Contains(s.append, "$entries") {
 		o.BatchMax, o.TimerOnly = 1, false
 	}

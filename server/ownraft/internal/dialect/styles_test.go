@@ -67,6 +67,14 @@ var numeric = style{
 	entry: "{Term:$term, Index:$index, Data:$command}",
 }
 
+// resending returns a style whose log begins with a placeholder at an index.
+func (s style) resending(name string, when resends, index int) style {
+	offset := fmt.Sprintf("%+d", index)
+	s = s.vary(name, "$index", "$index"+offset, "$commit", "$commit"+offset, "$match", "$match"+offset)
+	s.dummy, s.resends = `{"term":0,"op":null}`, when
+	return s
+}
+
 var styles = []style{
 	paper, withoutIDs, letters, numeric,
 	paper.vary("omitempty").with(omitEmpty),
@@ -168,6 +176,34 @@ var styles = []style{
 	paper.vary("two-fields-called-term", " term:$term,", " hdr:{term:$term},", "prev_log_index:$index, prev_log_term:$logterm", "after:{pos:$index, term:$logterm}",
 		"leader_commit", "durable", "append_entries_ok", "synced", "append_entries", "sync"),
 	paper.vary("chunks", "data:$data", "offset:$id, done:false, data:$data"),
+	paper.resending("dummy-is-resent", resendsDummy, 1),
+	withoutIDs.resending("dummy-0-is-resent", resendsDummy, 0),
+	paper.resending("previous-is-resent", resendsPrevious, 1),
+}
+
+func TestAResentPlaceholderShiftsNoIndex(t *testing.T) {
+	skip.UnderRace(t)
+	const seedsEach = 4
+	for _, when := range []resends{resendsDummy, resendsDummyAfterTerm1, resendsPrevious} {
+		for _, empty := range []int{1, 0} {
+			for seed := range uint64(seedsEach) {
+				s := []style{paper, withoutIDs}[seed/2%2].resending("resent", when, empty)
+				r := simulate(seed, s.allow(testraft.Variant(seed))).write(s)
+				d, v := decode(&r.Trace, nil)
+				name := fmt.Sprintf("case %d, placeholder at %d, seed %d", when, empty, seed)
+				if d.EmptyIndex() != empty || v != nil {
+					t.Errorf("%s: an empty log ends at %d; %+v", name, d.EmptyIndex(), v)
+					continue
+				}
+				for _, e := range filter(r.Events, func(e trace.Event) bool { return e.Kind == trace.Sent }) {
+					if wrong, _ := r.compare(e.Message); wrong != "" {
+						t.Errorf("%s: wrong %s: %s is read as %+v", name, wrong, e.Message.Body, e.Message.RPC)
+						break
+					}
+				}
+			}
+		}
+	}
 }
 
 func TestEveryStyleIsUnderstoodAndNoStartOfARunIsAccused(t *testing.T) {
@@ -202,6 +238,16 @@ func TestEveryStyleIsUnderstoodAndNoStartOfARunIsAccused(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestAPlaceholderThatFitsBothReadingsLeavesTheIndexesUnknown(t *testing.T) {
+	// The votes say that an empty log ends at 1, and the appends go on as if it ended at 2.
+	s := paper.vary("unclear", "last_log_index:$index", "last_log_index:$index+1", "prev_log_index:$index", "prev_log_index:$index+2")
+	s.dummy = `{"term":0,"op":null}`
+	d, v := decode(&simulate(0, testraft.Options{}).write(s).Trace, nil)
+	if said := strings.Join(d.Describe(), "\n"); v != nil || strings.Contains(said, "ends at 2") || !strings.Contains(said, "the previous index") {
+		t.Errorf("%s\n%+v", said, v)
 	}
 }
 
