@@ -178,22 +178,35 @@ func (p *past) votedTwice() {
 	if (sends(first, trace.Vote) || sends(p.wrong, trace.Vote)) && !persistsOwnVote(p.Trace) {
 		p.suspect(forgetsOwnVote, nil)
 	}
-	inTerm := func(e *trace.Event) bool { return e.Message != nil && e.Message.RPC.Term == p.Term }
-	if e := p.lastRecent(func(e *trace.Event) bool { return inTerm(e) && arrives(e, trace.Append) }); e != nil {
-		p.suspect(clearsVote, e.Message)
-		p.cite(e, fmt.Sprintf("an append of term %d arrives", p.Term))
-	}
-	if e := p.lastRecent(func(e *trace.Event) bool { return inTerm(e) && arrives(e, trace.Snapshot) }); e != nil {
-		p.suspect(clearsVote, e.Message)
-	}
-	if p.lastRecent(func(e *trace.Event) bool { return inTerm(e) && sends(e, trace.Append) }) != nil {
-		p.suspect(clearsVote, nil)
-	}
+	p.suspectClearing()
 	if refusal != nil {
 		p.suspect(takesOldReply, nil)
 		p.citeLateReply(refusal)
 	}
 	p.suspectOldRequests(p.Term - 1)
+}
+
+// suspectClearing suspects all code that can have made the node step down within its term: the handler of each request of that term,
+// even of the one that got the second vote, and what follows a refusal or a won election.
+func (p *past) suspectClearing() {
+	inTerm := func(is func(*trace.Event) bool) *trace.Event {
+		return p.lastRecent(func(e *trace.Event) bool { return e.Message != nil && e.Message.RPC.Term == p.Term && is(e) })
+	}
+	for _, kind := range []trace.Kind{trace.Append, trace.Snapshot, trace.Vote} {
+		e := inTerm(func(e *trace.Event) bool { return arrives(e, kind) })
+		if e == nil {
+			continue
+		}
+		p.suspect(clearsVote, e.Message)
+		if kind == trace.Append {
+			p.cite(e, fmt.Sprintf("an append of term %d arrives", p.Term))
+		}
+	}
+	refused := inTerm(func(e *trace.Event) bool { return arrives(e, trace.VoteReply) && e.Message.RPC.Answer != trace.Yes })
+	led := inTerm(func(e *trace.Event) bool { return sends(e, trace.Append) })
+	if refused != nil || led != nil {
+		p.suspect(clearsVote, nil)
+	}
 }
 
 // lateRefusal returns the last that may be newer than its request but not than the node, or nil. Only a refusal can make a node step
