@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
+	ownraftpb "raftplay/core/pb/ownraftpb/v1"
 	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/testraft"
 )
@@ -69,6 +72,25 @@ func TestATestNeedsNoPageAndNoCallbacksToReportAMistake(t *testing.T) {
 	}
 	if r := result.Report; r.Violation == nil || r.Lesson.Title != r.Lesson.Name || result.SaveError != nil {
 		t.Errorf("%s%s, %v", r.Text(), r.Error, result.SaveError)
+	}
+}
+
+func TestTheRecordingOfATestThatEndsEarlySaysSoInAFinding(t *testing.T) {
+	program, err := FindBinary(os.Args[0], strings.Fields("testraft -dialect unknown"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	result, err := Test{Program: program, Config: Config{Nodes: []string{"a"}}, Output: t.TempDir()}.Run(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var recorded ownraftpb.Report
+	if err := proto.Unmarshal(result.Recording.Report, &recorded); err != nil {
+		t.Fatal(err)
+	}
+	findings := recorded.GetDiagnosis().GetFindings()
+	if len(findings) != 1 || findings[0].Name != "ended-early" || !strings.Contains(findings[0].What, "exit") {
+		t.Error(findings)
 	}
 }
 

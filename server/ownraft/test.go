@@ -133,12 +133,14 @@ func (t Test) Run(ctx context.Context) (*Result, error) {
 	run.Explained = err != nil || result.Crash != nil
 	found := diagnosis.Diagnose(run)
 	r := t.report(result, found, err)
+	earlyEnd := ""
 	if err != nil {
-		result.Notes = append(result.Notes, fmt.Sprintf("The test has ended early: %s.", r.Error))
+		earlyEnd = fmt.Sprintf("The test has ended early: %s.", r.Error)
 	}
 	recorded := recording.Build(recording.Test{
 		Program: t.Name, Started: started, Trace: result.Trace, EmptyIndex: result.Dialect.EmptyIndex(),
 		Diagnosis: found, Coverage: result.Coverage, Crash: result.Crash, Notes: slices.Concat(result.Warnings, result.Notes),
+		EarlyEnd: earlyEnd,
 	})
 	err = saved.save(r, recorded, result.Dialect.File())
 	return &Result{Report: r, Recording: recorded, SaveError: err}, nil
@@ -175,6 +177,8 @@ func lineOf(e trace.Event) (stream Stream, text string) {
 		return Stdout, e.Message.Text
 	case trace.Returned:
 		return Stdout, e.Operation.Reply
+	case trace.AnsweredAgain:
+		return Stdout, e.Text
 	case trace.Delivered:
 		return Stdin, e.Message.Text
 	case trace.Called:

@@ -154,6 +154,10 @@ func (d *Diagnosis) examineViolation(run Run) {
 		if d.Candidates, d.Culprit = p.candidates, culprit(p.candidates); d.Culprit == nil {
 			d.Window = p.window()
 		}
+		// Only a lab names a candidate's handler. Without that, a mistake that fits several would be the same line again.
+		if !run.Trace.Lab {
+			d.Candidates = distinct(d.Candidates)
+		}
 		completed := *v
 		completed.Evidence = rules.InOrder(slices.Concat(v.Evidence, p.citations(d.Window != nil)))
 		d.Violation = &completed

@@ -56,7 +56,10 @@ var (
 	answersEarly     = &Mistake{"answers-early", "A request is answered before it is committed, or with an error although it can still take effect."}
 	skipsApplying    = &Mistake{"skips-applying", "A node skips entries when it applies them, for example while it is a follower."}
 	executesWrongly  = &Mistake{"executes-wrongly", "The state machine executes a command wrongly, for example with a missing key or the value 0."}
-	answersOther     = &Mistake{"answers-other-request",
+	answersTwice     = &Mistake{"answers-twice",
+		"A request is answered twice, for example because a handler goes on after an error, or because an entry is applied again."}
+	omitsZero    = &Mistake{"omits-zero", "An answer leaves out the value 0, as Go's omitempty does."}
+	answersOther = &Mistake{"answers-other-request",
 		"A client gets the result of another request, for example because a deposed leader looks up waiting clients by index alone."}
 )
 

@@ -22,6 +22,16 @@ func with(list []Candidate, c Candidate) []Candidate {
 	return append(list, c)
 }
 
+// distinct keeps the first candidate of each mistake.
+func distinct(candidates []Candidate) (kept []Candidate) {
+	for _, c := range candidates {
+		if !slices.ContainsFunc(kept, func(other Candidate) bool { return other.Mistake == c.Mistake }) {
+			kept = append(kept, c)
+		}
+	}
+	return kept
+}
+
 func sameHandler(a, b *trace.Message) bool {
 	if a == nil || b == nil {
 		return a == b
@@ -114,13 +124,18 @@ func impossibleAnswer(t *trace.Trace, v *rules.Violation) (candidates []Candidat
 		return slices.ContainsFunc(t.Events[:v.Seq], func(e trace.Event) bool { return is(&e) })
 	}
 	mistakes := []*Mistake{answersOther, answersEarly, readsFromMemory}
-	if answeredAlone(t, &t.Events[v.Seq]) {
+	// The last answer counts where it was given, which is not where it was passed on.
+	op, answer := t.Events[v.Seq].Operation, &t.Events[v.Seq]
+	if op.Relayed != nil {
+		answer = &t.Events[op.Relayed.Seq]
+	}
+	if answeredAlone(t, op, answer) {
 		slices.Reverse(mistakes)
 	}
 	// As long as the first leader gives the answers, no follower's log matters.
 	elected := leaders(&trace.Trace{Events: t.Events[:v.Seq]})
 	switch {
-	case len(elected) == 1 && elected[0].Node == t.Events[v.Seq].Node:
+	case len(elected) == 1 && elected[0].Node == answer.Node:
 		mistakes = slices.Concat([]*Mistake{executesWrongly}, mistakes, []*Mistake{skipsApplying, rewritesEntry})
 	case happened(func(e *trace.Event) bool { return arrives(e, trace.Append) && len(e.Message.RPC.Entries) > 0 }):
 		mistakes = append(mistakes, skipsApplying, executesWrongly, miscountsCopies, skipsCheck, storesTwice, keepsConflicts, trustsCommit)
@@ -130,12 +145,21 @@ func impossibleAnswer(t *trace.Trace, v *rules.Violation) (candidates []Candidat
 	if happened(func(e *trace.Event) bool { return e.Kind == trace.Restarted }) {
 		mistakes = append(mistakes, incomplete)
 	}
+	wroteZero := func(e *trace.Event) bool {
+		return e.Kind == trace.Called && e.Operation.Key == op.Key && e.Operation.Function != trace.Read && e.Operation.Value == "0"
+	}
+	if op.ValueOmitted && happened(wroteZero) {
+		mistakes = slices.Insert(mistakes, 0, omitsZero)
+	}
+	if v.Contradiction != "" {
+		mistakes = slices.Insert(mistakes, 0, answersTwice)
+	}
 	return anywhere(mistakes...)
 }
 
 // answeredAlone reports whether a node has answered a client without hearing from a follower since the request was made.
-func answeredAlone(t *trace.Trace, answer *trace.Event) bool {
-	for i := answer.Seq - 1; i >= 0 && t.Events[i].Operation != answer.Operation; i-- {
+func answeredAlone(t *trace.Trace, op *trace.Operation, answer *trace.Event) bool {
+	for i := answer.Seq - 1; i >= 0 && t.Events[i].Operation != op; i-- {
 		if e := &t.Events[i]; e.Node == answer.Node && arrives(e, trace.AppendReply) {
 			return false
 		}

@@ -192,14 +192,15 @@ var notes = map[string]func(claim) bool{
 	"the command is accepted":                                             func(c claim) bool { return c.Kind == trace.Proposed },
 	"Snapshot is called":                                                  func(c claim) bool { return c.Kind == trace.Compacted },
 
-	"a client asks for {text}":       func(c claim) bool { return c.Kind == trace.Called && c.isOperation() },
-	"a {text} has no result":         claim.isOperation,
-	"a {text} succeeds":              func(c claim) bool { return c.isOperation() && c.Operation.Result == trace.Done },
-	"a {text} is refused":            func(c claim) bool { return c.isOperation() && c.Operation.Result != trace.Done },
-	"a {text} finds no such key":     func(c claim) bool { return c.isOperation() && c.Operation.Result == trace.NoSuchKey },
-	"a {text} returns {text}":        func(c claim) bool { return c.isOperation() && c.Operation.Value == c.texts[1] },
-	"a write does not succeed":       func(c claim) bool { return c.Kind == trace.Returned && c.Operation.Result != trace.Done },
-	"a write gets no answer in time": func(c claim) bool { return c.Kind == trace.Called && c.Operation.Reply == "" },
+	"a client asks for {text}":             func(c claim) bool { return c.Kind == trace.Called && c.isOperation() },
+	"a {text} has no result":               claim.isOperation,
+	"a {text} succeeds":                    func(c claim) bool { return c.isOperation() && c.Operation.Result == trace.Done },
+	"a {text} is refused":                  func(c claim) bool { return c.isOperation() && c.Operation.Result != trace.Done },
+	"a {text} is answered without a value": func(c claim) bool { return c.isOperation() && !strings.Contains(c.Operation.Reply, `"value"`) },
+	"a {text} finds no such key":           func(c claim) bool { return c.isOperation() && c.Operation.Result == trace.NoSuchKey },
+	"a {text} returns {text}":              func(c claim) bool { return c.isOperation() && c.Operation.Value == c.texts[1] },
+	"a write does not succeed":             func(c claim) bool { return c.Kind == trace.Returned && c.Operation.Result != trace.Done },
+	"a write gets no answer in time":       func(c claim) bool { return c.Kind == trace.Called && c.Operation.Reply == "" },
 }
 
 func campaigns(c claim) bool {

@@ -38,6 +38,8 @@ var (
 var truths = map[testraft.Mistake]planted{
 	testraft.IgnoresVote:         in(vote, "ignores-vote"),
 	testraft.ClearsVote:          in([]trace.Kind{trace.Append, trace.Snapshot}, "clears-vote"),
+	testraft.YieldsToRival:       in(vote, "clears-vote"),
+	testraft.YieldsOnRefusal:     in(elsewhere, "clears-vote"),
 	testraft.KeepsVote:           in(handlers, "keeps-vote"),
 	testraft.ForgetsOwnVote:      in(elsewhere, "forgets-own-vote"),
 	testraft.NoLogComparison:     in(vote, "compares-logs-wrongly"),
@@ -97,6 +99,9 @@ var truths = map[testraft.Mistake]planted{
 	testraft.NeedsAllCopies:      in(elsewhere, "miscounts-copies"),
 	testraft.AppliesAsLeader:     in(elsewhere, "skips-applying"),
 	testraft.MissesZero:          in(elsewhere, "executes-wrongly"),
+	testraft.OmitsZero:           in(elsewhere, "omits-zero"),
+	testraft.ExecutesTwice:       in(elsewhere, "answers-twice", "executes-wrongly"),
+	testraft.RefusesButProposes:  in(elsewhere, "answers-twice"),
 	testraft.NeedsLongerLog:      in(vote, "compares-logs-wrongly"),
 }
 
@@ -114,6 +119,7 @@ func TestEveryStatementOfATestIsTrue(t *testing.T) {
 	others := []testraft.Mistake{
 		testraft.ResetsOnRefusal, testraft.LowersTerm, testraft.AnswersByIndex, testraft.MisnamesPrevious, testraft.OverstatesLog,
 		testraft.UnderstatesLog, testraft.KeepsLeading, testraft.NeedsAllCopies, testraft.NeedsLongerLog, testraft.AppliesAsLeader, testraft.MissesZero,
+		testraft.OmitsZero, testraft.ExecutesTwice, testraft.RefusesButProposes, testraft.YieldsToRival, testraft.YieldsOnRefusal,
 	}
 	checkAll(t, runTest, slices.Concat(testraft.Mistakes, others), *runs)
 }

@@ -67,6 +67,7 @@ func TestAHandlerIsNamedOnlyIfTheMistakeIsInIt(t *testing.T) {
 		{testraft.UnsavedVote, rules.PersistFirst, trace.Vote, "voted for", "unsaved-change"},
 		{testraft.LowersTerm, rules.TermNeverDecreases, trace.Unknown, "arrives, to a request of term", "takes-term-of-old-reply"},
 		{testraft.ClearsVote, rules.OneVote, trace.Unknown, "an append of term", "clears-vote"},
+		{testraft.YieldsOnRefusal, rules.OneVote, trace.Unknown, "voted twice", "clears-vote"},
 		{testraft.ForgetsOwnVote, rules.OneVote, trace.Unknown, "was last seen right", "forgets-own-vote"},
 		{testraft.MatchFromOwnLog, rules.MajorityOfCopies, trace.Unknown, "counts", "match-from-own-log"},
 		{testraft.CountsLateVotes, rules.MajorityOfVotes, trace.Unknown, "arrives late", "counts-late-votes"},
@@ -75,6 +76,17 @@ func TestAHandlerIsNamedOnlyIfTheMistakeIsInIt(t *testing.T) {
 		if r.messages[r.Culprit].Kind != c.handler || (r.Window == nil) != (r.Culprit != nil) || !r.says(c.says) || !r.suspects(c.candidate) {
 			t.Errorf("%s: the handler is of kind %d\n%s", c.mistake, r.messages[r.Culprit].Kind, r.describe())
 		}
+	}
+}
+
+func TestACandidateThatYieldsToARivalIsSuspectedInItsHandlerOfVotes(t *testing.T) {
+	skip.UnderRace(t)
+	r := firstLab(t, testraft.YieldsToRival, rules.OneVote)
+	isTrue := func(c diagnosis.Candidate) bool {
+		return c.Name == "clears-vote" && r.messages[c.Request].Kind == trace.Vote
+	}
+	if !slices.ContainsFunc(r.Candidates, isTrue) || r.faults() != nil {
+		t.Errorf("%v\n%s", r.faults(), r.describe())
 	}
 }
 

@@ -22,10 +22,18 @@ type run struct {
 	// states has each node's true states, and messages what each message truly was.
 	states   [][]state
 	messages map[*trace.Message]testraft.Message
+	// responses has what the nodes have truly decided to answer, without what they have passed on.
+	responses []response
+	warnings  []string
 	// The test has waited from one event to another, for the connected nodes.
 	waitFrom, waitTo           int
 	connected                  []int
 	waitEnded, electionTimeout time.Duration
+}
+
+type response struct {
+	testraft.Response
+	node int
 }
 
 // state begins before the event with this number.
@@ -86,7 +94,11 @@ func runConfig(config tester.Config, options testraft.Options, dialect testraft.
 	r.emptyIndex, r.electionTimeout = dialect.EmptyIndex, options.ElectionTimeout
 	var writing *testraft.Message
 	events := 0
-	cluster.Writing = func(line testraft.Line) { writing = line.Message }
+	cluster.Writing = func(line testraft.Line) {
+		if writing = line.Message; line.Response != nil {
+			r.responses = append(r.responses, response{*line.Response, line.Node})
+		}
+	}
 	cluster.Stepped = func(node int) { r.stepped(node, cluster.Programs[node].Node(), events) }
 	config.Observe = func(e trace.Event) {
 		if events++; e.Kind == trace.Sent && writing != nil {
@@ -98,6 +110,7 @@ func runConfig(config tester.Config, options testraft.Options, dialect testraft.
 		return nil, err
 	}
 	result := test.Finish()
+	r.warnings = result.Warnings
 	if r.Trace = result.Trace; result.Wait != nil {
 		r.waitFrom, r.waitTo = r.at(result.Wait.Began), result.Wait.To
 		r.connected, r.waitEnded = result.Wait.Connected, result.Wait.Ended

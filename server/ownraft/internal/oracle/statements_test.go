@@ -31,7 +31,11 @@ func (r *run) statements() (all []statement) {
 		end = r.waitTo
 	}
 	if v := r.Violation; v != nil {
+		add(v.Contradiction, v.Seq, nil)
 		add(v.What, v.Seq, v.Evidence)
+	}
+	for _, warning := range r.warnings {
+		add(warning, end, nil)
 	}
 	if w := r.Window; w != nil {
 		add(w.What, w.Wrong, nil)
@@ -74,10 +78,11 @@ var (
 	placeholder = regexp.MustCompile(`\\\{\w+\\\}`)
 	values      = map[string]string{
 		"node": `(n\d+)`, "nodes": `((?:n\d+(?:, | and )?)+)`, "number": `(-?\d+)`, "index": `(-?\d+)`, "span": `([\d.]+ (?:µs|ms|s))`, "text": `(.+?)`,
-		"entry": `(entry -?\d+ of term -?\d+)`, "log": `(an empty log|a log that ends with entry -?\d+ of term -?\d+)`,
+		"answer": `(a success|no value|the (?:error|value) \d+)`,
+		"entry":  `(entry -?\d+ of term -?\d+)`, "log": `(an empty log|a log that ends with entry -?\d+ of term -?\d+)`,
 	}
 	numbers = regexp.MustCompile(`-?\d+`)
-	forms   = compile(notes, violations, waits)
+	forms   = compile(notes, violations, waits, answers)
 )
 
 func compile(tables ...map[string]func(claim) bool) (all []form) {

@@ -123,7 +123,12 @@ func receivedInWindow(c claim) bool {
 func isAt(e trace.Event, when time.Duration) bool { return (e.At - when).Abs() <= time.Millisecond }
 
 // The history has its own tests, against a checker of linearizability.
-func isAnswer(c claim) bool { return c.Kind == trace.Returned }
+// The node must have decided on an answer about that key itself.
+func isAnswer(c claim) bool {
+	return c.Kind == trace.Returned && slices.ContainsFunc(c.responses, func(r response) bool {
+		return r.node == c.nodes[0] && r.Command.Key == c.Operation.Key
+	})
+}
 
 // neverWritten reports whether no client had asked to give a key this value before the answer.
 func (c claim) neverWritten(key int, value string) bool {

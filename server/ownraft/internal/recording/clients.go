@@ -35,6 +35,13 @@ func (r *recorder) showReturn(e trace.Event, bytesMax int) {
 	})
 }
 
+func (r *recorder) showSecondAnswer(e trace.Event, bytesMax int) {
+	r.add(e.Node, &sessionpb.Event{
+		Description: fmt.Sprintf("c%d gets another answer to the same request, and ignores it", e.Operation.Client),
+		Text:        printable(e.Text, bytesMax), Body: &sessionpb.Event_Observed{Observed: &sessionpb.Observed{}},
+	})
+}
+
 func describeCall(op *trace.Operation, node string) string {
 	switch op.Function {
 	case trace.Read:
@@ -51,6 +58,8 @@ func describeReturn(op *trace.Operation) string {
 		return fmt.Sprintf("c%d is told that key %d is %v", op.Client, op.Key, printable(op.Value, commandBytesMax))
 	case op.Result == trace.Done:
 		return fmt.Sprintf("c%d is told that key %d was set to %v", op.Client, op.Key, op.Value)
+	case op.ValueOmitted:
+		return fmt.Sprintf("c%d gets an answer without a value", op.Client)
 	case op.Result == trace.NoSuchKey:
 		return fmt.Sprintf("c%d is told that key %d does not exist", op.Client, op.Key)
 	case op.Result == trace.Mismatch:

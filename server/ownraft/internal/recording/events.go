@@ -162,6 +162,8 @@ func (r *recorder) show(e trace.Event) {
 		r.showCall(e, bytesMax)
 	case trace.Returned:
 		r.showReturn(e, bytesMax)
+	case trace.AnsweredAgain:
+		r.showSecondAnswer(e, bytesMax)
 	case trace.Restarted:
 		r.showRestart(e.Node)
 	case trace.Killed, trace.Paused, trace.Resumed:

@@ -113,6 +113,8 @@ func cost(e trace.Event) int {
 		bytes = min(len(e.Message.Text), messageBytesMax) + entryBytes*len(e.Message.RPC.Entries)
 	case trace.Returned:
 		bytes = 2 * min(len(e.Operation.Reply), messageBytesMax)
+	case trace.AnsweredAgain:
+		bytes = min(len(e.Text), messageBytesMax)
 	case trace.Partitioned:
 		bytes = entryBytes * len(e.Cut)
 	}

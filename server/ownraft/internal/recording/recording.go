@@ -38,7 +38,12 @@ type Test struct {
 	Crash []string
 	// Notes are sentences on what has limited the test.
 	Notes []string
+	// EarlyEnd is a sentence on why the test could not go on, or empty.
+	EarlyEnd string
 }
+
+// endedEarly names the finding that has the EarlyEnd. The page knows this name.
+const endedEarly = "ended-early"
 
 // Build returns the recording of a test. Of a long test, it has the evidence and the part before the violation, or before the end.
 func Build(t Test) *sessionpb.Recording {
@@ -89,6 +94,10 @@ func (r *recorder) report() *ownraftpb.Report {
 	}
 	if v := r.Violation; v != nil {
 		found := &ownraftpb.Violation{Rule: encodeRule(v.Rule), Seq: r.violationSeq, StoreId: storeID(v.Node), What: sentence(v.What)}
+		// The page translates each line by itself.
+		if v.Contradiction != "" {
+			found.What = sentence(v.Contradiction) + "\n" + found.What
+		}
 		found.Evidence = r.encodeEvidence(v.Evidence)
 		for _, entry := range v.Entries {
 			if entry.Index > 0 {
@@ -129,6 +138,9 @@ func (r *recorder) diagnosis() *ownraftpb.Diagnosis {
 	}
 	if !r.Trace.Lab {
 		d.Findings, d.Crash = r.findings(), sentences(r.Crash)
+	}
+	if r.EarlyEnd != "" {
+		d.Findings = append(d.Findings, &ownraftpb.Finding{Name: endedEarly, What: sentence(r.EarlyEnd)})
 	}
 	return d
 }

@@ -142,8 +142,9 @@ func New(test Test, t *trace.Trace, d diagnosis.Diagnosis, coverage rules.Covera
 		}
 		return &Report{Result: Passed, Test: &test, Diagnosis: newDiagnosis(t, d, course)}
 	}
+	what := strings.TrimSpace(v.Contradiction + " " + v.What)
 	r := &Report{Result: Violated, Rule: &v.Rule.Name, Test: &test, Diagnosis: newDiagnosis(t, d, course), Violation: &Violation{
-		AtMicros: t.Events[v.Seq].At.Microseconds(), What: v.What, Statement: v.Rule.Statement, Section: v.Rule.Section,
+		AtMicros: t.Events[v.Seq].At.Microseconds(), What: what, Statement: v.Rule.Statement, Section: v.Rule.Section,
 		Consequence: v.Rule.Consequence, Lesson: course.lesson(v.Rule.Lesson), Evidence: []Evidence{},
 	}}
 	for _, e := range v.Evidence {
@@ -204,13 +205,13 @@ func (t *Test) warn(run *trace.Trace, d diagnosis.Diagnosis, coverage rules.Cove
 	}
 }
 
-// WarnOfForm adds warnings on what Maelstrom would refuse.
+// WarnOfForm adds warnings on what the nodes have sent. They come first, because they may explain the others.
 func (t *Test) WarnOfForm(warnings []string) {
-	t.Warnings = append(t.Warnings, warnings...)
+	t.Warnings = slices.Insert(t.Warnings, 0, warnings...)
 	t.formWarnings += len(warnings)
 }
 
-func (t *Test) formWarningTexts() []string { return last(t.Warnings, t.formWarnings) }
+func (t *Test) formWarningTexts() []string { return t.Warnings[:t.formWarnings] }
 
 func evidence(t *trace.Trace, e trace.Event, note string) Evidence {
 	step := Evidence{AtMicros: e.At.Microseconds(), Note: note}
@@ -222,6 +223,8 @@ func evidence(t *trace.Trace, e trace.Event, note string) Evidence {
 		step.From, step.To, step.Message = fmt.Sprint("c", e.Operation.Client), t.Nodes[e.Node], e.Operation.Request
 	case e.Kind == trace.Returned:
 		step.From, step.To, step.Message = t.Nodes[e.Node], fmt.Sprint("c", e.Operation.Client), e.Operation.Reply
+	case e.Kind == trace.AnsweredAgain:
+		step.From, step.To, step.Message = t.Nodes[e.Node], fmt.Sprint("c", e.Operation.Client), e.Text
 	case e.Node != trace.None:
 		step.From = t.Nodes[e.Node]
 	}

@@ -52,6 +52,10 @@ func (h *History) Event(e trace.Event) {
 		calls := h.keys[op.Key]
 		c := &calls[slices.IndexFunc(calls, func(c call) bool { return c.source == op })]
 		c.Operation, c.end, c.node = certain(op), e.Seq, e.Node
+		// A node that only passes an answer on is not to blame for it.
+		if op.Relayed != nil {
+			c.node = op.Relayed.From
+		}
 		h.changed[op.Key] = true
 		h.observed = h.observed || c.Result != trace.Failed && c.Function != trace.Write
 	}
@@ -182,7 +186,8 @@ func (h *History) explain(calls []call) *Violation {
 		}
 	}
 	calls = h.shrink(until(calls, last.end), last.end)
-	v := &Violation{Rule: Linearizability, Seq: last.end, Node: last.node, What: h.describe(last, calls)}
+	wrong, what := h.describe(last, calls)
+	v := &Violation{Rule: Linearizability, Seq: last.end, Node: wrong.node, What: what, Answered: wrong.end}
 	for _, c := range calls {
 		if c.Operation = *c.source; c.end == never {
 			v.Evidence = append(v.Evidence, Evidence{c.start, fmt.Sprintf("%s has no result", c.describe())})
@@ -191,6 +196,10 @@ func (h *History) explain(calls []call) *Violation {
 		}
 	}
 	v.Evidence = InOrder(v.Evidence)[max(0, len(calls)-callsShownMax):]
+	if m := wrong.Relayed; m != nil {
+		v.Answered = m.Seq
+		v.Evidence = append(v.Evidence, Evidence{m.Seq, fmt.Sprintf("%s gives the answer that is passed on to the client", h.names[m.From])})
+	}
 	v.Evidence = InOrder(append(v.Evidence, Evidence{last.start, fmt.Sprintf("a client asks for %s", last.describe())}))
 	return v
 }
@@ -230,17 +239,25 @@ func (h *History) shrink(calls []call, last int) []call {
 	return calls
 }
 
-func (h *History) describe(last call, calls []call) string {
-	name := h.names[last.node]
+// describe returns the call whose answer is wrong, and why.
+func (h *History) describe(last call, calls []call) (wrong call, what string) {
 	if i := slices.IndexFunc(calls, func(c call) bool { return c.end != never && c.Function != trace.Read && c.Result == trace.Failed }); i >= 0 {
 		calls[i].Operation = *calls[i].source
-		return fmt.Sprintf("%s answered %s with an error that promises that it has no effect, but it took effect.", h.names[calls[i].node], calls[i].describe())
+		wrong = calls[i]
+		return wrong, fmt.Sprintf("%s answered %s with an error that promises that it has no effect, but it took effect.", h.names[wrong.node], wrong.describe())
 	}
+	return last, h.describeLast(last, calls)
+}
+
+func (h *History) describeLast(last call, calls []call) string {
+	name := h.names[last.node]
 	switch {
 	case last.Function == trace.CompareAndSet && last.Result == trace.Done && len(calls) == 1:
 		return fmt.Sprintf("%s accepted %s, although no client has written %v to that key in this test.", name, last.describe(), last.From)
 	case last.Function != trace.Read:
 		return fmt.Sprintf("%s gave an answer to %s that no order of the clients' operations explains.", name, last.describe())
+	case last.ValueOmitted:
+		return fmt.Sprintf("%s answered a read of key %d without a value, although the key had one before the read began.", name, last.Key)
 	case last.Result == trace.NoSuchKey:
 		return fmt.Sprintf("%s answered that key %d does not exist, although it had a value before the read began.", name, last.Key)
 	case len(calls) == 1 && !slices.ContainsFunc(h.keys[last.Key], func(c call) bool { return c.Function != trace.Read }):
@@ -251,18 +268,22 @@ func (h *History) describe(last call, calls []call) string {
 	return fmt.Sprintf("%s answered a read of key %d with %v, which cannot have been its value at any moment of the read.", name, last.Key, last.Value)
 }
 
-func (c *call) describe() string {
-	switch c.Function {
+func (c *call) describe() string { return describeRequest(&c.Operation) }
+
+func describeRequest(op *trace.Operation) string {
+	switch op.Function {
 	case trace.Write:
-		return fmt.Sprintf("a write of %v to key %d", c.Value, c.Key)
+		return fmt.Sprintf("a write of %v to key %d", op.Value, op.Key)
 	case trace.CompareAndSet:
-		return fmt.Sprintf("a change of key %d from %v to %v", c.Key, c.From, c.Value)
+		return fmt.Sprintf("a change of key %d from %v to %v", op.Key, op.From, op.Value)
 	}
-	return fmt.Sprintf("a read of key %d", c.Key)
+	return fmt.Sprintf("a read of key %d", op.Key)
 }
 
 func (c *call) outcome() string {
 	switch {
+	case c.ValueOmitted:
+		return fmt.Sprintf("%s is answered without a value", c.describe())
 	case c.Result == trace.NoSuchKey:
 		return fmt.Sprintf("%s finds no such key", c.describe())
 	case c.Result != trace.Done:

@@ -19,6 +19,10 @@ type Violation struct {
 	Term int
 	// Entries are those that it concerns.
 	Entries []trace.Position
+	// Contradiction is a sentence on a request that has got contradictory answers, or empty. Reports have it before What.
+	Contradiction string
+	// Answered is the event at which Node gave an impossible answer, which may have reached the client through another node.
+	Answered int
 }
 
 // Symptom is what a node has shown. One rule can have several, and one symptom can follow from several mistakes, between which the

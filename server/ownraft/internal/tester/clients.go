@@ -36,6 +36,8 @@ type clients struct {
 	due, earliest time.Duration
 	// served counts the requests with a result, and writes those writes that have succeeded, however late.
 	requests, served, writes int
+	// readZero is set once a read of a key that has the value 0 was served.
+	readZero bool
 }
 
 type request struct {
@@ -43,8 +45,11 @@ type request struct {
 	node     int
 	key      *key
 	deadline time.Duration
+	question question
 	// succeeded is also set by an answer that comes after the request has ended.
 	ended, succeeded bool
+	// expectsZero is set if the key's value was 0 when the request was sent.
+	expectsZero bool
 }
 
 type key struct {
@@ -181,7 +186,7 @@ func (c *clients) send(node int, function trace.Function, k *key) *request {
 
 func (c *clients) sendStep(node int, s step, k *key) *request {
 	t, idle := c.test, c.idle[node]
-	r := &request{node: node, key: k, deadline: t.now + c.timeout()}
+	r := &request{node: node, key: k, deadline: t.now + c.timeout(), expectsZero: k.value == "0"}
 	r.Operation = trace.Operation{Client: idle[len(idle)-1], Function: s.function, Key: k.number, MayInherit: !k.known}
 	if s.function != trace.Read {
 		r.Value = cmp.Or(s.to, strconv.Itoa(k.requests))
@@ -199,6 +204,7 @@ func (c *clients) sendStep(node int, s step, k *key) *request {
 	own := &c.byClient[r.Client-c.first]
 	*own = append(*own, r)
 	r.Request = t.send(clientName(r.Client), node, requestBody(&r.Operation, len(*own)))
+	r.question = question{command: commandOf(&r.Operation), since: t.nextSeq()}
 	t.record(trace.Event{Kind: trace.Called, Node: node, Operation: &r.Operation})
 	return r
 }
@@ -210,7 +216,8 @@ func (c *clients) reply(node, client int, body gjson.Result, text string) {
 		return
 	}
 	c.test.form.checkReply(node, r.Function, body)
-	result, value := parseReply(r.Function, body)
+	given := c.test.answers.origin(&r.question, node, c.test.nextSeq(), body)
+	result, value := given.Result, given.Value
 	if result == trace.Done {
 		c.test.form.succeeded[r.Function]++
 	}
@@ -220,12 +227,23 @@ func (c *clients) reply(node, client int, body gjson.Result, text string) {
 		c.serving = r.node
 	}
 	if r.ended {
+		// A late answer is no event, so it can be held only against one that the client has taken.
+		if r.question.first != nil && c.test.answers.take(&r.question, given) && given.message == nil {
+			c.test.record(trace.Event{Kind: trace.AnsweredAgain, Node: node, Operation: &r.Operation, Text: text})
+		}
 		return
 	}
-	r.Result, r.Reply = result, text
+	c.test.answers.take(&r.question, given)
+	r.ValueOmitted = omitsValue(r.Function, body)
+	// The key may have a 0 from an earlier test, so such an answer does not prove that it is missing.
+	if r.ValueOmitted && r.MayInherit {
+		result = trace.Indefinite
+	}
+	r.Result, r.Reply, r.Relayed = result, text, given.message
 	if r.Function == trace.Read {
 		r.Value = value
 		r.key.known = r.key.known || result == trace.NoSuchKey
+		c.readZero = c.readZero || r.expectsZero && isServed(result)
 	} else if r.succeeded {
 		r.key.value = r.Value
 		r.key.known = true

@@ -101,7 +101,7 @@ type Result struct {
 	Coverage rules.Coverage
 	// Notes are sentences on what has limited the test.
 	Notes []string
-	// Warnings are sentences on what Maelstrom would refuse.
+	// Warnings are sentences on answers that contradict each other, and on what Maelstrom would refuse.
 	Warnings []string
 	// Crash is a traceback or panic of CrashNode that may explain why the cluster has stalled or a node has failed, or nil.
 	Crash     []string

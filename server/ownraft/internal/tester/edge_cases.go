@@ -38,9 +38,10 @@ func newEdgeCases() edgeCases {
 	casToZero := step{function: trace.CompareAndSet, to: "0"}
 	writeZero := step{function: trace.Write, to: "0"}
 	return edgeCases{left: []edgeCase{
+		// This one comes first, so that even a test with few requests reads a 0.
+		{steps: []step{writeZero, read, casFromZero, read}},
 		{key: &key{number: missingKey, known: true}, steps: []step{read}},
 		{key: &key{number: 0}, steps: []step{read, casFromZero, read, write, casFromZero, read, cas, read}},
-		{steps: []step{writeZero, read, casFromZero, read}},
 		{steps: []step{read, write, casToZero, read}},
 	}}
 }
@@ -50,7 +51,11 @@ func (e *edgeCases) send(c *clients, node int) bool {
 	if e.last != nil && !e.last.ended {
 		return false
 	}
-	e.takeResult()
+	// A node that has lost its leadership would refuse all attempts at once. The next waits until a write has succeeded again.
+	if !e.takeResult() {
+		c.serving = none
+		return false
+	}
 	if len(e.left) == 0 {
 		return false
 	}
@@ -64,12 +69,12 @@ func (e *edgeCases) send(c *clients, node int) bool {
 	return true
 }
 
-// takeResult moves on after a step that was served, and otherwise begins the case again.
-func (e *edgeCases) takeResult() {
+// takeResult moves on after a step that was served, and otherwise begins the case again and reports false.
+func (e *edgeCases) takeResult() (served bool) {
 	if e.last == nil {
-		return
+		return true
 	}
-	if isServed(e.last.Result) {
+	if served = isServed(e.last.Result); served {
 		e.done++
 	} else {
 		e.done = 0
@@ -79,4 +84,5 @@ func (e *edgeCases) takeResult() {
 	if e.done == len(e.left[0].steps) || e.attempts == attemptsMax {
 		*e = edgeCases{left: e.left[1:]}
 	}
+	return served
 }

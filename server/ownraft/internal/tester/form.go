@@ -107,8 +107,8 @@ func (f *form) checkSuccess(name string, function trace.Function, body gjson.Res
 			f.warnf("%v answered a read with %v, which is not an integer. For Maelstrom, that differs from every value that was written.", name, excerpt(value.Raw))
 		}
 	}
-	if function == trace.Read && !body.Get("value").Exists() {
-		f.warnf("%v sent read_ok without a value, as Go's omitempty does for 0. As in Maelstrom, the request counts as one without a result.", name)
+	if omitsValue(function, body) {
+		f.warnf("%v sent read_ok without a value. Maelstrom refuses such an answer.", name)
 	}
 }
 

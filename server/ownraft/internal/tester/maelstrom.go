@@ -154,15 +154,20 @@ func parseReply(function trace.Function, body gjson.Result) (result trace.Result
 	switch kind, read := body.Get("type").Str, body.Get("value"); {
 	case kind == "error":
 		return parseError(function, body.Get("code")), ""
-	case kind != functionNames[function]+"_ok", function == trace.Read && !read.Exists():
+	case kind != functionNames[function]+"_ok":
 		return trace.Indefinite, ""
 	case function != trace.Read:
 		return trace.Done, ""
-	case read.Type == gjson.Null:
+	case read.Type == gjson.Null: // also if it is left out
 		return trace.NoSuchKey, ""
 	default:
 		return trace.Done, fmt.Sprintf("%.60s", canonical(read))
 	}
+}
+
+// omitsValue reports whether a reply is the success of a read, but has no value.
+func omitsValue(function trace.Function, body gjson.Result) bool {
+	return function == trace.Read && body.Get("type").Str == "read_ok" && !body.Get("value").Exists()
 }
 
 func parseError(function trace.Function, code gjson.Result) trace.Result {

@@ -133,6 +133,7 @@ func TestMistakesWithMissingKeysZerosAndIDsAreFoundWithEverySeed(t *testing.T) {
 		},
 		"takes the key 0 for none":      when(func(_ *store, m message) bool { return m.Body.Type != "write" && m.Body.Key == 0 }, missing),
 		"takes the value 0 for missing": when(func(s *store, m message) bool { return m.Body.Type == "read" && s.data[m.Body.Key] == 0 }, missing),
+		"omits the value 0":             when(func(s *store, m message) bool { return m.Body.Type == "read" && !s.lacks(m) && s.data[m.Body.Key] == 0 }, `"type":"read_ok"`),
 		"never matches 0":               when(func(_ *store, m message) bool { return m.Body.Type == "cas" && m.Body.From == 0 }, refused),
 		"skips a cas to 0":              when(func(s *store, m message) bool { return m.Body.Type == "cas" && m.Body.To == 0 && !s.lacks(m) }, `"type":"cas_ok"`),
 		"takes a from of 0 for no condition": func(s *store, m message) string {
@@ -227,7 +228,6 @@ func TestAFaultOfFormGetsOneWarningAndNoViolation(t *testing.T) {
 		{`"write_ok"`, `"write_ok","term":3`, `sent write_ok with the extra field "term"`},
 		{`"cas_ok"`, `"cas_ok","value":3`, `sent cas_ok with the extra field "value"`},
 		{`"read_ok"`, `"read_ok","msg_id":null`, "with the msg_id null"},
-		{`,"value":0,`, `,`, "read_ok without a value"},
 		{`"value":0,`, `"value":0.0,`, "a read with 0.0"},
 		{`"code":20`, `"code":"20"`, `code is "20"`},
 		{`,"code":20`, ``, `code is null`},
@@ -246,6 +246,13 @@ func TestAFaultOfFormGetsOneWarningAndNoViolation(t *testing.T) {
 		if r.Violation != nil || len(matching) != 1 {
 			t.Errorf("%s: %+v, %q", c.new, r.Violation, r.Warnings)
 		}
+	}
+}
+
+func TestNoValueForAMissingKeyGetsOnlyAWarning(t *testing.T) {
+	s := store{mistake: when(func(s *store, m message) bool { return m.Body.Type == "read" && s.lacks(m) }, `"type":"read_ok"`)}
+	if r := s.run(t, Config{}); r.Violation != nil || !strings.Contains(fmt.Sprint(r.Warnings), "read_ok without a value") {
+		t.Errorf("%+v, %q", r.Violation, r.Warnings)
 	}
 }
 

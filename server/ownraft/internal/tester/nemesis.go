@@ -38,6 +38,9 @@ const (
 	UsualTime   = 30 * time.Second
 	LongestTime = 5 * time.Minute
 
+	// zeroWaitMax is how long faults are put off for a read of the value 0, which a program without reads never serves.
+	zeroWaitMax = 5 * time.Second
+
 	forever = time.Duration(math.MaxInt64 / 2)
 )
 
@@ -79,6 +82,10 @@ func (n *nemesis) run() {
 	term := n.Status().Term
 	if n.sleep(cmp.Or(n.config.FaultInterval, max(min(length, UsualTime)/15, min(length/6, 2*n.timeout())))); n.Status().Term > term {
 		n.mustKeepLeader()
+	}
+	// At a low rate, the scenarios would use up the requests before any has read a 0.
+	if n.clients.writes > 0 {
+		n.await(zeroWaitMax, func() bool { return n.clients.readZero })
 	}
 
 	possible := slices.DeleteFunc(slices.Clone(scenarios), func(s scenario) bool { return !s.possible(&n.config) })

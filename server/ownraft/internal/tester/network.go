@@ -53,7 +53,7 @@ func newNetwork(t *Test) *network {
 
 func (n *network) send(p packet) {
 	t := n.test
-	p.Seq, p.due = len(t.analysis.trace.Events), t.now
+	p.Seq, p.due = t.nextSeq(), t.now
 	t.record(trace.Event{Kind: trace.Sent, Node: p.From, Message: p.Message})
 	if p.From != p.To {
 		chance := n.chance[p.From*len(t.nodes)+p.To]

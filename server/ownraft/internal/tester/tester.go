@@ -4,6 +4,7 @@
 //	maelstrom.go, services.go    the protocol
 //	form.go                      what Maelstrom would refuse, although it is no mistake in Raft
 //	network.go, clients.go       what carries messages, and what sends requests
+//	answers.go                   who gave an answer that was passed on, and answers that contradict each other
 //	edge_cases.go                requests on missing keys, and with zeros
 //	analysis.go                  keeps the dialect and the checks up to date
 //	nemesis.go, scenarios.go     the course of a test, and the faults that aim at one mistake each
@@ -47,6 +48,7 @@ type Test struct {
 	services   *services
 	network    *network
 	clients    *clients
+	answers    *answers
 	analysis   *analysis
 	nemesis    *nemesis
 
@@ -69,7 +71,7 @@ type node struct {
 func New(config Config, cluster Cluster) *Test {
 	t := &Test{config: config, cluster: cluster, nodes: make([]node, len(config.Nodes)), analysis: newAnalysis(config)}
 	t.form.nodes = config.Nodes
-	t.services = newServices(t)
+	t.services, t.answers = newServices(t), newAnswers()
 	t.network, t.clients, t.nemesis = newNetwork(t), newClients(t), newNemesis(t)
 	return t
 }
@@ -87,10 +89,15 @@ func (t *Test) setTime(now time.Duration) {
 
 func (t *Test) record(e trace.Event) {
 	e.At = t.now
-	if e = t.analysis.add(e); t.config.Observe != nil {
+	e = t.analysis.add(e)
+	t.answers.event(e)
+	if t.config.Observe != nil {
 		t.config.Observe(e)
 	}
 }
+
+// nextSeq returns the number that the next event gets.
+func (t *Test) nextSeq() int { return len(t.analysis.trace.Events) }
 
 func (t *Test) note(text string) {
 	if !slices.Contains(t.notes, text) {
@@ -177,6 +184,7 @@ func (t *Test) Finish() *Result {
 		t.form.conclude()
 	}
 	r.Warnings = t.form.warnings
+	t.answers.conclude(r)
 	r.Wait = t.nemesis.vainWait
 	r.Coverage.Add(rules.Linearizability, a.whyOff(rules.Linearizability, a.history.Unchecked()))
 	r.Coverage.Add(rules.Progress, a.whyOff(rules.Progress, t.nemesis.progressUnchecked))

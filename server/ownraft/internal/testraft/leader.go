@@ -53,6 +53,9 @@ func (n *Node) propose(c Command) {
 	if last := n.Last(); n.makes(RewritesEntry) && last.Index > n.commit && last.Term == n.Term() {
 		n.truncateAfter(last.Index - 1)
 	}
+	if n.makes(RefusesButProposes) && n.Last().Index > n.commit {
+		n.responses = append(n.responses, Response{Command: c, Result: trace.Failed})
+	}
 	n.proposed[c] = true
 	n.disk.Log = append(n.disk.Log, Entry{n.Term(), c})
 	n.proposedAt[n.Last().Index] = c

@@ -126,6 +126,19 @@ const (
 	NeedsLongerLog   Mistake = "needs-longer-log"  // a voter refuses a log that equals its own
 )
 
+// These mistakes are in the answers to clients.
+const (
+	RefusesButProposes Mistake = "refuses-but-proposes" // while an entry is open, and answers again when it applies the command
+	ExecutesTwice      Mistake = "executes-twice"       // and answers twice, so that a cas gets a success and then an error
+	OmitsZero          Mistake = "omits-zero"           // from the answer to a read
+)
+
+// These mistakes make a candidate step down within its term, and clear its vote. They need an election with two candidates.
+const (
+	YieldsToRival   Mistake = "yields-to-rival"
+	YieldsOnRefusal Mistake = "yields-on-refusal"
+)
+
 var breaks = map[Mistake][]string{
 	IgnoresVote:         {"one-vote-per-term"},
 	ClearsVote:          {"one-vote-per-term"},

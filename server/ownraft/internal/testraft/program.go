@@ -30,6 +30,9 @@ type Line struct {
 	Stderr bool
 	// Message is what the line truly means, if it is one of Raft's. Its InReplyTo is 0 in a dialect without IDs.
 	Message *Message
+	// Response is set if the line is an answer that Node has decided on itself.
+	Response *Response
+	Node     int
 }
 
 // NewProgram returns a program that waits for init. All nodes may have the same seed.
@@ -138,7 +141,13 @@ func (p *Program) Take() []Line {
 		p.write(p.name(), p.names[m.To], p.dialect.encode(m, p.name()), &m)
 	}
 	for _, r := range responses {
-		p.write(p.name(), r.Command.Client, encodeResponse(r), nil)
+		body := encodeResponse(r)
+		if n.makes(OmitsZero) && r.Value == "0" {
+			delete(body, "value")
+		}
+		p.write(p.name(), r.Command.Client, body, nil)
+		line := &p.lines[len(p.lines)-1]
+		line.Response, line.Node = &r, n.id
 	}
 	lines := p.lines
 	p.lines = nil

@@ -223,6 +223,11 @@ func (n *Node) handle(m Message) {
 			n.role, n.timer = leader, n.now
 		}
 	}
+	if n.role == candidate && m.Term == n.Term() && n.yieldsWrongly(m) {
+		n.disk.Vote = trace.None
+		n.save()
+		n.follow(trace.None)
+	}
 	if n.role != leader && n.resetsWrongly(m) {
 		n.resetTimer()
 	}
@@ -277,6 +282,16 @@ func (n *Node) adopt(term int) {
 	}
 	n.save(UnsavedTerm)
 	n.follow(trace.None)
+}
+
+func (n *Node) yieldsWrongly(m Message) bool {
+	switch n.options.Mistake {
+	case YieldsToRival:
+		return m.Kind == trace.Vote
+	case YieldsOnRefusal:
+		return m.Kind == trace.VoteReply && !m.OK
+	}
+	return false
 }
 
 func (n *Node) resetsWrongly(m Message) bool {
@@ -500,6 +515,9 @@ func (n *Node) commitUpTo(index int) {
 			delete(n.proposed, command)
 			if !n.makes(NeverAnswers) {
 				n.responses = append(n.responses, response)
+			}
+			if n.makes(ExecutesTwice) {
+				n.responses = append(n.responses, n.execute(command))
 			}
 		}
 		if applied == n.options.SnapshotEvery {

@@ -45,14 +45,15 @@ type Event struct {
 type EventKind uint8
 
 const (
-	Sent      EventKind = iota + 1 // Message, at its sender
-	Delivered                      // Message, at its receiver; again for each duplicate
-	Lost                           // Message, at its receiver
-	Called                         // Operation, at the node that was asked
-	Returned                       // Operation, at the node that answered, or after a timeout at the one that was asked
-	Printed                        // Text is a line of the node's log, or of a log that all share
-	Killed                         // the node sends nothing until it is Restarted
-	Restarted                      // Item, if it is known, has the index at which the state machine begins: that of the saved snapshot, or 0
+	Sent          EventKind = iota + 1 // Message, at its sender
+	Delivered                          // Message, at its receiver; again for each duplicate
+	Lost                               // Message, at its receiver
+	Called                             // Operation, at the node that was asked
+	Returned                           // Operation, at the node that answered, or after a timeout at the one that was asked
+	AnsweredAgain                      // Operation, at the node whose answer in Text contradicts the one that the client has taken
+	Printed                            // Text is a line of the node's log, or of a log that all share
+	Killed                             // the node sends nothing until it is Restarted
+	Restarted                          // Item, if it is known, has the index at which the state machine begins: that of the saved snapshot, or 0
 	Paused
 	Resumed
 	Partitioned // Cut replaces the links that were cut before
@@ -115,6 +116,10 @@ type Operation struct {
 	MayInherit bool
 	// Request and Reply are the messages as they were written. Reply is empty after a timeout.
 	Request, Reply string
+	// Relayed is the answer of another node that Reply passes on, or nil.
+	Relayed *Message
+	// ValueOmitted is set if a read has succeeded without a value. The client then takes the key for missing.
+	ValueOmitted bool
 }
 
 // Function is what an Operation does.
