@@ -1,4 +1,4 @@
-<!-- The result of a test: the first broken rule, or else why a course's test has failed, or else how much the test proves. -->
+<!-- The result of a test: the first broken rule, or else why it has failed, stalled or ended early, or else how much it proves. -->
 <script lang="ts">
   import { fromTest, t } from "../../i18n";
   import { formatDuration } from "../../model/words/format";
@@ -15,7 +15,7 @@
   import TestCoverage from "./TestCoverage.svelte";
 
   const test = $derived(shownTest());
-  const { report, evidence, findings, resultSeq } = $derived(test);
+  const { report, evidence, findings, earlyEnd, resultSeq } = $derived(test);
   const { violation, lab, diagnosis } = $derived(report);
   const candidates = $derived(diagnosis?.candidates ?? []);
   const failure = $derived(lab?.failure);
@@ -76,7 +76,7 @@
       {@const { rule } = violation}
       {@const inPanel = rulesOfFindings[rule.name]?.[0]}
       <h2 class="bad">{t("The first mistake")}</h2>
-      <p class="what">{fromTest(violation.what)}</p>
+      {#each violation.what.split("\n") as line, at (at)}<p class:what={at === 0}>{fromTest(line)}</p>{/each}
       {@render handler()}
       {@render howFar()}
       {#if diagnosis?.window}<p>{fromTest(diagnosis.window)}</p>{/if}
@@ -100,6 +100,16 @@
       {#if failure.crash.length > 0}{@render quote(t("Go printed:"), failure.crash.join("\n"))}{/if}
       {@render howFar()}
       {@render wait()}
+    {:else if earlyEnd}
+      <h2 class="bad">{t("The test did not finish")}</h2>
+      <p class="what long">{fromTest(earlyEnd)}</p>
+      <p>{t("No rule was broken until then.")}</p>
+    {:else if !lab && findings.length > 0}
+      <h2 class="bad">{t("The cluster stalled")}</h2>
+      <p class="what">{t("The test waited in vain for a leader or a write.")}</p>
+      {@render howFar()}
+      {@render wait()}
+      <p>{t("None of the rules that could be checked was broken.")}</p>
     {:else}
       <h2>{t("Result of the test")}</h2>
       {#if lab}
@@ -112,6 +122,7 @@
       {@render howFar()}
       {@render wait()}
     {/if}
+    {#if violation && earlyEnd}<p class="muted">{fromTest(earlyEnd)}</p>{/if}
     {#each diagnosis?.hints ?? [] as hint, at (at)}<p><b>{t("A hint:")}</b> {fromTest(hint)}</p>{/each}
     {#each report.notes as note, at (at)}<p class={violation || failure ? "muted" : "wait"}>{fromTest(note)}</p>{/each}
     {#if !violation && !failure}<TestCoverage {report} />{/if}

@@ -94,6 +94,15 @@ test("without a violation, the card says how much that proves", async () => {
   ]);
 });
 
+test.each([
+  [{ name: "no-winner", what: "Nobody won." }, /^The cluster stalled.*Nobody won\./],
+  [{ name: "ended-early", what: "n1 has stopped reading." }, /^The test did not finish\s*n1 has stopped reading\./],
+])("a test that stalls or ends early without a violation begins with that", async (finding, beginning) => {
+  await open({ checked: [rule], diagnosis: { findings: [finding] } });
+  expect(textOf(find("region", "Result of the test"))).toMatch(beginning);
+  expect(await textWithEachTab()).not.toMatch(/no mistake/i);
+});
+
 const failure = { text: "one(7) failed", timeMicros: 9_500_000n };
 
 test.each([

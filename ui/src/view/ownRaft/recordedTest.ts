@@ -13,10 +13,15 @@ export interface Evidence {
   readonly origin: Event;
 }
 
+/** The name of a finding that is about the test rather than the cluster, as in server/ownraft/internal/recording. */
+const endedEarly = "ended-early";
+
 export class RecordedTest {
   /** That of the first finding, or else of the violation. Only a lack of progress has both. */
   readonly evidence: readonly Evidence[];
   readonly findings: readonly (Omit<Finding, "evidence"> & { readonly evidence: readonly Evidence[] })[];
+  /** Why the test could not go on, or "". */
+  readonly earlyEnd: string;
   /** The violation, or else the end. */
   readonly resultSeq: number;
   /** The store that the violation or the first finding names, or 0. */
@@ -37,7 +42,9 @@ export class RecordedTest {
         return event ? { number: ++count, seq: Number(seq), note, event, origin: event.text ? event : this.startOf(event) } : [];
       });
     const { violation, lab, diagnosis } = report;
-    this.findings = ((lab ?? diagnosis)?.findings ?? []).map((finding) => ({ ...finding, evidence: numbered(finding) }));
+    const findings = (lab ?? diagnosis)?.findings ?? [];
+    this.earlyEnd = findings.find(({ name }) => name === endedEarly)?.what ?? "";
+    this.findings = findings.filter(({ name }) => name !== endedEarly).map((finding) => ({ ...finding, evidence: numbered(finding) }));
     this.evidence = this.findings.at(0)?.evidence ?? (violation ? numbered(violation) : []);
     this.resultSeq = Number(violation?.seq ?? events.lastSeq);
     this.storeId = Number((violation ?? this.findings.at(0))?.storeId ?? 0);
