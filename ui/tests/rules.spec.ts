@@ -14,6 +14,10 @@ test("a rule plays until it applies, and its change stays with the run", async (
   const panel = page.getByRole("region", { name: "Rules" });
   const rule = panel.locator('[data-rule="up-to-date"]');
   await playground.order("crash S1");
+  await playground.selectStore("S1");
+  await rule.getByRole("button", { name: /^Vote only if/ }).click();
+  await expect(panel).toContainText("No later use of this rule by S1 was found");
+  await playground.button("All stores").click();
   await rule.getByRole("button", { name: /^Vote only if/ }).click();
   await expect(rule).toHaveAttribute("aria-current", "step");
   await expect(panel.getByRole("log")).toContainText("Granted: both last terms are 1");

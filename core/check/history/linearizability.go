@@ -62,6 +62,8 @@ func checkWithin(h *sessionpb.History, b bounds) *sessionpb.Verdict {
 		v.Message = "there are no operations to check yet"
 	case v.KeyVerdicts[0].Kind != sessionpb.VerdictKind_VERDICT_KIND_LINEARIZABLE:
 		v.Kind, v.Message = v.KeyVerdicts[0].Kind, v.KeyVerdicts[0].Message
+	case len(calls) == 1:
+		v.Message = "the history is linearizable: it has only one operation, whose answer is possible"
 	default:
 		v.Message = fmt.Sprintf("the history is linearizable: one order explains all answers to its %d operations", len(calls))
 	}

@@ -122,7 +122,7 @@ const countUnsynced = (c: StoreContext, peer: Peer) => peer.entries.filter((e) =
 /** What a crash would lose, in the store's menu. */
 export const crashForms: readonly Form<StoreContext>[] = [
   {
-    form: "loses nothing: everything is synced",
+    form: "loses no entry or vote: all are synced",
     check: (_, c) =>
       wrong(
         c.store.peers.every((p) => {

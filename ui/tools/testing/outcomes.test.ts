@@ -121,6 +121,13 @@ test.each([
   expect(await outcomeOf(line.replace("ID", String(run.cluster.messages[0].id)))).toMatch(outcome);
 });
 
+test("heal does not claim to have set a clock", async () => {
+  await run.elect();
+  await run.type("clock S2 +5s");
+  expect(await outcomeOf("heal")).toBe("The faults are repaired, but healing sets no clock: S2's clock is 5 s ahead.");
+  expect(await outcomeOf("heal S1 S3")).not.toContain("clock");
+});
+
 test("a step that ends before all stores have ticked does not say that they have", async () => {
   await run.reset();
   const afterSeq = run.cluster.seq;

@@ -319,7 +319,7 @@ function replaceAction(cluster: Cluster, storeId: number, newStore: string): Men
 
 export function describeCrashLoss(store: Store, nowMicros: number): string {
   const unsynced = store.writes.filter((w) => w.mustSync || !w.written);
-  if (unsynced.length === 0) return t("loses nothing: everything is synced");
+  if (unsynced.length === 0) return t("loses no entry or vote: all are synced");
   const bytes = unsynced.reduce((sum, w) => sum + w.sizeBytes, 0);
   const due = Math.max(...unsynced.map((w) => w.syncedDueMicros || w.writtenDueMicros)) - nowMicros;
   return t("loses {unsynced} ({size}), which will be synced in {duration}", { unsynced: describeUnsyncedEntries(unsynced), size: formatSize(bytes), duration: formatDuration(Math.max(0, due)) });

@@ -76,6 +76,8 @@
   const status = $derived.by(() => {
     if (journey.isWaiting) return t("The picture will stop when this rule applies. Press it again to stop waiting.");
     if (lastInstant !== instant) return "";
+    if (storeId > 0)
+      return t("No later use of this rule by {store} was found. Press “All stores” to include the others.", { store: storeName(storeId) });
     if (!onScreen.isSimulated) return t("The events that are known do not show this rule again.");
     return onScreen.config?.workloads.length
       ? t("This rule does not apply soon, unless you act.")

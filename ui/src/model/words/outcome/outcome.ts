@@ -4,12 +4,13 @@ import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import type { Action } from "../../../pb/sessionpb/v1/run_pb";
 import { eventSentence } from "../describe/events";
 import { describeFailedElection } from "../describe/failedElection";
+import { describeStoreClock } from "../describe/faults";
 import { isVoteRequest } from "../describe/messages";
 import { storeName } from "../describe/names";
 import { changesSettings } from "../describe/settingsChanges";
 import { describeReplacing } from "../describe/stores";
 import { runningTimer } from "../../decisions/election";
-import { joinSentences, withFullStop } from "../format";
+import { joinClauses, joinSentences, withFullStop } from "../format";
 import { matters } from "../../history/eventFilter";
 import { firstSeq, type History, type HistoryEvent } from "../../history/history";
 import type { EventKind } from "../../history/historyEvent";
@@ -117,6 +118,8 @@ function describeAction({ action }: Action, intervention: Intervention, events: 
     const response = events.find(({ messageId }) => messageId === Number(action.value.messageId))?.message;
     return response ? describeReversal(situation.history, response) : "";
   }
+  const clocks = action.case === "heal" && describeWrongClocks(situation.cluster, action.value.storeIds);
+  if (clocks) return t("The faults are repaired, but healing sets no clock: {clocks}.", { clocks });
   const own = events.filter(({ seq, group }) => seq <= intervention.throughSeq && group === "faults");
   if (own.length > 0 && own.every(changesNothing)) {
     return action.case === "heal" ? t("There was nothing to repair.") : t("Nothing has changed: it was already so.");
@@ -124,6 +127,12 @@ function describeAction({ action }: Action, intervention: Intervention, events: 
   if (intervention.words) return intervention.words;
   const kinds = (action.case && kindsOfAction[action.case]) ?? [];
   return describeWithoutEvents(action) || sentenceOf(events.find((event) => kinds.includes(event.kind) && isAbout(event, action.value)));
+}
+
+/** Healing leaves the time on a clock as it is, because another jump could break a lease. No ids stand for all stores. */
+function describeWrongClocks({ stores, timeMicros }: Cluster, storeIds: readonly bigint[]): string {
+  const healed = stores.filter(({ id }) => storeIds.length === 0 || storeIds.includes(BigInt(id)));
+  return joinClauses(healed.map(({ id, clock }) => describeStoreClock(storeName(id), clock, timeMicros)));
 }
 
 /** Describes an action that no single event stands for. "" for any other. */
