@@ -68,6 +68,7 @@ describe("fault commands", () => {
     ["partition S1 S2 | S3 S4 S5", "Partition: S1, S2 | S3, S4, S5"],
     ["partition S1 S2", "Partition: S1, S2 | S3, S4, S5"],
     ["partition S1 -> …", "S1 receives messages from the others, but cannot send to them"],
+    ["partition S1 S3 S4 S5 > S2", "S2 can send to the others, but receives nothing from them"],
     ["ring", "Ring: each store reaches only its two neighbours (S1 – S2 – S3 – S4 – S5)"],
     ["ring S1 S3 S5", "Ring: each store reaches only its two neighbours (S1 – S3 – S5 – S2 – S4)"],
     ["bridge S3", "S3 connects the sides S1, S2 | S4, S5"],

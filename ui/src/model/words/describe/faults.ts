@@ -185,10 +185,13 @@ export function describeLink({ from, to, cut, clogged, network }: LinkState): st
 
 /** "partition: S1, S2 | S3, S4, S5". */
 export function describePartition(partition: NetworkPartition): string {
-  const [first] = partition.sides;
+  const [first, second] = partition.sides;
   const stores = storeNames(first);
   switch (partition.kind) {
     case PartitionKind.ONE_WAY:
+      if (second.length < first.length) {
+        return tn(second.length, "{stores} can send to the others, but receives nothing from them", "{stores} can send to the others, but receive nothing from them", { stores: storeNames(second) });
+      }
       return tn(first.length, "{stores} receives messages from the others, but cannot send to them", "{stores} receive messages from the others, but cannot send to them", { stores });
     case PartitionKind.RING:
       return t("ring: each store reaches only its two neighbours ({stores})", { stores: first.map(storeName).join(" – ") });
