@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"sync/atomic"
 	"time"
 
 	metapb "raftplay/core/pb/metapb/v1"
@@ -32,6 +33,8 @@ type operator struct {
 	pause  time.Duration
 	// done counts the successful changes, by kind.
 	done map[string]int
+	// keepsPeers suspends the removals, so that a moment comes at which all regions are whole.
+	keepsPeers atomic.Bool
 }
 
 // operate starts an operator for stores 1 to n.
@@ -76,7 +79,7 @@ func (o *operator) changeSomething(ctx context.Context) {
 	case chance < 75 && len(regions) < regionsMax:
 		kind = "split"
 		_, _, err = o.c.Split(ctx, []byte(keyOf(o.epoch.Load(), 1+o.draw.IntN(keysPerEpoch-1))))
-	case member != nil && uint64(len(region.GetPeers())) == o.stores:
+	case member != nil && uint64(len(region.GetPeers())) == o.stores && !o.keepsPeers.Load():
 		kind, err = "remove", o.change(ctx, id, raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_REMOVE, store)
 	default:
 		return

@@ -94,12 +94,12 @@ func upgradeFrom(t *testing.T, commit string) {
 	order := draw.Perm(stores)
 	for n, at := range order {
 		id := uint64(at + 1)
-		g.restart(t, draw, id, g.program)
+		g.restart(t, o, draw, id, g.program)
 		step("S%d runs this version", id)
 		if n == 0 {
-			g.restart(t, draw, id, earlier)
+			g.restart(t, o, draw, id, earlier)
 			step("S%d runs the earlier version again", id)
-			g.restart(t, draw, id, g.program)
+			g.restart(t, o, draw, id, g.program)
 			step("S%d runs this version again", id)
 		}
 		for _, other := range order { // versions meet in both roles
@@ -111,7 +111,7 @@ func upgradeFrom(t *testing.T, commit string) {
 	}
 	if commit == beforeJournalCommit || commit == latestCommit {
 		for _, at := range draw.Perm(stores) {
-			g.restart(t, draw, uint64(at+1), earlier)
+			g.restart(t, o, draw, uint64(at+1), earlier)
 			step("S%d has gone back", at+1)
 		}
 	}
@@ -130,9 +130,11 @@ func upgradeFrom(t *testing.T, commit string) {
 
 // restart waits until a store may be stopped, as docs/operating.md says. Then it kills the store and starts it with a program, which is
 // killed once while it starts.
-func (g *processCluster) restart(t testing.TB, draw *rand.Rand, id uint64, program string) {
+func (g *processCluster) restart(t testing.TB, o *operator, draw *rand.Rand, id uint64, program string) {
 	t.Helper()
+	o.keepsPeers.Store(true)
 	g.mustPrint(fmt.Sprint("ctl ok-to-stop --timeout 1m ", id), 0, "can be stopped")
+	o.keepsPeers.Store(false)
 	must(t, g.kill(id))
 	g.programs[id] = program
 	must(t, g.inject(fault{store: id, kind: killed, lasts: drawMillis(draw, downtimeMax), again: drawMillis(draw, againMax)}))
