@@ -9,6 +9,8 @@ func TestAPanicAloneIsEtcdsIfItsPrefixSaysSo(t *testing.T) {
 	checkAll(t, []proofCase{
 		{"the journal", inJournal + "panic: " + nilPointer + "\n", "crash", says},
 		{"a container", "etcd-1  | panic: " + nilPointer + "\n", "crash", says},
+		{"a container of a project", "shop-etcd-1  | panic: " + nilPointer + "\n", "crash", says},
+		{"a path", "May 04 10:00:01 box /usr/local/bin/etcd[7]: panic: " + nilPointer + "\n", "crash", says},
 		{"a pod", "[pod/etcd-box/etcd] panic: " + nilPointer + "\n", "crash", says},
 		{"a fatal error of Go", inJournal + "fatal error: concurrent map writes\n", "crash", []string{"concurrent map writes"}},
 	})
@@ -34,6 +36,10 @@ func TestWhatSystemdHasDoneToEtcdIsNamed(t *testing.T) {
 			[]string{"did not stop", "TimeoutStopSec", "!start"}},
 		{"only the result", result, "service_timeout", []string{"to start or to stop"}},
 		{"too many starts", systemd + "etcd.service: Start request repeated too quickly.\n", "restart_loop", []string{"refused to start etcd again"}},
+		{"an old slow stop", systemd + "etcd.service: Stopping timed out. Terminating.\n", "service_timeout", []string{"did not stop"}},
+		{"in a container", systemd + "container-etcd.service: start operation timed out. Terminating.\n", "service_timeout", slowStart},
+		{"a unit whose name ends so", loading + systemd + "backup-etcd.service: start operation timed out. Terminating.\n", "nothing", nil},
+		{"its exit", loading + systemd + "backup-etcd.service: Main process exited, code=exited, status=1/FAILURE\n", "nothing", nil},
 		{"another service", loading + systemd + "nginx.service: start operation timed out. Terminating.\n", "nothing", nil},
 	})
 }

@@ -61,7 +61,7 @@ var _ = declare(Trouble{Kind: "service_timeout", As: "slow_start", Severity: Ser
 		"If loading takes long, raise TimeoutStartSec in the unit."}})
 
 var _ = declare(Trouble{Kind: "service_timeout", Severity: Serious, Causes: "killed ",
-	EtcdLines: []Pattern{"etcd.service{}stop-sigterm{}timed out"},
+	EtcdLines: []Pattern{"etcd.service{}stop-sigterm{}timed out", "etcd.service{}topping timed out"},
 	Says:      "etcd did not stop in the time that systemd allows{often}.",
 	Guide:     Guide{general: "Its last lines show what it was waiting for. TimeoutStopSec in the unit sets that time."}})
 

@@ -2,6 +2,7 @@ package wording
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -122,10 +123,10 @@ func unitOf(line *logline.Line) []byte { return line.Origin[bytes.LastIndexByte(
 // HasEtcdsUnit reports whether the prefix of a line names etcd as its program.
 func HasEtcdsUnit(line *logline.Line) bool { return string(unitOf(line)) == "etcd" }
 
-// hasEtcdsName is HasEtcdsUnit, but also for a numbered container, such as etcd-1.
-func hasEtcdsName(line *logline.Line) bool {
-	return string(bytes.TrimRight(unitOf(line), "-_0123456789")) == "etcd"
-}
+// etcdsName matches etcd, also with its path, and the containers that Compose makes of it, such as etcd1 and shop-etcd-1.
+var etcdsName = regexp.MustCompile(`(^|/)etcd[-_]?\d*$|[-_]etcd\d*[-_]\d+$`)
+
+func hasEtcdsName(line *logline.Line) bool { return etcdsName.Match(unitOf(line)) }
 
 func hasK3sUnit(line *logline.Line) bool {
 	unit := unitOf(line)
