@@ -19,6 +19,19 @@ func show(servers []givenlogs.Server) string {
 	return strings.Join(lines, "; ")
 }
 
+func TestEscapesOfJSONMeanTheirCharacters(t *testing.T) {
+	read := func(name, command string) string {
+		servers, err := logtext.Parse(fmt.Sprintf(`{"%s": [{"term": 1, "command": "%s"}], "B": [{"term": 1, "command": "中🙂"}]}`, name, command))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return fmt.Sprintf("%+v", servers)
+	}
+	if got, want := read(`Ren\u00e9`, `\u4e2d\ud83d\ude42`), read("René", "中🙂"); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestLogsAreReadAsPeopleWriteThem(t *testing.T) {
 	const want = "S1: [1 1 2]; S2: [1 3]; S3: []"
 	for _, text := range []string{

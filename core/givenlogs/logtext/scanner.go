@@ -2,8 +2,10 @@ package logtext
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf16"
 )
 
 // normalize turns what input methods and word processors write into what the grammar looks for.
@@ -17,7 +19,30 @@ func normalize(text string) string {
 			return ' '
 		}
 		return c
-	}, punctuation.Replace(text))
+	}, punctuation.Replace(unescape(text)))
+}
+
+// unescape decodes \u4e2d, which Python's JSON has for all that is not ASCII. Other escapes stay, because they may hide a quotation mark.
+func unescape(text string) string {
+	const prefix, digits = `\u`, 4
+	var decoded strings.Builder
+	for text != "" {
+		var units []uint16
+		for strings.HasPrefix(text, prefix) && len(text) >= len(prefix)+digits {
+			unit, err := strconv.ParseUint(text[len(prefix):][:digits], 16, 16)
+			if err != nil || unit <= unicode.MaxASCII {
+				break
+			}
+			units, text = append(units, uint16(unit)), text[len(prefix)+digits:]
+		}
+		if units != nil {
+			decoded.WriteString(string(utf16.Decode(units)))
+			continue
+		}
+		decoded.WriteByte(text[0])
+		text = text[1:]
+	}
+	return decoded.String()
 }
 
 var punctuation = strings.NewReplacer(
