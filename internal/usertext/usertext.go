@@ -19,10 +19,13 @@ import (
 // Emoji and some scripts need these, although they have no shape.
 const zeroWidthNonJoiner, zeroWidthJoiner = '\u200c', '\u200d'
 
+// Unicode adds emoji to this range faster than Go's tables learn them.
+const firstEmoji, lastEmoji = '\U0001f000', '\U0001faff'
+
 // IsVisible reports whether a character belongs in a line of text. The others may move a cursor, break the line, hide, or reverse what
 // follows them.
 func IsVisible(r rune) bool {
-	return unicode.IsGraphic(r) || r == zeroWidthNonJoiner || r == zeroWidthJoiner
+	return unicode.IsGraphic(r) || r == zeroWidthNonJoiner || r == zeroWidthJoiner || firstEmoji <= r && r <= lastEmoji
 }
 
 // Terminal returns a text as one line of valid UTF-8. It spells out what is not visible, as in \n, \x1b and \u202e, but keeps tabs.

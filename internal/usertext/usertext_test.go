@@ -9,6 +9,7 @@ import (
 func TestTerminalSpellsOutWhatIsNotVisible(t *testing.T) {
 	for text, want := range map[string]string{
 		`Oslo "é" \n 京都`:           `Oslo "é" \n 京都`,
+		"\U0001fae9":               "\U0001fae9",
 		"a\tb":                     "a\tb",
 		"👩\u200d🔧 \ufffd":          "👩\u200d🔧 \ufffd",
 		"\x1b[2J\x7f":              `\x1b[2J\x7f`,

@@ -24,6 +24,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"raftplay/internal/usertext"
 	"raftplay/server/internal/input"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/transport"
@@ -201,7 +202,8 @@ func sign(p *cli.Program, folder, name string, template, authority *x509.Certifi
 	if err := writeNew(certFile, certFileMode, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed})); err != nil {
 		return errors.Join(err, os.Remove(keyFile)) // useless without the certificate
 	}
-	_, err = fmt.Fprintf(p.Stdout, "%s and %s, valid until %s\n", certFile, keyFile, template.NotAfter.Format(time.DateOnly))
+	_, err = fmt.Fprintf(p.Stdout, "%s and %s, valid until %s\n",
+		usertext.Terminal(certFile), usertext.Terminal(keyFile), template.NotAfter.Format(time.DateOnly))
 	return err
 }
 

@@ -14,6 +14,7 @@ import (
 	"raftplay/core/balance"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/region"
+	"raftplay/internal/usertext"
 	"raftplay/server/client"
 	"raftplay/server/internal/errtext"
 	"raftplay/server/internal/words"
@@ -125,7 +126,7 @@ func (o *ctl) balance(ctx context.Context, c *client.Client, request *sessionpb.
 	err := c.Balance(ctx, request, func(p *sessionpb.BalanceProgress) {
 		line := newBalanceLine(p)
 		if last == nil && line.Warning != "" && !o.json {
-			fmt.Fprintln(o.Stderr, "warning:", line.Warning)
+			fmt.Fprintln(o.Stderr, "warning:", usertext.Terminal(line.Warning))
 		}
 		isNews := line.Message != printed.Message
 		switch p.GetStage() {

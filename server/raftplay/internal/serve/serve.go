@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"raftplay/internal/usertext"
 	"raftplay/server/classroom"
 	"raftplay/server/cluster"
 	"raftplay/server/connlimit"
@@ -311,7 +312,7 @@ func (s *server) start(ctx context.Context) error {
 	} else if !o.classroom {
 		s.notes += "to teach a class that follows your page and votes on its phones, add --classroom\n"
 	}
-	_, err = fmt.Fprintf(s.Stdout, "raftplay is at %s\n%s", address, s.notes)
+	_, err = fmt.Fprintf(s.Stdout, "raftplay is at %s\n%s", address, usertext.TerminalLines(s.notes))
 	if o.open && err == nil {
 		go openBrowser(s.Program, page)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"raftplay/internal/usertext"
 	"raftplay/server/internal/site"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/notation"
@@ -76,6 +77,7 @@ func writeSite(p *cli.Program, folder, lessons string) error {
 	if err := target.Write(files); err != nil {
 		return fmt.Errorf("the site is incomplete, and the command can be repeated: %w", err)
 	}
-	_, err = fmt.Fprintf(p.Stdout, "wrote the site to %s%s\nupload the whole folder to a web server; browsers do not run it from a disk\n%s", folder, own, advice)
+	_, err = fmt.Fprintf(p.Stdout, "wrote the site to %s%s\nupload the whole folder to a web server; browsers do not run it from a disk\n%s",
+		usertext.Terminal(folder), own, advice)
 	return err
 }

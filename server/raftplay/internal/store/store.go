@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftplay/core"
+	"raftplay/internal/usertext"
 	"raftplay/server/cluster"
 	"raftplay/server/connlimit"
 	"raftplay/server/internal/parse"
@@ -216,7 +217,7 @@ func (o *storeOptions) start(ctx context.Context, d *daemon.Daemon, config clust
 		d.Serve(monitoring, handler, config.Files, web.ServerOptions{})
 	}
 	err = s.AwaitOpen(ctx, func(reason string) {
-		_, _ = fmt.Fprintf(d.Stdout, "store %d is %s\n", o.id, reason)
+		_, _ = fmt.Fprintf(d.Stdout, "store %d is %s\n", o.id, usertext.Terminal(reason))
 	})
 	if err = cmp.Or(ctx.Err(), err); err != nil { // It may have been stopped while it waited.
 		return daemon.AsUsage(err)
