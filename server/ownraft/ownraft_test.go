@@ -13,8 +13,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	ownraftpb "raftplay/core/pb/ownraftpb/v1"
+	"raftplay/server/ownraft/internal/recording"
 	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/testraft"
+	"raftplay/server/ownraft/internal/trace"
 )
 
 var whole = flag.Bool("whole", false, "run whole tests with real processes")
@@ -90,6 +92,17 @@ func TestTheRecordingOfATestThatEndsEarlySaysSoInAFinding(t *testing.T) {
 	}
 	findings := recorded.GetDiagnosis().GetFindings()
 	if len(findings) != 1 || findings[0].Name != "ended-early" || !strings.Contains(findings[0].What, "exit") {
+		t.Error(findings)
+	}
+}
+
+func TestTheRecordingOfATestWithoutClientsSaysThatItIsIncomplete(t *testing.T) {
+	recorded := recording.Build(recording.Test{Trace: &trace.Trace{Nodes: []string{"a"}}, Gaps: []string{"There were no requests from clients."}})
+	var decoded ownraftpb.Report
+	if err := proto.Unmarshal(recorded.Report, &decoded); err != nil {
+		t.Fatal(err)
+	}
+	if findings := decoded.GetDiagnosis().GetFindings(); len(findings) != 1 || findings[0].Name != "incomplete" {
 		t.Error(findings)
 	}
 }

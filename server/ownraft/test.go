@@ -140,7 +140,7 @@ func (t Test) Run(ctx context.Context) (*Result, error) {
 	recorded := recording.Build(recording.Test{
 		Program: t.Name, Started: started, Trace: result.Trace, EmptyIndex: result.Dialect.EmptyIndex(),
 		Diagnosis: found, Coverage: result.Coverage, Crash: result.Crash, Notes: slices.Concat(result.Warnings, result.Notes),
-		EarlyEnd: earlyEnd,
+		EarlyEnd: earlyEnd, Gaps: r.Gaps(),
 	})
 	err = saved.save(r, recorded, result.Dialect.File())
 	return &Result{Report: r, Recording: recorded, SaveError: err}, nil

@@ -1,6 +1,7 @@
 package dialect
 
 import (
+	"regexp"
 	"slices"
 
 	"raftplay/server/ownraft/internal/trace"
@@ -11,8 +12,11 @@ import (
 
 // isPlaceholder reports whether an entry is older than every term, and has no client's command. A term of 0 may be left out.
 func (f *form) isPlaceholder(e trace.Entry) bool {
-	return (f.has(entryTermField) || f.has(termsField)) && e.Term <= 0 && (e.Command == "" || e.Command == "no-op")
+	return (f.has(entryTermField) || f.has(termsField)) && e.Term <= 0 && blankCommand.MatchString(e.Command)
 }
+
+// blankCommand matches the commands that have nothing but zeros, as an unused struct has.
+var blankCommand = regexp.MustCompile(`^(|no-op|(key|read|write|cas)( 0)*)$`)
 
 // withoutResent returns the entries of an append that come after its previous entry.
 func (f *form) withoutResent(b body, entries []trace.Entry) []trace.Entry {

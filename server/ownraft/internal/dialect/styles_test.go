@@ -183,11 +183,15 @@ var styles = []style{
 
 func TestAResentPlaceholderShiftsNoIndex(t *testing.T) {
 	skip.UnderRace(t)
-	const seedsEach = 4
+	placeholders := []string{
+		`{"term":0,"op":null}`, `{"term":0,"op":{"type":"","key":0,"value":0,"from":0,"to":0}}`,
+		`{"term":0,"op":{"type":"read","key":0}}`, `{"term":0,"op":{"type":"no-op"}}`,
+	}
 	for _, when := range []resends{resendsDummy, resendsDummyAfterTerm1, resendsPrevious} {
 		for _, empty := range []int{1, 0} {
-			for seed := range uint64(seedsEach) {
+			for seed := range uint64(len(placeholders)) {
 				s := []style{paper, withoutIDs}[seed/2%2].resending("resent", when, empty)
+				s.dummy = placeholders[seed]
 				r := simulate(seed, s.allow(testraft.Variant(seed))).write(s)
 				d, v := decode(&r.Trace, nil)
 				name := fmt.Sprintf("case %d, placeholder at %d, seed %d", when, empty, seed)

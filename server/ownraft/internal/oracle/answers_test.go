@@ -66,8 +66,8 @@ var answers = map[string]func(claim) bool{
 	"{node} answered {text} with {answer}, and then {node} answered the same request with {answer}": func(c claim) bool {
 		return c.answeredTwice(c.nodes[0], c.nodes[1])
 	},
-	"a {text} is answered with {answer}":                func(c claim) bool { return c.gives(c.texts[1]) },
-	"the same request is answered again, with {answer}": func(c claim) bool { return c.gives(c.texts[0]) },
+	"a {text} is answered with {answer}":        func(c claim) bool { return c.gives(c.texts[1]) },
+	"a {text} is answered again, with {answer}": func(c claim) bool { return c.gives(c.texts[1]) },
 	"{node} gives the answer that is passed on to the client": func(c claim) bool {
 		return c.byNode() && c.Kind == trace.Sent && slices.ContainsFunc(c.responses, func(r response) bool { return r.node == c.Node })
 	},
@@ -122,6 +122,13 @@ func TestRepeatedAnswersThatNoClientTakesAreTheFirstWarning(t *testing.T) {
 func TestAWrongAnswerIsNotHeldAgainstTheFollowerThatPassesItOn(t *testing.T) {
 	skip.UnderRace(t)
 	eachWayOfPassingOn(t, testraft.MissesZero, func(r *run) bool { return r.Violation != nil && r.blamesALeader() })
+}
+
+func TestTheWarningOfAnOmittedValueNamesTheNodeThatOmittedIt(t *testing.T) {
+	skip.UnderRace(t)
+	eachWayOfPassingOn(t, testraft.OmitsZero, func(r *run) bool {
+		return r.Violation != nil && len(r.warnings) == 1 && strings.HasPrefix(r.warnings[0], r.Trace.Nodes[r.Violation.Node]+" sent read_ok")
+	})
 }
 
 func TestAnOmittedZeroIsFoundInEveryTest(t *testing.T) {

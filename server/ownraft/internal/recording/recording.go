@@ -40,10 +40,12 @@ type Test struct {
 	Notes []string
 	// EarlyEnd is a sentence on why the test could not go on, or empty.
 	EarlyEnd string
+	// Gaps are sentences on why a pass means little.
+	Gaps []string
 }
 
-// endedEarly names the finding that has the EarlyEnd. The page knows this name.
-const endedEarly = "ended-early"
+// These name the findings that have the EarlyEnd and the Gaps. The page knows these names.
+const endedEarly, incomplete = "ended-early", "incomplete"
 
 // Build returns the recording of a test. Of a long test, it has the evidence and the part before the violation, or before the end.
 func Build(t Test) *sessionpb.Recording {
@@ -141,6 +143,10 @@ func (r *recorder) diagnosis() *ownraftpb.Diagnosis {
 	}
 	if r.EarlyEnd != "" {
 		d.Findings = append(d.Findings, &ownraftpb.Finding{Name: endedEarly, What: sentence(r.EarlyEnd)})
+	} else if r.Violation == nil && len(d.Findings) == 0 {
+		for _, gap := range r.Gaps {
+			d.Findings = append(d.Findings, &ownraftpb.Finding{Name: incomplete, What: sentence(gap)})
+		}
 	}
 	return d
 }

@@ -104,7 +104,7 @@ func (r *Report) layOutPass(s *screen, level brevity) {
 	}
 	if r.Findings != nil {
 		heading += ", BUT THE CLUSTER STALLED"
-	} else if len(r.Warnings) > r.formWarnings {
+	} else if len(r.Gaps()) > 0 {
 		heading += ", BUT THE TEST WAS INCOMPLETE"
 	}
 	s.line("%s.", heading)

@@ -60,7 +60,7 @@ func (c *Contradiction) Precede(v Violation, nodes []string) *Violation {
 	request := describeRequest(&c.Request)
 	v.Evidence = InOrder(append(others,
 		Evidence{c.First.Seq, fmt.Sprintf("%s is answered with %s", request, c.First.describe())},
-		Evidence{c.Second.Seq, fmt.Sprintf("the same request is answered again, with %s", c.Second.describe())},
+		Evidence{c.Second.Seq, fmt.Sprintf("%s is answered again, with %s", request, c.Second.describe())},
 	))
 	return &v
 }

@@ -215,8 +215,11 @@ func (c *clients) reply(node, client int, body gjson.Result, text string) {
 	if r == nil {
 		return
 	}
-	c.test.form.checkReply(node, r.Function, body)
 	given := c.test.answers.origin(&r.question, node, c.test.nextSeq(), body)
+	c.test.form.checkReply(node, r.Function, body)
+	if omitsValue(r.Function, body) {
+		c.test.form.noteOmittedValue(given)
+	}
 	result, value := given.Result, given.Value
 	if result == trace.Done {
 		c.test.form.succeeded[r.Function]++

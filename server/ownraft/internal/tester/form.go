@@ -107,9 +107,11 @@ func (f *form) checkSuccess(name string, function trace.Function, body gjson.Res
 			f.warnf("%v answered a read with %v, which is not an integer. For Maelstrom, that differs from every value that was written.", name, excerpt(value.Raw))
 		}
 	}
-	if omitsValue(function, body) {
-		f.warnf("%v sent read_ok without a value. Maelstrom refuses such an answer.", name)
-	}
+}
+
+// noteOmittedValue names the node that gave the answer. The other faults of form may be those of a node that has passed it on.
+func (f *form) noteOmittedValue(given answer) {
+	f.warnf("%v sent read_ok without a value. Maelstrom refuses such an answer.", f.nodes[given.Node])
 }
 
 // conclude takes the end of a test that has found no violation.

@@ -137,7 +137,8 @@ func (s *series) run(ctx context.Context, config ownraft.Config) error {
 		}
 		r := result.Report
 		if r.Result == ownraft.Passed && number < s.testCount {
-			fmt.Fprintln(s.p.Stderr, strings.TrimSpace(fmt.Sprintf("Test %d of %d found nothing: %s. %s", number, s.testCount, r.Figures(), strings.Join(r.Warnings, " "))))
+			summary := fmt.Sprintf("Test %d of %d found nothing: %s. %s", number, s.testCount, r.Figures(), strings.Join(r.Warnings, " "))
+			fmt.Fprintln(s.p.Stderr, ownraft.Visible(strings.TrimSpace(summary)))
 			config.Seed++
 			continue
 		}

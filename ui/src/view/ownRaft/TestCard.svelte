@@ -15,7 +15,7 @@
   import TestCoverage from "./TestCoverage.svelte";
 
   const test = $derived(shownTest());
-  const { report, evidence, findings, earlyEnd, resultSeq } = $derived(test);
+  const { report, evidence, findings, earlyEnd, gaps, resultSeq } = $derived(test);
   const { violation, lab, diagnosis } = $derived(report);
   const candidates = $derived(diagnosis?.candidates ?? []);
   const failure = $derived(lab?.failure);
@@ -109,6 +109,11 @@
       <p class="what">{t("The test waited in vain for a leader or a write.")}</p>
       {@render howFar()}
       {@render wait()}
+      <p>{t("None of the rules that could be checked was broken.")}</p>
+    {:else if gaps.length > 0}
+      <h2>{t("The test was incomplete")}</h2>
+      {#each gaps as gap, at (at)}<p class:what={at === 0}>{fromTest(gap)}</p>{/each}
+      {@render howFar()}
       <p>{t("None of the rules that could be checked was broken.")}</p>
     {:else}
       <h2>{t("Result of the test")}</h2>

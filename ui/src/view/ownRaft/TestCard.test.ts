@@ -97,7 +97,8 @@ test("without a violation, the card says how much that proves", async () => {
 test.each([
   [{ name: "no-winner", what: "Nobody won." }, /^The cluster stalled.*Nobody won\./],
   [{ name: "ended-early", what: "n1 has stopped reading." }, /^The test did not finish\s*n1 has stopped reading\./],
-])("a test that stalls or ends early without a violation begins with that", async (finding, beginning) => {
+  [{ name: "incomplete", what: "Only 0 of 296 requests were served." }, /^The test was incomplete\s*Only 0 of 296/],
+])("a test that stalls, ends early or is incomplete without a violation begins with that", async (finding, beginning) => {
   await open({ checked: [rule], diagnosis: { findings: [finding] } });
   expect(textOf(find("region", "Result of the test"))).toMatch(beginning);
   expect(await textWithEachTab()).not.toMatch(/no mistake/i);

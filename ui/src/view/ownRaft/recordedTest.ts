@@ -13,8 +13,9 @@ export interface Evidence {
   readonly origin: Event;
 }
 
-/** The name of a finding that is about the test rather than the cluster, as in server/ownraft/internal/recording. */
+/** The names of the findings that are about the test rather than the cluster, as in server/ownraft/internal/recording. */
 const endedEarly = "ended-early";
+const incomplete = "incomplete";
 
 export class RecordedTest {
   /** That of the first finding, or else of the violation. Only a lack of progress has both. */
@@ -22,6 +23,8 @@ export class RecordedTest {
   readonly findings: readonly (Omit<Finding, "evidence"> & { readonly evidence: readonly Evidence[] })[];
   /** Why the test could not go on, or "". */
   readonly earlyEnd: string;
+  /** Why it means little that nothing was found. */
+  readonly gaps: readonly string[];
   /** The violation, or else the end. */
   readonly resultSeq: number;
   /** The store that the violation or the first finding names, or 0. */
@@ -44,7 +47,10 @@ export class RecordedTest {
     const { violation, lab, diagnosis } = report;
     const findings = (lab ?? diagnosis)?.findings ?? [];
     this.earlyEnd = findings.find(({ name }) => name === endedEarly)?.what ?? "";
-    this.findings = findings.filter(({ name }) => name !== endedEarly).map((finding) => ({ ...finding, evidence: numbered(finding) }));
+    this.gaps = findings.filter(({ name }) => name === incomplete).map(({ what }) => what);
+    this.findings = findings
+      .filter(({ name }) => name !== endedEarly && name !== incomplete)
+      .map((finding) => ({ ...finding, evidence: numbered(finding) }));
     this.evidence = this.findings.at(0)?.evidence ?? (violation ? numbered(violation) : []);
     this.resultSeq = Number(violation?.seq ?? events.lastSeq);
     this.storeId = Number((violation ?? this.findings.at(0))?.storeId ?? 0);
