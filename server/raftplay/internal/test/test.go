@@ -42,7 +42,8 @@ func (page Page) Command(p *cli.Program) *cobra.Command {
 		Long: "test starts a program once for each node, with your rights, and is their network and their clients. The program speaks\n" +
 			"Maelstrom's lin-kv protocol: one JSON message a line, on standard input and output. --skeleton prints one to start from.\n\n" +
 			"The test works out which messages are votes and appends, checks Raft's rules on them, and reports the first violation.\n" +
-			"The exit code is 0 if nothing was found, 1 if something was, and 2 if the program exits or does not keep to the protocol.",
+			"The exit code is 0 if nothing was found, 1 if something was, and 2 if the program exits or does not keep to the protocol.\n\n" +
+			"These flags of Maelstrom are accepted, but have no effect:\n--" + strings.Join(ignoredFlags, ", --") + ".",
 		Example: "  raftplay test --skeleton python > raft.py\n  raftplay test --open -- python3 raft.py\n" +
 			"  raftplay test -w lin-kv --bin ./raft --node-count 3 --concurrency 4n --rate 30 --time-limit 60 --nemesis partition",
 		RunE: func(_ *cobra.Command, args []string) error {
