@@ -47,7 +47,8 @@
   }
 </script>
 
-<section aria-labelledby="stores-title">
+<!-- WebKit applies this part's style sheet late while others load. Until then, the list must not take room from the stage. -->
+<section style:position="absolute" aria-labelledby="stores-title">
   <h2 id="stores-title">{chosenRun.isOther ? t("Stores of the other run") : t("Stores")}</h2>
   <!-- svelte-ignore a11y_no_redundant_roles -->
   <ul role="list" aria-label={t("Stores")}>
@@ -73,7 +74,6 @@
 
 <style>
   section {
-    position: absolute;
     z-index: 4;
     top: var(--sentence-height);
     left: 0.5rem;
