@@ -13,10 +13,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	ownraftpb "raftplay/core/pb/ownraftpb/v1"
-	"raftplay/server/ownraft/internal/recording"
 	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/testraft"
-	"raftplay/server/ownraft/internal/trace"
 )
 
 var whole = flag.Bool("whole", false, "run whole tests with real processes")
@@ -77,12 +75,14 @@ func TestATestNeedsNoPageAndNoCallbacksToReportAMistake(t *testing.T) {
 	}
 }
 
-func TestTheRecordingOfATestThatEndsEarlySaysSoInAFinding(t *testing.T) {
-	program, err := FindBinary(os.Args[0], strings.Fields("testraft -dialect unknown"))
+// recordedFindings tests the Raft of the tests, and returns the findings of the recording.
+func recordedFindings(t *testing.T, config Config, raftFlags string) []*ownraftpb.Finding {
+	t.Helper()
+	program, err := FindBinary(os.Args[0], strings.Fields("testraft "+raftFlags))
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := Test{Program: program, Config: Config{Nodes: []string{"a"}}, Output: t.TempDir()}.Run(t.Context())
+	result, err := Test{Program: program, Config: config, Output: t.TempDir()}.Run(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,19 +90,20 @@ func TestTheRecordingOfATestThatEndsEarlySaysSoInAFinding(t *testing.T) {
 	if err := proto.Unmarshal(result.Recording.Report, &recorded); err != nil {
 		t.Fatal(err)
 	}
-	findings := recorded.GetDiagnosis().GetFindings()
+	return recorded.GetDiagnosis().GetFindings()
+}
+
+func TestTheRecordingOfATestThatEndsEarlySaysSoInAFinding(t *testing.T) {
+	findings := recordedFindings(t, Config{Nodes: []string{"a"}}, "-dialect unknown")
 	if len(findings) != 1 || findings[0].Name != "ended-early" || !strings.Contains(findings[0].What, "exit") {
 		t.Error(findings)
 	}
 }
 
-func TestTheRecordingOfATestWithoutClientsSaysThatItIsIncomplete(t *testing.T) {
-	recorded := recording.Build(recording.Test{Trace: &trace.Trace{Nodes: []string{"a"}}, Gaps: []string{"There were no requests from clients."}})
-	var decoded ownraftpb.Report
-	if err := proto.Unmarshal(recorded.Report, &decoded); err != nil {
-		t.Fatal(err)
-	}
-	if findings := decoded.GetDiagnosis().GetFindings(); len(findings) != 1 || findings[0].Name != "incomplete" {
+// A single node has no election to lose, so a busy machine cannot turn this test into a stall, whose findings would replace these.
+func TestTheRecordingOfATestWithoutMessagesSaysThatItIsIncomplete(t *testing.T) {
+	findings := recordedFindings(t, Config{Nodes: []string{"a"}, TimeLimit: 100 * time.Millisecond}, "")
+	if len(findings) == 0 || findings[0].Name != "incomplete" || findings[0].What != "The nodes sent each other no messages." {
 		t.Error(findings)
 	}
 }
