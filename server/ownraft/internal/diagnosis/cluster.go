@@ -287,8 +287,11 @@ func (c *cluster) complains(about complaint) bool {
 
 func (c *cluster) majority() int { return len(c.Nodes)/2 + 1 }
 
-// expectsProgress reports whether a majority is connected, and all that it does is understood.
-func (c *cluster) expectsProgress() bool { return len(c.connected) >= c.majority() && !c.opaque }
+// visible reports whether the messages show what the nodes do. A single node has nobody to send them to.
+func (c *cluster) visible() bool { return len(c.Nodes) > 1 && !c.opaque }
+
+// expectsProgress reports whether a majority is connected, and all that it does can be seen.
+func (c *cluster) expectsProgress() bool { return len(c.connected) >= c.majority() && c.visible() }
 
 // waited returns how much of the wait came after an event, or all of it for nil.
 func (c *cluster) waited(e *trace.Event) time.Duration {

@@ -112,8 +112,8 @@ func Diagnose(run Run) Diagnosis {
 
 func (d *Diagnosis) examineWait(run Run) {
 	c := observe(run)
-	// Without clients, the test has only waited for a leader, and messages that are not understood may hide one.
-	if c.opaque && !c.Lab && c.lastWrite == nil {
+	// Without clients, the test has only waited for a leader, and there may be one that the messages do not show.
+	if !c.visible() && !c.Lab && c.lastWrite == nil {
 		return
 	}
 	d.Progress, d.Findings = c.progress(), c.findings()
@@ -167,7 +167,7 @@ func (d *Diagnosis) examineViolation(run Run) {
 // findings returns one to three.
 func (c *cluster) findings() []Finding {
 	// Each of these explains all that the others would find.
-	for _, find := range []func() *Finding{c.blockedServer, c.noRPCs, c.sentAfterKill, c.wrongIndex, c.wrongCommand, c.snapshotNeverSent} {
+	for _, find := range []func() *Finding{c.blockedServer, c.onlyNode, c.noRPCs, c.sentAfterKill, c.wrongIndex, c.wrongCommand, c.snapshotNeverSent} {
 		if f := find(); f != nil {
 			return []Finding{*f}
 		}

@@ -51,7 +51,7 @@ func (p *Progress) mistakes() []*Mistake {
 
 // progress says how far the commands of the wait have got. It returns nil if that is unknown, or if it is not what the test waited for.
 func (c *cluster) progress() *Progress {
-	if !c.expectsProgress() || len(c.Nodes) < 2 {
+	if !c.expectsProgress() {
 		return nil
 	}
 	// The leader has applied the command, although not where the test looks for it.

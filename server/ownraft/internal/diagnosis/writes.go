@@ -83,6 +83,16 @@ func (c *cluster) neverAnswered() *Finding {
 	return c.citeWrite(f, l.write).cite(told.Event, "this append calls the entry committed")
 }
 
+// onlyNode is for a cluster of one process, of which only the answers to clients can be seen.
+func (c *cluster) onlyNode() *Finding {
+	if len(c.Nodes) > 1 || c.lastWrite == nil {
+		return nil
+	}
+	f := &Finding{Name: "state", Node: trace.None, Mistakes: []*Mistake{neverCampaigns, miscountsVotes, miscountsCopies, neverApplies, neverAnswers, blocks}}
+	f.What = fmt.Sprintf("%v is the only node, so no message shows whether it leads.", c.Nodes[0])
+	return c.citeWrite(f, c.lastWrite)
+}
+
 // silentNode finds a process that no longer answers other nodes. A lab shows the calls that never return instead.
 func (c *cluster) silentNode() *Finding {
 	if c.Lab || c.opaque {

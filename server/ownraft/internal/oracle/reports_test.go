@@ -37,7 +37,10 @@ func firstLab(t *testing.T, mistake testraft.Mistake, rule *rules.Rule) *run {
 
 func test(t *testing.T, config tester.Config, options testraft.Options) *run {
 	t.Helper()
-	config.Nodes, config.Seed = []string{"n0", "n1", "n2"}, 1
+	if config.Nodes == nil {
+		config.Nodes = []string{"n0", "n1", "n2"}
+	}
+	config.Seed = 1
 	options.ElectionTimeout = 150 * time.Millisecond
 	r, err := runConfig(config, options, testraft.Dialects[0])
 	if err != nil {
@@ -130,6 +133,19 @@ func TestAVoteThatIsNeverClearedIsFoundWithAndWithoutClients(t *testing.T) {
 	}
 	if r := test(t, tester.Config{Faults: tester.DefaultFaults, NoClients: true}, testraft.Options{}); r.failed() || !r.says("leaders were elected") {
 		t.Error(r.describe())
+	}
+}
+
+func TestNothingFollowsFromTheSilenceOfASingleNode(t *testing.T) {
+	skip.UnderRace(t)
+	config := tester.Config{Nodes: []string{"n0"}, NoClients: true}
+	if r := test(t, config, testraft.Options{}); r.failed() || r.Findings != nil {
+		t.Errorf("a correct node without clients:\n%s", r.describe())
+	}
+	config.NoClients = false
+	r := test(t, config, testraft.Options{Mistake: testraft.NeverAnswers})
+	if !r.says("n0 is the only node") || r.says("campaigned") || !r.suspects("never-answers") {
+		t.Errorf("a node that never answers:\n%s", r.describe())
 	}
 }
 

@@ -133,6 +133,12 @@ var waits = map[string]func(claim) bool{
 	"No write succeeded for {number} s, although {nodes} were connected": func(c claim) bool {
 		return areConnected(c) && !c.writeSucceeded(c.at(c.At-time.Duration(c.numbers[0]-1)*time.Second))
 	},
+	"No write succeeded for {number} s, although {node} alone is a majority": func(c claim) bool {
+		return len(c.Nodes) == 1 && !c.writeSucceeded(c.at(c.At-time.Duration(c.numbers[0]-1)*time.Second))
+	},
+	"{node} is the only node, so no message shows whether it leads": func(c claim) bool {
+		return len(c.Nodes) == 1 && !slices.ContainsFunc(c.Events, func(e trace.Event) bool { return e.Kind == trace.Sent })
+	},
 	"No leader was ever seen: no node has sent an append": func(c claim) bool { return len(c.leaders()) == 0 },
 	"In the end, no connected node led": func(c claim) bool {
 		return !c.happened(trace.Sent, c.lastSpan(time.Second), c.Seq, func(m message) bool {
