@@ -124,13 +124,6 @@ func TestAWrongAnswerIsNotHeldAgainstTheFollowerThatPassesItOn(t *testing.T) {
 	eachWayOfPassingOn(t, testraft.MissesZero, func(r *run) bool { return r.Violation != nil && r.blamesALeader() })
 }
 
-func TestTheWarningOfAnOmittedValueNamesTheNodeThatOmittedIt(t *testing.T) {
-	skip.UnderRace(t)
-	eachWayOfPassingOn(t, testraft.OmitsZero, func(r *run) bool {
-		return r.Violation != nil && len(r.warnings) == 1 && strings.HasPrefix(r.warnings[0], r.Trace.Nodes[r.Violation.Node]+" sent read_ok")
-	})
-}
-
 func TestAnOmittedZeroIsFoundInEveryTest(t *testing.T) {
 	skip.UnderRace(t)
 	for seed := *firstSeed; seed < *firstSeed+10**runs; seed++ {

@@ -49,6 +49,8 @@ type answer struct {
 	rules.Answer
 	// message is the one in which it was first given, or nil if that went to a client.
 	message *trace.Message
+	// omitsValue is set if it was first given as the success of a read without a value.
+	omitsValue bool
 }
 
 // receipt is an answer that has reached a node, without its origin.
@@ -174,7 +176,7 @@ func (a *answers) origin(q *question, node, seq int, body gjson.Result) answer {
 	if body.Get("type").Str == "error" {
 		own.Code = int(body.Get("code").Int())
 	}
-	return answer{Answer: own}
+	return answer{Answer: own, omitsValue: omitsValue(q.function, body)}
 }
 
 // take reports whether an answer is the first that contradicts an earlier one.

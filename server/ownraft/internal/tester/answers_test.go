@@ -1,7 +1,13 @@
 package tester
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
+	"time"
+
+	"github.com/tidwall/gjson"
 
 	"raftplay/server/ownraft/internal/trace"
 )
@@ -44,6 +50,55 @@ func TestOnlyAnswersThatContradictEachOtherAreHeldAgainstANode(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s: %q", name, got)
+		}
+	}
+}
+
+// proxy is a cluster in which n0 passes reads on to n1, and then answers them without a value. It refuses all else.
+type proxy struct {
+	store
+	// missing has the fields with which n1 answers.
+	missing string
+	reads   []gjson.Result
+}
+
+func (p *proxy) answer(m gjson.Result) string {
+	reply := func(request gjson.Result, fields string) string {
+		return fmt.Sprintf(`{"src":%s,"dest":%s,"body":{%s,"in_reply_to":%s}}`, request.Get("dest").Raw, request.Get("src").Raw, fields, request.Get("body.msg_id").Raw)
+	}
+	switch kind, from := m.Get("body.type").Str, m.Get("src").Str; {
+	case kind == "init":
+		return reply(m, `"type":"init_ok"`)
+	case from == "n0":
+		return reply(m, p.missing)
+	case from == "n1":
+		return reply(p.reads[m.Get("body.in_reply_to").Int()-1], `"type":"read_ok"`)
+	case kind == "read" && m.Get("dest").Str == "n0":
+		p.reads = append(p.reads, m)
+		return fmt.Sprintf(`{"src":"n0","dest":"n1","body":{"type":"read","key":%s,"msg_id":%d}}`, m.Get("body.key").Raw, len(p.reads))
+	}
+	return reply(m, `"type":"error","code":11`)
+}
+
+func TestAnOmittedValueIsHeldAgainstTheNodeThatOmittedIt(t *testing.T) {
+	for missing, culprit := range map[string]string{`"type":"read_ok"`: "n1", `"type":"error","code":20`: "n0", `"type":"read_ok","value":null`: "n0"} {
+		p, config := &proxy{missing: missing}, Config{Nodes: nodeNames(2), TimeLimit: time.Second}
+		test := New(config, p)
+		for now := time.Duration(0); !test.Done(); now += tick {
+			if _, err := test.Advance(now); err != nil {
+				t.Fatal(err)
+			}
+			inputs := p.inputs
+			p.inputs = nil
+			for _, input := range inputs {
+				m := gjson.Parse(input)
+				if err := test.Output(now, slices.Index(config.Nodes, m.Get("dest").Str), p.answer(m)); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		if warnings := test.Finish().Warnings; len(warnings) != 1 || !strings.HasPrefix(warnings[0], culprit+" sent read_ok without a value") {
+			t.Errorf("n1 answers with %s: %q", missing, warnings)
 		}
 	}
 }

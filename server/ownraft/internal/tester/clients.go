@@ -218,7 +218,7 @@ func (c *clients) reply(node, client int, body gjson.Result, text string) {
 	given := c.test.answers.origin(&r.question, node, c.test.nextSeq(), body)
 	c.test.form.checkReply(node, r.Function, body)
 	if omitsValue(r.Function, body) {
-		c.test.form.noteOmittedValue(given)
+		c.test.form.noteOmittedValue(node, given)
 	}
 	result, value := given.Result, given.Value
 	if result == trace.Done {

@@ -109,9 +109,12 @@ func (f *form) checkSuccess(name string, function trace.Function, body gjson.Res
 	}
 }
 
-// noteOmittedValue names the node that gave the answer. The other faults of form may be those of a node that has passed it on.
-func (f *form) noteOmittedValue(given answer) {
-	f.warnf("%v sent read_ok without a value. Maelstrom refuses such an answer.", f.nodes[given.Node])
+// noteOmittedValue names the node that gave the answer, unless that node had put it correctly, as an error or with a null.
+func (f *form) noteOmittedValue(node int, given answer) {
+	if given.omitsValue {
+		node = given.Node
+	}
+	f.warnf("%v sent read_ok without a value. Maelstrom refuses such an answer.", f.nodes[node])
 }
 
 // conclude takes the end of a test that has found no violation.
