@@ -1,6 +1,9 @@
 package etcdlog
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 const nilPointer = "runtime error: invalid memory address or nil pointer dereference"
 
@@ -8,13 +11,17 @@ func TestAPanicAloneIsEtcdsIfItsPrefixSaysSo(t *testing.T) {
 	says := []string{"ended with a panic", nilPointer}
 	checkAll(t, []proofCase{
 		{"the journal", inJournal + "panic: " + nilPointer + "\n", "crash", says},
-		{"a container", "etcd-1  | panic: " + nilPointer + "\n", "crash", says},
-		{"a container of a project", "shop-etcd-1  | panic: " + nilPointer + "\n", "crash", says},
 		{"a path", "May 04 10:00:01 box /usr/local/bin/etcd[7]: panic: " + nilPointer + "\n", "crash", says},
 		{"a pod", "[pod/etcd-box/etcd] panic: " + nilPointer + "\n", "crash", says},
 		{"a fatal error of Go", inJournal + "fatal error: concurrent map writes\n", "crash", []string{"concurrent map writes"}},
 	})
-	for _, prefix := range []string{"", "May 04 10:00:01 etcd-1 nginx[9]: ", "May 04 10:00:01 box etcdctl[9]: ", "etcd-operator  | "} {
+	for _, name := range strings.Fields("etcd-1 etcd1-1 etcd1_1 etcd-0-1 etcd-10-0-0-1 shop-etcd-1 shop-etcd-1-1 shop_etcd1_1 kube-etcd") {
+		checkAll(t, []proofCase{{"the container " + name, name + "  | panic: " + nilPointer + "\n", "crash", says}})
+	}
+	for _, prefix := range []string{
+		"", "May 04 10:00:01 etcd-1 nginx[9]: ", "May 04 10:00:01 box etcdctl[9]: ", "etcd-operator  | ",
+		"backup-etcd-1  | ", "shop_backup_etcd_1  | ", "wait-for-etcd-1  | ", "[pod/shop/init-etcd] ",
+	} {
 		if a := answerTo(prefix + "panic: " + nilPointer + "\n"); len(a.logs.Unrecognized()) != 1 {
 			t.Errorf("the panic after %q is taken for etcd's:\n%s", prefix, a.report)
 		}
@@ -38,7 +45,10 @@ func TestWhatSystemdHasDoneToEtcdIsNamed(t *testing.T) {
 		{"too many starts", systemd + "etcd.service: Start request repeated too quickly.\n", "restart_loop", []string{"refused to start etcd again"}},
 		{"an old slow stop", systemd + "etcd.service: Stopping timed out. Terminating.\n", "service_timeout", []string{"did not stop"}},
 		{"in a container", systemd + "container-etcd.service: start operation timed out. Terminating.\n", "service_timeout", slowStart},
-		{"a unit whose name ends so", loading + systemd + "backup-etcd.service: start operation timed out. Terminating.\n", "nothing", nil},
+		{"under Podman", systemd + "podman-etcd.service: start operation timed out. Terminating.\n", "service_timeout", slowStart},
+		{"in MicroK8s", systemd + "snap.microk8s.daemon-etcd.service: start operation timed out. Terminating.\n", "service_timeout", slowStart},
+		{"its memory", systemd + "snap.microk8s.daemon-etcd.service: A process of this unit has been killed by the OOM killer.\n", "out_of_memory", nil},
+		{"a job that is named after etcd", loading + systemd + "backup-etcd.service: start operation timed out. Terminating.\n", "nothing", nil},
 		{"its exit", loading + systemd + "backup-etcd.service: Main process exited, code=exited, status=1/FAILURE\n", "nothing", nil},
 		{"another service", loading + systemd + "nginx.service: start operation timed out. Terminating.\n", "nothing", nil},
 	})

@@ -113,19 +113,13 @@ func (m *Match) accept(text []byte, i int) bool {
 	}
 	// In a known format, it may be part of another sentence, or an error that a client passes on.
 	isPart := m.Format != logline.Bare && (endsInWord(before) || bytes.HasSuffix(before, []byte(etcdsErrors)))
-	isPart = isPart || strings.HasPrefix(w.Text, etcdsService) && endsInUnitName.Match(before) && !runsContainer.Match(before)
+	isPart = isPart || strings.HasPrefix(w.Text, etcdsService) && beginsJobsName.Match(before)
 	isDistinct := len(w.Text) >= distinctBytesMin && w.by != anybody || m.hasOwnField()
 	return isDistinct && !isPart && !hasTiKVsFormat(m.Line)
 }
 
 // etcdsService begins the sentences of systemd about etcd. It also ends the names of other units, such as backup-etcd.service.
 const etcdsService = "etcd.service"
-
-var (
-	endsInUnitName = regexp.MustCompile(`[\w-]$`)
-	// Podman names its units so, and people do the same for Docker.
-	runsContainer = regexp.MustCompile(`\b(container|docker)-$`)
-)
 
 // acceptAfterTag is accept for raft and TiKV. They name the member before the sentence, or in a field, or not at all.
 func (m *Match) acceptAfterTag(text []byte, i int) bool {
