@@ -32,6 +32,18 @@ func TestEscapesOfJSONMeanTheirCharacters(t *testing.T) {
 	}
 }
 
+func TestAnEscapeOfJSONNeverEndsItsText(t *testing.T) {
+	for escaped, want := range map[string]string{
+		`say \u201chi`: "say “hi", `say \u201chi\u201d`: "say “hi”", `it\u2019s`: "it’s", `x\uff02`: "x＂", `x\uff3c`: "x＼", `C:\\ucafe`: "ucafe",
+	} {
+		entry := fmt.Sprintf(`{"term": 1, "command": "%s"}`, escaped)
+		servers, err := logtext.Parse(fmt.Sprintf(`{"A": [%s, {"term": 2, "command": "y"}], "B": [%[1]s], "C": []}`, entry))
+		if err != nil || show(servers) != "A: [1 2]; B: [1]; C: []" || !strings.HasSuffix(servers[1].Commands[0], want) {
+			t.Errorf("%s: %+v, %v", escaped, servers, err)
+		}
+	}
+}
+
 func TestLogsAreReadAsPeopleWriteThem(t *testing.T) {
 	const want = "S1: [1 1 2]; S2: [1 3]; S3: []"
 	for _, text := range []string{

@@ -8,8 +8,10 @@ import (
 	"unicode/utf16"
 )
 
-// normalize turns what input methods and word processors write into what the grammar looks for.
-func normalize(text string) string {
+func normalize(text string) string { return unescape(simplify(text)) }
+
+// simplify turns what input methods and word processors write into what the grammar looks for.
+func simplify(text string) string {
 	const firstWide, lastWide = '！', '～'
 	return strings.Map(func(c rune) rune {
 		switch {
@@ -19,30 +21,53 @@ func normalize(text string) string {
 			return ' '
 		}
 		return c
-	}, punctuation.Replace(unescape(text)))
+	}, punctuation.Replace(text))
 }
 
 // unescape decodes \u4e2d, which Python's JSON has for all that is not ASCII. Other escapes stay, because they may hide a quotation mark.
 func unescape(text string) string {
-	const prefix, digits = `\u`, 4
 	var decoded strings.Builder
 	for text != "" {
-		var units []uint16
-		for strings.HasPrefix(text, prefix) && len(text) >= len(prefix)+digits {
-			unit, err := strconv.ParseUint(text[len(prefix):][:digits], 16, 16)
-			if err != nil || unit <= unicode.MaxASCII {
-				break
+		characters, rest := cutEscapes(text)
+		if characters == nil {
+			length := 1
+			if strings.HasPrefix(text, `\\`) {
+				length = 2 // The second backslash begins no escape.
 			}
-			units, text = append(units, uint16(unit)), text[len(prefix)+digits:]
+			decoded.WriteString(text[:length])
+			rest = text[length:]
 		}
-		if units != nil {
-			decoded.WriteString(string(utf16.Decode(units)))
-			continue
+		for _, c := range characters {
+			decoded.WriteString(simplifyInQuotation(c))
 		}
-		decoded.WriteByte(text[0])
-		text = text[1:]
+		text = rest
 	}
 	return decoded.String()
+}
+
+// cutEscapes decodes the escapes at the beginning of a text. It takes all of them, because an emoji needs two.
+func cutEscapes(text string) (characters []rune, rest string) {
+	const prefix, digits = `\u`, 4
+	var units []uint16
+	for strings.HasPrefix(text, prefix) && len(text) >= len(prefix)+digits {
+		unit, err := strconv.ParseUint(text[len(prefix):][:digits], 16, 16)
+		if err != nil || unit <= unicode.MaxASCII {
+			break
+		}
+		units, text = append(units, uint16(unit)), text[len(prefix)+digits:]
+	}
+	if units == nil {
+		return nil, text
+	}
+	return utf16.Decode(units), text
+}
+
+// simplifyInQuotation leaves a character alone if its simple form would end the quotation, or hide its end.
+func simplifyInQuotation(c rune) string {
+	if simple := simplify(string(c)); !strings.ContainsAny(simple, `"'\`) {
+		return simple
+	}
+	return string(c)
 }
 
 var punctuation = strings.NewReplacer(
