@@ -38,6 +38,13 @@ func TestAnUnusableCertificateIsNotCreated(t *testing.T) {
 	}
 }
 
+func TestTheNameOfTheFolderStaysText(t *testing.T) {
+	code, stdout, stderr := program.Run(t, "cert", "authority", filepath.Join(t.TempDir(), "a\u202eb"))
+	if code != cli.ExitFine || strings.Count(stdout, `a\u202eb`) != 2 {
+		t.Errorf("code %d, %q, %s", code, stdout, stderr)
+	}
+}
+
 func TestTheKeyIsRemovedIfItsCertificateCannotBeWritten(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "secrets")
 	if code, _, stderr := program.Run(t, "cert", "authority", folder); code != cli.ExitFine {

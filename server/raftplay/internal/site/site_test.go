@@ -233,3 +233,12 @@ func TestLessonsThatCannotBeUsedStopTheSite(t *testing.T) {
 		}
 	}
 }
+
+func TestTheNameOfTheFolderStaysText(t *testing.T) {
+	var out bytes.Buffer
+	p := &cli.Program{Stdout: &out, Stderr: &out, Site: builtPage("1")}
+	code := program.Execute(t.Context(), p, []string{"site", filepath.Join(t.TempDir(), "a\u202eb")})
+	if code != cli.ExitFine || !strings.Contains(out.String(), `a\u202eb`) {
+		t.Errorf("code %d, %q", code, out.String())
+	}
+}
