@@ -203,10 +203,7 @@ func (c *cluster) state() *Finding {
 	}
 	if !c.Lab {
 		f.What = fmt.Sprintf("In the end, %s were connected, and %s.", c.list(c.connected), c.describeLeader())
-		if c.lastWrite != nil {
-			c.citeWrite(f, c.lastWrite)
-		}
-		return f
+		return c.citeLastFailedWrite(f)
 	}
 	f.What = fmt.Sprintf("In the end, %s were connected, and %s. They had applied %s.", c.list(c.connected), c.describeLeader(), c.describeApplied())
 	return f

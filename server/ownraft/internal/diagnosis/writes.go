@@ -35,6 +35,20 @@ func (c *cluster) citeWrite(f *Finding, write *trace.Event) *Finding {
 	return f.cite(write, "a write gets no answer in time")
 }
 
+// citeLastFailedWrite skips the writes that were still waiting for their answers when the wait ended.
+func (c *cluster) citeLastFailedWrite(f *Finding) *Finding {
+	failed := map[*trace.Operation]bool{}
+	for i := len(c.Events) - 1; i >= 0 && c.Events[i].At >= c.since; i-- {
+		switch e := &c.Events[i]; {
+		case e.Kind == trace.Returned:
+			failed[e.Operation] = e.Operation.Function == trace.Write && e.Operation.Result != trace.Done
+		case e.Kind == trace.Called && failed[e.Operation]:
+			return c.citeWrite(f, e)
+		}
+	}
+	return f
+}
+
 func (c *cluster) neverAppended() *Finding {
 	l := c.writingLeader()
 	if l == nil || l.index >= c.wanted(l) || l.last.Message.RPC.Log.Index == trace.None && len(l.last.Message.RPC.Entries) > 0 {
@@ -90,7 +104,7 @@ func (c *cluster) onlyNode() *Finding {
 	}
 	f := &Finding{Name: "state", Node: trace.None, Mistakes: []*Mistake{neverCampaigns, miscountsVotes, miscountsCopies, neverApplies, neverAnswers, blocks}}
 	f.What = fmt.Sprintf("%v is the only node, so no message shows whether it leads.", c.Nodes[0])
-	return c.citeWrite(f, c.lastWrite)
+	return c.citeLastFailedWrite(f)
 }
 
 // silentNode finds a process that no longer answers other nodes. A lab shows the calls that never return instead.

@@ -3,6 +3,7 @@ package oracle
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"raftplay/server/ownraft/internal/diagnosis"
 	"raftplay/server/ownraft/internal/rules"
@@ -200,7 +201,10 @@ var notes = map[string]func(claim) bool{
 	"a {text} finds no such key":           func(c claim) bool { return c.isOperation() && c.Operation.Result == trace.NoSuchKey },
 	"a {text} returns {text}":              func(c claim) bool { return c.isOperation() && c.Operation.Value == c.texts[1] },
 	"a write does not succeed":             func(c claim) bool { return c.Kind == trace.Returned && c.Operation.Result != trace.Done },
-	"a write gets no answer in time":       func(c claim) bool { return c.Kind == trace.Called && c.Operation.Reply == "" },
+	"a write gets no answer in time": func(c claim) bool {
+		waited := c.Events[len(c.Events)-1].At - c.At
+		return c.Kind == trace.Called && c.Operation.Reply == "" && waited >= time.Second
+	},
 }
 
 func campaigns(c claim) bool {

@@ -144,7 +144,7 @@ func TestNothingFollowsFromTheSilenceOfASingleNode(t *testing.T) {
 	}
 	config.NoClients = false
 	r := test(t, config, testraft.Options{Mistake: testraft.NeverAnswers})
-	if !r.says("n0 is the only node") || r.says("campaigned") || !r.suspects("never-answers") {
+	if !r.says("n0 is the only node") || !r.says("gets no answer in time") || r.says("campaigned") || r.Progress != nil || !r.suspects("never-answers") {
 		t.Errorf("a node that never answers:\n%s", r.describe())
 	}
 }
