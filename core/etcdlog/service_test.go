@@ -15,12 +15,12 @@ func TestAPanicAloneIsEtcdsIfItsPrefixSaysSo(t *testing.T) {
 		{"a pod", "[pod/etcd-box/etcd] panic: " + nilPointer + "\n", "crash", says},
 		{"a fatal error of Go", inJournal + "fatal error: concurrent map writes\n", "crash", []string{"concurrent map writes"}},
 	})
-	for _, name := range strings.Fields("etcd-1 etcd1-1 etcd1_1 etcd-0-1 etcd-10-0-0-1 shop-etcd-1 shop-etcd-1-1 shop_etcd1_1 kube-etcd") {
+	for _, name := range strings.Fields("etcd-1 etcd1-1 etcd1_1 etcd-0-1 etcd-10-0-0-1 shop-etcd-1 shop-etcd-1-1 shop_etcd1_1 kube-etcd ha-setup-etcd-1") {
 		checkAll(t, []proofCase{{"the container " + name, name + "  | panic: " + nilPointer + "\n", "crash", says}})
 	}
 	for _, prefix := range []string{
 		"", "May 04 10:00:01 etcd-1 nginx[9]: ", "May 04 10:00:01 box etcdctl[9]: ", "etcd-operator  | ",
-		"backup-etcd-1  | ", "shop_backup_etcd_1  | ", "wait-for-etcd-1  | ", "[pod/shop/init-etcd] ",
+		"backup-etcd-1  | ", "shop_backup_etcd_1  | ", "wait-for-etcd-1  | ", "Backup-k8s-etcd  | ", "netcd  | ", "[pod/shop/init-etcd] ",
 	} {
 		if a := answerTo(prefix + "panic: " + nilPointer + "\n"); len(a.logs.Unrecognized()) != 1 {
 			t.Errorf("the panic after %q is taken for etcd's:\n%s", prefix, a.report)
@@ -49,6 +49,9 @@ func TestWhatSystemdHasDoneToEtcdIsNamed(t *testing.T) {
 		{"in MicroK8s", systemd + "snap.microk8s.daemon-etcd.service: start operation timed out. Terminating.\n", "service_timeout", slowStart},
 		{"its memory", systemd + "snap.microk8s.daemon-etcd.service: A process of this unit has been killed by the OOM killer.\n", "out_of_memory", nil},
 		{"a job that is named after etcd", loading + systemd + "backup-etcd.service: start operation timed out. Terminating.\n", "nothing", nil},
+		{"a job with a longer name", loading + systemd + "defrag-prod-etcd.service: start operation timed out. Terminating.\n", "nothing", nil},
+		{"the end of a word", loading + systemd + "netcd.service: start operation timed out. Terminating.\n", "nothing", nil},
+		{"a host that is named like a job", "May 04 10:01:31 backup-1 systemd[1]: etcd.service: start operation timed out. Terminating.\n", "service_timeout", slowStart},
 		{"its exit", loading + systemd + "backup-etcd.service: Main process exited, code=exited, status=1/FAILURE\n", "nothing", nil},
 		{"another service", loading + systemd + "nginx.service: start operation timed out. Terminating.\n", "nothing", nil},
 	})

@@ -113,7 +113,7 @@ func (m *Match) accept(text []byte, i int) bool {
 	}
 	// In a known format, it may be part of another sentence, or an error that a client passes on.
 	isPart := m.Format != logline.Bare && (endsInWord(before) || bytes.HasSuffix(before, []byte(etcdsErrors)))
-	isPart = isPart || strings.HasPrefix(w.Text, etcdsService) && beginsJobsName.Match(before)
+	isPart = isPart || strings.HasPrefix(w.Text, etcdsService) && beginsOtherName.Match(before)
 	isDistinct := len(w.Text) >= distinctBytesMin && w.by != anybody || m.hasOwnField()
 	return isDistinct && !isPart && !hasTiKVsFormat(m.Line)
 }

@@ -123,17 +123,20 @@ func unitOf(line *logline.Line) []byte { return line.Origin[bytes.LastIndexByte(
 // HasEtcdsUnit reports whether the prefix of a line names etcd as its program.
 func HasEtcdsUnit(line *logline.Line) bool { return string(unitOf(line)) == "etcd" }
 
+// jobs are the words with which people name a unit or a container that only does something to etcd.
+const jobs = "backup|restore|snapshot|defrag|compact|init|install|upgrade|clean|cleanup|check|wait"
+
 var (
 	// etcdsName matches etcd, also with its path, and the containers that run it, such as etcd1-1 and shop-etcd-1. Its group is what precedes it.
-	etcdsName = regexp.MustCompile(`^(|.*[-_/])etcd[-_\d]*$`)
-	// beginsJobsName matches what precedes "etcd" in the name of a unit or a container that only does something to it, such as backup-etcd.
-	// Any other beginning is taken to say whose etcd it is, or what runs it: kube-etcd, podman-etcd, snap.microk8s.daemon-etcd.
-	beginsJobsName = regexp.MustCompile(`(^|[\W_])(backup|restore|snapshot|defrag|compact|init|setup|install|upgrade|clean|cleanup|check|monitor|wait|for)[-_]?$`)
+	etcdsName = regexp.MustCompile(`^(.*)etcd[-_\d]*$`)
+	// beginsOtherName matches what precedes "etcd" in another word, or in the name of a job, such as backup-k8s-etcd. Any other beginning
+	// is taken to say whose etcd it is, or what runs it: kube-etcd, podman-etcd, snap.microk8s.daemon-etcd.
+	beginsOtherName = regexp.MustCompile(`(?i)[a-z\d]$|(^|[\W_])(` + jobs + `)[-_]([\w.-]*[-_])?$`)
 )
 
 func hasEtcdsName(line *logline.Line) bool {
 	name := etcdsName.FindSubmatch(unitOf(line))
-	return name != nil && !beginsJobsName.Match(name[1])
+	return name != nil && !beginsOtherName.Match(name[1])
 }
 
 func hasK3sUnit(line *logline.Line) bool {
