@@ -30,11 +30,16 @@ func TestEscapesOfJSONMeanTheirCharacters(t *testing.T) {
 	if got, want := read(`Ren\u00e9`, `\u4e2d\ud83d\ude42`), read("René", "中🙂"); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
+	for escaped, plain := range map[string]string{`it\u2019s`: "it’s", `x\u003c-1`: "x<-1", `a\u0026b`: "a&b", `x\uff1d1`: "x＝1"} {
+		if got, want := read("A", escaped), read("A", plain); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
 }
 
 func TestAnEscapeOfJSONNeverEndsItsText(t *testing.T) {
 	for escaped, want := range map[string]string{
-		`say \u201chi`: "say “hi", `say \u201chi\u201d`: "say “hi”", `it\u2019s`: "it’s", `x\uff02`: "x＂", `x\uff3c`: "x＼", `C:\\ucafe`: "ucafe",
+		`say \u201chi`: "say “hi", `say \u201chi\u201d`: "say “hi”", `x\u0022`: "xu0022", `x\uff02`: "x＂", `x\uff3c`: "x＼", `C:\\ucafe`: "ucafe",
 	} {
 		entry := fmt.Sprintf(`{"term": 1, "command": "%s"}`, escaped)
 		servers, err := logtext.Parse(fmt.Sprintf(`{"A": [%s, {"term": 2, "command": "y"}], "B": [%[1]s], "C": []}`, entry))

@@ -24,7 +24,8 @@ func simplify(text string) string {
 	}, punctuation.Replace(text))
 }
 
-// unescape decodes \u4e2d, which Python's JSON has for all that is not ASCII. Other escapes stay, because they may hide a quotation mark.
+// unescape decodes \u4e2d, which Python's JSON has for all that is not ASCII, and Go's for < and &. Other escapes stay, because they may
+// hide a quotation mark.
 func unescape(text string) string {
 	var decoded strings.Builder
 	for text != "" {
@@ -45,13 +46,16 @@ func unescape(text string) string {
 	return decoded.String()
 }
 
+// quotationSyntax has the characters that end a text of JSON, or hide its end.
+const quotationSyntax = `"\`
+
 // cutEscapes decodes the escapes at the beginning of a text. It takes all of them, because an emoji needs two.
 func cutEscapes(text string) (characters []rune, rest string) {
 	const prefix, digits = `\u`, 4
 	var units []uint16
 	for strings.HasPrefix(text, prefix) && len(text) >= len(prefix)+digits {
 		unit, err := strconv.ParseUint(text[len(prefix):][:digits], 16, 16)
-		if err != nil || unit <= unicode.MaxASCII {
+		if err != nil || unit < ' ' || strings.ContainsRune(quotationSyntax, rune(unit)) {
 			break
 		}
 		units, text = append(units, uint16(unit)), text[len(prefix)+digits:]
@@ -62,9 +66,9 @@ func cutEscapes(text string) (characters []rune, rest string) {
 	return utf16.Decode(units), text
 }
 
-// simplifyInQuotation leaves a character alone if its simple form would end the quotation, or hide its end.
+// simplifyInQuotation leaves a character alone if its simple form is syntax there.
 func simplifyInQuotation(c rune) string {
-	if simple := simplify(string(c)); !strings.ContainsAny(simple, `"'\`) {
+	if simple := simplify(string(c)); !strings.ContainsAny(simple, quotationSyntax) {
 		return simple
 	}
 	return string(c)
