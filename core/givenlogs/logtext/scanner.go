@@ -1,6 +1,7 @@
 package logtext
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -8,7 +9,8 @@ import (
 	"unicode/utf16"
 )
 
-func normalize(text string) string { return unescape(simplify(text)) }
+// normalize decodes escapes last, so that an escaped curly quotation mark does not become a straight one.
+func normalize(text string) string { return jsonEscape.ReplaceAllStringFunc(simplify(text), unescape) }
 
 // simplify turns what input methods and word processors write into what the grammar looks for.
 func simplify(text string) string {
@@ -24,54 +26,28 @@ func simplify(text string) string {
 	}, punctuation.Replace(text))
 }
 
-// unescape decodes \u4e2d, which Python's JSON has for all that is not ASCII, and Go's for < and &. Other escapes stay, because they may
-// hide a quotation mark.
-func unescape(text string) string {
-	var decoded strings.Builder
-	for text != "" {
-		characters, rest := cutEscapes(text)
-		if characters == nil {
-			length := 1
-			if strings.HasPrefix(text, `\\`) {
-				length = 2 // The second backslash begins no escape.
-			}
-			decoded.WriteString(text[:length])
-			rest = text[length:]
-		}
-		for _, c := range characters {
-			decoded.WriteString(simplifyInQuotation(c))
-		}
-		text = rest
-	}
-	return decoded.String()
-}
+// jsonEscape matches one character as Python writes all that is not ASCII, and Go writes < and &. An emoji takes two escapes.
+// It also matches an escaped backslash, whose second half begins no escape.
+var jsonEscape = regexp.MustCompile(`\\\\|(\\u[dD][89abAB][[:xdigit:]]{2})?\\u[[:xdigit:]]{4}`)
 
-// quotationSyntax has the characters that end a text of JSON, or hide its end.
-const quotationSyntax = `"\`
+// stringSyntax has the characters that end a JSON string, or hide its end.
+const stringSyntax = `"\`
 
-// cutEscapes decodes the escapes at the beginning of a text. It takes all of them, because an emoji needs two.
-func cutEscapes(text string) (characters []rune, rest string) {
-	const prefix, digits = `\u`, 4
+// unescape decodes and simplifies a jsonEscape, as far as that is possible without yielding stringSyntax.
+func unescape(escape string) string {
 	var units []uint16
-	for strings.HasPrefix(text, prefix) && len(text) >= len(prefix)+digits {
-		unit, err := strconv.ParseUint(text[len(prefix):][:digits], 16, 16)
-		if err != nil || unit < ' ' || strings.ContainsRune(quotationSyntax, rune(unit)) {
-			break
-		}
-		units, text = append(units, uint16(unit)), text[len(prefix)+digits:]
+	for _, digits := range strings.Split(escape, `\u`)[1:] {
+		unit, _ := strconv.ParseUint(digits, 16, 16)
+		units = append(units, uint16(unit))
 	}
-	if units == nil {
-		return nil, text
+	decoded := string(utf16.Decode(units))
+	if decoded == "" || strings.ContainsAny(decoded, stringSyntax) || strings.ContainsFunc(decoded, unicode.IsControl) {
+		return escape
 	}
-	return utf16.Decode(units), text
-}
-
-// simplifyInQuotation leaves a character alone if its simple form is syntax there.
-func simplifyInQuotation(c rune) string {
-	if simple := simplify(string(c)); !strings.ContainsAny(simple, quotationSyntax) {
+	if simple := simplify(decoded); !strings.ContainsAny(simple, stringSyntax) {
 		return simple
 	}
-	return string(c)
+	return decoded
 }
 
 var punctuation = strings.NewReplacer(
