@@ -2,10 +2,8 @@ package tester
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/tidwall/gjson"
 
@@ -56,7 +54,6 @@ func TestOnlyAnswersThatContradictEachOtherAreHeldAgainstANode(t *testing.T) {
 
 // proxy is a cluster in which n0 passes reads on to n1, and then answers them without a value. It refuses all else.
 type proxy struct {
-	store
 	// missing has the fields with which n1 answers.
 	missing string
 	reads   []gjson.Result
@@ -82,22 +79,9 @@ func (p *proxy) answer(m gjson.Result) string {
 
 func TestAnOmittedValueIsHeldAgainstTheNodeThatOmittedIt(t *testing.T) {
 	for missing, culprit := range map[string]string{`"type":"read_ok"`: "n1", `"type":"error","code":20`: "n0", `"type":"read_ok","value":null`: "n0"} {
-		p, config := &proxy{missing: missing}, Config{Nodes: nodeNames(2), TimeLimit: time.Second}
-		test := New(config, p)
-		for now := time.Duration(0); !test.Done(); now += tick {
-			if _, err := test.Advance(now); err != nil {
-				t.Fatal(err)
-			}
-			inputs := p.inputs
-			p.inputs = nil
-			for _, input := range inputs {
-				m := gjson.Parse(input)
-				if err := test.Output(now, slices.Index(config.Nodes, m.Get("dest").Str), p.answer(m)); err != nil {
-					t.Fatal(err)
-				}
-			}
-		}
-		if warnings := test.Finish().Warnings; len(warnings) != 1 || !strings.HasPrefix(warnings[0], culprit+" sent read_ok without a value") {
+		p := &proxy{missing: missing}
+		result := new(store).runWith(t, Config{}, func(input string) []string { return []string{p.answer(gjson.Parse(input))} })
+		if warnings := result.Warnings; len(warnings) != 1 || !strings.HasPrefix(warnings[0], culprit+" sent read_ok without a value") {
 			t.Errorf("n1 answers with %s: %q", missing, warnings)
 		}
 	}

@@ -109,7 +109,7 @@ func (f *form) checkSuccess(name string, function trace.Function, body gjson.Res
 	}
 }
 
-// noteOmittedValue names the node that gave the answer, unless that node had put it correctly, as an error or with a null.
+// noteOmittedValue names the node that left the value out. A relay is that node if it had received an error or a null.
 func (f *form) noteOmittedValue(node int, given answer) {
 	if given.omitsValue {
 		node = given.Node

@@ -79,6 +79,21 @@ func (s *store) run(t *testing.T, config Config) *Result {
 	if s.data == nil {
 		s.data = map[int]int{}
 	}
+	return s.runWith(t, config, func(input string) []string {
+		var m message
+		if err := json.Unmarshal([]byte(input), &m); err != nil {
+			t.Fatal(err)
+		}
+		if m.Body.Type == "" { // It comes from the other node.
+			return nil
+		}
+		return strings.Split(s.answer(m), "\n")
+	})
+}
+
+// runWith tests two nodes. respond returns the lines that a node prints when it gets an input.
+func (s *store) runWith(t *testing.T, config Config, respond func(input string) []string) *Result {
+	t.Helper()
 	config.Nodes = nodeNames(2)
 	config.TimeLimit = 5 * time.Second
 	test := New(config, s)
@@ -89,15 +104,9 @@ func (s *store) run(t *testing.T, config Config) *Result {
 		inputs := s.inputs
 		s.inputs = nil
 		for _, input := range inputs {
-			var m message
-			if err := json.Unmarshal([]byte(input), &m); err != nil {
-				t.Fatal(err)
-			}
-			if m.Body.Type == "" { // It comes from the other node.
-				continue
-			}
-			for line := range strings.SplitSeq(s.answer(m), "\n") {
-				if err := test.Output(now, slices.Index(config.Nodes, m.Dest), line); err != nil {
+			node := slices.Index(config.Nodes, gjson.Get(input, "dest").Str)
+			for _, line := range respond(input) {
+				if err := test.Output(now, node, line); err != nil {
 					t.Fatal(err)
 				}
 			}
