@@ -13,7 +13,6 @@ endif
 SEED   ?= 7
 ABOUT  ?=
 LISTEN ?= 127.0.0.1:8080
-revision = $(if $(REVISION),--revision $(REVISION))
 
 # Go and the page embed these lists.
 lists      := $(wildcard core/pb/sessionpb/v1/*.txt core/condition/*.txt)
@@ -149,13 +148,13 @@ golden: need-go $(modules) ## update the golden files of tests
 	@.ci/golden
 
 .PHONY: hash
-hash: bin/seeds bin/seeds.wasm ## print a busy run's hash, natively and in wasm: make hash SEED=7 [ABOUT=--regions|--swarm] [REVISION=0]
-	@echo "native $$(bin/seeds $(revision) $(ABOUT) $(SEED) $(SEED) | cut -d' ' -f2)"
-	@echo "wasm $$(.ci/exec-wasm bin/seeds.wasm $(revision) $(ABOUT) $(SEED) $(SEED) | cut -d' ' -f2)"
+hash: bin/seeds bin/seeds.wasm ## print a busy run's hash, natively and in wasm: make hash SEED=7 [ABOUT=--regions|--swarm]
+	@echo "native $$(bin/seeds $(ABOUT) $(SEED) $(SEED) | cut -d' ' -f2)"
+	@echo "wasm $$(.ci/exec-wasm bin/seeds.wasm $(ABOUT) $(SEED) $(SEED) | cut -d' ' -f2)"
 
 .PHONY: swarm
-swarm: $(raftplay) ## simulate many runs with random faults: make swarm SEEDS=1000 [START=1] [SHORT=1] [LIVE=1] [BALANCE=1] [REVISION=0]
-	@$(raftplay) sim swarm --seeds $(or $(SEEDS),1000) --start $(or $(START),1) --coverage $(if $(SHORT),--short) $(if $(LIVE),--live) $(if $(BALANCE),--balance) $(revision)
+swarm: $(raftplay) ## simulate many runs with random faults: make swarm SEEDS=1000 [START=1] [SHORT=1] [LIVE=1] [BALANCE=1]
+	@$(raftplay) sim swarm --seeds $(or $(SEEDS),1000) --start $(or $(START),1) --coverage $(if $(SHORT),--short) $(if $(LIVE),--live) $(if $(BALANCE),--balance)
 
 .PHONY: hunt
 hunt: need-go ## time how soon the swarm finds each real bug of the releases, and list what it never reaches: make hunt [BUG=name|none] [LIMIT=5m] [START=seed] [SAVE=1]

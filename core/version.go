@@ -1,17 +1,17 @@
-// Package core holds the version of raftplay, and the revisions of its simulation. Its tests enforce the import rules of the repository.
+// Package core holds the version of raftplay, and the revision of its simulation. Its tests enforce the import rules of the repository.
 package core
 
 // Version is the version of the product. No two releases after 0.2 have the same one.
 const Version = "0.4.0-dev"
 
-// A revision of the simulation determines what happens in a run. Each is named after the version that introduced it, and never changes
-// once that is released. CONTRIBUTING.md says how to add one.
+// Revision is the revision of the simulation. Within one revision, a run always has the same events and the same hash. The number
+// goes up whenever recorded hashes change, and a run of any other revision is migrated; see sim.Migrate.
+const Revision uint32 = 2
+
+// These remain only until core/store no longer names them.
 const (
-	// Revision02 is also that of a run which names none.
 	Revision02 uint32 = iota
 	Revision03
 	Revision04
-
-	// LatestRevision has every correction. New runs get it.
-	LatestRevision = Revision04
+	LatestRevision = Revision
 )

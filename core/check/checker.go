@@ -28,7 +28,6 @@ import (
 	"slices"
 	"strings"
 
-	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
 
@@ -58,9 +57,6 @@ type Checker struct {
 	reported []reportedViolation
 	// runStartedSeq is 0 if the event RunStarted was not seen. Otherwise all stores are known.
 	runStartedSeq uint64
-	// revision is that of the run, and unhashed are the violations of checks that are newer.
-	revision uint32
-	unhashed []*sessionpb.Event
 	// writesBehind is set if the stores' batches may lack the results of the latest commands.
 	writesBehind bool
 	// cases counts how often each case occurred. Rewind does not change it.
@@ -71,8 +67,7 @@ type Checker struct {
 	forwardOnly bool
 }
 
-// New returns a Checker that has seen nothing. It calls report once for each violation, during Event, except for those that
-// Unhashed returns.
+// New returns a Checker that has seen nothing. It calls report once for each violation, during Event.
 func New(report func(*sessionpb.Violation)) *Checker {
 	c := &Checker{report: report, indexesMax: indexesMax, chunksMax: chunksMax}
 	c.forget()
@@ -86,7 +81,6 @@ func (c *Checker) forget() {
 	c.stores, c.regions = map[uint64][]*peer{}, map[uint64]*region{}
 	c.peerUndos, c.factUndos, c.floor = undoLog[peerUndo]{}, undoLog[factUndo]{}, 0
 	c.reported, c.runStartedSeq = nil, 0
-	c.unhashed = nil
 }
 
 // Event checks one event. Events come in the order of their sequence numbers; the first one can be any.
@@ -96,7 +90,7 @@ func (c *Checker) Event(e *sessionpb.Event) {
 	case *sessionpb.Event_RunStarted:
 		c.forget()
 		config := b.RunStarted.GetConfig()
-		c.runStartedSeq, c.revision = c.seq, config.GetRevision()
+		c.runStartedSeq = c.seq
 		c.writesBehind = config.GetRaft().Uses(sessionpb.Optimization_OPTIMIZATION_WRITE_BEHIND)
 		for _, s := range b.RunStarted.GetStores() {
 			c.storeStarted(s, false)
@@ -161,30 +155,7 @@ func (c *Checker) Rewind(seq uint64) bool {
 	for len(c.reported) > 0 && c.reported[len(c.reported)-1].seq > seq {
 		c.reported = c.reported[:len(c.reported)-1]
 	}
-	c.unhashed = c.Unhashed(seq)
 	return true
-}
-
-// firstRevisions has the revision that introduced a check. The others have always existed.
-var firstRevisions = map[string]uint32{
-	replicaRetention:  core.Revision03,
-	snapshotIntegrity: core.Revision03,
-	keyCoverage:       core.Revision04,
-}
-
-// repeatsRevisionBefore reports whether the events are those of an older run, whose hash includes even false reports.
-func (c *Checker) repeatsRevisionBefore(revision uint32) bool {
-	return c.runStartedSeq != 0 && c.revision < revision
-}
-
-// Unhashed returns the violations up to an event that were found by checks which the run's revision did not have. They are not reported,
-// because as events they would change the run's hash. Each has the number and the time of the event that revealed it.
-func (c *Checker) Unhashed(seq uint64) []*sessionpb.Event {
-	n := len(c.unhashed)
-	for n > 0 && c.unhashed[n-1].GetSeq() > seq {
-		n--
-	}
-	return c.unhashed[:n:n]
 }
 
 func (c *Checker) peer(storeID, regionID uint64) *peer {
@@ -244,10 +215,6 @@ func (c *Checker) reportViolation(v *sessionpb.Violation) {
 	v.EvidenceSeqs = append(v.EvidenceSeqs, c.seq)
 	slices.Sort(v.EvidenceSeqs)
 	v.EvidenceSeqs = slices.DeleteFunc(slices.Compact(v.EvidenceSeqs), func(seq uint64) bool { return seq == 0 })
-	if c.revision < firstRevisions[v.Check] {
-		c.unhashed = append(c.unhashed, &sessionpb.Event{Seq: c.seq, TimeMicros: c.micros, Body: &sessionpb.Event_Violation{Violation: v}})
-		return
-	}
 	c.report(v)
 }
 

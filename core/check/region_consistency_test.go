@@ -138,7 +138,7 @@ func TestReplacedConfChangeDoesNotCount(t *testing.T) {
 
 func TestTheFirstStoreThatAppliesASplitMustCreateItsRegion(t *testing.T) {
 	for _, creates := range []bool{true, false} {
-		c := threeLatestStores(t)
+		c := threeStores(t)
 		for storeID := uint64(1); storeID <= 2; storeID++ {
 			c.peer(storeID, 1).state.commit = 1
 		}

@@ -3,18 +3,11 @@ package check
 import (
 	"testing"
 
-	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
 
-func threeLatestStores(t *testing.T) *checkerHarness {
-	c := threeStores(t)
-	c.revision = core.LatestRevision
-	return c
-}
-
 func TestOnlyARemovedPeerMayBeDestroyed(t *testing.T) {
-	c := threeLatestStores(t)
+	c := threeStores(t)
 	changed := c.changes(1, regionOf(1, 2, 1, "", "", 1, 2))
 	c.destroys(3, 103)
 	c.expectNone()
@@ -24,7 +17,7 @@ func TestOnlyARemovedPeerMayBeDestroyed(t *testing.T) {
 
 func TestAMemberWithoutDataMayOnlyBeReplacedByASplit(t *testing.T) {
 	for _, bySplit := range []bool{true, false} {
-		c := threeLatestStores(t)
+		c := threeStores(t)
 		added := c.changes(1, regionOf(1, 2, 1, "", "", 1, 2, 3, 4))
 		c.emit(4, &sessionpb.Event{Body: &sessionpb.Event_RegionChanged{RegionChanged: &sessionpb.RegionChanged{
 			Region: regionOf(2, 1, 2, "", "m", 4), Reason: sessionpb.RegionChangeReason_REGION_CHANGE_REASON_SPLIT}}})
@@ -52,7 +45,7 @@ func (c *checkerHarness) installsSnapshot(store, digest uint64) uint64 {
 }
 
 func TestASnapshotMustEqualOneThatWasSent(t *testing.T) {
-	c := threeLatestStores(t)
+	c := threeStores(t)
 	first := c.sendsSnapshot(1, 11)
 	c.sendsSnapshot(2, 22)
 	c.installsSnapshot(3, 11)
@@ -62,17 +55,4 @@ func TestASnapshotMustEqualOneThatWasSent(t *testing.T) {
 	c.Rewind(first)
 	installed := c.installsSnapshot(3, 22)
 	c.expectViolation(snapshotIntegrity, "differ from those of S1 at entry 5", first, installed)
-}
-
-func TestInARunOf02NewerChecksReportOutsideTheEvents(t *testing.T) {
-	c := threeStores(t)
-	destroyed := c.destroys(2, 102)
-	c.expectNone()
-	if found := c.Unhashed(destroyed); len(found) != 1 || found[0].GetSeq() != destroyed {
-		t.Fatalf("the unhashed violations are %v", found)
-	}
-	c.Rewind(destroyed - 1)
-	if found := c.Unhashed(destroyed); len(found) > 0 {
-		t.Errorf("%v remain after going back", found)
-	}
 }

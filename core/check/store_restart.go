@@ -3,7 +3,6 @@ package check
 import (
 	"fmt"
 
-	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
 
@@ -90,7 +89,7 @@ func (c *Checker) storeStarted(store *sessionpb.StoreState, wiped bool) {
 func (c *Checker) peerMissing(p *peer, wiped bool) {
 	s := p.state
 	switch {
-	case s.destroyed && s.durable != nil && !c.repeatsRevisionBefore(core.Revision04):
+	case s.destroyed && s.durable != nil:
 		// A crash may have undone both its creation and its tombstone. Only what it had synced still binds it.
 		kept := c.modify(p)
 		kept.term, kept.vote, kept.termSeq = s.durable.term, s.durable.vote, s.durable.termSeq

@@ -154,7 +154,7 @@ func TestNewPeerIsNotBoundByItsPredecessor(t *testing.T) {
 }
 
 func TestACrashMayUndoAPeerThatWasCreatedAndDestroyedWithoutASync(t *testing.T) {
-	c := threeLatestStores(t)
+	c := threeStores(t)
 	empty := peerStateOf(4, regionOf(1, 2, 1, "", "", 4))
 	empty.Uninitialized = true
 	c.creates(4, empty)

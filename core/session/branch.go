@@ -21,7 +21,7 @@ type branch struct {
 	id, parent uint32
 	forkSeq    uint64
 	forkMicros int64
-	// version is the one that began the run. Before 0.2, the positions of its actions may not fit exactly.
+	// version is the one that began the run.
 	version string
 	config  *sessionpb.Config
 	// actions are only appended to, or replaced by a clipped part, because copies of the run share them.

@@ -99,7 +99,6 @@ func (s *Session) status() *sessionpb.Status {
 		Actions:          uint32(len(s.world.branch.actions)),
 		MessagesInFlight: uint32(s.world.MessagesInFlight()),
 	}
-	s.addUnhashedViolations(status)
 	if s.play != nil && s.job == nil {
 		status.SpeedPpm = s.speed
 	}

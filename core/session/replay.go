@@ -51,8 +51,6 @@ func (r *replay) progress(what string) *sessionpb.Work {
 // resumeRunJob replays a run up to the position at which it was shared.
 type resumeRunJob struct {
 	run *sessionpb.Run
-	// otherVersion means that the position may not fit exactly; see sim.World.Reached.
-	otherVersion bool
 	// before is what the session had. It is restored if the run never reaches the position.
 	before struct {
 		branches []*branch
@@ -98,7 +96,7 @@ func (j *resumeRunJob) isAtTarget(w *branchWorld) bool {
 		due, _, ok := w.due()
 		return !ok || due > j.run.GetNowMicros()
 	}
-	if j.otherVersion || j.run.GetNowMicros() > sessionpb.RunMicrosMax {
+	if j.run.GetNowMicros() > sessionpb.RunMicrosMax {
 		return w.action >= int(j.run.GetActionsDone()) && w.Reached(j.run.GetSteps(), j.run.GetNowMicros(), false)
 	}
 	return w.Steps() >= j.run.GetSteps() && w.action >= int(j.run.GetActionsDone())

@@ -26,7 +26,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 )
@@ -170,7 +169,7 @@ func (s *Session) interrupt() {
 		switch s.job.(type) {
 		case *stepJob, *resumeRunJob, *instantJob:
 			stops = pause || reset
-		case *hashJob, *historyJob, *recoverJob, *correctedBugJob, *watchJob, *insideJob:
+		case *hashJob, *historyJob, *recoverJob, *watchJob, *insideJob:
 			stops = reset
 		}
 		if stops {
@@ -218,8 +217,6 @@ func (s *Session) do(c *sessionpb.Command) error {
 		return s.startHash()
 	case *sessionpb.Command_CheckRecovery:
 		return s.startRecover(body.CheckRecovery)
-	case *sessionpb.Command_FindCorrectedBug:
-		return s.findCorrectedBug()
 	case *sessionpb.Command_GetHistory:
 		return s.startHistory()
 	case *sessionpb.Command_GetInside:
@@ -268,14 +265,10 @@ func (s *Session) reset(r *sessionpb.Reset) error {
 		isSaved := proto.Size(run) > 0
 		run.Config = sim.DefaultConfig()
 		if isSaved {
-			run.Config.Revision = core.Revision02
+			run.Config.Revision = 0
 		}
 	}
-	revision := run.Config.GetRevision()
-	if r.GetLatestRevision() {
-		revision = core.LatestRevision
-	}
-	run, err := sim.WithRevision(run, revision)
+	run, err := sim.Migrate(run)
 	if err != nil {
 		return err
 	}
@@ -292,7 +285,7 @@ func (s *Session) reset(r *sessionpb.Reset) error {
 	if err != nil {
 		return err
 	}
-	j := &resumeRunJob{run: run, otherVersion: sim.PredatesRevisions(run)}
+	j := &resumeRunJob{run: run}
 	j.before.branches, j.before.world = s.branches, s.world
 	s.branches, s.branchesChanged = branches, true
 	s.world, s.memory = w, memoryWatch{hadCopy: true}

@@ -161,7 +161,7 @@ func (w *World) clusterToBalance() (c balance.Cluster) {
 				reached++
 			}
 		}
-		c.Stores = append(c.Stores, balance.Store{ID: m.id, Up: reached > 0 && 2*reached >= running, Drained: m.oldDrained})
+		c.Stores = append(c.Stores, balance.Store{ID: m.id, Up: reached > 0 && 2*reached >= running})
 	}
 	for _, r := range w.newestRegions() {
 		status := w.leaderStatus(r.GetId())

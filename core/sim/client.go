@@ -252,7 +252,7 @@ func (w *World) endOperation(op *operation, response *raftcmdpb.RaftCommandRespo
 		return
 	}
 	w.clients.end(op, w.now, response)
-	if evicted := op.failure().GetClientForgotten(); evicted.GetClient() == w.clients.userID && !w.oldUserKeepsEvictedID() {
+	if evicted := op.failure().GetClientForgotten(); evicted.GetClient() == w.clients.userID {
 		w.clients.userID = w.newClientID(evicted.GetFloor())
 	}
 	w.counts.OperationsEnded++

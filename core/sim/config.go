@@ -44,7 +44,7 @@ const chunkBytesDefault = 512
 func DefaultConfig() *sessionpb.Config {
 	options := store.DefaultConfig()
 	return &sessionpb.Config{
-		Revision: core.LatestRevision,
+		Revision: core.Revision,
 		Seed:     1,
 		Stores:   5,
 		Raft: &sessionpb.RaftOptions{

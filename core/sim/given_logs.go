@@ -7,7 +7,6 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"raftplay/core"
 	"raftplay/core/engine"
 	"raftplay/core/event/record"
 	"raftplay/core/givenlogs"
@@ -25,10 +24,7 @@ func GivenServers(cfg *sessionpb.Config) []givenlogs.Server {
 	for i, given := range cfg.GetGivenLogs() {
 		s := givenlogs.Server{Name: cmp.Or(given.GetName(), givenlogs.DefaultName(i)), Down: given.GetDown()}
 		s.Commands, s.IndexOffset = given.GetCommands(), int(cfg.GetGivenAfterIndex())
-		// Version 0.3 took both for a part of the name, so its lessons start without them.
-		if cfg.GetRevision() >= core.Revision04 {
-			s.Term, s.Leads = uint64(given.GetTerm()), given.GetLeads()
-		}
+		s.Term, s.Leads = uint64(given.GetTerm()), given.GetLeads()
 		for _, term := range given.GetTerms() {
 			s.Log = append(s.Log, uint64(term))
 		}
@@ -50,8 +46,6 @@ func validateGivenLogs(cfg *sessionpb.Config) error {
 		return fmt.Errorf("the run has %d stores, but logs are given for %d", stores, logs)
 	case cfg.GetMembers() != 0 && cfg.GetMembers() != stores:
 		return errors.New("with given logs, all stores must be members")
-	case cfg.GetRevision() < core.Revision03:
-		return errors.New("the simulation of version 0.2 cannot start with given logs")
 	}
 	servers := GivenServers(cfg)
 	isNoTerm := func(term uint64) bool { return term < 1 || term > givenlogs.TermMax }

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 )
@@ -52,19 +51,18 @@ func TestStoresStartWithGivenLogsAndRepairThem(t *testing.T) {
 
 func TestGivenLogsThatNoRunCanStartWithAreRefused(t *testing.T) {
 	for want, change := range map[string]func(*sessionpb.Config){
-		"has 5 stores, but logs are given for 3":   func(c *sessionpb.Config) { c.Stores = 5 },
-		"all stores must be members":               func(c *sessionpb.Config) { c.Members = 2 },
-		"version 0.2 cannot start with given logs": func(c *sessionpb.Config) { c.Revision = 0 },
-		"at most 200 entries":                      func(c *sessionpb.Config) { c.GivenLogs[2].Terms = make([]uint32, 201) },
-		"the term of S3 must be from 1":            func(c *sessionpb.Config) { c.GivenLogs[2].Leads = true },
-		"S2 is in term 1, but its entry 3":         func(c *sessionpb.Config) { c.GivenLogs[1].Term = 1 },
-		"can have one command":                     func(c *sessionpb.Config) { c.GivenLogs[1].Commands = []string{"\x1b[31m"} },
-		"at index 999999999 at the latest":         func(c *sessionpb.Config) { c.GivenAfterIndex = 1 << 31 },
-		"terms from 1":                             func(c *sessionpb.Config) { c.GivenLogs[2].Terms = []uint32{0} },
-		"Entry 2 of S3 has term 1":                 func(c *sessionpb.Config) { c.GivenLogs[2].Terms = []uint32{3, 1} },
-		"cannot be shown":                          func(c *sessionpb.Config) { c.GivenLogs[2].Name = "a\nb" },
-		`two servers are called "top"`:             func(c *sessionpb.Config) { c.GivenLogs[2].Name = "top" },
-		`S3 cannot be called "S1"`:                 func(c *sessionpb.Config) { c.GivenLogs[2].Name = "S1" },
+		"has 5 stores, but logs are given for 3": func(c *sessionpb.Config) { c.Stores = 5 },
+		"all stores must be members":             func(c *sessionpb.Config) { c.Members = 2 },
+		"at most 200 entries":                    func(c *sessionpb.Config) { c.GivenLogs[2].Terms = make([]uint32, 201) },
+		"the term of S3 must be from 1":          func(c *sessionpb.Config) { c.GivenLogs[2].Leads = true },
+		"S2 is in term 1, but its entry 3":       func(c *sessionpb.Config) { c.GivenLogs[1].Term = 1 },
+		"can have one command":                   func(c *sessionpb.Config) { c.GivenLogs[1].Commands = []string{"\x1b[31m"} },
+		"at index 999999999 at the latest":       func(c *sessionpb.Config) { c.GivenAfterIndex = 1 << 31 },
+		"terms from 1":                           func(c *sessionpb.Config) { c.GivenLogs[2].Terms = []uint32{0} },
+		"Entry 2 of S3 has term 1":               func(c *sessionpb.Config) { c.GivenLogs[2].Terms = []uint32{3, 1} },
+		"cannot be shown":                        func(c *sessionpb.Config) { c.GivenLogs[2].Name = "a\nb" },
+		`two servers are called "top"`:           func(c *sessionpb.Config) { c.GivenLogs[2].Name = "top" },
+		`S3 cannot be called "S1"`:               func(c *sessionpb.Config) { c.GivenLogs[2].Name = "S1" },
 	} {
 		cfg := configWithLogs()
 		change(cfg)
@@ -147,18 +145,5 @@ func TestOnlyTheGivenEntriesOfALeaderShowGivenCommands(t *testing.T) {
 	}
 	if want := "x=5 false|given at the start false| true"; strings.Join(got, "|") != want {
 		t.Errorf("S3 has %q", got)
-	}
-}
-
-func TestRevision1StartsWithoutLeadersAndTerms(t *testing.T) {
-	cfg := configWithLogs()
-	cfg.Revision = core.Revision03
-	cfg.GivenLogs = []*sessionpb.GivenLog{{Terms: []uint32{1}, Term: 7, Leads: true}, {}, {}}
-	w, err := sim.New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := describeStores(w); w.Leader() != 0 || strings.Count(got, "term 1,") != 3 {
-		t.Errorf("S%d leads:\n%s", w.Leader(), got)
 	}
 }

@@ -38,9 +38,8 @@ func (w *World) HashEngines(out io.Writer) error {
 
 // Hasher is an observer that hashes every event. Two runs with the same sum are identical, except for the wording of their sentences.
 type Hasher struct {
-	events   hash.Hash
-	buf      []byte
-	revision uint32 // of the run
+	events hash.Hash
+	buf    []byte
 }
 
 var _ Observer = (*Hasher)(nil)
@@ -49,10 +48,7 @@ func NewHasher() *Hasher { return &Hasher{events: sha256.New()} }
 
 // Event implements Observer.
 func (h *Hasher) Event(e *sessionpb.Event) {
-	if started := e.GetRunStarted(); started != nil {
-		h.revision = started.GetConfig().GetRevision()
-	}
-	e = h.hashedPart(e)
+	e = hashedPart(e)
 	// Room for the length in front of the event.
 	const room = binary.MaxVarintLen64
 	if len(h.buf) < room {
@@ -68,7 +64,7 @@ func (h *Hasher) Event(e *sessionpb.Event) {
 
 // hashedPart returns an event without what may change within a revision: the wording of sentences, warnings, digests for the checks,
 // and the terms of snapshots.
-func (h *Hasher) hashedPart(e *sessionpb.Event) *sessionpb.Event {
+func hashedPart(e *sessionpb.Event) *sessionpb.Event {
 	if e.GetStateDigest() != 0 {
 		e = proto.CloneOf(e)
 		e.StateDigest = 0
@@ -79,9 +75,9 @@ func (h *Hasher) hashedPart(e *sessionpb.Event) *sessionpb.Event {
 	}
 	if needsMask(e) {
 		e = proto.CloneOf(e)
-		h.mask(e.ProtoReflect())
+		maskTexts(e.ProtoReflect())
 	}
-	return oldEvent(e, h.revision)
+	return e
 }
 
 // needsMask spares the most frequent events a copy.
@@ -101,8 +97,8 @@ func needsMask(e *sessionpb.Event) bool {
 	return true
 }
 
-// mask clears the terms of snapshots, and replaces every text that is not empty by "*". Users' keys and values are bytes, and stay.
-func (h *Hasher) mask(m protoreflect.Message) {
+// maskTexts clears the terms of snapshots, and replaces every text that is not empty by "*". Users' keys and values are bytes, and stay.
+func maskTexts(m protoreflect.Message) {
 	switch m := m.Interface().(type) {
 	case *sessionpb.PeerState:
 		m.SnapshotTerm = 0
@@ -111,7 +107,7 @@ func (h *Hasher) mask(m protoreflect.Message) {
 	}
 	mask := protoreflect.ValueOfString("*")
 	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
-		isText := field.Kind() == protoreflect.StringKind && !oldSentencesCount(h.revision)
+		isText := field.Kind() == protoreflect.StringKind
 		isMessage := field.Kind() == protoreflect.MessageKind
 		switch {
 		case field.IsList() && isText:
@@ -120,12 +116,12 @@ func (h *Hasher) mask(m protoreflect.Message) {
 			}
 		case field.IsList() && isMessage:
 			for i := range value.List().Len() {
-				h.mask(value.List().Get(i).Message())
+				maskTexts(value.List().Get(i).Message())
 			}
 		case isText:
 			m.Set(field, mask)
 		case isMessage:
-			h.mask(value.Message())
+			maskTexts(value.Message())
 		}
 		return true
 	})

@@ -4,34 +4,26 @@ import (
 	"strings"
 	"testing"
 
-	"raftplay/core"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/internal/sizes"
 )
 
-func TestAScanContinuesAfterTheLongestKeyExceptInOldRevisions(t *testing.T) {
+func TestAScanContinuesAfterTheLongestKey(t *testing.T) {
 	const letters = "abcde" // their values do not fit into one response
-	for revision, want := range map[uint32]string{
-		core.Revision03:     "the key has 4097 bytes; the limit is 4096",
-		core.LatestRevision: "",
-	} {
-		cfg := sim.DefaultConfig()
-		cfg.Revision = revision
-		c := newCluster(t, cfg, func(v *sessionpb.Violation) { t.Error(v) })
-		for _, letter := range letters {
-			key := strings.Repeat(string(letter), sizes.KeyBytesMax)
-			c.wait(c.typed(putRequest(key, strings.Repeat("v", sizes.ValueBytesMax))))
-		}
-		scan := &raftcmdpb.Request_Scan{Scan: &raftcmdpb.ScanRequest{Limit: 10}}
-		response := c.wait(c.typed(&raftcmdpb.Request{Request: scan}))
-		if got := response.GetHeader().GetError().GetMessage(); got != want {
-			t.Fatalf("revision %d: the error is %q, want %q", revision, got, want)
-		}
-		if want == "" && len(response.GetResponses()[0].GetScan().GetPairs()) != len(letters) {
-			t.Errorf("revision %d: the scan lacks keys", revision)
-		}
+	c := newCluster(t, sim.DefaultConfig(), func(v *sessionpb.Violation) { t.Error(v) })
+	for _, letter := range letters {
+		key := strings.Repeat(string(letter), sizes.KeyBytesMax)
+		c.wait(c.typed(putRequest(key, strings.Repeat("v", sizes.ValueBytesMax))))
+	}
+	scan := &raftcmdpb.Request_Scan{Scan: &raftcmdpb.ScanRequest{Limit: 10}}
+	response := c.wait(c.typed(&raftcmdpb.Request{Request: scan}))
+	if err := response.GetHeader().GetError(); err != nil {
+		t.Fatal(err)
+	}
+	if len(response.GetResponses()[0].GetScan().GetPairs()) != len(letters) {
+		t.Error("the scan lacks keys")
 	}
 }
 

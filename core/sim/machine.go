@@ -26,8 +26,6 @@ type machine struct {
 	outbox *store.Outbox
 	// rules is nil unless the run changes a rule. The store then gets its messages through it.
 	rules *store.ChangedRules
-	// oldDrained stands in for a record in the regions; see oldReplacementLeavesNoRecord.
-	oldDrained bool
 
 	// write is the batch that the disk works on; there is at most one.
 	write write
@@ -102,7 +100,6 @@ func (m *machine) storeConfig(reader engine.Reader) store.Config {
 	cfg.NeverRan = m.starts == 1
 	cfg.CommandCache = &m.w.commands
 	cfg.Bugs = m.bugs
-	m.w.setRevision(&cfg)
 	return cfg
 }
 

@@ -102,10 +102,11 @@ func (w *World) transmit(l *link, m *store.Message, bytesPerSecond uint64) (sent
 	if start-now > linkQueueMicrosMax {
 		return now, false
 	}
-	bytes := uint64(w.messageBytes(m))
+	bytes := uint64(messageBytes(m))
 	l.sendingUntil = start + int64((bytes*1_000_000+bytesPerSecond-1)/bytesPerSecond)
 	chunk, _ := m.Extra.(*raftserverpb.SnapshotChunk)
-	if len(chunk.GetPairs()) > 0 && (chunk.GetNumber() > 0 || w.oldFirstChunksAreTraffic()) {
+	// A snapshot that repeats its first chunk must not keep the broken transfer in its way from timing out.
+	if len(chunk.GetPairs()) > 0 && chunk.GetNumber() > 0 {
 		l.sendingChunkUntil = l.sendingUntil
 	}
 	return l.sendingUntil, true
@@ -114,8 +115,8 @@ func (w *World) transmit(l *link, m *store.Message, bytesPerSecond uint64) (sent
 // refusalBytes is the size of every message that refuses a snapshot. It contains a sentence, whose wording must not change a run.
 const refusalBytes = 64
 
-func (w *World) messageBytes(m *store.Message) int {
-	if ack, _ := m.Extra.(*raftserverpb.SnapshotAck); ack.GetRefused() != "" && !oldSentencesCount(w.config.Revision) {
+func messageBytes(m *store.Message) int {
+	if ack, _ := m.Extra.(*raftserverpb.SnapshotAck); ack.GetRefused() != "" {
 		return refusalBytes
 	}
 	return record.MessageBytes(m)

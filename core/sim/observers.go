@@ -115,7 +115,7 @@ func (w *World) messageSent(f *inFlightMessage) *sessionpb.Event {
 	m.Id, m.SentMicros, m.DueMicros, m.WillBeLost = f.id, f.sent, f.due, f.loss != 0
 	m.CopyOf, m.Held = f.copyOf, f.held
 	if m.Type == sessionpb.MessageType_MESSAGE_TYPE_SNAPSHOT_ACK {
-		m.SizeBytes = uint32(w.messageBytes(&f.message))
+		m.SizeBytes = uint32(messageBytes(&f.message))
 	}
 	return e
 }

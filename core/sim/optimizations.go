@@ -35,7 +35,7 @@ func validateOptimizations(listed []sessionpb.Optimization) error {
 }
 
 func (w *World) uses(o sessionpb.Optimization) bool {
-	return w.config.Raft.Uses(o) && !w.oldLacks(o)
+	return w.config.Raft.Uses(o)
 }
 
 // optimizeLimits takes over the limits of a live store that belong to the run's optimizations.

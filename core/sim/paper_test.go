@@ -6,7 +6,6 @@ import (
 
 	"go.etcd.io/raft/v3"
 
-	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 )
@@ -21,11 +20,10 @@ const (
 )
 
 // newWorldWithPaperLogs returns a store for each log, none of which has stood for election yet.
-func newWorldWithPaperLogs(t *testing.T, revision uint32, seen *recording, logs ...[]uint32) *sim.World {
+func newWorldWithPaperLogs(t *testing.T, seen *recording, logs ...[]uint32) *sim.World {
 	t.Helper()
 	cfg := sim.DefaultConfig()
 	cfg.Seed = 68
-	cfg.Revision = revision
 	cfg.Stores = uint32(len(logs))
 	sim.FollowThePaper(cfg.Raft)
 	for _, terms := range logs {
@@ -39,9 +37,9 @@ func newWorldWithPaperLogs(t *testing.T, revision uint32, seen *recording, logs 
 }
 
 // newWorldWithS1Behind returns three stores, of which S1 can get no vote.
-func newWorldWithS1Behind(t *testing.T, revision uint32, seen *recording) *sim.World {
+func newWorldWithS1Behind(t *testing.T, seen *recording) *sim.World {
 	t.Helper()
-	return newWorldWithPaperLogs(t, revision, seen, []uint32{1}, []uint32{1, 1}, []uint32{1, 1})
+	return newWorldWithPaperLogs(t, seen, []uint32{1}, []uint32{1, 1}, []uint32{1, 1})
 }
 
 // cutOff separates one of three stores from the other two.
@@ -52,13 +50,11 @@ func cutOff(t *testing.T, w *sim.World, id uint64) {
 }
 
 func TestAHastyCandidateThatCannotWinDoesNotKeepTheOthersFromStanding(t *testing.T) {
-	for revision, elects := range map[uint32]bool{core.Revision03: false, core.LatestRevision: true} {
-		w := newWorldWithS1Behind(t, revision, &recording{})
-		act(t, w, setClock(1, &sessionpb.Clock{RatePpm: 3_000_000}, 0))
-		w.RunWhile(60_000_000, func() bool { return w.Leader() == 0 })
-		if leader := w.Leader(); leader == 1 || (leader != 0) != elects {
-			t.Errorf("revision %d: the leader is %d", revision, leader)
-		}
+	w := newWorldWithS1Behind(t, &recording{})
+	act(t, w, setClock(1, &sessionpb.Clock{RatePpm: 3_000_000}, 0))
+	w.RunWhile(60_000_000, func() bool { return w.Leader() == 0 })
+	if leader := w.Leader(); leader <= 1 {
+		t.Errorf("the leader is %d", leader)
 	}
 }
 
@@ -133,17 +129,15 @@ func TestTheElectionTimerRestartsOnlyWhereFigure2SaysSo(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			for _, revision := range []uint32{core.Revision03, core.LatestRevision} {
-				seen := &recording{}
-				w := newWorldWithS1Behind(t, revision, seen)
-				wait(w)
-				c.cause(t, w)
-				got := restartsTimer(t, w, seen, c.store, func(r *sessionpb.RoleChanged) bool {
-					return r.GetRole() == sessionpb.Role_ROLE_FOLLOWER && r.GetTerm() == c.term
-				})
-				if want := c.restarts || revision == core.Revision03; got != want {
-					t.Errorf("revision %d: restarted %t, want %t", revision, got, want)
-				}
+			seen := &recording{}
+			w := newWorldWithS1Behind(t, seen)
+			wait(w)
+			c.cause(t, w)
+			got := restartsTimer(t, w, seen, c.store, func(r *sessionpb.RoleChanged) bool {
+				return r.GetRole() == sessionpb.Role_ROLE_FOLLOWER && r.GetTerm() == c.term
+			})
+			if got != c.restarts {
+				t.Errorf("restarted %t, want %t", got, c.restarts)
 			}
 		})
 	}
@@ -152,7 +146,7 @@ func TestTheElectionTimerRestartsOnlyWhereFigure2SaysSo(t *testing.T) {
 // The next tests keep the list of differences true.
 
 func TestLostVoteRequestsAreNotRepeatedInTheirTerm(t *testing.T) {
-	w := newWorldWithPaperLogs(t, core.LatestRevision, &recording{}, nil, nil, nil)
+	w := newWorldWithPaperLogs(t, &recording{}, nil, nil, nil)
 	cutOff(t, w, 1)
 	act(t, w, timeOut(1))
 	term := statusOf(w, 1).Term
@@ -165,7 +159,7 @@ func TestLostVoteRequestsAreNotRepeatedInTheirTerm(t *testing.T) {
 }
 
 func TestANewLeaderCommitsOldEntriesWithoutACommandAndKeepsThemAppliedAfterARestart(t *testing.T) {
-	w := newWorldWithS1Behind(t, core.LatestRevision, &recording{})
+	w := newWorldWithS1Behind(t, &recording{})
 	act(t, w, timeOut(2))
 	w.RunUntil(w.Now() + waitMicros)
 	const emptyEntry = 3

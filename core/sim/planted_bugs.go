@@ -55,7 +55,7 @@ func (m *machine) runGuarded(do func()) {
 	if len(m.w.config.Bugs) > 0 {
 		defer func() {
 			if reason := recover(); reason != nil {
-				m.stopWithReason(m.brokenStoreReason(reason))
+				m.stopWithReason(brokenStoreReason(reason))
 			}
 		}()
 	}
@@ -67,16 +67,16 @@ func (m *machine) open(cfg store.Config) (s *store.Store, err error) {
 	if len(m.w.config.Bugs) > 0 {
 		defer func() {
 			if reason := recover(); reason != nil {
-				s, err = nil, errors.New(m.brokenStoreReason(reason))
+				s, err = nil, errors.New(brokenStoreReason(reason))
 			}
 		}()
 	}
 	return store.Open(cfg)
 }
 
-// brokenStoreReason says why a store has stopped. Runs of 0.2 keep the general sentence, which is part of their hash.
-func (m *machine) brokenStoreReason(reason any) string {
-	if refusal, isRafts := reason.(store.RaftRefusal); isRafts && !oldSentencesCount(m.w.config.Revision) {
+// brokenStoreReason says why a store has stopped.
+func brokenStoreReason(reason any) string {
+	if refusal, isRafts := reason.(store.RaftRefusal); isRafts {
 		return describeRefusal(refusal)
 	}
 	return fmt.Sprintf("a planted bug has led to a state in which the store cannot continue: %v", reason)

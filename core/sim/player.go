@@ -61,9 +61,8 @@ func actionsUntilNow(run *sessionpb.Run) []*sessionpb.Action {
 // everything that is due up to then. Refused actions are skipped: they would be refused in every replay.
 type Player struct {
 	World *World
-	// OtherVersion must be set before the first Next if the run PredatesRevisions. Then its steps may not fit, and
-	// World.Reached determines the positions. Otherwise such a run is an error.
-	OtherVersion bool
+	// Migrated reports whether the run was made in another revision, so that it may go differently.
+	Migrated bool
 	// Refused holds the errors of the actions that were skipped.
 	Refused []error
 	// OnAction, if set, is called after each action, with its error if it was refused.
@@ -74,16 +73,18 @@ type Player struct {
 	actionsDone int
 }
 
-// NewPlayer returns a player at the start of a run. The run must not be modified while it is played.
+// NewPlayer returns a player at the start of a run, which it migrates if necessary. The run must not be modified while it is played.
 func NewPlayer(run *sessionpb.Run, observers ...Observer) (*Player, error) {
-	if err := ValidateRun(run); err != nil {
+	migrated := NeedsMigration(run)
+	run, err := Migrate(run)
+	if err != nil {
 		return nil, err
 	}
 	w, err := New(run.GetConfig(), observers...)
 	if err != nil {
 		return nil, err
 	}
-	return &Player{World: w, run: run, actions: actionsUntilNow(run)}, nil
+	return &Player{World: w, Migrated: migrated, run: run, actions: actionsUntilNow(run)}, nil
 }
 
 // Next performs the next step or action. It returns false at the end of the run or at a flood, and an error if the run does not fit this
@@ -136,7 +137,7 @@ func (p *Player) NextDue() (micros int64, ok bool) {
 // stepTowards performs one step towards a position. It returns false if the world is there.
 func (p *Player) stepTowards(step uint64, micros int64, byTime bool) (moved bool, err error) {
 	switch {
-	case byTime || p.OtherVersion || micros > sessionpb.RunMicrosMax:
+	case byTime || micros > sessionpb.RunMicrosMax:
 		if !p.World.Reached(step, micros, byTime) {
 			return p.World.Step(), nil
 		}

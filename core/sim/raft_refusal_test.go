@@ -10,7 +10,6 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
-	"raftplay/core"
 	"raftplay/core/store"
 )
 
@@ -30,20 +29,8 @@ func refusalOfRaft(t *testing.T) (refusal store.RaftRefusal) {
 }
 
 func TestAStoreThatRaftStopsSaysWhatRaftHasRefused(t *testing.T) {
-	for revision, want := range map[uint32]string{
-		core.LatestRevision: "etcd's raft has stopped the store to protect itself: it refuses to commit entry 5, because its log ends at entry 0",
-		// The hash of a run of 0.2 includes its sentences.
-		core.Revision02: "a planted bug has led to a state in which the store cannot continue: tocommit(5) is out of range",
-	} {
-		cfg := DefaultConfig()
-		cfg.Revision = revision
-		w, err := New(cfg)
-		if err != nil {
-			t.Fatal(err)
-		}
-		m := w.machine(1)
-		if got := m.brokenStoreReason(refusalOfRaft(t)); !strings.HasPrefix(got, want) {
-			t.Errorf("revision %d: %q, want %q", revision, got, want)
-		}
+	const want = "etcd's raft has stopped the store to protect itself: it refuses to commit entry 5, because its log ends at entry 0"
+	if got := brokenStoreReason(refusalOfRaft(t)); !strings.HasPrefix(got, want) {
+		t.Errorf("%q, want %q", got, want)
 	}
 }

@@ -286,14 +286,14 @@ func (w *World) canServeWith(regions []*metapb.Region, stores []uint64) bool {
 // that epoch in a crash.
 func (w *World) hasLeft(storeID uint64, newest *metapb.Region) bool {
 	s, err := w.machines[storeID-1].openReadOnly()
-	return err == nil && s.RemovedAt(newest.GetId()) > newest.GetRegionEpoch().GetConfVer() && !w.oldRecoveryCountsTombstones()
+	return err == nil && s.RemovedAt(newest.GetId()) > newest.GetRegionEpoch().GetConfVer()
 }
 
 // canBeTold reports whether a store's log has a region's newest members, and a member that it knows among some stores has applied them.
 func (w *World) canBeTold(s *store.Store, newest *metapb.Region, stores []uint64) bool {
 	regionID := newest.GetId()
 	lastIndex, lastTerm := s.LogEnd(regionID)
-	return !w.oldOnlyLeadersTell() && slices.ContainsFunc(stores, func(id uint64) bool {
+	return slices.ContainsFunc(stores, func(id uint64) bool {
 		other, err := w.machines[id-1].openReadOnly()
 		if err != nil || region.CompareEpochs(other.Region(regionID), newest) != 0 {
 			return false

@@ -83,7 +83,6 @@ func (w *World) replaceStore(from, with uint64) error {
 		}
 	}
 	w.replacement = next
-	w.machine(from).oldDrained = w.oldReplacementLeavesNoRecord()
 	w.interruptBalance()
 	return nil
 }
@@ -129,9 +128,7 @@ func (w *World) continueReplacement() {
 	case step.Done:
 		r.regionID = 0
 	default:
-		if !w.oldReplacementLeavesNoRecord() {
-			r.MarkDrained(step)
-		}
+		r.MarkDrained(step)
 		r.take(w, status, step)
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/reflect/protorange"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
@@ -35,37 +34,30 @@ func (h rewordingHasher) Event(e *sessionpb.Event) {
 	h.Hasher.Event(e)
 }
 
-func TestRewordingChangesOnlyTheHashesOf02(t *testing.T) {
-	for _, revision := range []uint32{core.Revision02, core.Revision03, core.LatestRevision} {
-		run := generate.MembershipRun(38, false)
-		run.Config.Revision = revision
-		plain, reworded := sim.NewHasher(), rewordingHasher{sim.NewHasher(), map[protoreflect.FullName]bool{}}
-		w, err := sim.Play(run, plain, reworded)
-		if err != nil || len(reworded.fields) < 3 {
-			t.Fatalf("the run has texts in %v: %v", reworded.fields, err)
-		}
-		if differs := plain.Sum(w) != reworded.Sum(w); differs != (revision == core.Revision02) {
-			t.Errorf("revision %d: the hashes differ: %v", revision, differs)
-		}
+func TestRewordingChangesNoHash(t *testing.T) {
+	plain, reworded := sim.NewHasher(), rewordingHasher{sim.NewHasher(), map[protoreflect.FullName]bool{}}
+	w, err := sim.Play(generate.MembershipRun(38, false), plain, reworded)
+	if err != nil || len(reworded.fields) < 3 {
+		t.Fatalf("the run has texts in %v: %v", reworded.fields, err)
+	}
+	if plain.Sum(w) != reworded.Sum(w) {
+		t.Error("the hashes differ")
 	}
 }
 
-func TestADryRunOfABalanceChangesTheStoresOnlyIn02(t *testing.T) {
-	for _, revision := range []uint32{core.Revision02, core.Revision03, core.LatestRevision} {
-		run := generate.MembershipRun(38, false)
-		run.Config.Revision = revision
-		contents := func() string {
-			w, err := sim.Play(run)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return engineContents(t, w)
+func TestADryRunOfABalanceChangesNoStore(t *testing.T) {
+	run := generate.MembershipRun(38, false)
+	contents := func() string {
+		w, err := sim.Play(run)
+		if err != nil {
+			t.Fatal(err)
 		}
-		without := contents()
-		run.Actions = slices.Insert(run.Actions, 0, sim.NewAction(&sessionpb.Balance{DryRun: true}))
-		if differs := contents() != without; differs != (revision == core.Revision02) {
-			t.Errorf("revision %d: the disks differ: %v", revision, differs)
-		}
+		return engineContents(t, w)
+	}
+	without := contents()
+	run.Actions = slices.Insert(run.Actions, 0, sim.NewAction(&sessionpb.Balance{DryRun: true}))
+	if contents() != without {
+		t.Error("the disks differ")
 	}
 }
 

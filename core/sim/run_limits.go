@@ -20,7 +20,7 @@ var errTooManySteps = errors.New("a run can have at most 2,000,000,000 steps")
 
 // validateWork refuses a run that asks for too much time or too many steps. Its configuration and actions must be valid.
 //
-// Earlier pages could play past sessionpb.RunMicrosMax, for example with all stores down. Such a run says how many steps it took, and
+// A stored run may go past sessionpb.RunMicrosMax, for example with all stores down. Such a run says how many steps it took, and
 // is accepted if they can fill its time.
 func validateWork(run *sessionpb.Run) error {
 	steps, micros := run.GetSteps(), run.GetNowMicros()
@@ -116,7 +116,7 @@ func (w *World) CheckReplay(run *sessionpb.Run) error {
 		return errTooManySteps
 	case w.now > micros:
 		return fmt.Errorf("the run's steps and actions do not fit into its time: %w", w.AdvanceTo(micros))
-	case micros > sessionpb.RunMicrosMax && w.steps/2 > run.GetSteps(): // Another version may need some more steps.
+	case micros > sessionpb.RunMicrosMax && w.steps/2 > run.GetSteps(): // A migrated run may need some more steps.
 		return tooLong(micros)
 	}
 	return nil

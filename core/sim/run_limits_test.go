@@ -86,24 +86,26 @@ func TestRunWhosePositionDoesNotFitEndsSoon(t *testing.T) {
 			r.Config.Stores, r.Actions, r.ActionsDone, r.Steps, r.NowMicros = 1, []*sessionpb.Action{crash(1), restart(1)}, 2, 100, year
 		},
 	} {
-		for _, otherVersion := range []bool{false, true} {
-			p, err := sim.NewPlayer(runWith(change))
+		for _, isMigrated := range []bool{false, true} {
+			run := runWith(change)
+			if isMigrated {
+				run.Config.Revision--
+			}
+			p, err := sim.NewPlayer(run)
 			if err != nil {
 				t.Fatal(err)
 			}
-			p.OtherVersion = otherVersion
 			for more := true; more && p.World.Steps() < 1_000; {
 				more, err = p.Next()
 			}
-			// Of another version, only the time counts.
-			if p.World.Steps() == 1_000 || !otherVersion && (err == nil || !strings.Contains(err.Error(), want)) {
+			// In a migrated run, only the time counts.
+			if p.World.Steps() == 1_000 || !isMigrated && (err == nil || !strings.Contains(err.Error(), want)) {
 				t.Errorf("after %d steps: %v, want %q", p.World.Steps(), err, want)
 			}
 		}
 	}
 }
 
-// Earlier pages had no limit.
 func TestRunThatWasPlayedPastTheLimitStillOpens(t *testing.T) {
 	slow := func(r *sessionpb.Run) {
 		r.Config.Stores, r.Config.Raft.BaseTickMicros = 1, 10_000_000
@@ -130,6 +132,10 @@ func TestRunThatWasPlayedPastTheLimitStillOpens(t *testing.T) {
 		run.Steps, run.NowMicros = w.Steps(), w.Now()
 		if again, err := sim.Play(run); err != nil || again.Steps() != w.Steps() || again.Now() != w.Now() {
 			t.Errorf("%s: %v", name, err)
+		}
+		run.Config.Revision--
+		if again, err := sim.Play(run); err != nil || again.Now() != w.Now() {
+			t.Errorf("%s, migrated: %v", name, err)
 		}
 	}
 }

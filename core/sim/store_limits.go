@@ -2,11 +2,9 @@ package sim
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 
-	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/store"
 	"raftplay/internal/sizes"
@@ -22,9 +20,6 @@ func validateStoreLimits(cfg *sessionpb.Config) error {
 	limits := cfg.GetRaft().GetLimits()
 	if limits == nil && cfg.GetRaft().GetReadyDelayMicros() == 0 {
 		return nil
-	}
-	if cfg.GetRevision() < core.Revision04 {
-		return errors.New("a run with lower limits or a delay before each Ready needs revision 2 or a later one")
 	}
 	for _, size := range []uint32{limits.GetEntryBytes(), limits.GetMessageBytes(), limits.GetBatchBytes()} {
 		if size > 0 && size < carriedBytesMin {
@@ -50,9 +45,7 @@ func (w *World) limits() store.Limits {
 	if sendsOneEntryPerAppend(w.config) {
 		l.MessageBytesMax = 1
 	}
-	if !w.oldAnySizeIsTaken() {
-		l.EntryBytesMax = sizes.EntryBytesMax
-	}
+	l.EntryBytesMax = sizes.EntryBytesMax
 	lower(&l.KeyBytesMax, own.GetKeyBytes())
 	lower(&l.ValueBytesMax, own.GetValueBytes())
 	lower(&l.EntryBytesMax, own.GetEntryBytes())
@@ -78,10 +71,7 @@ func (w *World) limits() store.Limits {
 	return l
 }
 
-func (w *World) bytesMax(live int, own uint32) int {
-	if w.oldAnySizeIsTaken() {
-		return math.MaxInt
-	}
+func bytesMax(live int, own uint32) int {
 	lower(&live, own)
 	return live
 }
@@ -91,8 +81,8 @@ func (w *World) checkMessageSize(m *store.Message) error {
 	if m.Extra == nil && len(m.Raft.GetEntries()) == 0 {
 		return nil
 	}
-	limit := w.bytesMax(sizes.MessageBytesMax, w.config.Raft.GetLimits().GetMessageBytes())
-	if size := w.messageBytes(m); size > limit {
+	limit := bytesMax(sizes.MessageBytesMax, w.config.Raft.GetLimits().GetMessageBytes())
+	if size := messageBytes(m); size > limit {
 		return fmt.Errorf("the message has %d bytes; the limit is %d", size, limit)
 	}
 	return nil
@@ -104,7 +94,7 @@ func (m *machine) writeBatch() error {
 	if batch == nil {
 		return nil
 	}
-	limit := m.w.bytesMax(sizes.CommitBytesMax, m.w.config.Raft.GetLimits().GetBatchBytes())
+	limit := bytesMax(sizes.CommitBytesMax, m.w.config.Raft.GetLimits().GetBatchBytes())
 	if size := batch.SizeBytes(); size > limit {
 		return fmt.Errorf("the batch has %d bytes; the limit is %d", size, limit)
 	}

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 )
@@ -42,7 +41,6 @@ func TestTheNetworkAndTheDisksRefuseWhatIsTooLarge(t *testing.T) {
 func TestInvalidLimitsAreRefused(t *testing.T) {
 	for want, change := range map[string]func(*sessionpb.Config){
 		"at least 4096 bytes":      func(cfg *sessionpb.Config) { cfg.Raft.Limits.BatchBytes = 1 },
-		"needs revision 2":         func(cfg *sessionpb.Config) { cfg.Revision = core.Revision03 },
 		"the delay before a Ready": func(cfg *sessionpb.Config) { cfg.Raft.ReadyDelayMicros = -1 },
 	} {
 		cfg := sim.DefaultConfig()

@@ -108,7 +108,7 @@ func (w *World) newRangeRead(command *raftcmdpb.RaftCommandRequest) *region.Rang
 		return nil
 	}
 	read.KeyBytesMax = limits.KeyBytesMax
-	return w.oldRangeRead(read)
+	return read
 }
 
 // commandTimeoutMicros returns how long the client tries: at least for two elections, of which the first may fail.

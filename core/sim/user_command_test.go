@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"raftplay/core"
 	"raftplay/core/check/history"
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
@@ -273,20 +272,4 @@ func TestCommandWaitsWhileNoRunningStoreHasItsKey(t *testing.T) {
 			c.t.Errorf("the put ends with %v", answer)
 		}
 	})
-}
-
-// The hash is what the release 856c14b4 prints for this run. Its page bound each split to a region.
-func TestRunWithoutFollowKeyRepeatsAsReleased(t *testing.T) {
-	run := &sessionpb.Run{Version: core.Version, Config: sim.DefaultConfig(), NowMicros: 8 * second, ByTime: true}
-	run.Config.Revision = core.Revision02
-	for i, key := range "bdfhjl" {
-		requests := commandsAt(string(key))
-		requests[0].Header = &raftcmdpb.RequestHeader{RegionId: uint64(i % 2)}
-		for _, request := range requests {
-			run.Actions = append(run.Actions, sim.NewAction(&sessionpb.Propose{Retry: true, Request: request}))
-		}
-	}
-	if got, want := hashOf(t, run), "ffdf4553d3c6c7d8c4fe7ac5d530a0e540d41663c497833c28c3f4e262924b88"; got != want {
-		t.Errorf("the hash is %s, want %s", got, want)
-	}
 }

@@ -12,7 +12,6 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/store"
-	"raftplay/internal/knownbug"
 )
 
 // FirstRegionID is the id of the region that holds all keys when a run starts.
@@ -65,8 +64,6 @@ type World struct {
 	violatedAssumptions []string
 	// sending is that of a MessageObserver, or nil.
 	sending func(*store.Message)
-	// knownBug is store.Config.KnownBug.
-	knownBug knownbug.Bug
 	// traceRaft is store.Config.TraceRaft.
 	traceRaft func(regionID uint64, e *raft.TracingEvent)
 	// logRaft is store.Config.LogRaft.
@@ -95,9 +92,6 @@ func New(cfg *sessionpb.Config, observers ...Observer) (*World, error) {
 		}
 		if reader, is := o.(MessageObserver); is {
 			w.sending = reader.Sending
-		}
-		if hunt, is := o.(knownbug.Switch); is {
-			w.knownBug = hunt.KnownBug()
 		}
 	}
 	stores := int(cfg.GetStores())

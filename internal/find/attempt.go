@@ -44,7 +44,6 @@ func (s *search) begin(isExact bool) (*attempt, error) {
 		return nil, err
 	}
 	a.world = player.World
-	player.OtherVersion = sim.PredatesRevisions(s.start)
 	for more := true; more; {
 		if more, err = player.Next(); err != nil {
 			return nil, err
@@ -71,7 +70,7 @@ func (a *attempt) mustStop() bool {
 func (a *attempt) isOver() bool { return a.isMet || a.mustStop() }
 
 // play takes some actions at their times, and goes on up to a time, unless the goal is met before.
-// A panic of a store, which released revisions can have, ends the attempt as it does in the generator.
+// A panic of a store ends the attempt as it does in the generator.
 func (a *attempt) play(actions []*sessionpb.Action, endMicros int64) {
 	defer func() { _ = recover() }()
 	for _, action := range actions {

@@ -3,7 +3,6 @@ package node
 import (
 	"testing"
 
-	"raftplay/core"
 	"raftplay/core/store"
 	"raftplay/internal/skip"
 )
@@ -13,14 +12,6 @@ var knownBugs = map[string]struct {
 	check string
 	plant func(*plan)
 }{
-	"leases of 0.3 with late ticks": {checkLeases, func(p *plan) {
-		useLeasesOf03(p)
-		p.lateTicks = true
-	}},
-	"leases of 0.3 with unequal timers": {checkLeases, func(p *plan) {
-		useLeasesOf03(p)
-		p.unequalTimers = true
-	}},
 	"no sync":                 {"durability", func(p *plan) { p.skipsSyncs = true }},
 	"forgotten vote":          {"one vote per term", plant(store.BugForgetVote)},
 	"half a snapshot":         {"snapshot integrity", plant(store.BugSnapshotAppliedHalf)},
@@ -29,14 +20,6 @@ var knownBugs = map[string]struct {
 }
 
 func plant(bug store.Bugs) func(*plan) { return func(p *plan) { p.store.Bugs = bug } }
-
-// useLeasesOf03 leaves out all other causes of a stale lease.
-func useLeasesOf03(p *plan) {
-	p.store.Revision = new(core.Revision03)
-	p.store.ClockDriftPPMMax = store.DefaultConfig().ClockDriftPPMMax
-	p.lateTicks, p.unequalTimers = false, false
-	p.focusOnFailovers()
-}
 
 // searchSeedsMax is so far above what any bug needs that scheduling cannot decide the result.
 const searchSeedsMax = 1_000

@@ -10,7 +10,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"raftplay/core"
 	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/store"
@@ -74,9 +73,8 @@ func (r *swarmRun) firstRegion() *metapb.Region {
 }
 
 func (r *swarmRun) start(t *testing.T) {
-	// The latest revision turns on all checks, whatever that of the stores.
 	started := &sessionpb.RunStarted{Config: &sessionpb.Config{
-		Revision: core.LatestRevision, Raft: &sessionpb.RaftOptions{Live: true},
+		Raft: &sessionpb.RaftOptions{Live: true},
 	}}
 	for _, id := range r.storeIDs() {
 		m := &machine{run: r, id: id, dice: r.dice.fork()}

@@ -136,7 +136,7 @@ func changedRuleRuns(t *testing.T) []string {
 	command, _, err := rootCommand().Find([]string{"sim", "run"})
 	noError(t, err)
 	_, rules, _ := strings.Cut(command.Flag("change-rule").Usage, ": ")
-	busy := fmt.Sprint("sim run --json --exercise --seed 7 --revision ", core.LatestRevision)
+	busy := fmt.Sprint("sim run --json --exercise --seed 7 --revision ", core.Revision)
 	lines := []string{busy + " --paper"}
 	for rule := range strings.SplitSeq(rules, ", ") {
 		lines = append(lines, busy+" --change-rule "+rule, busy+" --paper --change-rule "+rule)

@@ -7,7 +7,6 @@ import (
 
 	"go.etcd.io/raft/v3"
 
-	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/store"
@@ -44,16 +43,13 @@ func NewOracles(cfg *sessionpb.Config) *Oracles {
 	ranges.KeyBytesMax = int(cfg.GetRaft().GetLimits().GetKeyBytes())
 	ranges.ScanBytesMax = int(cfg.GetRaft().GetLimits().GetReadBytes())
 	running := func(id uint64) *store.Store { return o.World.Store(id) }
-	o.onEvents = []eventOracle{{checkRanges, ranges.Event}}
-	// The others report a mistake before it does harm. Released revisions make those mistakes, and a
-	// saved run in which they do no harm must still pass.
-	if cfg.GetRevision() >= core.Revision04 {
-		o.onEvents = append(o.onEvents,
-			eventOracle{checkLease, oracle.NewPromises(cfg, running).Event},
-			eventOracle{checkQuorum, oracle.NewQuorums(cfg).Event},
-			eventOracle{checkSplit, oracle.NewSplits().Event},
-			eventOracle{checkMessage, o.messages.Event},
-			eventOracle{checkTransfer, oracle.NewTransfers().Event})
+	o.onEvents = []eventOracle{
+		{checkRanges, ranges.Event},
+		{checkLease, oracle.NewPromises(cfg, running).Event},
+		{checkQuorum, oracle.NewQuorums(cfg).Event},
+		{checkSplit, oracle.NewSplits().Event},
+		{checkMessage, o.messages.Event},
+		{checkTransfer, oracle.NewTransfers().Event},
 	}
 	return o
 }

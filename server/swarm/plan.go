@@ -1,7 +1,6 @@
 package swarm
 
 import (
-	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/random"
 	"raftplay/core/sim"
@@ -13,7 +12,7 @@ var generators = [...]func(seed uint64, unsafe bool) *sessionpb.Run{
 	generate.SnapshotRun, generate.SwarmRun, generate.MembershipRun, generate.SwarmRun,
 }
 
-// One seed in eight has short terms instead of a mix of all faults, unless it repeats a run of version 0.2.
+// One seed in eight has short terms instead of a mix of all faults.
 const (
 	electionSeedsEvery = 8
 	electionSeed       = 5
@@ -28,8 +27,7 @@ const (
 
 // isShort reports whether a seed stands for a short run.
 func (o *Options) isShort(seed uint64) bool {
-	isReleased := o.Revision != nil && *o.Revision < core.Revision04
-	if o.Long || isReleased || o.Unsafe || o.Balance {
+	if o.Long || o.Unsafe || o.Balance {
 		return false
 	}
 	return o.Short || seed%seedsPerBlock >= longSeedsPerBlock
@@ -63,7 +61,7 @@ func (o *Options) shortConfig(seed uint64) *sessionpb.Config {
 
 func (o *Options) longRun(seed uint64) *sessionpb.Run {
 	plan := generators[seed%uint64(len(generators))]
-	if seed%electionSeedsEvery == electionSeed && (o.Revision == nil || *o.Revision >= core.Revision03) {
+	if seed%electionSeedsEvery == electionSeed {
 		plan = generate.ElectionRun
 	}
 	if o.Balance {
@@ -77,10 +75,7 @@ func (o *Options) configure(cfg *sessionpb.Config) {
 	if o.Paper {
 		sim.FollowThePaper(cfg.Raft)
 	}
-	if o.Revision != nil {
-		cfg.Revision = *o.Revision
-	}
-	if !o.Live && cfg.Revision >= core.Revision03 {
+	if !o.Live {
 		cfg.Raft.Optimizations = drawOptimizations(cfg.Seed)
 	}
 }

@@ -6,7 +6,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/store"
@@ -29,7 +28,6 @@ func checkComesToRest(ctx context.Context, run *sessionpb.Run, end *sim.World) (
 	if err != nil {
 		return nil, err
 	}
-	player.OtherVersion = sim.PredatesRevisions(run)
 	player.World.Observe() // Without events, it takes half the time.
 	if err := playToEnd(ctx, player); err != nil {
 		return nil, err
@@ -37,10 +35,10 @@ func checkComesToRest(ctx context.Context, run *sessionpb.Run, end *sim.World) (
 	return comeToRest(player.World)
 }
 
-// endsHealed is false in released revisions, whose recovery must stay as it was.
+// endsHealed reports whether a run ends with an action that heals all stores.
 func endsHealed(run *sessionpb.Run) bool {
 	actions := run.GetActions()
-	if len(actions) == 0 || run.GetConfig().GetRevision() < core.Revision04 {
+	if len(actions) == 0 {
 		return false
 	}
 	last := actions[len(actions)-1]

@@ -20,15 +20,13 @@ type Options struct {
 	Live bool
 	// Balance adds balances to the faults. A seed then stands for another run.
 	Balance bool
-	// Short makes every run a short one (generate.ShortRun), and Long none. By default, most are short. With Unsafe or Balance, and
-	// before revision 2, there are only long ones.
+	// Short makes every run a short one (generate.ShortRun), and Long none. By default, most are short. With Unsafe or Balance,
+	// there are only long ones.
 	Short, Long bool
 	// Paper makes the stores follow the Raft paper where etcd's raft differs from it; see sim.FollowThePaper.
 	Paper bool
 	// Bugs are planted in every store. They may be changed rules.
 	Bugs []sessionpb.Bug
-	// Revision is that of the simulation; nil means the latest.
-	Revision *uint32
 }
 
 // Summary is the result of many runs.

@@ -181,9 +181,6 @@ func (t *seedRun) finish(ctx context.Context, run *sessionpb.Run) error {
 	if failure := t.balances.Finish(w); failure != nil {
 		t.Failures = append(t.Failures, *failure)
 	}
-	for _, e := range t.checks.Unhashed(w.Seq()) {
-		t.addViolation(e)
-	}
 	for _, failure := range t.oracles.Failures {
 		t.insert(failure)
 	}

@@ -6,7 +6,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/internal/skip"
@@ -39,14 +38,13 @@ func TestMostSeedsAreShortRunsUnlessTheOptionsHaveNone(t *testing.T) {
 		seed    uint64
 		isShort bool
 	}{
-		"a first seed":        {swarm.Options{}, 39, false},
-		"a later seed":        {swarm.Options{}, 40, true},
-		"the next block":      {swarm.Options{}, 2_001, false},
-		"short":               {swarm.Options{Short: true}, 1, true},
-		"long":                {swarm.Options{Long: true}, 40, false},
-		"unsafe":              {swarm.Options{Unsafe: true}, 40, false},
-		"balance":             {swarm.Options{Balance: true}, 40, false},
-		"a released revision": {swarm.Options{Revision: new(core.Revision03)}, 40, false},
+		"a first seed":   {swarm.Options{}, 39, false},
+		"a later seed":   {swarm.Options{}, 40, true},
+		"the next block": {swarm.Options{}, 2_001, false},
+		"short":          {swarm.Options{Short: true}, 1, true},
+		"long":           {swarm.Options{Long: true}, 40, false},
+		"unsafe":         {swarm.Options{Unsafe: true}, 40, false},
+		"balance":        {swarm.Options{Balance: true}, 40, false},
 	} {
 		if got := c.options.Plan(c.seed).GetConfig().GetRaft().GetLimits() != nil; got != c.isShort {
 			t.Errorf("%s: the run is short: %v", name, got)

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
@@ -48,21 +47,6 @@ func TestSwarmDetectsEveryPlantedBug(t *testing.T) {
 			}
 			t.Logf("%v caught after %d seeds by %s", bug, tried, by)
 		})
-	}
-}
-
-// These are the first seeds at which `raftplay sim swarm --revision 0` finds each bug.
-func TestSwarmFindsTheBugsOf02(t *testing.T) {
-	skip.UnderRace(t)
-	for seed, want := range map[uint64]string{
-		8:   "snapshot integrity: ",
-		38:  "replica retention: ",
-		254: "recovery: region 1: one of two voters is down, paused, or without the region's data",
-	} {
-		old := swarm.RunOne(t.Context(), (&swarm.Options{Revision: new(core.Revision02)}).Plan(seed))
-		if len(old.Failures) == 0 || !strings.HasPrefix(old.Failures[0].String(), want) {
-			t.Errorf("raftplay sim run --swarm --revision 0 --seed %d: %v, want %q", seed, old.Failures, want)
-		}
 	}
 }
 
@@ -162,7 +146,7 @@ func TestAHealedLeaderIsNotBlamedForAStoreThatKeepsCampaigning(t *testing.T) {
 	skip.UnderRace(t)
 	const seed = 205708
 	run := generate.SwarmRun(seed, false)
-	run.Config.Revision, run.Config.Raft.Live = core.Revision02, true // a released revision keeps this situation
+	run.Config.Raft.Live = true
 	w, err := sim.Play(run)
 	if err != nil {
 		t.Fatal(err)

@@ -7,7 +7,7 @@ import (
 	"raftplay/core/sim/generate/internal/shrink"
 )
 
-// ShortConfig returns a small cluster with low limits, for ShortRun. It needs revision 2 or a later one.
+// ShortConfig returns a small cluster with low limits, for ShortRun.
 func ShortConfig(seed uint64) *sessionpb.Config { return shortrun.Config(seed) }
 
 // ShortRun plays a new world for a few seconds, with faults and commands that react to what happens

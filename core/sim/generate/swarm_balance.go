@@ -8,7 +8,7 @@ import (
 func BalanceRun(seed uint64, unsafe bool) *sessionpb.Run {
 	x := newSwarmRun(seed, "swarm with balance", unsafe)
 	x.config.Members = []uint32{1, 2, 3, 3, 3, 3, 3, 0}[x.draw.Below(8)]
-	x.addAt(0, &sessionpb.Balance{DryRun: true}) // in the revision of version 0.2, this turns on corrections
+	x.addAt(0, &sessionpb.Balance{DryRun: true})
 	for range x.draw.Between(2, 5) {
 		x.now = x.electionMicros + x.draw.Between(0, x.electionMicros)
 		x.split()

@@ -21,27 +21,21 @@ import (
 func main() {
 	regions := flag.Bool("regions", false, "use region runs")
 	swarmRuns := flag.Bool("swarm", false, "use swarm runs")
-	revision := flag.Uint("revision", uint(core.LatestRevision), "revision of the simulation")
 	printRevision := flag.Bool("print-revision", false, "only print the revision")
 	flag.Parse()
 	if *printRevision {
-		fmt.Println(*revision)
+		fmt.Println(core.Revision)
 		return
 	}
 	plan := generate.BusyRun
 	if *regions {
 		plan = generate.RegionRun
 	} else if *swarmRuns {
-		plan = swarmPlan(uint32(*revision))
-	}
-	run := func(seed uint64) *sessionpb.Run {
-		run := plan(seed)
-		run.Config.Revision = uint32(*revision)
-		return run
+		plan = (&swarm.Options{Unsafe: true}).Plan
 	}
 	first, last, err := arguments(flag.Args())
 	if err == nil {
-		err = printHashes(run, first, last)
+		err = printHashes(plan, first, last)
 	}
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "runhash: %v\n", err)
@@ -63,14 +57,6 @@ func arguments(args []string) (first, last uint64, err error) {
 
 // generator returns the run of a seed.
 type generator func(seed uint64) *sessionpb.Run
-
-// swarmPlan returns the runs that the swarm had when a revision was released.
-func swarmPlan(revision uint32) generator {
-	if revision == core.Revision02 {
-		return func(seed uint64) *sessionpb.Run { return generate.SwarmRun(seed, true) }
-	}
-	return (&swarm.Options{Unsafe: true, Revision: &revision}).Plan
-}
 
 func printHashes(run generator, first, last uint64) error {
 	out := bufio.NewWriter(os.Stdout)

@@ -14,16 +14,8 @@ import (
 	"raftplay/server/raftplay/internal/cli"
 )
 
-// Player plays a run, and has the checks that watch it.
-type Player struct {
-	*sim.Player
-	Checks *check.Checker
-	// Converted means that the run's actions were made for another revision, so that some may have become impossible.
-	Converted bool
-}
-
 // NewPlayer returns a player whose run is checked after every event, before the other observers receive it.
-func NewPlayer(p *cli.Program, run *sessionpb.Run, observers ...sim.Observer) (*Player, error) {
+func NewPlayer(p *cli.Program, run *sessionpb.Run, observers ...sim.Observer) (*sim.Player, error) {
 	var player *sim.Player // set before the checks can report a violation
 	checks := check.New(func(v *sessionpb.Violation) { player.World.Report(v) })
 	player, err := sim.NewPlayer(run, append([]sim.Observer{checks}, observers...)...)
@@ -33,15 +25,14 @@ func NewPlayer(p *cli.Program, run *sessionpb.Run, observers ...sim.Observer) (*
 	if given := givenlogs.Explain(sim.GivenServers(run.GetConfig())); given.Possibility == givenlogs.Impossible {
 		return nil, cli.Usagef("the run's given logs cannot arise: %s", givenlogs.Paragraph(given.Reason))
 	}
-	if sim.PredatesRevisions(run) {
-		player.OtherVersion = true
-		p.Warnf("this run was made by version %s and may go differently in version %s", run.GetVersion(), core.Version)
+	if player.Migrated {
+		p.Warnf("this run was made by another version of raftplay, and may go differently in version %s", core.Version)
 	}
-	return &Player{Player: player, Checks: checks, Converted: player.OtherVersion}, nil
+	return player, nil
 }
 
 // Play plays the run to its end, or until it is done.
-func Play(ctx context.Context, p *cli.Program, player *Player, run *sessionpb.Run, done func() bool) error {
+func Play(ctx context.Context, p *cli.Program, player *sim.Player, run *sessionpb.Run, done func() bool) error {
 	shown := p.Progress()
 	defer shown.Clear()
 	for i := 1; !done(); i++ {
@@ -63,9 +54,9 @@ func Play(ctx context.Context, p *cli.Program, player *Player, run *sessionpb.Ru
 		}
 	}
 	shown.Clear()
-	if n := len(player.Refused); n == 1 && player.Converted {
+	if n := len(player.Refused); n == 1 && player.Migrated {
 		p.Warnf("1 action of this run is no longer possible and was skipped: %v", player.Refused[0])
-	} else if n > 1 && player.Converted {
+	} else if n > 1 && player.Migrated {
 		p.Warnf("%d actions of this run are no longer possible and were skipped, the first of them: %v", n, player.Refused[0])
 	}
 	return nil

@@ -75,7 +75,7 @@ func (o *findFlags) search(ctx context.Context, p *cli.Program, condition string
 	if err != nil {
 		return cli.Usage(err)
 	}
-	start, _, err := o.configuredRun(p.Stdin)
+	start, err := o.configuredRun(p.Stdin)
 	if err != nil {
 		return cli.Usage(err)
 	}

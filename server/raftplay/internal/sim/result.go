@@ -106,7 +106,7 @@ type simResult struct {
 func (t *runStats) result(run *sessionpb.Run, player *sim.Player, hash string) *simResult {
 	s, w := t.simResult, player.World
 	s.Seed, s.Stores, s.Hash = run.GetConfig().GetSeed(), run.GetConfig().GetStores(), hash
-	s.Revision = run.GetConfig().GetRevision()
+	s.Revision = w.Config().GetRevision()
 	s.TimeMicros, s.Steps, s.Leader = w.Now(), w.Steps(), w.Leader()
 	s.Actions, s.ActionsRefused = len(run.GetActions()), len(player.Refused)
 	s.TermsLed, s.Violations = len(t.termsLed), append([]string{}, t.Violations...)
@@ -175,7 +175,7 @@ func (s *simResult) print(out io.Writer, asJSON bool) error {
 	}
 	line("seed", "%d", s.Seed)
 	line("stores", "%d", s.Stores)
-	line("revision", "%s", describeRevision(s.Revision))
+	line("revision", "%d", s.Revision)
 	line("virtual time", "%v", time.Duration(s.TimeMicros)*time.Microsecond)
 	line("steps", "%d", s.Steps)
 	line("actions", "%d, of them %d refused", s.Actions, s.ActionsRefused)

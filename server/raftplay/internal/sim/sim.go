@@ -82,7 +82,7 @@ func runCommand(p *cli.Program) *cobra.Command {
 			"  raftplay sim run --paper --change-rule demand-a-newer-log --until \"a store leads\"\n" +
 			"  raftplay sim run --actions run.json          # a run exported by the page\n" +
 			"  raftplay sim run --actions 'https://raft.example/#run=…'\n" +
-			"  raftplay sim run --actions old.json --revision latest\n" +
+			"  raftplay sim run --actions run.json --revision 2 # fails in a raftplay that may give another hash\n" +
 			"  raftplay sim run --for 10s --tla run.ndjson  # a trace for etcd's TLA+ specification",
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
@@ -140,8 +140,7 @@ func (o *runFlags) addSettings(command *cobra.Command) {
 	defaults, flags := sim.DefaultConfig(), command.Flags()
 	flags.Uint64Var(&o.seed, "seed", defaults.GetSeed(), "`number` that determines everything random in the run")
 	flags.Uint32Var(&o.stores, "stores", defaults.GetStores(), "`number` of stores")
-	flags.StringVar(&o.revision, "revision", "",
-		"`revision` of the simulation: "+revisionChoices()+". By default, a saved run keeps its own")
+	flags.StringVar(&o.revision, "revision", "", revisionUsage)
 	flags.StringSliceVar(&o.bugs, "bug", nil, "add a `bug` to every store; raftplay sim swarm --help lists them")
 	flags.StringSliceVar(&o.changes, "change-rule", nil, changeUsage())
 	flags.BoolVar(&o.paper, "paper", false, paperUsage)
@@ -149,8 +148,8 @@ func (o *runFlags) addSettings(command *cobra.Command) {
 		"`kinds` of simulated clients: registers, sets, counters or bank, optionally with their number, as in bank:8")
 }
 
-// run returns the run that the flags describe. Only the swarm plans another run for another revision.
-func (o *runFlags) run(stdin io.Reader, revision *uint32) (*sessionpb.Run, error) {
+// run returns the run that the flags describe.
+func (o *runFlags) run(stdin io.Reader) (*sessionpb.Run, error) {
 	if o.actions != "" {
 		return runs.ReadRun(o.actions, stdin)
 	}
@@ -165,7 +164,7 @@ func (o *runFlags) run(stdin io.Reader, revision *uint32) (*sessionpb.Run, error
 	case o.regions:
 		run = generate.RegionRun(o.seed)
 	case o.swarm:
-		return o.swarmRun(revision)
+		return o.swarmRun()
 	default:
 		run = &sessionpb.Run{Config: sim.DefaultConfig(), NowMicros: o.duration.Microseconds(), ByTime: true}
 		run.Config.Seed, run.Config.Stores = o.seed, o.stores
@@ -178,11 +177,11 @@ func (o *runFlags) run(stdin io.Reader, revision *uint32) (*sessionpb.Run, error
 }
 
 // swarmRun needs all options, because a short run reacts to what the stores do.
-func (o *runFlags) swarmRun(revision *uint32) (*sessionpb.Run, error) {
+func (o *runFlags) swarmRun() (*sessionpb.Run, error) {
 	bugs, err := parseBugs(o.bugs, o.changes)
 	options := &swarm.Options{
 		Unsafe: o.unsafe, Live: o.live, Balance: o.balance, Short: o.short, Long: o.long,
-		Paper: o.paper, Bugs: bugs, Revision: revision,
+		Paper: o.paper, Bugs: bugs,
 	}
 	if err := cmp.Or(err, checkShort(options)); err != nil {
 		return nil, err
@@ -190,24 +189,18 @@ func (o *runFlags) swarmRun(revision *uint32) (*sessionpb.Run, error) {
 	return options.Plan(o.seed), nil
 }
 
-// configuredRun returns the run with the revision, the bugs and the rules of the flags, and the revision that it had before.
-func (o *runFlags) configuredRun(stdin io.Reader) (run *sessionpb.Run, ownRevision uint32, err error) {
-	revision, err := parseRevision(o.revision)
+// configuredRun returns the run with the bugs and the rules of the flags.
+func (o *runFlags) configuredRun(stdin io.Reader) (*sessionpb.Run, error) {
+	if err := requireRevision(o.revision); err != nil {
+		return nil, err
+	}
+	run, err := o.run(stdin)
 	if err != nil {
-		return nil, 0, err
-	}
-	if run, err = o.run(stdin, revision); err != nil {
-		return nil, 0, err
-	}
-	ownRevision = run.GetConfig().GetRevision()
-	if revision != nil {
-		if run, err = sim.WithRevision(run, *revision); err != nil {
-			return nil, 0, err
-		}
+		return nil, err
 	}
 	bugs, err := parseBugs(o.bugs, o.changes)
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	if run.GetConfig() != nil {
 		isNew := func(bug sessionpb.Bug) bool { return slices.Contains(bugs, bug) }
@@ -216,11 +209,11 @@ func (o *runFlags) configuredRun(stdin io.Reader) (run *sessionpb.Run, ownRevisi
 	if o.paper && run.GetConfig().GetRaft() != nil {
 		sim.FollowThePaper(run.Config.Raft)
 	}
-	return run, ownRevision, nil
+	return run, nil
 }
 
 func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
-	run, ownRevision, err := o.configuredRun(p.Stdin)
+	run, err := o.configuredRun(p.Stdin)
 	if err != nil {
 		return cli.Usage(err)
 	}
@@ -259,16 +252,13 @@ func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
 		return err
 	}
 	oracles.World = player.World
-	if o.actions != "" && run.GetConfig().GetRevision() != ownRevision {
-		player.Converted = true
-	}
 	done := func() bool {
-		return run.GetConfig().GetStopAtViolation() && len(t.Violations) > 0 || until.isMet(player.Player)
+		return run.GetConfig().GetStopAtViolation() && len(t.Violations) > 0 || until.isMet(player)
 	}
 	if err := runs.Play(ctx, p, player, run, done); err != nil {
 		return errors.Join(err, out.Flush())
 	}
-	s := t.result(run, player.Player, hasher.Sum(player.World))
+	s := t.result(run, player, hasher.Sum(player.World))
 	if until != nil {
 		s.Until, s.UntilEvent = until.text, until.metSeq
 	}
@@ -280,9 +270,6 @@ func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
 			t.Violations = append(t.Violations, failure.String())
 		}
 		s.Violations = append([]string{}, t.Violations...)
-	}
-	for _, e := range player.Checks.Unhashed(player.World.Seq()) {
-		s.Violations = append(s.Violations, describeViolation(e))
 	}
 	for _, f := range oracles.Failures {
 		s.Violations = append(s.Violations, fmt.Sprintf("%s, at event %d: %s", f.Check, f.Seq, f.Message))

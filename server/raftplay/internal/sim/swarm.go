@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"raftplay/core"
 	"raftplay/core/sim"
 	"raftplay/internal/usertext"
 	"raftplay/server/raftplay/internal/cli"
@@ -33,12 +32,8 @@ const (
 
 // checkShort refuses --short where there are no short runs.
 func checkShort(o *swarm.Options) error {
-	switch {
-	case !o.Short:
-	case o.Long || o.Unsafe || o.Balance:
+	if o.Short && (o.Long || o.Unsafe || o.Balance) {
 		return errors.New("--short cannot be combined with --long, --unsafe or --balance, which have only long runs")
-	case o.Revision != nil && *o.Revision < core.Revision04:
-		return fmt.Errorf("--short needs revision %d or a later one", core.Revision04)
 	}
 	return nil
 }
@@ -92,8 +87,7 @@ func swarmCommand(p *cli.Program) *cobra.Command {
 	flags.StringSliceVar(&o.bugs, "bug", nil, "add a `bug` to every store; can be repeated: "+strings.Join(bugNames(false), ", "))
 	flags.StringSliceVar(&o.changes, "change-rule", nil, changeUsage())
 	flags.BoolVar(&o.Paper, "paper", false, paperUsage)
-	flags.StringVar(&o.revision, "revision", "latest",
-		"`revision` of the simulation: "+revisionChoices()+". An older one keeps its bugs")
+	flags.StringVar(&o.revision, "revision", "latest", revisionUsage)
 	flags.BoolVar(&o.coverage, "coverage", false, "print how often each fault and each case of the checks occurred; the command fails if one never did")
 	flags.BoolVar(&o.minimize, "minimize", false, "shorten each failed run and write it to a file")
 	flags.StringVar(&o.folder, "out", ".", "`folder` for the files of --minimize")
@@ -110,7 +104,7 @@ func (o *swarmFlags) check() (err error) {
 	case o.Workers < 0 || o.Workers > 1024:
 		return fmt.Errorf("--workers must be 0 to 1024, not %d", o.Workers)
 	}
-	if o.Revision, err = parseRevision(o.revision); err != nil {
+	if err := requireRevision(o.revision); err != nil {
 		return err
 	}
 	if err := checkShort(&o.Options); err != nil {
@@ -198,9 +192,6 @@ func (o *swarmFlags) replay(seed uint64) string {
 	}
 	if o.Live {
 		command += " --live"
-	}
-	if o.Revision != nil && *o.Revision != core.LatestRevision {
-		command += fmt.Sprintf(" --revision %d", *o.Revision)
 	}
 	if o.Paper {
 		command += " --paper"

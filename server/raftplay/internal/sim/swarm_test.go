@@ -75,7 +75,6 @@ func TestInvalidSwarmOptionsAreReportedInOneSentence(t *testing.T) {
 		{"--workers -2", "--workers must be"},
 		{"--bug nonsense", "there is no bug"},
 		{"--short --balance", "--short cannot be combined"},
-		{"--short --revision 0.3", "--short needs revision 2"},
 		{"extra", "unknown command"},
 	} {
 		code, stdout, stderr := program.Run(t, append([]string{"sim", "swarm"}, strings.Fields(c.args)...)...)

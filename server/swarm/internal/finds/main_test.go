@@ -66,7 +66,7 @@ func TestEachStoredFindEndsAtTheHarmOfItsBugAndHasNoneWithoutIt(t *testing.T) {
 				t.Fatal(err)
 			}
 			run := found.Run
-			if cfg := run.Config; cfg.Revision != core.LatestRevision || len(cfg.Bugs) != 1 || cfg.Bugs[0] != bug {
+			if cfg := run.Config; cfg.Revision != core.Revision || len(cfg.Bugs) != 1 || cfg.Bugs[0] != bug {
 				t.Fatalf("it has revision %d and the bugs %v: run make finds", cfg.Revision, cfg.Bugs)
 			}
 			if h := play(t, run); h.seq != found.Seq || h.words != found.Violation.GetMessage()+found.WrongAnswer {
