@@ -113,11 +113,11 @@ lint: need-go $(modules) $(wasm_js) ## run all linters: buf, gofmt, vet, staticc
 	@.ci/lint
 
 .PHONY: promises
-promises: $(raftplay) $(modules) ## fail if a Go name, schema or make target of a release is gone or incompatible
+promises: need-go $(modules) ## fail if a Go program of the manual, a schema or a make target of the last release no longer works
 	@.ci/promises
 
 .PHONY: baseline
-baseline: need-go $(modules) ## record what a release offers and writes, for the tests of later versions: make baseline REV=v0.3.0
+baseline: need-go $(modules) ## record what a release offers and writes, for the tests of later versions: make baseline REV=v0.5.0
 	@.ci/baseline "$(REV)"
 
 .PHONY: browsers

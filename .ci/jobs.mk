@@ -77,7 +77,7 @@ rest/swarm: $(raftplay)
 		$(swarm) --seeds 15 --balance; \
 		$(swarm) --seeds 10 --start 16 --balance --live'
 
-rest/promises: $(raftplay) $(lessons)
+rest/promises: $(modules)
 	$(computing_job) '.ci/promises'
 
 rest/proto: $(modules)

@@ -1,8 +1,8 @@
 // Package core holds the version of raftplay, and the revision of its simulation. Its tests enforce the import rules of the repository.
 package core
 
-// Version is the version of the product. No two releases after 0.2 have the same one.
-const Version = "0.4.0-dev"
+// Version is the version of the product. It is raised after each release.
+const Version = "0.5.0-dev"
 
 // Revision is the revision of the simulation. Within one revision, a run always has the same events and the same hash. The number
 // goes up whenever recorded hashes change, and a run of any other revision is migrated; see sim.Migrate.

@@ -37,14 +37,15 @@ import (
 	"raftplay/server/transport"
 )
 
-// forEachVersion runs a test with the recordings of each earlier version.
-func forEachVersion(t *testing.T, test func(t *testing.T, dir string)) {
+// forEachVersion runs a test with the recordings of each earlier version that has a file of this name.
+func forEachVersion(t *testing.T, name string, test func(t *testing.T, dir string)) {
 	t.Parallel()
-	dirs, err := filepath.Glob("testdata/version-*")
-	if err != nil || len(dirs) == 0 {
-		t.Fatalf("no recordings: %v", err)
+	files, err := filepath.Glob(filepath.Join("testdata", "version-*", name))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no version has %s: %v", name, err)
 	}
-	for _, dir := range dirs {
+	for _, file := range files {
+		dir := filepath.Dir(file)
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			t.Parallel()
 			test(t, dir)
@@ -194,7 +195,7 @@ func isAsRecorded(state, recorded *sessionpb.StoreState) bool {
 
 func TestFoldersOfEarlierVersionsAreReadAsTheseVersionsReadThem(t *testing.T) {
 	skip.Long(t)
-	forEachVersion(t, func(t *testing.T, dir string) {
+	forEachVersion(t, "opened.gz", func(t *testing.T, dir string) {
 		peers := openFolders(t, dir, withoutClock, cluster.StoreAddresses{})
 		opened := watches(t, readRecording(t, filepath.Join(dir, "opened.gz")))
 		if len(opened) != len(peers) {
@@ -340,9 +341,9 @@ func (r *replay) run(t *testing.T) (want acknowledged, err error) {
 	return want, r.await(want)
 }
 
-func TestAStoreFollowsLeadersOfEarlierVersions(t *testing.T) {
+func TestAStoreFollowsLeadersOfTheLastRelease(t *testing.T) {
 	skip.Long(t)
-	forEachVersion(t, func(t *testing.T, dir string) {
+	forEachVersion(t, "stores.gz", func(t *testing.T, dir string) {
 		r := &replay{recording: readRecording(t, filepath.Join(dir, "stores.gz")), answers: acknowledged{}}
 		clusterID := decode[rpcpb.SendRequest](t, r.recording[0].Data).GetHeader().GetClusterId()
 		others := cluster.StoreAddresses{}
@@ -394,7 +395,7 @@ func TestAStoreFollowsLeadersOfEarlierVersions(t *testing.T) {
 // continue with the same folders, and respond alike. S1 leads all regions, as it did then.
 func TestStoresContinueWithTheFoldersOfEarlierVersions(t *testing.T) {
 	skip.Long(t)
-	forEachVersion(t, func(t *testing.T, dir string) {
+	forEachVersion(t, "client.gz", func(t *testing.T, dir string) {
 		timing := cluster.Timing{BaseTick: 10 * time.Millisecond, ElectionTicks: 30}
 		peers := openFolders(t, dir, timing, cluster.StoreAddresses{})
 		c := open(t, slices.Collect(maps.Values(peers)))
@@ -540,11 +541,11 @@ func meaning(r *raftcmdpb.RaftCommandResponse) *raftcmdpb.RaftCommandResponse {
 	return r
 }
 
-// TestViewersUnderstandTheEventsOfEarlierVersions computes the state of each store from the events that it sent to `raftplay serve`, and
+// TestViewersUnderstandTheEventsOfTheLastRelease computes the state of each store from the events that it sent to `raftplay serve`, and
 // compares it with the states that it reported.
-func TestViewersUnderstandTheEventsOfEarlierVersions(t *testing.T) {
+func TestViewersUnderstandTheEventsOfTheLastRelease(t *testing.T) {
 	skip.Long(t)
-	forEachVersion(t, func(t *testing.T, dir string) {
+	forEachVersion(t, "watch.gz", func(t *testing.T, dir string) {
 		for _, w := range watches(t, readRecording(t, filepath.Join(dir, "watch.gz"))) {
 			var c event.Cluster
 			events, compared := 0, 0

@@ -1,17 +1,19 @@
 /** The page keeps the addresses of releases, and opens what they have written; see docs/compatibility.md. */
 import { execFileSync } from "node:child_process";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { gunzipSync } from "node:zlib";
 import type { Page } from "@playwright/test";
 import {
   enterAddress,
   expectFindings,
   leaderCrash,
+  load,
   openFiles,
   openHistory,
+  releasesWith,
   shareRun,
   test,
+  testdata,
   type Class,
   type Files,
   type History,
@@ -21,19 +23,6 @@ import {
 } from "./baseline/baseline";
 import { writeStorage } from "./baseline/storage";
 import { expect, Playground } from "./playground";
-
-const testdata = "../server/raftplay/testdata";
-
-/** The baselines that have a file. */
-function releasesWith(file: string): string[] {
-  const releases = readdirSync(testdata).filter((name) => name.startsWith("version-") && existsSync(join(testdata, name, file)));
-  if (releases.length === 0) throw new Error(`no baseline has ${file}`);
-  return releases;
-}
-
-function load(release: string, file: string): unknown {
-  return JSON.parse(gunzipSync(readFileSync(join(testdata, release, file))).toString());
-}
 
 /** Reports whether new runs get a later revision than those of a release. */
 function hasOlderRevision(release: string): boolean {

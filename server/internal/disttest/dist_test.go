@@ -141,7 +141,7 @@ func TestTheManualPageHasEveryCommandAndFlagOfTheRelease(t *testing.T) {
 	root := t.TempDir()
 	run(t, root, "dpkg-deb", "--extract", distFile(t, "*_"+runtime.GOARCH+".deb"), root)
 	manual := run(t, root, "env", "LC_ALL=C.UTF-8", "man", "--local-file", "usr/share/man/man1/raftplay.1.gz")
-	released, err := os.ReadFile(filepath.Join(repository, "server/raftplay/testdata/version-0.3.0-187e27ff/flags.txt"))
+	released, err := os.ReadFile(filepath.Join(repository, "server/raftplay/testdata/version-0.4.0-b97bfa60/flags.txt"))
 	must(t, err)
 	for line := range strings.Lines(string(released)) {
 		command, rest, hasFlag := strings.Cut(strings.TrimSpace(line), " --")

@@ -1,10 +1,26 @@
-/** What record.ts, which writes the page's part of a baseline, shares with promises.spec.ts, which reads it. */
+/** What record.ts, which writes the page's part of a baseline, shares with the tests that read it. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { gunzipSync } from "node:zlib";
 import type { Locator, Page } from "@playwright/test";
 import { expect, test as base, Playground } from "../playground";
 import type { Stored } from "./storage";
+
+export const testdata = "../server/raftplay/testdata";
+
+/** The baselines that have a file. */
+export function releasesWith(file: string): string[] {
+  const releases = readdirSync(testdata).filter((name) => name.startsWith("version-") && existsSync(join(testdata, name, file)));
+  if (releases.length === 0) throw new Error(`no baseline has ${file}`);
+  return releases;
+}
+
+export function load(release: string, file: string): unknown {
+  return JSON.parse(gunzipSync(readFileSync(join(testdata, release, file))).toString());
+}
 
 /** The content of visit.json.gz: a browser that has shared a run and begun the course. */
 export interface Visit {
@@ -21,6 +37,34 @@ export interface Class {
   readonly code: string;
   readonly teacher: Stored;
   readonly student: Stored;
+}
+
+/**
+ * The content of class-record.json.gz: a class that lets nobody else join. Two students have answered "Who leads?", which has ended, and
+ * "Safe?", whose right answers "Sure" and "Mostly" the teacher has not revealed yet. The saved student has chosen these two.
+ */
+export interface ClassRecord extends Class {
+  /** The rows of the table that the teacher has downloaded. */
+  readonly votes: readonly string[];
+}
+
+/** The content of own-lesson.json.gz: a teacher has written a lesson with a question and a task, and a student has solved the task. */
+export interface OwnLesson {
+  /** The text of the lesson, which is the open draft. */
+  readonly text: string;
+  /** The text of the teacher's other draft. */
+  readonly otherDraft: string;
+  /** What the teacher has typed under "Enter logs". */
+  readonly givenLogs: string;
+  readonly teacher: Stored;
+  /** #lesson=… */
+  readonly link: string;
+  /** Of the task, which is the last step. */
+  readonly fingerprint: string;
+  /** The tab in which the student has solved the task, with `crash S2` and `crash S3`. */
+  readonly student: Stored;
+  /** #solution=… */
+  readonly solution: string;
 }
 
 /** The content of files.json.gz: a browser that has opened a lesson, logs and recordings, and whose user has then chosen Chinese. */
@@ -142,3 +186,6 @@ export async function openHistory(page: Page, file: string): Promise<Locator> {
   await expect(entries.filter({ hasText: leaderCrash })).toBeVisible();
   return entries;
 }
+
+export const lessonSource = (page: Page): Locator => page.getByRole("textbox", { name: "The lesson, in Markdown" });
+export const taskFingerprint = (page: Page): Locator => page.getByText(/^\w{4}-\w{4}-\w{4}$/);

@@ -6,20 +6,25 @@ import { deflateRawSync, gzipSync } from "node:zlib";
 import { fromJson, toBinary } from "@bufbuild/protobuf";
 import type { Page } from "@playwright/test";
 import { RunSchema } from "../../src/pb/sessionpb/v1/run_pb";
+import { answers, ask, bar, button, downloadVotes, notices, openClass, setOption } from "../classPages";
 import { expect, Playground } from "../playground";
 import {
   enterAddress,
   expectFindings,
   leaderCrash,
+  lessonSource,
   openFiles,
   openFinding,
   openHistory,
   shareRun,
+  taskFingerprint,
   test,
   type Class,
+  type ClassRecord,
   type Files,
   type Finding,
   type History,
+  type OwnLesson,
   type Rules,
   type Tab,
   type Visit,
@@ -29,8 +34,6 @@ import { readStorage } from "./storage";
 const { RELEASE: release = "", BASELINE: baseline = "" } = process.env;
 
 test.use({ program: join(release, "bin/raftplay"), firstVisit: true });
-// A release cannot be corrected. In 0.3, a dialog that is removed while it closes throws this.
-test.use({ expectedErrors: /of null \(reading 'open'\)\s+at HTMLDialogElement/ });
 
 /** Saves lines of JSON. */
 function save(name: string, ...values: readonly object[]): void {
@@ -42,11 +45,8 @@ async function download(page: Page, button: string, name: string): Promise<void>
   await file.saveAs(join(baseline, name));
 }
 
-/** Releases up to 0.3 show everything at once, without badges and without the panel's tabs. */
-const hasPanel = (page: Page): Promise<boolean> => page.getByRole("tablist", { name: "Panel" }).isVisible();
-
 async function saveLiveRecording(page: Page, name: string): Promise<void> {
-  if (await hasPanel(page)) await new Playground(page).badge(/^Live · /).click();
+  await new Playground(page).badge(/^Live · /).click();
   await download(page, "Save recording", name);
   await page.keyboard.press("Escape");
 }
@@ -93,7 +93,7 @@ test("a live cluster", async ({ page, playground, program, server }) => {
     await playground.ask(command, response);
   }
   await playground.order("split m");
-  if (await hasPanel(page)) await playground.tab("Regions");
+  await playground.tab("Regions");
   await expect(page.getByRole("button", { name: /^Region \d+, / })).toHaveCount(2);
   await playground.order("cut S1 S2");
   await playground.order("crash S3");
@@ -156,8 +156,7 @@ test("a visit", async ({ page, playground }) => {
   await playground.elect();
   await playground.button("Light theme").click();
   await playground.button("Text size: normal").click();
-  if (await hasPanel(page)) await playground.tab("Messages");
-  else await playground.button("Charts").click();
+  await playground.tab("Messages");
   await playground.button("Keyboard shortcuts and help").click();
   await page.getByLabel("Enable single-key shortcuts").uncheck();
   await page.keyboard.press("Escape");
@@ -353,4 +352,78 @@ test("a class", async ({ page, playground: teacher, browser }) => {
   await teacher.ask("put city Kyoto", "ok");
   await expect(student.getByRole("row", { name: /put city Kyoto.*applied/ })).toBeVisible();
   save("class.json.gz", { code, teacher: await readStorage(page), student: await readStorage(student) } satisfies Class);
+});
+
+test.describe(() => {
+  test.use({ firstVisit: false });
+
+  test("the record of a class", async ({ page, playground, otherBrowser }) => {
+    await playground.open();
+    const code = await openClass(page);
+    const students = [await otherBrowser(), await otherBrowser()];
+    for (const student of students) await student.goto(`./#class=${code}`);
+    await expect(bar(page)).toContainText("2 devices");
+    await setOption(page, "Let nobody else join", true);
+
+    await ask(page, { text: "Who leads?", lines: ["Ada", "Bo"] });
+    for (const student of students) await answers(student).filter({ hasText: "Bo" }).click();
+    await expect(notices(page)).toContainText("2 have answered");
+    await button(page, "Show the answers").click();
+    await button(page, "End the question").click();
+
+    await ask(page, { text: "Safe?", lines: ["Sure", "Mostly", "Never"], right: ["Sure", "Mostly"], several: true });
+    for (const hasText of ["Sure", "Mostly"]) await answers(students[0]).filter({ hasText }).click();
+    await answers(students[1]).filter({ hasText: "Never" }).click();
+    await expect.poll(async () => (await downloadVotes(page)).map((row) => row.split(",")[4]).join("")).toBe("02111");
+    const votes = await downloadVotes(page);
+    await page.reload();
+    await expect(notices(page)).toContainText("2 have answered");
+    const [teacher, student] = [await readStorage(page), await readStorage(students[0])];
+    save("class-record.json.gz", { code, teacher, student, votes } satisfies ClassRecord);
+  });
+
+  test("a teacher's own lesson, and a student's solution", async ({ page, playground, otherBrowser }) => {
+    const otherDraft = "# An earlier draft\n\nNot finished.\n\n```scene\nseed 7\n```\n\n第一步。\n";
+    await playground.open();
+    await playground.button("Share").click();
+    await playground.button("Make a lesson").click();
+    await lessonSource(page).fill(otherDraft);
+
+    await playground.button("Simulation").click();
+    await playground.elect();
+    await playground.order("crash S1");
+    await playground.until("another store leads");
+    await playground.button("Make a lesson").click();
+    await playground.button("Add a question").click();
+    await page.keyboard.type("Who can win?");
+    const written = await lessonSource(page).inputValue();
+    await lessonSource(page).fill(written.replace("A right answer", "S2").replace("- [ ] A wrong answer", "- [x] S3\n- [ ] S1"));
+    await playground.button("Add a task…").click();
+    await page.getByRole("dialog").getByRole("button", { name: "no store leads" }).click();
+    await playground.button("Add the task").click();
+    await expect(page.getByText("Now solve the task yourself.")).toBeVisible();
+    const fingerprint = await taskFingerprint(page).innerText();
+    await playground.order("crash S3");
+    await expect(lessonSource(page)).toHaveValue(/```solution\ncrash S3\n```/);
+    await expect(page.getByText("Checked: your lesson plays to its end")).toBeVisible();
+    const text = await lessonSource(page).inputValue();
+    await playground.button("Get a link").click();
+    const link = new URL(await page.getByLabel("Link to the lesson").inputValue()).hash;
+    await page.keyboard.press("Escape");
+
+    const givenLogs = "Ada: 1 2 4\nBo: 1 2\nCy (down): 1 3";
+    await playground.button("Simulation").click();
+    await playground.button("Enter logs").click();
+    await page.getByRole("dialog", { name: "Enter logs" }).getByRole("textbox").fill(givenLogs);
+    const teacher = await readStorage(page);
+
+    const reader = new Playground(await otherBrowser());
+    await reader.page.goto(`./${link}/99`);
+    await expect(taskFingerprint(reader.page)).toHaveText(fingerprint);
+    for (const command of ["crash S2", "crash S3"]) await reader.order(command);
+    await reader.button("Hand in…").click();
+    const solution = new URL(await reader.page.getByLabel("Link to your solution").inputValue()).hash;
+    const student = await readStorage(reader.page);
+    save("own-lesson.json.gz", { text, otherDraft, givenLogs, teacher, link, fingerprint, student, solution } satisfies OwnLesson);
+  });
 });

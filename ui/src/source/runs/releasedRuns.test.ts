@@ -23,7 +23,7 @@ const exported = filesIn("../server/raftplay/testdata", /^version-.*\.result$/).
   return { name, hash, run: parseRun(readFileSync(name.replace(/result$/, "json"), "utf8")) };
 });
 
-const ofLessons = filesIn("../.ci/baselines", /course-runs\.txt\.gz$/).flatMap((file) => {
+const ofLessons = filesIn("../server/raftplay/testdata", /course-runs\.txt\.gz$/).flatMap((file) => {
   const lines = gunzipSync(readFileSync(file))
     .toString()
     .matchAll(/^(\S+) (\S+) (.+)$/gm);
