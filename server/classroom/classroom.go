@@ -43,22 +43,8 @@ import (
 	"raftplay/server/gateway"
 )
 
-// Limits bound what devices can make the server store and do. They count devices and not addresses, because a school may share one.
-type Limits struct {
-	RoomsMax, DevicesMax int
-	// ConnectionsPerDeviceMax allows for a tab that was duplicated, and for a connection whose end has not been noticed yet.
-	ConnectionsPerDeviceMax int
-	// TeacherAwayMax is how long a room waits for its teacher.
-	TeacherAwayMax time.Duration
-	// WrongCodeDelay is how long a connection waits for the response to a wrong code.
-	WrongCodeDelay time.Duration
-	// WriteTimeout is how long a device may take to receive a message.
-	WriteTimeout time.Duration
-	// ServerSilentMax is how long the devices of another server still count if that is not heard.
-	ServerSilentMax time.Duration
-	// FileBytesMax bounds a file that a teacher shows.
-	FileBytesMax int
-}
+// Limits bound what devices can make the server store and do.
+type Limits = room.Limits
 
 // ServerCluster is the live cluster that this server shows to those who have one of the tokens.
 type ServerCluster struct {
@@ -121,7 +107,7 @@ func New(addresses []string, limits Limits) *Rooms {
 // Share shares the rooms with all servers that use the same NATS, whose URLs are separated by commas. It must be called before there are any
 // rooms. NATS may be away, at first or later: until it is back, each server goes on alone.
 func (s *Rooms) Share(urls string, log *slog.Logger) error {
-	s.servers = share.New(room.Limits(s.limits), log)
+	s.servers = share.New(s.limits, log)
 	return s.servers.Connect(urls, s.registry())
 }
 

@@ -30,12 +30,17 @@ const (
 	closeTimeout = time.Second
 )
 
-var errRate = errors.New("too many messages: reload the page")
+var (
+	errRate    = errors.New("too many messages: reload the page")
+	errOldPage = errors.New("this page is too old for its server: reload it")
+)
 
 // connection is the websocket of one page. Its reader passes requests on to the room, and its writer sends the news.
 type connection struct {
 	*socket
 	page *room.Page
+	// isBrowser tells a page from a program, which need not ask for heartbeats or keep a copy.
+	isBrowser bool
 	// answers are those to requests for keys. keys has an element for each request without an answer.
 	answers chan clusters.KeyAnswer
 	keys    chan struct{}
@@ -50,7 +55,7 @@ type connection struct {
 func (s *Rooms) servePage(socket *socket, r *http.Request) {
 	connlimit.LimitWriteBuffer(socket.NetConn(), socketBufferBytes)
 	c := &connection{socket: socket, answers: make(chan clusters.KeyAnswer), keys: make(chan struct{}, keyRequestsMax)}
-	c.wantsCopy = wait.NewSignal()
+	c.wantsCopy, c.isBrowser = wait.NewSignal(), strings.HasPrefix(r.UserAgent(), "Mozilla/")
 	c.ctx, c.cancel = context.WithCancelCause(s.ctx)
 	// A deadline would not do: the next message, or the next fragment of one, sets its own.
 	context.AfterFunc(c.ctx, func() { time.AfterFunc(closeTimeout, func() { _ = c.Close() }) })
@@ -70,6 +75,8 @@ func (s *Rooms) read(c *connection) error {
 	switch {
 	case first == nil:
 		return err
+	case c.isBrowser && (c.heartbeat == nil || first.Open != nil && !first.Open.KeepsCopy):
+		return errOldPage
 	case first.Open != nil:
 		var kept room.Copy
 		if first.Open.KeepsCopy {
@@ -119,7 +126,7 @@ func (s *Rooms) read(c *connection) error {
 }
 
 // requestCopy returns the copy that a teacher's page has of its room, or nil if the connection
-// ends. The page waits to be asked, because a server up to version 0.3 would refuse so large a message.
+// ends. The page waits to be asked, because so large a message is refused at any other time.
 func (c *connection) requestCopy() (room.Copy, error) {
 	c.SetReadLimit(room.CopyBytesMax)
 	c.wantsCopy.Notify()

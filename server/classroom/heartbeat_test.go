@@ -1,6 +1,9 @@
 package classroom
 
 import (
+	"fmt"
+	"net/http"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -67,10 +70,39 @@ func forStudentAndStore(t *testing.T, test func(t *testing.T, c *class, open fun
 
 func TestOnlyPagesThatAskGetHeartbeats(t *testing.T) {
 	forStudentAndStore(t, func(t *testing.T, _ *class, open func(string) *websocket.Conn, _ int) {
-		// There is one at the start, and one for the pong. Pages of version 0.2 do not ask.
+		// There is one at the start, and one for the pong.
 		for query, want := range map[string]int{heartbeatParameter: 2, "": 0} {
 			if got := heartbeatsUntilPing(t, open(query), 2); got != want {
 				t.Errorf("%d heartbeats with %q, not %d", got, query, want)
+			}
+		}
+	})
+}
+
+// Pages of 0.2 ask for no heartbeats, and a teacher's page of 0.3 keeps no copy. A program need not do either.
+func TestPagesThatAreTooOldAreToldToReload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const browser, refusal = "Mozilla/5.0", "this page is too old for its server: reload it"
+		class := openClass(t)
+		join := fmt.Sprintf(`{"join":{"code":%q}}`, class.code)
+		for _, c := range []struct{ agent, query, first, want string }{
+			{browser, "", join, refusal},
+			{browser, heartbeatParameter, `{"open":{}}`, refusal},
+			{browser, heartbeatParameter, join, `"clusters"`},
+			{browser, heartbeatParameter, `{"open":{"keepsCopy":true}}`, `"wantsCopy"`},
+			{"a program", "", `{"open":{}}`, `"code"`},
+		} {
+			conn, _, err := dialer.Dial(class.url+"?"+c.query, http.Header{"User-Agent": {c.agent}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer conn.Close()
+			var news []byte
+			for err = conn.WriteMessage(websocket.TextMessage, []byte(c.first)); err == nil && len(news) == 0; {
+				_, news, err = conn.ReadMessage()
+			}
+			if !strings.Contains(string(news), c.want) {
+				t.Errorf("%+v gets %s, %v", c, news, err)
 			}
 		}
 	})

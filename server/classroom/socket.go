@@ -30,7 +30,7 @@ type socket struct {
 	*websocket.Conn
 	messageType  int
 	writeTimeout time.Duration
-	// heartbeat is nil for a page that has not asked for any.
+	// heartbeat is nil for a program that has not asked for any.
 	heartbeat wait.Signal
 	pings     *time.Ticker
 	// Silence is counted in pings and not read from a clock, so the time in which the server itself does not get to run does not count.
@@ -60,7 +60,7 @@ func (s *Rooms) serveSocket(w http.ResponseWriter, r *http.Request, messageType 
 
 	c := &socket{Conn: conn, messageType: messageType, writeTimeout: s.limits.WriteTimeout, pings: time.NewTicker(pingInterval), unansweredMax: unansweredMax}
 	defer c.pings.Stop()
-	if r.URL.Query().Has(heartbeatParameter) { // By the first heartbeat, the page knows that others will follow.
+	if r.URL.Query().Has(heartbeatParameter) {
 		c.heartbeat = wait.NewSignal()
 		_ = conn.SetWriteDeadline(time.Now().Add(firstTimeout))
 		_ = conn.WriteMessage(websocket.TextMessage, nil) // If it fails, so does the next write.

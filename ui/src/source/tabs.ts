@@ -3,7 +3,7 @@
  * the other. A lock is for a stored run, which others delete once nobody has it, so it lasts until its tab is closed. A claim is for a place
  * in a class, which cannot wait, so it passes to another tab if its own does not answer.
  *
- * Tabs of released versions may be open at the same time, so the names of locks, the channels and the messages must not change.
+ * A tab from before an upgrade may still be open, so the names of locks, the channels and the messages must not change.
  */
 
 /** A tab that is frozen, or busy for longer, does not answer. */

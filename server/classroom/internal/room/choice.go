@@ -11,7 +11,7 @@ const _ = choice(1 << (answersMax - 1))
 
 // chosen is a choice in a message.
 type chosen struct {
-	// Answer is the first one, or -1 if there is none. Versions up to 0.3 know only this field.
+	// Answer is the first one, or -1 if there is none.
 	Answer int `json:"answer"`
 	// Answers is only needed for more than one.
 	Answers []int `json:"answers,omitempty"`

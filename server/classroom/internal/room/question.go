@@ -42,7 +42,7 @@ type ownQuestion struct {
 	Text string `json:"text"`
 	// Answers are empty if each answer is a store: the first one is store 1.
 	Answers []string `json:"answers"`
-	// Stores has their names on the teacher's stage in that case. Pages up to version 0.3 send none.
+	// Stores has their names on the teacher's stage in that case.
 	Stores []string `json:"stores,omitempty"`
 	// VoteRequest is set if the question is what a store answers. Each device words it in its own language.
 	VoteRequest *voteRequest `json:"voteRequest,omitempty"`
@@ -56,8 +56,7 @@ type voteRequest struct {
 	CandidateLog [2]uint64 `json:"candidateLog"`
 	VoterLog     [2]uint64 `json:"voterLog"`
 	VotedFor     uint64    `json:"votedFor"`
-	// Region is 0 for pages up to version 0.3.
-	Region uint64 `json:"region,omitempty"`
+	Region       uint64    `json:"region,omitempty"`
 }
 
 type lessonQuestion struct {
@@ -102,30 +101,19 @@ func (own *ownQuestion) isValid(answers int) bool {
 	return len(own.Answers) <= ownAnswersMax
 }
 
-// completeResults reports whether the results from another server or from a copy are valid. It adds
-// the number of voters, which servers up to version 0.3 do not send: there, each voter has one vote.
-func (q *question) completeResults() bool {
+// hasValidResults checks the results from another server or from a copy. It also sorts the right answers.
+func (q *question) hasValidResults() bool {
 	if q.round() < 0 || q.round() >= roundsMax {
 		return false
 	}
-	for round, result := range q.Results {
+	for _, result := range q.Results {
 		if len(result) != q.Answers {
 			return false
-		}
-		if round == len(q.Voters) {
-			q.Voters = append(q.Voters, sum(result))
 		}
 	}
 	right, isValid := choiceOf(q.Right, q.Answers)
 	q.Right = right.answers()
 	return isValid && len(q.Voters) == len(q.Results)
-}
-
-func sum(numbers []int) (total int) {
-	for _, n := range numbers {
-		total += n
-	}
-	return total
 }
 
 // round counts from 0.

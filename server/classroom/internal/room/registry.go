@@ -19,11 +19,21 @@ const (
 	codeLength  = 5
 )
 
-// Limits is classroom.Limits, whose fields are explained there. A released type has to stay in its package.
+// Limits bound what devices can make the server store and do. They count devices and not addresses, because a school may share one.
 type Limits struct {
-	RoomsMax, DevicesMax, ConnectionsPerDeviceMax                 int
-	TeacherAwayMax, WrongCodeDelay, WriteTimeout, ServerSilentMax time.Duration
-	FileBytesMax                                                  int
+	RoomsMax, DevicesMax int
+	// ConnectionsPerDeviceMax allows for a tab that was duplicated, and for a connection whose end has not been noticed yet.
+	ConnectionsPerDeviceMax int
+	// TeacherAwayMax is how long a room waits for its teacher.
+	TeacherAwayMax time.Duration
+	// WrongCodeDelay is how long a connection waits for the response to a wrong code.
+	WrongCodeDelay time.Duration
+	// WriteTimeout is how long a device may take to receive a message.
+	WriteTimeout time.Duration
+	// ServerSilentMax is how long the devices of another server still count if that is not heard.
+	ServerSilentMax time.Duration
+	// FileBytesMax bounds a file that a teacher shows.
+	FileBytesMax int
 }
 
 // Config is the same for all rooms of a server.

@@ -38,7 +38,7 @@ type Update struct {
 	States map[string]sharedState `json:"states,omitempty"`
 	More   []json.RawMessage      `json:"more,omitempty"`
 	Polls  []sharedPoll           `json:"polls,omitempty"`
-	// Votes are those in the present round, by device, and EarlierVotes all others, which servers of version 0.2 do not keep.
+	// Votes are those in the present round, by device, and EarlierVotes all others.
 	Votes        map[string]sharedVote `json:"votes,omitempty"`
 	EarlierVotes []sharedVote          `json:"earlierVotes,omitempty"`
 }

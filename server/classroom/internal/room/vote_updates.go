@@ -1,7 +1,5 @@
 package room
 
-import "cmp"
-
 // Polls are shared like the rest of a room (updates.go): of each question and of each vote, the newest state wins.
 
 const (
@@ -22,10 +20,9 @@ func (p *poll) shared() sharedPoll {
 
 // sharedVote is the last vote of a device in one round of a question.
 type sharedVote struct {
-	// Poll is the key of the question. Servers of version 0.2 only send its ID.
-	Poll     string `json:"poll,omitempty"`
-	Question string `json:"question"`
-	Round    int    `json:"round"`
+	// Poll is the key of the question.
+	Poll  string `json:"poll,omitempty"`
+	Round int    `json:"round"`
 	// Device is only set in Update.EarlierVotes.
 	Device string `json:"device,omitempty"`
 	chosen
@@ -38,14 +35,10 @@ type ballotName struct {
 	device string
 }
 
-// sharePoll tells the other servers about a question, and about its last round again: those of version 0.2 forget it when another one is asked.
+// sharePoll tells the other servers about a question.
 func (r *Room) sharePoll(p *poll) {
-	if r.shared == nil {
-		return
-	}
-	r.shared.untoldPolls[p] = true
-	for device := range p.ballots[p.round()] {
-		r.shareBallot(p, p.round(), device)
+	if r.shared != nil {
+		r.shared.untoldPolls[p] = true
 	}
 }
 
@@ -87,7 +80,6 @@ func (r *Room) addUntoldPolls(u *Update) {
 		b := p.ballots[name.round][name.device]
 		v := sharedVote{Poll: p.key, Round: name.round, chosen: b.choice.message(), Changed: b.changed}
 		if p == r.poll && name.round == p.round() {
-			v.Question = p.ID
 			u.Votes[name.device] = v
 		} else {
 			v.Device = name.device
@@ -99,7 +91,7 @@ func (r *Room) addUntoldPolls(u *Update) {
 
 // takeQuestion takes over the state of a question if that is newer. It returns nil if the question is not valid.
 func (r *Room) takeQuestion(q *question, changed int64) *poll {
-	if !q.isValid() || !q.completeResults() {
+	if !q.isValid() || !q.hasValidResults() {
 		return nil
 	}
 	p := r.pollOf(q.key())
@@ -128,9 +120,6 @@ func (r *Room) mergePolls(u *Update) {
 	}
 	for device, v := range u.Votes {
 		v.Device = device
-		if r.poll != nil && r.poll.ID == v.Question {
-			v.Poll = cmp.Or(v.Poll, r.poll.key)
-		}
 		r.takeVote(v)
 	}
 	for _, v := range u.EarlierVotes {

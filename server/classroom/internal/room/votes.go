@@ -208,7 +208,7 @@ func (r *Room) ask(m *Request) {
 }
 
 // is reports whether a poll, which may be nil, has this question. Several is not part of the key,
-// because servers up to version 0.3 must arrive at the same one.
+// which must stay the same for the votes in a stored copy.
 func (p *poll) is(q *question) bool {
 	return p != nil && p.key == q.key() && p.Several == q.Several
 }

@@ -64,7 +64,7 @@ func (q *question) verdict(answer int) string {
 	return "no"
 }
 
-// texts returns a text for the question and for each answer. A page of version 0.2 has only sent the ID of a lesson's question.
+// texts returns a text for the question and for each answer. It numbers those that the question does not name.
 func (q *question) texts() lessonQuestion {
 	texts, format := lessonQuestion{Text: q.ID}, "Answer %d"
 	switch {

@@ -4,7 +4,7 @@ import { CommandSchema, type Frame } from "../../pb/sessionpb/v1/session_pb";
 import { FakeSocket } from "../../../tools/testing/fakeSocket";
 import { ServerConnection, type ConnectionState } from "./serverConnection";
 
-const hello = { protocolVersion: 1, version: "0.1.0" };
+const hello = { protocolVersion: 1, version: "0.4.0" };
 
 beforeEach(() => {
   FakeSocket.all = [];
@@ -39,6 +39,14 @@ describe("server connection", () => {
     expect(wire.protocol).toBe("raftplay.v1");
     expect(wire.url).not.toContain("secret");
     expect(wire.requests[0].attach).toMatchObject({ protocolVersion: 1, token: "secret" });
+  });
+
+  it("refuses a server that is too old, and names the upgrade", () => {
+    const { wire, links, frames } = connected();
+    wire.receive({ hello: { ...hello, version: "0.3.0-dev" } });
+    const sentence = "The server is too old for this page. Upgrade it to raftplay 0.4 or later.";
+    expect(last(links)).toEqual({ kind: "closed", sentence, token: false });
+    expect(frames).toEqual([]);
   });
 
   it("sends the latest event filter whenever it attaches", () => {

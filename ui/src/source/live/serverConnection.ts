@@ -7,6 +7,7 @@ import { fromCore, t } from "../../i18n";
 import { decodeFrame } from "../../pb/sessionpb/v1/decoder_pb";
 import { EventFilterSchema, RequestSchema, type Command, type Frame } from "../../pb/sessionpb/v1/session_pb";
 import { connectionProblem, hasNoCluster } from "./connectionProblem";
+import { isTooOld, oldServerRefusal } from "./oldServer";
 import { steadyTimeout } from "./steadyTimer";
 import { WatchedSocket } from "./watchedSocket";
 import { protocolVersion } from "../source";
@@ -137,6 +138,7 @@ export class ServerConnection {
       this.#close(t("The server ({version}) uses another version of the protocol than this page. Open the page from that server.", { version: version || t("unknown version") }), false);
       return;
     }
+    if (frame.hello && isTooOld(frame.hello.version)) return this.#close(oldServerRefusal(), false);
     const first = this.#awaitingFirstFrame;
     if (first) {
       this.#awaitingFirstFrame = false;

@@ -51,12 +51,6 @@ describe("a watched socket", () => {
     expect(calls.at(-1)).toBe("closed 1006");
   });
 
-  it("stays with a quiet server that has no heartbeats", () => {
-    const { calls } = watch(news);
-    vi.advanceTimersByTime(3_600_000);
-    expect(calls).toEqual(["opened", "received"]);
-  });
-
   it("does not count the time in which the computer slept", () => {
     const { calls } = watch(heartbeat);
     vi.setSystemTime(Date.now() + 3_600_000);

@@ -35,7 +35,6 @@ export class WatchedSocket<Data extends string | ArrayBuffer> {
     const socket = (this.#socket = new WebSocket(address.href, subprotocol));
     this.#listener = listener;
     this.#cancelCheck = steadyTimeout(() => this.#check(), checkMillis);
-    let keepsSending = subprotocol !== undefined;
     socket.binaryType = "arraybuffer";
     socket.onopen = () => {
       this.#silentChecks = 0;
@@ -44,9 +43,6 @@ export class WatchedSocket<Data extends string | ArrayBuffer> {
     socket.onmessage = ({ data }: MessageEvent<Data>) => {
       this.#silentChecks = 0;
       const isHeartbeat = !subprotocol && (typeof data === "string" ? data.length : data.byteLength) === 0;
-      keepsSending ||= isHeartbeat;
-      // A server that has heartbeats begins with one. Those of version 0.2 have none, and may have nothing to say for hours.
-      if (!keepsSending) this.#cancelCheck();
       if (!isHeartbeat) listener.received(data);
     };
     socket.onclose = ({ code }) => this.drop(code);

@@ -7,8 +7,8 @@ import { extensions } from "../session/extensions";
 import { notices } from "../session/notices.svelte";
 import { classroom } from "./classroom.svelte";
 import ClassView, { ClassNotices } from "./ClassView.svelte";
-import type { Position, Shown } from "./news";
-import { pageVersion, versionNotice, withNoticeForEarlierPages, withoutNoticeForEarlierPages } from "./versions";
+import type { Shown } from "./news";
+import { pageVersion, versionNotice } from "./versions";
 
 let views: object[];
 beforeEach(() => {
@@ -25,7 +25,7 @@ test.each<[string, boolean, Shown | null]>([
   ["has shown nothing", false, null],
   ["has the same version", false, { live: true, pageVersion }],
   ["has another version", true, { live: true, pageVersion: "9.0.0" }],
-  ["has a page of 0.2", true, { live: true }],
+  ["names no version", true, { live: true }],
 ])("a student whose teacher %s is told of a difference: %s", async (_, isTold, shown) => {
   Object.assign(classroom, { role: "student", connected: true, shown });
   await settle();
@@ -37,13 +37,6 @@ test("a teacher's page sends its own version with what it shows", () => {
   classroom.show({ run: "#run=old" });
   expect(send).toHaveBeenCalledWith({ shown: { run: "#run=old", pageVersion } });
   send.mockRestore();
-});
-
-test.each([undefined, { note: "" }, { note: "Look at S1" }])("only a page of 0.2 can get the notice for the caption %j", (captioned) => {
-  const position: Position = { micros: 1, seq: 2, playing: false, speed: 3, captioned };
-  const received = JSON.parse(JSON.stringify(withNoticeForEarlierPages(position))) as Position;
-  expect(received.captioned?.note).toBe(captioned?.note || versionNotice());
-  expect(withoutNoticeForEarlierPages(received)).toEqual(position);
 });
 
 test("the notice of a locked class goes with the lock, also in another language", async () => {

@@ -11,7 +11,7 @@
     const { code, secret } = classroom;
     const options = { headers: { Authorization: `Bearer ${secret}` }, signal: AbortSignal.timeout(answerMillisMax) };
     const response = await fetch(`./api/classroom/votes/${code}`, options).catch(() => null);
-    // A server of version 0.2 or a proxy's login page may answer instead.
+    // A proxy's login page may answer instead.
     const table = response?.headers.get("Content-Type")?.startsWith("text/csv") ? await response.blob().catch(() => null) : null;
     failed = !table;
     if (table) download(table, "text/csv", `raftplay-votes-${code}.csv`);

@@ -2,7 +2,6 @@
 <script lang="ts">
   import { t, tn } from "../../i18n";
   import { answersAfterPress } from "../../lesson/lesson";
-  import { firstStoreNames } from "../../model/words/describe/names";
   import AnswerList from "../learn/AnswerList.svelte";
   import { presenting } from "../navigation/presenting.svelte";
   import { extensions } from "../session/extensions";
@@ -15,7 +14,7 @@
   const answers = $derived.by(() => {
     if (own.voteRequest) return [t("Yes"), t("No")];
     if (own.answers?.length) return own.answers;
-    return own.stores ?? firstStoreNames(question.answers);
+    return own.stores ?? [];
   });
   const canVote = $derived(question.open && !classroom.teaches);
   const isCompact = $derived(presenting.isOn || (classroom.teaches && !asksForStore));
@@ -24,7 +23,7 @@
     if (question.open) return t("You can choose several answers.");
     if (classroom.teaches) return "";
     // The votes do not add up to this number, which a teacher has beside the controls.
-    const voters = question.voters ?? [];
+    const { voters } = question;
     const count = voters.join(" → ");
     return tn(voters.at(-1) ?? 0, "{count} has answered", "{count} have answered", { count });
   });

@@ -38,8 +38,7 @@ class ByHand {
   readonly #request = $derived.by(() => {
     const asked = this.#facts;
     if (!asked || !contributions.activity.ownsRun) return undefined;
-    // Pages and servers up to version 0.3 name no region.
-    const election = electionOf({ region: onScreen.regionId, ...asked });
+    const election = electionOf(asked);
     const isAsked = ({ facts }: OpenRequest): boolean =>
       facts.voter === asked.voter && electionOf(facts) === election;
     return openRequests(onScreen.cluster).find(isAsked)?.message;

@@ -2,13 +2,14 @@
 import { untrack } from "svelte";
 import { t } from "../../i18n";
 import { watchForProblem } from "../../source/live/connectionProblem";
+import { oldServerRefusal } from "../../source/live/oldServer";
 import { steadyTimeout } from "../../source/live/steadyTimer";
 import { WatchedSocket } from "../../source/live/watchedSocket";
 import { noNotes, withChanges, withinLimit, type RoomCopy, type TeacherNotes } from "./classRecord";
 import { Memberships, type Membership } from "./membership";
 import type { Clusters, Counts, KeyAnswer, LiveAccess, News, Position, Question, Rules, Shown, Vote } from "./news";
 import { codeIn } from "./typedCode";
-import { isFromOtherVersion, pageVersion, withoutNoticeForEarlierPages } from "./versions";
+import { isFromOtherVersion, pageVersion } from "./versions";
 
 export type { KeyAnswer, Position, Question, Shown };
 
@@ -31,7 +32,7 @@ class Classroom {
   code = $state("");
   addresses = $state.raw<readonly string[]>([]);
   connected = $state(false);
-  /** Why this page is not in a class, as the server has said it, in English. */
+  /** Why this page is not in a class, as the server has said it in English, or in a sentence of this page. */
   failure = $state("");
   /** A connection has failed, and no other has opened since. */
   #unreachable = $state(false);
@@ -69,9 +70,7 @@ class Classroom {
   /** The right answers to the teacher's own question, while they can still be revealed. */
   readonly hiddenRight = $derived.by(() => {
     const { question, notes } = this;
-    // A server that counts no voters cannot reveal them either.
-    const canReveal = question?.voters !== undefined && !question.right;
-    return canReveal && notes.right?.question === question.id ? notes.right.answers : [];
+    return question && !question.right && notes.right?.question === question.id ? notes.right.answers : [];
   });
   readonly canVoteAgain = $derived.by(() => {
     if (!this.question || this.question.open) return false;
@@ -285,9 +284,12 @@ class Classroom {
       },
       received: (data) => {
         const news = JSON.parse(data) as News;
-        if (this.teaches && !hasNews) this.#restore(socket, news);
+        // A server that is new enough first asks a teacher for its copy.
+        const mustAsk = this.teaches && !hasNews && !news.failure;
         hasNews = true;
-        if (!news.wantsCopy) this.#receive(news);
+        if (news.wantsCopy) this.#restore(socket);
+        else if (mustAsk) this.#leave(oldServerRefusal());
+        else this.#receive(news);
       },
       closed: () => {
         this.connected = false;
@@ -299,8 +301,8 @@ class Classroom {
   }
 
   /** Begins each connection of a teacher, because the page cannot know whether the server was restarted. */
-  #restore(socket: WatchedSocket<string>, { wantsCopy }: News): void {
-    if (wantsCopy) socket.send(JSON.stringify({ copy: withinLimit(this.#roomCopy) }));
+  #restore(socket: WatchedSocket<string>): void {
+    socket.send(JSON.stringify({ copy: withinLimit(this.#roomCopy) }));
     if (this.clusters) socket.send(JSON.stringify({ clusters: { restore: listStores(this.clusters) } }));
   }
 
@@ -340,7 +342,7 @@ class Classroom {
     if (news.vote) this.#receiveVote(news.vote);
     if (news.shown) this.shown = news.shown;
     if (news.more && this.shown && "run" in this.shown) this.shown = { ...this.shown, more: [...(this.shown.more ?? []), ...news.more] };
-    if (news.position !== undefined) this.position = news.position && withoutNoticeForEarlierPages(news.position);
+    if (news.position !== undefined) this.position = news.position;
     if (news.counts) this.counts = news.counts;
     // A server that was restarted has no clusters until the teacher's page restores them.
     if ((this.#first && !this.teaches) || news.clusters !== undefined) {

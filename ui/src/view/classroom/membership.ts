@@ -89,7 +89,7 @@ export class Memberships {
     const students = copies().filter((copy) => copy.role === "student" && copy.code === code);
     const own = students.filter((student) => student.device === device);
     const free = await this.#firstFree([...own, ...students.filter((student) => student.device !== device)]);
-    // Version 0.2 has made no copy. The server ignores the token if it is of another class.
+    // A tab may have a token without a copy. The server ignores the token if it is of another class.
     return free ?? (device && own.length === 0 ? { role: "student", code, secret: "", device } : null);
   }
 

@@ -2,7 +2,7 @@
 import type { Motion } from "../session/stepping.svelte";
 import type { RoomCopy } from "./classRecord";
 
-/** What the teacher shows, and the version of the teacher's page. A page of 0.2 sends no version. */
+/** What the teacher shows, and the version of the teacher's page. */
 export type Shown = Content & { readonly pageVersion?: string };
 
 /** A file is the name that the room has for it. */
@@ -46,8 +46,6 @@ export interface Position {
   readonly logs?: boolean;
   /** The teacher presents, or shows a scene. Devices then show a caption, which they derive, or else this note of the scene. */
   readonly captioned?: { readonly note: string };
-  /** If this is set, `captioned` is only a notice for pages of 0.2, and this has the real one; see versions.ts. */
-  readonly withoutNotice?: Pick<Position, "captioned">;
 }
 
 export interface Question {
@@ -57,7 +55,7 @@ export interface Question {
   readonly own?: {
     readonly text: string;
     readonly answers: readonly string[] | null;
-    /** The names on the teacher's stage, from store 1 on. Versions up to 0.3 do not send them. */
+    /** The names on the teacher's stage, from store 1 on. */
     readonly stores?: readonly string[];
     readonly voteRequest?: VoteRequest;
   };
@@ -69,18 +67,17 @@ export interface Question {
   readonly open: boolean;
   /** The number of votes for each answer, in each round that the teacher has revealed. */
   readonly results: readonly (readonly number[])[];
-  /** How many devices have voted in each of these rounds. Servers up to 0.3 do not say. */
-  readonly voters?: readonly number[];
+  /** How many devices have voted in each of these rounds. */
+  readonly voters: readonly number[];
   /** The right answers, once the teacher has revealed them. */
   readonly right?: readonly number[];
 }
 
-/** What a store is asked, for each device to word. The question's text says the same in English, for earlier pages and servers. */
+/** What a store is asked, for each device to word. The question's text says the same in English, for the table of votes. */
 export interface VoteRequest {
   readonly candidate: number;
   readonly voter: number;
-  /** Versions up to 0.3 do not send it. */
-  readonly region?: number;
+  readonly region: number;
   readonly preVote: boolean;
   readonly term: number;
   /** The term and the index of each one's last entry. */
@@ -163,7 +160,7 @@ export interface News {
 
 export interface Vote {
   readonly question: string;
-  /** The first answer, or -1 for none. Versions up to 0.3 know only this field. */
+  /** The first answer, or -1 for none. */
   readonly answer: number;
   /** All answers, if there are several. */
   readonly answers?: readonly number[];
@@ -182,6 +179,6 @@ export interface Counts {
   readonly voted: number;
   /** How many of the devices probably belong to one person. */
   readonly crowd: number;
-  /** How many questions have votes. A server of version 0.2 keeps none. */
+  /** How many questions have votes. */
   readonly questions?: number;
 }

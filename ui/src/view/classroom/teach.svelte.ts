@@ -20,7 +20,6 @@ import { sharedSelection } from "../session/sharedSelection.svelte";
 import { stepping } from "../session/stepping.svelte";
 import { classroom, type Position, type Question, type Shown } from "./classroom.svelte";
 import { clusterToken, sharedFile, shownSource, showsOwnCluster } from "./shownSource.svelte";
-import { withNoticeForEarlierPages } from "./versions";
 
 /** How often the class is told the position while the page plays, and while the teacher goes from one instant to another. */
 const playingMillis = 250;
@@ -160,8 +159,7 @@ class Teaching {
     const { question } = classroom;
     if (!this.#isTeaching || !player?.chosen || !player.step.question) return;
     if (question?.id !== questionId(player) || question.right) return;
-    // A server up to version 0.3 only knows how to end the round.
-    classroom.send({ reveal: true, right: rightAnswers(player.step.question) });
+    classroom.send({ right: rightAnswers(player.step.question) });
   }
 
   async #sendRun(name: string): Promise<void> {
@@ -224,8 +222,7 @@ class Teaching {
     const text = JSON.stringify(position);
     const now = performance.now();
     if (text === this.#last || (playing && this.#last.includes(`"playing":true`) && now - this.#lastMillis < playingMillis)) return;
-    // A recording or a live cluster has the same events in every version.
-    classroom.send({ position: this.#source ? position : withNoticeForEarlierPages(position) });
+    classroom.send({ position });
     this.#last = text;
     this.#lastMillis = now;
   }

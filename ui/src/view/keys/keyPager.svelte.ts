@@ -14,15 +14,7 @@ export type SendQuery = (query: GetKeys) => Promise<Reply | null>;
 
 export const isWhole = (row: KeyRow): boolean => row.value.length === row.valueSizeBytes;
 
-/** A server of version 0.3 sends no digests. Only the size and the listed part can be compared then. */
-export function isUnchanged(listed: KeyRow, read: KeyRow): boolean {
-  const beginning = read.value.subarray(0, listed.value.length);
-  return (
-    listed.valueSizeBytes === read.valueSizeBytes &&
-    compareBytes(listed.value, beginning) === 0 &&
-    compareBytes(listed.valueDigest, read.valueDigest) === 0
-  );
-}
+export const isUnchanged = (listed: KeyRow, read: KeyRow): boolean => compareBytes(listed.valueDigest, read.valueDigest) === 0;
 
 export class KeyPager {
   /** The answer to the present prefix and page number, never to earlier ones; null while there is none. */

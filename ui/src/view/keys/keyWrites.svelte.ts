@@ -229,7 +229,7 @@ async function readValue(key: Uint8Array, run: RunChoice): Promise<KeyChange["be
 
 function proposal(change: KeyChange, request = requestFor(change)): Action {
   const { key, beforeDigest } = change;
-  return propose(0, request, beforeDigest?.length ? { key, valueDigest: beforeDigest } : undefined);
+  return propose(0, request, beforeDigest && { key, valueDigest: beforeDigest });
 }
 
 function requestFor({ key, before, after }: KeyChange): RaftCommandRequest {
