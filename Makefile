@@ -178,6 +178,7 @@ lessons: $(wasm) $(wasm_js) $(lessons) $(pictures) ## play lessons without a bro
 	@node $(pictures) $(or $(FILES),--strict $(wildcard ui/public/lessons/en/*.md))
 
 tortures := TestAcknowledgedWritesSurviveKilledAndFrozenProcesses TestMachinesCanBeReplacedUnderLoad TestARollingUpgradeLosesNothing \
+	TestAClusterThatIsTooOldIsRefusedAndCanBeUpgraded \
 	TestAStoreCatchesUpOverASlowLinkAndGetsEverythingOnce TestSnapshotsOverSlowLinksSurviveKills TestBrowsersAreACluster \
 	TestStoresServeWhileTheirClocksJump TestIdleWebsocketsStayOpenBehindNginx TestAcknowledgedWritesSurviveDamagedFiles \
 	TestStoresGiveSpaceBackWithinAMinute TestStrangersHarmOnlyThemselves TestStrangersOfAnEarlyRelease \

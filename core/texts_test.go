@@ -39,7 +39,7 @@ var foldersWithTexts = strings.Fields(`
 	server/client server/cluster server/disk server/etcd server/gateway server/health server/internal/cmderr server/internal/evidence server/internal/journal server/internal/story server/node
 	server/ownraft/internal/diagnosis server/ownraft/internal/lab server/ownraft/internal/lab/journal
 	server/ownraft/internal/recording server/ownraft/internal/report server/ownraft/internal/rules
-	server/ownraft/internal/tester server/raftplay/internal/serve/load server/transport server/web`)
+	server/ownraft/internal/tester server/raftplay/internal/serve/load server/rpc server/transport server/web`)
 
 // notForThePage matches the files of those folders whose texts are syntax, go into files for other programs, or reach only the command
 // line and the log. A single declaration is left out with the comment //raftplay:untranslated.
@@ -58,6 +58,7 @@ var notForThePage = regexp.MustCompile(`^(` + strings.Join(strings.Fields(`
 	server/ownraft/internal/report/(diagnosis|lab|report|screen|shorten|traceback)
 	server/ownraft/internal/tester/(maelstrom|services)
 	server/node/(config|export|prometheus|region_monitor)
+	server/rpc/errors
 	server/transport/(config|grpc_server|handshake|tls_identity|tls_reload)
 	server/web/(handler|health|http_server|lessons|options|origin|proxy|static_files)`), "|") + `)\.go$`)
 

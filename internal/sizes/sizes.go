@@ -2,7 +2,7 @@
 // it, so that whatever one step accepts, the next can carry out.
 package sizes
 
-// What a client may send and get. Released versions accept this much, so none of these may shrink.
+// What a client may send and get. Programs rely on these limits, so none of them may shrink.
 const (
 	KeyBytesMax   = 4 << 10
 	ValueBytesMax = 1 << 20
@@ -20,7 +20,7 @@ const (
 	OverheadBytes = 64 << 10
 )
 
-// What stores send each other. Released versions take no larger message.
+// What stores send each other. A store that has not been upgraded yet takes no larger message.
 const (
 	MessageBytesMax = 2 * CommandBytesMax
 	// EntryBytesMax bounds an encoded command, with any fields that the store does not know. An

@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -14,7 +13,6 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/region"
-	"raftplay/server/internal/words"
 )
 
 const (
@@ -136,21 +134,14 @@ func (b *balancing) stores(ctx context.Context) (stores []balance.Store, err err
 		return nil, err
 	}
 	verdicts := b.c.judgeStores(infos)
-	var old []uint64
 	for _, s := range infos {
 		if s.readOnly && !b.request.GetDryRun() {
 			return nil, errors.New("a viewer's token allows only reading and watching: a balance needs an operator's token")
-		}
-		if s.Err == nil && !s.recordsMoves {
-			old = append(old, s.ID)
 		}
 		stores = append(stores, balance.Store{
 			ID: s.ID, Up: s.Err == nil, Drained: s.lostReplicasIn02,
 			NoLeaders: verdicts[s.ID].NoLeaders, NoReplicas: verdicts[s.ID].NoReplicas, RoomBytes: roomOf(s),
 		})
-	}
-	if len(old) > 0 {
-		return nil, fmt.Errorf("an older version of raftplay, which cannot record moves, runs on %s: upgrade all stores first", words.List(words.Stores(old)))
 	}
 	return stores, nil
 }

@@ -18,6 +18,7 @@ import (
 	"raftplay/server/internal/errtext"
 	"raftplay/server/internal/evidence"
 	"raftplay/server/internal/wait"
+	"raftplay/server/rpc"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -41,7 +42,7 @@ type storeDescription struct {
 
 // refusal returns the error of a store that has responded, but that the other stores refuse, or nil.
 func (s storeDescription) refusal() error {
-	if reason := factsOf(s.response).GetRefusal(); s.err == nil && reason != "" {
+	if reason := s.response.GetFacts().GetRefusal(); s.err == nil && reason != "" {
 		return fmt.Errorf("the other stores refuse S%d at %s: %s", s.response.GetStoreId(), s.address, reason)
 	}
 	return nil
@@ -49,14 +50,6 @@ func (s storeDescription) refusal() error {
 
 // isUsable reports whether the store has responded, and is not refused.
 func (s storeDescription) isUsable() bool { return s.err == nil && s.refusal() == nil }
-
-// factsOf returns the facts that a store of any version has reported.
-func factsOf(d *rpcpb.DescribeResponse) *rpcpb.StoreFacts {
-	if d == nil || d.GetFacts() != nil {
-		return d.GetFacts()
-	}
-	return health.FactsOfOlderStore(d.GetProblems())
-}
 
 // discoverGrace is how long callers wait for the other stores once one has responded. What a store
 // says later still reaches the cache, because it may be the only one that knows a region.
@@ -204,7 +197,7 @@ func (s *storeConn) followAddresses(ctx context.Context) {
 			continue // A stalled export would take the response for progress.
 		}
 		d, err := rpcpb.NewCommandServiceClient(s.conn).Describe(ctx, &rpcpb.DescribeRequest{FromRegionId: afterAllRegions})
-		if err == nil && d.GetClusterId() == s.c.ClusterID() && factsOf(d).GetRefusal() == "" {
+		if err == nil && d.GetClusterId() == s.c.ClusterID() && d.GetFacts().GetRefusal() == "" {
 			s.c.regions.addDescription(s.address, &rpcpb.DescribeResponse{StoreId: d.GetStoreId(), Stores: d.GetStores()})
 		}
 	}
@@ -238,6 +231,8 @@ func (c *Client) discoveryError(stores []storeDescription) error {
 		return nil
 	case refused != nil && failed == nil:
 		return &onlyRefusedError{refused}
+	case errors.As(failed, new(*rpc.TooOldError)):
+		return failed
 	case isPermanent(failed):
 		return fmt.Errorf("no store answers: %w", failed)
 	case refused != nil:
@@ -303,22 +298,7 @@ type StoreInfo struct {
 	// Facts are read-only. They are nil if the store does not respond, unless its certificate has expired.
 	Facts *rpcpb.StoreFacts
 
-	recordsMoves, readOnly, lostReplicasIn02 bool
-}
-
-// sharedVersion is what all three releases of 0.2 report.
-const sharedVersion = "0.2.0-dev"
-
-// Release returns the Version, with what else is known to tell releases apart. It names a feature instead of a commit, because a store
-// does not report its commit, and may be a build between two releases.
-func (s StoreInfo) Release() string {
-	switch {
-	case s.Version != sharedVersion:
-		return s.Version
-	case s.recordsMoves:
-		return s.Version + " with balance"
-	}
-	return s.Version + " without balance"
+	readOnly, lostReplicasIn02 bool
 }
 
 // describe adds what a store at the address has responded.
@@ -327,11 +307,11 @@ func (s *StoreInfo) describe(d *rpcpb.DescribeResponse, err error) {
 		d, err = nil, addressTakenError{fmt.Errorf("S%d uses this address now", d.GetStoreId())}
 	}
 	s.Version, s.Problems, s.Err = d.GetVersion(), d.GetProblems(), err
-	s.Facts = factsOf(d)
+	s.Facts = d.GetFacts()
 	if isExpiredCertificate(err) {
 		s.Facts = &rpcpb.StoreFacts{CertificateExpired: true}
 	}
-	s.recordsMoves, s.readOnly, s.lostReplicasIn02 = d.GetRecordsMoves(), d.GetReadOnly(), d.GetLostReplicasIn02()
+	s.readOnly, s.lostReplicasIn02 = d.GetReadOnly(), d.GetLostReplicasIn02()
 }
 
 // Stores asks every store, and returns all whose ids are known, sorted by id.

@@ -133,7 +133,7 @@ func isPermanent(err error) bool {
 	if errors.As(err, new(*learnedAddressError)) {
 		return false
 	}
-	if errors.As(err, new(*ClusterMismatch)) || errors.As(err, new(*onlyRefusedError)) {
+	if errors.As(err, new(*ClusterMismatch)) || errors.As(err, new(*onlyRefusedError)) || errors.As(err, new(*rpc.TooOldError)) {
 		return true
 	}
 	f, is := errors.AsType[*rpcError](err)

@@ -3,13 +3,10 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
@@ -76,8 +73,6 @@ func (c *Client) exportOnce(
 			return false, err
 		case errors.Is(err, io.EOF):
 			return true, nil
-		case status.Code(err) == codes.Unimplemented:
-			return true, fmt.Errorf("S%d runs an older version, which cannot export", route.leader)
 		case err != nil:
 			return false, describeRPCError(address, err)
 		}

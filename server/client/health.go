@@ -121,7 +121,7 @@ func (h *ClusterHealth) regions() (all []health.Region) {
 
 func (s StoreInfo) forJudging() health.Store {
 	return health.Store{
-		ID: s.ID, Version: s.Release(), Problems: s.Problems, Facts: s.Facts,
+		ID: s.ID, Version: s.Version, Problems: s.Problems, Facts: s.Facts,
 		Answers: s.Err == nil, TimedOut: isTimeout(s.Err), Unreachable: s.Err != nil && !isRefusal(s.Err),
 	}
 }
@@ -162,7 +162,7 @@ func (c *Client) awaitStores(ctx context.Context) ([]StoreInfo, error) {
 	lacksRegions := !c.regions.coverAllKeys()
 	var awaited []*StoreInfo
 	for i, s := range infos {
-		// An empty store that another one reaches is new, and may be about to get replicas. Older stores do not say whom they reach.
+		// An empty store that another one reaches is new, and may be about to get replicas.
 		isReached := slices.ContainsFunc(infos, func(other StoreInfo) bool { return other.Err == nil && health.Reaches(other.Facts, s.ID) })
 		if s.Err != nil && (isReached || lacksRegions || !health.IsRetired(s.forJudging(), regions)) {
 			awaited = append(awaited, &infos[i])

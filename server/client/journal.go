@@ -15,9 +15,6 @@ import (
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
-// ErrNoJournal is the error of ReadJournal for a store of 0.2 or earlier, or of another program.
-var ErrNoJournal = journal.ErrNotKept
-
 // ReadJournal passes each response of a store's journal to receive, until ctx ends or the stream fails. It always returns an error.
 func (c *Client) ReadJournal(ctx context.Context, storeID uint64, request *journalpb.ReadRequest, receive func(*journalpb.ReadResponse)) error {
 	address, err := c.storeAddress(ctx, storeID)
@@ -44,7 +41,7 @@ func (c *Client) ReadJournal(ctx context.Context, storeID uint64, request *journ
 		response, err := stream.Recv()
 		switch {
 		case status.Code(err) == codes.Unimplemented:
-			return ErrNoJournal
+			return journal.ErrNotKept // It is another program.
 		case err != nil:
 			return journalError(describeRPCError(address, err))
 		case response.GetStoreId() != storeID:

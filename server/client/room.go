@@ -39,7 +39,7 @@ func (c *Client) whyNoReplicas(ctx context.Context, storeID, bytes uint64) strin
 	if err != nil {
 		return ""
 	}
-	return health.WhyNoReplicas(storeID, factsOf(withoutRegions), bytes)
+	return health.WhyNoReplicas(storeID, withoutRegions.GetFacts(), bytes)
 }
 
 // copyWatch notices a copy that stands still because its destination has run out of room. The leader would offer it for ever.

@@ -24,6 +24,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/internal/dialer"
 	"raftplay/server/internal/errtext"
+	"raftplay/server/rpc"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -327,7 +328,8 @@ func (s *storeConn) forgetStream(stream *commandStream) {
 	}
 }
 
-// describe adds what the store knows to the region cache. It fails if the store belongs to another cluster. The result has the regions of all pages.
+// describe adds what the store knows to the region cache. It fails if the store is too old, or belongs to another cluster.
+// The result has the regions of all pages.
 func (s *storeConn) describe(ctx context.Context) (*rpcpb.DescribeResponse, error) {
 	first, err := s.describeFrom(ctx, 0)
 	for d := first; err == nil && d.GetNextRegionId() != 0; {
@@ -344,7 +346,7 @@ func (s *storeConn) describeFrom(ctx context.Context, regionID uint64) (*rpcpb.D
 	d, err := rpcpb.NewCommandServiceClient(s.conn).Describe(ctx, &rpcpb.DescribeRequest{FromRegionId: regionID})
 	if err != nil {
 		err = describeRPCError(s.address, err)
-	} else {
+	} else if err = rpc.CheckVersion(s.address, d.GetVersion()); err == nil {
 		err = s.c.checkCluster(s.address, d.GetClusterId())
 	}
 	if err != nil {
@@ -357,7 +359,7 @@ func (s *storeConn) describeFrom(ctx context.Context, regionID uint64) (*rpcpb.D
 		return nil, err
 	}
 	// What a refused store knows is about the cluster of its original, or of an earlier one.
-	if factsOf(d).GetRefusal() == "" {
+	if d.GetFacts().GetRefusal() == "" {
 		s.c.regions.addDescription(s.address, d)
 	}
 	return d, nil

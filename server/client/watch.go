@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"raftplay/server/rpc"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -62,7 +63,7 @@ func (c *Client) WatchAddress(ctx context.Context, address string, eventsPerSeco
 }
 
 // Recv returns the next response. io.EOF means that the store has ended the stream normally. The first response contains the
-// hello; it is an error if the store belongs to another cluster.
+// hello; it is an error if the store is too old, or belongs to another cluster.
 func (w *WatchStream) Recv() (*rpcpb.WatchResponse, error) {
 	response, err := w.stream.Recv()
 	switch {
@@ -75,7 +76,10 @@ func (w *WatchStream) Recv() (*rpcpb.WatchResponse, error) {
 	case response.GetHello() == nil:
 		err = fmt.Errorf("%s did not say which store it is", w.address)
 	default:
-		err = w.c.checkCluster(w.address, response.GetHello().GetClusterId())
+		hello := response.GetHello()
+		if err = rpc.CheckVersion(w.address, hello.GetVersion()); err == nil {
+			err = w.c.checkCluster(w.address, hello.GetClusterId())
+		}
 	}
 	if err != nil {
 		w.Close()

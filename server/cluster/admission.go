@@ -221,8 +221,6 @@ func (a *admission) startCluster(ctx context.Context) (again bool, err error) {
 // reason returns why a response does not let this store start a new cluster, or "".
 func (a *admission) reason(r response) string {
 	switch {
-	case errors.Is(r.err, transport.ErrEarlierVersion):
-		return r.err.Error() + ": start it with this version"
 	case r.err != nil:
 		return r.err.Error()
 	case r.GetCallee().GetJoins():

@@ -20,7 +20,7 @@ import (
 const probeTimeout = time.Second
 
 // probe asks who runs at some addresses, and returns the responses of members of any cluster. It asks as a store that wants to join, from
-// which no version learns anything.
+// which nobody learns anything.
 func (s *Store) probe(ctx context.Context, targets ...target) (members []response) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -37,8 +37,7 @@ func (s *Store) probeIdentity() *rpcpb.StoreIdentity {
 	return &rpcpb.StoreIdentity{StoreId: s.cfg.StoreID, DiskId: s.diskID, Joins: true}
 }
 
-// lookForOriginal displaces this store if its folder also runs at the address that it had before. That protects members of earlier
-// versions too, which would accept the copy.
+// lookForOriginal displaces this store if its folder also runs at the address that it had before.
 func (s *Store) lookForOriginal(known *roster) {
 	last := known.stores[s.cfg.StoreID]
 	if last.StartID == 0 || last.Address == s.address {

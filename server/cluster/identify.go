@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"raftplay/core"
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/api"
@@ -18,6 +19,7 @@ import (
 	"raftplay/server/health"
 	"raftplay/server/internal/cmderr"
 	"raftplay/server/node"
+	"raftplay/server/rpc"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 	"raftplay/server/transport"
 )
@@ -30,10 +32,6 @@ type peerService struct {
 
 func (p peerService) Send(stream grpc.ClientStreamingServer[rpcpb.SendRequest, rpcpb.SendResponse]) error {
 	return p.s.receiver.Send(stream)
-}
-
-func (p peerService) SendSnapshot(stream grpc.ClientStreamingServer[rpcpb.SendSnapshotRequest, rpcpb.SendSnapshotResponse]) error {
-	return p.s.receiver.SendSnapshot(stream)
 }
 
 // admissionPause is how long a member that asks a waiting store may have to wait. It is shorter than transport.Limits.ConnectTimeout.
@@ -135,6 +133,7 @@ func (s *Store) identity() (id *rpcpb.StoreIdentity) {
 	if n != nil {
 		id.Facts = s.facts()
 	}
+	id.Version = core.Version
 	id.RefusedStarts = s.copies.starts()
 	id.UptimeMicros = time.Since(s.startedAt).Microseconds()
 	return id
@@ -168,10 +167,13 @@ func (s *Store) onIdentity(storeID uint64, response *rpcpb.IdentifyResponse) err
 		return fmt.Errorf("S%d belongs to another cluster with the same id", storeID)
 	case own.GetRefusal() != rpcpb.Refusal_REFUSAL_UNSPECIFIED:
 		return errOtherFolder(storeID)
-	case recordOf(callee, s.cfg.StoreID).GetDiskId() == overwrittenDisk:
-		return fmt.Errorf("S%d runs an earlier version, and a stranger has made it refuse this store: upgrade it", storeID)
 	}
 	return s.noteVerdict(storeID, response)
+}
+
+// onTooOld refuses the streams of a store to which this one does not connect. Its messages until now have got no reply.
+func (s *Store) onTooOld(storeID uint64, callee *rpcpb.StoreIdentity, reason error) {
+	s.receiver.RefuseStart(storeID, latestStart(callee).GetStartId(), reason)
 }
 
 func errOtherFolder(storeID uint64) error {
@@ -189,13 +191,13 @@ func (s *Store) admitStream(header *rpcpb.StreamHeader) error {
 		return s.displaced()
 	case known.needsEvidence(sender.StoreID):
 		return fmt.Errorf("S%d has not shown that it belongs to this cluster", sender.StoreID)
-	case sender.DiskID == 0 && known.stores[sender.StoreID].StartID != 0 && s.receiver.IsConnected(sender.StoreID):
-		return errStillConnected(sender.StoreID) // version 0.1 does not say who it is
+	case sender.DiskID == 0:
+		return &rpc.TooOldError{Store: fmt.Sprintf("S%d", sender.StoreID)}
 	}
 	refused := false
 	changed, err := s.registry.update(func(r *roster) bool {
 		known := r.stores[sender.StoreID]
-		refused = known.DiskID != 0 && sender.DiskID != 0 && (known.DiskID != sender.DiskID || known.Incarnation > sender.Incarnation || forked(known, sender))
+		refused = known.DiskID != 0 && (known.DiskID != sender.DiskID || known.Incarnation > sender.Incarnation || forked(known, sender))
 		return !refused && r.hear(sender)
 	})
 	if refused {

@@ -59,14 +59,9 @@ func (r *roster) hear(sender disk.KnownStore) bool {
 	return r.learn(sender)
 }
 
-// No folder has these disk ids, because theirs are odd.
-const (
-	// ambiguousDisk marks a store with two folders, which were accepted by members that could not reach each other. Both are refused.
-	ambiguousDisk = 4
-	// overwrittenDisk is what version 0.2 saves after any contradiction, even a stranger's, so it counts as unknown. The start that is
-	// saved with it still identifies the right folder.
-	overwrittenDisk = 2
-)
+// ambiguousDisk marks a store with two folders, which were accepted by members that could not reach each other. Both are refused. No folder
+// has this disk id, because theirs are odd.
+const ambiguousDisk = 4
 
 func isFolder(diskID uint64) bool { return diskID%2 == 1 }
 
@@ -98,8 +93,8 @@ func (r *roster) isForeign(other *rpcpb.StoreIdentity) bool {
 	return other.GetClusterId() != r.clusterID || different > same || same == 0 && r.needsEvidence(other.GetStoreId())
 }
 
-// needsEvidence reports whether a store has to name a known disk id to be accepted. Those of version 0.1 cannot, so this is asked only of
-// unknown stores, and only by a store that has had a roster since its first start.
+// needsEvidence reports whether a store has to name a known disk id to be accepted. A roster that was added to an existing
+// folder has no disk ids at first. So this is asked only of unknown stores, and only by a store that has had a roster since its first start.
 func (r *roster) needsEvidence(storeID uint64) bool {
 	_, known := r.stores[storeID]
 	return !known && len(r.self.Starts) > 0 && r.self.Starts[0].Incarnation == 1
@@ -126,7 +121,7 @@ func (r *roster) learn(news disk.KnownStore) bool {
 	old := r.stores[news.StoreID]
 	known := old
 	known.StoreID = news.StoreID
-	if news.DiskID == overwrittenDisk {
+	if !isFolder(news.DiskID) && news.DiskID != ambiguousDisk {
 		news.DiskID = 0
 	}
 	if known.DiskID == 0 {
@@ -172,9 +167,9 @@ func (r *roster) refusal(caller *rpcpb.StoreIdentity, hasRegion bool) rpcpb.Refu
 	case known.DiskID == caller.GetDiskId():
 		return rpcpb.Refusal_REFUSAL_UNSPECIFIED
 	case caller.GetMember():
-		return rpcpb.Refusal_REFUSAL_UNSPECIFIED // a store of an earlier version has been upgraded, or has joined elsewhere
+		return rpcpb.Refusal_REFUSAL_UNSPECIFIED // its folder has only just got an id, or it has joined elsewhere
 	case hasRegion || known.Incarnation > 0:
-		return rpcpb.Refusal_REFUSAL_OTHER_DISK // the store ran an earlier version, and its folder had no id
+		return rpcpb.Refusal_REFUSAL_OTHER_DISK // the store has run, with a folder whose id is not known
 	case !caller.GetJoins():
 		return rpcpb.Refusal_REFUSAL_NOT_INITIAL
 	}

@@ -148,7 +148,7 @@ func (s *Store) refusal() string {
 // verdictTimeout is how long after its start a store that has moved lets clients wait for a member's verdict. That takes a probe at most.
 const verdictTimeout = probeTimeout + probeTimeout/2
 
-// mayBeCopy reports whether the store has moved, and no member has accepted it since. Those of 0.1 give no verdict, but replicate with it.
+// mayBeCopy reports whether the store has moved, and no member has accepted it since, by a verdict or by replicating with it.
 func (s *Store) mayBeCopy() bool {
 	select {
 	case <-s.standing.judged:

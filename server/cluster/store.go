@@ -161,6 +161,8 @@ func (s *Store) prepare() (err error) {
 	}
 	known := roster{clusterID: clusterID, self: self, stores: map[uint64]disk.KnownStore{}}
 	for _, store := range self.Stores {
+		// Version 0.2 saved this after any contradiction, even a stranger's. The start that is saved with it still identifies the folder.
+		const overwrittenDisk = 2
 		if store.DiskID == overwrittenDisk {
 			store.DiskID = 0
 		}
@@ -214,7 +216,7 @@ func (s *Store) open() (err error) {
 	s.transport, err = transport.Open(transport.Config{
 		ClusterID: clusterID, StoreID: cfg.StoreID, Incarnation: s.disk.Incarnation(), DiskID: s.diskID, StartID: start.ID, Address: s.address,
 		Identity: s.identity, OnIdentity: s.onIdentity, TLS: s.tls.Client(), Unreachable: s.unreachable, Logger: cfg.Logger,
-		SnapshotTraffic: s.snapshotTraffic,
+		SnapshotTraffic: s.snapshotTraffic, OnTooOld: s.onTooOld, Token: cfg.Tokens.First,
 	})
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"raftplay/core/engine"
+	"raftplay/internal/sizes"
 	"raftplay/server/internal/wait"
 )
 
@@ -196,8 +197,8 @@ func (e *Engine) release() { e.users.Done() }
 // a crash may undo it, as described at engine.Engine. With an empty batch, sync makes durable what was written before. The batch is
 // copied. After an error it is unknown whether a later Open will find the batch.
 func (e *Engine) Commit(b *engine.Batch, sync bool) error {
-	if b.SizeBytes() > CommitBytesMax {
-		return fmt.Errorf("a batch of %d bytes is too large: at most %d", b.SizeBytes(), CommitBytesMax)
+	if b.SizeBytes() > sizes.CommitBytesMax {
+		return fmt.Errorf("a batch of %d bytes is too large: at most %d", b.SizeBytes(), sizes.CommitBytesMax)
 	}
 	if err := e.acquire(); err != nil {
 		return err

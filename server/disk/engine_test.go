@@ -12,6 +12,7 @@ import (
 
 	"raftplay/core/engine"
 	"raftplay/core/engine/enginetest"
+	"raftplay/internal/sizes"
 	"raftplay/internal/skip"
 )
 
@@ -183,7 +184,7 @@ func TestANewEngineIsEmpty(t *testing.T) {
 
 func TestATooLargeBatchIsRefusedAndTheEngineStaysUsable(t *testing.T) {
 	e := mustOpen(t, options(vfs.NewMem()))
-	b, large := &engine.Batch{}, make([]byte, CommitBytesMax/16)
+	b, large := &engine.Batch{}, make([]byte, sizes.CommitBytesMax/16)
 	for range 16 {
 		b.Put([]byte("k"), large) // the same array, which counts each time
 	}

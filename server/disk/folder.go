@@ -69,8 +69,7 @@ func (f *Folder) Close() error {
 	return f.lock.Close()
 }
 
-// storesName is the file with the Roster. It is not part of identity.json, which earlier versions rewrite without the fields that they
-// do not know: a store must keep its disk id even if it runs an earlier version for a while.
+// storesName is the file with the Roster.
 const storesName = "stores.json"
 
 // Roster is what a store knows about itself and the others. It is kept beside the data.
@@ -133,7 +132,7 @@ func (f *Folder) ReadRoster(storeID uint64) (Roster, error) {
 	case found && r.StoreID == storeID:
 		return r, nil
 	}
-	// The folder of an earlier version has data and no roster.
+	// Migration: a folder of version 0.1 has data and no roster.
 	r = Roster{StoreID: storeID, DiskID: rand.Uint64()>>diskIDShift | 1, Member: f.identity.Starts > 0}
 	if f.loss != nil {
 		return r, nil

@@ -8,8 +8,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// journalName is the file with the store's journal. Nothing else in the folder refers to it, so earlier versions ignore it, and it may be
-// deleted while the store is stopped.
+// journalName is the file with the store's journal. Nothing else in the folder refers to it, so it may be deleted
+// while the store is stopped.
 const journalName = "journal"
 
 // JournalFile is that file. It does not use the engine's file system, so that its errors never stop the store. One goroutine uses it.

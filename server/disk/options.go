@@ -12,15 +12,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"raftplay/internal/sizes"
 	"raftplay/server/internal/ids"
 )
 
 const (
 	// StoreIDMax is the largest id of a store, because the ids that a store creates end in its own; see AllocateID.
 	StoreIDMax = ids.StoreIDMax
-	// CommitBytesMax is the largest size of a batch, in bytes of keys and values.
-	CommitBytesMax = sizes.CommitBytesMax
 
 	cacheBytesDefault    = 8 << 20
 	memTableBytesDefault = 16 << 20

@@ -17,7 +17,7 @@ import (
 const syncedName = "synced.json"
 
 // syncedState says what the other files of a folder have made durable. It is written after they are synced, so it is a lower bound: a
-// power loss or an earlier version, which ignores the file, can make it outdated, but never wrong.
+// power loss can make it outdated, but never wrong.
 type syncedState struct {
 	Identity identity `json:"identity"`
 	// RosterVersion is that of the rosterFile.

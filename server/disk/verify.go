@@ -78,7 +78,7 @@ func (f *Folder) verify() error {
 		return lost("it has lost data, and its recovery was interrupted")
 	case !hasRoster && synced.RosterVersion > 0:
 		return lost("%s is missing", storesName)
-	// If there has been another start, an earlier version may have written the roster without its version.
+	// Migration: if the folder has had a start that synced.json does not know, early 0.2 may have written the roster without its version.
 	case roster.Version < synced.RosterVersion && synced.Identity.Starts == f.identity.Starts:
 		return lost("%s has been replaced by an older version", storesName)
 	}

@@ -37,14 +37,12 @@ func (s *Session) command(c *sessionpb.Command) {
 		}
 		s.nextFilter = newEventFilter(body.SetEventFilter)
 		s.requestKeyframe(id)
-	case *sessionpb.Command_ReplaceStore:
-		s.act(id, &sessionpb.Action{Action: &sessionpb.Action_ReplaceStore{ReplaceStore: body.ReplaceStore}})
 	case *sessionpb.Command_GetPast:
 		s.getPast(id, body.GetPast)
 	case *sessionpb.Command_GetKeys:
 		s.getKeys(id, body.GetKeys)
 	case nil:
-		s.refuse(id, "the command is empty")
+		s.refuse(id, "the command is empty, or this server does not know it: reload the page")
 	default:
 		s.refuse(id, "%s", unsupportedCommandReason(c))
 	}

@@ -106,8 +106,8 @@ func (s *steadyHealth) update(now time.Time, judged *sessionpb.Health) (shown *s
 	return s.shown
 }
 
-// reportedCluster returns the input of health.Check. It is not complete while a store has neither failed nor sent its reports, which those of
-// 0.2 never do. The caller holds the mutex.
+// reportedCluster returns the input of health.Check. It is not complete while a store has neither failed nor sent its reports, which other
+// programs may never do. The caller holds the mutex.
 func (w *watch) reportedCluster() (stores []health.Store, regions []health.Region, complete bool) {
 	byID := map[uint64]health.Store{}
 	for _, id := range slices.Sorted(maps.Keys(w.connections)) {

@@ -13,7 +13,7 @@ import (
 
 // overview merges what the stores report about their replicas into a few numbers for each region; see sessionpb.RegionOverview.
 type overview struct {
-	// reports has those of each connected store, by region. It has nil for a store of a version that sends none.
+	// reports has those of each connected store, by region. It has nil for a store of another program, which sends none.
 	reports map[uint64]map[uint64]*rpcpb.ReplicaReport
 	// regions are all that any store has reported. Regions are never merged, so none ever ends.
 	regions map[uint64]*overviewRegion

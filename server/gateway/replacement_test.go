@@ -75,12 +75,6 @@ func TestAReplacementIsShownToAllViewersUntilItIsFinished(t *testing.T) {
 		shown("S3 with S4, 0 of 5: region 7 (1 of 5): no leader")
 		ask(op, 2, 4, "S3 is being replaced with S4: wait until that is finished, or stop it")
 		ask(op, 2, 0, "S2 is not being replaced")
-		id++
-		op.request(&sessionpb.Command{Id: id, Command: &sessionpb.Command_ReplaceStore{ReplaceStore: &sessionpb.ReplaceStore{StoreId: 2}}})
-		op.requestFor(time.Second)
-		if r := op.replies[id]; r.GetFailure() != "S2 is not being replaced" {
-			t.Errorf("a page of version 0.1 gets %v", r)
-		}
 		ask(op, 3, 0, "")
 		shown("")
 

@@ -3,7 +3,6 @@ package health
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -61,22 +60,4 @@ func WhyNoReplicas(storeID uint64, facts *rpcpb.StoreFacts, bytes uint64) string
 		return reason
 	}
 	return WhyNoRoom(storeID, facts.GetSpace(), bytes)
-}
-
-// FactsOfOlderStore returns the facts that a store of 0.2 or earlier has put into the sentences of its problems. Those versions are
-// released, so their words no longer change.
-//
-//raftplay:untranslated
-func FactsOfOlderStore(problems []string) *rpcpb.StoreFacts {
-	facts := &rpcpb.StoreFacts{}
-	for _, problem := range problems {
-		if reason, is := strings.CutPrefix(problem, "the other stores refuse this one: "); is {
-			facts.Refusal = reason
-		}
-		facts.DiskSlow = facts.DiskSlow || strings.Contains(problem, "on average to sync a batch")
-		facts.DiskHangs = facts.DiskHangs || strings.HasPrefix(problem, "the disk has been writing for ")
-		hasExpired := strings.HasPrefix(problem, "the certificate in ") && strings.Contains(problem, " expired on ")
-		facts.CertificateExpired = facts.CertificateExpired || hasExpired
-	}
-	return facts
 }

@@ -45,7 +45,6 @@ func TestADiskAtTheLimitDoesNotComeAndGo(t *testing.T) {
 
 func TestTheFactsOfAStoreDecideWhatItGetsAndWhetherTheOthersMayStop(t *testing.T) {
 	const slow = "the disk is slow: it takes 240ms on average to sync a batch; check the disk, or use a faster one"
-	const expired = "the certificate in s.pem expired on 2026-01-01: renew it"
 	disk := func(free uint64) *rpcpb.DiskSpace { return NewDiskSpace(nil, free, 100*mebibyte, 0) }
 	for _, c := range []struct {
 		name  string
@@ -61,9 +60,6 @@ func TestTheFactsOfAStoreDecideWhatItGetsAndWhetherTheOthersMayStop(t *testing.T
 		{"no room", &rpcpb.StoreFacts{Space: disk(mebibyte)}, Degraded, "the disk of S3 is full", "the disk of S3 is full", false},
 		{"a slow disk", &rpcpb.StoreFacts{DiskSlow: true, Problems: []string{slow}}, Degraded, "the disk of S3 is slow", "", true},
 		{"a stop", &rpcpb.StoreFacts{Stopping: true}, Healthy, "S3 is stopping", "S3 is stopping", false},
-		{"an older store's slow disk", FactsOfOlderStore([]string{slow}), Healthy, "the disk of S3 is slow", "", true},
-		{"an older store's certificate", FactsOfOlderStore([]string{expired}), Healthy,
-			"the certificate of S3 has expired", "the certificate of S3 has expired", false},
 	} {
 		stores := storesExcept(3)
 		stores[2].Facts = c.facts

@@ -134,8 +134,8 @@ func diskFull(message string, storeIDs ...uint64) *errorpb.Error {
 	return &errorpb.Error{Message: message, Outcome: notApplied, Reason: &errorpb.Error_DiskFull{DiskFull: &errorpb.DiskFull{StoreIds: storeIDs}}}
 }
 
-// admitSnapshot refuses the first snapshot of a replica if it does not fit. The leader may not have known that, or may run an earlier
-// version. It sends the snapshot again later.
+// admitSnapshot refuses the first snapshot of a replica if it does not fit. The leader may not have known that.
+// It sends the snapshot again later.
 func (l *loop) admitSnapshot(m *store.Message) error {
 	chunk, isChunk := m.Extra.(*raftserverpb.SnapshotChunk)
 	if !isChunk {

@@ -21,8 +21,7 @@ type lagTracker struct {
 	regions map[uint64]*regionLag
 	// starting is set until all of the store's replicas have caught up. Until then, each is behind unless it is known not to be.
 	starting bool
-	// doubtsEnd is when the store stops waiting for news that may never come, on the node's clock. A leader of version 0.2 sends nothing but
-	// heartbeats both to a follower that has everything, and to one whose snapshot waits for its turn. And a region that was split off while
+	// doubtsEnd is when the store stops waiting for news that may never come, on the node's clock. A region that was split off while
 	// the store was down may have moved away.
 	doubtsEnd int64
 }

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	ownraftpb "raftplay/core/pb/ownraftpb/v1"
-	"raftplay/server/gateway"
+	"raftplay/server/internal/recordingfile"
 	"raftplay/server/internal/standin"
 )
 
@@ -54,7 +54,7 @@ func recordOwnTest(t *testing.T, name string, args ...string) {
 	noError(t, os.WriteFile(name+".raftplay", content, 0o644))
 	writeLines(t, name+".events", recordedEvents(t, name+".raftplay"))
 
-	recording, err := gateway.ReadRecording(bytes.NewReader(content))
+	recording, err := recordingfile.Read(bytes.NewReader(content))
 	noError(t, err)
 	report := &ownraftpb.Report{}
 	noError(t, proto.Unmarshal(recording.GetReport(), report))

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -116,36 +117,27 @@ func spreadOver(t *testing.T, c *client.Client, stores []uint64) error {
 	return err
 }
 
-// The release replaces S3 with S4. A balance is refused until all stores are upgraded, and then leaves S3 empty.
+// The release replaces S3 with S4, without a record that it has emptied S3 on purpose. After an upgrade, a balance still leaves S3 empty.
 func TestABalanceAfterAnEarlyRelease(t *testing.T) {
 	skip.Long(t)
 	if *cyclesFlag == 0 {
 		t.Skip("it builds the release: run make torture")
 	}
-	f := startFleet(t, *seedFlag)
-	c, release := open(t, f.endpoints()), buildEarlier(t, beforeBalanceCommit)
-	_, _, err := c.Split(within(t), []byte("m"))
+	g := newProcessCluster(t, 3)
+	g.program = buildEarlier(t, beforeBalanceCommit)
+	f := g.startAsFleet(*seedFlag)
+	f.mustPrint("ctl split m --timeout 1m", 0, "")
+	_, err := f.startNew()
 	must(t, err)
-	_, err = f.startNew()
-	must(t, err)
-	runAll := func(program string) {
-		f.program = program
-		for id := range f.addresses {
-			must(t, errors.Join(f.stop(id), f.start(id)))
-		}
-	}
-	runAll(release)
 	must(t, f.replace(t, 3, 4, t.Logf))
 	eventually(t, "an empty S3", func() bool {
-		stats, err := c.StoreStats(within(t), 3)
-		return err == nil && stats.GetRegions() == 0
+		var out strings.Builder
+		f.runCommand(&out, "ctl status")
+		return regexp.MustCompile(`(?m)^S3 +\S+ +0 `).MatchString(out.String())
 	})
-	if output, err := f.balance(t, replaceWithin, "--with", "3"); err == nil || strings.Count(output, "\n") != 1 || !strings.Contains(output, "an older version") {
-		t.Errorf("%v: %s", err, output)
-	}
-	runAll(raftplay(t))
+	f.upgradeTogether(1, 2, 3, 4)
 	if output, err := f.balance(t, replaceWithin); err != nil || !strings.Contains(output, "--with 3 refills it") {
 		t.Errorf("%v: %s", err, output)
 	}
-	must(t, spreadOver(t, c, []uint64{1, 2, 4}))
+	must(t, spreadOver(t, open(t, f.endpoints()), []uint64{1, 2, 4}))
 }

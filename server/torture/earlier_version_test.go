@@ -249,7 +249,7 @@ func (a acknowledged) covers(b acknowledged) bool {
 	return true
 }
 
-// replay is a conversation of S3 with two stores of an earlier version.
+// replay is a conversation of S3 with two stores of the last release.
 type replay struct {
 	recording []recordedMessage
 	peers     cluster.StoreAddresses
@@ -291,29 +291,18 @@ func (r *replay) run(t *testing.T) (want acknowledged, err error) {
 	want = acknowledged{}
 	senders, streams := map[int]uint64{}, map[int]grpc.ClientStream{}
 	for _, m := range r.recording {
-		var request proto.Message
-		var header *rpcpb.StreamHeader
-		var envelopes []*rpcpb.MessageEnvelope
-		switch m.Method {
-		case rpcpb.PeerService_Send_FullMethodName:
-			r := decode[rpcpb.SendRequest](t, m.Data)
-			request, header, envelopes = r, r.GetHeader(), r.GetMessages()
-		case rpcpb.PeerService_SendSnapshot_FullMethodName:
-			r := decode[rpcpb.SendSnapshotRequest](t, m.Data)
-			request, header = r, r.GetHeader()
-		case rpcpb.LinkService_Carry_FullMethodName:
-			r := decode[rpcpb.CarryRequest](t, m.Data)
-			request, header, envelopes = r, r.GetHeader(), r.GetMessages()
-		default:
+		if m.Method != rpcpb.LinkService_Carry_FullMethodName || m.Response {
 			continue
 		}
+		request := decode[rpcpb.CarryRequest](t, m.Data)
+		header := request.GetHeader()
 		if header != nil {
 			senders[m.Call], header.FromAddress = header.GetFromStore(), r.peers[header.GetFromStore()]
 		}
 		if senders[m.Call] == 3 {
-			want.add(envelopes...)
+			want.add(request.GetMessages()...)
 		}
-		if m.Store != 3 || m.Response {
+		if m.Store != 3 {
 			continue
 		}
 		if err := r.await(want); err != nil {
@@ -321,14 +310,13 @@ func (r *replay) run(t *testing.T) (want acknowledged, err error) {
 		}
 		stream := streams[m.Call]
 		if stream == nil {
-			kind := &grpc.StreamDesc{ClientStreams: true, ServerStreams: m.Method == rpcpb.LinkService_Carry_FullMethodName}
-			if stream, err = r.conn.NewStream(ctx, kind, m.Method); err != nil {
+			if stream, err = rpcpb.NewLinkServiceClient(r.conn).Carry(ctx); err != nil {
 				return want, err
 			}
 			streams[m.Call] = stream
 		}
 		if err := stream.SendMsg(request); errors.Is(err, io.EOF) {
-			return want, stream.RecvMsg(&rpcpb.SendResponse{}) // why S3 has ended the stream
+			return want, stream.RecvMsg(&rpcpb.CarryResponse{}) // why S3 has ended the stream
 		} else if err != nil {
 			return want, err
 		}
@@ -341,17 +329,37 @@ func (r *replay) run(t *testing.T) (want acknowledged, err error) {
 	return want, r.await(want)
 }
 
+// recordedStore passes messages to a replay, and says who it is as it did in the recording.
+type recordedStore struct {
+	*transport.Server
+	identity *rpcpb.StoreIdentity
+}
+
+func (s recordedStore) Identify(context.Context, *rpcpb.IdentifyRequest) (*rpcpb.IdentifyResponse, error) {
+	return &rpcpb.IdentifyResponse{Callee: s.identity}, nil
+}
+
+func (r *replay) recordedStore(t *testing.T, id uint64) recordedStore {
+	at := slices.IndexFunc(r.recording, func(m recordedMessage) bool {
+		return m.Method == rpcpb.PeerService_Identify_FullMethodName && m.Response && m.Store == id
+	})
+	identity := decode[rpcpb.IdentifyResponse](t, r.recording[at].Data).GetCallee()
+	for _, known := range identity.GetStores() {
+		known.Address = "" // Nobody listens there any more.
+	}
+	return recordedStore{transport.NewServer(transport.ServerConfig{ClusterID: identity.GetClusterId(), StoreID: id, Inbox: r}), identity}
+}
+
 func TestAStoreFollowsLeadersOfTheLastRelease(t *testing.T) {
 	skip.Long(t)
 	forEachVersion(t, "stores.gz", func(t *testing.T, dir string) {
 		r := &replay{recording: readRecording(t, filepath.Join(dir, "stores.gz")), answers: acknowledged{}}
-		clusterID := decode[rpcpb.SendRequest](t, r.recording[0].Data).GetHeader().GetClusterId()
 		others := cluster.StoreAddresses{}
 		for id := uint64(1); id <= 2; id++ {
-			// Like an earlier version, it does not have the method Identify.
-			receiver := transport.NewServer(transport.ServerConfig{ClusterID: clusterID, StoreID: id, Inbox: r})
 			server, listener := grpc.NewServer(transport.ServerOptions(transport.Limits{})...), listen(t)
-			rpcpb.RegisterPeerServiceServer(server, receiver)
+			other := r.recordedStore(t, id)
+			rpcpb.RegisterPeerServiceServer(server, other)
+			rpcpb.RegisterLinkServiceServer(server, other)
 			others[id] = listener.Addr().String()
 			var serving sync.WaitGroup
 			serving.Go(func() { _ = server.Serve(listener) }) // returns after Stop
@@ -371,13 +379,11 @@ func TestAStoreFollowsLeadersOfTheLastRelease(t *testing.T) {
 			return failed == nil
 		})
 		r.mu.Lock()
-		// With LinkService, several chunks are in flight, and it depends on timing whether the last ones are acknowledged before the
-		// whole snapshot is. So S3 may have acknowledged more of them.
-		if slices.ContainsFunc(r.recording, func(m recordedMessage) bool { return m.Method == rpcpb.LinkService_Carry_FullMethodName }) {
-			for what, chunks := range r.answers {
-				if strings.HasPrefix(what, "snapshot chunks") {
-					want[what] = max(want[what], chunks)
-				}
+		// Several chunks are in flight, and it depends on timing whether the last ones are acknowledged before the whole snapshot is. So
+		// S3 may have acknowledged more of them.
+		for what, chunks := range r.answers {
+			if strings.HasPrefix(what, "snapshot chunks") {
+				want[what] = max(want[what], chunks)
 			}
 		}
 		if !maps.Equal(r.answers, want) {

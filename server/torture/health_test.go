@@ -37,14 +37,13 @@ func TestAStoreThatLacksDataIsNotReadyAndMakesTheClusterDegraded(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
-		regions                int
-		compact, earlier, long bool
-		lacks                  string
+		regions       int
+		compact, long bool
+		lacks         string
 	}{
-		"a snapshot":                        {1, true, false, false, `1 snapshot \(.* MiB\)`},
-		"a few large entries":               {1, false, false, true, `\d+ log entries \(.* MiB\)`},
-		"regions that were split meanwhile": {8, true, false, true, `\d snapshots`},
-		"snapshots of an early release":     {8, true, true, true, `\d snapshots`},
+		"a snapshot":                        {1, true, false, `1 snapshot \(.* MiB\)`},
+		"a few large entries":               {1, false, true, `\d+ log entries \(.* MiB\)`},
+		"regions that were split meanwhile": {8, true, true, `\d snapshots`},
 	} {
 		if c.long && testing.Short() {
 			continue
@@ -52,10 +51,6 @@ func TestAStoreThatLacksDataIsNotReadyAndMakesTheClusterDegraded(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			g := startSlowCluster(t, 1)
-			if c.earlier {
-				earlier := buildEarlier(t, beforeBalanceCommit)
-				g.programs = map[uint64]string{1: earlier, 2: earlier}
-			}
 			get := g.serveHTTP()
 			isReady := func(id uint64) bool { return get(id, "/readyz") == "ready\n" }
 			g.mustPrint("ctl ok-to-stop 3 --timeout 1m", 0, "S3 can be stopped")
@@ -80,21 +75,14 @@ func TestAStoreThatLacksDataIsNotReadyAndMakesTheClusterDegraded(t *testing.T) {
 					return code == wantCode && regexp.MustCompile(want).MatchString(out.String())
 				})
 			}
-			if c.earlier { // Its snapshots fill the link, so that S3 may also seem to be down.
-				c.lacks += `|"degraded","summary":"S3 `
-			}
 			await("ctl health --json", 0, `"degraded".*until S3 has received `+c.lacks)
 			await("ctl ok-to-stop 1 --json --timeout 3s", 1, `needs it for a majority, because S3 `)
 			eventually(t, "the others are ready, and their metrics agree", func() bool {
 				counted := regexp.MustCompile(`raftplay_replicas_behind\S* [1-9]`).MatchString(get(1, "/metrics") + get(2, "/metrics"))
-				return isReady(1) && isReady(2) && (counted || c.earlier)
+				return isReady(1) && isReady(2) && counted
 			})
 
 			g.link.Set(0, 0)
-			if c.earlier { // empties the link's queue
-				must(t, g.kill(3))
-				must(t, g.start(3))
-			}
 			eventually(t, "S3 is ready", func() bool { return isReady(3) })
 			g.mustHaveOnS3()
 			g.mustPrint("ctl ok-to-stop 1 --timeout 1m", 0, "S1 can be stopped")

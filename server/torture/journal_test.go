@@ -145,23 +145,3 @@ func TestNoJournalStopsAStore(t *testing.T) {
 		g.awaitPrint("ctl events", 0, step.says)
 	}
 }
-
-func TestAReleaseWithoutJournalsOpensAFolderWithAJournal(t *testing.T) {
-	skip.Long(t)
-	t.Parallel()
-	g := startProcessCluster(t, 1)
-	c := open(t, g.endpoints())
-	mustPut(t, c, "a", "1")
-	must(t, g.stop(1))
-	g.programs = map[uint64]string{1: buildEarlier(t, beforeJournalCommit)}
-	must(t, g.start(1))
-	mustGet(t, c, "a", "1")
-	g.awaitPrint("ctl events", 1, "these stores keep no journal")
-	must(t, g.stop(1))
-	g.programs = nil
-	must(t, g.start(1))
-	mustGet(t, c, "a", "1")
-	if out := g.awaitPrint("ctl events", 0, "S1 was stopped"); strings.Contains(out, "crashed") {
-		t.Errorf("the start without a journal is taken for a crash:\n%s", out)
-	}
-}

@@ -34,6 +34,8 @@ type processCluster struct {
 	before func(id uint64) []string
 	args   func(id uint64) []string
 	env    func(id uint64) []string
+	// commandArgs are more arguments for runCommand.
+	commandArgs []string
 	// openFilesMax is how many files each store may have open; 0 means no special limit.
 	openFilesMax int
 	// logsThroughPipes lets process.closeOutputs affect the log, too.

@@ -104,7 +104,10 @@ type fleet struct {
 const fleetSize = 3
 
 func startFleet(t *testing.T, seed uint64) *fleet {
-	g := newProcessCluster(t, fleetSize)
+	return newProcessCluster(t, fleetSize).startAsFleet(seed)
+}
+
+func (g *processCluster) startAsFleet(seed uint64) *fleet {
 	f := &fleet{processCluster: g, draw: rand.New(rand.NewPCG(seed, 2000)), addresses: map[uint64]string{}, lastID: fleetSize}
 	for id, address := range g.peers {
 		f.members = append(f.members, id)

@@ -17,7 +17,7 @@ import (
 // runCommand runs the program with the endpoints of the cluster.
 func (g *processCluster) runCommand(stdout io.Writer, line string) (code int, stderr string) {
 	var errs strings.Builder
-	command := exec.CommandContext(g.t.Context(), g.program, strings.Fields(line)...)
+	command := exec.CommandContext(g.t.Context(), g.program, append(strings.Fields(line), g.commandArgs...)...)
 	command.Env = append(os.Environ(), "RAFTPLAY_ENDPOINTS="+strings.Join(g.endpoints(), ","))
 	command.Stdout, command.Stderr = stdout, &errs
 	if err := command.Run(); command.ProcessState == nil {

@@ -141,15 +141,15 @@ func (g *slowCluster) terms(regions int) (sum int64) {
 	return sum
 }
 
-// Senders and the receiver are killed while large snapshots cross the link or are installed. In two of three cycles, the receiver
-// continues with a release: the latest, or one without LinkService.
+// Senders and the receiver are killed while large snapshots cross the link or are installed. In every other cycle, the receiver
+// continues with the last release.
 func TestSnapshotsOverSlowLinksSurviveKills(t *testing.T) {
 	skip.Long(t)
 	if testing.Short() {
 		t.Skip("building an earlier version takes long: make torture runs this test")
 	}
 	const regions, values, valueBytes = 3, 20, 100_000
-	programs := []string{"", buildEarlier(t, latestCommit), buildEarlier(t, beforeBalanceCommit)}
+	programs := []string{"", buildEarlier(t, latestCommit)}
 	g, draw := startSlowCluster(t, regions), rand.New(rand.NewPCG(*seedFlag, 0))
 	t.Logf("replay: make torture CYCLES=%d SEED=%d", *cyclesFlag, *seedFlag)
 	l := startLoad(t, g.endpoints(), *seedFlag)

@@ -212,26 +212,19 @@ func (g *processCluster) mustReach(id uint64, value string) {
 	awaitValue(g.t, c, id, "city", value)
 }
 
+// The folders of that release may show the damage that a stranger has done.
 func TestStrangersOfAnEarlyRelease(t *testing.T) {
 	skip.Long(t)
 	if testing.Short() {
 		t.Skip("building an earlier version takes long: make torture runs this test")
 	}
 	released := buildEarlier(t, beforeBalanceCommit)
-	upgrade := func(g *processCluster) {
-		g.program = raftplay(g.t)
-		for _, id := range g.peers.IDs() {
-			must(g.t, g.stop(id))
-			must(g.t, os.Remove(g.log(id)))
-			must(g.t, g.start(id))
-		}
-	}
 	t.Run("an upgrade repairs what a store of an earlier cluster has done", func(t *testing.T) {
 		g := newProcessCluster(t, 3)
 		g.program = released
 		earlier := g.earlierCluster()
 		g.startAll()
-		g.mustReplicate("Oslo")
+		g.mustPutEverywhere("Oslo")
 		must(t, earlier.start(4))
 		for _, id := range g.peers.IDs() {
 			eventually(t, "the stranger has changed the roster", func() bool {
@@ -239,12 +232,9 @@ func TestStrangersOfAnEarlyRelease(t *testing.T) {
 				return strings.Count(string(roster), `"diskId":2,`) == 2
 			})
 		}
-		upgrade(g) // The stranger still runs.
+		g.upgradeTogether(1, 2, 3) // The stranger still runs.
 		mustGet(t, open(t, g.endpoints()), "city", "Oslo")
 		g.mustReplicate("Kyoto")
-		other := g.copyStore(3)
-		other.program = released
-		other.startUntil(3, "an old copy")
 		must(t, g.kill(3))
 		must(t, g.start(3))
 		g.mustReplicate("Lima")
@@ -253,13 +243,13 @@ func TestStrangersOfAnEarlyRelease(t *testing.T) {
 		g := newProcessCluster(t, 3)
 		g.program = released
 		g.startAll()
-		g.mustReplicate("Oslo")
+		g.mustPutEverywhere("Oslo")
 		other := g.copyStore(3)
 		must(t, other.start(3))
 		g.awaitLog(3, logDisplaced)
-		mustPut(t, open(t, other.endpoints()), "city", "Kyoto")
+		other.mustPrint("ctl put city Kyoto --timeout 1m", 0, "")
 		must(t, other.kill(3))
-		upgrade(g)
+		g.upgradeTogether(1, 2, 3)
 		must(t, g.kill(3))
 		g.join(4)
 		mustRun(t, "ctl", "replace", "3", "--with", "4", "--endpoints", g.peers[1])

@@ -15,20 +15,14 @@ import (
 	"raftplay/server/client"
 )
 
-// earlierCommit is the earliest version whose stores work together with those of this one. It has no disk ids.
-const earlierCommit = "306df6c"
-
-// The releases of version 0.2.
 const (
-	releasedCommit = "7426f54a"
-	// beforeBalanceCommit is the last one that cannot balance, admits strangers, and lets snapshots fill a link.
+	// latestCommit is the last release, 0.4. It is the only one whose stores work together with those of this version.
+	latestCommit = "b97bfa60"
+	// tooOldCommit is 0.3.
+	tooOldCommit = "187e27ff"
+	// beforeBalanceCommit is a release of 0.2 that cannot balance, and admits strangers. Tests open the folders that it leaves.
 	beforeBalanceCommit = "856c14b4"
-	// beforeJournalCommit is the last one, and keeps no journal.
-	beforeJournalCommit = "d9813ce9"
 )
-
-// latestCommit is the last release: version 0.3.
-const latestCommit = "187e27ff"
 
 // buildEarlier builds the program of a commit from the repository's history.
 func buildEarlier(t testing.TB, commit string) string {
@@ -55,24 +49,15 @@ func repositoryRoot(t testing.TB) string {
 	return strings.TrimSpace(string(root))
 }
 
-// TestARollingUpgradeLosesNothing starts a cluster of an earlier version, and replaces the program of one store after the other while clients
-// work. Every store is killed several times, and one of them goes back to the earlier version for a while. In the end, all go back if
-// that is the last release of 0.2, or a later one.
+// TestARollingUpgradeLosesNothing starts a cluster of the last release, and replaces the program of one store after the other while clients
+// work. Every store is killed several times, and one of them goes back to the release for a while. In the end, all go back.
 func TestARollingUpgradeLosesNothing(t *testing.T) {
 	skip.Long(t)
 	if testing.Short() {
 		t.Skip("building an earlier version takes long: make torture runs this test")
 	}
-	for _, commit := range []string{
-		earlierCommit, releasedCommit, beforeBalanceCommit, beforeJournalCommit, latestCommit,
-	} {
-		t.Run(commit, func(t *testing.T) { upgradeFrom(t, commit) })
-	}
-}
-
-func upgradeFrom(t *testing.T, commit string) {
 	const stores = 3
-	earlier := buildEarlier(t, commit)
+	earlier := buildEarlier(t, latestCommit)
 	g := newProcessCluster(t, stores)
 	g.programs = map[uint64]string{1: earlier, 2: earlier, 3: earlier}
 	g.startAll()
@@ -87,9 +72,6 @@ func upgradeFrom(t *testing.T, commit string) {
 		l.epoch.Add(1)
 	}
 	step("all stores run the earlier version")
-	if _, err := os.Stat(filepath.Join(g.dataDir(1), "stores.json")); err == nil && commit == earlierCommit {
-		t.Fatal("the earlier version writes stores.json: is it this version?")
-	}
 
 	order := draw.Perm(stores)
 	for n, at := range order {
@@ -109,11 +91,9 @@ func upgradeFrom(t *testing.T, commit string) {
 			}
 		}
 	}
-	if commit == beforeJournalCommit || commit == latestCommit {
-		for _, at := range draw.Perm(stores) {
-			g.restart(t, o, draw, uint64(at+1), earlier)
-			step("S%d has gone back", at+1)
-		}
+	for _, at := range draw.Perm(stores) {
+		g.restart(t, o, draw, uint64(at+1), earlier)
+		step("S%d has gone back", at+1)
 	}
 	l.stop()
 	must(t, l.readBack(t))
@@ -126,6 +106,78 @@ func upgradeFrom(t *testing.T, commit string) {
 	must(t, g.kill(id))
 	must(t, os.RemoveAll(g.dataDir(id)))
 	must(t, g.mustRefuse(id))
+}
+
+// TestAClusterThatIsTooOldIsRefusedAndCanBeUpgraded follows both ways that the changelog gives for a cluster of 0.3.
+func TestAClusterThatIsTooOldIsRefusedAndCanBeUpgraded(t *testing.T) {
+	skip.Long(t)
+	if testing.Short() {
+		t.Skip("building an earlier version takes long: make torture runs this test")
+	}
+	tooOld := buildEarlier(t, tooOldCommit)
+	// A store needs a token to ask another one for its version.
+	token := filepath.Join(t.TempDir(), "token")
+	must(t, os.WriteFile(token, []byte("a-token-for-one-test"), 0o600))
+	start := func(t *testing.T) *processCluster {
+		g := newProcessCluster(t, 3)
+		g.program, g.args = tooOld, func(uint64) []string { return []string{"--operator-token-file", token} }
+		g.commandArgs = []string{"--token-file", token}
+		g.startAll()
+		g.mustPutEverywhere("Oslo")
+		return g
+	}
+
+	t.Run("all stores together, after one alone was refused", func(t *testing.T) {
+		const refusal = "runs raftplay 0.3.0-dev, which is too old: upgrade the cluster to 0.4 first"
+		g := start(t)
+		g.program = raftplay(t)
+		g.awaitPrint("ctl ok-to-stop 1", 1, refusal)
+		must(t, g.stop(1))
+		must(t, g.start(1))
+		for _, id := range g.peers.IDs() {
+			g.awaitLog(id, refusal)
+		}
+		g.program = tooOld
+		g.mustPrint("ctl put town Nara --timeout 1m", 0, "") // The two others still serve.
+
+		g.upgradeTogether(1, 2, 3)
+		g.mustPrint("ctl get city --timeout 1m", 0, "Oslo")
+		g.mustPrint("ctl get town --timeout 1m", 0, "Nara")
+		g.mustPutEverywhere("Kyoto")
+	})
+	t.Run("one store at a time, through the last release", func(t *testing.T) {
+		g := start(t)
+		for _, g.program = range []string{buildEarlier(t, latestCommit), raftplay(t)} {
+			for _, id := range g.peers.IDs() {
+				g.mustPrint(fmt.Sprint("ctl ok-to-stop --timeout 1m ", id), 0, "can be stopped")
+				must(t, g.stop(id))
+				must(t, g.start(id))
+				g.mustPrint("ctl get city --timeout 1m", 0, "Oslo")
+			}
+		}
+		g.mustPutEverywhere("Kyoto")
+	})
+}
+
+// upgradeTogether stops all these stores, and then starts them with this version and with empty logs.
+func (g *processCluster) upgradeTogether(ids ...uint64) {
+	g.t.Helper()
+	must(g.t, g.each(ids, g.stop))
+	for _, id := range ids {
+		must(g.t, os.Remove(g.log(id)))
+	}
+	g.program = raftplay(g.t)
+	must(g.t, g.each(ids, g.start))
+}
+
+// mustPutEverywhere writes a value with the cluster's own program, and reads it with each store as the leader.
+func (g *processCluster) mustPutEverywhere(value string) {
+	g.t.Helper()
+	g.mustPrint("ctl put city --timeout 1m "+value, 0, "")
+	for _, id := range g.peers.IDs() {
+		g.awaitPrint(fmt.Sprint("ctl transfer ", id), 0, "")
+		g.awaitPrint("ctl get city", 0, value)
+	}
 }
 
 // restart waits until a store may be stopped, as docs/operating.md says. Then it kills the store and starts it with a program, which is

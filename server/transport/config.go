@@ -29,6 +29,10 @@ type Config struct {
 	// connection ends. This happens before the first message, and again after Announce and every IdentifyInterval. Both may be nil.
 	Identity   func() *rpcpb.StoreIdentity
 	OnIdentity func(storeID uint64, response *rpcpb.IdentifyResponse) error
+	// OnTooOld is called instead of OnIdentity for a store that is too old, so that the Server can refuse it too. It may be nil.
+	OnTooOld func(storeID uint64, callee *rpcpb.StoreIdentity, reason error)
+	// Token returns the one with which a store is asked for its version, or "". It may be nil.
+	Token func() string
 	// Address is the host:port at which this store serves. Other stores learn it when this one connects.
 	Address string
 	// Addresses holds host:port of the other stores, by store id.

@@ -18,7 +18,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"raftplay/server/internal/dialer"
-	"raftplay/server/internal/wait"
 	"raftplay/server/rpc"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -27,11 +26,12 @@ import (
 type connection struct {
 	*remoteStore
 	client   rpcpb.PeerServiceClient
+	commands rpcpb.CommandServiceClient
 	header   *rpcpb.StreamHeader
 	activity *readActivity
+	// hasCheckedVersion is set by the first identify.
+	hasCheckedVersion bool
 }
-
-type messageStream = grpc.ClientStreamingClient[rpcpb.SendRequest, rpcpb.SendResponse]
 
 // runConnection connects and sends until the connection breaks. It returns how long it was connected, 0 if it never was, and
 // why it ended.
@@ -45,7 +45,7 @@ func (r *remoteStore) runConnection(address string, changed <-chan struct{}) (co
 		return 0, err
 	}
 	defer conn.Close()
-	c.client = rpcpb.NewPeerServiceClient(conn)
+	c.client, c.commands = rpcpb.NewPeerServiceClient(conn), rpcpb.NewCommandServiceClient(conn)
 
 	// The first goroutine that fails ends the others, and its error is the reason for the disconnect.
 	ctx, end := context.WithCancelCause(r.t.ctx)
@@ -53,9 +53,9 @@ func (r *remoteStore) runConnection(address string, changed <-chan struct{}) (co
 	defer work.Wait()
 	defer end(nil)
 	work.Go(func() { end(c.awaitChange(ctx, changed)) })
-	var jobs []job
+	var stream *pacedStream
 	if err = c.identify(ctx); err == nil {
-		jobs, err = c.openStream(ctx, rpcpb.NewLinkServiceClient(conn), end)
+		stream, err = c.openStream(ctx, rpcpb.NewLinkServiceClient(conn), end)
 	}
 	if err == nil {
 		err = r.openQueues()
@@ -66,9 +66,8 @@ func (r *remoteStore) runConnection(address string, changed <-chan struct{}) (co
 	started := time.Now()
 	r.t.cfg.Logger.Info("connected to a store", "store", r.t.cfg.StoreID, "to", r.storeID, "address", address)
 
-	for _, do := range jobs {
-		work.Go(func() { end(do(ctx)) })
-	}
+	work.Go(func() { end(stream.send(ctx)) })
+	work.Go(func() { end(stream.receiveAcknowledgements()) })
 	work.Go(func() { end(c.probe(ctx)) })
 	work.Go(func() { end(c.identifyRepeatedly(ctx)) })
 	work.Wait()
@@ -91,11 +90,8 @@ func (c *connection) awaitChange(ctx context.Context, changed <-chan struct{}) e
 	return errMoved
 }
 
-// job is a goroutine of a connection. Its end ends the connection.
-type job func(context.Context) error
-
-// openStream opens a pacedStream or, to a store of an earlier version, a plain one for messages, and returns the jobs that use it.
-func (c *connection) openStream(ctx context.Context, link rpcpb.LinkServiceClient, end func(error)) ([]job, error) {
+// openStream opens the stream for messages. If that takes too long, it ends the connection.
+func (c *connection) openStream(ctx context.Context, link rpcpb.LinkServiceClient, end func(error)) (*pacedStream, error) {
 	timeout := c.t.cfg.Limits.ConnectTimeout
 	timer := time.AfterFunc(timeout, func() { end(fmt.Errorf("S%d did not respond within %v", c.storeID, timeout)) })
 	defer timer.Stop()
@@ -103,19 +99,7 @@ func (c *connection) openStream(ctx context.Context, link rpcpb.LinkServiceClien
 	if err == nil {
 		err = sendHeader(carrier, &rpcpb.CarryRequest{Header: c.header})
 	}
-	if status.Code(err) != codes.Unimplemented {
-		paced := c.newPacedStream(carrier)
-		return []job{paced.send, paced.receiveAcknowledgements}, cmp.Or(context.Cause(ctx), err)
-	}
-	stream, err := c.client.Send(ctx)
-	if err == nil {
-		err = sendHeader(stream, &rpcpb.SendRequest{Header: c.header})
-	}
-	return []job{
-		func(ctx context.Context) error { return c.sendMessages(ctx, stream) },
-		func(context.Context) error { return stream.RecvMsg(&rpcpb.SendResponse{}) }, // the error with which the server ends the stream
-		c.runSnapshotStream,
-	}, cmp.Or(context.Cause(ctx), err)
+	return c.newPacedStream(carrier), cmp.Or(context.Cause(ctx), err)
 }
 
 // sendHeader sends the first request. The server accepts the stream by sending its own header after it has checked the sender's.
@@ -126,89 +110,7 @@ func sendHeader(stream grpc.ClientStream, request any) error {
 	if header, err := stream.Header(); header != nil || err != nil {
 		return err
 	}
-	return stream.RecvMsg(&rpcpb.SendResponse{}) // the reason for the refusal
-}
-
-// sendMessages sends queued messages in batches.
-func (c *connection) sendMessages(ctx context.Context, stream messageStream) error {
-	limits := &c.t.cfg.Limits
-	for {
-		batch := c.messages.take(limits.BatchMessagesMax, limits.BatchBytesMax)
-		if len(batch) == 0 {
-			select {
-			case <-ctx.Done():
-				return ctx.Err()
-			case <-c.messages.ready:
-				continue
-			}
-		}
-		if err := stream.Send(&rpcpb.SendRequest{Messages: batch}); err != nil {
-			c.dropped.Add(uint64(len(batch)))
-			if errors.Is(err, io.EOF) {
-				<-ctx.Done() // RecvMsg returns the reason and ends the connection
-			}
-			return err
-		}
-		c.sent.Add(uint64(len(batch)))
-	}
-}
-
-// runSnapshotStream sends snapshot chunks. When their stream breaks it opens a new one; the message stream is not affected.
-func (c *connection) runSnapshotStream(ctx context.Context) error {
-	backoff := c.newBackoff()
-	for {
-		started := time.Now()
-		err := c.sendSnapshotChunks(ctx)
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		reason := describeError(err, c.storeID, c.t.cfg.TLS != nil)
-		c.mu.Lock()
-		c.dropped.Add(uint64(c.snapshots.setOpen(false)))
-		c.lastError = reason
-		c.mu.Unlock()
-		c.losses.Notify()
-		c.t.cfg.Logger.Warn("a snapshot stream failed", "store", c.t.cfg.StoreID, "to", c.storeID, "reason", reason)
-		wait.Sleep(ctx, backoff.Next(time.Since(started)))
-		c.mu.Lock()
-		if c.connected {
-			c.snapshots.setOpen(true)
-		}
-		c.mu.Unlock()
-	}
-}
-
-// sendSnapshotChunks opens a stream for the first queued chunk, and sends until the stream breaks.
-func (c *connection) sendSnapshotChunks(ctx context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var stream grpc.ClientStreamingClient[rpcpb.SendSnapshotRequest, rpcpb.SendSnapshotResponse]
-	for {
-		chunk := c.snapshots.take(1, 0)
-		if len(chunk) == 0 {
-			select {
-			case <-ctx.Done():
-				return ctx.Err()
-			case <-c.snapshots.ready:
-				continue
-			}
-		}
-		request, err := &rpcpb.SendSnapshotRequest{Message: chunk[0]}, error(nil)
-		if stream == nil {
-			stream, err = c.client.SendSnapshot(ctx)
-			request.Header = c.header
-		}
-		if err == nil {
-			if err = stream.Send(request); errors.Is(err, io.EOF) {
-				err = stream.RecvMsg(&rpcpb.SendSnapshotResponse{})
-			}
-		}
-		if err != nil {
-			c.dropped.Add(1)
-			return err
-		}
-		c.sent.Add(1)
-	}
+	return stream.RecvMsg(&rpcpb.CarryResponse{}) // the reason for the refusal
 }
 
 // connect creates a connection; the first call opens it.
@@ -238,6 +140,8 @@ func describeError(err error, storeID uint64, secured bool) string {
 	text := rpc.UnwrapMessage(status.Convert(err).Message())
 	has := func(part string) bool { return strings.Contains(text, part) }
 	switch {
+	case status.Code(err) == codes.Unimplemented:
+		return fmt.Sprintf("it is another program, or %s", &rpc.TooOldError{Store: "the store"})
 	case has("tls: certificate required"):
 		return fmt.Sprintf("S%d requires a certificate, but this store has none", storeID)
 	case has("remote error: tls:"):

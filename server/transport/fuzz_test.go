@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"sync/atomic"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -14,7 +13,7 @@ import (
 func FuzzServer(f *testing.F) {
 	const bytesMax = 1_000
 	add := func(chunks bool, envelopes ...*rpcpb.MessageEnvelope) {
-		request, err := proto.Marshal(&rpcpb.SendRequest{Messages: envelopes})
+		request, err := proto.Marshal(&rpcpb.CarryRequest{Messages: envelopes})
 		must(f, err)
 		f.Add(request, chunks)
 	}
@@ -26,13 +25,13 @@ func FuzzServer(f *testing.F) {
 		add(true, p)
 	}
 	f.Fuzz(func(t *testing.T, data []byte, chunks bool) {
-		request := &rpcpb.SendRequest{}
+		request := &rpcpb.CarryRequest{}
 		if proto.Unmarshal(data, request) != nil {
 			return // gRPC refuses it
 		}
 		taken := &inbox{}
 		s := NewServer(ServerConfig{ClusterID: testCluster, StoreID: 2, Inbox: taken, Limits: Limits{MessageBytesMax: bytesMax}})
-		from := &sender{storeID: 1, incarnation: 1, newest: &atomic.Uint64{}, snapshots: chunks}
+		from := &sender{storeID: 1, incarnation: 1, known: &storeIncarnation{}, snapshots: chunks}
 		err := s.deliver(from, request.GetMessages())
 		stats := s.Stats()
 		if got := stats.Delivered + stats.Invalid; err == nil && got != uint64(len(request.GetMessages())) || int(stats.Delivered) != taken.len() {

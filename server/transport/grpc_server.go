@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
+	"raftplay/server/rpc"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -69,46 +70,23 @@ func NewServer(cfg ServerConfig) *Server {
 	return &Server{cfg: cfg, stores: newStoreRegistry(cfg.Limits.StoresMax)}
 }
 
-// Send implements rpcpb.PeerServiceServer.
+// Send implements rpcpb.PeerServiceServer: it answers a ping. Only a store that is too old sends more than one request.
 func (s *Server) Send(stream grpc.ClientStreamingServer[rpcpb.SendRequest, rpcpb.SendResponse]) error {
-	return serveUnpaced(s, stream, false, (*rpcpb.SendRequest).GetMessages)
-}
-
-// SendSnapshot implements rpcpb.PeerServiceServer.
-func (s *Server) SendSnapshot(stream grpc.ClientStreamingServer[rpcpb.SendSnapshotRequest, rpcpb.SendSnapshotResponse]) error {
-	return serveUnpaced(s, stream, true, func(r *rpcpb.SendSnapshotRequest) []*rpcpb.MessageEnvelope {
-		if r.GetMessage() == nil {
-			return nil
+	if err := serve(s, stream, stream.Recv, func(from *sender, _ *rpcpb.SendRequest, first bool) error {
+		if !first {
+			return s.refuse(from.storeID, "%s", &rpc.TooOldError{Store: fmt.Sprintf("S%d", from.storeID)})
 		}
-		return []*rpcpb.MessageEnvelope{r.GetMessage()}
-	})
+		return nil
+	}); err != nil {
+		return err
+	}
+	return stream.SendAndClose(&rpcpb.SendResponse{})
 }
 
 // withHeader is the request of a stream.
 type withHeader[Request any] interface {
 	*Request
 	GetHeader() *rpcpb.StreamHeader
-}
-
-// serveUnpaced handles a stream of messages or snapshot chunks until it ends.
-func serveUnpaced[Request, Response any, R withHeader[Request]](
-	s *Server, stream grpc.ClientStreamingServer[Request, Response], chunks bool, envelopes func(R) []*rpcpb.MessageEnvelope,
-) error {
-	if err := serve(s, stream, stream.Recv, func(from *sender, request R, first bool) error {
-		from.snapshots = chunks
-		return s.deliver(from, orInvalid(envelopes(request), first))
-	}); err != nil {
-		return err
-	}
-	return stream.SendAndClose(new(Response))
-}
-
-// orInvalid lets an empty request count as an invalid message, except for the first.
-func orInvalid(batch []*rpcpb.MessageEnvelope, first bool) []*rpcpb.MessageEnvelope {
-	if len(batch) == 0 && !first {
-		return []*rpcpb.MessageEnvelope{nil}
-	}
-	return batch
 }
 
 // serve checks who has opened a stream, and handles its requests until it ends.
@@ -168,9 +146,8 @@ func receiveFirst[Request any](ctx context.Context, timeout time.Duration, recei
 
 // deliver passes valid messages to the inbox and drops the others. An error ends the stream.
 func (s *Server) deliver(from *sender, envelopes []*rpcpb.MessageEnvelope) error {
-	if newest := from.newest.Load(); from.incarnation < newest {
-		return s.refuse(from.storeID, "S%d has been restarted: its incarnation is %d, and this is %d",
-			from.storeID, newest, from.incarnation)
+	if err := s.checkStart(from); err != nil {
+		return err
 	}
 	if len(envelopes) > requestMessagesMax {
 		return s.refuse(from.storeID, "the request has %d messages; the limit is %d", len(envelopes), requestMessagesMax)
@@ -216,7 +193,7 @@ func checkMessage(from *sender, toStore uint64, envelope *rpcpb.MessageEnvelope,
 	case m.GetExtra() != nil && len(m.GetMessage()) > 0:
 		return "it has both a raft message and another content"
 	case chunk != from.snapshots:
-		return "snapshot chunks have a stream of their own"
+		return "snapshot chunks, and nothing else, come in the fragments of a snapshot"
 	case !isWellFormed(m.GetMessage()):
 		return "its raft message does not parse"
 	}

@@ -3,6 +3,7 @@ package transport
 import (
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -33,7 +34,7 @@ func TestARefusedStoreLearnsTheReason(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			two := newTestStore(t, 2, setup{})
 			raw := dial(t, two)
-			_, err := raw.send(&rpcpb.StreamHeader{ClusterId: 7, FromStore: 4, ToStore: 2, FromIncarnation: 5, FromAddress: "a:1"})
+			err := raw.send(&rpcpb.StreamHeader{ClusterId: 7, FromStore: 4, ToStore: 2, FromIncarnation: 5, FromAddress: "a:1"})
 			must(t, err)
 			c.differs.known, c.differs.limits = map[uint64]string{c.to: two.address}, fastRetries()
 			one := newTestStore(t, c.id, c.differs)
@@ -57,7 +58,7 @@ func TestARefusedStoreLearnsTheReason(t *testing.T) {
 type rawClient struct {
 	t      testing.TB
 	ctx    context.Context
-	client rpcpb.PeerServiceClient
+	client rpcpb.LinkServiceClient
 }
 
 func dial(t testing.TB, to *testStore) rawClient {
@@ -67,15 +68,19 @@ func dial(t testing.TB, to *testStore) rawClient {
 	t.Cleanup(func() { _ = conn.Close() })
 	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	t.Cleanup(cancel)
-	return rawClient{t, ctx, rpcpb.NewPeerServiceClient(conn)}
+	return rawClient{t, ctx, rpcpb.NewLinkServiceClient(conn)}
 }
 
-// send sends messages on a new stream, and returns its response.
-func (r rawClient) send(e *rpcpb.StreamHeader, envelopes ...*rpcpb.MessageEnvelope) (*rpcpb.SendResponse, error) {
-	stream, err := r.client.Send(r.ctx)
+// send sends messages on a new stream, and returns the error with which that ends.
+func (r rawClient) send(e *rpcpb.StreamHeader, envelopes ...*rpcpb.MessageEnvelope) error {
+	stream, err := r.client.Carry(r.ctx)
 	must(r.t, err)
-	must(r.t, stream.Send(&rpcpb.SendRequest{Header: e, Messages: envelopes}))
-	return stream.CloseAndRecv()
+	must(r.t, stream.Send(&rpcpb.CarryRequest{Header: e, Messages: envelopes}))
+	must(r.t, stream.CloseSend())
+	if _, err := stream.Recv(); err != io.EOF {
+		return err
+	}
+	return nil
 }
 
 func validHeader() *rpcpb.StreamHeader {
@@ -98,7 +103,7 @@ func TestAnInvalidStreamHeaderIsRefused(t *testing.T) {
 			return e
 		},
 	} {
-		_, err := r.send(spoil(validHeader()), message(1, 2, 1, 0))
+		err := r.send(spoil(validHeader()), message(1, 2, 1, 0))
 		if status.Code(err) != codes.FailedPrecondition || status.Convert(err).Message() != want {
 			t.Errorf("%v, not %s", err, want)
 		}
@@ -110,9 +115,9 @@ func TestAnInvalidStreamHeaderIsRefused(t *testing.T) {
 
 func TestAStreamWithoutAHeaderTimesOut(t *testing.T) {
 	two := newTestStore(t, 2, setup{serverLimits: Limits{ConnectTimeout: 10 * time.Millisecond}})
-	stream, err := dial(t, two).client.Send(context.Background())
+	stream, err := dial(t, two).client.Carry(context.Background())
 	must(t, err)
-	err = stream.RecvMsg(&rpcpb.SendResponse{})
+	err = stream.RecvMsg(&rpcpb.CarryResponse{})
 	if want := "the stream had no header within 10ms"; status.Convert(err).Message() != want {
 		t.Errorf("%v, not %s", err, want)
 	}
@@ -134,7 +139,7 @@ func invalidMessages() map[string]*rpcpb.MessageEnvelope {
 		"it is for S3, and this is S2":                   message(1, 3, 1, 0),
 		"it has no content":                              change(func(p *rpcpb.MessageEnvelope) { p.Message.Message = nil }),
 		"it has both a raft message and another content": change(func(p *rpcpb.MessageEnvelope) { p.Message.Extra = &raftserverpb.RaftMessage_Hibernate{} }),
-		"snapshot chunks have a stream":                  chunk(1, 2, 1, 0),
+		"snapshot chunks, and nothing else":              chunk(1, 2, 1, 0),
 		"its raft message does not parse":                change(func(p *rpcpb.MessageEnvelope) { p.Message.Message = []byte{0x0a, 0xff} }),
 		"its raft message does not parse too":            change(func(p *rpcpb.MessageEnvelope) { p.Message.Message = []byte{0} }),
 	}
@@ -145,7 +150,7 @@ func TestInvalidMessagesAreDroppedAndCounted(t *testing.T) {
 	r := dial(t, two)
 	bad := uint64(0)
 	for want, p := range invalidMessages() {
-		if _, err := r.send(validHeader(), p, message(1, 2, 77, 0)); err != nil {
+		if err := r.send(validHeader(), p, message(1, 2, 77, 0)); err != nil {
 			t.Errorf("%s: the stream ended: %v", want, err)
 		}
 		bad++
@@ -161,33 +166,19 @@ func TestInvalidMessagesAreDroppedAndCounted(t *testing.T) {
 	}
 }
 
-func TestRaftMessagesOnASnapshotStreamAreDropped(t *testing.T) {
-	two := newTestStore(t, 2, setup{})
-	stream, err := dial(t, two).client.SendSnapshot(context.Background())
-	must(t, err)
-	must(t, stream.Send(&rpcpb.SendSnapshotRequest{Header: validHeader()}))
-	must(t, stream.Send(&rpcpb.SendSnapshotRequest{Message: message(1, 2, 1, 0)}))
-	must(t, stream.Send(&rpcpb.SendSnapshotRequest{Message: chunk(1, 2, 2, 0)}))
-	_, err = stream.CloseAndRecv()
-	must(t, err)
-	if got := two.inbox.ids(1); !slices.Equal(got, []uint64{2}) {
-		t.Errorf("the inbox received %v", got)
-	}
-}
-
 func TestTooManyInvalidMessagesEndTheStream(t *testing.T) {
-	for name, request := range map[string]*rpcpb.SendRequest{
+	for name, request := range map[string]*rpcpb.CarryRequest{
 		"that it is from S3, on a stream from S1": {Messages: []*rpcpb.MessageEnvelope{message(3, 2, 1, 0)}},
 		"that the request is empty":               {},
 	} {
 		two := newTestStore(t, 2, setup{})
-		stream, err := dial(t, two).client.Send(context.Background())
+		stream, err := dial(t, two).client.Carry(context.Background())
 		must(t, err)
-		must(t, stream.Send(&rpcpb.SendRequest{Header: validHeader()}))
+		must(t, stream.Send(&rpcpb.CarryRequest{Header: validHeader()}))
 		for err == nil {
 			err = stream.Send(request)
 		}
-		err = stream.RecvMsg(&rpcpb.SendResponse{})
+		err = stream.RecvMsg(&rpcpb.CarryResponse{})
 		want := "more than 100 messages of this stream are invalid; the last one: " + strings.TrimPrefix(name, "that ")
 		if status.Code(err) != codes.FailedPrecondition || status.Convert(err).Message() != want {
 			t.Errorf("%v, not %s", err, want)
@@ -203,7 +194,7 @@ func TestTooManyInvalidMessagesEndTheStream(t *testing.T) {
 
 func TestARequestWithTooManyMessagesIsRefused(t *testing.T) {
 	two := newTestStore(t, 2, setup{})
-	_, err := dial(t, two).send(validHeader(), make([]*rpcpb.MessageEnvelope, requestMessagesMax+1)...)
+	err := dial(t, two).send(validHeader(), make([]*rpcpb.MessageEnvelope, requestMessagesMax+1)...)
 	if want := "the request has 4097 messages; the limit is 4096"; status.Convert(err).Message() != want {
 		t.Errorf("%v, not %s", err, want)
 	}
@@ -247,7 +238,7 @@ func TestAServerAcceptsALimitedNumberOfStores(t *testing.T) {
 	for id := range uint64(10) {
 		e := validHeader()
 		e.FromStore = 10 + id
-		_, err := r.send(e)
+		err := r.send(e)
 		want := ""
 		if id >= 3 {
 			want = fmt.Sprintf("S%d is one store too many: the limit is 3", e.FromStore)

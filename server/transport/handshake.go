@@ -14,10 +14,10 @@ import (
 
 // sender is the store that opened a stream.
 type sender struct {
-	storeID, incarnation uint64
-	// newest is the store's newest incarnation that has connected.
-	newest *atomic.Uint64
-	// snapshots: the stream carries snapshot chunks.
+	storeID, incarnation, startID uint64
+	// known is shared by all streams of the store.
+	known *storeIncarnation
+	// snapshots: the present request has a fragment of a snapshot chunk.
 	snapshots bool
 	invalid   int
 }
@@ -50,16 +50,46 @@ func (s *Server) checkHeader(ctx context.Context, header *rpcpb.StreamHeader) (*
 			return nil, s.refuse(from, "%s", err)
 		}
 	}
-	newest, reason := s.stores.admit(from, header.GetFromIncarnation(), header.GetFromAddress())
+	known, reason := s.stores.admit(from, header.GetFromIncarnation(), header.GetFromAddress())
 	if reason != "" {
 		return nil, s.refuse(from, "%s", reason)
+	}
+	accepted := &sender{storeID: from, incarnation: header.GetFromIncarnation(), startID: header.GetFromStart(), known: known}
+	if err := s.checkStart(accepted); err != nil {
+		return nil, err
 	}
 	s.stores.countStream(from, 1)
 	context.AfterFunc(ctx, func() { s.stores.countStream(from, -1) })
 	if s.cfg.OnAddress != nil && header.GetFromAddress() != "" {
 		s.cfg.OnAddress(from, header.GetFromAddress())
 	}
-	return &sender{storeID: from, incarnation: header.GetFromIncarnation(), newest: newest}, nil
+	return accepted, nil
+}
+
+// checkStart returns the status that ends a stream if its sender has been restarted or refused since it was opened.
+func (s *Server) checkStart(from *sender) error {
+	if newest := from.known.incarnation.Load(); from.incarnation < newest {
+		return s.refuse(from.storeID, "S%d has been restarted: its incarnation is %d, and this is %d", from.storeID, newest, from.incarnation)
+	}
+	if refused := from.known.refused.Load(); refused != nil && refused.startID == from.startID {
+		return s.refuse(from.storeID, "%s", refused.reason)
+	}
+	return nil
+}
+
+// RefuseStart ends the streams of one start of a store, and accepts no others from it.
+func (s *Server) RefuseStart(storeID, startID uint64, reason error) {
+	s.stores.mu.Lock()
+	defer s.stores.mu.Unlock()
+	if s.stores.incarnations[storeID] == nil {
+		s.stores.incarnations[storeID] = &storeIncarnation{}
+	}
+	s.stores.incarnations[storeID].refused.Store(&refusedStart{startID, reason})
+}
+
+type refusedStart struct {
+	startID uint64
+	reason  error
 }
 
 // refuse returns the status that ends a stream. It logs each new reason once per store.
@@ -85,6 +115,7 @@ type storeRegistry struct {
 type storeIncarnation struct {
 	incarnation atomic.Uint64
 	address     string
+	refused     atomic.Pointer[refusedStart]
 	streams     int // that are open, of any incarnation
 }
 
@@ -94,7 +125,7 @@ func newStoreRegistry(storesMax int) *storeRegistry {
 
 // admit registers a store, or returns why it is refused. If two processes claim to be the same store, the one that started
 // later wins; within one incarnation there can be only one process, and thus one address.
-func (c *storeRegistry) admit(store, incarnation uint64, address string) (newest *atomic.Uint64, reason string) {
+func (c *storeRegistry) admit(store, incarnation uint64, address string) (known *storeIncarnation, reason string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	seen := c.incarnations[store]
@@ -115,7 +146,7 @@ func (c *storeRegistry) admit(store, incarnation uint64, address string) (newest
 		seen.incarnation.Store(incarnation)
 		delete(c.refused, store)
 	}
-	return &seen.incarnation, ""
+	return seen, ""
 }
 
 // countStream counts a stream of a store that has been admitted.

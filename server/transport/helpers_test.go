@@ -154,8 +154,6 @@ type setup struct {
 	// ignoresAddresses: the store does not connect to the stores that connect to it. Otherwise they would learn its address
 	// and bypass a proxy.
 	ignoresAddresses bool
-	// unpaced: the store serves what version 0.2 does.
-	unpaced bool
 	// memory replaces TCP, in tests that are about time.
 	memory *memoryNetwork
 }
@@ -239,9 +237,7 @@ func (st *testStore) serve(s setup) {
 	}
 	server := grpc.NewServer(options...)
 	rpcpb.RegisterPeerServiceServer(server, st.server)
-	if !s.unpaced {
-		rpcpb.RegisterLinkServiceServer(server, st.server)
-	}
+	rpcpb.RegisterLinkServiceServer(server, st.server)
 	served := make(chan struct{})
 	go func() {
 		defer close(served)

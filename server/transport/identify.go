@@ -5,20 +5,20 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	grpcpeer "google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
 	"raftplay/server/internal/dialer"
+	"raftplay/server/rpc"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
-
-// ErrEarlierVersion is the error of a store that runs a version without Identify.
-var ErrEarlierVersion = errors.New("it runs an earlier version of raftplay")
 
 // Identify asks the store at an address who it is, without a Transport. toStore may be 0 if any store will do. An error says in one
 // sentence why there is no response.
@@ -31,8 +31,6 @@ func Identify(ctx context.Context, address string, toStore uint64, secure func()
 	var server grpcpeer.Peer
 	response, err := rpcpb.NewPeerServiceClient(conn).Identify(ctx, &rpcpb.IdentifyRequest{Caller: caller, ToStore: toStore}, grpc.Peer(&server))
 	switch {
-	case status.Code(err) == codes.Unimplemented:
-		return nil, ErrEarlierVersion
 	case status.Code(err) == codes.DeadlineExceeded:
 		return nil, errors.New("it does not respond" + dialer.Advice(address))
 	case err != nil:
@@ -59,20 +57,45 @@ func (c *connection) identify(ctx context.Context) error {
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
-	case status.Code(err) == codes.Unimplemented:
-		return nil // an earlier version
 	case limited.Err() != nil:
 		return fmt.Errorf("S%d did not respond within %v", c.storeID, cfg.Limits.ConnectTimeout)
 	case err != nil:
 		return err
 	}
-	if err := cfg.OnIdentity(c.storeID, response); err != nil {
+	if err = c.checkVersion(ctx, response.GetCallee()); err == nil {
+		err = cfg.OnIdentity(c.storeID, response)
+	}
+	if err != nil {
 		return &refusedError{err}
 	}
 	return nil
 }
 
-// refusedError is an error of Config.OnIdentity.
+// checkVersion refuses a store that is too old. If its identity has no version, the store is asked as a client would ask it. If that
+// fails too, for example because it has other tokens, it is accepted.
+func (c *connection) checkVersion(ctx context.Context, callee *rpcpb.StoreIdentity) error {
+	if c.hasCheckedVersion || !callee.GetMember() {
+		return nil
+	}
+	c.hasCheckedVersion = true
+	cfg, version := &c.t.cfg, callee.GetVersion()
+	if version == "" {
+		ctx, cancel := context.WithTimeout(ctx, cfg.Limits.ConnectTimeout)
+		defer cancel()
+		if cfg.Token != nil && cfg.Token() != "" {
+			ctx = metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+cfg.Token())
+		}
+		withoutRegions, _ := c.commands.Describe(ctx, &rpcpb.DescribeRequest{FromRegionId: math.MaxUint64})
+		version = withoutRegions.GetVersion()
+	}
+	err := rpc.CheckVersion(fmt.Sprintf("S%d", c.storeID), version)
+	if err != nil && cfg.OnTooOld != nil {
+		cfg.OnTooOld(c.storeID, callee, err)
+	}
+	return err
+}
+
+// refusedError is an error of checkVersion or of Config.OnIdentity.
 type refusedError struct{ error }
 
 // identifyRepeatedly exchanges news with the other store while it is connected. It returns when one of them refuses the other. If there

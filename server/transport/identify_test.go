@@ -6,6 +6,8 @@ import (
 	"errors"
 	"net"
 	"net/url"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 
 	"raftplay/server/loopback"
@@ -66,22 +69,48 @@ func TestIdentifyChecksTheCertificatesOfBothStores(t *testing.T) {
 	}
 }
 
-func TestAStoreOfAnEarlierVersionIsConnectedWithoutIdentify(t *testing.T) {
-	two := newTestStore(t, 2, setup{ignoresAddresses: true})
-	if _, err := Identify(t.Context(), two.address, 2, nil, &rpcpb.StoreIdentity{StoreId: 1}); !errors.Is(err, ErrEarlierVersion) {
-		t.Errorf("the error is %v", err)
+// Version 0.1 has no Identify, and up to 0.2, stores send their messages on the stream that is now a ping.
+func TestStoresWithTheCallsOfEarlyVersionsAreToldToUpgrade(t *testing.T) {
+	const advice = "upgrade the cluster to 0.4 first"
+	two := newTestStore(t, 2, setup{})
+	if _, err := Identify(t.Context(), two.address, 2, nil, &rpcpb.StoreIdentity{StoreId: 1}); err == nil || !strings.Contains(err.Error(), advice) {
+		t.Errorf("a store without Identify: %v", err)
 	}
-	one, err := Open(Config{
-		ClusterID: testCluster, StoreID: 1, Incarnation: 1, DiskID: 5, Address: "127.0.0.1:1", Addresses: map[uint64]string{2: two.address},
-		Identity:   func() *rpcpb.StoreIdentity { return &rpcpb.StoreIdentity{StoreId: 1} },
-		OnIdentity: func(uint64, *rpcpb.IdentifyResponse) error { return errors.New("there was a response") },
-		Limits:     patient(Limits{}),
-	})
+
+	conn, err := grpc.NewClient("passthrough:///"+two.address, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	must(t, err)
-	defer one.Close()
-	eventually(t, "S1 is connected", func() bool { return one.Status()[0].Connected })
-	must(t, one.Send(2, message(1, 2, 1, 0)))
-	eventually(t, "the message has arrived", func() bool { return two.inbox.has(1, 1) })
+	defer conn.Close()
+	stream, err := rpcpb.NewPeerServiceClient(conn).Send(t.Context())
+	must(t, err)
+	must(t, stream.Send(&rpcpb.SendRequest{Header: validHeader()}))
+	must(t, stream.SendMsg(&rpcpb.CarryRequest{Messages: []*rpcpb.MessageEnvelope{message(1, 2, 1, 0)}})) // It has the same fields.
+	if _, err := stream.CloseAndRecv(); err == nil || !strings.Contains(err.Error(), advice) || two.inbox.len() > 0 {
+		t.Errorf("a message on a ping's stream: %v, and %d have arrived", err, two.inbox.len())
+	}
+}
+
+func TestARefusedStartLosesItsStreamAndTheNextStartIsAccepted(t *testing.T) {
+	two := newTestStore(t, 2, setup{})
+	raw, header := dial(t, two), validHeader()
+	header.FromStart = 5
+	stream, err := raw.client.Carry(raw.ctx)
+	must(t, err)
+	must(t, sendHeader(stream, &rpcpb.CarryRequest{Header: header}))
+
+	two.server.RefuseStart(1, 5, errors.New("it is too old"))
+	must(t, stream.Send(&rpcpb.CarryRequest{Messages: []*rpcpb.MessageEnvelope{message(1, 2, 1, 0)}}))
+	_, ended := stream.Recv()
+	for _, err := range []error{ended, raw.send(header, message(1, 2, 2, 0))} {
+		if status.Convert(err).Message() != "it is too old" {
+			t.Errorf("the stream ends with %v", err)
+		}
+	}
+
+	header.FromIncarnation, header.FromStart = 2, 7
+	must(t, raw.send(header, message(1, 2, 3, 0)))
+	if got := two.inbox.ids(1); !slices.Equal(got, []uint64{3}) {
+		t.Errorf("the inbox received %v", got)
+	}
 }
 
 func TestAStoreWithoutMessagesIsTriedRarelyUntilThereIsOne(t *testing.T) {

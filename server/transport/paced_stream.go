@@ -43,7 +43,7 @@ func (c *connection) newPacedStream(stream grpc.BidiStreamingClient[rpcpb.CarryR
 }
 
 // receiveAcknowledgements returns the error with which the stream ends.
-func (p *pacedStream) receiveAcknowledgements(context.Context) error {
+func (p *pacedStream) receiveAcknowledgements() error {
 	for {
 		if _, err := p.stream.Recv(); err != nil {
 			return err
@@ -166,9 +166,11 @@ func (s *Server) Carry(stream grpc.BidiStreamingServer[rpcpb.CarryRequest, rpcpb
 	incomplete := map[bool][]byte{} // by Fragment.OfSnapshot
 	return serve(s, stream, stream.Recv, func(from *sender, request *rpcpb.CarryRequest, first bool) error {
 		f, messages := request.GetFragment(), request.GetMessages()
-		if from.snapshots = f.GetOfSnapshot(); f == nil {
-			messages = orInvalid(messages, first)
-		} else {
+		from.snapshots = f.GetOfSnapshot()
+		if f == nil && len(messages) == 0 && !first {
+			messages = []*rpcpb.MessageEnvelope{nil} // An empty request counts as an invalid message.
+		}
+		if f != nil {
 			data := append(incomplete[f.OfSnapshot], f.Data...)
 			if len(data) > s.cfg.Limits.MessageBytesMax {
 				return s.refuse(from.storeID, "the fragments of a message have more than %d bytes", s.cfg.Limits.MessageBytesMax)

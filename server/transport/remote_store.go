@@ -16,7 +16,7 @@ import (
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
-// remoteStore sends messages to one store. It keeps a connection with two streams open, and reconnects when it breaks.
+// remoteStore sends messages to one store. It keeps a connection open, and reconnects when it breaks.
 type remoteStore struct {
 	t         *Transport
 	storeID   uint64
@@ -76,8 +76,6 @@ func (r *remoteStore) enqueue(envelope *rpcpb.MessageEnvelope, bytes int) error 
 	switch {
 	case r.cut:
 		return fmt.Errorf("the link to S%d is cut", r.storeID)
-	case r.connected:
-		return fmt.Errorf("the snapshot stream to S%d has failed: %s", r.storeID, r.lastError)
 	case r.lastError == "":
 		return fmt.Errorf("S%d is not connected yet", r.storeID)
 	}

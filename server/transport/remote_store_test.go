@@ -196,52 +196,6 @@ func TestASlowStoreDoesNotDelayOthers(t *testing.T) {
 	}
 }
 
-func TestSnapshotChunksDoNotDelayHeartbeatsToAnEarlierVersion(t *testing.T) {
-	two := newTestStore(t, 2, setup{unpaced: true})
-	one := newTestStore(t, 1, setup{known: map[uint64]string{2: two.address}, limits: shortQueues()})
-	one.awaitConnected(2)
-	open := two.inbox.block(t, true)
-	var full error
-	chunks := uint64(0)
-	for id := uint64(1); full == nil; id++ {
-		if full = one.transport.Send(2, chunk(1, 2, id, 1<<20)); full == nil {
-			chunks = id
-		}
-	}
-	if !strings.HasPrefix(full.Error(), "the queue for S2 is full: ") {
-		t.Errorf("one chunk too many: %v", full)
-	}
-	for id := range uint64(100) {
-		must(t, one.transport.Send(2, message(1, 2, 1_000+id, 10)))
-		eventually(t, "the heartbeat has arrived", func() bool { return two.inbox.has(1, 1_000+id) })
-	}
-	open()
-	eventually(t, "the chunks have arrived", func() bool { return two.inbox.len() == 100+int(chunks) })
-	if got := two.inbox.ids(1)[100:]; !slices.IsSorted(got) {
-		t.Errorf("chunks came in the order %v", got)
-	}
-}
-
-func TestAFailedSnapshotStreamDoesNotAffectMessages(t *testing.T) {
-	two := newTestStore(t, 2, setup{unpaced: true})
-	one := newTestStore(t, 1, setup{known: map[uint64]string{2: two.address}, limits: fastRetries()})
-	one.awaitConnected(2)
-	// The server ends the stream, because the chunks claim to come from S9.
-	for id := uint64(1); one.log.count("a snapshot stream failed") == 0; id++ {
-		_ = one.transport.Send(2, chunk(9, 2, id, 0))
-	}
-	if reason := one.status(2).LastError; !strings.Contains(reason, "more than 100 messages of this stream are invalid") {
-		t.Errorf("the stream broke: %s", reason)
-	}
-	must(t, one.transport.Send(2, message(1, 2, 5_000, 0)))
-	eventually(t, "the message has arrived", func() bool { return two.inbox.has(1, 5_000) })
-	eventually(t, "chunks are accepted again", func() bool { return one.transport.Send(2, chunk(1, 2, 6_000, 0)) == nil })
-	eventually(t, "the chunk has arrived", func() bool { return two.inbox.has(1, 6_000) })
-	if state := one.status(2); state.Connects != 1 || !state.Connected {
-		t.Errorf("the status is %+v", state)
-	}
-}
-
 func TestUnreachableIsReportedOncePerInterval(t *testing.T) {
 	two := newTestStore(t, 2, setup{})
 	limits := fastRetries()

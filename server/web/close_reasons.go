@@ -8,7 +8,6 @@ import (
 // Close codes of the websocket (RFC 6455, 7.4.1, and its registry). After CloseGoingAway and CloseTryLater the page
 // reconnects by itself.
 const (
-	CloseNormal      = 1000
 	CloseGoingAway   = 1001
 	CloseProtocol    = 1002
 	CloseUnsupported = 1003

@@ -121,8 +121,8 @@ func (c *comparison) printEtcdTargets() {
 	}
 }
 
-// earlierShareMin is how much of an earlier version's speed puts and gets are to keep.
-const earlierShareMin = 0.97
+// earlierShareMin is how much of the last release's speed puts and gets are to keep.
+const earlierShareMin = 1.0
 
 // roundsPerCluster lets each version go first once. Two clusters of one program can differ by several percent for as long as they run, so
 // further rounds get new ones.

@@ -31,10 +31,8 @@ type Options struct {
 	ClientSessionsMax int
 	// InMemory does without sockets, so that the cluster can run on the clock of testing/synctest. Clients then need Cluster.Dial.
 	InMemory bool
-	// OldStore describes itself as a store of early 0.2 does.
-	OldStore uint64
-	// Version is what the stores report; "" means "test". OldStore reports OldVersion, if that is set.
-	Version, OldVersion string
+	// Versions are what the stores report, by id. The default is "test".
+	Versions map[uint64]string
 }
 
 // Ticks are short for fast elections: a follower campaigns after 100 to 200 ms.

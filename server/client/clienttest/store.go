@@ -256,12 +256,8 @@ const describeRegionsMax = 1
 
 // Describe implements api.Store.
 func (ts *testStore) Describe(fromRegion uint64) *rpcpb.DescribeResponse {
-	isOld := ts.id == ts.c.options.OldStore
-	version := cmp.Or(ts.c.options.Version, "test")
-	if isOld {
-		version = cmp.Or(ts.c.options.OldVersion, version)
-	}
-	d := &rpcpb.DescribeResponse{ClusterId: ts.c.options.ClusterID, StoreId: ts.id, Version: version, RecordsMoves: !isOld}
+	version := cmp.Or(ts.c.options.Versions[ts.id], "test")
+	d := &rpcpb.DescribeResponse{ClusterId: ts.c.options.ClusterID, StoreId: ts.id, Version: version}
 	for _, other := range ts.c.stores {
 		if !other.hidden.Load() {
 			d.Stores = append(d.Stores, &rpcpb.StoreAddress{StoreId: other.id, Address: other.address})

@@ -22,7 +22,7 @@ const (
 )
 
 // ErrNotKept says that a store keeps no journal.
-var ErrNotKept = errors.New("its version keeps no journal")
+var ErrNotKept = errors.New("it keeps no journal")
 
 // ErrNoAnswer says that a store is down, or cannot be reached.
 var ErrNoAnswer = errors.New("there is no answer")
@@ -173,7 +173,7 @@ func (r *Reader) fail(s *readStore, err error) {
 		lost := &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_LINK_LOST, OtherStore: s.StoreID, SinceMicros: since.UnixMicro()}
 		r.observe(0, lost, now.UnixMicro())
 	}
-	// Which error a store that is down gives changes from one attempt to the next. A store of an earlier version that is down keeps none either.
+	// Which error a store that is down gives changes from one attempt to the next. A store without a journal keeps none while it is down.
 	if s.err == nil || errors.Is(err, ErrNotKept) && !errors.Is(s.err, ErrNotKept) {
 		s.err, s.Problem = err, cutText(err.Error())
 		r.News.Notify()

@@ -210,8 +210,8 @@ func (r *contactReader) readLinkLost(it *item) {
 	}
 	l := r.beginLoss(it)
 	r.links[on] = append(r.links[on], l)
-	// Stores of 0.3 do not record their first connection. But they record the end of a connection
-	// at once, and wait before they record that there has been none.
+	// A journal may lack the first connection. But a store records the end of a connection
+	// at once, and waits before it records that there has been none.
 	hasWaited := it.at-l.from >= linkPatienceMicros && l.from-it.start.begin() <= togetherMicros
 	hasNeverWorked := hasWaited || l.from-it.start.begin() <= sameStepMicros
 	if it.store != 0 && !r.hasWorked[on] && hasNeverWorked {

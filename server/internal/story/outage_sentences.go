@@ -215,7 +215,7 @@ func (s *Story) addOutageEvents(o *outage) {
 		return
 	}
 	if o.latest > o.from {
-		// Scripts for 0.3 know a crash that nobody has noticed only by this event.
+		// Scripts may know a crash that nobody has noticed only by this event.
 		text := fmt.Sprintf("S%d started again", o.store)
 		in.addEvent(Event{Micros: o.to, Kind: KindStart, Sentence: say(text), StoreID: o.store})
 	}

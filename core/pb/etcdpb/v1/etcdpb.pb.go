@@ -329,7 +329,7 @@ type Answer struct {
 	// The position of the recording that has this copy, and what it shows, such as "m1, m2, m3" or "region 10".
 	Recording uint32 `protobuf:"varint,4,opt,name=recording,proto3" json:"recording,omitempty"`
 	Title     string `protobuf:"bytes,5,opt,name=title,proto3" json:"title,omitempty"`
-	// One for each note. Answers of earlier versions lack this and the following fields.
+	// One for each note. A stored answer may lack this and the following fields.
 	NotePhrases []*Phrase `protobuf:"bytes,6,rep,name=note_phrases,json=notePhrases,proto3" json:"note_phrases,omitempty"`
 	TitlePhrase *Phrase   `protobuf:"bytes,7,opt,name=title_phrase,json=titlePhrase,proto3" json:"title_phrase,omitempty"`
 	// The region of TiKV that the recording shows, or 0.
@@ -432,7 +432,7 @@ type Finding struct {
 	// is the event with the LeaderChange; for many, that of the example whose evidence is given.
 	Recording uint32 `protobuf:"varint,5,opt,name=recording,proto3" json:"recording,omitempty"`
 	Seq       uint64 `protobuf:"varint,6,opt,name=seq,proto3" json:"seq,omitempty"`
-	// The text as data. Earlier versions wrote none.
+	// The text as data. A stored finding may have none.
 	Phrase        *Phrase `protobuf:"bytes,7,opt,name=phrase,proto3" json:"phrase,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -95,7 +95,6 @@ type RaftMessage struct {
 	//	*RaftMessage_RegionIdReply
 	Extra isRaftMessage_Extra `protobuf_oneof:"extra"`
 	// Of a response to a heartbeat that confirms reads: the sender votes for nobody for this long after that heartbeat.
-	// Versions before 0.4 promise nothing.
 	PromiseMicros int64 `protobuf:"varint,13,opt,name=promise_micros,json=promiseMicros,proto3" json:"promise_micros,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -841,7 +841,7 @@ func (x *Frame) GetPast() []byte {
 type RegionOverview struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	TimeMicros int64                  `protobuf:"varint,1,opt,name=time_micros,json=timeMicros,proto3" json:"time_micros,omitempty"`
-	// How many there are. 0: there is no overview from now on, because a store of an earlier version has connected.
+	// How many there are. 0: there is no overview from now on, because a store that reports no replicas has connected.
 	Regions uint32 `protobuf:"varint,2,opt,name=regions,proto3" json:"regions,omitempty"`
 	// Those that are new or have changed since the previous overview; all in the first one of a connection or recording.
 	Changed []*v1.Region `protobuf:"bytes,3,rep,name=changed,proto3" json:"changed,omitempty"`
@@ -1577,7 +1577,6 @@ type Command struct {
 	//	*Command_GetHistory
 	//	*Command_CheckRecovery
 	//	*Command_SetEventFilter
-	//	*Command_ReplaceStore
 	//	*Command_SetWatches
 	//	*Command_SetBranches
 	//	*Command_GetInside
@@ -1736,15 +1735,6 @@ func (x *Command) GetSetEventFilter() *EventFilter {
 	return nil
 }
 
-func (x *Command) GetReplaceStore() *ReplaceStore {
-	if x != nil {
-		if x, ok := x.Command.(*Command_ReplaceStore); ok {
-			return x.ReplaceStore
-		}
-	}
-	return nil
-}
-
 func (x *Command) GetSetWatches() *SetWatches {
 	if x != nil {
 		if x, ok := x.Command.(*Command_SetWatches); ok {
@@ -1855,11 +1845,6 @@ type Command_SetEventFilter struct {
 	SetEventFilter *EventFilter `protobuf:"bytes,14,opt,name=set_event_filter,json=setEventFilter,proto3,oneof"`
 }
 
-type Command_ReplaceStore struct {
-	// From pages of version 0.1; later ones send it as an action.
-	ReplaceStore *ReplaceStore `protobuf:"bytes,15,opt,name=replace_store,json=replaceStore,proto3,oneof"`
-}
-
 type Command_SetWatches struct {
 	SetWatches *SetWatches `protobuf:"bytes,16,opt,name=set_watches,json=setWatches,proto3,oneof"`
 }
@@ -1910,8 +1895,6 @@ func (*Command_GetHistory) isCommand_Command() {}
 func (*Command_CheckRecovery) isCommand_Command() {}
 
 func (*Command_SetEventFilter) isCommand_Command() {}
-
-func (*Command_ReplaceStore) isCommand_Command() {}
 
 func (*Command_SetWatches) isCommand_Command() {}
 
@@ -2956,7 +2939,7 @@ type KeyRow struct {
 	Value          []byte `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
 	ValueSizeBytes uint32 `protobuf:"varint,3,opt,name=value_size_bytes,json=valueSizeBytes,proto3" json:"value_size_bytes,omitempty"`
 	RegionId       uint64 `protobuf:"varint,4,opt,name=region_id,json=regionId,proto3" json:"region_id,omitempty"`
-	// The SHA-256 of the whole value. Version 0.3 sends none.
+	// The SHA-256 of the whole value.
 	ValueDigest   []byte `protobuf:"bytes,5,opt,name=value_digest,json=valueDigest,proto3" json:"value_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4520,7 +4503,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	" \x01(\rR\x17electionTimeoutTicksMax\x12(\n" +
 	"\x10region_bytes_min\x18\v \x01(\x04R\x0eregionBytesMin\x127\n" +
 	"\x18snapshot_chunk_bytes_min\x18\f \x01(\rR\x15snapshotChunkBytesMin\x129\n" +
-	"\x19operations_per_second_max\x18\r \x01(\rR\x16operationsPerSecondMax\"\x8f\t\n" +
+	"\x19operations_per_second_max\x18\r \x01(\rR\x16operationsPerSecondMax\"\xe1\b\n" +
 	"\aCommand\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12+\n" +
 	"\x05reset\x18\x02 \x01(\v2\x13.sessionpb.v1.ResetH\x00R\x05reset\x12(\n" +
@@ -4538,8 +4521,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\vget_history\x18\f \x01(\v2\x18.sessionpb.v1.GetHistoryH\x00R\n" +
 	"getHistory\x12D\n" +
 	"\x0echeck_recovery\x18\r \x01(\v2\x1b.sessionpb.v1.CheckRecoveryH\x00R\rcheckRecovery\x12E\n" +
-	"\x10set_event_filter\x18\x0e \x01(\v2\x19.sessionpb.v1.EventFilterH\x00R\x0esetEventFilter\x12A\n" +
-	"\rreplace_store\x18\x0f \x01(\v2\x1a.sessionpb.v1.ReplaceStoreH\x00R\freplaceStore\x12;\n" +
+	"\x10set_event_filter\x18\x0e \x01(\v2\x19.sessionpb.v1.EventFilterH\x00R\x0esetEventFilter\x12;\n" +
 	"\vset_watches\x18\x10 \x01(\v2\x18.sessionpb.v1.SetWatchesH\x00R\n" +
 	"setWatches\x12=\n" +
 	"\fset_branches\x18\x11 \x01(\v2\x18.sessionpb.v1.BranchListH\x00R\vsetBranches\x128\n" +
@@ -4548,7 +4530,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x12find_corrected_bug\x18\x13 \x01(\v2\x1e.sessionpb.v1.FindCorrectedBugH\x00R\x10findCorrectedBug\x122\n" +
 	"\bget_past\x18\x14 \x01(\v2\x15.sessionpb.v1.GetPastH\x00R\agetPast\x122\n" +
 	"\bget_keys\x18\x15 \x01(\v2\x15.sessionpb.v1.GetKeysH\x00R\agetKeysB\t\n" +
-	"\acommand\"\xb6\x01\n" +
+	"\acommandJ\x04\b\x0f\x10\x10R\rreplace_store\"\xb6\x01\n" +
 	"\x05Reset\x12#\n" +
 	"\x03run\x18\x01 \x01(\v2\x11.sessionpb.v1.RunR\x03run\x12)\n" +
 	"\x10restore_position\x18\x02 \x01(\bR\x0frestorePosition\x12'\n" +
@@ -4942,12 +4924,11 @@ var file_sessionpb_v1_session_proto_goTypes = []any{
 	(*Event)(nil),                   // 66: sessionpb.v1.Event
 	(*v1.Region)(nil),               // 67: metapb.v1.Region
 	(*Config)(nil),                  // 68: sessionpb.v1.Config
-	(*ReplaceStore)(nil),            // 69: sessionpb.v1.ReplaceStore
-	(*Run)(nil),                     // 70: sessionpb.v1.Run
-	(*Action)(nil),                  // 71: sessionpb.v1.Action
-	(*Operation)(nil),               // 72: sessionpb.v1.Operation
-	(*v11.RaftCommandResponse)(nil), // 73: raftcmdpb.v1.RaftCommandResponse
-	(*BalanceProgress)(nil),         // 74: sessionpb.v1.BalanceProgress
+	(*Run)(nil),                     // 69: sessionpb.v1.Run
+	(*Action)(nil),                  // 70: sessionpb.v1.Action
+	(*Operation)(nil),               // 71: sessionpb.v1.Operation
+	(*v11.RaftCommandResponse)(nil), // 72: raftcmdpb.v1.RaftCommandResponse
+	(*BalanceProgress)(nil),         // 73: sessionpb.v1.BalanceProgress
 }
 var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	21, // 0: sessionpb.v1.Request.commands:type_name -> sessionpb.v1.Command
@@ -4987,59 +4968,58 @@ var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	35, // 34: sessionpb.v1.Command.get_history:type_name -> sessionpb.v1.GetHistory
 	36, // 35: sessionpb.v1.Command.check_recovery:type_name -> sessionpb.v1.CheckRecovery
 	10, // 36: sessionpb.v1.Command.set_event_filter:type_name -> sessionpb.v1.EventFilter
-	69, // 37: sessionpb.v1.Command.replace_store:type_name -> sessionpb.v1.ReplaceStore
-	26, // 38: sessionpb.v1.Command.set_watches:type_name -> sessionpb.v1.SetWatches
-	63, // 39: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
-	40, // 40: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
-	37, // 41: sessionpb.v1.Command.find_corrected_bug:type_name -> sessionpb.v1.FindCorrectedBug
-	38, // 42: sessionpb.v1.Command.get_past:type_name -> sessionpb.v1.GetPast
-	41, // 43: sessionpb.v1.Command.get_keys:type_name -> sessionpb.v1.GetKeys
-	70, // 44: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
-	63, // 45: sessionpb.v1.Reset.branches:type_name -> sessionpb.v1.BranchList
-	3,  // 46: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
-	4,  // 47: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
-	27, // 48: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
-	71, // 49: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
-	5,  // 50: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
-	50, // 51: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
-	70, // 52: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
-	51, // 53: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
-	45, // 54: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
-	46, // 55: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
-	42, // 56: sessionpb.v1.Reply.keys:type_name -> sessionpb.v1.KeyPage
-	43, // 57: sessionpb.v1.KeyPage.rows:type_name -> sessionpb.v1.KeyRow
-	44, // 58: sessionpb.v1.KeyPage.replicas:type_name -> sessionpb.v1.KeyReplica
-	72, // 59: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
-	47, // 60: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
-	6,  // 61: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
-	49, // 62: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
-	6,  // 63: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
-	73, // 64: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	61, // 65: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
-	53, // 66: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
-	66, // 67: sessionpb.v1.Status.unhashed_violations:type_name -> sessionpb.v1.Event
-	58, // 68: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
-	57, // 69: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
-	56, // 70: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	74, // 71: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
-	55, // 72: sessionpb.v1.LiveStatus.health:type_name -> sessionpb.v1.Health
-	54, // 73: sessionpb.v1.LiveStatus.stores:type_name -> sessionpb.v1.StoreStatus
-	7,  // 74: sessionpb.v1.Health.state:type_name -> sessionpb.v1.HealthState
-	17, // 75: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
-	60, // 76: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
-	14, // 77: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
-	65, // 78: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
-	66, // 79: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
-	13, // 80: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
-	12, // 81: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
-	70, // 82: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
-	62, // 83: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
-	27, // 84: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
-	85, // [85:85] is the sub-list for method output_type
-	85, // [85:85] is the sub-list for method input_type
-	85, // [85:85] is the sub-list for extension type_name
-	85, // [85:85] is the sub-list for extension extendee
-	0,  // [0:85] is the sub-list for field type_name
+	26, // 37: sessionpb.v1.Command.set_watches:type_name -> sessionpb.v1.SetWatches
+	63, // 38: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
+	40, // 39: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
+	37, // 40: sessionpb.v1.Command.find_corrected_bug:type_name -> sessionpb.v1.FindCorrectedBug
+	38, // 41: sessionpb.v1.Command.get_past:type_name -> sessionpb.v1.GetPast
+	41, // 42: sessionpb.v1.Command.get_keys:type_name -> sessionpb.v1.GetKeys
+	69, // 43: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
+	63, // 44: sessionpb.v1.Reset.branches:type_name -> sessionpb.v1.BranchList
+	3,  // 45: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
+	4,  // 46: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
+	27, // 47: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
+	70, // 48: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
+	5,  // 49: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
+	50, // 50: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
+	69, // 51: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
+	51, // 52: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
+	45, // 53: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
+	46, // 54: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
+	42, // 55: sessionpb.v1.Reply.keys:type_name -> sessionpb.v1.KeyPage
+	43, // 56: sessionpb.v1.KeyPage.rows:type_name -> sessionpb.v1.KeyRow
+	44, // 57: sessionpb.v1.KeyPage.replicas:type_name -> sessionpb.v1.KeyReplica
+	71, // 58: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
+	47, // 59: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
+	6,  // 60: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
+	49, // 61: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
+	6,  // 62: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
+	72, // 63: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	61, // 64: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
+	53, // 65: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
+	66, // 66: sessionpb.v1.Status.unhashed_violations:type_name -> sessionpb.v1.Event
+	58, // 67: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
+	57, // 68: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
+	56, // 69: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	73, // 70: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
+	55, // 71: sessionpb.v1.LiveStatus.health:type_name -> sessionpb.v1.Health
+	54, // 72: sessionpb.v1.LiveStatus.stores:type_name -> sessionpb.v1.StoreStatus
+	7,  // 73: sessionpb.v1.Health.state:type_name -> sessionpb.v1.HealthState
+	17, // 74: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
+	60, // 75: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
+	14, // 76: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
+	65, // 77: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
+	66, // 78: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
+	13, // 79: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
+	12, // 80: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
+	69, // 81: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
+	62, // 82: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
+	27, // 83: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
+	84, // [84:84] is the sub-list for method output_type
+	84, // [84:84] is the sub-list for method input_type
+	84, // [84:84] is the sub-list for extension type_name
+	84, // [84:84] is the sub-list for extension extendee
+	0,  // [0:84] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_session_proto_init() }
@@ -5065,7 +5045,6 @@ func file_sessionpb_v1_session_proto_init() {
 		(*Command_GetHistory)(nil),
 		(*Command_CheckRecovery)(nil),
 		(*Command_SetEventFilter)(nil),
-		(*Command_ReplaceStore)(nil),
 		(*Command_SetWatches)(nil),
 		(*Command_SetBranches)(nil),
 		(*Command_GetInside)(nil),

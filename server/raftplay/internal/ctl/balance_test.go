@@ -43,17 +43,15 @@ func TestCtlBalances(t *testing.T) {
 	})
 }
 
-func TestCtlBalancesNothingForAViewerOrWithAnOldStore(t *testing.T) {
+func TestCtlBalancesNothingForAViewer(t *testing.T) {
 	const viewer, operator = "from-the-bridge-01", "at-the-wheel-01234"
-	cluster := clienttest.Start(t, clienttest.Options{Spare: 1, OldStore: 2, Tokens: auth.Fixed(viewer, operator)})
-	for token, want := range map[string]string{viewer: "needs an operator's token", operator: "runs on S2: upgrade"} {
-		file := filepath.Join(t.TempDir(), "token")
-		if err := os.WriteFile(file, []byte(token), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		code, stdout, stderr := runCtl(t, cluster, "", "balance", "--without", "3", "--token-file", file)
-		if code != cli.ExitFailed || stdout != "" || !strings.Contains(stderr, want) {
-			t.Errorf("code %d, %s%s", code, stdout, stderr)
-		}
+	cluster := clienttest.Start(t, clienttest.Options{Spare: 1, Tokens: auth.Fixed(viewer, operator)})
+	file := filepath.Join(t.TempDir(), "token")
+	if err := os.WriteFile(file, []byte(viewer), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	code, stdout, stderr := runCtl(t, cluster, "", "balance", "--without", "3", "--token-file", file)
+	if code != cli.ExitFailed || stdout != "" || !strings.Contains(stderr, "needs an operator's token") {
+		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
 }

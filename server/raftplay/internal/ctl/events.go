@@ -140,7 +140,7 @@ func (p *eventPrinter) readAll(ctx context.Context, c *client.Client, reader *jo
 		return copies, nil
 	}
 	if len(reader.WithoutJournal()) > 0 {
-		return nil, errors.New("these stores keep no journal: upgrade them, or see on the page of `raftplay serve --attach` what that has seen of them")
+		return nil, errors.New("these stores keep no journal: see on the page of `raftplay serve --attach` what that has seen of them")
 	}
 	if len(copies) == 0 {
 		return nil, errors.New("the cluster names no store")

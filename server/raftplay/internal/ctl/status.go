@@ -50,7 +50,7 @@ type storeResult struct {
 	Retired bool   `json:"retired"`         // it does not answer, and no region needs it any more
 	Regions uint32 `json:"regions"`
 	Leaders uint32 `json:"leaders"`
-	// Release is the Version, with what else is known to tell releases apart.
+	// Release is the same as Version. Scripts read both.
 	Release string `json:"release,omitempty"`
 	// FreeBytes is nil if the store does not say.
 	FreeBytes *uint64 `json:"freeBytes,omitempty"`
@@ -215,7 +215,7 @@ func (o *ctl) statusResult(clusterID uint64, h *client.ClusterHealth, summary he
 	for _, s := range h.Stores {
 		store := storeResult{
 			ID: s.ID, Address: s.Address, Version: s.Version, Retired: s.Retired, Regions: s.Load.GetRegions(), Leaders: s.Load.GetLeaders()}
-		store.Release = s.Release()
+		store.Release = s.Version
 		verdict := h.Report.Stores[s.ID]
 		store.Needed, store.NoLeaders, store.NoReplicas = verdict.Needed, verdict.NoLeaders, verdict.NoReplicas
 		if space := s.Facts.GetSpace(); space != nil {

@@ -127,6 +127,23 @@ func TestStatusSaysThatStoresCannotReachEachOther(t *testing.T) {
 	checkHealth(t, cluster, health.Unavailable, "region 1 has no leader: enough of its voters run, so they are electing one, or cannot reach each other")
 }
 
+func TestCtlRefusesStoresThatAreTooOldAndNamesTheUpgrade(t *testing.T) {
+	t.Parallel()
+	const refusal = "runs raftplay 0.3.0-dev, which is too old: upgrade the cluster to 0.4 first"
+	old := clienttest.Start(t, clienttest.Options{Stores: 1, Versions: map[uint64]string{1: "0.3.0-dev"}})
+	for _, command := range []string{"status", "put city Oslo", "ok-to-stop 1", "events"} {
+		code, stdout, stderr := runCtl(t, old, "", strings.Fields(command)...)
+		if code == 0 || !strings.Contains(stdout+stderr, refusal) {
+			t.Errorf("%s: code %d, %s%s", command, code, stdout, stderr)
+		}
+	}
+
+	mixed := clienttest.Start(t, clienttest.Options{Versions: map[uint64]string{3: "0.3.0-dev"}})
+	if _, stdout, _ := runCtl(t, mixed, "", "status"); !strings.Contains(stdout, refusal) {
+		t.Errorf("the status of a cluster with one such store is\n%s", stdout)
+	}
+}
+
 func TestStatusSaysWhenStoresAreKnownToRunDifferentVersions(t *testing.T) {
 	t.Parallel()
 	const prefix = "the stores run different versions, "
@@ -137,15 +154,11 @@ func TestStatusSaysWhenStoresAreKnownToRunDifferentVersions(t *testing.T) {
 	}{
 		"one version": {},
 		"two versions": {
-			options: clienttest.Options{Version: "0.3.0", OldStore: 2, OldVersion: "0.1.0"},
-			want:    "0.3.0 (S1, S3) and 0.1.0 (S2)",
-		},
-		"two releases of 0.2": {
-			options: clienttest.Options{Version: "0.2.0-dev", OldStore: 3},
-			want:    "0.2.0-dev with balance (S1, S2) and 0.2.0-dev without balance (S3)",
+			options: clienttest.Options{Versions: map[uint64]string{1: "0.5.0", 2: "0.4.0", 3: "0.5.0"}},
+			want:    "0.5.0 (S1, S3) and 0.4.0 (S2)",
 		},
 		"the other version does not answer": {
-			options: clienttest.Options{OldStore: 4, OldVersion: "0.1.0", Spare: 1},
+			options: clienttest.Options{Versions: map[uint64]string{4: "0.4.0"}, Spare: 1},
 			down:    4,
 		},
 	} {

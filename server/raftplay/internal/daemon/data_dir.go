@@ -23,8 +23,8 @@ type DataDir struct {
 	meant   string
 }
 
-// Resolve decides between the folder that the setting means and the one that version 0.2 took it for, such as ./~/store1 for ~/store1,
-// or 8 for 010. A store must not start empty beside its data. hasData reports whether a folder has that.
+// Resolve is a migration. It decides between the folder that the setting means and the one that version 0.2 took it for, such as
+// ./~/store1 for ~/store1, or 8 for 010. A store must not start empty beside its data. hasData reports whether a folder has that.
 func (d *DataDir) Resolve(flags *pflag.FlagSet, hasData func(folder string) bool) error {
 	literal := settings.Literal(flags, "data-dir")
 	if d.Path == literal { // which may only be so because such a folder exists

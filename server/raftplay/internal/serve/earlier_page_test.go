@@ -16,7 +16,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
 
-// recordedPage returns what the page of an earlier version sent to its server, and the replies.
+// recordedPage returns what the page of a release sent to its server, and the replies.
 func recordedPage(t *testing.T, name string) (requests []*sessionpb.Request, replies map[uint64]*sessionpb.Reply) {
 	t.Helper()
 	file, err := os.Open(name)
@@ -52,8 +52,8 @@ func recordedPage(t *testing.T, name string) (requests []*sessionpb.Request, rep
 	}
 }
 
-// TestPagesOfEarlierVersionsGetTheSameReplies replays what a page sent when S3 was the leader.
-func TestPagesOfEarlierVersionsGetTheSameReplies(t *testing.T) {
+// TestThePageOfTheLastReleaseGetsTheSameReplies replays what a page sent when S3 was the leader.
+func TestThePageOfTheLastReleaseGetsTheSameReplies(t *testing.T) {
 	recordings, err := filepath.Glob("../../testdata/version-*/page.gz")
 	if err != nil || len(recordings) == 0 {
 		t.Fatalf("no recordings: %v", err)

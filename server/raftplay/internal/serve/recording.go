@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/gateway"
+	"raftplay/server/internal/recordingfile"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/web"
 )
@@ -16,7 +16,7 @@ import (
 // Recording shows a recording in the user's browser. It serves only the page and the recording, to this machine, until ctx is done.
 func Recording(ctx context.Context, p *cli.Program, r *sessionpb.Recording) error {
 	var file bytes.Buffer
-	if err := gateway.WriteRecording(&file, r); err != nil {
+	if err := recordingfile.Write(&file, r); err != nil {
 		return err
 	}
 	handler, err := web.NewHandler(p.Site, web.Options{Recording: file.Bytes()})

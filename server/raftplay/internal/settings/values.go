@@ -17,7 +17,7 @@ import (
 type typedValue struct {
 	pflag.Value
 	read func(text string) (string, error)
-	// literal is what version 0.2 made of the last text; see Literal.
+	// literal is the last text; see Literal.
 	literal    string
 	asksForTLS bool
 }
@@ -135,7 +135,7 @@ func RequireTLS(flags *pflag.FlagSet, hasTLS bool, enabledBy string, names ...st
 	return nil
 }
 
-// Literal returns what version 0.2 made of the value of a flag: no ~ was replaced, and 010 in a settings file was 8.
+// Literal returns the value of a flag before it was read as people mean it: no ~ is replaced, and 010 in a settings file is 8.
 func Literal(flags *pflag.FlagSet, name string) string {
 	return flags.Lookup(name).Value.(*typedValue).literal
 }

@@ -16,7 +16,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
-	"raftplay/server/gateway"
+	"raftplay/server/internal/recordingfile"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"
 )
@@ -27,8 +27,8 @@ var program = clitest.With(Command)
 func writeRecording(t *testing.T, segments ...*sessionpb.RecordingSegment) string {
 	t.Helper()
 	var out bytes.Buffer
-	if err := gateway.WriteRecording(&out, &sessionpb.Recording{
-		Version: "0.1.0-test", Hello: &sessionpb.Hello{ProtocolVersion: gateway.ProtocolVersion}, Segments: segments,
+	if err := recordingfile.Write(&out, &sessionpb.Recording{
+		Version: "0.1.0-test", Hello: &sessionpb.Hello{ProtocolVersion: recordingfile.ProtocolVersion}, Segments: segments,
 	}); err != nil {
 		t.Fatal(err)
 	}

@@ -28,8 +28,8 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// LinkService replaces the two streams of PeerService by one whose sender learns what has arrived. So it can keep large messages from
-// filling the link, and send heartbeats between their fragments. Stores of version 0.2 and earlier do not serve it.
+// LinkService carries messages between stores, on one long-lived stream per direction. The sender learns what has arrived, so it can keep
+// large messages from filling the link, and send heartbeats between their fragments. The stream ends with an error that states the reason.
 type LinkServiceClient interface {
 	Carry(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[CarryRequest, CarryResponse], error)
 }
@@ -59,8 +59,8 @@ type LinkService_CarryClient = grpc.BidiStreamingClient[CarryRequest, CarryRespo
 // All implementations must embed UnimplementedLinkServiceServer
 // for forward compatibility.
 //
-// LinkService replaces the two streams of PeerService by one whose sender learns what has arrived. So it can keep large messages from
-// filling the link, and send heartbeats between their fragments. Stores of version 0.2 and earlier do not serve it.
+// LinkService carries messages between stores, on one long-lived stream per direction. The sender learns what has arrived, so it can keep
+// large messages from filling the link, and send heartbeats between their fragments. The stream ends with an error that states the reason.
 type LinkServiceServer interface {
 	Carry(grpc.BidiStreamingServer[CarryRequest, CarryResponse]) error
 	mustEmbedUnimplementedLinkServiceServer()

@@ -105,8 +105,10 @@ type StoreIdentity struct {
 	UptimeMicros int64 `protobuf:"varint,9,opt,name=uptime_micros,json=uptimeMicros,proto3" json:"uptime_micros,omitempty"`
 	// Of a member: the ids of starts that it has refused as those of copies.
 	RefusedStarts []uint64 `protobuf:"varint,10,rep,packed,name=refused_starts,json=refusedStarts,proto3" json:"refused_starts,omitempty"`
-	// Of a member that serves. Stores of 0.2 and earlier report none.
-	Facts         *StoreFacts `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`
+	// Of a member that serves.
+	Facts *StoreFacts `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`
+	// Of a member: the version of raftplay. If it is empty, CommandService.Describe has it.
+	Version       string `protobuf:"bytes,12,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -202,6 +204,13 @@ func (x *StoreIdentity) GetFacts() *StoreFacts {
 		return x.Facts
 	}
 	return nil
+}
+
+func (x *StoreIdentity) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
 }
 
 // StoreFacts is what a store knows about its own ability to work. server/health decides what follows from it.
@@ -605,7 +614,7 @@ type KnownStore struct {
 	Address string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
 	// In which the store has announced the address. 0: it has not connected yet.
 	Incarnation uint64 `protobuf:"varint,3,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
-	// 0: unknown, because the store runs an earlier version or has not connected yet.
+	// 0: unknown, because the store has not connected yet.
 	DiskId uint64 `protobuf:"varint,4,opt,name=disk_id,json=diskId,proto3" json:"disk_id,omitempty"`
 	// The id of the start with this incarnation. 0: unknown.
 	StartId uint64 `protobuf:"varint,5,opt,name=start_id,json=startId,proto3" json:"start_id,omitempty"`
@@ -779,7 +788,7 @@ type StreamHeader struct {
 	FromIncarnation uint64 `protobuf:"varint,4,opt,name=from_incarnation,json=fromIncarnation,proto3" json:"from_incarnation,omitempty"`
 	// host:port at which the sender serves. The receiver learns the address of stores that joined later from it.
 	FromAddress string `protobuf:"bytes,5,opt,name=from_address,json=fromAddress,proto3" json:"from_address,omitempty"`
-	// See StoreIdentity. 0: the sender runs an earlier version.
+	// See StoreIdentity.
 	FromDisk uint64 `protobuf:"varint,6,opt,name=from_disk,json=fromDisk,proto3" json:"from_disk,omitempty"`
 	// The id of the sender's present start.
 	FromStart     uint64 `protobuf:"varint,7,opt,name=from_start,json=fromStart,proto3" json:"from_start,omitempty"`
@@ -853,10 +862,8 @@ func (x *StreamHeader) GetFromStart() uint64 {
 }
 
 type SendRequest struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// Only in the first request.
-	Header        *StreamHeader      `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
-	Messages      []*MessageEnvelope `protobuf:"bytes,2,rep,name=messages,proto3" json:"messages,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Header        *StreamHeader          `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -884,21 +891,13 @@ func (x *SendRequest) GetHeader() *StreamHeader {
 	return nil
 }
 
-func (x *SendRequest) GetMessages() []*MessageEnvelope {
-	if x != nil {
-		return x.Messages
-	}
-	return nil
-}
-
 // MessageEnvelope is a message with an id, by which observers match its delivery to its sending.
 type MessageEnvelope struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Consecutive for each sender and incarnation, from 1.
 	Id      uint64          `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Message *v1.RaftMessage `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	// With a heartbeat: the leader's commit index. The heartbeat's own is capped at what the follower has. 0 from 0.2 and
-	// earlier.
+	// With a heartbeat: the leader's commit index. The heartbeat's own is capped at what the follower has.
 	LeaderCommit uint64 `protobuf:"varint,3,opt,name=leader_commit,json=leaderCommit,proto3" json:"leader_commit,omitempty"`
 	// The sender is executing a command that was typed on a page, so the receiver leaves out none of the events that follow.
 	IsWatched     bool `protobuf:"varint,4,opt,name=is_watched,json=isWatched,proto3" json:"is_watched,omitempty"`
@@ -972,66 +971,6 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-type SendSnapshotRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Header        *StreamHeader          `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
-	Message       *MessageEnvelope       `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SendSnapshotRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (x *SendSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[13]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-func (x *SendSnapshotRequest) GetHeader() *StreamHeader {
-	if x != nil {
-		return x.Header
-	}
-	return nil
-}
-
-func (x *SendSnapshotRequest) GetMessage() *MessageEnvelope {
-	if x != nil {
-		return x.Message
-	}
-	return nil
-}
-
-type SendSnapshotResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SendSnapshotResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (x *SendSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[14]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
 type ExportRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
@@ -1044,7 +983,7 @@ func (x *ExportRequest) String() string {
 }
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[15]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1077,7 +1016,7 @@ func (x *ExportResponse) String() string {
 }
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[16]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1117,7 +1056,7 @@ func (x *ExportedRegion) String() string {
 }
 
 func (x *ExportedRegion) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[17]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1166,7 +1105,7 @@ func (x *DescribeRequest) String() string {
 }
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[18]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1212,16 +1151,15 @@ type DescribeResponse struct {
 	Problems []string `protobuf:"bytes,6,rep,name=problems,proto3" json:"problems,omitempty"`
 	// The store has more regions, from this id on: request them with from_region_id. 0: these were the last.
 	NextRegionId uint64 `protobuf:"varint,7,opt,name=next_region_id,json=nextRegionId,proto3" json:"next_region_id,omitempty"`
-	// The store keeps moves_from_store and drained_stores in its regions. Those of 0.2 and earlier do not.
+	// Always set: the store keeps moves_from_store and drained_stores in its regions. A client may refuse to balance without it.
 	RecordsMoves bool `protobuf:"varint,8,opt,name=records_moves,json=recordsMoves,proto3" json:"records_moves,omitempty"`
 	// The caller's token is a viewer's.
 	ReadOnly bool `protobuf:"varint,9,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
-	// The store lost replicas while it ran 0.2 or earlier, so it may have been emptied on purpose without a record of that.
-	LostReplicasIn02 bool `protobuf:"varint,10,opt,name=lost_replicas_in02,json=lostReplicasIn02,proto3" json:"lost_replicas_in02,omitempty"`
-	// Stores of 0.2 and earlier report none.
-	Facts         *StoreFacts `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The store's data has removed replicas without a record of why, so it may have been emptied on purpose.
+	LostReplicasIn02 bool        `protobuf:"varint,10,opt,name=lost_replicas_in02,json=lostReplicasIn02,proto3" json:"lost_replicas_in02,omitempty"`
+	Facts            *StoreFacts `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *DescribeResponse) String() string {
@@ -1229,7 +1167,7 @@ func (x *DescribeResponse) String() string {
 }
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[19]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1333,7 +1271,7 @@ func (x *StoreAddress) String() string {
 }
 
 func (x *StoreAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[20]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1318,7 @@ func (x *RegionInfo) String() string {
 }
 
 func (x *RegionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[21]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1424,7 +1362,7 @@ func (x *CommandRequest) String() string {
 }
 
 func (x *CommandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[22]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1454,7 +1392,7 @@ func (x *CommandResponse) String() string {
 }
 
 func (x *CommandResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[23]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1492,7 +1430,7 @@ func (x *StreamRequest) String() string {
 }
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[24]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1555,7 +1493,7 @@ func (x *StreamResponse) String() string {
 }
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[25]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1617,7 +1555,7 @@ func (x *WatchRequest) String() string {
 }
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[26]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1668,7 +1606,7 @@ func (x *RegionSelection) String() string {
 }
 
 func (x *RegionSelection) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[27]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1695,7 +1633,7 @@ type WatchResponse struct {
 	Metrics *StoreMetrics `protobuf:"bytes,3,opt,name=metrics,proto3" json:"metrics,omitempty"`
 	// Set if the store has shut down and the stream ends: the reason.
 	EndReason string `protobuf:"bytes,4,opt,name=end_reason,json=endReason,proto3" json:"end_reason,omitempty"`
-	// Sent no later than the first event, and then once a second. Stores of earlier versions send none.
+	// Sent no later than the first event, and then once a second. Other programs may send none.
 	Replicas      *ReplicaChanges `protobuf:"bytes,5,opt,name=replicas,proto3" json:"replicas,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1706,7 +1644,7 @@ func (x *WatchResponse) String() string {
 }
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[28]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1766,7 +1704,7 @@ func (x *ReplicaChanges) String() string {
 }
 
 func (x *ReplicaChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[29]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1814,7 +1752,7 @@ func (x *ReplicaReport) String() string {
 }
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[30]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1902,7 +1840,7 @@ func (x *WatchHello) String() string {
 }
 
 func (x *WatchHello) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[31]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1987,7 +1925,7 @@ func (x *RaftTiming) String() string {
 }
 
 func (x *RaftTiming) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[32]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2061,7 +1999,7 @@ func (x *ObservedEvent) String() string {
 }
 
 func (x *ObservedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[33]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2120,10 +2058,9 @@ type StoreMetrics struct {
 	Member *v13.MemberMetrics `protobuf:"bytes,11,opt,name=member,proto3" json:"member,omitempty"`
 	// In the regions that the store leads, and its own replicas that hear no leader.
 	LostReplicas []*v13.LostReplicas `protobuf:"bytes,12,rep,name=lost_replicas,json=lostReplicas,proto3" json:"lost_replicas,omitempty"`
-	// Stores of 0.2 and earlier report none.
-	Facts *StoreFacts `protobuf:"bytes,13,opt,name=facts,proto3" json:"facts,omitempty"`
-	// Stores of 0.2 and earlier report neither. Those of `answered` that got an error, and the commands that have been waiting for more than
-	// half a second.
+	Facts        *StoreFacts         `protobuf:"bytes,13,opt,name=facts,proto3" json:"facts,omitempty"`
+	// Those of `answered` that got an error, and the commands that have been waiting for more than half a second. Other
+	// programs may report neither.
 	Failed        *uint64 `protobuf:"varint,14,opt,name=failed,proto3,oneof" json:"failed,omitempty"`
 	Waiting       uint64  `protobuf:"varint,15,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2135,7 +2072,7 @@ func (x *StoreMetrics) String() string {
 }
 
 func (x *StoreMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[34]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2255,7 +2192,7 @@ var File_rpcpb_v1_rpc_proto protoreflect.FileDescriptor
 
 const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\n" +
-	"\x12rpcpb/v1/rpc.proto\x12\brpcpb.v1\x1a\x1ajournalpb/v1/journal.proto\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\"raftserverpb/v1/raftserverpb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x1asessionpb/v1/session.proto\"\x99\x03\n" +
+	"\x12rpcpb/v1/rpc.proto\x12\brpcpb.v1\x1a\x1ajournalpb/v1/journal.proto\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\"raftserverpb/v1/raftserverpb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x1asessionpb/v1/session.proto\"\xb3\x03\n" +
 	"\rStoreIdentity\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x04R\tclusterId\x12\x19\n" +
@@ -2269,7 +2206,8 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\ruptime_micros\x18\t \x01(\x03R\fuptimeMicros\x12%\n" +
 	"\x0erefused_starts\x18\n" +
 	" \x03(\x04R\rrefusedStarts\x12*\n" +
-	"\x05facts\x18\v \x01(\v2\x14.rpcpb.v1.StoreFactsR\x05facts\"\xf5\x03\n" +
+	"\x05facts\x18\v \x01(\v2\x14.rpcpb.v1.StoreFactsR\x05facts\x12\x18\n" +
+	"\aversion\x18\f \x01(\tR\aversion\"\xf5\x03\n" +
 	"\n" +
 	"StoreFacts\x12#\n" +
 	"\ruptime_micros\x18\x01 \x01(\x03R\fuptimeMicros\x12)\n" +
@@ -2342,21 +2280,16 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\ffrom_address\x18\x05 \x01(\tR\vfromAddress\x12\x1b\n" +
 	"\tfrom_disk\x18\x06 \x01(\x04R\bfromDisk\x12\x1d\n" +
 	"\n" +
-	"from_start\x18\a \x01(\x04R\tfromStart\"t\n" +
+	"from_start\x18\a \x01(\x04R\tfromStart\"M\n" +
 	"\vSendRequest\x12.\n" +
-	"\x06header\x18\x01 \x01(\v2\x16.rpcpb.v1.StreamHeaderR\x06header\x125\n" +
-	"\bmessages\x18\x02 \x03(\v2\x19.rpcpb.v1.MessageEnvelopeR\bmessages\"\x9d\x01\n" +
+	"\x06header\x18\x01 \x01(\v2\x16.rpcpb.v1.StreamHeaderR\x06headerJ\x04\b\x02\x10\x03R\bmessages\"\x9d\x01\n" +
 	"\x0fMessageEnvelope\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x126\n" +
 	"\amessage\x18\x02 \x01(\v2\x1c.raftserverpb.v1.RaftMessageR\amessage\x12#\n" +
 	"\rleader_commit\x18\x03 \x01(\x04R\fleaderCommit\x12\x1d\n" +
 	"\n" +
 	"is_watched\x18\x04 \x01(\bR\tisWatched\"\x0e\n" +
-	"\fSendResponse\"z\n" +
-	"\x13SendSnapshotRequest\x12.\n" +
-	"\x06header\x18\x01 \x01(\v2\x16.rpcpb.v1.StreamHeaderR\x06header\x123\n" +
-	"\amessage\x18\x02 \x01(\v2\x19.rpcpb.v1.MessageEnvelopeR\amessage\"\x16\n" +
-	"\x14SendSnapshotResponse\"!\n" +
+	"\fSendResponse\"!\n" +
 	"\rExportRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\"l\n" +
 	"\x0eExportResponse\x120\n" +
@@ -2489,10 +2422,9 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x12REFUSAL_OTHER_DISK\x10\x01\x12\x17\n" +
 	"\x13REFUSAL_NOT_INITIAL\x10\x02\x12\x19\n" +
 	"\x15REFUSAL_OTHER_CLUSTER\x10\x03\x12\x14\n" +
-	"\x10REFUSAL_OLD_COPY\x10\x042\xda\x01\n" +
+	"\x10REFUSAL_OLD_COPY\x10\x042\x89\x01\n" +
 	"\vPeerService\x127\n" +
-	"\x04Send\x12\x15.rpcpb.v1.SendRequest\x1a\x16.rpcpb.v1.SendResponse(\x01\x12O\n" +
-	"\fSendSnapshot\x12\x1d.rpcpb.v1.SendSnapshotRequest\x1a\x1e.rpcpb.v1.SendSnapshotResponse(\x01\x12A\n" +
+	"\x04Send\x12\x15.rpcpb.v1.SendRequest\x1a\x16.rpcpb.v1.SendResponse(\x01\x12A\n" +
 	"\bIdentify\x12\x19.rpcpb.v1.IdentifyRequest\x1a\x1a.rpcpb.v1.IdentifyResponse2\x93\x02\n" +
 	"\x0eCommandService\x12A\n" +
 	"\bDescribe\x12\x19.rpcpb.v1.DescribeRequest\x1a\x1a.rpcpb.v1.DescribeResponse\x12>\n" +
@@ -2505,7 +2437,7 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x04Read\x12\x19.journalpb.v1.ReadRequest\x1a\x1a.journalpb.v1.ReadResponse0\x01B$Z\"raftplay/server/rpc/rpcpb/v1;rpcpbb\x06proto3"
 
 var file_rpcpb_v1_rpc_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_rpcpb_v1_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_rpcpb_v1_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_rpcpb_v1_rpc_proto_goTypes = []any{
 	(Refusal)(0),                    // 0: rpcpb.v1.Refusal
 	(*StoreIdentity)(nil),           // 1: rpcpb.v1.StoreIdentity
@@ -2521,39 +2453,37 @@ var file_rpcpb_v1_rpc_proto_goTypes = []any{
 	(*SendRequest)(nil),             // 11: rpcpb.v1.SendRequest
 	(*MessageEnvelope)(nil),         // 12: rpcpb.v1.MessageEnvelope
 	(*SendResponse)(nil),            // 13: rpcpb.v1.SendResponse
-	(*SendSnapshotRequest)(nil),     // 14: rpcpb.v1.SendSnapshotRequest
-	(*SendSnapshotResponse)(nil),    // 15: rpcpb.v1.SendSnapshotResponse
-	(*ExportRequest)(nil),           // 16: rpcpb.v1.ExportRequest
-	(*ExportResponse)(nil),          // 17: rpcpb.v1.ExportResponse
-	(*ExportedRegion)(nil),          // 18: rpcpb.v1.ExportedRegion
-	(*DescribeRequest)(nil),         // 19: rpcpb.v1.DescribeRequest
-	(*DescribeResponse)(nil),        // 20: rpcpb.v1.DescribeResponse
-	(*StoreAddress)(nil),            // 21: rpcpb.v1.StoreAddress
-	(*RegionInfo)(nil),              // 22: rpcpb.v1.RegionInfo
-	(*CommandRequest)(nil),          // 23: rpcpb.v1.CommandRequest
-	(*CommandResponse)(nil),         // 24: rpcpb.v1.CommandResponse
-	(*StreamRequest)(nil),           // 25: rpcpb.v1.StreamRequest
-	(*StreamResponse)(nil),          // 26: rpcpb.v1.StreamResponse
-	(*WatchRequest)(nil),            // 27: rpcpb.v1.WatchRequest
-	(*RegionSelection)(nil),         // 28: rpcpb.v1.RegionSelection
-	(*WatchResponse)(nil),           // 29: rpcpb.v1.WatchResponse
-	(*ReplicaChanges)(nil),          // 30: rpcpb.v1.ReplicaChanges
-	(*ReplicaReport)(nil),           // 31: rpcpb.v1.ReplicaReport
-	(*WatchHello)(nil),              // 32: rpcpb.v1.WatchHello
-	(*RaftTiming)(nil),              // 33: rpcpb.v1.RaftTiming
-	(*ObservedEvent)(nil),           // 34: rpcpb.v1.ObservedEvent
-	(*StoreMetrics)(nil),            // 35: rpcpb.v1.StoreMetrics
-	(*v1.RaftMessage)(nil),          // 36: raftserverpb.v1.RaftMessage
-	(*v11.Pair)(nil),                // 37: raftcmdpb.v1.Pair
-	(*v12.Region)(nil),              // 38: metapb.v1.Region
-	(*v12.Peer)(nil),                // 39: metapb.v1.Peer
-	(*v11.RaftCommandRequest)(nil),  // 40: raftcmdpb.v1.RaftCommandRequest
-	(*v11.RaftCommandResponse)(nil), // 41: raftcmdpb.v1.RaftCommandResponse
-	(*v13.Event)(nil),               // 42: sessionpb.v1.Event
-	(*v13.MemberMetrics)(nil),       // 43: sessionpb.v1.MemberMetrics
-	(*v13.LostReplicas)(nil),        // 44: sessionpb.v1.LostReplicas
-	(*v14.ReadRequest)(nil),         // 45: journalpb.v1.ReadRequest
-	(*v14.ReadResponse)(nil),        // 46: journalpb.v1.ReadResponse
+	(*ExportRequest)(nil),           // 14: rpcpb.v1.ExportRequest
+	(*ExportResponse)(nil),          // 15: rpcpb.v1.ExportResponse
+	(*ExportedRegion)(nil),          // 16: rpcpb.v1.ExportedRegion
+	(*DescribeRequest)(nil),         // 17: rpcpb.v1.DescribeRequest
+	(*DescribeResponse)(nil),        // 18: rpcpb.v1.DescribeResponse
+	(*StoreAddress)(nil),            // 19: rpcpb.v1.StoreAddress
+	(*RegionInfo)(nil),              // 20: rpcpb.v1.RegionInfo
+	(*CommandRequest)(nil),          // 21: rpcpb.v1.CommandRequest
+	(*CommandResponse)(nil),         // 22: rpcpb.v1.CommandResponse
+	(*StreamRequest)(nil),           // 23: rpcpb.v1.StreamRequest
+	(*StreamResponse)(nil),          // 24: rpcpb.v1.StreamResponse
+	(*WatchRequest)(nil),            // 25: rpcpb.v1.WatchRequest
+	(*RegionSelection)(nil),         // 26: rpcpb.v1.RegionSelection
+	(*WatchResponse)(nil),           // 27: rpcpb.v1.WatchResponse
+	(*ReplicaChanges)(nil),          // 28: rpcpb.v1.ReplicaChanges
+	(*ReplicaReport)(nil),           // 29: rpcpb.v1.ReplicaReport
+	(*WatchHello)(nil),              // 30: rpcpb.v1.WatchHello
+	(*RaftTiming)(nil),              // 31: rpcpb.v1.RaftTiming
+	(*ObservedEvent)(nil),           // 32: rpcpb.v1.ObservedEvent
+	(*StoreMetrics)(nil),            // 33: rpcpb.v1.StoreMetrics
+	(*v1.RaftMessage)(nil),          // 34: raftserverpb.v1.RaftMessage
+	(*v11.Pair)(nil),                // 35: raftcmdpb.v1.Pair
+	(*v12.Region)(nil),              // 36: metapb.v1.Region
+	(*v12.Peer)(nil),                // 37: metapb.v1.Peer
+	(*v11.RaftCommandRequest)(nil),  // 38: raftcmdpb.v1.RaftCommandRequest
+	(*v11.RaftCommandResponse)(nil), // 39: raftcmdpb.v1.RaftCommandResponse
+	(*v13.Event)(nil),               // 40: sessionpb.v1.Event
+	(*v13.MemberMetrics)(nil),       // 41: sessionpb.v1.MemberMetrics
+	(*v13.LostReplicas)(nil),        // 42: sessionpb.v1.LostReplicas
+	(*v14.ReadRequest)(nil),         // 43: journalpb.v1.ReadRequest
+	(*v14.ReadResponse)(nil),        // 44: journalpb.v1.ReadResponse
 }
 var file_rpcpb_v1_rpc_proto_depIdxs = []int32{
 	7,  // 0: rpcpb.v1.StoreIdentity.stores:type_name -> rpcpb.v1.KnownStore
@@ -2567,60 +2497,55 @@ var file_rpcpb_v1_rpc_proto_depIdxs = []int32{
 	1,  // 8: rpcpb.v1.IdentifyResponse.callee:type_name -> rpcpb.v1.StoreIdentity
 	0,  // 9: rpcpb.v1.IdentifyResponse.refusal:type_name -> rpcpb.v1.Refusal
 	10, // 10: rpcpb.v1.SendRequest.header:type_name -> rpcpb.v1.StreamHeader
-	12, // 11: rpcpb.v1.SendRequest.messages:type_name -> rpcpb.v1.MessageEnvelope
-	36, // 12: rpcpb.v1.MessageEnvelope.message:type_name -> raftserverpb.v1.RaftMessage
-	10, // 13: rpcpb.v1.SendSnapshotRequest.header:type_name -> rpcpb.v1.StreamHeader
-	12, // 14: rpcpb.v1.SendSnapshotRequest.message:type_name -> rpcpb.v1.MessageEnvelope
-	18, // 15: rpcpb.v1.ExportResponse.region:type_name -> rpcpb.v1.ExportedRegion
-	37, // 16: rpcpb.v1.ExportResponse.pairs:type_name -> raftcmdpb.v1.Pair
-	38, // 17: rpcpb.v1.ExportedRegion.region:type_name -> metapb.v1.Region
-	21, // 18: rpcpb.v1.DescribeResponse.stores:type_name -> rpcpb.v1.StoreAddress
-	22, // 19: rpcpb.v1.DescribeResponse.regions:type_name -> rpcpb.v1.RegionInfo
-	2,  // 20: rpcpb.v1.DescribeResponse.facts:type_name -> rpcpb.v1.StoreFacts
-	38, // 21: rpcpb.v1.RegionInfo.region:type_name -> metapb.v1.Region
-	39, // 22: rpcpb.v1.RegionInfo.leader:type_name -> metapb.v1.Peer
-	40, // 23: rpcpb.v1.CommandRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	41, // 24: rpcpb.v1.CommandResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	40, // 25: rpcpb.v1.StreamRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	25, // 26: rpcpb.v1.StreamRequest.more:type_name -> rpcpb.v1.StreamRequest
-	41, // 27: rpcpb.v1.StreamResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	26, // 28: rpcpb.v1.StreamResponse.more:type_name -> rpcpb.v1.StreamResponse
-	28, // 29: rpcpb.v1.WatchRequest.selection:type_name -> rpcpb.v1.RegionSelection
-	32, // 30: rpcpb.v1.WatchResponse.hello:type_name -> rpcpb.v1.WatchHello
-	34, // 31: rpcpb.v1.WatchResponse.events:type_name -> rpcpb.v1.ObservedEvent
-	35, // 32: rpcpb.v1.WatchResponse.metrics:type_name -> rpcpb.v1.StoreMetrics
-	30, // 33: rpcpb.v1.WatchResponse.replicas:type_name -> rpcpb.v1.ReplicaChanges
-	31, // 34: rpcpb.v1.ReplicaChanges.reports:type_name -> rpcpb.v1.ReplicaReport
-	38, // 35: rpcpb.v1.ReplicaReport.region:type_name -> metapb.v1.Region
-	21, // 36: rpcpb.v1.WatchHello.stores:type_name -> rpcpb.v1.StoreAddress
-	33, // 37: rpcpb.v1.WatchHello.timing:type_name -> rpcpb.v1.RaftTiming
-	42, // 38: rpcpb.v1.ObservedEvent.event:type_name -> sessionpb.v1.Event
-	43, // 39: rpcpb.v1.StoreMetrics.member:type_name -> sessionpb.v1.MemberMetrics
-	44, // 40: rpcpb.v1.StoreMetrics.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	2,  // 41: rpcpb.v1.StoreMetrics.facts:type_name -> rpcpb.v1.StoreFacts
-	11, // 42: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
-	14, // 43: rpcpb.v1.PeerService.SendSnapshot:input_type -> rpcpb.v1.SendSnapshotRequest
-	8,  // 44: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
-	19, // 45: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
-	23, // 46: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
-	25, // 47: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
-	16, // 48: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
-	27, // 49: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
-	45, // 50: rpcpb.v1.JournalService.Read:input_type -> journalpb.v1.ReadRequest
-	13, // 51: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
-	15, // 52: rpcpb.v1.PeerService.SendSnapshot:output_type -> rpcpb.v1.SendSnapshotResponse
-	9,  // 53: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
-	20, // 54: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
-	24, // 55: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
-	26, // 56: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
-	17, // 57: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
-	29, // 58: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
-	46, // 59: rpcpb.v1.JournalService.Read:output_type -> journalpb.v1.ReadResponse
-	51, // [51:60] is the sub-list for method output_type
-	42, // [42:51] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	34, // 11: rpcpb.v1.MessageEnvelope.message:type_name -> raftserverpb.v1.RaftMessage
+	16, // 12: rpcpb.v1.ExportResponse.region:type_name -> rpcpb.v1.ExportedRegion
+	35, // 13: rpcpb.v1.ExportResponse.pairs:type_name -> raftcmdpb.v1.Pair
+	36, // 14: rpcpb.v1.ExportedRegion.region:type_name -> metapb.v1.Region
+	19, // 15: rpcpb.v1.DescribeResponse.stores:type_name -> rpcpb.v1.StoreAddress
+	20, // 16: rpcpb.v1.DescribeResponse.regions:type_name -> rpcpb.v1.RegionInfo
+	2,  // 17: rpcpb.v1.DescribeResponse.facts:type_name -> rpcpb.v1.StoreFacts
+	36, // 18: rpcpb.v1.RegionInfo.region:type_name -> metapb.v1.Region
+	37, // 19: rpcpb.v1.RegionInfo.leader:type_name -> metapb.v1.Peer
+	38, // 20: rpcpb.v1.CommandRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	39, // 21: rpcpb.v1.CommandResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	38, // 22: rpcpb.v1.StreamRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	23, // 23: rpcpb.v1.StreamRequest.more:type_name -> rpcpb.v1.StreamRequest
+	39, // 24: rpcpb.v1.StreamResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	24, // 25: rpcpb.v1.StreamResponse.more:type_name -> rpcpb.v1.StreamResponse
+	26, // 26: rpcpb.v1.WatchRequest.selection:type_name -> rpcpb.v1.RegionSelection
+	30, // 27: rpcpb.v1.WatchResponse.hello:type_name -> rpcpb.v1.WatchHello
+	32, // 28: rpcpb.v1.WatchResponse.events:type_name -> rpcpb.v1.ObservedEvent
+	33, // 29: rpcpb.v1.WatchResponse.metrics:type_name -> rpcpb.v1.StoreMetrics
+	28, // 30: rpcpb.v1.WatchResponse.replicas:type_name -> rpcpb.v1.ReplicaChanges
+	29, // 31: rpcpb.v1.ReplicaChanges.reports:type_name -> rpcpb.v1.ReplicaReport
+	36, // 32: rpcpb.v1.ReplicaReport.region:type_name -> metapb.v1.Region
+	19, // 33: rpcpb.v1.WatchHello.stores:type_name -> rpcpb.v1.StoreAddress
+	31, // 34: rpcpb.v1.WatchHello.timing:type_name -> rpcpb.v1.RaftTiming
+	40, // 35: rpcpb.v1.ObservedEvent.event:type_name -> sessionpb.v1.Event
+	41, // 36: rpcpb.v1.StoreMetrics.member:type_name -> sessionpb.v1.MemberMetrics
+	42, // 37: rpcpb.v1.StoreMetrics.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	2,  // 38: rpcpb.v1.StoreMetrics.facts:type_name -> rpcpb.v1.StoreFacts
+	11, // 39: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
+	8,  // 40: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
+	17, // 41: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
+	21, // 42: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
+	23, // 43: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
+	14, // 44: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
+	25, // 45: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
+	43, // 46: rpcpb.v1.JournalService.Read:input_type -> journalpb.v1.ReadRequest
+	13, // 47: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
+	9,  // 48: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
+	18, // 49: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
+	22, // 50: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
+	24, // 51: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
+	15, // 52: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
+	27, // 53: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
+	44, // 54: rpcpb.v1.JournalService.Read:output_type -> journalpb.v1.ReadResponse
+	47, // [47:55] is the sub-list for method output_type
+	39, // [39:47] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_rpcpb_v1_rpc_proto_init() }
@@ -2628,15 +2553,15 @@ func file_rpcpb_v1_rpc_proto_init() {
 	if File_rpcpb_v1_rpc_proto != nil {
 		return
 	}
-	file_rpcpb_v1_rpc_proto_msgTypes[30].OneofWrappers = []any{}
-	file_rpcpb_v1_rpc_proto_msgTypes[34].OneofWrappers = []any{}
+	file_rpcpb_v1_rpc_proto_msgTypes[28].OneofWrappers = []any{}
+	file_rpcpb_v1_rpc_proto_msgTypes[32].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpcpb_v1_rpc_proto_rawDesc), len(file_rpcpb_v1_rpc_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   35,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

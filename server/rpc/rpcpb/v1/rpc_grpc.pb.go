@@ -25,22 +25,18 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	PeerService_Send_FullMethodName         = "/rpcpb.v1.PeerService/Send"
-	PeerService_SendSnapshot_FullMethodName = "/rpcpb.v1.PeerService/SendSnapshot"
-	PeerService_Identify_FullMethodName     = "/rpcpb.v1.PeerService/Identify"
+	PeerService_Send_FullMethodName     = "/rpcpb.v1.PeerService/Send"
+	PeerService_Identify_FullMethodName = "/rpcpb.v1.PeerService/Identify"
 )
 
 // PeerServiceClient is the client API for PeerService service.
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// PeerService carries messages between stores. Messages only flow from the caller to the server; the server opens a
-// stream of its own for the other direction.
+// PeerService lets stores meet, and check that they still reach each other. LinkService carries their messages.
 type PeerServiceClient interface {
-	// One long-lived stream per direction for each pair of stores. It ends with an error that states the reason.
+	// A ping: the caller sends one request, and closes the stream. An error states why the caller is refused.
 	Send(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[SendRequest, SendResponse], error)
-	// A separate stream for snapshot chunks, so that they do not delay heartbeats.
-	SendSnapshot(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[SendSnapshotRequest, SendSnapshotResponse], error)
 	// Two stores say who they are and exchange the addresses that they know. It is also served by a store that does not
 	// belong to a cluster yet.
 	Identify(ctx context.Context, in *IdentifyRequest, opts ...grpc.CallOption) (*IdentifyResponse, error)
@@ -67,19 +63,6 @@ func (c *peerServiceClient) Send(ctx context.Context, opts ...grpc.CallOption) (
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type PeerService_SendClient = grpc.ClientStreamingClient[SendRequest, SendResponse]
 
-func (c *peerServiceClient) SendSnapshot(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[SendSnapshotRequest, SendSnapshotResponse], error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &PeerService_ServiceDesc.Streams[1], PeerService_SendSnapshot_FullMethodName, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	x := &grpc.GenericClientStream[SendSnapshotRequest, SendSnapshotResponse]{ClientStream: stream}
-	return x, nil
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type PeerService_SendSnapshotClient = grpc.ClientStreamingClient[SendSnapshotRequest, SendSnapshotResponse]
-
 func (c *peerServiceClient) Identify(ctx context.Context, in *IdentifyRequest, opts ...grpc.CallOption) (*IdentifyResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(IdentifyResponse)
@@ -94,13 +77,10 @@ func (c *peerServiceClient) Identify(ctx context.Context, in *IdentifyRequest, o
 // All implementations must embed UnimplementedPeerServiceServer
 // for forward compatibility.
 //
-// PeerService carries messages between stores. Messages only flow from the caller to the server; the server opens a
-// stream of its own for the other direction.
+// PeerService lets stores meet, and check that they still reach each other. LinkService carries their messages.
 type PeerServiceServer interface {
-	// One long-lived stream per direction for each pair of stores. It ends with an error that states the reason.
+	// A ping: the caller sends one request, and closes the stream. An error states why the caller is refused.
 	Send(grpc.ClientStreamingServer[SendRequest, SendResponse]) error
-	// A separate stream for snapshot chunks, so that they do not delay heartbeats.
-	SendSnapshot(grpc.ClientStreamingServer[SendSnapshotRequest, SendSnapshotResponse]) error
 	// Two stores say who they are and exchange the addresses that they know. It is also served by a store that does not
 	// belong to a cluster yet.
 	Identify(context.Context, *IdentifyRequest) (*IdentifyResponse, error)
@@ -116,9 +96,6 @@ type UnimplementedPeerServiceServer struct{}
 
 func (UnimplementedPeerServiceServer) Send(grpc.ClientStreamingServer[SendRequest, SendResponse]) error {
 	return status.Error(codes.Unimplemented, "method Send not implemented")
-}
-func (UnimplementedPeerServiceServer) SendSnapshot(grpc.ClientStreamingServer[SendSnapshotRequest, SendSnapshotResponse]) error {
-	return status.Error(codes.Unimplemented, "method SendSnapshot not implemented")
 }
 func (UnimplementedPeerServiceServer) Identify(context.Context, *IdentifyRequest) (*IdentifyResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Identify not implemented")
@@ -150,13 +127,6 @@ func _PeerService_Send_Handler(srv interface{}, stream grpc.ServerStream) error 
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type PeerService_SendServer = grpc.ClientStreamingServer[SendRequest, SendResponse]
-
-func _PeerService_SendSnapshot_Handler(srv interface{}, stream grpc.ServerStream) error {
-	return srv.(PeerServiceServer).SendSnapshot(&grpc.GenericServerStream[SendSnapshotRequest, SendSnapshotResponse]{ServerStream: stream})
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type PeerService_SendSnapshotServer = grpc.ClientStreamingServer[SendSnapshotRequest, SendSnapshotResponse]
 
 func _PeerService_Identify_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(IdentifyRequest)
@@ -192,11 +162,6 @@ var PeerService_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "Send",
 			Handler:       _PeerService_Send_Handler,
-			ClientStreams: true,
-		},
-		{
-			StreamName:    "SendSnapshot",
-			Handler:       _PeerService_SendSnapshot_Handler,
 			ClientStreams: true,
 		},
 	},
@@ -549,7 +514,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// JournalService streams a store's journal. Stores of 0.2 and earlier do not have it.
+// JournalService streams a store's journal.
 type JournalServiceClient interface {
 	// Read returns the records that the reader lacks, and then new ones as they are made.
 	Read(ctx context.Context, in *v1.ReadRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[v1.ReadResponse], error)
@@ -586,7 +551,7 @@ type JournalService_ReadClient = grpc.ServerStreamingClient[v1.ReadResponse]
 // All implementations must embed UnimplementedJournalServiceServer
 // for forward compatibility.
 //
-// JournalService streams a store's journal. Stores of 0.2 and earlier do not have it.
+// JournalService streams a store's journal.
 type JournalServiceServer interface {
 	// Read returns the records that the reader lacks, and then new ones as they are made.
 	Read(*v1.ReadRequest, grpc.ServerStreamingServer[v1.ReadResponse]) error

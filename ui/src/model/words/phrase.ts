@@ -13,7 +13,7 @@ const joiners: Readonly<Partial<Record<ListKind, (items: readonly string[]) => s
   [ListKind.SENTENCES]: joinSentences,
 };
 
-/** Earlier versions wrote no phrases, and other versions may have other templates. Then all of the text stays English. */
+/** A recording may have no phrases, or templates that this page does not know. Then all of the text stays English. */
 export function wordPhrase(phrase: Phrase | undefined, english: string): string {
   return (phrase && catalog().tag !== "en" ? word(phrase) : null) ?? english;
 }

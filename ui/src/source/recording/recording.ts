@@ -1,7 +1,7 @@
 /** Reads and writes recordings of live clusters, and plays one as a source without a server. */
 import { create, fromBinary, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import { msg, say, t, WordedError } from "../../i18n";
-import { AnswerSchema, type Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
+import { AnswerSchema, LogTimes, type Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
 import { PastSchema, type Past } from "../../pb/journalpb/v1/past_pb";
 import { ReportSchema, type Report } from "../../pb/ownraftpb/v1/ownraftpb_pb";
 import { HelloSchema, RecordingSchema, ReplySchema, SourceKind, type Recording, type Reply } from "../../pb/sessionpb/v1/session_pb";
@@ -95,9 +95,17 @@ function validateRecording(recording: Recording): void {
   });
 }
 
-/** What the logs of a recording show; null if it is not from logs, or from an earlier version. */
+/** What the logs of a recording show; null if it has no answer. */
 export function answerOf({ answer }: Recording): Answer | null {
-  return answer.length > 0 ? fromBinary(AnswerSchema, answer) : null;
+  return answer.length > 0 ? migrated(fromBinary(AnswerSchema, answer)) : null;
+}
+
+/** The answers of early 0.2 state their times only in their notes, and their region only in their title. Both are stored in English. */
+function migrated(answer: Answer): Answer {
+  if (answer.times) return answer;
+  const hasNote = (words: string): boolean => answer.notes.some((note) => note.includes(words));
+  const times = hasNote("have no times") ? LogTimes.NONE : hasNote("state no year") ? LogTimes.WITHOUT_YEAR : LogTimes.WITH_YEAR;
+  return { ...answer, times, region: BigInt(/^region (\d+)$/.exec(answer.title)?.[1] ?? 0) };
 }
 
 /** What a test of another program has found; null if the recording is of none. */

@@ -18,15 +18,6 @@ export interface Opened {
 
 export const hasEvents = ({ segments }: Recording): boolean => segments.some(({ events }) => events.length > 0);
 
-/** The answers of earlier versions state their times only in their notes, which are stored in English. */
-function timesOf(answer: Answer | null): LogTimes {
-  if (answer?.times) return answer.times;
-  const hasNote = (words: string): boolean => answer?.notes.some((note) => note.includes(words)) ?? false;
-  return hasNote("have no times") ? LogTimes.NONE : hasNote("state no year") ? LogTimes.WITHOUT_YEAR : LogTimes.WITH_YEAR;
-}
-
-const isOfRegion = ({ times, region, title }: Answer): boolean => (times ? region > 0n : /^region \d+$/.test(title));
-
 class OpenedRecording {
   opened = $state.raw<Opened | null>(null);
   shown = $state.raw<Recording | null>(null);
@@ -35,10 +26,10 @@ class OpenedRecording {
   /** That of the recording that is shown, with the page's numbers for its events. */
   answer = $state.raw<Answer | null>(null);
   readonly isFromLogs = $derived(this.answer !== null || (this.shown?.notes.length ?? 0) > 0);
-  readonly isOfTiKV = $derived(this.answer !== null && isOfRegion(this.answer));
+  readonly isOfTiKV = $derived(Boolean(this.answer?.region));
   readonly hasEvents = $derived(this.shown !== null && hasEvents(this.shown));
-  readonly hasTimes = $derived(timesOf(this.answer) !== LogTimes.NONE);
-  readonly hasDate = $derived(timesOf(this.answer) === LogTimes.WITH_YEAR);
+  readonly hasTimes = $derived(this.answer?.times !== LogTimes.NONE);
+  readonly hasDate = $derived(!this.answer || this.answer.times === LogTimes.WITH_YEAR);
   /** The position of the finding that is open at first, and of the one for which the user is going to another recording. */
   finding = 0;
   wantedFinding: number | null = null;

@@ -31,9 +31,7 @@ interface SavedPreferences {
   theme?: Theme;
   textSize?: TextSize;
   keysOff?: boolean;
-  /** Releases up to 0.3 have no tab. They saved whether a chart was open, and which. */
-  panels?: { more?: boolean; charts?: boolean };
-  chart?: string;
+  panels?: { more?: boolean };
   tab?: Tab;
   panes?: PaneChoices;
   panesBesideCard?: PaneChoices;
@@ -50,7 +48,11 @@ function readPanes({ side, logs, enlarged }: PaneChoices): PaneChoices {
   };
 }
 
-const loadPreferences = () => sharedStorage.json<SavedPreferences>(storageKey);
+/** Migration: releases up to 0.3 have no tab. They saved whether a chart was open, and which. */
+function loadPreferences(): SavedPreferences {
+  const saved = sharedStorage.json<SavedPreferences & { panels?: { charts?: boolean }; chart?: Tab }>(storageKey);
+  return { tab: saved.panels?.charts ? (saved.chart ?? "messages") : undefined, ...saved };
+}
 
 /** Nobody has used the page in this browser before. */
 export function isFirstVisit(): boolean {
@@ -84,8 +86,7 @@ class Preferences {
     if (before.textSize === "larger" || before.textSize === "largest") this.textSize = before.textSize;
     this.keysOff = before.keysOff === true;
     this.showsAllControls = before.panels?.more === true;
-    const openChart = before.panels?.charts ? (before.chart ?? "messages") : undefined;
-    this.tab = tabNames.find((tab) => tab === (before.tab ?? openChart)) ?? "events";
+    this.tab = tabNames.find((tab) => tab === before.tab) ?? "events";
     this.panes = readPanes(before.panes ?? {});
     this.panesBesideCard = readPanes(before.panesBesideCard ?? {});
     if (Array.isArray(before.eventGroups)) this.eventGroups = new Set(eventGroups.filter((g) => before.eventGroups!.includes(g)));

@@ -119,7 +119,7 @@ export function keysBefore(peer: Peer, end: Uint8Array): Keys {
 /** The log now begins at firstIndex. */
 export function withCompactedLog(peer: Peer, compacted: LogCompacted): Peer {
   const firstIndex = Number(compacted.firstIndex);
-  // Stores of version 0.3 and before do not report the term.
+  // A recording may lack the term.
   const snapshotTerm = Number(compacted.snapshotTerm) || termAt(peer, firstIndex - 1);
   const gone = peer.entries.length - (peer.lastIndex - (firstIndex - 1));
   return { ...peer, firstIndex, snapshotTerm, entries: gone > 0 ? peer.entries.slice(gone) : peer.entries };

@@ -189,7 +189,7 @@ export type Answer = Message<"etcdpb.v1.Answer"> & {
   title: string;
 
   /**
-   * One for each note. Answers of earlier versions lack this and the following fields.
+   * One for each note. A stored answer may lack this and the following fields.
    *
    * @generated from field: repeated etcdpb.v1.Phrase note_phrases = 6;
    */
@@ -266,7 +266,7 @@ export type Finding = Message<"etcdpb.v1.Finding"> & {
   seq: bigint;
 
   /**
-   * The text as data. Earlier versions wrote none.
+   * The text as data. A stored finding may have none.
    *
    * @generated from field: etcdpb.v1.Phrase phrase = 7;
    */

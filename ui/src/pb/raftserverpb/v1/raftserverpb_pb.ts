@@ -112,7 +112,6 @@ export type RaftMessage = Message<"raftserverpb.v1.RaftMessage"> & {
 
   /**
    * Of a response to a heartbeat that confirms reads: the sender votes for nobody for this long after that heartbeat.
-   * Versions before 0.4 promise nothing.
    *
    * @generated from field: int64 promise_micros = 13;
    */
