@@ -110,7 +110,7 @@ var importRules = []importRule{
 	// The workloads of the simulation on the cluster of `serve`.
 	{folder: commands + "serve/load", own: []string{"core/pb", "core/region", "core/sim", "server/client", "server/disk", wait}, others: []string{"github.com/cockroachdb/pebble/v2/vfs"}},
 	{folder: commands + "serve", own: []string{
-		cli, commands + "connect", commands + "daemon", commands + "settings", "core", "server/auth", "server/classroom", "server/client", "server/cluster",
+		recordings, cli, commands + "connect", commands + "daemon", commands + "settings", "core", "server/auth", "server/classroom", "server/client", "server/cluster",
 		"server/connlimit", "server/etcd", "server/gateway", "server/transport", "server/web", input, parse, tempdir,
 	}, others: []string{cobra, pflag, "github.com/pkg/browser"}},
 	{folder: commands + "sim", own: []string{cli, commands + "runs", "core", "internal/find", "server/swarm", input, platform, words}, others: []string{cobra, protobuf}},
@@ -154,7 +154,7 @@ var importRules = []importRule{
 	{folder: "server/internal/leaktest", others: []string{"go.uber.org/goleak"}},
 	// The folder of --lessons.
 	{folder: "server/internal/lessons", own: []string{input}, others: []string{"golang.org/x/text"}},
-	// The file format of recordings, for the gateway and for tests of other Rafts.
+	// The file format of recordings.
 	{folder: recordings, own: []string{"core/pb", input}, others: []string{protobuf}},
 	// The rare events of a live store, and what those of all stores tell.
 	{folder: journal, own: []string{"core/pb", "core/region", wait}, others: []string{protobuf}},
