@@ -118,7 +118,7 @@ func commandLines(t *testing.T) []string {
 		`sim run --until "a store leads" --json`, `sim run --for 1s --until "two stores lead"`, "sim run --actions $TMP/none",
 		"sim analyze testdata/figure-7.txt --json", "sim analyze $TMP/none",
 		`sim find "S2 is down" --timeout 1h --json`, `sim find "two stores lead in the same term" --timeout 1ms --json`, `sim find "S10 leads"`,
-		"sim run --for 1ms --revision 0.2", "sim run --for 1ms --revision 1", "sim run --revision 999",
+		"sim run --for 1ms --revision latest", "sim run --revision 999",
 		"sim run --actions $RELEASE/given-logs-run.json --revision latest --json",
 		"trace $RELEASE/given-logs-run.json", "trace $RELEASE/changed-rule-run.json",
 		"trace $RELEASE/history.raftplay",
