@@ -48,7 +48,7 @@ var notForThePage = regexp.MustCompile(`^(` + strings.Join(strings.Fields(`
 	core/condition/(forms|words)
 	core/etcdlog/internal/fact/source
 	core/export/(describe|history|jepsen.*|mermaid|names|perfetto.*|roles|selection|shiviz)
-	core/store/(config|raft_internals|recover)
+	core/store/(config|raft_assumptions|raft_internals|recover)
 	wasm/.*main_other
 	server/classroom/internal/(share/nats|room/votes_table)
 	server/client/(client|export|keyvalue|health)

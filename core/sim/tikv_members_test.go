@@ -453,7 +453,7 @@ func TestTiKVOneOfTwoRemoved(t *testing.T) {
 			demoted := c.start(leader, 1, adminCommand(changePeers(addLearner(leader))))
 			c.start(leader, 1, command(putRequest("k", "lost")))
 			c.wait(demoted)
-			// The answer to this question has landmarks, which would tell the voter too. But a voter of 0.3 ignores those.
+			// The answer to this question has the admin history, which would tell the voter too.
 			isQuestion := func(m *sessionpb.Message) bool { return m.GetType() == sessionpb.MessageType_MESSAGE_TYPE_CHECK_PEER }
 			isLastWord := c.cut
 			c.cut = func(m *sessionpb.Message) bool { return isLastWord(m) || isQuestion(m) }

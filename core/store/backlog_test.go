@@ -7,7 +7,6 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"raftplay/core"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/internal/sizes"
 )
@@ -47,7 +46,7 @@ func TestTheLimitsAddUpToABatchAndAMessageThatAreLegal(t *testing.T) {
 }
 
 func TestCommandsOfAllRegionsShareOneBacklog(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, withSmallBatches, func(c *cluster) bool {
+	wantNoHarm(t, withSmallBatches, func(c *cluster) bool {
 		c.splitAtDigits(8)
 		var answers []*[]*response
 		for i := range 40 {
@@ -61,24 +60,24 @@ func TestCommandsOfAllRegionsShareOneBacklog(t *testing.T) {
 				c.mustCall(req)
 			}
 		}
-		wantEqual(c.t, "the backlog at the end", c.stores[1].backlog, backlog{})
+		wantEqual(c.t, "the backlog at the end", c.stores[1].backlog, backlog{cfg: &c.stores[1].cfg})
 		return c.largestBatch > 6*largeBytes
 	})
 }
 
 func TestALargeRetryWaitsForTheEntryOfItsFirstAttempt(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, withSmallBatches, func(c *cluster) bool {
+	wantNoHarm(t, withSmallBatches, func(c *cluster) bool {
 		req := withSequence(largePut("a"), 7, 1)
 		first := c.start(1, req)
 		index := c.call(1, req).GetHeader().GetIndex()
 		wantEqual(c.t, "the first attempt's entry", (*first)[0].GetHeader().GetIndex(), index)
-		wantEqual(c.t, "the backlog at the end", c.stores[1].backlog, backlog{})
-		return c.stores[1].peers[1].applied.index > index
+		wantEqual(c.t, "the backlog at the end", c.stores[1].backlog, backlog{cfg: &c.stores[1].cfg})
+		return c.stores[1].peers.get(1).applied.index > index
 	})
 }
 
 func TestAFollowerWithAStalledDiskTakesFewEntriesAndCatchesUpLater(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, withSmallBatches, func(c *cluster) bool {
+	wantNoHarm(t, withSmallBatches, func(c *cluster) bool {
 		stalled := c.stores[3]
 		c.stores[3] = nil
 		c.drop = func(m Message) bool { return m.ToStore == 3 && stalled.Step(m.Clone()) != nil }
@@ -94,7 +93,7 @@ func TestAFollowerWithAStalledDiskTakesFewEntriesAndCatchesUpLater(t *testing.T)
 }
 
 func TestSmallEntriesThatReadMuchAreAppliedInSeveralReadies(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, withSmallBatches, func(c *cluster) bool {
+	wantNoHarm(t, withSmallBatches, func(c *cluster) bool {
 		leader := c.stores[1]
 		c.putBytes("big", largeBytes)
 		req := routedByKey(get("big"))
@@ -108,8 +107,8 @@ func TestSmallEntriesThatReadMuchAreAppliedInSeveralReadies(t *testing.T) {
 		c.deliverTo(1)
 		for before := 0; c.handleReady(1); before = bytes {
 			mostAtOnce = max(mostAtOnce, bytes-before)
-			p := leader.peers[1]
-			wantEqual(c.t, "what raft counts as applied", p.rn.BasicStatus().Applied, p.applied.index)
+			p := leader.peers.get(1)
+			wantEqual(c.t, "what raft counts as applied", p.raft.BasicStatus().Applied, p.applied.index)
 		}
 		wantEqual(c.t, "bytes read", bytes, 50*largeBytes)
 		return mostAtOnce > 2*largeBytes
@@ -119,9 +118,9 @@ func TestSmallEntriesThatReadMuchAreAppliedInSeveralReadies(t *testing.T) {
 func TestACommandThatNoMessageCouldCarryIsRefused(t *testing.T) {
 	c := newRegions(t, 3)
 	c.limits.EntryBytesMax = largeBytes
-	c.reopenAs(core.LatestRevision)
+	c.reopen()
 	padding := protowire.AppendBytes(protowire.AppendTag(nil, 999, protowire.BytesType), make([]byte, largeBytes))
-	removal := c.stores[1].peers[1].adminRequest(changes(change(remove, 3)))
+	removal := adminRequest(c.stores[1].Region(1), changes(change(remove, 3)))
 	for _, req := range []*raftcmdpb.RaftCommandRequest{commandOf(put("a", "1")), removal} {
 		req.ProtoReflect().SetUnknown(padding)
 		wantFailure(t, c.call(1, req), "invalid_request", notApplied)

@@ -58,13 +58,13 @@ func BootstrapWithState(storeID, clusterID uint64, r *metapb.Region, initial Ini
 // simulation that starts after an election: raft keeps no role on disk, so a leader cannot be bootstrapped.
 // It is only safe if no other peer can win that term.
 func AssumeElected(s *Store, regionID uint64) {
-	p := s.peers[regionID]
+	p := s.peers.get(regionID)
 	term := p.term + 1
-	_ = p.rn.Campaign()
+	_ = p.raft.Campaign()
 	for _, reply := range []raftpb.MessageType{raftpb.MsgPreVoteResp, raftpb.MsgVoteResp} {
 		for _, voter := range p.region.GetPeers() {
 			// Raft ignores a reply that it does not wait for.
-			_ = p.rn.Step(&raftpb.Message{Type: reply.Enum(), From: new(voter.GetId()), To: new(p.id), Term: new(term)})
+			_ = p.raft.Step(&raftpb.Message{Type: reply.Enum(), From: new(voter.GetId()), To: new(p.id), Term: new(term)})
 		}
 	}
 	p.afterStep()

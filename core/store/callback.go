@@ -21,7 +21,7 @@ import (
 //	its client's session is newer than the command, or evicted  checkDuplicate           an earlier attempt may be
 //	its peer stops leading or is destroyed, or the store stops  failPending              may apply, if raft has it
 //
-// The second and third case are safeguards. proposeConfChange waits until raft accepts a change, and only another leader replaces
+// The second and third case are safeguards. confChanges waits until raft accepts a change, and only another leader replaces
 // entries, by which time failPending has run.
 //
 // The store has no timeout: while a leader that cannot commit stays the leader, its callbacks wait. After a crash they are never
@@ -31,8 +31,8 @@ import (
 // belongs to the Store and must not be modified.
 type Callback func(*raftcmdpb.RaftCommandResponse)
 
-// command is a request with the callback that waits for its response. It is in one place at a time: in a proposalQueue, in a
-// readQueue, in an idReservation or in Store.responses. That is why its callback is called once.
+// command is a request with the callback that waits for its response. It is in one place at a time: in a proposalQueue, a
+// readQueue, confChanges or an idReservation, and finally in Store.responses. That is why its callback is called once.
 type command struct {
 	request  *raftcmdpb.RaftCommandRequest
 	callback Callback
@@ -50,96 +50,15 @@ type proposal struct {
 	sizeBytes int
 }
 
-// proposalQueue has the commands that wait for their entries. It is empty unless the peer leads.
-type proposalQueue struct {
-	// waiting is in the order of the log. All have the leader's term, and none is applied.
-	waiting []proposal
-	// The first indexed proposals have an index, and the others do not.
-	indexed int
-	// bytes is the sum of their sizes.
-	bytes int
-	// deferred is a membership change that waits for the next Advance or for its members, or nil.
-	deferred *requestedChange
-	// confChangePending is set if deferred or one of waiting is a membership change. At most one of them is.
-	confChangePending bool
-}
-
-func (q *proposalQueue) add(w proposal) {
-	q.waiting = append(q.waiting, w)
-	q.bytes += w.sizeBytes
-	q.confChangePending = q.confChangePending || w.isConfChange()
-}
-
-// join lets a retry share the proposal with its client and sequence number, and reports whether there is one.
-func (q *proposalQueue) join(retry command) bool {
-	h := retry.request.GetHeader()
-	at := slices.IndexFunc(q.waiting, func(w proposal) bool {
-		earlier := w.request.GetHeader()
-		return earlier.GetClient() == h.GetClient() && earlier.GetSequence() == h.GetSequence() && hasSession(w.request)
-	})
-	if at < 0 {
-		return false
-	}
-	w := &q.waiting[at]
-	first, second := w.callback, retry.callback
-	w.bytes += retry.bytes // its callback may hold the request
-	w.callback = func(resp *response) {
-		first(resp)
-		second(resp)
-	}
-	return true
-}
-
-// take removes the proposal at a position, and returns it.
-func (q *proposalQueue) take(at int) proposal {
-	w := q.waiting[at]
-	copy(q.waiting[1:], q.waiting[:at])
-	q.waiting[0] = proposal{} // the array would keep its request in memory
-	q.waiting = q.waiting[1:]
-	if at < q.indexed {
-		q.indexed--
-	}
-	q.bytes -= w.sizeBytes
-	q.confChangePending = q.confChangePending && !w.isConfChange()
-	return w
-}
-
-func (q *proposalQueue) deferConfChange(c requestedChange) {
-	q.deferred, q.confChangePending = &c, true
-}
-
-// takeDeferred removes the deferred membership change, and returns it or nil.
-func (q *proposalQueue) takeDeferred() *requestedChange {
-	cmd := q.deferred
-	if cmd != nil {
-		q.deferred, q.confChangePending = nil, false
-	}
-	return cmd
-}
-
-// requestOf returns the request of an entry that was proposed on this store, which saves decoding it; nil for other entries.
-func (q *proposalQueue) requestOf(e *raftpb.Entry) *raftcmdpb.RaftCommandRequest {
-	for i := range q.waiting[:q.indexed] {
-		if w := &q.waiting[i]; w.isFor(e) {
-			return w.request
-		} else if w.index >= e.GetIndex() {
-			break
-		}
-	}
-	return nil
-}
-
 // isFor reports whether an entry is the proposal's. The index alone does not say so: another leader may have put its own entry
 // there. Index and term together identify an entry (log matching).
 func (w *proposal) isFor(e *raftpb.Entry) bool {
 	return w.index == e.GetIndex() && w.term == e.GetTerm()
 }
 
-// assignProposalIndexes matches new entries to the proposals without an index. Only the leader of a term creates its
-// entries, so entries with data are this leader's proposals, in order. Raft replaces a conf change that it does not accept
-// by an empty entry; such a proposal fails when the next entry with data shows that.
+// assignProposalIndexes matches the new entries of a Ready to the proposals without an index. Only the leader of a term creates its
+// entries, so those with data are this leader's proposals, in order.
 func (p *peer) assignProposalIndexes(entries []*raftpb.Entry) {
-	q := &p.proposals
 	for _, e := range entries {
 		if len(e.GetData()) == 0 {
 			continue
@@ -147,27 +66,26 @@ func (p *peer) assignProposalIndexes(entries []*raftpb.Entry) {
 		if e.GetType() == raftpb.EntryNormal {
 			p.failDroppedConfChange()
 		}
-		if q.indexed < len(q.waiting) && q.waiting[q.indexed].term == e.GetTerm() {
-			p.awaitCommit(&q.waiting[q.indexed], e)
-		}
+		p.awaitCommit(e)
 	}
 }
 
-// failDroppedConfChange is called when no entry can come any more for a membership change that is next in line.
+// awaitCommit gives a proposal its index, and no response: the entry is only in this log so far, and may still be replaced.
+func (p *peer) awaitCommit(e *raftpb.Entry) {
+	if w := p.proposals.assignIndex(e); w != nil {
+		p.bugAnswerBeforeCommit(w)
+	}
+}
+
+// failDroppedConfChange fails a membership change that is next in line for an index, when no entry can come for it any more. Raft
+// replaces a change that it does not accept by an empty entry, without an error.
 func (p *peer) failDroppedConfChange() {
 	for q := &p.proposals; q.indexed < len(q.waiting) && q.waiting[q.indexed].isConfChange(); {
 		p.s.queueResponse(q.take(q.indexed).command, confChangePending(p.region, p.region.GetJoint()))
 	}
 }
 
-// awaitCommit gives a proposal its index, and no response: the entry is only in this log so far, and may still be replaced.
-func (p *peer) awaitCommit(w *proposal, e *raftpb.Entry) {
-	w.index = e.GetIndex()
-	p.proposals.indexed++
-	p.bugAnswerBeforeCommit(w)
-}
-
-// completeProposals responds to the proposals whose place in the log is decided by an applied entry.
+// completeProposals responds to the proposals whose place in the log is decided by an applied entry. A follower has none.
 func (p *peer) completeProposals(e *raftpb.Entry, resp *response) {
 	for q := &p.proposals; q.indexed > 0 && q.waiting[0].index <= e.GetIndex(); {
 		if w := q.take(0); w.isFor(e) {
@@ -184,16 +102,10 @@ func (p *peer) failPending(with func(errorpb.Outcome) *response) {
 	for _, w := range p.proposals.waiting {
 		p.s.queueResponse(w.command, with(mayApply))
 	}
-	if deferred := p.proposals.takeDeferred(); deferred != nil {
-		p.s.queueResponse(deferred.command, with(notApplied))
-		for _, cmd := range deferred.behind {
-			p.s.queueResponse(cmd, with(notApplied))
-		}
-	}
-	if split := p.reservation.take(); split != nil {
-		p.s.queueResponse(*split, with(notApplied))
-	}
 	p.forgetProposals()
+	for _, cmd := range slices.Concat(p.confChanges.takeAll(), p.reservation.takeAll()) {
+		p.s.queueResponse(cmd, with(notApplied))
+	}
 	for _, r := range p.reads.takeAll() {
 		p.s.queueResponse(r.command, with(notApplied))
 	}
@@ -205,11 +117,6 @@ func (p *peer) forgetProposals() { p.proposals = p.bugCallbackTwice(proposalQueu
 // pendingCommands returns how many commands wait for an entry or as reads.
 func (p *peer) pendingCommands() int {
 	return len(p.proposals.waiting) + len(p.reads.queued) + len(p.reads.pending)
-}
-
-// hasProposals reports whether any command waits for its entry.
-func (s *Store) hasProposals() bool {
-	return slices.ContainsFunc(s.hibernation.awake, func(p *peer) bool { return len(p.proposals.waiting) > 0 })
 }
 
 // dueResponse is a command whose response is known.
@@ -226,8 +133,87 @@ func (s *Store) queueResponse(cmd command, resp *response) {
 
 func (s *Store) runCallbacks() {
 	due := s.responses
-	s.responses, s.readBytes = nil, 0
+	s.responses = nil
+	s.backlog.releaseReads()
 	for _, d := range due {
 		d.callback(d.response)
 	}
+}
+
+// proposalQueue has the commands that wait for their entries. It is empty unless the peer leads.
+type proposalQueue struct {
+	// waiting is in the order of the log. All have the leader's term, and none is applied.
+	waiting []proposal
+	// The first indexed proposals have an index, and the others do not.
+	indexed int
+	// bytes is the sum of their sizes.
+	bytes int
+	// hasConfChange is set if one of them is a membership change. At most one is.
+	hasConfChange bool
+}
+
+func (q *proposalQueue) add(w proposal) {
+	q.waiting = append(q.waiting, w)
+	q.bytes += w.sizeBytes
+	q.hasConfChange = q.hasConfChange || w.isConfChange()
+}
+
+// assignIndex gives an entry's index to the first proposal without one, and returns that. It returns nil for an entry of another leader.
+func (q *proposalQueue) assignIndex(e *raftpb.Entry) *proposal {
+	if q.indexed == len(q.waiting) || q.waiting[q.indexed].term != e.GetTerm() {
+		return nil
+	}
+	w := &q.waiting[q.indexed]
+	w.index = e.GetIndex()
+	q.indexed++
+	return w
+}
+
+// requestOf returns the request of an entry that was proposed on this store, which saves decoding it; nil for other entries.
+func (q *proposalQueue) requestOf(e *raftpb.Entry) *raftcmdpb.RaftCommandRequest {
+	for i := range q.waiting[:q.indexed] {
+		if w := &q.waiting[i]; w.isFor(e) {
+			return w.request
+		} else if w.index >= e.GetIndex() {
+			break
+		}
+	}
+	return nil
+}
+
+// take removes the proposal at a position, and returns it.
+func (q *proposalQueue) take(at int) proposal {
+	w := q.waiting[at]
+	copy(q.waiting[1:], q.waiting[:at])
+	q.waiting[0] = proposal{} // the array would keep its request in memory
+	q.waiting = q.waiting[1:]
+	if at < q.indexed {
+		q.indexed--
+	}
+	q.bytes -= w.sizeBytes
+	q.hasConfChange = q.hasConfChange && !w.isConfChange()
+	return w
+}
+
+// joinEarlierAttempt lets a retry share the proposal with its client and sequence number, and reports whether there is one.
+func (q *proposalQueue) joinEarlierAttempt(retry command) bool {
+	if !hasSession(retry.request) {
+		return false
+	}
+	h := retry.request.GetHeader()
+	at := slices.IndexFunc(q.waiting, func(w proposal) bool {
+		earlier := w.request.GetHeader()
+		return earlier.GetClient() == h.GetClient() && earlier.GetSequence() == h.GetSequence() && hasSession(w.request)
+	})
+	if at < 0 {
+		return false
+	}
+	w := &q.waiting[at]
+	first, second := w.callback, retry.callback
+	w.bytes += retry.bytes // its callback may hold the request
+	w.callback = func(resp *response) {
+		first(resp)
+		second(resp)
+	}
+	return true
 }

@@ -68,9 +68,12 @@ type ProgressCorruption struct {
 
 // Step is Store.Step with the changed rules.
 func (c *ChangedRules) Step(s *Store, m Message) error {
-	c.renewOldReply(s.peers[m.RegionID], m.Raft)
+	if s.stopped || m.Extra != nil {
+		return s.Step(m)
+	}
+	c.renewOldReply(s.peers.get(m.RegionID), m.Raft)
 	p, err := s.admit(m)
-	if p == nil {
+	if err != nil {
 		return err
 	}
 	if m.Raft.GetTerm() < p.term {
@@ -106,7 +109,7 @@ func (c *ChangedRules) stepVote(p *peer, m Message) error {
 		return p.step(m)
 	}
 	request := m.Raft
-	if !c.acceptsLog(entryID{request.GetIndex(), request.GetLogTerm()}, p.lastEntryInRaft()) {
+	if !c.acceptsLog(entryID{request.GetIndex(), request.GetLogTerm()}, p.raft.lastEntry()) {
 		if request.GetType() == raftpb.MsgPreVote && p.term == 0 {
 			// Raft would panic, because its refusal would have no term.
 			return errors.New("by the changed rule, the candidate's log is not new enough")
@@ -122,7 +125,7 @@ func (c *ChangedRules) stepVote(p *peer, m Message) error {
 	request.Index, request.LogTerm = new(uint64(math.MaxUint64)), new(uint64(math.MaxUint64))
 	// Unlike the paper, raft also refuses while it knows a leader of the term. That would hide a cleared vote.
 	if c.Changes.Has(AppendClearsTheVote) && request.GetType() == raftpb.MsgVote && request.GetTerm() == p.term && p.vote == 0 {
-		*p.internals.lead = raft.None
+		p.raft.forgetLead()
 	}
 	return p.step(m)
 }
@@ -138,8 +141,8 @@ func (c *ChangedRules) acceptsLog(candidate, own entryID) bool {
 }
 
 func (c *ChangedRules) clearVote(p *peer) {
-	if c.Changes.Has(AppendClearsTheVote) && p.role != raft.StateLeader {
-		*p.internals.vote = raft.None
+	if c.Changes.Has(AppendClearsTheVote) && !p.isLeader() {
+		p.raft.forgetVote()
 	}
 }
 
@@ -148,19 +151,19 @@ func (c *ChangedRules) answerOldTerm(p *peer, m Message) {
 	if !c.Changes.Has(AnswerOldTerms) {
 		return
 	}
-	reply := newMessage(p.s, p.region, p.id, m.FromPeer, m.FromStore)
+	reply := p.replyTo(m)
 	reply.Raft = &raftpb.Message{From: new(p.id), To: new(m.FromPeer), Term: new(p.term)}
 	isFromLeader := m.Raft.GetType() == raftpb.MsgApp || m.Raft.GetType() == raftpb.MsgHeartbeat
 	switch {
 	case m.Raft.GetType() == raftpb.MsgVote:
 		reply.Raft.Type = raftpb.MsgVoteResp.Enum()
 		reply.Raft.Reject = new(true)
-	case isFromLeader && !p.s.cfg.PreVote && !p.checksQuorum():
+	case isFromLeader && !p.cfg.PreVote && !p.cfg.checksQuorum():
 		reply.Raft.Type = raftpb.MsgAppResp.Enum()
 	default:
 		return
 	}
-	p.s.queueStoreMessageAfterSync(reply, nil)
+	p.s.round.sendAfterSync(reply, nil)
 }
 
 // keepTimerRunning undoes the restarts of the election timer that Figure 2 does not have, until restore is called.
@@ -170,31 +173,31 @@ func (c *ChangedRules) answerOldTerm(p *peer, m Message) {
 // A leader has no election timer to keep, so it starts one when it steps down. A pre-candidate is not in the paper.
 func (c *ChangedRules) keepTimerRunning(p *peer) (restore func()) {
 	hasPapersTimer := p.role == raft.StateFollower || p.role == raft.StateCandidate
-	if !c.Changes.Has(AnswerOldTerms) || !hasPapersTimer || p.s.oldEachTermRestartsTimer() {
+	if !c.Changes.Has(AnswerOldTerms) || !hasPapersTimer {
 		return func() {}
 	}
-	running := p.electionTimer()
-	draw := p.s.cfg.DrawElectionTicks
+	running := p.raft.electionTimer()
+	draw := p.cfg.DrawElectionTicks
 	// The peer draws after each of raft's restarts, and before any observer sees the timer.
-	p.s.cfg.DrawElectionTicks = func(regionID uint64) int {
+	p.cfg.DrawElectionTicks = func(regionID uint64) int {
 		switch {
 		case !paperRestartsTimer(p):
-			*p.internals.elapsed = running.Elapsed
+			p.raft.setElectionElapsed(running.Elapsed)
 			return running.Timeout
 		case draw == nil:
-			return *p.internals.timeout
+			return p.raft.electionTimer().Timeout
 		}
 		return draw(regionID)
 	}
-	return func() { p.s.cfg.DrawElectionTicks = draw }
+	return func() { p.cfg.DrawElectionTicks = draw }
 }
 
 // paperRestartsTimer reports whether Figure 2 restarts the timer of a peer whose term or role has just changed.
 func paperRestartsTimer(p *peer) bool {
-	now := p.internals
-	standsOrLeads := *now.state != raft.StateFollower
-	hearsLeader := *now.lead != raft.None
-	hasGrantedVote := *now.vote != raft.None && *now.vote != p.id
+	now := p.raft.electionState()
+	standsOrLeads := now.role != raft.StateFollower
+	hearsLeader := now.lead != raft.None
+	hasGrantedVote := now.vote != raft.None && now.vote != p.id
 	return standsOrLeads || hearsLeader || hasGrantedVote
 }
 
@@ -205,14 +208,14 @@ func (c *ChangedRules) ignorePrevLogTerm(p *peer, m *raftpb.Message) {
 	if !c.Changes.Has(IgnorePrevLogTerm) || m.GetType() != raftpb.MsgApp {
 		return
 	}
-	if term, has := p.termInRaft(m.GetIndex()); has {
+	if term, has := p.raft.termAt(m.GetIndex()); has {
 		m.LogTerm = new(term)
 	}
 }
 
 // renewOldReply gives an acknowledgement of an earlier term the leader's current one.
 func (c *ChangedRules) renewOldReply(p *peer, m *raftpb.Message) {
-	if !c.Changes.Has(AcceptOldReplies) || p == nil || p.role != raft.StateLeader {
+	if !c.Changes.Has(AcceptOldReplies) || p == nil || !p.isLeader() {
 		return
 	}
 	if m.GetType() == raftpb.MsgAppResp && !m.GetReject() && m.GetTerm() < p.term {
@@ -225,9 +228,8 @@ func (c *ChangedRules) stepAcknowledgement(p *peer, m Message) error {
 	if err := p.step(m); err != nil {
 		return err
 	}
-	if c.Changes.Has(CommitOlderTerms) && p.role == raft.StateLeader {
-		committed := p.internals.committed
-		*committed = max(*committed, p.internals.progress.Committed())
+	if c.Changes.Has(CommitOlderTerms) && p.isLeader() {
+		p.raft.commitAnyTerm()
 		p.afterStep()
 	}
 	return nil
@@ -236,27 +238,30 @@ func (c *ChangedRules) stepAcknowledgement(p *peer, m Message) error {
 // waitForAll shows raft at most two voters while it handles an acknowledgement: its sender, and the slowest of the others. What a
 // majority of these two has, all voters have. The result shows raft the real voters again.
 func (c *ChangedRules) waitForAll(p *peer, sender uint64) (restore func()) {
-	if !c.Changes.Has(CommitNeedsAll) || p.role != raft.StateLeader {
+	if !c.Changes.Has(CommitNeedsAll) || !p.isLeader() {
 		return func() {}
 	}
-	voters := &p.internals.progress.Voters
+	voters := p.raft.voters()
+	match := func(id uint64) uint64 {
+		progress, _ := p.raft.progress(id)
+		return progress.Match
+	}
 	counted := quorum.MajorityConfig{}
 	var slowest uint64
 	for _, id := range quorum.MajorityConfig(voters.IDs()).Slice() {
 		if id == sender {
 			counted[id] = struct{}{}
-		} else if slowest == 0 || p.progress(id).Match < p.progress(slowest).Match {
+		} else if slowest == 0 || match(id) < match(slowest) {
 			slowest = id
 		}
 	}
 	if slowest != 0 {
 		counted[slowest] = struct{}{}
 	}
-	all := voters[0]
-	voters[0] = counted
+	p.raft.setIncomingVoters(counted)
 	return func() {
-		if maps.Equal(voters[0], counted) { // unless a snapshot has brought other voters
-			voters[0] = all
+		if maps.Equal(p.raft.voters()[0], counted) { // unless a snapshot has brought other voters
+			p.raft.setIncomingVoters(voters[0])
 		}
 	}
 }
@@ -275,14 +280,14 @@ func (c *ChangedRules) AfterTick(s *Store) {
 	if c.corruptedAt == nil {
 		c.corruptedAt = map[recipient]entryID{}
 	}
-	for _, regionID := range s.regionIDs {
-		p := s.peers[regionID]
-		if p.role != raft.StateLeader {
+	for p := range s.peers.all {
+		if !p.isLeader() {
 			continue
 		}
-		end := p.lastEntryInRaft()
-		for _, id := range p.trackedPeers() {
-			follower, progress := recipient{regionID, id}, p.progress(id)
+		end := p.raft.lastEntry()
+		for _, id := range p.observed.memberIDs() {
+			follower := recipient{p.region.GetId(), id}
+			progress, _ := p.raft.progress(id)
 			lags := id != p.id && progress.Match < end.index && progress.State != tracker.StateSnapshot
 			if lags && c.corruptedAt[follower] != end && c.Draw(ticksPerCorruption) == 0 {
 				c.corruptedAt[follower] = end
@@ -293,7 +298,7 @@ func (c *ChangedRules) AfterTick(s *Store) {
 }
 
 func (c *ChangedRules) corrupt(p *peer, id, lastIndex uint64) {
-	progress := p.progress(id)
+	progress, _ := p.raft.progress(id)
 	change := ProgressCorruption{RegionID: p.region.GetId(), FollowerStore: p.member(id).GetStoreId()}
 	raisesMatch := c.Changes.Has(RaiseMatchIndex) && (!c.Changes.Has(CorruptNextIndex) || c.Draw(2) == 0)
 	if !raisesMatch {
@@ -304,7 +309,7 @@ func (c *ChangedRules) corrupt(p *peer, id, lastIndex uint64) {
 			change.Index++
 		}
 		c.Corrupting(change)
-		progress.Next = change.Index
+		p.raft.setNextIndex(id, change.Index)
 		return
 	}
 	change.IsMatch = true
@@ -312,9 +317,8 @@ func (c *ChangedRules) corrupt(p *peer, id, lastIndex uint64) {
 	change.Index = lastIndex
 	c.Corrupting(change)
 	// Raft counts again only after an acknowledgement, so it gets one. That must not pass for a sign of life.
-	wasActive := progress.RecentActive
 	defer c.waitForAll(p, id)()
-	_ = p.rn.Step(&raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(id), To: new(p.id), Term: new(p.term), Index: new(lastIndex)})
-	progress.RecentActive = wasActive
+	_ = p.raft.Step(&raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(id), To: new(p.id), Term: new(p.term), Index: new(lastIndex)})
+	p.raft.setRecentActive(id, progress.RecentActive)
 	p.afterStep()
 }

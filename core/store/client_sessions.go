@@ -20,46 +20,18 @@ import (
 // with the lowest id is evicted first. So an id without a session is new if it is above floor, and evicted otherwise, and
 // no registration round trip is needed. See docs/decisions/exactly-once.md.
 type clientSessions struct {
-	regionID uint64
-	limit    int
-	floor    uint64
-	records  []clientSession // by client
-	// hasUnwritten is set if any record is unwritten.
-	hasUnwritten bool
+	p       *peer
+	floor   uint64
+	records []clientSession // by client
+	// migrated has the clients whose records migrations.go has yet to write.
+	migrated []uint64
 }
 
 // clientSession keeps its ClientRecord encoded, because only a retry needs the response, and every region has one for every client.
 type clientSession struct {
 	client, sequence uint64
-	// stored is nil if the record has to be read from the engine.
-	stored []byte
-	// unwritten means that the engine still has the long record of an earlier version.
-	unwritten bool
-}
-
-// cachedSessionBytesMax is the size up to which a record is also kept in memory.
-const cachedSessionBytesMax = 256
-
-// cachesSession reports whether a record is kept in memory. Any other must be written through an overlay.
-func (s *Store) cachesSession(stored []byte) bool {
-	return len(stored) <= cachedSessionBytesMax || !s.boundsSessions()
-}
-
-func (s *Store) newSession(client, sequence uint64, stored []byte) clientSession {
-	session := clientSession{client: client, sequence: sequence}
-	if s.cachesSession(stored) {
-		session.stored = stored
-	}
-	return session
-}
-
-// storedSession returns the encoded ClientRecord of a session.
-func (p *peer) storedSession(session clientSession) []byte {
-	if session.stored != nil {
-		return session.stored
-	}
-	stored, _ := p.mustRead(p.behind.overlay.Get(clientKey(p.region.GetId(), session.client)))
-	return stored
+	// encoded is nil if the record has to be read from the engine.
+	encoded []byte
 }
 
 // hasSession reports whether a command's response is recorded. Repeating a read is harmless, and returns newer data.
@@ -67,42 +39,17 @@ func hasSession(req *raftcmdpb.RaftCommandRequest) bool {
 	return req.GetHeader().GetClient() != 0 && raftcmdpb.IsWrite(req)
 }
 
-func (c *clientSessions) find(client uint64) (at int, found bool) {
-	return slices.BinarySearchFunc(c.records, client, func(s clientSession, id uint64) int { return cmp.Compare(s.client, id) })
-}
-
-// hasApplied reports whether a request is the last one that was applied for its client.
-func (c *clientSessions) hasApplied(h *raftcmdpb.RequestHeader) bool {
-	at, found := c.find(h.GetClient())
-	return found && c.records[at].sequence == h.GetSequence()
-}
-
-// set adds or replaces a record. New clients have the highest ids, so they are usually appended.
-func (c *clientSessions) set(session clientSession) {
-	if at, found := c.find(session.client); found {
-		c.records[at] = session
-	} else {
-		c.records = slices.Insert(c.records, at, session)
-	}
-}
-
-// openSessions reads the region's sessions, and shortens those that an earlier version has left too long.
-func (p *peer) openSessions(floor uint64) error {
+// open reads the sessions of a peer's region.
+func (c *clientSessions) open(p *peer, floor uint64) error {
+	*c = clientSessions{p: p, floor: floor}
 	id := p.region.GetId()
-	c := &clientSessions{regionID: id, limit: p.s.cfg.Limits.ClientSessionsMax, floor: floor}
-	p.sessions = c
 	var broken error
 	err := p.s.overlay.Ascend(raftKey(id, clientSuffix), raftKey(id, clientSuffix+1), func(key, stored []byte) bool {
 		record := &raftserverpb.ClientRecord{}
 		if broken = proto.Unmarshal(stored, record); broken != nil {
 			return false
 		}
-		session := p.s.newSession(lastNumber(key), record.GetSequence(), stored)
-		if p.s.isTooLong(stored) {
-			session.stored = p.s.shortenRecord(record)
-			session.unwritten, c.hasUnwritten = true, true
-		}
-		c.set(session)
+		c.migrate(c.set(lastNumber(key), record.GetSequence(), stored), stored, record)
 		return true
 	})
 	if err = cmp.Or(err, broken); err != nil {
@@ -111,51 +58,35 @@ func (p *peer) openSessions(floor uint64) error {
 	return nil
 }
 
-// writeShortenedSessions reports whether openSessions has left anything to write. That happens in the
-// peer's first Ready, and so before it can send a snapshot.
-func (p *peer) writeShortenedSessions(batch *engine.Batch) bool {
-	c := p.sessions
-	if !c.hasUnwritten {
-		return false
+// checkBeforeProposal saves a retry its entry, if the leader has already applied the first attempt.
+func (c *clientSessions) checkBeforeProposal(req *raftcmdpb.RaftCommandRequest) *response {
+	if !hasSession(req) {
+		return nil
 	}
-	c.hasUnwritten = false
-	for i, session := range c.records {
-		if session.unwritten {
-			p.s.writeResult(batch, clientKey(c.regionID, session.client), session.stored)
-			c.records[i] = p.s.newSession(session.client, session.sequence, session.stored)
-		}
+	// The response to a retry may have to be read again.
+	if busy := c.p.s.backlog.checkRead(); busy != nil && c.hasApplied(req.GetHeader()) {
+		return busy
 	}
-	return true
+	return c.checkDuplicate(req)
 }
 
-// deleteAll removes every record.
-func (c *clientSessions) deleteAll(batch *engine.Batch) {
-	for _, s := range c.records {
-		batch.Delete(clientKey(c.regionID, s.client))
-	}
-	c.records = nil
-}
-
-// addStoredSession adds a session from a snapshot.
-func (p *peer) addStoredSession(client uint64, stored []byte, batch *engine.Batch) error {
-	record := &raftserverpb.ClientRecord{}
-	if err := proto.Unmarshal(stored, record); err != nil {
-		return err
-	}
-	p.sessions.set(p.s.newSession(client, record.GetSequence(), stored))
-	p.s.writeResult(batch, clientKey(p.region.GetId(), client), stored)
-	return nil
+// checkBeforeApplying catches a retry that was proposed before the first attempt was applied. What it reads counts for the Ready.
+func (c *clientSessions) checkBeforeApplying(req *raftcmdpb.RaftCommandRequest) *response {
+	s := c.p.s
+	readBefore := s.backlog.readBytes
+	resp := c.checkDuplicate(req)
+	s.round.countRead(s.backlog.readBytes - readBefore)
+	return resp
 }
 
 // checkDuplicate returns the response to a command that must not be applied: the first response for a retry, an error for
 // an older sequence number or an evicted client. It returns nil if the command is new.
-func (p *peer) checkDuplicate(req *raftcmdpb.RaftCommandRequest) *response {
-	c, h := p.sessions, req.GetHeader()
-	client, sequence := h.GetClient(), h.GetSequence()
+func (c *clientSessions) checkDuplicate(req *raftcmdpb.RaftCommandRequest) *response {
+	client, sequence := req.GetHeader().GetClient(), req.GetHeader().GetSequence()
 	at, known := c.find(client)
 	if !known {
 		floor := c.floor
-		if len(c.records) >= c.limit {
+		if len(c.records) >= c.p.cfg.Limits.ClientSessionsMax {
 			// Only a client above the lowest id would keep its session.
 			floor = max(floor, c.records[0].client)
 		}
@@ -172,32 +103,96 @@ func (p *peer) checkDuplicate(req *raftcmdpb.RaftCommandRequest) *response {
 		return staleSequence(sequence, session.sequence)
 	}
 	record := &raftserverpb.ClientRecord{}
-	if err := proto.Unmarshal(p.storedSession(session), record); err != nil {
-		panic(fmt.Sprintf("region %d: the session of client %d: %v", c.regionID, client, err))
+	if err := proto.Unmarshal(c.stored(session), record); err != nil {
+		panic(fmt.Sprintf("region %d: the session of client %d: %v", c.p.region.GetId(), client, err))
 	}
 	first := record.GetResponse()
 	first.Header = cmp.Or(first.Header, &raftcmdpb.ResponseHeader{})
 	first.Header.RepeatedResponse = true
 	if isShortened(record) {
-		return p.restoreResponse(req, record)
+		return c.p.s.recent.restore(c.p, req, record)
 	}
 	return first
 }
 
-// recordResponse stores a command's response and evicts the sessions with the lowest ids above the limit. The caller writes floor,
-// which is part of the apply state.
-func (p *peer) recordResponse(h *raftcmdpb.RequestHeader, resp *response, batch *engine.Batch) {
-	c := p.sessions
+// record stores a command's response and evicts the sessions with the lowest ids above the limit. floor is written later, as a
+// part of the apply state.
+func (c *clientSessions) record(h *raftcmdpb.RequestHeader, resp *response, batch *engine.Batch) {
+	p := c.p
 	stored := encodeClientRecord(h.GetSequence(), resp)
-	if p.s.isTooLong(stored) {
-		stored = p.s.shortenRecord(&raftserverpb.ClientRecord{Sequence: h.GetSequence(), Response: resp})
+	if p.cfg.isSessionTooLong(stored) {
+		stored = p.s.recent.shorten(&raftserverpb.ClientRecord{Sequence: h.GetSequence(), Response: resp})
 	}
-	c.set(p.s.newSession(h.GetClient(), h.GetSequence(), stored))
-	p.writeResult(batch, clientKey(c.regionID, h.GetClient()), stored)
-	for len(c.records) > c.limit {
+	c.set(h.GetClient(), h.GetSequence(), stored)
+	p.results.write(batch, c.key(h.GetClient()), stored)
+	for len(c.records) > p.cfg.Limits.ClientSessionsMax {
 		oldest := c.records[0].client
 		c.records = slices.Delete(c.records, 0, 1)
-		p.writeResult(batch, clientKey(c.regionID, oldest), nil)
+		p.results.write(batch, c.key(oldest), nil)
 		c.floor = max(c.floor, oldest)
 	}
+}
+
+// deleteAll removes every record.
+func (c *clientSessions) deleteAll(batch *engine.Batch) {
+	for _, session := range c.records {
+		batch.Delete(c.key(session.client))
+	}
+	c.records = nil
+}
+
+// resetTo prepares for the sessions of a snapshot.
+func (c *clientSessions) resetTo(floor uint64, batch *engine.Batch) {
+	c.deleteAll(batch)
+	c.floor = floor
+}
+
+// restore adds a session that no entry has made, such as one of a snapshot.
+func (c *clientSessions) restore(client, sequence uint64, stored []byte, batch *engine.Batch) {
+	c.set(client, sequence, stored)
+	c.p.results.writeNow(batch, c.key(client), stored)
+}
+
+func (c *clientSessions) key(client uint64) []byte { return clientKey(c.p.region.GetId(), client) }
+
+func (c *clientSessions) find(client uint64) (at int, found bool) {
+	return slices.BinarySearchFunc(c.records, client, func(s clientSession, id uint64) int { return cmp.Compare(s.client, id) })
+}
+
+// hasApplied reports whether a request is the last one that was applied for its client.
+func (c *clientSessions) hasApplied(h *raftcmdpb.RequestHeader) bool {
+	at, found := c.find(h.GetClient())
+	return found && c.records[at].sequence == h.GetSequence()
+}
+
+// set adds or replaces a session in memory. New clients have the highest ids, so they are usually appended.
+func (c *clientSessions) set(client, sequence uint64, stored []byte) *clientSession {
+	session := clientSession{client: client, sequence: sequence}
+	if c.p.cfg.cachesSession(stored) {
+		session.encoded = stored
+	}
+	at, found := c.find(client)
+	if found {
+		c.records[at] = session
+	} else {
+		c.records = slices.Insert(c.records, at, session)
+	}
+	return &c.records[at]
+}
+
+// stored returns the encoded ClientRecord of a session.
+func (c *clientSessions) stored(session clientSession) []byte {
+	if session.encoded != nil {
+		return session.encoded
+	}
+	stored, _ := mustGet(c.p.results.overlay, c.key(session.client))
+	return stored
+}
+
+// cachedSessionBytesMax is the size up to which a record is also kept in memory.
+const cachedSessionBytesMax = 256
+
+// cachesSession reports whether a record is kept in memory. Any other must be written through an overlay.
+func (c *Config) cachesSession(stored []byte) bool {
+	return len(stored) <= cachedSessionBytesMax || c.Limits.SessionBytesMax <= 0
 }

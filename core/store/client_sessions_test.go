@@ -78,5 +78,5 @@ func TestAnEvictedClientIsNotMistakenForANewOne(t *testing.T) {
 	}
 	c.elect(2)
 	check(2)
-	wantEqual(t, "floor", c.stores[2].peers[1].sessions.floor, uint64(12))
+	wantEqual(t, "floor", c.stores[2].peers.get(1).sessions.floor, uint64(12))
 }

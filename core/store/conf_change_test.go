@@ -6,7 +6,6 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
-	"raftplay/core"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
@@ -14,7 +13,7 @@ import (
 // startAdmin gives a command to the leader of a region.
 func (c *cluster) startAdmin(regionID uint64, admin *raftcmdpb.AdminRequest) *[]*response {
 	leader := c.leader(regionID)
-	return c.start(leader, c.stores[leader].peers[regionID].adminRequest(admin))
+	return c.start(leader, adminRequest(c.stores[leader].peers.get(regionID).region, admin))
 }
 
 // await lets time pass until a command has its response.
@@ -39,7 +38,7 @@ func (c *cluster) accepts(one *raftcmdpb.PeerChange, reason string) bool {
 }
 
 func TestANewLeaderCountsOnNoMemberThatHasNotAnswered(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, asDefault, func(c *cluster) bool {
+	wantNoHarm(t, asDefault, func(c *cluster) bool {
 		c.stores[1] = nil
 		c.pass(17)
 		return c.accepts(change(remove, 3), "quorum_at_risk")
@@ -52,14 +51,14 @@ func (c *cluster) leaveS2Behind() {
 }
 
 func TestALeaderCountsOnNoMemberThatLacksTheLog(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, asDefault, func(c *cluster) bool {
+	wantNoHarm(t, asDefault, func(c *cluster) bool {
 		c.leaveS2Behind()
 		return c.accepts(change(remove, 3), "server_is_busy")
 	})
 }
 
 func TestALeaderCountsOnNoMemberThatDoesNotHearIt(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, asDefault, func(c *cluster) bool {
+	wantNoHarm(t, asDefault, func(c *cluster) bool {
 		c.drop = func(m Message) bool { return m.ToStore == 2 }
 		c.pass(20) // S2 asks for pre-votes
 		return c.accepts(change(remove, 3), "quorum_at_risk")
@@ -68,7 +67,7 @@ func TestALeaderCountsOnNoMemberThatDoesNotHearIt(t *testing.T) {
 
 func TestASoleVoterAddsNoVoterThatItCannotReach(t *testing.T) {
 	reachesS2 := func(cfg *Config) { cfg.CanReach = func(id uint64) bool { return id == 2 } }
-	wantCorrectedAfter(t, core.Revision03, reachesS2, func(c *cluster) bool {
+	wantNoHarm(t, reachesS2, func(c *cluster) bool {
 		c.changeMember(1, remove, 3)
 		c.changeMember(1, remove, 2)
 		if c.accepts(change(addVoter, 3), "server_is_busy") {
@@ -114,10 +113,10 @@ func (c *cluster) startSwap() {
 
 func TestALearnerWithTheLongestLogLearnsOfItsPromotion(t *testing.T) {
 	for _, preVote := range []bool{true, false} {
-		wantCorrectedAfter(t, core.Revision03, func(cfg *Config) { cfg.PreVote = preVote }, func(c *cluster) bool {
+		wantNoHarm(t, func(cfg *Config) { cfg.PreVote = preVote }, func(c *cluster) bool {
 			c.startSwap()
 			c.ticks[4] = 15 // without PreVote, a longer timeout would always be reset
-			swap := c.stores[1].peers[1].lastIndexInRaft()
+			swap := c.stores[1].peers.get(1).raft.lastIndex()
 			c.start(1, routedByKey(put("a", "1")))
 			c.drop = func(m Message) bool {
 				if m.ToStore == 4 {
@@ -126,17 +125,17 @@ func TestALearnerWithTheLongestLogLearnsOfItsPromotion(t *testing.T) {
 				return m.Raft.GetType() == raftpb.MsgApp && m.Raft.GetIndex() >= swap
 			}
 			c.tick(4)
-			wantEqual(c.t, "only S4 has missed the swap", c.stores[2].Region(1).GetJoint() && c.stores[4].peers[1].isLearner(), true)
+			wantEqual(c.t, "only S4 has missed the swap", c.stores[2].Region(1).GetJoint() && c.stores[4].peers.get(1).isLearner(), true)
 			c.stores[1] = nil
 			c.heal()
 			c.tick(200)
-			return c.stores[2].peers[1].lead == raft.None
+			return c.stores[2].peers.get(1).lead == raft.None
 		})
 	}
 }
 
 func TestAnIdleRegionLeavesItsJointConfigurationAfterAFailedTransfer(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, asDefault, func(c *cluster) bool {
+	wantNoHarm(t, asDefault, func(c *cluster) bool {
 		c.startSwap()
 		c.handleReady(1)
 		c.deliverTo(2, 3, 4)
@@ -149,7 +148,7 @@ func TestAnIdleRegionLeavesItsJointConfigurationAfterAFailedTransfer(t *testing.
 }
 
 func TestAReadEndsWhenItsLastFollowerIsRemoved(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, asDefault, func(c *cluster) bool {
+	wantNoHarm(t, asDefault, func(c *cluster) bool {
 		c.changeMember(1, remove, 3)
 		c.drop = func(m Message) bool { return m.Raft.GetType() == raftpb.MsgHeartbeatResp }
 		read := c.start(1, routedByKey(get("a")))
@@ -161,7 +160,7 @@ func TestAReadEndsWhenItsLastFollowerIsRemoved(t *testing.T) {
 
 // Raft remembers a change for which it had no room, and replaces the next one by an empty entry.
 func TestAChangeThatRaftDropsGetsItsResponseInAnIdleRegion(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, func(cfg *Config) { cfg.Limits.UncommittedBytesMax = 1 }, func(c *cluster) bool {
+	wantNoHarm(t, func(cfg *Config) { cfg.Limits.UncommittedBytesMax = 1 }, func(c *cluster) bool {
 		c.start(1, routedByKey(put("a", "1")))
 		wantFailure(c.t, c.admin(1, changes(change(remove, 3))), "server_is_busy", notApplied)
 		again := c.startAdmin(1, changes(change(remove, 3)))
@@ -171,18 +170,18 @@ func TestAChangeThatRaftDropsGetsItsResponseInAnIdleRegion(t *testing.T) {
 }
 
 func TestANoticeCommitsNoEntryThatHasJustBeenReplaced(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, asDefault, func(c *cluster) bool {
+	wantNoHarm(t, asDefault, func(c *cluster) bool {
 		c.drop = func(m Message) bool { return m.ToStore != 3 }
 		c.start(1, routedByKey(put("a", "1")))
 		c.settle()
-		p, one, two := c.stores[3].peers[1], new(uint64(1)), new(uint64(2))
-		wantEqual(c.t, "the end of S3's log", p.lastEntryInRaft(), entryID{index: 2, term: 1})
+		p, one, two := c.stores[3].peers.get(1), new(uint64(1)), new(uint64(2))
+		wantEqual(c.t, "the end of S3's log", p.raft.lastEntry(), entryID{index: 2, term: 1})
 
-		replacement := c.stores[2].peers[1].newMessage(p.id)
+		replacement := messageFrom(c.stores[2].peers.get(1), p.id)
 		replacement.Raft = &raftpb.Message{Type: raftpb.MsgApp.Enum(), From: new(replacement.FromPeer), To: new(p.id),
 			Term: two, Index: one, LogTerm: one, Entries: []*raftpb.Entry{{Index: two, Term: two}}}
 		must(c.t, c.stores[3].Step(replacement))
-		notice := c.stores[1].peers[1].newMessage(p.id)
+		notice := messageFrom(c.stores[1].peers.get(1), p.id)
 		notice.ConfVer++
 		notice.Extra = &raftserverpb.PeerRemoved{Index: 2, Term: 1}
 		must(c.t, c.stores[3].Step(notice))
@@ -192,7 +191,7 @@ func TestANoticeCommitsNoEntryThatHasJustBeenReplaced(t *testing.T) {
 }
 
 func TestAProbeFindsAMemberThatHasJustFailed(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, func(cfg *Config) { cfg.ProbesMembers = true }, func(c *cluster) bool {
+	wantNoHarm(t, func(cfg *Config) { cfg.ProbesMembers = true }, func(c *cluster) bool {
 		c.stores[2] = nil
 		c.now++
 		if c.accepts(change(remove, 3), "quorum_at_risk") {
@@ -206,7 +205,7 @@ func TestAProbeFindsAMemberThatHasJustFailed(t *testing.T) {
 
 func TestClientsAreToldToWaitForAJointConfigurationThatEndsByItself(t *testing.T) {
 	for _, admin := range []*raftcmdpb.AdminRequest{splitAt("m"), changes(change(remove, 2))} {
-		wantCorrectedAfter(t, core.Revision03, asDefault, func(c *cluster) bool {
+		wantNoHarm(t, asDefault, func(c *cluster) bool {
 			c.startSwap()
 			c.drop = func(Message) bool { return c.stores[1].Region(1).GetJoint() }
 			c.settle()
@@ -218,9 +217,9 @@ func TestClientsAreToldToWaitForAJointConfigurationThatEndsByItself(t *testing.T
 }
 
 func TestARemovedPeerAcknowledgesNoEntryThatItDoesNotStore(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, asDefault, func(c *cluster) bool {
+	wantNoHarm(t, asDefault, func(c *cluster) bool {
 		c.startAdmin(1, changes(change(remove, 3)))
-		removal := c.stores[1].peers[1].lastIndexInRaft()
+		removal := c.stores[1].peers.get(1).raft.lastIndex()
 		c.handleReady(1)
 		c.deliverTo(2, 3)
 		c.deliverTo(1)

@@ -12,7 +12,6 @@ import (
 	errorpb "raftplay/core/pb/errorpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/internal/knownbug"
 	"raftplay/internal/sizes"
 )
 
@@ -83,13 +82,6 @@ type Config struct {
 
 	// Bugs are the faults planted in this store.
 	Bugs Bugs
-	// Revision makes the store repeat that of an older revision of the simulation, bugs included; see old_revisions.go. Nil is the latest.
-	Revision *uint32
-	// Repeats02 may be nil. If it returns true when the store is opened, Revision is that of version 0.2. For as long as it
-	// returns true, the store also lacks four corrections of membership changes that live stores of 0.2 had.
-	Repeats02 func() bool
-	// KnownBug is for raftplay's own tests. It turns on a single bug of an older revision.
-	KnownBug knownbug.Bug
 
 	// CommandCache may be shared by stores that run in one goroutine; see there. It may be nil.
 	CommandCache *CommandCache
@@ -103,22 +95,6 @@ type Config struct {
 	TraceRaft func(regionID uint64, e *raft.TracingEvent)
 	// LogRaft may be nil. It returns the logger of a peer whose raft is about to start.
 	LogRaft func(storeID, regionID, peerID uint64) RaftLogger
-}
-
-// raftTracer is the TraceLogger of one region.
-type raftTracer struct {
-	regionID uint64
-	trace    func(regionID uint64, e *raft.TracingEvent)
-}
-
-func (t raftTracer) TraceEvent(e *raft.TracingEvent) { t.trace(t.regionID, e) }
-
-// traceLogger returns nil unless raft is to be traced.
-func (c *Config) traceLogger(regionID uint64) raft.TraceLogger {
-	if c.TraceRaft == nil {
-		return nil
-	}
-	return raftTracer{regionID, c.TraceRaft}
 }
 
 // Limits bound what a Store accepts and keeps. internal/sizes says how the defaults follow from each other.

@@ -8,123 +8,136 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// election is raft's term and role as the peer has last seen them. It equals raft's own state except between a call into raft and
-// afterStep, which finds what has changed by comparing the two.
-type election struct {
+// Raft runs an election. The store gives it time, makes its votes durable, and reacts to the result:
+//
+//  1. S2 hears no leader for its election timeout, and a tick makes it campaign (tickRaft). With PreVote, it first asks whether it
+//     could win, which changes nobody's term.
+//  2. S2 raises its term and votes for itself. Its Ready has both in the batch, and the vote requests in MessagesAfterSync (ready.go).
+//  3. S3 refuses the request while it has promised a leader not to vote (promise.go). Otherwise its raft compares terms and logs.
+//     A granted vote is also synced before it is sent, so S3 cannot forget it in a crash and vote twice.
+//  4. With a quorum of votes, S2's raft becomes the leader and appends an empty entry. followRaft notices the new role.
+//  5. S2 takes writes at once. Reads and membership changes wait until that entry is applied (appliedOwnTerm).
+//
+// The old leader steps down when it sees the new term or, with CheckQuorum, has heard from no quorum for an election timeout. It
+// then fails all commands that wait (roleChanged).
+
+// electionState is raft's part in elections.
+type electionState struct {
 	term       uint64 // never decreases
 	role       raft.StateType
 	vote, lead uint64 // peer ids; 0 for none
-	// votes are the peers that have granted a (pre-)candidate their vote, itself first. Other roles have none.
+}
+
+// election is raft's electionState as the peer has last seen it. The two differ only between a call into raft and afterStep, which
+// finds what has happened by comparing them.
+type election struct {
+	electionState
+	// votes are the peers that have granted a (pre-)candidate their vote, itself first. Only viewers need them: raft counts for itself.
 	votes []uint64
-	// observedCommit is the commit index that the Observer knows. It is kept up only while there is one.
-	observedCommit uint64
 }
 
-func (p *peer) openElection() {
-	p.drawElectionTimeout()
-	p.term, p.vote, p.lead, p.role = *p.internals.term, *p.internals.vote, *p.internals.lead, *p.internals.state
-	p.observeCommitsFromHere()
+func (e *election) isLeader() bool { return e.role == raft.StateLeader }
+
+// recordVote takes a response to a request for a vote or a pre-vote.
+func (e *election) recordVote(m *raftpb.Message) {
+	isVote := e.role == raft.StateCandidate && m.GetType() == raftpb.MsgVoteResp && m.GetTerm() == e.term
+	isPreVote := e.role == raft.StatePreCandidate && m.GetType() == raftpb.MsgPreVoteResp && m.GetTerm() == e.term+1
+	if (isVote || isPreVote) && !m.GetReject() && !slices.Contains(e.votes, m.GetFrom()) {
+		e.votes = append(e.votes, m.GetFrom())
+	}
 }
 
-func (p *peer) observeCommitsFromHere() { p.observedCommit = p.commitIndex() }
+// moveTo records raft's new state. For a new candidate or leader, it returns the votes that have made it one.
+func (e *election) moveTo(now electionState, self uint64) (won []uint64) {
+	isSameRound := now.term == e.term && now.role == e.role
+	e.electionState = now
+	if isSameRound {
+		return nil
+	}
+	if now.role == raft.StateCandidate || now.role == raft.StateLeader {
+		won = e.votes
+	}
+	e.votes = nil
+	if now.role == raft.StateCandidate || now.role == raft.StatePreCandidate {
+		e.votes = []uint64{self}
+	}
+	return won
+}
+
+// tickRaft ticks raft, unless this tick would make the peer vote for itself in spite of its promise.
+func (p *peer) tickRaft() {
+	timer := p.raft.electionTimer()
+	if campaigns := !p.isLeader() && timer.Elapsed+1 >= timer.Timeout; campaigns {
+		if isSetByHand := timer.Timeout < p.cfg.ElectionTicksMin; isSetByHand {
+			p.promise.abandon()
+		} else if p.promise.holds() {
+			return
+		}
+	}
+	p.raft.Tick()
+}
 
 // followRaft brings election up to date after a call into raft.
 func (p *peer) followRaft() {
-	term, role := *p.internals.term, *p.internals.state
+	now := p.raft.electionState()
+	if now == p.electionState {
+		return
+	}
 	// These are exactly the cases in which raft draws a new timeout; see docs/decisions/election-timer.md.
-	if (term != p.term || role != p.role) && role != raft.StatePreCandidate {
+	if (now.term != p.term || now.role != p.role) && now.role != raft.StatePreCandidate {
 		p.drawElectionTimeout()
 	}
-	if term != p.term || role != p.role || *p.internals.lead != p.lead || *p.internals.vote != p.vote {
-		p.roleChanged(term, role)
-	}
-	if o := p.s.cfg.Observer; o != nil {
-		if before, commit := p.observedCommit, p.commitIndex(); commit != before {
-			p.observedCommit = commit
-			o.Committed(p.region.GetId(), before, commit)
-		}
-	}
+	p.roleChanged(now)
 }
 
-// roleChanged records a new term, vote, leader or role. A peer that stops leading fails all commands that wait.
-func (p *peer) roleChanged(term uint64, role raft.StateType) {
-	change := RoleChange{
-		RegionID: p.region.GetId(), Role: role, RoleBefore: p.role, Term: term, TermBefore: p.term,
-		Vote: *p.internals.vote, Leader: *p.internals.lead, Timer: p.electionTimer(),
-	}
-	deposed := p.role == raft.StateLeader && (role != raft.StateLeader || term != p.term)
-	if role != p.role || term != p.term {
-		switch role {
-		case raft.StatePreCandidate:
-			p.votes = []uint64{p.id}
-		case raft.StateCandidate:
-			change.Votes, p.votes = p.votes, []uint64{p.id}
-		case raft.StateLeader:
-			change.Votes, p.votes = p.votes, nil
-			p.onBecomeLeader()
-		default:
-			p.votes = nil
+// roleChanged reacts to a new term, vote, leader or role.
+func (p *peer) roleChanged(now electionState) {
+	before := p.electionState
+	won := p.election.moveTo(now, p.id)
+	if now.role != before.role || now.term != before.term {
+		if now.role == raft.StateLeader {
+			p.beginLeadership()
+		}
+		if before.role == raft.StateLeader {
+			p.endLeadership()
 		}
 	}
-	p.term, p.vote, p.lead, p.role = term, change.Vote, change.Leader, role
-	if deposed {
-		p.failPending(p.notLeader)
-		p.s.cancelSnapshots(p, "the sender no longer leads the region", anySnapshot)
-	}
-	for _, o := range p.s.observers {
-		o.RoleChanged(change)
-	}
+	p.observed.roleChanged(before, won)
 }
 
-// onBecomeLeader forgets what belonged to an earlier leadership.
-func (p *peer) onBecomeLeader() {
+// beginLeadership forgets what belonged to an earlier leadership of this peer.
+func (p *peer) beginLeadership() {
 	p.reads.forgetRounds()
 	p.lease.expire()
 	p.compaction.forgetProposal()
-	p.activity.forget()
-	p.resetActivity()
+	p.activity.reset()
 	p.size.invalidate()
+}
+
+// endLeadership gives up all that only a leader can finish.
+func (p *peer) endLeadership() {
+	p.failPending(p.notLeader)
+	p.s.senders.cancel(p, "the sender no longer leads the region", anySnapshot)
 }
 
 // appliedOwnTerm reports whether a leader has applied an entry of its own term. That entry follows all that earlier leaders have
 // committed, so only then does it know the newest keys and members (Raft dissertation, 6.4).
 func (p *peer) appliedOwnTerm() bool { return p.applied.term == p.term }
 
-// countVote records who granted a (pre-)candidate its vote, which raft does not expose.
-func (p *peer) countVote(m *raftpb.Message) {
-	granted := !m.GetReject() &&
-		(p.role == raft.StateCandidate && m.GetType() == raftpb.MsgVoteResp && m.GetTerm() == p.term ||
-			p.role == raft.StatePreCandidate && m.GetType() == raftpb.MsgPreVoteResp && m.GetTerm() == p.term+1)
-	if granted && !slices.Contains(p.votes, m.GetFrom()) {
-		p.votes = append(p.votes, m.GetFrom())
-	}
+// raftWithholdsVote reports whether raft, with CheckQuorum, ignores candidates because it has heard from a leader lately.
+func (p *peer) raftWithholdsVote() bool {
+	return p.lead != raft.None && p.raft.electionTimer().Elapsed < p.cfg.ElectionTicksMin
 }
 
 // drawElectionTimeout replaces the timeout that raft has drawn by the driver's, so that a simulated run repeats.
 func (p *peer) drawElectionTimeout() {
-	if p.s.cfg.DrawElectionTicks != nil {
-		*p.internals.timeout = p.s.cfg.DrawElectionTicks(p.region.GetId())
+	if p.cfg.DrawElectionTicks != nil {
+		p.raft.setElectionTimeout(p.cfg.DrawElectionTicks(p.region.GetId()))
 	}
 }
 
-func (p *peer) electionTimer() ElectionTimer {
-	return ElectionTimer{Elapsed: *p.internals.elapsed, Timeout: *p.internals.timeout}
-}
-
-// peerWithElectionTimer returns the peer of a region if its election timer is running, and otherwise an error with the
-// reason.
-func (s *Store) peerWithElectionTimer(regionID uint64) (*peer, error) {
-	p := s.peers[regionID]
-	switch {
-	case p == nil:
-		return nil, fmt.Errorf("S%d has no peer of region %d", s.cfg.StoreID, regionID)
-	case !p.initialized():
-		return nil, fmt.Errorf("S%d cannot campaign before it has received a snapshot of region %d", s.cfg.StoreID, regionID)
-	case p.role == raft.StateLeader:
-		return nil, fmt.Errorf("S%d is the leader of region %d, and a leader has no election timer", s.cfg.StoreID, regionID)
-	}
-	return p, nil
-}
+// electionMicros returns the shortest election timeout.
+func (c *Config) electionMicros() int64 { return int64(c.ElectionTicksMin) * c.TickMicros }
 
 // Campaign makes the election timer of a region's peer fire now, even if its leader's lease relies on it.
 func (s *Store) Campaign(regionID uint64) error {
@@ -135,9 +148,9 @@ func (s *Store) Campaign(regionID uint64) error {
 	if p.isLearner() {
 		return fmt.Errorf("S%d is a learner of region %d, and learners do not campaign", s.cfg.StoreID, regionID)
 	}
-	p.wake()
-	p.breakPromise()
-	err = p.rn.Campaign()
+	p.idle.wake()
+	p.promise.abandon()
+	err = p.raft.Campaign()
 	p.afterStep()
 	return err
 }
@@ -154,6 +167,21 @@ func (s *Store) SetElectionTimeout(regionID uint64, ticks int) error {
 	case ticks < 1 || ticks > electionTicksMax:
 		return fmt.Errorf("an election timeout must be from 1 to %d ticks, not %d", electionTicksMax, ticks)
 	}
-	*p.internals.timeout = ticks
+	p.raft.setElectionTimeout(ticks)
 	return nil
+}
+
+// peerWithElectionTimer returns the peer of a region if its election timer is running, and otherwise an error with the
+// reason.
+func (s *Store) peerWithElectionTimer(regionID uint64) (*peer, error) {
+	p := s.peers.get(regionID)
+	switch {
+	case p == nil:
+		return nil, fmt.Errorf("S%d has no peer of region %d", s.cfg.StoreID, regionID)
+	case !p.initialized():
+		return nil, fmt.Errorf("S%d cannot campaign before it has received a snapshot of region %d", s.cfg.StoreID, regionID)
+	case p.isLeader():
+		return nil, fmt.Errorf("S%d is the leader of region %d, and a leader has no election timer", s.cfg.StoreID, regionID)
+	}
+	return p, nil
 }

@@ -38,11 +38,11 @@ func (p *peer) notLeader(outcome errorpb.Outcome) *response {
 		NotLeader: &errorpb.NotLeader{RegionId: p.region.GetId(), Leader: leader}}}
 	switch {
 	case leader == nil:
-		return newError(outcome, e, "S%d is not the leader and does not know who is", p.s.cfg.StoreID)
-	case leader.GetStoreId() == p.s.cfg.StoreID:
-		return newError(outcome, e, "S%d was not the leader when it received the command", p.s.cfg.StoreID)
+		return newError(outcome, e, "S%d is not the leader and does not know who is", p.cfg.StoreID)
+	case leader.GetStoreId() == p.cfg.StoreID:
+		return newError(outcome, e, "S%d was not the leader when it received the command", p.cfg.StoreID)
 	}
-	return newError(outcome, e, "S%d is not the leader; S%d is", p.s.cfg.StoreID, leader.GetStoreId())
+	return newError(outcome, e, "S%d is not the leader; S%d is", p.cfg.StoreID, leader.GetStoreId())
 }
 
 func staleEpoch(region *metapb.Region, others ...*metapb.Region) *response {

@@ -23,11 +23,11 @@ func (s *Store) Export(key []byte) *RegionExport {
 	if s.round.stage == awaitingAdvance {
 		panic("store: Export between Ready and Advance")
 	}
-	p := s.peerForKey(key)
+	p := s.peers.forKey(key)
 	if p == nil {
 		return nil
 	}
-	return &RegionExport{Region: p.region, Index: p.applied.index, Term: p.applied.term, engineSnapshot: p.engineSnapshot()}
+	return &RegionExport{Region: p.region, Index: p.applied.index, Term: p.applied.term, engineSnapshot: p.results.engineSnapshot()}
 }
 
 // Chunks returns the region's pairs in ascending order, in chunks of about bytesMax.

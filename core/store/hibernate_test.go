@@ -32,7 +32,7 @@ func newHibernatingCluster(t *testing.T) *cluster {
 func (c *cluster) wantHibernating(stores ...uint64) {
 	c.t.Helper()
 	for _, id := range stores {
-		if !c.stores[id].peers[1].idle.hibernating {
+		if !c.stores[id].peers.get(1).idle.isHibernating {
 			c.t.Fatalf("S%d's peer does not hibernate", id)
 		}
 	}

@@ -43,16 +43,12 @@ func (s *Store) VisitCallbacks(visit func(WaitingCallback)) {
 			visit(c)
 		}
 	}
-	for _, id := range s.regionIDs {
-		p := s.peers[id]
+	for p := range s.peers.all {
 		for _, w := range p.proposals.waiting {
 			visit(WaitingCallback{Request: w.request, Awaits: AwaitsEntry, Index: w.index, Term: w.term})
 		}
-		if w := p.proposals.deferred; w != nil {
-			visit(WaitingCallback{Request: w.request, Awaits: AwaitsEntry})
-			for _, cmd := range w.behind {
-				visit(WaitingCallback{Request: cmd.request, Awaits: AwaitsEntry})
-			}
+		for _, cmd := range p.confChanges.waiting() {
+			visit(WaitingCallback{Request: cmd.request, Awaits: AwaitsEntry})
 		}
 		if w := p.reservation.split; w != nil {
 			visit(WaitingCallback{Request: w.request, Awaits: AwaitsEntry})
@@ -70,7 +66,7 @@ func (s *Store) BuildingReady() bool { return s.round.stage == buildingReady }
 
 // AppliedInReady returns up to which index the outstanding Ready has applied a region's log, or 0 if it has applied nothing.
 func (s *Store) AppliedInReady(regionID uint64) uint64 {
-	if p := s.peers[regionID]; p != nil && (len(p.ready.rd.CommittedEntries) > 0 || !raft.IsEmptySnap(p.ready.rd.Snapshot)) {
+	if p := s.peers.get(regionID); p != nil && (len(p.ready.rd.CommittedEntries) > 0 || !raft.IsEmptySnap(p.ready.rd.Snapshot)) {
 		return p.applied.index
 	}
 	return 0
@@ -78,6 +74,6 @@ func (s *Store) AppliedInReady(regionID uint64) uint64 {
 
 // Hibernates reports whether a region's peer gets no ticks.
 func (s *Store) Hibernates(regionID uint64) bool {
-	p := s.peers[regionID]
-	return p != nil && p.idle.hibernating
+	p := s.peers.get(regionID)
+	return p != nil && p.idle.isHibernating
 }

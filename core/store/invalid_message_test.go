@@ -76,9 +76,9 @@ func (c *cluster) state(id uint64) string {
 	s := c.stores[id]
 	out := ""
 	for _, region := range s.RegionIDs() {
-		p := s.peers[region]
+		p := s.peers.get(region)
 		status, _ := s.PeerStatus(region)
-		out += fmt.Sprintf("%+v ready %v reads %d %d %d proposals %d\n", status, p.rn.HasReady(), p.reads.lastRound, len(p.reads.pending), len(p.reads.queued), len(p.proposals.waiting))
+		out += fmt.Sprintf("%+v ready %v reads %d %d %d proposals %d\n", status, p.raft.HasReady(), p.reads.lastRound, len(p.reads.pending), len(p.reads.queued), len(p.proposals.waiting))
 		s.VisitProgress(region, func(progress PeerProgress) { out += fmt.Sprintf("progress %+v\n", progress) })
 		log, err := s.Entries(region, status.FirstIndex, status.LastIndex+1)
 		must(c.t, err)

@@ -11,19 +11,19 @@ import (
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
 
+// recentResponses has the latest responses that were too large for their sessions.
+//
 // A write of a few bytes can have a response of megabytes, and splits and snapshots carry all
 // sessions. So a session above SessionBytesMax keeps the outcome and a digest, but not what the
 // command has read. A retry then gets the first of these that exists:
 //
 //  1. The response from this store's memory. Every replica has it for a while.
 //  2. What the command reads now, if that has the same digest.
-//  3. The error ResponseNotKept, which says whether the command was applied.
+//  3. The error ResponseNotKept, which says whether the command was applied. It is part of the shortened record.
 //
-// That error is part of the record, so a store of an earlier version answers with it, too. Whether
-// a command is applied depends on none of this.
-
-// recentResponses has the latest responses that were too large for their sessions.
+// Whether a command is applied depends on none of this.
 type recentResponses struct {
+	cfg   *Config
 	kept  []recentResponse // oldest first
 	bytes int
 	ticks int
@@ -39,19 +39,93 @@ type recentResponse struct {
 // recentResponseTimeouts is the number of election timeouts after which a retry is unlikely.
 const recentResponseTimeouts = 40
 
+func (c *Config) isSessionTooLong(record []byte) bool {
+	return c.Limits.SessionBytesMax > 0 && len(record) > c.Limits.SessionBytesMax
+}
+
+func isShortened(record *raftserverpb.ClientRecord) bool { return len(record.GetResponseDigest()) > 0 }
+
+func digestOf(body *response) []byte {
+	digest := sha256.Sum256(encode(body))
+	return digest[:]
+}
+
+// shorten encodes a record without the keys and values of its response, which stay in memory.
+func (r *recentResponses) shorten(record *raftserverpb.ClientRecord) []byte {
+	if isShortened(record) {
+		return encode(record)
+	}
+	whole := record.GetResponse()
+	failed := whole.GetCompareFailed()
+	body := &response{Responses: whole.GetResponses(), CompareFailed: failed}
+	digest := digestOf(body)
+	r.add(digest, body)
+
+	short := responseNotKept(failed == nil)
+	proto.Merge(short.Header, whole.GetHeader())
+	if failed != nil {
+		short.CompareFailed = &raftcmdpb.CompareFailed{Position: failed.GetPosition(), Found: failed.GetFound()}
+	}
+	for _, result := range whole.GetResponses() {
+		if result.GetPut() == nil && result.GetDelete() == nil {
+			result = &raftcmdpb.Response{}
+		}
+		short.Responses = append(short.Responses, result)
+	}
+	return encode(&raftserverpb.ClientRecord{Sequence: record.GetSequence(), Response: short, ResponseDigest: digest})
+}
+
+// restore returns a peer's response to the retry of a command whose record is shortened. It may change the record.
+func (r *recentResponses) restore(p *peer, req *raftcmdpb.RaftCommandRequest, record *raftserverpb.ClientRecord) *response {
+	resp := record.GetResponse()
+	if failed := resp.GetCompareFailed(); failed != nil && int(failed.Position) < len(req.GetCompares()) {
+		failed.Key = req.GetCompares()[failed.Position].GetKey()
+	}
+	var body *response
+	if at := r.find(record.GetResponseDigest()); at >= 0 {
+		body = r.kept[at].body
+	} else {
+		body = readAgain(p, req, resp)
+		p.s.backlog.addRead(body)
+		if !bytes.Equal(digestOf(body), record.GetResponseDigest()) {
+			return resp
+		}
+	}
+	resp.Header.Error = nil
+	resp.Responses, resp.CompareFailed = body.Responses, body.CompareFailed
+	return resp
+}
+
+// readAgain fills the gaps of a shortened response with what the keys hold now.
+func readAgain(p *peer, req *raftcmdpb.RaftCommandRequest, short *response) *response {
+	body := &response{Responses: slices.Clone(short.GetResponses())}
+	if failed := short.GetCompareFailed(); failed != nil {
+		body.CompareFailed = proto.CloneOf(failed)
+		if failed.GetFound() {
+			body.CompareFailed.Value, _ = p.machine.get(failed.GetKey())
+		}
+	}
+	for i, request := range req.GetRequests() {
+		if i < len(body.Responses) && body.Responses[i].GetResponse() == nil {
+			body.Responses[i] = p.machine.read(p.region, request, nil)
+		}
+	}
+	return body
+}
+
 func (r *recentResponses) find(digest []byte) int {
 	return slices.IndexFunc(r.kept, func(kept recentResponse) bool { return bytes.Equal(kept.digest, digest) })
 }
 
 // add keeps equal responses once, such as those of many compares that fail on one value.
-func (r *recentResponses) add(digest []byte, body *response, bytesMax int) {
+func (r *recentResponses) add(digest []byte, body *response) {
 	if at := r.find(digest); at >= 0 {
 		r.remove(at)
 	}
 	size := proto.Size(body)
 	r.kept = append(r.kept, recentResponse{digest: digest, body: body, bytes: size, addedAt: r.ticks})
 	r.bytes += size
-	for r.bytes > bytesMax {
+	for r.bytes > r.cfg.Limits.RecentResponsesBytesMax {
 		r.remove(0)
 	}
 }
@@ -63,89 +137,9 @@ func (r *recentResponses) remove(at int) {
 	r.kept = r.kept[1:]
 }
 
-func (s *Store) tickRecentResponses() {
-	r := &s.recent
+func (r *recentResponses) tick() {
 	r.ticks++
-	for len(r.kept) > 0 && r.ticks-r.kept[0].addedAt > recentResponseTimeouts*s.cfg.ElectionTicksMin {
+	for len(r.kept) > 0 && r.ticks-r.kept[0].addedAt > recentResponseTimeouts*r.cfg.ElectionTicksMin {
 		r.remove(0)
 	}
-}
-
-func (s *Store) boundsSessions() bool {
-	return s.cfg.Limits.SessionBytesMax > 0 && !s.oldSessionsKeepValues()
-}
-
-func (s *Store) isTooLong(record []byte) bool {
-	return len(record) > s.cfg.Limits.SessionBytesMax && s.boundsSessions()
-}
-
-func isShortened(record *raftserverpb.ClientRecord) bool { return len(record.GetResponseDigest()) > 0 }
-
-func digestOf(body *response) []byte {
-	digest := sha256.Sum256(encode(body))
-	return digest[:]
-}
-
-// shortenRecord encodes a record without the keys and values of its response, which stay in memory.
-func (s *Store) shortenRecord(record *raftserverpb.ClientRecord) []byte {
-	if isShortened(record) {
-		return encode(record)
-	}
-	whole := record.GetResponse()
-	failed := whole.GetCompareFailed()
-	body := &response{Responses: whole.GetResponses(), CompareFailed: failed}
-	digest := digestOf(body)
-	s.recent.add(digest, body, s.cfg.Limits.RecentResponsesBytesMax)
-
-	short := responseNotKept(failed == nil)
-	proto.Merge(short.Header, whole.GetHeader())
-	if failed != nil {
-		short.CompareFailed = &raftcmdpb.CompareFailed{Position: failed.GetPosition(), Found: failed.GetFound()}
-	}
-	for _, r := range whole.GetResponses() {
-		if r.GetPut() == nil && r.GetDelete() == nil {
-			r = &raftcmdpb.Response{}
-		}
-		short.Responses = append(short.Responses, r)
-	}
-	return encode(&raftserverpb.ClientRecord{Sequence: record.GetSequence(), Response: short, ResponseDigest: digest})
-}
-
-// restoreResponse returns the response to the retry of a command whose record is shortened. It may
-// change the record.
-func (p *peer) restoreResponse(req *raftcmdpb.RaftCommandRequest, record *raftserverpb.ClientRecord) *response {
-	resp := record.GetResponse()
-	if failed := resp.GetCompareFailed(); failed != nil && int(failed.Position) < len(req.GetCompares()) {
-		failed.Key = req.GetCompares()[failed.Position].GetKey()
-	}
-	var body *response
-	if at := p.s.recent.find(record.GetResponseDigest()); at >= 0 {
-		body = p.s.recent.kept[at].body
-	} else {
-		body = p.readAgain(req, resp)
-		p.s.readBytes += raftcmdpb.ResponseBytes(body)
-		if !bytes.Equal(digestOf(body), record.GetResponseDigest()) {
-			return resp
-		}
-	}
-	resp.Header.Error = nil
-	resp.Responses, resp.CompareFailed = body.Responses, body.CompareFailed
-	return resp
-}
-
-// readAgain fills the gaps of a shortened response with what the keys hold now.
-func (p *peer) readAgain(req *raftcmdpb.RaftCommandRequest, short *response) *response {
-	body := &response{Responses: slices.Clone(short.GetResponses())}
-	if failed := short.GetCompareFailed(); failed != nil {
-		body.CompareFailed = proto.CloneOf(failed)
-		if failed.GetFound() {
-			body.CompareFailed.Value, _ = p.valueOf(failed.GetKey())
-		}
-	}
-	for i, r := range req.GetRequests() {
-		if i < len(body.Responses) && body.Responses[i].GetResponse() == nil {
-			body.Responses[i] = p.executeRead(r.GetRequest(), nil)
-		}
-	}
-	return body
 }

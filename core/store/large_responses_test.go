@@ -8,7 +8,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"raftplay/core"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 	"raftplay/internal/sizes"
@@ -32,13 +31,8 @@ func (c *cluster) failCompares(clients uint64) {
 	}
 }
 
-// reopenAs restarts all stores with the revisions of S1, S2 and so on, and elects S1.
-func (c *cluster) reopenAs(revisions ...uint32) {
-	before := c.configure
-	c.configure = func(cfg *Config) {
-		before(cfg)
-		cfg.Revision = &revisions[int(cfg.StoreID-1)%len(revisions)]
-	}
+// reopen restarts all stores, and elects S1.
+func (c *cluster) reopen() {
 	for id := range c.stores {
 		c.open(id)
 	}
@@ -46,7 +40,7 @@ func (c *cluster) reopenAs(revisions ...uint32) {
 }
 
 func TestASplitCopiesNoLargeValuesWithItsSessions(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, asLive, func(c *cluster) bool {
+	wantNoHarm(t, asLive, func(c *cluster) bool {
 		c.failCompares(50)
 		wantDone(c.t, c.admin(1, splitAt("m")))
 		return c.largestBatch > 3*largeBytes
@@ -54,7 +48,7 @@ func TestASplitCopiesNoLargeValuesWithItsSessions(t *testing.T) {
 }
 
 func TestAFollowerThatHasMissedFailedComparesWritesSmallBatches(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, asDefault, func(c *cluster) bool {
+	wantNoHarm(t, asDefault, func(c *cluster) bool {
 		c.cutOff(3)
 		c.failCompares(50)
 		c.heal()
@@ -72,7 +66,7 @@ func (c *cluster) sendSnapshotToS3() {
 }
 
 func TestASnapshotCarriesTheSessionOfAWriteThatHasReadMuch(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, asLive, func(c *cluster) bool {
+	wantNoHarm(t, asLive, func(c *cluster) bool {
 		c.cutOff(3)
 		c.putBytes("big", largeBytes)
 		c.mustCall(withSequence(routedByKey(put("a", "1"), get("big"), seek("b"), scan("b", "", 3)), 7, 1))
@@ -91,21 +85,20 @@ func (c *cluster) wantShortSessions(id uint64, count int) {
 	wantEqual(c.t, "missing sessions", count, 0)
 }
 
-func TestLongSessionsOf03AreShortenedAtTheStartAndInSnapshots(t *testing.T) {
-	c := newLiveCluster(t)
-	c.reopenAs(core.Revision03, core.Revision03, core.LatestRevision)
-	c.cutOff(3)
+// Without a SessionBytesMax, a store writes the sessions of version 0.3.
+func TestLongSessionsOf03AreShortenedAtTheStart(t *testing.T) {
+	c := newRegions(t, 3)
+	c.limits.SessionBytesMax = 0
+	c.reopen()
 	c.failCompares(20)
-	c.sendSnapshotToS3()
-	c.wantShortSessions(3, 20)
 
 	// The split is in S1's log when the stores stop.
 	c.cutOff(1)
-	c.start(1, c.stores[1].peers[1].adminRequest(splitAt("b")))
+	c.start(1, adminRequest(c.stores[1].Region(1), splitAt("b")))
 	c.settle()
 	c.heal()
-	c.largestBatch = 0
-	c.reopenAs(core.LatestRevision)
+	c.largestBatch, c.limits = 0, DefaultConfig().Limits.Live(testChunkBytes)
+	c.reopen()
 	c.tick(3)
 	wantEqual(t, "the batches are small", c.largestBatch < largeBytes, true)
 	for id, s := range c.stores {
@@ -128,7 +121,7 @@ func TestARetryGetsItsFirstResponseOrLearnsItsOutcome(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newRegions(t, 3)
-			c.reopenAs(core.LatestRevision)
+			c.reopen()
 			c.putBytes("a", 1)
 			c.putBytes("big", largeBytes)
 			first := proto.CloneOf(c.call(1, test.request))
@@ -138,12 +131,10 @@ func TestARetryGetsItsFirstResponseOrLearnsItsOutcome(t *testing.T) {
 			wantDone(t, c.admin(1, transferTo(2)))
 			wantEqual(t, "from another store's memory", c.call(2, test.request), first)
 
-			for _, revision := range []uint32{core.Revision03, core.LatestRevision} {
-				c.reopenAs(revision)
-				retry := c.call(1, test.request)
-				wantFailure(t, retry, "response_not_kept", test.outcome)
-				wantEqual(t, "applied", retry.GetHeader().GetError().GetResponseNotKept().GetApplied(), test.outcome == mayApply)
-			}
+			c.reopen()
+			retry := c.call(1, test.request)
+			wantFailure(t, retry, "response_not_kept", test.outcome)
+			wantEqual(t, "applied", retry.GetHeader().GetError().GetResponseNotKept().GetApplied(), test.outcome == mayApply)
 			wantEqual(t, "a retry has written", strings.Contains(c.data(1), "new"), false)
 
 			c.putBytes("big", largeBytes)
@@ -161,13 +152,13 @@ func TestTheLongestShortenedRecordFitsASession(t *testing.T) {
 	}
 	resp.CompareFailed = &raftcmdpb.CompareFailed{Key: make([]byte, sizes.KeyBytesMax)}
 	s := newCluster(t, 1).stores[1]
-	wantEqual(t, "too long", s.isTooLong(s.shortenRecord(&raftserverpb.ClientRecord{Sequence: large, Response: resp})), false)
+	wantEqual(t, "too long", s.cfg.isSessionTooLong(s.recent.shorten(&raftserverpb.ClientRecord{Sequence: large, Response: resp})), false)
 }
 
 func TestRecentResponsesAreBoundedAndExpire(t *testing.T) {
 	c := newRegions(t, 1)
 	c.limits.RecentResponsesBytesMax = 4 * largeBytes
-	c.reopenAs(core.LatestRevision)
+	c.reopen()
 	for i := range 10 {
 		c.putBytes("big", largeBytes+i)
 		c.call(1, putIfAbsent("big", uint64(i+1)))
@@ -177,9 +168,9 @@ func TestRecentResponsesAreBoundedAndExpire(t *testing.T) {
 	wantEqual(t, "bytes later", c.stores[1].recent.bytes, 0)
 }
 
-func TestReplicasOfBothVersionsHaveTheSameSessionsThroughEvictionsAndSplits(t *testing.T) {
+func TestReplicasKeepTheSameClientsWhetherOrNotTheyShortenSessions(t *testing.T) {
 	state := func(c *cluster, storeID, regionID uint64) string {
-		sessions := c.stores[storeID].peers[regionID].sessions
+		sessions := c.stores[storeID].peers.get(regionID).sessions
 		text := fmt.Sprint(sessions.floor)
 		for _, s := range sessions.records {
 			text += fmt.Sprintf(" %d.%d", s.client, s.sequence)
@@ -192,8 +183,14 @@ func TestReplicasOfBothVersionsHaveTheSameSessionsThroughEvictionsAndSplits(t *t
 			c := newRegions(t, 3)
 			c.limits.ClientSessionsMax = 5
 			c.limits.WriteBehindBytesMax = int(seed%3) * largeBytes
-			revisions := []uint32{core.Revision03, core.LatestRevision, core.Revision03}
-			c.reopenAs(revisions[seed%2:][:2]...)
+			configure := c.configure
+			c.configure = func(cfg *Config) {
+				configure(cfg)
+				if cfg.StoreID%2 == seed%2 {
+					cfg.Limits.SessionBytesMax = 0
+				}
+			}
+			c.reopen()
 			for step := range uint64(200) {
 				key := fmt.Sprint(random.IntN(8))
 				req := putIfAbsent(key, 0)
@@ -210,7 +207,7 @@ func TestReplicasOfBothVersionsHaveTheSameSessionsThroughEvictionsAndSplits(t *t
 					wantEqual(t, "the replicas are alike", state(c, 2, id) == state(c, 1, id), true)
 				}
 			}
-			wantEqual(t, "sessions were evicted", c.stores[1].peers[1].sessions.floor > 0, true)
+			wantEqual(t, "sessions were evicted", c.stores[1].peers.get(1).sessions.floor > 0, true)
 		})
 	}
 }

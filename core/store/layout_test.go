@@ -6,6 +6,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"maps"
 	"path/filepath"
 	"regexp"
@@ -70,72 +71,92 @@ func TestAPlantedBugIsOneLineOfAShortRule(t *testing.T) {
 	}
 }
 
-func TestAMechanismIsChangedOnlyInItsOwnFile(t *testing.T) {
+func TestOnlyAMechanismChangesItsState(t *testing.T) {
 	positions, files := parseSource(t)
-	delete(files, "planted_bugs.go")
-	structs, fileOf := map[string]*ast.StructType{}, map[string]string{}
-	for name, file := range files {
-		ast.Inspect(file, func(n ast.Node) bool {
-			if spec, ok := n.(*ast.TypeSpec); ok {
-				if fields, ok := spec.Type.(*ast.StructType); ok {
-					structs[spec.Name.Name], fileOf[spec.Name.Name] = fields, name
-				}
+	// Imports fail, which leaves the package's own types intact.
+	info := &types.Info{Selections: map[*ast.SelectorExpr]*types.Selection{}}
+	checked, _ := (&types.Config{Error: func(error) {}}).Check("store", positions, slices.Collect(maps.Values(files)), info)
+	fileOf := func(at token.Pos) string { return positions.Position(at).Filename }
+
+	// The mechanisms are the package's unexported structs among the fields of peer and Store.
+	owners := map[types.Object]*types.TypeName{}
+	for _, whole := range []string{"peer", "Store"} {
+		for part := range structOf(checked.Scope().Lookup(whole).Type()).Fields() {
+			name := namedOf(part.Type())
+			if name == nil || name.Exported() || name.Name() == "Store" || structOf(part.Type()) == nil {
+				continue
 			}
-			return true
-		})
-	}
-	// owners has the file of each mechanism's field, as in "reads.queued", or "p.term" for the embedded one.
-	owners := map[string]string{}
-	for _, mechanism := range slices.Concat(structs["peer"].Fields.List, structs["Store"].Fields.List) {
-		kind, ok := mechanism.Type.(*ast.Ident)
-		if !ok || structs[kind.Name] == nil || kind.IsExported() {
-			continue
-		}
-		through := "p"
-		if len(mechanism.Names) > 0 {
-			through = mechanism.Names[0].Name
-		}
-		for _, field := range structs[kind.Name].Fields.List {
-			for _, name := range field.Names {
-				owners[through+"."+name.Name] = fileOf[kind.Name]
+			for field := range structOf(part.Type()).Fields() {
+				owners[field] = name
 			}
 		}
 	}
+
 	changes := 0
-	for name, file := range files {
-		ast.Inspect(file, func(n ast.Node) bool {
-			var changed []ast.Expr
-			switch n := n.(type) {
-			case *ast.AssignStmt:
-				changed = n.Lhs
-			case *ast.IncDecStmt:
-				changed = []ast.Expr{n.X}
-			}
-			for _, target := range changed {
-				field := lastTwoNames(target)
-				if owner := owners[field]; owner == name {
-					changes++
-				} else if owner != "" {
-					t.Errorf("%s changes %s: call a method in %s instead", positions.Position(target.Pos()), field, owner)
+	delete(files, "planted_bugs.go")
+	delete(files, "changed_rules.go")
+	for _, file := range files {
+		for _, decl := range file.Decls {
+			receiver := receiverOf(decl)
+			for _, field := range assignedFields(decl, info) {
+				owner := owners[field.Obj()]
+				if owner == nil {
+					continue
+				}
+				changes++
+				// Two types in one file, such as a store's and a peer's part of a mechanism, may change each other.
+				isBeside := fileOf(decl.Pos()) == fileOf(owner.Pos()) && receiver != "peer" && receiver != "Store"
+				if receiver != owner.Name() && !isBeside {
+					t.Errorf("%s changes %s.%s: call a method of that type instead", positions.Position(decl.Pos()), owner.Name(), field.Obj().Name())
 				}
 			}
-			return true
-		})
+		}
 	}
-	if changes < 30 {
+	if changes < 100 {
 		t.Errorf("only %d changes were found", changes)
 	}
 }
 
-// lastTwoNames returns "b.c" for a.b.c, and for b.c.
-func lastTwoNames(e ast.Expr) string {
-	if field, ok := e.(*ast.SelectorExpr); ok {
-		switch of := field.X.(type) {
-		case *ast.Ident:
-			return of.Name + "." + field.Sel.Name
-		case *ast.SelectorExpr:
-			return of.Sel.Name + "." + field.Sel.Name
-		}
+func namedOf(of types.Type) *types.TypeName {
+	if pointer, ok := of.(*types.Pointer); ok {
+		of = pointer.Elem()
+	}
+	if named, ok := of.(*types.Named); ok {
+		return named.Obj()
+	}
+	return nil
+}
+
+func structOf(of types.Type) *types.Struct {
+	fields, _ := namedOf(of).Type().Underlying().(*types.Struct)
+	return fields
+}
+
+func receiverOf(decl ast.Decl) string {
+	if method, ok := decl.(*ast.FuncDecl); ok && method.Recv != nil {
+		return strings.TrimPrefix(types.ExprString(method.Recv.List[0].Type), "*")
 	}
 	return ""
+}
+
+// assignedFields returns the fields that a declaration assigns to: for a.b.c = 1, these are c and b.
+func assignedFields(decl ast.Decl, info *types.Info) (fields []*types.Selection) {
+	ast.Inspect(decl, func(n ast.Node) bool {
+		var targets []ast.Expr
+		switch n := n.(type) {
+		case *ast.AssignStmt:
+			targets = n.Lhs
+		case *ast.IncDecStmt:
+			targets = []ast.Expr{n.X}
+		}
+		for _, target := range targets {
+			for field, ok := target.(*ast.SelectorExpr); ok; field, ok = field.X.(*ast.SelectorExpr) {
+				if selection := info.Selections[field]; selection != nil {
+					fields = append(fields, selection)
+				}
+			}
+		}
+		return true
+	})
+	return fields
 }

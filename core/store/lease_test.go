@@ -5,8 +5,6 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
-
-	"raftplay/core"
 )
 
 // readsByLease reports whether S1 serves a read from its lease. Otherwise the read may get it one.
@@ -47,12 +45,12 @@ func (c *cluster) leaseOutlastsElection(microsPerTick int64, candidates ...uint6
 
 func TestAMessageOfALaterTermEndsNoPromise(t *testing.T) {
 	for _, kind := range []raftpb.MessageType{raftpb.MsgPreVoteResp, raftpb.MsgVoteResp, raftpb.MsgAppResp} {
-		wantCorrectedAfter(t, core.Revision03, withLeases, func(c *cluster) bool {
+		wantNoHarm(t, withLeases, func(c *cluster) bool {
 			c.takeLeaseFromS3()
-			m := c.stores[2].peers[1].newMessage(103)
+			m := messageFrom(c.stores[2].peers.get(1), 103)
 			m.Raft = &raftpb.Message{Type: kind.Enum(), From: &m.FromPeer, To: &m.ToPeer, Term: new(uint64(2)), Reject: new(true)}
 			must(c.t, c.stores[3].Step(m))
-			wantEqual(c.t, "S3's leader", c.stores[3].peers[1].lead, raft.None)
+			wantEqual(c.t, "S3's leader", c.stores[3].peers.get(1).lead, raft.None)
 			return c.leaseOutlastsElection(100_000, 2)
 		})
 	}
@@ -60,7 +58,7 @@ func TestAMessageOfALaterTermEndsNoPromise(t *testing.T) {
 
 func TestTicksThatComeCloseTogetherEndNoPromise(t *testing.T) {
 	for _, candidates := range [][]uint64{nil, {2}} {
-		wantCorrectedAfter(t, core.Revision03, withLeases, func(c *cluster) bool {
+		wantNoHarm(t, withLeases, func(c *cluster) bool {
 			c.takeLeaseFromS3()
 			return c.leaseOutlastsElection(10_000, candidates...)
 		})
@@ -68,7 +66,7 @@ func TestTicksThatComeCloseTogetherEndNoPromise(t *testing.T) {
 }
 
 func TestALeaseIsNoLongerThanTheFollowersTimers(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, func(cfg *Config) {
+	wantNoHarm(t, func(cfg *Config) {
 		withLeases(cfg)
 		if cfg.StoreID == 1 {
 			cfg.ElectionTicksMin = 50
@@ -80,7 +78,7 @@ func TestALeaseIsNoLongerThanTheFollowersTimers(t *testing.T) {
 }
 
 func TestAPromiseOutlastsRestartsWithShorterTimers(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, withLeases, func(c *cluster) bool {
+	wantNoHarm(t, withLeases, func(c *cluster) bool {
 		c.takeLeaseFromS3()
 		before := c.configure
 		c.configure = func(cfg *Config) {
@@ -94,7 +92,7 @@ func TestAPromiseOutlastsRestartsWithShorterTimers(t *testing.T) {
 		harmed := c.leaseOutlastsElection(10_000, 2)
 		c.restart(3)
 		c.now += 15 * 10_000
-		wantEqual(c.t, "S3 may vote soon after a later restart", c.stores[3].peers[1].mayVote(), true)
+		wantEqual(c.t, "S3 may vote soon after a later restart", !c.stores[3].peers.get(1).promise.holds(), true)
 		return harmed
 	})
 }
@@ -124,7 +122,7 @@ func TestALeaseEndsWhileItsMachineSleeps(t *testing.T) {
 
 func TestAFollowerThatPromisesNothingGivesNoLease(t *testing.T) {
 	for name, configure := range map[string]func(*Config){
-		"version 0.3":         func(cfg *Config) { cfg.Revision = new(core.Revision03) },
+		"without leases":      func(cfg *Config) { cfg.LeaseReads = false },
 		"without CheckQuorum": func(cfg *Config) { cfg.CheckQuorum = false },
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -8,7 +8,6 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
-	"raftplay/core"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
 
@@ -18,7 +17,7 @@ func TestRefusedSnapshotsLeaveASlotForTheOneThatTheyWaitFor(t *testing.T) {
 		next := cfg.AllocateID
 		cfg.AllocateID = func(kind IDKind) uint64 { return 5000 - next(kind) }
 	}
-	wantCorrectedIn04(t, descendingIDs, func(c *cluster) bool {
+	wantNoHarmToKeys(t, descendingIDs, func(c *cluster) bool {
 		left := wantDone(c.t, c.admin(1, splitAt("m"))).GetSplit().GetRight().GetId()
 		c.pass(20)
 		c.stores[3] = nil
@@ -38,7 +37,7 @@ func TestRefusedSnapshotsLeaveASlotForTheOneThatTheyWaitFor(t *testing.T) {
 
 // S2 has missed the splits of a region that has since lost its quorum, so it refuses all right regions. They need S3.
 func TestAFollowerThatRefusesSnapshotsLeavesSlotsForAnother(t *testing.T) {
-	wantCorrectedIn04(t, func(cfg *Config) { cfg.Limits.SnapshotsSendingMax = 1 }, func(c *cluster) bool {
+	wantNoHarmToKeys(t, func(cfg *Config) { cfg.Limits.SnapshotsSendingMax = 1 }, func(c *cluster) bool {
 		c.moveRegion(1, 4)
 		c.moveRegion(1, 5)
 		wantDone(c.t, c.admin(1, transferTo(1)))
@@ -72,11 +71,11 @@ func TestAFreeSlotForSnapshotsDoesNotWaitForAHeartbeat(t *testing.T) {
 	wantDone(t, c.admin(1, compactAll()))
 	c.restart(3)
 	c.pass(2 * regions)
-	wantEqual(t, "the regions that S3 has", c.stores[3].peersByStartKey.Len(), regions)
+	wantEqual(t, "the regions that S3 has", c.stores[3].peers.byStartKey.Len(), regions)
 }
 
 func TestANewPeerCannotHaveTheIDOfARemovedOne(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 		c.changeMember(1, remove, 3)
 		c.changeMember(1, remove, 2)
 		again := change(addVoter, 2)
@@ -97,7 +96,7 @@ func TestTwoNewPeersCannotShareAnID(t *testing.T) {
 }
 
 func TestTheOnlyVoterOfAJointConfigurationAnswersReads(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 		c.changeMember(1, remove, 3)
 		c.changeMember(1, addLearner, 2)
 		joint := changes(change(remove, 2))
@@ -111,9 +110,9 @@ func TestTheOnlyVoterOfAJointConfigurationAnswersReads(t *testing.T) {
 
 func TestALearnerWithAHigherTermThanItsLeaderCatchesUp(t *testing.T) {
 	asInThePaper := func(cfg *Config) { cfg.PreVote, cfg.CheckQuorum = false, false }
-	wantCorrectedIn04(t, asInThePaper, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asInThePaper, func(c *cluster) bool {
 		c.changeMember(1, addLearner, 3)
-		request := c.stores[2].peers[1].newMessage(103)
+		request := messageFrom(c.stores[2].peers.get(1), 103)
 		request.Raft = &raftpb.Message{Type: raftpb.MsgVote.Enum(), From: new(uint64(102)), To: new(uint64(103)), Term: new(uint64(9))}
 		c.cutOff(3)
 		must(c.t, c.stores[3].Step(request))
@@ -125,7 +124,7 @@ func TestALearnerWithAHigherTermThanItsLeaderCatchesUp(t *testing.T) {
 }
 
 func TestALearnerThatHasMissedTheLastCommitWakesItsLeader(t *testing.T) {
-	wantCorrectedIn04(t, func(cfg *Config) { cfg.HibernateAfterTicks = 5 }, func(c *cluster) bool {
+	wantNoHarmToKeys(t, func(cfg *Config) { cfg.HibernateAfterTicks = 5 }, func(c *cluster) bool {
 		wantDone(c.t, c.admin(1, splitAt("m"))) // This region keeps up the stores' heartbeats.
 		c.changeMember(1, addLearner, 3)
 		c.pass(20)
@@ -139,7 +138,7 @@ func TestALearnerThatHasMissedTheLastCommitWakesItsLeader(t *testing.T) {
 }
 
 func TestALateRejectionCausesOneProbeInsteadOfManyEmptyAppends(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 		putLarge := func() {
 			for range 8 {
 				c.start(1, routedByKey(put("a", strings.Repeat("v", probeBytesMax))))
@@ -181,7 +180,7 @@ func (c *cluster) moveRegion(regionID, to uint64, from ...uint64) {
 
 func TestAStalePeerThatIsInTheWayAsksStoresThatItHasNeverMet(t *testing.T) {
 	knowsCluster := func(cfg *Config) { cfg.Stores = func() []uint64 { return []uint64{1, 2, 3, 4, 5, 6} } }
-	wantCorrectedIn04(t, knowsCluster, func(c *cluster) bool {
+	wantNoHarmToKeys(t, knowsCluster, func(c *cluster) bool {
 		c.stores[3] = nil
 		right := wantDone(c.t, c.admin(1, splitAt("m"))).GetSplit().GetRight().GetId()
 		c.pass(20)
@@ -201,7 +200,7 @@ func TestAFollowerOfARemovedLeaderGetsOutOfTheWay(t *testing.T) {
 		cfg.CheckQuorum = false
 		cfg.Stores = func() []uint64 { return []uint64{1, 2, 3, 4, 5, 6, 7, 8} }
 	}
-	wantCorrectedIn04(t, configure, func(c *cluster) bool {
+	wantNoHarmToKeys(t, configure, func(c *cluster) bool {
 		c.moveRegion(1, 4)
 		c.moveRegion(1, 5)
 		wantDone(c.t, c.admin(1, transferTo(1)))
@@ -220,7 +219,7 @@ func TestAFollowerOfARemovedLeaderGetsOutOfTheWay(t *testing.T) {
 }
 
 func TestSplitsMakeNoMoreRegionsThanAStoreAccepts(t *testing.T) {
-	wantCorrectedIn04(t, func(cfg *Config) { cfg.Limits.RegionsMax = 4 }, func(c *cluster) bool {
+	wantNoHarmToKeys(t, func(cfg *Config) { cfg.Limits.RegionsMax = 4 }, func(c *cluster) bool {
 		c.stores[3] = nil
 		for i := 5; i > 0; i-- {
 			c.admin(1, splitAt(fmt.Sprint("n", i)))
@@ -234,7 +233,7 @@ func TestSplitsMakeNoMoreRegionsThanAStoreAccepts(t *testing.T) {
 }
 
 func TestASplitBySizeUsesUpNoIDsDuringATransfer(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 		c.cutOff(2)
 		wantDone(c.t, c.admin(1, transferTo(2)))
 		cfg := &c.stores[1].cfg
@@ -246,32 +245,25 @@ func TestASplitBySizeUsesUpNoIDsDuringATransfer(t *testing.T) {
 }
 
 func TestACompactionThatRaftDropsCausesNoFurtherReady(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 		c.cutOff(2)
 		wantDone(c.t, c.admin(1, transferTo(2)))
 		s := c.stores[1]
 		s.cfg.LogEntriesMax, s.cfg.LogEntriesKept = 1, 0
-		s.peers[1].maybeCompactLog()
+		s.peers.get(1).compaction.maybePropose()
 		return len(s.round.dirty) > 0
 	})
 }
 
 func TestAFollowerThatHasAppliedMoreThanItsLeaderGetsEntriesAgain(t *testing.T) {
-	for name, oldStore := range map[string]uint64{"same version": 0, "old follower": 1, "old leader": 2} {
-		configure := func(cfg *Config) {
-			if cfg.StoreID == oldStore {
-				cfg.Revision = new(core.Revision03)
-			}
-		}
-		t.Run(name, func(t *testing.T) { wantCorrectedIn04(t, configure, staysDownWithAFollowerAhead) })
-	}
+	wantNoHarmToKeys(t, asDefault, staysDownWithAFollowerAhead)
 }
 
 // staysDownWithAFollowerAhead lets S2 lead twice. A heartbeat of its first term arrives in its second.
 func staysDownWithAFollowerAhead(c *cluster) bool {
 	c.changeMember(1, remove, 3)
 	wantDone(c.t, c.admin(1, transferTo(2)))
-	c.stores[2].peers[1].sendHeartbeats()
+	c.stores[2].peers.get(1).sendHeartbeats()
 	c.handleReady(2)
 	late := c.takeInFlight()
 	wantDone(c.t, c.admin(1, transferTo(1)))
@@ -287,16 +279,16 @@ func staysDownWithAFollowerAhead(c *cluster) bool {
 }
 
 func TestACompactionForASlowFollowerFreesMoreThanItAdds(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 		wantDone(c.t, c.admin(1, compactAll()))
 		c.cutOff(3) // It has one entry of the log.
 		s := c.stores[1]
 		s.cfg.LogEntriesMax, s.cfg.LogEntriesKept = 2, 0
-		before := s.peers[1].log.truncatedIndex
+		before := s.peers.get(1).log.truncatedIndex
 		for range 3 {
 			c.mustCall(routedByKey(put("b", "1")))
 		}
-		return s.peers[1].log.truncatedIndex == before+1
+		return s.peers.get(1).log.truncatedIndex == before+1
 	})
 }
 
@@ -313,7 +305,7 @@ func TestCompactionsEndIfALogKeepsAsManyEntriesAsItsLimit(t *testing.T) {
 			c.start(1, routedByKey(put("a", "1")))
 		}
 		c.pass(5)
-		leader := c.stores[1].peers[1]
+		leader := c.stores[1].peers.get(1)
 		applied := leader.applied.index
 		c.pass(20)
 		wantEqual(t, "applied index of the idle region", leader.applied.index, applied)
@@ -333,14 +325,14 @@ func TestFourVotersServeIfOnlyTheRemovedOneKnowsOfItsRemoval(t *testing.T) {
 	c.drop = func(m Message) bool { return m.ToStore == 2 || m.ToStore == 3 }
 	c.settle()
 	c.stores[1] = nil
-	known := max(c.stores[2].peers[1].confVer(), c.stores[3].peers[1].confVer())
+	known := max(c.stores[2].peers.get(1).confVer(), c.stores[3].peers.get(1).confVer())
 	wantEqual(t, "S4 knows more", c.stores[4].RemovedAt(1) > known, true)
 	wantEqual(t, "the region is down", c.staysDown("a"), false)
 }
 
 func TestAVoterThatLosesEachElectionLetsANewerVoterCatchUp(t *testing.T) {
 	plainRaft := func(cfg *Config) { cfg.PreVote, cfg.CheckQuorum, cfg.LeaseReads = false, false, false }
-	wantCorrectedIn04(t, plainRaft, func(c *cluster) bool {
+	wantNoHarmToKeys(t, plainRaft, func(c *cluster) bool {
 		c.addStore(4)
 		c.ticks[4] = c.ticks[3] - 1
 		c.cutOff(3)
@@ -366,9 +358,9 @@ func TestAFollowerWaitsOnlyForANewerVoterThatCanGetItsVote(t *testing.T) {
 		c.mustCall(routedByKey(put("a", "1")))
 		c.restart(2)
 		c.stores[2].Tick()
-		follower := c.stores[2].peers[1]
-		last := follower.lastEntryInRaft()
-		m := c.stores[3].peers[1].newMessage(follower.id)
+		follower := c.stores[2].peers.get(1)
+		last := follower.raft.lastEntry()
+		m := messageFrom(c.stores[3].peers.get(1), follower.id)
 		m.FromStore, m.FromPeer = 4, 104
 		m.ConfVer++
 		m.Raft = &raftpb.Message{
@@ -376,6 +368,6 @@ func TestAFollowerWaitsOnlyForANewerVoterThatCanGetItsVote(t *testing.T) {
 			LogTerm: new(last.term), Index: new(last.index - uint64(missing)),
 		}
 		must(t, c.stores[2].Step(m))
-		wantEqual(t, fmt.Sprintf("elapsed ticks if %d entries are missing", missing), follower.electionTimer().Elapsed, wantElapsed)
+		wantEqual(t, fmt.Sprintf("elapsed ticks if %d entries are missing", missing), follower.raft.electionTimer().Elapsed, wantElapsed)
 	}
 }

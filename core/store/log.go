@@ -19,18 +19,14 @@ type raftLog struct {
 	stateKey       []byte // of raftState
 	reader         engine.Reader
 	bugs           Bugs
-	createSnapshot func() (*raftpb.Snapshot, error) // peer.createSnapshot
+	createSnapshot func() (*raftpb.Snapshot, error)
 
 	raftState      raftserverpb.RaftLocalState // term, vote, commit, last index
 	truncatedIndex uint64                      // index and term of the entry before the first one
 	truncatedTerm  uint64
 	confState      *raftpb.ConfState
 
-	// cache holds the entries from cacheFirst to the last one, without gaps. Its array is only appended to, never
-	// overwritten: raft keeps slices of it.
-	cache      []*raftpb.Entry
-	cacheFirst uint64
-	cacheBytes int
+	cache entryCache
 	// syncedIndex is the last entry that a crash would keep: it was in a batch that was synced, like all before it.
 	syncedIndex uint64
 	// applying are the entries that the outstanding Ready applies. Until Advance, raft considers them unapplied and reads
@@ -54,8 +50,14 @@ var _ raft.Storage = (*raftLog)(nil)
 func newLog(reader engine.Reader, regionID uint64, bugs Bugs) *raftLog {
 	return &raftLog{
 		regionID: regionID, stateKey: raftKey(regionID, raftSuffix), reader: reader, bugs: bugs,
-		confState: &raftpb.ConfState{AutoLeave: new(false)}, cacheFirst: 1, deletedEntriesMax: stepPairsDefault,
+		confState: &raftpb.ConfState{AutoLeave: new(false)}, cache: entryCache{first: 1}, deletedEntriesMax: stepPairsDefault,
 	}
+}
+
+// attach makes the log that of a peer.
+func (l *raftLog) attach(p *peer) {
+	l.createSnapshot = func() (*raftpb.Snapshot, error) { return p.s.senders.create(p) }
+	l.deletedEntriesMax = p.cfg.Limits.StepPairsMax
 }
 
 func openLog(reader engine.Reader, regionID uint64, bugs Bugs) (*raftLog, *raftserverpb.RaftApplyState, error) {
@@ -63,7 +65,7 @@ func openLog(reader engine.Reader, regionID uint64, bugs Bugs) (*raftLog, *rafts
 	if err := l.loadPersistentState(apply); err != nil {
 		return nil, nil, err
 	}
-	l.syncedIndex, l.cacheFirst = l.raftState.LastIndex, l.raftState.LastIndex+1
+	l.syncedIndex, l.cache = l.raftState.LastIndex, entryCache{first: l.raftState.LastIndex + 1}
 	if apply.GetAppliedIndex() > l.raftState.LastIndex {
 		return nil, nil, fmt.Errorf("region %d: applied index %d is past the log's end %d",
 			regionID, apply.GetAppliedIndex(), l.raftState.LastIndex)
@@ -125,8 +127,8 @@ func (l *raftLog) Term(index uint64) (uint64, error) {
 		return 0, raft.ErrCompacted
 	case index > l.raftState.LastIndex:
 		return 0, raft.ErrUnavailable
-	case index >= l.cacheFirst:
-		return l.cache[index-l.cacheFirst].GetTerm(), nil
+	case l.cache.has(index):
+		return l.cache.at(index).GetTerm(), nil
 	}
 	e, err := l.readEntry(index)
 	if err != nil {
@@ -143,10 +145,8 @@ func (l *raftLog) Entries(lo, hi, maxSize uint64) ([]*raftpb.Entry, error) {
 	if hi > l.raftState.LastIndex+1 {
 		return nil, raft.ErrUnavailable
 	}
-	if lo >= l.cacheFirst {
-		found := l.cache[lo-l.cacheFirst : hi-l.cacheFirst : hi-l.cacheFirst]
-		n := countWithin(found, maxSize)
-		return found[:n:n], nil
+	if l.cache.has(lo) {
+		return l.cache.slice(lo, hi, maxSize), nil
 	}
 	if l.readAhead > 0 {
 		hi = min(hi, lo+l.readAhead)
@@ -165,18 +165,6 @@ func (l *raftLog) Entries(lo, hi, maxSize uint64) ([]*raftpb.Entry, error) {
 		l.bytesRead += len(e.GetData())
 	}
 	return found, nil
-}
-
-// countWithin returns how many of the entries fit into maxSize; at least one, if there are any.
-func countWithin(entries []*raftpb.Entry, maxSize uint64) int {
-	var size uint64
-	for i, e := range entries {
-		// An upper bound of the encoded size, cheaper than the exact one.
-		if size += uint64(len(e.GetData())) + 32; i > 0 && size > maxSize {
-			return i
-		}
-	}
-	return len(entries)
 }
 
 // Snapshot implements raft.Storage. Raft calls it when a follower needs an entry that has been compacted away.
@@ -204,17 +192,19 @@ func (l *raftLog) deleteTo(index uint64, batch *engine.Batch) {
 	}
 }
 
-// restore replaces the log by a snapshot at index.
-func (l *raftLog) restore(index, term uint64, batch *engine.Batch) {
+// restore replaces the log and the members by those of a snapshot.
+func (l *raftLog) restore(snapshot *raftpb.SnapshotMetadata, batch *engine.Batch) {
+	index := snapshot.GetIndex()
 	l.deleteTo(l.raftState.LastIndex, batch)
-	l.truncatedIndex, l.truncatedTerm = index, term
+	l.truncatedIndex, l.truncatedTerm = index, snapshot.GetTerm()
 	l.raftState.LastIndex, l.raftState.Commit = index, max(l.raftState.Commit, index)
-	l.cache, l.cacheFirst, l.cacheBytes, l.syncedIndex = nil, index+1, 0, min(l.syncedIndex, index)
+	l.confState = snapshot.GetConfState()
+	l.cache, l.syncedIndex = entryCache{first: index + 1}, min(l.syncedIndex, index)
 }
 
 func (l *raftLog) entry(index uint64) (*raftpb.Entry, error) {
-	if index >= l.cacheFirst {
-		return l.cache[index-l.cacheFirst], nil
+	if l.cache.has(index) {
+		return l.cache.at(index), nil
 	}
 	if e := l.beingApplied(index); e != nil {
 		return e, nil
@@ -236,20 +226,7 @@ func (l *raftLog) readEntry(index uint64) (*raftpb.Entry, error) {
 // append replaces the log from the first entry's index on, and writes the entries to the batch.
 func (l *raftLog) append(entries []*raftpb.Entry, batch *engine.Batch) {
 	first, last := entries[0].GetIndex(), entries[len(entries)-1].GetIndex()
-	switch {
-	case first < l.cacheFirst:
-		l.cache, l.cacheFirst, l.cacheBytes = nil, first, 0
-	case first <= l.raftState.LastIndex:
-		kept := l.cache[:first-l.cacheFirst]
-		l.cache, l.cacheBytes = append([]*raftpb.Entry(nil), kept...), 0
-		for _, e := range kept {
-			l.cacheBytes += entryMemoryBytes(e)
-		}
-	}
-	for _, e := range entries {
-		l.cache = append(l.cache, e)
-		l.cacheBytes += entryMemoryBytes(e)
-	}
+	l.cache.append(entries)
 	l.replaceStoredTail(entries, batch)
 	l.raftState.LastIndex = last
 	l.syncedIndex = min(l.syncedIndex, first-1)
@@ -269,106 +246,28 @@ func (l *raftLog) replaceStoredTail(entries []*raftpb.Entry, batch *engine.Batch
 	}
 }
 
-// lastEvictableIndex keeps the entries in the cache that have yet to be applied, unless they are too many
-// for the next Readies.
-func (p *peer) lastEvictableIndex() uint64 {
-	if p.s.boundsReady() && p.log.cacheBytes > p.s.cfg.Limits.ReadyBytesMax {
-		return p.log.raftState.Commit
-	}
-	return p.applied.index
+func (l *raftLog) setHardState(hard *raftpb.HardState) {
+	l.raftState.Term, l.raftState.Vote, l.raftState.Commit = hard.GetTerm(), hard.GetVote(), hard.GetCommit()
 }
 
-// evictCache removes the oldest entries from the cache if it is too large. All entries must be in the engine.
-func (l *raftLog) evictCache(upTo uint64, bytesMax int) {
-	if l.cacheBytes <= bytesMax {
-		return
-	}
-	// Evict down to half the limit, so that the copy below is needed only rarely.
-	drop := 0
-	for l.cacheBytes > bytesMax/2 && drop < len(l.cache) && l.cacheFirst+uint64(drop) <= upTo {
-		l.cacheBytes -= entryMemoryBytes(l.cache[drop])
-		drop++
-	}
-	if drop > 0 {
-		l.cache = append([]*raftpb.Entry(nil), l.cache[drop:]...)
-		l.cacheFirst += uint64(drop)
-	}
+func (l *raftLog) setConfState(conf *raftpb.ConfState) { l.confState = conf }
+
+func (l *raftLog) setSyncedIndex(index uint64) { l.syncedIndex = index }
+
+// putRaftState writes term, vote, commit index and the end of the log, after a Ready has appended these entries.
+func (l *raftLog) putRaftState(ready *Ready, appended []*raftpb.Entry) {
+	ready.Batch.Put(l.stateKey, encodeRaftState(&l.raftState))
+	ready.Writes = append(ready.Writes, describeWrite(l.regionID, &l.raftState, appended))
 }
 
-// The regions that are awake share the cache of regionsWithFullCache regions, but each gets at least 1/cacheSharesMax of its own limit.
-const (
-	regionsWithFullCache = 2
-	cacheSharesMax       = 128
-)
-
-// entryCacheBytesMax returns how much the region may cache now. Its last entry fits if the limit allows, because every append needs that
-// entry's term.
-func (p *peer) entryCacheBytesMax() int {
-	limit := p.s.cfg.Limits.EntryCacheBytesMax
-	share := limit / min(max(len(p.s.hibernation.awake)/regionsWithFullCache, 1), cacheSharesMax)
-	if n := len(p.log.cache); n > 0 {
-		share = max(share, 2*entryMemoryBytes(p.log.cache[n-1]))
-	}
-	return min(share, limit)
+func describeWrite(regionID uint64, state *raftserverpb.RaftLocalState, appended []*raftpb.Entry) PeerWrite {
+	return PeerWrite{RegionID: regionID, Term: state.Term, Vote: state.Vote, Commit: state.Commit, LastIndex: state.LastIndex, Entries: appended}
 }
 
-// entryMemoryBytes estimates the memory used by a cached entry.
-func entryMemoryBytes(e *raftpb.Entry) int { return len(e.GetData()) + 256 }
+// beginApplying keeps the committed entries of a Ready available until endApplying.
+func (l *raftLog) beginApplying(entries []*raftpb.Entry) { l.applying, l.readAhead = entries, 0 }
 
-// Raft's own log differs from raftLog by what has arrived since the last Ready. That may have replaced
-// entries, or with a snapshot all of them. Whatever decides in raft's place asks the functions below.
+func (l *raftLog) endApplying() { l.applying = nil }
 
-type entryID struct{ index, term uint64 }
-
-// snapshotInRaft returns where the snapshot ends that raft has taken since the last Advance, or zero.
-func (p *peer) snapshotInRaft() entryID {
-	if p.s.oldStoredLogDecides() {
-		return entryID{}
-	}
-	meta := (*p.internals.unstableSnapshot).GetMetadata()
-	return entryID{meta.GetIndex(), meta.GetTerm()}
-}
-
-func (p *peer) lastIndexInRaft() uint64 {
-	if unstable := *p.internals.unstable; len(unstable) > 0 {
-		return unstable[len(unstable)-1].GetIndex()
-	}
-	return cmp.Or(p.snapshotInRaft().index, p.log.raftState.LastIndex)
-}
-
-func (p *peer) lastEntryInRaft() entryID {
-	index := p.lastIndexInRaft()
-	term, _ := p.termInRaft(index)
-	return entryID{index, term}
-}
-
-func (p *peer) termInRaft(index uint64) (term uint64, has bool) {
-	unstable, snapshot := *p.internals.unstable, p.snapshotInRaft()
-	switch {
-	case index > p.lastIndexInRaft() || index < snapshot.index:
-		return 0, false
-	case len(unstable) > 0 && index >= unstable[0].GetIndex():
-		return unstable[index-unstable[0].GetIndex()].GetTerm(), true
-	case snapshot.index > 0:
-		return snapshot.term, true
-	}
-	term, err := p.log.Term(index)
-	return term, err == nil
-}
-
-// hasEntryInRaft reports whether raft's log has an entry, and so all that came before it (log matching).
-func (p *peer) hasEntryInRaft(e entryID) bool {
-	if p.s.oldStoredLogDecides() {
-		return p.oldHasEntry(e)
-	}
-	term, has := p.termInRaft(e.index)
-	return has && term == e.term
-}
-
-// lastSharedIndex returns the last index that raft has, and that this peer can have sent or acknowledged.
-func (p *peer) lastSharedIndex() uint64 {
-	if p.s.oldStoredLogDecides() {
-		return p.oldLastIndex()
-	}
-	return min(p.log.raftState.LastIndex, p.lastIndexInRaft())
-}
+// limitReadAhead follows a Ready that could apply only this many of its entries.
+func (l *raftLog) limitReadAhead(applied int) { l.readAhead = max(2*uint64(applied), readAheadMin) }

@@ -37,16 +37,16 @@ func TestManyBusyRegionsShareTheCacheOfEntriesAndKeepTheirLastOne(t *testing.T) 
 	}
 	for id, s := range c.stores {
 		bytes := 0
-		for _, p := range s.peers {
-			bytes += p.log.cacheBytes
+		for p := range s.peers.all {
+			bytes += p.log.cache.bytes
 		}
 		if bytes > regionsWithFullCache*limit {
 			t.Errorf("S%d caches %d bytes", id, bytes)
 		}
 	}
 	write(limit / 4)
-	for regionID, p := range c.stores[2].peers {
-		if len(p.log.cache) == 0 {
+	for regionID, p := range c.stores[2].peers.byRegion {
+		if len(p.log.cache.entries) == 0 {
 			t.Errorf("region %d has not kept its last entry", regionID)
 		}
 	}

@@ -9,22 +9,21 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
 
-// Log compaction is a replicated command, so that all peers truncate at the same index (TiKV's CompactLog). It never
-// removes entries that a peer has not applied, and the term of the last removed entry is kept.
-
-// logCompaction is the compaction that a peer itself has in progress.
+// logCompaction removes applied entries from the beginning of a peer's log. It is a replicated command, so that all peers truncate at
+// the same index (TiKV's CompactLog). The term of the last removed entry is kept.
 type logCompaction struct {
-	// proposed is set from maybeCompactLog until that proposal's callback, so that there is one at a time.
-	proposed bool
-	// firstEntryObsolete is set from replicateAgain until a Ready has made sure that the log no longer begins at entry 1.
-	firstEntryObsolete bool
+	p *peer
+	// isProposed is set from maybePropose until that proposal's callback, so that there is one at a time.
+	isProposed bool
+	// isTruncationRequested is set from requestTruncation until a Ready has made sure that the log no longer begins at entry 1.
+	isTruncationRequested bool
 }
 
-func (c *logCompaction) forgetProposal() { c.proposed = false }
+func (c *logCompaction) forgetProposal() { c.isProposed = false }
 
-func (c *logCompaction) dropFirstEntry() { c.firstEntryObsolete = true }
-
-func (p *peer) proposeCompactLog(cmd command) *response {
+// propose takes a client's or the store's own compaction. Without an index, it is of all that is applied.
+func (c *logCompaction) propose(cmd command) *response {
+	p := c.p
 	compact := cmd.request.GetAdmin().GetCompactLog()
 	index := compact.GetCompactIndex()
 	if index == 0 {
@@ -44,60 +43,62 @@ func compactRequest(index uint64) *raftcmdpb.AdminRequest {
 		CompactLog: &raftcmdpb.CompactLogRequest{CompactIndex: index}}}
 }
 
-// applyCompactLog truncates this peer's log. Logs may begin at different indexes, for example after a snapshot: the
+// apply truncates this peer's log. Logs may begin at different indexes, for example after a snapshot: the
 // response reports this peer's first index.
-func (p *peer) applyCompactLog(compact *raftcmdpb.CompactLogRequest, e *raftpb.Entry, ready *Ready) *response {
-	p.oldForgetCompactionEarly()
+func (c *logCompaction) apply(compact *raftcmdpb.CompactLogRequest, e *raftpb.Entry, batch *engine.Batch) *response {
+	p := c.p
 	// The entry itself stays: it is being applied.
-	p.truncateLogTo(min(compact.GetCompactIndex(), e.GetIndex()-1), ready.Batch)
-	return p.adminResponse(e, &raftcmdpb.AdminResponse{Response: &raftcmdpb.AdminResponse_CompactLog{
+	c.truncateTo(min(compact.GetCompactIndex(), e.GetIndex()-1), batch)
+	return adminResponse(p.region.GetId(), e, &raftcmdpb.AdminResponse{Response: &raftcmdpb.AdminResponse_CompactLog{
 		CompactLog: &raftcmdpb.CompactLogResponse{FirstIndex: p.log.truncatedIndex + 1}}})
 }
 
-// truncateLogTo removes the entries up to index, which must be applied.
-func (p *peer) truncateLogTo(index uint64, batch *engine.Batch) {
+// truncateTo removes the entries up to index, which must be applied.
+func (c *logCompaction) truncateTo(index uint64, batch *engine.Batch) {
+	p := c.p
 	first := p.log.truncatedIndex + 1
 	if index < first {
 		return
 	}
-	p.must(p.log.compact(index, batch))
+	mustRead(p.log.compact(index, batch))
 	p.logSize.compact(index)
-	p.refreshApplyState()
-	if p.s.cfg.Observer != nil {
-		p.s.cfg.Observer.LogCompacted(p.region.GetId(), first, p.log.truncatedIndex+1)
-	}
+	p.applied.refresh(p.log)
+	p.observed.logCompacted(first)
 }
 
-// maybeCompactLog proposes a compaction if this peer leads and its log is too long.
-func (p *peer) maybeCompactLog() {
-	if p.role != raft.StateLeader || p.compaction.proposed {
+// maybePropose proposes a compaction if this peer leads and its log is too long.
+func (c *logCompaction) maybePropose() {
+	p := c.p
+	if !p.isLeader() || c.isProposed {
 		return
 	}
 	var index uint64
-	if p.s.cfg.Limits.LogBytesMax > 0 {
-		index = p.compactionBySize()
+	if p.cfg.Limits.LogBytesMax > 0 {
+		index = c.indexBySize()
 	} else {
-		index = p.compactionByCount()
+		index = c.indexByCount()
 	}
 	if index <= p.log.truncatedIndex {
 		return
 	}
-	cmd := command{request: p.adminRequest(compactRequest(index)), callback: func(*response) { p.compaction.forgetProposal() }}
-	p.compaction.proposed = p.proposeCompactLog(cmd) == nil
+	cmd := command{request: adminRequest(p.region, compactRequest(index)), callback: func(*response) { c.forgetProposal() }}
+	c.isProposed = c.propose(cmd) == nil
 }
 
-// tickCompaction looks at the size of a log that gets no entries.
-func (p *peer) tickCompaction() {
-	if p.s.cfg.Limits.LogBytesMax > 0 && p.role == raft.StateLeader {
-		p.countLog()
-		p.maybeCompactLog()
+// tick looks at the size of a log that gets no entries.
+func (c *logCompaction) tick() {
+	p := c.p
+	if p.cfg.Limits.LogBytesMax > 0 && p.isLeader() {
+		p.logSize.count()
+		c.maybePropose()
 	}
 }
 
 // excessEntries returns the index before the newest LogEntriesKept if the log has too many applied entries, or 0.
-func (p *peer) excessEntries() uint64 {
-	limit, held := uint64(p.s.cfg.LogEntriesMax), p.applied.index-p.log.truncatedIndex
-	kept := uint64(p.s.cfg.LogEntriesKept)
+func (c *logCompaction) excessEntries() uint64 {
+	p := c.p
+	limit, held := uint64(p.cfg.LogEntriesMax), p.applied.index-p.log.truncatedIndex
+	kept := uint64(p.cfg.LogEntriesKept)
 	// A compaction leaves the kept entries and its own, which must not cause the next one.
 	if limit == 0 || held <= max(limit, kept+1) {
 		return 0
@@ -108,12 +109,13 @@ func (p *peer) excessEntries() uint64 {
 // slowFollowerLogFactor limits a log that is kept for a slow follower, as a multiple of LogEntriesMax.
 const slowFollowerLogFactor = 4
 
-// compactionByCount returns the index up to which a store without a LogBytesMax compacts. It keeps the entries that an active follower
+// indexByCount returns the index up to which a store without a LogBytesMax compacts. It keeps the entries that an active follower
 // still needs.
-func (p *peer) compactionByCount() uint64 {
-	index := p.excessEntries()
-	if index > 0 && p.applied.index-p.log.truncatedIndex <= slowFollowerLogFactor*uint64(p.s.cfg.LogEntriesMax) {
-		p.rn.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+func (c *logCompaction) indexByCount() uint64 {
+	p := c.p
+	index := c.excessEntries()
+	if index > 0 && p.applied.index-p.log.truncatedIndex <= slowFollowerLogFactor*uint64(p.cfg.LogEntriesMax) {
+		p.raft.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
 			switch {
 			case id == p.id:
 			case pr.State == tracker.StateSnapshot:
@@ -124,7 +126,7 @@ func (p *peer) compactionByCount() uint64 {
 		})
 	}
 	// The compaction is an entry itself. If it freed only one, a follower that takes one at a time would never catch up.
-	if index == p.log.truncatedIndex+1 && !p.s.oldCompactionFreesOneEntry() {
+	if index == p.log.truncatedIndex+1 {
 		return 0
 	}
 	return index
@@ -133,23 +135,24 @@ func (p *peer) compactionByCount() uint64 {
 // idleLogShare is the part of LogBytesMax that an idle region may keep although all members have it.
 const idleLogShare = 16
 
-// compactionBySize returns the index up to which a store with a LogBytesMax compacts. A follower on a slow link can only catch up if the
+// indexBySize returns the index up to which a store with a LogBytesMax compacts. A follower on a slow link can only catch up if the
 // log reaches back to its snapshot. So its entries are kept, whatever their number, until another snapshot would be much less to send.
-func (p *peer) compactionBySize() uint64 {
-	size, limit, storeLimit := &p.logSize, p.logBytesMax(), p.s.cfg.Limits.LogBytesMax
-	if p.idle.ticks >= p.s.cfg.ElectionTicksMin && size.bytes > storeLimit/idleLogShare && p.canHibernate() {
+func (c *logCompaction) indexBySize() uint64 {
+	p := c.p
+	size, limit, storeLimit := &p.logSize, p.logSize.limit(), p.cfg.Limits.LogBytesMax
+	if p.idle.ticks >= p.cfg.ElectionTicksMin && size.bytes > storeLimit/idleLogShare && p.idle.isAtRest() {
 		return p.applied.index
 	}
-	excess := p.excessEntries()
+	excess := c.excessEntries()
 	if excess == 0 && size.bytes <= limit {
 		return 0
 	}
 	if size.bytes > 2*storeLimit && p.size.bytesAdded > storeLimit {
-		p.measureSize() // overwriting counts as adding until then
+		p.size.measure() // overwriting counts as adding until then
 	}
 	needed := p.applied.index
 	if size.bytes <= 2*(storeLimit+p.size.approximate()) {
-		needed = p.reachedByFollowers()
+		needed = c.reachedByFollowers()
 	}
 	// A slow follower frees a few entries with each response.
 	if _, freed := size.upTo(needed); freed < limit/4 && (excess == 0 || needed < excess) {
@@ -162,14 +165,16 @@ func (p *peer) compactionBySize() uint64 {
 const silentTimeoutsMax = 4
 
 // reachedByFollowers returns the last applied entry that no follower needs. One that needs a new snapshot anyway does not count.
-func (p *peer) reachedByFollowers() uint64 {
+func (c *logCompaction) reachedByFollowers() uint64 {
+	p := c.p
 	index := p.applied.index
-	p.rn.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+	p.raft.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
 		reached := pr.Next - 1
 		if pr.State == tracker.StateReplicate {
 			reached = pr.Match
 		}
-		if reached >= p.log.truncatedIndex && (pr.State == tracker.StateSnapshot || p.inactiveFor(id) <= silentTimeoutsMax*p.s.electionMicros()) {
+		isPresent := pr.State == tracker.StateSnapshot || p.activity.inactiveFor(id) <= silentTimeoutsMax*p.cfg.electionMicros()
+		if isPresent && reached >= p.log.truncatedIndex {
 			index = min(index, reached)
 		}
 	})
@@ -178,22 +183,26 @@ func (p *peer) reachedByFollowers() uint64 {
 
 // truncateFirstEntry removes the first entry when the membership changes for the first time. A new member starts with an
 // empty log; now it needs a snapshot, which includes the state that the first members were bootstrapped with.
-func (p *peer) truncateFirstEntry(ready *Ready) {
-	if p.log.truncatedIndex == 0 {
-		p.truncateLogTo(1, ready.Batch)
+func (c *logCompaction) truncateFirstEntry(batch *engine.Batch) {
+	if c.p.log.truncatedIndex == 0 {
+		c.truncateTo(1, batch)
 	}
 }
 
-// removeFirstEntry does the same for a peer that has lost its data. It reports whether there was anything to do.
-func (p *peer) removeFirstEntry(ready *Ready) bool {
-	if !p.compaction.firstEntryObsolete || p.applied.index == 0 {
+// requestTruncation lets a later Ready do the same, for a member that has lost its data.
+func (c *logCompaction) requestTruncation() { c.isTruncationRequested = true }
+
+// writeRequestedTruncation reports whether there was anything to do.
+func (c *logCompaction) writeRequestedTruncation(batch *engine.Batch) bool {
+	p := c.p
+	if !c.isTruncationRequested || p.applied.index == 0 {
 		return false
 	}
-	p.compaction.firstEntryObsolete = false
+	c.isTruncationRequested = false
 	if p.log.truncatedIndex > 0 {
 		return false
 	}
-	p.truncateFirstEntry(ready)
-	p.putApplyState(ready.Batch)
+	c.truncateFirstEntry(batch)
+	p.putApplyState(batch)
 	return true
 }

@@ -32,7 +32,7 @@ func TestTheLogsOfAllRegionsShareALimit(t *testing.T) {
 			c.putBytes(fmt.Sprint(i%regions), 4000)
 			c.wantLogsWithin(testLogBytesMax)
 		}
-		wantEqual(t, "snapshots", c.stores[1].snapshots.lastID, uint64(snapshotIDsPerIncarnation))
+		wantEqual(t, "snapshots", c.stores[1].senders.lastID, uint64(snapshotIDsPerIncarnation))
 	}
 }
 
@@ -41,7 +41,7 @@ func TestAnIdleRegionGivesUpALargeLogAndHibernates(t *testing.T) {
 	c.putBytes("a", testLogBytesMax/2)
 	c.tick(60)
 	c.wantLogsWithin(100)
-	wantEqual(t, "hibernating", c.stores[1].peers[1].idle.hibernating, true)
+	wantEqual(t, "hibernating", c.stores[1].peers.get(1).idle.isHibernating, true)
 }
 
 func TestALargeLogFromBeforeTheStartIsCompactedWithoutAWrite(t *testing.T) {

@@ -121,13 +121,16 @@ func peerName(p *metapb.Peer) string {
 	return fmt.Sprintf("peer %d", p.GetId())
 }
 
-// regionAfterConfChange returns the region with the members of a configuration and their roles. New members are in added.
-func regionAfterConfChange(region *metapb.Region, conf *raftpb.ConfState, added []*metapb.Peer) *metapb.Region {
+// regionAfterConfChange returns the region with the members of a configuration and their roles. The changes name the new ones.
+func regionAfterConfChange(region *metapb.Region, conf *raftpb.ConfState, changes []*raftcmdpb.PeerChange) *metapb.Region {
 	next := proto.Clone(region).(*metapb.Region)
 	next.RegionEpoch.ConfVer++
 	next.Joint = len(conf.GetVotersOutgoing()) > 0
 	next.Peers = nil
-	known := slices.Concat(region.GetPeers(), added)
+	known := slices.Clone(region.GetPeers())
+	for _, c := range changes {
+		known = append(known, c.GetPeer())
+	}
 	for i, peer := range known {
 		if slices.ContainsFunc(known[:i], func(p *metapb.Peer) bool { return p.GetId() == peer.GetId() }) {
 			continue
@@ -136,6 +139,7 @@ func regionAfterConfChange(region *metapb.Region, conf *raftpb.ConfState, added 
 			next.Peers = append(next.Peers, &metapb.Peer{Id: peer.GetId(), StoreId: peer.GetStoreId(), Role: role})
 		}
 	}
+	recordMoves(region, next, changes)
 	return next
 }
 

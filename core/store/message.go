@@ -163,6 +163,9 @@ func Decode(rm *raftserverpb.RaftMessage) (Message, error) {
 // routeMessage returns the peer that a message is for, or an error. The message may require a new peer; registerPeer adds
 // that peer to the store once the message has been validated.
 func (s *Store) routeMessage(m Message) (*peer, error) {
+	if err := s.backlog.checkMessage(m); err != nil {
+		return nil, err
+	}
 	switch {
 	case (m.Raft == nil) == (m.Extra == nil):
 		return nil, errors.New("the message must contain either a raft message or one of the store's own")
@@ -174,7 +177,7 @@ func (s *Store) routeMessage(m Message) (*peer, error) {
 	case m.FromPeer == m.ToPeer && m.FromPeer != 0:
 		return nil, errors.New("the message has the same peer as sender and receiver")
 	}
-	p := s.peers[m.RegionID]
+	p := s.peers.get(m.RegionID)
 	if p == nil {
 		return s.maybeCreatePeer(m)
 	}
@@ -183,17 +186,17 @@ func (s *Store) routeMessage(m Message) (*peer, error) {
 	}
 	if m.ToPeer != p.id {
 		if canCreatePeer(m) && isNewerPeer(m, p.id, p.confVer()+1) {
-			p.makeWayForSuccessor(m)
+			p.stale.makeWayForSuccessor(m)
 			return nil, fmt.Errorf("the message is for peer %d, which cannot be created before peer %d is destroyed", m.ToPeer, p.id)
 		}
 		return nil, fmt.Errorf("the message is for peer %d, but this is peer %d", m.ToPeer, p.id)
 	}
-	return p, p.checkSender(m)
+	return p, checkSender(p, m)
 }
 
 // checkSender accepts a message from a member of the region, and from a peer that may have become a member in an epoch that
-// this peer does not know yet. A sender that was removed is notified.
-func (p *peer) checkSender(m Message) error {
+// the receiver does not know yet. A sender that was removed is notified.
+func checkSender(p *peer, m Message) error {
 	from := p.member(m.FromPeer)
 	named := m.FromPeer != 0 && m.FromStore != 0
 	switch {
@@ -202,47 +205,53 @@ func (p *peer) checkSender(m Message) error {
 	case from == nil && named && (!p.initialized() || m.ConfVer > p.confVer()):
 		return nil
 	case from == nil:
-		p.s.replyToStalePeer(p.region, p.id, nil, m)
+		p.stale.replyToNonMember(m)
 	}
 	return fmt.Errorf("peer %d on S%d is not a member of region %d", m.FromPeer, m.FromStore, m.RegionID)
 }
 
-// newMessage returns a message to another peer, without content. ToStore is 0 if the peer's store is unknown.
-func (p *peer) newMessage(to uint64) Message {
-	store := p.member(to).GetStoreId()
-	if store == 0 {
-		store = p.lastKnownStore(to)
-	}
-	return newMessage(p.s, p.region, p.id, to, store)
-}
-
-func newMessage(s *Store, region *metapb.Region, from, to, toStore uint64) Message {
+// newMessage returns a message between two peers of a region, without content.
+func (s *Store) newMessage(region *metapb.Region, from, to, toStore uint64) Message {
 	return Message{
 		RegionID: region.GetId(), FromStore: s.cfg.StoreID, ToStore: toStore, FromPeer: from, ToPeer: to,
 		ConfVer: region.GetRegionEpoch().GetConfVer(), Version: region.GetRegionEpoch().GetVersion(),
 	}
 }
 
-// stepStoreMessage handles the messages for a peer that are not raft's.
-func (s *Store) stepStoreMessage(p *peer, m Message) error {
+// stepStoreMessage passes a message that is not raft's to its mechanism.
+func (s *Store) stepStoreMessage(m Message) error {
+	// These are for the store as a whole.
 	switch extra := m.Extra.(type) {
-	case *raftserverpb.PeerGone:
-		return p.stepPeerGone(m, extra)
-	case *raftserverpb.PeerRemoved:
-		return p.stepPeerRemoved(m, extra)
-	case *raftserverpb.CheckPeer:
-		if p.initialized() {
-			s.replyToStalePeer(p.region, p.id, nil, m)
-			p.tellLandmarks(m)
-		}
-		p.wakeForAskingMember(m)
-		return nil
-	case *raftserverpb.SnapshotChunk:
-		return s.stepSnapshotChunk(p, m, extra)
-	case *raftserverpb.SnapshotAck:
-		return p.stepSnapshotAck(m, extra)
-	case *raftserverpb.Hibernate:
-		return p.stepHibernate(m, extra)
+	case *raftserverpb.StoreHeartbeat:
+		return s.hibernation.stepHeartbeat(m, extra)
+	case *raftserverpb.ReserveRegionId:
+		return s.reservedIDs.stepRequest(m, extra)
+	case *raftserverpb.RegionIdReply:
+		return s.reservedIDs.stepReply(m, extra)
 	}
-	return errors.New("this store does not know the message's type")
+	p, err := s.routeMessage(m)
+	if err != nil {
+		return err
+	}
+	switch extra := m.Extra.(type) {
+	case *raftserverpb.SnapshotChunk:
+		return p.receiver.stepChunk(m, extra)
+	case *raftserverpb.SnapshotAck:
+		if extra.GetSnapshotId() == 0 {
+			replicateAgain(p, m.FromPeer)
+		} else {
+			s.senders.stepAck(p, m, extra)
+		}
+	case *raftserverpb.CheckPeer:
+		p.stale.stepCheckPeer(m)
+	case *raftserverpb.PeerGone:
+		return p.stale.stepPeerGone(m, extra)
+	case *raftserverpb.PeerRemoved:
+		return p.repair.stepCommitHint(m, extra)
+	case *raftserverpb.Hibernate:
+		p.idle.stepHibernate(m, extra)
+	default:
+		return errors.New("this store does not know the message's type")
+	}
+	return nil
 }

@@ -14,28 +14,27 @@ import (
 // Raft trusts its callers: some messages make it panic, others set its term to any value. So every message is validated
 // here first. FuzzStep starts from messages that caused such failures.
 
-// errDataMissing is part of the error if a leader relies on data that this peer does not have; see requestData.
+// errDataMissing is part of the error if a leader relies on data that this peer does not have; see reportLostData.
 var errDataMissing = errors.New("this peer does not have the data that the leader relies on")
 
-// validate returns an error if a message must not reach raft.
-func (p *peer) validate(m Message) error {
-	r := m.Raft
-	if err := p.validateForm(r); err != nil {
+// validateMessage returns an error if a message must not reach a peer's raft.
+func validateMessage(p *peer, r *raftpb.Message) error {
+	if err := validateForm(p, r); err != nil {
 		return err
 	}
 	switch r.GetType() {
 	case raftpb.MsgApp:
-		return p.checkAppend(r)
+		return checkAppend(p, r)
 	case raftpb.MsgAppResp:
-		return p.checkAppendResponse(r)
+		return checkAppendResponse(p, r)
 	case raftpb.MsgHeartbeat:
-		return p.checkHeartbeat(r)
+		return checkHeartbeat(p, r)
 	case raftpb.MsgHeartbeatResp:
-		return p.checkHeartbeatResponse(r)
+		return checkHeartbeatResponse(p, r)
 	case raftpb.MsgSnap:
 		return errors.New("a snapshot must be sent in chunks")
 	case raftpb.MsgVote, raftpb.MsgPreVote:
-		return p.checkVote(r)
+		return p.promise.checkVote(r, p.raftWithholdsVote())
 	case raftpb.MsgVoteResp, raftpb.MsgPreVoteResp, raftpb.MsgTimeoutNow:
 		return nil
 	default:
@@ -44,8 +43,8 @@ func (p *peer) validate(m Message) error {
 }
 
 // validateForm checks the fields that all raft messages have in common.
-func (p *peer) validateForm(r *raftpb.Message) error {
-	limits := &p.s.cfg.Limits
+func validateForm(p *peer, r *raftpb.Message) error {
+	limits := &p.cfg.Limits
 	switch {
 	case r.GetTerm() == 0:
 		return errors.New("the message has no term")
@@ -66,7 +65,7 @@ func (p *peer) validateForm(r *raftpb.Message) error {
 }
 
 // checkAppend requires entries without gaps, whose terms never decrease and do not exceed the message's.
-func (p *peer) checkAppend(r *raftpb.Message) error {
+func checkAppend(p *peer, r *raftpb.Message) error {
 	if (r.GetIndex() == 0) != (r.GetLogTerm() == 0) {
 		return fmt.Errorf("the append follows entry %d of term %d, which cannot exist", r.GetIndex(), r.GetLogTerm())
 	}
@@ -100,19 +99,19 @@ func parsesAsConfChange(e *raftpb.Entry) bool {
 	return proto.Unmarshal(e.GetData(), &raftpb.ConfChangeV2{}) == nil
 }
 
-func (p *peer) checkAppendResponse(r *raftpb.Message) error {
+func checkAppendResponse(p *peer, r *raftpb.Message) error {
 	switch {
-	case p.role != raft.StateLeader || r.GetTerm() != p.term:
+	case !p.isLeader() || r.GetTerm() != p.term:
 		return nil // raft ignores it or learns of a newer term
-	case r.GetIndex() == 0 && !r.GetReject() && p.log.truncatedIndex > 0 && !p.s.oldOutgrownSnapshotIsRefused():
-		// This is how raft answers a late message of an earlier term. The leader would take it for an empty log and send a
-		// snapshot, which a follower of version 0.3 refuses forever if it is ahead.
+	case r.GetIndex() == 0 && !r.GetReject() && p.log.truncatedIndex > 0:
+		// This is how raft answers a late message of an earlier term. The leader would take it for an empty log, and send a
+		// snapshot that the follower does not need.
 		return errors.New("the response acknowledges no entry")
-	case r.GetIndex() > p.lastSharedIndex():
-		return fmt.Errorf("the response acknowledges entry %d, but the leader's log ends at entry %d", r.GetIndex(), p.lastSharedIndex())
+	case r.GetIndex() > lastSharedIndex(p):
+		return fmt.Errorf("the response acknowledges entry %d, but the leader's log ends at entry %d", r.GetIndex(), lastSharedIndex(p))
 	case r.GetReject() && r.GetRejectHint() > r.GetIndex():
 		return fmt.Errorf("the response rejects an append with hint %d, which is after the rejected entry %d", r.GetRejectHint(), r.GetIndex())
-	case r.GetReject() && p.probesFrom(r.GetFrom(), r.GetIndex()):
+	case r.GetReject() && probesFrom(p, r.GetFrom(), r.GetIndex()):
 		// Raft never takes back an acknowledgement, and would send the same append again forever.
 		return fmt.Errorf("the response rejects entry %d, which its sender has already acknowledged", r.GetIndex())
 	}
@@ -120,27 +119,30 @@ func (p *peer) checkAppendResponse(r *raftpb.Message) error {
 }
 
 // probesFrom reports whether the leader is probing a peer right after an entry that the peer has acknowledged.
-func (p *peer) probesFrom(id, index uint64) bool {
-	pr := p.progress(id)
-	return pr != nil && pr.State == tracker.StateProbe && pr.Match == index && pr.Next == index+1 && index > 0
+func probesFrom(p *peer, id, index uint64) bool {
+	pr, isMember := p.raft.progress(id)
+	return isMember && pr.State == tracker.StateProbe && pr.Match == index && pr.Next == index+1 && index > 0
 }
 
+// lastSharedIndex returns the last index that raft has, and that a peer can have sent or acknowledged.
+func lastSharedIndex(p *peer) uint64 { return min(p.log.raftState.LastIndex, p.raft.lastIndex()) }
+
 // checkHeartbeat: a leader never sends a follower a commit index beyond what the follower has acknowledged.
-func (p *peer) checkHeartbeat(r *raftpb.Message) error {
-	if r.GetCommit() > p.lastSharedIndex() {
-		return fmt.Errorf("the heartbeat commits entry %d, but the log ends at entry %d: %w", r.GetCommit(), p.lastSharedIndex(), errDataMissing)
+func checkHeartbeat(p *peer, r *raftpb.Message) error {
+	if r.GetCommit() > lastSharedIndex(p) {
+		return fmt.Errorf("the heartbeat commits entry %d, but the log ends at entry %d: %w", r.GetCommit(), lastSharedIndex(p), errDataMissing)
 	}
 	return nil
 }
 
-func (p *peer) checkHeartbeatResponse(r *raftpb.Message) error {
+func checkHeartbeatResponse(p *peer, r *raftpb.Message) error {
 	context := r.GetContext()
 	switch {
 	case len(context) == 0:
 		return nil
 	case len(context) != 8:
 		return fmt.Errorf("the response's read context has %d bytes, not 8", len(context))
-	case p.role == raft.StateLeader && r.GetTerm() == p.term && binary.LittleEndian.Uint64(context) > p.reads.lastRound:
+	case p.isLeader() && r.GetTerm() == p.term && binary.LittleEndian.Uint64(context) > p.reads.lastRound:
 		return fmt.Errorf("the response confirms read %d, but the last read is %d", binary.LittleEndian.Uint64(context), p.reads.lastRound)
 	}
 	return nil

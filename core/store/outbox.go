@@ -15,7 +15,7 @@ import (
 // each commit, and a response to each of them. The outbox joins those of one Ready, and holds back those that a later one may replace.
 //
 // The result is always something that raft could have sent, or that a network could have made of it by delaying and dropping messages.
-// Stores of all versions understand it. See docs/decisions/live-store.md.
+// See docs/decisions/live-store.md.
 type Outbox struct {
 	s        *Store
 	transmit func(*Message)
@@ -54,9 +54,11 @@ func (o *Outbox) StartPeriod() bool {
 	if o.timing || len(o.held)+len(o.quickest) == 0 {
 		return false
 	}
-	o.timing, o.commands = true, o.s.hasProposals()
+	o.timing, o.commands = true, slices.ContainsFunc(o.s.hibernation.awake, hasProposals)
 	return true
 }
+
+func hasProposals(p *peer) bool { return len(p.proposals.waiting) > 0 }
 
 // EndPeriod sends the messages that have waited long enough. After a period without a command it sends all, because then no other
 // message is to be expected.
@@ -167,7 +169,7 @@ func (o *Outbox) sendOrHold(m *Message) {
 
 // periodsToWait returns for how many periods a message may be held back.
 func (o *Outbox) periodsToWait(m *Message) int {
-	if round, asks := readRound(m, raftpb.MsgHeartbeat); asks {
+	if round, asks := readContext(m.Raft, raftpb.MsgHeartbeat); asks {
 		switch r := o.s.Region(m.RegionID); {
 		case region.Peer(r, m.ToPeer).GetRole() == metapb.PeerRole_PEER_ROLE_LEARNER:
 			return heldPeriodsMax // it confirms no read, and its link may be busy with a snapshot

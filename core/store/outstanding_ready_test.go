@@ -19,7 +19,7 @@ func newClusterWithFollowerBehind(t *testing.T) *cluster {
 	c := newRegions(t, 3)
 	c.call(1, commandOf(put("a", "1")))
 	c.tick(3)
-	commit := c.stores[3].peers[1].applied.index
+	commit := c.stores[3].peers.get(1).applied.index
 	c.drop = func(m Message) bool {
 		if m.ToStore == 3 && m.Raft.GetCommit() > commit {
 			m.Raft.Commit = new(commit)
@@ -30,7 +30,7 @@ func newClusterWithFollowerBehind(t *testing.T) *cluster {
 		c.call(1, commandOf(put(key, "1")))
 	}
 	wantDone(t, c.admin(1, compactAll()))
-	wantEqual(t, "S3 has applied", c.stores[3].peers[1].applied.index, commit)
+	wantEqual(t, "S3 has applied", c.stores[3].peers.get(1).applied.index, commit)
 	c.drop = func(Message) bool { return false }
 	return c
 }
@@ -54,10 +54,10 @@ func TestAnElectionTimerMayFireWhileACompactionIsWritten(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newClusterWithFollowerBehind(t)
 			c.restart(3) // so that no log entry is cached
-			p := c.stores[3].peers[1]
+			p := c.stores[3].peers.get(1)
 			before, last := p.applied.index, p.log.raftState.LastIndex
 			// The next heartbeat commits all entries at once.
-			for p.commitIndex() < last {
+			for p.raft.commitIndex() < last {
 				c.stores[1].Tick()
 				c.handleReady(1)
 				for _, m := range c.inFlight {

@@ -1,7 +1,8 @@
 package store
 
 import (
-	"go.etcd.io/raft/v3"
+	"slices"
+
 	"go.etcd.io/raft/v3/raftpb"
 
 	metapb "raftplay/core/pb/metapb/v1"
@@ -10,42 +11,12 @@ import (
 
 // activity says from whom a peer has heard, and when. No vote, commit or read depends on it.
 type activity struct {
-	peers            []peerActivity // one for each peer, oldest first
-	ticksSinceLeader int            // since the last message from the leader
-	// asksAllAt is set once the peer has kept another region's snapshot out. It is on the clock of Config.Now.
-	asksAllAt int64
+	p *peer
+	// senders are in the order of their first messages. They need not be known as members yet: a message may have a newer epoch.
+	senders []senderActivity
 }
 
-func (a *activity) forget() { a.peers = a.peers[:0] }
-
-// staleCheckElections is after how many election timeouts a peer asks whether it was removed.
-const staleCheckElections = 3
-
-// staysInTheWay follows each snapshot that the peer has kept out, and reports whether it is time to ask.
-func (p *peer) staysInTheWay() bool {
-	now, a := p.s.cfg.Now(), &p.activity
-	switch {
-	case a.asksAllAt == 0:
-		a.asksAllAt = now + staleCheckElections*p.s.electionMicros()
-	case now >= a.asksAllAt:
-		a.asksAllAt = 0
-		return true
-	}
-	return false
-}
-
-// tickActivity lets a peer without a leader ask from time to time whether it was removed: a learner never campaigns, and would not
-// find out otherwise.
-func (p *peer) tickActivity() {
-	p.activity.ticksSinceLeader++
-	if p.activity.ticksSinceLeader%(staleCheckElections*p.s.cfg.ElectionTicksMin) == 0 && p.mayBeRemoved() {
-		p.askWhetherRemoved(p.s.knownStores(p)...)
-	}
-}
-
-// peerActivity records when a peer was last heard from, and its store. Messages with a newer epoch may come from peers that
-// are not yet known as members.
-type peerActivity struct {
+type senderActivity struct {
 	peerID, storeID uint64
 	at              int64 // on the clock of Config.Now
 	// answeredAt is when it last responded to this leader, if hasAnswered, or its store did for it
@@ -54,119 +25,135 @@ type peerActivity struct {
 	hasAnswered bool
 }
 
-// activePeersMax bounds the peerActivity records per region.
+// activePeersMax bounds the senders per region.
 const activePeersMax = 64
 
-// activityOf returns a peer's record, or nil.
-func (p *peer) activityOf(peerID uint64) *peerActivity {
-	for i := range p.activity.peers {
-		if p.activity.peers[i].peerID == peerID {
-			return &p.activity.peers[i]
+// find returns a peer's record, or nil.
+func (a *activity) find(peerID uint64) *senderActivity {
+	for i := range a.senders {
+		if a.senders[i].peerID == peerID {
+			return &a.senders[i]
 		}
 	}
 	return nil
 }
 
-func (p *peer) recordActivity(peerID, storeID uint64) {
-	if peerID == p.lead {
-		p.activity.ticksSinceLeader = 0
+// recordMessage takes a message of raft, or the first chunk of a snapshot.
+func (a *activity) recordMessage(m Message) {
+	if m.FromPeer == a.p.lead {
+		a.p.stale.heardLeader()
 	}
-	now := p.s.cfg.Now()
-	if a := p.activityOf(peerID); a != nil {
-		a.storeID, a.at = storeID, now
-		return
+	sender := a.find(m.FromPeer)
+	if sender == nil {
+		if len(a.senders) == activePeersMax {
+			a.senders = slices.Delete(a.senders, 0, 1)
+		}
+		a.senders = append(a.senders, senderActivity{peerID: m.FromPeer})
+		sender = &a.senders[len(a.senders)-1]
 	}
-	if len(p.activity.peers) == activePeersMax {
-		p.activity.peers = append(p.activity.peers[:0], p.activity.peers[1:]...)
-	}
-	p.activity.peers = append(p.activity.peers, peerActivity{peerID: peerID, storeID: storeID, at: now})
-}
-
-// recordAnswer follows recordActivity. Any other message does not show that its sender hears the leader.
-func (p *peer) recordAnswer(m Message) {
+	sender.storeID, sender.at = m.FromStore, a.p.cfg.Now()
+	// Any other message does not show that its sender hears the leader.
 	isAnswer := m.Raft.GetType() == raftpb.MsgAppResp || m.Raft.GetType() == raftpb.MsgHeartbeatResp
-	if isAnswer && m.Raft.GetTerm() == p.term {
-		a := p.activityOf(m.FromPeer)
-		a.answeredAt, a.hasAnswered = a.at, true
+	if isAnswer && m.Raft.GetTerm() == a.p.term {
+		sender.answeredAt, sender.hasAnswered = sender.at, true
 	}
 }
 
-// hasAnsweredSince reports whether a peer has responded to this leader at a time or later.
-func (p *peer) hasAnsweredSince(peerID uint64, since int64) bool {
-	a := p.activityOf(peerID)
-	return a != nil && a.hasAnswered && a.answeredAt >= since
+// reset lets a new leader count the silence of all members from now.
+func (a *activity) reset() {
+	a.senders = a.senders[:0]
+	a.addNewMembers()
 }
 
-// resetActivity treats members that were never heard from as active now, so that their inactivity is counted from here.
-func (p *peer) resetActivity() {
-	for _, member := range p.region.GetPeers() {
-		if p.activityOf(member.GetId()) == nil {
-			p.activity.peers = append(p.activity.peers, peerActivity{peerID: member.GetId(), storeID: member.GetStoreId(), at: p.s.cfg.Now()})
+// addNewMembers treats members that were never heard from as active now, so that their inactivity is counted from here.
+func (a *activity) addNewMembers() {
+	for _, member := range a.p.region.GetPeers() {
+		if a.find(member.GetId()) == nil {
+			a.senders = append(a.senders, senderActivity{peerID: member.GetId(), storeID: member.GetStoreId(), at: a.p.cfg.Now()})
 		}
 	}
 }
 
 // creditLiveStores treats members on live stores as active now. While the region hibernated, their stores' heartbeats stood in for
 // theirs.
-func (p *peer) creditLiveStores() {
-	for i := range p.activity.peers {
-		if a := &p.activity.peers[i]; p.s.hibernation.isStoreLive(a.storeID, p.s.cfg.ElectionTicksMin) {
-			a.at = p.s.cfg.Now()
-			a.answeredAt = max(a.answeredAt, p.s.hibernation.liveness(a.storeID).lastHeartbeatAt)
+func (a *activity) creditLiveStores() {
+	stores := &a.p.s.hibernation
+	for i := range a.senders {
+		if sender := &a.senders[i]; stores.isLive(sender.storeID) {
+			sender.at = a.p.cfg.Now()
+			sender.answeredAt = max(sender.answeredAt, stores.liveness(sender.storeID).lastHeartbeatAt)
 		}
 	}
 }
 
-// lastKnownStore returns the store from which a peer last sent a message; 0 if it never did.
-func (p *peer) lastKnownStore(peerID uint64) uint64 {
-	if a := p.activityOf(peerID); a != nil {
-		return a.storeID
-	}
-	return 0
+// hasAnsweredSince reports whether a peer has responded to this leader at a time or later.
+func (a *activity) hasAnsweredSince(peerID uint64, since int64) bool {
+	sender := a.find(peerID)
+	return sender != nil && sender.hasAnswered && sender.answeredAt >= since
 }
 
 // inactiveFor returns the time since the last message from a peer, in microseconds; 0 for this peer itself.
-func (p *peer) inactiveFor(peerID uint64) int64 {
-	if peerID == p.id {
+func (a *activity) inactiveFor(peerID uint64) int64 {
+	if peerID == a.p.id {
 		return 0
 	}
-	if a := p.activityOf(peerID); a != nil {
-		return p.s.cfg.Now() - a.at
+	if sender := a.find(peerID); sender != nil {
+		return a.p.cfg.Now() - sender.at
 	}
 	return 1 << 62
 }
 
-// electionMicros returns the shortest election timeout.
-func (s *Store) electionMicros() int64 { return int64(s.cfg.ElectionTicksMin) * s.cfg.TickMicros }
-
 // isInactive reports whether a leader has not heard from a peer for an election timeout. While the region hibernates, the
 // heartbeats of the peer's store count instead.
-func (p *peer) isInactive(member *metapb.Peer) bool {
-	if p.inactiveFor(member.GetId()) <= p.s.electionMicros() {
+func (a *activity) isInactive(member *metapb.Peer) bool {
+	if a.inactiveFor(member.GetId()) <= a.p.cfg.electionMicros() {
 		return false
 	}
-	return !p.idle.hibernating || !p.s.hibernation.isStoreLive(member.GetStoreId(), p.s.cfg.ElectionTicksMin)
-}
-
-// InactiveStores returns the stores whose peers a region's leader has not heard from for an election timeout. Other peers do not know them.
-func (s *Store) InactiveStores(regionID uint64) (ids []uint64) {
-	p := s.peers[regionID]
-	if p == nil || p.role != raft.StateLeader {
-		return nil
-	}
-	for _, down := range p.downPeers() {
-		ids = append(ids, down.GetPeer().GetStoreId())
-	}
-	return ids
+	return !a.p.idle.isHibernating || !a.p.s.hibernation.isLive(member.GetStoreId())
 }
 
 // downPeers returns the members that are inactive.
-func (p *peer) downPeers() []*raftcmdpb.DownPeer {
+func (a *activity) downPeers() []*raftcmdpb.DownPeer {
 	var down []*raftcmdpb.DownPeer
-	for _, member := range p.region.GetPeers() {
-		if p.isInactive(member) {
-			down = append(down, &raftcmdpb.DownPeer{Peer: member, DownMicros: min(p.inactiveFor(member.GetId()), p.s.cfg.Now())})
+	for _, member := range a.p.region.GetPeers() {
+		if a.isInactive(member) {
+			down = append(down, &raftcmdpb.DownPeer{Peer: member, DownMicros: min(a.inactiveFor(member.GetId()), a.p.cfg.Now())})
 		}
 	}
 	return down
+}
+
+// storeOf returns the store of a member, or the one from which another peer last sent a message; 0 if it never did.
+func (a *activity) storeOf(peerID uint64) uint64 {
+	if member := a.p.member(peerID); member != nil {
+		return member.GetStoreId()
+	}
+	if sender := a.find(peerID); sender != nil {
+		return sender.storeID
+	}
+	return 0
+}
+
+// knownStores returns, in ascending order, the other stores that have sent messages to the peer or hold members of any of this
+// store's regions.
+func (a *activity) knownStores() []uint64 {
+	known := []uint64{a.p.life.createdBy.GetStoreId()}
+	for _, sender := range a.senders {
+		known = append(known, sender.storeID)
+	}
+	return a.p.s.otherStores(append(known, a.p.s.peers.memberStores()...))
+}
+
+// allStores adds to knownStores those that the driver knows.
+func (a *activity) allStores() []uint64 {
+	if a.p.cfg.Stores == nil {
+		return a.knownStores()
+	}
+	return a.p.s.otherStores(append(a.knownStores(), a.p.cfg.Stores()...))
+}
+
+// otherStores sorts a list of stores, and removes duplicates, 0 and this store from it.
+func (s *Store) otherStores(ids []uint64) []uint64 {
+	slices.Sort(ids)
+	return slices.DeleteFunc(slices.Compact(ids), func(id uint64) bool { return id == 0 || id == s.cfg.StoreID })
 }

@@ -17,70 +17,6 @@ import (
 // removal is applied, or when another member reports it. A tombstone remains, so that a late message does not create the
 // peer again. See TiKV's raftstore: store/fsm/store.rs (maybe_create_peer) and peer.rs (handle_gc_peer_msg).
 
-// peerState is where a peer is in its life cycle. A peer only moves down this list, and may skip states.
-type peerState uint8
-
-const (
-	// peerCreated: a message has created the peer, and nothing of it is in a batch yet. The next Ready writes its state.
-	peerCreated peerState = iota
-	// peerUninitialized: the peer votes, but has no keys, no log and no range, and waits for its first snapshot.
-	peerUninitialized
-	// peerNormal: the peer has its region. Bootstrapped peers and those of a split begin here.
-	peerNormal
-	// peerRemovedUninitialized and peerRemoved: a message has shown that the peer is no longer a member. It goes on as before, without
-	// or with its region, until the next Ready destroys it.
-	peerRemovedUninitialized
-	peerRemoved
-	// peerDestroyed: the peer is not in the store, and no input reaches it. Its state in the engine is deleted.
-	peerDestroyed
-)
-
-// lifeCycle is a peer's state, with what is known about how it came and why it goes.
-type lifeCycle struct {
-	state peerState
-	// createdBy sent the message that created the peer. It is nil once the peer is initialized.
-	createdBy *metapb.Peer
-	// The other fields are zero until the peer is removed. The tombstone keeps the entry that removed it and an epoch at which it
-	// is no member, as far as they are known.
-	removalReason string
-	removedBy     removalEntry
-	removedAt     *metapb.RegionEpoch
-	membersAt     uint64 // the conf_ver of the members that the peer knew last
-	lastMemberAt  uint64 // likewise, if the peer was one of them
-	// landmarks are those of the notice, if there was one.
-	landmarks []*landmark
-}
-
-// removalEntry identifies the conf change entry that removed a peer; zero if unknown.
-type removalEntry struct{ index, term uint64 }
-
-func storedLifeCycle(stored *raftserverpb.RegionLocalState) lifeCycle {
-	if stored.GetState() == raftserverpb.PeerState_PEER_STATE_NORMAL {
-		return lifeCycle{state: peerNormal}
-	}
-	return lifeCycle{state: peerUninitialized, createdBy: stored.GetCreatedBy()}
-}
-
-func (l *lifeCycle) moveTo(next peerState) {
-	if next < l.state {
-		panic(fmt.Sprintf("store: a peer goes back from state %d to %d", l.state, next))
-	}
-	l.state = next
-}
-
-// initialized reports whether the peer has a region with a range, and that range's keys.
-func (p *peer) initialized() bool { return p.life.state == peerNormal || p.life.state == peerRemoved }
-
-func (p *peer) destroyed() bool { return p.life.state == peerDestroyed }
-
-// initialize gives the peer the region of a snapshot.
-func (p *peer) initialize(r *metapb.Region) {
-	p.s.removeFromIndex(p)
-	p.life.moveTo(peerNormal)
-	p.region, p.life.createdBy = r, nil
-	p.s.peersByStartKey.Set(string(p.region.GetStartKey()), p)
-}
-
 // maybeCreatePeer creates the peer that a message is for, or returns an error. registerPeer adds it to the store.
 func (s *Store) maybeCreatePeer(m Message) (*peer, error) {
 	regionID := m.RegionID
@@ -89,7 +25,7 @@ func (s *Store) maybeCreatePeer(m Message) (*peer, error) {
 	case err != nil:
 		return nil, err
 	case tombstone != nil && !isForSuccessor(m, tombstone):
-		s.replyToStalePeer(tombstone.GetRegion(), tombstone.GetPeerId(), tombstone, m)
+		s.replyForTombstone(tombstone, m)
 		return nil, fmt.Errorf("peer %d of region %d was removed from S%d", tombstone.GetPeerId(), regionID, s.cfg.StoreID)
 	case regionID == 0 || !isValidPeerID(m.ToPeer) || !isValidPeerID(m.FromPeer) || m.ConfVer == 0 || !canCreatePeer(m):
 		return nil, fmt.Errorf("S%d has no peer of region %d", s.cfg.StoreID, regionID)
@@ -101,38 +37,8 @@ func (s *Store) maybeCreatePeer(m Message) (*peer, error) {
 		Id: regionID, RegionEpoch: &metapb.RegionEpoch{ConfVer: m.ConfVer, Version: m.Version},
 		Peers: []*metapb.Peer{{Id: m.ToPeer, StoreId: s.cfg.StoreID, Role: metapb.PeerRole_PEER_ROLE_LEARNER}},
 	}
-	life := lifeCycle{state: peerCreated, createdBy: &metapb.Peer{Id: m.FromPeer, StoreId: m.FromStore}}
-	return newPeer(s, region, m.ToPeer, life, newLog(s.overlay, regionID, s.cfg.Bugs), &raftserverpb.RaftApplyState{})
-}
-
-func (s *Store) checkRoomForPeer() error {
-	if len(s.regionIDs) >= s.cfg.Limits.RegionsMax {
-		return fmt.Errorf("S%d already has %d peers, which is the limit", s.cfg.StoreID, len(s.regionIDs))
-	}
-	return nil
-}
-
-// isForSuccessor is isNewerPeer for a tombstone. Its own epoch is that of a notice, which may have come long after the next peer has joined.
-// A CheckPeer names no peer.
-func isForSuccessor(m Message, tombstone *raftserverpb.RegionLocalState) bool {
-	confVer := tombstone.GetRegion().GetRegionEpoch().GetConfVer()
-	if last := tombstone.GetLastMemberConfVer(); last > 0 && m.ToPeer != 0 {
-		confVer = last + 1
-	}
-	return isNewerPeer(m, tombstone.GetPeerId(), confVer)
-}
-
-// isNewerPeer reports whether a message is for a later peer than the one that this store has or had: its sender knows the
-// membership change that removed the old peer, and still addresses another. Comparing ids would not do: a later peer may
-// have a smaller one.
-func isNewerPeer(m Message, peerID, confVer uint64) bool {
-	return m.ToPeer != peerID && m.ConfVer >= confVer
-}
-
-// isRequestToFormerMember reports whether a message must be dropped, because raft has made it before its receiver was removed. It would
-// carry the new epoch, so the receiver's store would take that peer for the successor of the one that it has now; see isNewerPeer.
-func (p *peer) isRequestToFormerMember(m Message) bool {
-	return canCreatePeer(m) && p.member(m.ToPeer) == nil && !p.s.oldRequestsReachFormerMembers()
+	p := newPeer(s, region, m.ToPeer, peerCreated, &metapb.Peer{Id: m.FromPeer, StoreId: m.FromStore})
+	return p, p.start(newLog(s.overlay, regionID, s.cfg.Bugs), &raftserverpb.RaftApplyState{})
 }
 
 // canCreatePeer reports whether a message may create its receiver: only those of leaders and candidates may.
@@ -148,141 +54,52 @@ func canCreatePeer(m Message) bool {
 	return false
 }
 
-// registerPeer adds a peer created by maybeCreatePeer to the store.
+// isNewerPeer reports whether a message is for a later peer than the one that this store has or had: its sender knows the
+// membership change that removed the old peer, and still addresses another. Comparing ids would not do: a later peer may
+// have a smaller one.
+func isNewerPeer(m Message, peerID, confVer uint64) bool {
+	return m.ToPeer != peerID && m.ConfVer >= confVer
+}
+
+// isForSuccessor is isNewerPeer for a tombstone. The tombstone's epoch alone would be too strict. Suppose that a peer is removed at
+// conf_ver 5, its successor is added at 6, and the old peer is told of its removal at 8. A leader that has reached only 6 must be able
+// to create the successor. A CheckPeer names no peer, and creates none.
+func isForSuccessor(m Message, tombstone *raftserverpb.RegionLocalState) bool {
+	confVer := tombstone.GetRegion().GetRegionEpoch().GetConfVer()
+	if last := tombstone.GetLastMemberConfVer(); last > 0 && m.ToPeer != 0 {
+		confVer = last + 1
+	}
+	return isNewerPeer(m, tombstone.GetPeerId(), confVer)
+}
+
+func (s *Store) checkRoomForPeer() error {
+	if count := len(s.peers.regionIDs); count >= s.cfg.Limits.RegionsMax {
+		return fmt.Errorf("S%d already has %d peers, which is the limit", s.cfg.StoreID, count)
+	}
+	return nil
+}
+
+// registerPeer adds a peer that maybeCreatePeer has created to the store. It does nothing for any other.
 func (s *Store) registerPeer(p *peer) {
-	if s.peers[p.region.GetId()] != nil {
-		return
-	}
-	s.add(p)
-	p.afterStep()
-	for _, o := range s.observers {
-		o.PeerCreated(PeerCreated{RegionID: p.region.GetId(), PeerID: p.id})
+	if s.peers.get(p.region.GetId()) == nil {
+		s.addPeer(p)
+		p.afterStep()
+		p.observed.created(0)
 	}
 }
 
-// writeInitialState writes the state of a new peer before it sends any response. Its votes are stored like any other.
-func (p *peer) writeInitialState(ready *Ready) bool {
-	if p.life.state != peerCreated {
-		return false
-	}
-	p.life.moveTo(peerUninitialized)
-	p.putRegionState(ready.Batch, raftserverpb.PeerState_PEER_STATE_UNINITIALIZED, nil)
-	p.putApplyState(ready.Batch)
-	p.putRaftState(ready, nil)
-	return true
+func (s *Store) addPeer(p *peer) {
+	s.peers.add(p)
+	s.hibernation.markAwake(p)
 }
 
-// putRegionState writes the peer's RegionLocalState.
-func (p *peer) putRegionState(batch *engine.Batch, state raftserverpb.PeerState, landmarks []*landmark) {
-	p.s.put(batch, regionKey(p.region.GetId()), encode(&raftserverpb.RegionLocalState{
-		State: state, Region: p.region, PeerId: p.id,
-		CreatedBy: p.life.createdBy, RemovedIndex: p.life.removedBy.index, RemovedTerm: p.life.removedBy.term, MembersConfVer: p.life.membersAt,
-		Landmarks: p.s.latestLandmarks(landmarks), LastMemberConfVer: p.life.lastMemberAt,
-	}))
-}
-
-// scheduleDestroy destroys the peer with the next Ready. The first reason counts.
-func (p *peer) scheduleDestroy(reason string) {
-	switch p.life.state {
-	case peerCreated, peerUninitialized:
-		p.life.moveTo(peerRemovedUninitialized)
-	case peerNormal:
-		p.life.moveTo(peerRemoved)
-	default:
-		return
-	}
-	p.life.removalReason = reason
-	p.afterStep()
-}
-
-func (l *lifeCycle) recordRemoval(by removalEntry, at *metapb.RegionEpoch) {
-	l.removedBy, l.removedAt = by, at
-}
-
-func (l *lifeCycle) recordLandmarks(landmarks []*landmark) { l.landmarks = landmarks }
-
-// destroyIfRemoved does what scheduleDestroy has put off, and reports whether there was anything to do.
-func (p *peer) destroyIfRemoved(batch *engine.Batch) bool {
-	removed := p.life.state == peerRemoved || p.life.state == peerRemovedUninitialized
-	if removed {
-		p.destroy(batch, p.life.removalReason)
-	}
-	return removed
-}
-
-// destroy removes the peer from the store, and its state from the engine, and leaves a tombstone, all in one batch.
-func (p *peer) destroy(batch *engine.Batch, reason string) {
-	s, regionID := p.s, p.region.GetId()
-	if p.initialized() && !s.oldTombstoneKnowsAllMembers() {
-		p.life.membersAt = p.confVer()
-	}
-	if p.member(p.id) != nil && !s.oldTombstoneRefusesSuccessor() {
-		p.life.lastMemberAt = p.confVer()
-	}
-	p.deleteState(batch)
-	s.remove(p)
-	p.failPending(func(outcome errorpb.Outcome) *response { return regionNotFound(outcome, s.cfg.StoreID, regionID) })
-	// The tombstone's region does not include the peer. If the peer has applied its removal, that is so already.
-	if p.life.removedAt != nil {
-		p.region = proto.CloneOf(p.region)
-		p.region.RegionEpoch = p.life.removedAt
-		p.region.Peers = slices.DeleteFunc(p.region.Peers, func(member *metapb.Peer) bool { return member.GetId() == p.id })
-	}
-	p.leaveTombstone(batch)
-	for _, o := range s.observers {
-		o.PeerDestroyed(regionID, p.id, reason)
-	}
-}
-
-// leaveTombstone records that the peer has existed. Otherwise a late message would create it again, with an empty log and no
-// record of its votes.
-func (p *peer) leaveTombstone(batch *engine.Batch) {
-	if !p.bugTombstoneForgotten(batch) {
-		p.putRegionState(batch, raftserverpb.PeerState_PEER_STATE_TOMBSTONE, p.toldOrOwnLandmarks(p.life.landmarks))
-	}
-}
-
-// deleteState deletes the peer's log, states, client sessions, staged pairs and, if it is initialized, the users' pairs.
-func (p *peer) deleteState(batch *engine.Batch) {
-	regionID := p.region.GetId()
-	p.flushResults(batch)
-	p.deleteRange(batch, raftKey(regionID, 0), raftKey(regionID, 0xff))
-	p.log.deleteTo(p.log.raftState.LastIndex, batch) // entries of this batch are not in the engine yet
-	batch.Delete(p.log.stateKey)
-	batch.Delete(p.applied.key)
-	p.sessions.deleteAll(batch)
-	p.deleteStagedPairs(batch)
-	if p.initialized() {
-		p.deletePairs(batch, p.region)
-	}
-}
-
-// deletePairs deletes the users' pairs in a region's range.
-func (p *peer) deletePairs(batch *engine.Batch, r *metapb.Region) {
-	from, to := regionBounds(r)
-	p.deleteRange(batch, from, to)
-}
-
-// deleteRange deletes a range from the engine and the overlay. A small one is deleted key by key, because many range deletions
-// make Pebble's reads slower. A large one is deleted as a range, without reading it.
-func (p *peer) deleteRange(batch *engine.Batch, from, to []byte) {
-	var keys [][]byte
-	sizeBytes := 0
-	err := p.s.overlay.Ascend(from, to, func(key, value []byte) bool {
-		keys = append(keys, key)
-		sizeBytes += len(value)
-		return len(keys) <= p.s.cfg.Limits.StepPairsMax && sizeBytes <= stepBytesMax
-	})
-	p.must(err)
-	if len(keys) > p.s.cfg.Limits.StepPairsMax || sizeBytes > stepBytesMax {
-		p.s.overlay.DeleteRange(from, to)
-		batch.DeleteRange(from, to)
-		return
-	}
-	for _, key := range keys {
-		p.s.overlay.Delete(key)
-		batch.Delete(key)
-	}
+// removePeer takes a peer out of the store. The caller is responsible for the peer's state in the engine.
+func (s *Store) removePeer(p *peer) {
+	p.life.moveTo(peerDestroyed)
+	s.peers.remove(p)
+	s.hibernation.remove(p)
+	s.senders.cancel(p, "the sender was removed from the store", anySnapshot)
+	p.receiver.forget()
 }
 
 // tombstone returns the tombstone of a region's peer, or nil.
@@ -305,4 +122,190 @@ func (s *Store) regionState(regionID uint64) (*raftserverpb.RegionLocalState, er
 		return nil, fmt.Errorf("read the state of region %d: %w", regionID, err)
 	}
 	return state, nil
+}
+
+// deletePairs deletes the users' pairs in a region's range.
+func (s *Store) deletePairs(batch *engine.Batch, r *metapb.Region) {
+	from, to := regionBounds(r)
+	s.deleteRange(batch, from, to)
+}
+
+// peerState is where a peer is in its life cycle. A peer only moves down this list, and may skip states.
+type peerState uint8
+
+const (
+	// peerCreated: a message has created the peer, and nothing of it is in a batch yet. The next Ready writes its state.
+	peerCreated peerState = iota
+	// peerUninitialized: the peer votes, but has no keys, no log and no range, and waits for its first snapshot.
+	peerUninitialized
+	// peerNormal: the peer has its region. Bootstrapped peers and those of a split begin here.
+	peerNormal
+	// peerRemovedUninitialized and peerRemoved: a message has shown that the peer is no longer a member. It goes on as before, without
+	// or with its region, until the next Ready destroys it.
+	peerRemovedUninitialized
+	peerRemoved
+	// peerDestroyed: the peer is not in the store, and no input reaches it. Its state in the engine is deleted.
+	peerDestroyed
+)
+
+// lifeCycle is a peer's state, with what is known about how it came and why it goes. It writes the peer's RegionLocalState.
+type lifeCycle struct {
+	p     *peer
+	state peerState
+	// createdBy sent the message that created the peer. It is nil once the peer is initialized.
+	createdBy *metapb.Peer
+
+	// The other fields are zero until the peer is removed, and for as far as they are unknown.
+	removalReason string
+	removedBy     entryID             // the membership change
+	removedAt     *metapb.RegionEpoch // of the notice; the peer is no member at this epoch
+	toldHistory   adminHistory        // of the notice
+}
+
+func (l *lifeCycle) moveTo(next peerState) {
+	if next < l.state {
+		panic(fmt.Sprintf("store: a peer goes back from state %d to %d", l.state, next))
+	}
+	l.state = next
+}
+
+// writeInitialState writes the state of a new peer before it sends any response. Its votes are stored like any other.
+func (l *lifeCycle) writeInitialState(ready *Ready) bool {
+	if l.state != peerCreated {
+		return false
+	}
+	l.moveTo(peerUninitialized)
+	l.put(ready.Batch, &raftserverpb.RegionLocalState{State: raftserverpb.PeerState_PEER_STATE_UNINITIALIZED})
+	l.p.putApplyState(ready.Batch)
+	l.p.log.putRaftState(ready, nil)
+	return true
+}
+
+// initialize gives the peer the region of a snapshot.
+func (l *lifeCycle) initialize(r *metapb.Region) {
+	p := l.p
+	p.s.peers.removeRange(p)
+	l.moveTo(peerNormal)
+	p.region, l.createdBy = r, nil
+	p.s.peers.addRange(p)
+}
+
+// putRegion writes the region of an initialized peer.
+func (l *lifeCycle) putRegion(batch *engine.Batch, history adminHistory) {
+	l.put(batch, &raftserverpb.RegionLocalState{State: raftserverpb.PeerState_PEER_STATE_NORMAL, AdminHistory: history.latest()})
+}
+
+// putChangedRegion writes the region as the split or membership change that is being applied has left it.
+func (l *lifeCycle) putChangedRegion(before *metapb.Region, batch *engine.Batch) {
+	p := l.p
+	l.putRegion(batch, p.s.adminHistory(before.GetId()).with(entryID{p.applied.index, p.applied.term}, before, p.region))
+}
+
+// put completes a state with the peer's region and id, and writes it.
+func (l *lifeCycle) put(batch *engine.Batch, state *raftserverpb.RegionLocalState) {
+	p := l.p
+	state.Region, state.PeerId, state.CreatedBy = p.region, p.id, l.createdBy
+	p.s.put(batch, regionKey(p.region.GetId()), encode(state))
+}
+
+// isRequestToFormerMember reports whether a message must be dropped, because raft has made it before its receiver was removed. It would
+// carry the new epoch, so the receiver's store would take that peer for the successor of the one that it has now; see isNewerPeer.
+func (l *lifeCycle) isRequestToFormerMember(m Message) bool {
+	return canCreatePeer(m) && l.p.member(m.ToPeer) == nil
+}
+
+// scheduleDestroy destroys the peer with the next Ready, since there is no batch before that. The first reason counts.
+func (l *lifeCycle) scheduleDestroy(reason string) {
+	switch l.state {
+	case peerCreated, peerUninitialized:
+		l.moveTo(peerRemovedUninitialized)
+	case peerNormal:
+		l.moveTo(peerRemoved)
+	default:
+		return
+	}
+	l.removalReason = reason
+	l.p.afterStep()
+}
+
+// recordRemoval keeps for the tombstone what is known about the peer's removal.
+func (l *lifeCycle) recordRemoval(by entryID, at *metapb.RegionEpoch, told adminHistory) {
+	l.removedBy, l.removedAt, l.toldHistory = by, at, told
+}
+
+// destroyIfRemoved does what scheduleDestroy has put off, and reports whether there was anything to do.
+func (l *lifeCycle) destroyIfRemoved(batch *engine.Batch) bool {
+	isRemoved := l.state == peerRemoved || l.state == peerRemovedUninitialized
+	if isRemoved {
+		l.destroy(batch, l.removalReason)
+	}
+	return isRemoved
+}
+
+// destroy removes the peer from the store, and its state from the engine, and leaves a tombstone, all in one batch.
+func (l *lifeCycle) destroy(batch *engine.Batch, reason string) {
+	p, s := l.p, l.p.s
+	tombstone := l.newTombstone()
+	l.deleteState(batch)
+	s.removePeer(p)
+	p.failPending(func(outcome errorpb.Outcome) *response {
+		return regionNotFound(outcome, s.cfg.StoreID, p.region.GetId())
+	})
+	// The tombstone's region does not include the peer. If the peer has applied its removal, that is so already.
+	if l.removedAt != nil {
+		p.region = proto.CloneOf(p.region)
+		p.region.RegionEpoch = l.removedAt
+		p.region.Peers = slices.DeleteFunc(p.region.Peers, func(member *metapb.Peer) bool { return member.GetId() == p.id })
+	}
+	l.leaveTombstone(batch, tombstone)
+	p.observed.destroyed(reason)
+}
+
+// newTombstone returns what the peer knows about its removal, for the replies in stale_peer.go and for isForSuccessor.
+func (l *lifeCycle) newTombstone() *raftserverpb.RegionLocalState {
+	p := l.p
+	tombstone := &raftserverpb.RegionLocalState{
+		State: raftserverpb.PeerState_PEER_STATE_TOMBSTONE, RemovedIndex: l.removedBy.index, RemovedTerm: l.removedBy.term,
+		AdminHistory: l.toldHistory.or(p.s.adminHistory(p.region.GetId())).latest(),
+	}
+	if p.initialized() {
+		tombstone.MembersConfVer = p.confVer()
+	}
+	if p.member(p.id) != nil {
+		tombstone.LastMemberConfVer = p.confVer()
+	}
+	return tombstone
+}
+
+// leaveTombstone records that the peer has existed. Otherwise a late message would create it again, with an empty log and no
+// record of its votes.
+func (l *lifeCycle) leaveTombstone(batch *engine.Batch, tombstone *raftserverpb.RegionLocalState) {
+	if !l.p.bugTombstoneForgotten(batch) {
+		l.put(batch, tombstone)
+	}
+}
+
+// deleteState deletes the peer's log, states, client sessions, staged pairs and, if it is initialized, the users' pairs.
+func (l *lifeCycle) deleteState(batch *engine.Batch) {
+	p, regionID := l.p, l.p.region.GetId()
+	p.results.flush(batch)
+	p.s.deleteRange(batch, raftKey(regionID, 0), raftKey(regionID, 0xff))
+	// This batch may have written more of these, which deleteRange does not see.
+	p.log.deleteTo(p.log.raftState.LastIndex, batch)
+	batch.Delete(p.log.stateKey)
+	batch.Delete(p.applied.key)
+	p.sessions.deleteAll(batch)
+	p.receiver.deleteStaged(batch)
+	if p.initialized() {
+		p.s.deletePairs(batch, p.region)
+	}
+}
+
+// withdrawAcknowledgements follows the entry that has removed the peer. Suppose that this is entry 7, and that entry 8 has arrived in
+// the same Ready. The peer will never store entry 8, so it must not acknowledge it: a leader that has not applied entry 7 would count it.
+func (l *lifeCycle) withdrawAcknowledgements(ready *Ready) {
+	p := l.p
+	ready.MessagesAfterSync = slices.DeleteFunc(ready.MessagesAfterSync, func(m Message) bool {
+		return m.RegionID == p.region.GetId() && m.Raft.GetType() == raftpb.MsgAppResp && m.Raft.GetIndex() > p.applied.index
+	})
 }

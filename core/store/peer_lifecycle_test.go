@@ -17,7 +17,7 @@ func TestALeaderThatBecameALearnerSendsItsCommitIndexToTheRemainingVoter(t *test
 			c := newRegions(t, 2)
 			c.call(1, commandOf(put("a", "1")))
 			c.tick(3)
-			demotion := c.stores[1].peers[1].log.raftState.LastIndex + 1
+			demotion := c.stores[1].peers.get(1).log.raftState.LastIndex + 1
 			c.drop = func(m Message) bool {
 				return m.FromStore == 1 && (m.Raft.GetCommit() >= demotion ||
 					m.Raft.GetType() == raftpb.MsgApp && m.Raft.GetIndex() >= demotion)
@@ -28,9 +28,9 @@ func TestALeaderThatBecameALearnerSendsItsCommitIndexToTheRemainingVoter(t *test
 			c.start(1, commandOf(put("a", "lost")))
 			c.handleReady(1)
 			c.settle()
-			wantEqual(t, "S1 is a learner", c.stores[1].peers[1].isLearner(), true)
-			wantEqual(t, "S2 is behind", c.stores[2].peers[1].log.raftState.LastIndex, demotion)
-			wantEqual(t, "S2 knows", c.stores[2].peers[1].confVer(), uint64(1))
+			wantEqual(t, "S1 is a learner", c.stores[1].peers.get(1).isLearner(), true)
+			wantEqual(t, "S2 is behind", c.stores[2].peers.get(1).log.raftState.LastIndex, demotion)
+			wantEqual(t, "S2 knows", c.stores[2].peers.get(1).confVer(), uint64(1))
 			if restarted {
 				c.restart(1)
 				c.restart(2)
@@ -58,7 +58,7 @@ func TestALeaderThatBecameALearnerSendsItsCommitIndexToTheRemainingVoter(t *test
 func TestAMessageThatArrivesWhileATombstoneIsWrittenCreatesNoPeer(t *testing.T) {
 	c := newRegions(t, 3)
 	c.call(1, commandOf(put("a", "1")))
-	c.stores[3].peers[1].scheduleDestroy("a test")
+	c.stores[3].peers.get(1).life.scheduleDestroy("a test")
 	rd, ok := c.stores[3].Ready()
 	if !ok {
 		t.Fatal("no Ready")

@@ -93,13 +93,11 @@ const (
 	BugCompareAtPropose
 )
 
-// Each bug takes one line in the function whose rule it breaks: a condition with has, or a call of one of the functions below.
+// Each bug takes one line in the function whose rule it breaks: a condition with Bugs.Has, or a call of one of the functions below.
 // Without its bug, such a function does nothing, and returns its argument, false or nil.
 
-func (p *peer) has(bug Bugs) bool { return p.s.cfg.Bugs.Has(bug) }
-
 func (p *peer) bugWrongQuorum(log *raftLog) raft.Storage {
-	if p.has(BugWrongQuorum) {
+	if p.cfg.Bugs.Has(BugWrongQuorum) {
 		return halfQuorumStorage{log, p.id}
 	}
 	return log
@@ -137,11 +135,11 @@ func halfQuorumConf(conf *raftpb.ConfState, self uint64) *raftpb.ConfState {
 
 // applyConfChangeHalfQuorum applies a conf change with half of the resulting voters to raft, and returns the full
 // configuration.
-func (p *peer) applyConfChangeHalfQuorum(change *raftpb.ConfChangeV2) *raftpb.ConfState {
+func applyConfChangeHalfQuorum(p *peer, change *raftpb.ConfChangeV2) *raftpb.ConfState {
 	before := p.log.confState
 	conf := confAfterChange(before, change)
 	if change.LeaveJoint() {
-		p.rn.ApplyConfChange(change)
+		p.raft.ApplyConfChange(change)
 	}
 	counted := halfQuorumConf(conf, p.id)
 	step := &raftpb.ConfChangeV2{Transition: raftpb.ConfChangeTransitionJointExplicit.Enum()}
@@ -160,9 +158,9 @@ func (p *peer) applyConfChangeHalfQuorum(change *raftpb.ConfChangeV2) *raftpb.Co
 			add(raftpb.ConfChangeRemoveNode, id)
 		}
 	}
-	p.rn.ApplyConfChange(step)
+	p.raft.ApplyConfChange(step)
 	if len(conf.GetVotersOutgoing()) == 0 {
-		p.rn.ApplyConfChange(&raftpb.ConfChangeV2{})
+		p.raft.ApplyConfChange(&raftpb.ConfChangeV2{})
 	}
 	return conf
 }
@@ -191,19 +189,19 @@ func confAfterChange(conf *raftpb.ConfState, change *raftpb.ConfChangeV2) *raftp
 // change or admin command, which raft must have committed. Other peers apply committed entries, except those they applied
 // as leader.
 func (p *peer) bugApplyBeforeCommit(committed []*raftpb.Entry) []*raftpb.Entry {
-	if !p.has(BugApplyBeforeCommit) {
+	if !p.cfg.Bugs.Has(BugApplyBeforeCommit) {
 		return committed
 	}
 	committed = slices.DeleteFunc(slices.Clone(committed), func(e *raftpb.Entry) bool { return e.GetIndex() <= p.applied.index })
-	if *p.internals.state != raft.StateLeader {
+	if p.raft.electionState().role != raft.StateLeader {
 		return committed
 	}
 	from := p.applied.index + uint64(len(committed)) + 1
 	if from > p.log.raftState.LastIndex {
 		return committed
 	}
-	ahead, err := p.log.Entries(from, p.log.raftState.LastIndex+1, p.s.cfg.Limits.ApplyBytesMax)
-	p.must(err)
+	ahead, err := p.log.Entries(from, p.log.raftState.LastIndex+1, p.cfg.Limits.ApplyBytesMax)
+	mustRead(err)
 	waits := func(e *raftpb.Entry) bool {
 		return e.GetType() != raftpb.EntryNormal || p.proposals.requestOf(e).GetAdmin() != nil
 	}
@@ -215,7 +213,7 @@ func (p *peer) bugApplyBeforeCommit(committed []*raftpb.Entry) []*raftpb.Entry {
 
 // bugAnswerBeforeCommit responds to a command that consists of puts, whose response is known before it is applied.
 func (p *peer) bugAnswerBeforeCommit(w *proposal) {
-	if !p.has(BugAnswerBeforeCommit) || w.request.GetAdmin() != nil || len(w.request.GetCompares()) > 0 {
+	if !p.cfg.Bugs.Has(BugAnswerBeforeCommit) || w.request.GetAdmin() != nil || len(w.request.GetCompares()) > 0 {
 		return
 	}
 	header := w.request.GetHeader()
@@ -235,7 +233,7 @@ func (p *peer) bugAnswerBeforeCommit(w *proposal) {
 
 // bugCallbackTwice keeps the proposals that have an index.
 func (p *peer) bugCallbackTwice(emptied proposalQueue) proposalQueue {
-	if q := &p.proposals; p.has(BugCallbackTwice) {
+	if q := &p.proposals; p.cfg.Bugs.Has(BugCallbackTwice) {
 		emptied.waiting, emptied.indexed = q.waiting[:q.indexed], q.indexed
 	}
 	return emptied
@@ -243,8 +241,8 @@ func (p *peer) bugCallbackTwice(emptied proposalQueue) proposalQueue {
 
 // bugCompareAtPropose returns the response to a command whose compare fails now.
 func (p *peer) bugCompareAtPropose(req *raftcmdpb.RaftCommandRequest) *response {
-	if p.has(BugCompareAtPropose) {
-		if failed := p.failedCompare(req.GetCompares()); failed != nil {
+	if p.cfg.Bugs.Has(BugCompareAtPropose) {
+		if failed := p.machine.failedCompare(req.GetCompares()); failed != nil {
 			return &response{Header: &raftcmdpb.ResponseHeader{RegionId: p.region.GetId(), Term: p.term}, CompareFailed: failed}
 		}
 	}
@@ -253,21 +251,21 @@ func (p *peer) bugCompareAtPropose(req *raftcmdpb.RaftCommandRequest) *response 
 
 // bugLeaseWithoutQuorum renews the lease without a round.
 func (p *peer) bugLeaseWithoutQuorum() {
-	if p.has(BugLeaseWithoutQuorum) && p.appliedOwnTerm() && p.lease.transferredTerm != p.term {
-		p.extendLease(p.s.leaseNow(), p.s.promiseMicros())
+	if p.cfg.Bugs.Has(BugLeaseWithoutQuorum) && p.appliedOwnTerm() && p.lease.transferredTerm != p.term {
+		p.lease.extend(p.cfg.leaseNow(), p.cfg.promiseMicros())
 	}
 }
 
 // bugLeaseKeptAtTransfer reports whether a former leader takes a read because its lease has not expired.
 func (p *peer) bugLeaseKeptAtTransfer(mode raftcmdpb.ReadMode) bool {
-	return p.has(BugLeaseKeptAtTransfer) && mode == leaseRead && p.lease.valid(p.s.leaseNow())
+	return p.cfg.Bugs.Has(BugLeaseKeptAtTransfer) && mode == leaseRead && p.lease.isValid()
 }
 
 // bugUnfoundedRead labels a read as stale if a bug has let it rely on a confirmation or a lease that no quorum has given. Viewers
 // explain a response by its mode.
 func (p *peer) bugUnfoundedRead(mode raftcmdpb.ReadMode) raftcmdpb.ReadMode {
-	tooFewAsked := p.has(BugWrongQuorum) && len(p.region.GetPeers()) > 1
-	noLease := p.has(BugLeaseWithoutQuorum) || p.has(BugLeaseKeptAtTransfer) && (p.role != raft.StateLeader || p.transferee() != 0)
+	tooFewAsked := p.cfg.Bugs.Has(BugWrongQuorum) && len(p.region.GetPeers()) > 1
+	noLease := p.cfg.Bugs.Has(BugLeaseWithoutQuorum) || p.cfg.Bugs.Has(BugLeaseKeptAtTransfer) && (!p.isLeader() || p.raft.transferee() != 0)
 	if tooFewAsked || mode == leaseRead && noLease {
 		return staleRead
 	}
@@ -276,15 +274,15 @@ func (p *peer) bugUnfoundedRead(mode raftcmdpb.ReadMode) raftcmdpb.ReadMode {
 
 // bugTombstoneForgotten deletes the region's state, and reports whether it did.
 func (p *peer) bugTombstoneForgotten(batch *engine.Batch) bool {
-	if p.has(BugTombstoneForgotten) {
-		p.deleteRange(batch, regionKey(p.region.GetId()), regionKey(p.region.GetId()+1))
+	if p.cfg.Bugs.Has(BugTombstoneForgotten) {
+		p.s.deleteRange(batch, regionKey(p.region.GetId()), regionKey(p.region.GetId()+1))
 	}
-	return p.has(BugTombstoneForgotten)
+	return p.cfg.Bugs.Has(BugTombstoneForgotten)
 }
 
 // bugCompactWithoutSnapshot empties the ranges of a snapshot.
 func (p *peer) bugCompactWithoutSnapshot(ranges [2][2][]byte) [2][2][]byte {
-	if p.has(BugCompactWithoutSnapshot) {
+	if p.cfg.Bugs.Has(BugCompactWithoutSnapshot) {
 		return [2][2][]byte{}
 	}
 	return ranges
@@ -316,7 +314,7 @@ func (l *raftLog) bugsAtRestart(apply *raftserverpb.RaftApplyState) {
 	if l.bugs.Has(BugForgetVote) {
 		l.raftState.Vote = 0
 	}
-	l.cacheFirst = l.raftState.LastIndex + 1
+	l.cache = entryCache{first: l.raftState.LastIndex + 1}
 	if term, err := l.Term(l.raftState.LastIndex); l.bugs.Has(BugForgetTerm) && err == nil && term < l.raftState.Term {
 		l.raftState.Term, l.raftState.Vote = term, 0
 	}

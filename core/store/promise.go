@@ -3,16 +3,20 @@ package store
 import (
 	"fmt"
 
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// promise is the follower's side of a lease: until a time on Config.Now, this peer grants no vote and
-// does not campaign. Raft holds back its vote too, but it counts ticks, which may come close together,
-// and stops as soon as it forgets its leader. Nothing that happens in raft ends this promise.
+// promise is the follower's side of a lease: until a time on Config.Now, this peer grants no vote (checkVote) and does not
+// campaign (tickRaft).
+//
+// With CheckQuorum, raft holds back its vote too, but a lease cannot rest on that. Raft counts ticks, which come close together after
+// a pause. It also stops as soon as it forgets its leader, as it does at any response with a later term. Nothing that happens in raft
+// ends this promise.
 type promise struct {
-	until int64
-	kind  promiseKind
+	cfg    *Config
+	length *promiseLength
+	kind   promiseKind
+	until  int64
 }
 
 type promiseKind uint8
@@ -29,134 +33,107 @@ const promiseMicrosMax = 30_000_000
 
 // promiseMicros returns how long this store's promises last. With regular ticks, raft waits at least as
 // long, so they delay no election.
-func (s *Store) promiseMicros() int64 {
-	micros := int64(s.cfg.ElectionTicksMin-1) * s.cfg.TickMicros
-	if s.oldPromiseIsLeftToRaft() {
-		return micros
-	}
-	return min(micros, promiseMicrosMax)
+func (c *Config) promiseMicros() int64 {
+	return min(int64(c.ElectionTicksMin-1)*c.TickMicros, promiseMicrosMax)
 }
 
-func (p *peer) makesPromises() bool {
-	return p.s.cfg.LeaseReads && p.checksQuorum() && !p.s.oldPromiseIsLeftToRaft()
-}
+func (c *Config) makesPromises() bool { return c.LeaseReads && c.checksQuorum() }
 
-// confirmsReads reports whether a message is a heartbeat, or a response, that belongs to a round of reads.
-func confirmsReads(m *raftpb.Message, kind raftpb.MessageType) bool {
-	return m.GetType() == kind && len(m.GetContext()) > 0
-}
-
-// makePromise precedes raft's response to a heartbeat.
-func (p *peer) makePromise(m *raftpb.Message) {
-	if m.GetType() != raftpb.MsgHeartbeat || m.GetTerm() < p.term || !p.makesPromises() {
+// makeFor makes a promise to the leader that has sent a heartbeat, before raft responds. term is the follower's.
+func (f *promise) makeFor(heartbeat *raftpb.Message, term uint64) {
+	if heartbeat.GetTerm() < term || !f.cfg.makesPromises() {
 		return
 	}
-	micros := p.s.promiseMicros()
-	if micros > p.s.promises.micros && confirmsReads(m, raftpb.MsgHeartbeat) {
-		p.s.storePromiseMicros()
+	if _, isOfRound := readContext(heartbeat, raftpb.MsgHeartbeat); isOfRound {
+		f.length.storeIfLonger()
 	}
-	if until := p.s.cfg.Now() + micros; p.promise.kind == noPromise || until > p.promise.until {
-		p.promise = promise{until: until, kind: promiseMade}
+	if until := f.cfg.Now() + f.cfg.promiseMicros(); f.kind == noPromise || until > f.until {
+		f.kind, f.until = promiseMade, until
 	}
 }
 
-// promisedIn returns Message.PromiseMicros for a message of this peer's raft.
-func (p *peer) promisedIn(m *raftpb.Message) int64 {
-	if confirmsReads(m, raftpb.MsgHeartbeatResp) && p.makesPromises() {
-		return p.s.promiseMicros()
+// microsFor returns Message.PromiseMicros for a message of this peer's raft.
+func (f *promise) microsFor(m *raftpb.Message) int64 {
+	if _, isOfRound := readContext(m, raftpb.MsgHeartbeatResp); isOfRound && f.cfg.makesPromises() {
+		return f.cfg.promiseMicros()
 	}
 	return 0
 }
 
-// inheritPromise binds the peer of a split by the promise of the one that it replaces.
-func (p *peer) inheritPromise(replaced *peer) {
-	if !p.oldKeepPromise(replaced) {
-		p.promise = replaced.promise
-	}
-}
+// holds reports whether the peer must not vote yet.
+func (f *promise) holds() bool { return f.kind != noPromise && f.cfg.Now() < f.until }
 
-// breakPromise is for an election timer that is fired by hand. The peer acts as if its time had passed.
-func (p *peer) breakPromise() {
-	if p.promise.kind == promiseMade && p.makesPromises() {
-		p.promise = promise{}
-	}
-}
+// transferContext marks the vote requests of a candidate whose leader has told it to campaign.
+const transferContext = "CampaignTransfer"
 
-// mayVote reports whether the peer is free of any promise.
-func (p *peer) mayVote() bool { return p.promise.kind == noPromise || p.s.cfg.Now() >= p.promise.until }
-
-// checkVote refuses a vote request that raft might grant in spite of the promise. A leader gives up its
-// lease before a transfer, and the campaign that follows is for the very next term.
-func (p *peer) checkVote(r *raftpb.Message) error {
-	isTransfer := string(r.GetContext()) == "CampaignTransfer"
-	if isTransfer || p.mayVote() {
+// checkVote refuses a vote request that raft might grant in spite of the promise. A transfer is the exception: the leader has given
+// up its lease before it began, and the campaign is for the very next term.
+func (f *promise) checkVote(request *raftpb.Message, raftWithholdsVote bool) error {
+	if !f.holds() || string(request.GetContext()) == transferContext {
 		return nil
 	}
-	millis := (p.promise.until - p.s.cfg.Now() + 999) / 1000
+	millis := (f.until - f.cfg.Now() + 999) / 1000
 	switch {
-	case p.promise.kind == promiseAssumed:
-		return fmt.Errorf("S%d has just started and may still be bound by a leader's lease: it can vote again in %d ms", p.s.cfg.StoreID, millis)
-	case p.makesPromises() && p.raftWithholdsVote():
-		return nil // viewers see raft's own rule at work
+	case f.kind == promiseAssumed:
+		return fmt.Errorf("S%d has just started and may still be bound by a leader's lease: it can vote again in %d ms", f.cfg.StoreID, millis)
+	case raftWithholdsVote && f.cfg.makesPromises():
+		return nil // Raft will ignore the request, so viewers may see its own rule at work.
 	}
-	return fmt.Errorf("S%d may still be bound by a leader's lease: it can vote again in %d ms", p.s.cfg.StoreID, millis)
+	return fmt.Errorf("S%d may still be bound by a leader's lease: it can vote again in %d ms", f.cfg.StoreID, millis)
 }
 
-// raftWithholdsVote reports whether raft, with CheckQuorum, ignores candidates of later terms.
-func (p *peer) raftWithholdsVote() bool {
-	return p.lead != raft.None && p.electionTimer().Elapsed < p.s.cfg.ElectionTicksMin
-}
-
-// tickRaft leaves out a tick with which the peer would vote for itself too early.
-func (p *peer) tickRaft() {
-	timer := p.electionTimer()
-	switch {
-	case p.role == raft.StateLeader || timer.Elapsed+1 < timer.Timeout:
-	case timer.Timeout < p.s.cfg.ElectionTicksMin: // only SetElectionTimeout does that
-		p.breakPromise()
-	case !p.mayVote() && !p.s.oldPromiseIsLeftToRaft():
-		return
+// assumeAfterRestart takes it that a peer with this term has made a promise just before the store went down. If many stores
+// restart at once, an election can take one timeout longer.
+func (f *promise) assumeAfterRestart(term uint64) {
+	micros := f.length.micros
+	if f.cfg.LeaseReads && f.cfg.CheckQuorum {
+		micros = max(micros, f.cfg.electionMicros()) // also where no length is stored
 	}
-	p.rn.Tick()
+	if micros > 0 && term > 0 && !f.cfg.NeverRan {
+		f.kind, f.until = promiseAssumed, f.cfg.Now()+micros
+	}
 }
 
-// storedPromises lets promises outlast a restart, also one with shorter timers. The engine has their
-// length, which is durable before a lease can rest on one. Single promises are not stored.
-type storedPromises struct {
+// abandon is for an election timer that is fired by hand. The peer acts as if its time had passed.
+func (f *promise) abandon() {
+	if f.kind == promiseMade && f.cfg.makesPromises() {
+		f.kind, f.until = noPromise, 0
+	}
+}
+
+// promiseLength lets promises outlast a restart. Single promises are not stored, only how long they last. Suppose that a store
+// promises 5 s, crashes, and starts again with timers of 1 s. It must still wait 5 s before it votes, and only the engine can tell it so.
+type promiseLength struct {
+	s *Store
 	// micros is at least the length of every promise that may still hold.
 	micros   int64
 	openedAt int64
 }
 
-func (s *Store) openPromises() error {
-	micros, err := s.number(promiseKey)
-	s.promises = storedPromises{micros: int64(micros), openedAt: s.cfg.Now()}
+func (l *promiseLength) open() error {
+	micros, err := l.s.numbers.get(promiseKey)
+	l.micros, l.openedAt = int64(micros), l.s.cfg.Now()
 	return err
 }
 
-func (s *Store) storePromiseMicros() {
-	s.promises.micros = s.promiseMicros()
-	if !s.cfg.FixedTimers {
-		s.putNumber(promiseKey, uint64(s.promises.micros))
+// storeIfLonger precedes a response that names a promise. That response waits for the sync, so no lease rests on a length which a
+// crash could take away.
+func (l *promiseLength) storeIfLonger() {
+	if l.s.cfg.promiseMicros() > l.micros {
+		l.store()
 	}
 }
 
-// tickPromises forgets the longer promises of an earlier start once they are over.
-func (s *Store) tickPromises() {
-	if s.promises.micros > s.promiseMicros() && s.cfg.Now() >= s.promises.openedAt+s.promises.micros {
-		s.storePromiseMicros()
+// tick forgets the longer promises of an earlier start once they are over.
+func (l *promiseLength) tick() {
+	if cfg := &l.s.cfg; l.micros > cfg.promiseMicros() && cfg.Now() >= l.openedAt+l.micros {
+		l.store()
 	}
 }
 
-// assumePromiseAfterRestart takes it that the peer has made a promise just before. If many stores
-// restart at once, an election can take one timeout longer.
-func (p *peer) assumePromiseAfterRestart() {
-	cfg := &p.s.cfg
-	micros := p.s.promises.micros
-	if cfg.LeaseReads && cfg.CheckQuorum {
-		micros = max(micros, p.s.electionMicros()) // also where no length is stored
-	}
-	if micros > 0 && p.term > 0 && !cfg.NeverRan {
-		p.promise = promise{until: cfg.Now() + micros, kind: promiseAssumed}
+func (l *promiseLength) store() {
+	l.micros = l.s.cfg.promiseMicros()
+	if !l.s.cfg.FixedTimers {
+		l.s.numbers.put(promiseKey, uint64(l.micros))
 	}
 }

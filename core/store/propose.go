@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"go.etcd.io/raft/v3"
 	"google.golang.org/protobuf/proto"
 
 	metapb "raftplay/core/pb/metapb/v1"
@@ -13,25 +12,36 @@ import (
 	"raftplay/core/region"
 )
 
+// A put, in a region that S1 leads and S2 and S3 follow:
+//
+//  1. Propose. S1 finds the peer for the key and gives raft the encoded command (proposeEntry). The callback waits in p.proposals.
+//  2. Ready. Raft returns the new entry. It goes into the batch, its callback learns the entry's index, and the appends for S2 and
+//     S3 go into Ready.Messages (appendToReady, ready.go). The driver sends them while it writes and syncs the batch.
+//  3. Advance. Raft now counts S1's own copy.
+//  4. S2 steps its append. Its Ready has the entry in the batch, and the acknowledgement in MessagesAfterSync.
+//  5. S1 steps the acknowledgement. Two of three disks have the entry, so raft commits it.
+//  6. Ready. Raft returns the committed entry. S1 applies it, which puts the key into the batch, and queues the response for the
+//     callback with that index and term (apply, apply.go).
+//  7. Advance calls the callback. The batch with the key has not been synced, and need not be: after a crash, S1 applies the entry again.
+//
+// S2 and S3 apply the entry when a later message tells them the commit index. They have no callback, so they respond to nobody.
+//
 // The functions named propose… pass a command on towards raft. Each returns nil if the command now waits, for its entry (callback.go)
-// or as a read (read.go). Otherwise it returns the response, and the command has not reached the log.
+// or as a read (read.go). Otherwise it returns the response, and the command has not reached the log. A function named check…
+// returns nil, or the response that refuses the command.
 
 // propose finds the peer for a command. If the command names no region, it is replaced by one that does.
 func (s *Store) propose(cmd *command) *response {
 	if err := CheckRequest(cmd.request, s.cfg.Limits); err != nil {
 		return invalidRequest(err)
 	}
-	status := cmd.request.GetStatus().GetType()
-	if status == raftcmdpb.StatusType_STATUS_TYPE_STORE_STATS {
-		return s.storeStats()
-	}
 	var p *peer
 	cmd.request, p = s.routeCommand(cmd.request)
-	switch regionID := cmd.request.GetHeader().GetRegionId(); {
-	case status == raftcmdpb.StatusType_STATUS_TYPE_PEER:
-		return s.peerStatus(regionID, p)
+	switch {
+	case cmd.request.GetStatus() != nil:
+		return s.status(cmd.request, p)
 	case p == nil:
-		return regionNotFound(notApplied, s.cfg.StoreID, regionID)
+		return regionNotFound(notApplied, s.cfg.StoreID, cmd.request.GetHeader().GetRegionId())
 	}
 	return p.propose(*cmd)
 }
@@ -40,9 +50,9 @@ func (s *Store) propose(cmd *command) *response {
 // region of its first key.
 func (s *Store) routeCommand(req *raftcmdpb.RaftCommandRequest) (*raftcmdpb.RaftCommandRequest, *peer) {
 	if id := req.GetHeader().GetRegionId(); id != 0 {
-		return req, s.peers[id]
+		return req, s.peers.get(id)
 	}
-	p := s.peerForKey(raftcmdpb.RoutingKey(req))
+	p := s.peers.forKey(raftcmdpb.RoutingKey(req))
 	if p == nil {
 		return req, nil
 	}
@@ -56,26 +66,29 @@ func (s *Store) routeCommand(req *raftcmdpb.RaftCommandRequest) (*raftcmdpb.Raft
 	}, p
 }
 
-// propose appends a command to the log, or starts a read that needs no entry.
+// propose sorts commands into admin commands, reads that need no entry, and writes.
 func (p *peer) propose(cmd command) *response {
-	req := cmd.request
-	p.wake()
-	switch {
-	case req.GetStatus() != nil:
-		return p.status(req)
+	p.idle.wake()
+	switch req := cmd.request; {
 	case !p.initialized():
 		return p.notLeader(notApplied)
 	case req.GetAdmin() != nil:
 		return p.proposeAdmin(cmd)
 	case !raftcmdpb.IsWrite(req) && req.GetHeader().GetReadMode() != logRead:
 		return p.startRead(cmd)
-	case p.role != raft.StateLeader:
+	}
+	return p.proposeWrite(cmd)
+}
+
+// proposeWrite takes a command that writes keys, or that has asked to read them through the log.
+func (p *peer) proposeWrite(cmd command) *response {
+	if !p.isLeader() {
 		return p.notLeader(notApplied)
 	}
-	if resp := p.checkKeysInRegion(req); resp != nil {
+	if resp := p.checkKeysInRegion(cmd.request); resp != nil {
 		return resp
 	}
-	if resp := p.responseWithoutEntry(req); resp != nil {
+	if resp := p.responseWithoutEntry(cmd.request); resp != nil {
 		return resp
 	}
 	return p.proposeEntry(cmd)
@@ -84,14 +97,8 @@ func (p *peer) propose(cmd command) *response {
 // responseWithoutEntry returns a command's response if that is already certain, which is so only for a retry: what a client's
 // session records is committed. Any other result depends on the entries that will be applied before the command's own.
 func (p *peer) responseWithoutEntry(req *raftcmdpb.RaftCommandRequest) *response {
-	if hasSession(req) {
-		// The response to a retry may have to be read again.
-		if resp := p.s.checkReadBudget(); resp != nil && p.sessions.hasApplied(req.GetHeader()) {
-			return resp
-		}
-		if resp := p.checkDuplicate(req); resp != nil {
-			return resp
-		}
+	if resp := p.sessions.checkBeforeProposal(req); resp != nil {
+		return resp
 	}
 	return p.bugCompareAtPropose(req)
 }
@@ -101,46 +108,43 @@ func (p *peer) proposeEntry(cmd command) *response {
 	if resp := p.checkOverload(cmd); resp != nil {
 		return resp
 	}
-	if p.joinsEarlierAttempt(cmd) {
+	// If a large write is retried before its entry is applied, a disk or a link is slow. Another entry would double its work.
+	if p.s.backlog.isLarge(cmd) && p.proposals.joinEarlierAttempt(cmd) {
 		return nil
 	}
-	if resp := p.checkAdmitted(cmd.request); resp != nil {
+	if resp := p.cfg.checkAdmitted(p.region, cmd.request); resp != nil {
 		return resp
 	}
 	data := encode(cmd.request)
-	if resp := p.checkEntrySize(data); resp != nil {
+	if resp := p.cfg.checkEntrySize(data); resp != nil {
 		return resp
 	}
-	return p.afterProposal(cmd, len(data), p.rn.Propose(data))
-}
-
-// checkEntrySize returns an error response for a command that no message could carry to the followers.
-func (p *peer) checkEntrySize(data []byte) *response {
-	if limit := p.s.cfg.Limits.EntryBytesMax; limit > 0 && len(data) > limit {
-		return invalidRequest(fmt.Errorf("the encoded command has %d bytes; the limit is %d", len(data), limit))
+	if err := p.raft.Propose(data); err != nil {
+		return p.proposalDropped()
 	}
+	p.awaitEntry(cmd, len(data))
 	return nil
 }
 
-// afterProposal lets a command wait for its entry, unless raft has dropped it with an error.
-func (p *peer) afterProposal(cmd command, sizeBytes int, dropped error) *response {
-	// A dropped proposal is no work. If it caused a Ready, the store's own compactions could be dropped in an endless loop.
-	if dropped == nil || p.s.oldDroppedProposalIsWork() {
-		p.afterStep()
-	}
-	switch {
-	case dropped == nil:
-		p.proposals.add(proposal{command: cmd, term: p.term, sizeBytes: sizeBytes})
-		return nil
-	case p.transferee() != 0:
-		return leaderTransferring(p.member(p.transferee()))
-	}
-	return serverIsBusy(raftcmdpb.UncommittedBytesLimit, int(p.s.cfg.Limits.UncommittedBytesMax))
+// awaitEntry keeps the callback of a command that raft has taken. Raft does not say which index the entry has; the next Ready shows it.
+func (p *peer) awaitEntry(cmd command, sizeBytes int) {
+	p.afterStep()
+	p.proposals.add(proposal{command: cmd, term: p.term, sizeBytes: sizeBytes})
 }
 
-// checkOverload returns an error response if a queue has reached its limit.
+// proposalDropped returns the reason why a leader's raft has not taken a command.
+//
+// It must not mark the peer for a Ready. Advance proposes compactions, so a dropped one would cause the next in an endless loop.
+func (p *peer) proposalDropped() *response {
+	if to := p.raft.transferee(); to != 0 {
+		return leaderTransferring(p.member(to))
+	}
+	return serverIsBusy(raftcmdpb.UncommittedBytesLimit, int(p.cfg.Limits.UncommittedBytesMax))
+}
+
+// checkOverload refuses a command if a queue has reached its limit.
 func (p *peer) checkOverload(cmd command) *response {
-	l := &p.s.cfg.Limits
+	l := &p.cfg.Limits
 	switch {
 	case p.pendingCommands() >= l.ProposalsMax:
 		return serverIsBusy(raftcmdpb.ProposalsLimit, l.ProposalsMax)
@@ -149,24 +153,34 @@ func (p *peer) checkOverload(cmd command) *response {
 	case p.log.raftState.Commit > p.applied.index+uint64(l.ApplyBacklogMax):
 		return serverIsBusy(raftcmdpb.ApplyBacklogLimit, l.ApplyBacklogMax)
 	}
-	return p.s.checkBacklog(cmd)
+	return p.s.backlog.checkCommand(cmd)
 }
 
-// checkAdmitted returns an error response if the driver refuses a command.
-func (p *peer) checkAdmitted(req *raftcmdpb.RaftCommandRequest) *response {
-	if p.s.cfg.Admit == nil {
+// checkAdmitted lets the driver refuse a command, for example because its disk is full.
+func (c *Config) checkAdmitted(r *metapb.Region, req *raftcmdpb.RaftCommandRequest) *response {
+	if c.Admit == nil {
 		return nil
 	}
-	if e := p.s.cfg.Admit(p.region, req); e != nil {
+	if e := c.Admit(r, req); e != nil {
 		return &response{Header: &raftcmdpb.ResponseHeader{Error: e}}
 	}
 	return nil
 }
 
-// checkKeysInRegion returns an error response if a command was made for another version of the region or has keys outside it. It
-// runs again when the command is applied or read: a split in between may have given its keys to another raft group.
+// checkEntrySize refuses a command that no message could carry to the followers.
+func (c *Config) checkEntrySize(data []byte) *response {
+	if limit := c.Limits.EntryBytesMax; limit > 0 && len(data) > limit {
+		return invalidRequest(fmt.Errorf("the encoded command has %d bytes; the limit is %d", len(data), limit))
+	}
+	return nil
+}
+
+// checkKeysInRegion refuses a command that was made for another version of the region, or has keys outside it.
+//
+// It runs again when the command is applied or read. Suppose that a split at "m" is entry 7, and a put of "x" arrives before that is
+// applied. The put passes here and becomes entry 8. By the time that entry 8 is applied, "x" belongs to another raft group.
 func (p *peer) checkKeysInRegion(req *raftcmdpb.RaftCommandRequest) *response {
-	if p.has(BugSkipEpochCheck) {
+	if p.cfg.Bugs.Has(BugSkipEpochCheck) {
 		return nil
 	}
 	// Data commands do not depend on the members, so conf_ver may differ (TiKV, check_epoch).
@@ -192,32 +206,39 @@ func (s *Store) otherRegionsForKeys(req *raftcmdpb.RaftCommandRequest, except *m
 	return others
 }
 
-// proposeAdmin checks an admin command at the leader, then proposes or executes it.
+// proposeAdmin takes a command that changes the region itself, and not its keys.
 func (p *peer) proposeAdmin(cmd command) *response {
-	if p.role != raft.StateLeader {
+	if !p.isLeader() {
 		return p.notLeader(notApplied)
 	}
-	if resp := p.checkEpoch(cmd.request); resp != nil {
+	if resp := checkEpoch(p.region, cmd.request); resp != nil {
 		return resp
 	}
 	switch admin := cmd.request.GetAdmin().GetRequest().(type) {
 	case *raftcmdpb.AdminRequest_ChangePeers:
-		return p.proposeConfChange(p.newRequestedChange(cmd))
+		return p.confChanges.request(cmd)
 	case *raftcmdpb.AdminRequest_Split:
 		return p.proposeSplit(cmd)
 	case *raftcmdpb.AdminRequest_CompactLog:
-		return p.proposeCompactLog(cmd)
+		return p.compaction.propose(cmd)
 	case *raftcmdpb.AdminRequest_TransferLeader:
 		return p.transferLeader(admin.TransferLeader)
 	}
 	return invalidRequest(errors.New("the admin command is empty"))
 }
 
-// checkEpoch returns an error response if an admin command was made for another epoch of the region. A log compaction is
-// valid in every epoch.
-func (p *peer) checkEpoch(req *raftcmdpb.RaftCommandRequest) *response {
-	if req.GetAdmin().GetCompactLog() == nil && !sameEpoch(req.GetHeader().GetRegionEpoch(), p.region.GetRegionEpoch()) {
-		return staleEpoch(p.region)
+// proposeAdminEntry proposes a split or a compaction, unless it has to wait for an earlier membership change.
+func (p *peer) proposeAdminEntry(cmd command) *response {
+	if p.confChanges.queueBehindWaitingChange(cmd) {
+		return nil
+	}
+	return p.proposeEntry(cmd)
+}
+
+// checkEpoch refuses an admin command that was made for another epoch of the region. A log compaction is valid in every epoch.
+func checkEpoch(r *metapb.Region, req *raftcmdpb.RaftCommandRequest) *response {
+	if req.GetAdmin().GetCompactLog() == nil && !sameEpoch(req.GetHeader().GetRegionEpoch(), r.GetRegionEpoch()) {
+		return staleEpoch(r)
 	}
 	return nil
 }
@@ -227,15 +248,16 @@ func sameEpoch(epoch, now *metapb.RegionEpoch) bool {
 }
 
 // adminRequest returns a command that the store itself proposes.
-func (p *peer) adminRequest(admin *raftcmdpb.AdminRequest) *raftcmdpb.RaftCommandRequest {
+func adminRequest(r *metapb.Region, admin *raftcmdpb.AdminRequest) *raftcmdpb.RaftCommandRequest {
 	return &raftcmdpb.RaftCommandRequest{
-		Header: &raftcmdpb.RequestHeader{RegionId: p.region.GetId(), RegionEpoch: p.region.GetRegionEpoch()}, Admin: admin,
+		Header: &raftcmdpb.RequestHeader{RegionId: r.GetId(), RegionEpoch: r.GetRegionEpoch()}, Admin: admin,
 	}
 }
 
-// cloneCommand returns a copy of a command that may be completed. It shares the header; see WaitingCallback.
+// cloneCommand returns a copy of a command, into which the store may write the ids that it allocates. It shares the header; see
+// WaitingCallback.
 func cloneCommand(req *raftcmdpb.RaftCommandRequest) *raftcmdpb.RaftCommandRequest {
-	clone := proto.Clone(req).(*raftcmdpb.RaftCommandRequest)
+	clone := proto.CloneOf(req)
 	clone.Header = req.GetHeader()
 	return clone
 }

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"encoding/binary"
 	"slices"
 
 	"go.etcd.io/raft/v3/raftpb"
@@ -18,14 +17,6 @@ type quickestFollowers map[uint64]confirmationRace
 type confirmationRace struct {
 	round  uint64
 	winner uint64 // a peer id; 0 until one has responded
-}
-
-// readRound returns the round of a heartbeat, or of a response, that confirms reads.
-func readRound(m *Message, kind raftpb.MessageType) (round uint64, ok bool) {
-	if context := m.Raft.GetContext(); len(context) == 8 && m.Raft.GetType() == kind {
-		return binary.LittleEndian.Uint64(context), true
-	}
-	return 0, false
 }
 
 // isSpare reports whether a heartbeat of a round goes to the follower that the leader does not need.
@@ -45,7 +36,7 @@ func isNoVoter(p *metapb.Peer) bool { return p.GetRole() != metapb.PeerRole_PEER
 
 // observe takes a message that the store has accepted.
 func (q quickestFollowers) observe(m *Message) {
-	round, confirms := readRound(m, raftpb.MsgHeartbeatResp)
+	round, confirms := readContext(m.Raft, raftpb.MsgHeartbeatResp)
 	if !confirms {
 		return
 	}

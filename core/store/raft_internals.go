@@ -1,62 +1,71 @@
 package store
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"reflect"
-	"sync"
 	"unsafe"
 
 	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/quorum"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 )
 
-// raftInternals points to unexported fields of one RawNode's raft. Raft v3.7 draws election timeouts from crypto/rand and
-// does not expose the elapsed time; deterministic simulation and observers need both. It also never takes back an
-// acknowledgement, not even of a peer that has lost its data. Only this file uses reflection for
-// it, and openRaftInternals fails if a future version of raft has changed a field. See docs/decisions/election-timer.md.
-type raftInternals struct {
-	term    *uint64
-	vote    *uint64
-	lead    *uint64
-	state   *raft.StateType
-	elapsed *int
-	timeout *int
-	// progress is the leader's view of its peers. In a correct store, only peer.replicateAgain modifies it.
-	progress *tracker.ProgressTracker
+// raftNode is raft's RawNode, with the few things that the store needs and RawNode does not offer. They are in private fields of
+// raft, and this file has all access to those. Each method says why it exists.
+//
+// A program that imports this package can select another version of raft, in which a field is gone or means something else. So Open
+// tests each of them first; see raft_assumptions.go. docs/decisions/election-timer.md has the alternatives.
+type raftNode struct {
+	*raft.RawNode
+	storage raft.Storage
+	private privateFields
+	// stepping is the message of another peer that raft is handling, or nil. Raft does not tell its storage on whose behalf it calls.
+	stepping *raftpb.Message
+}
 
-	// committed is modified only for a landmark, and by a changed rule.
-	committed *uint64
-	// These have what raft has added to its log, and whose Ready has not been advanced yet.
-	unstable         *[]*raftpb.Entry
-	unstableSnapshot **raftpb.Snapshot
-	// These are for takeBackAfter.
+// privateFields points into one RawNode.
+type privateFields struct {
+	term, vote, lead        *uint64
+	role                    *raft.StateType
+	elapsed, timeout        *int
+	tracker                 *tracker.ProgressTracker
+	committed               *uint64
+	unstable                *[]*raftpb.Entry
+	unstableSnapshot        **raftpb.Snapshot
 	applying, applyingBytes *uint64
 	stepsOnAdvance          *[]*raftpb.Message
 }
 
-// timerSelfTest runs testTimer once per process.
-var timerSelfTest = sync.OnceValue(testTimer)
+func newRaftNode(cfg *raft.Config) (raftNode, error) {
+	rn, err := raft.NewRawNode(cfg)
+	if err != nil {
+		return raftNode{}, err
+	}
+	private, err := findPrivateFields(rn)
+	return raftNode{RawNode: rn, storage: cfg.Storage, private: private}, err
+}
 
-func openRaftInternals(rn *raft.RawNode) (view raftInternals, err error) {
+func findPrivateFields(rn *raft.RawNode) (f privateFields, err error) {
 	node := reflect.ValueOf(rn)
 	err = errors.Join(
-		point(&view.term, node, "raft", "Term"),
-		point(&view.vote, node, "raft", "Vote"),
-		point(&view.lead, node, "raft", "lead"),
-		point(&view.state, node, "raft", "state"),
-		point(&view.elapsed, node, "raft", "electionElapsed"),
-		point(&view.timeout, node, "raft", "randomizedElectionTimeout"),
-		point(&view.progress, node, "raft", "trk"),
-		point(&view.committed, node, "raft", "raftLog", "committed"),
-		point(&view.applying, node, "raft", "raftLog", "applying"),
-		point(&view.applyingBytes, node, "raft", "raftLog", "applyingEntsSize"),
-		point(&view.unstable, node, "raft", "raftLog", "unstable", "entries"),
-		point(&view.unstableSnapshot, node, "raft", "raftLog", "unstable", "snapshot"),
-		point(&view.stepsOnAdvance, node, "stepsOnAdvance"),
+		point(&f.term, node, "raft", "Term"),
+		point(&f.vote, node, "raft", "Vote"),
+		point(&f.lead, node, "raft", "lead"),
+		point(&f.role, node, "raft", "state"),
+		point(&f.elapsed, node, "raft", "electionElapsed"),
+		point(&f.timeout, node, "raft", "randomizedElectionTimeout"),
+		point(&f.tracker, node, "raft", "trk"),
+		point(&f.committed, node, "raft", "raftLog", "committed"),
+		point(&f.unstable, node, "raft", "raftLog", "unstable", "entries"),
+		point(&f.unstableSnapshot, node, "raft", "raftLog", "unstable", "snapshot"),
+		point(&f.applying, node, "raft", "raftLog", "applying"),
+		point(&f.applyingBytes, node, "raft", "raftLog", "applyingEntsSize"),
+		point(&f.stepsOnAdvance, node, "stepsOnAdvance"),
 	)
-	return view, err
+	return f, err
 }
 
 // point sets a pointer to the field at the end of a path.
@@ -81,76 +90,150 @@ func addressOf(want reflect.Type, field reflect.Value, path []string) (unsafe.Po
 	return unsafe.Pointer(field.UnsafeAddr()), nil
 }
 
-// takeBackAfter makes it as if the committed entries of the outstanding Ready had ended at an index.
-// Raft returns the others again. It must not count them as applied: it could then campaign or accept a
-// membership change while one of them is another such change.
-func (r *raftInternals) takeBackAfter(index uint64) {
-	if index >= *r.applying {
+// stepFromPeer is Step for a message of another peer.
+func (n *raftNode) stepFromPeer(m *raftpb.Message) error {
+	n.stepping = m
+	err := n.Step(m)
+	n.stepping = nil
+	return err
+}
+
+// transferee returns the peer to which a transfer of the leadership is in progress, or 0.
+func (n *raftNode) transferee() uint64 { return n.BasicStatus().LeadTransferee }
+
+// Raft's Status has what the following methods read. But it allocates copies, and the store asks after every message.
+
+func (n *raftNode) electionState() electionState {
+	return electionState{term: *n.private.term, role: *n.private.role, vote: *n.private.vote, lead: *n.private.lead}
+}
+
+func (n *raftNode) commitIndex() uint64 { return *n.private.committed }
+
+// progress returns a copy of what a leader knows about a member's log.
+func (n *raftNode) progress(id uint64) (progress tracker.Progress, isMember bool) {
+	if tracked := n.private.tracker.Progress[id]; tracked != nil {
+		return *tracked, true
+	}
+	return tracker.Progress{}, false
+}
+
+// isSingleton reports whether raft needs no other peer for a quorum.
+func (n *raftNode) isSingleton() bool { return n.private.tracker.IsSingleton() }
+
+// reachedByQuorum returns the highest number that a quorum of the voters has reached.
+func (n *raftNode) reachedByQuorum(numbers quorum.AckedIndexer) uint64 {
+	return uint64(n.private.tracker.Voters.CommittedIndex(numbers))
+}
+
+// The election timer. Raft draws its timeouts from crypto/rand, and shows neither them nor the time that has passed. But a simulated
+// run must repeat, viewers see the timer, and a promise must hold back the tick at which it fires.
+
+func (n *raftNode) electionTimer() ElectionTimer {
+	return ElectionTimer{Elapsed: *n.private.elapsed, Timeout: *n.private.timeout}
+}
+
+func (n *raftNode) setElectionTimeout(ticks int) { *n.private.timeout = ticks }
+
+func (n *raftNode) setElectionElapsed(ticks int) { *n.private.elapsed = ticks }
+
+// Raft's own log. It differs from the stored one by what has arrived since the last Ready, which may have replaced entries, or with a
+// snapshot all of them. Suppose that the stored entry 7 is of term 2, and an append has just replaced it by one of term 3. A notice
+// that entry 7 of term 2 is committed must not match. So whatever decides in raft's place asks these methods, and not raftLog.
+
+// entryID identifies an entry, and by log matching all entries before it.
+type entryID struct{ index, term uint64 }
+
+// unstableSnapshot returns where the snapshot ends that raft has taken since the last Advance, or zero.
+func (n *raftNode) unstableSnapshot() entryID {
+	meta := (*n.private.unstableSnapshot).GetMetadata()
+	return entryID{meta.GetIndex(), meta.GetTerm()}
+}
+
+func (n *raftNode) lastIndex() uint64 {
+	if unstable := *n.private.unstable; len(unstable) > 0 {
+		return unstable[len(unstable)-1].GetIndex()
+	}
+	stored, _ := n.storage.LastIndex()
+	return cmp.Or(n.unstableSnapshot().index, stored)
+}
+
+func (n *raftNode) lastEntry() entryID {
+	index := n.lastIndex()
+	term, _ := n.termAt(index)
+	return entryID{index, term}
+}
+
+func (n *raftNode) termAt(index uint64) (term uint64, has bool) {
+	unstable, snapshot := *n.private.unstable, n.unstableSnapshot()
+	switch {
+	case index > n.lastIndex() || index < snapshot.index:
+		return 0, false
+	case len(unstable) > 0 && index >= unstable[0].GetIndex():
+		return unstable[index-unstable[0].GetIndex()].GetTerm(), true
+	case snapshot.index > 0:
+		return snapshot.term, true
+	}
+	term, err := n.storage.Term(index)
+	return term, err == nil
+}
+
+func (n *raftNode) hasEntry(e entryID) bool {
+	term, has := n.termAt(e.index)
+	return has && term == e.term
+}
+
+// commitTo raises the commit index. The caller must know that raft's entry at this index is committed.
+//
+// Raft takes a commit index only from the leader of its term. But a region can be unable to elect one until a peer applies an entry
+// that another store knows to be committed; see admin_history.go. A faked heartbeat would do for a follower, except that it also
+// restarts the election timer and makes raft forget the real leader. A leader would ignore it.
+func (n *raftNode) commitTo(index uint64) { *n.private.committed = max(*n.private.committed, index) }
+
+// takeBackAfter makes it as if the committed entries of the outstanding Ready had ended at an index. Raft returns the others again.
+//
+// RawNode.Advance counts all entries of a Ready as applied, and the store sometimes stops earlier to keep its batch small. If raft
+// counted the rest, it could campaign or accept a membership change while one of them is another such change.
+func (n *raftNode) takeBackAfter(index uint64) {
+	if index >= *n.private.applying {
 		return
 	}
-	for _, m := range *r.stepsOnAdvance {
+	for _, m := range *n.private.stepsOnAdvance {
 		if m.GetType() == raftpb.MsgStorageApplyResp {
 			m.Entries = m.Entries[:index+1-m.Entries[0].GetIndex()]
 		}
 	}
-	*r.applying = index
-	*r.applyingBytes = 0
+	*n.private.applying = index
+	*n.private.applyingBytes = 0
 }
 
-// testTimer checks, on a raft group of its own, that a timeout set through raftInternals is the one that fires, and that
-// elapsed counts ticks.
-func testTimer() error {
-	storage := raft.NewMemoryStorage()
-	snapshot := &raftpb.Snapshot{Metadata: &raftpb.SnapshotMetadata{
-		Index: new(uint64(1)), Term: new(uint64(1)), ConfState: &raftpb.ConfState{Voters: []uint64{1, 2}},
-	}}
-	if err := storage.ApplySnapshot(snapshot); err != nil {
-		return err
-	}
-	rn, err := raft.NewRawNode(&raft.Config{
-		ID: 1, ElectionTick: 10, HeartbeatTick: 1, Storage: storage, MaxSizePerMsg: 1, MaxInflightMsgs: 1, Logger: discardLogger{},
-	})
-	if err != nil {
-		return err
-	}
-	view, err := openRaftInternals(rn)
-	if err != nil {
-		return err
-	}
-	const timeout = 13
-	*view.timeout = timeout
-	for tick := 1; tick < timeout; tick++ {
-		rn.Tick()
-		if *view.state != raft.StateFollower || *view.elapsed != tick {
-			return fmt.Errorf("election timer self-test: after %d of %d ticks raft is %s with %d elapsed",
-				tick, timeout, *view.state, *view.elapsed)
-		}
-	}
-	if rn.Tick(); *view.state != raft.StateCandidate || *view.term != 1 {
-		return fmt.Errorf("election timer self-test: after %d ticks raft is %s of term %d, not candidate of term 1",
-			timeout, *view.state, *view.term)
-	}
-	return nil
+// forgetAcknowledgements makes a leader look for the end of a member's log again, from the index before next.
+//
+// Within a term, raft never takes back an acknowledgement. It would send nothing that a member with an empty disk could use.
+func (n *raftNode) forgetAcknowledgements(id, next uint64) {
+	progress := n.private.tracker.Progress[id]
+	progress.Match, progress.RecentActive = 0, true
+	progress.BecomeProbe()
+	progress.Next = next
 }
 
-// discardLogger is raft's logger. Observers show what raft would log; fatal errors still panic.
-type discardLogger struct{}
+// The remaining methods break raft on purpose. Only changed_rules.go calls them.
 
-func (discardLogger) Debug(...any)            {}
-func (discardLogger) Debugf(string, ...any)   {}
-func (discardLogger) Error(...any)            {}
-func (discardLogger) Errorf(string, ...any)   {}
-func (discardLogger) Info(...any)             {}
-func (discardLogger) Infof(string, ...any)    {}
-func (discardLogger) Warning(...any)          {}
-func (discardLogger) Warningf(string, ...any) {}
+func (n *raftNode) forgetVote() { *n.private.vote = raft.None }
 
-// RaftRefusal is the value of a panic with which raft stops rather than break one of its invariants. It has raft's own words.
-type RaftRefusal string
+func (n *raftNode) forgetLead() { *n.private.lead = raft.None }
 
-func (r RaftRefusal) Error() string { return string(r) }
+// commitAnyTerm commits what a quorum has, without looking at its term.
+func (n *raftNode) commitAnyTerm() { n.commitTo(n.private.tracker.Committed()) }
 
-func (discardLogger) Fatal(v ...any)                 { panic(RaftRefusal(fmt.Sprint(v...))) }
-func (discardLogger) Fatalf(format string, v ...any) { panic(RaftRefusal(fmt.Sprintf(format, v...))) }
-func (discardLogger) Panic(v ...any)                 { panic(RaftRefusal(fmt.Sprint(v...))) }
-func (discardLogger) Panicf(format string, v ...any) { panic(RaftRefusal(fmt.Sprintf(format, v...))) }
+func (n *raftNode) setNextIndex(id, next uint64) { n.private.tracker.Progress[id].Next = next }
+
+func (n *raftNode) setRecentActive(id uint64, is bool) {
+	n.private.tracker.Progress[id].RecentActive = is
+}
+
+// voters returns the incoming and the outgoing voters. Read only.
+func (n *raftNode) voters() quorum.JointConfig { return n.private.tracker.Voters }
+
+func (n *raftNode) setIncomingVoters(voters quorum.MajorityConfig) {
+	n.private.tracker.Voters[0] = voters
+}

@@ -3,7 +3,9 @@ package store
 import (
 	"os"
 	"path/filepath"
+	"reflect"
 	"runtime"
+	"strings"
 	"testing"
 
 	"github.com/cockroachdb/datadriven"
@@ -11,8 +13,41 @@ import (
 	"go.etcd.io/raft/v3/rafttest"
 )
 
+// Each case stands for a version of raft that still has a field, but no longer uses it.
+func TestOpenNoticesEachPrivateFieldThatRaftDoesNotUse(t *testing.T) {
+	must(t, checkRaft(newRaftNode))
+	cases := map[string]func(*privateFields){
+		"term":             func(f *privateFields) { detach(&f.term) },
+		"vote":             func(f *privateFields) { detach(&f.vote) },
+		"lead":             func(f *privateFields) { detach(&f.lead) },
+		"role":             func(f *privateFields) { detach(&f.role) },
+		"elapsed":          func(f *privateFields) { detach(&f.elapsed) },
+		"timeout":          func(f *privateFields) { detach(&f.timeout) },
+		"tracker":          func(f *privateFields) { detach(&f.tracker) },
+		"committed":        func(f *privateFields) { detach(&f.committed) },
+		"unstable":         func(f *privateFields) { detach(&f.unstable) },
+		"unstableSnapshot": func(f *privateFields) { detach(&f.unstableSnapshot) },
+		"applying":         func(f *privateFields) { detach(&f.applying) },
+		"applyingBytes":    func(f *privateFields) { detach(&f.applyingBytes) },
+		"stepsOnAdvance":   func(f *privateFields) { detach(&f.stepsOnAdvance) },
+	}
+	for field := range reflect.TypeFor[privateFields]().Fields() {
+		err := checkRaft(func(cfg *raft.Config) (raftNode, error) {
+			node, err := newRaftNode(cfg)
+			if change := cases[field.Name]; change != nil {
+				change(&node.private)
+			}
+			return node, err
+		})
+		if err == nil || !strings.Contains(err.Error(), "this version of go.etcd.io/raft/v3") {
+			t.Errorf("%s: %v", field.Name, err)
+		}
+	}
+}
+
+func detach[T any](field **T) { *field = new(T) }
+
 func TestTheElectionTimerFiresAtItsTimeout(t *testing.T) {
-	must(t, testTimer())
 	c := newCluster(t, 3)
 	for id, ticks := range map[uint64]int{1: 20, 2: 17, 3: 25} {
 		must(t, c.stores[id].SetElectionTimeout(1, ticks))
@@ -65,7 +100,7 @@ func TestLeaderHasNoElectionTimer(t *testing.T) {
 const scriptsMin = 28
 
 // Raft's interaction tests set election timeouts from inside raft's test package. Here the same tests run with timeouts set
-// through raftInternals, and must produce the transcripts that raft's authors expect. After every command, raftInternals
+// through raftNode, and must produce the transcripts that raft's authors expect. After every command, raftNode
 // must agree with the node's own status.
 func TestRaftsInteractionTestsPassWithOverriddenTimeouts(t *testing.T) {
 	scripts, err := filepath.Glob(filepath.Join(scriptsFolder(), "*.txt"))
@@ -79,13 +114,13 @@ func TestRaftsInteractionTestsPassWithOverriddenTimeouts(t *testing.T) {
 		t.Run(filepath.Base(script), func(t *testing.T) {
 			set := 0
 			env := rafttest.NewInteractionEnv(&rafttest.InteractionOpts{
-				SetRandomizedElectionTimeout: func(rn *raft.RawNode, ticks int) { *mustOpenRaftInternals(t, rn).timeout = ticks },
+				SetRandomizedElectionTimeout: func(rn *raft.RawNode, ticks int) { mustWrap(t, rn).setElectionTimeout(ticks) },
 			})
 			datadriven.RunTest(t, script, func(t *testing.T, d *datadriven.TestData) string {
 				output := env.Handle(t, *d)
 				for i, node := range env.Nodes {
 					if i >= set { // raft has drawn a timeout for a new node; any other of the range must do as well
-						*mustOpenRaftInternals(t, node.RawNode).timeout = node.Config.ElectionTick + i%node.Config.ElectionTick
+						mustWrap(t, node.RawNode).setElectionTimeout(node.Config.ElectionTick + i%node.Config.ElectionTick)
 						set++
 					}
 					wantInternals(t, d.Pos, node.RawNode)
@@ -96,20 +131,20 @@ func TestRaftsInteractionTestsPassWithOverriddenTimeouts(t *testing.T) {
 	}
 }
 
-func mustOpenRaftInternals(t *testing.T, rn *raft.RawNode) raftInternals {
+func mustWrap(t *testing.T, rn *raft.RawNode) *raftNode {
 	t.Helper()
-	internals, err := openRaftInternals(rn)
+	private, err := findPrivateFields(rn)
 	must(t, err)
-	return internals
+	return &raftNode{RawNode: rn, private: private}
 }
 
-// wantInternals checks that raftInternals agrees with the node's own status.
+// wantInternals checks that raftNode agrees with the node's own status.
 func wantInternals(t *testing.T, position string, rn *raft.RawNode) {
 	t.Helper()
-	in, status := mustOpenRaftInternals(t, rn), rn.BasicStatus()
-	if *in.term != status.GetTerm() || *in.vote != status.GetVote() || *in.lead != status.Lead || *in.state != status.RaftState {
-		t.Errorf("%s: internals of node %d: term %d, vote %d, leader %d, %s; its status: %v",
-			position, status.ID, *in.term, *in.vote, *in.lead, *in.state, status)
+	node, status := mustWrap(t, rn), rn.BasicStatus()
+	want := electionState{term: status.GetTerm(), role: status.RaftState, vote: status.GetVote(), lead: status.Lead}
+	if node.electionState() != want || node.commitIndex() != status.GetCommit() {
+		t.Errorf("%s: node %d has %v and the commit index %d; its status: %v", position, status.ID, node.electionState(), node.commitIndex(), status)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
 
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
@@ -25,6 +26,7 @@ import (
 // another, returns something older. A leader that is deposed before step 4 fails the read (failPending). A lease stands in for the
 // heartbeats of steps 2 and 3, and for nothing else; see lease.go.
 
+// The modes in which a client can ask to read.
 const (
 	indexRead = raftcmdpb.ReadMode_READ_MODE_READ_INDEX
 	leaseRead = raftcmdpb.ReadMode_READ_MODE_LEASE
@@ -42,36 +44,8 @@ type read struct {
 	soleVoter bool               // the leader had no other voter to ask; the response says so, since the members may change
 }
 
-// readQueue has the reads that wait. Each is either queued or pending, and there are none unless the peer leads.
-type readQueue struct {
-	// queued have arrived since the last round began, and wait for the next.
-	queued []read
-	// pending wait for the confirmation of their round, and then until their index is applied.
-	pending []read
-	// lastRound counts the rounds of the current leadership. Raft drops its own when a leadership ends, and counts only responses
-	// of the current term, so a round of an earlier leadership with the same number is never confirmed later.
-	lastRound uint64
-	// roundStarts has the rounds that are not confirmed yet. Rounds are confirmed
-	// in order, so these are the newest ones, and the last belongs to lastRound.
-	roundStarts []roundStart
-	// lastContext is the number that raft has put into the heartbeats of the last round. It counts like
-	// lastRound, but leaves out the rounds of a sole voter, which need no heartbeats.
-	lastContext uint64
-}
-
-type roundStart struct {
-	at      leaseTime
-	context uint64
-}
-
-func (q *readQueue) forgetRounds() { *q = readQueue{queued: q.queued, pending: q.pending} }
-
-// takeAll removes all reads, and returns them.
-func (q *readQueue) takeAll() []read {
-	all := append(q.pending, q.queued...)
-	q.pending, q.queued = nil, nil
-	return all
-}
+// isDue reports whether a read may be served (step 4).
+func (r *read) isDue(applied uint64) bool { return r.confirmed && r.index <= applied }
 
 // startRead accepts a read that needs no log entry. It returns the response, or nil if the read waits.
 func (p *peer) startRead(cmd command) *response {
@@ -82,12 +56,13 @@ func (p *peer) startRead(cmd command) *response {
 	switch {
 	case p.mayReadUnconfirmed(mode):
 		return p.serveRead(cmd.request, staleRead)
-	case mode == leaseRead && !p.leasesEnabled():
+	case mode == leaseRead && !p.cfg.offersLeases():
 		return leaseNotOffered()
 	case mode == leaseRead && p.holdsLease():
 		return p.startLeaseRead(cmd)
 	}
-	p.reads.queued = append(p.reads.queued, read{command: cmd, mode: indexRead})
+	// A lease read without a valid lease takes this way, too. Its round renews the lease.
+	p.reads.enqueue(cmd)
 	p.afterStep()
 	return nil
 }
@@ -108,127 +83,56 @@ func (p *peer) checkRead(cmd command, mode raftcmdpb.ReadMode) *response {
 
 // mayConfirmRead reports whether this peer leads. No other can know that it has the newest state.
 func (p *peer) mayConfirmRead(mode raftcmdpb.ReadMode) bool {
-	return p.role == raft.StateLeader || p.bugLeaseKeptAtTransfer(mode)
+	return p.isLeader() || p.bugLeaseKeptAtTransfer(mode)
 }
 
 // mayReadUnconfirmed reports whether a read skips the four steps, which only its client may ask for. To lead is not enough: a
 // leader may have been replaced without knowing it, and a new one may not have applied what its predecessor has acknowledged.
 func (p *peer) mayReadUnconfirmed(mode raftcmdpb.ReadMode) bool {
-	return mode == staleRead || p.has(BugStaleRead) || p.has(BugReadBeforeApply) && !p.appliedOwnTerm()
+	return mode == staleRead || p.cfg.Bugs.Has(BugStaleRead) || p.cfg.Bugs.Has(BugReadBeforeApply) && !p.appliedOwnTerm()
 }
 
 // startLeaseRead takes the commit index as the read index, without asking anybody. Step 4 remains: among other things, a
 // committed split may have taken the read's keys away.
 func (p *peer) startLeaseRead(cmd command) *response {
-	r := read{command: cmd, mode: leaseRead, confirmed: true, index: p.commitIndex()}
-	if p.isDue(&r) {
+	r := read{command: cmd, mode: leaseRead, confirmed: true, index: p.raft.commitIndex()}
+	if r.isDue(p.applied.index) {
 		return p.serveConfirmedRead(&r)
 	}
-	p.reads.pending = append(p.reads.pending, r)
+	p.reads.addConfirmed(r)
 	return nil
 }
 
-// requestReadIndex begins one round for all reads that have arrived since the last (steps 1 and 2).
-func (p *peer) requestReadIndex() {
-	q := &p.reads
-	if len(q.queued) == 0 || p.role != raft.StateLeader || !p.appliedOwnTerm() {
-		return
-	}
-	q.lastRound++
-	q.roundStarts = append(q.roundStarts, roundStart{at: p.s.leaseNow(), context: q.lastContext + 1})
-	if !p.internals.progress.IsSingleton() {
-		q.lastContext++
-	}
-	soleVoter := p.isSoleVoter()
-	for _, r := range q.queued {
-		r.round, r.soleVoter = q.lastRound, soleVoter
-		q.pending = append(q.pending, r)
-	}
-	q.queued = nil
-	p.rn.ReadIndex(binary.LittleEndian.AppendUint64(nil, q.lastRound))
-}
-
-func (p *peer) isSoleVoter() bool {
-	return !slices.ContainsFunc(p.region.GetPeers(), func(m *metapb.Peer) bool { return m.GetId() != p.id && isVoter(m) })
-}
-
-// isJointAlone reports whether this peer is the only voter of a joint configuration. Raft does not
-// see that this is a quorum, and would wait for a response to its heartbeats.
-func (p *peer) isJointAlone() bool {
-	return p.region.GetJoint() && p.isSoleVoter() && !p.s.oldJointSoleVoterWaits()
-}
-
-// confirmReadsAlone stands in for steps 2 and 3 if isJointAlone, and reports whether there were reads.
-func (p *peer) confirmReadsAlone() bool {
-	q := &p.reads
-	if len(q.queued) == 0 || !p.isJointAlone() || !p.appliedOwnTerm() {
+// requestReadIndex begins one round for all reads that have arrived since the last (steps 1 and 2). Each Ready calls it.
+func (p *peer) requestReadIndex() (confirmedAtOnce bool) {
+	if len(p.reads.queued) == 0 || !p.isLeader() || !p.appliedOwnTerm() {
 		return false
 	}
-	for _, r := range q.queued {
-		q.pending = append(q.pending, read{command: r.command, mode: r.mode, confirmed: true, index: p.commitIndex(), soleVoter: true})
+	isSoleVoter := !slices.ContainsFunc(p.region.GetPeers(), func(m *metapb.Peer) bool { return m.GetId() != p.id && isVoter(m) })
+	if isSoleVoter && p.region.GetJoint() {
+		// Raft does not see that one voter is a quorum of a joint configuration, and would wait for a response to its heartbeats.
+		p.reads.confirmAlone(p.raft.commitIndex())
+		return true
 	}
-	q.queued = nil
-	return true
+	round := p.reads.beginRound(p.cfg.leaseNow(), isSoleVoter, !p.raft.isSingleton())
+	p.raft.ReadIndex(binary.LittleEndian.AppendUint64(nil, round))
+	return false
 }
 
-// requeueReadsOfSoleVoter follows a membership change. Raft looks at a round again only when a follower
-// responds, and there may be none left.
-func (p *peer) requeueReadsOfSoleVoter() {
-	if !p.internals.progress.IsSingleton() || p.s.oldIdleRegionFinishesNothing() {
-		return
-	}
-	q := &p.reads
-	for _, r := range q.takeAll() {
-		if r.confirmed {
-			q.pending = append(q.pending, r)
-		} else {
-			q.queued = append(q.queued, read{command: r.command, mode: r.mode})
-		}
-	}
-}
-
-// confirmReads gives the read index to the reads of each round to which a quorum has responded (step 3).
+// confirmReads takes raft's report of each round to which a quorum has responded (step 3).
 func (p *peer) confirmReads(states []raft.ReadState) {
 	for _, state := range states {
 		round := binary.LittleEndian.Uint64(state.RequestCtx)
+		p.reads.confirm(round, state.Index)
 		if start, found := p.reads.endRound(round); found {
 			p.renewLease(start)
 		}
-		for i := range p.reads.pending {
-			if r := &p.reads.pending[i]; r.round == round && round > 0 {
-				r.confirmed, r.index = true, state.Index
-			}
-		}
 	}
 }
 
-// endRound forgets a round and those before it, and returns when it began.
-func (q *readQueue) endRound(round uint64) (start roundStart, found bool) {
-	later := q.lastRound - round
-	if round > q.lastRound || later >= uint64(len(q.roundStarts)) {
-		return roundStart{}, false
-	}
-	at := len(q.roundStarts) - 1 - int(later)
-	start, q.roundStarts = q.roundStarts[at], q.roundStarts[at+1:]
-	return start, true
-}
-
-// isDue reports whether a read may be served (step 4).
-func (p *peer) isDue(r *read) bool { return r.confirmed && r.index <= p.applied.index }
-
-// serveReads responds to the reads that are due.
+// serveReads responds to the reads that are due (step 4).
 func (p *peer) serveReads() {
-	q := &p.reads
-	kept := q.pending[:0]
-	for i := range q.pending {
-		if r := &q.pending[i]; p.isDue(r) {
-			p.s.queueResponse(r.command, p.serveConfirmedRead(r))
-		} else {
-			kept = append(kept, *r)
-		}
-	}
-	clear(q.pending[len(kept):])
-	q.pending = kept
+	p.reads.takeDue(p.applied.index, func(r *read) { p.s.queueResponse(r.command, p.serveConfirmedRead(r)) })
 }
 
 // serveConfirmedRead returns a response that names what stands behind it, a quorum or the lease.
@@ -243,18 +147,133 @@ func (p *peer) serveRead(req *raftcmdpb.RaftCommandRequest, mode raftcmdpb.ReadM
 	if resp := p.checkKeysInRegion(req); resp != nil {
 		return resp
 	}
-	if resp := p.s.checkReadBudget(); resp != nil {
+	if resp := p.s.backlog.checkRead(); resp != nil {
 		return resp
 	}
-	resp := &response{Header: p.header(), CompareFailed: p.failedCompare(req.GetCompares())}
-	defer func() { p.s.readBytes += raftcmdpb.ResponseBytes(resp) }()
+	resp := &response{Header: p.header(), CompareFailed: p.machine.failedCompare(req.GetCompares())}
 	resp.Header.Client, resp.Header.Sequence, resp.Header.ReadMode = req.GetHeader().GetClient(), req.GetHeader().GetSequence(), mode
-	if resp.CompareFailed != nil {
-		return resp
+	if resp.CompareFailed == nil {
+		scanBytes := p.cfg.Limits.ScanBytesMax
+		for _, r := range req.GetRequests() {
+			resp.Responses = append(resp.Responses, p.machine.read(p.region, r, &scanBytes))
+		}
 	}
-	scanBytes := p.s.cfg.Limits.ScanBytesMax
-	for _, r := range req.GetRequests() {
-		resp.Responses = append(resp.Responses, p.executeRead(r.GetRequest(), &scanBytes))
-	}
+	p.s.backlog.addRead(resp)
 	return resp
 }
+
+// readQueue has the reads that wait. Each is either queued or pending, and there are none unless the peer leads.
+type readQueue struct {
+	// queued have arrived since the last round began, and wait for the next.
+	queued []read
+	// pending wait for the confirmation of their round, and then until their index is applied.
+	pending []read
+	// lastRound counts the rounds of the current leadership. Raft drops its own when a leadership ends, and counts only responses
+	// of the current term, so a round of an earlier leadership with the same number is never confirmed later.
+	lastRound uint64
+	// lastContext is the number that raft has put into the heartbeats of the last round. It counts like
+	// lastRound, but leaves out the rounds of a sole voter, which need no heartbeats.
+	lastContext uint64
+	// roundStarts has the rounds that are not confirmed yet. Rounds are confirmed
+	// in order, so these are the newest ones, and the last belongs to lastRound.
+	roundStarts []roundStart
+}
+
+// roundStart is what a lease needs to know about a round: when it began, and the number in its heartbeats.
+type roundStart struct {
+	at      leaseTime
+	context uint64
+}
+
+// readContext returns the number in a heartbeat, or in a response, of a round. Raft's periodic heartbeats have none, unless a round is
+// waiting for its quorum.
+func readContext(m *raftpb.Message, kind raftpb.MessageType) (context uint64, ok bool) {
+	if m.GetType() != kind || len(m.GetContext()) != 8 {
+		return 0, false
+	}
+	return binary.LittleEndian.Uint64(m.GetContext()), true
+}
+
+func (q *readQueue) enqueue(cmd command) {
+	q.queued = append(q.queued, read{command: cmd, mode: indexRead})
+}
+
+func (q *readQueue) addConfirmed(r read) { q.pending = append(q.pending, r) }
+
+// beginRound lets all queued reads wait for a new round, and returns its number.
+func (q *readQueue) beginRound(now leaseTime, soleVoter, sendsHeartbeats bool) uint64 {
+	q.lastRound++
+	q.roundStarts = append(q.roundStarts, roundStart{at: now, context: q.lastContext + 1})
+	if sendsHeartbeats {
+		q.lastContext++
+	}
+	for _, r := range q.queued {
+		r.round, r.soleVoter = q.lastRound, soleVoter
+		q.pending = append(q.pending, r)
+	}
+	q.queued = nil
+	return q.lastRound
+}
+
+// confirm gives the reads of a round their read index.
+func (q *readQueue) confirm(round, index uint64) {
+	for i := range q.pending {
+		if r := &q.pending[i]; r.round == round && round > 0 {
+			r.confirmed, r.index = true, index
+		}
+	}
+}
+
+// confirmAlone gives all queued reads their read index, without a round.
+func (q *readQueue) confirmAlone(index uint64) {
+	for _, r := range q.queued {
+		r.confirmed, r.index, r.soleVoter = true, index, true
+		q.pending = append(q.pending, r)
+	}
+	q.queued = nil
+}
+
+// endRound forgets a round and those before it, and returns when it began.
+func (q *readQueue) endRound(round uint64) (start roundStart, found bool) {
+	later := q.lastRound - round
+	if round > q.lastRound || later >= uint64(len(q.roundStarts)) {
+		return roundStart{}, false
+	}
+	at := len(q.roundStarts) - 1 - int(later)
+	start, q.roundStarts = q.roundStarts[at], q.roundStarts[at+1:]
+	return start, true
+}
+
+// takeDue removes the reads that may be served once an index is applied, and passes each to serve.
+func (q *readQueue) takeDue(applied uint64, serve func(*read)) {
+	kept := q.pending[:0]
+	for i := range q.pending {
+		if r := &q.pending[i]; r.isDue(applied) {
+			serve(r)
+		} else {
+			kept = append(kept, *r)
+		}
+	}
+	clear(q.pending[len(kept):])
+	q.pending = kept
+}
+
+// takeAll removes all reads, and returns them.
+func (q *readQueue) takeAll() []read {
+	all := append(q.pending, q.queued...)
+	q.pending, q.queued = nil, nil
+	return all
+}
+
+// requeueUnconfirmed lets the reads that wait for a quorum begin again.
+func (q *readQueue) requeueUnconfirmed() {
+	for _, r := range q.takeAll() {
+		if r.confirmed {
+			q.addConfirmed(r)
+		} else {
+			q.enqueue(r.command)
+		}
+	}
+}
+
+func (q *readQueue) forgetRounds() { *q = readQueue{queued: q.queued, pending: q.pending} }

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"bytes"
 	"slices"
 
 	"go.etcd.io/raft/v3"
@@ -40,6 +39,174 @@ type PeerWrite struct {
 	Entries []*raftpb.Entry
 }
 
+// Ready returns the driver's next work. It returns false if there is none, or if a Ready is already outstanding.
+func (s *Store) Ready() (Ready, bool) {
+	r := &s.round
+	if r.stage == awaitingAdvance || s.stopped || len(r.dirty) == 0 && !s.hasOwnWork() {
+		return Ready{}, false
+	}
+	ready := r.begin()
+	s.numbers.write(ready)
+	r.appendDirtyPeers(&s.cfg.Limits)
+	s.numbers.holdBackMessages(ready)
+	s.senders.sendChunks()
+	if len(r.peers) == 0 && !ready.MustSync && !s.hasOwnWork() {
+		r.end()
+		return Ready{}, false
+	}
+	r.handOver()
+	return *ready, true
+}
+
+// hasOwnWork reports whether the store itself has something to write or send, or a callback to call.
+func (s *Store) hasOwnWork() bool {
+	return len(s.responses) > 0 || len(s.round.messages) > 0 || len(s.round.messagesAfterSync) > 0 || len(s.numbers.unwritten) > 0
+}
+
+// appendToReady adds the peer's part to the store's Ready and reports whether there is any.
+func (p *peer) appendToReady(ready *Ready) bool {
+	if p.destroyed() {
+		return false
+	}
+	if p.life.destroyIfRemoved(ready.Batch) {
+		return true
+	}
+	hasWork := p.appendOwnWrites(ready)
+	hasWork = p.requestReadIndex() || hasWork // before raft's Ready is taken, so that it has the heartbeats
+	if !p.raft.HasReady() {
+		p.receiver.settle()
+		return hasWork
+	}
+	p.appendRaftReady(p.ready.take(p.raft.Ready()), ready)
+	return true
+}
+
+// appendRaftReady does what raft's Ready asks for. All writes go into one atomic batch, so no crash can keep one of them without the others.
+func (p *peer) appendRaftReady(rd *raft.Ready, ready *Ready) {
+	// A snapshot replaces the whole log, so it comes before the entries that follow it.
+	hasSnapshot := !raft.IsEmptySnap(rd.Snapshot)
+	if hasSnapshot {
+		p.receiver.install(rd.Snapshot, ready)
+	}
+	if len(rd.Entries) > 0 {
+		p.log.append(rd.Entries, ready.Batch)
+		p.assignProposalIndexes(rd.Entries)
+	}
+
+	// Messages come before applying, which may change the epoch that they carry and the members that they go to.
+	p.queueMessages(rd.Messages, ready)
+	p.receiver.settle()
+
+	p.applyCommitted(rd, ready)
+	if p.destroyed() {
+		p.life.withdrawAcknowledgements(ready)
+		return // an entry has removed this peer: there is nothing left to write
+	}
+
+	// The hard state comes after applying, because a commit index that has been applied need not be written.
+	p.writeRaftState(rd, ready)
+	p.confirmReads(rd.ReadStates)
+
+	// Raft asks for a sync if there are new entries, or a new term or vote. Applied keys alone need none.
+	ready.MustSync = ready.MustSync || rd.MustSync || hasSnapshot
+}
+
+// appendOwnWrites adds what the mechanisms have left for this Ready, and reports whether there was anything. Usually there is nothing.
+func (p *peer) appendOwnWrites(ready *Ready) bool {
+	wrote := p.life.writeInitialState(ready)
+	wrote = p.sessions.writeMigrated(ready.Batch) || wrote
+	wrote = p.receiver.stageChunks(ready.Batch) || wrote
+	wrote = p.compaction.writeRequestedTruncation(ready.Batch) || wrote
+	return p.results.flushIfDue(ready.Batch) || wrote
+}
+
+// queueMessages sorts raft's messages. A leader's appends and heartbeats may be sent while its disk writes. Responses and
+// vote requests wait, because they promise what the batch contains (Raft dissertation, 10.2.1). A snapshot is sent in
+// chunks.
+func (p *peer) queueMessages(messages []*raftpb.Message, ready *Ready) {
+	for _, m := range shrinkProbes(p, messages) {
+		out := p.messageTo(m.GetTo(), p.activity.storeOf(m.GetTo()))
+		out.Raft = m
+		out.PromiseMicros = p.promise.microsFor(m)
+		if out.ToStore == 0 || p.repair.isResponseToHint(m) || p.life.isRequestToFormerMember(out) {
+			continue
+		}
+		switch m.GetType() {
+		case raftpb.MsgSnap:
+			p.s.senders.start(p, m, out.ToStore)
+		case raftpb.MsgApp, raftpb.MsgHeartbeat, raftpb.MsgTimeoutNow:
+			ready.Messages = append(ready.Messages, out)
+		default:
+			ready.MessagesAfterSync = append(ready.MessagesAfterSync, out)
+		}
+	}
+	p.repair.forgetHint()
+}
+
+// writeRaftState writes term, vote, commit index and the end of the log. It leaves that out if only the commit index has moved, and
+// has been applied: the apply state then implies it (see openLog). If a crash loses that, too, the peer learns the commit index again.
+func (p *peer) writeRaftState(rd *raft.Ready, ready *Ready) {
+	mustWrite := len(rd.Entries) > 0 || !raft.IsEmptySnap(rd.Snapshot)
+	if hard := rd.HardState; hard != nil {
+		hasNewTermOrVote := hard.GetTerm() != p.log.raftState.Term || hard.GetVote() != p.log.raftState.Vote
+		mustWrite = mustWrite || hasNewTermOrVote || hard.GetCommit() > p.applied.index
+		p.log.setHardState(hard)
+	}
+	if mustWrite {
+		p.log.putRaftState(ready, rd.Entries)
+	}
+}
+
+// Advance confirms that the last Ready's batch is written, and durable if MustSync was set. It calls the callbacks of
+// completed commands.
+func (s *Store) Advance() {
+	r := &s.round
+	if r.stage != awaitingAdvance {
+		panic("store: Advance without a Ready")
+	}
+	r.end()
+	s.afterWrite(&r.ready)
+	s.scanBudget.refill(&s.cfg.Limits)
+	s.senders.takeEngineSnapshots()
+	for _, p := range r.peers {
+		p.advance()
+	}
+	s.runCallbacks()
+}
+
+// advance tells raft that its Ready is saved; only now does a leader count its own copy of an entry.
+func (p *peer) advance() {
+	rd, isOutstanding := p.ready.release()
+	if p.destroyed() {
+		return
+	}
+	evictEntries(p)
+	if isOutstanding {
+		p.raft.Advance(rd)
+		p.log.endApplying()
+		p.afterStep()
+	}
+
+	// These have waited for the batch.
+	p.confChanges.retryDeferred()
+	p.receiver.stepIfStaged()
+	p.serveReads()
+
+	// The batch may have made the region or its log too large.
+	p.size.maybeSplit()
+	p.compaction.maybePropose()
+}
+
+// Respond calls the callbacks of completed commands without waiting for the disk. An applied command is committed, so a
+// quorum has it whether or not this store's own batch is durable. Reads whose index is applied are served as well. Calling
+// it is optional.
+func (s *Store) Respond() {
+	for _, p := range s.round.takePeersToRespond() {
+		p.serveReads()
+	}
+	s.runCallbacks()
+}
+
 // roundStage says where the loop is. It goes round in this order; a Ready without work skips awaitingAdvance.
 type roundStage uint8
 
@@ -61,43 +228,64 @@ type readyRound struct {
 	// The messages of the store itself, not raft's, for the next Ready: to be sent at once, and once its batch is durable.
 	messages, messagesAfterSync []Message
 
-	// numbers are the store's own writes for the next Ready, which syncs them.
-	numbers []numberWrite
-	// holdsMessages makes all of raft's messages in the next Ready wait for that sync.
-	holdsMessages bool
-	// readBytes is what the last Ready has read to apply its entries.
-	readBytes int
 	// ready is the last Ready, batch is its batch, and peers have contributed to it. The next one reuses their memory.
 	ready Ready
 	batch engine.Batch
 	peers []*peer
+	// readBytes is what that Ready has read to apply its entries.
+	readBytes int
 	// These are the lengths of its Messages and Writes, until the next Ready is complete.
 	messagesBefore, writesBefore int
-	// readsServed is set once Respond has served the reads of these peers. More can become due only with the next Ready.
-	readsServed bool
+	// hasResponded is set once Respond has served the reads of these peers. More can become due only with the next Ready.
+	hasResponded bool
 }
 
-type numberWrite struct {
-	key    []byte
-	number uint64
+// markDirty lets the next Ready ask a peer for work.
+func (r *readyRound) markDirty(p *peer) {
+	if !p.ready.isDirty && !p.destroyed() {
+		p.ready.isDirty = true
+		r.dirty = append(r.dirty, p)
+	}
 }
 
-// putNumber lets the next Ready make a number durable, before it sends its MessagesAfterSync.
-func (s *Store) putNumber(key []byte, number uint64) {
-	s.round.numbers = append(s.round.numbers, numberWrite{key, number})
+// send adds a message of the store itself to the next Ready, to be sent at once.
+func (r *readyRound) send(m Message, extra proto.Message) {
+	m.Extra = extra
+	r.messages = append(r.messages, m)
 }
 
-// holdMessages keeps even the appends of the next Ready back until its numbers are durable.
-func (r *readyRound) holdMessages() { r.holdsMessages = true }
+// sendAfterSync does the same for a message that promises what the batch contains.
+func (r *readyRound) sendAfterSync(m Message, extra proto.Message) {
+	m.Extra = extra
+	r.messagesAfterSync = append(r.messagesAfterSync, m)
+}
 
-// number returns what putNumber has last been given for a key, or 0.
-func (s *Store) number(key []byte) (uint64, error) {
-	for _, w := range slices.Backward(s.round.numbers) {
-		if bytes.Equal(w.key, key) {
-			return w.number, nil
+// begin returns an empty Ready.
+func (r *readyRound) begin() *Ready {
+	r.stage = buildingReady
+	r.peers, r.readBytes, r.hasResponded = r.peers[:0], 0, false
+	r.batch.Reset()
+	last := &r.ready
+	r.ready = Ready{Batch: &r.batch, Messages: last.Messages[:0], MessagesAfterSync: last.MessagesAfterSync[:0], Writes: last.Writes[:0]}
+	return &r.ready
+}
+
+// appendDirtyPeers adds the work of peers until the Ready is full. The others come first in the next one.
+func (r *readyRound) appendDirtyPeers(limits *Limits) {
+	taken := 0
+	for _, p := range r.dirty { // Peers that become dirty meanwhile, such as those of a split, wait for the next Ready.
+		taken++
+		p.ready.isDirty = false
+		p.s.backlog.releaseMessages(&p.backlog)
+		if p.appendToReady(&r.ready) {
+			r.peers = append(r.peers, p)
+		}
+		if limits.ReadyBytesMax > 0 && r.workBytes() >= limits.ReadyBytesMax {
+			r.ready.Full = true
+			break
 		}
 	}
-	return loadNumber(s.overlay, key)
+	r.dirty = append(r.dirty[:0], r.dirty[taken:]...)
 }
 
 func (r *readyRound) countRead(bytes int) { r.readBytes += bytes }
@@ -105,274 +293,48 @@ func (r *readyRound) countRead(bytes int) { r.readBytes += bytes }
 // workBytes returns what the Ready that is being built has read and written.
 func (r *readyRound) workBytes() int { return r.readBytes + r.batch.SizeBytes() }
 
-func (s *Store) boundsReady() bool { return s.cfg.Limits.ReadyBytesMax > 0 && !s.oldReadyIsUnbounded() }
+// handOver completes the Ready with the store's own messages. It is outstanding from here on.
+func (r *readyRound) handOver() {
+	r.stage = awaitingAdvance
+	r.ready.Messages = append(r.ready.Messages, r.messages...)
+	r.ready.MessagesAfterSync = append(r.ready.MessagesAfterSync, r.messagesAfterSync...)
+	r.messages = slices.Delete(r.messages, 0, len(r.messages))
+	r.messagesAfterSync = slices.Delete(r.messagesAfterSync, 0, len(r.messagesAfterSync))
 
-// peerReady is a peer's part in the loop.
-type peerReady struct {
-	// dirty is set while the peer is in readyRound.dirty.
-	dirty bool
-	// outstanding is set from raft's Ready to raft's Advance. Then rd is that Ready; otherwise it is empty.
-	outstanding bool
-	rd          raft.Ready
-	// transientLeader is a peer that raft took for the leader for one message since the last Ready, and that must not get a
-	// response; see stepPeerRemoved.
-	transientLeader uint64
-}
-
-func (r *peerReady) ignoreLeader(id uint64) { r.transientLeader = id }
-
-func (p *peer) markDirty() {
-	if !p.ready.dirty && !p.destroyed() {
-		p.ready.dirty = true
-		p.s.round.dirty = append(p.s.round.dirty, p)
-	}
-}
-
-// put writes a pair to the batch and to the overlay, so that it can be read before the batch is written.
-func (s *Store) put(batch *engine.Batch, key, value []byte) {
-	s.overlay.Put(key, value)
-	batch.Put(key, value)
-}
-
-// queueStoreMessage adds a message of the store itself to the next Ready, to be sent at once.
-func (s *Store) queueStoreMessage(m Message, extra proto.Message) {
-	m.Extra = extra
-	s.round.messages = append(s.round.messages, m)
-}
-
-// queueStoreMessageAfterSync does the same for a message that promises what the batch contains.
-func (s *Store) queueStoreMessageAfterSync(m Message, extra proto.Message) {
-	m.Extra = extra
-	s.round.messagesAfterSync = append(s.round.messagesAfterSync, m)
-}
-
-// hasOwnWork reports whether the store itself has something to write or send, or a callback to call.
-func (s *Store) hasOwnWork() bool {
-	return len(s.responses) > 0 || len(s.round.messages) > 0 || len(s.round.messagesAfterSync) > 0 || len(s.round.numbers) > 0
-}
-
-// Ready returns the driver's next work. It returns false if there is none, or if a Ready is already outstanding.
-func (s *Store) Ready() (Ready, bool) {
-	r, ready := &s.round, &s.round.ready
-	if r.stage == awaitingAdvance || s.stopped || len(r.dirty) == 0 && !s.hasOwnWork() {
-		return Ready{}, false
-	}
-	r.stage, r.peers, r.readsServed = buildingReady, r.peers[:0], false
-	r.batch.Reset()
-	*ready = Ready{Batch: &r.batch, Messages: ready.Messages[:0], MessagesAfterSync: ready.MessagesAfterSync[:0], Writes: ready.Writes[:0]}
-	for _, w := range r.numbers {
-		s.put(ready.Batch, w.key, encodeNumber(w.number))
-		ready.MustSync = true
-	}
-	r.numbers = nil
-	s.appendDirtyPeers(ready)
-	if r.holdsMessages {
-		r.holdsMessages = false
-		ready.MessagesAfterSync = append(ready.MessagesAfterSync, ready.Messages...)
-		ready.Messages = slices.Delete(ready.Messages, 0, len(ready.Messages))
-	}
-	s.sendSnapshotChunks()
-	if len(r.peers) == 0 && !ready.MustSync && !s.hasOwnWork() {
-		r.stage = takingInputs
-		return Ready{}, false
-	}
-	ready.Messages = append(ready.Messages, r.messages...)
-	ready.MessagesAfterSync = append(ready.MessagesAfterSync, r.messagesAfterSync...)
-	r.releaseLeftovers()
-	clear(r.messages)
-	clear(r.messagesAfterSync)
-	r.stage, r.messages, r.messagesAfterSync = awaitingAdvance, r.messages[:0], r.messagesAfterSync[:0]
-	return *ready, true
-}
-
-// releaseLeftovers clears what a longer Ready has left in the slices that this one reuses. It would keep entries in memory.
-func (r *readyRound) releaseLeftovers() {
+	// What a longer Ready has left in the reused slices would keep its entries in memory.
 	messages, writes := r.ready.Messages, r.ready.Writes
 	clear(messages[len(messages):max(len(messages), r.messagesBefore)])
 	clear(writes[len(writes):max(len(writes), r.writesBefore)])
 	r.messagesBefore, r.writesBefore = len(messages), len(writes)
 }
 
-// appendDirtyPeers adds the work of peers until the Ready is full. The others come first in the next one.
-func (s *Store) appendDirtyPeers(ready *Ready) {
-	r := &s.round
-	r.readBytes = 0
-	taken := 0
-	for _, p := range r.dirty { // A split appends its new peers to the list; they wait for the next Ready.
-		taken++
-		p.ready.dirty = false
-		p.clearBacklog()
-		if p.appendToReady(ready) {
-			r.peers = append(r.peers, p)
-		}
-		if s.boundsReady() && r.workBytes() >= s.cfg.Limits.ReadyBytesMax {
-			ready.Full = true
-			break
-		}
+// takePeersToRespond returns the peers of the outstanding Ready, but only once.
+func (r *readyRound) takePeersToRespond() []*peer {
+	if r.stage != awaitingAdvance || r.hasResponded {
+		return nil
 	}
-	r.dirty = append(r.dirty[:0], r.dirty[taken:]...)
+	r.hasResponded = true
+	return r.peers
 }
 
-// appendToReady adds the peer's part to the store's Ready and reports whether there is any. Snapshot, entries, applied keys and
-// hard state all go into one atomic batch, so no crash can keep one of them without the others.
-func (p *peer) appendToReady(ready *Ready) bool {
-	if p.destroyed() {
-		return false
-	}
-	if p.destroyIfRemoved(ready.Batch) {
-		return true
-	}
-	hasWork := p.writeInitialState(ready)
-	hasWork = p.writeShortenedSessions(ready.Batch) || hasWork
-	hasWork = p.writeStagedPairs(ready) || hasWork
-	hasWork = p.removeFirstEntry(ready) || hasWork
-	hasWork = p.flushIfDue(ready.Batch) || hasWork
-	hasWork = p.confirmReadsAlone() || hasWork
-	p.requestReadIndex()
-	p.oldForgetConflict()
-	if !p.rn.HasReady() {
-		p.settleIncomingSnapshot()
-		return hasWork
-	}
-	p.ready.rd, p.ready.outstanding = p.rn.Ready(), true
-	rd := &p.ready.rd
-	if !raft.IsEmptySnap(rd.Snapshot) {
-		p.restoreSnapshot(rd.Snapshot, ready)
-	}
-	if len(rd.Entries) > 0 {
-		p.log.append(rd.Entries, ready.Batch)
-		p.assignProposalIndexes(rd.Entries)
-	}
-	p.queueMessages(rd.Messages, ready)
-	p.settleIncomingSnapshot()
-	if p.applyCommitted(rd, ready); p.destroyed() {
-		p.withdrawAcknowledgements(ready)
-		return true // an entry removed this peer: there is nothing left to write
-	}
-	p.writeRaftState(ready)
-	p.confirmReads(rd.ReadStates)
-	ready.MustSync = ready.MustSync || rd.MustSync || !raft.IsEmptySnap(rd.Snapshot)
-	return true
+func (r *readyRound) end() { r.stage = takingInputs }
+
+// peerReady is a peer's part in the loop.
+type peerReady struct {
+	// isDirty is set while the peer is in readyRound.dirty.
+	isDirty bool
+	// isOutstanding is set from raft's Ready to raft's Advance. Then rd is that Ready; otherwise it is empty.
+	isOutstanding bool
+	rd            raft.Ready
 }
 
-// withdrawAcknowledgements keeps a peer that has applied its removal from confirming the entries after it,
-// which it never stores. A leader that is behind with applying would still count them.
-func (p *peer) withdrawAcknowledgements(ready *Ready) {
-	if p.s.oldRemovedPeerAcknowledges() {
-		return
-	}
-	ready.MessagesAfterSync = slices.DeleteFunc(ready.MessagesAfterSync, func(m Message) bool {
-		return m.RegionID == p.region.GetId() && m.Raft.GetType() == raftpb.MsgAppResp && m.Raft.GetIndex() > p.applied.index
-	})
+func (r *peerReady) take(rd raft.Ready) *raft.Ready {
+	r.rd, r.isOutstanding = rd, true
+	return &r.rd
 }
 
-// queueMessages sorts raft's messages. A leader's appends and heartbeats may be sent while its disk writes. Responses and
-// vote requests wait, because they promise what the batch contains (Raft dissertation, 10.2.1). A snapshot is sent in
-// chunks.
-func (p *peer) queueMessages(messages []*raftpb.Message, ready *Ready) {
-	for _, m := range p.withoutLargeProbes(messages) {
-		out := p.newMessage(m.GetTo())
-		if out.ToStore == 0 || m.GetTo() == p.ready.transientLeader && m.GetType() == raftpb.MsgHeartbeatResp {
-			continue
-		}
-		out.Raft = m
-		out.PromiseMicros = p.promisedIn(m)
-		if p.isRequestToFormerMember(out) {
-			continue
-		}
-		switch m.GetType() {
-		case raftpb.MsgSnap:
-			p.startSnapshot(m, out.ToStore)
-		case raftpb.MsgApp, raftpb.MsgHeartbeat, raftpb.MsgTimeoutNow:
-			ready.Messages = append(ready.Messages, out)
-		default:
-			ready.MessagesAfterSync = append(ready.MessagesAfterSync, out)
-		}
-	}
-	p.ready.transientLeader = 0
-}
-
-// writeRaftState writes the raft state, unless only the commit index moved and the apply state implies it (see openLog). If a
-// crash loses both, the peer learns the commit index again.
-func (p *peer) writeRaftState(ready *Ready) {
-	rd, hard := &p.ready.rd, &p.log.raftState
-	moved := len(rd.Entries) > 0 || !raft.IsEmptySnap(rd.Snapshot)
-	if rd.HardState != nil {
-		moved = moved || hard.Term != rd.HardState.GetTerm() || hard.Vote != rd.HardState.GetVote() ||
-			rd.HardState.GetCommit() > p.applied.index
-		hard.Term, hard.Vote, hard.Commit = rd.HardState.GetTerm(), rd.HardState.GetVote(), rd.HardState.GetCommit()
-	}
-	if moved {
-		p.putRaftState(ready, rd.Entries)
-	}
-}
-
-func (p *peer) putRaftState(ready *Ready, entries []*raftpb.Entry) {
-	hard := &p.log.raftState
-	ready.Batch.Put(p.log.stateKey, encodeRaftState(hard))
-	ready.Writes = append(ready.Writes, PeerWrite{
-		RegionID: p.region.GetId(), Term: hard.Term, Vote: hard.Vote, Commit: hard.Commit, LastIndex: hard.LastIndex,
-		Entries: entries,
-	})
-}
-
-// Advance confirms that the last Ready's batch is written, and durable if MustSync was set. It calls the callbacks of
-// completed commands.
-func (s *Store) Advance() {
-	r := &s.round
-	if r.stage != awaitingAdvance {
-		panic("store: Advance without a Ready")
-	}
-	r.stage = takingInputs
-	if r.ready.MustSync {
-		for i := range r.ready.Writes {
-			if p := s.peers[r.ready.Writes[i].RegionID]; p != nil {
-				p.log.syncedIndex = r.ready.Writes[i].LastIndex
-			}
-		}
-	}
-	s.overlay.Reset()
-	for _, written := range r.batch.Copies() {
-		written.Source.Close()
-	}
-	s.refillScanBudget()
-	s.pinSnapshots()
-	for _, p := range r.peers {
-		p.advance()
-	}
-	s.runCallbacks()
-}
-
-// advance tells raft that its Ready is saved; only now does a leader count its own copy of an entry. Then it starts what had to
-// wait for that.
-func (p *peer) advance() {
-	rd, outstanding := p.ready.rd, p.ready.outstanding
-	p.ready.rd, p.ready.outstanding = raft.Ready{}, false
-	if p.destroyed() {
-		return
-	}
-	p.log.evictCache(p.lastEvictableIndex(), p.entryCacheBytesMax())
-	if outstanding {
-		p.rn.Advance(rd)
-		p.log.applying = nil
-		p.afterStep()
-	}
-	p.proposeDeferredConfChange()
-	p.stepIncomingSnapshot()
-	p.serveReads()
-	p.maybeSplitBySize()
-	p.maybeCompactLog()
-}
-
-// Respond calls the callbacks of completed commands without waiting for the disk. An applied command is committed, so a
-// quorum has it whether or not this store's own batch is durable. Reads whose index is applied are served as well. Calling
-// it is optional.
-func (s *Store) Respond() {
-	if r := &s.round; r.stage == awaitingAdvance && !r.readsServed {
-		r.readsServed = true
-		for _, p := range r.peers {
-			p.serveReads()
-		}
-	}
-	s.runCallbacks()
+func (r *peerReady) release() (rd raft.Ready, wasOutstanding bool) {
+	rd, wasOutstanding = r.rd, r.isOutstanding
+	r.rd, r.isOutstanding = raft.Ready{}, false
+	return rd, wasOutstanding
 }

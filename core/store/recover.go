@@ -130,8 +130,8 @@ func (r *recovery) applyLogs(before []*raftserverpb.RegionLocalState) error {
 	if err != nil {
 		return err
 	}
-	for _, id := range s.regionIDs {
-		s.peers[id].afterStep() // otherwise the first tick would do this
+	for p := range s.peers.all {
+		p.afterStep() // otherwise the first tick would do this
 	}
 	for {
 		ready, ok := s.Ready()

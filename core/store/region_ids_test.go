@@ -3,9 +3,7 @@ package store
 import (
 	"testing"
 
-	"raftplay/core"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
 
 func splitInto(key string, regionID uint64) *raftcmdpb.AdminRequest {
@@ -38,7 +36,7 @@ func TestTwoSplitsNeverGetTheSameID(t *testing.T) {
 		"allocated by that leader": {false, 205, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			wantCorrectedAfter(t, core.Revision03, asDefault, func(c *cluster) bool {
+			wantNoHarm(t, asDefault, func(c *cluster) bool {
 				right := wantDone(c.t, c.admin(1, splitAt("m"))).GetSplit().GetRight().GetId()
 				if test.otherLeader {
 					wantDone(c.t, c.admin(right, transferTo(2)))
@@ -127,22 +125,6 @@ func TestARecoveryGivesNoMissingRangeTheIDOfASurvivingRegion(t *testing.T) {
 	must(t, c.engines[3].Write(recovery.Batch))
 	c.open(3)
 	wantEqual(t, "keys are lost", c.hasLostKeys("a", "x"), false)
-}
-
-func TestASplitGivesUpAnIDThatAnEarlierVersionUsesMeanwhile(t *testing.T) {
-	c := newRegions(t, 3)
-	c.allowsRefusals = true
-	right := wantDone(t, c.admin(1, splitAt("m"))).GetSplit().GetRight().GetId()
-	wantDone(t, c.admin(right, transferTo(3)))
-	c.stores[3].cfg.Revision = new(uint32(core.Revision03))
-	c.drop = func(m Message) bool {
-		_, reserves := m.Extra.(*raftserverpb.ReserveRegionId)
-		return reserves && m.ToStore == 3
-	}
-	waiting := c.startAdmin(1, splitInto("f", 50))
-	wantDone(t, c.admin(right, splitInto("t", 50)))
-	wantDone(t, c.await(waiting))
-	wantEqual(t, "keys are lost", c.hasLostKeys("g", "x"), false)
 }
 
 func TestASplitThatIsRefusedAsBusyLeavesItsIDFree(t *testing.T) {

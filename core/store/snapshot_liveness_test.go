@@ -2,12 +2,10 @@ package store
 
 import (
 	"testing"
-
-	"raftplay/core"
 )
 
 func TestLateChunksLeaveNoTurnsWithHibernatingPeers(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, asLive, func(c *cluster) bool {
+	wantNoHarm(t, asLive, func(c *cluster) bool {
 		l := c.leaveBehind(2)
 		late := []Message{l.waiting[0], l.waiting[1]}
 		l.finish()
@@ -18,12 +16,12 @@ func TestLateChunksLeaveNoTurnsWithHibernatingPeers(t *testing.T) {
 			must(c.t, c.stores[3].Step(m))
 		}
 		c.tick(2)
-		return len(c.stores[3].receivers.peers) > 0
+		return len(c.stores[3].receiverTurns.peers) > 0
 	})
 }
 
 func TestASnapshotThatWaitedForTheLeadersDiskIsSentLater(t *testing.T) {
-	wantCorrectedAfter(t, core.Revision03, asDefault, func(c *cluster) bool {
+	wantNoHarm(t, asDefault, func(c *cluster) bool {
 		leader := c.stores[1]
 		c.cutOff(3)
 		c.putBytes("a", 1)
@@ -38,7 +36,7 @@ func TestASnapshotThatWaitedForTheLeadersDiskIsSentLater(t *testing.T) {
 		c.duringWrite(1, func() {
 			leader.ReportUnreachable(3)
 			c.deliverTo(1)
-			wantEqual(c.t, "snapshots", len(leader.snapshots.active), 1)
+			wantEqual(c.t, "snapshots", len(leader.senders.active), 1)
 			for range leader.cfg.ElectionTicksMin {
 				leader.Tick()
 			}

@@ -5,7 +5,6 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
-	"go.etcd.io/raft/v3/tracker"
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/engine"
@@ -14,121 +13,281 @@ import (
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
 
-// A snapshot is a region at its applied index: the users' pairs, the client sessions and the region's metadata. Raft's own
-// snapshot message contains only the metadata. The pairs are read from a snapshot of the engine, chunk by chunk, while the
-// region continues to serve. The receiver stages them in its engine until all have arrived, and then applies them in one
-// batch (see snapshot_install.go). See TiKV's raftstore, store/snap.rs and worker/region.rs.
+// A snapshot is a region at its applied index: the users' pairs, the client sessions and the region's description. A follower needs
+// one when the leader has compacted the entries that it lacks. Raft's own message has only the description; the store carries the rest:
+//
+//  1. The leader's raft asks its storage for a snapshot. The store freezes the region with a snapshot of the engine (create), and
+//     the region goes on serving.
+//  2. Raft's MsgSnap comes out of a Ready. It is not sent by itself, but inside the first chunk of pairs (start, sendChunks).
+//  3. The follower writes each chunk to a staging area of its engine, and acknowledges it (snapshot_receive.go). Its region is unchanged.
+//  4. Once all pairs are staged, the follower's raft gets the MsgSnap. If raft accepts it, one batch replaces the region's keys, sessions
+//     and log (snapshot_install.go).
+//  5. The last acknowledgement ends the transfer. The leader tells raft, which goes on with the entries after the snapshot (end).
+//
+// See TiKV's raftstore: store/snap.rs and worker/region.rs.
 
 // snapshotSenders are the snapshots that a store is sending.
 type snapshotSenders struct {
+	s *Store
 	// active has at most SnapshotsSendingMax, in the order in which they began, which is that of their ids.
 	active []*snapshotSender
 	lastID uint64
-	queue  slotQueue
+	slots  senderSlots
 }
 
 // snapshotIDsPerIncarnation keeps snapshot ids distinct from those used before a restart, which a receiver may remember.
 const snapshotIDsPerIncarnation = 1_000_000
 
-func newSnapshotSenders(incarnation uint64) snapshotSenders {
-	return snapshotSenders{lastID: incarnation * snapshotIDsPerIncarnation, queue: slotQueue{silentTicks: map[slotRequest]int{}}}
+func newSnapshotSenders(s *Store) snapshotSenders {
+	return snapshotSenders{s: s, lastID: s.cfg.Incarnation * snapshotIDsPerIncarnation, slots: newSenderSlots(s)}
 }
 
-func (all *snapshotSenders) remove(o *snapshotSender) {
-	all.active = slices.DeleteFunc(all.active, func(other *snapshotSender) bool { return other == o })
-	o.close()
-}
-
-func (all *snapshotSenders) close() {
-	for _, o := range all.active {
-		o.close()
-	}
-	all.active = nil
-}
-
-// snapshotSender sends a snapshot to a peer. It reads chunks from a snapshot of the engine, and snapshot_window.go decides when.
-type snapshotSender struct {
-	id             uint64
-	peer           *peer
-	engineSnapshot engine.Snapshot // nil until the engine has everything up to index
-	region         *metapb.Region
-	index, term    uint64
-
-	to      *metapb.Peer    // nil until raft has sent message
-	message *raftpb.Message // raft's MsgSnap
-	// chunk is the number of the first unacknowledged chunk, which begins at cursor.
-	chunk      uint32
-	cursor     []byte
-	sendDue    bool // chunks are to be sent, or sent again
-	window     sendWindow
-	bytesAcked uint64
-	bytesTotal uint64
-	estimated  bool // bytesTotal is the region's size, which is being measured
-	idleTicks  int
-	attempts   int
-	old        oldTransfer
-}
-
-// createSnapshot implements raft's Storage.Snapshot. It is unavailable while a Ready is being built; raft tries again.
-// While a Ready is outstanding, the peer is ahead of the engine by its batch, and the engine's snapshot is taken in
-// Advance.
-func (p *peer) createSnapshot() (*raftpb.Snapshot, error) {
-	_, freezes := p.s.cfg.Engine.(engine.Snapshotter)
-	if !freezes || p.s.round.stage == buildingReady || !p.takeSnapshotSlot() {
+// create is raft's Storage.Snapshot for a peer (step 1). If no snapshot is available now, raft asks again later.
+func (all *snapshotSenders) create(p *peer) (*raftpb.Snapshot, error) {
+	_, canFreeze := p.cfg.Engine.(engine.Snapshotter)
+	stage := all.s.round.stage
+	if !canFreeze || stage == buildingReady || !all.slots.take(p) {
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
-	p.s.snapshots.lastID++
-	o := &snapshotSender{id: p.s.snapshots.lastID, peer: p, region: p.region, index: p.applied.index, term: p.applied.term}
-	p.s.snapshots.active = append(p.s.snapshots.active, o)
-	if p.s.round.stage == takingInputs {
-		p.s.pinSnapshots()
+	all.lastID++
+	all.active = append(all.active, &snapshotSender{id: all.lastID, p: p, region: p.region, index: p.applied.index, term: p.applied.term})
+	// While a Ready is outstanding, the engine lacks what that has applied. Advance then takes the engine's snapshot.
+	if stage == takingInputs {
+		all.takeEngineSnapshots()
 	}
 	return &raftpb.Snapshot{
 		Data: encode(&raftserverpb.RegionSnapshot{
-			Region: p.region, ClientFloor: p.sessions.floor, SnapshotId: o.id, Landmarks: p.s.landmarks(p.region.GetId()),
+			Region: p.region, ClientFloor: p.sessions.floor, SnapshotId: all.lastID, AdminHistory: all.s.adminHistory(p.region.GetId()),
 		}),
-		Metadata: &raftpb.SnapshotMetadata{
-			Index: new(p.applied.index), Term: new(p.applied.term), ConfState: proto.Clone(p.log.confState).(*raftpb.ConfState),
-		},
+		Metadata: &raftpb.SnapshotMetadata{Index: new(p.applied.index), Term: new(p.applied.term), ConfState: proto.CloneOf(p.log.confState)},
 	}, nil
 }
 
-// pinSnapshots takes the engine snapshots that had to wait for the outstanding batch.
-func (s *Store) pinSnapshots() {
-	for _, o := range s.snapshots.active {
+// takeEngineSnapshots freezes the regions of new senders. The engine must have all that they have applied.
+func (all *snapshotSenders) takeEngineSnapshots() {
+	for _, o := range all.active {
 		if o.engineSnapshot == nil {
-			o.engineSnapshot = o.peer.engineSnapshot()
+			o.engineSnapshot = o.p.results.engineSnapshot()
 		}
+	}
+}
+
+// start takes a MsgSnap from a peer's raft, which says at last whom a snapshot is for (step 2).
+func (all *snapshotSenders) start(p *peer, m *raftpb.Message, toStore uint64) {
+	// Raft no longer waits for an earlier transfer, and would take its failure for that of this one.
+	for _, o := range slices.Clone(all.active) {
+		if o.p == p && o.to.GetId() == m.GetTo() {
+			all.remove(o)
+			o.report(SnapshotFailed, "a newer snapshot replaces it")
+		}
+	}
+	state := &raftserverpb.RegionSnapshot{}
+	_ = proto.Unmarshal(m.GetSnapshot().GetData(), state) // create has encoded it
+	if o := all.find(p, state.GetSnapshotId()); o != nil {
+		o.to, o.message, o.isDue = &metapb.Peer{Id: m.GetTo(), StoreId: toStore}, m, true
+		o.measure()
+		o.report(SnapshotStarted, "")
+		return
+	}
+	// The sender has timed out while the message waited for a slow disk. Raft would wait for it forever.
+	if p.isLeader() && m.GetTerm() == p.term {
+		p.raft.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
+		p.afterStep()
+	}
+}
+
+// sendChunks adds the chunks that are due to the Ready that is being built.
+func (all *snapshotSenders) sendChunks() {
+	for _, o := range slices.Clone(all.active) {
+		if o.to == nil || !o.isDue {
+			continue
+		}
+		o.isDue = false
+		if err := o.fillWindow(); err != nil {
+			all.end(o, "the engine cannot be read: "+err.Error())
+		}
+	}
+}
+
+// stepAck handles a receiver's acknowledgement for a peer.
+func (all *snapshotSenders) stepAck(p *peer, m Message, ack *raftserverpb.SnapshotAck) {
+	o := all.find(p, ack.GetSnapshotId())
+	switch {
+	case o == nil || o.to.GetId() != m.FromPeer:
+		// The transfer has ended.
+	case ack.GetRefused() != "":
+		all.end(o, ack.GetRefused())
+		all.s.commitAdminEntries(ack.GetAdminHistory())
+	case ack.GetDone():
+		all.end(o, "")
+	case ack.GetBusy():
+		o.attempts = 0
+	case o.window.showsLostChunks(ack):
+		all.end(o, "the receiver has lost its data")
+	default:
+		o.moveWindow(ack)
 	}
 }
 
 // chunkAttemptsMax is how often a silent receiver is asked before the snapshot is given up.
 const chunkAttemptsMax = 10
 
-// startSnapshot starts to send the snapshot in a MsgSnap from raft.
-func (p *peer) startSnapshot(m *raftpb.Message, toStore uint64) {
-	state := &raftserverpb.RegionSnapshot{}
-	_ = proto.Unmarshal(m.GetSnapshot().GetData(), state)
-	// Raft no longer waits for an earlier transfer, and would take its failure for that of this one.
-	for _, o := range slices.Clone(p.s.snapshots.active) {
-		if o.peer == p && o.to.GetId() == m.GetTo() && !p.s.oldSnapshots() {
-			p.s.snapshots.remove(o)
-			o.report(SnapshotFailed, "a newer snapshot replaces it")
+// tick asks each receiver that has been silent for an election timeout, and finally gives up.
+func (all *snapshotSenders) tick() {
+	all.slots.tick()
+	for _, o := range slices.Clone(all.active) {
+		o.idleTicks++
+		if o.idleTicks < all.s.cfg.ElectionTicksMin {
+			continue
+		}
+		o.idleTicks = 0
+		o.attempts++
+		if o.to == nil || o.attempts > chunkAttemptsMax {
+			all.end(o, "the receiver does not respond")
+			continue
+		}
+		o.probe()
+	}
+}
+
+// end ends a transfer and reports the result to raft (step 5). The reason is empty for a success.
+func (all *snapshotSenders) end(o *snapshotSender, reason string) {
+	all.remove(o)
+	if o.to == nil {
+		return
+	}
+	stage, status := SnapshotDone, raft.SnapshotFinish
+	if reason != "" {
+		stage, status = SnapshotFailed, raft.SnapshotFailure
+	}
+	o.report(stage, reason)
+	if o.p.isLeader() && !o.p.destroyed() {
+		o.p.raft.ReportSnapshot(o.to.GetId(), status)
+		o.p.afterStep()
+	}
+}
+
+// cancel ends those transfers from a peer that the filter selects.
+func (all *snapshotSenders) cancel(p *peer, reason string, which func(*snapshotSender) bool) {
+	for _, o := range slices.Clone(all.active) {
+		if o.p == p && which(o) {
+			all.end(o, reason)
 		}
 	}
-	for _, o := range p.s.snapshots.active {
-		if o.peer == p && o.id == state.GetSnapshotId() {
-			o.to, o.message, o.sendDue = &metapb.Peer{Id: m.GetTo(), StoreId: toStore}, m, true
-			o.bytesTotal = o.measureBytes()
-			o.report(SnapshotStarted, "")
-			return
+}
+
+func anySnapshot(*snapshotSender) bool { return true }
+
+// isToNonMember selects transfers to peers that are no longer members.
+func isToNonMember(o *snapshotSender) bool { return o.to != nil && o.p.member(o.to.GetId()) == nil }
+
+// find returns a peer's transfer with an id, or nil.
+func (all *snapshotSenders) find(p *peer, id uint64) *snapshotSender {
+	for _, o := range all.active {
+		if o.p == p && o.id == id {
+			return o
 		}
 	}
-	// The sender has timed out while the message waited for a slow disk. Raft would wait for it forever.
-	if p.role == raft.StateLeader && m.GetTerm() == p.term && !p.s.oldStallLosesSnapshot() {
-		p.rn.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
-		p.afterStep()
+	return nil
+}
+
+func (all *snapshotSenders) remove(o *snapshotSender) {
+	all.active = slices.DeleteFunc(all.active, func(other *snapshotSender) bool { return other == o })
+	if o.engineSnapshot != nil {
+		o.engineSnapshot.Close()
 	}
+}
+
+func (all *snapshotSenders) close() {
+	for len(all.active) > 0 {
+		all.remove(all.active[0])
+	}
+}
+
+// ReportSnapshotTraffic notifies the store that parts of chunks are crossing the link to or from another store. On a slow link, one
+// chunk can take longer than any timeout. First chunks must not be reported, because they may be repeated forever.
+func (s *Store) ReportSnapshotTraffic(storeID uint64, outgoing bool) {
+	if !outgoing {
+		for _, p := range s.receiverTurns.peers {
+			p.receiver.reportTraffic(storeID)
+		}
+		return
+	}
+	for _, o := range s.senders.active {
+		if o.to.GetStoreId() == storeID {
+			o.madeProgress()
+		}
+	}
+}
+
+// snapshotSender sends one snapshot to a peer.
+type snapshotSender struct {
+	id             uint64
+	p              *peer
+	engineSnapshot engine.Snapshot // nil until the engine has everything up to index
+	region         *metapb.Region
+	index, term    uint64
+
+	to      *metapb.Peer    // nil until raft has sent message
+	message *raftpb.Message // raft's MsgSnap
+	window  sendWindow
+	isDue   bool // the next Ready fills the window
+	// bytesTotal is only for viewers. While isEstimated, it is the region's size, which is being measured.
+	bytesTotal  uint64
+	isEstimated bool
+	// These count since the last progress.
+	idleTicks, attempts int
+}
+
+// fillWindow queues as many chunks as the window allows.
+func (o *snapshotSender) fillWindow() error {
+	limits := &o.p.cfg.Limits
+	for range chunksPerReadyMax {
+		number, from, hasRoom := o.window.next(limits.SnapshotWindowBytes)
+		if !hasRoom {
+			return nil
+		}
+		pairs, sent, err := o.readChunk(number, from)
+		if err != nil {
+			return err
+		}
+		bytesDone := o.window.add(sent)
+		o.queueChunk(&raftserverpb.SnapshotChunk{Number: number, Pairs: pairs, Last: sent.next == nil, BytesDone: bytesDone})
+	}
+	return nil
+}
+
+// readChunk reads a chunk's pairs from a key on. The first chunk is repeated until the receiver answers, so it is small, and empty if the
+// first pair is not. Any other has at least one pair.
+func (o *snapshotSender) readChunk(number uint32, from []byte) (pairs []*raftcmdpb.Pair, read sentChunk, err error) {
+	limit := uint64(o.p.cfg.Limits.SnapshotChunkBytes)
+	if number == 0 {
+		limit = min(limit, probeBytesMax)
+	}
+	for _, r := range o.rangesToSend() {
+		start, end := r[0], r[1]
+		if string(from) > string(start) {
+			start = from
+		}
+		if string(start) >= string(end) {
+			continue
+		}
+		err = o.engineSnapshot.Ascend(start, end, func(key, value []byte) bool {
+			size := uint64(len(key) + len(value))
+			isFull := len(pairs) > 0 && read.bytes+size > limit
+			if isFull || number == 0 && size > probeBytesMax {
+				read.next = slices.Clone(key) // the engine's key may keep its value in memory
+				return false
+			}
+			pairs = append(pairs, &raftcmdpb.Pair{Key: key, Value: value})
+			read.bytes += size
+			return true
+		})
+		if err != nil || read.next != nil {
+			break
+		}
+	}
+	return pairs, read, err
 }
 
 // ranges returns the engine's ranges in a snapshot, in order: client records and user pairs.
@@ -140,69 +299,7 @@ func (o *snapshotSender) ranges() [2][2][]byte {
 
 // rangesToSend returns all ranges: the receiver will never see the entries that have made them.
 func (o *snapshotSender) rangesToSend() [2][2][]byte {
-	return o.peer.bugCompactWithoutSnapshot(o.ranges())
-}
-
-// These bound what is read to determine a snapshot's size.
-const measuredStepsMax, measuredBytesMax = 4, 2 << 20
-
-// measureBytes returns the snapshot's size, or the peer's estimate if the snapshot is large.
-func (o *snapshotSender) measureBytes() uint64 {
-	var bytes uint64
-	pairs := 0
-	measuredPairsMax := measuredStepsMax * o.peer.s.cfg.Limits.StepPairsMax
-	for _, r := range o.ranges() {
-		_ = o.engineSnapshot.Ascend(r[0], r[1], func(key, value []byte) bool {
-			bytes += uint64(len(key) + len(value))
-			pairs++
-			return pairs < measuredPairsMax && bytes < measuredBytesMax
-		})
-	}
-	if pairs >= measuredPairsMax || bytes >= measuredBytesMax {
-		o.estimated = !o.peer.s.oldSnapshots() && !o.peer.measureSize()
-		return max(bytes, o.peer.size.approximate())
-	}
-	return bytes
-}
-
-// readChunk reads the pairs from cursor on, at least one.
-func (o *snapshotSender) readChunk(cursor []byte, limit int) (pairs []*raftcmdpb.Pair, read sentChunk, err error) {
-	for _, r := range o.rangesToSend() {
-		from := r[0]
-		if string(cursor) > string(from) {
-			from = cursor
-		}
-		if string(from) >= string(r[1]) {
-			continue
-		}
-		err = o.engineSnapshot.Ascend(from, r[1], func(key, value []byte) bool {
-			if len(pairs) > 0 && read.bytes+uint64(len(key)+len(value)) > uint64(limit) {
-				read.next = key
-				return false
-			}
-			pairs = append(pairs, &raftcmdpb.Pair{Key: key, Value: value})
-			read.bytes += uint64(len(key) + len(value))
-			return true
-		})
-		if err != nil || read.next != nil {
-			break
-		}
-	}
-	read.next = slices.Clone(read.next) // the engine's key may keep its value in memory
-	return pairs, read, err
-}
-
-// sendSnapshotChunks queues the chunks that are due.
-func (s *Store) sendSnapshotChunks() {
-	for _, o := range slices.Clone(s.snapshots.active) {
-		if o.to == nil || !o.sendDue {
-			continue
-		}
-		o.sendDue = false
-		if err := o.fillWindow(); err != nil {
-			s.endSnapshot(o, "the engine cannot be read: "+err.Error())
-		}
-	}
+	return o.p.bugCompactWithoutSnapshot(o.ranges())
 }
 
 // queueChunk adds what all chunks of the snapshot have, and queues the chunk.
@@ -212,136 +309,73 @@ func (o *snapshotSender) queueChunk(chunk *raftserverpb.SnapshotChunk) {
 	if chunk.Number == 0 {
 		chunk.Message = encode(o.message)
 	}
-	out := o.peer.newMessage(o.to.GetId())
-	out.ToStore = o.to.GetStoreId()
-	o.peer.s.queueStoreMessage(out, chunk)
+	o.p.s.round.send(o.p.messageTo(o.to.GetId(), o.to.GetStoreId()), chunk)
 }
 
-// stepSnapshotAck handles the receiver's acknowledgement.
-func (p *peer) stepSnapshotAck(m Message, ack *raftserverpb.SnapshotAck) error {
-	s := p.s
-	if ack.GetSnapshotId() == 0 {
-		p.replicateAgain(m.FromPeer)
-		return nil
-	}
-	at := slices.IndexFunc(s.snapshots.active, func(o *snapshotSender) bool {
-		return o.peer == p && o.id == ack.GetSnapshotId() && o.to.GetId() == m.FromPeer
-	})
-	if at < 0 {
-		return nil // of a transfer that has ended
-	}
-	o := s.snapshots.active[at]
-	switch {
-	case ack.GetRefused() != "":
-		s.endSnapshot(o, ack.GetRefused())
-		s.commitLandmarks(m, ack.GetLandmarks())
-	case ack.GetDone():
-		o.bytesAcked = o.bytesTotal
-		s.endSnapshot(o, "")
-	case o.oldStepAck(ack):
-	default:
-		o.moveWindow(ack)
-	}
-	return nil
-}
-
-// replicateAgain lets a leader start over with a peer that has lost its data; see requestData. What the peer acknowledged
-// before no longer counts, and raft looks for the end of its log as at the beginning of a term. If the log still begins at
-// entry 1, raft would not send a snapshot, so that entry is removed.
-func (p *peer) replicateAgain(to uint64) {
-	progress := p.progress(to)
-	if p.role != raft.StateLeader || progress == nil || progress.State == tracker.StateSnapshot && progress.Match == 0 {
-		return
-	}
-	p.wake()
-	p.s.cancelSnapshots(p, "the receiver has lost its data", func(o *snapshotSender) bool { return o.to.GetId() == to })
-	progress.Match, progress.RecentActive = 0, true
-	progress.BecomeProbe()
-	progress.Next = p.log.raftState.LastIndex + 1
-	p.compaction.dropFirstEntry()
-	p.afterStep()
-}
-
-// tickSnapshots asks receivers that have gone silent, and finally gives up.
-func (s *Store) tickSnapshots() {
-	s.tickSlotRequests()
-	for _, o := range slices.Clone(s.snapshots.active) {
-		if o.idleTicks++; o.idleTicks < s.cfg.ElectionTicksMin {
-			continue
+// moveWindow handles an acknowledgement that asks for more chunks.
+func (o *snapshotSender) moveWindow(ack *raftserverpb.SnapshotAck) {
+	w := &o.window
+	if w.acknowledge(ack.GetNext()) {
+		o.madeProgress()
+		if o.isEstimated {
+			o.bytesTotal, o.isEstimated = max(o.p.size.known(), w.bytesAcked+w.bytesInFlight), o.p.size.isScanning()
 		}
-		o.idleTicks = 0
-		if o.attempts++; o.to == nil || o.attempts > chunkAttemptsMax {
-			s.endSnapshot(o, "the receiver does not respond")
-			continue
-		}
-		o.probeWindow()
-		o.sendDue = true
-		o.peer.afterStep()
+		o.report(SnapshotSending, "")
 	}
+	if w.isGapOfThisRound(ack) {
+		w.goBack()
+	}
+	o.isDue = true
+	o.p.afterStep()
 }
 
-// endSnapshot ends a transfer and reports the result to raft. The reason is empty for a success.
-func (s *Store) endSnapshot(o *snapshotSender, reason string) {
-	s.snapshots.remove(o)
-	if o.to == nil {
-		return
+func (o *snapshotSender) madeProgress() { o.idleTicks, o.attempts = 0, 0 }
+
+// probe asks a silent receiver which chunk it needs. Until it has taken the first one, that is sent again instead.
+func (o *snapshotSender) probe() {
+	if w := &o.window; w.isOpen() {
+		o.queueChunk(&raftserverpb.SnapshotChunk{Number: w.first + uint32(w.inFlight), Probe: true, BytesDone: w.bytesAcked})
+	} else {
+		w.goBack()
 	}
-	stage, status := SnapshotDone, raft.SnapshotFinish
-	if reason != "" {
-		stage, status = SnapshotFailed, raft.SnapshotFailure
-	}
-	o.report(stage, reason)
-	if o.peer.role == raft.StateLeader && !o.peer.destroyed() {
-		o.peer.rn.ReportSnapshot(o.to.GetId(), status)
-		o.peer.afterStep()
-	}
+	o.isDue = true
+	o.p.afterStep()
 }
 
-// cancelSnapshots ends those transfers from a peer that the filter selects.
-func (s *Store) cancelSnapshots(p *peer, reason string, which func(*snapshotSender) bool) {
-	for _, o := range slices.Clone(s.snapshots.active) {
-		if o.peer == p && which(o) {
-			s.endSnapshot(o, reason)
-		}
+// These bound what is read to determine a snapshot's size.
+const measuredStepsMax, measuredBytesMax = 4, 2 << 20
+
+// measure sets bytesTotal to the snapshot's size, or to the peer's estimate if the snapshot is large.
+func (o *snapshotSender) measure() {
+	pairs, pairsMax := 0, measuredStepsMax*o.p.cfg.Limits.StepPairsMax
+	isSmall := func() bool { return pairs < pairsMax && o.bytesTotal < measuredBytesMax }
+	for _, r := range o.ranges() {
+		// An error ends the transfer when the chunks are read.
+		_ = o.engineSnapshot.Ascend(r[0], r[1], func(key, value []byte) bool {
+			o.bytesTotal += uint64(len(key) + len(value))
+			pairs++
+			return isSmall()
+		})
 	}
-}
-
-func anySnapshot(*snapshotSender) bool { return true }
-
-// isToNonMember selects transfers to peers that are no longer members.
-func isToNonMember(o *snapshotSender) bool { return o.to != nil && o.peer.member(o.to.GetId()) == nil }
-
-func (o *snapshotSender) close() {
-	if o.engineSnapshot != nil {
-		o.engineSnapshot.Close()
-		o.engineSnapshot = nil
+	if !isSmall() {
+		o.isEstimated = !o.p.size.measure()
+		o.bytesTotal = max(o.bytesTotal, o.p.size.approximate())
 	}
 }
 
 func (o *snapshotSender) progress(stage SnapshotStage, reason string) SnapshotProgress {
+	done := o.window.bytesAcked
+	if stage == SnapshotDone {
+		done = o.bytesTotal
+	}
 	return SnapshotProgress{
 		ID: o.id, RegionID: o.region.GetId(), To: o.to, Index: o.index, Term: o.term, Stage: stage,
-		BytesDone: o.bytesAcked, BytesTotal: max(o.bytesTotal, o.bytesAcked), Reason: reason,
+		BytesDone: done, BytesTotal: max(o.bytesTotal, done), Reason: reason,
 	}
 }
 
 func (o *snapshotSender) report(stage SnapshotStage, reason string) {
-	for _, observer := range o.peer.s.observers {
+	for _, observer := range o.p.s.observers {
 		observer.SnapshotProgress(o.progress(stage, reason))
 	}
-}
-
-// OutgoingSnapshots returns the snapshots that the store is sending, in the order in which they began.
-func (s *Store) OutgoingSnapshots() []SnapshotProgress {
-	var all []SnapshotProgress
-	for _, o := range s.snapshots.active {
-		if o.to != nil {
-			stage := SnapshotSending
-			if o.chunk == 0 {
-				stage = SnapshotStarted
-			}
-			all = append(all, o.progress(stage, ""))
-		}
-	}
-	return all
 }

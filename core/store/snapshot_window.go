@@ -1,30 +1,27 @@
 package store
 
-import (
-	"slices"
+import raftserverpb "raftplay/core/pb/raftserverpb/v1"
 
-	"go.etcd.io/raft/v3/raftpb"
-	"go.etcd.io/raft/v3/tracker"
-
-	raftserverpb "raftplay/core/pb/raftserverpb/v1"
-)
-
-// A transfer must keep a long link busy, and must not flood a slow one with repetitions. It goes like this (go-back-N):
+// sendWindow decides which chunks of a snapshot are in flight. A transfer must keep a long link busy, and must not flood a slow one
+// with repetitions. It goes like this (go-back-N):
 //
 //   - The first chunk is small, and is repeated until the receiver gives the snapshot its turn.
-//   - Then chunks are in flight up to SnapshotWindowBytes, and at least one. A receiver that is too old to report gaps gets only one.
+//   - Then chunks are in flight up to SnapshotWindowBytes, and at least one.
 //   - They are sent again only if the receiver reports a gap. After a timeout, the sender asks with a probe, which has no pairs.
-
-// sendWindow has the chunks from snapshotSender.chunk on that were ever sent.
+//
+// For example, chunks 5 to 8 are in flight, and 6 is lost. The receiver drops 7 and 8, and answers each with "gap, next is 6". At the
+// first answer, the sender goes back to 6 and begins a new round. The second answer names the old round, so it does not go back again.
 type sendWindow struct {
-	unacked []sentChunk
-	// round counts how often the sender has gone back to the first of them, which was the chunk roundStart the last time. Since then it
-	// has sent inFlight of them, with these bytes.
+	// first is the number of the first unacknowledged chunk. It begins at the key cursor, after bytesAcked bytes.
+	first      uint32
+	cursor     []byte
+	bytesAcked uint64
+	// unacked has the chunks from first on that were ever sent. Since the last going back, inFlight of them were sent, with these bytes.
+	unacked       []sentChunk
+	inFlight      int
+	bytesInFlight uint64
+	// round counts how often the sender has gone back. The last time, it went to the chunk roundStart.
 	round, roundStart uint32
-	inFlight          int
-	bytes             uint64
-	// open is set once the receiver has said that it reports gaps.
-	open bool
 }
 
 type sentChunk struct {
@@ -39,160 +36,63 @@ const (
 	chunksPerReadyMax = 4
 )
 
-// fillWindow queues as many chunks as the window allows.
-func (o *snapshotSender) fillWindow() error {
-	if o.peer.s.oldSnapshots() {
-		return o.oldSendChunk()
+// isOpen reports whether the receiver has taken the first chunk.
+func (w *sendWindow) isOpen() bool { return w.first > 0 }
+
+// next returns the number and the first key of the chunk to send next, unless the window is full or all are in flight.
+func (w *sendWindow) next(windowBytes int) (number uint32, from []byte, hasRoom bool) {
+	if w.inFlight == 0 {
+		return w.first, w.cursor, true
 	}
-	w, limits := &o.window, &o.peer.s.cfg.Limits
-	for range chunksPerReadyMax {
-		from, number := o.cursor, o.chunk+uint32(w.inFlight)
-		if w.inFlight > 0 {
-			if from = w.unacked[w.inFlight-1].next; from == nil || !w.open || w.bytes >= uint64(limits.SnapshotWindowBytes) {
-				return nil
-			}
-		}
-		limit := limits.SnapshotChunkBytes
-		if number == 0 {
-			limit = min(limit, probeBytesMax)
-		}
-		pairs, sent, err := o.readChunk(from, limit)
-		if err != nil {
-			return err
-		}
-		if number == 0 && sent.bytes > probeBytesMax {
-			pairs, sent = nil, sentChunk{next: pairs[0].GetKey()}
-		}
-		if w.inFlight == len(w.unacked) {
-			w.unacked = append(w.unacked, sent)
-		}
-		w.inFlight++
-		w.bytes += sent.bytes
-		o.queueChunk(&raftserverpb.SnapshotChunk{Number: number, Pairs: pairs, Last: sent.next == nil, BytesDone: o.bytesAcked + w.bytes})
-	}
-	return nil
+	from = w.unacked[w.inFlight-1].next
+	return w.first + uint32(w.inFlight), from, from != nil && w.isOpen() && w.bytesInFlight < uint64(windowBytes)
 }
 
-// moveWindow handles an acknowledgement that does not end the transfer.
-func (o *snapshotSender) moveWindow(ack *raftserverpb.SnapshotAck) {
-	w, p := &o.window, o.peer
-	switch acked := int64(ack.GetNext()) - int64(o.chunk); {
-	case ack.GetBusy():
-		o.attempts = 0
-		return
-	case o.showsLostChunks(ack):
-		p.s.endSnapshot(o, "the receiver has lost its data")
-		return
-	case acked > 0 && acked <= int64(len(w.unacked)) && w.unacked[acked-1].next != nil:
-		for _, sent := range w.unacked[:acked] {
-			o.chunk, o.cursor, o.bytesAcked = o.chunk+1, sent.next, o.bytesAcked+sent.bytes
-			if w.inFlight > 0 {
-				w.inFlight, w.bytes = w.inFlight-1, w.bytes-sent.bytes
-			}
-		}
-		w.unacked, w.open = w.unacked[acked:], ack.GetReportsGaps()
-		o.idleTicks, o.attempts = 0, 0
-		if o.estimated {
-			o.bytesTotal, o.estimated = max(p.sizeBytes(), o.bytesAcked+w.bytes), p.size.scanning()
-		}
-		o.report(SnapshotSending, "")
+// add counts the chunk that next has named as in flight, and returns the snapshot's bytes up to its end.
+func (w *sendWindow) add(sent sentChunk) (bytesDone uint64) {
+	if w.inFlight == len(w.unacked) {
+		w.unacked = append(w.unacked, sent)
 	}
-	if ack.GetGap() && ack.GetRound() == w.round {
-		w.goBack(o.chunk)
+	w.inFlight++
+	w.bytesInFlight += sent.bytes
+	return w.bytesAcked + w.bytesInFlight
+}
+
+// acknowledge moves the window up to a chunk, and reports whether that is progress. It never moves past the last chunk, which only the
+// end of the transfer acknowledges.
+func (w *sendWindow) acknowledge(next uint32) bool {
+	count := int64(next) - int64(w.first)
+	if count <= 0 || count > int64(len(w.unacked)) || w.unacked[count-1].next == nil {
+		return false
 	}
-	o.sendDue = true
-	p.afterStep()
+	for _, sent := range w.unacked[:count] {
+		w.cursor = sent.next
+		w.bytesAcked += sent.bytes
+		if w.inFlight > 0 {
+			w.inFlight--
+			w.bytesInFlight -= sent.bytes
+		}
+	}
+	w.first, w.unacked = next, w.unacked[count:]
+	return true
+}
+
+func (w *sendWindow) isGapOfThisRound(ack *raftserverpb.SnapshotAck) bool {
+	return ack.GetGap() && ack.GetRound() == w.round
 }
 
 // showsLostChunks reports whether the receiver lacks chunks that it has acknowledged, which are not sent again. After a restart, it has
 // none, or only those of which it got late duplicates.
-func (o *snapshotSender) showsLostChunks(ack *raftserverpb.SnapshotAck) bool {
+func (w *sendWindow) showsLostChunks(ack *raftserverpb.SnapshotAck) bool {
 	if ack.GetNext() == 0 {
-		return o.chunk > 0
+		return w.isOpen()
 	}
-	isOfThisRound := ack.GetGap() && ack.GetRound() == o.window.round
-	return isOfThisRound && ack.GetNext() < o.window.roundStart && !o.peer.s.oldSenderMissesRestart()
+	return w.isGapOfThisRound(ack) && ack.GetNext() < w.roundStart
 }
 
-func (w *sendWindow) goBack(chunk uint32) {
+// goBack lets all unacknowledged chunks be sent again.
+func (w *sendWindow) goBack() {
 	w.round++
-	w.roundStart = chunk
-	w.inFlight, w.bytes = 0, 0
-}
-
-// probeWindow reacts to an election timeout without progress.
-func (o *snapshotSender) probeWindow() {
-	if w := &o.window; w.open {
-		o.queueChunk(&raftserverpb.SnapshotChunk{Number: o.chunk + uint32(w.inFlight), Probe: true, BytesDone: o.bytesAcked})
-	} else if !o.peer.s.oldSnapshots() {
-		w.goBack(o.chunk)
-	}
-}
-
-// ReportSnapshotTraffic notifies the store that parts of chunks are crossing the link to or from another store. On a slow link, one
-// chunk can take longer than any timeout. First chunks must not be reported, because they may be repeated forever.
-func (s *Store) ReportSnapshotTraffic(storeID uint64, outgoing bool) {
-	for _, o := range s.snapshots.active {
-		if outgoing && o.to.GetStoreId() == storeID {
-			o.idleTicks, o.attempts = 0, 0
-		}
-	}
-	for _, p := range s.receivers.peers {
-		if in := p.incoming.receiver; !outgoing && in.envelope.FromStore == storeID {
-			in.idleTicks = 0
-		}
-	}
-}
-
-// withoutLargeProbes applies withoutLargeProbe to raft's messages of one Ready, in place.
-//
-// Raft may have made a series of appends just before a rejection has sent it back to probing. Once one of them is empty, the follower
-// would reject all others, and each rejection could cause the next series. So those are dropped.
-func (p *peer) withoutLargeProbes(messages []*raftpb.Message) []*raftpb.Message {
-	var emptiedFor []uint64
-	kept := messages[:0]
-	for _, m := range messages {
-		followsGap := m.GetType() == raftpb.MsgApp && slices.Contains(emptiedFor, m.GetTo())
-		if followsGap && m.GetIndex() >= p.progress(m.GetTo()).Next {
-			continue
-		}
-		sent := p.withoutLargeProbe(m)
-		if sent != m && !followsGap && !p.s.oldEmptiedAppendsMultiply() {
-			emptiedFor = append(emptiedFor, m.GetTo())
-		}
-		kept = append(kept, sent)
-	}
-	return kept
-}
-
-// withoutLargeProbe takes the entries out of a large append with which raft looks for the end of a follower's log. Raft repeats it after
-// each heartbeat, and an empty one gets the same answer.
-func (p *peer) withoutLargeProbe(m *raftpb.Message) *raftpb.Message {
-	if uint64(entryBytes(m)) <= min(probeBytesMax, p.s.cfg.Limits.MessageBytesMax) || p.s.oldSnapshots() {
-		return m
-	}
-	if progress := p.progress(m.GetTo()); progress == nil || progress.State != tracker.StateProbe {
-		return m
-	}
-	return &raftpb.Message{Type: m.Type, To: m.To, From: m.From, Term: m.Term, LogTerm: m.LogTerm, Index: m.Index, Commit: m.Commit}
-}
-
-// snapshotReceivers has the peers with an incoming snapshot, in the order of their first chunks. It is the turn of the first
-// SnapshotsReceivingMax. The others have one chunk, and ask for no second.
-type snapshotReceivers struct{ peers []*peer }
-
-func (r *snapshotReceivers) add(p *peer) { r.peers = append(r.peers, p) }
-
-// remove passes a peer's turn on.
-func (r *snapshotReceivers) remove(p *peer) {
-	at, turns := slices.Index(r.peers, p), p.s.cfg.Limits.SnapshotsReceivingMax
-	r.peers = slices.Delete(r.peers, at, at+1)
-	if at < turns && turns <= len(r.peers) {
-		r.peers[turns-1].markDirty()
-	}
-}
-
-func (r *snapshotReceivers) waits(p *peer) bool {
-	turns := p.s.cfg.Limits.SnapshotsReceivingMax
-	return turns > 0 && slices.Index(r.peers, p) >= turns
+	w.roundStart = w.first
+	w.inFlight, w.bytesInFlight = 0, 0
 }

@@ -6,22 +6,19 @@ import (
 	"strings"
 	"testing"
 
-	"raftplay/core"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
 
 const testChunkBytes = 1 << 10
 
-// newLiveCluster returns three stores, of which S1 leads. All but the earlier ones have the limits of live stores.
-func newLiveCluster(t *testing.T, earlier ...uint64) *cluster {
+// newLiveCluster returns three stores, of which S1 leads. All but the plain ones have the limits of live stores.
+func newLiveCluster(t *testing.T, plain ...uint64) *cluster {
 	c, lastID := newCluster(t, 3), uint64(1000)
 	c.configure = func(cfg *Config) {
 		cfg.AllocateID = func(IDKind) uint64 { lastID++; return lastID }
 		cfg.LogEntriesMax, cfg.LogEntriesKept, cfg.Limits.SnapshotChunkBytes = 100, 10, testChunkBytes
-		if slices.Contains(earlier, cfg.StoreID) {
-			cfg.Revision = new(core.Revision02)
-		} else {
+		if !slices.Contains(plain, cfg.StoreID) {
 			cfg.Limits = cfg.Limits.Live(testChunkBytes)
 		}
 	}
@@ -46,7 +43,7 @@ func (c *cluster) putBytes(key string, bytes int) {
 
 func (c *cluster) splitAtDigits(regions int) {
 	for r := regions - 1; r > 0; r-- {
-		c.mustCall(c.stores[1].peers[1].adminRequest(&raftcmdpb.AdminRequest{
+		c.mustCall(adminRequest(c.stores[1].Region(1), &raftcmdpb.AdminRequest{
 			Request: &raftcmdpb.AdminRequest_Split{Split: &raftcmdpb.SplitRequest{SplitKey: fmt.Append(nil, r)}}}))
 	}
 }
@@ -68,7 +65,7 @@ func (c *cluster) leaveBehind(regions int) *chunkLink {
 		c.putBytes(fmt.Sprintf("%d/%03d", i%regions, i), 1000)
 	}
 	for _, id := range c.stores[1].RegionIDs() {
-		c.mustCall(c.stores[1].peers[id].adminRequest(compactRequest(0)))
+		c.mustCall(adminRequest(c.stores[1].Region(id), compactRequest(0)))
 	}
 	l := &chunkLink{c: c}
 	c.drop = func(m Message) bool {
@@ -96,7 +93,7 @@ func (l *chunkLink) finish() {
 	l.c.t.Helper()
 	l.deliver(10_000)
 	for _, id := range l.c.stores[1].RegionIDs() {
-		wantEqual(l.c.t, "S3's applied index", l.c.stores[3].peers[id].applied.index, l.c.stores[1].peers[id].applied.index)
+		wantEqual(l.c.t, "S3's applied index", l.c.stores[3].peers.get(id).applied.index, l.c.stores[1].peers.get(id).applied.index)
 	}
 	wantEqual(l.c.t, "S3 has the data", l.c.data(3) == l.c.data(1), true)
 }
@@ -139,7 +136,7 @@ func TestASnapshotWithoutProgressIsGivenUpOnBothSides(t *testing.T) {
 	c.leaveBehind(1).deliver(10)
 	c.drop = func(m Message) bool { return m.ToStore == 3 || m.FromStore == 3 }
 	c.tick((chunkAttemptsMax + 1) * 15)
-	wantEqual(t, "senders and receivers", len(c.stores[1].snapshots.active)+len(c.stores[3].receivers.peers), 0)
+	wantEqual(t, "senders and receivers", len(c.stores[1].senders.active)+len(c.stores[3].receiverTurns.peers), 0)
 }
 
 func TestASnapshotBeginsAgainAfterItsReceiverHasRestarted(t *testing.T) {
@@ -155,25 +152,23 @@ func TestASnapshotBeginsAgainAfterItsReceiverHasRestarted(t *testing.T) {
 func TestSnapshotsWaitTheirTurnForAsLongAsItTakes(t *testing.T) {
 	c := newLiveCluster(t)
 	l := c.leaveBehind(5)
-	lastID, most := c.stores[1].snapshots.lastID, 0
-	for len(c.stores[1].snapshots.active) > 0 {
+	lastID, most := c.stores[1].senders.lastID, 0
+	for len(c.stores[1].senders.active) > 0 {
 		l.deliver(1)
 		c.tick(1)
 		most = max(most, len(slices.DeleteFunc(c.stores[1].OutgoingSnapshots(), func(p SnapshotProgress) bool { return p.BytesDone == 0 })))
-		wantEqual(t, "the last snapshot", c.stores[1].snapshots.lastID, lastID)
+		wantEqual(t, "the last snapshot", c.stores[1].senders.lastID, lastID)
 	}
 	wantEqual(t, "snapshots that moved at the same time", most, 2)
 	l.finish()
 }
 
-func TestSnapshotsGoOneChunkAtATimeToAndFromAnOldStoreWithoutAWindow(t *testing.T) {
-	for _, earlier := range []uint64{1, 3} {
-		l := newLiveCluster(t, earlier).leaveBehind(3)
-		l.deliver(20)
-		wantEqual(t, "at most a chunk of each is in flight", len(l.waiting) <= 3, true)
-		l.finish()
-		wantEqual(t, "pairs sent", l.pairs, 3*pairsPerRegion)
-	}
+func TestAStoreWithoutAWindowSendsOneChunkAtATime(t *testing.T) {
+	l := newLiveCluster(t, 1).leaveBehind(3)
+	l.deliver(20)
+	wantEqual(t, "at most a chunk of each is in flight", len(l.waiting) <= 3, true)
+	l.finish()
+	wantEqual(t, "pairs sent", l.pairs, 3*pairsPerRegion)
 }
 
 func TestTheLogReachesBackToASlowSnapshotHoweverManyEntriesFollow(t *testing.T) {

@@ -5,19 +5,77 @@ import (
 	"fmt"
 	"slices"
 
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
+	"raftplay/core/engine"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 	"raftplay/core/region"
 )
 
+// A split is an entry in the region's log. The leader chooses the ids of the new region and its peers, and proposes it like a put
+// (proposeSplit). Each member then makes the same two regions when it applies the entry (applySplit).
+//
+// No key moves. All regions of a store share one engine, and a key belongs to the region whose range contains it. To split
+// region 1 at "m" into regions 1 and 2, a store writes this, in one batch that is synced:
+//
+//	for region 1, the left   its description, which now ends at "m" and has the next version; its apply state. It keeps its log.
+//	for region 2, the right  its description, from "m" on, with that version and a peer on each store of region 1;
+//	                         a raft state and an apply state, as if it had applied and compacted one entry;
+//	                         a copy of all client sessions, so that a retry is recognized on both sides.
+//
+// The batch also deletes the store's reservation of the id 2, if it has one (region_ids.go). The right region has no leader yet, and elects one.
+// See TiKV's raftstore: apply.rs (exec_split) and store/fsm/peer.rs (on_ready_split_region).
+
 // A new region's log begins after one entry that exists nowhere. So a peer that joins later always needs a snapshot, and
 // cannot mistake an empty log for the region's initial state (TiKV's RAFT_INIT_LOG_INDEX).
 const splitIndex, splitTerm = 1, 1
+
+// proposeSplit completes a split with the ids that it lacks, reserves the id of its new region, and proposes it.
+func (p *peer) proposeSplit(cmd command) *response {
+	if p.confChanges.leavesJointByItself() {
+		return confChangePending(p.region, false)
+	}
+	if refusal := p.checkTakesSplit(cmd); refusal != nil {
+		return refusal
+	}
+	split := cmd.request.GetAdmin().GetSplit()
+	namesRegion := split.GetNewRegionId() != 0
+	if !namesRegion && len(split.GetNewPeerIds()) == 0 && p.cfg.AllocateID != nil {
+		// Check first, so that a refused split uses up no ids.
+		if refusal := checkSplitKey(p.region, split.GetSplitKey()); refusal != nil {
+			return refusal
+		}
+		cmd.request = cloneCommand(cmd.request)
+		split = cmd.request.GetAdmin().GetSplit()
+		split.NewRegionId = p.s.reservedIDs.allocate(split.GetSplitKey())
+		for range p.region.GetPeers() {
+			split.NewPeerIds = append(split.NewPeerIds, p.cfg.AllocateID(PeerID))
+		}
+	}
+	if refusal := checkSplit(p.region, split); refusal != nil {
+		return refusal
+	}
+	if namesRegion {
+		return p.reservation.begin(cmd)
+	}
+	return p.proposeAdminEntry(cmd)
+}
+
+// checkTakesSplit returns an error response if the leader takes no split now, at whatever key. It comes before an id is reserved,
+// which costs a sync and lasts forever.
+func (p *peer) checkTakesSplit(cmd command) *response {
+	// A member that misses the split would refuse the new region at this limit. The leader knows only its own store.
+	if err := p.s.checkRoomForPeer(); err != nil {
+		return invalidRequest(err)
+	}
+	if to := p.raft.transferee(); to != 0 {
+		return leaderTransferring(p.member(to))
+	}
+	return p.checkOverload(cmd)
+}
 
 // checkSplitKey returns an error response if a region cannot be split at a key.
 func checkSplitKey(r *metapb.Region, key []byte) *response {
@@ -50,63 +108,9 @@ func checkSplit(region *metapb.Region, split *raftcmdpb.SplitRequest) *response 
 	return nil
 }
 
-// checkTakesSplit returns an error response if the leader takes no split now, at whatever key. It comes before an id is reserved,
-// which costs a sync and lasts forever.
-func (p *peer) checkTakesSplit(cmd command) *response {
-	if p.s.oldSplitsAreCheckedLate() {
-		return nil
-	}
-	// A member that misses the split would refuse the new region at this limit. The leader knows only its own store.
-	if err := p.s.checkRoomForPeer(); err != nil {
-		return invalidRequest(err)
-	}
-	if p.transferee() != 0 {
-		return leaderTransferring(p.member(p.transferee()))
-	}
-	return p.checkOverload(cmd)
-}
-
-func (p *peer) proposeSplit(cmd command) *response {
-	split := cmd.request.GetAdmin().GetSplit()
-	if p.leavesJointByItself() {
-		return confChangePending(p.region, false)
-	}
-	if refusal := p.checkTakesSplit(cmd); refusal != nil {
-		return refusal
-	}
-	namesRegion := split.GetNewRegionId() != 0
-	if !namesRegion && len(split.GetNewPeerIds()) == 0 && p.s.cfg.AllocateID != nil {
-		// Check first, so that a refused split uses up no ids.
-		if refusal := checkSplitKey(p.region, split.GetSplitKey()); refusal != nil {
-			return refusal
-		}
-		cmd.request = cloneCommand(cmd.request)
-		split = cmd.request.GetAdmin().GetSplit()
-		split.NewRegionId = p.allocateRegionID(split.GetSplitKey())
-		for range p.region.GetPeers() {
-			split.NewPeerIds = append(split.NewPeerIds, p.s.cfg.AllocateID(PeerID))
-		}
-	}
-	if refusal := checkSplit(p.region, split); refusal != nil {
-		return refusal
-	}
-	if namesRegion && p.reservation.split != nil {
-		return serverIsBusy(raftcmdpb.SplitsLimit, 1)
-	}
-	if !p.reserveRegionID(split.GetNewRegionId(), split.GetSplitKey()) {
-		return regionIDTaken(split.GetNewRegionId())
-	}
-	if namesRegion && !p.s.oldRegionIDsAreNotReserved() {
-		return p.reserveOnOtherStores(cmd)
-	}
-	return p.proposeAdminEntry(cmd)
-}
-
-// applySplit splits the region. The left region keeps the id and the log. The right one begins with its part of the data,
-// the client sessions and an empty log, in the same batch (TiKV, apply.rs exec_split and store/fsm/peer.rs
-// on_ready_split_region).
+// applySplit splits the region. It checks the command again, because an entry before it may have changed the region.
 func (p *peer) applySplit(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry, ready *Ready) *response {
-	if resp := p.checkEpoch(req); resp != nil {
+	if resp := checkEpoch(p.region, req); resp != nil {
 		return resp
 	}
 	split := req.GetAdmin().GetSplit()
@@ -114,24 +118,26 @@ func (p *peer) applySplit(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry, re
 		return refusal
 	}
 	before := p.region
-	left, right := p.splitRegion(split)
+	left, right := splitRegion(before, split, p.cfg.Bugs)
+
 	p.region = left
 	p.size.invalidate()
-	p.putChangedRegion(before, ready.Batch)
-	// A snapshot of the left region must not leave this store while a crash could still take the right one from it.
-	ready.MustSync = ready.MustSync || !p.s.oldSplitIsDiscarded()
-	for _, o := range p.s.observers {
-		o.RegionChanged(RegionChange{Region: left, Before: before, Split: true, Index: e.GetIndex()})
-	}
+	p.life.putChangedRegion(before, ready.Batch)
+	p.observed.regionChanged(before, e)
+
 	p.createRightPeer(right, ready)
-	p.dropReservation(right.GetId(), ready.Batch)
-	return p.adminResponse(e, &raftcmdpb.AdminResponse{Response: &raftcmdpb.AdminResponse_Split{
+	p.s.reservedIDs.release(right.GetId(), ready.Batch)
+
+	// Other applied entries need no sync. But from now on this store may send snapshots of the left region, without the right one's
+	// keys. It must not do so while a crash could still take the right region from it.
+	ready.MustSync = true
+	return adminResponse(left.GetId(), e, &raftcmdpb.AdminResponse{Response: &raftcmdpb.AdminResponse_Split{
 		Split: &raftcmdpb.SplitResponse{Left: left, Right: right}}})
 }
 
-func (p *peer) splitRegion(split *raftcmdpb.SplitRequest) (left, right *metapb.Region) {
-	left = proto.CloneOf(p.region)
-	p.raiseVersion(left)
+func splitRegion(whole *metapb.Region, split *raftcmdpb.SplitRequest, bugs Bugs) (left, right *metapb.Region) {
+	left = proto.CloneOf(whole)
+	raiseVersion(left, bugs)
 	right = proto.CloneOf(left)
 	left.EndKey = split.GetSplitKey()
 	right.Id, right.StartKey = split.GetNewRegionId(), split.GetSplitKey()
@@ -142,77 +148,86 @@ func (p *peer) splitRegion(split *raftcmdpb.SplitRequest) (left, right *metapb.R
 }
 
 // raiseVersion makes a region with a new range newer than all descriptions of the old one, and so outdates their commands.
-func (p *peer) raiseVersion(r *metapb.Region) {
-	if !p.has(BugSplitKeepsVersion) {
+func raiseVersion(r *metapb.Region, bugs Bugs) {
+	if !bugs.Has(BugSplitKeepsVersion) {
 		r.RegionEpoch.Version++
 	}
 }
 
-// createRightPeer creates this store's peer of a split's right region, unless that peer was removed or replaced before this
-// store applied the split.
+// createRightPeer creates this store's peer of a split's right region.
+//
+// The other stores may have applied the split long ago, so the right region can have a past on this store. Usually, a vote request
+// or a heartbeat has created its peer already, without data. That peer is replaced. But the right region may even have removed it,
+// and perhaps added a later one. Then the split creates nothing, and deletes its copy of the keys.
 func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
-	s, batch := p.s, ready.Batch
+	s := p.s
 	id := region.PeerOn(right, s.cfg.StoreID).GetId()
 	tombstone, err := s.tombstone(right.GetId())
-	p.must(err)
-	existing := s.peers[right.GetId()]
-	// The split's peer is the first one of this region on this store: any other peer is a later one.
-	if tombstone != nil || existing != nil && (existing.initialized() || existing.id != id) {
-		p.deletePairs(batch, right)
+	mustRead(err)
+	early := s.peers.get(right.GetId())
+	if tombstone != nil || early != nil && (early.initialized() || early.id != id) {
+		s.deletePairs(ready.Batch, right)
 		return
 	}
+
 	hard := &raftserverpb.RaftLocalState{Term: splitTerm, Commit: splitIndex, LastIndex: splitIndex}
-	if existing != nil {
-		existing.handOverVote(hard, ready)
-		existing.deleteState(batch)
-		s.remove(existing)
-		for _, o := range s.observers {
-			o.PeerDestroyed(right.GetId(), existing.id, "it was replaced by the peer that a split created")
-		}
+	if early != nil {
+		early.handOverVote(hard, ready)
+		early.life.deleteState(ready.Batch)
+		s.removePeer(early)
+		early.observed.destroyed("it was replaced by the peer that a split created")
 	}
-	regionID := right.GetId()
-	state := normalState(right, id)
-	state.Landmarks = s.landmarks(p.region.GetId())
-	s.put(batch, regionKey(regionID), encode(state))
-	s.put(batch, raftKey(regionID, raftSuffix), encodeRaftState(hard))
-	apply := newApplyState(newConfState(right), splitIndex, splitTerm)
-	apply.ClientFloor = p.sessions.floor
-	s.put(batch, raftKey(regionID, applySuffix), encode(apply))
-	for _, session := range p.sessions.records {
-		s.put(batch, clientKey(regionID, session.client), p.storedSession(session))
-	}
-	created, err := openPeer(s, state)
+	created, err := openPeer(s, p.putRightRegion(right, id, hard, ready.Batch))
 	if err != nil {
-		panic(fmt.Sprintf("region %d: open the peer created by a split: %v", regionID, err))
+		panic(fmt.Sprintf("region %d: open the peer created by a split: %v", right.GetId(), err))
 	}
-	created.log.syncedIndex = 0 // its log is in this batch
-	if existing != nil {
-		created.inheritPromise(existing)
+	created.log.setSyncedIndex(0) // its log is in this batch
+	if early != nil {
+		created.promise = early.promise // it may have answered heartbeats, and so given its leader a lease
 	}
-	s.add(created)
+	s.addPeer(created)
 	created.afterStep()
-	ready.Writes = append(ready.Writes, PeerWrite{
-		RegionID: regionID, Term: hard.Term, Vote: hard.Vote, Commit: hard.Commit, LastIndex: hard.LastIndex})
-	for _, o := range s.observers {
-		o.PeerCreated(PeerCreated{RegionID: regionID, PeerID: id, Parent: p.region.GetId()})
-	}
-	if p.role == raft.StateLeader && !created.isLearner() && created.mayVote() {
-		// The leader of the whole region campaigns at once, so that the right region is not without a leader for long.
-		_ = created.rn.Campaign()
+	ready.Writes = append(ready.Writes, describeWrite(right.GetId(), hard, nil))
+	created.observed.created(p.region.GetId())
+
+	// The leader of the whole region campaigns at once, so that the right region is not without a leader for long.
+	if p.isLeader() && !created.isLearner() && !created.promise.holds() {
+		_ = created.raft.Campaign()
 		created.afterStep()
 	}
+}
+
+// putRightRegion writes all that the engine has of a new right region, apart from its keys, which are there already.
+func (p *peer) putRightRegion(
+	right *metapb.Region, peerID uint64, hard *raftserverpb.RaftLocalState, batch *engine.Batch,
+) *raftserverpb.RegionLocalState {
+	s, id := p.s, right.GetId()
+	state := normalState(right, peerID)
+	state.AdminHistory = s.adminHistory(p.region.GetId())
+	s.put(batch, regionKey(id), encode(state))
+
+	s.put(batch, raftKey(id, raftSuffix), encodeRaftState(hard))
+
+	apply := newApplyState(newConfState(right), splitIndex, splitTerm)
+	apply.ClientFloor = p.sessions.floor
+	s.put(batch, raftKey(id, applySuffix), encode(apply))
+
+	for _, session := range p.sessions.records {
+		s.put(batch, clientKey(id, session.client), p.sessions.stored(session))
+	}
+	return state
 }
 
 // handOverVote passes term and vote of a peer that a message has created to the one that the split puts in its place. It may have
 // voted, and must not vote again in the same term.
 func (p *peer) handOverVote(hard *raftserverpb.RaftLocalState, ready *Ready) {
-	if p.has(BugSplitForgetsHardState) {
+	if p.cfg.Bugs.Has(BugSplitForgetsHardState) {
 		return
 	}
 	hard.Term, hard.Vote = max(hard.Term, p.term), p.vote
 	// Its pending responses can still be sent: the batch contains the state that they promise.
-	if !p.ready.outstanding && p.rn.HasReady() {
-		p.queueMessages(p.rn.Ready().Messages, ready)
+	if !p.ready.isOutstanding && p.raft.HasReady() {
+		p.queueMessages(p.raft.Ready().Messages, ready)
 		ready.MustSync = true
 	}
 }

@@ -15,14 +15,22 @@ import (
 
 // RegionIDs returns the ids of the regions of which this store has a peer, in ascending order. The slice belongs to the
 // Store.
-func (s *Store) RegionIDs() []uint64 { return s.regionIDs }
+func (s *Store) RegionIDs() []uint64 { return s.peers.regionIDs }
 
 // CommandsApplied returns the number of commands applied since Open, in all regions.
 func (s *Store) CommandsApplied() uint64 { return s.commandsApplied }
 
 // Region returns a region as this store knows it, or nil. Read only.
 func (s *Store) Region(regionID uint64) *metapb.Region {
-	if p := s.peers[regionID]; p != nil {
+	if p := s.peers.get(regionID); p != nil {
+		return p.region
+	}
+	return nil
+}
+
+// RegionForKey returns the region that contains a key, or nil if this store has no peer of it. Read only.
+func (s *Store) RegionForKey(key []byte) *metapb.Region {
+	if p := s.peers.forKey(key); p != nil {
 		return p.region
 	}
 	return nil
@@ -30,15 +38,15 @@ func (s *Store) Region(regionID uint64) *metapb.Region {
 
 // ElectionTimer returns the election timer of a region's peer, or zero if there is no peer.
 func (s *Store) ElectionTimer(regionID uint64) ElectionTimer {
-	if p := s.peers[regionID]; p != nil {
-		return p.electionTimer()
+	if p := s.peers.get(regionID); p != nil {
+		return p.raft.electionTimer()
 	}
 	return ElectionTimer{}
 }
 
 // Role returns the role and term of a region's peer; ok is false if there is no peer.
 func (s *Store) Role(regionID uint64) (role raft.StateType, term uint64, ok bool) {
-	if p := s.peers[regionID]; p != nil {
+	if p := s.peers.get(regionID); p != nil {
 		return p.role, p.term, true
 	}
 	return 0, 0, false
@@ -74,33 +82,41 @@ type PeerStatus struct {
 
 // PeerStatus returns the status of a region's peer.
 func (s *Store) PeerStatus(regionID uint64) (PeerStatus, bool) {
-	p := s.peers[regionID]
+	p := s.peers.get(regionID)
 	if p == nil {
 		return PeerStatus{}, false
 	}
 	return PeerStatus{
-		PeerID: p.id, Role: p.role, Term: p.term, Vote: p.vote, Leader: p.lead, Commit: p.commitIndex(),
+		PeerID: p.id, Role: p.role, Term: p.term, Vote: p.vote, Leader: p.lead, Commit: p.raft.commitIndex(),
 		Applied: p.applied.index, FirstIndex: p.log.truncatedIndex + 1, LastIndex: p.log.raftState.LastIndex, SyncedIndex: p.log.syncedIndex,
-		Timer: p.electionTimer(), Votes: slices.Clone(p.votes), Uninitialized: !p.initialized(), SizeBytes: p.size.approximate(),
-		LeaseExpiresAt: p.leaseExpiry(), AutoLeave: p.log.confState.GetAutoLeave(), SnapshotTerm: p.log.truncatedTerm,
+		Timer: p.raft.electionTimer(), Votes: slices.Clone(p.votes), Uninitialized: !p.initialized(), SizeBytes: p.size.approximate(),
+		LeaseExpiresAt: leaseExpiry(p), AutoLeave: p.log.confState.GetAutoLeave(), SnapshotTerm: p.log.truncatedTerm,
 	}, true
+}
+
+// leaseExpiry returns when a leader's lease ends; 0 without a lease.
+func leaseExpiry(p *peer) int64 {
+	if !p.isLeader() || !p.cfg.offersLeases() {
+		return 0
+	}
+	return p.lease.expiresAt.shown
 }
 
 // HoldsLease reports whether a region's peer would serve a lease read now without asking anybody.
 func (s *Store) HoldsLease(regionID uint64) bool {
-	p := s.peers[regionID]
-	return p != nil && p.leaseExpiry() != 0 && p.lease.valid(s.leaseNow())
+	p := s.peers.get(regionID)
+	return p != nil && leaseExpiry(p) != 0 && p.lease.isValid()
 }
 
 // WithholdsVote reports whether a region's peer would now ignore a candidate that no leader has chosen as its successor.
 func (s *Store) WithholdsVote(regionID uint64) bool {
-	p := s.peers[regionID]
-	return p != nil && (!p.mayVote() || p.checksQuorum() && p.raftWithholdsVote())
+	p := s.peers.get(regionID)
+	return p != nil && (p.promise.holds() || p.cfg.checksQuorum() && p.raftWithholdsVote())
 }
 
 // LogEnd returns the index and the term of the last entry that Ready has returned for a region, or zeros.
 func (s *Store) LogEnd(regionID uint64) (index, term uint64) {
-	p := s.peers[regionID]
+	p := s.peers.get(regionID)
 	if p == nil {
 		return 0, 0
 	}
@@ -125,12 +141,12 @@ type PeerProgress struct {
 
 // VisitProgress visits a leader's progress of each peer, ordered by peer id. Other peers have none.
 func (s *Store) VisitProgress(regionID uint64, visit func(PeerProgress)) {
-	p := s.peers[regionID]
-	if p == nil || p.role != raft.StateLeader {
+	p := s.peers.get(regionID)
+	if p == nil || !p.isLeader() {
 		return
 	}
-	for _, id := range p.trackedPeers() {
-		pr := p.progress(id)
+	for _, id := range p.observed.memberIDs() {
+		pr, _ := p.raft.progress(id)
 		visit(PeerProgress{
 			PeerID: id, Match: pr.Match, Next: pr.Next, State: pr.State, RecentActive: pr.RecentActive,
 			Learner: pr.IsLearner, PendingSnapshot: pr.PendingSnapshot,
@@ -138,19 +154,30 @@ func (s *Store) VisitProgress(regionID uint64, visit func(PeerProgress)) {
 	}
 }
 
-// trackedPeers returns the ids of raft's members in ascending order. Observers ask after every input, and raft would sort them each time.
-func (p *peer) trackedPeers() []uint64 {
-	if p.tracked.of != p.log.confState {
-		p.tracked = trackedPeers{of: p.log.confState}
-		p.internals.progress.Visit(func(id uint64, _ *tracker.Progress) { p.tracked.ids = append(p.tracked.ids, id) })
+// InactiveStores returns the stores whose peers a region's leader has not heard from for an election timeout. Other peers do not know them.
+func (s *Store) InactiveStores(regionID uint64) (ids []uint64) {
+	p := s.peers.get(regionID)
+	if p == nil || !p.isLeader() {
+		return nil
 	}
-	return p.tracked.ids
+	for _, down := range p.activity.downPeers() {
+		ids = append(ids, down.GetPeer().GetStoreId())
+	}
+	return ids
 }
 
-// trackedPeers has the ids of one configuration, which is replaced whenever raft's members change.
-type trackedPeers struct {
-	of  *raftpb.ConfState
-	ids []uint64
+// OutgoingSnapshots returns the snapshots that the store is sending, in the order in which they began.
+func (s *Store) OutgoingSnapshots() []SnapshotProgress {
+	var all []SnapshotProgress
+	for _, o := range s.senders.active {
+		switch {
+		case o.window.isOpen():
+			all = append(all, o.progress(SnapshotSending, ""))
+		case o.to != nil:
+			all = append(all, o.progress(SnapshotStarted, ""))
+		}
+	}
+	return all
 }
 
 // ToProto sets the fields of out and returns it.
@@ -169,7 +196,7 @@ var progressStates = [...]raftcmdpb.ProgressState{
 
 // Entries returns the log entries in [lo, hi), as far as Ready has returned them. Read only.
 func (s *Store) Entries(regionID, lo, hi uint64) ([]*raftpb.Entry, error) {
-	p := s.peers[regionID]
+	p := s.peers.get(regionID)
 	if p == nil || lo >= hi {
 		return nil, nil
 	}
@@ -184,12 +211,12 @@ func (s *Store) VisitPairs(regionID uint64, visit func(key, value []byte, revisi
 
 // VisitPairsFrom is VisitPairs from a key of the region on.
 func (s *Store) VisitPairsFrom(regionID uint64, start []byte, visit func(key, value []byte, revision uint64) bool) error {
-	p := s.peers[regionID]
+	p := s.peers.get(regionID)
 	if p == nil || !p.initialized() {
 		return nil
 	}
 	from, to := dataBounds(start, p.region.GetEndKey())
-	return p.behind.overlay.Ascend(from, to, func(key, stored []byte) bool {
+	return p.results.overlay.Ascend(from, to, func(key, stored []byte) bool {
 		revision, value := decodeValue(stored)
 		return visit(key[1:], value, revision)
 	})
@@ -198,7 +225,7 @@ func (s *Store) VisitPairsFrom(regionID uint64, start []byte, visit func(key, va
 // StateDigest returns a digest of all that a snapshot of a region must carry: its pairs and client sessions, as far as they are applied.
 // It reads the whole region, so it is for simulations. It returns 0 if there is nothing to read, or the engine fails.
 func (s *Store) StateDigest(regionID uint64) uint64 {
-	p := s.peers[regionID]
+	p := s.peers.get(regionID)
 	if p == nil || !p.initialized() {
 		return 0
 	}
@@ -212,7 +239,7 @@ func (s *Store) StateDigest(regionID uint64) uint64 {
 	}
 	add(p.sessions.floor, nil)
 	for _, session := range p.sessions.records {
-		add(session.client, p.storedSession(session))
+		add(session.client, p.sessions.stored(session))
 	}
 	err := s.VisitPairs(regionID, func(key, value []byte, revision uint64) bool {
 		add(0, key)
@@ -225,8 +252,22 @@ func (s *Store) StateDigest(regionID uint64) uint64 {
 	return digest.Sum64()
 }
 
-// status responds to a status command. Every store names the leader it knows; only the leader returns details.
-func (p *peer) status(req *raftcmdpb.RaftCommandRequest) *response {
+// status responds to a status command. p is the peer of its region, or nil.
+func (s *Store) status(req *raftcmdpb.RaftCommandRequest, p *peer) *response {
+	switch kind, regionID := req.GetStatus().GetType(), req.GetHeader().GetRegionId(); {
+	case kind == raftcmdpb.StatusType_STATUS_TYPE_STORE_STATS:
+		return &response{Header: &raftcmdpb.ResponseHeader{}, Status: &raftcmdpb.StatusResponse{Stats: s.Stats()}}
+	case kind == raftcmdpb.StatusType_STATUS_TYPE_PEER:
+		return s.peerStatus(regionID, p)
+	case p == nil:
+		return regionNotFound(notApplied, s.cfg.StoreID, regionID)
+	}
+	return s.regionStatus(req, p)
+}
+
+// regionStatus names the leader that a peer knows. Only the leader returns details.
+func (s *Store) regionStatus(req *raftcmdpb.RaftCommandRequest, p *peer) *response {
+	p.idle.wake()
 	resp := &response{
 		Header: p.header(),
 		Status: &raftcmdpb.StatusResponse{Leader: p.member(p.lead)},
@@ -234,42 +275,42 @@ func (p *peer) status(req *raftcmdpb.RaftCommandRequest) *response {
 	if req.GetStatus().GetType() == raftcmdpb.StatusType_STATUS_TYPE_REGION_LEADER {
 		return resp
 	}
-	if p.role != raft.StateLeader {
+	if !p.isLeader() {
 		return p.notLeader(notApplied)
 	}
-	resp.Status.Detail = p.detail()
+	resp.Status.Detail = s.regionDetail(p)
 	if req.GetStatus().GetContinueMeasuring() {
-		p.s.refillScanBudget()
-		_, done := p.s.MeasureSize(p.region.GetId(), false)
+		s.scanBudget.refill(&s.cfg.Limits)
+		_, done := s.MeasureSize(p.region.GetId(), false)
 		resp.Status.Detail.Measuring = !done
-	} else if len(p.s.snapshots.active) == 0 || p.size.stale || p.size.bytes == 0 || p.s.oldSnapshots() {
+	} else if len(s.senders.active) == 0 || p.size.isStale || p.size.bytes == 0 {
 		// Those who wait for snapshots ask often. Reading the region each time would slow the snapshots down.
-		p.measureSize()
+		p.size.measure()
 	}
-	resp.Status.Detail.SizeBytes = p.sizeBytes()
-	p.addBacklogs(resp.Status.Detail)
+	resp.Status.Detail.SizeBytes = p.size.known()
+	resp.Status.Detail.Backlogs = s.Backlogs(p.region.GetId())
 	return resp
 }
 
 // LeaderStatus returns what the leader of a region responds to a status command, or nil if this store does not lead the region.
 func (s *Store) LeaderStatus(regionID uint64) *raftcmdpb.StatusResponse {
-	p := s.peers[regionID]
-	if p == nil || p.role != raft.StateLeader {
+	p := s.peers.get(regionID)
+	if p == nil || !p.isLeader() {
 		return nil
 	}
-	return &raftcmdpb.StatusResponse{Leader: p.member(p.id), Detail: p.detail()}
+	return &raftcmdpb.StatusResponse{Leader: p.member(p.id), Detail: s.regionDetail(p)}
 }
 
 // Backlogs returns what the leader of a region still has to send to each member that lacks committed entries.
 func (s *Store) Backlogs(regionID uint64) (all []*raftcmdpb.Backlog) {
-	p := s.peers[regionID]
+	p := s.peers.get(regionID)
 	s.VisitProgress(regionID, func(member PeerProgress) {
-		if member.PeerID == p.id || member.Match >= p.commitIndex() {
+		if member.PeerID == p.id || member.Match >= p.raft.commitIndex() {
 			return
 		}
 		backlog, has := &raftcmdpb.Backlog{PeerId: member.PeerID}, member.Match
 		if member.State == tracker.StateSnapshot || member.Next <= p.log.truncatedIndex {
-			backlog.BytesLeft, has = p.sizeBytes(), p.applied.index
+			backlog.BytesLeft, has = p.size.known(), p.applied.index
 			for _, o := range s.OutgoingSnapshots() {
 				if o.RegionID == regionID && o.To.GetId() == member.PeerID {
 					backlog.BytesDone, backlog.BytesLeft, has = o.BytesDone, o.BytesTotal-o.BytesDone, o.Index
@@ -301,28 +342,22 @@ func (s *Store) peerStatus(regionID uint64, p *peer) *response {
 		resp.Status.Peer = &metapb.Peer{Id: p.id, StoreId: s.cfg.StoreID}
 		return resp
 	}
-	resp.Status.Detail = p.detail()
-	p.addBacklogs(resp.Status.Detail)
+	resp.Status.Detail = s.regionDetail(p)
+	resp.Status.Detail.Backlogs = s.Backlogs(p.region.GetId())
 	return resp
 }
 
-func (p *peer) addBacklogs(detail *raftcmdpb.RegionDetail) {
-	if !p.s.oldStatusLacksBacklogs() {
-		detail.Backlogs = p.s.Backlogs(p.region.GetId())
-	}
-}
-
-// detail returns the state of this peer and, if it leads, of the members as it knows them.
-func (p *peer) detail() *raftcmdpb.RegionDetail {
+// regionDetail returns the state of a peer and, if it leads, of the members as it knows them.
+func (s *Store) regionDetail(p *peer) *raftcmdpb.RegionDetail {
 	detail := &raftcmdpb.RegionDetail{
-		Region: p.region, Term: p.term, Vote: p.vote, Commit: p.commitIndex(), Applied: p.applied.index,
+		Region: p.region, Term: p.term, Vote: p.vote, Commit: p.raft.commitIndex(), Applied: p.applied.index,
 		FirstIndex: p.log.truncatedIndex + 1, LastIndex: p.log.raftState.LastIndex,
-		ConfChangePending: p.proposals.confChangePending || p.region.GetJoint(),
+		ConfChangePending: p.confChanges.isPending() || p.region.GetJoint(),
 	}
-	if p.role == raft.StateLeader {
-		detail.DownPeers = p.downPeers()
+	if p.isLeader() {
+		detail.DownPeers = p.activity.downPeers()
 	}
-	p.s.VisitProgress(p.region.GetId(), func(progress PeerProgress) {
+	s.VisitProgress(p.region.GetId(), func(progress PeerProgress) {
 		detail.Progress = append(detail.Progress, progress.ToProto(&raftcmdpb.PeerProgress{}))
 	})
 	return detail
@@ -335,22 +370,17 @@ func boolToUint32(is bool) uint32 {
 	return 0
 }
 
-func (s *Store) storeStats() *response {
-	return &response{Header: &raftcmdpb.ResponseHeader{}, Status: &raftcmdpb.StatusResponse{Stats: s.Stats()}}
-}
-
 // Stats returns the number of peers in each state.
 func (s *Store) Stats() *raftcmdpb.StoreStats {
 	st := &raftcmdpb.StoreStats{
-		StoreId: s.cfg.StoreID, Regions: uint32(len(s.regionIDs)), SnapshotsSending: uint32(len(s.snapshots.active)),
+		StoreId: s.cfg.StoreID, Regions: uint32(len(s.peers.regionIDs)), SnapshotsSending: uint32(len(s.senders.active)),
 	}
-	for _, id := range s.regionIDs {
-		p := s.peers[id]
+	for p := range s.peers.all {
 		st.PendingCommands += uint32(p.pendingCommands())
-		st.Leaders += boolToUint32(p.role == raft.StateLeader)
-		st.Hibernating += boolToUint32(p.idle.hibernating)
+		st.Leaders += boolToUint32(p.isLeader())
+		st.Hibernating += boolToUint32(p.idle.isHibernating)
 		st.Uninitialized += boolToUint32(!p.initialized())
-		st.SnapshotsReceiving += boolToUint32(p.incoming.receiver != nil)
+		st.SnapshotsReceiving += boolToUint32(p.receiver.incoming != nil)
 	}
 	return st
 }

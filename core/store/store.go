@@ -1,5 +1,5 @@
-// Package store is a multi-raft store modelled on TiKV's raftserver. What raft's RawNode is to one raft group, a Store is to
-// all regions of which it has a peer.
+// Package store is a multi-raft store modelled on TiKV's raftserver. The keys are divided into ranges called regions. Each region is
+// a raft group, and its replica on a store is called a peer. What raft's RawNode is to one group, a Store is to all of its peers.
 //
 // Its inputs are Step (a message from another store), Tick, Propose (a command and its callback) and Stop. Ready returns the
 // driver's work, and Advance confirms that the work is done:
@@ -22,41 +22,38 @@
 // for concurrent use. No call does much work, whatever the size of a region, because all regions wait for it. Work is bounded in
 // pairs and bytes, never in time, so that a simulated run repeats.
 //
-// # The order in which to read
+// # Where to start
 //
-// Each file has one mechanism. A type holds its state, says what is always true of it, and is changed only in that file.
+// Read store.go and peer.go, and then follow one of these. The first file of each begins with the whole path.
 //
-//  1. store.go: the inputs of the loop.
-//  2. peer.go: one region's replica, which has one field for each mechanism.
-//  3. propose.go: how a command gets into the log, or is refused.
-//  4. callback.go: where its callback waits, and every way in which it succeeds or fails.
-//  5. ready.go: what is written and sent, and in which order.
-//  6. apply.go: what a committed entry does; execute.go has the keys, and client_sessions.go the retries.
-//  7. read.go: why a read without a log entry is linearizable; lease.go saves its round trip, and rests on promise.go.
+//   - A put: propose.go, callback.go, ready.go, apply.go, state_machine.go.
+//   - A read: read.go. A lease saves its round trip (lease.go), and rests on the followers' promise.go.
+//   - An election: election.go.
+//   - A split: split.go.
+//   - A snapshot: snapshot_send.go, snapshot_receive.go, snapshot_install.go.
 //
-// The other files can be read in any order:
+// The methods of peer and Store are these paths. Everything else is a mechanism: a type whose state only its own file changes. A path
+// calls it through a field, as in p.compaction.tick(), and you can skip that line until you want to know about compaction.
 //
-//   - Roles: election.go, transfer_leader.go, peer_activity.go, hibernate.go.
-//   - Peers that come and go: peer_lifecycle.go, conf_change.go, quorum_guard.go, members.go, stale_peer.go, landmarks.go.
-//   - Many regions: region_index.go, split.go, region_ids.go, region_size.go.
-//   - The log: log.go, log_compaction.go, snapshot_send.go, snapshot_slots.go, snapshot_window.go, snapshot_receive.go, snapshot_install.go.
-//   - Bounded memory: backlog.go, large_responses.go.
-//   - Real networks and disks: outbox.go, quickest_follower.go, log_size.go, write_behind.go.
+//   - Retries: client_sessions.go, large_responses.go.
+//   - Leaders and idle regions: transfer_leader.go, peer_activity.go, hibernate.go.
+//   - Members: conf_change.go, members.go, quorum_guard.go, peer_lifecycle.go.
+//   - Peers that have missed a change: stale_peer.go, election_repair.go, admin_history.go.
+//   - Many regions: peer_index.go, region_ids.go, region_size.go.
+//   - The log: log.go, entry_cache.go, log_compaction.go, log_size.go, replication.go.
+//   - Real networks and disks: backlog.go, snapshot_window.go, snapshot_slots.go, outbox.go, quickest_follower.go, write_behind.go.
 //   - What comes from outside: message.go, wire_format.go, message_validation.go, request_validation.go, errors.go, config.go.
-//   - The engine: storage_format.go, bootstrap.go, export.go, recover.go.
-//   - Viewers and lessons: observer.go, status.go, inspect.go, raft_internals.go, planted_bugs.go, changed_rules.go, old_revisions.go.
+//   - The engine: batch.go, storage_format.go, migrations.go, bootstrap.go, export.go, recover.go.
+//   - Raft's private fields: raft_internals.go, raft_assumptions.go.
+//   - Viewers and lessons: observer.go, status.go, inspect.go, planted_bugs.go, changed_rules.go.
 //
 // A safety rule is a short function. If a lesson can break the rule, one line of that function mentions a planted bug. Read the
-// correct store by taking has(Bug…) as false, and a function bug… as doing nothing. The same goes for a function old…, which
-// repeats a saved run as an earlier release played it.
+// correct store by taking Bugs.Has(Bug…) as false, and a function bug… as returning its argument, false or nil.
 package store
 
 import (
 	"errors"
 	"fmt"
-
-	"github.com/tidwall/btree"
-	"go.etcd.io/raft/v3"
 
 	"raftplay/core/engine"
 	errorpb "raftplay/core/pb/errorpb/v1"
@@ -67,45 +64,41 @@ import (
 
 // Store holds one peer of each of its regions and drives them together. See the package documentation.
 type Store struct {
-	cfg Config
-	// observers has those of cfg.
-	observers []RareObserver
-	// peers has every peer that is not destroyed, by the id of its region, and regionIDs has these ids in ascending order.
-	peers     map[uint64]*peer
-	regionIDs []uint64
-	// peersByStartKey indexes the initialized peers by the start keys of their regions, which never overlap.
-	peersByStartKey btree.Map[string, *peer]
-	// overlay is the engine as it will be once the outstanding batch is written.
+	cfg   Config
+	peers peerIndex
+	round readyRound
+	// overlay is the engine as it will be once the outstanding batch is written. Peers read through it.
 	overlay *engine.Overlay
+	// responses wait for the next Advance, Respond or Stop, in the order in which they became known.
+	responses []dueResponse
 
-	round       readyRound
-	responses   []dueResponse // for the next Advance, Respond or Stop, in the order in which they became known
-	readBytes   int           // of the reads among them
-	backlog     backlog
-	recent      recentResponses
-	promises    storedPromises
-	snapshots   snapshotSenders
-	receivers   snapshotReceivers
-	hibernation hibernation
-	scanBudget  scanBudget
-	// memberStores are the stores with members of any region, in ascending order, if this tick has needed them.
-	memberStores []uint64
-	// lostReplicasIn02 is set by Open.
-	lostReplicasIn02 bool
+	// These mechanisms are shared by all peers.
+	backlog       backlog
+	numbers       storedNumbers
+	promiseLength promiseLength
+	reservedIDs   reservedIDs
+	senders       snapshotSenders
+	receiverTurns receiverTurns
+	hibernation   hibernation
+	recent        recentResponses
+	scanBudget    scanBudget
 
-	stopping        bool // from PrepareStop on
-	stopped         bool
-	commandsApplied uint64
+	// observers has those of cfg.
+	observers        []RareObserver
+	commandsApplied  uint64
+	lostReplicasIn02 bool // see migrations.go
+	stopping         bool // from PrepareStop on
+	stopped          bool
 }
 
 // Open starts a store from the state in its engine. It fails if the engine is empty, belongs to another store, has an
-// unknown format or is inconsistent, and if the raft library no longer has the fields that control the election timer.
+// unknown format or is inconsistent, and if the program is built with a version of raft that works differently inside.
 func Open(cfg Config) (*Store, error) {
 	cfg.Limits.fillDefaults()
 	if err := cfg.validate(); err != nil {
 		return nil, fmt.Errorf("store configuration: %w", err)
 	}
-	if err := timerSelfTest(); err != nil {
+	if err := checkRaftOnce(); err != nil {
 		return nil, err
 	}
 	ident := &raftserverpb.StoreIdent{}
@@ -119,15 +112,26 @@ func Open(cfg Config) (*Store, error) {
 		return nil, fmt.Errorf("open store %d: the engine's format is %d, this store knows %d",
 			cfg.StoreID, ident.GetFormatVersion(), formatVersion)
 	}
-	cfg.resolveRevision()
-	s := &Store{cfg: cfg, peers: map[uint64]*peer{}, overlay: engine.NewOverlay(cfg.Engine)}
-	s.refillScanBudget()
-	s.observers = cfg.listObservers()
-	s.snapshots = newSnapshotSenders(cfg.Incarnation)
+	s := newStore(cfg)
 	if err := s.openPeers(); err != nil {
 		return nil, fmt.Errorf("open store %d: %w", cfg.StoreID, err)
 	}
 	return s, nil
+}
+
+func newStore(cfg Config) *Store {
+	s := &Store{cfg: cfg, overlay: engine.NewOverlay(cfg.Engine), observers: cfg.listObservers()}
+	s.peers = peerIndex{byRegion: map[uint64]*peer{}}
+	s.backlog = backlog{cfg: &s.cfg}
+	s.numbers = storedNumbers{s: s}
+	s.promiseLength = promiseLength{s: s}
+	s.reservedIDs = reservedIDs{s: s}
+	s.senders = newSnapshotSenders(s)
+	s.receiverTurns = receiverTurns{limits: &s.cfg.Limits}
+	s.hibernation = hibernation{s: s}
+	s.recent = recentResponses{cfg: &s.cfg}
+	s.scanBudget.refill(&s.cfg.Limits)
+	return s
 }
 
 // openPeers opens all stored peers, except for tombstones.
@@ -136,24 +140,24 @@ func (s *Store) openPeers() error {
 	if err != nil {
 		return err
 	}
-	if err := s.openPromises(); err != nil {
+	if err := s.promiseLength.open(); err != nil {
 		return err
 	}
 	for _, state := range states {
 		if state.GetState() == raftserverpb.PeerState_PEER_STATE_TOMBSTONE {
-			s.lostReplicasIn02 = s.lostReplicasIn02 || isTombstoneOf02(state, s.cfg.StoreID)
+			s.migrateTombstone(state)
 			continue
 		}
 		p, err := openPeer(s, state)
 		if err != nil {
 			return err
 		}
-		p.assumePromiseAfterRestart()
-		if other := s.overlapping(p.region); p.initialized() && other != nil {
+		if other := s.peers.overlapping(p.region); p.initialized() && other != nil {
 			return fmt.Errorf("regions %d and %d overlap", other.region.GetId(), p.region.GetId())
 		}
-		s.add(p)
-		p.discardInterruptedSnapshot()
+		s.addPeer(p)
+		p.promise.assumeAfterRestart(p.term)
+		p.receiver.discardInterrupted()
 	}
 	return nil
 }
@@ -163,60 +167,50 @@ func (s *Store) openPeers() error {
 // peer that was replaced, or a reply: to a sender that was removed from its region, or to a leader that relies on data which
 // this store has lost.
 func (s *Store) Step(m Message) error {
+	if s.stopped {
+		return fmt.Errorf("S%d has stopped", s.cfg.StoreID)
+	}
+	if m.Extra != nil {
+		return s.stepStoreMessage(m)
+	}
 	p, err := s.admit(m)
-	if p == nil {
+	if err != nil {
 		return err
 	}
 	return p.step(m)
 }
 
-// admit returns the peer whose raft must get a message. It returns nil if the message is refused, or was for the store itself.
+// admit returns the peer whose raft must get a message, or the reason why none may.
 func (s *Store) admit(m Message) (*peer, error) {
-	if s.stopped {
-		return nil, fmt.Errorf("S%d has stopped", s.cfg.StoreID)
-	}
-	switch extra := m.Extra.(type) {
-	case *raftserverpb.StoreHeartbeat:
-		return nil, s.stepStoreHeartbeat(m, extra)
-	case *raftserverpb.ReserveRegionId:
-		return nil, s.stepReserveRegionID(m, extra)
-	case *raftserverpb.RegionIdReply:
-		return nil, s.stepRegionIDReply(m, extra)
-	}
-	if err := s.checkRoomFor(m); err != nil {
-		return nil, err
-	}
+	// Find the receiver. For the first message of a region, this is a new peer that is not in the store yet.
 	p, err := s.routeMessage(m)
 	if err != nil {
 		return nil, err
 	}
-	if m.Raft == nil {
-		return nil, s.stepStoreMessage(p, m)
-	}
-	if err := p.validate(m); err != nil {
+	// Refuse what raft must not see. Nothing has changed so far, so a bad message leaves no peer behind.
+	if err := validateMessage(p, m.Raft); err != nil {
 		if errors.Is(err, errDataMissing) {
-			p.requestData(m)
+			reportLostData(p, m)
 		}
 		return nil, err
 	}
+	// Accept the message. Its epoch, which raft never sees, may show that one of the two peers has missed a membership change.
 	s.registerPeer(p)
-	p.sendCommitHint(m)
-	p.yieldToNewerVoter(m)
-	p.answerOldLeaderAsLearner(m)
+	p.repair.inspect(m)
 	return p, nil
 }
 
 // Tick advances the timers of all regions that do not hibernate by one tick.
 func (s *Store) Tick() {
-	s.tickHibernated()
-	s.refillScanBudget()
-	s.memberStores = nil
+	s.hibernation.tick() // first, because it may wake peers
+	s.scanBudget.refill(&s.cfg.Limits)
+	s.peers.forgetMemberStores()
 	for _, p := range s.hibernation.awakePeers() {
 		p.tick()
 	}
-	s.tickSnapshots()
-	s.tickRecentResponses()
-	s.tickPromises()
+	s.senders.tick()
+	s.recent.tick()
+	s.promiseLength.tick()
 }
 
 // Propose takes a command, which must not be modified from then on. The callback receives the response, exactly once,
@@ -238,8 +232,8 @@ func (s *Store) Propose(req *raftcmdpb.RaftCommandRequest, callback Callback) {
 // optional.
 func (s *Store) PrepareStop() {
 	s.stopping = true
-	for _, id := range s.regionIDs {
-		s.peers[id].flushSoon()
+	for p := range s.peers.all {
+		p.results.flushSoon()
 	}
 }
 
@@ -248,11 +242,11 @@ func (s *Store) Stop() {
 	if s.stopped {
 		return
 	}
-	for _, id := range s.regionIDs {
-		s.peers[id].failPending(func(outcome errorpb.Outcome) *response { return storeStopped(outcome, s.cfg.StoreID) })
+	for p := range s.peers.all {
+		p.failPending(func(outcome errorpb.Outcome) *response { return storeStopped(outcome, s.cfg.StoreID) })
 	}
 	s.stopped = true
-	s.snapshots.close()
+	s.senders.close()
 	s.runCallbacks()
 }
 
@@ -262,23 +256,13 @@ func (s *Store) ReportUnreachable(storeID uint64) {
 	if s.stopped {
 		return
 	}
-	for _, id := range s.regionIDs {
-		p := s.peers[id]
-		if p.role != raft.StateLeader {
+	for p := range s.peers.all {
+		if !p.isLeader() {
 			continue
 		}
 		if member := region.PeerOn(p.region, storeID); member != nil && member.GetId() != p.id {
-			p.rn.ReportUnreachable(member.GetId())
+			p.raft.ReportUnreachable(member.GetId())
 			p.afterStep()
 		}
-	}
-}
-
-// SetObserver replaces Config.Observer. Nil removes it.
-func (s *Store) SetObserver(o Observer) {
-	s.cfg.Observer = o
-	s.observers = s.cfg.listObservers()
-	for _, id := range s.regionIDs {
-		s.peers[id].observeCommitsFromHere()
 	}
 }

@@ -90,7 +90,7 @@ func TestReadIndexSeesEveryAcknowledgedWrite(t *testing.T) {
 	wantEqual(t, "get of nothing", r.GetResponses()[1].GetGet().GetFound(), false)
 	wantEqual(t, "seek", string(r.GetResponses()[2].GetSeek().GetKey()), "b")
 	wantEqual(t, "scan", r.GetResponses()[3].GetScan().GetMore() && len(r.GetResponses()[3].GetScan().GetPairs()) == 1, true)
-	last := c.stores[1].peers[1].log.raftState.LastIndex
+	last := c.stores[1].peers.get(1).log.raftState.LastIndex
 	viaLog := commandOf(get("a"))
 	viaLog.Header.ReadMode = raftcmdpb.ReadMode_READ_MODE_LOG
 	r = c.call(1, viaLog)
@@ -168,7 +168,7 @@ func TestRestartKeepsWhatWasSynced(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
 	c.call(1, commandOf(put("a", "1")))
-	before := *c.stores[2].peers[1].internals.term
+	before := c.stores[2].peers.get(1).raft.electionState().term
 	for id := uint64(1); id <= 3; id++ {
 		c.restart(id)
 	}
@@ -222,7 +222,7 @@ func TestMalformedCommandsAreRefusedAndChangeNothing(t *testing.T) {
 		c.restart(id)
 	}
 	c.elect(1)
-	last := c.stores[1].peers[1].log.raftState.LastIndex
+	last := c.stores[1].peers.get(1).log.raftState.LastIndex
 	for name, req := range map[string]*raftcmdpb.RaftCommandRequest{
 		"no header":       {Requests: []*raftcmdpb.Request{put("a", "1")}},
 		"nothing":         commandOf(),
@@ -240,7 +240,7 @@ func TestMalformedCommandsAreRefusedAndChangeNothing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := c.call(1, req)
 			wantFailure(t, r, "invalid_request", notApplied)
-			wantEqual(t, "the log", c.stores[1].peers[1].log.raftState.LastIndex, last)
+			wantEqual(t, "the log", c.stores[1].peers.get(1).log.raftState.LastIndex, last)
 		})
 	}
 }

@@ -24,20 +24,18 @@ func (p *peer) transferLeader(req *raftcmdpb.TransferLeaderRequest) *response {
 	case to.GetId() == p.id:
 		return refused("S%d is already the leader", to.GetStoreId())
 	}
-	switch pr := p.progress(to.GetId()); {
-	case pr != nil && pr.State == tracker.StateSnapshot:
+	switch progress, _ := p.raft.progress(to.GetId()); {
+	case progress.State == tracker.StateSnapshot:
 		return refused("S%d is still receiving a snapshot", to.GetStoreId())
-	case p.isInactive(to):
+	case p.activity.isInactive(to):
 		return refused("the leader has not heard from S%d for an election timeout", to.GetStoreId())
-	case p.proposals.confChangePending:
+	case p.confChanges.isPending():
 		return confChangePending(p.region, p.region.GetJoint())
 	}
-	p.wake()
-	p.endLeaseForTransfer()
-	for _, o := range p.s.observers {
-		o.TransferStarted(p.region.GetId(), to)
-	}
-	p.rn.TransferLeader(to.GetId())
+	p.idle.wake()
+	p.lease.expireForTransfer(p.term)
+	p.observed.transferStarted(to)
+	p.raft.TransferLeader(to.GetId())
 	p.afterStep()
 	return &response{
 		Header: p.header(),
@@ -45,6 +43,3 @@ func (p *peer) transferLeader(req *raftcmdpb.TransferLeaderRequest) *response {
 			TransferLeader: &raftcmdpb.TransferLeaderResponse{Peer: to}}},
 	}
 }
-
-// transferee returns the peer to which a transfer is in progress, or 0.
-func (p *peer) transferee() uint64 { return p.rn.BasicStatus().LeadTransferee }

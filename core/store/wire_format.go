@@ -105,3 +105,33 @@ func decodePut(f raftserverpb.Fields) *raftcmdpb.RaftCommandRequest {
 	all.command.Header, all.header.RegionEpoch, all.command.Requests = &all.header, &all.epoch, all.requests[:]
 	return &all.command
 }
+
+// CommandCache holds the commands decoded last, so that stores in one process, whose messages share the data of entries,
+// decode each entry once. Commands are added by the first follower, never by their proposer, so followers always apply what
+// the entry contains. Stores that share a cache must run in one goroutine. The zero CommandCache is ready to use; nil caches nothing.
+type CommandCache struct{ slots [64]cachedCommand }
+
+type cachedCommand struct {
+	// data is the entry's data. It matches only if it is the same slice, not just equal.
+	data    []byte
+	request *raftcmdpb.RaftCommandRequest
+}
+
+// cachedCommandBytesMax is the size of the longest command that is cached.
+const cachedCommandBytesMax = 4 << 10
+
+func (c *CommandCache) decode(e *raftpb.Entry) (*raftcmdpb.RaftCommandRequest, error) {
+	data := e.GetData()
+	if c == nil || len(data) == 0 || len(data) > cachedCommandBytesMax {
+		return decodeCommand(data)
+	}
+	slot := &c.slots[e.GetIndex()%uint64(len(c.slots))]
+	if len(slot.data) == len(data) && &slot.data[0] == &data[0] {
+		return slot.request, nil
+	}
+	request, err := decodeCommand(data)
+	if err == nil {
+		*slot = cachedCommand{data: data, request: request}
+	}
+	return request, err
+}

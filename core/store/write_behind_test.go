@@ -21,9 +21,9 @@ func TestResultsAreReadAtOnceAndWrittenLater(t *testing.T) {
 	for name, cause := range map[string]func(*cluster){
 		"ticks":        func(c *cluster) { c.tick(writeBehindTicks) },
 		"many bytes":   func(c *cluster) { c.putBytes("large", writeBehindBytesMin) },
-		"a compaction": func(c *cluster) { c.mustCall(c.stores[1].peers[1].adminRequest(compactRequest(0))) },
+		"a compaction": func(c *cluster) { c.mustCall(adminRequest(c.stores[1].Region(1), compactRequest(0))) },
 		"a split":      func(c *cluster) { c.splitAtDigits(2) },
-		"hibernation":  func(c *cluster) { c.stores[1].peers[1].hibernate() },
+		"hibernation":  func(c *cluster) { c.stores[1].peers.get(1).idle.hibernate() },
 		"a stop":       func(c *cluster) { c.stores[1].PrepareStop() },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -89,11 +89,11 @@ func TestASnapshotHasTheSendersResultsAndReplacesTheReceivers(t *testing.T) {
 	c.mustCall(commandOf(put("old", "1")))
 	c.drop = func(m Message) bool { return m.ToStore == 3 }
 	c.mustCall(commandOf(del("old")))
-	c.mustCall(c.stores[1].peers[1].adminRequest(compactRequest(0)))
+	c.mustCall(adminRequest(c.stores[1].Region(1), compactRequest(0)))
 	c.mustCall(withSequence(commandOf(put("new", "2")), 9, 1))
 	c.drop = func(Message) bool { return false }
 	c.tick(3)
 	wantEqual(t, "stored by the sender", c.stored(1), "")
 	wantEqual(t, "stored by the receiver", c.stored(3), "new=2@5 ")
-	wantEqual(t, "the receiver's sessions", len(c.stores[3].peers[1].sessions.records), 1)
+	wantEqual(t, "the receiver's sessions", len(c.stores[3].peers.get(1).sessions.records), 1)
 }

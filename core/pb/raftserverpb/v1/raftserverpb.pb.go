@@ -389,9 +389,9 @@ func (x *RegionIdReply) GetTaken() bool {
 type PeerGone struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Log index and term of the entry that led to the epoch, if the sender knows it.
-	Index         uint64      `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	Term          uint64      `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
-	Landmarks     []*Landmark `protobuf:"bytes,3,rep,name=landmarks,proto3" json:"landmarks,omitempty"`
+	Index         uint64        `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Term          uint64        `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	AdminHistory  []*AdminEntry `protobuf:"bytes,3,rep,name=admin_history,json=adminHistory,proto3" json:"admin_history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -426,15 +426,15 @@ func (x *PeerGone) GetTerm() uint64 {
 	return 0
 }
 
-func (x *PeerGone) GetLandmarks() []*Landmark {
+func (x *PeerGone) GetAdminHistory() []*AdminEntry {
 	if x != nil {
-		return x.Landmarks
+		return x.AdminHistory
 	}
 	return nil
 }
 
-// Landmark is a committed entry that has split a region or changed its members; see core/store/landmarks.go.
-type Landmark struct {
+// AdminEntry is a committed entry that has split a region or changed its members; see core/store/admin_history.go.
+type AdminEntry struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	RegionId       uint64                 `protobuf:"varint,1,opt,name=region_id,json=regionId,proto3" json:"region_id,omitempty"`
 	Index          uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
@@ -445,11 +445,11 @@ type Landmark struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *Landmark) String() string {
+func (x *AdminEntry) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (x *Landmark) ProtoReflect() protoreflect.Message {
+func (x *AdminEntry) ProtoReflect() protoreflect.Message {
 	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -461,35 +461,35 @@ func (x *Landmark) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-func (x *Landmark) GetRegionId() uint64 {
+func (x *AdminEntry) GetRegionId() uint64 {
 	if x != nil {
 		return x.RegionId
 	}
 	return 0
 }
 
-func (x *Landmark) GetIndex() uint64 {
+func (x *AdminEntry) GetIndex() uint64 {
 	if x != nil {
 		return x.Index
 	}
 	return 0
 }
 
-func (x *Landmark) GetTerm() uint64 {
+func (x *AdminEntry) GetTerm() uint64 {
 	if x != nil {
 		return x.Term
 	}
 	return 0
 }
 
-func (x *Landmark) GetRemovedPeerIds() []uint64 {
+func (x *AdminEntry) GetRemovedPeerIds() []uint64 {
 	if x != nil {
 		return x.RemovedPeerIds
 	}
 	return nil
 }
 
-func (x *Landmark) GetSplit() bool {
+func (x *AdminEntry) GetSplit() bool {
 	if x != nil {
 		return x.Split
 	}
@@ -527,7 +527,7 @@ type PeerRemoved struct {
 	Index uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
 	Term  uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
 	// Further entries that are committed.
-	Landmarks     []*Landmark `protobuf:"bytes,3,rep,name=landmarks,proto3" json:"landmarks,omitempty"`
+	AdminHistory  []*AdminEntry `protobuf:"bytes,3,rep,name=admin_history,json=adminHistory,proto3" json:"admin_history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -562,9 +562,9 @@ func (x *PeerRemoved) GetTerm() uint64 {
 	return 0
 }
 
-func (x *PeerRemoved) GetLandmarks() []*Landmark {
+func (x *PeerRemoved) GetAdminHistory() []*AdminEntry {
 	if x != nil {
-		return x.Landmarks
+		return x.AdminHistory
 	}
 	return nil
 }
@@ -589,7 +589,7 @@ type SnapshotChunk struct {
 	Term       uint64 `protobuf:"varint,9,opt,name=term,proto3" json:"term,omitempty"`
 	// How often the sender has gone back to an earlier chunk.
 	Round uint32 `protobuf:"varint,10,opt,name=round,proto3" json:"round,omitempty"`
-	// This is no chunk, but asks whether all before its number have arrived. Only after reports_gaps.
+	// This is no chunk, but asks whether all before its number have arrived.
 	Probe         bool `protobuf:"varint,11,opt,name=probe,proto3" json:"probe,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -701,13 +701,13 @@ type SnapshotAck struct {
 	Refused string `protobuf:"bytes,4,opt,name=refused,proto3" json:"refused,omitempty"`
 	// The sender has to wait: it is the turn of other snapshots, or this one is being installed.
 	Busy bool `protobuf:"varint,5,opt,name=busy,proto3" json:"busy,omitempty"`
-	// The receiver understands probes and sets gap, so several chunks may be in flight.
+	// Set whenever a chunk is requested. A sender may wait for it before it has several chunks in flight.
 	ReportsGaps bool `protobuf:"varint,6,opt,name=reports_gaps,json=reportsGaps,proto3" json:"reports_gaps,omitempty"`
 	// A chunk or probe of this round has arrived before the chunk `next`, and was dropped.
 	Gap   bool   `protobuf:"varint,7,opt,name=gap,proto3" json:"gap,omitempty"`
 	Round uint32 `protobuf:"varint,8,opt,name=round,proto3" json:"round,omitempty"`
 	// With refused: those of the region that is in the way.
-	Landmarks     []*Landmark `protobuf:"bytes,9,rep,name=landmarks,proto3" json:"landmarks,omitempty"`
+	AdminHistory  []*AdminEntry `protobuf:"bytes,9,rep,name=admin_history,json=adminHistory,proto3" json:"admin_history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -784,9 +784,9 @@ func (x *SnapshotAck) GetRound() uint32 {
 	return 0
 }
 
-func (x *SnapshotAck) GetLandmarks() []*Landmark {
+func (x *SnapshotAck) GetAdminHistory() []*AdminEntry {
 	if x != nil {
-		return x.Landmarks
+		return x.AdminHistory
 	}
 	return nil
 }
@@ -1085,7 +1085,7 @@ type RegionLocalState struct {
 	// reported the removal. 0 if unknown.
 	MembersConfVer uint64 `protobuf:"varint,7,opt,name=members_conf_ver,json=membersConfVer,proto3" json:"members_conf_ver,omitempty"`
 	// The latest ones, oldest first.
-	Landmarks []*Landmark `protobuf:"bytes,8,rep,name=landmarks,proto3" json:"landmarks,omitempty"`
+	AdminHistory []*AdminEntry `protobuf:"bytes,8,rep,name=admin_history,json=adminHistory,proto3" json:"admin_history,omitempty"`
 	// Of a tombstone: a conf_ver at which the peer was still a member. 0 if unknown.
 	LastMemberConfVer uint64 `protobuf:"varint,9,opt,name=last_member_conf_ver,json=lastMemberConfVer,proto3" json:"last_member_conf_ver,omitempty"`
 	unknownFields     protoimpl.UnknownFields
@@ -1157,9 +1157,9 @@ func (x *RegionLocalState) GetMembersConfVer() uint64 {
 	return 0
 }
 
-func (x *RegionLocalState) GetLandmarks() []*Landmark {
+func (x *RegionLocalState) GetAdminHistory() []*AdminEntry {
 	if x != nil {
-		return x.Landmarks
+		return x.AdminHistory
 	}
 	return nil
 }
@@ -1227,8 +1227,8 @@ type RegionSnapshot struct {
 	Region      *v1.Region             `protobuf:"bytes,1,opt,name=region,proto3" json:"region,omitempty"`
 	ClientFloor uint64                 `protobuf:"varint,2,opt,name=client_floor,json=clientFloor,proto3" json:"client_floor,omitempty"`
 	// As in SnapshotChunk.
-	SnapshotId    uint64      `protobuf:"varint,3,opt,name=snapshot_id,json=snapshotId,proto3" json:"snapshot_id,omitempty"`
-	Landmarks     []*Landmark `protobuf:"bytes,4,rep,name=landmarks,proto3" json:"landmarks,omitempty"`
+	SnapshotId    uint64        `protobuf:"varint,3,opt,name=snapshot_id,json=snapshotId,proto3" json:"snapshot_id,omitempty"`
+	AdminHistory  []*AdminEntry `protobuf:"bytes,4,rep,name=admin_history,json=adminHistory,proto3" json:"admin_history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1270,9 +1270,9 @@ func (x *RegionSnapshot) GetSnapshotId() uint64 {
 	return 0
 }
 
-func (x *RegionSnapshot) GetLandmarks() []*Landmark {
+func (x *RegionSnapshot) GetAdminHistory() []*AdminEntry {
 	if x != nil {
-		return x.Landmarks
+		return x.AdminHistory
 	}
 	return nil
 }
@@ -1306,22 +1306,23 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\tsplit_key\x18\x02 \x01(\fR\bsplitKey\"a\n" +
 	"\rRegionIdReply\x12:\n" +
 	"\arequest\x18\x01 \x01(\v2 .raftserverpb.v1.ReserveRegionIdR\arequest\x12\x14\n" +
-	"\x05taken\x18\x02 \x01(\bR\x05taken\"m\n" +
+	"\x05taken\x18\x02 \x01(\bR\x05taken\"v\n" +
 	"\bPeerGone\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\x127\n" +
-	"\tlandmarks\x18\x03 \x03(\v2\x19.raftserverpb.v1.LandmarkR\tlandmarks\"\x91\x01\n" +
-	"\bLandmark\x12\x1b\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x12@\n" +
+	"\radmin_history\x18\x03 \x03(\v2\x1b.raftserverpb.v1.AdminEntryR\fadminHistory\"\x93\x01\n" +
+	"\n" +
+	"AdminEntry\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x03 \x01(\x04R\x04term\x12(\n" +
 	"\x10removed_peer_ids\x18\x04 \x03(\x04R\x0eremovedPeerIds\x12\x14\n" +
 	"\x05split\x18\x05 \x01(\bR\x05split\"\v\n" +
-	"\tCheckPeer\"p\n" +
+	"\tCheckPeer\"y\n" +
 	"\vPeerRemoved\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\x127\n" +
-	"\tlandmarks\x18\x03 \x03(\v2\x19.raftserverpb.v1.LandmarkR\tlandmarks\"\xb6\x02\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x12@\n" +
+	"\radmin_history\x18\x03 \x03(\v2\x1b.raftserverpb.v1.AdminEntryR\fadminHistory\"\xb6\x02\n" +
 	"\rSnapshotChunk\x12\x1f\n" +
 	"\vsnapshot_id\x18\x01 \x01(\x04R\n" +
 	"snapshotId\x12\x16\n" +
@@ -1337,7 +1338,7 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\x04term\x18\t \x01(\x04R\x04term\x12\x14\n" +
 	"\x05round\x18\n" +
 	" \x01(\rR\x05round\x12\x14\n" +
-	"\x05probe\x18\v \x01(\bR\x05probe\"\x88\x02\n" +
+	"\x05probe\x18\v \x01(\bR\x05probe\"\x91\x02\n" +
 	"\vSnapshotAck\x12\x1f\n" +
 	"\vsnapshot_id\x18\x01 \x01(\x04R\n" +
 	"snapshotId\x12\x12\n" +
@@ -1347,8 +1348,8 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\x04busy\x18\x05 \x01(\bR\x04busy\x12!\n" +
 	"\freports_gaps\x18\x06 \x01(\bR\vreportsGaps\x12\x10\n" +
 	"\x03gap\x18\a \x01(\bR\x03gap\x12\x14\n" +
-	"\x05round\x18\b \x01(\rR\x05round\x127\n" +
-	"\tlandmarks\x18\t \x03(\v2\x19.raftserverpb.v1.LandmarkR\tlandmarks\"V\n" +
+	"\x05round\x18\b \x01(\rR\x05round\x12@\n" +
+	"\radmin_history\x18\t \x03(\v2\x1b.raftserverpb.v1.AdminEntryR\fadminHistory\"V\n" +
 	"\tHibernate\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x1d\n" +
 	"\n" +
@@ -1378,7 +1379,7 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\rlearners_next\x18\a \x03(\x04R\flearnersNext\x12\x1d\n" +
 	"\n" +
 	"auto_leave\x18\b \x01(\bR\tautoLeave\x12!\n" +
-	"\fclient_floor\x18\t \x01(\x04R\vclientFloor\"\x94\x03\n" +
+	"\fclient_floor\x18\t \x01(\x04R\vclientFloor\"\x9d\x03\n" +
 	"\x10RegionLocalState\x120\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1a.raftserverpb.v1.PeerStateR\x05state\x12)\n" +
 	"\x06region\x18\x02 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12\x17\n" +
@@ -1387,19 +1388,19 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"created_by\x18\x04 \x01(\v2\x0f.metapb.v1.PeerR\tcreatedBy\x12#\n" +
 	"\rremoved_index\x18\x05 \x01(\x04R\fremovedIndex\x12!\n" +
 	"\fremoved_term\x18\x06 \x01(\x04R\vremovedTerm\x12(\n" +
-	"\x10members_conf_ver\x18\a \x01(\x04R\x0emembersConfVer\x127\n" +
-	"\tlandmarks\x18\b \x03(\v2\x19.raftserverpb.v1.LandmarkR\tlandmarks\x12/\n" +
+	"\x10members_conf_ver\x18\a \x01(\x04R\x0emembersConfVer\x12@\n" +
+	"\radmin_history\x18\b \x03(\v2\x1b.raftserverpb.v1.AdminEntryR\fadminHistory\x12/\n" +
 	"\x14last_member_conf_ver\x18\t \x01(\x04R\x11lastMemberConfVer\"\x92\x01\n" +
 	"\fClientRecord\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12=\n" +
 	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\x12'\n" +
-	"\x0fresponse_digest\x18\x03 \x01(\fR\x0eresponseDigest\"\xb8\x01\n" +
+	"\x0fresponse_digest\x18\x03 \x01(\fR\x0eresponseDigest\"\xc1\x01\n" +
 	"\x0eRegionSnapshot\x12)\n" +
 	"\x06region\x18\x01 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12!\n" +
 	"\fclient_floor\x18\x02 \x01(\x04R\vclientFloor\x12\x1f\n" +
 	"\vsnapshot_id\x18\x03 \x01(\x04R\n" +
-	"snapshotId\x127\n" +
-	"\tlandmarks\x18\x04 \x03(\v2\x19.raftserverpb.v1.LandmarkR\tlandmarks*v\n" +
+	"snapshotId\x12@\n" +
+	"\radmin_history\x18\x04 \x03(\v2\x1b.raftserverpb.v1.AdminEntryR\fadminHistory*v\n" +
 	"\tPeerState\x12\x1a\n" +
 	"\x16PEER_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11PEER_STATE_NORMAL\x10\x01\x12\x18\n" +
@@ -1414,7 +1415,7 @@ var file_raftserverpb_v1_raftserverpb_proto_goTypes = []any{
 	(*ReserveRegionId)(nil),         // 2: raftserverpb.v1.ReserveRegionId
 	(*RegionIdReply)(nil),           // 3: raftserverpb.v1.RegionIdReply
 	(*PeerGone)(nil),                // 4: raftserverpb.v1.PeerGone
-	(*Landmark)(nil),                // 5: raftserverpb.v1.Landmark
+	(*AdminEntry)(nil),              // 5: raftserverpb.v1.AdminEntry
 	(*CheckPeer)(nil),               // 6: raftserverpb.v1.CheckPeer
 	(*PeerRemoved)(nil),             // 7: raftserverpb.v1.PeerRemoved
 	(*SnapshotChunk)(nil),           // 8: raftserverpb.v1.SnapshotChunk
@@ -1447,17 +1448,17 @@ var file_raftserverpb_v1_raftserverpb_proto_depIdxs = []int32{
 	2,  // 10: raftserverpb.v1.RaftMessage.reserve_region_id:type_name -> raftserverpb.v1.ReserveRegionId
 	3,  // 11: raftserverpb.v1.RaftMessage.region_id_reply:type_name -> raftserverpb.v1.RegionIdReply
 	2,  // 12: raftserverpb.v1.RegionIdReply.request:type_name -> raftserverpb.v1.ReserveRegionId
-	5,  // 13: raftserverpb.v1.PeerGone.landmarks:type_name -> raftserverpb.v1.Landmark
-	5,  // 14: raftserverpb.v1.PeerRemoved.landmarks:type_name -> raftserverpb.v1.Landmark
+	5,  // 13: raftserverpb.v1.PeerGone.admin_history:type_name -> raftserverpb.v1.AdminEntry
+	5,  // 14: raftserverpb.v1.PeerRemoved.admin_history:type_name -> raftserverpb.v1.AdminEntry
 	20, // 15: raftserverpb.v1.SnapshotChunk.pairs:type_name -> raftcmdpb.v1.Pair
-	5,  // 16: raftserverpb.v1.SnapshotAck.landmarks:type_name -> raftserverpb.v1.Landmark
+	5,  // 16: raftserverpb.v1.SnapshotAck.admin_history:type_name -> raftserverpb.v1.AdminEntry
 	0,  // 17: raftserverpb.v1.RegionLocalState.state:type_name -> raftserverpb.v1.PeerState
 	21, // 18: raftserverpb.v1.RegionLocalState.region:type_name -> metapb.v1.Region
 	18, // 19: raftserverpb.v1.RegionLocalState.created_by:type_name -> metapb.v1.Peer
-	5,  // 20: raftserverpb.v1.RegionLocalState.landmarks:type_name -> raftserverpb.v1.Landmark
+	5,  // 20: raftserverpb.v1.RegionLocalState.admin_history:type_name -> raftserverpb.v1.AdminEntry
 	22, // 21: raftserverpb.v1.ClientRecord.response:type_name -> raftcmdpb.v1.RaftCommandResponse
 	21, // 22: raftserverpb.v1.RegionSnapshot.region:type_name -> metapb.v1.Region
-	5,  // 23: raftserverpb.v1.RegionSnapshot.landmarks:type_name -> raftserverpb.v1.Landmark
+	5,  // 23: raftserverpb.v1.RegionSnapshot.admin_history:type_name -> raftserverpb.v1.AdminEntry
 	24, // [24:24] is the sub-list for method output_type
 	24, // [24:24] is the sub-list for method input_type
 	24, // [24:24] is the sub-list for extension type_name

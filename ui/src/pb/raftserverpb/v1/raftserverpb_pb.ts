@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file raftserverpb/v1/raftserverpb.proto.
  */
 export const file_raftserverpb_v1_raftserverpb: GenFile = /*@__PURE__*/
-  fileDesc("CiJyYWZ0c2VydmVycGIvdjEvcmFmdHNlcnZlcnBiLnByb3RvEg9yYWZ0c2VydmVycGIudjEitQUKC1JhZnRNZXNzYWdlEhEKCXJlZ2lvbl9pZBgBIAEoBBIiCglmcm9tX3BlZXIYAiABKAsyDy5tZXRhcGIudjEuUGVlchIgCgd0b19wZWVyGAMgASgLMg8ubWV0YXBiLnYxLlBlZXISLAoMcmVnaW9uX2Vwb2NoGAQgASgLMhYubWV0YXBiLnYxLlJlZ2lvbkVwb2NoEg8KB21lc3NhZ2UYBSABKAwSLgoJcGVlcl9nb25lGAYgASgLMhkucmFmdHNlcnZlcnBiLnYxLlBlZXJHb25lSAASMAoKY2hlY2tfcGVlchgHIAEoCzIaLnJhZnRzZXJ2ZXJwYi52MS5DaGVja1BlZXJIABI4Cg5zbmFwc2hvdF9jaHVuaxgIIAEoCzIeLnJhZnRzZXJ2ZXJwYi52MS5TbmFwc2hvdENodW5rSAASNAoMc25hcHNob3RfYWNrGAkgASgLMhwucmFmdHNlcnZlcnBiLnYxLlNuYXBzaG90QWNrSAASLwoJaGliZXJuYXRlGAogASgLMhoucmFmdHNlcnZlcnBiLnYxLkhpYmVybmF0ZUgAEjoKD3N0b3JlX2hlYXJ0YmVhdBgLIAEoCzIfLnJhZnRzZXJ2ZXJwYi52MS5TdG9yZUhlYXJ0YmVhdEgAEjQKDHBlZXJfcmVtb3ZlZBgMIAEoCzIcLnJhZnRzZXJ2ZXJwYi52MS5QZWVyUmVtb3ZlZEgAEj0KEXJlc2VydmVfcmVnaW9uX2lkGA4gASgLMiAucmFmdHNlcnZlcnBiLnYxLlJlc2VydmVSZWdpb25JZEgAEjkKD3JlZ2lvbl9pZF9yZXBseRgPIAEoCzIeLnJhZnRzZXJ2ZXJwYi52MS5SZWdpb25JZFJlcGx5SAASFgoOcHJvbWlzZV9taWNyb3MYDSABKANCBwoFZXh0cmEiOwoPUmVzZXJ2ZVJlZ2lvbklkEhUKDW5ld19yZWdpb25faWQYASABKAQSEQoJc3BsaXRfa2V5GAIgASgMIlEKDVJlZ2lvbklkUmVwbHkSMQoHcmVxdWVzdBgBIAEoCzIgLnJhZnRzZXJ2ZXJwYi52MS5SZXNlcnZlUmVnaW9uSWQSDQoFdGFrZW4YAiABKAgiVQoIUGVlckdvbmUSDQoFaW5kZXgYASABKAQSDAoEdGVybRgCIAEoBBIsCglsYW5kbWFya3MYAyADKAsyGS5yYWZ0c2VydmVycGIudjEuTGFuZG1hcmsiYwoITGFuZG1hcmsSEQoJcmVnaW9uX2lkGAEgASgEEg0KBWluZGV4GAIgASgEEgwKBHRlcm0YAyABKAQSGAoQcmVtb3ZlZF9wZWVyX2lkcxgEIAMoBBINCgVzcGxpdBgFIAEoCCILCglDaGVja1BlZXIiWAoLUGVlclJlbW92ZWQSDQoFaW5kZXgYASABKAQSDAoEdGVybRgCIAEoBBIsCglsYW5kbWFya3MYAyADKAsyGS5yYWZ0c2VydmVycGIudjEuTGFuZG1hcmsi2gEKDVNuYXBzaG90Q2h1bmsSEwoLc25hcHNob3RfaWQYASABKAQSDgoGbnVtYmVyGAIgASgNEiEKBXBhaXJzGAMgAygLMhIucmFmdGNtZHBiLnYxLlBhaXISDwoHbWVzc2FnZRgEIAEoDBIMCgRsYXN0GAUgASgIEhIKCmJ5dGVzX2RvbmUYBiABKAQSEwoLYnl0ZXNfdG90YWwYByABKAQSDQoFaW5kZXgYCCABKAQSDAoEdGVybRgJIAEoBBINCgVyb3VuZBgKIAEoDRINCgVwcm9iZRgLIAEoCCK9AQoLU25hcHNob3RBY2sSEwoLc25hcHNob3RfaWQYASABKAQSDAoEbmV4dBgCIAEoDRIMCgRkb25lGAMgASgIEg8KB3JlZnVzZWQYBCABKAkSDAoEYnVzeRgFIAEoCBIUCgxyZXBvcnRzX2dhcHMYBiABKAgSCwoDZ2FwGAcgASgIEg0KBXJvdW5kGAggASgNEiwKCWxhbmRtYXJrcxgJIAMoCzIZLnJhZnRzZXJ2ZXJwYi52MS5MYW5kbWFyayI9CglIaWJlcm5hdGUSDAoEdGVybRgBIAEoBBISCgpsYXN0X2luZGV4GAIgASgEEg4KBmNvbW1pdBgDIAEoBCIlCg5TdG9yZUhlYXJ0YmVhdBITCgtpbmNhcm5hdGlvbhgBIAEoBCJKCgpTdG9yZUlkZW50EhIKCmNsdXN0ZXJfaWQYASABKAQSEAoIc3RvcmVfaWQYAiABKAQSFgoOZm9ybWF0X3ZlcnNpb24YAyABKA0iUAoOUmFmdExvY2FsU3RhdGUSDAoEdGVybRgBIAEoBBIMCgR2b3RlGAIgASgEEg4KBmNvbW1pdBgDIAEoBBISCgpsYXN0X2luZGV4GAQgASgEItQBCg5SYWZ0QXBwbHlTdGF0ZRIVCg1hcHBsaWVkX2luZGV4GAEgASgEEhcKD3RydW5jYXRlZF9pbmRleBgCIAEoBBIWCg50cnVuY2F0ZWRfdGVybRgDIAEoBBIOCgZ2b3RlcnMYBCADKAQSEAoIbGVhcm5lcnMYBSADKAQSFwoPdm90ZXJzX291dGdvaW5nGAYgAygEEhUKDWxlYXJuZXJzX25leHQYByADKAQSEgoKYXV0b19sZWF2ZRgIIAEoCBIUCgxjbGllbnRfZmxvb3IYCSABKAQiqQIKEFJlZ2lvbkxvY2FsU3RhdGUSKQoFc3RhdGUYASABKA4yGi5yYWZ0c2VydmVycGIudjEuUGVlclN0YXRlEiEKBnJlZ2lvbhgCIAEoCzIRLm1ldGFwYi52MS5SZWdpb24SDwoHcGVlcl9pZBgDIAEoBBIjCgpjcmVhdGVkX2J5GAQgASgLMg8ubWV0YXBiLnYxLlBlZXISFQoNcmVtb3ZlZF9pbmRleBgFIAEoBBIUCgxyZW1vdmVkX3Rlcm0YBiABKAQSGAoQbWVtYmVyc19jb25mX3ZlchgHIAEoBBIsCglsYW5kbWFya3MYCCADKAsyGS5yYWZ0c2VydmVycGIudjEuTGFuZG1hcmsSHAoUbGFzdF9tZW1iZXJfY29uZl92ZXIYCSABKAQibgoMQ2xpZW50UmVjb3JkEhAKCHNlcXVlbmNlGAEgASgEEjMKCHJlc3BvbnNlGAIgASgLMiEucmFmdGNtZHBiLnYxLlJhZnRDb21tYW5kUmVzcG9uc2USFwoPcmVzcG9uc2VfZGlnZXN0GAMgASgMIowBCg5SZWdpb25TbmFwc2hvdBIhCgZyZWdpb24YASABKAsyES5tZXRhcGIudjEuUmVnaW9uEhQKDGNsaWVudF9mbG9vchgCIAEoBBITCgtzbmFwc2hvdF9pZBgDIAEoBBIsCglsYW5kbWFya3MYBCADKAsyGS5yYWZ0c2VydmVycGIudjEuTGFuZG1hcmsqdgoJUGVlclN0YXRlEhoKFlBFRVJfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFQRUVSX1NUQVRFX05PUk1BTBABEhgKFFBFRVJfU1RBVEVfVE9NQlNUT05FEAISHAoYUEVFUl9TVEFURV9VTklOSVRJQUxJWkVEEANCL1otcmFmdHBsYXkvY29yZS9wYi9yYWZ0c2VydmVycGIvdjE7cmFmdHNlcnZlcnBiYgZwcm90bzM", [file_metapb_v1_metapb, file_raftcmdpb_v1_raftcmdpb]);
+  fileDesc("CiJyYWZ0c2VydmVycGIvdjEvcmFmdHNlcnZlcnBiLnByb3RvEg9yYWZ0c2VydmVycGIudjEitQUKC1JhZnRNZXNzYWdlEhEKCXJlZ2lvbl9pZBgBIAEoBBIiCglmcm9tX3BlZXIYAiABKAsyDy5tZXRhcGIudjEuUGVlchIgCgd0b19wZWVyGAMgASgLMg8ubWV0YXBiLnYxLlBlZXISLAoMcmVnaW9uX2Vwb2NoGAQgASgLMhYubWV0YXBiLnYxLlJlZ2lvbkVwb2NoEg8KB21lc3NhZ2UYBSABKAwSLgoJcGVlcl9nb25lGAYgASgLMhkucmFmdHNlcnZlcnBiLnYxLlBlZXJHb25lSAASMAoKY2hlY2tfcGVlchgHIAEoCzIaLnJhZnRzZXJ2ZXJwYi52MS5DaGVja1BlZXJIABI4Cg5zbmFwc2hvdF9jaHVuaxgIIAEoCzIeLnJhZnRzZXJ2ZXJwYi52MS5TbmFwc2hvdENodW5rSAASNAoMc25hcHNob3RfYWNrGAkgASgLMhwucmFmdHNlcnZlcnBiLnYxLlNuYXBzaG90QWNrSAASLwoJaGliZXJuYXRlGAogASgLMhoucmFmdHNlcnZlcnBiLnYxLkhpYmVybmF0ZUgAEjoKD3N0b3JlX2hlYXJ0YmVhdBgLIAEoCzIfLnJhZnRzZXJ2ZXJwYi52MS5TdG9yZUhlYXJ0YmVhdEgAEjQKDHBlZXJfcmVtb3ZlZBgMIAEoCzIcLnJhZnRzZXJ2ZXJwYi52MS5QZWVyUmVtb3ZlZEgAEj0KEXJlc2VydmVfcmVnaW9uX2lkGA4gASgLMiAucmFmdHNlcnZlcnBiLnYxLlJlc2VydmVSZWdpb25JZEgAEjkKD3JlZ2lvbl9pZF9yZXBseRgPIAEoCzIeLnJhZnRzZXJ2ZXJwYi52MS5SZWdpb25JZFJlcGx5SAASFgoOcHJvbWlzZV9taWNyb3MYDSABKANCBwoFZXh0cmEiOwoPUmVzZXJ2ZVJlZ2lvbklkEhUKDW5ld19yZWdpb25faWQYASABKAQSEQoJc3BsaXRfa2V5GAIgASgMIlEKDVJlZ2lvbklkUmVwbHkSMQoHcmVxdWVzdBgBIAEoCzIgLnJhZnRzZXJ2ZXJwYi52MS5SZXNlcnZlUmVnaW9uSWQSDQoFdGFrZW4YAiABKAgiWwoIUGVlckdvbmUSDQoFaW5kZXgYASABKAQSDAoEdGVybRgCIAEoBBIyCg1hZG1pbl9oaXN0b3J5GAMgAygLMhsucmFmdHNlcnZlcnBiLnYxLkFkbWluRW50cnkiZQoKQWRtaW5FbnRyeRIRCglyZWdpb25faWQYASABKAQSDQoFaW5kZXgYAiABKAQSDAoEdGVybRgDIAEoBBIYChByZW1vdmVkX3BlZXJfaWRzGAQgAygEEg0KBXNwbGl0GAUgASgIIgsKCUNoZWNrUGVlciJeCgtQZWVyUmVtb3ZlZBINCgVpbmRleBgBIAEoBBIMCgR0ZXJtGAIgASgEEjIKDWFkbWluX2hpc3RvcnkYAyADKAsyGy5yYWZ0c2VydmVycGIudjEuQWRtaW5FbnRyeSLaAQoNU25hcHNob3RDaHVuaxITCgtzbmFwc2hvdF9pZBgBIAEoBBIOCgZudW1iZXIYAiABKA0SIQoFcGFpcnMYAyADKAsyEi5yYWZ0Y21kcGIudjEuUGFpchIPCgdtZXNzYWdlGAQgASgMEgwKBGxhc3QYBSABKAgSEgoKYnl0ZXNfZG9uZRgGIAEoBBITCgtieXRlc190b3RhbBgHIAEoBBINCgVpbmRleBgIIAEoBBIMCgR0ZXJtGAkgASgEEg0KBXJvdW5kGAogASgNEg0KBXByb2JlGAsgASgIIsMBCgtTbmFwc2hvdEFjaxITCgtzbmFwc2hvdF9pZBgBIAEoBBIMCgRuZXh0GAIgASgNEgwKBGRvbmUYAyABKAgSDwoHcmVmdXNlZBgEIAEoCRIMCgRidXN5GAUgASgIEhQKDHJlcG9ydHNfZ2FwcxgGIAEoCBILCgNnYXAYByABKAgSDQoFcm91bmQYCCABKA0SMgoNYWRtaW5faGlzdG9yeRgJIAMoCzIbLnJhZnRzZXJ2ZXJwYi52MS5BZG1pbkVudHJ5Ij0KCUhpYmVybmF0ZRIMCgR0ZXJtGAEgASgEEhIKCmxhc3RfaW5kZXgYAiABKAQSDgoGY29tbWl0GAMgASgEIiUKDlN0b3JlSGVhcnRiZWF0EhMKC2luY2FybmF0aW9uGAEgASgEIkoKClN0b3JlSWRlbnQSEgoKY2x1c3Rlcl9pZBgBIAEoBBIQCghzdG9yZV9pZBgCIAEoBBIWCg5mb3JtYXRfdmVyc2lvbhgDIAEoDSJQCg5SYWZ0TG9jYWxTdGF0ZRIMCgR0ZXJtGAEgASgEEgwKBHZvdGUYAiABKAQSDgoGY29tbWl0GAMgASgEEhIKCmxhc3RfaW5kZXgYBCABKAQi1AEKDlJhZnRBcHBseVN0YXRlEhUKDWFwcGxpZWRfaW5kZXgYASABKAQSFwoPdHJ1bmNhdGVkX2luZGV4GAIgASgEEhYKDnRydW5jYXRlZF90ZXJtGAMgASgEEg4KBnZvdGVycxgEIAMoBBIQCghsZWFybmVycxgFIAMoBBIXCg92b3RlcnNfb3V0Z29pbmcYBiADKAQSFQoNbGVhcm5lcnNfbmV4dBgHIAMoBBISCgphdXRvX2xlYXZlGAggASgIEhQKDGNsaWVudF9mbG9vchgJIAEoBCKvAgoQUmVnaW9uTG9jYWxTdGF0ZRIpCgVzdGF0ZRgBIAEoDjIaLnJhZnRzZXJ2ZXJwYi52MS5QZWVyU3RhdGUSIQoGcmVnaW9uGAIgASgLMhEubWV0YXBiLnYxLlJlZ2lvbhIPCgdwZWVyX2lkGAMgASgEEiMKCmNyZWF0ZWRfYnkYBCABKAsyDy5tZXRhcGIudjEuUGVlchIVCg1yZW1vdmVkX2luZGV4GAUgASgEEhQKDHJlbW92ZWRfdGVybRgGIAEoBBIYChBtZW1iZXJzX2NvbmZfdmVyGAcgASgEEjIKDWFkbWluX2hpc3RvcnkYCCADKAsyGy5yYWZ0c2VydmVycGIudjEuQWRtaW5FbnRyeRIcChRsYXN0X21lbWJlcl9jb25mX3ZlchgJIAEoBCJuCgxDbGllbnRSZWNvcmQSEAoIc2VxdWVuY2UYASABKAQSMwoIcmVzcG9uc2UYAiABKAsyIS5yYWZ0Y21kcGIudjEuUmFmdENvbW1hbmRSZXNwb25zZRIXCg9yZXNwb25zZV9kaWdlc3QYAyABKAwikgEKDlJlZ2lvblNuYXBzaG90EiEKBnJlZ2lvbhgBIAEoCzIRLm1ldGFwYi52MS5SZWdpb24SFAoMY2xpZW50X2Zsb29yGAIgASgEEhMKC3NuYXBzaG90X2lkGAMgASgEEjIKDWFkbWluX2hpc3RvcnkYBCADKAsyGy5yYWZ0c2VydmVycGIudjEuQWRtaW5FbnRyeSp2CglQZWVyU3RhdGUSGgoWUEVFUl9TVEFURV9VTlNQRUNJRklFRBAAEhUKEVBFRVJfU1RBVEVfTk9STUFMEAESGAoUUEVFUl9TVEFURV9UT01CU1RPTkUQAhIcChhQRUVSX1NUQVRFX1VOSU5JVElBTElaRUQQA0IvWi1yYWZ0cGxheS9jb3JlL3BiL3JhZnRzZXJ2ZXJwYi92MTtyYWZ0c2VydmVycGJiBnByb3RvMw", [file_metapb_v1_metapb, file_raftcmdpb_v1_raftcmdpb]);
 
 /**
  * RaftMessage carries a raft message between two peers of a region, or a message between stores that is not raft's.
@@ -196,9 +196,9 @@ export type PeerGone = Message<"raftserverpb.v1.PeerGone"> & {
   term: bigint;
 
   /**
-   * @generated from field: repeated raftserverpb.v1.Landmark landmarks = 3;
+   * @generated from field: repeated raftserverpb.v1.AdminEntry admin_history = 3;
    */
-  landmarks: Landmark[];
+  adminHistory: AdminEntry[];
 };
 
 /**
@@ -209,11 +209,11 @@ export const PeerGoneSchema: GenMessage<PeerGone> = /*@__PURE__*/
   messageDesc(file_raftserverpb_v1_raftserverpb, 3);
 
 /**
- * Landmark is a committed entry that has split a region or changed its members; see core/store/landmarks.go.
+ * AdminEntry is a committed entry that has split a region or changed its members; see core/store/admin_history.go.
  *
- * @generated from message raftserverpb.v1.Landmark
+ * @generated from message raftserverpb.v1.AdminEntry
  */
-export type Landmark = Message<"raftserverpb.v1.Landmark"> & {
+export type AdminEntry = Message<"raftserverpb.v1.AdminEntry"> & {
   /**
    * @generated from field: uint64 region_id = 1;
    */
@@ -241,10 +241,10 @@ export type Landmark = Message<"raftserverpb.v1.Landmark"> & {
 };
 
 /**
- * Describes the message raftserverpb.v1.Landmark.
- * Use `create(LandmarkSchema)` to create a new message.
+ * Describes the message raftserverpb.v1.AdminEntry.
+ * Use `create(AdminEntrySchema)` to create a new message.
  */
-export const LandmarkSchema: GenMessage<Landmark> = /*@__PURE__*/
+export const AdminEntrySchema: GenMessage<AdminEntry> = /*@__PURE__*/
   messageDesc(file_raftserverpb_v1_raftserverpb, 4);
 
 /**
@@ -283,9 +283,9 @@ export type PeerRemoved = Message<"raftserverpb.v1.PeerRemoved"> & {
   /**
    * Further entries that are committed.
    *
-   * @generated from field: repeated raftserverpb.v1.Landmark landmarks = 3;
+   * @generated from field: repeated raftserverpb.v1.AdminEntry admin_history = 3;
    */
-  landmarks: Landmark[];
+  adminHistory: AdminEntry[];
 };
 
 /**
@@ -365,7 +365,7 @@ export type SnapshotChunk = Message<"raftserverpb.v1.SnapshotChunk"> & {
   round: number;
 
   /**
-   * This is no chunk, but asks whether all before its number have arrived. Only after reports_gaps.
+   * This is no chunk, but asks whether all before its number have arrived.
    *
    * @generated from field: bool probe = 11;
    */
@@ -420,7 +420,7 @@ export type SnapshotAck = Message<"raftserverpb.v1.SnapshotAck"> & {
   busy: boolean;
 
   /**
-   * The receiver understands probes and sets gap, so several chunks may be in flight.
+   * Set whenever a chunk is requested. A sender may wait for it before it has several chunks in flight.
    *
    * @generated from field: bool reports_gaps = 6;
    */
@@ -441,9 +441,9 @@ export type SnapshotAck = Message<"raftserverpb.v1.SnapshotAck"> & {
   /**
    * With refused: those of the region that is in the way.
    *
-   * @generated from field: repeated raftserverpb.v1.Landmark landmarks = 9;
+   * @generated from field: repeated raftserverpb.v1.AdminEntry admin_history = 9;
    */
-  landmarks: Landmark[];
+  adminHistory: AdminEntry[];
 };
 
 /**
@@ -680,9 +680,9 @@ export type RegionLocalState = Message<"raftserverpb.v1.RegionLocalState"> & {
   /**
    * The latest ones, oldest first.
    *
-   * @generated from field: repeated raftserverpb.v1.Landmark landmarks = 8;
+   * @generated from field: repeated raftserverpb.v1.AdminEntry admin_history = 8;
    */
-  landmarks: Landmark[];
+  adminHistory: AdminEntry[];
 
   /**
    * Of a tombstone: a conf_ver at which the peer was still a member. 0 if unknown.
@@ -756,9 +756,9 @@ export type RegionSnapshot = Message<"raftserverpb.v1.RegionSnapshot"> & {
   snapshotId: bigint;
 
   /**
-   * @generated from field: repeated raftserverpb.v1.Landmark landmarks = 4;
+   * @generated from field: repeated raftserverpb.v1.AdminEntry admin_history = 4;
    */
-  landmarks: Landmark[];
+  adminHistory: AdminEntry[];
 };
 
 /**

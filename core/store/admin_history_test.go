@@ -5,14 +5,12 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
-	"raftplay/core"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
-	"raftplay/internal/knownbug"
 )
 
-// wantCorrectedIn04 plays a scenario on a region with the keys a, n and z.
-func wantCorrectedIn04(t *testing.T, configure func(*Config), harms func(c *cluster) bool) {
-	wantCorrectedAfter(t, core.Revision03, configure, func(c *cluster) bool {
+// wantNoHarmToKeys plays a scenario on a region with the keys a, n and z.
+func wantNoHarmToKeys(t *testing.T, configure func(*Config), harms func(c *cluster) bool) {
+	wantNoHarm(t, configure, func(c *cluster) bool {
 		c.mustCall(routedByKey(put("a", "1"), put("n", "1"), put("z", "1")))
 		return harms(c)
 	})
@@ -20,7 +18,11 @@ func wantCorrectedIn04(t *testing.T, configure func(*Config), harms func(c *clus
 
 // staysDown heals the network, and reports whether no running store takes a put within a minute.
 func (c *cluster) staysDown(key string) bool {
-	c.heal()
+	return c.staysDownDropping(key, func(Message) bool { return false })
+}
+
+func (c *cluster) staysDownDropping(key string, drop func(Message) bool) bool {
+	c.drop = drop
 	isServed := false
 	for i := 0; i < 20 && !isServed; i++ {
 		for _, s := range c.stores {
@@ -65,7 +67,7 @@ func (c *cluster) splitWithOneRunningCopy() {
 }
 
 func TestAPeerAppliesItsSplitBeforeASnapshotDeletesTheKeys(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 		c.splitWithOneRunningCopy()
 		c.mustCall(routedByKey(put("c", "1")))
 		wantDone(c.t, c.admin(1, compactAll()))
@@ -77,7 +79,7 @@ func TestAPeerAppliesItsSplitBeforeASnapshotDeletesTheKeys(t *testing.T) {
 func TestAPeerAppliesItsSplitBeforeItsRemovalDeletesTheKeys(t *testing.T) {
 	for name, hasSuccessor := range map[string]bool{"on a notice": false, "for a successor": true} {
 		t.Run(name, func(t *testing.T) {
-			wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+			wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 				c.splitWithOneRunningCopy()
 				c.changeMember(1, remove, 2)
 				if hasSuccessor {
@@ -92,7 +94,7 @@ func TestAPeerAppliesItsSplitBeforeItsRemovalDeletesTheKeys(t *testing.T) {
 }
 
 func TestACrashDoesNotUndoASplit(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 		c.drop = func(m Message) bool { return m.RegionID != 1 } // A vote would be synced.
 		wantDone(c.t, c.admin(1, splitAt("m")))
 		c.restart(2)
@@ -114,7 +116,7 @@ func (c *cluster) missTwoSplits() uint64 {
 }
 
 func TestAPeerWithoutDataTakesASnapshotOfAnOlderEpoch(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 		c.missTwoSplits()
 		c.drop = isChunk
 		c.pass(4)
@@ -124,7 +126,7 @@ func TestAPeerWithoutDataTakesASnapshotOfAnOlderEpoch(t *testing.T) {
 }
 
 func TestTheTwoRegionsOfASplitDoNotKeepEachOtherOut(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 		middle := c.missTwoSplits()
 		c.drop = func(m Message) bool { return m.RegionID == middle }
 		c.pass(40)
@@ -134,26 +136,26 @@ func TestTheTwoRegionsOfASplitDoNotKeepEachOtherOut(t *testing.T) {
 }
 
 func TestATombstoneTellsTheOthersThatItsReplacementIsCommitted(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 		c.addStore(4)
 		c.changeMember(1, addLearner, 4)
 		c.pass(10)
 		c.stores[3] = nil
-		leader := c.stores[1].peers[1]
-		leave := leader.lastIndexInRaft() + 2
+		leader := c.stores[1].peers.get(1)
+		leave := leader.raft.lastIndex() + 2
 		// S1 and S3 are cut off from S2 and S4 as soon as the end of the joint configuration is committed.
-		c.drop = func(m Message) bool { return leader.commitIndex() >= leave && m.FromStore%2 != m.ToStore%2 }
+		c.drop = func(m Message) bool { return leader.raft.commitIndex() >= leave && m.FromStore%2 != m.ToStore%2 }
 		wantDone(c.t, c.await(c.startAdmin(1, changes(change(addVoter, 4), change(remove, 3)))))
 		c.restart(3)
 		c.pass(25)
-		wantEqual(c.t, "S3 has a tombstone", c.stores[3].peers[1] == nil, true)
+		wantEqual(c.t, "S3 has a tombstone", c.stores[3].peers.get(1) == nil, true)
 		c.stores[1] = nil
 		return c.staysDown("a")
 	})
 }
 
 func TestATombstoneAdmitsItsSuccessorBeforeTheEpochOfItsNotice(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 		c.addStore(4)
 		c.stores[3] = nil
 		c.changeMember(1, remove, 3)
@@ -164,25 +166,28 @@ func TestATombstoneAdmitsItsSuccessorBeforeTheEpochOfItsNotice(t *testing.T) {
 		c.restart(3)
 		c.drop = func(m Message) bool { return m.ToStore == 3 && m.Raft.GetType() == raftpb.MsgPreVote }
 		c.pass(19)
-		wantEqual(c.t, "S3 has a tombstone", c.stores[3].peers[1] == nil, true)
-		c.stores[3].cfg.KnownBug = knownbug.TombstoneKnowsNoEntry // The landmarks would end this outage, too.
+		wantEqual(c.t, "S3 has a tombstone", c.stores[3].peers.get(1) == nil, true)
 		c.swapS1ForS2()
-		return c.staysDown("a")
+		// A commit hint of the tombstone would end this outage, too.
+		return c.staysDownDropping("a", func(m Message) bool {
+			_, isHint := m.Extra.(*raftserverpb.PeerRemoved)
+			return isHint
+		})
 	})
 }
 
-func TestAPeerKeepsOnlyItsLatestLandmarks(t *testing.T) {
+func TestAPeerKeepsOnlyItsLatestAdminEntries(t *testing.T) {
 	c := newRegions(t, 1)
 	c.addStore(2)
 	c.allowsRefusals = true
-	for range landmarksMax {
+	for range adminEntriesMax {
 		c.changeMember(1, addLearner, 2)
 		c.changeMember(1, remove, 2)
 	}
 	c.restart(1)
-	kept := c.stores[1].landmarks(1)
-	wantEqual(t, "the landmarks", len(kept), landmarksMax)
-	wantEqual(t, "the last one", kept[landmarksMax-1].GetIndex(), c.stores[1].peers[1].applied.index)
+	kept := c.stores[1].adminHistory(1)
+	wantEqual(t, "the entries", len(kept), adminEntriesMax)
+	wantEqual(t, "the last one", kept[adminEntriesMax-1].GetIndex(), c.stores[1].peers.get(1).applied.index)
 }
 
 // removeS1 lets S1 remove itself, while S2 misses the commit.
@@ -193,7 +198,7 @@ func (c *cluster) removeS1() {
 }
 
 func TestALearnerTellsTheLastVoterThatARemovalIsCommitted(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 		c.changeMember(1, addLearner, 3)
 		c.pass(5)
 		c.removeS1()
@@ -203,7 +208,7 @@ func TestALearnerTellsTheLastVoterThatARemovalIsCommitted(t *testing.T) {
 }
 
 func TestATombstoneTellsOfAChangeAfterItsOwnRemoval(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 		wantDone(c.t, c.admin(1, splitAt("m"))) // S2 knows S3 through this region.
 		c.pass(5)
 		c.stores[3] = nil
@@ -217,10 +222,10 @@ func TestATombstoneTellsOfAChangeAfterItsOwnRemoval(t *testing.T) {
 }
 
 func TestManyMembershipChangesDisplaceNoSplit(t *testing.T) {
-	wantCorrectedIn04(t, asDefault, func(c *cluster) bool {
+	wantNoHarmToKeys(t, asDefault, func(c *cluster) bool {
 		c.addStore(4)
 		c.splitWithOneRunningCopy()
-		for range landmarksMax {
+		for range adminEntriesMax {
 			c.changeMember(1, addLearner, 4)
 			c.changeMember(1, remove, 4)
 		}
@@ -228,17 +233,4 @@ func TestManyMembershipChangesDisplaceNoSplit(t *testing.T) {
 		c.swapS1ForS2()
 		return c.staysDown("z")
 	})
-}
-
-func TestASnapshotFrom03LeavesTheReceiversLandmarks(t *testing.T) {
-	c := newRegions(t, 3)
-	c.stores[1].cfg.Revision = new(core.Revision03)
-	wantDone(t, c.admin(1, splitAt("m")))
-	c.cutOff(3)
-	c.mustCall(routedByKey(put("b", "1")))
-	wantDone(t, c.admin(1, compactAll()))
-	c.heal()
-	c.pass(20)
-	wantEqual(t, "the keys", c.data(3), c.data(1))
-	wantEqual(t, "the landmarks", len(c.stores[3].landmarks(1)), 1)
 }

@@ -1,42 +1,30 @@
 package store
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
 	"go.etcd.io/raft/v3/raftpb"
 
-	"raftplay/core"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
 
-// wantCorrected plays a scenario on three stores, of which S1 leads. It must do harm in the revision of 0.2, and none in a later one.
-func wantCorrected(t *testing.T, configure func(*Config), harms func(c *cluster) bool) {
-	wantCorrectedAfter(t, core.Revision02, configure, harms)
+// wantNoHarm plays the scenario of a real bug on three stores, of which S1 leads.
+func wantNoHarm(t *testing.T, configure func(*Config), harms func(c *cluster) bool) {
+	c, lastID := newCluster(t, 3), uint64(200)
+	c.configure = func(cfg *Config) {
+		cfg.AllocateID = func(IDKind) uint64 { lastID++; return lastID }
+		cfg.Limits.SnapshotChunkBytes = testChunkBytes
+		configure(cfg)
+	}
+	c.reopen()
+	c.allowsRefusals = true
+	wantEqual(t, "harm is done", harms(c), false)
 }
 
-// wantCorrectedAfter is wantCorrected for the last revision that had a bug.
-func wantCorrectedAfter(t *testing.T, faulty uint32, configure func(*Config), harms func(c *cluster) bool) {
-	for revision := faulty; revision <= core.LatestRevision; revision++ {
-		t.Run(fmt.Sprint("revision ", revision), func(t *testing.T) {
-			c, lastID := newCluster(t, 3), uint64(200)
-			c.configure = func(cfg *Config) {
-				cfg.AllocateID = func(IDKind) uint64 { lastID++; return lastID }
-				cfg.Revision = &revision
-				cfg.Limits.SnapshotChunkBytes = testChunkBytes
-				configure(cfg)
-			}
-			for id := range c.stores {
-				c.open(id)
-			}
-			c.elect(1)
-			c.allowsRefusals = true
-			wantEqual(t, "harm is done", harms(c), revision == faulty)
-		})
-	}
-}
+// messageFrom returns a message to another peer, without content.
+func messageFrom(p *peer, to uint64) Message { return p.messageTo(to, p.activity.storeOf(to)) }
 
 func asDefault(*Config) {}
 
@@ -68,8 +56,8 @@ func skipChunk(c *cluster) (differs bool) {
 	l.deliver(1)
 	l.waiting = nil
 	for next := range uint32(2) {
-		m := c.stores[3].peers[1].newMessage(101)
-		m.Extra = &raftserverpb.SnapshotAck{SnapshotId: c.stores[1].snapshots.lastID, Next: next}
+		m := messageFrom(c.stores[3].peers.get(1), 101)
+		m.Extra = &raftserverpb.SnapshotAck{SnapshotId: c.stores[1].senders.lastID, Next: next}
 		must(c.t, c.stores[1].Step(m))
 	}
 	c.heal()
@@ -78,26 +66,23 @@ func skipChunk(c *cluster) (differs bool) {
 }
 
 func TestDuplicatedAcknowledgementsMakeNoSenderSkipAChunk(t *testing.T) {
-	wantCorrected(t, asDefault, skipChunk)
+	wantNoHarm(t, asDefault, skipChunk)
 }
 
-func TestAReceiverNoticesThatAnOldSenderHasSkippedAChunk(t *testing.T) {
-	wantCorrected(t, func(cfg *Config) {
-		if cfg.StoreID == 1 {
-			cfg.Revision = new(core.Revision02)
-		}
-	}, skipChunk)
-}
-
-func TestRepeats02AloneChoosesTheOldStore(t *testing.T) {
-	wantCorrected(t, func(cfg *Config) {
-		repeats := *cfg.Revision == core.Revision02
-		cfg.Revision, cfg.Repeats02 = nil, func() bool { return repeats }
-	}, skipChunk)
+func TestAReceiverNoticesThatItsSenderHasSkippedPairs(t *testing.T) {
+	wantNoHarm(t, asDefault, func(c *cluster) bool {
+		l := c.leaveBehind(1)
+		l.deliver(1)
+		l.waiting[0].Extra.(*raftserverpb.SnapshotChunk).Pairs = nil
+		l.deliver(1000)
+		c.heal()
+		c.tick(10)
+		return c.data(3) != c.data(1)
+	})
 }
 
 func TestASenderGivesUpWhenADuplicateHasStartedItsReceiverOver(t *testing.T) {
-	wantCorrected(t, asLive, func(c *cluster) bool {
+	wantNoHarm(t, asLive, func(c *cluster) bool {
 		l := c.leaveBehind(1)
 		first := l.waiting[0]
 		l.deliver(10)
@@ -109,7 +94,7 @@ func TestASenderGivesUpWhenADuplicateHasStartedItsReceiverOver(t *testing.T) {
 }
 
 func TestTheSnapshotOfAnEmptyRegionGetsNoPairsOfAnUnfinishedOne(t *testing.T) {
-	wantCorrected(t, asDefault, func(c *cluster) bool {
+	wantNoHarm(t, asDefault, func(c *cluster) bool {
 		l := c.leaveBehind(1)
 		l.deliver(2)
 		var all []*raftcmdpb.Request
@@ -124,14 +109,14 @@ func TestTheSnapshotOfAnEmptyRegionGetsNoPairsOfAnUnfinishedOne(t *testing.T) {
 		c.stores[3].Tick()
 		c.duringWrite(3, func() { must(c.t, c.stores[3].Step(l.waiting[0])) })
 		c.settle()
-		wantEqual(c.t, "S3's applied index", c.stores[3].peers[1].applied.index, c.stores[2].peers[1].applied.index)
+		wantEqual(c.t, "S3's applied index", c.stores[3].peers.get(1).applied.index, c.stores[2].peers.get(1).applied.index)
 		return c.data(3) != ""
 	})
 }
 
 // S3 asks S2's old peer for a pre-vote, in the Ready in which a snapshot tells it about S2's new one.
 func TestARequestForARemovedPeerDoesNotDestroyItsSuccessor(t *testing.T) {
-	wantCorrected(t, asDefault, func(c *cluster) bool {
+	wantNoHarm(t, asDefault, func(c *cluster) bool {
 		wantDone(c.t, c.admin(1, transferTo(2))) // so that S3 has heard from the old peer
 		wantDone(c.t, c.admin(1, transferTo(1)))
 		c.addStore(4)
@@ -166,11 +151,11 @@ func blocksSplitOff(c *cluster) bool {
 	right := wantDone(c.t, c.admin(1, splitAt("c"))).GetSplit().GetRight().GetId()
 	c.changeMember(right, addLearner, 3)
 	c.tick(200)
-	return !c.stores[3].peers[right].initialized()
+	return !c.stores[3].peers.get(right).initialized()
 }
 
 func TestAPeerThatWasRemovedWhileItHibernatedMakesWayForAnotherRegion(t *testing.T) {
-	wantCorrected(t, func(cfg *Config) { cfg.HibernateAfterTicks = hibernateAfterTicks }, func(c *cluster) bool {
+	wantNoHarm(t, func(cfg *Config) { cfg.HibernateAfterTicks = hibernateAfterTicks }, func(c *cluster) bool {
 		wantDone(c.t, c.admin(1, splitAt("m"))) // this region keeps up the stores' heartbeats
 		c.tick(3 * hibernateAfterTicks)
 		c.wantHibernating(3)
@@ -182,7 +167,7 @@ func TestAPeerThatWasRemovedWhileItHibernatedMakesWayForAnotherRegion(t *testing
 }
 
 func TestARemovedPeerWhoseMembersAreAllGoneMakesWayForAnotherRegion(t *testing.T) {
-	wantCorrected(t, asDefault, func(c *cluster) bool {
+	wantNoHarm(t, asDefault, func(c *cluster) bool {
 		c.cutOff(3)
 		c.changeMember(1, remove, 3)
 		c.addStore(4)
@@ -211,27 +196,27 @@ func grantsPreVote(c *cluster, regionID uint64) (granted bool) {
 
 // A peer without data responds to heartbeats, and so gives its leader a lease.
 func TestThePeerOfASplitKeepsThePromiseOfTheOneThatItReplaces(t *testing.T) {
-	wantCorrected(t, withLeases, func(c *cluster) bool {
+	wantNoHarm(t, withLeases, func(c *cluster) bool {
 		c.drop = func(m Message) bool { return m.ToStore == 3 && m.RegionID == 1 }
 		right := wantDone(c.t, c.admin(1, splitAt("m"))).GetSplit().GetRight().GetId()
 		c.tick(3)
 		c.drop = func(m Message) bool { return m.ToStore == 3 && m.RegionID == right }
 		c.tick(3)
-		wantEqual(c.t, "S3 has applied the split", c.stores[3].peers[right].initialized(), true)
+		wantEqual(c.t, "S3 has applied the split", c.stores[3].peers.get(right).initialized(), true)
 		return grantsPreVote(c, right)
 	})
 }
 
 func TestALateNoticeOfARemovalEndsNoPromise(t *testing.T) {
-	wantCorrected(t, withLeases, func(c *cluster) bool {
+	wantNoHarm(t, withLeases, func(c *cluster) bool {
 		c.addStore(4)
 		c.changeMember(1, addLearner, 4)
 		c.tick(6)
-		p := c.stores[3].peers[1]
+		p := c.stores[3].peers.get(1)
 		c.drop = func(m Message) bool { return m.ToStore == 3 && len(m.Raft.GetEntries()) == 0 }
-		removed := c.stores[4].peers[1]
+		removed := c.stores[4].peers.get(1)
 		c.changeMember(1, remove, 4)
-		notice := removed.newMessage(p.id)
+		notice := messageFrom(removed, p.id)
 		notice.Extra = &raftserverpb.PeerRemoved{Index: p.log.raftState.LastIndex, Term: p.term}
 		must(c.t, c.stores[3].Step(notice))
 		return grantsPreVote(c, 1)
@@ -239,7 +224,7 @@ func TestALateNoticeOfARemovalEndsNoPromise(t *testing.T) {
 }
 
 func TestCompactionsDoNotCauseEachOther(t *testing.T) {
-	wantCorrected(t, func(cfg *Config) { cfg.LogEntriesMax, cfg.LogEntriesKept = 5, 4 }, func(c *cluster) bool {
+	wantNoHarm(t, func(cfg *Config) { cfg.LogEntriesMax, cfg.LogEntriesKept = 5, 4 }, func(c *cluster) bool {
 		for round := range 200 {
 			if round < 20 {
 				c.start(1, commandOf(put("a", "1")))
