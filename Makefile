@@ -17,7 +17,7 @@ LISTEN ?= 127.0.0.1:8080
 # Go and the page embed these lists.
 lists      := $(wildcard core/pb/sessionpb/v1/*.txt core/condition/*.txt)
 # Includes folders, so that deleting a file also triggers a build, except for wasm, which is also the name of a target.
-go_files   := $(lists) $(filter-out wasm,$(shell find core internal/find internal/sizes internal/knownbug internal/usertext server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
+go_files   := $(lists) $(filter-out wasm,$(shell find core internal/find internal/sizes internal/usertext server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
 core_files := $(filter core core/% internal/%,$(go_files))
 store_files := $(filter $(foreach folder,classroom/device node rpc health latency internal/bounds internal/cmderr internal/evidence internal/ids internal/oserr internal/wait internal/words,server/$(folder)/%) wasm/store/%,$(go_files))
 ui_sources  = $(shell find $(addprefix ui/,$(1)) ! -name '*.test.ts')
@@ -157,8 +157,8 @@ swarm: $(raftplay) ## simulate many runs with random faults: make swarm SEEDS=10
 	@$(raftplay) sim swarm --seeds $(or $(SEEDS),1000) --start $(or $(START),1) --coverage $(if $(SHORT),--short) $(if $(LIVE),--live) $(if $(BALANCE),--balance)
 
 .PHONY: hunt
-hunt: need-go ## time how soon the swarm finds each real bug of the releases, and list what it never reaches: make hunt [BUG=name|none] [LIMIT=5m] [START=seed] [SAVE=1]
-	@.ci/hunt "$${BUG:-}" $(if $(LIMIT),-limit "$$LIMIT") $(if $(START),-start "$$START") $(if $(filter-out 0,$(SAVE)),-save server/swarm/testdata/known-bugs)
+hunt: need-go ## time how soon the swarm finds each real bug, and list what it never reaches: make hunt [BUG=name|none] [LIMIT=5m] [START=seed] [SAVE=1]
+	@.ci/hunt "$${BUG:-}" $(if $(LIMIT),-limit "$$LIMIT") $(if $(START),-start "$$START") $(if $(filter-out 0,$(SAVE)),-save server/swarm/testdata/real-bugs)
 
 .PHONY: finds
 finds: need-go ## search again for the runs that "Show what breaks" opens: make finds [BUG=stale-read]
@@ -201,8 +201,8 @@ own-raft: need-go ## check that `raftplay test` and `lab` name each mistake of a
 	@go test -count=1 -timeout 0 -parallel 4 -v -run '^TestTheDefaultTest' ./server/ownraft -whole
 
 .PHONY: mutate
-mutate: need-go ## break one line of the store at a time and check that a test fails
-	@.ci/mutate
+mutate: need-go ## break the store in one way at a time and check that a test fails: make mutate [ONLY=test|bug]
+	@go run ./server/internal/mutation/mutate $(ONLY)
 
 .PHONY: clean
 clean: ## delete everything that was built or installed

@@ -237,7 +237,9 @@ var importRules = []importRule{
 	}, others: []string{protobuf, grpc, prometheus, "github.com/cockroachdb/pebble/v2/vfs"}},
 	// Random situations for the claims checker in ui/tools/claims.
 	{folder: "server/claims", own: []string{"core"}, others: []string{protobuf, raft}},
-	{folder: "server/swarm/internal/hunt", own: []string{"core/pb", "server/swarm"}, others: []string{protobuf, "golang.org/x/tools/cover"}},
+	// Builds the store with a mistake, for `make mutate` and `make hunt`.
+	{folder: "server/internal/mutation"},
+	{folder: "server/swarm/internal/hunt", own: []string{"core/pb", "server/internal/mutation", "server/swarm"}, others: []string{protobuf, "golang.org/x/tools/cover"}},
 	{folder: "server/swarm/internal/finds", own: []string{"core", "internal/find"}, others: []string{protobuf}},
 	{folder: "server/swarm", own: []string{"core", "server/internal/oracle"}, others: []string{raft, protobuf}},
 	// Contains only tests.
@@ -270,8 +272,6 @@ var importRules = []importRule{
 	{folder: "internal/find", own: []string{"core"}, others: []string{protobuf}},
 	// The limits in bytes, which every package may use.
 	{folder: "internal/sizes"},
-	// The names of the bugs that released revisions had.
-	{folder: "internal/knownbug"},
 	// Users' text in terminals, JSON and sentences, which every package may use.
 	{folder: "internal/usertext", own: []string{"core/pb/raftcmdpb"}},
 }
@@ -359,7 +359,7 @@ func checkImport(file, imported string) string {
 		return "its folder is in no row of the import table in core/imports_test.go: add a row"
 	}
 	if own, ok := strings.CutPrefix(imported, "raftplay/"); ok {
-		hasOnlyConstants := own == "core" || own == "internal/sizes" || own == "internal/knownbug"
+		hasOnlyConstants := own == "core" || own == "internal/sizes"
 		if hasOnlyConstants || own == "internal/usertext" || within(own, r.folder) || withinAny(own, r.own) {
 			return ""
 		}

@@ -24,7 +24,7 @@ func checkComesToRest(ctx context.Context, run *sessionpb.Run, end *sim.World) (
 	if endsHealed(run) {
 		return comeToRest(end)
 	}
-	player, err := sim.NewPlayer(run, switchOf(ctx))
+	player, err := sim.NewPlayer(run)
 	if err != nil {
 		return nil, err
 	}

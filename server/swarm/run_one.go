@@ -10,7 +10,6 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
-	"raftplay/internal/knownbug"
 )
 
 // Result is the result of one run.
@@ -64,13 +63,13 @@ const (
 // RunOne performs a run with all checks. If the run breaks off because of a panic or because ctx is done, that is a failure
 // of its own.
 func RunOne(ctx context.Context, run *sessionpb.Run) (result *Result) {
-	t := newSeedRun(ctx, run.GetConfig())
+	t := newSeedRun(run.GetConfig())
 	return t.check(ctx, run, func() error { return t.play(ctx, run) })
 }
 
 // runShort has the result of RunOne for the short run of a configuration. It checks the run while that is drawn, which saves a replay.
 func runShort(ctx context.Context, cfg *sessionpb.Config) *Result {
-	t := newSeedRun(ctx, cfg)
+	t := newSeedRun(cfg)
 	w, err := sim.New(cfg, t.observers...)
 	if err != nil {
 		return RunOne(ctx, &sessionpb.Run{Config: cfg})
@@ -86,7 +85,7 @@ func runShort(ctx context.Context, cfg *sessionpb.Config) *Result {
 	return t.check(ctx, run, ctx.Err)
 }
 
-func newSeedRun(ctx context.Context, cfg *sessionpb.Config) *seedRun {
+func newSeedRun(cfg *sessionpb.Config) *seedRun {
 	t := &seedRun{
 		Result:   Result{Seed: cfg.GetSeed(), Coverage: Coverage{}},
 		recorder: history.NewCollector(),
@@ -95,7 +94,7 @@ func newSeedRun(ctx context.Context, cfg *sessionpb.Config) *seedRun {
 	}
 	t.checks = check.New(func(v *sessionpb.Violation) { t.oracles.World.Report(v) })
 	t.checks.DisableRewind()
-	t.observers = []sim.Observer{t.checks, t, &t.balances, t.oracles, switchOf(ctx)}
+	t.observers = []sim.Observer{t.checks, t, &t.balances, t.oracles}
 	return t
 }
 
@@ -208,15 +207,6 @@ func playToEnd(ctx context.Context, player *sim.Player) error {
 		}
 	}
 }
-
-// bugSwitch is a knownbug.Switch. Outside of a hunt, it has no bug.
-type bugSwitch knownbug.Bug
-
-func switchOf(ctx context.Context) bugSwitch { return bugSwitch(knownbug.Of(ctx)) }
-
-func (s bugSwitch) KnownBug() knownbug.Bug { return knownbug.Bug(s) }
-
-func (bugSwitch) Event(*sessionpb.Event) {}
 
 func (t *seedRun) checkLinearizability() {
 	switch verdict := history.Check(t.recorder.History(t.oracles.World.Now())); verdict.GetKind() {

@@ -38,7 +38,7 @@ func Shrink(ctx context.Context, run *sessionpb.Run, report func(tries, actions 
 			run = cut
 		}
 	}
-	smaller = generate.Shrink(run, stillFails, switchOf(ctx))
+	smaller = generate.Shrink(run, stillFails)
 	return smaller, tries
 }
 

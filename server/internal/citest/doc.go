@@ -1,2 +1,2 @@
-// Package citest has only tests: of the scripts behind `make check`, `make test`, `make test-all` and `make mutate`.
+// Package citest has only tests: of the scripts behind `make check`, `make test` and `make test-all`.
 package citest

@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -121,27 +120,5 @@ func TestAnUnknownPartIsRefusedBeforeAnythingIsInstalled(t *testing.T) {
 	out, code := shell(t, newModule(t), ".ci/test core pgae")
 	if code != 2 || !strings.HasPrefix(out, `make: there is no part "pgae". The parts are: `) || !strings.Contains(out, " page ") {
 		t.Errorf("exit code %d after: %s", code, out)
-	}
-}
-
-// `make mutate` is no part of `make test`, so its list would go out of date unnoticed.
-func TestEachMutationNamesOneLineOfTheStore(t *testing.T) {
-	read := func(name string) []string {
-		text, err := os.ReadFile("../../../" + name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return strings.Split(string(text), "\n")
-	}
-	var file string
-	for _, line := range read(".ci/mutations") {
-		if name, found := strings.CutPrefix(line, "file "); found {
-			file = name
-		} else if original, found := strings.CutPrefix(line, "-"); found {
-			same := slices.DeleteFunc(read(file), func(l string) bool { return strings.TrimSpace(l) != strings.TrimSpace(original) })
-			if len(same) != 1 {
-				t.Errorf(".ci/mutations: %s has this line %d times: %s", file, len(same), original)
-			}
-		}
 	}
 }

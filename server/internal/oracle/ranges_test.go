@@ -9,7 +9,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
 
-// The other oracles are tested with real bugs, in server/swarm/known_bugs_test.go.
+// The other oracles are tested with real bugs, in server/swarm/real_bugs_test.go.
 
 func pairsOf(text string) (pairs []*raftcmdpb.Pair) {
 	for _, pair := range strings.Fields(text) {

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/internal/knownbug"
+	"raftplay/server/internal/mutation"
 	"raftplay/server/swarm"
 )
 
@@ -26,28 +26,26 @@ type hunt struct {
 	limit  time.Duration
 	start  uint64
 	folder string
-	// failsToday counts the runs that fail without any old bug.
+	// failsToday counts the runs that fail without any real bug.
 	failsToday int
 }
 
-// search runs seeds until the time is up, or until a failed one is accepted.
-func (h *hunt) search(ctx context.Context, accept func(*swarm.Result) bool) (find *swarm.Result, s *swarm.Summary, err error) {
+// search runs seeds until the time is up, and passes on each that fails.
+func (h *hunt) search(ctx context.Context, failed func(*swarm.Result)) (*swarm.Summary, error) {
 	deadline := time.Now().Add(h.limit)
 	options := swarm.Options{Start: h.start, Seeds: math.MaxUint64 - h.start}
-	s, err = swarm.Run(ctx, options, func(r *swarm.Result) bool {
-		if r.FailedRun != nil && accept(r) {
-			find = r
+	return swarm.Run(ctx, options, func(r *swarm.Result) bool {
+		if r.FailedRun != nil {
+			failed(r)
 		}
-		return find == nil && time.Now().Before(deadline)
+		return time.Now().Before(deadline)
 	})
-	return find, s, err
 }
 
 func (h *hunt) huntToday(ctx context.Context) error {
-	_, s, err := h.search(ctx, func(r *swarm.Result) bool {
+	s, err := h.search(ctx, func(r *swarm.Result) {
 		h.failsToday++
 		fmt.Fprintf(h.out, "%s; replay: raftplay sim run --swarm --seed %d\n", r.Failures[0], r.Seed)
-		return false
 	})
 	fmt.Fprintf(h.out, "today's store, %v of seeds from %d on: %d passed, %d failed; %d histories were too large to check\n",
 		h.limit, h.start, s.Passed, s.Failed, s.Undecided)
@@ -62,7 +60,7 @@ func (h *hunt) todaysFailures() error {
 }
 
 // score hunts one bug after the other. To miss one is a result, and no error.
-func (h *hunt) score(ctx context.Context, bugs []knownbug.Bug) error {
+func (h *hunt) score(ctx context.Context, bugs []mutation.Mutation) error {
 	fmt.Fprintf(h.out, "seeds from %d on, for up to %v with each bug\n", h.start, h.limit)
 	found := 0
 	for _, bug := range bugs {
@@ -78,27 +76,41 @@ func (h *hunt) score(ctx context.Context, bugs []knownbug.Bug) error {
 	return h.todaysFailures()
 }
 
-func (h *hunt) huntBug(ctx context.Context, bug knownbug.Bug) (isFound bool, err error) {
-	began := time.Now()
-	withBug := knownbug.With(ctx, bug)
-	find, s, err := h.search(withBug, func(r *swarm.Result) bool { return h.passesToday(ctx, r) })
+func (h *hunt) huntBug(ctx context.Context, bug mutation.Mutation) (isFound bool, err error) {
+	folder, err := os.MkdirTemp("", "hunt")
 	if err != nil {
 		return false, err
 	}
+	defer os.RemoveAll(folder)
+	withBug, err := buildMutant(ctx, bug, folder)
+	if err != nil {
+		return false, err
+	}
+	began := time.Now()
+	last, err := withBug.search(ctx, h, func(r report) bool { return h.passesToday(ctx, r) })
+	if err != nil {
+		return false, err
+	}
+	isFound = last.Failure != ""
 	outcome := "not found"
-	if find != nil {
-		outcome = fmt.Sprintf("seed %d: %s", find.Seed, find.Failures[0])
+	if isFound {
+		outcome = fmt.Sprintf("seed %d: %s", last.Seed, last.Failure)
 	}
-	fmt.Fprintf(h.out, "%-25s %4.0f s %6d seeds  %s\n", bug, time.Since(began).Seconds(), s.Passed+s.Failed, outcome)
-	if find == nil || h.folder == "" {
-		return find != nil, nil
+	fmt.Fprintf(h.out, "%-25s %4.0f s %6d seeds  %s\n", bug.Bug, time.Since(began).Seconds(), last.Seeds, outcome)
+	if !isFound || h.folder == "" {
+		return isFound, nil
 	}
-	return true, save(withBug, find.FailedRun, filepath.Join(h.folder, string(bug)+".json"))
+	run, err := withBug.shrink(ctx, last.Run)
+	if err != nil {
+		return true, err
+	}
+	return true, save(run, filepath.Join(h.folder, bug.Bug+".json"))
 }
 
 // passesToday keeps a failure from counting as a find unless it needs the bug.
-func (h *hunt) passesToday(ctx context.Context, r *swarm.Result) bool {
-	failures := swarm.RunOne(ctx, r.FailedRun).Failures
+func (h *hunt) passesToday(ctx context.Context, r report) bool {
+	run, _ := decodeRun(r.Run) // this program has encoded it
+	failures := swarm.RunOne(ctx, run).Failures
 	if len(failures) == 0 {
 		return true
 	}
@@ -106,19 +118,24 @@ func (h *hunt) passesToday(ctx context.Context, r *swarm.Result) bool {
 	// Without the bug, the seed may stand for another run.
 	name := fmt.Sprintf("raftplay-seed-%d.json", r.Seed)
 	replay := "replay: raftplay sim run --recover --actions " + name
-	if err := save(ctx, r.FailedRun, name); err != nil {
+	if err := save(shrink(ctx, run), name); err != nil {
 		replay = err.Error()
 	}
 	fmt.Fprintf(h.out, "today's store fails, too: %s; %s\n", failures[0], replay)
 	return false
 }
 
-// save shrinks a run for as long as that helps, and writes it with one action in each line.
-func save(ctx context.Context, run *sessionpb.Run, path string) error {
+// shrink makes a failing run smaller for as long as that helps.
+func shrink(ctx context.Context, run *sessionpb.Run) *sessionpb.Run {
 	for before := math.MaxInt; len(run.GetActions()) < before; {
 		before = len(run.GetActions())
 		run, _ = swarm.Shrink(ctx, run, func(int, int) {})
 	}
+	return run
+}
+
+// save writes a run with one action in each line.
+func save(run *sessionpb.Run, path string) error {
 	var lines []string
 	for _, a := range run.GetActions() {
 		lines = append(lines, compactJSON(a))

@@ -10,9 +10,12 @@ import (
 	"raftplay/internal/skip"
 )
 
-func TestAHuntReportsItsFindAndSavesARunWithoutTheSwitch(t *testing.T) {
+const root = "../../../.."
+
+func TestAHuntReportsItsFindAndSavesItsRun(t *testing.T) {
 	skip.Long(t)
 	skip.UnderRace(t)
+	t.Chdir(root)
 	var out strings.Builder
 	folder := t.TempDir()
 	err := run(t.Context(), []string{"-bug", "Region_ID_used_twice", "-start", "100", "-limit", "1h", "-save", folder}, &out)
@@ -20,20 +23,24 @@ func TestAHuntReportsItsFindAndSavesARunWithoutTheSwitch(t *testing.T) {
 		t.Fatalf("%v\n%s", err, &out)
 	}
 	saved, err := os.ReadFile(filepath.Join(folder, "region-id-used-twice.json"))
-	if err != nil || !strings.Contains(string(saved), "newRegionId") || strings.Contains(string(saved), "twice") {
+	if err != nil || !strings.Contains(string(saved), "newRegionId") {
 		t.Errorf("%v\n%s", err, saved)
 	}
 }
 
 func TestABugThatIsNotFoundInTimeIsAResult(t *testing.T) {
+	skip.Long(t)
+	skip.UnderRace(t)
+	t.Chdir(root)
 	var out strings.Builder
-	err := run(t.Context(), []string{"-bug", "wrong-entry-committed", "-start", "100", "-limit", "1ns"}, &out)
+	err := run(t.Context(), []string{"-bug", "region-id-used-twice", "-start", "100", "-limit", "1ns"}, &out)
 	if err != nil || !strings.HasSuffix(out.String(), " 1 seeds  not found\n0 of 1 found\n") {
 		t.Errorf("%v\n%s", err, &out)
 	}
 }
 
 func TestBadFlagsAreRefused(t *testing.T) {
+	t.Chdir(root)
 	for args, want := range map[string]string{
 		"-bug nonsense":               `there is no bug "nonsense"`,
 		"-limit 0":                    "must be positive",

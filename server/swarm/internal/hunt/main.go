@@ -1,11 +1,10 @@
-// Command hunt measures the swarm by the real bugs that it finds; `make hunt` runs it. It puts one
-// bug of a released revision back into today's store, runs fresh seeds until one fails, and prints
-// how long that took.
+// Command hunt measures the swarm by the real bugs that it finds; `make hunt` runs it. It builds the store
+// with one patch of .ci/real-bugs, runs fresh seeds until one fails, and prints how long that took.
 //
 //	hunt [-bug NAME] [-limit 5m] [-start SEED] [-save FOLDER]
 //	hunt -unreached PROFILE
 //
-// It exits with 1 if today's store fails, and with 2 if it cannot hunt.
+// It must run in the root of the repository. It exits with 1 if today's store fails, and with 2 if it cannot hunt.
 package main
 
 import (
@@ -22,7 +21,7 @@ import (
 	"strings"
 	"time"
 
-	"raftplay/internal/knownbug"
+	"raftplay/server/internal/mutation"
 )
 
 const (
@@ -57,6 +56,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return err
 	})
 	flags.StringVar(&h.folder, "save", "", "shrink each find, and write it to this `folder`")
+	job := flags.String("job", "", "what a copy of this program that has a bug does for the hunt")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -65,6 +65,8 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return printUnreached(out, *profile, os.DirFS("."))
 	case h.limit <= 0:
 		return errors.New("the time limit must be positive, such as 5m")
+	case *job != "":
+		return h.doJob(ctx, *job)
 	case strings.EqualFold(*names, noBug):
 		return h.huntToday(ctx)
 	}
@@ -75,16 +77,25 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	return h.score(ctx, bugs)
 }
 
-func parseBugs(names string) (bugs []knownbug.Bug, err error) {
+func parseBugs(names string) (bugs []mutation.Mutation, err error) {
+	all, err := mutation.Read(mutation.RealBugs)
+	if err != nil {
+		return nil, err
+	}
+	var known []string
+	for _, m := range all {
+		known = append(known, m.Bug)
+	}
 	spelling := strings.NewReplacer(",", " ", "_", "-")
 	for _, name := range strings.Fields(spelling.Replace(strings.ToLower(names))) {
-		if !slices.Contains(knownbug.All(), knownbug.Bug(name)) {
-			return nil, fmt.Errorf("there is no bug %q: choose %s, or from %v", name, noBug, knownbug.All())
+		at := slices.Index(known, name)
+		if at < 0 {
+			return nil, fmt.Errorf("there is no bug %q: choose %s, or from %v", name, noBug, known)
 		}
-		bugs = append(bugs, knownbug.Bug(name))
+		bugs = append(bugs, all[at])
 	}
 	if len(bugs) == 0 {
-		return knownbug.All(), nil
+		return all, nil
 	}
 	return bugs, nil
 }

@@ -16,9 +16,9 @@ const storeFolder = "core/store"
 // notProtocol has the store's files that the protocol between correct stores does not run through.
 // All others count with every statement, also those for a broken engine or an impossible state.
 var notProtocol = strings.Fields(`
-	changed_rules.go old_revisions.go planted_bugs.go
-	inspect.go observer.go raft_internals.go status.go
-	bootstrap.go config.go export.go recover.go storage_format.go
+	changed_rules.go planted_bugs.go
+	inspect.go observer.go raft_assumptions.go raft_internals.go status.go
+	bootstrap.go config.go export.go migrations.go recover.go storage_format.go
 	errors.go message_validation.go request_validation.go wire_format.go`)
 
 // printUnreached lists the branches that have no count in a coverage profile, each by the line that
