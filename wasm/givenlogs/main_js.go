@@ -56,7 +56,6 @@ func analyze(text string) any {
 	return object{
 		"oldLeader":        oldLeader,
 		"servers":          each(reading.Servers, server),
-		"doubt":            problem(reading.Doubt),
 		"summary":          each(a.Summary, sentence),
 		"remarks":          each(reading.Remarks(), sentence),
 		"largerCluster":    largerCluster,
@@ -75,10 +74,7 @@ func analyze(text string) any {
 }
 
 func problem(e *logtext.ParseError) any {
-	if e == nil {
-		return nil
-	}
-	return object{"line": e.Line, "cause": sentence(e.Cause), "choices": each(e.Choices, choice)}
+	return object{"line": e.Line, "cause": sentence(e.Cause), "choices": each(e.Choices, choice), "isInStoredLessons": e.IsInStoredLessons}
 }
 
 // choice keeps the parts that were ignored as comments, so that the answers still name them.

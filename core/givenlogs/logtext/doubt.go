@@ -10,8 +10,7 @@ import (
 type doubt struct {
 	cause    *ParseError
 	meanings []givenlogs.Sentence
-	// isTolerated means that version 0.3 accepted some such texts with the first meaning. Programs rely on
-	// that, so it gets a warning instead of a refusal.
+	// isTolerated means that a stored lesson may have such a text; see ParseError.IsInStoredLessons.
 	isTolerated bool
 }
 
@@ -74,7 +73,7 @@ func readAllWays(doc document) (Reading, *ParseError) {
 	}
 	// cause is the first doubt whose answer makes a difference.
 	var cause *doubt
-	// Version 0.3 has read no commands.
+	// No stored lesson has an ambiguous text with commands.
 	isTolerated := !slices.ContainsFunc(first.Servers, func(s givenlogs.Server) bool { return len(s.Commands) > 0 })
 	waiting := first.otherAnswers(0)
 	for tried := 1; len(waiting) > 0 && tried < readingsMax; tried++ {
@@ -100,12 +99,8 @@ func readAllWays(doc document) (Reading, *ParseError) {
 	case cause == nil:
 		return first.Reading, nil
 	}
-	cause.cause.Choices = choices
-	if !isTolerated {
-		return Reading{}, cause.cause
-	}
-	first.Doubt = cause.cause
-	return first.Reading, nil
+	cause.cause.Choices, cause.cause.IsInStoredLessons = choices, isTolerated
+	return Reading{}, cause.cause
 }
 
 // otherAnswers returns the answers that differ from the reader's first at a doubt from a position on.

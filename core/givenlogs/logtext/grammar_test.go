@@ -31,8 +31,8 @@ func wantRead(t *testing.T, cases map[string][]string) {
 			for _, part := range reading.Ignored {
 				got += " ~ " + part.Text
 			}
-			if err != nil || reading.Doubt != nil || withoutBrackets(got) != withoutBrackets(want) {
-				t.Errorf("%q:\n got %s (error %v, doubt %v)\nwant %s", text, got, err, reading.Doubt, want)
+			if err != nil || withoutBrackets(got) != withoutBrackets(want) {
+				t.Errorf("%q:\n got %s (error %v)\nwant %s", text, got, err, want)
 			}
 		}
 	}
@@ -291,19 +291,20 @@ func TestNumbersThatAreKnownToBeTermsAreNotDoubted(t *testing.T) {
 		"S1 (term 2): (1, 1) (2, 2) (3, 3)",
 	} {
 		reading, err := logtext.Read(text)
-		if remarks := givenlogs.Paragraph(reading.Remarks()); err != nil || reading.Doubt != nil || strings.Contains(remarks, "count up") {
-			t.Errorf("%q: %s, error %v, doubt %v", text, remarks, err, reading.Doubt)
+		if remarks := givenlogs.Paragraph(reading.Remarks()); err != nil || strings.Contains(remarks, "count up") {
+			t.Errorf("%q: %s, error %v", text, remarks, err)
 		}
 	}
 }
 
 func TestAChoiceNamesEachRowThatItChanges(t *testing.T) {
-	reading, err := logtext.Read("S1: 1 1\nS2: 1\nmajority: 2\nscore: 3")
-	if err != nil || reading.Doubt == nil {
-		t.Fatalf("error %v, doubt %v", err, reading.Doubt)
+	_, err := logtext.Read("S1: 1 1\nS2: 1\nmajority: 2\nscore: 3")
+	doubt, isRefused := errors.AsType[*logtext.ParseError](err)
+	if !isRefused {
+		t.Fatalf("error %v", err)
 	}
 	const want = `"majority: 2" is no server. "score: 3" is no server.`
-	if got := givenlogs.Paragraph(reading.Doubt.Choices[1].Meaning); got != want {
+	if got := givenlogs.Paragraph(doubt.Choices[1].Meaning); got != want {
 		t.Errorf("got %s", got)
 	}
 }
@@ -326,9 +327,9 @@ func TestWrittenLogsAreReadInOneWayAndWrittenAgain(t *testing.T) {
 func TestAmbiguousTextsAreReadInEachWay(t *testing.T) {
 	for _, c := range []struct {
 		text string
-		// isRefused is what version 0.3 did with the text.
-		isRefused bool
-		choices   []string
+		// isNew means that no stored lesson has the text, because version 0.3 refused it.
+		isNew   bool
+		choices []string
 	}{
 		{"S1: 234; S2: 25; S3: 25", false, []string{"S1: [234]; S2: [25]; S3: [25]", "S1: 2 3 4; S2: 2 5; S3: 2 5"}},
 		{"S1: 11\nS2: 112", true, []string{"S1: [11]; S2: [112]", "S1: 1 1; S2: 1 1 2"}},
@@ -367,9 +368,9 @@ func TestAmbiguousTextsAreReadInEachWay(t *testing.T) {
 		{"S1 (term 1): 0 0 1\nS2: 0", true, []string{"S1 (term 2): 1 1 2; S2: 1"}},
 	} {
 		reading, err := logtext.Read(c.text)
-		doubt := reading.Doubt
-		if errors.As(err, &doubt) != c.isRefused || doubt == nil {
-			t.Errorf("%q: %s, error %v, doubt %v", c.text, written(reading.Servers), err, reading.Doubt)
+		doubt, isRefused := errors.AsType[*logtext.ParseError](err)
+		if !isRefused || doubt.IsInStoredLessons == c.isNew {
+			t.Errorf("%q: %s, error %#v", c.text, written(reading.Servers), err)
 			continue
 		}
 		var got []string
@@ -377,7 +378,7 @@ func TestAmbiguousTextsAreReadInEachWay(t *testing.T) {
 			got = append(got, written(choice.Servers))
 			wantRead(t, map[string][]string{written(choice.Servers): {written(choice.Servers), logtext.Write(choice.Servers)}})
 		}
-		if !slices.Equal(got, c.choices) || !c.isRefused && written(reading.Servers) != c.choices[0] {
+		if !slices.Equal(got, c.choices) {
 			t.Errorf("%q: %q, want %q", c.text, got, c.choices)
 		}
 	}

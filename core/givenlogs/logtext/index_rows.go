@@ -25,8 +25,8 @@ func (r *reader) isIndexRow(q *question, l *listing) (bool, *ParseError) {
 	}
 	isCertain, isLikely := q.rateAsIndexes(l, servers)
 	if !isCertain && isLikely {
-		wasRefused := !l.isNamed() && q.isAbove(l, servers)
-		isCertain = r.hasIndexes(l.line(), !wasRefused)
+		isHeading := !l.isNamed() && q.isAbove(l, servers)
+		isCertain = r.hasIndexes(l.line(), !isHeading)
 	}
 	if !isCertain {
 		return false, nil

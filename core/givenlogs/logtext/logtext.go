@@ -40,8 +40,6 @@ type Reading struct {
 	Notes []givenlogs.Sentence
 	// Ignored has the parts that count for nothing, in the order of their lines.
 	Ignored []Part
-	// Doubt is set if the text has another likely meaning. Its first choice is this reading.
-	Doubt *ParseError
 }
 
 // Part is a piece of the text.
@@ -58,6 +56,9 @@ type ParseError struct {
 	Cause givenlogs.Sentence
 	// Choices are what the text may mean.
 	Choices []Choice
+	// IsInStoredLessons reports whether a stored lesson may have this text, and then means the first
+	// choice. Only the migration of lessons reads it; see ui/src/lesson/migrateLesson.ts.
+	IsInStoredLessons bool
 }
 
 // Choice is one meaning of an ambiguous text.

@@ -297,7 +297,7 @@ func (r *reader) numberRoles(q *question) {
 	v := values{"name": quote(roles[0].name())}
 	cause := fail(roles[0].line(), "the number after {name} may be a term or a part of the name: put a colon after each name", v)
 	meanings := either("The number after {name} is a term.", "The number after {name} is a part of the name.", v)
-	// Version 0.3 refused a name that repeats.
+	// No stored lesson has a name that repeats.
 	if !r.takesSecond(cause, meanings, len(roles) == 1) {
 		return
 	}

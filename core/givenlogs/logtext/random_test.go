@@ -148,9 +148,9 @@ func TestRandomStatesInRandomNotationsAreReadBackExactly(t *testing.T) {
 		servers := w.state()
 		for _, text := range []string{w.text(servers), logtext.Write(servers)} {
 			reading, err := logtext.Read(text)
-			if err != nil || reading.Doubt != nil || len(reading.Ignored) > 0 || !reflect.DeepEqual(reading.Servers, servers) {
-				t.Fatalf("go test ./core/givenlogs/logtext -run RandomNotations -seed %d -seeds 1\n%s\n got %s (error %v, doubt %v, ignored %v)\nwant %s",
-					seed, text, written(reading.Servers), err, reading.Doubt, reading.Ignored, written(servers))
+			if err != nil || len(reading.Ignored) > 0 || !reflect.DeepEqual(reading.Servers, servers) {
+				t.Fatalf("go test ./core/givenlogs/logtext -run RandomNotations -seed %d -seeds 1\n%s\n got %s (error %v, ignored %v)\nwant %s",
+					seed, text, written(reading.Servers), err, reading.Ignored, written(servers))
 			}
 		}
 	}
@@ -175,9 +175,9 @@ func TestServersWithNamesOfMixedKindsAreWrittenWithOneReading(t *testing.T) {
 			}
 		}
 		reading, err := logtext.Read(logtext.Write(servers))
-		if err != nil || reading.Doubt != nil || len(reading.Ignored) > 0 || !reflect.DeepEqual(reading.Servers, servers) {
-			t.Errorf("go test ./core/givenlogs/logtext -run MixedKinds -seed %d -seeds 1\n got %s (error %v, doubt %v, ignored %v)\nwant %s",
-				seed, written(reading.Servers), err, reading.Doubt, reading.Ignored, written(servers))
+		if err != nil || len(reading.Ignored) > 0 || !reflect.DeepEqual(reading.Servers, servers) {
+			t.Errorf("go test ./core/givenlogs/logtext -run MixedKinds -seed %d -seeds 1\n got %s (error %v, ignored %v)\nwant %s",
+				seed, written(reading.Servers), err, reading.Ignored, written(servers))
 		}
 	}
 }
@@ -191,7 +191,7 @@ func TestAWordThatIsAddedAnywhereIsNeverSwallowed(t *testing.T) {
 		at := 1 + int(draws.Below(uint64(len(words))))
 		text := strings.Join(slices.Insert(words, at, w.pick("slow", "77", "慢", "(slow)")), " ")
 		reading, err := logtext.Read(text)
-		if err == nil && reading.Doubt == nil && len(reading.Ignored) == 0 && reflect.DeepEqual(reading.Servers, servers) {
+		if err == nil && len(reading.Ignored) == 0 && reflect.DeepEqual(reading.Servers, servers) {
 			t.Errorf("go test ./core/givenlogs/logtext -run Swallowed -seed %d -seeds 1\n%s", seed, text)
 		}
 	}

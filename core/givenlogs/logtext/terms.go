@@ -99,7 +99,7 @@ func (r *reader) splitLongTerms(logs []*writtenLog) {
 	}
 }
 
-// joinedTermsMin is the lowest number that version 0.3 refused as more likely three entries than one term.
+// joinedTermsMin is the lowest number that is more likely three entries than one term.
 const joinedTermsMin = 111
 
 // splitSingleEntries asks whether logs that all have one entry, such as "112" or "[{1 2}]", are meant to have several.

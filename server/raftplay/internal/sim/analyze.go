@@ -43,9 +43,6 @@ func analyzeCommand(p *cli.Program) *cobra.Command {
 				}
 				r := report{reading, givenlogs.Analyze(reading.Servers)}
 				if asJSON {
-					for _, warning := range r.warnings() {
-						p.Warnf("%s", warning)
-					}
 					return usertext.WriteJSON(p.Stdout, r.summary())
 				}
 				_, err = io.WriteString(p.Stdout, r.String())
@@ -162,7 +159,7 @@ func (r report) summary() analysisSummary {
 func (r report) summarizeReading() readingSummary {
 	s := readingSummary{
 		Read:       givenlogs.Paragraph(slices.Concat(r.Summary, r.reading.Remarks())),
-		Warnings:   r.warnings(),
+		Warnings:   []string{}, // Scripts may read it, although nothing is left to warn of.
 		Ignored:    []partSummary{},
 		FirstIndex: r.indexAt(1),
 	}

@@ -21,13 +21,6 @@ type report struct {
 // indexAt returns the question's index of the entry at a position.
 func (r report) indexAt(position int) int { return position + r.Servers[0].IndexOffset }
 
-func (r report) warnings() []string {
-	if doubt := r.reading.Doubt; doubt != nil {
-		return []string{doubt.Error() + listChoices(doubt) + "; the answers are about the first"}
-	}
-	return []string{}
-}
-
 func (r report) namesOf(isChosen func(server int) bool) []string {
 	names := []string{}
 	for i, s := range r.Servers {
@@ -68,16 +61,7 @@ func (r report) whatWasRead() string {
 	for _, remark := range r.reading.Remarks() {
 		lines = append(lines, remark.String())
 	}
-	text := section(givenlogs.Paragraph(r.Summary), lines...)
-	doubt := r.reading.Doubt
-	if doubt == nil {
-		return text
-	}
-	lines = nil
-	for _, choice := range doubt.Choices {
-		lines = append(lines, givenlogs.Paragraph(choice.Meaning)+" Write: "+inOneLine(choice.Servers))
-	}
-	return text + "\n" + section("Warning: "+doubt.Error()+". The answers are about the first of these readings.", lines...)
+	return section(givenlogs.Paragraph(r.Summary), lines...)
 }
 
 // table shows how the logs were read. The names come last, where a wide character cannot move a column.

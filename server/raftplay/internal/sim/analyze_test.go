@@ -51,22 +51,22 @@ func TestAnalyzeExplainsFigure8(t *testing.T) {
 	}
 }
 
-func TestAnalyzeBeginsWithWhatWasReadAndWarnsOfAnotherReading(t *testing.T) {
-	const logs = "Question 2:\nS1 (down): 234\nS2: 25\nS3: 25"
+func TestAnalyzeBeginsWithWhatWasRead(t *testing.T) {
 	const want = `There are 3 servers, so a majority is 2. S1 is down. No leader is known.
   Ignored: "Question 2:".
-
-Warning: line 2: 234 may be one term or several: put spaces between terms, or write [234]. The answers are about the first of these readings.
-  234 is one term. Write: S1 (down): [234]; S2: [25]; S3: [25]
-  234 are the terms of 3 entries. Write: S1 (down): 2 3 4; S2: 2 5; S3: 2 5
 `
-	code, stdout, stderr := clitest.With(Command).Pipe(t, logs, "sim", "analyze", "-")
+	code, stdout, stderr := clitest.With(Command).Pipe(t, "Question 2:\nS1 (down): [234]\nS2: [25]\nS3: [25]", "sim", "analyze", "-")
 	if code != cli.ExitFine || !strings.HasPrefix(stdout, want) {
 		t.Errorf("code %d:\n%s%s", code, stdout, stderr)
 	}
-	code, stdout, stderr = clitest.With(Command).Pipe(t, logs, "sim", "analyze", "-", "--json")
-	if code != cli.ExitFine || !strings.Contains(stdout, `"warnings":["line 2: 234 may be`) || !strings.Contains(stderr, "S1 (down): 2 3 4") {
-		t.Errorf("code %d:\n%s%s", code, stdout, stderr)
+}
+
+func TestAnalyzeRefusesAmbiguousLogsAndSaysHowToWriteEachReading(t *testing.T) {
+	code, stdout, stderr := clitest.With(Command).Pipe(t, "S1 (down): 234\nS2: 25\nS3: 25", "sim", "analyze", "-")
+	for _, want := range []string{"234 may be one term or several", "S1 (down): [234]; S2: [25]", "S1 (down): 2 3 4; S2: 2 5"} {
+		if code != 2 || stdout != "" || !strings.Contains(stderr, want) {
+			t.Errorf("code %d, and no %q in:\n%s%s", code, want, stdout, stderr)
+		}
 	}
 }
 
