@@ -99,7 +99,8 @@ func TestDiskOfRemovedPeerCounts(t *testing.T) {
 	c := threeStores(t)
 	c.persists(1, 1, 1, 1)
 	c.persists(3, 1, 1, 1)
-	c.destroys(3, 103) // S1 has not applied the removal yet
+	c.changes(2, regionOf(1, 2, 1, "", "", 1, 2)) // S1 has not applied the removal yet
+	c.destroys(3, 103)
 	c.commits(1, 2, 0)
 	c.expectNone()
 }

@@ -67,9 +67,9 @@ func (s *Session) act(given *sessionpb.Action) error {
 			return err
 		}
 	}
-	a.AfterStep, a.AtMicros, a.ByTime = w.Steps(), w.Now(), false
+	a.AfterStep, a.AtMicros, a.ByTime, a.WasSkipped = w.Steps(), w.Now(), false, false
 	forkSeq := w.Seq()
-	operation, err := w.Act(a)
+	operation, err := w.ActOnSameMessage(a)
 	if err != nil {
 		return err
 	}

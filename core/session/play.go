@@ -125,7 +125,7 @@ func (s *Session) stepObserved() bool {
 	if s.world.action > action {
 		s.frame.ActionSeqs = append(s.frame.ActionSeqs, seq)
 	}
-	if err := s.world.refused; err != nil {
+	if err := s.world.refused; err != nil && !s.world.branch.actions[action].GetWasSkipped() {
 		s.fail(0, fmt.Errorf("an action of this run was skipped: %w", err))
 	}
 	events := s.world.takeEvents()

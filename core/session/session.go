@@ -167,7 +167,7 @@ func (s *Session) interrupt() {
 		_, reset := c.GetCommand().(*sessionpb.Command_Reset_)
 		stops := false
 		switch s.job.(type) {
-		case *stepJob, *resumeRunJob, *instantJob:
+		case *stepJob, *migrateJob, *resumeRunJob, *instantJob:
 			stops = pause || reset
 		case *hashJob, *historyJob, *recoverJob, *watchJob, *insideJob:
 			stops = reset
@@ -265,11 +265,10 @@ func (s *Session) reset(r *sessionpb.Reset) error {
 		isSaved := proto.Size(run) > 0
 		run.Config = sim.DefaultConfig()
 		if isSaved {
-			run.Config.Revision = 0
+			run.Config.Revision = 0 // It names none.
 		}
 	}
-	run, err := sim.Migrate(run)
-	if err != nil {
+	if err := sim.ValidateStoredRun(run); err != nil {
 		return err
 	}
 	if run.Version == "" {
@@ -285,17 +284,35 @@ func (s *Session) reset(r *sessionpb.Reset) error {
 	if err != nil {
 		return err
 	}
-	j := &resumeRunJob{run: run}
-	j.before.branches, j.before.world = s.branches, s.world
-	s.branches, s.branchesChanged = branches, true
-	s.world, s.memory = w, memoryWatch{hadCopy: true}
-	s.play, s.pending, s.watches = nil, nil, nil
-	s.frame.Events, s.frame.Keyframe, s.frame.ActionSeqs = nil, nil, nil
-	s.show(w.takeEvents())
-	if r.GetRestorePosition() {
-		s.job = j
+	o := opening{run: run, world: w, branches: branches, restoresPosition: r.GetRestorePosition()}
+	if sim.NeedsMigration(run) {
+		report := &sessionpb.Migration{FromRevision: run.GetConfig().GetRevision()}
+		s.job = &migrateJob{opening: o, hasList: r.GetBranches() != nil, report: report}
+	} else {
+		s.open(o)
 	}
 	return nil
+}
+
+// opening is a valid run that is about to replace the session's. Its world is at the start.
+type opening struct {
+	run              *sessionpb.Run
+	world            *branchWorld
+	branches         []*branch
+	restoresPosition bool
+}
+
+func (s *Session) open(o opening) {
+	j := &resumeRunJob{run: o.run}
+	j.before.branches, j.before.world = s.branches, s.world
+	s.branches, s.branchesChanged = o.branches, true
+	s.world, s.memory = o.world, memoryWatch{hadCopy: true}
+	s.play, s.pending, s.watches = nil, nil, nil
+	s.frame.Events, s.frame.Keyframe, s.frame.ActionSeqs = nil, nil, nil
+	s.show(o.world.takeEvents())
+	if o.restoresPosition {
+		s.job = j
+	}
 }
 
 // Run returns the current branch as a share link holds it: with all actions, and the current position.

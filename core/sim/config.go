@@ -92,9 +92,6 @@ func Validate(cfg *sessionpb.Config) error {
 	if cfg == nil {
 		return errors.New("the run has no configuration")
 	}
-	if err := ValidateRevision(uint64(cfg.GetRevision())); err != nil {
-		return err
-	}
 	if n := cfg.GetStores(); n < 1 || n > storesMax {
 		return fmt.Errorf("a cluster must have 1 to %d stores, not %d", storesMax, n)
 	}

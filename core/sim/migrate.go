@@ -3,23 +3,66 @@ package sim
 import (
 	"fmt"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
 
-// NeedsMigration reports whether a run was made in another revision. Runs of 0.1 and 0.2 name none, which counts as revision 0.
+// This file migrates a run of another revision. Today's store may take other steps, and may give
+// its messages other numbers. So a Player takes a copy of the run, and carries out each action at
+// its time. On the way, it writes the action's new position and message number into the copy, which
+// thereby becomes an ordinary run of this revision.
+
+// NeedsMigration reports whether a run was made in another revision. Runs of the versions 0.1 and
+// 0.2 name none, which counts as revision 0.
 func NeedsMigration(run *sessionpb.Run) bool {
-	return run.GetConfig() != nil && run.GetConfig().GetRevision() != core.Revision
+	return run.GetConfig().GetRevision() != core.Revision
 }
 
-// Migrate returns a valid run of this revision: the given one, or a copy with the same settings and actions. This revision may
-// take other steps, so the copy keeps only the times of its positions.
-func Migrate(run *sessionpb.Run) (*sessionpb.Run, error) {
-	if err := ValidateRun(run); err != nil || !NeedsMigration(run) {
-		return run, err
+// NewerRunError refuses a run of a later revision that has something which this program does not
+// know. Without that part, it would be another run.
+func NewerRunError(revision uint64) error {
+	return fmt.Errorf("the run needs a newer raftplay: it has revision %d, with settings or actions that this one does not know", revision)
+}
+
+// ValidateStoredRun is ValidateRun for a run that any version may have written.
+func ValidateStoredRun(run *sessionpb.Run) error {
+	err := ValidateRun(run)
+	if revision := run.GetConfig().GetRevision(); revision > core.Revision && (err != nil || hasUnknownFields(run.ProtoReflect())) {
+		return NewerRunError(uint64(revision))
 	}
+	return err
+}
+
+// noteField has the sender's note in a link. Only the page shows it, so the schema does not name it.
+const noteField = 1000
+
+func hasUnknownFields(m protoreflect.Message) (has bool) {
+	if unknown := m.GetUnknown(); len(unknown) > 0 {
+		if field, _, size := protowire.ConsumeField(unknown); field != noteField || size < len(unknown) {
+			return true
+		}
+	}
+	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+		switch {
+		case field.Message() == nil:
+		case field.IsList():
+			for i := range value.List().Len() {
+				has = has || hasUnknownFields(value.List().Get(i).Message())
+			}
+		default:
+			has = hasUnknownFields(value.Message())
+		}
+		return !has
+	})
+	return has
+}
+
+// placeByTime returns a copy of a run that has this revision, and whose positions are only times.
+func placeByTime(run *sessionpb.Run) *sessionpb.Run {
 	run = proto.CloneOf(run)
 	run.Version, run.Config.Revision = core.Version, core.Revision
 	// Past the limit of time, it is the run's steps that limit the work; see validateWork.
@@ -27,13 +70,26 @@ func Migrate(run *sessionpb.Run) (*sessionpb.Run, error) {
 	for _, a := range run.Actions {
 		a.ByTime = true
 	}
-	return run, nil
+	return run
 }
 
-// ValidateRevision returns an error for a revision from the future.
-func ValidateRevision(revision uint64) error {
-	if revision > uint64(core.Revision) {
-		return fmt.Errorf("revision %d of the simulation needs a newer raftplay: this one has the revisions up to %d", revision, core.Revision)
+// migrateAction carries out the next action of a migrated run, rewrites it, and adds it to the
+// report if the user has to know about it.
+func (p *Player) migrateAction(a *sessionpb.Action) error {
+	w := p.World
+	report := &sessionpb.MigratedAction{Number: uint32(p.actionsDone), Action: proto.CloneOf(a)}
+	a.AfterStep, a.ByTime = w.Steps(), false
+	hasOnlyNumber := MessageIDOf(a) != nil && a.Message == nil
+	_, err := w.ActOnSameMessage(a)
+	a.WasSkipped = err != nil
+	switch {
+	case err != nil:
+		report.Failure = err.Error()
+	case hasOnlyNumber:
+		report.Action.Message = a.Message
+	default:
+		return nil
 	}
-	return nil
+	p.Migration.Actions = append(p.Migration.Actions, report)
+	return err
 }

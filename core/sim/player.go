@@ -61,8 +61,8 @@ func actionsUntilNow(run *sessionpb.Run) []*sessionpb.Action {
 // everything that is due up to then. Refused actions are skipped: they would be refused in every replay.
 type Player struct {
 	World *World
-	// Migrated reports whether the run was made in another revision, so that it may go differently.
-	Migrated bool
+	// Migration is nil unless the run was made in another revision, and so may go differently. It grows as the run is played.
+	Migration *sessionpb.Migration
 	// Refused holds the errors of the actions that were skipped.
 	Refused []error
 	// OnAction, if set, is called after each action, with its error if it was refused.
@@ -75,20 +75,23 @@ type Player struct {
 
 // NewPlayer returns a player at the start of a run, which it migrates if necessary. The run must not be modified while it is played.
 func NewPlayer(run *sessionpb.Run, observers ...Observer) (*Player, error) {
-	migrated := NeedsMigration(run)
-	run, err := Migrate(run)
-	if err != nil {
+	if err := ValidateStoredRun(run); err != nil {
 		return nil, err
+	}
+	var migration *sessionpb.Migration
+	if NeedsMigration(run) {
+		migration = &sessionpb.Migration{FromRevision: run.GetConfig().GetRevision()}
+		run = placeByTime(run)
 	}
 	w, err := New(run.GetConfig(), observers...)
 	if err != nil {
 		return nil, err
 	}
-	return &Player{World: w, Migrated: migrated, run: run, actions: actionsUntilNow(run)}, nil
+	return &Player{World: w, Migration: migration, run: run, actions: actionsUntilNow(run)}, nil
 }
 
-// Next performs the next step or action. It returns false at the end of the run or at a flood, and an error if the run does not fit this
-// version because a position is never reached, or if it goes past a limit.
+// Next performs the next step or action. It returns false at the end of the run or at a flood, and an error if the run never reaches
+// one of its positions, or goes past a limit.
 func (p *Player) Next() (more bool, err error) {
 	if err := p.World.CheckReplay(p.run); err != nil {
 		return false, err
@@ -105,7 +108,11 @@ func (p *Player) Next() (more bool, err error) {
 		return moved, err
 	}
 	p.actionsDone++
-	_, err = p.World.Act(a)
+	if p.Migration != nil {
+		err = p.migrateAction(a)
+	} else {
+		_, err = p.World.Act(a)
+	}
 	if p.OnAction != nil {
 		p.OnAction(a, err)
 	}
@@ -115,7 +122,8 @@ func (p *Player) Next() (more bool, err error) {
 	return true, nil
 }
 
-// Played returns the run up to the player's position. It shares its configuration and actions with the whole run.
+// Played returns the run up to the player's position, in this revision.
+// It shares its configuration and actions with the whole run.
 func (p *Player) Played() *sessionpb.Run {
 	return &sessionpb.Run{
 		Version: p.run.GetVersion(), Config: p.run.GetConfig(), Actions: p.actions[:p.actionsDone],

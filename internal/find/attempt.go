@@ -110,8 +110,9 @@ func (a *attempt) act(action *sessionpb.Action) {
 		return
 	}
 	var message *sessionpb.Message
+	var identity *sessionpb.MessageIdentity
 	if a.listed != nil {
-		message = a.messageOf(action)
+		message, identity = a.messageOf(action), a.world.IdentifyMessage(action)
 	}
 	if _, err := a.world.Act(action); err != nil {
 		return
@@ -122,7 +123,7 @@ func (a *attempt) act(action *sessionpb.Action) {
 	}
 	// The page's own actions have their exact positions.
 	placed := proto.CloneOf(action)
-	placed.ByTime, placed.AfterStep = false, a.world.Steps()
+	placed.ByTime, placed.AfterStep, placed.Message = false, a.world.Steps(), identity
 	a.listed.Run.Actions = append(a.listed.Run.Actions, placed)
 	command := &findpb.Command{Line: line, Micros: a.world.Now(), Seq: a.state.Seq(), Message: message}
 	a.listed.Commands = append(a.listed.Commands, command)
@@ -139,13 +140,12 @@ func (a *attempt) namesAllStores(p *sessionpb.Partition) bool {
 
 // messageOf returns the message that an action names, or nil.
 func (a *attempt) messageOf(action *sessionpb.Action) *sessionpb.Message {
-	id := max(action.GetDropMessage().GetMessageId(), action.GetHoldMessage().GetMessageId(),
-		action.GetDeliverMessage().GetMessageId(), action.GetDuplicateMessage().GetMessageId())
-	if id == 0 {
+	id := sim.MessageIDOf(action)
+	if id == nil {
 		return nil
 	}
 	inFlight := a.world.Keyframe().GetMessages()
-	if at := slices.IndexFunc(inFlight, func(m *sessionpb.Message) bool { return m.GetId() == id }); at >= 0 {
+	if at := slices.IndexFunc(inFlight, func(m *sessionpb.Message) bool { return m.GetId() == *id }); at >= 0 {
 		return inFlight[at]
 	}
 	return nil

@@ -181,7 +181,6 @@ func TestUnusualRunsCanBeContinued(t *testing.T) {
 		"all stores are down": allDown,
 		"one store":           newRun(func(cfg *sessionpb.Config) { cfg.Stores = 1 }),
 		"nine stores":         newRun(func(cfg *sessionpb.Config) { cfg.Stores, cfg.Members = 9, 2 }),
-		"revision 0":          newRun(func(cfg *sessionpb.Config) { cfg.Revision = 0 }),
 		"no delays": newRun(func(cfg *sessionpb.Config) {
 			cfg.Network, cfg.Disk = &sessionpb.Network{LatencyMicros: 100}, &sessionpb.Disk{}
 			cfg.Raft.BaseTickMicros = 1_000

@@ -2,9 +2,12 @@ package main
 
 import (
 	"archive/zip"
+	"bytes"
+	"compress/gzip"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -33,7 +36,11 @@ func recordData(t *testing.T, dir string) {
 		"run", "lesson-run", "balance-run", "balance-dry-run", "balance-live-run",
 		"given-logs-run", "changed-rule-run",
 	} {
-		writeLines(t, filepath.Join(dir, name+".result"), []string{replayRun(t, filepath.Join(dir, name+".json"))})
+		code, result, stderr := runProgram(t, "sim", "run", "--actions", filepath.Join(dir, name+".json"), "--json")
+		if code != 0 {
+			t.Fatalf("%s: exit code %d, %s", name, code, stderr)
+		}
+		writeLines(t, filepath.Join(dir, name+".result"), []string{strings.TrimSpace(result)})
 	}
 	for _, name := range []string{"recording", "findings", "history"} {
 		writeLines(t, filepath.Join(dir, name+".events"), recordedEvents(t, filepath.Join(dir, name+".raftplay")))
@@ -101,31 +108,72 @@ func TestBackupsOfReleasesAreImportedWhole(t *testing.T) {
 	})
 }
 
-func replayRun(t *testing.T, file string) string {
-	code, stdout, stderr := runProgram(t, "sim", "run", "--actions", file, "--json")
-	if code != 0 {
-		t.Fatalf("%s: exit code %d, %s", file, code, stderr)
-	}
-	return strings.TrimSpace(stdout)
+// runSummary is the part of the output of `sim run --json` that later versions must repeat.
+type runSummary struct {
+	Seed, Stores, TimeMicros, Actions, ActionsRefused uint64
+	Hash                                              string
 }
 
-// A run keeps its hash in every later version. One of 0.1 has no revision that repeats it, but still plays all actions to the end.
-func TestRunsOfReleasesRepeat(t *testing.T) {
+// replayRun plays a stored run, and checks that it is migrated if and only if it has another revision.
+func replayRun(t *testing.T, file string) (summary runSummary, isMigrated, hasFailed bool) {
+	text, err := os.ReadFile(file)
+	noError(t, err)
+	var run struct{ Config struct{ Revision uint32 } }
+	noError(t, json.Unmarshal(text, &run))
+	isMigrated = run.Config.Revision != core.Revision
+
+	code, stdout, stderr := runProgram(t, "sim", "run", "--actions", file, "--json")
+	if err := json.Unmarshal([]byte(stdout), &summary); err != nil || code > 1 {
+		t.Fatalf("%s: exit code %d, %s", file, code, stderr)
+	}
+	if strings.Contains(stderr, "may go differently") != isMigrated {
+		t.Errorf("%s has revision %d: %q", file, run.Config.Revision, stderr)
+	}
+	return summary, isMigrated, code == 1
+}
+
+// A run of this revision keeps its hash. Any other one plays all its actions, up to the same time.
+func TestRunsOfReleasesPlayToTheirEnd(t *testing.T) {
 	forEachRelease(t, "*.result", func(t *testing.T, file string) {
-		var got, want struct {
-			Seed, Stores, TimeMicros, Actions, ActionsRefused uint64
-			Hash                                              string
-		}
-		var run struct{ Version string }
-		name := strings.TrimSuffix(file, ".result") + ".json"
-		noError(t, json.Unmarshal([]byte(strings.Join(readLines(t, name), "")), &run))
+		var want runSummary
 		noError(t, json.Unmarshal([]byte(readLines(t, file)[0]), &want))
-		noError(t, json.Unmarshal([]byte(replayRun(t, name)), &got))
-		if strings.HasPrefix(run.Version, "0.1.") {
-			got.Hash, want.Hash = "", ""
+		got, isMigrated, hasFailed := replayRun(t, strings.TrimSuffix(file, ".result")+".json")
+		if isMigrated {
+			want.Hash, want.ActionsRefused = got.Hash, got.ActionsRefused
 		}
-		if got != want {
-			t.Errorf("%s ends with %+v, want %+v", name, got, want)
+		if got != want || hasFailed {
+			t.Errorf("%s ends with %+v, want %+v; it has failed: %v", file, got, want, hasFailed)
+		}
+	})
+}
+
+// A lesson with a planted bug ends with a violation, and still does. releasedRuns.test.ts plays the same runs in wasm.
+func TestRunsOfReleasedLessonsKeepTheirOutcome(t *testing.T) {
+	forEachRelease(t, "course-runs.txt.gz", func(t *testing.T, file string) {
+		violating := readLines(t, filepath.Join(filepath.Dir(file), "course-violations.txt"))
+		packed, err := os.ReadFile(file)
+		noError(t, err)
+		unpacked, err := gzip.NewReader(bytes.NewReader(packed))
+		noError(t, err)
+		text, err := io.ReadAll(unpacked)
+		noError(t, err)
+		for line := range strings.Lines(string(text)) {
+			fields := strings.SplitN(line, " ", 3)
+			lesson, hash, encoded := fields[0], fields[1], []byte(fields[2])
+			var run struct {
+				Actions   []json.RawMessage
+				NowMicros uint64 `json:",string"`
+			}
+			noError(t, json.Unmarshal(encoded, &run))
+			name := filepath.Join(t.TempDir(), lesson+".json")
+			noError(t, os.WriteFile(name, encoded, 0o600))
+			got, isMigrated, hasFailed := replayRun(t, name)
+			if got.Actions != uint64(len(run.Actions)) || got.TimeMicros != run.NowMicros || !isMigrated && got.Hash != hash {
+				t.Errorf("%s ends with %+v, want %d actions, %d µs and the hash %s", lesson, got, len(run.Actions), run.NowMicros, hash)
+			}
+			if hasFailed != slices.Contains(violating, lesson) {
+				t.Errorf("%s has another outcome: it has a violation: %v", lesson, hasFailed)
+			}
 		}
 	})
 }
@@ -158,6 +206,9 @@ func hashProber(t *testing.T) prober {
 
 func TestRunsOfReleasesWithChangedRulesRepeat(t *testing.T) {
 	forEachRelease(t, "changed-rules.txt", func(t *testing.T, file string) {
+		if !strings.Contains(readLines(t, file)[0], fmt.Sprint("--revision ", core.Revision, " ")) {
+			t.Skip("its hashes are those of another revision")
+		}
 		repeatProbes(t, file, hashProber(t))
 	})
 }

@@ -228,12 +228,14 @@ test("a teacher's file looks as on GitHub, and is checked", async ({ page }) => 
   await expect.poll(() => page.workers().length).toBe(1);
 });
 
-test("a teacher's lesson that fails with today's store plays with that of 0.2", async ({ page, playground }) => {
+test("a teacher's lesson of another revision plays, and the page says once what is affected", async ({ page, playground }) => {
   await page.goto("./#learn");
   await page.getByRole("list", { name: "Lessons" }).waitFor();
-  await drop(page, [{ name: "old.md", text: readFileSync("tools/testing/testdata/needs-0.2.md", "utf8") }]);
-  await expect(page.getByRole("region", { name: "Lesson" })).toContainText(/without a mistake.*uses the store of version 0\.2/s);
-  await expect(playground.button("earlier version")).toBeVisible();
+  const scene = "```scene\nrevision 0.3\nseed 68\nuntil a store asks for votes\n1 ms\ndrop 2\ndrop 9999\n```";
+  await drop(page, [{ name: "old.md", text: `# Old\n\nA promise.\n\n${scene}\n\nFirst.` }]);
+  await expect(page.getByText("may go differently")).toHaveCount(1);
+  await page.getByText("2 commands are affected").click();
+  await expect(playground.notices.getByRole("listitem")).toHaveText([/Line 10 .*“drop 2” now applies to this message/, /Line 11 .*9999/]);
 });
 
 test("of the scene of a teacher's lesson, only the end is shown", async ({ page }) => {

@@ -32,15 +32,21 @@ function hasOlderRevision(release: string): boolean {
   return revisionIn(released) < revisionIn(latest.toString());
 }
 
-/** A run repeats exactly under its revision, whatever the product's version. */
+/** A run of this revision repeats exactly. Any other one is migrated, and the page says so. */
+async function expectHashOrNotice(page: Page, release: string, hash: string, what: string): Promise<void> {
+  const notice = page.getByText("This run was made by another version of raftplay");
+  await expect(notice, `the notice about ${what}`).toHaveCount(hasOlderRevision(release) ? 1 : 0);
+  if (hasOlderRevision(release)) return;
+  expect(await shareRun(page), `the hash of ${what}`).toBe(hash);
+  await page.keyboard.press("Escape");
+}
+
 async function expectRun(page: Page, release: string, what: string): Promise<void> {
   const visit = load(release, "visit.json.gz") as Visit;
   const playground = new Playground(page);
   await expect(playground.store(/^S5, down/), what).toBeVisible();
   await expect(playground.answers, what).toContainText(/put city Kyoto\s*ok/);
-  if (hasOlderRevision(release)) await expect(playground.button("earlier version"), `the revision of ${what}`).toBeVisible();
-  expect(await shareRun(page), `the hash of ${what}`).toBe(visit.hash);
-  await page.keyboard.press("Escape");
+  await expectHashOrNotice(page, release, visit.hash, what);
 }
 
 for (const release of releasesWith("visit.json.gz")) {
@@ -74,7 +80,7 @@ for (const release of releasesWith("visit.json.gz")) {
     await expect(playground.button("Continue it"), "the run of the closed tab").toBeVisible();
     await playground.button("Continue it").click();
     await expectRun(page, release, "the run of the closed tab");
-    // This sends back the stored settings, which lack the fields that were added later.
+    // This sends back the stored settings, which may lack fields that were added later.
     await playground.order("latency 77ms");
     await playground.tab("Faults");
     await expect(playground.panel).toContainText("77 ms");
@@ -116,7 +122,7 @@ for (const name of ["given-logs-run", "changed-rule-run"]) {
     const expectSameRun = async (playground: Playground): Promise<void> => {
       await expect(playground.answers).toContainText(/put city Kyoto\s*ok/);
       for (const text of onStage) await expect(playground.stage).toContainText(text);
-      expect(await shareRun(playground.page)).toBe(hash);
+      await expectHashOrNotice(playground.page, release, hash, name);
     };
 
     test(`a tab of ${release} keeps its ${name}`, async ({ page, playground }) => {

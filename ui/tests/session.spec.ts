@@ -120,6 +120,6 @@ test("a run and a recording open in each other's dialog, however they were saved
   const run = readFileSync("../core/session/testdata/version-0.1.0/late.json", "utf8");
   await page.getByRole("button", { name: /^Open/ }).click();
   await choose(gzipSync(Buffer.from(`\ufeff\r\n${run}`, "utf16le")));
-  await expect(page.getByText("This run was made by version 0.1.0-dev of raftplay")).toBeVisible();
+  await expect(page.getByText("This run was made by another version of raftplay")).toBeVisible();
   await expect(page.getByRole("dialog")).toBeHidden();
 });

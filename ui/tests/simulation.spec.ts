@@ -74,7 +74,7 @@ test("a link and an exported run of an older version open, and the page says so"
   await page.goto(
     "./#run=4-I00DPUM9BNSS0T0uVwEWCREuRY0MsmwCzBr8CowejBFdDAosTOsWAOo0CHuhYbxwt2gQXyBgembWSSYvNi4WAUYJTi4vASuN-kosXEwSKlCGErSXIwColyMXEwCvEr8XKxJGeWVAqxelfml-RLcXFkC-yZZanFxMEspQBhK0lwMAqJgJXzKfFAlbP4F-fkS_FwbGUSmHX3LbMRSL0Mx2JmgY1rfrIoCXEwCfGBdXBwsUF0KKxm1ljT9IfFgB0A",
   );
-  const made = "This run was made by version 0.1.0-dev of raftplay, and may go differently in this version.";
+  const made = "This run was made by another version of raftplay, and may go differently in this one.";
   await expect(page.getByText(made)).toBeVisible();
   await expect(playground.answers).toContainText(/get city/);
 
@@ -84,7 +84,15 @@ test("a link and an exported run of an older version open, and the page says so"
   await playground.button("Share").click();
   const file = { name: "run.json", mimeType: "application/json", buffer: Buffer.from(JSON.stringify(run)) };
   await page.locator("input[type=file]").setInputFiles(file);
-  await expect(page.getByText(`${made} An action of this run was skipped: message 29 is no longer in flight.`)).toBeVisible();
+  await page.getByText(/commands? (is|are) affected/).click();
+  await expect(playground.notices).toContainText("“release 29” was skipped. Message 29 is no longer in flight.");
+  await expect(playground.notices).toContainText(/“release \d+” now applies to this message: /);
+  await expect(page.getByText(made)).toHaveCount(1);
+
+  // The migrated run is one of this revision.
+  await page.reload();
+  await expect(playground.notices).toContainText("continues after the reload");
+  await expect(playground.notices).not.toContainText(/another version|skipped/);
 });
 
 test("a truncated link is reported in a sentence, and the default run starts", async ({ playground, page }) => {
@@ -119,7 +127,8 @@ test("a run that asks for too much is refused, and the current one continues", a
   await playground.open();
   await playground.order("put city Kyoto");
   const where = await page.getByText(/^event /).textContent();
-  const { config } = JSON.parse(readFileSync("../core/session/testdata/version-0.1.0/late.json").toString()) as { config: object };
+  const { config } = JSON.parse(readFileSync("public/finds/no-fsync.json").toString()) as { config: { bugs?: unknown } };
+  delete config.bugs;
   for (const [asked, limit] of [
     [{ nowMicros: "31536000000000", byTime: true }, "at most 1,000 hours"],
     [{ steps: "1000000000000000" }, "at most 2,000,000,000 steps"],

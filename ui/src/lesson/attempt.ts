@@ -3,6 +3,9 @@ import { create, equals, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { ActionSchema, ConfigSchema, RunSchema, type Run } from "../pb/sessionpb/v1/run_pb";
 import { base64url, fromBase64url } from "../source/runs/shareLink";
 
+/** To judge an attempt, its run is repeated once for each command. The tasks of the course need fewer than ten. */
+export const handInCommandsMax = 200;
+
 export type RunPosition = Pick<Run, "steps" | "nowMicros" | "actionsDone">;
 
 export interface Attempt {
@@ -58,7 +61,9 @@ export function positionBefore({ actions }: Run, index: number): RunPosition {
  */
 export function readersActions(ofLesson: Run, run: Run): number[] {
   const done = run.actions.slice(0, run.actionsDone);
-  const isLessons = (at: number): boolean => at < ofLesson.actions.length && equals(ActionSchema, done[at], ofLesson.actions[at]);
+  // A stored action may have only the number of its message.
+  const isLessons = (at: number): boolean =>
+    at < ofLesson.actions.length && equals(ActionSchema, { ...done[at], message: ofLesson.actions[at].message }, ofLesson.actions[at]);
   const first = done.findIndex((_, at) => !isLessons(at));
   return first < 0 ? [] : [...done.keys()].slice(first);
 }

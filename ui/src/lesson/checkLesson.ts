@@ -1,9 +1,11 @@
 /** Plays a lesson and lists its mistakes, for `make lessons` and for the page. */
 import { t } from "../i18n";
+import { describeNumberedMessage } from "../model/words/describe/migration";
 import { toSentence } from "../model/words/format";
 import type { WatchMet } from "../pb/sessionpb/v1/session_pb";
 import type { Lesson, Mistake, ScriptLine, Task } from "./lesson";
 import { LessonPlayer, type LessonCluster } from "./lessonPlayer";
+import { hasOtherRevision } from "./migrateLesson";
 import { parseScriptLine } from "./script";
 
 /** The longest lesson of the course takes a few seconds. */
@@ -14,12 +16,45 @@ export interface UnseenCluster extends LessonCluster {
   onWatchMet: (met: WatchMet) => void;
 }
 
+export interface CheckedLesson {
+  readonly lesson: Lesson;
+  readonly mistakes: readonly Mistake[];
+  /** Only if the lesson names another revision: for each line with the number of a message, which message that is now. */
+  readonly numberedMessages?: readonly Mistake[];
+}
+
+/** Like checkLesson, but it also finds out what the reader of a lesson of another revision has to know. */
+export async function checkStoredLesson(lesson: Lesson, cluster: UnseenCluster, signal: AbortSignal): Promise<CheckedLesson> {
+  if (!hasOtherRevision(lesson, cluster.state.hello)) return { lesson, mistakes: await checkLesson(lesson, cluster, signal) };
+  const sentences = new Map<number, string>();
+  const mistakes = await checkLesson(lesson, cluster, signal, async ({ line, text }) => {
+    const reply = await cluster.send({ case: "exportRun", value: {} });
+    const message = reply?.result.case === "run" && reply.result.value.actions.at(-1)?.message;
+    if (message) sentences.set(line, describeNumberedMessage(text, message));
+  });
+  return { lesson, mistakes, numberedMessages: [...sentences].map(([line, sentence]) => ({ line, sentence })) };
+}
+
+/** What the author of a lesson of another revision should know. */
+export function revisionWarnings({ lesson, numberedMessages }: CheckedLesson): Mistake[] {
+  if (!numberedMessages) return [];
+  return [{ line: lesson.revision!.line, sentence: mayGoDifferently() }, ...numberedMessages];
+}
+
+export const mayGoDifferently = (): string => t("This lesson was written for another version of raftplay, and may go differently in this one.");
+
 /**
  * Checks that every condition is reached, that solutions solve their tasks, and that wrong attempts do not. Returns the mistakes in the
  * order of their lines. The caller gives the signal after checkMillisMax.
  */
-export async function checkLesson(lesson: Lesson, cluster: UnseenCluster, signal: AbortSignal): Promise<Mistake[]> {
+export async function checkLesson(
+  lesson: Lesson,
+  cluster: UnseenCluster,
+  signal: AbortSignal,
+  onMessageCommand?: LessonPlayer["onMessageCommand"],
+): Promise<Mistake[]> {
   const player = new LessonPlayer(lesson, cluster, () => {}, { instantly: true });
+  player.onMessageCommand = onMessageCommand;
   cluster.onWatchMet = (met) => player.watchMet(met);
   const found = [...lesson.mistakes];
   const stopped = new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve(), { once: true }));

@@ -10,7 +10,7 @@ export interface Lesson {
   readonly promise: string;
   readonly steps: readonly Step[];
   readonly references: References;
-  /** Of all its scenes. Without one, it plays on the latest, or falls back; see lessonRevision.ts. */
+  /** The one that it was written for. In any other, the reader is told that it may go differently. */
   readonly revision?: NamedRevision;
   /** Each word after an `only` or a `without`, with its line. */
   readonly ruleWords: readonly MarkdownLine[];

@@ -72,6 +72,9 @@ export class LessonPlayer {
   /** Why the task did not allow a command of an attempt, which was therefore left out; "" if it allowed all of them. */
   refusal = "";
 
+  /** Called after a line has acted on a single message, which it names by its number. */
+  onMessageCommand?: (line: Pick<ScriptLine, "line" | "text">) => Promise<void>;
+
   /** The answers given so far, by step. A step that the reader returns to shows its answer again. */
   readonly answers = new Map<number, readonly number[]>();
 
@@ -390,13 +393,11 @@ export class LessonPlayer {
     }
     let config = sceneConfig(scene.settings, from?.run.config ?? defaults, ({ line, sentence }) => this.#report(line, sentence));
     if (scene.logs) {
-      const result = await addSceneLogs(config, scene.logs);
+      const result = await addSceneLogs(config, scene.logs, this.lesson.revision);
       if (turn !== this.#turn) return;
       if ("sentence" in result) this.#report(result.line, result.sentence);
       else config = result;
     }
-    const revision = this.lesson.revision?.value;
-    if (typeof revision === "number") config.revision = revision;
     this.#clusters++;
     const run = from ? repeatRun(from.run, config, repeats.without, begin!.run) : create(RunSchema, { config });
     await this.#send(scene.settings[0]?.line ?? this.step.line, { case: "reset", value: { run, restorePosition: from !== null } });
@@ -495,7 +496,8 @@ export class LessonPlayer {
     }
     for (const action of actions) {
       this.actions++;
-      await this.#send(line, { case: "act", value: { action } });
+      const reply = await this.#send(line, { case: "act", value: { action } });
+      if (reply?.failure === "" && "messageId" in action.action.value!) await this.onMessageCommand?.({ line, text });
     }
   }
 

@@ -4,7 +4,7 @@ import { plainCondition } from "../model/command/plainCondition";
 import { formatSeries } from "../model/words/format";
 import { panelNames, storeParts, type Answer, type Failure, type Lesson, type Mistake, type NamedRevision, type Note, type Panel, type Part, type Scene, type ScriptLine, type Step, type Task } from "./lesson";
 import { splitMarkdown, type MarkdownBlock, type MarkdownLine } from "./markdown";
-import { widenForSolution } from "./releasedRules";
+import { migrateOnly } from "./migrateLesson";
 import { isSetting, parseRevision } from "./scene";
 import { parseScriptLine } from "./script";
 import { translateBlocks } from "./translation";
@@ -172,7 +172,7 @@ class Parser {
       }
     }
     if (!check && offers.length + failures.length > 0) this.report(lines[0].line, t("This block belongs to a task, which needs a line such as: check two stores lead"));
-    rules.only = widenForSolution(rules.only, solution);
+    rules.only = migrateOnly(rules.only, solution);
     return { task: check && { check, hints, solution, wrong, rules, offers, failures }, script: this.#script(script), pointsAt, shows, button, typed };
   }
 

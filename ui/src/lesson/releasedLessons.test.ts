@@ -1,14 +1,18 @@
-/** The syntax of lessons is promised; see docs/compatibility.md. .ci/promises also plays the lesson of each release. */
+/** The syntax of lessons is promised; see docs/compatibility.md. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import "../../tools/testing/analyzer";
+import { WasmCluster } from "../../tools/lessons/wasmCluster";
 import { commandNames, definitions } from "../model/command/definitions";
 import { parsePhrases } from "../model/command/conditionPhrases";
 import { commandManual } from "../model/command/help";
 import { messageTypes } from "../model/command/messageCommands";
 import { clockStates, diskStates } from "../model/command/diskAndClockCommands";
 import { workloadNames } from "../model/command/workloadCommands";
+import { latestRevision } from "../model/runs/revision";
 import { bugDescriptions } from "../model/words/describe/plantedBugs";
+import { checkLesson, checkMillisMax } from "./checkLesson";
 import { panelNames, storeParts, type Part, type ScriptLine } from "./lesson";
 import { parseLesson } from "./parseLesson";
 
@@ -21,6 +25,18 @@ test.each(releases)("the lesson of %s is read as that release read it", (release
   expect(lesson.mistakes).toEqual([]);
   expect(lesson).toMatchObject(JSON.parse(read(release, "lesson-parsed.json")) as object);
 });
+
+test.each(releases)(
+  "the lesson of %s plays without a mistake, and gives the same run unless its revision is another",
+  async (release) => {
+    const cluster = await WasmCluster.start(new URL("../../build/", import.meta.url));
+    expect(await checkLesson(parseLesson(read(release, "lesson.md")), cluster, new AbortController().signal)).toEqual([]);
+    const { revision, hash } = JSON.parse(read(release, "lesson-run.result")) as { revision?: number; hash: string };
+    if (revision !== latestRevision(cluster.state.hello)) return;
+    expect((await cluster.send({ case: "getHash", value: {} }))?.result.value).toMatchObject({ hash });
+  },
+  checkMillisMax,
+);
 
 /** The fields that are empty in all of the objects. */
 function unused(objects: readonly (object | null | undefined)[]): string[] {

@@ -3,11 +3,11 @@ import { clone, create } from "@bufbuild/protobuf";
 import { t } from "../i18n";
 import { findBug } from "../model/words/describe/plantedBugs";
 import { paperOptions } from "../model/state/paperSettings";
-import { releasedVersions } from "../model/runs/revision";
 import { Bug } from "../pb/sessionpb/v1/fault_pb";
 import { ConfigSchema, type Config } from "../pb/sessionpb/v1/run_pb";
 import type { MarkdownLine } from "./markdown";
 import type { Mistake, NamedRevision } from "./lesson";
+import { revisionOfVersion } from "./migrateLesson";
 import { duration } from "./script";
 
 type Apply = (config: Config, value: string) => void;
@@ -61,11 +61,8 @@ export function sceneConfig(lines: readonly MarkdownLine[], defaults: Config, re
 /** Reads what follows the word "revision". */
 export function parseRevision(text: string): NamedRevision["value"] {
   if (/^latest$/i.test(text)) return "latest";
-  if (releasedVersions.includes(text)) return releasedVersions.indexOf(text);
-  if (!/^\d{1,9}$/.test(text)) {
-    const versions = releasedVersions.join(", ");
-    throw new Error(t("After revision, write latest, a whole number, or one of these versions: {versions}", { versions }));
-  }
+  if (revisionOfVersion(text) >= 0) return revisionOfVersion(text);
+  if (!/^\d{1,9}$/.test(text)) throw new Error(t("After revision, write latest or a whole number"));
   return Number(text);
 }
 

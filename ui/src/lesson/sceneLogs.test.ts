@@ -3,8 +3,6 @@ import { expect, test } from "vitest";
 import "../../tools/testing/analyzer";
 import { ConfigSchema } from "../pb/sessionpb/v1/run_pb";
 import { parseLesson } from "./parseLesson";
-import { revision03 } from "../model/runs/revision";
-import { withRevision } from "./lessonRevision";
 import { addSceneLogs, logWarnings } from "./sceneLogs";
 
 /** The logs begin in line 6. */
@@ -58,8 +56,8 @@ test("an author learns that a leader without a term may also be an old one", asy
 
 test("on the revision of version 0.3, an author learns that a leader does not count", async () => {
   const lesson = parseLesson("# Title\n\nPromise.\n\n```logs\nS1 (leader): 1 1\nS2: 1 2\nS3: 1\n```\n\nText.");
-  expect(await logWarnings(withRevision(lesson, revision03))).toEqual([
-    { line: 5, sentence: "On the revision of version 0.3, the lesson starts without leaders and current terms." },
+  expect(await logWarnings({ ...lesson, revision: { line: 1, value: 1 } })).toEqual([
+    { line: 5, sentence: "The lesson names the revision of version 0.3, so it starts without leaders and current terms." },
   ]);
 });
 

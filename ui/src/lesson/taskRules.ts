@@ -34,7 +34,7 @@ function isAmong(only: readonly string[], action: Action, limits: CommandLimits)
   return used.every((definition) => allowed.includes(definition));
 }
 
-/** The words in a lesson's rules that are neither a command nor a flag. Earlier versions accepted them, so they are no mistakes. */
+/** The words in a lesson's rules that are neither a command nor a flag. They match nothing, so the lesson still plays. */
 export function ruleWarnings({ ruleWords }: Lesson): Mistake[] {
   const known = [waitCommand, ...definitions.flatMap((definition) => [...spellingsOf(definition), ...(definition.flags ?? [])])];
   const unknown = ruleWords.filter(({ text }) => !known.includes(text));

@@ -3,7 +3,7 @@
  * course, are they mistakes.
  */
 import { basename } from "node:path";
-import { readPlayedLesson } from "../lessons/lessonFiles";
+import { readLesson } from "../lessons/lessonFiles";
 import { WasmCluster } from "../lessons/wasmCluster";
 import { checkPictures } from "./lessonClaims";
 
@@ -12,7 +12,7 @@ const files = process.argv.slice(isStrict ? 3 : 2).filter((file) => basename(fil
 const core = await WasmCluster.start(new URL("../", import.meta.url));
 let [steps, found] = [0, 0];
 for (const file of files) {
-  const lesson = await readPlayedLesson(file, core);
+  const lesson = await readLesson(file);
   const mistakes = await checkPictures(lesson, core, basename(file) === "first-minute.md").catch((error: Error) => [
     { line: 1, sentence: `The pictures could not be checked: ${error.message}.` },
   ]);

@@ -1,10 +1,9 @@
 /** Reads and checks the files of lessons, for the programs behind `make lessons`. */
 import { openAsBlob } from "node:fs";
 import { stat } from "node:fs/promises";
-import { checkMillisMax, type UnseenCluster } from "../../src/lesson/checkLesson";
+import { checkMillisMax, checkStoredLesson, type CheckedLesson, type UnseenCluster } from "../../src/lesson/checkLesson";
 import type { Lesson } from "../../src/lesson/lesson";
 import { readLessonFile } from "../../src/lesson/lessonFile";
-import { checkWithFallback, pinIfBuiltIn, type CheckedLesson } from "../../src/lesson/lessonRevision";
 import { parseLesson } from "../../src/lesson/parseLesson";
 
 export async function readText(file: string): Promise<string> {
@@ -13,19 +12,12 @@ export async function readText(file: string): Promise<string> {
 }
 
 export async function readLesson(file: string): Promise<Lesson> {
-  const source = await readText(file);
-  return pinIfBuiltIn(parseLesson(source), source);
+  return parseLesson(await readText(file));
 }
 
 export async function checkInTime(lesson: Lesson, cluster: UnseenCluster): Promise<CheckedLesson> {
   // The timer of AbortSignal.timeout would not keep the process alive.
   const late = new AbortController();
   const timer = setTimeout(() => late.abort(), checkMillisMax);
-  return checkWithFallback(lesson, cluster, late.signal).finally(() => clearTimeout(timer));
-}
-
-/** A lesson with the revision on which the page plays it. */
-export async function readPlayedLesson(file: string, cluster: UnseenCluster): Promise<Lesson> {
-  const lesson = await readLesson(file);
-  return lesson.revision ? lesson : (await checkInTime(lesson, cluster)).lesson;
+  return checkStoredLesson(lesson, cluster, late.signal).finally(() => clearTimeout(timer));
 }

@@ -14,6 +14,7 @@ import { GivenLogSchema, type Action, type Config, type Run } from "../../src/pb
 import { Pace } from "../../src/pb/sessionpb/v1/session_pb";
 import { Dice } from "../testing/dice";
 import { TypedRun } from "../testing/typedRun";
+import { repeatedRun } from "../../src/model/runs/repeatedRun";
 import { exportRun, outcomeOfRun, runOfLesson, withTask } from "./playedRuns";
 
 const timeout = 60_000;
@@ -49,11 +50,9 @@ async function act(...moves: readonly Move[]): Promise<Run> {
   return exportRun(core);
 }
 
-/** The examples are of a released revision, so that a correction of the store does not change them. */
 async function begin(change: (config: Config) => void = () => {}): Promise<void> {
   await typed.reset((config) => {
     config.seed = 68n;
-    config.revision = 1;
     change(config);
   });
 }
@@ -146,10 +145,10 @@ describe("a lesson", { timeout }, () => {
     expect(text.match(/^(clog|cut|repair)/gm)).toEqual(["clog", "cut", "repair", "cut"]);
   });
 
-  test("plays actions that have only a time, as in a run from another revision", async () => {
+  test("plays actions that have only a time, as in a run that is repeated under other rules", async () => {
     await begin();
     const run = await act(2.5, "crash S1", "until a store asks for votes", "put a 1", 3);
-    await typed.core.send({ case: "reset", value: { run, restorePosition: true, latestRevision: true } });
+    await typed.core.send({ case: "reset", value: { run: repeatedRun(run, () => {}), restorePosition: true } });
     const repeated = await exportRun(typed.core);
     expect(repeated.actions.map(({ byTime }) => byTime)).toEqual([true, true]);
     expect((await write(repeated)).leftOut).toEqual([]);

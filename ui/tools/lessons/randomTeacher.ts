@@ -63,7 +63,6 @@ export class RandomTeacher {
     const [raft, network] = [config.raft!, config.network!];
     config.seed = BigInt(dice.below(100_000));
     config.stores = dice.pick([1, 3, 3, 4, 5, 5]);
-    if (this.#isOneIn(4)) config.revision = dice.below(config.revision);
     if (this.#isOneIn(8)) config.members = Math.min(config.stores, 3);
     if (this.#isOneIn(4)) raft.preVote = false;
     if (this.#isOneIn(6)) raft.checkQuorum = raft.leaseReads = false;
@@ -74,8 +73,6 @@ export class RandomTeacher {
     if (this.#isOneIn(8)) config.clientTimeoutMicros = 700_000n;
     if (this.#isOneIn(12)) config.workloads = [...withClients([], dice.pick(workloadKinds), 1)];
     if (this.#isOneIn(8)) config.bugs = [dice.pick([Bug.NO_FSYNC, Bug.STALE_READ, Bug.WRONG_QUORUM])];
-    // Version 0.2 has none of the following.
-    if (config.revision === 0) return;
     if (this.#isOneIn(4)) Object.assign(raft, paperOptions);
     if (this.#isOneIn(4)) config.bugs = [dice.pick(ruleChanges)];
     if (!this.#isOneIn(4)) return;

@@ -58,12 +58,13 @@ export class WasmCluster implements LessonCluster {
   async send(command: CommandInit): Promise<Reply | null> {
     const id = ++this.#commandId;
     const isReset = command.case === "reset";
+    const runsBefore = this.state.runs;
     let replies = this.#request([create(CommandSchema, { id, command })], isReset);
     for (;;) {
       const reply = replies.find((r) => r.commandId === id);
       if (reply && !this.state.status?.work) return reply;
       if (performance.now() > this.deadlineMillis) return null;
-      replies = [...replies, ...this.#request([], isReset && this.state.cluster.seq === 0)];
+      replies = [...replies, ...this.#request([], isReset && (this.state.cluster.seq === 0 || this.state.runs === runsBefore))];
     }
   }
 

@@ -111,8 +111,8 @@ type Config struct {
 	Clocks    []*StoreClock `protobuf:"bytes,12,rep,name=clocks,proto3" json:"clocks,omitempty"`
 	Workloads []*Workload   `protobuf:"bytes,13,rep,name=workloads,proto3" json:"workloads,omitempty"`
 	Bugs      []Bug         `protobuf:"varint,14,rep,packed,name=bugs,proto3,enum=sessionpb.v1.Bug" json:"bugs,omitempty"`
-	// The revision of the simulation, which is fixed when the run starts. 0 is that of version 0.2, with its bugs. The default
-	// configuration has the latest one.
+	// The revision of the simulation, which is fixed when the run starts. The default configuration has the one that this
+	// program plays. A run of any other revision is migrated when it is opened.
 	Revision uint32 `protobuf:"varint,15,opt,name=revision,proto3" json:"revision,omitempty"`
 	// What the stores have on their disks at the start, one for each store. Without any, all logs are empty. None of their entries
 	// is committed. All stores must be members.
@@ -266,9 +266,9 @@ type GivenLog struct {
 	Terms []uint32 `protobuf:"varint,2,rep,packed,name=terms,proto3" json:"terms,omitempty"`
 	// The store starts only when it is restarted.
 	Down bool `protobuf:"varint,3,opt,name=down,proto3" json:"down,omitempty"`
-	// From revision 2 on: its current term; 0: the latest term of any entry or leader.
+	// Its current term; 0: the latest term of any entry or leader.
 	Term uint32 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`
-	// From revision 2 on: it is the leader of that term.
+	// It is the leader of that term.
 	Leads bool `protobuf:"varint,5,opt,name=leads,proto3" json:"leads,omitempty"`
 	// Empty, or a text for each entry, which is only shown.
 	Commands      []string `protobuf:"bytes,6,rep,name=commands,proto3" json:"commands,omitempty"`
@@ -353,7 +353,7 @@ type RaftOptions struct {
 	SnapshotChunkBytesMax uint32 `protobuf:"varint,10,opt,name=snapshot_chunk_bytes_max,json=snapshotChunkBytesMax,proto3" json:"snapshot_chunk_bytes_max,omitempty"`
 	// A region hibernates after being idle for this many ticks; 0: never.
 	HibernateTicks uint32 `protobuf:"varint,11,opt,name=hibernate_ticks,json=hibernateTicks,proto3" json:"hibernate_ticks,omitempty"`
-	// Stores use every optimization that the run's revision has, as live ones do.
+	// Stores use every optimization, as live ones do.
 	Live bool `protobuf:"varint,12,opt,name=live,proto3" json:"live,omitempty"`
 	// Without live: the ones that they use.
 	Optimizations []Optimization `protobuf:"varint,13,rep,packed,name=optimizations,proto3,enum=sessionpb.v1.Optimization" json:"optimizations,omitempty"`
@@ -361,10 +361,9 @@ type RaftOptions struct {
 	// ignores such a request.
 	AnswerOldTerms bool `protobuf:"varint,14,opt,name=answer_old_terms,json=answerOldTerms,proto3" json:"answer_old_terms,omitempty"`
 	// An append carries at most one entry, and none while the leader looks for the place where the logs match.
-	OneEntryPerAppend bool `protobuf:"varint,15,opt,name=one_entry_per_append,json=oneEntryPerAppend,proto3" json:"one_entry_per_append,omitempty"`
-	// From revision 2 on.
-	Limits *StoreLimits `protobuf:"bytes,16,opt,name=limits,proto3" json:"limits,omitempty"`
-	// From revision 2 on: a store collects its inputs for this long, and then handles them together, as a busy live one does.
+	OneEntryPerAppend bool         `protobuf:"varint,15,opt,name=one_entry_per_append,json=oneEntryPerAppend,proto3" json:"one_entry_per_append,omitempty"`
+	Limits            *StoreLimits `protobuf:"bytes,16,opt,name=limits,proto3" json:"limits,omitempty"`
+	// A store collects its inputs for this long, and then handles them together, as a busy live one does.
 	ReadyDelayMicros int64 `protobuf:"varint,17,opt,name=ready_delay_micros,json=readyDelayMicros,proto3" json:"ready_delay_micros,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
@@ -711,7 +710,7 @@ func (x *StoreLimits) GetBatchBytes() uint32 {
 // Run is the content of a share link and of an exported run.
 type Run struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The version of raftplay that began it. From 0.2 on, what happens in a run depends only on its configuration's revision.
+	// The version of raftplay that began it. What happens in a run depends only on its configuration's revision.
 	Version string  `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
 	Config  *Config `protobuf:"bytes,2,opt,name=config,proto3" json:"config,omitempty"`
 	// Ordered by position.
@@ -827,7 +826,11 @@ type Action struct {
 	//	*Action_ReplaceStore
 	//	*Action_ReverseVote
 	//	*Action_Balance
-	Action        isAction_Action `protobuf_oneof:"action"`
+	Action isAction_Action `protobuf_oneof:"action"`
+	// For an action on a single message: which message that was. In its own revision, a run needs only the message's number.
+	Message *MessageIdentity `protobuf:"bytes,31,opt,name=message,proto3" json:"message,omitempty"`
+	// The action could not be carried out when the run was migrated. The user was told then, so a replay does not report it again.
+	WasSkipped    bool `protobuf:"varint,32,opt,name=was_skipped,json=wasSkipped,proto3" json:"was_skipped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1119,6 +1122,20 @@ func (x *Action) GetBalance() *Balance {
 	return nil
 }
 
+func (x *Action) GetMessage() *MessageIdentity {
+	if x != nil {
+		return x.Message
+	}
+	return nil
+}
+
+func (x *Action) GetWasSkipped() bool {
+	if x != nil {
+		return x.WasSkipped
+	}
+	return false
+}
+
 type isAction_Action interface {
 	isAction_Action()
 }
@@ -1285,6 +1302,244 @@ func (*Action_ReverseVote) isAction_Action() {}
 
 func (*Action_Balance) isAction_Action() {}
 
+// MessageIdentity tells a message from all others without its number, which may differ in another revision.
+type MessageIdentity struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	FromStore uint64                 `protobuf:"varint,1,opt,name=from_store,json=fromStore,proto3" json:"from_store,omitempty"`
+	ToStore   uint64                 `protobuf:"varint,2,opt,name=to_store,json=toStore,proto3" json:"to_store,omitempty"`
+	RegionId  uint64                 `protobuf:"varint,3,opt,name=region_id,json=regionId,proto3" json:"region_id,omitempty"`
+	Type      MessageType            `protobuf:"varint,4,opt,name=type,proto3,enum=sessionpb.v1.MessageType" json:"type,omitempty"`
+	Term      uint64                 `protobuf:"varint,5,opt,name=term,proto3" json:"term,omitempty"`
+	// Message.index, or the index of a snapshot.
+	Index uint64 `protobuf:"varint,6,opt,name=index,proto3" json:"index,omitempty"`
+	// How many entries it carries.
+	Entries     uint32 `protobuf:"varint,7,opt,name=entries,proto3" json:"entries,omitempty"`
+	Chunk       uint32 `protobuf:"varint,8,opt,name=chunk,proto3" json:"chunk,omitempty"`
+	Reject      bool   `protobuf:"varint,9,opt,name=reject,proto3" json:"reject,omitempty"`
+	ReadContext bool   `protobuf:"varint,10,opt,name=read_context,json=readContext,proto3" json:"read_context,omitempty"`
+	// It duplicates another message.
+	IsCopy bool `protobuf:"varint,11,opt,name=is_copy,json=isCopy,proto3" json:"is_copy,omitempty"`
+	// This tells equal heartbeats apart.
+	SentMicros int64 `protobuf:"varint,12,opt,name=sent_micros,json=sentMicros,proto3" json:"sent_micros,omitempty"`
+	// How many equal messages were in flight that had been sent just before it, and just after it.
+	EqualBefore   uint32 `protobuf:"varint,13,opt,name=equal_before,json=equalBefore,proto3" json:"equal_before,omitempty"`
+	EqualAfter    uint32 `protobuf:"varint,14,opt,name=equal_after,json=equalAfter,proto3" json:"equal_after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MessageIdentity) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *MessageIdentity) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_run_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *MessageIdentity) GetFromStore() uint64 {
+	if x != nil {
+		return x.FromStore
+	}
+	return 0
+}
+
+func (x *MessageIdentity) GetToStore() uint64 {
+	if x != nil {
+		return x.ToStore
+	}
+	return 0
+}
+
+func (x *MessageIdentity) GetRegionId() uint64 {
+	if x != nil {
+		return x.RegionId
+	}
+	return 0
+}
+
+func (x *MessageIdentity) GetType() MessageType {
+	if x != nil {
+		return x.Type
+	}
+	return MessageType_MESSAGE_TYPE_UNSPECIFIED
+}
+
+func (x *MessageIdentity) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *MessageIdentity) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *MessageIdentity) GetEntries() uint32 {
+	if x != nil {
+		return x.Entries
+	}
+	return 0
+}
+
+func (x *MessageIdentity) GetChunk() uint32 {
+	if x != nil {
+		return x.Chunk
+	}
+	return 0
+}
+
+func (x *MessageIdentity) GetReject() bool {
+	if x != nil {
+		return x.Reject
+	}
+	return false
+}
+
+func (x *MessageIdentity) GetReadContext() bool {
+	if x != nil {
+		return x.ReadContext
+	}
+	return false
+}
+
+func (x *MessageIdentity) GetIsCopy() bool {
+	if x != nil {
+		return x.IsCopy
+	}
+	return false
+}
+
+func (x *MessageIdentity) GetSentMicros() int64 {
+	if x != nil {
+		return x.SentMicros
+	}
+	return 0
+}
+
+func (x *MessageIdentity) GetEqualBefore() uint32 {
+	if x != nil {
+		return x.EqualBefore
+	}
+	return 0
+}
+
+func (x *MessageIdentity) GetEqualAfter() uint32 {
+	if x != nil {
+		return x.EqualAfter
+	}
+	return 0
+}
+
+// Migration is what the user has to know about a run that was made in another revision.
+type Migration struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	FromRevision uint32                 `protobuf:"varint,1,opt,name=from_revision,json=fromRevision,proto3" json:"from_revision,omitempty"`
+	// The actions that were skipped, and those that had only the number of a message.
+	Actions       []*MigratedAction `protobuf:"bytes,2,rep,name=actions,proto3" json:"actions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Migration) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *Migration) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_run_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *Migration) GetFromRevision() uint32 {
+	if x != nil {
+		return x.FromRevision
+	}
+	return 0
+}
+
+func (x *Migration) GetActions() []*MigratedAction {
+	if x != nil {
+		return x.Actions
+	}
+	return nil
+}
+
+type MigratedAction struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In a session: the first branch that has the action.
+	BranchId uint32 `protobuf:"varint,1,opt,name=branch_id,json=branchId,proto3" json:"branch_id,omitempty"`
+	// Its place among the actions of the run, from 1.
+	Number uint32 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	// As it was saved. If it was carried out, its `message` is the one that has its number now.
+	Action *Action `protobuf:"bytes,3,opt,name=action,proto3" json:"action,omitempty"`
+	// Why it was skipped; empty if it was carried out.
+	Failure       string `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MigratedAction) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *MigratedAction) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_run_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *MigratedAction) GetBranchId() uint32 {
+	if x != nil {
+		return x.BranchId
+	}
+	return 0
+}
+
+func (x *MigratedAction) GetNumber() uint32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *MigratedAction) GetAction() *Action {
+	if x != nil {
+		return x.Action
+	}
+	return nil
+}
+
+func (x *MigratedAction) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
 // Propose sends a command to a store. If the header has no request id, the run's client assigns one to commands that
 // write. If it has no region, the command goes to the region that holds its first key, or to the first region if it
 // has no keys.
@@ -1297,7 +1552,7 @@ type Propose struct {
 	// next region. Excludes store_id. A live cluster's client always does so without store_id.
 	Retry bool `protobuf:"varint,3,opt,name=retry,proto3" json:"retry,omitempty"`
 	// With retry, for a command that has a key and names no region: it waits until a running store has its key, and a split
-	// costs it neither a backoff nor its time. Runs of version 0.2 lack this. A live cluster ignores it.
+	// costs it neither a backoff nor its time. A live cluster ignores it.
 	FollowKey bool `protobuf:"varint,4,opt,name=follow_key,json=followKey,proto3" json:"follow_key,omitempty"`
 	// Only in Act: a condition on a value that is too large for the viewer to send. The action is refused if the value has
 	// changed. Otherwise the request gets a compare with the whole value, which a run records in place of this field.
@@ -1313,7 +1568,7 @@ func (x *Propose) String() string {
 }
 
 func (x *Propose) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[6]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1635,7 @@ func (x *ListedValue) String() string {
 }
 
 func (x *ListedValue) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[7]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1417,7 +1672,7 @@ func (x *AddStore) String() string {
 }
 
 func (x *AddStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[8]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1442,7 +1697,7 @@ func (x *CrashStore) String() string {
 }
 
 func (x *CrashStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[9]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1489,7 +1744,7 @@ func (x *RestartStore) String() string {
 }
 
 func (x *RestartStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[10]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1526,7 +1781,7 @@ func (x *DropMessage) String() string {
 }
 
 func (x *DropMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[11]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1556,7 +1811,7 @@ func (x *DeliverMessage) String() string {
 }
 
 func (x *DeliverMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[12]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1588,7 +1843,7 @@ func (x *TimeOutStore) String() string {
 }
 
 func (x *TimeOutStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[13]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1625,7 +1880,7 @@ func (x *SetNetwork) String() string {
 }
 
 func (x *SetNetwork) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[14]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1658,7 +1913,7 @@ func (x *SetDisk) String() string {
 }
 
 func (x *SetDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[15]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1698,7 +1953,7 @@ func (x *SetElectionTimeout) String() string {
 }
 
 func (x *SetElectionTimeout) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[16]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1743,7 +1998,7 @@ func (x *HoldMessage) String() string {
 }
 
 func (x *HoldMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[17]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1774,7 +2029,7 @@ func (x *ReleaseMessage) String() string {
 }
 
 func (x *ReleaseMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[18]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1805,7 +2060,7 @@ func (x *DelayMessage) String() string {
 }
 
 func (x *DelayMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[19]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1843,7 +2098,7 @@ func (x *DuplicateMessage) String() string {
 }
 
 func (x *DuplicateMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[20]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1875,7 +2130,7 @@ func (x *ReverseVote) String() string {
 }
 
 func (x *ReverseVote) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[21]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1906,7 +2161,7 @@ func (x *SetLinks) String() string {
 }
 
 func (x *SetLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[22]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1938,7 +2193,7 @@ func (x *Partition) String() string {
 }
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[23]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +2231,7 @@ func (x *SetFilters) String() string {
 }
 
 func (x *SetFilters) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[24]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2008,7 +2263,7 @@ func (x *FailDisk) String() string {
 }
 
 func (x *FailDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[25]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2046,7 +2301,7 @@ func (x *CorruptDisk) String() string {
 }
 
 func (x *CorruptDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[26]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2078,7 +2333,7 @@ func (x *PauseStore) String() string {
 }
 
 func (x *PauseStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[27]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2108,7 +2363,7 @@ func (x *ResumeStore) String() string {
 }
 
 func (x *ResumeStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[28]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2141,7 +2396,7 @@ func (x *SetClock) String() string {
 }
 
 func (x *SetClock) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[29]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2186,7 +2441,7 @@ func (x *SetWorkloads) String() string {
 }
 
 func (x *SetWorkloads) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[30]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2218,7 +2473,7 @@ func (x *Heal) String() string {
 }
 
 func (x *Heal) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[31]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2251,7 +2506,7 @@ func (x *ReplaceStore) String() string {
 }
 
 func (x *ReplaceStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[32]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2301,7 +2556,7 @@ func (x *Balance) String() string {
 }
 
 func (x *Balance) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_run_proto_msgTypes[33]
+	mi := &file_sessionpb_v1_run_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2446,7 +2701,7 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\n" +
 	"now_micros\x18\x05 \x01(\x03R\tnowMicros\x12!\n" +
 	"\factions_done\x18\x06 \x01(\rR\vactionsDone\x12\x17\n" +
-	"\aby_time\x18\a \x01(\bR\x06byTime\"\xfb\r\n" +
+	"\aby_time\x18\a \x01(\bR\x06byTime\"\xd5\x0e\n" +
 	"\x06Action\x12\x1d\n" +
 	"\n" +
 	"after_step\x18\x01 \x01(\x04R\tafterStep\x12\x1b\n" +
@@ -2483,8 +2738,38 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x04heal\x18\x1b \x01(\v2\x12.sessionpb.v1.HealH\x00R\x04heal\x12A\n" +
 	"\rreplace_store\x18\x1c \x01(\v2\x1a.sessionpb.v1.ReplaceStoreH\x00R\freplaceStore\x12>\n" +
 	"\freverse_vote\x18\x1d \x01(\v2\x19.sessionpb.v1.ReverseVoteH\x00R\vreverseVote\x121\n" +
-	"\abalance\x18\x1e \x01(\v2\x15.sessionpb.v1.BalanceH\x00R\abalanceB\b\n" +
-	"\x06action\"\xfc\x01\n" +
+	"\abalance\x18\x1e \x01(\v2\x15.sessionpb.v1.BalanceH\x00R\abalance\x127\n" +
+	"\amessage\x18\x1f \x01(\v2\x1d.sessionpb.v1.MessageIdentityR\amessage\x12\x1f\n" +
+	"\vwas_skipped\x18  \x01(\bR\n" +
+	"wasSkippedB\b\n" +
+	"\x06action\"\xaa\x03\n" +
+	"\x0fMessageIdentity\x12\x1d\n" +
+	"\n" +
+	"from_store\x18\x01 \x01(\x04R\tfromStore\x12\x19\n" +
+	"\bto_store\x18\x02 \x01(\x04R\atoStore\x12\x1b\n" +
+	"\tregion_id\x18\x03 \x01(\x04R\bregionId\x12-\n" +
+	"\x04type\x18\x04 \x01(\x0e2\x19.sessionpb.v1.MessageTypeR\x04type\x12\x12\n" +
+	"\x04term\x18\x05 \x01(\x04R\x04term\x12\x14\n" +
+	"\x05index\x18\x06 \x01(\x04R\x05index\x12\x18\n" +
+	"\aentries\x18\a \x01(\rR\aentries\x12\x14\n" +
+	"\x05chunk\x18\b \x01(\rR\x05chunk\x12\x16\n" +
+	"\x06reject\x18\t \x01(\bR\x06reject\x12!\n" +
+	"\fread_context\x18\n" +
+	" \x01(\bR\vreadContext\x12\x17\n" +
+	"\ais_copy\x18\v \x01(\bR\x06isCopy\x12\x1f\n" +
+	"\vsent_micros\x18\f \x01(\x03R\n" +
+	"sentMicros\x12!\n" +
+	"\fequal_before\x18\r \x01(\rR\vequalBefore\x12\x1f\n" +
+	"\vequal_after\x18\x0e \x01(\rR\n" +
+	"equalAfter\"h\n" +
+	"\tMigration\x12#\n" +
+	"\rfrom_revision\x18\x01 \x01(\rR\ffromRevision\x126\n" +
+	"\aactions\x18\x02 \x03(\v2\x1c.sessionpb.v1.MigratedActionR\aactions\"\x8d\x01\n" +
+	"\x0eMigratedAction\x12\x1b\n" +
+	"\tbranch_id\x18\x01 \x01(\rR\bbranchId\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\rR\x06number\x12,\n" +
+	"\x06action\x18\x03 \x01(\v2\x14.sessionpb.v1.ActionR\x06action\x12\x18\n" +
+	"\afailure\x18\x04 \x01(\tR\afailure\"\xfc\x01\n" +
 	"\aPropose\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12:\n" +
 	"\arequest\x18\x02 \x01(\v2 .raftcmdpb.v1.RaftCommandRequestR\arequest\x12\x14\n" +
@@ -2593,7 +2878,7 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x1eOPTIMIZATION_TRANSPORT_REPORTS\x10\tB)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_run_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_sessionpb_v1_run_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_sessionpb_v1_run_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_sessionpb_v1_run_proto_goTypes = []any{
 	(Optimization)(0),             // 0: sessionpb.v1.Optimization
 	(*Config)(nil),                // 1: sessionpb.v1.Config
@@ -2602,110 +2887,118 @@ var file_sessionpb_v1_run_proto_goTypes = []any{
 	(*StoreLimits)(nil),           // 4: sessionpb.v1.StoreLimits
 	(*Run)(nil),                   // 5: sessionpb.v1.Run
 	(*Action)(nil),                // 6: sessionpb.v1.Action
-	(*Propose)(nil),               // 7: sessionpb.v1.Propose
-	(*ListedValue)(nil),           // 8: sessionpb.v1.ListedValue
-	(*AddStore)(nil),              // 9: sessionpb.v1.AddStore
-	(*CrashStore)(nil),            // 10: sessionpb.v1.CrashStore
-	(*RestartStore)(nil),          // 11: sessionpb.v1.RestartStore
-	(*DropMessage)(nil),           // 12: sessionpb.v1.DropMessage
-	(*DeliverMessage)(nil),        // 13: sessionpb.v1.DeliverMessage
-	(*TimeOutStore)(nil),          // 14: sessionpb.v1.TimeOutStore
-	(*SetNetwork)(nil),            // 15: sessionpb.v1.SetNetwork
-	(*SetDisk)(nil),               // 16: sessionpb.v1.SetDisk
-	(*SetElectionTimeout)(nil),    // 17: sessionpb.v1.SetElectionTimeout
-	(*HoldMessage)(nil),           // 18: sessionpb.v1.HoldMessage
-	(*ReleaseMessage)(nil),        // 19: sessionpb.v1.ReleaseMessage
-	(*DelayMessage)(nil),          // 20: sessionpb.v1.DelayMessage
-	(*DuplicateMessage)(nil),      // 21: sessionpb.v1.DuplicateMessage
-	(*ReverseVote)(nil),           // 22: sessionpb.v1.ReverseVote
-	(*SetLinks)(nil),              // 23: sessionpb.v1.SetLinks
-	(*Partition)(nil),             // 24: sessionpb.v1.Partition
-	(*SetFilters)(nil),            // 25: sessionpb.v1.SetFilters
-	(*FailDisk)(nil),              // 26: sessionpb.v1.FailDisk
-	(*CorruptDisk)(nil),           // 27: sessionpb.v1.CorruptDisk
-	(*PauseStore)(nil),            // 28: sessionpb.v1.PauseStore
-	(*ResumeStore)(nil),           // 29: sessionpb.v1.ResumeStore
-	(*SetClock)(nil),              // 30: sessionpb.v1.SetClock
-	(*SetWorkloads)(nil),          // 31: sessionpb.v1.SetWorkloads
-	(*Heal)(nil),                  // 32: sessionpb.v1.Heal
-	(*ReplaceStore)(nil),          // 33: sessionpb.v1.ReplaceStore
-	(*Balance)(nil),               // 34: sessionpb.v1.Balance
-	(*Network)(nil),               // 35: sessionpb.v1.Network
-	(*Disk)(nil),                  // 36: sessionpb.v1.Disk
-	(*Link)(nil),                  // 37: sessionpb.v1.Link
-	(*Filter)(nil),                // 38: sessionpb.v1.Filter
-	(*StoreDisk)(nil),             // 39: sessionpb.v1.StoreDisk
-	(*StoreClock)(nil),            // 40: sessionpb.v1.StoreClock
-	(*Workload)(nil),              // 41: sessionpb.v1.Workload
-	(Bug)(0),                      // 42: sessionpb.v1.Bug
-	(*v1.RaftCommandRequest)(nil), // 43: raftcmdpb.v1.RaftCommandRequest
-	(CrashDurability)(0),          // 44: sessionpb.v1.CrashDurability
-	(CrashMoment)(0),              // 45: sessionpb.v1.CrashMoment
-	(PartitionKind)(0),            // 46: sessionpb.v1.PartitionKind
-	(*PartitionGroup)(nil),        // 47: sessionpb.v1.PartitionGroup
-	(DiskFault)(0),                // 48: sessionpb.v1.DiskFault
-	(*Clock)(nil),                 // 49: sessionpb.v1.Clock
+	(*MessageIdentity)(nil),       // 7: sessionpb.v1.MessageIdentity
+	(*Migration)(nil),             // 8: sessionpb.v1.Migration
+	(*MigratedAction)(nil),        // 9: sessionpb.v1.MigratedAction
+	(*Propose)(nil),               // 10: sessionpb.v1.Propose
+	(*ListedValue)(nil),           // 11: sessionpb.v1.ListedValue
+	(*AddStore)(nil),              // 12: sessionpb.v1.AddStore
+	(*CrashStore)(nil),            // 13: sessionpb.v1.CrashStore
+	(*RestartStore)(nil),          // 14: sessionpb.v1.RestartStore
+	(*DropMessage)(nil),           // 15: sessionpb.v1.DropMessage
+	(*DeliverMessage)(nil),        // 16: sessionpb.v1.DeliverMessage
+	(*TimeOutStore)(nil),          // 17: sessionpb.v1.TimeOutStore
+	(*SetNetwork)(nil),            // 18: sessionpb.v1.SetNetwork
+	(*SetDisk)(nil),               // 19: sessionpb.v1.SetDisk
+	(*SetElectionTimeout)(nil),    // 20: sessionpb.v1.SetElectionTimeout
+	(*HoldMessage)(nil),           // 21: sessionpb.v1.HoldMessage
+	(*ReleaseMessage)(nil),        // 22: sessionpb.v1.ReleaseMessage
+	(*DelayMessage)(nil),          // 23: sessionpb.v1.DelayMessage
+	(*DuplicateMessage)(nil),      // 24: sessionpb.v1.DuplicateMessage
+	(*ReverseVote)(nil),           // 25: sessionpb.v1.ReverseVote
+	(*SetLinks)(nil),              // 26: sessionpb.v1.SetLinks
+	(*Partition)(nil),             // 27: sessionpb.v1.Partition
+	(*SetFilters)(nil),            // 28: sessionpb.v1.SetFilters
+	(*FailDisk)(nil),              // 29: sessionpb.v1.FailDisk
+	(*CorruptDisk)(nil),           // 30: sessionpb.v1.CorruptDisk
+	(*PauseStore)(nil),            // 31: sessionpb.v1.PauseStore
+	(*ResumeStore)(nil),           // 32: sessionpb.v1.ResumeStore
+	(*SetClock)(nil),              // 33: sessionpb.v1.SetClock
+	(*SetWorkloads)(nil),          // 34: sessionpb.v1.SetWorkloads
+	(*Heal)(nil),                  // 35: sessionpb.v1.Heal
+	(*ReplaceStore)(nil),          // 36: sessionpb.v1.ReplaceStore
+	(*Balance)(nil),               // 37: sessionpb.v1.Balance
+	(*Network)(nil),               // 38: sessionpb.v1.Network
+	(*Disk)(nil),                  // 39: sessionpb.v1.Disk
+	(*Link)(nil),                  // 40: sessionpb.v1.Link
+	(*Filter)(nil),                // 41: sessionpb.v1.Filter
+	(*StoreDisk)(nil),             // 42: sessionpb.v1.StoreDisk
+	(*StoreClock)(nil),            // 43: sessionpb.v1.StoreClock
+	(*Workload)(nil),              // 44: sessionpb.v1.Workload
+	(Bug)(0),                      // 45: sessionpb.v1.Bug
+	(MessageType)(0),              // 46: sessionpb.v1.MessageType
+	(*v1.RaftCommandRequest)(nil), // 47: raftcmdpb.v1.RaftCommandRequest
+	(CrashDurability)(0),          // 48: sessionpb.v1.CrashDurability
+	(CrashMoment)(0),              // 49: sessionpb.v1.CrashMoment
+	(PartitionKind)(0),            // 50: sessionpb.v1.PartitionKind
+	(*PartitionGroup)(nil),        // 51: sessionpb.v1.PartitionGroup
+	(DiskFault)(0),                // 52: sessionpb.v1.DiskFault
+	(*Clock)(nil),                 // 53: sessionpb.v1.Clock
 }
 var file_sessionpb_v1_run_proto_depIdxs = []int32{
 	3,  // 0: sessionpb.v1.Config.raft:type_name -> sessionpb.v1.RaftOptions
-	35, // 1: sessionpb.v1.Config.network:type_name -> sessionpb.v1.Network
-	36, // 2: sessionpb.v1.Config.disk:type_name -> sessionpb.v1.Disk
-	37, // 3: sessionpb.v1.Config.links:type_name -> sessionpb.v1.Link
-	38, // 4: sessionpb.v1.Config.filters:type_name -> sessionpb.v1.Filter
-	39, // 5: sessionpb.v1.Config.disks:type_name -> sessionpb.v1.StoreDisk
-	40, // 6: sessionpb.v1.Config.clocks:type_name -> sessionpb.v1.StoreClock
-	41, // 7: sessionpb.v1.Config.workloads:type_name -> sessionpb.v1.Workload
-	42, // 8: sessionpb.v1.Config.bugs:type_name -> sessionpb.v1.Bug
+	38, // 1: sessionpb.v1.Config.network:type_name -> sessionpb.v1.Network
+	39, // 2: sessionpb.v1.Config.disk:type_name -> sessionpb.v1.Disk
+	40, // 3: sessionpb.v1.Config.links:type_name -> sessionpb.v1.Link
+	41, // 4: sessionpb.v1.Config.filters:type_name -> sessionpb.v1.Filter
+	42, // 5: sessionpb.v1.Config.disks:type_name -> sessionpb.v1.StoreDisk
+	43, // 6: sessionpb.v1.Config.clocks:type_name -> sessionpb.v1.StoreClock
+	44, // 7: sessionpb.v1.Config.workloads:type_name -> sessionpb.v1.Workload
+	45, // 8: sessionpb.v1.Config.bugs:type_name -> sessionpb.v1.Bug
 	2,  // 9: sessionpb.v1.Config.given_logs:type_name -> sessionpb.v1.GivenLog
 	0,  // 10: sessionpb.v1.RaftOptions.optimizations:type_name -> sessionpb.v1.Optimization
 	4,  // 11: sessionpb.v1.RaftOptions.limits:type_name -> sessionpb.v1.StoreLimits
 	1,  // 12: sessionpb.v1.Run.config:type_name -> sessionpb.v1.Config
 	6,  // 13: sessionpb.v1.Run.actions:type_name -> sessionpb.v1.Action
-	7,  // 14: sessionpb.v1.Action.propose:type_name -> sessionpb.v1.Propose
-	10, // 15: sessionpb.v1.Action.crash_store:type_name -> sessionpb.v1.CrashStore
-	11, // 16: sessionpb.v1.Action.restart_store:type_name -> sessionpb.v1.RestartStore
-	12, // 17: sessionpb.v1.Action.drop_message:type_name -> sessionpb.v1.DropMessage
-	13, // 18: sessionpb.v1.Action.deliver_message:type_name -> sessionpb.v1.DeliverMessage
-	14, // 19: sessionpb.v1.Action.time_out_store:type_name -> sessionpb.v1.TimeOutStore
-	15, // 20: sessionpb.v1.Action.set_network:type_name -> sessionpb.v1.SetNetwork
-	16, // 21: sessionpb.v1.Action.set_disk:type_name -> sessionpb.v1.SetDisk
-	17, // 22: sessionpb.v1.Action.set_election_timeout:type_name -> sessionpb.v1.SetElectionTimeout
-	9,  // 23: sessionpb.v1.Action.add_store:type_name -> sessionpb.v1.AddStore
-	18, // 24: sessionpb.v1.Action.hold_message:type_name -> sessionpb.v1.HoldMessage
-	19, // 25: sessionpb.v1.Action.release_message:type_name -> sessionpb.v1.ReleaseMessage
-	20, // 26: sessionpb.v1.Action.delay_message:type_name -> sessionpb.v1.DelayMessage
-	21, // 27: sessionpb.v1.Action.duplicate_message:type_name -> sessionpb.v1.DuplicateMessage
-	23, // 28: sessionpb.v1.Action.set_links:type_name -> sessionpb.v1.SetLinks
-	24, // 29: sessionpb.v1.Action.partition:type_name -> sessionpb.v1.Partition
-	25, // 30: sessionpb.v1.Action.set_filters:type_name -> sessionpb.v1.SetFilters
-	26, // 31: sessionpb.v1.Action.fail_disk:type_name -> sessionpb.v1.FailDisk
-	27, // 32: sessionpb.v1.Action.corrupt_disk:type_name -> sessionpb.v1.CorruptDisk
-	28, // 33: sessionpb.v1.Action.pause_store:type_name -> sessionpb.v1.PauseStore
-	29, // 34: sessionpb.v1.Action.resume_store:type_name -> sessionpb.v1.ResumeStore
-	30, // 35: sessionpb.v1.Action.set_clock:type_name -> sessionpb.v1.SetClock
-	31, // 36: sessionpb.v1.Action.set_workloads:type_name -> sessionpb.v1.SetWorkloads
-	32, // 37: sessionpb.v1.Action.heal:type_name -> sessionpb.v1.Heal
-	33, // 38: sessionpb.v1.Action.replace_store:type_name -> sessionpb.v1.ReplaceStore
-	22, // 39: sessionpb.v1.Action.reverse_vote:type_name -> sessionpb.v1.ReverseVote
-	34, // 40: sessionpb.v1.Action.balance:type_name -> sessionpb.v1.Balance
-	43, // 41: sessionpb.v1.Propose.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	8,  // 42: sessionpb.v1.Propose.if_unchanged:type_name -> sessionpb.v1.ListedValue
-	44, // 43: sessionpb.v1.CrashStore.durability:type_name -> sessionpb.v1.CrashDurability
-	45, // 44: sessionpb.v1.CrashStore.moment:type_name -> sessionpb.v1.CrashMoment
-	35, // 45: sessionpb.v1.SetNetwork.network:type_name -> sessionpb.v1.Network
-	36, // 46: sessionpb.v1.SetDisk.disk:type_name -> sessionpb.v1.Disk
-	37, // 47: sessionpb.v1.SetLinks.links:type_name -> sessionpb.v1.Link
-	46, // 48: sessionpb.v1.Partition.kind:type_name -> sessionpb.v1.PartitionKind
-	47, // 49: sessionpb.v1.Partition.groups:type_name -> sessionpb.v1.PartitionGroup
-	38, // 50: sessionpb.v1.SetFilters.filters:type_name -> sessionpb.v1.Filter
-	48, // 51: sessionpb.v1.FailDisk.fault:type_name -> sessionpb.v1.DiskFault
-	49, // 52: sessionpb.v1.SetClock.clock:type_name -> sessionpb.v1.Clock
-	41, // 53: sessionpb.v1.SetWorkloads.workloads:type_name -> sessionpb.v1.Workload
-	54, // [54:54] is the sub-list for method output_type
-	54, // [54:54] is the sub-list for method input_type
-	54, // [54:54] is the sub-list for extension type_name
-	54, // [54:54] is the sub-list for extension extendee
-	0,  // [0:54] is the sub-list for field type_name
+	10, // 14: sessionpb.v1.Action.propose:type_name -> sessionpb.v1.Propose
+	13, // 15: sessionpb.v1.Action.crash_store:type_name -> sessionpb.v1.CrashStore
+	14, // 16: sessionpb.v1.Action.restart_store:type_name -> sessionpb.v1.RestartStore
+	15, // 17: sessionpb.v1.Action.drop_message:type_name -> sessionpb.v1.DropMessage
+	16, // 18: sessionpb.v1.Action.deliver_message:type_name -> sessionpb.v1.DeliverMessage
+	17, // 19: sessionpb.v1.Action.time_out_store:type_name -> sessionpb.v1.TimeOutStore
+	18, // 20: sessionpb.v1.Action.set_network:type_name -> sessionpb.v1.SetNetwork
+	19, // 21: sessionpb.v1.Action.set_disk:type_name -> sessionpb.v1.SetDisk
+	20, // 22: sessionpb.v1.Action.set_election_timeout:type_name -> sessionpb.v1.SetElectionTimeout
+	12, // 23: sessionpb.v1.Action.add_store:type_name -> sessionpb.v1.AddStore
+	21, // 24: sessionpb.v1.Action.hold_message:type_name -> sessionpb.v1.HoldMessage
+	22, // 25: sessionpb.v1.Action.release_message:type_name -> sessionpb.v1.ReleaseMessage
+	23, // 26: sessionpb.v1.Action.delay_message:type_name -> sessionpb.v1.DelayMessage
+	24, // 27: sessionpb.v1.Action.duplicate_message:type_name -> sessionpb.v1.DuplicateMessage
+	26, // 28: sessionpb.v1.Action.set_links:type_name -> sessionpb.v1.SetLinks
+	27, // 29: sessionpb.v1.Action.partition:type_name -> sessionpb.v1.Partition
+	28, // 30: sessionpb.v1.Action.set_filters:type_name -> sessionpb.v1.SetFilters
+	29, // 31: sessionpb.v1.Action.fail_disk:type_name -> sessionpb.v1.FailDisk
+	30, // 32: sessionpb.v1.Action.corrupt_disk:type_name -> sessionpb.v1.CorruptDisk
+	31, // 33: sessionpb.v1.Action.pause_store:type_name -> sessionpb.v1.PauseStore
+	32, // 34: sessionpb.v1.Action.resume_store:type_name -> sessionpb.v1.ResumeStore
+	33, // 35: sessionpb.v1.Action.set_clock:type_name -> sessionpb.v1.SetClock
+	34, // 36: sessionpb.v1.Action.set_workloads:type_name -> sessionpb.v1.SetWorkloads
+	35, // 37: sessionpb.v1.Action.heal:type_name -> sessionpb.v1.Heal
+	36, // 38: sessionpb.v1.Action.replace_store:type_name -> sessionpb.v1.ReplaceStore
+	25, // 39: sessionpb.v1.Action.reverse_vote:type_name -> sessionpb.v1.ReverseVote
+	37, // 40: sessionpb.v1.Action.balance:type_name -> sessionpb.v1.Balance
+	7,  // 41: sessionpb.v1.Action.message:type_name -> sessionpb.v1.MessageIdentity
+	46, // 42: sessionpb.v1.MessageIdentity.type:type_name -> sessionpb.v1.MessageType
+	9,  // 43: sessionpb.v1.Migration.actions:type_name -> sessionpb.v1.MigratedAction
+	6,  // 44: sessionpb.v1.MigratedAction.action:type_name -> sessionpb.v1.Action
+	47, // 45: sessionpb.v1.Propose.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	11, // 46: sessionpb.v1.Propose.if_unchanged:type_name -> sessionpb.v1.ListedValue
+	48, // 47: sessionpb.v1.CrashStore.durability:type_name -> sessionpb.v1.CrashDurability
+	49, // 48: sessionpb.v1.CrashStore.moment:type_name -> sessionpb.v1.CrashMoment
+	38, // 49: sessionpb.v1.SetNetwork.network:type_name -> sessionpb.v1.Network
+	39, // 50: sessionpb.v1.SetDisk.disk:type_name -> sessionpb.v1.Disk
+	40, // 51: sessionpb.v1.SetLinks.links:type_name -> sessionpb.v1.Link
+	50, // 52: sessionpb.v1.Partition.kind:type_name -> sessionpb.v1.PartitionKind
+	51, // 53: sessionpb.v1.Partition.groups:type_name -> sessionpb.v1.PartitionGroup
+	41, // 54: sessionpb.v1.SetFilters.filters:type_name -> sessionpb.v1.Filter
+	52, // 55: sessionpb.v1.FailDisk.fault:type_name -> sessionpb.v1.DiskFault
+	53, // 56: sessionpb.v1.SetClock.clock:type_name -> sessionpb.v1.Clock
+	44, // 57: sessionpb.v1.SetWorkloads.workloads:type_name -> sessionpb.v1.Workload
+	58, // [58:58] is the sub-list for method output_type
+	58, // [58:58] is the sub-list for method input_type
+	58, // [58:58] is the sub-list for extension type_name
+	58, // [58:58] is the sub-list for extension extendee
+	0,  // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_run_proto_init() }
@@ -2749,7 +3042,7 @@ func file_sessionpb_v1_run_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_run_proto_rawDesc), len(file_sessionpb_v1_run_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   34,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

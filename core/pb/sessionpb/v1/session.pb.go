@@ -1580,7 +1580,6 @@ type Command struct {
 	//	*Command_SetWatches
 	//	*Command_SetBranches
 	//	*Command_GetInside
-	//	*Command_FindCorrectedBug
 	//	*Command_GetPast
 	//	*Command_GetKeys
 	Command       isCommand_Command `protobuf_oneof:"command"`
@@ -1762,15 +1761,6 @@ func (x *Command) GetGetInside() *GetInside {
 	return nil
 }
 
-func (x *Command) GetFindCorrectedBug() *FindCorrectedBug {
-	if x != nil {
-		if x, ok := x.Command.(*Command_FindCorrectedBug); ok {
-			return x.FindCorrectedBug
-		}
-	}
-	return nil
-}
-
 func (x *Command) GetGetPast() *GetPast {
 	if x != nil {
 		if x, ok := x.Command.(*Command_GetPast); ok {
@@ -1858,10 +1848,6 @@ type Command_GetInside struct {
 	GetInside *GetInside `protobuf:"bytes,18,opt,name=get_inside,json=getInside,proto3,oneof"`
 }
 
-type Command_FindCorrectedBug struct {
-	FindCorrectedBug *FindCorrectedBug `protobuf:"bytes,19,opt,name=find_corrected_bug,json=findCorrectedBug,proto3,oneof"`
-}
-
 type Command_GetPast struct {
 	GetPast *GetPast `protobuf:"bytes,20,opt,name=get_past,json=getPast,proto3,oneof"`
 }
@@ -1902,20 +1888,16 @@ func (*Command_SetBranches) isCommand_Command() {}
 
 func (*Command_GetInside) isCommand_Command() {}
 
-func (*Command_FindCorrectedBug) isCommand_Command() {}
-
 func (*Command_GetPast) isCommand_Command() {}
 
 func (*Command_GetKeys) isCommand_Command() {}
 
 // Reset starts a run with the given configuration and schedules its actions. With restore_position it continues up to
-// the position stored in the run.
+// the position stored in the run. A run of another revision is migrated first, with all its branches.
 type Reset struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Run             *Run                   `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
 	RestorePosition bool                   `protobuf:"varint,2,opt,name=restore_position,json=restorePosition,proto3" json:"restore_position,omitempty"`
-	// A run of an older revision is repeated with the latest one. Its actions keep their times.
-	LatestRevision bool `protobuf:"varint,3,opt,name=latest_revision,json=latestRevision,proto3" json:"latest_revision,omitempty"`
 	// The branches to restore. The current one must be `run`. The watches in the list are ignored.
 	Branches      *BranchList `protobuf:"bytes,4,opt,name=branches,proto3" json:"branches,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1948,13 +1930,6 @@ func (x *Reset) GetRun() *Run {
 func (x *Reset) GetRestorePosition() bool {
 	if x != nil {
 		return x.RestorePosition
-	}
-	return false
-}
-
-func (x *Reset) GetLatestRevision() bool {
-	if x != nil {
-		return x.LatestRevision
 	}
 	return false
 }
@@ -2253,7 +2228,7 @@ func (x *WatchMet) GetExpired() bool {
 // Act performs an action now. If the viewer has gone back in time, this creates a branch.
 type Act struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The position in it is ignored.
+	// The position in it is ignored. If it has the identity of a message, that counts instead of the number.
 	Action        *Action `protobuf:"bytes,1,opt,name=action,proto3" json:"action,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2492,30 +2467,6 @@ func (x *CheckRecovery) GetWithoutHealing() bool {
 	return false
 }
 
-// FindCorrectedBug asks whether a run of an older revision suffers from a bug that no invariant shows. In a copy of the run at its
-// position, every fault is healed. It has met such a bug if a region then fails to recover, but does with the latest revision.
-type FindCorrectedBug struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *FindCorrectedBug) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (x *FindCorrectedBug) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[29]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
 // GetPast asks a live cluster about an entry of its history: for its replay in a region or, without one, for some of its events. Without
 // an entry, it asks for all that a recording needs.
 type GetPast struct {
@@ -2532,7 +2483,7 @@ func (x *GetPast) String() string {
 }
 
 func (x *GetPast) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[30]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2577,8 +2528,8 @@ type Reply struct {
 	//	*Reply_Act
 	//	*Reply_History
 	//	*Reply_Recovery
-	//	*Reply_CorrectedBug
 	//	*Reply_Keys
+	//	*Reply_Migration
 	Result isReply_Result `protobuf_oneof:"result"`
 	// The result of GetInside, in order: each is an encoded insidepb.v1.Inside.
 	Insides [][]byte `protobuf:"bytes,8,rep,name=insides,proto3" json:"insides,omitempty"`
@@ -2593,7 +2544,7 @@ func (x *Reply) String() string {
 }
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[31]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2670,19 +2621,19 @@ func (x *Reply) GetRecovery() *RecoveryResult {
 	return nil
 }
 
-func (x *Reply) GetCorrectedBug() string {
-	if x != nil {
-		if x, ok := x.Result.(*Reply_CorrectedBug); ok {
-			return x.CorrectedBug
-		}
-	}
-	return ""
-}
-
 func (x *Reply) GetKeys() *KeyPage {
 	if x != nil {
 		if x, ok := x.Result.(*Reply_Keys); ok {
 			return x.Keys
+		}
+	}
+	return nil
+}
+
+func (x *Reply) GetMigration() *Migration {
+	if x != nil {
+		if x, ok := x.Result.(*Reply_Migration); ok {
+			return x.Migration
 		}
 	}
 	return nil
@@ -2726,13 +2677,13 @@ type Reply_Recovery struct {
 	Recovery *RecoveryResult `protobuf:"bytes,7,opt,name=recovery,proto3,oneof"`
 }
 
-type Reply_CorrectedBug struct {
-	// Of FindCorrectedBug: the harm, as a clause, or empty.
-	CorrectedBug string `protobuf:"bytes,9,opt,name=corrected_bug,json=correctedBug,proto3,oneof"`
-}
-
 type Reply_Keys struct {
 	Keys *KeyPage `protobuf:"bytes,11,opt,name=keys,proto3,oneof"`
+}
+
+type Reply_Migration struct {
+	// In a notice: a Reset has migrated its run.
+	Migration *Migration `protobuf:"bytes,12,opt,name=migration,proto3,oneof"`
 }
 
 func (*Reply_Hash) isReply_Result() {}
@@ -2745,9 +2696,9 @@ func (*Reply_History) isReply_Result() {}
 
 func (*Reply_Recovery) isReply_Result() {}
 
-func (*Reply_CorrectedBug) isReply_Result() {}
-
 func (*Reply_Keys) isReply_Result() {}
+
+func (*Reply_Migration) isReply_Result() {}
 
 // GetInside asks what the loop of a store holds during some steps of the current branch, in the past or in the future. It changes
 // nothing: the answer comes from a copy of the run. That is quickest if each query begins where the previous one ended.
@@ -2766,7 +2717,7 @@ func (x *GetInside) String() string {
 }
 
 func (x *GetInside) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[32]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2818,7 +2769,7 @@ func (x *GetKeys) String() string {
 }
 
 func (x *GetKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[33]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2879,7 +2830,7 @@ func (x *KeyPage) String() string {
 }
 
 func (x *KeyPage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[34]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2950,7 +2901,7 @@ func (x *KeyRow) String() string {
 }
 
 func (x *KeyRow) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[35]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3014,7 +2965,7 @@ func (x *KeyReplica) String() string {
 }
 
 func (x *KeyReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[36]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3068,7 +3019,7 @@ func (x *History) String() string {
 }
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[37]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3112,7 +3063,7 @@ func (x *RecoveryResult) String() string {
 }
 
 func (x *RecoveryResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[38]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3176,7 +3127,7 @@ func (x *RegionRecovery) String() string {
 }
 
 func (x *RegionRecovery) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3241,7 +3192,7 @@ func (x *Verdict) String() string {
 }
 
 func (x *Verdict) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3308,7 +3259,7 @@ func (x *KeyVerdict) String() string {
 }
 
 func (x *KeyVerdict) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3381,7 +3332,7 @@ func (x *HashResult) String() string {
 }
 
 func (x *HashResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3414,7 +3365,7 @@ func (x *ActResult) String() string {
 }
 
 func (x *ActResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3460,13 +3411,8 @@ type Status struct {
 	MessagesInFlight uint32      `protobuf:"varint,11,opt,name=messages_in_flight,json=messagesInFlight,proto3" json:"messages_in_flight,omitempty"`
 	Actions          uint32      `protobuf:"varint,12,opt,name=actions,proto3" json:"actions,omitempty"`
 	Live             *LiveStatus `protobuf:"bytes,13,opt,name=live,proto3" json:"live,omitempty"`
-	// The violations so far of checks that are newer than the run's revision. They are no events of the run, which keeps its hash.
-	// Each has the seq and the time of the event that revealed it.
-	UnhashedViolations []*Event `protobuf:"bytes,14,rep,name=unhashed_violations,json=unhashedViolations,proto3" json:"unhashed_violations,omitempty"`
-	// The message of the first of them, unless a planted bug or a violated assumption may have caused it.
-	CorrectedBug  string `protobuf:"bytes,15,opt,name=corrected_bug,json=correctedBug,proto3" json:"corrected_bug,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Status) String() string {
@@ -3474,7 +3420,7 @@ func (x *Status) String() string {
 }
 
 func (x *Status) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3576,20 +3522,6 @@ func (x *Status) GetLive() *LiveStatus {
 	return nil
 }
 
-func (x *Status) GetUnhashedViolations() []*Event {
-	if x != nil {
-		return x.UnhashedViolations
-	}
-	return nil
-}
-
-func (x *Status) GetCorrectedBug() string {
-	if x != nil {
-		return x.CorrectedBug
-	}
-	return ""
-}
-
 // LiveStatus is the status of a live session.
 type LiveStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3624,7 +3556,7 @@ func (x *LiveStatus) String() string {
 }
 
 func (x *LiveStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3735,7 +3667,7 @@ func (x *StoreStatus) String() string {
 }
 
 func (x *StoreStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[46]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3793,7 +3725,7 @@ func (x *Health) String() string {
 }
 
 func (x *Health) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[47]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3850,7 +3782,7 @@ func (x *LostReplicas) String() string {
 }
 
 func (x *LostReplicas) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[48]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3913,7 +3845,7 @@ func (x *Replacement) String() string {
 }
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[49]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3996,7 +3928,7 @@ func (x *StoreUnreachable) String() string {
 }
 
 func (x *StoreUnreachable) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[50]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4055,7 +3987,7 @@ func (x *Recording) String() string {
 }
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[51]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4146,7 +4078,7 @@ func (x *RecordingSegment) String() string {
 }
 
 func (x *RecordingSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[52]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4199,7 +4131,7 @@ func (x *Work) String() string {
 }
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[53]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4258,7 +4190,7 @@ func (x *Branch) String() string {
 }
 
 func (x *Branch) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[54]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4348,7 +4280,7 @@ func (x *BranchList) String() string {
 }
 
 func (x *BranchList) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[55]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4503,7 +4435,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	" \x01(\rR\x17electionTimeoutTicksMax\x12(\n" +
 	"\x10region_bytes_min\x18\v \x01(\x04R\x0eregionBytesMin\x127\n" +
 	"\x18snapshot_chunk_bytes_min\x18\f \x01(\rR\x15snapshotChunkBytesMin\x129\n" +
-	"\x19operations_per_second_max\x18\r \x01(\rR\x16operationsPerSecondMax\"\xe1\b\n" +
+	"\x19operations_per_second_max\x18\r \x01(\rR\x16operationsPerSecondMax\"\xab\b\n" +
 	"\aCommand\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12+\n" +
 	"\x05reset\x18\x02 \x01(\v2\x13.sessionpb.v1.ResetH\x00R\x05reset\x12(\n" +
@@ -4526,16 +4458,14 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"setWatches\x12=\n" +
 	"\fset_branches\x18\x11 \x01(\v2\x18.sessionpb.v1.BranchListH\x00R\vsetBranches\x128\n" +
 	"\n" +
-	"get_inside\x18\x12 \x01(\v2\x17.sessionpb.v1.GetInsideH\x00R\tgetInside\x12N\n" +
-	"\x12find_corrected_bug\x18\x13 \x01(\v2\x1e.sessionpb.v1.FindCorrectedBugH\x00R\x10findCorrectedBug\x122\n" +
+	"get_inside\x18\x12 \x01(\v2\x17.sessionpb.v1.GetInsideH\x00R\tgetInside\x122\n" +
 	"\bget_past\x18\x14 \x01(\v2\x15.sessionpb.v1.GetPastH\x00R\agetPast\x122\n" +
 	"\bget_keys\x18\x15 \x01(\v2\x15.sessionpb.v1.GetKeysH\x00R\agetKeysB\t\n" +
-	"\acommandJ\x04\b\x0f\x10\x10R\rreplace_store\"\xb6\x01\n" +
+	"\acommandJ\x04\b\x0f\x10\x10J\x04\b\x13\x10\x14R\rreplace_storeR\x12find_corrected_bug\"\xa4\x01\n" +
 	"\x05Reset\x12#\n" +
 	"\x03run\x18\x01 \x01(\v2\x11.sessionpb.v1.RunR\x03run\x12)\n" +
-	"\x10restore_position\x18\x02 \x01(\bR\x0frestorePosition\x12'\n" +
-	"\x0flatest_revision\x18\x03 \x01(\bR\x0elatestRevision\x124\n" +
-	"\bbranches\x18\x04 \x01(\v2\x18.sessionpb.v1.BranchListR\bbranches\"l\n" +
+	"\x10restore_position\x18\x02 \x01(\bR\x0frestorePosition\x124\n" +
+	"\bbranches\x18\x04 \x01(\v2\x18.sessionpb.v1.BranchListR\bbranchesJ\x04\b\x03\x10\x04R\x0flatest_revision\"l\n" +
 	"\x04Step\x12*\n" +
 	"\x04unit\x18\x01 \x01(\x0e2\x16.sessionpb.v1.StepUnitR\x04unit\x12\x19\n" +
 	"\bstore_id\x18\x02 \x01(\x04R\astoreId\x12\x1d\n" +
@@ -4578,15 +4508,14 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"GetHistory\"L\n" +
 	"\rCheckRecovery\x12\x12\n" +
 	"\x04seed\x18\x01 \x01(\x04R\x04seed\x12'\n" +
-	"\x0fwithout_healing\x18\x02 \x01(\bR\x0ewithoutHealing\"\x12\n" +
-	"\x10FindCorrectedBug\"u\n" +
+	"\x0fwithout_healing\x18\x02 \x01(\bR\x0ewithoutHealing\"u\n" +
 	"\aGetPast\x12\x19\n" +
 	"\bentry_id\x18\x01 \x01(\x06R\aentryId\x12 \n" +
 	"\tregion_id\x18\x02 \x01(\x04H\x00R\bregionId\x88\x01\x01\x12\x1f\n" +
 	"\vfirst_event\x18\x03 \x01(\rR\n" +
 	"firstEventB\f\n" +
 	"\n" +
-	"_region_id\"\xbf\x03\n" +
+	"_region_id\"\xe6\x03\n" +
 	"\x05Reply\x12\x1d\n" +
 	"\n" +
 	"command_id\x18\x01 \x01(\x04R\tcommandId\x12\x18\n" +
@@ -4595,13 +4524,14 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x03run\x18\x04 \x01(\v2\x11.sessionpb.v1.RunH\x00R\x03run\x12+\n" +
 	"\x03act\x18\x05 \x01(\v2\x17.sessionpb.v1.ActResultH\x00R\x03act\x121\n" +
 	"\ahistory\x18\x06 \x01(\v2\x15.sessionpb.v1.HistoryH\x00R\ahistory\x12:\n" +
-	"\brecovery\x18\a \x01(\v2\x1c.sessionpb.v1.RecoveryResultH\x00R\brecovery\x12%\n" +
-	"\rcorrected_bug\x18\t \x01(\tH\x00R\fcorrectedBug\x12+\n" +
-	"\x04keys\x18\v \x01(\v2\x15.sessionpb.v1.KeyPageH\x00R\x04keys\x12\x18\n" +
+	"\brecovery\x18\a \x01(\v2\x1c.sessionpb.v1.RecoveryResultH\x00R\brecovery\x12+\n" +
+	"\x04keys\x18\v \x01(\v2\x15.sessionpb.v1.KeyPageH\x00R\x04keys\x127\n" +
+	"\tmigration\x18\f \x01(\v2\x17.sessionpb.v1.MigrationH\x00R\tmigration\x12\x18\n" +
 	"\ainsides\x18\b \x03(\fR\ainsides\x12\x12\n" +
 	"\x04past\x18\n" +
 	" \x01(\fR\x04pastB\b\n" +
-	"\x06result\"f\n" +
+	"\x06resultJ\x04\b\t\x10\n" +
+	"R\rcorrected_bug\"f\n" +
 	"\tGetInside\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x1b\n" +
 	"\tfrom_step\x18\x02 \x01(\x04R\bfromStep\x12!\n" +
@@ -4669,7 +4599,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x04hash\x18\x01 \x01(\tR\x04hash\"m\n" +
 	"\tActResult\x12!\n" +
 	"\foperation_id\x18\x01 \x01(\x04R\voperationId\x12=\n" +
-	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\"\x8f\x04\n" +
+	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\"\xd4\x03\n" +
 	"\x06Status\x12\x1d\n" +
 	"\n" +
 	"now_micros\x18\x01 \x01(\x03R\tnowMicros\x12\x10\n" +
@@ -4685,9 +4615,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	" \x01(\rR\factionsAhead\x12,\n" +
 	"\x12messages_in_flight\x18\v \x01(\rR\x10messagesInFlight\x12\x18\n" +
 	"\aactions\x18\f \x01(\rR\aactions\x12,\n" +
-	"\x04live\x18\r \x01(\v2\x18.sessionpb.v1.LiveStatusR\x04live\x12D\n" +
-	"\x13unhashed_violations\x18\x0e \x03(\v2\x13.sessionpb.v1.EventR\x12unhashedViolations\x12#\n" +
-	"\rcorrected_bug\x18\x0f \x01(\tR\fcorrectedBug\"\x9c\x04\n" +
+	"\x04live\x18\r \x01(\v2\x18.sessionpb.v1.LiveStatusR\x04liveJ\x04\b\x0e\x10\x0fJ\x04\b\x0f\x10\x10R\x13unhashed_violationsR\rcorrected_bug\"\x9c\x04\n" +
 	"\n" +
 	"LiveStatus\x12@\n" +
 	"\vunreachable\x18\x01 \x03(\v2\x1e.sessionpb.v1.StoreUnreachableR\vunreachable\x12\x18\n" +
@@ -4853,7 +4781,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x18HEALTH_STATE_UNAVAILABLE\x10\x03B)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_session_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_sessionpb_v1_session_proto_goTypes = []any{
 	(SourceKind)(0),                 // 0: sessionpb.v1.SourceKind
 	(Capability)(0),                 // 1: sessionpb.v1.Capability
@@ -4892,40 +4820,40 @@ var file_sessionpb_v1_session_proto_goTypes = []any{
 	(*GetKeyframe)(nil),             // 34: sessionpb.v1.GetKeyframe
 	(*GetHistory)(nil),              // 35: sessionpb.v1.GetHistory
 	(*CheckRecovery)(nil),           // 36: sessionpb.v1.CheckRecovery
-	(*FindCorrectedBug)(nil),        // 37: sessionpb.v1.FindCorrectedBug
-	(*GetPast)(nil),                 // 38: sessionpb.v1.GetPast
-	(*Reply)(nil),                   // 39: sessionpb.v1.Reply
-	(*GetInside)(nil),               // 40: sessionpb.v1.GetInside
-	(*GetKeys)(nil),                 // 41: sessionpb.v1.GetKeys
-	(*KeyPage)(nil),                 // 42: sessionpb.v1.KeyPage
-	(*KeyRow)(nil),                  // 43: sessionpb.v1.KeyRow
-	(*KeyReplica)(nil),              // 44: sessionpb.v1.KeyReplica
-	(*History)(nil),                 // 45: sessionpb.v1.History
-	(*RecoveryResult)(nil),          // 46: sessionpb.v1.RecoveryResult
-	(*RegionRecovery)(nil),          // 47: sessionpb.v1.RegionRecovery
-	(*Verdict)(nil),                 // 48: sessionpb.v1.Verdict
-	(*KeyVerdict)(nil),              // 49: sessionpb.v1.KeyVerdict
-	(*HashResult)(nil),              // 50: sessionpb.v1.HashResult
-	(*ActResult)(nil),               // 51: sessionpb.v1.ActResult
-	(*Status)(nil),                  // 52: sessionpb.v1.Status
-	(*LiveStatus)(nil),              // 53: sessionpb.v1.LiveStatus
-	(*StoreStatus)(nil),             // 54: sessionpb.v1.StoreStatus
-	(*Health)(nil),                  // 55: sessionpb.v1.Health
-	(*LostReplicas)(nil),            // 56: sessionpb.v1.LostReplicas
-	(*Replacement)(nil),             // 57: sessionpb.v1.Replacement
-	(*StoreUnreachable)(nil),        // 58: sessionpb.v1.StoreUnreachable
-	(*Recording)(nil),               // 59: sessionpb.v1.Recording
-	(*RecordingSegment)(nil),        // 60: sessionpb.v1.RecordingSegment
-	(*Work)(nil),                    // 61: sessionpb.v1.Work
-	(*Branch)(nil),                  // 62: sessionpb.v1.Branch
-	(*BranchList)(nil),              // 63: sessionpb.v1.BranchList
-	(MessageType)(0),                // 64: sessionpb.v1.MessageType
-	(*Keyframe)(nil),                // 65: sessionpb.v1.Keyframe
-	(*Event)(nil),                   // 66: sessionpb.v1.Event
-	(*v1.Region)(nil),               // 67: metapb.v1.Region
-	(*Config)(nil),                  // 68: sessionpb.v1.Config
-	(*Run)(nil),                     // 69: sessionpb.v1.Run
-	(*Action)(nil),                  // 70: sessionpb.v1.Action
+	(*GetPast)(nil),                 // 37: sessionpb.v1.GetPast
+	(*Reply)(nil),                   // 38: sessionpb.v1.Reply
+	(*GetInside)(nil),               // 39: sessionpb.v1.GetInside
+	(*GetKeys)(nil),                 // 40: sessionpb.v1.GetKeys
+	(*KeyPage)(nil),                 // 41: sessionpb.v1.KeyPage
+	(*KeyRow)(nil),                  // 42: sessionpb.v1.KeyRow
+	(*KeyReplica)(nil),              // 43: sessionpb.v1.KeyReplica
+	(*History)(nil),                 // 44: sessionpb.v1.History
+	(*RecoveryResult)(nil),          // 45: sessionpb.v1.RecoveryResult
+	(*RegionRecovery)(nil),          // 46: sessionpb.v1.RegionRecovery
+	(*Verdict)(nil),                 // 47: sessionpb.v1.Verdict
+	(*KeyVerdict)(nil),              // 48: sessionpb.v1.KeyVerdict
+	(*HashResult)(nil),              // 49: sessionpb.v1.HashResult
+	(*ActResult)(nil),               // 50: sessionpb.v1.ActResult
+	(*Status)(nil),                  // 51: sessionpb.v1.Status
+	(*LiveStatus)(nil),              // 52: sessionpb.v1.LiveStatus
+	(*StoreStatus)(nil),             // 53: sessionpb.v1.StoreStatus
+	(*Health)(nil),                  // 54: sessionpb.v1.Health
+	(*LostReplicas)(nil),            // 55: sessionpb.v1.LostReplicas
+	(*Replacement)(nil),             // 56: sessionpb.v1.Replacement
+	(*StoreUnreachable)(nil),        // 57: sessionpb.v1.StoreUnreachable
+	(*Recording)(nil),               // 58: sessionpb.v1.Recording
+	(*RecordingSegment)(nil),        // 59: sessionpb.v1.RecordingSegment
+	(*Work)(nil),                    // 60: sessionpb.v1.Work
+	(*Branch)(nil),                  // 61: sessionpb.v1.Branch
+	(*BranchList)(nil),              // 62: sessionpb.v1.BranchList
+	(MessageType)(0),                // 63: sessionpb.v1.MessageType
+	(*Keyframe)(nil),                // 64: sessionpb.v1.Keyframe
+	(*Event)(nil),                   // 65: sessionpb.v1.Event
+	(*v1.Region)(nil),               // 66: metapb.v1.Region
+	(*Config)(nil),                  // 67: sessionpb.v1.Config
+	(*Run)(nil),                     // 68: sessionpb.v1.Run
+	(*Action)(nil),                  // 69: sessionpb.v1.Action
+	(*Migration)(nil),               // 70: sessionpb.v1.Migration
 	(*Operation)(nil),               // 71: sessionpb.v1.Operation
 	(*v11.RaftCommandResponse)(nil), // 72: raftcmdpb.v1.RaftCommandResponse
 	(*BalanceProgress)(nil),         // 73: sessionpb.v1.BalanceProgress
@@ -4934,23 +4862,23 @@ var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	21, // 0: sessionpb.v1.Request.commands:type_name -> sessionpb.v1.Command
 	9,  // 1: sessionpb.v1.Request.attach:type_name -> sessionpb.v1.Attach
 	10, // 2: sessionpb.v1.Attach.event_filter:type_name -> sessionpb.v1.EventFilter
-	64, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
+	63, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
 	17, // 4: sessionpb.v1.Frame.hello:type_name -> sessionpb.v1.Hello
-	65, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
-	66, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
-	39, // 7: sessionpb.v1.Frame.replies:type_name -> sessionpb.v1.Reply
-	52, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
-	63, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
+	64, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
+	65, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
+	38, // 7: sessionpb.v1.Frame.replies:type_name -> sessionpb.v1.Reply
+	51, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
+	62, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
 	14, // 10: sessionpb.v1.Frame.metrics:type_name -> sessionpb.v1.MetricsPoint
 	13, // 11: sessionpb.v1.Frame.gap:type_name -> sessionpb.v1.Gap
 	28, // 12: sessionpb.v1.Frame.watches_met:type_name -> sessionpb.v1.WatchMet
 	12, // 13: sessionpb.v1.Frame.overview:type_name -> sessionpb.v1.RegionOverview
-	67, // 14: sessionpb.v1.RegionOverview.changed:type_name -> metapb.v1.Region
+	66, // 14: sessionpb.v1.RegionOverview.changed:type_name -> metapb.v1.Region
 	15, // 15: sessionpb.v1.MetricsPoint.members:type_name -> sessionpb.v1.MemberMetrics
 	16, // 16: sessionpb.v1.MemberMetrics.round_trips:type_name -> sessionpb.v1.RoundTrip
 	0,  // 17: sessionpb.v1.Hello.source_kind:type_name -> sessionpb.v1.SourceKind
 	1,  // 18: sessionpb.v1.Hello.capabilities:type_name -> sessionpb.v1.Capability
-	68, // 19: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
+	67, // 19: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
 	20, // 20: sessionpb.v1.Hello.limits:type_name -> sessionpb.v1.Limits
 	18, // 21: sessionpb.v1.Hello.live:type_name -> sessionpb.v1.LiveCluster
 	19, // 22: sessionpb.v1.LiveCluster.stores:type_name -> sessionpb.v1.LiveStore
@@ -4969,57 +4897,56 @@ var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	36, // 35: sessionpb.v1.Command.check_recovery:type_name -> sessionpb.v1.CheckRecovery
 	10, // 36: sessionpb.v1.Command.set_event_filter:type_name -> sessionpb.v1.EventFilter
 	26, // 37: sessionpb.v1.Command.set_watches:type_name -> sessionpb.v1.SetWatches
-	63, // 38: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
-	40, // 39: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
-	37, // 40: sessionpb.v1.Command.find_corrected_bug:type_name -> sessionpb.v1.FindCorrectedBug
-	38, // 41: sessionpb.v1.Command.get_past:type_name -> sessionpb.v1.GetPast
-	41, // 42: sessionpb.v1.Command.get_keys:type_name -> sessionpb.v1.GetKeys
-	69, // 43: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
-	63, // 44: sessionpb.v1.Reset.branches:type_name -> sessionpb.v1.BranchList
-	3,  // 45: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
-	4,  // 46: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
-	27, // 47: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
-	70, // 48: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
-	5,  // 49: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
-	50, // 50: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
-	69, // 51: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
-	51, // 52: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
-	45, // 53: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
-	46, // 54: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
-	42, // 55: sessionpb.v1.Reply.keys:type_name -> sessionpb.v1.KeyPage
-	43, // 56: sessionpb.v1.KeyPage.rows:type_name -> sessionpb.v1.KeyRow
-	44, // 57: sessionpb.v1.KeyPage.replicas:type_name -> sessionpb.v1.KeyReplica
+	62, // 38: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
+	39, // 39: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
+	37, // 40: sessionpb.v1.Command.get_past:type_name -> sessionpb.v1.GetPast
+	40, // 41: sessionpb.v1.Command.get_keys:type_name -> sessionpb.v1.GetKeys
+	68, // 42: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
+	62, // 43: sessionpb.v1.Reset.branches:type_name -> sessionpb.v1.BranchList
+	3,  // 44: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
+	4,  // 45: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
+	27, // 46: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
+	69, // 47: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
+	5,  // 48: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
+	49, // 49: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
+	68, // 50: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
+	50, // 51: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
+	44, // 52: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
+	45, // 53: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
+	41, // 54: sessionpb.v1.Reply.keys:type_name -> sessionpb.v1.KeyPage
+	70, // 55: sessionpb.v1.Reply.migration:type_name -> sessionpb.v1.Migration
+	42, // 56: sessionpb.v1.KeyPage.rows:type_name -> sessionpb.v1.KeyRow
+	43, // 57: sessionpb.v1.KeyPage.replicas:type_name -> sessionpb.v1.KeyReplica
 	71, // 58: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
-	47, // 59: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
+	46, // 59: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
 	6,  // 60: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
-	49, // 61: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
+	48, // 61: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
 	6,  // 62: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
 	72, // 63: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	61, // 64: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
-	53, // 65: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
-	66, // 66: sessionpb.v1.Status.unhashed_violations:type_name -> sessionpb.v1.Event
-	58, // 67: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
-	57, // 68: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
-	56, // 69: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	73, // 70: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
-	55, // 71: sessionpb.v1.LiveStatus.health:type_name -> sessionpb.v1.Health
-	54, // 72: sessionpb.v1.LiveStatus.stores:type_name -> sessionpb.v1.StoreStatus
-	7,  // 73: sessionpb.v1.Health.state:type_name -> sessionpb.v1.HealthState
-	17, // 74: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
-	60, // 75: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
-	14, // 76: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
-	65, // 77: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
-	66, // 78: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
-	13, // 79: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
-	12, // 80: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
-	69, // 81: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
-	62, // 82: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
-	27, // 83: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
-	84, // [84:84] is the sub-list for method output_type
-	84, // [84:84] is the sub-list for method input_type
-	84, // [84:84] is the sub-list for extension type_name
-	84, // [84:84] is the sub-list for extension extendee
-	0,  // [0:84] is the sub-list for field type_name
+	60, // 64: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
+	52, // 65: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
+	57, // 66: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
+	56, // 67: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
+	55, // 68: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	73, // 69: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
+	54, // 70: sessionpb.v1.LiveStatus.health:type_name -> sessionpb.v1.Health
+	53, // 71: sessionpb.v1.LiveStatus.stores:type_name -> sessionpb.v1.StoreStatus
+	7,  // 72: sessionpb.v1.Health.state:type_name -> sessionpb.v1.HealthState
+	17, // 73: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
+	59, // 74: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
+	14, // 75: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
+	64, // 76: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
+	65, // 77: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
+	13, // 78: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
+	12, // 79: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
+	68, // 80: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
+	61, // 81: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
+	27, // 82: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
+	83, // [83:83] is the sub-list for method output_type
+	83, // [83:83] is the sub-list for method input_type
+	83, // [83:83] is the sub-list for extension type_name
+	83, // [83:83] is the sub-list for extension extendee
+	0,  // [0:83] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_session_proto_init() }
@@ -5048,19 +4975,18 @@ func file_sessionpb_v1_session_proto_init() {
 		(*Command_SetWatches)(nil),
 		(*Command_SetBranches)(nil),
 		(*Command_GetInside)(nil),
-		(*Command_FindCorrectedBug)(nil),
 		(*Command_GetPast)(nil),
 		(*Command_GetKeys)(nil),
 	}
-	file_sessionpb_v1_session_proto_msgTypes[30].OneofWrappers = []any{}
-	file_sessionpb_v1_session_proto_msgTypes[31].OneofWrappers = []any{
+	file_sessionpb_v1_session_proto_msgTypes[29].OneofWrappers = []any{}
+	file_sessionpb_v1_session_proto_msgTypes[30].OneofWrappers = []any{
 		(*Reply_Hash)(nil),
 		(*Reply_Run)(nil),
 		(*Reply_Act)(nil),
 		(*Reply_History)(nil),
 		(*Reply_Recovery)(nil),
-		(*Reply_CorrectedBug)(nil),
 		(*Reply_Keys)(nil),
+		(*Reply_Migration)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -5068,7 +4994,7 @@ func file_sessionpb_v1_session_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_session_proto_rawDesc), len(file_sessionpb_v1_session_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   56,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

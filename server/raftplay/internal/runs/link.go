@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/internal/input"
 	"raftplay/server/internal/recordingfile"
@@ -82,6 +83,10 @@ func decodeLink(text string) (*sessionpb.Run, error) {
 	}
 	// The sender's note is an unknown field, which only the page shows.
 	if err := (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(encoded, run); err != nil {
+		return nil, errDamagedLink
+	}
+	// A run of a later revision must be refused if it has other unknown fields, so it keeps them.
+	if run.GetConfig().GetRevision() > core.Revision && proto.Unmarshal(encoded, run) != nil {
 		return nil, errDamagedLink
 	}
 	if run.GetConfig().GetStores() == 0 {

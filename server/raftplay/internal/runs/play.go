@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"runtime/metrics"
+	"strings"
+	"time"
 
 	"raftplay/core"
 	"raftplay/core/check"
@@ -25,8 +27,9 @@ func NewPlayer(p *cli.Program, run *sessionpb.Run, observers ...sim.Observer) (*
 	if given := givenlogs.Explain(sim.GivenServers(run.GetConfig())); given.Possibility == givenlogs.Impossible {
 		return nil, cli.Usagef("the run's given logs cannot arise: %s", givenlogs.Paragraph(given.Reason))
 	}
-	if player.Migrated {
-		p.Warnf("this run was made by another version of raftplay, and may go differently in version %s", core.Version)
+	if m := player.Migration; m != nil {
+		p.Warnf("this run was made in revision %d of the simulation, and may go differently in this raftplay, which plays revision %d",
+			m.GetFromRevision(), core.Revision)
 	}
 	return player, nil
 }
@@ -54,13 +57,37 @@ func Play(ctx context.Context, p *cli.Program, player *sim.Player, run *sessionp
 		}
 	}
 	shown.Clear()
-	if n := len(player.Refused); n == 1 && player.Migrated {
-		p.Warnf("1 action of this run is no longer possible and was skipped: %v", player.Refused[0])
-	} else if n > 1 && player.Migrated {
-		p.Warnf("%d actions of this run are no longer possible and were skipped, the first of them: %v", n, player.Refused[0])
+	for _, a := range player.Migration.GetActions() {
+		p.Warnf("%s", DescribeMigrated(a))
 	}
 	return nil
 }
+
+// DescribeMigrated says in a sentence what has become of an action of a migrated run.
+func DescribeMigrated(migrated *sessionpb.MigratedAction) string {
+	a := migrated.GetAction()
+	body := a.ProtoReflect().WhichOneof(a.ProtoReflect().Descriptor().Oneofs().ByName("action"))
+	what := inWords(string(body.Name()))
+	if id := sim.MessageIDOf(a); id != nil && *id != 0 {
+		what += fmt.Sprint(" ", *id)
+	}
+	name := fmt.Sprintf("action %d (%s) at %v", migrated.GetNumber(), what, time.Duration(a.GetAtMicros())*time.Microsecond)
+	switch {
+	case migrated.GetFailure() == "":
+		return fmt.Sprintf("%s has only the number of its message, which is now %s", name, describeMessage(a.GetMessage()))
+	case a.GetMessage() != nil:
+		return fmt.Sprintf("%s was skipped: %s. It was for %s", name, migrated.GetFailure(), describeMessage(a.GetMessage()))
+	}
+	return fmt.Sprintf("%s was skipped: %s", name, migrated.GetFailure())
+}
+
+func describeMessage(m *sessionpb.MessageIdentity) string {
+	kind := inWords(strings.TrimPrefix(m.GetType().String(), "MESSAGE_TYPE_"))
+	return fmt.Sprintf("the %s that S%d sent to S%d at %v", kind, m.GetFromStore(), m.GetToStore(), time.Duration(m.GetSentMicros())*time.Microsecond)
+}
+
+// inWords turns a name of the schema into words.
+func inWords(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", " ")) }
 
 // runMemoryBytesMax limits what a simulated run holds, unless GOMEMLIMIT sets another limit. Logs, regions, held messages and the
 // history of clients can all grow with a run, and no setting alone says how fast.

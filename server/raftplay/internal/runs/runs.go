@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/server/internal/input"
@@ -112,8 +113,8 @@ func decodeRun(content *input.Content) (*sessionpb.Run, error) {
 		return run, nil
 	}
 	if err := protojson.Unmarshal(sessionpb.UpgradeRunJSON(text), run); err != nil {
-		if future := sim.ValidateRevision(revisionOf(text)); future != nil {
-			return nil, input.Problemf(errInvalidRun, "cannot be played: %v", future)
+		if revision := revisionOf(text); revision > uint64(core.Revision) {
+			return nil, input.Problemf(errInvalidRun, "cannot be played: %v", sim.NewerRunError(revision))
 		}
 		cause := stripProtoPrefix(err)
 		if json.NewDecoder(bytes.NewReader(text)).Decode(new(struct{})) == io.ErrUnexpectedEOF {

@@ -79,8 +79,15 @@ func (o *findFlags) search(ctx context.Context, p *cli.Program, condition string
 	if err != nil {
 		return cli.Usage(err)
 	}
-	if _, err := runs.NewPlayer(p, start); err != nil {
+	opened, err := runs.NewPlayer(p, start)
+	if err != nil {
 		return err
+	}
+	if opened.Migration != nil {
+		if err := runs.Play(ctx, p, opened, start, func() bool { return false }); err != nil {
+			return err
+		}
+		start = opened.Played()
 	}
 	var file *platform.NewFile
 	if o.output != "" && o.output != "-" {
@@ -98,6 +105,7 @@ func (o *findFlags) search(ctx context.Context, p *cli.Program, condition string
 		listing = p.Stderr
 	}
 	result := newFindResult(condition, found, progress)
+	result.Migration = newMigration(opened.Migration)
 	if found == nil {
 		if o.json {
 			err = result.print(listing, true)
@@ -178,6 +186,8 @@ type findResult struct {
 	Event      uint64 `json:"event,omitempty"`
 	Violation  string `json:"violation,omitempty"`
 	Hash       string `json:"hash,omitempty"`
+
+	Migration *migration `json:"migration,omitempty"`
 }
 
 type foundAction struct {

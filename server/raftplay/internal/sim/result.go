@@ -14,6 +14,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/internal/usertext"
+	"raftplay/server/raftplay/internal/runs"
 	"raftplay/server/swarm"
 )
 
@@ -100,13 +101,42 @@ type simResult struct {
 	Until              string   `json:"until,omitempty"`      // the condition at which the run was to end
 	UntilEvent         uint64   `json:"untilEvent,omitempty"` // the last event when it was true; 0 if it never was
 	Hash               string   `json:"hash"`
+
+	Migration *migration `json:"migration,omitempty"`
+}
+
+// migration is in the output if the run was made in another revision.
+type migration struct {
+	FromRevision uint32           `json:"fromRevision"`
+	Actions      []migratedAction `json:"actions"`
+}
+
+// migratedAction was skipped, or had only the number of its message.
+type migratedAction struct {
+	Number     uint32 `json:"number"`
+	TimeMicros int64  `json:"timeMicros"`
+	Skipped    bool   `json:"skipped"`
+	Text       string `json:"text"`
+}
+
+func newMigration(m *sessionpb.Migration) *migration {
+	if m == nil {
+		return nil
+	}
+	out := &migration{FromRevision: m.GetFromRevision(), Actions: []migratedAction{}}
+	for _, a := range m.GetActions() {
+		out.Actions = append(out.Actions, migratedAction{
+			Number: a.GetNumber(), TimeMicros: a.GetAction().GetAtMicros(), Skipped: a.GetFailure() != "", Text: runs.DescribeMigrated(a),
+		})
+	}
+	return out
 }
 
 // result returns the summary of the run so far. Later events do not change it.
 func (t *runStats) result(run *sessionpb.Run, player *sim.Player, hash string) *simResult {
 	s, w := t.simResult, player.World
 	s.Seed, s.Stores, s.Hash = run.GetConfig().GetSeed(), run.GetConfig().GetStores(), hash
-	s.Revision = w.Config().GetRevision()
+	s.Revision, s.Migration = w.Config().GetRevision(), newMigration(player.Migration)
 	s.TimeMicros, s.Steps, s.Leader = w.Now(), w.Steps(), w.Leader()
 	s.Actions, s.ActionsRefused = len(run.GetActions()), len(player.Refused)
 	s.TermsLed, s.Violations = len(t.termsLed), append([]string{}, t.Violations...)

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -15,16 +16,21 @@ const revisionUsage = "fail unless this program plays that `revision` of the sim
 // then stops with the reason, instead of seeing other hashes.
 func requireRevision(text string) error {
 	name := strings.ToLower(strings.TrimSpace(text))
+	if name == "0.4" { // Scripts may name revision 2 by the version that introduced it.
+		name = "2"
+	}
 	if name == "" || name == "latest" {
 		return nil
 	}
-	revision, err := strconv.ParseUint(name, 10, 32)
-	if err != nil {
-		return fmt.Errorf("--revision must be latest or a number, not %q: this raftplay plays only revision %d", text, core.Revision)
+	if !revisionPattern.MatchString(name) {
+		return fmt.Errorf("--revision must be latest or a number, not %q", text)
 	}
-	if revision != uint64(core.Revision) {
-		return fmt.Errorf("this raftplay plays only revision %d of the simulation, not revision %d: "+
-			"use a raftplay that has it, or --revision latest, with which runs may go differently", core.Revision, revision)
+	if number, err := strconv.ParseUint(name, 10, 32); err == nil && number == uint64(core.Revision) {
+		return nil
 	}
-	return nil
+	return fmt.Errorf("--revision %s: this raftplay plays only revision %d of the simulation. "+
+		"Use a raftplay that has that revision, or --revision latest, with which a run may go differently", name, core.Revision)
 }
+
+// revisionPattern matches the number of a revision or of a version.
+var revisionPattern = regexp.MustCompile(`^\d+(\.\d+)?$`)

@@ -143,8 +143,8 @@ func exportedRunEndsInItsHash(t *testing.T, flag string, run *sessionpb.Run) {
 }
 
 // The file was written before some fields and enum values of runs were renamed. It must still be read as the same run.
-func TestARunWithOldFieldNamesKeepsItsHash(t *testing.T) {
-	const want = "80a2d6009335fcf77731e3ac49f9ac5ca39c4719b564f8036b1fa3d7da5c3ae5"
+func TestARunWithOldFieldNamesIsReadAsTheSameRun(t *testing.T) {
+	const want = "c633d263334557e554de3c9a4389504da7f1395503c82ca24a2e0ed14a559bcf" // in revision 2
 	file, err := os.Open("testdata/run-old-names.json.gz")
 	if err != nil {
 		t.Fatal(err)
@@ -162,7 +162,7 @@ func TestARunWithOldFieldNamesKeepsItsHash(t *testing.T) {
 	if code != cli.ExitFine || !strings.Contains(stdout, "hash "+want) {
 		t.Errorf("code %d, no hash %s in\n%s", code, want, stdout)
 	}
-	if !strings.Contains(stderr, "made by version 0.1.0-dev and may go differently") {
+	if !strings.Contains(stderr, "made in revision 0 of the simulation, and may go differently") {
 		t.Errorf("the other version is not mentioned: %q", stderr)
 	}
 }
@@ -186,8 +186,22 @@ func TestARunOfAnOlderVersionWhoseStepsDoNotFitIsPlayedToItsEnd(t *testing.T) {
 	if s.TimeMicros != run.GetNowMicros() || s.Actions != len(run.GetActions()) || s.ActionsRefused != 1 {
 		t.Errorf("the run ends at %d µs, not %d µs, after %d actions, %d of them refused", s.TimeMicros, run.GetNowMicros(), s.Actions, s.ActionsRefused)
 	}
-	if !strings.Contains(stderr, "1 action of this run is no longer possible and was skipped: action 7 at ") {
-		t.Errorf("the skipped action is not mentioned: %q", stderr)
+	var skipped []uint32
+	for _, a := range s.Migration.Actions {
+		if !strings.Contains(stderr, a.Text+"\n") {
+			t.Errorf("only the JSON says %q", a.Text)
+		}
+		if a.Skipped {
+			skipped = append(skipped, a.Number)
+		}
+	}
+	for _, want := range []string{"may go differently", "action 7 (", " was skipped: "} {
+		if strings.Count(stderr, want) != 1 || len(skipped) != 1 {
+			t.Errorf("%v are skipped, and this should say %q once: %s", skipped, want, stderr)
+		}
+	}
+	if !strings.Contains(stderr, "has only the number of its message, which is now the ") {
+		t.Errorf("no message is named: %s", stderr)
 	}
 }
 

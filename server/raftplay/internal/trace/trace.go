@@ -125,7 +125,7 @@ func (n *idList) Type() string { return "numbers" }
 func (o *trace) write(ctx context.Context, p *cli.Program) error {
 	recording, run, err := runs.ReadTrace(o.file, p.Stdin)
 	if err == nil && run != nil {
-		err = sim.ValidateRun(run)
+		err = sim.ValidateStoredRun(run)
 	}
 	if err != nil {
 		return cli.Usage(err)

@@ -183,7 +183,7 @@ export function whatPlays({ steps, revision }: Lesson): string {
   return JSON.stringify([revision?.value, played], (key, value) => (key === "line" ? undefined : value));
 }
 
-/** Pins a lesson that names no revision, or only "latest", to this one. */
+/** Names this revision in a lesson that names none, or only "latest". */
 export function nameRevision(text: string, revision: number): string {
   const lesson = parseLesson(text);
   if (!lesson.steps[0]?.scene || typeof lesson.revision?.value === "number") return text;

@@ -1,5 +1,5 @@
 /** Writes the actions of a run as the commands of a lesson. */
-import { clone, equals } from "@bufbuild/protobuf";
+import { clone, create, equals } from "@bufbuild/protobuf";
 import * as build from "../../model/actions/builders";
 import { commandActions } from "../../model/command/commandActions";
 import { definitions } from "../../model/command/definitions";
@@ -48,8 +48,9 @@ function guessAllLines(action: Action, { cluster }: CommandLimits): string[] {
   return definitions.flatMap((definition) => guessLines(definition, action, cluster!));
 }
 
-function withoutPosition(action: Action): Action {
-  return { ...action, afterStep: 0n, atMicros: 0n, byTime: false };
+/** As a command gives it, without what a run adds. */
+function withoutPosition({ action }: Action): Action {
+  return create(ActionSchema, { action });
 }
 
 function withoutNames(limits: CommandLimits): CommandLimits {
@@ -65,7 +66,7 @@ function equivalents(action: Action): Action[] {
     // Region 0 stands for the first region.
     body.value.regionId = body.value.regionId === 0n ? 1n : 0n;
   } else if (body.case === "propose" && body.value.retry) {
-    // Runs of version 0.2 lack this flag, which only matters around a split.
+    // A stored run may lack this flag, which only matters around a split.
     body.value.followKey = !body.value.followKey;
   } else {
     return [action];

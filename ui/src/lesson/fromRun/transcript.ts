@@ -4,7 +4,6 @@
  */
 import { t, tn } from "../../i18n";
 import { eventAt, firstSeq, type History, type HistoryEvent } from "../../model/history/history";
-import { predatesRevisions } from "../../model/runs/revision";
 import { formatDuration } from "../../model/words/format";
 import { eventsOfHistory, MomentReader, type Moment } from "../../model/words/moments/moments";
 import type { Action, Run } from "../../pb/sessionpb/v1/run_pb";
@@ -50,8 +49,7 @@ type Position = Pick<Action, "afterStep" | "atMicros" | "byTime">;
 
 /** Plays from where the playhead is to the run's position. */
 export function transcribe(run: Run, playhead: Playhead, from: Beginning): Promise<Transcript> {
-  const isExact = from.isExact && !predatesRevisions(run.version);
-  return new Transcriber(playhead, isExact).transcribe(run, from);
+  return new Transcriber(playhead, from.isExact).transcribe(run, from);
 }
 
 class Transcriber {

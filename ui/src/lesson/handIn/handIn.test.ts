@@ -1,10 +1,13 @@
 import { readdirSync, readFileSync } from "node:fs";
+import { clone } from "@bufbuild/protobuf";
 import { beforeAll, expect, test } from "vitest";
 import { WasmCluster } from "../../../tools/lessons/wasmCluster";
+import { RunSchema } from "../../pb/sessionpb/v1/run_pb";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import type { Attempt } from "../attempt";
 import { packText } from "../lessonLink";
 import { LessonPlayer, type LessonCluster } from "../lessonPlayer";
+import { latestRevision } from "../../model/runs/revision";
 import { parseLesson } from "../parseLesson";
 import { parseScriptLine } from "../script";
 import { decodeHandIn, encodeHandIn } from "./handInLink";
@@ -43,7 +46,7 @@ async function attemptWith(lines: string, source: string, step = 1): Promise<Att
 async function judge(source: string, attempt: Attempt, step = 1) {
   const handIn = await decodeHandIn(await encodeHandIn({ source, lesson: parseLesson(source), step, attempt }));
   const judgement = await judgeHandIn(handIn, cluster);
-  const fingerprint = taskFingerprint(handIn.lesson, step, attempt.run.config!.revision);
+  const fingerprint = taskFingerprint(handIn.lesson, step, latestRevision(cluster.state.hello));
   return { ...judgement, flaw: judgement.flaw?.() ?? "", fingerprint };
 }
 
@@ -63,6 +66,48 @@ test("a solution is judged as one, with its commands and their times", async () 
       { text: printed, micros: start + 100_000, isBeforeTask: false },
     ],
   });
+});
+
+/** As another revision would have saved it: with other steps, and with other numbers for its messages. */
+function ofOtherRevision({ run, start }: Attempt, keepsMessages: boolean): Attempt {
+  const stored = clone(RunSchema, run);
+  stored.config!.revision--;
+  for (const saved of stored.actions) {
+    saved.afterStep += 7n;
+    if (!keepsMessages) saved.message = undefined;
+    else if (saved.action.case === "dropMessage") saved.action.value.messageId += 1_000n;
+  }
+  return { run: { ...stored, steps: run.steps + 7n }, start: { ...start, steps: start.steps + 7n } };
+}
+
+test("a solution of another revision is judged on today's store, with its commands at their times", async () => {
+  const source = lessonWith(twoLeaders, "seed 68\nuntil S1 leads\nput a 1");
+  const attempt = await attemptWith(`get city\n0.1 s\n${solution}`, source);
+  const today = await judge(source, attempt);
+  const migrated = await judge(source, ofOtherRevision(attempt, true));
+  expect(migrated).toMatchObject({ flaw: "", hasOwnStart: false, commands: today.commands, fingerprint: today.fingerprint });
+  expect(migrated.migrated?.migration.actions).toEqual([]);
+  expect((await judge(source.replace(twoLeaders, `${twoLeaders}\nwithout partition`), ofOtherRevision(attempt, true))).flaw).toContain("without");
+});
+
+test("in a solution of another revision, a command finds its message, or says which one has its number now", async () => {
+  const source = lessonWith("check S2 is down");
+  await attemptWith("put a 1\n2 ms", source);
+  const { id } = cluster.state.cluster.messages.at(-1)!;
+  const attempt = await attemptWith(`put a 1\n2 ms\ndrop ${id}\ncrash S2`, source);
+  const found = await judge(source, ofOtherRevision(attempt, true));
+  expect(found.commands.map(({ text }) => text)).toEqual(["put a 1", `drop ${id}`, "crash S2"]);
+  expect(found.migrated?.migration.actions).toEqual([]);
+  const { migrated } = await judge(source, ofOtherRevision(attempt, false));
+  expect(migrated?.migration.actions).toMatchObject([{ failure: "", action: { message: attempt.run.actions.at(-2)!.message } }]);
+});
+
+test("a stored solution continues its lesson although its actions have only the numbers of their messages", async () => {
+  const source = lessonWith("check S2 is down", "seed 68\nuntil a store asks for votes\n1 ms\ndrop 2");
+  const attempt = await attemptWith("crash S2", source);
+  expect(attempt.run.actions[0].message).toBeDefined();
+  attempt.run.actions[0].message = undefined;
+  expect(await judge(source, attempt)).toMatchObject({ flaw: "", hasOwnStart: false, commands: [{ text: "crash S2" }] });
 });
 
 test.each([

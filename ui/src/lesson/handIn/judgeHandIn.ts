@@ -3,19 +3,17 @@ import { t, tn, type Wording } from "../../i18n";
 import type { CommandLimits } from "../../model/command/limits";
 import { limitsOf } from "../../model/command/limitsOf";
 import { printAction } from "../../model/command/printAction";
+import { needsMigration } from "../../model/runs/revision";
 import { joinSentences } from "../../model/words/format";
-import type { Action, Run } from "../../pb/sessionpb/v1/run_pb";
-import { continuesLesson, isSamePosition, positionBefore, readersActions } from "../attempt";
+import type { Action, Migration, Run } from "../../pb/sessionpb/v1/run_pb";
+import { continuesLesson, handInCommandsMax, isSamePosition, positionBefore, readersActions, type Attempt } from "../attempt";
 import type { UnseenCluster } from "../checkLesson";
 import type { Task } from "../lesson";
 import { LessonPlayer } from "../lessonPlayer";
-import { refuseLesson, withRevision } from "../lessonRevision";
+import { migrateAttempt } from "../migrateAttempt";
 import { outcomeMicrosMax } from "../taskAttempt";
 import { taskRefusal } from "../taskRules";
 import type { HandIn } from "./handInLink";
-
-/** The run is repeated once for each command. The tasks of the course need fewer than ten. */
-export const handInCommandsMax = 200;
 
 export interface GivenCommand {
   readonly micros: number;
@@ -33,6 +31,8 @@ export interface Judgement {
   readonly hasOwnStart: boolean;
   /** The last event of the attempt; 0 if it cannot be played. */
   readonly endSeq: number;
+  /** Set if the attempt was made in another revision: the attempt that was judged in its place. */
+  readonly migrated?: { readonly attempt: Attempt; readonly migration: Migration };
 }
 
 interface Given {
@@ -46,27 +46,28 @@ const unplayable = (flaw: Wording): Judgement => ({ flaw, commands: [], hasOwnSt
 
 const isOtherRun: Wording = () => t("The run in this link does not continue the one that its lesson begins.");
 
-export async function judgeHandIn(handIn: HandIn, cluster: UnseenCluster): Promise<Judgement> {
-  const { step, attempt } = handIn;
-  const { run, start } = attempt;
-  // The fingerprint has the revision of the run, so the student cannot choose one unnoticed.
-  const lesson = withRevision(handIn.lesson, run.config!.revision);
-  const refusal = (): string => refuseLesson(lesson, cluster.state.hello)?.sentence ?? "";
-  if (refusal()) return unplayable(refusal);
-
+export async function judgeHandIn({ lesson, step, attempt }: HandIn, cluster: UnseenCluster): Promise<Judgement> {
   const player = new LessonPlayer(lesson, cluster, () => {}, { instantly: true });
   cluster.onWatchMet = (met) => player.watchMet(met);
   await player.start(step);
   const ofLesson = player.taskStart;
-  if (!ofLesson || !continuesLesson(ofLesson, attempt)) return unplayable(isOtherRun);
+  if (!ofLesson) return unplayable(isOtherRun);
+  player.stop();
+  await cluster.send({ case: "setWatches", value: {} });
+  if (!needsMigration(attempt.run, cluster.state.hello)) return judgeAttempt(attempt, ofLesson, player, cluster);
+  const migrated = await migrateAttempt(attempt, ofLesson, cluster);
+  return migrated ? { ...(await judgeAttempt(migrated.attempt, ofLesson, player, cluster)), migrated } : unplayable(isOtherRun);
+}
+
+async function judgeAttempt(attempt: Attempt, ofLesson: Run, player: LessonPlayer, cluster: UnseenCluster): Promise<Judgement> {
+  const { run, start } = attempt;
+  if (!continuesLesson(ofLesson, attempt)) return unplayable(isOtherRun);
   if (isSamePosition(ofLesson, run)) return unplayable(() => t("The link has no attempt at the task."));
   const added = readersActions(ofLesson, run);
   if (added.length > handInCommandsMax) {
     return unplayable(() => t("The attempt has more than the limit of {count} commands.", { count: handInCommandsMax }));
   }
 
-  player.stop();
-  await cluster.send({ case: "setWatches", value: {} });
   const given: Given[] = [];
   for (const index of added) {
     const limits = await limitsBefore(run, index, cluster);

@@ -33,9 +33,10 @@ function describeTask(task: Task): unknown {
 
 /**
  * It covers all that decides whether an attempt solves the task, and no wording, so a teacher can
- * still correct a sentence. revision: the one on which the lesson plays.
+ * still correct a sentence. latest: the revision that the core plays. It counts unless the lesson names one.
  */
-export function taskFingerprint({ steps }: Lesson, step: number, revision: number): string {
+export function taskFingerprint({ steps, revision: named }: Lesson, step: number, latest: number): string {
+  const revision = typeof named?.value === "number" ? named.value : latest;
   const played = describeSteps(steps.slice(0, step + 1));
   const described = JSON.stringify([revision, played, describeTask(steps[step].task!)]);
   const hash = sha256(new TextEncoder().encode(described));
@@ -43,8 +44,8 @@ export function taskFingerprint({ steps }: Lesson, step: number, revision: numbe
   return Array.from({ length: groups }, (_, at) => letters.slice(at * groupLength, (at + 1) * groupLength)).join("-");
 }
 
-/** Reports whether a lesson has the task with a fingerprint. revision: the one on which that task was played. */
-export function hasTask(lesson: Lesson, fingerprint: string, revision: number): boolean {
-  const isIt = ({ task }: Step, step: number): boolean => task !== null && taskFingerprint(lesson, step, revision) === fingerprint;
-  return lesson.revision?.value === revision && lesson.steps.some(isIt);
+/** Reports whether a lesson has the task with a fingerprint. */
+export function hasTask(lesson: Lesson, fingerprint: string, latest: number): boolean {
+  const isIt = ({ task }: Step, step: number): boolean => task !== null && taskFingerprint(lesson, step, latest) === fingerprint;
+  return lesson.steps.some(isIt);
 }

@@ -68,8 +68,6 @@ export interface JudgedEntry {
 export interface Analysis {
   readonly problem?: undefined;
   readonly servers: readonly Server[];
-  /** The text has another likely meaning. The rest is about its first choice. */
-  readonly doubt: Problem | null;
   /** What was read, and how parts were taken or ignored. */
   readonly summary: readonly Sentence[];
   readonly remarks: readonly Sentence[];
@@ -99,6 +97,8 @@ export interface Problem {
   readonly line: number;
   readonly cause: Sentence;
   readonly choices: readonly Choice[];
+  /** A stored lesson may have this text, and then means the first choice; see migrateLesson.ts. */
+  readonly isInStoredLessons?: boolean;
 }
 
 /** One thing that a text may mean, and a text that means only that. */

@@ -42,13 +42,10 @@ export function updateCheckResults(results: CheckResults, frame: Frame, sharedSe
       assumptionsViolated = withAssumptionViolated(assumptionsViolated, { seq: Number(seq), timeMicros: Number(timeMicros), reason: body.value.reason });
     }
   }
-  for (const event of frame.status?.unhashedViolations ?? []) {
-    if (event.body.case === "violation") violations = withViolation(violations, violationFromProto(event, event.body.value));
-  }
   return violations === results.violations && assumptionsViolated === results.assumptionsViolated ? results : { violations, assumptionsViolated };
 }
 
-/** The same event is received again after going back in time. Unhashed violations have the number of the event that revealed them. */
+/** The same event is received again after going back in time. */
 function withViolation(violations: readonly Violation[], violation: Violation): readonly Violation[] {
   if (violations.length >= checkResultsMax || violations.some((v) => v.seq === violation.seq && v.check === violation.check)) return violations;
   return [...violations, violation].sort((a, b) => a.seq - b.seq);

@@ -311,7 +311,6 @@ export interface Message {
   /** For a snapshot chunk, its number from 1; for an acknowledgement, the next chunk wanted. */
   readonly chunk: number;
   readonly lastChunk: boolean;
-  /** States that version 0.2 has stored lack it. */
   readonly snapshotSignal?: SnapshotSignal;
   /** For a snapshot chunk, the bytes sent including it, and the approximate total. */
   readonly snapshotBytes: number;

@@ -1,7 +1,7 @@
 /** Consecutive events that stay encoded until they are needed: decoded, they take thirty times as much memory. */
-import { create, equals, fromBinary } from "@bufbuild/protobuf";
+import { create, fromBinary } from "@bufbuild/protobuf";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
-import { EventSchema, SnapshotSignal, type Event } from "../../pb/sessionpb/v1/event_pb";
+import type { Event } from "../../pb/sessionpb/v1/event_pb";
 import { decodeFrame } from "../../pb/sessionpb/v1/decoder_pb";
 import { FrameSchema, type Frame } from "../../pb/sessionpb/v1/session_pb";
 
@@ -62,24 +62,6 @@ export class EncodedEvents {
 
   /** The last event that both have, if all before it are the same, too; `seq - 1` if they differ from the first one on. */
   lastCommonSeq(other: EncodedEvents): number {
-    const lastSeq = Math.min(this.lastSeq, other.lastSeq);
-    let seq = this.#lastSeqWithSameBytes(other);
-    while (seq < lastSeq && equals(EventSchema, this.#asIn02(seq + 1), other.#asIn02(seq + 1))) {
-      seq = this.between(seq + 1, lastSeq).#lastSeqWithSameBytes(other);
-    }
-    return seq;
-  }
-
-  /** An event without the fields that those stored by version 0.2 lack. They do not make it another event. */
-  #asIn02(seq: number): Event {
-    const [event] = this.between(seq - 1, seq).decode();
-    event.stateDigest = 0n;
-    if (event.body.case === "messageSent") event.body.value.message!.snapshotSignal = SnapshotSignal.UNSPECIFIED;
-    for (const log of logsIn(event)) log.snapshotTerm = 0n;
-    return event;
-  }
-
-  #lastSeqWithSameBytes(other: EncodedEvents): number {
     const [a, b] = [this.between(other.seq - 1, other.lastSeq), other.between(this.seq - 1, this.lastSeq)];
     const [x, y] = [a.bytes, b.bytes];
     const at = x.findIndex((byte, i) => byte !== y[i]);
@@ -113,25 +95,4 @@ export function splitFrame(bytes: Uint8Array): { frame: Frame; events: EncodedEv
   const frame = offsets[0] > 0 ? fromBinary(FrameSchema, bytes.subarray(0, offsets[0])) : create(FrameSchema);
   const lastSeq = Number(frame.status?.seq ?? 0n);
   return { frame, events: new EncodedEvents(lastSeq - offsets.length + 2, bytes, offsets) };
-}
-
-/** The parts of an event that say where a log begins. */
-function logsIn({ body }: Event): readonly { snapshotTerm: bigint }[] {
-  switch (body.case) {
-    case "logCompacted":
-      return [body.value];
-    case "peerCreated":
-    case "snapshotRestored":
-      return body.value.peer ? [body.value.peer] : [];
-    case "runStarted":
-      return body.value.stores.flatMap((store) => store.peers);
-    case "storeAdded":
-    case "storeStarted":
-    case "storeCrashed":
-    case "storeStopped":
-    case "storeStateReported":
-      return body.value.store?.peers ?? [];
-    default:
-      return [];
-  }
 }

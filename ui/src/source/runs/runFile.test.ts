@@ -3,7 +3,7 @@ import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { FilterAction } from "../../pb/sessionpb/v1/fault_pb";
 import { Optimization } from "../../pb/sessionpb/v1/run_pb";
-import { describeNote, describeOtherVersion, parseRun } from "./runFile";
+import { describeNote, parseRun } from "./runFile";
 import { withNote } from "./runNote";
 import { decodeShareLink, encodeShareLink } from "./shareLink";
 
@@ -11,15 +11,6 @@ test("a run with former names of fields and enum values opens", () => {
   const run = parseRun(gunzipSync(readFileSync("../server/raftplay/internal/sim/testdata/run-old-names.json.gz")).toString());
   expect(run.config?.filters[0].action).toBe(FilterAction.DELAY);
   expect(run.actions).toHaveLength(5);
-});
-
-test("a run of a version before 0.2 is announced as such", () => {
-  const run = parseRun(readFileSync("../core/session/testdata/version-0.1.0/half.json").toString());
-  expect(describeOtherVersion(run)).toBe(
-    "This run was made by version 0.1.0-dev of raftplay, and may go differently in this version.",
-  );
-  for (const version of ["0.2.0-dev", "0.10.0", "1.0.0"]) expect(describeOtherVersion({ ...run, version })).toBe("");
-  expect(describeOtherVersion(parseRun("{}"))).toBe("");
 });
 
 test("a note travels with a link and with a file, in quotation marks and at most 200 characters long", async () => {

@@ -1,15 +1,8 @@
 import { fromJson } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
 import renamed from "../../../../core/pb/sessionpb/v1/renamed_fields.txt?raw";
-import { predatesRevisions, revision02 } from "../../model/runs/revision";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { noteOf, withNote } from "./runNote";
-
-/** Warns of a run that no revision repeats exactly; empty for all others. */
-export function describeOtherVersion(run: Run): string {
-  if (!predatesRevisions(run.version)) return "";
-  return t("This run was made by version {version} of raftplay, and may go differently in this version.", { version: run.version });
-}
 
 /** In quotation marks, because anybody can write anything there. */
 export function describeNote(run: Run): string {
@@ -17,7 +10,7 @@ export function describeNote(run: Run): string {
   return note && t("Note from the sender: “{note}”", { note });
 }
 
-/** Parses an exported run. Names that earlier versions wrote are replaced as UpgradeRunJSON does it in Go. */
+/** Parses an exported run. Renamed fields are migrated as UpgradeRunJSON does it in Go. */
 export function parseRun(text: string): Run {
   for (const [, old, now] of renamed.matchAll(/(\S+) (\S+)/g)) text = text.replace(new RegExp(old, "g"), now);
   const { note = "", ...run } = JSON.parse(text);
@@ -28,8 +21,8 @@ export function parseRun(text: string): Run {
 export function namedRevision(text: string): number {
   try {
     const revision = Number(JSON.parse(text).config.revision);
-    return Number.isInteger(revision) ? revision : revision02;
+    return Number.isInteger(revision) ? revision : 0;
   } catch {
-    return revision02;
+    return 0;
   }
 }

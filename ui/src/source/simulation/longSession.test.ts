@@ -197,6 +197,32 @@ test("another version finds a stored run, unless it is untouched, and recognizes
   expect(await store.hasFutureRun(older)).toBe(true);
 });
 
+test("a stored run of another revision is migrated with all its branches and their names", async () => {
+  const page = await Page.open();
+  await page.put();
+  const { seq } = page.viewer.state.status!;
+  await page.put();
+  await page.simulation.send({ case: "seek", value: { seq } });
+  await page.put();
+  const { run: known } = page.simulation.known!;
+  known.labels = new Map([[1, { name: "first try" }]]);
+  await new RunStore("migrated").save(known, page.viewer.state);
+
+  const hello = page.viewer.state.hello!;
+  const newer = { ...hello, version: "9.0.0", configDefault: { ...hello.configDefault!, revision: hello.configDefault!.revision + 1 } };
+  const stored = (await new RunStore("migrated").load(newer))!;
+  expect(new RunKeeper(page.simulation, hello, "").toMigrate(stored, null)).toBeNull();
+  const keeper = new RunKeeper(page.simulation, newer, "");
+  expect(await keeper.continue(stored, null)).toBeNull();
+  // Before 0.4, a tab saved no branches when it was left.
+  for (const atExit of [null, { ...page.simulation.toRunAtExit()!, branches: undefined }]) {
+    const { run, branches } = keeper.toMigrate(stored, atExit)!;
+    expect(run).toMatchObject({ actions: known.run(2)!.actions, nowMicros: page.viewer.state.status!.nowMicros });
+    expect(branches!.list.branches.map((branch) => branch.run!.actions.length)).toEqual([2, 2]);
+    expect(branches!.labels).toEqual(known.labels);
+  }
+});
+
 test("a tab can open its store after another one has taken it for abandoned", async () => {
   const page = await Page.open();
   const hello = page.viewer.state.hello!;

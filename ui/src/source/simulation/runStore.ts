@@ -2,17 +2,17 @@
  * Keeps the simulated run of this tab with its events, so that it is there again after a reload, a crash or a closed browser. Each tab has
  * a database of its own. It holds a lock as long as it is open, so that the others can tell which runs nobody uses any more.
  */
-import { create, equals, fromBinary } from "@bufbuild/protobuf";
+import { equals, fromBinary } from "@bufbuild/protobuf";
 import { createStore, entries, get, promisifyRequest, set, type UseStore } from "idb-keyval";
 import type { CheckResults } from "../../model/history/violations";
 import type { SessionState } from "../../model/history/sessionState";
-import { isUntouched, latestRevision, predatesRevisions } from "../../model/runs/revision";
+import { isUntouched, latestRevision, needsMigration } from "../../model/runs/revision";
 import type { Cluster } from "../../model/state/state";
-import { ConfigSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { BranchListSchema, type Hello } from "../../pb/sessionpb/v1/session_pb";
 import { readEvents } from "../events/encodedEvents";
 import { keepFiles } from "../files/keptFiles";
-import { encodeBranchList, isSameRun } from "./branchLists";
+import { continues, encodeBranchList, isSameRun } from "./branchLists";
 import { KnownRun, type Shown, type StoredRun } from "./knownRun";
 import { tabKey, type BranchesAtExit, type RunAtExit } from "./savedRun";
 import type { Simulation } from "./simulation";
@@ -116,7 +116,7 @@ export class RunStore {
     });
   }
 
-  /** Reports whether only a newer raftplay can continue the stored run. */
+  /** Reports whether a newer raftplay has stored the run, and can still play it exactly. */
   async hasFutureRun(hello: Hello): Promise<boolean> {
     const record = await get<RunRecord>("run", this.#store);
     return record !== undefined && isOfFutureRevision(record, hello);
@@ -127,34 +127,24 @@ export class RunStore {
     const stored = new Map<IDBValidKey, unknown>(await entries(this.#store));
     const record = stored.get("run") as RunRecord | undefined;
     const state = stored.get("state") as StateRecord | undefined;
-    if (!record || !state || predatesRevisions(record.version)) return null;
+    if (!record || !state) return null;
     // Whoever has only watched the default run of another version gets that of this one.
     if (record.version !== hello.version && !hasOwnSettings(record, hello)) return null;
     const branchList = fromBinary(BranchListSchema, record.branches);
     const run = new KnownRun(branchList);
     run.labels = record.labels ?? run.labels;
+    const loaded = { run, shown: record.shown, checkResults: state.checkResults, savedMillis: record.savedMillis };
+    // The events of another revision are not those that the core will give.
+    if (needsMigration(runsOf(record)[0], hello)) return loaded;
     const events = [...stored].filter(([key]) => typeof key === "number").sort(([a], [b]) => Number(a) - Number(b));
     this.#records = Number(events.at(-1)?.[0] ?? 0);
     for (const { id } of branchList.branches) {
       const own = events.flatMap(([, value]) => ((value as EventsRecord).branchId === id ? [value as EventsRecord] : []));
       run.restore(id, record.actionSeqs.get(id) ?? [], own.map(({ seq, bytes }) => readEvents(seq, bytes)));
     }
-    run.branch(state.branchId)?.log.save(withNewSettings(state.cluster));
-    return { run, shown: record.shown, checkResults: state.checkResults, savedMillis: record.savedMillis };
+    run.branch(state.branchId)?.log.save(state.cluster);
+    return loaded;
   }
-}
-
-/** A state is stored as objects, so its configuration lacks the fields that later versions have added, such as the revision. */
-function withNewSettings(cluster: Cluster): Cluster {
-  return { ...cluster, config: cluster.config && create(ConfigSchema, withoutTypeNames(cluster.config)) };
-}
-
-/** `create` only fills in the fields of objects that do not claim to be messages. */
-function withoutTypeNames<T>(value: T): T {
-  if (Array.isArray(value)) return value.map(withoutTypeNames) as T;
-  if (value === null || typeof value !== "object" || value instanceof Uint8Array) return value;
-  const fields = Object.entries(value).filter(([key]) => key !== "$typeName");
-  return Object.fromEntries(fields.map(([key, part]) => [key, withoutTypeNames(part)])) as T;
 }
 
 /** Copies a state. Without it, the browser would store the whole buffers that its byte strings are parts of. */
@@ -205,8 +195,8 @@ export class RunKeeper {
     return (this.#store ??= holdStore(this.#link).then((name) => new RunStore(name)));
   }
 
-  /** Leaves the stored run to a newer raftplay, which will offer it. This tab gets another store. */
-  #abandon(): void {
+  /** Leaves the stored run as it is, for a later visit to offer. This tab gets another store. */
+  abandon(): void {
     const key = tabKey(this.#link);
     names.delete(key);
     tabStorage.set(key, "");
@@ -216,8 +206,9 @@ export class RunKeeper {
   /** Resolves with null if nothing usable is stored. */
   async load(): Promise<LoadedRun | null> {
     try {
-      if (await (await this.#open()).hasFutureRun(this.#hello)) this.#abandon();
-      return await (await this.#open()).load(this.#hello);
+      const store = await this.#open();
+      if (await store.hasFutureRun(this.#hello)) this.abandon();
+      return await store.load(this.#hello);
     } catch {
       // Storage is forbidden or damaged.
       return null;
@@ -229,11 +220,29 @@ export class RunKeeper {
     try {
       const run = stored.run.run(stored.shown.branchId);
       const shown = this.#instantToShow(stored, atExit);
+      if (run && needsMigration(run, this.#hello)) return null;
       return run && shown && (await this.#simulation.resume({ ...stored, shown })) ? { run, playing: shown.playing } : null;
     } catch {
       // The stored run is damaged.
       return null;
     }
+  }
+
+  /**
+   * What the core needs to migrate a stored run of another revision; null for any other run. atExit may have later actions, but
+   * lacks the branches if it was saved before 0.4, or if they did not fit.
+   */
+  toMigrate(stored: LoadedRun, atExit: RunAtExit | null): RunAtExit | null {
+    const { branchId } = stored.shown;
+    const ofStore = stored.run.run(branchId);
+    if (!ofStore || !needsMigration(ofStore, this.#hello)) return null;
+    const shown = this.#instantToShow(stored, atExit);
+    const hasGoneOn = !shown && atExit && !atExit.branches && continues(atExit.run, ofStore);
+    if (!shown && !hasGoneOn) return null;
+    if (hasGoneOn) stored.run.schedule(branchId, { ...ofStore, actions: atExit.run.actions });
+    const branches = { list: stored.run.branchList(branchId), labels: stored.run.labels };
+    if (atExit && (hasGoneOn || shown!.nowMicros === atExit.run.nowMicros) && continues(atExit.run, ofStore)) return { ...atExit, branches };
+    return { run: { ...ofStore, nowMicros: shown!.nowMicros, byTime: true }, seq: 0n, playing: shown!.playing, branches };
   }
 
   #instantToShow(stored: LoadedRun, atExit: RunAtExit | null): Shown | null {
@@ -247,13 +256,21 @@ export class RunKeeper {
     return { ...stored.shown, seq: Number(atExit.seq), nowMicros: atExit.run.nowMicros, playing: atExit.playing };
   }
 
-  /** If a closed tab has left a run, calls offer with a function that continues it in this tab. offer reports whether the user sees it. */
-  async offerAbandoned(offer: (adopt: () => Promise<boolean>) => boolean): Promise<void> {
+  /**
+   * If a closed tab has left a run, calls offer with a function that continues it in this tab. For a run of another revision, that
+   * resolves with what the core has to migrate instead. offer reports whether the user sees it.
+   */
+  async offerAbandoned(offer: (adopt: () => Promise<boolean | RunAtExit>) => boolean): Promise<void> {
     void keepFiles();
     const found = await findAbandonedRun(this.#hello);
     if (!found) return;
     const adopt = async () => {
       if (!(await lock(found.name))) return false;
+      if (found.needsMigration) {
+        // Its database stays as it is, and this tab stores the migrated run in its own.
+        const old = await new RunStore(found.name).load(this.#hello).catch(() => null);
+        return (old && this.toMigrate(old, null)) ?? false;
+      }
       tabStorage.set(tabKey(""), found.name);
       this.#store = Promise.resolve(new RunStore(found.name));
       const stored = await this.load();
@@ -298,7 +315,7 @@ function hasSameBranches({ run, shown }: StoredRun, { list, labels }: BranchesAt
 }
 
 /** The newest run of a closed tab that has not been offered; null if there is none. It is deleted later, unless it is continued. */
-async function findAbandonedRun(hello: Hello): Promise<{ name: string; markOffered: () => Promise<void> } | null> {
+async function findAbandonedRun(hello: Hello): Promise<{ name: string; needsMigration: boolean; markOffered: () => Promise<void> } | null> {
   try {
     const names = (await indexedDB.databases()).flatMap(({ name }) => (name?.startsWith(prefix) ? [name] : []));
     const held = await lockedNames();
@@ -306,14 +323,15 @@ async function findAbandonedRun(hello: Hello): Promise<{ name: string; markOffer
     for (const name of names.filter((name) => !held.has(name))) {
       const record = await visit(name, (store) => get<RunRecord>("run", store));
       if (record && isOfFutureRevision(record, hello)) continue;
-      if (record && !record.offered && !predatesRevisions(record.version) && hasOwnSettings(record, hello)) wanted.push({ name, record });
+      if (record && !record.offered && hasOwnSettings(record, hello)) wanted.push({ name, record });
       else indexedDB.deleteDatabase(name);
     }
     wanted.sort((a, b) => b.record.savedMillis - a.record.savedMillis);
     for (const { name } of wanted.slice(abandonedMax)) indexedDB.deleteDatabase(name);
     if (wanted.length === 0) return null;
     const [{ name, record }] = wanted;
-    return { name, markOffered: () => visit(name, (store) => set("run", { ...record, offered: true }, store)) };
+    const markOffered = (): Promise<void> => visit(name, (store) => set("run", { ...record, offered: true }, store));
+    return { name, needsMigration: needsMigration(runsOf(record)[0], hello), markOffered };
   } catch {
     return null;
   }

@@ -5,7 +5,6 @@
  */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { fromCore, t } from "../../i18n";
-import { predatesRevisions } from "../../model/runs/revision";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import {
   CommandSchema,
@@ -171,8 +170,7 @@ export class Simulation implements Source {
     if (!reached) return;
     if (branches) this.#travel?.restoreBranches(branches.labels, stored);
     const userHasMoved = !this.isIdle || reached.run.steps !== run.steps || reached.run.actionsDone !== run.actionsDone;
-    // A version without revisions may number the events differently.
-    const wasWithinStep = seq > 0n && seq < reached.seq && !predatesRevisions(run.version);
+    const wasWithinStep = seq > 0n && seq < reached.seq;
     if (wasWithinStep && !userHasMoved) await this.send({ case: "seek", value: { seq } });
   }
 

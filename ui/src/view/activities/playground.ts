@@ -5,7 +5,7 @@
 import { create } from "@bufbuild/protobuf";
 import { fromCore, msg, noWords, say, t, type Message, type Wording } from "../../i18n";
 import { joinSentences, toSentence } from "../../model/words/format";
-import { isUntouched, revisionRefusal } from "../../model/runs/revision";
+import { isUntouched, latestRevision, needsMigration } from "../../model/runs/revision";
 import { ownRun, teachersRun } from "../../model/navigation/route";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { noteOf, withNote } from "../../source/runs/runNote";
@@ -18,7 +18,7 @@ import { router, type Place } from "../navigation/router.svelte";
 import type { Activity } from "../session/activity";
 import { PauseConditions } from "../session/pauseConditions.svelte";
 import { contributions } from "../session/contributions.svelte";
-import { notices, type Notice, type NoticeInit } from "../session/notices.svelte";
+import { notices, type Notice, type NoticeAction, type NoticeInit } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
 import { runs } from "../session/runs";
@@ -110,12 +110,11 @@ class Playground implements Activity {
     await this.#shown();
     const hello = onScreen.hello!;
     const sent = this.#sent;
-    const refusal = sent ? () => revisionRefusal(sent.config!.revision, hello) : noWords;
-    if (refusal()) return this.#refuse(refusal);
     const { configDefault } = hello;
     const first = this.#sent ?? create(RunSchema, { config: configDefault });
-    const atExit = (this.#atExit = takeSavedRun(this.link));
+    let atExit = (this.#atExit = takeSavedRun(this.link));
     const stored = hasStoredRun(this.link) ? await (await this.#loadKeeper())?.load() : null;
+    if (stored) atExit = this.#atExit = this.#keeper!.toMigrate(stored, atExit) ?? atExit;
     // If its events were stored in time, the run is resumed at once. Otherwise, the core repeats it.
     const resumed = stored && (await this.#keeper!.continue(stored, atExit));
     await this.#shown();
@@ -123,13 +122,18 @@ class Playground implements Activity {
     const toRepeat = resumed || isDefault ? null : atExit;
     // A shared moment starts paused.
     const { run, playing } = resumed ?? toRepeat ?? { run: first, playing: !this.link };
-    const reply = resumed ? null : await runs.replaceRun(run, run !== first || !playing, playing, toRepeat?.branches?.list);
-    if (toRepeat && !reply?.failure) await this.source.completeRestore(toRepeat, stored?.run);
+    const reply = resumed ? null : await runs.replaceRun(run, run !== first || !playing, playing, toRepeat?.branches?.list, toRepeat ? saveOriginal(run) : undefined);
+    if (toRepeat && !reply?.failure) {
+      // Another revision numbers its events differently.
+      await this.source.completeRestore(needsMigration(run, hello) ? { ...toRepeat, seq: 0n } : toRepeat, stored?.run);
+    }
+    if (reply?.failure && stored && needsMigration(run, hello)) this.#keeper!.abandon();
     this.#atExit = null;
     await this.#shown();
     if (this.link === teachersRun.link) return;
     if (resumed) void runs.checkGivenLogs(run);
     if (resumed?.playing) playback.play();
+    if (reply?.failure && sent && sent.config!.revision > latestRevision(hello)) return this.#refuse(() => toSentence(fromCore(reply.failure)));
     if (reply?.failure) {
       await runs.replaceRun(create(RunSchema, { config: configDefault }), false, true);
       await this.#shown();
@@ -141,7 +145,7 @@ class Playground implements Activity {
     setTimeout(() => void this.#keep(), storeAfterMillis);
   }
 
-  /** Leaves a link that cannot be played, before anything is stored in its name. */
+  /** Leaves a link that only a newer raftplay can play, before anything is stored in its name. */
   async #refuse(sentence: Wording): Promise<void> {
     await router.navigate(ownRun, { led: true });
     if (linked === this) keepLinked(null);
@@ -169,7 +173,9 @@ class Playground implements Activity {
     await keeper?.offerAbandoned((adopt) => {
       if (notices.current || contributions.activity !== this) return false;
       const run = async (): Promise<void> => {
-        if (await adopt()) runs.forgetRun();
+        const adopted = await adopt();
+        if (adopted === true) runs.forgetRun();
+        else if (adopted) await runs.reset(adopted.run, { restorePosition: true, branches: adopted.branches, saveOriginal: saveOriginal(adopted.run) });
         else notices.error(() => t("That run cannot be continued here: another tab has it, or it is damaged."));
       };
       notices.show(offer(msg("The run from your last visit is still there."), msg("Continue it"), run));
@@ -212,6 +218,11 @@ for (const link of ["", teachersRun.link].filter(hasStoredRun))
   loadRunStore()
     .then((part) => part?.holdStore(link))
     .catch(() => {});
+
+/** A migrated run takes the place of the stored one. With a file of that, its own version can still play it exactly. */
+function saveOriginal(run: Run): NoticeAction {
+  return { label: () => t("Save the original"), run: () => void import("../export/saveRunFile").then((part) => part.saveRunFile(run)) };
+}
 
 /** A notice with a button. */
 function offer(sentence: Message, label: Message, run: () => unknown, more = noWords): NoticeInit {

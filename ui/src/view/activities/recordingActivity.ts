@@ -3,7 +3,7 @@ import { fromCore, msg, noWords, sayError, t, tc, type Message, type Wording } f
 import { withUnseenSimulation } from "../../lesson/unseenSimulation";
 import { joinSentences, showClockTimes, toSentence } from "../../model/words/format";
 import { applyPast } from "../../model/past/knownPast";
-import { revision02, revisionRefusal } from "../../model/runs/revision";
+import { latestRevision } from "../../model/runs/revision";
 import { cutText } from "../../model/state/bytes";
 import type { Route } from "../../model/navigation/route";
 import type { Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
@@ -110,9 +110,10 @@ async function openRun(name: string, { problem, content }: SavedFile, signal: Ab
 
 /** A newer raftplay may write fields that this one cannot read. The page may show no simulation, so another core is asked. */
 async function refuseRevision(revision: number, signal: AbortSignal): Promise<Wording> {
-  if (revision === revision02) return noWords;
+  if (revision === 0) return noWords;
   const hello = await withUnseenSimulation(({ state }) => Promise.resolve(state.hello), signal);
-  return () => revisionRefusal(revision, hello);
+  if (revision <= latestRevision(hello)) return noWords;
+  return () => t("The run needs a newer raftplay: it has revision {revision}, with settings or actions that this one does not know.", { revision });
 }
 
 async function openLogs(files: readonly File[], signal: AbortSignal, problem: Message | null = null): Promise<Found | Wording> {

@@ -44,7 +44,7 @@ export async function makeLesson(): Promise<void> {
   }
 }
 
-/** The copy names the revision on which the lesson plays now, so that it stays as the author sees it. */
+/** The copy names the revision that it is written for, so that a later one says that it may go differently. */
 export async function editOpenLesson(): Promise<void> {
   if (extensions.isHeld()) return;
   const revision = onScreen.config?.revision;

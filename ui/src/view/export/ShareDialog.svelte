@@ -1,12 +1,12 @@
 <script lang="ts">
   import { tick, untrack } from "svelte";
-  import { toJson } from "@bufbuild/protobuf";
-  import { inJson, msg, t, tc } from "../../i18n";
+  import { msg, t, tc } from "../../i18n";
   import { joinSentences } from "../../model/words/format";
-  import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+  import type { Run } from "../../pb/sessionpb/v1/run_pb";
   import { noteCharactersMax, withNote } from "../../source/runs/runNote";
   import { encodeShareLink } from "../../source/runs/shareLink";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { saveRunFile } from "./saveRunFile";
   import ExportAnimation from "./ExportAnimation.svelte";
   import ExportData from "./ExportData.svelte";
   import ExportPicture from "./ExportPicture.svelte";
@@ -24,7 +24,6 @@
   import CopyField from "../widgets/CopyField.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import Rich from "../widgets/Rich.svelte";
-  import { download } from "../widgets/download";
 
   const { Stage }: { Stage: StageComponent } = $props();
 
@@ -67,9 +66,7 @@
   }
 
   function save(): void {
-    if (!run) return;
-    const text = JSON.stringify({ ...(toJson(RunSchema, run) as object), note: note || undefined }, null, 2);
-    download(inJson(text), "application/json", `raftplay-run-${run.config?.seed ?? 0n}.json`);
+    if (run) saveRunFile(run, note);
   }
 
   async function makeLesson(): Promise<void> {

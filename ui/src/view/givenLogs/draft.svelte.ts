@@ -82,8 +82,8 @@ class Draft {
         this.#answered = text;
         const isEmpty = text.trim() === "";
         // No reading of an ambiguous text is answered before the user has chosen it.
-        this.problem = isEmpty ? null : (reading.problem ?? reading.doubt);
-        this.analysis = reading.problem || reading.doubt ? null : reading;
+        this.problem = isEmpty ? null : (reading.problem ?? null);
+        this.analysis = reading.problem ? null : reading;
         if (this.analysis || isEmpty) this.servers = this.analysis?.servers ?? [];
       }
       this.hasFailed = false;

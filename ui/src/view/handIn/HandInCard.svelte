@@ -6,18 +6,20 @@
   import { hasTask, taskFingerprint } from "../../lesson/handIn/taskFingerprint";
   import { parseLesson } from "../../lesson/parseLesson";
   import { parseBlocks, parseInline, plainText } from "../../lesson/richText";
+  import { latestRevision } from "../../model/runs/revision";
   import { shorten } from "../../model/state/bytes";
   import { formatSeconds, formatSeries } from "../../model/words/format";
   import { listDrafts } from "../../source/storedDrafts";
+  import { onScreen } from "../session/onScreen.svelte";
   import { shownHandIn } from "./shownHandIn.svelte";
 
   /** The student could have changed these words, so they get neither much room nor any emphasis. */
   const quotedLengthMax = 300;
   const quote = (text: string): string => shorten(text, quotedLengthMax);
 
-  const { lesson, step, attempt } = $derived(shownHandIn.handIn!);
+  const { lesson, step } = $derived(shownHandIn.handIn!);
   const { check, rules } = $derived(lesson.steps[step].task!);
-  const { revision } = $derived(attempt.run.config!);
+  const revision = $derived(latestRevision(onScreen.hello));
   const fingerprint = $derived(taskFingerprint(lesson, step, revision));
   /** The teacher's own lesson with this task, if it was written in this browser. */
   const draft = $derived(
@@ -55,7 +57,7 @@
   </div>
   <p>
     {t("Fingerprint of the task:")}
-    <b class="mono nowrap" translate="no">{fingerprint}</b>
+    <b class="mono nowrap" translate="no">{onScreen.hello ? fingerprint : "…"}</b>
   </p>
   {#if draft}
     <p class="good">{t("This is the task of your draft “{title}”.", { title: quote(plainText(parseInline(draft.title))) })}</p>

@@ -4,6 +4,7 @@ import { judgeInBackground } from "../../lesson/handIn/backgroundJudge";
 import type { HandIn } from "../../lesson/handIn/handInLink";
 import type { Judgement } from "../../lesson/handIn/judgeHandIn";
 import { commands } from "../session/commands";
+import { showMigration } from "../session/migrationNotice.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { playCommand } from "../session/playback";
 import { runs } from "../session/runs";
@@ -21,6 +22,7 @@ class ShownHandIn {
     this.judgement = judgement;
     await onScreen.loaded();
     if (!signal.aborted) await this.play();
+    if (!signal.aborted && !(judgement instanceof Error) && judgement.migrated) showMigration(judgement.migrated.migration);
   }
 
   /** Plays from the beginning of the task to the end of the attempt. */
@@ -28,7 +30,7 @@ class ShownHandIn {
     const { handIn, judgement } = this;
     if (!handIn || !judgement || judgement instanceof Error || judgement.endSeq === 0) return;
     const { signal } = onScreen;
-    const { run, start } = handIn.attempt;
+    const { run, start } = (judgement.migrated ?? handIn).attempt;
     // Actions that were still to come have not been judged.
     const actions = run.actions.slice(0, run.actionsDone);
     const reply = await runs.replaceRun({ ...run, ...positionOf(start), actions }, true, false);

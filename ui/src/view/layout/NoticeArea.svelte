@@ -20,7 +20,6 @@
 
   const { activity } = $derived(contributions);
   const isOwnCluster = $derived(!activity.card && !contributions.of("follows"));
-  const hasOlderRun = $derived(onScreen.isOlderRevision && activity.ownsRun === true);
   const showsMap = $derived(arrangement.showsPanel && panels.tab === "regions");
   const hidesRegions = $derived(isOwnCluster && onScreen.regions.length > 1 && !showsMap);
   const showsChecks = $derived(contributions.shows("checks"));
@@ -115,9 +114,6 @@
   <div class="list" {@attach watchNotices}>
     <NoticeList tone="bad" />
     {#key activity}
-      <LazyComponent wanted={hasOlderRun && isOwnCluster} load={() => import("../revision/CorrectedBugBar.svelte")}>
-        {#snippet children(Bar)}{#key onScreen.runsBegun}<Bar />{/key}{/snippet}
-      </LazyComponent>
       <LazyComponent
         stays
         wanted={showsChecks && shownViolation.violations.length > 0}

@@ -3,8 +3,9 @@
   import { onMount } from "svelte";
   import { msg, t, tn } from "../../i18n";
   import { checkInBackground } from "../../lesson/backgroundCheck";
+  import { isBuiltIn } from "../../lesson/builtIn";
   import type { CatalogItem } from "../../lesson/catalog";
-  import { isBuiltIn, type CheckedLesson } from "../../lesson/lessonRevision";
+  import type { CheckedLesson } from "../../lesson/checkLesson";
   import { parseLesson } from "../../lesson/parseLesson";
   import { formatRoute, lessonRoute } from "../../model/navigation/route";
   import { onScreen } from "../session/onScreen.svelte";

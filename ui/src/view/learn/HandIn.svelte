@@ -1,9 +1,8 @@
 <!-- Gives a student the link to hand in for a solved task. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import type { Attempt } from "../../lesson/attempt";
+  import { handInCommandsMax, type Attempt } from "../../lesson/attempt";
   import { encodeHandIn } from "../../lesson/handIn/handInLink";
-  import { handInCommandsMax } from "../../lesson/handIn/judgeHandIn";
   import { lessonLinkLengthMax } from "../../lesson/lessonLink";
   import { address } from "../navigation/address";
   import CopyField from "../widgets/CopyField.svelte";

@@ -138,7 +138,7 @@
       {#if mistake && !own && learn.check !== "running"}<p class="mistake" role="alert">{t("Line {line} of the lesson: {mistake}", { line: mistake.line, mistake: mistake.sentence })}</p>{/if}
     {/if}
     {#if own}
-      <LessonCheck check={learn.check} quiet={learn.player?.stepIndex !== 0} />
+      <LessonCheck check={learn.check} showsRevision={false} quiet={learn.player?.stepIndex !== 0} />
       {#if learn.mistakes.length > 0}<p class="note advice">{t("Correct the file, and drop it on the page again.")}</p>{/if}
     {/if}
   </div>

@@ -1,8 +1,8 @@
 <!-- What the check has found in a lesson, for its author. -->
 <script lang="ts">
   import { sayError, t, tn } from "../../i18n";
+  import { revisionWarnings, type CheckedLesson } from "../../lesson/checkLesson";
   import type { Lesson, Mistake } from "../../lesson/lesson";
-  import type { CheckedLesson } from "../../lesson/lessonRevision";
   import { logWarnings } from "../../lesson/sceneLogs";
   import { ruleWarnings } from "../../lesson/taskRules";
 
@@ -10,10 +10,11 @@
     check: CheckedLesson | Error | "running" | null;
     /** Only mistakes are worth showing. */
     quiet?: boolean;
+    showsRevision?: boolean;
     /** Shows a line of the lesson. */
     online?: (line: number) => void;
   }
-  const { check, quiet = false, online }: Props = $props();
+  const { check, quiet = false, showsRevision = true, online }: Props = $props();
 
   const shownMax = 200;
   const result = $derived(check === "running" || check instanceof Error ? null : check);
@@ -24,7 +25,9 @@
     const lesson = checked;
     if (lesson) void logWarnings(lesson).then((found) => (ofLogs = { lesson, warnings: found }));
   });
-  const warnings = $derived(checked ? [...ruleWarnings(checked), ...(ofLogs?.lesson === checked ? ofLogs.warnings : [])] : []);
+  /** The reader of a lesson gets these in a notice instead. */
+  const ofRevision = $derived(result && showsRevision ? revisionWarnings(result) : []);
+  const warnings = $derived(checked ? [...ofRevision, ...ruleWarnings(checked), ...(ofLogs?.lesson === checked ? ofLogs.warnings : [])] : []);
   const status = $derived.by(() => {
     if (check instanceof Error) return t("Your lesson could not be checked. {reason}", { reason: sayError(check) });
     return result ? t("Checked: your lesson plays to its end without a mistake.") : t("Checking your lesson…");
@@ -54,11 +57,6 @@
   {#each warnings.slice(0, shownMax) as { line, sentence }, at (at)}
     <p><b>{t("Warning for line {line}:", { line })}</b> {sentence}</p>
   {/each}
-  {#if result?.fallback && !quiet}
-    {@const { version, reason } = result.fallback}
-    {@const { line, sentence: mistake } = reason}
-    <p>{t("It uses the store of version {version}, because line {line} fails with today’s: {mistake}", { version, line, mistake })}</p>
-  {/if}
 </div>
 
 <style>

@@ -2,14 +2,13 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { taskFingerprint } from "../../lesson/handIn/taskFingerprint";
+  import { latestRevision } from "../../model/runs/revision";
   import { onScreen } from "../session/onScreen.svelte";
   import { learn } from "./learn.svelte";
 
   const fingerprint = $derived.by(() => {
     const { player } = learn;
-    // Until the task has begun, the run on the stage may be of another revision.
-    const revision = player?.taskAttempt ? onScreen.config?.revision : undefined;
-    return revision === undefined ? "" : taskFingerprint(player!.lesson, player!.stepIndex, revision);
+    return player?.taskAttempt ? taskFingerprint(player.lesson, player.stepIndex, latestRevision(onScreen.hello)) : "";
   });
 </script>
 

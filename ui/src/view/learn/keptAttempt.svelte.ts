@@ -2,7 +2,13 @@
 import { readAttempt, writeAttempt, type Attempt, type WrittenAttempt } from "../../lesson/attempt";
 import { hashText } from "../../lesson/hashText";
 import type { LessonPlayer } from "../../lesson/lessonPlayer";
+import { migrateAttempt } from "../../lesson/migrateAttempt";
+import { withUnseenSimulation } from "../../lesson/unseenSimulation";
+import { needsMigration } from "../../model/runs/revision";
+import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { tabStorage } from "../../source/storage";
+import { showMigration } from "../session/migrationNotice.svelte";
+import { onScreen } from "../session/onScreen.svelte";
 import { runs } from "../session/runs";
 
 const attemptKey = "raftplay.attempt";
@@ -24,7 +30,6 @@ export class KeptAttempt {
   lastSolution = $state.raw<Attempt | null>(null);
 
   readonly #lesson: string;
-  /** It stays until it fits, because a lesson that falls back starts again on another revision. */
   #beforeReload: Partial<Stored>;
   /** Until the stored attempt is back, nothing may overwrite it. */
   #player: LessonPlayer | null = null;
@@ -48,8 +53,9 @@ export class KeptAttempt {
     this.#player = null;
     const { lesson, step, hints = 0 } = this.#beforeReload;
     const isSameTask = lesson === this.#lesson && step === player.stepIndex && player.taskAttempt !== null;
-    const attempt = isSameTask && !player.wandered ? readAttempt(this.#beforeReload) : null;
-    if (attempt) {
+    const stored = isSameTask && !player.wandered ? readAttempt(this.#beforeReload) : null;
+    const attempt = stored && needsMigration(stored.run, onScreen.hello) ? await migrate(stored, player.taskStart!) : stored;
+    if (attempt && isCurrent() && step === player.stepIndex && !player.wandered) {
       player.hints = Math.min(Number(hints) || 0, player.step.task!.hints.length);
       if (await player.resume(attempt)) this.#beforeReload = {};
     }
@@ -74,4 +80,10 @@ export class KeptAttempt {
     if (this.solution) tabStorage.set(solutionKey, JSON.stringify(stored));
     this.lastSolution = this.solution ?? readAttempt(tabStorage.json(solutionKey));
   }
+}
+
+async function migrate(attempt: Attempt, ofLesson: Run): Promise<Attempt | null> {
+  const migrated = await withUnseenSimulation((cluster) => migrateAttempt(attempt, ofLesson, cluster), onScreen.signal).catch(() => null);
+  if (migrated) showMigration(migrated.migration);
+  return migrated?.attempt ?? null;
 }

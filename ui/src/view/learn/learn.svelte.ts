@@ -2,10 +2,11 @@
 import { fromCore, t, tn } from "../../i18n";
 import { checkInBackground } from "../../lesson/backgroundCheck";
 import { lessonsFolder, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../lesson/catalog";
+import { mayGoDifferently, type CheckedLesson } from "../../lesson/checkLesson";
 import { answersAfterPress, hasSeveralRight, waitCommand, type Lesson, type Mistake } from "../../lesson/lesson";
 import { LessonPlayer } from "../../lesson/lessonPlayer";
-import { pinIfBuiltIn, refuseLesson, type CheckedLesson } from "../../lesson/lessonRevision";
 import type { Written } from "../../lesson/mentions";
+import { hasOtherRevision } from "../../lesson/migrateLesson";
 import { offeredCommands } from "../../lesson/offeredCommands";
 import { parseLesson, parseTranslatedLesson } from "../../lesson/parseLesson";
 import { parseBlocks, plainText } from "../../lesson/richText";
@@ -284,22 +285,26 @@ class Learn {
     return "";
   }
 
-  /** Few lessons fall back, so the reader does not wait for the check. One that does starts again, at the step that it has reached. */
+  /** The reader does not wait for the check. */
   async #begin(loaded: LoadedLesson, step: number, signal: AbortSignal): Promise<void> {
-    const lesson = pinIfBuiltIn(parseLesson(loaded.text), loaded.text);
+    const lesson = parseLesson(loaded.text);
     if (loaded.changedAt && !isStaticSite) this.#reloadWhenChanged(loaded, signal);
     if (lesson.steps.length === 0) return this.#refuse(lesson.mistakes[0]);
     void this.#restart(lesson, step);
-    // The editor has its own check. Only the author of a file wants one that cannot change the revision.
-    if (loaded.origin === "draft" || (lesson.revision && loaded.origin !== "file")) return;
+    // The editor has its own check.
+    if (loaded.origin === "draft") return;
+    if (loaded.origin === "file") this.check = "running";
+    if (typeof lesson.revision?.value === "number") await onScreen.loaded();
+    const isMigrated = hasOtherRevision(lesson, onScreen.hello);
+    if (signal.aborted || (loaded.origin !== "file" && !isMigrated)) return;
 
-    this.check = "running";
     const check = await checkInBackground(lesson, signal).catch((error: Error) => error);
     if (signal.aborted) return;
-    this.check = check;
-    if (check instanceof Error || !check.fallback) return;
-    const reached = this.#lacksCluster ? step : this.player!.target;
-    await this.#restart(check.lesson, reached);
+    if (loaded.origin === "file") this.check = check;
+    if (!isMigrated) return;
+    const lines = check instanceof Error ? [] : [...check.mistakes, ...check.numberedMessages!].sort((a, b) => a.line - b.line);
+    const details = (): string[] => lines.map(({ line, sentence }) => t("Line {line} of the lesson: {mistake}", { line, mistake: sentence }));
+    notices.show({ tone: "info", topic: "migration", sentence: mayGoDifferently, details });
   }
 
   #refuse({ line, sentence }: Mistake): void {
@@ -330,8 +335,6 @@ class Learn {
     await onScreen.loaded();
     if (signal.aborted || (this.current && this.current.player !== player)) return;
     this.#lacksCluster = false;
-    const refusal = refuseLesson(lesson, onScreen.hello);
-    if (refusal) return this.#refuse(refusal);
     this.current = { player };
     await player.start(first);
     await this.#kept?.follow(player, () => this.player === player);

@@ -1,9 +1,7 @@
 <!-- Opens a run just before something interesting happens. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import { checkInBackground } from "../../lesson/backgroundCheck";
   import { lessonsFolder, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../lesson/catalog";
-  import { pinIfBuiltIn, refuseLesson } from "../../lesson/lessonRevision";
   import { parseLesson } from "../../lesson/parseLesson";
   import { playScene } from "../../lesson/sceneLesson";
   import { withUnseenSimulation } from "../../lesson/unseenSimulation";
@@ -43,11 +41,7 @@
     chosen = scene;
     const { signal } = onScreen;
     await attempt(async () => {
-      const source = await load(scene.name);
-      const written = pinIfBuiltIn(parseLesson(source), source);
-      error = refuseLesson(written, onScreen.hello)?.sentence ?? "";
-      if (error) return;
-      const lesson = written.revision ? written : (await checkInBackground(written, signal)).lesson;
+      const lesson = parseLesson(await load(scene.name));
       const played = await withUnseenSimulation((cluster) => playScene(lesson, scene, cluster), signal);
       if (!dialogs.scenes || signal.aborted) return;
       dialogs.scenes = false;

@@ -10,7 +10,7 @@ import { Simulation } from "../../source/simulation/simulation";
 import type { CommandInit } from "../../source/source";
 import { StateViewer } from "../../source/stateViewer";
 import type { Activity, Extension } from "./activity";
-import { notices } from "./notices.svelte";
+import { notices, type NoticeAction } from "./notices.svelte";
 
 const viewer = new StateViewer();
 /** Until the first place has loaded. */
@@ -32,6 +32,8 @@ class Current {
   listSeq = $state(0);
   /** The last action of the run that was skipped since the run was opened, in a sentence. */
   skipped = noWords;
+  /** The notice about a migration offers this, if only the browser's storage had the run. */
+  saveOriginal: NoticeAction | undefined;
   /** Ends the replay of a run that is being opened, where it has got to. */
   stopOpening: (() => void) | null = null;
 

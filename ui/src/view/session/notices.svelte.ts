@@ -9,12 +9,14 @@ import type { Wording } from "../../i18n";
 export interface Notice {
   readonly tone: "bad" | "info";
   readonly sentence: string;
+  /** A list below the sentence, folded at first. */
+  readonly details: readonly string[];
   /** For example a retry or an undo. */
   readonly action?: { readonly label: string; readonly run: () => void };
   /** It is the only way back to a run, so the playground shows it again when the user returns. */
   readonly waits?: boolean;
   /** Notices with different topics stand side by side. Having none counts as a topic. */
-  readonly topic?: "other run";
+  readonly topic?: "other run" | "migration";
   /** Nothing is lost without it, so it makes room as soon as the user goes on. */
   readonly isPassing?: boolean;
   /** It says why the user's latest attempt was refused, so the next refusal replaces it. */
@@ -29,8 +31,9 @@ export interface NoticeAction {
 }
 
 /** What a notice is made from. */
-export interface NoticeInit extends Omit<Notice, "sentence" | "action"> {
+export interface NoticeInit extends Omit<Notice, "sentence" | "details" | "action"> {
   readonly sentence: Wording;
+  readonly details?: () => readonly string[];
   readonly action?: NoticeAction;
 }
 
@@ -44,11 +47,14 @@ function replaces(newer: Notice, older: Notice): boolean {
   return Boolean(older.isRefusal && newer.isRefusal);
 }
 
-function createNotice({ sentence, action, ...rest }: NoticeInit): Notice {
+function createNotice({ sentence, details, action, ...rest }: NoticeInit): Notice {
   return {
     ...rest,
     get sentence() {
       return sentence();
+    },
+    get details() {
+      return details?.() ?? [];
     },
     action: action && {
       get label() {

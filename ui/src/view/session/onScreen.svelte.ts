@@ -15,7 +15,6 @@ import { withIncluded } from "../../model/actions/capabilities";
 import { nameStores, watchNames } from "../../model/words/describe/names";
 import { noSessionState, type SessionState } from "../../model/history/sessionState";
 import { listRegions, type RegionView } from "../../model/state/regions";
-import { latestRevision } from "../../model/runs/revision";
 import type { Cluster, Store } from "../../model/state/state";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import type { Condition, KnownEvents } from "../../source/source";
@@ -77,7 +76,6 @@ class OnScreen {
   hello = $state.raw(noSessionState.hello);
   isSimulated = $derived(current.simulation !== null);
   /** The run's stores have bugs that were corrected later. */
-  isOlderRevision = $derived(this.isSimulated && this.config !== null && this.config.revision < latestRevision(this.hello));
   /** The stores are another program's, and only their messages are seen. Nothing may be shown or said that needs more. */
   isInferred = $derived(this.reduced.stores[0]?.inferred !== undefined);
   capabilities = $derived(withIncluded(this.hello?.capabilities ?? []));

@@ -3,10 +3,9 @@ import { create } from "@bufbuild/protobuf";
 import { noWords, t, type Wording } from "../../i18n";
 import { joinSentences } from "../../model/words/format";
 import { noSessionState } from "../../model/history/sessionState";
-import { latestRevision } from "../../model/runs/revision";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import type { Branch, BranchList, Reply } from "../../pb/sessionpb/v1/session_pb";
-import { describeNote, describeOtherVersion } from "../../source/runs/runFile";
+import { describeNote } from "../../source/runs/runFile";
 import { isSameRun } from "../../source/simulation/branchLists";
 import type { BranchLabel, KnownRun } from "../../source/simulation/knownRun";
 import type { RunAtExit } from "../../source/simulation/savedRun";
@@ -15,6 +14,7 @@ import type { CommandInit } from "../../source/source";
 import { current } from "./current.svelte";
 import { extensions } from "./extensions";
 import { intervention } from "./intervention.svelte";
+import { dismissMigration } from "./migrationNotice.svelte";
 import { notices, type Notice, type NoticeAction, type NoticeInit } from "./notices.svelte";
 import { onScreen, writableScreen, writeState } from "./onScreen.svelte";
 import { playback, playCommand, watches } from "./playback";
@@ -43,6 +43,8 @@ interface ResetOptions {
   readonly branches?: KeptBranches;
   /** None of its actions is the user's. */
   readonly isReadyMade?: boolean;
+  /** It is offered if the run is migrated. */
+  readonly saveOriginal?: NoticeAction;
 }
 
 class Runs {
@@ -77,7 +79,7 @@ class Runs {
     const previous = before && this.#setAside(before);
     const { branches } = options;
     if (options.isReadyMade) this.#readyMade.push(run);
-    const reply = await this.replaceRun(run, options.restorePosition === true, options.play === true, branches?.list);
+    const reply = await this.replaceRun(run, options.restorePosition === true, options.play === true, branches?.list, options.saveOriginal);
     if (branches && !reply?.failure && !signal.aborted) {
       await this.simulation?.completeRestore({ run, seq: 0n, branches }, branches.events);
     }
@@ -126,7 +128,7 @@ class Runs {
     return branches && { ...branches, events: this.simulation!.known!.run.copy(0) };
   }
 
-  /** Restarts the run with the same seed and configuration, without its actions, and in the latest revision. */
+  /** Restarts the run with the same seed and configuration, without its actions. */
   async restartRun(): Promise<void> {
     const { signal } = onScreen;
     const play = onScreen.playing && !stepping.isMoving;
@@ -134,8 +136,7 @@ class Runs {
     // The configuration from the run's start, without faults that were added later.
     const run = (await this.exportRun()) ?? current.activity.source.knownPosition?.run;
     if (signal.aborted) return;
-    const settings = run?.config ?? onScreen.hello?.configDefault;
-    const config = settings && { ...settings, revision: latestRevision(onScreen.hello) };
+    const config = run?.config ?? onScreen.hello?.configDefault;
     await this.reset(create(RunSchema, { config }), { keepPrevious: true, play });
   }
 
@@ -150,20 +151,17 @@ class Runs {
     return reply?.result.case === "hash" ? reply.result.value.hash : "";
   }
 
-  /** The last action that the run could not carry out, in a sentence; "" if there is none. */
-  get skipped(): Wording {
-    return current.skipped;
-  }
-
   /** What the user should know about a run that has been opened; usually nothing. */
   describeOpened(run: Run): Wording {
     const { skipped } = current;
-    return () => joinSentences([describeOtherVersion(run), skipped(), describeNote(run)]);
+    return () => joinSentences([skipped(), describeNote(run)]);
   }
 
   /** branches: those that the run had before. */
-  async replaceRun(run: Run, restorePosition: boolean, play: boolean, branches?: BranchList): Promise<Reply | null> {
+  async replaceRun(run: Run, restorePosition: boolean, play: boolean, branches?: BranchList, saveOriginal?: NoticeAction): Promise<Reply | null> {
+    current.saveOriginal = saveOriginal;
     current.skipped = noWords;
+    dismissMigration();
     current.runRequestedByUser = true;
     const commands: CommandInit[] = [{ case: "reset", value: { run, restorePosition, branches } }];
     if (play) commands.push(...watches(), playCommand());
@@ -190,6 +188,9 @@ class Runs {
     notices.dismiss(shownOffer);
     // The core reports the interruption that the user has asked for.
     if (stopped && reply?.failure) notices.takeRefusal();
+    if (!stopped && reply?.failure) dismissMigration();
+    // A run that is stopped while it is migrated never begins.
+    if (stopped && !current.state.status?.branchId) return reply;
     if (!reply?.failure && !signal.aborted) void this.checkGivenLogs(run);
     return stopped ? null : reply;
   }

@@ -8,6 +8,7 @@ import type { Activity } from "./activity";
 import { announceImportant, announcer } from "./announcer.svelte";
 import { current } from "./current.svelte";
 import { closeDialogs } from "./dialogs.svelte";
+import { showMigration } from "./migrationNotice.svelte";
 import { notices } from "./notices.svelte";
 import { onScreen, writableScreen, writeState } from "./onScreen.svelte";
 import { panels } from "./panels.svelte";
@@ -33,6 +34,7 @@ export function showActivity(activity: Activity): void {
   current.listSeq = onScreen.seq;
   notices.clear();
   current.stopOpening = null;
+  current.saveOriginal = undefined;
   current.skipped = noWords;
   panels.reset();
   sharedSelection.opened = 0;
@@ -66,6 +68,7 @@ function receive({ frame, reset, replayed, switched }: Change): void {
     current.skipped = () => toSentence(fromCore(skipped.failure));
     notices.inform(current.skipped);
   }
+  for (const { result } of frame.replies) if (result.case === "migration") showMigration(result.value, current.saveOriginal);
   if (onScreen.playing && !notices.current && !current.saidForgetting && current.simulation?.events?.startSeq) {
     current.saidForgetting = true;
     notices.inform(() =>

@@ -1,7 +1,7 @@
 <!-- Notices about the page itself: a failure, a broken link, or an action that can be undone. -->
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
-  import { t } from "../../i18n";
+  import { t, tn } from "../../i18n";
   import { coreDownload } from "../../source/simulation/coreDownload";
   import { coreStatus } from "../session/coreStatus.svelte";
   import { extensions } from "../session/extensions";
@@ -41,22 +41,41 @@
 {/if}
 {#each notices.all.filter((notice) => notice.tone === tone) as notice (notice)}
   <div class="notice {tone}" role={tone === "bad" ? "alert" : "status"}>
-    <p>
-      <span><WholeFlags text={notice.sentence} /></span>
-      {#if notice.action}
-        <button class="as-link" type="button" onclick={() => takeAction(notice)}>
-          {notice.action.label}
-        </button>
+    <div class="words">
+      <p>
+        <span><WholeFlags text={notice.sentence} /></span>
+        {#if notice.action}
+          <button class="as-link" type="button" onclick={() => takeAction(notice)}>
+            {notice.action.label}
+          </button>
+        {/if}
+      </p>
+      {#if notice.details.length > 0}
+        <details>
+          <summary>{tn(notice.details.length, "{count} command is affected", "{count} commands are affected")}</summary>
+          <ul>
+            {#each notice.details as detail, at (at)}<li>{detail}</li>{/each}
+          </ul>
+        </details>
       {/if}
-    </p>
+    </div>
     <button class="quiet" type="button" aria-label={t("Dismiss")} onclick={() => notices.dismiss(notice)}><X aria-hidden="true" /></button>
   </div>
 {/each}
 
 <style>
-  div > p {
+  .words {
     flex: 1;
     min-width: 0;
+  }
+
+  summary {
+    cursor: pointer;
+  }
+
+  li {
+    margin-top: 0.3rem;
+    overflow-wrap: anywhere;
   }
 
   .quiet {

@@ -1,36 +1,19 @@
-<!-- Badges for what is special about this run: an older revision, planted bugs, violated assumptions and violations. -->
+<!-- Badges for what is special about this run: planted bugs, violated assumptions and violations. -->
 <script lang="ts">
   import { t, tn } from "../../i18n";
   import { fromCoreWithNames } from "../../model/words/describe/names";
   import { plantedBugsLabel, bugDescriptions, isExamChange } from "../../model/words/describe/plantedBugs";
   import { formatCount, formatSeconds } from "../../model/words/format";
   import { shownViolation } from "../checks/shownViolation.svelte";
-  import { repeatWithLatest } from "../revision/repeatWithLatest";
-  import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import Badge from "../widgets/Badge.svelte";
 
-  let explainsRevision = $state(false);
   const bugs = $derived(onScreen.config?.bugs ?? []);
   /** Planted bugs have a badge of their own. */
   const assumptionsViolated = $derived(onScreen.checkResults.assumptionsViolated.filter((m) => bugs.length === 0 || m.timeMicros > 0));
   const total = $derived(shownViolation.violations.length);
-
-  function repeat(): void {
-    explainsRevision = false;
-    void repeatWithLatest();
-  }
 </script>
 
-{#if onScreen.isOlderRevision}
-  <Badge label={t("earlier version")} title={t("This run uses the store of an earlier raftplay")} bind:open={explainsRevision}>
-    <p>{t("That store keeps its bugs, so that saved runs and lessons play as they used to. Most runs never meet one.")}</p>
-    {#if contributions.activity.ownsRun}
-      <p class="muted">{t("You can repeat the same actions at the same times with today’s store, and return to this run afterwards.")}</p>
-      <button class="btn" type="button" onclick={repeat}>{t("Repeat with today’s store")}</button>
-    {/if}
-  </Badge>
-{/if}
 {#if bugs.length > 0}
   <Badge label={plantedBugsLabel(bugs)} title={bugs.every(isExamChange) ? t("Changed rules") : t("Planted bugs")} tone="bad">
     <dl>

@@ -103,7 +103,7 @@
   {#if !isSmallScreen()}{@render modes()}{/if}
   <div class="badges">
     {#each contributions.allWith("badge") as part (part)}<part.badge />{/each}
-    <LazyComponent wanted={hasBadges || onScreen.isOlderRevision} load={() => import("./RunBadges.svelte")} />
+    <LazyComponent wanted={hasBadges} load={() => import("./RunBadges.svelte")} />
   </div>
   <!-- It comes first, so that no other button moves when it appears. -->
   {#if hasOwnRun && !hasMenu.current}{@render makeLesson()}{/if}

@@ -12,31 +12,11 @@ import (
 
 type messagesByID map[uint64]*sessionpb.Message
 
-// messageID returns the field with which an action names a message, or nil.
-func messageID(a *sessionpb.Action) *uint64 {
-	switch b := a.GetAction().(type) {
-	case *sessionpb.Action_DropMessage:
-		return &b.DropMessage.MessageId
-	case *sessionpb.Action_DeliverMessage:
-		return &b.DeliverMessage.MessageId
-	case *sessionpb.Action_HoldMessage:
-		return &b.HoldMessage.MessageId
-	case *sessionpb.Action_ReleaseMessage:
-		return &b.ReleaseMessage.MessageId
-	case *sessionpb.Action_DelayMessage:
-		return &b.DelayMessage.MessageId
-	case *sessionpb.Action_DuplicateMessage:
-		return &b.DuplicateMessage.MessageId
-	case *sessionpb.Action_ReverseVote:
-		return &b.ReverseVote.MessageId
-	}
-	return nil
-}
-
 // followMessages plays a run, and returns the messages that its actions name. If it is given those
 // of an earlier form of the run, it first points each action to the most similar message.
+// Each of these actions gets the identity of its message.
 func (s *shrinker) followMessages(run *sessionpb.Run, earlier messagesByID) (named messagesByID) {
-	namesMessage := func(a *sessionpb.Action) bool { return messageID(a) != nil }
+	namesMessage := func(a *sessionpb.Action) bool { return sim.MessageIDOf(a) != nil }
 	if !run.GetByTime() || !slices.ContainsFunc(run.GetActions()[s.fixed:], namesMessage) {
 		return nil
 	}
@@ -55,13 +35,14 @@ func (s *shrinker) followMessages(run *sessionpb.Run, earlier messagesByID) (nam
 			break
 		}
 		w.RunUntil(a.GetAtMicros())
-		if id := messageID(a); id != nil {
+		if id := sim.MessageIDOf(a); id != nil {
 			if earlier != nil {
 				*id = flying.mostSimilar(earlier[*id]).GetId()
 			}
 			if at := flying.find(*id); at >= 0 {
 				named[*id] = flying[at]
 			}
+			a.Message = w.IdentifyMessage(a)
 		}
 		_, _ = w.Act(a) // A replay skips refused actions, too.
 	}

@@ -18,7 +18,8 @@ type Property func(*sessionpb.Run) (holds, more bool)
 // and is not changed. The observers see the runs that are played to follow single messages.
 func Shrink(run *sessionpb.Run, property Property, observers ...sim.Observer) *sessionpb.Run {
 	s := &shrinker{best: run, property: property, more: true, observers: observers}
-	s.messages = s.followMessages(s.copyOfBest(), nil)
+	s.best = s.copyOfBest()
+	s.messages = s.followMessages(s.best, nil)
 	s.removeWorkloads()
 	// What one round has removed may be all that other actions were needed for.
 	for before := -1; s.more && before != len(s.best.Actions); {

@@ -8,7 +8,7 @@ import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2"
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
 import type { RaftCommandRequest } from "../../raftcmdpb/v1/raftcmdpb_pb";
 import { file_raftcmdpb_v1_raftcmdpb } from "../../raftcmdpb/v1/raftcmdpb_pb";
-import type { Bug, Clock, CrashDurability, CrashMoment, Disk, DiskFault, Filter, Link, Network, PartitionGroup, PartitionKind, StoreClock, StoreDisk, Workload } from "./fault_pb";
+import type { Bug, Clock, CrashDurability, CrashMoment, Disk, DiskFault, Filter, Link, MessageType, Network, PartitionGroup, PartitionKind, StoreClock, StoreDisk, Workload } from "./fault_pb";
 import { file_sessionpb_v1_fault } from "./fault_pb";
 import type { Message } from "@bufbuild/protobuf";
 
@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file sessionpb/v1/run.proto.
  */
 export const file_sessionpb_v1_run: GenFile = /*@__PURE__*/
-  fileDesc("ChZzZXNzaW9ucGIvdjEvcnVuLnByb3RvEgxzZXNzaW9ucGIudjEipQQKBkNvbmZpZxIMCgRzZWVkGAEgASgEEg4KBnN0b3JlcxgCIAEoDRInCgRyYWZ0GAMgASgLMhkuc2Vzc2lvbnBiLnYxLlJhZnRPcHRpb25zEiYKB25ldHdvcmsYBCABKAsyFS5zZXNzaW9ucGIudjEuTmV0d29yaxIgCgRkaXNrGAUgASgLMhIuc2Vzc2lvbnBiLnYxLkRpc2sSHQoVY2xpZW50X3RpbWVvdXRfbWljcm9zGAYgASgDEhkKEXN0b3BfYXRfdmlvbGF0aW9uGAcgASgIEg8KB21lbWJlcnMYCCABKA0SIQoFbGlua3MYCSADKAsyEi5zZXNzaW9ucGIudjEuTGluaxIlCgdmaWx0ZXJzGAogAygLMhQuc2Vzc2lvbnBiLnYxLkZpbHRlchImCgVkaXNrcxgLIAMoCzIXLnNlc3Npb25wYi52MS5TdG9yZURpc2sSKAoGY2xvY2tzGAwgAygLMhguc2Vzc2lvbnBiLnYxLlN0b3JlQ2xvY2sSKQoJd29ya2xvYWRzGA0gAygLMhYuc2Vzc2lvbnBiLnYxLldvcmtsb2FkEh8KBGJ1Z3MYDiADKA4yES5zZXNzaW9ucGIudjEuQnVnEhAKCHJldmlzaW9uGA8gASgNEioKCmdpdmVuX2xvZ3MYECADKAsyFi5zZXNzaW9ucGIudjEuR2l2ZW5Mb2cSGQoRZ2l2ZW5fYWZ0ZXJfaW5kZXgYESABKA0iZAoIR2l2ZW5Mb2cSDAoEbmFtZRgBIAEoCRINCgV0ZXJtcxgCIAMoDRIMCgRkb3duGAMgASgIEgwKBHRlcm0YBCABKA0SDQoFbGVhZHMYBSABKAgSEAoIY29tbWFuZHMYBiADKAki4QMKC1JhZnRPcHRpb25zEhgKEGJhc2VfdGlja19taWNyb3MYASABKAMSFwoPaGVhcnRiZWF0X3RpY2tzGAIgASgNEhoKEmVsZWN0aW9uX3RpY2tzX21pbhgDIAEoDRIQCghwcmVfdm90ZRgEIAEoCBIUCgxjaGVja19xdW9ydW0YBSABKAgSEwoLbGVhc2VfcmVhZHMYBiABKAgSGAoQcmVnaW9uX2J5dGVzX21heBgHIAEoBBIXCg9sb2dfZW50cmllc19tYXgYCCABKA0SGAoQbG9nX2VudHJpZXNfa2VwdBgJIAEoDRIgChhzbmFwc2hvdF9jaHVua19ieXRlc19tYXgYCiABKA0SFwoPaGliZXJuYXRlX3RpY2tzGAsgASgNEgwKBGxpdmUYDCABKAgSMQoNb3B0aW1pemF0aW9ucxgNIAMoDjIaLnNlc3Npb25wYi52MS5PcHRpbWl6YXRpb24SGAoQYW5zd2VyX29sZF90ZXJtcxgOIAEoCBIcChRvbmVfZW50cnlfcGVyX2FwcGVuZBgPIAEoCBIpCgZsaW1pdHMYECABKAsyGS5zZXNzaW9ucGIudjEuU3RvcmVMaW1pdHMSGgoScmVhZHlfZGVsYXlfbWljcm9zGBEgASgDIuADCgtTdG9yZUxpbWl0cxIRCglrZXlfYnl0ZXMYASABKA0SEwoLdmFsdWVfYnl0ZXMYAiABKA0SEwoLZW50cnlfYnl0ZXMYAyABKA0SEgoKc2Nhbl9wYWlycxgEIAEoDRISCgpyZWFkX2J5dGVzGAUgASgNEhAKCHNlc3Npb25zGAYgASgNEhUKDXNlc3Npb25fYnl0ZXMYByABKA0SEwoLY2FjaGVfYnl0ZXMYCCABKA0SEQoJcHJvcG9zYWxzGAkgASgNEhYKDnByb3Bvc2FsX2J5dGVzGAogASgNEhUKDWJhY2tsb2dfYnl0ZXMYCyABKA0SFAoMYXBwZW5kX2J5dGVzGAwgASgNEhkKEWFwcGVuZHNfaW5fZmxpZ2h0GA0gASgNEhMKC2FwcGx5X2J5dGVzGA4gASgNEhkKEXVuYXBwbGllZF9lbnRyaWVzGA8gASgNEhMKC3JlYWR5X2J5dGVzGBAgASgNEhIKCnN0ZXBfcGFpcnMYESABKA0SGQoRc25hcHNob3RzX3NlbmRpbmcYEiABKA0SGwoTc25hcHNob3RzX3JlY2VpdmluZxgTIAEoDRIVCg1tZXNzYWdlX2J5dGVzGBQgASgNEhMKC2JhdGNoX2J5dGVzGBUgASgNIq0BCgNSdW4SDwoHdmVyc2lvbhgBIAEoCRIkCgZjb25maWcYAiABKAsyFC5zZXNzaW9ucGIudjEuQ29uZmlnEiUKB2FjdGlvbnMYAyADKAsyFC5zZXNzaW9ucGIudjEuQWN0aW9uEg0KBXN0ZXBzGAQgASgEEhIKCm5vd19taWNyb3MYBSABKAMSFAoMYWN0aW9uc19kb25lGAYgASgNEg8KB2J5X3RpbWUYByABKAgijQsKBkFjdGlvbhISCgphZnRlcl9zdGVwGAEgASgEEhEKCWF0X21pY3JvcxgCIAEoAxIPCgdieV90aW1lGAMgASgIEigKB3Byb3Bvc2UYBCABKAsyFS5zZXNzaW9ucGIudjEuUHJvcG9zZUgAEi8KC2NyYXNoX3N0b3JlGAUgASgLMhguc2Vzc2lvbnBiLnYxLkNyYXNoU3RvcmVIABIzCg1yZXN0YXJ0X3N0b3JlGAYgASgLMhouc2Vzc2lvbnBiLnYxLlJlc3RhcnRTdG9yZUgAEjEKDGRyb3BfbWVzc2FnZRgHIAEoCzIZLnNlc3Npb25wYi52MS5Ecm9wTWVzc2FnZUgAEjcKD2RlbGl2ZXJfbWVzc2FnZRgIIAEoCzIcLnNlc3Npb25wYi52MS5EZWxpdmVyTWVzc2FnZUgAEjQKDnRpbWVfb3V0X3N0b3JlGAkgASgLMhouc2Vzc2lvbnBiLnYxLlRpbWVPdXRTdG9yZUgAEi8KC3NldF9uZXR3b3JrGAogASgLMhguc2Vzc2lvbnBiLnYxLlNldE5ldHdvcmtIABIpCghzZXRfZGlzaxgLIAEoCzIVLnNlc3Npb25wYi52MS5TZXREaXNrSAASQAoUc2V0X2VsZWN0aW9uX3RpbWVvdXQYDCABKAsyIC5zZXNzaW9ucGIudjEuU2V0RWxlY3Rpb25UaW1lb3V0SAASKwoJYWRkX3N0b3JlGA0gASgLMhYuc2Vzc2lvbnBiLnYxLkFkZFN0b3JlSAASMQoMaG9sZF9tZXNzYWdlGA4gASgLMhkuc2Vzc2lvbnBiLnYxLkhvbGRNZXNzYWdlSAASNwoPcmVsZWFzZV9tZXNzYWdlGA8gASgLMhwuc2Vzc2lvbnBiLnYxLlJlbGVhc2VNZXNzYWdlSAASMwoNZGVsYXlfbWVzc2FnZRgQIAEoCzIaLnNlc3Npb25wYi52MS5EZWxheU1lc3NhZ2VIABI7ChFkdXBsaWNhdGVfbWVzc2FnZRgRIAEoCzIeLnNlc3Npb25wYi52MS5EdXBsaWNhdGVNZXNzYWdlSAASKwoJc2V0X2xpbmtzGBIgASgLMhYuc2Vzc2lvbnBiLnYxLlNldExpbmtzSAASLAoJcGFydGl0aW9uGBMgASgLMhcuc2Vzc2lvbnBiLnYxLlBhcnRpdGlvbkgAEi8KC3NldF9maWx0ZXJzGBQgASgLMhguc2Vzc2lvbnBiLnYxLlNldEZpbHRlcnNIABIrCglmYWlsX2Rpc2sYFSABKAsyFi5zZXNzaW9ucGIudjEuRmFpbERpc2tIABIxCgxjb3JydXB0X2Rpc2sYFiABKAsyGS5zZXNzaW9ucGIudjEuQ29ycnVwdERpc2tIABIvCgtwYXVzZV9zdG9yZRgXIAEoCzIYLnNlc3Npb25wYi52MS5QYXVzZVN0b3JlSAASMQoMcmVzdW1lX3N0b3JlGBggASgLMhkuc2Vzc2lvbnBiLnYxLlJlc3VtZVN0b3JlSAASKwoJc2V0X2Nsb2NrGBkgASgLMhYuc2Vzc2lvbnBiLnYxLlNldENsb2NrSAASMwoNc2V0X3dvcmtsb2FkcxgaIAEoCzIaLnNlc3Npb25wYi52MS5TZXRXb3JrbG9hZHNIABIiCgRoZWFsGBsgASgLMhIuc2Vzc2lvbnBiLnYxLkhlYWxIABIzCg1yZXBsYWNlX3N0b3JlGBwgASgLMhouc2Vzc2lvbnBiLnYxLlJlcGxhY2VTdG9yZUgAEjEKDHJldmVyc2Vfdm90ZRgdIAEoCzIZLnNlc3Npb25wYi52MS5SZXZlcnNlVm90ZUgAEigKB2JhbGFuY2UYHiABKAsyFS5zZXNzaW9ucGIudjEuQmFsYW5jZUgAQggKBmFjdGlvbiK7AQoHUHJvcG9zZRIQCghzdG9yZV9pZBgBIAEoBBIxCgdyZXF1ZXN0GAIgASgLMiAucmFmdGNtZHBiLnYxLlJhZnRDb21tYW5kUmVxdWVzdBINCgVyZXRyeRgDIAEoCBISCgpmb2xsb3dfa2V5GAQgASgIEi8KDGlmX3VuY2hhbmdlZBgFIAEoCzIZLnNlc3Npb25wYi52MS5MaXN0ZWRWYWx1ZRIXCg93aXRob3V0X3Nlc3Npb24YBiABKAgiMAoLTGlzdGVkVmFsdWUSCwoDa2V5GAEgASgMEhQKDHZhbHVlX2RpZ2VzdBgCIAEoDCIKCghBZGRTdG9yZSJ8CgpDcmFzaFN0b3JlEhAKCHN0b3JlX2lkGAEgASgEEjEKCmR1cmFiaWxpdHkYAiABKA4yHS5zZXNzaW9ucGIudjEuQ3Jhc2hEdXJhYmlsaXR5EikKBm1vbWVudBgDIAEoDjIZLnNlc3Npb25wYi52MS5DcmFzaE1vbWVudCIvCgxSZXN0YXJ0U3RvcmUSEAoIc3RvcmVfaWQYASABKAQSDQoFd2lwZWQYAiABKAgiIQoLRHJvcE1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBCIkCg5EZWxpdmVyTWVzc2FnZRISCgptZXNzYWdlX2lkGAEgASgEIjMKDFRpbWVPdXRTdG9yZRIQCghzdG9yZV9pZBgBIAEoBBIRCglyZWdpb25faWQYAiABKAQiNAoKU2V0TmV0d29yaxImCgduZXR3b3JrGAEgASgLMhUuc2Vzc2lvbnBiLnYxLk5ldHdvcmsiPQoHU2V0RGlzaxIgCgRkaXNrGAEgASgLMhIuc2Vzc2lvbnBiLnYxLkRpc2sSEAoIc3RvcmVfaWQYAiABKAQiUAoSU2V0RWxlY3Rpb25UaW1lb3V0EhAKCHN0b3JlX2lkGAEgASgEEhEKCXJlZ2lvbl9pZBgCIAEoBBIVCg10aW1lb3V0X3RpY2tzGAMgASgNIiEKC0hvbGRNZXNzYWdlEhIKCm1lc3NhZ2VfaWQYASABKAQiJAoOUmVsZWFzZU1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBCI4CgxEZWxheU1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBBIUCgxkZWxheV9taWNyb3MYAiABKAMiJgoQRHVwbGljYXRlTWVzc2FnZRISCgptZXNzYWdlX2lkGAEgASgEIiEKC1JldmVyc2VWb3RlEhIKCm1lc3NhZ2VfaWQYASABKAQiLQoIU2V0TGlua3MSIQoFbGlua3MYASADKAsyEi5zZXNzaW9ucGIudjEuTGluayJkCglQYXJ0aXRpb24SKQoEa2luZBgBIAEoDjIbLnNlc3Npb25wYi52MS5QYXJ0aXRpb25LaW5kEiwKBmdyb3VwcxgCIAMoCzIcLnNlc3Npb25wYi52MS5QYXJ0aXRpb25Hcm91cCIzCgpTZXRGaWx0ZXJzEiUKB2ZpbHRlcnMYASADKAsyFC5zZXNzaW9ucGIudjEuRmlsdGVyIkQKCEZhaWxEaXNrEhAKCHN0b3JlX2lkGAEgASgEEiYKBWZhdWx0GAIgASgOMhcuc2Vzc2lvbnBiLnYxLkRpc2tGYXVsdCIfCgtDb3JydXB0RGlzaxIQCghzdG9yZV9pZBgBIAEoBCIeCgpQYXVzZVN0b3JlEhAKCHN0b3JlX2lkGAEgASgEIh8KC1Jlc3VtZVN0b3JlEhAKCHN0b3JlX2lkGAEgASgEIlUKCFNldENsb2NrEhAKCHN0b3JlX2lkGAEgASgEEiIKBWNsb2NrGAIgASgLMhMuc2Vzc2lvbnBiLnYxLkNsb2NrEhMKC2p1bXBfbWljcm9zGAMgASgDIjkKDFNldFdvcmtsb2FkcxIpCgl3b3JrbG9hZHMYASADKAsyFi5zZXNzaW9ucGIudjEuV29ya2xvYWQiGQoESGVhbBIRCglzdG9yZV9pZHMYASADKAQiNwoMUmVwbGFjZVN0b3JlEhAKCHN0b3JlX2lkGAEgASgEEhUKDXdpdGhfc3RvcmVfaWQYAiABKAQieQoHQmFsYW5jZRIWCg53aXRoX3N0b3JlX2lkcxgBIAMoBBIZChF3aXRob3V0X3N0b3JlX2lkcxgCIAMoBBIPCgdkcnlfcnVuGAMgASgIEgwKBGtlZXAYBCABKAgSDAoEc3RvcBgFIAEoCBIOCgZ2b3RlcnMYBiABKA0q2gIKDE9wdGltaXphdGlvbhIcChhPUFRJTUlaQVRJT05fVU5TUEVDSUZJRUQQABIgChxPUFRJTUlaQVRJT05fSk9JTkVEX01FU1NBR0VTEAESHQoZT1BUSU1JWkFUSU9OX0ZMT1dfQ09OVFJPTBACEh0KGU9QVElNSVpBVElPTl9XUklURV9CRUhJTkQQAxIjCh9PUFRJTUlaQVRJT05fQ09NUEFDVElPTl9CWV9TSVpFEAQSIAocT1BUSU1JWkFUSU9OX1NOQVBTSE9UX1dJTkRPVxAFEh8KG09QVElNSVpBVElPTl9TTkFQU0hPVF9UVVJOUxAGEh4KGk9QVElNSVpBVElPTl9TTkFQU0hPVF9DT1BZEAcSIAocT1BUSU1JWkFUSU9OX0VBUkxZX1JFU1BPTlNFUxAIEiIKHk9QVElNSVpBVElPTl9UUkFOU1BPUlRfUkVQT1JUUxAJQilaJ3JhZnRwbGF5L2NvcmUvcGIvc2Vzc2lvbnBiL3YxO3Nlc3Npb25wYmIGcHJvdG8z", [file_raftcmdpb_v1_raftcmdpb, file_sessionpb_v1_fault]);
+  fileDesc("ChZzZXNzaW9ucGIvdjEvcnVuLnByb3RvEgxzZXNzaW9ucGIudjEipQQKBkNvbmZpZxIMCgRzZWVkGAEgASgEEg4KBnN0b3JlcxgCIAEoDRInCgRyYWZ0GAMgASgLMhkuc2Vzc2lvbnBiLnYxLlJhZnRPcHRpb25zEiYKB25ldHdvcmsYBCABKAsyFS5zZXNzaW9ucGIudjEuTmV0d29yaxIgCgRkaXNrGAUgASgLMhIuc2Vzc2lvbnBiLnYxLkRpc2sSHQoVY2xpZW50X3RpbWVvdXRfbWljcm9zGAYgASgDEhkKEXN0b3BfYXRfdmlvbGF0aW9uGAcgASgIEg8KB21lbWJlcnMYCCABKA0SIQoFbGlua3MYCSADKAsyEi5zZXNzaW9ucGIudjEuTGluaxIlCgdmaWx0ZXJzGAogAygLMhQuc2Vzc2lvbnBiLnYxLkZpbHRlchImCgVkaXNrcxgLIAMoCzIXLnNlc3Npb25wYi52MS5TdG9yZURpc2sSKAoGY2xvY2tzGAwgAygLMhguc2Vzc2lvbnBiLnYxLlN0b3JlQ2xvY2sSKQoJd29ya2xvYWRzGA0gAygLMhYuc2Vzc2lvbnBiLnYxLldvcmtsb2FkEh8KBGJ1Z3MYDiADKA4yES5zZXNzaW9ucGIudjEuQnVnEhAKCHJldmlzaW9uGA8gASgNEioKCmdpdmVuX2xvZ3MYECADKAsyFi5zZXNzaW9ucGIudjEuR2l2ZW5Mb2cSGQoRZ2l2ZW5fYWZ0ZXJfaW5kZXgYESABKA0iZAoIR2l2ZW5Mb2cSDAoEbmFtZRgBIAEoCRINCgV0ZXJtcxgCIAMoDRIMCgRkb3duGAMgASgIEgwKBHRlcm0YBCABKA0SDQoFbGVhZHMYBSABKAgSEAoIY29tbWFuZHMYBiADKAki4QMKC1JhZnRPcHRpb25zEhgKEGJhc2VfdGlja19taWNyb3MYASABKAMSFwoPaGVhcnRiZWF0X3RpY2tzGAIgASgNEhoKEmVsZWN0aW9uX3RpY2tzX21pbhgDIAEoDRIQCghwcmVfdm90ZRgEIAEoCBIUCgxjaGVja19xdW9ydW0YBSABKAgSEwoLbGVhc2VfcmVhZHMYBiABKAgSGAoQcmVnaW9uX2J5dGVzX21heBgHIAEoBBIXCg9sb2dfZW50cmllc19tYXgYCCABKA0SGAoQbG9nX2VudHJpZXNfa2VwdBgJIAEoDRIgChhzbmFwc2hvdF9jaHVua19ieXRlc19tYXgYCiABKA0SFwoPaGliZXJuYXRlX3RpY2tzGAsgASgNEgwKBGxpdmUYDCABKAgSMQoNb3B0aW1pemF0aW9ucxgNIAMoDjIaLnNlc3Npb25wYi52MS5PcHRpbWl6YXRpb24SGAoQYW5zd2VyX29sZF90ZXJtcxgOIAEoCBIcChRvbmVfZW50cnlfcGVyX2FwcGVuZBgPIAEoCBIpCgZsaW1pdHMYECABKAsyGS5zZXNzaW9ucGIudjEuU3RvcmVMaW1pdHMSGgoScmVhZHlfZGVsYXlfbWljcm9zGBEgASgDIuADCgtTdG9yZUxpbWl0cxIRCglrZXlfYnl0ZXMYASABKA0SEwoLdmFsdWVfYnl0ZXMYAiABKA0SEwoLZW50cnlfYnl0ZXMYAyABKA0SEgoKc2Nhbl9wYWlycxgEIAEoDRISCgpyZWFkX2J5dGVzGAUgASgNEhAKCHNlc3Npb25zGAYgASgNEhUKDXNlc3Npb25fYnl0ZXMYByABKA0SEwoLY2FjaGVfYnl0ZXMYCCABKA0SEQoJcHJvcG9zYWxzGAkgASgNEhYKDnByb3Bvc2FsX2J5dGVzGAogASgNEhUKDWJhY2tsb2dfYnl0ZXMYCyABKA0SFAoMYXBwZW5kX2J5dGVzGAwgASgNEhkKEWFwcGVuZHNfaW5fZmxpZ2h0GA0gASgNEhMKC2FwcGx5X2J5dGVzGA4gASgNEhkKEXVuYXBwbGllZF9lbnRyaWVzGA8gASgNEhMKC3JlYWR5X2J5dGVzGBAgASgNEhIKCnN0ZXBfcGFpcnMYESABKA0SGQoRc25hcHNob3RzX3NlbmRpbmcYEiABKA0SGwoTc25hcHNob3RzX3JlY2VpdmluZxgTIAEoDRIVCg1tZXNzYWdlX2J5dGVzGBQgASgNEhMKC2JhdGNoX2J5dGVzGBUgASgNIq0BCgNSdW4SDwoHdmVyc2lvbhgBIAEoCRIkCgZjb25maWcYAiABKAsyFC5zZXNzaW9ucGIudjEuQ29uZmlnEiUKB2FjdGlvbnMYAyADKAsyFC5zZXNzaW9ucGIudjEuQWN0aW9uEg0KBXN0ZXBzGAQgASgEEhIKCm5vd19taWNyb3MYBSABKAMSFAoMYWN0aW9uc19kb25lGAYgASgNEg8KB2J5X3RpbWUYByABKAgi0gsKBkFjdGlvbhISCgphZnRlcl9zdGVwGAEgASgEEhEKCWF0X21pY3JvcxgCIAEoAxIPCgdieV90aW1lGAMgASgIEigKB3Byb3Bvc2UYBCABKAsyFS5zZXNzaW9ucGIudjEuUHJvcG9zZUgAEi8KC2NyYXNoX3N0b3JlGAUgASgLMhguc2Vzc2lvbnBiLnYxLkNyYXNoU3RvcmVIABIzCg1yZXN0YXJ0X3N0b3JlGAYgASgLMhouc2Vzc2lvbnBiLnYxLlJlc3RhcnRTdG9yZUgAEjEKDGRyb3BfbWVzc2FnZRgHIAEoCzIZLnNlc3Npb25wYi52MS5Ecm9wTWVzc2FnZUgAEjcKD2RlbGl2ZXJfbWVzc2FnZRgIIAEoCzIcLnNlc3Npb25wYi52MS5EZWxpdmVyTWVzc2FnZUgAEjQKDnRpbWVfb3V0X3N0b3JlGAkgASgLMhouc2Vzc2lvbnBiLnYxLlRpbWVPdXRTdG9yZUgAEi8KC3NldF9uZXR3b3JrGAogASgLMhguc2Vzc2lvbnBiLnYxLlNldE5ldHdvcmtIABIpCghzZXRfZGlzaxgLIAEoCzIVLnNlc3Npb25wYi52MS5TZXREaXNrSAASQAoUc2V0X2VsZWN0aW9uX3RpbWVvdXQYDCABKAsyIC5zZXNzaW9ucGIudjEuU2V0RWxlY3Rpb25UaW1lb3V0SAASKwoJYWRkX3N0b3JlGA0gASgLMhYuc2Vzc2lvbnBiLnYxLkFkZFN0b3JlSAASMQoMaG9sZF9tZXNzYWdlGA4gASgLMhkuc2Vzc2lvbnBiLnYxLkhvbGRNZXNzYWdlSAASNwoPcmVsZWFzZV9tZXNzYWdlGA8gASgLMhwuc2Vzc2lvbnBiLnYxLlJlbGVhc2VNZXNzYWdlSAASMwoNZGVsYXlfbWVzc2FnZRgQIAEoCzIaLnNlc3Npb25wYi52MS5EZWxheU1lc3NhZ2VIABI7ChFkdXBsaWNhdGVfbWVzc2FnZRgRIAEoCzIeLnNlc3Npb25wYi52MS5EdXBsaWNhdGVNZXNzYWdlSAASKwoJc2V0X2xpbmtzGBIgASgLMhYuc2Vzc2lvbnBiLnYxLlNldExpbmtzSAASLAoJcGFydGl0aW9uGBMgASgLMhcuc2Vzc2lvbnBiLnYxLlBhcnRpdGlvbkgAEi8KC3NldF9maWx0ZXJzGBQgASgLMhguc2Vzc2lvbnBiLnYxLlNldEZpbHRlcnNIABIrCglmYWlsX2Rpc2sYFSABKAsyFi5zZXNzaW9ucGIudjEuRmFpbERpc2tIABIxCgxjb3JydXB0X2Rpc2sYFiABKAsyGS5zZXNzaW9ucGIudjEuQ29ycnVwdERpc2tIABIvCgtwYXVzZV9zdG9yZRgXIAEoCzIYLnNlc3Npb25wYi52MS5QYXVzZVN0b3JlSAASMQoMcmVzdW1lX3N0b3JlGBggASgLMhkuc2Vzc2lvbnBiLnYxLlJlc3VtZVN0b3JlSAASKwoJc2V0X2Nsb2NrGBkgASgLMhYuc2Vzc2lvbnBiLnYxLlNldENsb2NrSAASMwoNc2V0X3dvcmtsb2FkcxgaIAEoCzIaLnNlc3Npb25wYi52MS5TZXRXb3JrbG9hZHNIABIiCgRoZWFsGBsgASgLMhIuc2Vzc2lvbnBiLnYxLkhlYWxIABIzCg1yZXBsYWNlX3N0b3JlGBwgASgLMhouc2Vzc2lvbnBiLnYxLlJlcGxhY2VTdG9yZUgAEjEKDHJldmVyc2Vfdm90ZRgdIAEoCzIZLnNlc3Npb25wYi52MS5SZXZlcnNlVm90ZUgAEigKB2JhbGFuY2UYHiABKAsyFS5zZXNzaW9ucGIudjEuQmFsYW5jZUgAEi4KB21lc3NhZ2UYHyABKAsyHS5zZXNzaW9ucGIudjEuTWVzc2FnZUlkZW50aXR5EhMKC3dhc19za2lwcGVkGCAgASgIQggKBmFjdGlvbiKnAgoPTWVzc2FnZUlkZW50aXR5EhIKCmZyb21fc3RvcmUYASABKAQSEAoIdG9fc3RvcmUYAiABKAQSEQoJcmVnaW9uX2lkGAMgASgEEicKBHR5cGUYBCABKA4yGS5zZXNzaW9ucGIudjEuTWVzc2FnZVR5cGUSDAoEdGVybRgFIAEoBBINCgVpbmRleBgGIAEoBBIPCgdlbnRyaWVzGAcgASgNEg0KBWNodW5rGAggASgNEg4KBnJlamVjdBgJIAEoCBIUCgxyZWFkX2NvbnRleHQYCiABKAgSDwoHaXNfY29weRgLIAEoCBITCgtzZW50X21pY3JvcxgMIAEoAxIUCgxlcXVhbF9iZWZvcmUYDSABKA0SEwoLZXF1YWxfYWZ0ZXIYDiABKA0iUQoJTWlncmF0aW9uEhUKDWZyb21fcmV2aXNpb24YASABKA0SLQoHYWN0aW9ucxgCIAMoCzIcLnNlc3Npb25wYi52MS5NaWdyYXRlZEFjdGlvbiJqCg5NaWdyYXRlZEFjdGlvbhIRCglicmFuY2hfaWQYASABKA0SDgoGbnVtYmVyGAIgASgNEiQKBmFjdGlvbhgDIAEoCzIULnNlc3Npb25wYi52MS5BY3Rpb24SDwoHZmFpbHVyZRgEIAEoCSK7AQoHUHJvcG9zZRIQCghzdG9yZV9pZBgBIAEoBBIxCgdyZXF1ZXN0GAIgASgLMiAucmFmdGNtZHBiLnYxLlJhZnRDb21tYW5kUmVxdWVzdBINCgVyZXRyeRgDIAEoCBISCgpmb2xsb3dfa2V5GAQgASgIEi8KDGlmX3VuY2hhbmdlZBgFIAEoCzIZLnNlc3Npb25wYi52MS5MaXN0ZWRWYWx1ZRIXCg93aXRob3V0X3Nlc3Npb24YBiABKAgiMAoLTGlzdGVkVmFsdWUSCwoDa2V5GAEgASgMEhQKDHZhbHVlX2RpZ2VzdBgCIAEoDCIKCghBZGRTdG9yZSJ8CgpDcmFzaFN0b3JlEhAKCHN0b3JlX2lkGAEgASgEEjEKCmR1cmFiaWxpdHkYAiABKA4yHS5zZXNzaW9ucGIudjEuQ3Jhc2hEdXJhYmlsaXR5EikKBm1vbWVudBgDIAEoDjIZLnNlc3Npb25wYi52MS5DcmFzaE1vbWVudCIvCgxSZXN0YXJ0U3RvcmUSEAoIc3RvcmVfaWQYASABKAQSDQoFd2lwZWQYAiABKAgiIQoLRHJvcE1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBCIkCg5EZWxpdmVyTWVzc2FnZRISCgptZXNzYWdlX2lkGAEgASgEIjMKDFRpbWVPdXRTdG9yZRIQCghzdG9yZV9pZBgBIAEoBBIRCglyZWdpb25faWQYAiABKAQiNAoKU2V0TmV0d29yaxImCgduZXR3b3JrGAEgASgLMhUuc2Vzc2lvbnBiLnYxLk5ldHdvcmsiPQoHU2V0RGlzaxIgCgRkaXNrGAEgASgLMhIuc2Vzc2lvbnBiLnYxLkRpc2sSEAoIc3RvcmVfaWQYAiABKAQiUAoSU2V0RWxlY3Rpb25UaW1lb3V0EhAKCHN0b3JlX2lkGAEgASgEEhEKCXJlZ2lvbl9pZBgCIAEoBBIVCg10aW1lb3V0X3RpY2tzGAMgASgNIiEKC0hvbGRNZXNzYWdlEhIKCm1lc3NhZ2VfaWQYASABKAQiJAoOUmVsZWFzZU1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBCI4CgxEZWxheU1lc3NhZ2USEgoKbWVzc2FnZV9pZBgBIAEoBBIUCgxkZWxheV9taWNyb3MYAiABKAMiJgoQRHVwbGljYXRlTWVzc2FnZRISCgptZXNzYWdlX2lkGAEgASgEIiEKC1JldmVyc2VWb3RlEhIKCm1lc3NhZ2VfaWQYASABKAQiLQoIU2V0TGlua3MSIQoFbGlua3MYASADKAsyEi5zZXNzaW9ucGIudjEuTGluayJkCglQYXJ0aXRpb24SKQoEa2luZBgBIAEoDjIbLnNlc3Npb25wYi52MS5QYXJ0aXRpb25LaW5kEiwKBmdyb3VwcxgCIAMoCzIcLnNlc3Npb25wYi52MS5QYXJ0aXRpb25Hcm91cCIzCgpTZXRGaWx0ZXJzEiUKB2ZpbHRlcnMYASADKAsyFC5zZXNzaW9ucGIudjEuRmlsdGVyIkQKCEZhaWxEaXNrEhAKCHN0b3JlX2lkGAEgASgEEiYKBWZhdWx0GAIgASgOMhcuc2Vzc2lvbnBiLnYxLkRpc2tGYXVsdCIfCgtDb3JydXB0RGlzaxIQCghzdG9yZV9pZBgBIAEoBCIeCgpQYXVzZVN0b3JlEhAKCHN0b3JlX2lkGAEgASgEIh8KC1Jlc3VtZVN0b3JlEhAKCHN0b3JlX2lkGAEgASgEIlUKCFNldENsb2NrEhAKCHN0b3JlX2lkGAEgASgEEiIKBWNsb2NrGAIgASgLMhMuc2Vzc2lvbnBiLnYxLkNsb2NrEhMKC2p1bXBfbWljcm9zGAMgASgDIjkKDFNldFdvcmtsb2FkcxIpCgl3b3JrbG9hZHMYASADKAsyFi5zZXNzaW9ucGIudjEuV29ya2xvYWQiGQoESGVhbBIRCglzdG9yZV9pZHMYASADKAQiNwoMUmVwbGFjZVN0b3JlEhAKCHN0b3JlX2lkGAEgASgEEhUKDXdpdGhfc3RvcmVfaWQYAiABKAQieQoHQmFsYW5jZRIWCg53aXRoX3N0b3JlX2lkcxgBIAMoBBIZChF3aXRob3V0X3N0b3JlX2lkcxgCIAMoBBIPCgdkcnlfcnVuGAMgASgIEgwKBGtlZXAYBCABKAgSDAoEc3RvcBgFIAEoCBIOCgZ2b3RlcnMYBiABKA0q2gIKDE9wdGltaXphdGlvbhIcChhPUFRJTUlaQVRJT05fVU5TUEVDSUZJRUQQABIgChxPUFRJTUlaQVRJT05fSk9JTkVEX01FU1NBR0VTEAESHQoZT1BUSU1JWkFUSU9OX0ZMT1dfQ09OVFJPTBACEh0KGU9QVElNSVpBVElPTl9XUklURV9CRUhJTkQQAxIjCh9PUFRJTUlaQVRJT05fQ09NUEFDVElPTl9CWV9TSVpFEAQSIAocT1BUSU1JWkFUSU9OX1NOQVBTSE9UX1dJTkRPVxAFEh8KG09QVElNSVpBVElPTl9TTkFQU0hPVF9UVVJOUxAGEh4KGk9QVElNSVpBVElPTl9TTkFQU0hPVF9DT1BZEAcSIAocT1BUSU1JWkFUSU9OX0VBUkxZX1JFU1BPTlNFUxAIEiIKHk9QVElNSVpBVElPTl9UUkFOU1BPUlRfUkVQT1JUUxAJQilaJ3JhZnRwbGF5L2NvcmUvcGIvc2Vzc2lvbnBiL3YxO3Nlc3Npb25wYmIGcHJvdG8z", [file_raftcmdpb_v1_raftcmdpb, file_sessionpb_v1_fault]);
 
 /**
  * Config has no implicit defaults: zero means zero. Hello carries the default configuration and the limits.
@@ -103,8 +103,8 @@ export type Config = Message<"sessionpb.v1.Config"> & {
   bugs: Bug[];
 
   /**
-   * The revision of the simulation, which is fixed when the run starts. 0 is that of version 0.2, with its bugs. The default
-   * configuration has the latest one.
+   * The revision of the simulation, which is fixed when the run starts. The default configuration has the one that this
+   * program plays. A run of any other revision is migrated when it is opened.
    *
    * @generated from field: uint32 revision = 15;
    */
@@ -159,14 +159,14 @@ export type GivenLog = Message<"sessionpb.v1.GivenLog"> & {
   down: boolean;
 
   /**
-   * From revision 2 on: its current term; 0: the latest term of any entry or leader.
+   * Its current term; 0: the latest term of any entry or leader.
    *
    * @generated from field: uint32 term = 4;
    */
   term: number;
 
   /**
-   * From revision 2 on: it is the leader of that term.
+   * It is the leader of that term.
    *
    * @generated from field: bool leads = 5;
    */
@@ -259,7 +259,7 @@ export type RaftOptions = Message<"sessionpb.v1.RaftOptions"> & {
   hibernateTicks: number;
 
   /**
-   * Stores use every optimization that the run's revision has, as live ones do.
+   * Stores use every optimization, as live ones do.
    *
    * @generated from field: bool live = 12;
    */
@@ -288,14 +288,12 @@ export type RaftOptions = Message<"sessionpb.v1.RaftOptions"> & {
   oneEntryPerAppend: boolean;
 
   /**
-   * From revision 2 on.
-   *
    * @generated from field: sessionpb.v1.StoreLimits limits = 16;
    */
   limits?: StoreLimits | undefined;
 
   /**
-   * From revision 2 on: a store collects its inputs for this long, and then handles them together, as a busy live one does.
+   * A store collects its inputs for this long, and then handles them together, as a busy live one does.
    *
    * @generated from field: int64 ready_delay_micros = 17;
    */
@@ -459,7 +457,7 @@ export const StoreLimitsSchema: GenMessage<StoreLimits> = /*@__PURE__*/
  */
 export type Run = Message<"sessionpb.v1.Run"> & {
   /**
-   * The version of raftplay that began it. From 0.2 on, what happens in a run depends only on its configuration's revision.
+   * The version of raftplay that began it. What happens in a run depends only on its configuration's revision.
    *
    * @generated from field: string version = 1;
    */
@@ -697,6 +695,20 @@ export type Action = Message<"sessionpb.v1.Action"> & {
     value: Balance;
     case: "balance";
   } | { case: undefined; value?: undefined };
+
+  /**
+   * For an action on a single message: which message that was. In its own revision, a run needs only the message's number.
+   *
+   * @generated from field: sessionpb.v1.MessageIdentity message = 31;
+   */
+  message?: MessageIdentity | undefined;
+
+  /**
+   * The action could not be carried out when the run was migrated. The user was told then, so a replay does not report it again.
+   *
+   * @generated from field: bool was_skipped = 32;
+   */
+  wasSkipped: boolean;
 };
 
 /**
@@ -705,6 +717,166 @@ export type Action = Message<"sessionpb.v1.Action"> & {
  */
 export const ActionSchema: GenMessage<Action> = /*@__PURE__*/
   messageDesc(file_sessionpb_v1_run, 5);
+
+/**
+ * MessageIdentity tells a message from all others without its number, which may differ in another revision.
+ *
+ * @generated from message sessionpb.v1.MessageIdentity
+ */
+export type MessageIdentity = Message<"sessionpb.v1.MessageIdentity"> & {
+  /**
+   * @generated from field: uint64 from_store = 1;
+   */
+  fromStore: bigint;
+
+  /**
+   * @generated from field: uint64 to_store = 2;
+   */
+  toStore: bigint;
+
+  /**
+   * @generated from field: uint64 region_id = 3;
+   */
+  regionId: bigint;
+
+  /**
+   * @generated from field: sessionpb.v1.MessageType type = 4;
+   */
+  type: MessageType;
+
+  /**
+   * @generated from field: uint64 term = 5;
+   */
+  term: bigint;
+
+  /**
+   * Message.index, or the index of a snapshot.
+   *
+   * @generated from field: uint64 index = 6;
+   */
+  index: bigint;
+
+  /**
+   * How many entries it carries.
+   *
+   * @generated from field: uint32 entries = 7;
+   */
+  entries: number;
+
+  /**
+   * @generated from field: uint32 chunk = 8;
+   */
+  chunk: number;
+
+  /**
+   * @generated from field: bool reject = 9;
+   */
+  reject: boolean;
+
+  /**
+   * @generated from field: bool read_context = 10;
+   */
+  readContext: boolean;
+
+  /**
+   * It duplicates another message.
+   *
+   * @generated from field: bool is_copy = 11;
+   */
+  isCopy: boolean;
+
+  /**
+   * This tells equal heartbeats apart.
+   *
+   * @generated from field: int64 sent_micros = 12;
+   */
+  sentMicros: bigint;
+
+  /**
+   * How many equal messages were in flight that had been sent just before it, and just after it.
+   *
+   * @generated from field: uint32 equal_before = 13;
+   */
+  equalBefore: number;
+
+  /**
+   * @generated from field: uint32 equal_after = 14;
+   */
+  equalAfter: number;
+};
+
+/**
+ * Describes the message sessionpb.v1.MessageIdentity.
+ * Use `create(MessageIdentitySchema)` to create a new message.
+ */
+export const MessageIdentitySchema: GenMessage<MessageIdentity> = /*@__PURE__*/
+  messageDesc(file_sessionpb_v1_run, 6);
+
+/**
+ * Migration is what the user has to know about a run that was made in another revision.
+ *
+ * @generated from message sessionpb.v1.Migration
+ */
+export type Migration = Message<"sessionpb.v1.Migration"> & {
+  /**
+   * @generated from field: uint32 from_revision = 1;
+   */
+  fromRevision: number;
+
+  /**
+   * The actions that were skipped, and those that had only the number of a message.
+   *
+   * @generated from field: repeated sessionpb.v1.MigratedAction actions = 2;
+   */
+  actions: MigratedAction[];
+};
+
+/**
+ * Describes the message sessionpb.v1.Migration.
+ * Use `create(MigrationSchema)` to create a new message.
+ */
+export const MigrationSchema: GenMessage<Migration> = /*@__PURE__*/
+  messageDesc(file_sessionpb_v1_run, 7);
+
+/**
+ * @generated from message sessionpb.v1.MigratedAction
+ */
+export type MigratedAction = Message<"sessionpb.v1.MigratedAction"> & {
+  /**
+   * In a session: the first branch that has the action.
+   *
+   * @generated from field: uint32 branch_id = 1;
+   */
+  branchId: number;
+
+  /**
+   * Its place among the actions of the run, from 1.
+   *
+   * @generated from field: uint32 number = 2;
+   */
+  number: number;
+
+  /**
+   * As it was saved. If it was carried out, its `message` is the one that has its number now.
+   *
+   * @generated from field: sessionpb.v1.Action action = 3;
+   */
+  action?: Action | undefined;
+
+  /**
+   * Why it was skipped; empty if it was carried out.
+   *
+   * @generated from field: string failure = 4;
+   */
+  failure: string;
+};
+
+/**
+ * Describes the message sessionpb.v1.MigratedAction.
+ * Use `create(MigratedActionSchema)` to create a new message.
+ */
+export const MigratedActionSchema: GenMessage<MigratedAction> = /*@__PURE__*/
+  messageDesc(file_sessionpb_v1_run, 8);
 
 /**
  * Propose sends a command to a store. If the header has no request id, the run's client assigns one to commands that
@@ -736,7 +908,7 @@ export type Propose = Message<"sessionpb.v1.Propose"> & {
 
   /**
    * With retry, for a command that has a key and names no region: it waits until a running store has its key, and a split
-   * costs it neither a backoff nor its time. Runs of version 0.2 lack this. A live cluster ignores it.
+   * costs it neither a backoff nor its time. A live cluster ignores it.
    *
    * @generated from field: bool follow_key = 4;
    */
@@ -763,7 +935,7 @@ export type Propose = Message<"sessionpb.v1.Propose"> & {
  * Use `create(ProposeSchema)` to create a new message.
  */
 export const ProposeSchema: GenMessage<Propose> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 6);
+  messageDesc(file_sessionpb_v1_run, 9);
 
 /**
  * ListedValue stands for the value of a KeyRow.
@@ -787,7 +959,7 @@ export type ListedValue = Message<"sessionpb.v1.ListedValue"> & {
  * Use `create(ListedValueSchema)` to create a new message.
  */
 export const ListedValueSchema: GenMessage<ListedValue> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 7);
+  messageDesc(file_sessionpb_v1_run, 10);
 
 /**
  * AddStore starts another store, without any peers. It gets the next free id.
@@ -802,7 +974,7 @@ export type AddStore = Message<"sessionpb.v1.AddStore"> & {
  * Use `create(AddStoreSchema)` to create a new message.
  */
 export const AddStoreSchema: GenMessage<AddStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 8);
+  messageDesc(file_sessionpb_v1_run, 11);
 
 /**
  * @generated from message sessionpb.v1.CrashStore
@@ -829,7 +1001,7 @@ export type CrashStore = Message<"sessionpb.v1.CrashStore"> & {
  * Use `create(CrashStoreSchema)` to create a new message.
  */
 export const CrashStoreSchema: GenMessage<CrashStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 9);
+  messageDesc(file_sessionpb_v1_run, 12);
 
 /**
  * RestartStore starts a store from what its disk holds. If wiped, the disk is empty: the store has lost its votes and
@@ -854,7 +1026,7 @@ export type RestartStore = Message<"sessionpb.v1.RestartStore"> & {
  * Use `create(RestartStoreSchema)` to create a new message.
  */
 export const RestartStoreSchema: GenMessage<RestartStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 10);
+  messageDesc(file_sessionpb_v1_run, 13);
 
 /**
  * @generated from message sessionpb.v1.DropMessage
@@ -871,7 +1043,7 @@ export type DropMessage = Message<"sessionpb.v1.DropMessage"> & {
  * Use `create(DropMessageSchema)` to create a new message.
  */
 export const DropMessageSchema: GenMessage<DropMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 11);
+  messageDesc(file_sessionpb_v1_run, 14);
 
 /**
  * @generated from message sessionpb.v1.DeliverMessage
@@ -888,7 +1060,7 @@ export type DeliverMessage = Message<"sessionpb.v1.DeliverMessage"> & {
  * Use `create(DeliverMessageSchema)` to create a new message.
  */
 export const DeliverMessageSchema: GenMessage<DeliverMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 12);
+  messageDesc(file_sessionpb_v1_run, 15);
 
 /**
  * TimeOutStore makes the election timer of a store's peer fire immediately. Region 0 is the first region.
@@ -912,7 +1084,7 @@ export type TimeOutStore = Message<"sessionpb.v1.TimeOutStore"> & {
  * Use `create(TimeOutStoreSchema)` to create a new message.
  */
 export const TimeOutStoreSchema: GenMessage<TimeOutStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 13);
+  messageDesc(file_sessionpb_v1_run, 16);
 
 /**
  * @generated from message sessionpb.v1.SetNetwork
@@ -929,7 +1101,7 @@ export type SetNetwork = Message<"sessionpb.v1.SetNetwork"> & {
  * Use `create(SetNetworkSchema)` to create a new message.
  */
 export const SetNetworkSchema: GenMessage<SetNetwork> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 14);
+  messageDesc(file_sessionpb_v1_run, 17);
 
 /**
  * SetDisk changes the settings of one store's disk, or of all with store 0. If disk is unset, the store uses the
@@ -954,7 +1126,7 @@ export type SetDisk = Message<"sessionpb.v1.SetDisk"> & {
  * Use `create(SetDiskSchema)` to create a new message.
  */
 export const SetDiskSchema: GenMessage<SetDisk> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 15);
+  messageDesc(file_sessionpb_v1_run, 18);
 
 /**
  * SetElectionTimeout changes the current election timeout of a store's peer, until raft draws the next one.
@@ -983,7 +1155,7 @@ export type SetElectionTimeout = Message<"sessionpb.v1.SetElectionTimeout"> & {
  * Use `create(SetElectionTimeoutSchema)` to create a new message.
  */
 export const SetElectionTimeoutSchema: GenMessage<SetElectionTimeout> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 16);
+  messageDesc(file_sessionpb_v1_run, 19);
 
 /**
  * HoldMessage keeps a message in flight until it is released, delivered or dropped.
@@ -1002,7 +1174,7 @@ export type HoldMessage = Message<"sessionpb.v1.HoldMessage"> & {
  * Use `create(HoldMessageSchema)` to create a new message.
  */
 export const HoldMessageSchema: GenMessage<HoldMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 17);
+  messageDesc(file_sessionpb_v1_run, 20);
 
 /**
  * ReleaseMessage lets a held message continue, with the flight time it had left when it was held.
@@ -1021,7 +1193,7 @@ export type ReleaseMessage = Message<"sessionpb.v1.ReleaseMessage"> & {
  * Use `create(ReleaseMessageSchema)` to create a new message.
  */
 export const ReleaseMessageSchema: GenMessage<ReleaseMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 18);
+  messageDesc(file_sessionpb_v1_run, 21);
 
 /**
  * @generated from message sessionpb.v1.DelayMessage
@@ -1043,7 +1215,7 @@ export type DelayMessage = Message<"sessionpb.v1.DelayMessage"> & {
  * Use `create(DelayMessageSchema)` to create a new message.
  */
 export const DelayMessageSchema: GenMessage<DelayMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 19);
+  messageDesc(file_sessionpb_v1_run, 22);
 
 /**
  * DuplicateMessage sends a copy of a message that is in flight.
@@ -1062,7 +1234,7 @@ export type DuplicateMessage = Message<"sessionpb.v1.DuplicateMessage"> & {
  * Use `create(DuplicateMessageSchema)` to create a new message.
  */
 export const DuplicateMessageSchema: GenMessage<DuplicateMessage> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 20);
+  messageDesc(file_sessionpb_v1_run, 23);
 
 /**
  * ReverseVote replaces the response to a request for a vote, while it is in flight, by the opposite one. The store that has sent it does
@@ -1082,7 +1254,7 @@ export type ReverseVote = Message<"sessionpb.v1.ReverseVote"> & {
  * Use `create(ReverseVoteSchema)` to create a new message.
  */
 export const ReverseVoteSchema: GenMessage<ReverseVote> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 21);
+  messageDesc(file_sessionpb_v1_run, 24);
 
 /**
  * SetLinks changes the given links only. A link without any settings uses the run's network again.
@@ -1101,7 +1273,7 @@ export type SetLinks = Message<"sessionpb.v1.SetLinks"> & {
  * Use `create(SetLinksSchema)` to create a new message.
  */
 export const SetLinksSchema: GenMessage<SetLinks> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 22);
+  messageDesc(file_sessionpb_v1_run, 25);
 
 /**
  * Partition cuts the links between the groups and restores all others.
@@ -1125,7 +1297,7 @@ export type Partition = Message<"sessionpb.v1.Partition"> & {
  * Use `create(PartitionSchema)` to create a new message.
  */
 export const PartitionSchema: GenMessage<Partition> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 23);
+  messageDesc(file_sessionpb_v1_run, 26);
 
 /**
  * SetFilters replaces all filters.
@@ -1144,7 +1316,7 @@ export type SetFilters = Message<"sessionpb.v1.SetFilters"> & {
  * Use `create(SetFiltersSchema)` to create a new message.
  */
 export const SetFiltersSchema: GenMessage<SetFilters> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 24);
+  messageDesc(file_sessionpb_v1_run, 27);
 
 /**
  * FailDisk schedules a fault of a store's disk, or removes it.
@@ -1168,7 +1340,7 @@ export type FailDisk = Message<"sessionpb.v1.FailDisk"> & {
  * Use `create(FailDiskSchema)` to create a new message.
  */
 export const FailDiskSchema: GenMessage<FailDisk> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 25);
+  messageDesc(file_sessionpb_v1_run, 28);
 
 /**
  * CorruptDisk silently changes a byte of a value on a store's disk, which violates Raft's assumptions.
@@ -1187,7 +1359,7 @@ export type CorruptDisk = Message<"sessionpb.v1.CorruptDisk"> & {
  * Use `create(CorruptDiskSchema)` to create a new message.
  */
 export const CorruptDiskSchema: GenMessage<CorruptDisk> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 26);
+  messageDesc(file_sessionpb_v1_run, 29);
 
 /**
  * PauseStore suspends a store's process, as a long garbage collection or a VM migration does: it neither ticks nor
@@ -1207,7 +1379,7 @@ export type PauseStore = Message<"sessionpb.v1.PauseStore"> & {
  * Use `create(PauseStoreSchema)` to create a new message.
  */
 export const PauseStoreSchema: GenMessage<PauseStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 27);
+  messageDesc(file_sessionpb_v1_run, 30);
 
 /**
  * @generated from message sessionpb.v1.ResumeStore
@@ -1224,7 +1396,7 @@ export type ResumeStore = Message<"sessionpb.v1.ResumeStore"> & {
  * Use `create(ResumeStoreSchema)` to create a new message.
  */
 export const ResumeStoreSchema: GenMessage<ResumeStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 28);
+  messageDesc(file_sessionpb_v1_run, 31);
 
 /**
  * SetClock changes how a store's clock runs, and moves it by jump_micros.
@@ -1253,7 +1425,7 @@ export type SetClock = Message<"sessionpb.v1.SetClock"> & {
  * Use `create(SetClockSchema)` to create a new message.
  */
 export const SetClockSchema: GenMessage<SetClock> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 29);
+  messageDesc(file_sessionpb_v1_run, 32);
 
 /**
  * SetWorkloads replaces all workloads. Operations in progress continue.
@@ -1272,7 +1444,7 @@ export type SetWorkloads = Message<"sessionpb.v1.SetWorkloads"> & {
  * Use `create(SetWorkloadsSchema)` to create a new message.
  */
 export const SetWorkloadsSchema: GenMessage<SetWorkloads> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 30);
+  messageDesc(file_sessionpb_v1_run, 33);
 
 /**
  * Heal removes all faults of the given stores and of the links between them, restarts crashed ones and resumes paused
@@ -1292,7 +1464,7 @@ export type Heal = Message<"sessionpb.v1.Heal"> & {
  * Use `create(HealSchema)` to create a new message.
  */
 export const HealSchema: GenMessage<Heal> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 31);
+  messageDesc(file_sessionpb_v1_run, 34);
 
 /**
  * ReplaceStore starts to move the replicas of all regions from a store, which may be down, to another one. With store 0 as the new
@@ -1317,7 +1489,7 @@ export type ReplaceStore = Message<"sessionpb.v1.ReplaceStore"> & {
  * Use `create(ReplaceStoreSchema)` to create a new message.
  */
 export const ReplaceStoreSchema: GenMessage<ReplaceStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 32);
+  messageDesc(file_sessionpb_v1_run, 35);
 
 /**
  * Balance spreads replicas and leaders over the stores that are up; see core/balance. It takes over from a balance in progress, and
@@ -1374,7 +1546,7 @@ export type Balance = Message<"sessionpb.v1.Balance"> & {
  * Use `create(BalanceSchema)` to create a new message.
  */
 export const BalanceSchema: GenMessage<Balance> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_run, 33);
+  messageDesc(file_sessionpb_v1_run, 36);
 
 /**
  * Optimization is something that live stores do, and simulated ones only on request. Its sizes are multiples of that of a snapshot

@@ -1,0 +1,10 @@
+import { toJson } from "@bufbuild/protobuf";
+import { inJson } from "../../i18n";
+import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import { download } from "../widgets/download";
+
+/** note: what its sender says about the run. */
+export function saveRunFile(run: Run, note = ""): void {
+  const text = JSON.stringify({ ...(toJson(RunSchema, run) as object), note: note || undefined }, null, 2);
+  download(inJson(text), "application/json", `raftplay-run-${run.config?.seed ?? 0n}.json`);
+}
