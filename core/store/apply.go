@@ -21,7 +21,7 @@ func (p *peer) applyCommitted(rd *raft.Ready, ready *Ready) {
 	}
 	p.log.beginApplying(rd.CommittedEntries)
 	for _, e := range entries {
-		p.s.round.countRead(len(e.GetData()))
+		p.s.loop.countRead(len(e.GetData()))
 	}
 	workBefore := p.workBytes()
 	for i, e := range entries {
@@ -37,7 +37,7 @@ func (p *peer) applyCommitted(rd *raft.Ready, ready *Ready) {
 			break
 		}
 	}
-	p.results.finishApplying(ready.Batch)
+	p.data.finishApplying(ready.Batch)
 }
 
 // entriesToApply returns only committed entries. Another leader may replace any other, and applying cannot be undone.
@@ -46,7 +46,7 @@ func (p *peer) entriesToApply(rd *raft.Ready) []*raftpb.Entry {
 }
 
 // workBytes grows with all that applying an entry reads and writes.
-func (p *peer) workBytes() int { return p.s.round.workBytes() + p.results.heldBytes }
+func (p *peer) workBytes() int { return p.s.loop.workBytes() + p.data.heldBytes }
 
 // exceedsApplyLimit takes a difference of workBytes. That can be negative, because writing what was held back drops overwritten pairs.
 func (p *peer) exceedsApplyLimit(workBytes int) bool {
@@ -91,7 +91,7 @@ func (p *peer) applyCommand(e *raftpb.Entry, ready *Ready) (*response, []KeyChan
 	if req.GetAdmin().GetRequest() == nil {
 		return p.applyRequests(req, e, ready.Batch)
 	}
-	p.results.writeThrough(ready.Batch)
+	p.data.writeThrough(ready.Batch)
 	switch admin := req.GetAdmin().GetRequest().(type) {
 	case *raftcmdpb.AdminRequest_Split:
 		return p.applySplit(req, e, ready), nil
@@ -108,7 +108,7 @@ func (p *peer) applyRequests(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry,
 	}
 	appliesOnce := p.appliesOnce(req)
 	if appliesOnce {
-		if resp := p.sessions.checkBeforeApplying(req); resp != nil {
+		if resp := p.sessions.responseBeforeApplying(req); resp != nil {
 			return resp, nil
 		}
 	}
@@ -119,7 +119,7 @@ func (p *peer) applyRequests(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry,
 	if resp.CompareFailed == nil && (raftcmdpb.IsWrite(req) || p.proposals.requestOf(e) != nil) {
 		resp.Responses, changes = p.machine.execute(p.region, req, e.GetIndex(), batch, responses)
 	}
-	p.s.round.countRead(raftcmdpb.ResponseBytes(resp))
+	p.s.loop.countRead(raftcmdpb.ResponseBytes(resp))
 	if appliesOnce {
 		p.sessions.record(req.GetHeader(), resp, batch)
 	}
@@ -162,7 +162,7 @@ func adminResponse(regionID uint64, e *raftpb.Entry, done *raftcmdpb.AdminRespon
 
 // putApplyState writes how far the peer has applied its log, together with all results up to there.
 func (p *peer) putApplyState(batch *engine.Batch) {
-	p.results.flush(batch)
+	p.data.flush(batch)
 	batch.Put(p.applied.key, encodeApplyState(p.applied.encodedRest, p.applied.index, p.sessions.floor))
 }
 

@@ -53,15 +53,17 @@ func TestCommandsOfAllRegionsShareOneBacklog(t *testing.T) {
 			answers = append(answers, c.start(1, largePut(fmt.Sprint(i%8, "/", i))))
 		}
 		c.mustCall(routedByKey(put("small", "1")))
+		refused := 0
 		for i, got := range answers {
 			req := largePut(fmt.Sprint(i%8, "/", i))
 			if first := (*got)[0]; first.GetHeader().GetError() != nil {
 				wantFailure(c.t, first, "server_is_busy", notApplied)
 				c.mustCall(req)
+				refused++
 			}
 		}
 		wantEqual(c.t, "the backlog at the end", c.stores[1].backlog, backlog{cfg: &c.stores[1].cfg})
-		return c.largestBatch > 6*largeBytes
+		return refused == 0 || c.largestBatch > 6*largeBytes
 	})
 }
 

@@ -11,6 +11,8 @@ import (
 // The store never writes its engine. It adds to the batch of a Ready, and the driver writes that later. Until then, the store must
 // see its own writes: entry 8 may read the key that entry 7 has put in the same Ready. So it also puts them into Store.overlay,
 // which lies on top of the engine, and reads through that. Advance empties the overlay.
+//
+// What a peer keeps in memory anyway goes into the batch alone: its newest entries, its raft state, its apply state and short sessions.
 
 // put writes a pair to the batch and to the overlay.
 func (s *Store) put(batch *engine.Batch, key, value []byte) {

@@ -10,15 +10,15 @@ import (
 )
 
 // A callback stays in the memory of the store that got the command; it is not part of the log. It gets its response when the entry
-// with its index and term is applied, when its read is served, or at once if the command needs neither, like a retry that has been
-// applied. The response is an error in these cases, and its outcome says whether the command may still take effect:
+// with its index and term is applied, when its read is served, or with the next Advance if the command needs neither, like a retry
+// that has been applied. The response is an error in these cases, and its outcome says whether the command may still take effect:
 //
 //	when                                                        where                    outcome
 //	the command is refused before it reaches the log            propose.go, read.go      not applied
 //	raft turns a membership change into an empty entry          failDroppedConfChange    not applied
 //	an entry of another term is applied at its index            completeProposals        not applied
 //	it is refused when applied or read, as after a split        applyCommand, serveRead  not applied
-//	its client's session is newer than the command, or evicted  checkDuplicate           an earlier attempt may be
+//	its client's session is newer than the command, or evicted  earlierResponse          an earlier attempt may be
 //	its peer stops leading or is destroyed, or the store stops  failPending              may apply, if raft has it
 //
 // The second and third case are safeguards. confChanges waits until raft accepts a change, and only another leader replaces
@@ -27,8 +27,8 @@ import (
 // The store has no timeout: while a leader that cannot commit stays the leader, its callbacks wait. After a crash they are never
 // called. A compare that does not hold is a result, not an error.
 
-// Callback receives the response to a command. It is called exactly once, inside Advance, Respond or Stop. The response
-// belongs to the Store and must not be modified.
+// Callback receives the response to a command. It is called exactly once, inside Advance, Respond or Stop, or inside Propose if the
+// Store has stopped. The response belongs to the Store and must not be modified.
 type Callback func(*raftcmdpb.RaftCommandResponse)
 
 // command is a request with the callback that waits for its response. It is in one place at a time: in a proposalQueue, a
@@ -64,7 +64,7 @@ func (p *peer) assignProposalIndexes(entries []*raftpb.Entry) {
 			continue
 		}
 		if e.GetType() == raftpb.EntryNormal {
-			p.failDroppedConfChange()
+			p.failDroppedConfChange() // a safeguard, which does nothing for a put
 		}
 		p.awaitCommit(e)
 	}
@@ -112,7 +112,11 @@ func (p *peer) failPending(with func(errorpb.Outcome) *response) {
 }
 
 // forgetProposals empties the queue once its callbacks have failed, so that none is called again when its entry is applied.
-func (p *peer) forgetProposals() { p.proposals = p.bugCallbackTwice(proposalQueue{}) }
+func (p *peer) forgetProposals() {
+	if !p.bugCallbackTwice() {
+		p.proposals = proposalQueue{}
+	}
+}
 
 // pendingCommands returns how many commands wait for an entry or as reads.
 func (p *peer) pendingCommands() int {

@@ -95,7 +95,7 @@ func (c *ChangedRules) Step(s *Store, m Message) error {
 
 // Advance is Store.Advance with the changed rules. A leader acknowledges its own entries in it, and may commit them.
 func (c *ChangedRules) Advance(s *Store) {
-	for _, p := range s.round.peers {
+	for _, p := range s.loop.peers {
 		defer c.waitForAll(p, p.id)()
 	}
 	s.Advance()
@@ -163,7 +163,7 @@ func (c *ChangedRules) answerOldTerm(p *peer, m Message) {
 	default:
 		return
 	}
-	p.s.round.sendAfterSync(reply, nil)
+	p.s.loop.sendAfterSync(reply, nil)
 }
 
 // keepTimerRunning undoes the restarts of the election timer that Figure 2 does not have, until restore is called.

@@ -58,8 +58,8 @@ func (c *clientSessions) open(p *peer, floor uint64) error {
 	return nil
 }
 
-// checkBeforeProposal saves a retry its entry, if the leader has already applied the first attempt.
-func (c *clientSessions) checkBeforeProposal(req *raftcmdpb.RaftCommandRequest) *response {
+// responseBeforeProposal saves a retry its entry, if the leader has already applied the first attempt.
+func (c *clientSessions) responseBeforeProposal(req *raftcmdpb.RaftCommandRequest) *response {
 	if !hasSession(req) {
 		return nil
 	}
@@ -67,21 +67,21 @@ func (c *clientSessions) checkBeforeProposal(req *raftcmdpb.RaftCommandRequest) 
 	if busy := c.p.s.backlog.checkRead(); busy != nil && c.hasApplied(req.GetHeader()) {
 		return busy
 	}
-	return c.checkDuplicate(req)
+	return c.earlierResponse(req)
 }
 
-// checkBeforeApplying catches a retry that was proposed before the first attempt was applied. What it reads counts for the Ready.
-func (c *clientSessions) checkBeforeApplying(req *raftcmdpb.RaftCommandRequest) *response {
+// responseBeforeApplying catches a retry that was proposed before the first attempt was applied. What it reads counts for the Ready.
+func (c *clientSessions) responseBeforeApplying(req *raftcmdpb.RaftCommandRequest) *response {
 	s := c.p.s
 	readBefore := s.backlog.readBytes
-	resp := c.checkDuplicate(req)
-	s.round.countRead(s.backlog.readBytes - readBefore)
+	resp := c.earlierResponse(req)
+	s.loop.countRead(s.backlog.readBytes - readBefore)
 	return resp
 }
 
-// checkDuplicate returns the response to a command that must not be applied: the first response for a retry, an error for
+// earlierResponse returns the response to a command that must not be applied: the first response for a retry, an error for
 // an older sequence number or an evicted client. It returns nil if the command is new.
-func (c *clientSessions) checkDuplicate(req *raftcmdpb.RaftCommandRequest) *response {
+func (c *clientSessions) earlierResponse(req *raftcmdpb.RaftCommandRequest) *response {
 	client, sequence := req.GetHeader().GetClient(), req.GetHeader().GetSequence()
 	at, known := c.find(client)
 	if !known {
@@ -124,11 +124,11 @@ func (c *clientSessions) record(h *raftcmdpb.RequestHeader, resp *response, batc
 		stored = p.s.recent.shorten(&raftserverpb.ClientRecord{Sequence: h.GetSequence(), Response: resp})
 	}
 	c.set(h.GetClient(), h.GetSequence(), stored)
-	p.results.write(batch, c.key(h.GetClient()), stored)
+	p.data.write(batch, c.key(h.GetClient()), stored)
 	for len(c.records) > p.cfg.Limits.ClientSessionsMax {
 		oldest := c.records[0].client
 		c.records = slices.Delete(c.records, 0, 1)
-		p.results.write(batch, c.key(oldest), nil)
+		p.data.write(batch, c.key(oldest), nil)
 		c.floor = max(c.floor, oldest)
 	}
 }
@@ -150,7 +150,7 @@ func (c *clientSessions) resetTo(floor uint64, batch *engine.Batch) {
 // restore adds a session that no entry has made, such as one of a snapshot.
 func (c *clientSessions) restore(client, sequence uint64, stored []byte, batch *engine.Batch) {
 	c.set(client, sequence, stored)
-	c.p.results.writeNow(batch, c.key(client), stored)
+	c.p.data.writeNow(batch, c.key(client), stored)
 }
 
 func (c *clientSessions) key(client uint64) []byte { return clientKey(c.p.region.GetId(), client) }
@@ -185,7 +185,7 @@ func (c *clientSessions) stored(session clientSession) []byte {
 	if session.encoded != nil {
 		return session.encoded
 	}
-	stored, _ := mustGet(c.p.results.overlay, c.key(session.client))
+	stored, _ := mustGet(c.p.data.overlay, c.key(session.client))
 	return stored
 }
 

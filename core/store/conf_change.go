@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
@@ -240,7 +239,7 @@ func (c *confChanges) tick() {
 // apply applies a membership change. What it means for this peer itself is left to applyToSelf.
 func (c *confChanges) apply(e *raftpb.Entry, ready *Ready) *response {
 	p := c.p
-	p.results.writeThrough(ready.Batch)
+	p.data.writeThrough(ready.Batch)
 	req, raftChange, refusal := c.decode(e)
 	if refusal != nil {
 		return refusal
@@ -290,11 +289,8 @@ func (c *confChanges) decode(e *raftpb.Entry) (*raftcmdpb.RaftCommandRequest, *r
 	return req, raftChange, refusal
 }
 
-// storageWithAllVoters and changeAllVoters tell raft who votes, at the start and with each change. Raft's quorum is a majority of
-// the voters that it knows, so it must know them all.
-func (c *confChanges) storageWithAllVoters() raft.Storage { return c.p.bugWrongQuorum(c.p.log) }
-
-// changeAllVoters applies a change to raft, and returns the new configuration; see storageWithAllVoters.
+// changeAllVoters applies a change to raft, and returns the new configuration. Raft's quorum is a majority of the voters that it
+// knows, so it must know them all.
 func (c *confChanges) changeAllVoters(change *raftpb.ConfChangeV2) *raftpb.ConfState {
 	if c.p.cfg.Bugs.Has(BugWrongQuorum) {
 		return applyConfChangeHalfQuorum(c.p, change)

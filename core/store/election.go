@@ -16,7 +16,7 @@ import (
 //  3. S3 refuses the request while it has promised a leader not to vote (promise.go). Otherwise its raft compares terms and logs.
 //     A granted vote is also synced before it is sent, so S3 cannot forget it in a crash and vote twice.
 //  4. With a quorum of votes, S2's raft becomes the leader and appends an empty entry. followRaft notices the new role.
-//  5. S2 takes writes at once. Reads and membership changes wait until that entry is applied (appliedOwnTerm).
+//  5. S2 takes writes at once. Until that entry is applied (appliedOwnTerm), reads wait and membership changes are refused.
 //
 // The old leader steps down when it sees the new term or, with CheckQuorum, has heard from no quorum for an election timeout. It
 // then fails all commands that wait (roleChanged).
@@ -49,9 +49,9 @@ func (e *election) recordVote(m *raftpb.Message) {
 
 // moveTo records raft's new state. For a new candidate or leader, it returns the votes that have made it one.
 func (e *election) moveTo(now electionState, self uint64) (won []uint64) {
-	isSameRound := now.term == e.term && now.role == e.role
+	keepsTermAndRole := now.term == e.term && now.role == e.role
 	e.electionState = now
-	if isSameRound {
+	if keepsTermAndRole {
 		return nil
 	}
 	if now.role == raft.StateCandidate || now.role == raft.StateLeader {
@@ -67,12 +67,9 @@ func (e *election) moveTo(now electionState, self uint64) (won []uint64) {
 // tickRaft ticks raft, unless this tick would make the peer vote for itself in spite of its promise.
 func (p *peer) tickRaft() {
 	timer := p.raft.electionTimer()
-	if campaigns := !p.isLeader() && timer.Elapsed+1 >= timer.Timeout; campaigns {
-		if isSetByHand := timer.Timeout < p.cfg.ElectionTicksMin; isSetByHand {
-			p.promise.abandon()
-		} else if p.promise.holds() {
-			return
-		}
+	campaigns := !p.isLeader() && timer.Elapsed+1 >= timer.Timeout
+	if campaigns && p.promise.delaysCampaign(timer) {
+		return
 	}
 	p.raft.Tick()
 }
@@ -94,13 +91,11 @@ func (p *peer) followRaft() {
 func (p *peer) roleChanged(now electionState) {
 	before := p.electionState
 	won := p.election.moveTo(now, p.id)
-	if now.role != before.role || now.term != before.term {
-		if now.role == raft.StateLeader {
-			p.beginLeadership()
-		}
-		if before.role == raft.StateLeader {
-			p.endLeadership()
-		}
+	switch wasLeader := before.role == raft.StateLeader; {
+	case wasLeader && !p.isLeader():
+		p.endLeadership()
+	case !wasLeader && p.isLeader():
+		p.beginLeadership()
 	}
 	p.observed.roleChanged(before, won)
 }
@@ -114,7 +109,7 @@ func (p *peer) beginLeadership() {
 	p.size.invalidate()
 }
 
-// endLeadership gives up all that only a leader can finish.
+// endLeadership gives up all that only a leader can finish. The lease is of no use from here on, because only a leader takes reads.
 func (p *peer) endLeadership() {
 	p.failPending(p.notLeader)
 	p.s.senders.cancel(p, "the sender no longer leads the region", anySnapshot)

@@ -57,7 +57,7 @@ func (r *electionRepair) sendCommitHint(m Message) {
 	}
 	// If the entry is compacted, the other peer needs a snapshot.
 	if term, err := p.log.Term(index); err == nil {
-		p.s.round.send(p.replyTo(m), &raftserverpb.PeerRemoved{Index: index, Term: term})
+		p.s.loop.send(p.replyTo(m), &raftserverpb.PeerRemoved{Index: index, Term: term})
 	}
 }
 
@@ -66,7 +66,7 @@ func (r *electionRepair) sendCommitHint(m Message) {
 func (r *electionRepair) tellAdminHistory(m Message) {
 	if p := r.p; p.initialized() && m.ConfVer < p.confVer() {
 		hint := &raftserverpb.PeerRemoved{AdminHistory: p.s.adminHistory(p.region.GetId())}
-		p.s.round.send(p.messageTo(m.FromPeer, p.activity.storeOf(m.FromPeer)), hint)
+		p.s.loop.send(p.messageTo(m.FromPeer, p.activity.storeOf(m.FromPeer)), hint)
 	}
 }
 
@@ -152,6 +152,6 @@ func (r *electionRepair) tellLeaderTerm(m Message) {
 	if m.Raft.GetType() == raftpb.MsgHeartbeat && m.Raft.GetTerm() < p.term && !p.cfg.PreVote && !p.cfg.CheckQuorum {
 		reply := p.replyTo(m)
 		reply.Raft = &raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(p.id), To: new(m.FromPeer), Term: new(p.term)}
-		p.s.round.sendAfterSync(reply, nil)
+		p.s.loop.sendAfterSync(reply, nil)
 	}
 }

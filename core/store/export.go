@@ -20,14 +20,14 @@ type RegionExport struct {
 // Export returns the region that holds a key with everything applied, or nil if this store has no such region. It must not be called
 // between Ready and Advance, when the engine may lack what has been applied. The caller closes the export.
 func (s *Store) Export(key []byte) *RegionExport {
-	if s.round.stage == awaitingAdvance {
+	if s.loop.stage == awaitingAdvance {
 		panic("store: Export between Ready and Advance")
 	}
 	p := s.peers.forKey(key)
 	if p == nil {
 		return nil
 	}
-	return &RegionExport{Region: p.region, Index: p.applied.index, Term: p.applied.term, engineSnapshot: p.results.engineSnapshot()}
+	return &RegionExport{Region: p.region, Index: p.applied.index, Term: p.applied.term, engineSnapshot: p.data.engineSnapshot()}
 }
 
 // Chunks returns the region's pairs in ascending order, in chunks of about bytesMax.

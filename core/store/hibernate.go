@@ -39,7 +39,7 @@ func (i *idleness) tick() {
 	}
 	for _, member := range p.region.GetPeers() {
 		if member.GetId() != p.id {
-			p.s.round.send(p.messageTo(member.GetId(), member.GetStoreId()),
+			p.s.loop.send(p.messageTo(member.GetId(), member.GetStoreId()),
 				&raftserverpb.Hibernate{Term: p.term, LastIndex: p.log.raftState.LastIndex, Commit: p.applied.index})
 		}
 	}
@@ -76,7 +76,7 @@ func (i *idleness) stepHibernate(m Message, leader *raftserverpb.Hibernate) {
 }
 
 func (i *idleness) hibernate() {
-	i.p.results.flushSoon()
+	i.p.data.flushSoon()
 	i.p.s.hibernation.markHibernating(i.p)
 }
 
@@ -208,7 +208,7 @@ func (h *hibernation) tick() {
 		case !h.isLive(store.id):
 			h.wakeRegionsOn(store.id)
 		case h.ticks%cfg.HeartbeatTicks == 0:
-			h.s.round.send(Message{FromStore: cfg.StoreID, ToStore: store.id}, &raftserverpb.StoreHeartbeat{Incarnation: cfg.Incarnation})
+			h.s.loop.send(Message{FromStore: cfg.StoreID, ToStore: store.id}, &raftserverpb.StoreHeartbeat{Incarnation: cfg.Incarnation})
 		}
 	}
 }

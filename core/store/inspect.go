@@ -62,7 +62,7 @@ func (s *Store) VisitCallbacks(visit func(WaitingCallback)) {
 }
 
 // BuildingReady reports whether Ready is running.
-func (s *Store) BuildingReady() bool { return s.round.stage == buildingReady }
+func (s *Store) BuildingReady() bool { return s.loop.stage == buildingReady }
 
 // AppliedInReady returns up to which index the outstanding Ready has applied a region's log, or 0 if it has applied nothing.
 func (s *Store) AppliedInReady(regionID uint64) uint64 {

@@ -19,10 +19,13 @@ import (
 // S1 and S2 are a quorum of three. S1 counts from 10.0 s, however late the response arrives, and subtracts 2.8 ms for the drift.
 // Its lease ends at 11.3972 s. Until then, S3 can get neither vote.
 //
-// Step 4 does not hold for a transfer of the leadership, or once the members have changed twice. So
-// each transfer and each change ends the lease. Without a lease, a read waits for a round of its own.
+// Unlike in the dissertation, periodic heartbeats renew nothing. A read that finds no valid lease waits for a round of its own, and that
+// round gives the next lease.
 //
-// Ticks play no part, and stores need not have the same timers. What is assumed:
+// Step 4 does not hold for a transfer of the leadership, where followers ignore their promise. Nor does it hold after two membership
+// changes, when the new quorum need not intersect the old one. So each transfer and each change ends the lease.
+//
+// A promise is measured on a clock, not in ticks, and its length is in the message, so stores need not have the same timers. What is assumed:
 //
 //   - No follower's Config.Now is fast, and no leader's lease clock slow, by more than the leader's
 //     ClockDriftPPMMax. So that clock must run while the machine sleeps; a follower's may stop.
@@ -57,10 +60,10 @@ func (c *Config) leaseNow() leaseTime {
 	return leaseTime{micros: c.LeaseClock(), shown: now}
 }
 
-// checksQuorum reports whether followers hold back their votes, and a leader without a quorum steps down.
+// checksQuorum is raft's option for two things: a leader without a quorum steps down, and a follower that hears its leader votes for nobody.
 func (c *Config) checksQuorum() bool { return c.CheckQuorum && !c.Bugs.Has(BugLeaseWithoutQuorum) }
 
-// offersLeases reports whether leaders have leases. Without CheckQuorum no follower holds back its vote.
+// offersLeases reports whether leaders have leases. Whoever turns CheckQuorum off wants followers that vote at once, so these make no promises.
 func (c *Config) offersLeases() bool {
 	return c.LeaseReads && (c.CheckQuorum || c.Bugs.Has(BugLeaseWithoutQuorum))
 }
@@ -121,15 +124,13 @@ func (l *lease) addPromise(follower uint64, given receivedPromise) {
 func (l *lease) extend(from leaseTime, promisedMicros int64) {
 	micros := promisedMicros - promisedMicros*2*l.cfg.ClockDriftPPMMax/1_000_000
 	until := leaseTime{micros: from.micros + micros, shown: from.shown + micros}
-	if !l.isValidAt(until) {
+	if l.expiresAt == (leaseTime{}) || until.micros >= l.expiresAt.micros {
 		l.expiresAt = until
 	}
 }
 
-func (l *lease) isValid() bool { return l.isValidAt(l.cfg.leaseNow()) }
-
-func (l *lease) isValidAt(now leaseTime) bool {
-	return l.expiresAt != leaseTime{} && now.micros < l.expiresAt.micros
+func (l *lease) isValid() bool {
+	return l.expiresAt != leaseTime{} && l.cfg.leaseNow().micros < l.expiresAt.micros
 }
 
 // expire ends the lease until a new round is confirmed.

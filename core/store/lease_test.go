@@ -140,6 +140,22 @@ func TestAFollowerThatPromisesNothingGivesNoLease(t *testing.T) {
 	}
 }
 
+func TestAResponseToARoundWithoutHeartbeatsIsRefused(t *testing.T) {
+	c := newLeaseCluster(t, 1, asDefault)
+	c.allowsRefusals = true
+	for range 3 {
+		c.mustCall(routedByKey(get("a")))
+	}
+	c.addStore(2)
+	c.changeMember(1, addVoter, 2)
+	c.tick(6)
+	follower, leader := c.stores[2].peers.get(1), c.stores[1].peers.get(1)
+	m := messageFrom(follower, leader.id)
+	m.Raft = &raftpb.Message{Type: raftpb.MsgHeartbeatResp.Enum(), From: &m.FromPeer, To: &m.ToPeer, Term: &leader.term}
+	m.Raft.Context = []byte{2, 0, 0, 0, 0, 0, 0, 0}
+	wantEqual(t, "it is refused", c.stores[1].Step(m) != nil, true)
+}
+
 func TestNewMembersEndALeaseAndGiveTheNext(t *testing.T) {
 	c := newLeaseCluster(t, 1, asDefault)
 	c.allowsRefusals = true

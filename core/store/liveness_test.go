@@ -251,7 +251,7 @@ func TestACompactionThatRaftDropsCausesNoFurtherReady(t *testing.T) {
 		s := c.stores[1]
 		s.cfg.LogEntriesMax, s.cfg.LogEntriesKept = 1, 0
 		s.peers.get(1).compaction.maybePropose()
-		return len(s.round.dirty) > 0
+		return len(s.loop.dirty) > 0
 	})
 }
 

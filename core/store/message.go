@@ -237,7 +237,7 @@ func (s *Store) stepStoreMessage(m Message) error {
 	case *raftserverpb.SnapshotChunk:
 		return p.receiver.stepChunk(m, extra)
 	case *raftserverpb.SnapshotAck:
-		if extra.GetSnapshotId() == 0 {
+		if extra.GetSnapshotId() == 0 { // see reportLostData
 			replicateAgain(p, m.FromPeer)
 		} else {
 			s.senders.stepAck(p, m, extra)
@@ -246,7 +246,7 @@ func (s *Store) stepStoreMessage(m Message) error {
 		p.stale.stepCheckPeer(m)
 	case *raftserverpb.PeerGone:
 		return p.stale.stepPeerGone(m, extra)
-	case *raftserverpb.PeerRemoved:
+	case *raftserverpb.PeerRemoved: // it says that entries are committed, such as the one that has removed its sender
 		return p.repair.stepCommitHint(m, extra)
 	case *raftserverpb.Hibernate:
 		p.idle.stepHibernate(m, extra)

@@ -142,8 +142,8 @@ func checkHeartbeatResponse(p *peer, r *raftpb.Message) error {
 		return nil
 	case len(context) != 8:
 		return fmt.Errorf("the response's read context has %d bytes, not 8", len(context))
-	case p.isLeader() && r.GetTerm() == p.term && binary.LittleEndian.Uint64(context) > p.reads.lastRound:
-		return fmt.Errorf("the response confirms read %d, but the last read is %d", binary.LittleEndian.Uint64(context), p.reads.lastRound)
+	case p.isLeader() && r.GetTerm() == p.term && binary.LittleEndian.Uint64(context) > p.reads.lastContext:
+		return fmt.Errorf("the response confirms read %d, but the last read is %d", binary.LittleEndian.Uint64(context), p.reads.lastContext)
 	}
 	return nil
 }

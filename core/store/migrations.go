@@ -10,14 +10,17 @@ import (
 
 // This file has all that Open does for an engine which an earlier version has written.
 
-// LostReplicasIn02 reports whether version 0.2 or an earlier one has removed a replica from this store. They did not record why.
-func (s *Store) LostReplicasIn02() bool { return s.lostReplicasIn02 }
+// migrations is what Open has found out about such an engine.
+type migrations struct{ lostReplicasIn02 bool }
 
-// migrateTombstone recognizes a tombstone of 0.2: it has other members, but not their conf_ver.
-func (s *Store) migrateTombstone(state *raftserverpb.RegionLocalState) {
-	isOnOtherStore := func(p *metapb.Peer) bool { return p.GetStoreId() != s.cfg.StoreID }
+// LostReplicasIn02 reports whether version 0.2 or an earlier one has removed a replica from this store. They did not record why.
+func (s *Store) LostReplicasIn02() bool { return s.migrations.lostReplicasIn02 }
+
+// noteTombstone recognizes a tombstone of 0.2: it has other members, but not their conf_ver.
+func (m *migrations) noteTombstone(state *raftserverpb.RegionLocalState, storeID uint64) {
+	isOnOtherStore := func(p *metapb.Peer) bool { return p.GetStoreId() != storeID }
 	if state.GetMembersConfVer() == 0 && slices.ContainsFunc(state.GetRegion().GetPeers(), isOnOtherStore) {
-		s.lostReplicasIn02 = true
+		m.lostReplicasIn02 = true
 	}
 }
 

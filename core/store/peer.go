@@ -36,7 +36,7 @@ type peer struct {
 	applied   applyState
 	machine   stateMachine
 	sessions  clientSessions
-	results   writeBehind
+	data      writeBehind // the keys and sessions, as far as they are applied
 
 	// Reads.
 	reads   readQueue
@@ -66,8 +66,8 @@ type peer struct {
 // newPeer returns a peer whose raft has not been started.
 func newPeer(s *Store, r *metapb.Region, id uint64, state peerState, createdBy *metapb.Peer) *peer {
 	p := &peer{s: s, cfg: &s.cfg, id: id, region: r}
-	p.results = newWriteBehind(p)
-	p.machine = stateMachine{cfg: p.cfg, results: &p.results, size: &p.size}
+	p.data = newWriteBehind(p)
+	p.machine = stateMachine{cfg: p.cfg, data: &p.data, size: &p.size}
 	p.lease = lease{cfg: p.cfg, leaderID: id}
 	p.promise = promise{cfg: p.cfg, length: &s.promiseLength}
 	p.life = lifeCycle{p: p, state: state, createdBy: createdBy}
@@ -131,7 +131,7 @@ func (p *peer) raftConfig() *raft.Config {
 		ID:                          p.id,
 		ElectionTick:                cfg.ElectionTicksMin,
 		HeartbeatTick:               cfg.HeartbeatTicks,
-		Storage:                     p.confChanges.storageWithAllVoters(),
+		Storage:                     p.logForRaft(),
 		Applied:                     p.applied.index,
 		MaxSizePerMsg:               cfg.Limits.MessageBytesMax,
 		MaxCommittedSizePerReady:    cfg.Limits.ApplyBytesMax,
@@ -148,6 +148,9 @@ func (p *peer) raftConfig() *raft.Config {
 		TraceLogger:                 cfg.traceLogger(p.region.GetId()),
 	}
 }
+
+// logForRaft returns the log, from which raft also takes its first voters. Its quorum is a majority of those, so it must see them all.
+func (p *peer) logForRaft() raft.Storage { return p.bugWrongQuorum(p.log) }
 
 // step passes a validated message to raft. Raft only changes its memory: what has to be written or sent comes out of the next Ready.
 func (p *peer) step(m Message) error {
@@ -187,13 +190,15 @@ func (p *peer) stepRaft(m *raftpb.Message) error {
 	return nil
 }
 
-// afterStep must follow every call into raft, and whatever else gives the peer work. It reacts to a new term or role, and marks the
-// peer for the next Ready.
+// afterStep must follow every call into raft. It reacts to a new term or role, and lets the next Ready collect raft's work.
 func (p *peer) afterStep() {
 	p.followRaft()
 	p.observed.stepped()
-	p.s.round.markDirty(p)
+	p.markDirty()
 }
+
+// markDirty lets the next Ready ask this peer for work.
+func (p *peer) markDirty() { p.s.loop.addDirty(p) }
 
 // tick advances raft's timers, which send heartbeats and start elections, and then those of the mechanisms.
 func (p *peer) tick() {
@@ -203,7 +208,7 @@ func (p *peer) tick() {
 	p.receiver.tick()
 	p.size.tick()
 	p.compaction.tick()
-	p.results.tick()
+	p.data.tick()
 	p.idle.tick()
 	p.stale.tick()
 	p.afterStep()

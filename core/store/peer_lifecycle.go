@@ -83,7 +83,7 @@ func (s *Store) checkRoomForPeer() error {
 func (s *Store) registerPeer(p *peer) {
 	if s.peers.get(p.region.GetId()) == nil {
 		s.addPeer(p)
-		p.afterStep()
+		p.markDirty()
 		p.observed.created(0)
 	}
 }
@@ -225,7 +225,7 @@ func (l *lifeCycle) scheduleDestroy(reason string) {
 		return
 	}
 	l.removalReason = reason
-	l.p.afterStep()
+	l.p.markDirty()
 }
 
 // recordRemoval keeps for the tombstone what is known about the peer's removal.
@@ -288,7 +288,7 @@ func (l *lifeCycle) leaveTombstone(batch *engine.Batch, tombstone *raftserverpb.
 // deleteState deletes the peer's log, states, client sessions, staged pairs and, if it is initialized, the users' pairs.
 func (l *lifeCycle) deleteState(batch *engine.Batch) {
 	p, regionID := l.p, l.p.region.GetId()
-	p.results.flush(batch)
+	p.data.flush(batch)
 	p.s.deleteRange(batch, raftKey(regionID, 0), raftKey(regionID, 0xff))
 	// This batch may have written more of these, which deleteRange does not see.
 	p.log.deleteTo(p.log.raftState.LastIndex, batch)

@@ -231,12 +231,13 @@ func (p *peer) bugAnswerBeforeCommit(w *proposal) {
 	w.command = command{request: w.request, callback: func(*response) {}}
 }
 
-// bugCallbackTwice keeps the proposals that have an index.
-func (p *peer) bugCallbackTwice(emptied proposalQueue) proposalQueue {
+// bugCallbackTwice keeps the proposals that have an index, and reports whether it did.
+func (p *peer) bugCallbackTwice() bool {
 	if q := &p.proposals; p.cfg.Bugs.Has(BugCallbackTwice) {
-		emptied.waiting, emptied.indexed = q.waiting[:q.indexed], q.indexed
+		*q = proposalQueue{waiting: q.waiting[:q.indexed], indexed: q.indexed}
+		return true
 	}
-	return emptied
+	return false
 }
 
 // bugCompareAtPropose returns the response to a command whose compare fails now.
@@ -261,15 +262,12 @@ func (p *peer) bugLeaseKeptAtTransfer(mode raftcmdpb.ReadMode) bool {
 	return p.cfg.Bugs.Has(BugLeaseKeptAtTransfer) && mode == leaseRead && p.lease.isValid()
 }
 
-// bugUnfoundedRead labels a read as stale if a bug has let it rely on a confirmation or a lease that no quorum has given. Viewers
-// explain a response by its mode.
-func (p *peer) bugUnfoundedRead(mode raftcmdpb.ReadMode) raftcmdpb.ReadMode {
+// bugUnfoundedRead reports whether a bug has let a read rely on a confirmation or a lease that no quorum has given. It is then labelled
+// as stale, because viewers explain a response by its mode.
+func (p *peer) bugUnfoundedRead(mode raftcmdpb.ReadMode) bool {
 	tooFewAsked := p.cfg.Bugs.Has(BugWrongQuorum) && len(p.region.GetPeers()) > 1
 	noLease := p.cfg.Bugs.Has(BugLeaseWithoutQuorum) || p.cfg.Bugs.Has(BugLeaseKeptAtTransfer) && (!p.isLeader() || p.raft.transferee() != 0)
-	if tooFewAsked || mode == leaseRead && noLease {
-		return staleRead
-	}
-	return mode
+	return tooFewAsked || mode == leaseRead && noLease
 }
 
 // bugTombstoneForgotten deletes the region's state, and reports whether it did.

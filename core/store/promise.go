@@ -6,11 +6,12 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// promise is the follower's side of a lease: until a time on Config.Now, this peer grants no vote (checkVote) and does not
-// campaign (tickRaft).
+// promise is the follower's side of a lease: until a time on Config.Now, this peer grants no vote (checkVote), and its election
+// timer does not fire (delaysCampaign). The exception is a transfer, for which the leader has given up its lease: then the transferee
+// campaigns at once, and gets votes.
 //
-// With CheckQuorum, raft holds back its vote too, but a lease cannot rest on that. Raft counts ticks, which come close together after
-// a pause. It also stops as soon as it forgets its leader, as it does at any response with a later term. Nothing that happens in raft
+// With CheckQuorum, raft holds back its vote too, but not for a reliable time. Raft counts ticks, which come close together after
+// a pause. It also stops as soon as it forgets its leader, as it does at any response with a later term. No change of term or leader
 // ends this promise.
 type promise struct {
 	cfg    *Config
@@ -39,65 +40,75 @@ func (c *Config) promiseMicros() int64 {
 
 func (c *Config) makesPromises() bool { return c.LeaseReads && c.checksQuorum() }
 
-// makeFor makes a promise to the leader that has sent a heartbeat, before raft responds. term is the follower's.
-func (f *promise) makeFor(heartbeat *raftpb.Message, term uint64) {
-	if heartbeat.GetTerm() < term || !f.cfg.makesPromises() {
+// makeFor makes a promise to the leader that has sent a heartbeat, before raft responds. term is the follower's. A lease rests only on
+// the heartbeats of a round. A promise for the others costs nothing, since raft waits as long.
+func (pr *promise) makeFor(heartbeat *raftpb.Message, term uint64) {
+	if heartbeat.GetTerm() < term || !pr.cfg.makesPromises() {
 		return
 	}
 	if _, isOfRound := readContext(heartbeat, raftpb.MsgHeartbeat); isOfRound {
-		f.length.storeIfLonger()
+		pr.length.storeIfLonger()
 	}
-	if until := f.cfg.Now() + f.cfg.promiseMicros(); f.kind == noPromise || until > f.until {
-		f.kind, f.until = promiseMade, until
+	if until := pr.cfg.Now() + pr.cfg.promiseMicros(); pr.kind == noPromise || until > pr.until {
+		pr.kind, pr.until = promiseMade, until
 	}
 }
 
 // microsFor returns Message.PromiseMicros for a message of this peer's raft.
-func (f *promise) microsFor(m *raftpb.Message) int64 {
-	if _, isOfRound := readContext(m, raftpb.MsgHeartbeatResp); isOfRound && f.cfg.makesPromises() {
-		return f.cfg.promiseMicros()
+func (pr *promise) microsFor(m *raftpb.Message) int64 {
+	if _, isOfRound := readContext(m, raftpb.MsgHeartbeatResp); isOfRound && pr.cfg.makesPromises() {
+		return pr.cfg.promiseMicros()
 	}
 	return 0
 }
 
 // holds reports whether the peer must not vote yet.
-func (f *promise) holds() bool { return f.kind != noPromise && f.cfg.Now() < f.until }
+func (pr *promise) holds() bool { return pr.kind != noPromise && pr.cfg.Now() < pr.until }
 
 // transferContext marks the vote requests of a candidate whose leader has told it to campaign.
 const transferContext = "CampaignTransfer"
 
-// checkVote refuses a vote request that raft might grant in spite of the promise. A transfer is the exception: the leader has given
-// up its lease before it began, and the campaign is for the very next term.
-func (f *promise) checkVote(request *raftpb.Message, raftWithholdsVote bool) error {
-	if !f.holds() || string(request.GetContext()) == transferContext {
+// checkVote refuses a vote request that raft might grant in spite of the promise. A transferee is let through. It campaigns for the
+// term right after that of the leader which has given up its lease, so a late request of it cannot displace any later leader.
+func (pr *promise) checkVote(request *raftpb.Message, raftWithholdsVote bool) error {
+	if !pr.holds() || string(request.GetContext()) == transferContext {
 		return nil
 	}
-	millis := (f.until - f.cfg.Now() + 999) / 1000
+	millis := (pr.until - pr.cfg.Now() + 999) / 1000
 	switch {
-	case f.kind == promiseAssumed:
-		return fmt.Errorf("S%d has just started and may still be bound by a leader's lease: it can vote again in %d ms", f.cfg.StoreID, millis)
-	case raftWithholdsVote && f.cfg.makesPromises():
-		return nil // Raft will ignore the request, so viewers may see its own rule at work.
+	case pr.kind == promiseAssumed:
+		return fmt.Errorf("S%d has just started and may still be bound by a leader's lease: it can vote again in %d ms", pr.cfg.StoreID, millis)
+	case raftWithholdsVote && pr.cfg.makesPromises():
+		return nil // No vote is granted here either: raft ignores the request. That lets viewers see raft's own rule at work.
 	}
-	return fmt.Errorf("S%d may still be bound by a leader's lease: it can vote again in %d ms", f.cfg.StoreID, millis)
+	return fmt.Errorf("S%d may still be bound by a leader's lease: it can vote again in %d ms", pr.cfg.StoreID, millis)
+}
+
+// delaysCampaign reports whether an election timer that is about to fire has to wait.
+func (pr *promise) delaysCampaign(timer ElectionTimer) bool {
+	if timer.Timeout < pr.cfg.ElectionTicksMin {
+		pr.abandon() // Only SetElectionTimeout makes a timeout so short, and its user wants the campaign now.
+		return false
+	}
+	return pr.holds()
 }
 
 // assumeAfterRestart takes it that a peer with this term has made a promise just before the store went down. If many stores
 // restart at once, an election can take one timeout longer.
-func (f *promise) assumeAfterRestart(term uint64) {
-	micros := f.length.micros
-	if f.cfg.LeaseReads && f.cfg.CheckQuorum {
-		micros = max(micros, f.cfg.electionMicros()) // also where no length is stored
+func (pr *promise) assumeAfterRestart(term uint64) {
+	micros := pr.length.micros
+	if pr.cfg.LeaseReads && pr.cfg.CheckQuorum {
+		micros = max(micros, pr.cfg.electionMicros()) // also where no length is stored
 	}
-	if micros > 0 && term > 0 && !f.cfg.NeverRan {
-		f.kind, f.until = promiseAssumed, f.cfg.Now()+micros
+	if micros > 0 && term > 0 && !pr.cfg.NeverRan {
+		pr.kind, pr.until = promiseAssumed, pr.cfg.Now()+micros
 	}
 }
 
 // abandon is for an election timer that is fired by hand. The peer acts as if its time had passed.
-func (f *promise) abandon() {
-	if f.kind == promiseMade && f.cfg.makesPromises() {
-		f.kind, f.until = noPromise, 0
+func (pr *promise) abandon() {
+	if pr.kind == promiseMade && pr.cfg.makesPromises() {
+		pr.kind, pr.until = noPromise, 0
 	}
 }
 

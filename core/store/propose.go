@@ -20,15 +20,18 @@ import (
 //  3. Advance. Raft now counts S1's own copy.
 //  4. S2 steps its append. Its Ready has the entry in the batch, and the acknowledgement in MessagesAfterSync.
 //  5. S1 steps the acknowledgement. Two of three disks have the entry, so raft commits it.
-//  6. Ready. Raft returns the committed entry. S1 applies it, which puts the key into the batch, and queues the response for the
-//     callback with that index and term (apply, apply.go).
-//  7. Advance calls the callback. The batch with the key has not been synced, and need not be: after a crash, S1 applies the entry again.
+//  6. Ready. Raft returns the committed entry. S1 applies it: it sets the key, records the response in the client's session, and
+//     queues that response for the callback with the entry's index and term (apply, apply.go).
+//  7. Advance, or Respond before it, calls the callback.
+//
+// At that moment, only the entry is durable, on two of three disks. The key and the session are in a batch that is not synced, or on a
+// live store still in memory (write_behind.go). That is enough: after a crash, S1 applies the entry again.
 //
 // S2 and S3 apply the entry when a later message tells them the commit index. They have no callback, so they respond to nobody.
 //
 // The functions named propose… pass a command on towards raft. Each returns nil if the command now waits, for its entry (callback.go)
 // or as a read (read.go). Otherwise it returns the response, and the command has not reached the log. A function named check…
-// returns nil, or the response that refuses the command.
+// returns nil, or the reason for a refusal.
 
 // propose finds the peer for a command. If the command names no region, it is replaced by one that does.
 func (s *Store) propose(cmd *command) *response {
@@ -97,7 +100,7 @@ func (p *peer) proposeWrite(cmd command) *response {
 // responseWithoutEntry returns a command's response if that is already certain, which is so only for a retry: what a client's
 // session records is committed. Any other result depends on the entries that will be applied before the command's own.
 func (p *peer) responseWithoutEntry(req *raftcmdpb.RaftCommandRequest) *response {
-	if resp := p.sessions.checkBeforeProposal(req); resp != nil {
+	if resp := p.sessions.responseBeforeProposal(req); resp != nil {
 		return resp
 	}
 	return p.bugCompareAtPropose(req)
@@ -128,8 +131,8 @@ func (p *peer) proposeEntry(cmd command) *response {
 
 // awaitEntry keeps the callback of a command that raft has taken. Raft does not say which index the entry has; the next Ready shows it.
 func (p *peer) awaitEntry(cmd command, sizeBytes int) {
-	p.afterStep()
 	p.proposals.add(proposal{command: cmd, term: p.term, sizeBytes: sizeBytes})
+	p.afterStep()
 }
 
 // proposalDropped returns the reason why a leader's raft has not taken a command.
@@ -254,8 +257,8 @@ func adminRequest(r *metapb.Region, admin *raftcmdpb.AdminRequest) *raftcmdpb.Ra
 	}
 }
 
-// cloneCommand returns a copy of a command, into which the store may write the ids that it allocates. It shares the header; see
-// WaitingCallback.
+// cloneCommand returns a copy of a command, into which the store may write the ids that it allocates. It shares the header, by
+// which a viewer recognizes the command in VisitCallbacks.
 func cloneCommand(req *raftcmdpb.RaftCommandRequest) *raftcmdpb.RaftCommandRequest {
 	clone := proto.CloneOf(req)
 	clone.Header = req.GetHeader()

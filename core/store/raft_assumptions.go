@@ -10,8 +10,8 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
-// checkRaftOnce tests all that the store assumes about raft beyond its API: each field in raft_internals.go, and the contexts of two
-// messages. It plays short scenes on raft groups of its own, and compares with what raft's API shows.
+// checkRaftOnce tests each field in raft_internals.go, and what leases assume about raft beyond its API: the contexts of its messages,
+// and when it withholds a vote. It plays short scenes on raft groups of its own, and compares with what raft's API shows.
 var checkRaftOnce = sync.OnceValue(func() error { return checkRaft(newRaftNode) })
 
 func checkRaft(open func(*raft.Config) (raftNode, error)) (err error) {
@@ -21,7 +21,7 @@ func checkRaft(open func(*raft.Config) (raftNode, error)) (err error) {
 			err = fmt.Errorf("the store cannot use this version of go.etcd.io/raft/v3, and is made for v3.7: %v", cause)
 		}
 	}()
-	for _, play := range []func(*raftScene){checkElection, checkLog, checkLeader} {
+	for _, play := range []func(*raftScene){checkElection, checkLog, checkProgress, checkReadContexts} {
 		play(newRaftScene(open))
 	}
 	return nil
@@ -40,7 +40,7 @@ func newRaftScene(open func(*raft.Config) (raftNode, error)) *raftScene {
 	storage := raft.NewMemoryStorage()
 	_ = storage.ApplySnapshot(sceneSnapshot(1)) // fails only for an older snapshot
 	node, err := open(&raft.Config{
-		ID: 1, ElectionTick: 10, HeartbeatTick: 1, Storage: storage, Applied: 1, Logger: discardLogger{},
+		ID: 1, ElectionTick: 10, HeartbeatTick: 1, Storage: storage, Applied: 1, Logger: discardLogger{}, CheckQuorum: true,
 		MaxSizePerMsg: math.MaxUint64, MaxInflightMsgs: 1, MaxCommittedSizePerReady: sceneApplyBytes,
 	})
 	if err != nil {
@@ -55,9 +55,9 @@ func sceneSnapshot(index uint64) *raftpb.Snapshot {
 	}}
 }
 
-// receive steps a message of peer 2, in term 1.
+// receive steps a message of peer 2, by default in term 1.
 func (s *raftScene) receive(kind raftpb.MessageType, m *raftpb.Message) {
-	m.Type, m.From, m.To, m.Term = kind.Enum(), new(uint64(2)), new(uint64(1)), new(uint64(1))
+	m.Type, m.From, m.To, m.Term = kind.Enum(), new(uint64(2)), new(uint64(1)), new(max(m.GetTerm(), 1))
 	assume(s.Step(m) == nil, kind.String())
 }
 
@@ -93,6 +93,8 @@ func checkElection(s *raftScene) {
 
 	s.receive(raftpb.MsgHeartbeat, &raftpb.Message{})
 	assume(s.electionState().lead == 2, "lead")
+	s.receive(raftpb.MsgVote, &raftpb.Message{Term: new(uint64(2)), Index: new(uint64(1)), LogTerm: new(uint64(1))})
+	assume(s.BasicStatus().GetTerm() == 1, "a follower that has just heard its leader")
 	s.forgetVote()
 	s.forgetLead()
 	assume(s.BasicStatus().GetVote() == raft.None && s.BasicStatus().Lead == raft.None, "Vote or lead")
@@ -124,22 +126,47 @@ func checkLog(s *raftScene) {
 	assume(s.lastEntry() == entryID{9, 1}, "unstable.snapshot")
 }
 
-func checkLeader(s *raftScene) {
+// lead makes peer 1 the leader of the next term, and commits its first entry.
+func (s *raftScene) lead() {
 	assume(s.Campaign() == nil, "Campaign")
 	s.Advance(s.nextReady())
-	s.receive(raftpb.MsgVoteResp, &raftpb.Message{})
+	term := s.BasicStatus().GetTerm()
+	s.receive(raftpb.MsgVoteResp, &raftpb.Message{Term: new(term)})
 	s.Advance(s.nextReady())
-	s.receive(raftpb.MsgAppResp, &raftpb.Message{Index: new(uint64(2))})
+	last, _ := s.storage.LastIndex()
+	s.receive(raftpb.MsgAppResp, &raftpb.Message{Term: new(term), Index: new(last)})
+}
+
+func checkProgress(s *raftScene) {
+	s.lead()
 	progress, _ := s.progress(2)
 	assume(progress.Match == 2 && progress.State == tracker.StateReplicate && len(s.voters()[0]) == 2, "trk")
-
-	for round := range uint64(2) {
-		s.ReadIndex([]byte("any"))
-		context, _ := readContext(&raftpb.Message{Type: raftpb.MsgHeartbeat.Enum(), Context: s.nextContext()}, raftpb.MsgHeartbeat)
-		assume(context == round+1, "the heartbeat of a read")
-	}
-
 	s.forgetAcknowledgements(2, 3)
 	progress = s.Status().Progress[2]
 	assume(progress.Match == 0 && progress.Next == 3 && progress.State == tracker.StateProbe, "trk")
+}
+
+// checkReadContexts tests the counter that readQueue.lastContext mirrors.
+func checkReadContexts(s *raftScene) {
+	wantContext := func(want uint64) {
+		s.ReadIndex([]byte("any"))
+		context, _ := readContext(&raftpb.Message{Type: raftpb.MsgHeartbeat.Enum(), Context: s.nextContext()}, raftpb.MsgHeartbeat)
+		assume(context == want, "the heartbeat of a read")
+	}
+	change := func(kind raftpb.ConfChangeType) {
+		s.ApplyConfChange(&raftpb.ConfChange{Type: kind.Enum(), NodeId: new(uint64(2))})
+	}
+	s.lead()
+	wantContext(1)
+
+	// The read of a sole voter is not counted.
+	change(raftpb.ConfChangeRemoveNode)
+	s.ReadIndex([]byte("any"))
+	change(raftpb.ConfChangeAddNode)
+	wantContext(2)
+
+	// Each leadership counts from the beginning.
+	s.receive(raftpb.MsgHeartbeat, &raftpb.Message{Term: new(uint64(2))})
+	s.lead()
+	wantContext(1)
 }

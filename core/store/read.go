@@ -63,7 +63,7 @@ func (p *peer) startRead(cmd command) *response {
 	}
 	// A lease read without a valid lease takes this way, too. Its round renews the lease.
 	p.reads.enqueue(cmd)
-	p.afterStep()
+	p.markDirty()
 	return nil
 }
 
@@ -114,7 +114,9 @@ func (p *peer) requestReadIndex() (confirmedAtOnce bool) {
 		p.reads.confirmAlone(p.raft.commitIndex())
 		return true
 	}
-	round := p.reads.beginRound(p.cfg.leaseNow(), isSoleVoter, !p.raft.isSingleton())
+	// Raft confirms the round of any other sole voter at once. It returns the round's number together with the read index.
+	sendsHeartbeats := !p.raft.isSingleton()
+	round := p.reads.beginRound(p.cfg.leaseNow(), isSoleVoter, sendsHeartbeats)
 	p.raft.ReadIndex(binary.LittleEndian.AppendUint64(nil, round))
 	return false
 }
@@ -137,7 +139,11 @@ func (p *peer) serveReads() {
 
 // serveConfirmedRead returns a response that names what stands behind it, a quorum or the lease.
 func (p *peer) serveConfirmedRead(r *read) *response {
-	resp := p.serveRead(r.request, p.bugUnfoundedRead(r.mode))
+	mode := r.mode
+	if p.bugUnfoundedRead(mode) {
+		mode = staleRead
+	}
+	resp := p.serveRead(r.request, mode)
 	resp.Header.SoleVoter = r.soleVoter && resp.Header.ReadMode == indexRead
 	return resp
 }
@@ -171,8 +177,8 @@ type readQueue struct {
 	// lastRound counts the rounds of the current leadership. Raft drops its own when a leadership ends, and counts only responses
 	// of the current term, so a round of an earlier leadership with the same number is never confirmed later.
 	lastRound uint64
-	// lastContext is the number that raft has put into the heartbeats of the last round. It counts like
-	// lastRound, but leaves out the rounds of a sole voter, which need no heartbeats.
+	// Raft does not put our number into the heartbeats of a round, but one of its own, called their context. A lease has to match
+	// responses to rounds, so lastContext mirrors that counter. It leaves out the rounds of a sole voter, which need no heartbeats.
 	lastContext uint64
 	// roundStarts has the rounds that are not confirmed yet. Rounds are confirmed
 	// in order, so these are the newest ones, and the last belongs to lastRound.

@@ -10,7 +10,7 @@ import (
 	"raftplay/core/engine"
 )
 
-// Ready is the driver's work for one round, for all regions together. The batch and the slices are valid until Advance. The
+// Ready is the driver's work for one turn of its loop, for all regions together. The batch and the slices are valid until Advance. The
 // values put into the batch and the messages' contents are never modified.
 type Ready struct {
 	// Batch must be written atomically before Advance. It may be empty.
@@ -19,7 +19,8 @@ type Ready struct {
 	MustSync bool
 	// Messages may be sent before the batch is written: a leader's appends, heartbeats and snapshot chunks.
 	Messages []Message
-	// MessagesAfterSync must wait until the batch is durable: acknowledgements and votes promise what it contains.
+	// MessagesAfterSync must wait until the batch is written, and with MustSync until it is durable: acknowledgements and votes
+	// promise what it contains.
 	MessagesAfterSync []Message
 	// Writes describes the raft state in the batch, region by region, for observers.
 	Writes []PeerWrite
@@ -41,7 +42,7 @@ type PeerWrite struct {
 
 // Ready returns the driver's next work. It returns false if there is none, or if a Ready is already outstanding.
 func (s *Store) Ready() (Ready, bool) {
-	r := &s.round
+	r := &s.loop
 	if r.stage == awaitingAdvance || s.stopped || len(r.dirty) == 0 && !s.hasOwnWork() {
 		return Ready{}, false
 	}
@@ -60,7 +61,7 @@ func (s *Store) Ready() (Ready, bool) {
 
 // hasOwnWork reports whether the store itself has something to write or send, or a callback to call.
 func (s *Store) hasOwnWork() bool {
-	return len(s.responses) > 0 || len(s.round.messages) > 0 || len(s.round.messagesAfterSync) > 0 || len(s.numbers.unwritten) > 0
+	return len(s.responses) > 0 || len(s.loop.messages) > 0 || len(s.loop.messagesAfterSync) > 0 || len(s.numbers.unwritten) > 0
 }
 
 // appendToReady adds the peer's part to the store's Ready and reports whether there is any.
@@ -74,7 +75,7 @@ func (p *peer) appendToReady(ready *Ready) bool {
 	hasWork := p.appendOwnWrites(ready)
 	hasWork = p.requestReadIndex() || hasWork // before raft's Ready is taken, so that it has the heartbeats
 	if !p.raft.HasReady() {
-		p.receiver.settle()
+		p.receiver.endIfStepped() // raft may have ignored a snapshot without a word
 		return hasWork
 	}
 	p.appendRaftReady(p.ready.take(p.raft.Ready()), ready)
@@ -95,7 +96,9 @@ func (p *peer) appendRaftReady(rd *raft.Ready, ready *Ready) {
 
 	// Messages come before applying, which may change the epoch that they carry and the members that they go to.
 	p.queueMessages(rd.Messages, ready)
-	p.receiver.settle()
+
+	// If raft was given a snapshot, its sender now learns the result.
+	p.receiver.endIfStepped()
 
 	p.applyCommitted(rd, ready)
 	if p.destroyed() {
@@ -117,7 +120,7 @@ func (p *peer) appendOwnWrites(ready *Ready) bool {
 	wrote = p.sessions.writeMigrated(ready.Batch) || wrote
 	wrote = p.receiver.stageChunks(ready.Batch) || wrote
 	wrote = p.compaction.writeRequestedTruncation(ready.Batch) || wrote
-	return p.results.flushIfDue(ready.Batch) || wrote
+	return p.data.flushIfDue(ready.Batch) || wrote
 }
 
 // queueMessages sorts raft's messages. A leader's appends and heartbeats may be sent while its disk writes. Responses and
@@ -160,7 +163,7 @@ func (p *peer) writeRaftState(rd *raft.Ready, ready *Ready) {
 // Advance confirms that the last Ready's batch is written, and durable if MustSync was set. It calls the callbacks of
 // completed commands.
 func (s *Store) Advance() {
-	r := &s.round
+	r := &s.loop
 	if r.stage != awaitingAdvance {
 		panic("store: Advance without a Ready")
 	}
@@ -201,31 +204,31 @@ func (p *peer) advance() {
 // quorum has it whether or not this store's own batch is durable. Reads whose index is applied are served as well. Calling
 // it is optional.
 func (s *Store) Respond() {
-	for _, p := range s.round.takePeersToRespond() {
+	for _, p := range s.loop.takePeersToRespond() {
 		p.serveReads()
 	}
 	s.runCallbacks()
 }
 
-// roundStage says where the loop is. It goes round in this order; a Ready without work skips awaitingAdvance.
-type roundStage uint8
+// loopStage says where the loop is. It repeats this order; a Ready without work skips awaitingAdvance.
+type loopStage uint8
 
 const (
 	// takingInputs: the engine has everything that the peers have appended, and applied but not held back. The overlay is empty.
-	takingInputs roundStage = iota
+	takingInputs loopStage = iota
 	// buildingReady: Ready is running, and peers may be partly updated. Only an Observer can see this stage.
 	buildingReady
 	// awaitingAdvance: the peers are ahead of the engine by one batch. Inputs are taken, but their work waits for the next Ready.
 	awaitingAdvance
 )
 
-// readyRound is the state of the loop: the work that inputs have caused, and the one Ready that the driver may be working on.
-type readyRound struct {
-	stage roundStage
+// readyLoop is the state of the loop: the work that inputs have caused, and the one Ready that the driver may be working on.
+type readyLoop struct {
+	stage loopStage
 
 	// dirty has the peers that may have something for the next Ready, each once, in the order of their first input.
 	dirty []*peer
-	// The messages of the store itself, not raft's, for the next Ready: to be sent at once, and once its batch is durable.
+	// The messages of the store itself, not raft's, for the next Ready: to be sent at once, and after its batch.
 	messages, messagesAfterSync []Message
 
 	// ready is the last Ready, batch is its batch, and peers have contributed to it. The next one reuses their memory.
@@ -240,8 +243,7 @@ type readyRound struct {
 	hasResponded bool
 }
 
-// markDirty lets the next Ready ask a peer for work.
-func (r *readyRound) markDirty(p *peer) {
+func (r *readyLoop) addDirty(p *peer) {
 	if !p.ready.isDirty && !p.destroyed() {
 		p.ready.isDirty = true
 		r.dirty = append(r.dirty, p)
@@ -249,19 +251,19 @@ func (r *readyRound) markDirty(p *peer) {
 }
 
 // send adds a message of the store itself to the next Ready, to be sent at once.
-func (r *readyRound) send(m Message, extra proto.Message) {
+func (r *readyLoop) send(m Message, extra proto.Message) {
 	m.Extra = extra
 	r.messages = append(r.messages, m)
 }
 
-// sendAfterSync does the same for a message that promises what the batch contains.
-func (r *readyRound) sendAfterSync(m Message, extra proto.Message) {
+// sendAfterSync adds one to MessagesAfterSync. It does not ask for a sync: whoever writes what must be durable does that.
+func (r *readyLoop) sendAfterSync(m Message, extra proto.Message) {
 	m.Extra = extra
 	r.messagesAfterSync = append(r.messagesAfterSync, m)
 }
 
 // begin returns an empty Ready.
-func (r *readyRound) begin() *Ready {
+func (r *readyLoop) begin() *Ready {
 	r.stage = buildingReady
 	r.peers, r.readBytes, r.hasResponded = r.peers[:0], 0, false
 	r.batch.Reset()
@@ -271,7 +273,7 @@ func (r *readyRound) begin() *Ready {
 }
 
 // appendDirtyPeers adds the work of peers until the Ready is full. The others come first in the next one.
-func (r *readyRound) appendDirtyPeers(limits *Limits) {
+func (r *readyLoop) appendDirtyPeers(limits *Limits) {
 	taken := 0
 	for _, p := range r.dirty { // Peers that become dirty meanwhile, such as those of a split, wait for the next Ready.
 		taken++
@@ -288,13 +290,13 @@ func (r *readyRound) appendDirtyPeers(limits *Limits) {
 	r.dirty = append(r.dirty[:0], r.dirty[taken:]...)
 }
 
-func (r *readyRound) countRead(bytes int) { r.readBytes += bytes }
+func (r *readyLoop) countRead(bytes int) { r.readBytes += bytes }
 
 // workBytes returns what the Ready that is being built has read and written.
-func (r *readyRound) workBytes() int { return r.readBytes + r.batch.SizeBytes() }
+func (r *readyLoop) workBytes() int { return r.readBytes + r.batch.SizeBytes() }
 
 // handOver completes the Ready with the store's own messages. It is outstanding from here on.
-func (r *readyRound) handOver() {
+func (r *readyLoop) handOver() {
 	r.stage = awaitingAdvance
 	r.ready.Messages = append(r.ready.Messages, r.messages...)
 	r.ready.MessagesAfterSync = append(r.ready.MessagesAfterSync, r.messagesAfterSync...)
@@ -309,7 +311,7 @@ func (r *readyRound) handOver() {
 }
 
 // takePeersToRespond returns the peers of the outstanding Ready, but only once.
-func (r *readyRound) takePeersToRespond() []*peer {
+func (r *readyLoop) takePeersToRespond() []*peer {
 	if r.stage != awaitingAdvance || r.hasResponded {
 		return nil
 	}
@@ -317,11 +319,11 @@ func (r *readyRound) takePeersToRespond() []*peer {
 	return r.peers
 }
 
-func (r *readyRound) end() { r.stage = takingInputs }
+func (r *readyLoop) end() { r.stage = takingInputs }
 
 // peerReady is a peer's part in the loop.
 type peerReady struct {
-	// isDirty is set while the peer is in readyRound.dirty.
+	// isDirty is set while the peer is in readyLoop.dirty.
 	isDirty bool
 	// isOutstanding is set from raft's Ready to raft's Advance. Then rd is that Ready; otherwise it is empty.
 	isOutstanding bool

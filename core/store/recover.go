@@ -131,7 +131,7 @@ func (r *recovery) applyLogs(before []*raftserverpb.RegionLocalState) error {
 		return err
 	}
 	for p := range s.peers.all {
-		p.afterStep() // otherwise the first tick would do this
+		p.markDirty() // otherwise the first tick would do this
 	}
 	for {
 		ready, ok := s.Ready()

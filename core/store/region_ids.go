@@ -77,7 +77,7 @@ func (r *reservedIDs) stepRequest(m Message, request *raftserverpb.ReserveRegion
 		return err
 	}
 	reply := Message{RegionID: m.RegionID, FromStore: r.s.cfg.StoreID, ToStore: m.FromStore, ToPeer: m.FromPeer}
-	r.s.round.sendAfterSync(reply, &raftserverpb.RegionIdReply{Request: request, Taken: !free})
+	r.s.loop.sendAfterSync(reply, &raftserverpb.RegionIdReply{Request: request, Taken: !free})
 	return nil
 }
 
@@ -139,7 +139,7 @@ func (c *Config) allocatorOf(regionID uint64) (storeID uint64) {
 // askSilentStores asks once this store's own reservation is durable.
 func (r *idReservation) askSilentStores() {
 	for _, storeID := range r.silent {
-		r.p.s.round.sendAfterSync(r.p.messageTo(0, storeID), r.request)
+		r.p.s.loop.sendAfterSync(r.p.messageTo(0, storeID), r.request)
 	}
 }
 

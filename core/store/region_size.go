@@ -150,7 +150,7 @@ func (z *regionSize) scan(scan *regionScan, visit func(key []byte) bool) (done b
 		from = scan.next
 	}
 	done = true
-	mustRead(z.p.results.overlay.Ascend(from, to, func(key, value []byte) bool {
+	mustRead(z.p.data.overlay.Ascend(from, to, func(key, value []byte) bool {
 		if done = z.p.s.scanBudget.spend(len(key) + len(value)); !done {
 			scan.next = key
 			return false

@@ -15,7 +15,7 @@ import (
 // reportLostData tells a leader that a peer lacks data which the leader relies on. That happens after a store's disk was replaced, or
 // has lost synced writes. The report is the acknowledgement of no snapshot.
 func reportLostData(p *peer, from Message) {
-	p.s.round.send(p.replyTo(from), &raftserverpb.SnapshotAck{})
+	p.s.loop.send(p.replyTo(from), &raftserverpb.SnapshotAck{})
 }
 
 // replicateAgain lets a leader start over with a peer that has reported lost data. What the peer acknowledged before no longer counts,

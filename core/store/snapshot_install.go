@@ -37,7 +37,7 @@ func (r *snapshotReceiver) install(snapshot *raftpb.Snapshot, ready *Ready) {
 	}
 
 	// The keys and the sessions.
-	p.results.flush(batch)
+	p.data.flush(batch)
 	r.deleteOldPairs(batch, state.GetRegion())
 	p.life.initialize(state.GetRegion())
 	p.sessions.resetTo(state.GetClientFloor(), batch)

@@ -86,8 +86,9 @@ func (r *snapshotReceiver) begin(m Message, chunk *raftserverpb.SnapshotChunk) e
 		return r.refuse(m, chunk, fmt.Sprintf("term %d is outdated: this is term %d", message.GetTerm(), p.term), nil)
 	}
 	state, err := r.check(message)
-	// A new leader may have applied less than this peer, and so send a snapshot of an older epoch. After a refusal, it would send the same
-	// one forever. And a hibernating peer that woke up for it would miss the heartbeats of its hibernating leader, and campaign.
+	// A snapshot that has nothing new for this peer is acknowledged without a transfer, in two cases. It may be of an older epoch,
+	// because a new leader has applied less than this peer. After a refusal, that leader would send the same one forever.
+	// Or the peer hibernates. If it woke up, it would miss the heartbeats of its hibernating leader, and campaign.
 	if r.hasOutgrown(message) && (err != nil || p.idle.isHibernating) {
 		r.ack(m, &raftserverpb.SnapshotAck{SnapshotId: chunk.GetSnapshotId(), Done: true})
 		return nil
@@ -113,7 +114,7 @@ func (r *snapshotReceiver) begin(m Message, chunk *raftserverpb.SnapshotChunk) e
 	r.incoming, r.hasLeftovers = in, true
 	p.s.receiverTurns.add(p)
 	p.idle.wake() // only ticks end a transfer whose sender has gone
-	p.afterStep()
+	p.markDirty()
 	return nil
 }
 
@@ -218,7 +219,7 @@ func (r *snapshotReceiver) continueWith(m Message, chunk *raftserverpb.SnapshotC
 	if chunk.GetBytesDone() != uint64(in.sizeBytes) {
 		r.end("the chunks do not fit together")
 	}
-	r.p.afterStep()
+	r.p.markDirty()
 	return nil
 }
 
@@ -312,7 +313,7 @@ func (r *snapshotReceiver) nextChunkAck() *raftserverpb.SnapshotAck {
 
 // ack answers a chunk once the next batch is written.
 func (r *snapshotReceiver) ack(to Message, ack *raftserverpb.SnapshotAck) {
-	r.p.s.round.sendAfterSync(r.p.replyTo(to), ack)
+	r.p.s.loop.sendAfterSync(r.p.replyTo(to), ack)
 }
 
 // stepIfStaged passes a completely staged snapshot to raft. It validates the snapshot again, because the store's regions may have
@@ -334,17 +335,15 @@ func (r *snapshotReceiver) stepIfStaged() {
 	}
 	if err != nil {
 		r.end(err.Error())
-		return
 	}
-	p.afterStep()
 }
 
 // isStaged reports whether the engine has all pairs that have arrived, and none of an earlier snapshot.
 func (r *snapshotReceiver) isStaged() bool { return len(r.incoming.unwritten) == 0 && !r.hasLeftovers }
 
-// settle ends the transfer in the Ready that follows stepIfStaged. By then, raft has either had the snapshot installed, or ignored it
+// endIfStepped ends the transfer in the Ready that follows stepIfStaged. By then, raft has either had the snapshot installed, or ignored it
 // because its log has those entries, or rejected it.
-func (r *snapshotReceiver) settle() {
+func (r *snapshotReceiver) endIfStepped() {
 	switch in := r.incoming; {
 	case in == nil || in.stage < snapshotStepped:
 	case in.stage == snapshotInstalled, r.p.raft.commitIndex() >= in.message.GetSnapshot().GetMetadata().GetIndex():
@@ -386,7 +385,7 @@ func (r *snapshotReceiver) end(reason string) {
 	r.forget()
 	if in.stage != snapshotInstalled {
 		r.hasLeftovers = true
-		r.p.afterStep()
+		r.p.afterStep() // tick gets here directly after a call into raft
 	}
 	r.ack(in.envelope, &raftserverpb.SnapshotAck{SnapshotId: in.id, Done: reason == "", Refused: reason})
 }
@@ -414,7 +413,7 @@ func (r *snapshotReceiver) discardInterrupted() {
 	from, to := stagedBounds(r.p.region.GetId())
 	mustRead(r.p.cfg.Engine.Ascend(from, to, func(_, _ []byte) bool {
 		r.hasLeftovers = true
-		r.p.afterStep()
+		r.p.markDirty()
 		return false
 	}))
 }

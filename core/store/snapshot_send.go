@@ -16,8 +16,8 @@ import (
 // A snapshot is a region at its applied index: the users' pairs, the client sessions and the region's description. A follower needs
 // one when the leader has compacted the entries that it lacks. Raft's own message has only the description; the store carries the rest:
 //
-//  1. The leader's raft asks its storage for a snapshot. The store freezes the region with a snapshot of the engine (create), and
-//     the region goes on serving.
+//  1. The leader's raft asks its storage for a snapshot. The store takes a snapshot of the engine (create), which later writes do not
+//     change, so the region goes on serving.
 //  2. Raft's MsgSnap comes out of a Ready. It is not sent by itself, but inside the first chunk of pairs (start, sendChunks).
 //  3. The follower writes each chunk to a staging area of its engine, and acknowledges it (snapshot_receive.go). Its region is unchanged.
 //  4. Once all pairs are staged, the follower's raft gets the MsgSnap. If raft accepts it, one batch replaces the region's keys, sessions
@@ -44,9 +44,9 @@ func newSnapshotSenders(s *Store) snapshotSenders {
 
 // create is raft's Storage.Snapshot for a peer (step 1). If no snapshot is available now, raft asks again later.
 func (all *snapshotSenders) create(p *peer) (*raftpb.Snapshot, error) {
-	_, canFreeze := p.cfg.Engine.(engine.Snapshotter)
-	stage := all.s.round.stage
-	if !canFreeze || stage == buildingReady || !all.slots.take(p) {
+	_, hasSnapshots := p.cfg.Engine.(engine.Snapshotter)
+	stage := all.s.loop.stage
+	if !hasSnapshots || stage == buildingReady || !all.slots.take(p) {
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
 	all.lastID++
@@ -63,11 +63,11 @@ func (all *snapshotSenders) create(p *peer) (*raftpb.Snapshot, error) {
 	}, nil
 }
 
-// takeEngineSnapshots freezes the regions of new senders. The engine must have all that they have applied.
+// takeEngineSnapshots gives new senders their data. The engine must have all that they have applied.
 func (all *snapshotSenders) takeEngineSnapshots() {
-	for _, o := range all.active {
-		if o.engineSnapshot == nil {
-			o.engineSnapshot = o.p.results.engineSnapshot()
+	for _, sender := range all.active {
+		if sender.engineSnapshot == nil {
+			sender.engineSnapshot = sender.p.data.engineSnapshot()
 		}
 	}
 }
@@ -75,18 +75,18 @@ func (all *snapshotSenders) takeEngineSnapshots() {
 // start takes a MsgSnap from a peer's raft, which says at last whom a snapshot is for (step 2).
 func (all *snapshotSenders) start(p *peer, m *raftpb.Message, toStore uint64) {
 	// Raft no longer waits for an earlier transfer, and would take its failure for that of this one.
-	for _, o := range slices.Clone(all.active) {
-		if o.p == p && o.to.GetId() == m.GetTo() {
-			all.remove(o)
-			o.report(SnapshotFailed, "a newer snapshot replaces it")
+	for _, sender := range slices.Clone(all.active) {
+		if sender.p == p && sender.to.GetId() == m.GetTo() {
+			all.remove(sender)
+			sender.report(SnapshotFailed, "a newer snapshot replaces it")
 		}
 	}
 	state := &raftserverpb.RegionSnapshot{}
 	_ = proto.Unmarshal(m.GetSnapshot().GetData(), state) // create has encoded it
-	if o := all.find(p, state.GetSnapshotId()); o != nil {
-		o.to, o.message, o.isDue = &metapb.Peer{Id: m.GetTo(), StoreId: toStore}, m, true
-		o.measure()
-		o.report(SnapshotStarted, "")
+	if sender := all.find(p, state.GetSnapshotId()); sender != nil {
+		sender.to, sender.message, sender.isDue = &metapb.Peer{Id: m.GetTo(), StoreId: toStore}, m, true
+		sender.measure()
+		sender.report(SnapshotStarted, "")
 		return
 	}
 	// The sender has timed out while the message waited for a slow disk. Raft would wait for it forever.
@@ -98,34 +98,34 @@ func (all *snapshotSenders) start(p *peer, m *raftpb.Message, toStore uint64) {
 
 // sendChunks adds the chunks that are due to the Ready that is being built.
 func (all *snapshotSenders) sendChunks() {
-	for _, o := range slices.Clone(all.active) {
-		if o.to == nil || !o.isDue {
+	for _, sender := range slices.Clone(all.active) {
+		if sender.to == nil || !sender.isDue {
 			continue
 		}
-		o.isDue = false
-		if err := o.fillWindow(); err != nil {
-			all.end(o, "the engine cannot be read: "+err.Error())
+		sender.isDue = false
+		if err := sender.fillWindow(); err != nil {
+			all.end(sender, "the engine cannot be read: "+err.Error())
 		}
 	}
 }
 
 // stepAck handles a receiver's acknowledgement for a peer.
 func (all *snapshotSenders) stepAck(p *peer, m Message, ack *raftserverpb.SnapshotAck) {
-	o := all.find(p, ack.GetSnapshotId())
+	sender := all.find(p, ack.GetSnapshotId())
 	switch {
-	case o == nil || o.to.GetId() != m.FromPeer:
+	case sender == nil || sender.to.GetId() != m.FromPeer:
 		// The transfer has ended.
 	case ack.GetRefused() != "":
-		all.end(o, ack.GetRefused())
+		all.end(sender, ack.GetRefused())
 		all.s.commitAdminEntries(ack.GetAdminHistory())
 	case ack.GetDone():
-		all.end(o, "")
+		all.end(sender, "")
 	case ack.GetBusy():
-		o.attempts = 0
-	case o.window.showsLostChunks(ack):
-		all.end(o, "the receiver has lost its data")
+		sender.attempts = 0
+	case sender.window.showsLostChunks(ack):
+		all.end(sender, "the receiver has lost its data")
 	default:
-		o.moveWindow(ack)
+		sender.moveWindow(ack)
 	}
 }
 
@@ -135,43 +135,43 @@ const chunkAttemptsMax = 10
 // tick asks each receiver that has been silent for an election timeout, and finally gives up.
 func (all *snapshotSenders) tick() {
 	all.slots.tick()
-	for _, o := range slices.Clone(all.active) {
-		o.idleTicks++
-		if o.idleTicks < all.s.cfg.ElectionTicksMin {
+	for _, sender := range slices.Clone(all.active) {
+		sender.idleTicks++
+		if sender.idleTicks < all.s.cfg.ElectionTicksMin {
 			continue
 		}
-		o.idleTicks = 0
-		o.attempts++
-		if o.to == nil || o.attempts > chunkAttemptsMax {
-			all.end(o, "the receiver does not respond")
+		sender.idleTicks = 0
+		sender.attempts++
+		if sender.to == nil || sender.attempts > chunkAttemptsMax {
+			all.end(sender, "the receiver does not respond")
 			continue
 		}
-		o.probe()
+		sender.probe()
 	}
 }
 
 // end ends a transfer and reports the result to raft (step 5). The reason is empty for a success.
-func (all *snapshotSenders) end(o *snapshotSender, reason string) {
-	all.remove(o)
-	if o.to == nil {
+func (all *snapshotSenders) end(sender *snapshotSender, reason string) {
+	all.remove(sender)
+	if sender.to == nil {
 		return
 	}
 	stage, status := SnapshotDone, raft.SnapshotFinish
 	if reason != "" {
 		stage, status = SnapshotFailed, raft.SnapshotFailure
 	}
-	o.report(stage, reason)
-	if o.p.isLeader() && !o.p.destroyed() {
-		o.p.raft.ReportSnapshot(o.to.GetId(), status)
-		o.p.afterStep()
+	sender.report(stage, reason)
+	if sender.p.isLeader() && !sender.p.destroyed() {
+		sender.p.raft.ReportSnapshot(sender.to.GetId(), status)
+		sender.p.afterStep()
 	}
 }
 
 // cancel ends those transfers from a peer that the filter selects.
 func (all *snapshotSenders) cancel(p *peer, reason string, which func(*snapshotSender) bool) {
-	for _, o := range slices.Clone(all.active) {
-		if o.p == p && which(o) {
-			all.end(o, reason)
+	for _, sender := range slices.Clone(all.active) {
+		if sender.p == p && which(sender) {
+			all.end(sender, reason)
 		}
 	}
 }
@@ -179,22 +179,25 @@ func (all *snapshotSenders) cancel(p *peer, reason string, which func(*snapshotS
 func anySnapshot(*snapshotSender) bool { return true }
 
 // isToNonMember selects transfers to peers that are no longer members.
-func isToNonMember(o *snapshotSender) bool { return o.to != nil && o.p.member(o.to.GetId()) == nil }
+func isToNonMember(sender *snapshotSender) bool {
+	return sender.to != nil && sender.p.member(sender.to.GetId()) == nil
+}
 
 // find returns a peer's transfer with an id, or nil.
 func (all *snapshotSenders) find(p *peer, id uint64) *snapshotSender {
-	for _, o := range all.active {
-		if o.p == p && o.id == id {
-			return o
+	for _, sender := range all.active {
+		if sender.p == p && sender.id == id {
+			return sender
 		}
 	}
 	return nil
 }
 
-func (all *snapshotSenders) remove(o *snapshotSender) {
-	all.active = slices.DeleteFunc(all.active, func(other *snapshotSender) bool { return other == o })
-	if o.engineSnapshot != nil {
-		o.engineSnapshot.Close()
+func (all *snapshotSenders) remove(sender *snapshotSender) {
+	all.active = slices.DeleteFunc(all.active, func(other *snapshotSender) bool { return other == sender })
+	if sender.engineSnapshot != nil {
+		sender.engineSnapshot.Close()
+		sender.engineSnapshot = nil
 	}
 }
 
@@ -213,9 +216,9 @@ func (s *Store) ReportSnapshotTraffic(storeID uint64, outgoing bool) {
 		}
 		return
 	}
-	for _, o := range s.senders.active {
-		if o.to.GetStoreId() == storeID {
-			o.madeProgress()
+	for _, sender := range s.senders.active {
+		if sender.to.GetStoreId() == storeID {
+			sender.madeProgress()
 		}
 	}
 }
@@ -240,31 +243,31 @@ type snapshotSender struct {
 }
 
 // fillWindow queues as many chunks as the window allows.
-func (o *snapshotSender) fillWindow() error {
-	limits := &o.p.cfg.Limits
+func (sender *snapshotSender) fillWindow() error {
+	limits := &sender.p.cfg.Limits
 	for range chunksPerReadyMax {
-		number, from, hasRoom := o.window.next(limits.SnapshotWindowBytes)
+		number, from, hasRoom := sender.window.next(limits.SnapshotWindowBytes)
 		if !hasRoom {
 			return nil
 		}
-		pairs, sent, err := o.readChunk(number, from)
+		pairs, sent, err := sender.readChunk(number, from)
 		if err != nil {
 			return err
 		}
-		bytesDone := o.window.add(sent)
-		o.queueChunk(&raftserverpb.SnapshotChunk{Number: number, Pairs: pairs, Last: sent.next == nil, BytesDone: bytesDone})
+		bytesDone := sender.window.add(sent)
+		sender.queueChunk(&raftserverpb.SnapshotChunk{Number: number, Pairs: pairs, Last: sent.next == nil, BytesDone: bytesDone})
 	}
 	return nil
 }
 
 // readChunk reads a chunk's pairs from a key on. The first chunk is repeated until the receiver answers, so it is small, and empty if the
 // first pair is not. Any other has at least one pair.
-func (o *snapshotSender) readChunk(number uint32, from []byte) (pairs []*raftcmdpb.Pair, read sentChunk, err error) {
-	limit := uint64(o.p.cfg.Limits.SnapshotChunkBytes)
+func (sender *snapshotSender) readChunk(number uint32, from []byte) (pairs []*raftcmdpb.Pair, read sentChunk, err error) {
+	limit := uint64(sender.p.cfg.Limits.SnapshotChunkBytes)
 	if number == 0 {
 		limit = min(limit, probeBytesMax)
 	}
-	for _, r := range o.rangesToSend() {
+	for _, r := range sender.rangesToSend() {
 		start, end := r[0], r[1]
 		if string(from) > string(start) {
 			start = from
@@ -272,7 +275,7 @@ func (o *snapshotSender) readChunk(number uint32, from []byte) (pairs []*raftcmd
 		if string(start) >= string(end) {
 			continue
 		}
-		err = o.engineSnapshot.Ascend(start, end, func(key, value []byte) bool {
+		err = sender.engineSnapshot.Ascend(start, end, func(key, value []byte) bool {
 			size := uint64(len(key) + len(value))
 			isFull := len(pairs) > 0 && read.bytes+size > limit
 			if isFull || number == 0 && size > probeBytesMax {
@@ -291,91 +294,91 @@ func (o *snapshotSender) readChunk(number uint32, from []byte) (pairs []*raftcmd
 }
 
 // ranges returns the engine's ranges in a snapshot, in order: client records and user pairs.
-func (o *snapshotSender) ranges() [2][2][]byte {
-	id := o.region.GetId()
-	from, to := regionBounds(o.region)
+func (sender *snapshotSender) ranges() [2][2][]byte {
+	id := sender.region.GetId()
+	from, to := regionBounds(sender.region)
 	return [2][2][]byte{{raftKey(id, clientSuffix), raftKey(id, clientSuffix+1)}, {from, to}}
 }
 
 // rangesToSend returns all ranges: the receiver will never see the entries that have made them.
-func (o *snapshotSender) rangesToSend() [2][2][]byte {
-	return o.p.bugCompactWithoutSnapshot(o.ranges())
+func (sender *snapshotSender) rangesToSend() [2][2][]byte {
+	return sender.p.bugCompactWithoutSnapshot(sender.ranges())
 }
 
 // queueChunk adds what all chunks of the snapshot have, and queues the chunk.
-func (o *snapshotSender) queueChunk(chunk *raftserverpb.SnapshotChunk) {
-	chunk.SnapshotId, chunk.Index, chunk.Term, chunk.Round = o.id, o.index, o.term, o.window.round
-	chunk.BytesTotal = max(o.bytesTotal, chunk.BytesDone)
+func (sender *snapshotSender) queueChunk(chunk *raftserverpb.SnapshotChunk) {
+	chunk.SnapshotId, chunk.Index, chunk.Term, chunk.Round = sender.id, sender.index, sender.term, sender.window.round
+	chunk.BytesTotal = max(sender.bytesTotal, chunk.BytesDone)
 	if chunk.Number == 0 {
-		chunk.Message = encode(o.message)
+		chunk.Message = encode(sender.message)
 	}
-	o.p.s.round.send(o.p.messageTo(o.to.GetId(), o.to.GetStoreId()), chunk)
+	sender.p.s.loop.send(sender.p.messageTo(sender.to.GetId(), sender.to.GetStoreId()), chunk)
 }
 
 // moveWindow handles an acknowledgement that asks for more chunks.
-func (o *snapshotSender) moveWindow(ack *raftserverpb.SnapshotAck) {
-	w := &o.window
+func (sender *snapshotSender) moveWindow(ack *raftserverpb.SnapshotAck) {
+	w := &sender.window
 	if w.acknowledge(ack.GetNext()) {
-		o.madeProgress()
-		if o.isEstimated {
-			o.bytesTotal, o.isEstimated = max(o.p.size.known(), w.bytesAcked+w.bytesInFlight), o.p.size.isScanning()
+		sender.madeProgress()
+		if sender.isEstimated {
+			sender.bytesTotal, sender.isEstimated = max(sender.p.size.known(), w.bytesAcked+w.bytesInFlight), sender.p.size.isScanning()
 		}
-		o.report(SnapshotSending, "")
+		sender.report(SnapshotSending, "")
 	}
 	if w.isGapOfThisRound(ack) {
 		w.goBack()
 	}
-	o.isDue = true
-	o.p.afterStep()
+	sender.isDue = true
+	sender.p.markDirty()
 }
 
-func (o *snapshotSender) madeProgress() { o.idleTicks, o.attempts = 0, 0 }
+func (sender *snapshotSender) madeProgress() { sender.idleTicks, sender.attempts = 0, 0 }
 
 // probe asks a silent receiver which chunk it needs. Until it has taken the first one, that is sent again instead.
-func (o *snapshotSender) probe() {
-	if w := &o.window; w.isOpen() {
-		o.queueChunk(&raftserverpb.SnapshotChunk{Number: w.first + uint32(w.inFlight), Probe: true, BytesDone: w.bytesAcked})
+func (sender *snapshotSender) probe() {
+	if w := &sender.window; w.isOpen() {
+		sender.queueChunk(&raftserverpb.SnapshotChunk{Number: w.first + uint32(w.inFlight), Probe: true, BytesDone: w.bytesAcked})
 	} else {
 		w.goBack()
 	}
-	o.isDue = true
-	o.p.afterStep()
+	sender.isDue = true
+	sender.p.markDirty()
 }
 
 // These bound what is read to determine a snapshot's size.
 const measuredStepsMax, measuredBytesMax = 4, 2 << 20
 
 // measure sets bytesTotal to the snapshot's size, or to the peer's estimate if the snapshot is large.
-func (o *snapshotSender) measure() {
-	pairs, pairsMax := 0, measuredStepsMax*o.p.cfg.Limits.StepPairsMax
-	isSmall := func() bool { return pairs < pairsMax && o.bytesTotal < measuredBytesMax }
-	for _, r := range o.ranges() {
+func (sender *snapshotSender) measure() {
+	pairs, pairsMax := 0, measuredStepsMax*sender.p.cfg.Limits.StepPairsMax
+	isSmall := func() bool { return pairs < pairsMax && sender.bytesTotal < measuredBytesMax }
+	for _, r := range sender.ranges() {
 		// An error ends the transfer when the chunks are read.
-		_ = o.engineSnapshot.Ascend(r[0], r[1], func(key, value []byte) bool {
-			o.bytesTotal += uint64(len(key) + len(value))
+		_ = sender.engineSnapshot.Ascend(r[0], r[1], func(key, value []byte) bool {
+			sender.bytesTotal += uint64(len(key) + len(value))
 			pairs++
 			return isSmall()
 		})
 	}
 	if !isSmall() {
-		o.isEstimated = !o.p.size.measure()
-		o.bytesTotal = max(o.bytesTotal, o.p.size.approximate())
+		sender.isEstimated = !sender.p.size.measure()
+		sender.bytesTotal = max(sender.bytesTotal, sender.p.size.approximate())
 	}
 }
 
-func (o *snapshotSender) progress(stage SnapshotStage, reason string) SnapshotProgress {
-	done := o.window.bytesAcked
+func (sender *snapshotSender) progress(stage SnapshotStage, reason string) SnapshotProgress {
+	done := sender.window.bytesAcked
 	if stage == SnapshotDone {
-		done = o.bytesTotal
+		done = sender.bytesTotal
 	}
 	return SnapshotProgress{
-		ID: o.id, RegionID: o.region.GetId(), To: o.to, Index: o.index, Term: o.term, Stage: stage,
-		BytesDone: done, BytesTotal: max(o.bytesTotal, done), Reason: reason,
+		ID: sender.id, RegionID: sender.region.GetId(), To: sender.to, Index: sender.index, Term: sender.term, Stage: stage,
+		BytesDone: done, BytesTotal: max(sender.bytesTotal, done), Reason: reason,
 	}
 }
 
-func (o *snapshotSender) report(stage SnapshotStage, reason string) {
-	for _, observer := range o.p.s.observers {
-		observer.SnapshotProgress(o.progress(stage, reason))
+func (sender *snapshotSender) report(stage SnapshotStage, reason string) {
+	for _, observer := range sender.p.s.observers {
+		observer.SnapshotProgress(sender.progress(stage, reason))
 	}
 }

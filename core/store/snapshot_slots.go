@@ -85,7 +85,7 @@ func (r *receiverTurns) remove(p *peer) {
 	at, turns := slices.Index(r.peers, p), r.limits.SnapshotsReceivingMax
 	r.peers = slices.Delete(r.peers, at, at+1)
 	if at < turns && turns <= len(r.peers) {
-		p.s.round.markDirty(r.peers[turns-1])
+		r.peers[turns-1].markDirty()
 	}
 }
 

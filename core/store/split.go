@@ -21,12 +21,14 @@ import (
 // No key moves. All regions of a store share one engine, and a key belongs to the region whose range contains it. To split
 // region 1 at "m" into regions 1 and 2, a store writes this, in one batch that is synced:
 //
-//	for region 1, the left   its description, which now ends at "m" and has the next version; its apply state. It keeps its log.
+//	for region 1, the left   its description, which now ends at "m" and has the next version; its apply state, with any results
+//	                         of earlier entries that were held back. It keeps its log.
 //	for region 2, the right  its description, from "m" on, with that version and a peer on each store of region 1;
 //	                         a raft state and an apply state, as if it had applied and compacted one entry;
-//	                         a copy of all client sessions, so that a retry is recognized on both sides.
+//	                         a copy of all client sessions and of their floor, so that a retry is recognized on both sides.
 //
-// The batch also deletes the store's reservation of the id 2, if it has one (region_ids.go). The right region has no leader yet, and elects one.
+// Both descriptions have the region's adminHistory, which now ends with this split. The batch also deletes the store's reservation of the
+// id 2, if it has one (region_ids.go). The right region has no leader yet, and elects one.
 // See TiKV's raftstore: apply.rs (exec_split) and store/fsm/peer.rs (on_ready_split_region).
 
 // A new region's log begins after one entry that exists nowhere. So a peer that joins later always needs a snapshot, and
@@ -120,6 +122,7 @@ func (p *peer) applySplit(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry, re
 	before := p.region
 	left, right := splitRegion(before, split, p.cfg.Bugs)
 
+	// The left region keeps its start key, and so its place in s.peers. applyCommitted writes its apply state, into this same batch.
 	p.region = left
 	p.size.invalidate()
 	p.life.putChangedRegion(before, ready.Batch)
@@ -128,9 +131,9 @@ func (p *peer) applySplit(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry, re
 	p.createRightPeer(right, ready)
 	p.s.reservedIDs.release(right.GetId(), ready.Batch)
 
-	// Other applied entries need no sync. But from now on this store may send snapshots of the left region, without the right one's
-	// keys. It must not do so while a crash could still take the right region from it.
-	ready.MustSync = true
+	// Other applied entries need no sync. But from now on this store may send snapshots of the left region, and their receivers delete
+	// the keys from "m" on. If a crash could still undo the split here, those keys could end up in no region of any running store.
+	ready.MustSync = true // the split
 	return adminResponse(left.GetId(), e, &raftcmdpb.AdminResponse{Response: &raftcmdpb.AdminResponse_Split{
 		Split: &raftcmdpb.SplitResponse{Left: left, Right: right}}})
 }
@@ -158,7 +161,10 @@ func raiseVersion(r *metapb.Region, bugs Bugs) {
 //
 // The other stores may have applied the split long ago, so the right region can have a past on this store. Usually, a vote request
 // or a heartbeat has created its peer already, without data. That peer is replaced. But the right region may even have removed it,
-// and perhaps added a later one. Then the split creates nothing, and deletes its copy of the keys.
+// and perhaps added a later one. Then the split creates nothing, and deletes its copy of the keys, which that region no longer counts on.
+//
+// No peer with this id can have data yet, because a snapshot would have overlapped the whole region. Only an id that a driver has given to
+// two regions leads there; see region_ids.go.
 func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
 	s := p.s
 	id := region.PeerOn(right, s.cfg.StoreID).GetId()
@@ -186,7 +192,7 @@ func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
 		created.promise = early.promise // it may have answered heartbeats, and so given its leader a lease
 	}
 	s.addPeer(created)
-	created.afterStep()
+	created.markDirty()
 	ready.Writes = append(ready.Writes, describeWrite(right.GetId(), hard, nil))
 	created.observed.created(p.region.GetId())
 
@@ -197,7 +203,8 @@ func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
 	}
 }
 
-// putRightRegion writes all that the engine has of a new right region, apart from its keys, which are there already.
+// putRightRegion writes all that the engine has of a new right region, apart from its keys, which are there already. All of it goes
+// through the overlay, from which openPeer reads it back.
 func (p *peer) putRightRegion(
 	right *metapb.Region, peerID uint64, hard *raftserverpb.RaftLocalState, batch *engine.Batch,
 ) *raftserverpb.RegionLocalState {

@@ -66,7 +66,7 @@ func (c *staleCheck) keptSnapshotOut() {
 
 func (c *staleCheck) ask(stores ...uint64) {
 	for _, storeID := range stores {
-		c.p.s.round.send(c.p.messageTo(0, storeID), &raftserverpb.CheckPeer{})
+		c.p.s.loop.send(c.p.messageTo(0, storeID), &raftserverpb.CheckPeer{})
 	}
 }
 
@@ -121,7 +121,7 @@ func (s *Store) replyForTombstone(tombstone *raftserverpb.RegionLocalState, m Me
 	case tombstone.GetRemovedIndex() > 0 || len(tombstone.GetAdminHistory()) > 0:
 		hint := &raftserverpb.PeerRemoved{Index: tombstone.GetRemovedIndex(), Term: tombstone.GetRemovedTerm()}
 		hint.AdminHistory = tombstone.GetAdminHistory()
-		s.round.send(reply, hint)
+		s.loop.send(reply, hint)
 	}
 }
 
@@ -137,7 +137,7 @@ func (c *staleCheck) notifyRemoved(removed []*metapb.Peer, by entryID) {
 
 // sendPeerGone notifies a peer of its own removal. The entry is zero if it is unknown.
 func (s *Store) sendPeerGone(m Message, by entryID) {
-	s.round.send(m, &raftserverpb.PeerGone{Index: by.index, Term: by.term, AdminHistory: s.adminHistory(m.RegionID)})
+	s.loop.send(m, &raftserverpb.PeerGone{Index: by.index, Term: by.term, AdminHistory: s.adminHistory(m.RegionID)})
 }
 
 // Leaving.

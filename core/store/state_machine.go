@@ -13,9 +13,9 @@ import (
 // all that is applied, including what has not reached the engine yet.
 type stateMachine struct {
 	cfg *Config
-	// results takes its writes, and shows the keys as they are after them.
-	results *writeBehind
-	size    *regionSize
+	// data takes its writes, and shows the keys as they are after them.
+	data *writeBehind
+	size *regionSize
 }
 
 // execute executes the requests of the entry at an index in order, each one seeing the writes of those before it, and appends
@@ -56,21 +56,21 @@ func (m *stateMachine) execute(
 func (m *stateMachine) put(req *raftcmdpb.PutRequest, index uint64, batch *engine.Batch) {
 	key, stored := encodePair(index, req.GetKey(), req.GetValue())
 	m.size.add(len(key) + len(stored))
-	m.results.write(batch, key, stored)
+	m.data.write(batch, key, stored)
 }
 
 func (m *stateMachine) delete(req *raftcmdpb.DeleteRequest, batch *engine.Batch) *raftcmdpb.DeleteResponse {
 	key := dataKey(req.GetKey())
-	_, found := mustGet(m.results.overlay, key)
+	_, found := mustGet(m.data.overlay, key)
 	if found {
-		m.results.write(batch, key, nil)
+		m.data.write(batch, key, nil)
 	}
 	return &raftcmdpb.DeleteResponse{Found: found}
 }
 
 // get returns the value of a user's key.
 func (m *stateMachine) get(key []byte) (value []byte, found bool) {
-	stored, found := mustGet(m.results.overlay, dataKey(key))
+	stored, found := mustGet(m.data.overlay, dataKey(key))
 	if found {
 		_, value = decodeValue(stored)
 	}
@@ -101,7 +101,7 @@ func (m *stateMachine) read(r *metapb.Region, request *raftcmdpb.Request, scanBy
 		return &raftcmdpb.Response{Response: &raftcmdpb.Response_Get{Get: resp}}
 	case *raftcmdpb.Request_Seek:
 		resp := &raftcmdpb.SeekResponse{}
-		visitPairs(m.results.overlay.Ascend, r, kind.Seek.GetKey(), nil, func(key, value []byte) bool {
+		visitPairs(m.data.overlay.Ascend, r, kind.Seek.GetKey(), nil, func(key, value []byte) bool {
 			resp.Found, resp.Key, resp.Value = true, key, value
 			return false
 		})
@@ -115,9 +115,9 @@ func (m *stateMachine) read(r *metapb.Region, request *raftcmdpb.Request, scanBy
 // scan ends once scanBytes is used up, but returns at least one pair. If scanBytes is nil, only the scan's own limit counts.
 func (m *stateMachine) scan(r *metapb.Region, req *raftcmdpb.ScanRequest, scanBytes *int) *raftcmdpb.ScanResponse {
 	resp := &raftcmdpb.ScanResponse{}
-	walk := m.results.overlay.Ascend
+	walk := m.data.overlay.Ascend
 	if req.GetReverse() {
-		walk = m.results.overlay.Descend
+		walk = m.data.overlay.Descend
 	}
 	visitPairs(walk, r, req.GetStartKey(), req.GetEndKey(), func(key, value []byte) bool {
 		isOutOfBytes := scanBytes != nil && *scanBytes <= 0 && len(resp.Pairs) > 0

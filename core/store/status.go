@@ -216,7 +216,7 @@ func (s *Store) VisitPairsFrom(regionID uint64, start []byte, visit func(key, va
 		return nil
 	}
 	from, to := dataBounds(start, p.region.GetEndKey())
-	return p.results.overlay.Ascend(from, to, func(key, stored []byte) bool {
+	return p.data.overlay.Ascend(from, to, func(key, stored []byte) bool {
 		revision, value := decodeValue(stored)
 		return visit(key[1:], value, revision)
 	})

@@ -26,14 +26,14 @@
 //
 // Read store.go and peer.go, and then follow one of these. The first file of each begins with the whole path.
 //
-//   - A put: propose.go, callback.go, ready.go, apply.go, state_machine.go.
+//   - A put: propose.go, callback.go, ready.go, apply.go, state_machine.go. write_behind.go and batch.go say when its key is written.
 //   - A read: read.go. A lease saves its round trip (lease.go), and rests on the followers' promise.go.
 //   - An election: election.go.
 //   - A split: split.go.
 //   - A snapshot: snapshot_send.go, snapshot_receive.go, snapshot_install.go.
 //
-// The methods of peer and Store are these paths. Everything else is a mechanism: a type whose state only its own file changes. A path
-// calls it through a field, as in p.compaction.tick(), and you can skip that line until you want to know about compaction.
+// State belongs to mechanisms: types with a field each in peer or Store, which alone change it. So a line such as p.compaction.tick()
+// names its subject, and you can pass over it while you follow another one. These files are not on the paths above:
 //
 //   - Retries: client_sessions.go, large_responses.go.
 //   - Leaders and idle regions: transfer_leader.go, peer_activity.go, hibernate.go.
@@ -41,14 +41,15 @@
 //   - Peers that have missed a change: stale_peer.go, election_repair.go, admin_history.go.
 //   - Many regions: peer_index.go, region_ids.go, region_size.go.
 //   - The log: log.go, entry_cache.go, log_compaction.go, log_size.go, replication.go.
-//   - Real networks and disks: backlog.go, snapshot_window.go, snapshot_slots.go, outbox.go, quickest_follower.go, write_behind.go.
+//   - Real networks and disks: backlog.go, snapshot_window.go, snapshot_slots.go, outbox.go, quickest_follower.go.
 //   - What comes from outside: message.go, wire_format.go, message_validation.go, request_validation.go, errors.go, config.go.
-//   - The engine: batch.go, storage_format.go, migrations.go, bootstrap.go, export.go, recover.go.
+//   - The engine: storage_format.go, migrations.go, bootstrap.go, export.go, recover.go.
 //   - Raft's private fields: raft_internals.go, raft_assumptions.go.
 //   - Viewers and lessons: observer.go, status.go, inspect.go, planted_bugs.go, changed_rules.go.
 //
 // A safety rule is a short function. If a lesson can break the rule, one line of that function mentions a planted bug. Read the
-// correct store by taking Bugs.Has(Bug…) as false, and a function bug… as returning its argument, false or nil.
+// correct store by taking Bugs.Has(Bug…) as false, and a function bug… as doing nothing. It then returns false or nil, or the log,
+// entries or ranges that it was given.
 package store
 
 import (
@@ -66,7 +67,7 @@ import (
 type Store struct {
 	cfg   Config
 	peers peerIndex
-	round readyRound
+	loop  readyLoop
 	// overlay is the engine as it will be once the outstanding batch is written. Peers read through it.
 	overlay *engine.Overlay
 	// responses wait for the next Advance, Respond or Stop, in the order in which they became known.
@@ -82,13 +83,13 @@ type Store struct {
 	hibernation   hibernation
 	recent        recentResponses
 	scanBudget    scanBudget
+	migrations    migrations
 
 	// observers has those of cfg.
-	observers        []RareObserver
-	commandsApplied  uint64
-	lostReplicasIn02 bool // see migrations.go
-	stopping         bool // from PrepareStop on
-	stopped          bool
+	observers       []RareObserver
+	commandsApplied uint64
+	stopping        bool // from PrepareStop on
+	stopped         bool
 }
 
 // Open starts a store from the state in its engine. It fails if the engine is empty, belongs to another store, has an
@@ -145,7 +146,7 @@ func (s *Store) openPeers() error {
 	}
 	for _, state := range states {
 		if state.GetState() == raftserverpb.PeerState_PEER_STATE_TOMBSTONE {
-			s.migrateTombstone(state)
+			s.migrations.noteTombstone(state, s.cfg.StoreID)
 			continue
 		}
 		p, err := openPeer(s, state)
@@ -233,7 +234,7 @@ func (s *Store) Propose(req *raftcmdpb.RaftCommandRequest, callback Callback) {
 func (s *Store) PrepareStop() {
 	s.stopping = true
 	for p := range s.peers.all {
-		p.results.flushSoon()
+		p.data.flushSoon()
 	}
 }
 

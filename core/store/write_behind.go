@@ -2,7 +2,7 @@ package store
 
 import "raftplay/core/engine"
 
-// writeBehind decides when the results of applied commands, pairs and client sessions, go into a batch. Without a
+// writeBehind is how a peer reads and writes its pairs and client sessions. It decides when the results of commands go into a batch. Without a
 // WriteBehindBytesMax, as in the playground, that is the batch of the Ready which applies them.
 //
 // A live store holds them in memory for a while, and writes many together with one apply state. Recovery does not need them earlier:
@@ -102,7 +102,7 @@ func (w *writeBehind) flushIfDue(batch *engine.Batch) bool {
 func (w *writeBehind) flushSoon() {
 	if w.isBehind {
 		w.isDue = true
-		w.p.s.round.markDirty(w.p)
+		w.p.markDirty()
 	}
 }
 

@@ -70,7 +70,7 @@ func parse(block string) (m Mutation, err error) {
 		case len(words) == 0 || line[0] == '#':
 		case line[0] == '-' && file != "":
 			m.Edits = append(m.Edits, Edit{File: file, Old: strings.TrimSpace(line[1:])})
-		case line[0] == '+' && len(m.Edits) > 0:
+		case line[0] == '+' && len(m.Edits) > 0 && m.Edits[len(m.Edits)-1].File == file:
 			last := &m.Edits[len(m.Edits)-1]
 			last.New = append(last.New, strings.TrimSpace(line[1:]))
 		case words[0] == "bug" && len(words) == 2:
@@ -84,6 +84,9 @@ func parse(block string) (m Mutation, err error) {
 		default:
 			return m, fmt.Errorf("this line is no part of a mutation: %s", strings.TrimSpace(line))
 		}
+	}
+	if (len(m.Edits) == 0) != (len(m.Tests) == 0) {
+		return m, fmt.Errorf("a mutation needs both a test and an edit:\n%s", block)
 	}
 	return m, nil
 }

@@ -1,12 +1,15 @@
 // Command mutate checks that each listed mutation makes its tests fail; `make mutate` runs it. Arguments select mutations by the name
-// of a test or a real bug. It exits with 1 if a test passes in spite of its mutation, and with 2 if it cannot tell.
+// of a test or a real bug.
 package main
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"os/signal"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,10 +18,12 @@ import (
 )
 
 func main() {
-	survivors, err := run(os.Args[1:])
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
+	survivors, err := run(ctx, os.Args[1:])
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "mutate:", err)
-		os.Exit(2)
+		os.Exit(1)
 	}
 	if survivors > 0 {
 		fmt.Printf("\n%d survived\n", survivors)
@@ -27,7 +32,7 @@ func main() {
 	fmt.Println("\nno mutant survived")
 }
 
-func run(names []string) (survivors int, err error) {
+func run(ctx context.Context, names []string) (survivors int, err error) {
 	selected, err := read(names)
 	if err != nil {
 		return 0, err
@@ -44,7 +49,7 @@ func run(names []string) (survivors int, err error) {
 		}
 		for _, test := range m.Tests {
 			failure, err := failureWith(overlay, test)
-			if err != nil {
+			if err = cmp.Or(ctx.Err(), err); err != nil {
 				return 0, err
 			}
 			if failure == "" {
@@ -63,12 +68,21 @@ func read(names []string) ([]mutation.Mutation, error) {
 	if err := errors.Join(errBehaviours, errBugs); err != nil {
 		return nil, err
 	}
-	selected := slices.DeleteFunc(append(behaviours, bugs...), func(m mutation.Mutation) bool {
-		isNamed := func(test mutation.Test) bool { return slices.Contains(names, test.Name) }
-		return len(names) > 0 && !slices.Contains(names, m.Bug) && !slices.ContainsFunc(m.Tests, isNamed)
-	})
-	if len(selected) == 0 {
-		return nil, fmt.Errorf("no mutation is listed for %s", strings.Join(names, " or "))
+	all := append(behaviours, bugs...)
+	if len(names) == 0 {
+		return all, nil
+	}
+	var selected []mutation.Mutation
+	for _, name := range names {
+		before := len(selected)
+		for _, m := range all {
+			if m.Bug == name || slices.ContainsFunc(m.Tests, func(test mutation.Test) bool { return test.Name == name }) {
+				selected = append(selected, m)
+			}
+		}
+		if len(selected) == before {
+			return nil, fmt.Errorf("no mutation is listed for %s", name)
+		}
 	}
 	return selected, nil
 }
