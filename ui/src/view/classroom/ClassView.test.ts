@@ -1,6 +1,7 @@
 import { mount, unmount } from "svelte";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { readCatalog } from "../../../tools/gettext/catalogs";
+import { FakeSocket } from "../../../tools/testing/fakeSocket";
 import { settle, switchLanguage, textOf } from "../../../tools/testing/page";
 import { english } from "../../i18n";
 import { extensions } from "../session/extensions";
@@ -37,6 +38,15 @@ test("a teacher's page sends its own version with what it shows", () => {
   classroom.show({ run: "#run=old" });
   expect(send).toHaveBeenCalledWith({ shown: { run: "#run=old", pageVersion } });
   send.mockRestore();
+});
+
+test("a teacher's page leaves a server that asks for no copy, and names the upgrade", () => {
+  vi.stubGlobal("WebSocket", FakeSocket);
+  classroom.open();
+  FakeSocket.all.at(-1)!.onmessage!({ data: JSON.stringify({ code: "ACDEF", secret: "s" }) } as never);
+  vi.unstubAllGlobals();
+  expect(classroom.role).toBe("");
+  expect(classroom.failure).toBe("The server is too old for this page. Upgrade it to raftplay 0.4 or later.");
 });
 
 test("the notice of a locked class goes with the lock, also in another language", async () => {
