@@ -50,7 +50,7 @@ var uiMayImport = map[string][]string{
 	"view/widgets":         {"i18n", "model", "source"},
 
 	// The other parts of the screen.
-	"view/activities": {"i18n", "lesson", "model", "pb", "source", "view/findings", "view/learn", "view/live", "view/metrics",
+	"view/activities": {"i18n", "lesson", "model", "pb", "source", "view/export", "view/findings", "view/learn", "view/live", "view/metrics",
 		"view/navigation", "view/ownRaft", "view/past", "view/recording", "view/session", "view/session/playback", "view/session/runs", "view/shell"},
 	"view/checks": {"i18n", "model", "pb", "source", "view/session", "view/session/commands", "view/session/playback",
 		"view/widgets"},

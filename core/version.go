@@ -7,11 +7,3 @@ const Version = "0.5.0-dev"
 // Revision is the revision of the simulation. Within one revision, a run always has the same events and the same hash. The number
 // goes up whenever recorded hashes change, and a run of any other revision is migrated; see sim.Migrate.
 const Revision uint32 = 2
-
-// These remain only until core/store no longer names them.
-const (
-	Revision02 uint32 = iota
-	Revision03
-	Revision04
-	LatestRevision = Revision
-)

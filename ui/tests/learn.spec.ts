@@ -234,7 +234,7 @@ test("a teacher's lesson of another revision plays, and the page says once what 
   const scene = "```scene\nrevision 0.3\nseed 68\nuntil a store asks for votes\n1 ms\ndrop 2\ndrop 9999\n```";
   await drop(page, [{ name: "old.md", text: `# Old\n\nA promise.\n\n${scene}\n\nFirst.` }]);
   await expect(page.getByText("may go differently")).toHaveCount(1);
-  await page.getByText("2 commands are affected").click();
+  await expect(playground.notices).toContainText("2 commands are affected");
   await expect(playground.notices.getByRole("listitem")).toHaveText([/Line 10 .*“drop 2” now applies to this message/, /Line 11 .*9999/]);
 });
 

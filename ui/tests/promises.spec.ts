@@ -87,6 +87,24 @@ for (const release of releasesWith("visit.json.gz")) {
   });
 }
 
+// The page of 0.4 has opened run.json of 0.3, crashed S2 at its first event, and named the first branch.
+for (const isClosed of [false, true]) {
+  test(`a migrated run of ${isClosed ? "a closed tab" : "this tab"} keeps its branches and their names`, async ({ page, playground }) => {
+    const stored = load("version-0.4.0-b97bfa60", "branches-of-revision-1.json.gz") as Visit["stored"];
+    await writeStorage(page, isClosed ? { ...stored, session: {} } : stored);
+    await page.goto("./");
+    if (isClosed) await playground.button("Continue it").click();
+    await expect(playground.button("Save the original")).toBeVisible();
+    await expect(playground.store(/^S2, down/)).toBeVisible();
+    await expect(playground.button("Branches")).toHaveText("2");
+    await playground.button("Branches").click();
+    await page.getByRole("button", { name: /^As it was sent/ }).click();
+    await expect(playground.store(/^S5, down/)).toBeVisible();
+    await expect(playground.store(/^S2, down/)).toBeHidden();
+    await expect(playground.answers).toContainText(/put city Kyoto\s*ok/);
+  });
+}
+
 test("the links and the addresses of all releases still work", async ({ page, playground, request }) => {
   const visits = releasesWith("visit.json.gz").map((release) => ({ release, visit: load(release, "visit.json.gz") as Visit }));
   for (const { release } of visits) {

@@ -84,7 +84,6 @@ test("a link and an exported run of an older version open, and the page says so"
   await playground.button("Share").click();
   const file = { name: "run.json", mimeType: "application/json", buffer: Buffer.from(JSON.stringify(run)) };
   await page.locator("input[type=file]").setInputFiles(file);
-  await page.getByText(/commands? (is|are) affected/).click();
   await expect(playground.notices).toContainText("“release 29” was skipped. Message 29 is no longer in flight.");
   await expect(playground.notices).toContainText(/“release \d+” now applies to this message: /);
   await expect(page.getByText(made)).toHaveCount(1);
@@ -127,8 +126,7 @@ test("a run that asks for too much is refused, and the current one continues", a
   await playground.open();
   await playground.order("put city Kyoto");
   const where = await page.getByText(/^event /).textContent();
-  const { config } = JSON.parse(readFileSync("public/finds/no-fsync.json").toString()) as { config: { bugs?: unknown } };
-  delete config.bugs;
+  const { config } = JSON.parse(readFileSync("../server/raftplay/testdata/version-0.4.0-b97bfa60/run.json", "utf8")) as { config: object };
   for (const [asked, limit] of [
     [{ nowMicros: "31536000000000", byTime: true }, "at most 1,000 hours"],
     [{ steps: "1000000000000000" }, "at most 2,000,000,000 steps"],

@@ -1,6 +1,6 @@
 /** Plays a lesson and lists its mistakes, for `make lessons` and for the page. */
 import { t } from "../i18n";
-import { describeNumberedMessage } from "../model/words/describe/migration";
+import { describeNumberedMessage } from "../model/command/describeMigrated";
 import { toSentence } from "../model/words/format";
 import type { WatchMet } from "../pb/sessionpb/v1/session_pb";
 import type { Lesson, Mistake, ScriptLine, Task } from "./lesson";

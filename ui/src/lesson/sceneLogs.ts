@@ -48,7 +48,9 @@ export async function logWarnings(lesson: Lesson): Promise<Mistake[]> {
     const { reading, ambiguity, withoutRoles } = migrateLogs(lines.map(({ text }) => text).join("\n"), analyzer, lesson.revision);
     if (reading.problem) return [];
     const ofStart = withoutRoles ? [withoutRoles] : warnOfStart(reading);
-    const warnings = [...reading.remarks.map(wordSentence), ...ofStart].map((sentence) => ({ line, sentence }));
+    // Logs that were rewritten have their ignored parts as comments, which the author has not written.
+    const remarks = reading.remarks.map(wordSentence).map((remark) => (ambiguity ? remark.replaceAll("// ", "") : remark));
+    const warnings = [...remarks, ...ofStart].map((sentence) => ({ line, sentence }));
     if (!ambiguity) return warnings;
     const sentence = joinSentences([wordProblem(ambiguity), t("The lesson uses the first reading.")]);
     return [{ line: lines[ambiguity.line - 1]?.line ?? line, sentence }, ...warnings];

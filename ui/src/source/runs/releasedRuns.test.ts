@@ -6,7 +6,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { beforeAll, expect, test } from "vitest";
 import { startCore, type Core } from "../../../tools/lessons/wasmCluster";
 import { needsMigration } from "../../model/runs/revision";
-import { describeMigratedAction } from "../../model/words/describe/migration";
+import { describeMigratedAction } from "../../model/command/describeMigrated";
 import { MigratedActionSchema, type Migration, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { RequestSchema, type Frame, type Hello, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import { splitFrame } from "../events/encodedEvents";

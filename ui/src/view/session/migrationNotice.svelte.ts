@@ -8,7 +8,7 @@ let describe = $state.raw(({ number, failure }: MigratedAction): string => `${t(
 
 export function showMigration({ actions }: Migration, action?: NoticeAction): void {
   if (actions.length > 0) {
-    import("../../model/words/describe/migration").then((part) => (describe = part.describeMigratedAction)).catch(() => {});
+    import("../../model/command/describeMigrated").then((part) => (describe = part.describeMigratedAction)).catch(() => {});
   }
   const details = $derived(actions.map(describe));
   const sentence = (): string => t("This run was made by another version of raftplay, and may go differently in this one.");

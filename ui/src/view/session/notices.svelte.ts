@@ -9,7 +9,7 @@ import type { Wording } from "../../i18n";
 export interface Notice {
   readonly tone: "bad" | "info";
   readonly sentence: string;
-  /** A list below the sentence, folded at first. */
+  /** A list below the sentence. A long one is folded at first. */
   readonly details: readonly string[];
   /** For example a retry or an undo. */
   readonly action?: { readonly label: string; readonly run: () => void };

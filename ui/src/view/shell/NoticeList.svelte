@@ -12,6 +12,7 @@
 
   const { tone }: Pick<Notice, "tone"> = $props();
 
+  const unfoldedDetailsMax = 3;
   const condition = $derived(onScreen.condition);
 
   function takeAction(notice: Notice): void {
@@ -51,7 +52,7 @@
         {/if}
       </p>
       {#if notice.details.length > 0}
-        <details>
+        <details open={notice.details.length <= unfoldedDetailsMax}>
           <summary>{tn(notice.details.length, "{count} command is affected", "{count} commands are affected")}</summary>
           <ul>
             {#each notice.details as detail, at (at)}<li>{detail}</li>{/each}
@@ -70,6 +71,8 @@
   }
 
   summary {
+    width: fit-content;
+    margin-top: 0.3rem;
     cursor: pointer;
   }
 

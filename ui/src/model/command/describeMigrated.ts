@@ -1,13 +1,13 @@
 /** What has become of the actions of a run that was made in another revision. */
-import { t } from "../../../i18n";
-import type { MessageIdentity, MigratedAction } from "../../../pb/sessionpb/v1/run_pb";
-import type { CommandLimits } from "../../command/limits";
-import { limitsOf } from "../../command/limitsOf";
-import { printAction } from "../../command/printAction";
-import { noCluster } from "../../state/state";
-import { formatSeconds, joinSentences } from "../format";
-import { messageTypeLabel } from "./messages";
-import { sentenceFromCore, storeName } from "./names";
+import { t } from "../../i18n";
+import type { MessageIdentity, MigratedAction } from "../../pb/sessionpb/v1/run_pb";
+import type { CommandLimits } from "./limits";
+import { limitsOf } from "./limitsOf";
+import { printAction } from "./printAction";
+import { noCluster } from "../state/state";
+import { formatSeconds, joinSentences } from "../words/format";
+import { messageTypeLabel } from "../words/describe/messages";
+import { sentenceFromCore, storeName } from "../words/describe/names";
 
 /** "heartbeat S1 → S2, sent at 2.400 s". */
 function describeIdentity({ type, fromStore, toStore, sentMicros }: MessageIdentity): string {
