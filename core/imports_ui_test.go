@@ -47,11 +47,11 @@ var uiMayImport = map[string][]string{
 	"view/stage/partition": {"i18n", "model", "pb", "view/stage/layout", "view/widgets"},
 	"view/stage/stores":    {"i18n", "model", "pb", "view/stage/labels", "view/stage/layout", "view/stage/tooltip", "view/widgets"},
 	"view/stage/tooltip":   {"i18n", "model", "pb", "view/stage/layout", "view/stage/links"},
-	"view/widgets":         {"i18n", "model", "source"},
+	"view/widgets":         {"i18n", "model", "pb", "source"},
 
 	// The other parts of the screen.
-	"view/activities": {"i18n", "lesson", "model", "pb", "source", "view/export", "view/findings", "view/learn", "view/live", "view/metrics",
-		"view/navigation", "view/ownRaft", "view/past", "view/recording", "view/session", "view/session/playback", "view/session/runs", "view/shell"},
+	"view/activities": {"i18n", "lesson", "model", "pb", "source", "view/findings", "view/learn", "view/live", "view/metrics",
+		"view/navigation", "view/ownRaft", "view/past", "view/recording", "view/session", "view/session/playback", "view/session/runs", "view/shell", "view/widgets"},
 	"view/checks": {"i18n", "model", "pb", "source", "view/session", "view/session/commands", "view/session/playback",
 		"view/widgets"},
 	"view/classroom": {"i18n", "lesson", "model", "pb", "source", "view/activities", "view/learn", "view/live",

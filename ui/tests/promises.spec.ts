@@ -87,7 +87,7 @@ for (const release of releasesWith("visit.json.gz")) {
   });
 }
 
-// The page of 0.4 has opened run.json of 0.3, crashed S2 at its first event, and named the first branch.
+// The page of 0.4 has continued the tab of 0.3, gone back, crashed S2, and named the first branch.
 for (const isClosed of [false, true]) {
   test(`a migrated run of ${isClosed ? "a closed tab" : "this tab"} keeps its branches and their names`, async ({ page, playground }) => {
     const stored = load("version-0.4.0-b97bfa60", "branches-of-revision-1.json.gz") as Visit["stored"];

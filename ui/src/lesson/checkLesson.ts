@@ -41,7 +41,8 @@ export function revisionWarnings({ lesson, numberedMessages }: CheckedLesson): M
   return [{ line: lesson.revision!.line, sentence: mayGoDifferently() }, ...numberedMessages];
 }
 
-export const mayGoDifferently = (): string => t("This lesson was written for another version of raftplay, and may go differently in this one.");
+export const mayGoDifferently = (): string =>
+  t("This lesson was written for another version of raftplay, and may go differently in this one.");
 
 /**
  * Checks that every condition is reached, that solutions solve their tasks, and that wrong attempts do not. Returns the mistakes in the

@@ -10,7 +10,11 @@ import type { Lesson, Mistake, Scene } from "./lesson";
 import { migrateLogs } from "./migrateLesson";
 
 /** Returns the settings with these logs, or why there can be none. */
-export async function addSceneLogs(config: Config, { line, lines }: NonNullable<Scene["logs"]>, revision?: Lesson["revision"]): Promise<Config | Mistake> {
+export async function addSceneLogs(
+  config: Config,
+  { line, lines }: NonNullable<Scene["logs"]>,
+  revision?: Lesson["revision"],
+): Promise<Config | Mistake> {
   const analyzer = await loadAnalyzer().catch(() => null);
   if (!analyzer) return { line, sentence: joinSentences([t("The logs of this step could not be loaded."), loadAdvice()]) };
   const { reading } = migrateLogs(lines.map(({ text }) => text).join("\n"), analyzer, revision);

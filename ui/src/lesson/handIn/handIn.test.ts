@@ -87,7 +87,9 @@ test("a solution of another revision is judged on today's store, with its comman
   const migrated = await judge(source, ofOtherRevision(attempt, true));
   expect(migrated).toMatchObject({ flaw: "", hasOwnStart: false, commands: today.commands, fingerprint: today.fingerprint });
   expect(migrated.migrated?.migration.actions).toEqual([]);
-  expect((await judge(source.replace(twoLeaders, `${twoLeaders}\nwithout partition`), ofOtherRevision(attempt, true))).flaw).toContain("without");
+  expect((await judge(source.replace(twoLeaders, `${twoLeaders}\nwithout partition`), ofOtherRevision(attempt, true))).flaw).toContain(
+    "without",
+  );
 });
 
 test("in a solution of another revision, a command finds its message, or says which one has its number now", async () => {

@@ -122,7 +122,9 @@ class Playground implements Activity {
     const toRepeat = resumed || isDefault ? null : atExit;
     // A shared moment starts paused.
     const { run, playing } = resumed ?? toRepeat ?? { run: first, playing: !this.link };
-    const reply = resumed ? null : await runs.replaceRun(run, run !== first || !playing, playing, toRepeat?.branches?.list, toRepeat ? saveOriginal(run) : undefined);
+    const reply = resumed
+      ? null
+      : await runs.replaceRun(run, run !== first || !playing, playing, toRepeat?.branches?.list, toRepeat ? saveOriginal(run) : undefined);
     if (toRepeat && !reply?.failure) {
       // Another revision numbers its events differently.
       await this.source.completeRestore(needsMigration(run, hello) ? { ...toRepeat, seq: 0n } : toRepeat, stored?.run);
@@ -133,7 +135,8 @@ class Playground implements Activity {
     if (this.link === teachersRun.link) return;
     if (resumed) void runs.checkGivenLogs(run);
     if (resumed?.playing) playback.play();
-    if (reply?.failure && sent && sent.config!.revision > latestRevision(hello)) return this.#refuse(() => toSentence(fromCore(reply.failure)));
+    if (reply?.failure && sent && sent.config!.revision > latestRevision(hello))
+      return this.#refuse(() => toSentence(fromCore(reply.failure)));
     if (reply?.failure) {
       await runs.replaceRun(create(RunSchema, { config: configDefault }), false, true);
       await this.#shown();
@@ -175,7 +178,8 @@ class Playground implements Activity {
       const run = async (): Promise<void> => {
         const adopted = await adopt();
         if (adopted === true) runs.forgetRun();
-        else if (adopted) await runs.reset(adopted.run, { restorePosition: true, branches: adopted.branches, saveOriginal: saveOriginal(adopted.run) });
+        else if (adopted)
+          await runs.reset(adopted.run, { restorePosition: true, branches: adopted.branches, saveOriginal: saveOriginal(adopted.run) });
         else notices.error(() => t("That run cannot be continued here: another tab has it, or it is damaged."));
       };
       notices.show(offer(msg("The run from your last visit is still there."), msg("Continue it"), run));
@@ -221,7 +225,7 @@ for (const link of ["", teachersRun.link].filter(hasStoredRun))
 
 /** A migrated run takes the place of the stored one. With a file of that, its own version can still play it exactly. */
 function saveOriginal(run: Run): NoticeAction {
-  return { label: () => t("Save the original"), run: () => void import("../export/saveRunFile").then((part) => part.saveRunFile(run)) };
+  return { label: () => t("Save the original"), run: () => void import("../widgets/saveRunFile").then((part) => part.saveRunFile(run)) };
 }
 
 /** A notice with a button. */

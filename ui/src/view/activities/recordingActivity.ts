@@ -113,7 +113,8 @@ async function refuseRevision(revision: number, signal: AbortSignal): Promise<Wo
   if (revision === 0) return noWords;
   const hello = await withUnseenSimulation(({ state }) => Promise.resolve(state.hello), signal);
   if (revision <= latestRevision(hello)) return noWords;
-  return () => t("The run needs a newer raftplay: it has revision {revision}, with settings or actions that this one does not know.", { revision });
+  return () =>
+    t("The run needs a newer raftplay: it has revision {revision}, with settings or actions that this one does not know.", { revision });
 }
 
 async function openLogs(files: readonly File[], signal: AbortSignal, problem: Message | null = null): Promise<Found | Wording> {

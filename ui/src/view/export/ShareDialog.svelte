@@ -6,7 +6,7 @@
   import { noteCharactersMax, withNote } from "../../source/runs/runNote";
   import { encodeShareLink } from "../../source/runs/shareLink";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { saveRunFile } from "./saveRunFile";
+  import { saveRunFile } from "../widgets/saveRunFile";
   import ExportAnimation from "./ExportAnimation.svelte";
   import ExportData from "./ExportData.svelte";
   import ExportPicture from "./ExportPicture.svelte";

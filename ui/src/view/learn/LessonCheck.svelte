@@ -27,7 +27,9 @@
   });
   /** The reader of a lesson gets these in a notice instead. */
   const ofRevision = $derived(result && showsRevision ? revisionWarnings(result) : []);
-  const warnings = $derived(checked ? [...ofRevision, ...ruleWarnings(checked), ...(ofLogs?.lesson === checked ? ofLogs.warnings : [])] : []);
+  const warnings = $derived(
+    checked ? [...ofRevision, ...ruleWarnings(checked), ...(ofLogs?.lesson === checked ? ofLogs.warnings : [])] : [],
+  );
   const status = $derived.by(() => {
     if (check instanceof Error) return t("Your lesson could not be checked. {reason}", { reason: sayError(check) });
     return result ? t("Checked: your lesson plays to its end without a mistake.") : t("Checking your lesson…");

@@ -158,7 +158,13 @@ class Runs {
   }
 
   /** branches: those that the run had before. */
-  async replaceRun(run: Run, restorePosition: boolean, play: boolean, branches?: BranchList, saveOriginal?: NoticeAction): Promise<Reply | null> {
+  async replaceRun(
+    run: Run,
+    restorePosition: boolean,
+    play: boolean,
+    branches?: BranchList,
+    saveOriginal?: NoticeAction,
+  ): Promise<Reply | null> {
     current.saveOriginal = saveOriginal;
     current.skipped = noWords;
     dismissMigration();

@@ -1,7 +1,7 @@
 import { toJson } from "@bufbuild/protobuf";
 import { inJson } from "../../i18n";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
-import { download } from "../widgets/download";
+import { download } from "./download";
 
 /** note: what its sender says about the run. */
 export function saveRunFile(run: Run, note = ""): void {
