@@ -88,6 +88,10 @@ test("a link and an exported run of an older version open, and the page says so"
   await expect(playground.notices).toContainText(/“release \d+” now applies to this message: /);
   await expect(page.getByText(made)).toHaveCount(1);
 
+  await page.keyboard.press("Escape");
+  await playground.order("crash S2");
+  await expect(playground.store(/^S2, down/)).toBeVisible();
+
   // The migrated run is one of this revision.
   await page.reload();
   await expect(playground.notices).toContainText("continues after the reload");

@@ -66,8 +66,9 @@
   let parser = $state.raw<typeof import("../../model/command/commandLine") | null>(null);
 
   const enabled = $derived(onScreen.can(Capability.READ));
-  const { signal } = onScreen;
   const { activity } = contributions;
+  /** To open a run's file enters the same activity again, and this panel stays. */
+  const hasLeft = (): boolean => contributions.activity !== activity;
   const listsCommands = $derived(arrangement.reference === "commands");
   const cluster = $derived(chosenRun.cluster);
   const limitsIn = (cluster: Cluster): CommandLimits => ({
@@ -94,7 +95,7 @@
     } catch {
       error = joinSentences([t("A part of the page could not be loaded, so nothing was sent."), loadAdvice()]);
     }
-    return signal.aborted ? null : parser;
+    return hasLeft() ? null : parser;
   }
 
   $effect(() => {
@@ -134,7 +135,7 @@
   /** Sends an example from the help. One that would change a real cluster waits for Enter, because there is no way back. */
   export async function tryExample(text: string): Promise<void> {
     const parsed = (await loadParser())?.parseCommand(text, limits);
-    if (signal.aborted) return;
+    if (hasLeft()) return;
     if (onScreen.isSimulated || (parsed?.kind === "propose" && onlyReads(parsed.request))) return sendLine(text);
     edit(text);
     error = confirmation = begun = "";
@@ -201,7 +202,7 @@
     await onScreen.loaded();
     await activity.begun;
     await run((await loadParser())?.withValue(text, limits, begun) || text);
-    if (sent !== edits || signal.aborted) return;
+    if (sent !== edits || hasLeft()) return;
     submitted = -1;
     if (error) offer = parser?.nearestCommand(text, limits, failure, begun) ?? "";
     else line = begun = "";
@@ -228,7 +229,7 @@
         break;
       case "changeRule": {
         const part = await import("../rules/changeRules").catch(() => null);
-        if (signal.aborted) return;
+        if (hasLeft()) return;
         error = part ? await part.changeRule(parsed.change, true) : t("A part of the page could not be loaded. {advice}", { advice: loadAdvice() });
         if (error) return;
         break;
@@ -239,7 +240,7 @@
           return;
         }
         const part = await import("../find/finder.svelte").catch(() => null);
-        if (signal.aborted) return;
+        if (hasLeft()) return;
         if (part) await showOutcome(part.finder.findCondition(parsed.text, parsed.condition));
         else error = t("A part of the page could not be loaded. {advice}", { advice: loadAdvice() });
         break;
@@ -290,7 +291,7 @@
     // A lesson may have restarted its task, or gone to another step, before the reply came.
     const isOutdated = generation !== intervention.generation;
     if (isDone) return !isOutdated;
-    if (signal.aborted) return false;
+    if (hasLeft()) return false;
     const refusal = notices.takeRefusal();
     if (refusal && isOutdated) return false;
     error = refusal?.sentence ?? contributions.words.noResponse;
