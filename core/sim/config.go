@@ -87,7 +87,7 @@ func Limits() *sessionpb.Limits {
 func storeLimits() store.Limits { return store.DefaultConfig().Limits }
 
 // Validate checks a configuration. Zero values are not replaced by defaults, with two exceptions for configurations from
-// older versions: the number of members, and the size of snapshot chunks.
+// stored runs: the number of members, and the size of snapshot chunks.
 func Validate(cfg *sessionpb.Config) error {
 	if cfg == nil {
 		return errors.New("the run has no configuration")
