@@ -4,7 +4,16 @@ import { activate, english } from "../../i18n";
 import type { VoteRequest } from "./news";
 import { questionText, voteQuestion } from "./voteQuestion";
 
-const request: VoteRequest = { candidate: 1, voter: 2, region: 1, preVote: false, term: 3, candidateLog: [2, 7], voterLog: [2, 8], votedFor: 4 };
+const request: VoteRequest = {
+  candidate: 1,
+  voter: 2,
+  region: 1,
+  preVote: false,
+  term: 3,
+  candidateLog: [2, 7],
+  voterLog: [2, 8],
+  votedFor: 4,
+};
 
 afterEach(() => activate(english));
 
