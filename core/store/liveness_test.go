@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
 
 func TestRefusedSnapshotsLeaveASlotForTheOneThatTheyWaitFor(t *testing.T) {
@@ -275,7 +276,13 @@ func staysDownWithAFollowerAhead(c *cluster) bool {
 	c.drop = func(m Message) bool { return m.Raft.GetType() == raftpb.MsgApp }
 	c.elect(2)
 	c.inFlight = late
-	return c.staysDown("a")
+	// A later election would end the outage, too, so the refusal itself counts.
+	isRefused := false
+	return c.staysDownDropping("a", func(m Message) bool {
+		ack, _ := m.Extra.(*raftserverpb.SnapshotAck)
+		isRefused = isRefused || m.FromStore == 1 && ack.GetRefused() != ""
+		return false
+	}) || isRefused
 }
 
 func TestACompactionForASlowFollowerFreesMoreThanItAdds(t *testing.T) {
