@@ -19,11 +19,6 @@ const (
 	CommandCharactersMax = 40
 )
 
-// EntriesMax is the length of a log that every version accepts.
-//
-// Deprecated: The limit is LogEntriesMax.
-const EntriesMax = 50
-
 // Server is one line of a question.
 type Server struct {
 	Name string

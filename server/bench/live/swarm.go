@@ -11,7 +11,7 @@ import (
 const (
 	// These seeds are long runs in both versions.
 	swarmSeeds = 39
-	// swarmShareMin is how much of an earlier version's speed the swarm is to keep when it gets more checks.
+	// swarmShareMin is how much of the last release's speed the swarm is to keep when it gets more checks.
 	swarmShareMin = 0.9
 )
 

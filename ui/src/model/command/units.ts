@@ -38,7 +38,7 @@ export function parseDurationField(text: string, what: string): number {
   return readings[0];
 }
 
-/** Parses a duration in a command or a lesson. There, a single point is always a decimal point, as released versions have promised. */
+/** Parses a duration in a command or a lesson. There, a single point is always a decimal point, whatever the language. */
 export function parseDuration(text: string, what: string): number {
   const plain = plainQuantity(text);
   // "50,10" is more likely a list of two numbers.
