@@ -5,6 +5,7 @@ package torture
 import (
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -115,13 +116,23 @@ func TestAClusterThatIsTooOldIsRefusedAndCanBeUpgraded(t *testing.T) {
 		t.Skip("building an earlier version takes long: make torture runs this test")
 	}
 	tooOld := buildEarlier(t, tooOldCommit)
-	// A store needs a token to ask another one for its version.
+	// A store needs a token to ask another one for its version, and sends it only over TLS.
 	token := filepath.Join(t.TempDir(), "token")
 	must(t, os.WriteFile(token, []byte("a-token-for-one-test"), 0o600))
 	start := func(t *testing.T) *processCluster {
 		g := newProcessCluster(t, 3)
-		g.program, g.args = tooOld, func(uint64) []string { return []string{"--operator-token-file", token} }
-		g.commandArgs = []string{"--token-file", token}
+		mustRun(t, "cert", "authority", g.dir)
+		issue := []string{"cert", "issue", g.dir, "store"}
+		for _, address := range g.peers {
+			host, _, _ := net.SplitHostPort(address)
+			issue = append(issue, "--host", host)
+		}
+		mustRun(t, issue...)
+		secure := []string{
+			"--tls-ca", filepath.Join(g.dir, "ca.pem"), "--tls-cert", filepath.Join(g.dir, "store.pem"), "--tls-key", filepath.Join(g.dir, "store.key"),
+		}
+		g.program, g.args = tooOld, func(uint64) []string { return append([]string{"--operator-token-file", token}, secure...) }
+		g.commandArgs = append([]string{"--token-file", token}, secure...)
 		g.startAll()
 		g.mustPutEverywhere("Oslo")
 		return g

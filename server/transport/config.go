@@ -31,7 +31,7 @@ type Config struct {
 	OnIdentity func(storeID uint64, response *rpcpb.IdentifyResponse) error
 	// OnTooOld is called instead of OnIdentity for a store that is too old, so that the Server can refuse it too. It may be nil.
 	OnTooOld func(storeID uint64, callee *rpcpb.StoreIdentity, reason error)
-	// Token returns the one with which a store is asked for its version, or "". It may be nil.
+	// Token returns the one with which a store is asked for its version over TLS, or "". It may be nil.
 	Token func() string
 	// Address is the host:port at which this store serves. Other stores learn it when this one connects.
 	Address string

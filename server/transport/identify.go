@@ -72,7 +72,7 @@ func (c *connection) identify(ctx context.Context) error {
 }
 
 // checkVersion refuses a store that is too old. If its identity has no version, the store is asked as a client would ask it. If that
-// fails too, for example because it has other tokens, it is accepted.
+// fails too, for example for lack of a token, it is accepted.
 func (c *connection) checkVersion(ctx context.Context, callee *rpcpb.StoreIdentity) error {
 	if c.hasCheckedVersion || !callee.GetMember() {
 		return nil
@@ -82,7 +82,8 @@ func (c *connection) checkVersion(ctx context.Context, callee *rpcpb.StoreIdenti
 	if version == "" {
 		ctx, cancel := context.WithTimeout(ctx, cfg.Limits.ConnectTimeout)
 		defer cancel()
-		if cfg.Token != nil && cfg.Token() != "" {
+		// Only TLS proves that the address belongs to a store. Without it, anybody could collect the token by posing as one.
+		if cfg.TLS != nil && cfg.Token != nil && cfg.Token() != "" {
 			ctx = metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+cfg.Token())
 		}
 		withoutRegions, _ := c.commands.Describe(ctx, &rpcpb.DescribeRequest{FromRegionId: math.MaxUint64})
