@@ -61,15 +61,15 @@ func hasUnknownFields(m protoreflect.Message) (has bool) {
 	return has
 }
 
-// placeByTime returns a copy of a run that has this revision, and whose positions are only times.
+// placeByTime returns a copy of a run that has this revision, and whose end is only a time.
+//
+// An action keeps its number of steps, which now only places it among the steps of its instant. If the run has taken as many as it did,
+// the action comes between the same two. Otherwise it comes after all of them; see World.Reached.
 func placeByTime(run *sessionpb.Run) *sessionpb.Run {
 	run = proto.CloneOf(run)
 	run.Version, run.Config.Revision = core.Version, core.Revision
 	// Past the limit of time, it is the run's steps that limit the work; see validateWork.
 	run.ByTime = run.GetNowMicros() <= sessionpb.RunMicrosMax
-	for _, a := range run.Actions {
-		a.ByTime = true
-	}
 	return run
 }
 

@@ -128,6 +128,32 @@ func TestAnActionFindsItsMessageUnderAnotherNumber(t *testing.T) {
 	}
 }
 
+func TestAnActionBetweenTwoStepsOfAnInstantStaysThere(t *testing.T) {
+	cfg := sim.DefaultConfig()
+	cfg.Network.JitterMicros = 0
+	w, err := sim.New(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &recordedRun{t: t, World: w, run: &sessionpb.Run{Config: cfg}}
+	w.RunUntil(5 * second)
+	last := r.nextMessage(sessionpb.MessageType_MESSAGE_TYPE_HEARTBEAT)
+	w.RunUntil(last.GetDueMicros() - 1)
+	w.Step() // another heartbeat of the same instant
+	if w.Now() != last.GetDueMicros() {
+		t.Fatalf("the step was at %d, and the heartbeat is due at %d", w.Now(), last.GetDueMicros())
+	}
+	r.save(&sessionpb.DropMessage{MessageId: last.GetId()})
+	stored := proto.CloneOf(r.end())
+	stored.Config.Revision--
+
+	hasher := sim.NewHasher()
+	p := playMigrated(t, stored, hasher)
+	if len(p.Migration.GetActions()) > 0 || hasher.Sum(p.World) != hashOf(t, r.run) {
+		t.Errorf("the same store has played the run differently: %v", p.Migration)
+	}
+}
+
 func TestEqualMessagesAreToldApart(t *testing.T) {
 	r := recordRun(t)
 	const heartbeat = sessionpb.MessageType_MESSAGE_TYPE_HEARTBEAT

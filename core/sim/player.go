@@ -145,7 +145,7 @@ func (p *Player) NextDue() (micros int64, ok bool) {
 // stepTowards performs one step towards a position. It returns false if the world is there.
 func (p *Player) stepTowards(step uint64, micros int64, byTime bool) (moved bool, err error) {
 	switch {
-	case byTime || micros > sessionpb.RunMicrosMax:
+	case byTime || p.Migration != nil || micros > sessionpb.RunMicrosMax:
 		if !p.World.Reached(step, micros, byTime) {
 			return p.World.Step(), nil
 		}

@@ -2,7 +2,9 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Page } from "@playwright/test";
+import { fromJsonString } from "@bufbuild/protobuf";
+import type { Download, Page } from "@playwright/test";
+import { RunSchema } from "../src/pb/sessionpb/v1/run_pb";
 import {
   enterAddress,
   expectFindings,
@@ -102,6 +104,21 @@ for (const isClosed of [false, true]) {
     await expect(playground.store(/^S5, down/)).toBeVisible();
     await expect(playground.store(/^S2, down/)).toBeHidden();
     await expect(playground.answers).toContainText(/put city Kyoto\s*ok/);
+
+    // The original outlasts the notice.
+    await page.reload();
+    await expect(playground.store(/^S5, down/)).toBeVisible();
+    const files: Download[] = [];
+    page.on("download", (file) => files.push(file));
+    await playground.button("Share").click();
+    await playground.button("Save the originals").click();
+    await expect.poll(() => files.length).toBe(2);
+    const saved = await Promise.all(files.map(async (file) => fromJsonString(RunSchema, readFileSync(await file.path(), "utf8"))));
+    expect(saved.map(({ config }) => config?.revision)).toEqual([1, 1]);
+    const crashed = saved.map(({ actions, actionsDone }) =>
+      actions.slice(0, actionsDone).flatMap(({ action }) => (action.case === "crashStore" ? Number(action.value.storeId) : [])),
+    );
+    expect(crashed.sort()).toEqual([[2], [5]]);
   });
 }
 

@@ -19,7 +19,8 @@ func requireRevision(text string) error {
 	if name == "0.4" { // Scripts may name revision 2 by the version that introduced it.
 		name = "2"
 	}
-	if name == "" || name == "latest" {
+	isThisVersion := strings.Contains(name, ".") && strings.HasPrefix(core.Version, name+".")
+	if name == "" || name == "latest" || isThisVersion {
 		return nil
 	}
 	if !revisionPattern.MatchString(name) {

@@ -14,7 +14,7 @@ import (
 
 func TestTheRevisionThatThisProgramPlaysPassesAndChangesNothing(t *testing.T) {
 	want := hashOf(t, "--for", "3s")
-	for _, name := range []string{" Latest", fmt.Sprint(core.Revision), "0.4"} {
+	for _, name := range []string{" Latest", fmt.Sprint(core.Revision), "0.4", "0.5"} {
 		if got := hashOf(t, "--for", "3s", "--revision", name); got != want {
 			t.Errorf("--revision %s: the hash is %s, want %s", name, got, want)
 		}

@@ -30,7 +30,8 @@ const anyCluster: CommandLimits = { ...limitsOf(noCluster, null), cluster: undef
 export function describeMigratedAction({ number, action, failure }: MigratedAction): string {
   const name = printAction(action!, anyCluster) || t("Action {number}", { number });
   const time = formatSeconds(Number(action!.atMicros));
-  if (!failure) return `${time}: ${describeNumberedMessage(name, action!.message!)}`;
+  const atTime = (sentences: string): string => t("{time}: {sentences}", { time, sentences });
+  if (!failure) return atTime(describeNumberedMessage(name, action!.message!));
   const meant = action!.message && t("It was for this message: {message}.", { message: describeIdentity(action!.message) });
-  return `${time}: ${joinSentences([t("“{command}” was skipped.", { command: name }), sentenceFromCore(failure), meant ?? ""])}`;
+  return atTime(joinSentences([t("“{command}” was skipped.", { command: name }), sentenceFromCore(failure), meant ?? ""]));
 }

@@ -8,8 +8,10 @@ import { joinSentences, toSentence } from "../../model/words/format";
 import { isUntouched, latestRevision, needsMigration } from "../../model/runs/revision";
 import { ownRun, teachersRun } from "../../model/navigation/route";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import type { BranchList } from "../../pb/sessionpb/v1/session_pb";
 import { noteOf, withNote } from "../../source/runs/runNote";
 import { decodeShareLink, ShareLinkError } from "../../source/runs/shareLink";
+import { keepOriginal } from "../../source/simulation/originalRuns";
 import type { RunKeeper } from "../../source/simulation/runStore";
 import { hasStoredRun, saveRun, takeSavedRun, type RunAtExit } from "../../source/simulation/savedRun";
 import { Simulation } from "../../source/simulation/simulation";
@@ -122,9 +124,10 @@ class Playground implements Activity {
     const toRepeat = resumed || isDefault ? null : atExit;
     // A shared moment starts paused.
     const { run, playing } = resumed ?? toRepeat ?? { run: first, playing: !this.link };
+    const list = toRepeat?.branches?.list;
     const reply = resumed
       ? null
-      : await runs.replaceRun(run, run !== first || !playing, playing, toRepeat?.branches?.list, toRepeat ? saveOriginal(run) : undefined);
+      : await runs.replaceRun(run, run !== first || !playing, playing, list, toRepeat ? keepToSave(run, list) : undefined);
     if (toRepeat && !reply?.failure) {
       // Another revision numbers its events differently.
       await this.source.completeRestore(needsMigration(run, hello) ? { ...toRepeat, seq: 0n } : toRepeat, stored?.run);
@@ -179,7 +182,11 @@ class Playground implements Activity {
         const adopted = await adopt();
         if (adopted === true) runs.forgetRun();
         else if (adopted)
-          await runs.reset(adopted.run, { restorePosition: true, branches: adopted.branches, saveOriginal: saveOriginal(adopted.run) });
+          await runs.reset(adopted.run, {
+            restorePosition: true,
+            branches: adopted.branches,
+            saveOriginal: keepToSave(adopted.run, adopted.branches?.list),
+          });
         else notices.error(() => t("That run cannot be continued here: another tab has it, or it is damaged."));
       };
       notices.show(offer(msg("The run from your last visit is still there."), msg("Continue it"), run));
@@ -223,9 +230,12 @@ for (const link of ["", teachersRun.link].filter(hasStoredRun))
     .then((part) => part?.holdStore(link))
     .catch(() => {});
 
-/** A migrated run takes the place of the stored one. With a file of that, its own version can still play it exactly. */
-function saveOriginal(run: Run): NoticeAction {
-  return { label: () => t("Save the original"), run: () => void import("../widgets/saveRunFile").then((part) => part.saveRunFile(run)) };
+/** Keeps the original of a stored run that is about to be migrated, and returns the button that saves it. */
+function keepToSave(run: Run, branches?: BranchList): NoticeAction | undefined {
+  if (!needsMigration(run, onScreen.hello)) return undefined;
+  const originals = keepOriginal(run, branches);
+  const save = async (): Promise<void> => (await import("../widgets/saveRunFile")).saveOriginalFiles(originals);
+  return { label: () => t("Save the original"), run: () => void save() };
 }
 
 /** A notice with a button. */

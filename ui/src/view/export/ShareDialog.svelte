@@ -6,7 +6,8 @@
   import { noteCharactersMax, withNote } from "../../source/runs/runNote";
   import { encodeShareLink } from "../../source/runs/shareLink";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { saveRunFile } from "../widgets/saveRunFile";
+  import { originalRuns } from "../../source/simulation/originalRuns";
+  import { saveOriginalFiles, saveRunFile } from "../widgets/saveRunFile";
   import ExportAnimation from "./ExportAnimation.svelte";
   import ExportData from "./ExportData.svelte";
   import ExportPicture from "./ExportPicture.svelte";
@@ -36,6 +37,7 @@
   let link = $state("");
   let hash = $state("");
   let error = $state("");
+  const originals = $derived(dialogs.share ? originalRuns() : []);
 
   // The run is paused while the dialog is open.
   $effect(() => (dialogs.share ? untrack(() => playback.pauseForNow()) : undefined));
@@ -133,6 +135,12 @@
       {/if}
     </div>
     <p class="muted"><Rich message={msg("Runs with the same hash are identical. <code>raftplay sim run --actions FILE</code> prints the hash of an exported run.")} /></p>
+    {#if originals.length > 0}
+      <p class="muted">{t("This browser also keeps your runs of another version of raftplay, as they were. Each branch is saved as a file.")}</p>
+      <div class="button-row">
+        <button class="btn" type="button" onclick={() => saveOriginalFiles(originals)}>{t("Save the originals")}</button>
+      </div>
+    {/if}
   {/if}
 </Dialog>
 

@@ -4,7 +4,12 @@ import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { download } from "./download";
 
 /** note: what its sender says about the run. */
-export function saveRunFile(run: Run, note = ""): void {
+export function saveRunFile(run: Run, note = "", suffix = ""): void {
   const text = JSON.stringify({ ...(toJson(RunSchema, run) as object), note: note || undefined }, null, 2);
-  download(inJson(text), "application/json", `raftplay-run-${run.config?.seed ?? 0n}.json`);
+  download(inJson(text), "application/json", `raftplay-run-${run.config?.seed ?? 0n}${suffix}.json`);
+}
+
+/** Saves runs as they were before their migration, each in a file of its own. */
+export function saveOriginalFiles(runs: readonly Run[]): void {
+  for (const [at, run] of runs.entries()) saveRunFile(run, "", `-original-${at + 1}`);
 }
