@@ -115,8 +115,8 @@ for (const isClosed of [false, true]) {
     await expect.poll(() => files.length).toBe(2);
     const saved = await Promise.all(files.map(async (file) => fromJsonString(RunSchema, readFileSync(await file.path(), "utf8"))));
     expect(saved.map(({ config }) => config?.revision)).toEqual([1, 1]);
-    const crashed = saved.map(({ actions, actionsDone }) =>
-      actions.slice(0, actionsDone).flatMap(({ action }) => (action.case === "crashStore" ? Number(action.value.storeId) : [])),
+    const crashed = saved.map(({ actions }) =>
+      actions.flatMap(({ action }) => (action.case === "crashStore" ? Number(action.value.storeId) : [])),
     );
     expect(crashed.sort()).toEqual([[2], [5]]);
   });

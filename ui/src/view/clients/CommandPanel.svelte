@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { tick, type Snippet } from "svelte";
+  import { onDestroy, tick, type Snippet } from "svelte";
   import { catalog, msg, t } from "../../i18n";
   import { waitCommand } from "../../lesson/lesson";
   import { propose } from "../../model/actions/builders";
@@ -67,8 +67,10 @@
 
   const enabled = $derived(onScreen.can(Capability.READ));
   const { activity } = contributions;
-  /** To open a run's file enters the same activity again, and this panel stays. */
-  const hasLeft = (): boolean => contributions.activity !== activity;
+  // The activity's signal would not do: to open a run's file enters the same activity again, and this panel stays.
+  let isDestroyed = false;
+  onDestroy(() => (isDestroyed = true));
+  const hasLeft = (): boolean => isDestroyed || contributions.activity !== activity;
   const listsCommands = $derived(arrangement.reference === "commands");
   const cluster = $derived(chosenRun.cluster);
   const limitsIn = (cluster: Cluster): CommandLimits => ({
