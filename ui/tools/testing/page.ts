@@ -37,13 +37,13 @@ vi.doMock("../../src/source/givenLogs/backgroundAnalyzer", () => ({
   makeExercise: (seed: number) => Promise.resolve(analyzer.exercise(seed)),
 }));
 vi.doMock("../../src/source/find/backgroundSearch", () => ({ searchInBackground: searchInProcess }));
-vi.stubGlobal("Worker", WorkerWithTestClock);
-vi.stubGlobal("fetch", (address: unknown) => {
+function fetchFind(address: unknown): Promise<Response> {
   const isFind = String(address).startsWith("finds/");
   const body = isFind ? readFileSync(`${import.meta.dirname}/../../public/${address}`, "utf8") : "";
   return Promise.resolve(new Response(body, { status: isFind ? 200 : 404 }));
-});
-vi.stubGlobal("requestIdleCallback", () => 0);
+}
+// All test files share these. They are no stubs, so that a test which removes its own stubs does not take them from later files.
+Object.assign(globalThis, { Worker: WorkerWithTestClock, fetch: fetchFind, requestIdleCallback: () => 0 });
 // The imitation has neither popovers nor canvases.
 const blankCanvas = new Proxy({}, { get: () => (text: unknown) => ({ width: 8 * String(text).length }) });
 HTMLCanvasElement.prototype.getContext = (() => blankCanvas) as never;
