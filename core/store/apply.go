@@ -50,7 +50,7 @@ func (p *peer) workBytes() int { return p.s.loop.workBytes() + p.data.heldBytes 
 
 // exceedsApplyLimit takes a difference of workBytes. That can be negative, because writing what was held back drops overwritten pairs.
 func (p *peer) exceedsApplyLimit(workBytes int) bool {
-	return p.cfg.Limits.ReadyBytesMax > 0 && uint64(max(workBytes, 0)) >= p.cfg.Limits.ApplyBytesMax
+	return uint64(max(workBytes, 0)) >= p.cfg.Limits.ApplyBytesMax
 }
 
 // apply applies one entry, and completes its proposal if that waits on this store.

@@ -254,6 +254,7 @@ func (c *confChanges) apply(e *raftpb.Entry, ready *Ready) *response {
 
 	if removed := removedMembers(before, p.region); len(removed) > 0 {
 		// Raft would let a crash take the commit index back. This peer could then need the vote of one that it has told to go.
+		// The notice does not wait for this sync. After a crash between the two, the removed peer's tombstone sends a commit hint.
 		ready.MustSync = true
 		p.stale.notifyRemoved(removed, entryID{e.GetIndex(), e.GetTerm()})
 	}

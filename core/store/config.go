@@ -173,7 +173,8 @@ const (
 	PeerID
 )
 
-// DefaultConfig returns a Config with TiKV's ticks and all limits set. The caller must set StoreID, Engine and Now.
+// DefaultConfig returns a Config with TiKV's ticks, and all limits except EntryBytesMax and those that Live adds. The caller must set
+// StoreID, Engine and Now.
 func DefaultConfig() Config {
 	return Config{
 		HeartbeatTicks:      3,

@@ -19,7 +19,7 @@ import (
 //  5. S2 takes writes at once. Until that entry is applied (appliedOwnTerm), reads wait and membership changes are refused.
 //
 // The old leader steps down when it sees the new term or, with CheckQuorum, has heard from no quorum for an election timeout. It
-// then fails all commands that wait (roleChanged).
+// then fails all commands that wait (endLeadership).
 
 // electionState is raft's part in elections.
 type electionState struct {
@@ -74,7 +74,7 @@ func (p *peer) tickRaft() {
 	p.raft.Tick()
 }
 
-// followRaft brings election up to date after a call into raft.
+// followRaft brings election up to date after a call into raft, and reacts to a new term, vote, leader or role.
 func (p *peer) followRaft() {
 	now := p.raft.electionState()
 	if now == p.electionState {
@@ -84,11 +84,6 @@ func (p *peer) followRaft() {
 	if (now.term != p.term || now.role != p.role) && now.role != raft.StatePreCandidate {
 		p.drawElectionTimeout()
 	}
-	p.roleChanged(now)
-}
-
-// roleChanged reacts to a new term, vote, leader or role.
-func (p *peer) roleChanged(now electionState) {
 	before := p.electionState
 	won := p.election.moveTo(now, p.id)
 	switch wasLeader := before.role == raft.StateLeader; {

@@ -18,6 +18,10 @@ type electionRepair struct {
 	hintSender uint64
 }
 
+// commitHint says that entries are committed. The schema calls it PeerRemoved, after one such entry: the one that has removed its sender.
+// The notice that the receiver was removed is PeerGone.
+type commitHint = raftserverpb.PeerRemoved
+
 // inspect looks at each raft message before raft does, which would ignore most of those that matter here.
 func (r *electionRepair) inspect(m Message) {
 	p := r.p
@@ -57,7 +61,7 @@ func (r *electionRepair) sendCommitHint(m Message) {
 	}
 	// If the entry is compacted, the other peer needs a snapshot.
 	if term, err := p.log.Term(index); err == nil {
-		p.s.loop.send(p.replyTo(m), &raftserverpb.PeerRemoved{Index: index, Term: term})
+		p.s.loop.send(p.replyTo(m), &commitHint{Index: index, Term: term})
 	}
 }
 
@@ -65,14 +69,14 @@ func (r *electionRepair) sendCommitHint(m Message) {
 // the change to be committed, and a learner, which no candidate asks for a vote.
 func (r *electionRepair) tellAdminHistory(m Message) {
 	if p := r.p; p.initialized() && m.ConfVer < p.confVer() {
-		hint := &raftserverpb.PeerRemoved{AdminHistory: p.s.adminHistory(p.region.GetId())}
+		hint := &commitHint{AdminHistory: p.s.adminHistory(p.region.GetId())}
 		p.s.loop.send(p.messageTo(m.FromPeer, p.activity.storeOf(m.FromPeer)), hint)
 	}
 }
 
 // stepCommitHint handles the notice that entries are committed: the one that removed the sender, or ones that the sender has applied.
 // If this log has such an entry, everything before it is committed as well (log matching), whoever sent the notice.
-func (r *electionRepair) stepCommitHint(m Message, hint *raftserverpb.PeerRemoved) (err error) {
+func (r *electionRepair) stepCommitHint(m Message, hint *commitHint) (err error) {
 	p, entry := r.p, entryID{hint.GetIndex(), hint.GetTerm()}
 	canFollow := p.initialized() && !p.isLeader() && p.term > 0
 	isNews := entry.index > p.raft.commitIndex() && m.ConfVer > p.confVer()

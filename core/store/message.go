@@ -246,7 +246,7 @@ func (s *Store) stepStoreMessage(m Message) error {
 		p.stale.stepCheckPeer(m)
 	case *raftserverpb.PeerGone:
 		return p.stale.stepPeerGone(m, extra)
-	case *raftserverpb.PeerRemoved: // it says that entries are committed, such as the one that has removed its sender
+	case *commitHint:
 		return p.repair.stepCommitHint(m, extra)
 	case *raftserverpb.Hibernate:
 		p.idle.stepHibernate(m, extra)

@@ -33,9 +33,7 @@ func validateMessage(p *peer, r *raftpb.Message) error {
 		return checkHeartbeatResponse(p, r)
 	case raftpb.MsgSnap:
 		return errors.New("a snapshot must be sent in chunks")
-	case raftpb.MsgVote, raftpb.MsgPreVote:
-		return p.promise.checkVote(r, p.raftWithholdsVote())
-	case raftpb.MsgVoteResp, raftpb.MsgPreVoteResp, raftpb.MsgTimeoutNow:
+	case raftpb.MsgVote, raftpb.MsgPreVote, raftpb.MsgVoteResp, raftpb.MsgPreVoteResp, raftpb.MsgTimeoutNow:
 		return nil
 	default:
 		return fmt.Errorf("stores do not exchange messages of type %s", r.GetType())

@@ -169,11 +169,11 @@ func (o *Outbox) sendOrHold(m *Message) {
 
 // periodsToWait returns for how many periods a message may be held back.
 func (o *Outbox) periodsToWait(m *Message) int {
-	if round, asks := readContext(m.Raft, raftpb.MsgHeartbeat); asks {
+	if context, asks := readContext(m.Raft, raftpb.MsgHeartbeat); asks {
 		switch r := o.s.Region(m.RegionID); {
 		case region.Peer(r, m.ToPeer).GetRole() == metapb.PeerRole_PEER_ROLE_LEARNER:
 			return heldPeriodsMax // it confirms no read, and its link may be busy with a snapshot
-		case o.quickest.isSpare(m, round, r):
+		case o.quickest.isSpare(m, context, r):
 			return 1
 		}
 	}

@@ -190,7 +190,7 @@ func (p *peer) stepRaft(m *raftpb.Message) error {
 	return nil
 }
 
-// afterStep must follow every call into raft. It reacts to a new term or role, and lets the next Ready collect raft's work.
+// afterStep must follow every call into raft, before the next input. It reacts to a new term or role, and lets the next Ready collect raft's work.
 func (p *peer) afterStep() {
 	p.followRaft()
 	p.observed.stepped()
@@ -204,7 +204,8 @@ func (p *peer) markDirty() { p.s.loop.addDirty(p) }
 func (p *peer) tick() {
 	p.tickRaft()
 
-	// Work that is spread over many ticks. Hibernation follows it, because a region with such work is not idle.
+	// Work that is spread over many ticks. Hibernation follows it, because a region with such work is not idle. Until afterStep, a
+	// leader that has just stepped down still takes itself for one, but raft drops whatever it proposes.
 	p.receiver.tick()
 	p.size.tick()
 	p.compaction.tick()

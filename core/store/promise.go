@@ -6,9 +6,9 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// promise is the follower's side of a lease: until a time on Config.Now, this peer grants no vote (checkVote), and its election
-// timer does not fire (delaysCampaign). The exception is a transfer, for which the leader has given up its lease: then the transferee
-// campaigns at once, and gets votes.
+// promise is the follower's side of a lease: until a time on Config.Now, this peer grants no vote (Store.admit asks checkVote), and
+// its election timer does not fire (tickRaft asks delaysCampaign). The exception is a transfer, for which the leader has given up its
+// lease: then the transferee campaigns at once, and gets votes.
 //
 // With CheckQuorum, raft holds back its vote too, but not for a reliable time. Raft counts ticks, which come close together after
 // a pause. It also stops as soon as it forgets its leader, as it does at any response with a later term. No change of term or leader
@@ -105,7 +105,8 @@ func (pr *promise) assumeAfterRestart(term uint64) {
 	}
 }
 
-// abandon is for an election timer that is fired by hand. The peer acts as if its time had passed.
+// abandon is for an election timer that is fired by hand. The peer acts as if the time since its leader's last heartbeat had
+// passed. A promise that it only assumes after a restart stays, so it still votes for nobody else.
 func (pr *promise) abandon() {
 	if pr.kind == promiseMade && pr.cfg.makesPromises() {
 		pr.kind, pr.until = noPromise, 0

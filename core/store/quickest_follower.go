@@ -15,19 +15,19 @@ type quickestFollowers map[uint64]confirmationRace
 
 // confirmationRace is a round of read confirmations that went to both followers.
 type confirmationRace struct {
-	round  uint64
-	winner uint64 // a peer id; 0 until one has responded
+	context uint64 // of its heartbeats; see readContext
+	winner  uint64 // a peer id; 0 until one has responded
 }
 
-// isSpare reports whether a heartbeat of a round goes to the follower that the leader does not need.
-func (q quickestFollowers) isSpare(m *Message, round uint64, region *metapb.Region) bool {
+// isSpare reports whether a heartbeat with a read context goes to the follower that the leader does not need.
+func (q quickestFollowers) isSpare(m *Message, context uint64, region *metapb.Region) bool {
 	peers := region.GetPeers()
 	if len(peers) != 3 || region.GetJoint() || slices.ContainsFunc(peers, isNoVoter) {
 		return false
 	}
 	race, started := q[m.RegionID]
 	if !started {
-		q[m.RegionID] = confirmationRace{round: round}
+		q[m.RegionID] = confirmationRace{context: context}
 	}
 	return race.winner != 0 && race.winner != m.ToPeer
 }
@@ -36,11 +36,11 @@ func isNoVoter(p *metapb.Peer) bool { return p.GetRole() != metapb.PeerRole_PEER
 
 // observe takes a message that the store has accepted.
 func (q quickestFollowers) observe(m *Message) {
-	round, confirms := readContext(m.Raft, raftpb.MsgHeartbeatResp)
+	context, confirms := readContext(m.Raft, raftpb.MsgHeartbeatResp)
 	if !confirms {
 		return
 	}
-	if race, started := q[m.RegionID]; started && race.winner == 0 && round >= race.round {
-		q[m.RegionID] = confirmationRace{race.round, m.FromPeer}
+	if race, started := q[m.RegionID]; started && race.winner == 0 && context >= race.context {
+		q[m.RegionID] = confirmationRace{race.context, m.FromPeer}
 	}
 }

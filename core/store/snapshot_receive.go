@@ -74,8 +74,8 @@ func (r *snapshotReceiver) stepChunk(m Message, chunk *raftserverpb.SnapshotChun
 	return nil
 }
 
-// begin takes a first chunk, and validates the raft message in it before anything is stored. A snapshot that does not fit is refused
-// with the reason, and the sender stops.
+// begin takes a first chunk, and validates the raft message in it before anything is stored. A snapshot that does not fit this peer is
+// refused with the reason, and the sender stops. A chunk with invalid pairs is only an error of Step, so its sender times out.
 func (r *snapshotReceiver) begin(m Message, chunk *raftserverpb.SnapshotChunk) error {
 	p := r.p
 	message, err := decodeSnapshotMessage(p, m, chunk)
@@ -133,7 +133,8 @@ func decodeSnapshotMessage(p *peer, m Message, first *raftserverpb.SnapshotChunk
 const snapshotIndexMax = 1 << 62
 
 // check validates a MsgSnap: it is of this region at the same or a newer epoch, this peer is among its members, and its range overlaps
-// no other region on this store. It returns the snapshot's description, also if only the overlap is wrong.
+// no other region on this store. It returns the snapshot's description, also if only the overlap is wrong. The region that is in the
+// way is then woken, because it may be the outdated one.
 func (r *snapshotReceiver) check(message *raftpb.Message) (*raftserverpb.RegionSnapshot, error) {
 	p, snapshot := r.p, message.GetSnapshot()
 	meta := snapshot.GetMetadata()
@@ -303,6 +304,7 @@ func (r *snapshotReceiver) letsSenderWait() bool {
 
 // nextChunkAck returns the request for the incoming snapshot's next chunk.
 func (r *snapshotReceiver) nextChunkAck() *raftserverpb.SnapshotAck {
+	// Our sender needs no ReportsGaps. That of a store which is not upgraded yet sends one chunk at a time without it.
 	ack := &raftserverpb.SnapshotAck{SnapshotId: r.incoming.id, Next: r.incoming.nextChunk, ReportsGaps: true}
 	if r.letsSenderWait() {
 		ack.Busy = true
@@ -385,7 +387,7 @@ func (r *snapshotReceiver) end(reason string) {
 	r.forget()
 	if in.stage != snapshotInstalled {
 		r.hasLeftovers = true
-		r.p.afterStep() // tick gets here directly after a call into raft
+		r.p.afterStep() // and not only markDirty, because peer.tick gets here between tickRaft and its own afterStep
 	}
 	r.ack(in.envelope, &raftserverpb.SnapshotAck{SnapshotId: in.id, Done: reason == "", Refused: reason})
 }

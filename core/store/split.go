@@ -35,7 +35,7 @@ import (
 // cannot mistake an empty log for the region's initial state (TiKV's RAFT_INIT_LOG_INDEX).
 const splitIndex, splitTerm = 1, 1
 
-// proposeSplit completes a split with the ids that it lacks, reserves the id of its new region, and proposes it.
+// proposeSplit allocates the ids of a split that names none, reserves the id of its new region, and proposes it.
 func (p *peer) proposeSplit(cmd command) *response {
 	if p.confChanges.leavesJointByItself() {
 		return confChangePending(p.region, false)

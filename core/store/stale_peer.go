@@ -119,7 +119,7 @@ func (s *Store) replyForTombstone(tombstone *raftserverpb.RegionLocalState, m Me
 	case region.Peer(r, m.FromPeer) == nil && knowsLaterMembers:
 		s.sendPeerGone(reply, entryID{})
 	case tombstone.GetRemovedIndex() > 0 || len(tombstone.GetAdminHistory()) > 0:
-		hint := &raftserverpb.PeerRemoved{Index: tombstone.GetRemovedIndex(), Term: tombstone.GetRemovedTerm()}
+		hint := &commitHint{Index: tombstone.GetRemovedIndex(), Term: tombstone.GetRemovedTerm()}
 		hint.AdminHistory = tombstone.GetAdminHistory()
 		s.loop.send(reply, hint)
 	}

@@ -56,6 +56,8 @@ import (
 	"errors"
 	"fmt"
 
+	"go.etcd.io/raft/v3/raftpb"
+
 	"raftplay/core/engine"
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
@@ -164,9 +166,8 @@ func (s *Store) openPeers() error {
 }
 
 // Step takes a message from another store and owns it from then on; within one process, pass a Clone. An error says in one
-// sentence why the message was refused. A refused message changes nothing, except that it may schedule the removal of a
-// peer that was replaced, or a reply: to a sender that was removed from its region, or to a leader that relies on data which
-// this store has lost.
+// sentence why the message was refused. Raft never sees a refused message, but the store may still learn from it that one side is
+// outdated: it may reply to a sender that was removed, remove a peer that was replaced, or commit a split that it has missed.
 func (s *Store) Step(m Message) error {
 	if s.stopped {
 		return fmt.Errorf("S%d has stopped", s.cfg.StoreID)
@@ -194,6 +195,12 @@ func (s *Store) admit(m Message) (*peer, error) {
 			reportLostData(p, m)
 		}
 		return nil, err
+	}
+	// Keep the promise on which a leader's lease rests.
+	if kind := m.Raft.GetType(); kind == raftpb.MsgVote || kind == raftpb.MsgPreVote {
+		if err := p.promise.checkVote(m.Raft, p.raftWithholdsVote()); err != nil {
+			return nil, err
+		}
 	}
 	// Accept the message. Its epoch, which raft never sees, may show that one of the two peers has missed a membership change.
 	s.registerPeer(p)

@@ -75,7 +75,6 @@ class OnScreen {
   condition = $state.raw<Condition>({ kind: "loading" });
   hello = $state.raw(noSessionState.hello);
   isSimulated = $derived(current.simulation !== null);
-  /** The run's stores have bugs that were corrected later. */
   /** The stores are another program's, and only their messages are seen. Nothing may be shown or said that needs more. */
   isInferred = $derived(this.reduced.stores[0]?.inferred !== undefined);
   capabilities = $derived(withIncluded(this.hello?.capabilities ?? []));
