@@ -393,10 +393,10 @@ export class LessonPlayer {
     }
     let config = sceneConfig(scene.settings, from?.run.config ?? defaults, ({ line, sentence }) => this.#report(line, sentence));
     if (scene.logs) {
-      const result = await addSceneLogs(config, scene.logs, this.lesson.revision);
+      const { config: withLogs, mistake } = await addSceneLogs(config, scene.logs, this.lesson.revision);
       if (turn !== this.#turn) return;
-      if ("sentence" in result) this.#report(result.line, result.sentence);
-      else config = result;
+      if (mistake) this.#report(mistake.line, mistake.sentence);
+      config = withLogs;
     }
     this.#clusters++;
     const run = from ? repeatRun(from.run, config, repeats.without, begin!.run) : create(RunSchema, { config });

@@ -43,8 +43,8 @@ interface MigratedLogs {
   readonly reading: Reading;
   /** The text has several readings, and got the first. */
   readonly ambiguity?: NonNullable<Reading["problem"]>;
-  /** Says why the leaders and current terms were left out. */
-  readonly withoutRoles?: string;
+  /** Says why the leaders and current terms were left out. That is a mistake if the lesson says that it was written since they count. */
+  readonly withoutRoles?: { readonly sentence: string; readonly isMistake: boolean };
 }
 
 /** Reads the logs of a scene. Version 0.3 took the first reading of some ambiguous ones. */
@@ -62,8 +62,9 @@ function migrateRoles(reading: Analysis, analyzer: Analyzer, revision: Lesson["r
   const isImpossible = reading.possible === false;
   const stores = reading.stores.map((store) => ({ ...store, term: 0, inTermZero: false, leads: false }));
   if (isImpossible ? analyzer.refute(stores).length > 0 : !(isOf03 && hasRoles)) return { reading };
-  const withoutRoles = isImpossible
+  const sentence = isImpossible
     ? joinSentences([wordSentences(reading.reason), t("The lesson therefore starts without leaders and current terms.")])
     : t("The lesson names the revision of version 0.3, so it starts without leaders and current terms.");
+  const withoutRoles = { sentence, isMistake: revision !== undefined && !isOf03 };
   return { reading: { ...reading, possible: isImpossible || reading.possible, stores }, withoutRoles };
 }

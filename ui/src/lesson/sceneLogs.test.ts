@@ -6,10 +6,11 @@ import { parseLesson } from "./parseLesson";
 import { addSceneLogs, logWarnings } from "./sceneLogs";
 
 /** The logs begin in line 6. */
-function start(logs: string) {
+async function start(logs: string) {
   const { steps, mistakes } = parseLesson(`# Title\n\nPromise.\n\n\`\`\`logs\n${logs}\n\`\`\`\n\nText.`);
   expect(mistakes).toEqual([]);
-  return addSceneLogs(create(ConfigSchema, { stores: 5, members: 3 }), steps[0].scene!.logs!);
+  const { config, mistake } = await addSceneLogs(create(ConfigSchema, { stores: 5, members: 3 }), steps[0].scene!.logs!);
+  return mistake ?? config;
 }
 
 test("a block of logs is a scene, and decides about the stores", async () => {
@@ -67,4 +68,14 @@ test("logs that version 0.3 started still do if only their leader is impossible,
   expect(await logWarnings(parseLesson(`# Title\n\nPromise.\n\n\`\`\`logs\n${logs}\n\`\`\`\n\nText.`))).toEqual([
     { line: 5, sentence: expect.stringMatching(/^Leader cannot have won term 2.*starts without leaders/) },
   ]);
+});
+
+test.each([2, 3, "latest"] as const)("with revision %s, an impossible leader is a mistake, and the lesson still starts", async (value) => {
+  const lesson = parseLesson("# Title\n\nPromise.\n\n```logs\nS1 (leader): 1 1\nS2: 1 1 1\n```\n\nText.");
+  const revision = { line: 1, value };
+  expect(await addSceneLogs(create(ConfigSchema), lesson.steps[0].scene!.logs!, revision)).toMatchObject({
+    config: { givenLogs: [{ terms: [1, 1], leads: false }, { terms: [1, 1, 1] }] },
+    mistake: { line: 5, sentence: expect.stringMatching(/^S1 cannot have won.*starts without leaders/) },
+  });
+  expect(await logWarnings({ ...lesson, revision })).toEqual([]);
 });

@@ -9,18 +9,22 @@ import { loadAdvice } from "../source/staticSite";
 import type { Lesson, Mistake, Scene } from "./lesson";
 import { migrateLogs } from "./migrateLesson";
 
-/** Returns the settings with these logs, or why there can be none. */
+/** Returns the settings with these logs. If they cannot start as they are written, it also says why. */
 export async function addSceneLogs(
   config: Config,
   { line, lines }: NonNullable<Scene["logs"]>,
   revision?: Lesson["revision"],
-): Promise<Config | Mistake> {
+): Promise<{ config: Config; mistake?: Mistake }> {
   const analyzer = await loadAnalyzer().catch(() => null);
-  if (!analyzer) return { line, sentence: joinSentences([t("The logs of this step could not be loaded."), loadAdvice()]) };
-  const { reading } = migrateLogs(lines.map(({ text }) => text).join("\n"), analyzer, revision);
-  if (reading.problem) return { line: lines[reading.problem.line - 1]?.line ?? line, sentence: wordProblem(reading.problem) };
+  if (!analyzer)
+    return { config, mistake: { line, sentence: joinSentences([t("The logs of this step could not be loaded."), loadAdvice()]) } };
+  const { reading, withoutRoles } = migrateLogs(lines.map(({ text }) => text).join("\n"), analyzer, revision);
+  const { problem } = reading;
+  if (problem) return { config, mistake: { line: lines[problem.line - 1]?.line ?? line, sentence: wordProblem(problem) } };
   const refusal = refuseStart(reading);
-  return refusal ? { line, sentence: refusal } : withGivenLogs(config, reading);
+  if (refusal) return { config, mistake: { line, sentence: refusal } };
+  const mistake = withoutRoles?.isMistake ? { line, sentence: withoutRoles.sentence } : undefined;
+  return { config: withGivenLogs(config, reading), mistake };
 }
 
 /** A lesson has no buttons for the choices, so it says how to write each. */
@@ -51,7 +55,7 @@ export async function logWarnings(lesson: Lesson): Promise<Mistake[]> {
     if (!analyzer) return [];
     const { reading, ambiguity, withoutRoles } = migrateLogs(lines.map(({ text }) => text).join("\n"), analyzer, lesson.revision);
     if (reading.problem) return [];
-    const ofStart = withoutRoles ? [withoutRoles] : warnOfStart(reading);
+    const ofStart = !withoutRoles ? warnOfStart(reading) : withoutRoles.isMistake ? [] : [withoutRoles.sentence];
     // Logs that were rewritten have their ignored parts as comments, which the author has not written.
     const remarks = reading.remarks.map(wordSentence).map((remark) => (ambiguity ? remark.replaceAll("// ", "") : remark));
     const warnings = [...remarks, ...ofStart].map((sentence) => ({ line, sentence }));

@@ -28,15 +28,14 @@ export interface WrittenScene {
 export async function writeScene(wanted: Config, defaults: Config): Promise<WrittenScene> {
   const leftOut: string[] = [];
   const logs = writeGivenLogs(wanted);
-  const read = logs.length > 0 ? await addSceneLogs(defaults, { line: 0, lines: numbered(logs) }) : defaults;
-  const hasMistake = "sentence" in read;
-  if (hasMistake) {
-    const reason = read.sentence;
+  const read = logs.length > 0 ? await addSceneLogs(defaults, { line: 0, lines: numbered(logs) }) : { config: defaults };
+  if (read.mistake) {
+    const reason = read.mistake.sentence;
     leftOut.push(t("The lesson starts with empty logs instead of the given ones: {reason}", { reason }));
   }
 
   const settings = [`revision ${wanted.revision}`];
-  let config = { ...(hasMistake ? defaults : read), revision: wanted.revision };
+  let config = { ...read.config, revision: wanted.revision };
   for (const write of settingWriters) {
     for (const setting of [write(wanted, config) || []].flat()) {
       const mistakes: Mistake[] = [];
@@ -49,7 +48,7 @@ export async function writeScene(wanted: Config, defaults: Config): Promise<Writ
     leftOut.push(t("A lesson cannot set {setting}, so it uses the default.", { setting }));
   }
   const setup = setupActions(wanted, config);
-  return { settings, logs: hasMistake ? [] : logs, config, setup, leftOut };
+  return { settings, logs: read.mistake ? [] : logs, config, setup, leftOut };
 }
 
 function numbered(lines: readonly string[]): MarkdownLine[] {
