@@ -11,16 +11,16 @@ import (
 // This file has all that Open does for an engine which an earlier version has written.
 
 // migrations is what Open has found out about such an engine.
-type migrations struct{ lostReplicasIn02 bool }
+type migrations struct{ hasUnexplainedRemoval bool }
 
-// LostReplicasIn02 reports whether version 0.2 or an earlier one has removed a replica from this store. They did not record why.
-func (s *Store) LostReplicasIn02() bool { return s.migrations.lostReplicasIn02 }
+// HasUnexplainedRemoval reports whether version 0.2 or an earlier one has removed a replica from this store. They did not record why.
+func (s *Store) HasUnexplainedRemoval() bool { return s.migrations.hasUnexplainedRemoval }
 
 // noteTombstone recognizes a tombstone of 0.2: it has other members, but not their conf_ver.
 func (m *migrations) noteTombstone(state *raftserverpb.RegionLocalState, storeID uint64) {
 	isOnOtherStore := func(p *metapb.Peer) bool { return p.GetStoreId() != storeID }
 	if state.GetMembersConfVer() == 0 && slices.ContainsFunc(state.GetRegion().GetPeers(), isOnOtherStore) {
-		m.lostReplicasIn02 = true
+		m.hasUnexplainedRemoval = true
 	}
 }
 

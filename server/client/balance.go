@@ -139,7 +139,7 @@ func (b *balancing) stores(ctx context.Context) (stores []balance.Store, err err
 			return nil, errors.New("a viewer's token allows only reading and watching: a balance needs an operator's token")
 		}
 		stores = append(stores, balance.Store{
-			ID: s.ID, Up: s.Err == nil, Drained: s.lostReplicasIn02,
+			ID: s.ID, Up: s.Err == nil, Drained: s.mayBeDrained,
 			NoLeaders: verdicts[s.ID].NoLeaders, NoReplicas: verdicts[s.ID].NoReplicas, RoomBytes: roomOf(s),
 		})
 	}

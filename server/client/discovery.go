@@ -298,7 +298,7 @@ type StoreInfo struct {
 	// Facts are read-only. They are nil if the store does not respond, unless its certificate has expired.
 	Facts *rpcpb.StoreFacts
 
-	readOnly, lostReplicasIn02 bool
+	readOnly, mayBeDrained bool
 }
 
 // describe adds what a store at the address has responded.
@@ -311,7 +311,7 @@ func (s *StoreInfo) describe(d *rpcpb.DescribeResponse, err error) {
 	if isExpiredCertificate(err) {
 		s.Facts = &rpcpb.StoreFacts{CertificateExpired: true}
 	}
-	s.readOnly, s.lostReplicasIn02 = d.GetReadOnly(), d.GetLostReplicasIn02()
+	s.readOnly, s.mayBeDrained = d.GetReadOnly(), d.GetLostReplicasIn02()
 }
 
 // Stores asks every store, and returns all whose ids are known, sorted by id.

@@ -234,7 +234,7 @@ func (l *loop) describe(fromRegion uint64) *rpcpb.DescribeResponse {
 		return l.description
 	}
 	d := l.n.describeWithoutRegions()
-	d.LostReplicasIn02 = l.store.LostReplicasIn02()
+	d.LostReplicasIn02 = l.store.HasUnexplainedRemoval()
 	ids := l.store.RegionIDs()
 	first, _ := slices.BinarySearch(ids, fromRegion)
 	if ids = ids[first:]; len(ids) > describeRegionsMax {
