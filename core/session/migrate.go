@@ -116,8 +116,7 @@ func (j *migrateJob) finish(s *Session) (done bool, err error) {
 	if j.world, err = newBranchWorld(current, true); err != nil {
 		return true, err
 	}
-	// Like its actions, the run's position keeps its time.
-	j.run.Config, j.run.ByTime = current.config, true
+	j.run.Config, j.isMigrated = current.config, true
 	s.open(j.opening)
 	s.reply(&sessionpb.Reply{Result: &sessionpb.Reply_Migration{Migration: j.report}})
 	return s.job == job(j), nil

@@ -154,6 +154,26 @@ func TestARunOfAnOlderVersionWhoseStepsDoNotFitPlaysItsActionsAtTheirTimes(t *te
 	}
 }
 
+func TestAMigratedRunStillStandsBeforeTheActionThatItsUserHasGoneBackOver(t *testing.T) {
+	w, err := sim.New(sim.DefaultConfig())
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.RunUntil(3_000_000)
+	for _, otherSteps := range []uint64{0, 7} {
+		crash := &sessionpb.Action{AfterStep: w.Steps() + otherSteps, AtMicros: w.Now(),
+			Action: &sessionpb.Action_CrashStore{CrashStore: &sessionpb.CrashStore{StoreId: 5}}}
+		run := &sessionpb.Run{Config: sim.DefaultConfig(), Actions: []*sessionpb.Action{crash}, Steps: crash.AfterStep, NowMicros: w.Now()}
+		run.Config.Revision--
+		if o := open(t, run, false); o.crashedAt(5, w.Now()) || o.status.GetActionsAhead() != 1 || o.status.GetNowMicros() != w.Now() {
+			t.Errorf("in a session, the run stands at %v", o.status)
+		}
+		if played, err := sim.Play(run); err != nil || played.Store(5) == nil || played.Now() != w.Now() {
+			t.Errorf("a player has crashed S5, or has failed: %v", err)
+		}
+	}
+}
+
 func (o *opened) crashedAt(storeID uint64, micros int64) bool {
 	for _, e := range o.events {
 		if e.GetStoreCrashed() != nil && e.GetStoreId() == storeID && e.GetTimeMicros() == micros {

@@ -51,6 +51,8 @@ func (r *replay) progress(what string) *sessionpb.Work {
 // resumeRunJob replays a run up to the position at which it was shared.
 type resumeRunJob struct {
 	run *sessionpb.Run
+	// isMigrated means that the steps of the position may not fit its time; see sim.World.Reached.
+	isMigrated bool
 	// before is what the session had. It is restored if the run never reaches the position.
 	before struct {
 		branches []*branch
@@ -96,8 +98,10 @@ func (j *resumeRunJob) isAtTarget(w *branchWorld) bool {
 		due, _, ok := w.due()
 		return !ok || due > j.run.GetNowMicros()
 	}
-	if j.run.GetNowMicros() > sessionpb.RunMicrosMax {
-		return w.action >= int(j.run.GetActionsDone()) && w.Reached(j.run.GetSteps(), j.run.GetNowMicros(), false)
+	if j.isMigrated || j.run.GetNowMicros() > sessionpb.RunMicrosMax {
+		due, isAction, _ := w.due()
+		precedesAction := isAction && due >= j.run.GetNowMicros()
+		return w.action >= int(j.run.GetActionsDone()) && (precedesAction || w.Reached(j.run.GetSteps(), j.run.GetNowMicros(), false))
 	}
 	return w.Steps() >= j.run.GetSteps() && w.action >= int(j.run.GetActionsDone())
 }

@@ -300,10 +300,11 @@ type opening struct {
 	world            *branchWorld
 	branches         []*branch
 	restoresPosition bool
+	isMigrated       bool
 }
 
 func (s *Session) open(o opening) {
-	j := &resumeRunJob{run: o.run}
+	j := &resumeRunJob{run: o.run, isMigrated: o.isMigrated}
 	j.before.branches, j.before.world = s.branches, s.world
 	s.branches, s.branchesChanged = o.branches, true
 	s.world, s.memory = o.world, memoryWatch{hadCopy: true}

@@ -22,6 +22,8 @@ type stepJob struct {
 	storeID uint64
 	// deadline is the time to go to, or when waiting for an event is no longer worthwhile.
 	began, deadline int64
+	// steps, if set, is a place within the instant of the deadline.
+	steps *uint64
 	// ticked has the stores that have ticked since the step began.
 	ticked map[uint64]bool
 }
@@ -32,7 +34,7 @@ func (s *Session) step(c *sessionpb.Step) error {
 	case j.unit < sessionpb.StepUnit_STEP_UNIT_EVENT || j.unit > sessionpb.StepUnit_STEP_UNIT_TICK_ALL:
 		return fmt.Errorf("unknown step unit %d", j.unit)
 	case j.unit == sessionpb.StepUnit_STEP_UNIT_TIME:
-		j.deadline = c.GetNowMicros()
+		j.deadline, j.steps = c.GetNowMicros(), c.Steps
 		if j.deadline < s.world.Now() {
 			return errors.New("a step cannot go back in time")
 		}
@@ -72,7 +74,8 @@ func (j *stepJob) status(s *Session) *sessionpb.Work {
 func (j *stepJob) work(s *Session) (bool, error) {
 	if len(s.pending) == 0 {
 		due, ok := s.due()
-		if j.unit == sessionpb.StepUnit_STEP_UNIT_TIME && (!ok || due > j.deadline) {
+		isWithinInstant := j.steps != nil && due == j.deadline && s.world.Steps() == *j.steps
+		if j.unit == sessionpb.StepUnit_STEP_UNIT_TIME && (!ok || due > j.deadline || isWithinInstant) {
 			return true, s.world.AdvanceTo(j.deadline)
 		}
 		if ok && due > j.deadline {

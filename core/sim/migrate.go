@@ -61,15 +61,13 @@ func hasUnknownFields(m protoreflect.Message) (has bool) {
 	return has
 }
 
-// placeByTime returns a copy of a run that has this revision, and whose end is only a time.
+// inThisRevision returns a copy of a run that names this revision.
 //
-// An action keeps its number of steps, which now only places it among the steps of its instant. If the run has taken as many as it did,
-// the action comes between the same two. Otherwise it comes after all of them; see World.Reached.
-func placeByTime(run *sessionpb.Run) *sessionpb.Run {
+// Each action keeps its number of steps, which now only places it among the steps of its instant. If the run has taken as many as it did,
+// the action comes between the same two. Otherwise it comes after all of them; see World.Reached. The same holds for the run's position.
+func inThisRevision(run *sessionpb.Run) *sessionpb.Run {
 	run = proto.CloneOf(run)
 	run.Version, run.Config.Revision = core.Version, core.Revision
-	// Past the limit of time, it is the run's steps that limit the work; see validateWork.
-	run.ByTime = run.GetNowMicros() <= sessionpb.RunMicrosMax
 	return run
 }
 

@@ -81,7 +81,7 @@ func NewPlayer(run *sessionpb.Run, observers ...Observer) (*Player, error) {
 	var migration *sessionpb.Migration
 	if NeedsMigration(run) {
 		migration = &sessionpb.Migration{FromRevision: run.GetConfig().GetRevision()}
-		run = placeByTime(run)
+		run = inThisRevision(run)
 	}
 	w, err := New(run.GetConfig(), observers...)
 	if err != nil {

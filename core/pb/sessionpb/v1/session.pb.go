@@ -1948,7 +1948,9 @@ type Step struct {
 	// For TICK; 0: any store.
 	StoreId uint64 `protobuf:"varint,2,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
 	// For TIME.
-	NowMicros     int64 `protobuf:"varint,3,opt,name=now_micros,json=nowMicros,proto3" json:"now_micros,omitempty"`
+	NowMicros int64 `protobuf:"varint,3,opt,name=now_micros,json=nowMicros,proto3" json:"now_micros,omitempty"`
+	// For TIME: stop within that instant if the run has taken exactly this many steps.
+	Steps         *uint64 `protobuf:"varint,4,opt,name=steps,proto3,oneof" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1986,6 +1988,13 @@ func (x *Step) GetStoreId() uint64 {
 func (x *Step) GetNowMicros() int64 {
 	if x != nil {
 		return x.NowMicros
+	}
+	return 0
+}
+
+func (x *Step) GetSteps() uint64 {
+	if x != nil && x.Steps != nil {
+		return *x.Steps
 	}
 	return 0
 }
@@ -4465,12 +4474,14 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x05Reset\x12#\n" +
 	"\x03run\x18\x01 \x01(\v2\x11.sessionpb.v1.RunR\x03run\x12)\n" +
 	"\x10restore_position\x18\x02 \x01(\bR\x0frestorePosition\x124\n" +
-	"\bbranches\x18\x04 \x01(\v2\x18.sessionpb.v1.BranchListR\bbranchesJ\x04\b\x03\x10\x04R\x0flatest_revision\"l\n" +
+	"\bbranches\x18\x04 \x01(\v2\x18.sessionpb.v1.BranchListR\bbranchesJ\x04\b\x03\x10\x04R\x0flatest_revision\"\x91\x01\n" +
 	"\x04Step\x12*\n" +
 	"\x04unit\x18\x01 \x01(\x0e2\x16.sessionpb.v1.StepUnitR\x04unit\x12\x19\n" +
 	"\bstore_id\x18\x02 \x01(\x04R\astoreId\x12\x1d\n" +
 	"\n" +
-	"now_micros\x18\x03 \x01(\x03R\tnowMicros\"\x8d\x01\n" +
+	"now_micros\x18\x03 \x01(\x03R\tnowMicros\x12\x19\n" +
+	"\x05steps\x18\x04 \x01(\x04H\x00R\x05steps\x88\x01\x01B\b\n" +
+	"\x06_steps\"\x8d\x01\n" +
 	"\x04Play\x12&\n" +
 	"\x04pace\x18\x01 \x01(\x0e2\x12.sessionpb.v1.PaceR\x04pace\x12\x1b\n" +
 	"\tspeed_ppm\x18\x02 \x01(\x03R\bspeedPpm\x12#\n" +
@@ -4978,6 +4989,7 @@ func file_sessionpb_v1_session_proto_init() {
 		(*Command_GetPast)(nil),
 		(*Command_GetKeys)(nil),
 	}
+	file_sessionpb_v1_session_proto_msgTypes[15].OneofWrappers = []any{}
 	file_sessionpb_v1_session_proto_msgTypes[29].OneofWrappers = []any{}
 	file_sessionpb_v1_session_proto_msgTypes[30].OneofWrappers = []any{
 		(*Reply_Hash)(nil),
