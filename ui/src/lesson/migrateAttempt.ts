@@ -2,53 +2,56 @@
 import { create } from "@bufbuild/protobuf";
 import { MigratedActionSchema, MigrationSchema, type Migration, type Run } from "../pb/sessionpb/v1/run_pb";
 import { StepUnit } from "../pb/sessionpb/v1/session_pb";
-import { handInCommandsMax, type Attempt } from "./attempt";
+import { handInCommandsMax, type Attempt, type RunPosition } from "./attempt";
 import type { UnseenCluster } from "./checkLesson";
 
 /**
  * Gives the reader's actions, at their times, to the run with which the task begins today. If that
  * begins later than it did, the first of them wait for it. The core finds their messages. Resolves
- * with null if the attempt cannot be played.
+ * with null if the attempt cannot be played. failedLines: how many commands of the lesson fail
+ * today. The stored run has their actions, and ofLesson does not.
  */
 export async function migrateAttempt(
   { run, start }: Attempt,
   ofLesson: Run,
+  failedLines: number,
   cluster: UnseenCluster,
 ): Promise<{ attempt: Attempt; migration: Migration } | null> {
   const done = run.actions.slice(0, run.actionsDone);
-  let first = Math.min(ofLesson.actionsDone, start.actionsDone);
+  let first = Math.min(ofLesson.actionsDone + failedLines, start.actionsDone);
   // A scene that repeats another one has actions that are still to come. Only those go by time alone.
-  while (first < ofLesson.actions.length && done[first]?.byTime) first++;
+  while (done[first]?.byTime) first++;
   if (done.length - first > handInCommandsMax) return null;
   const reset = await cluster.send({ case: "reset", value: { run: ofLesson, restorePosition: true } });
   if (reset?.failure !== "") return null;
 
-  const runAt = async (nowMicros: bigint): Promise<Run | null> => {
+  const goTo = async (nowMicros: bigint, steps: bigint): Promise<boolean> => {
+    if (nowMicros < cluster.state.status!.nowMicros) return true;
+    const stepped = await cluster.send({ case: "step", value: { unit: StepUnit.TIME, nowMicros, steps } });
     // A violation can end a step early.
-    while (nowMicros > cluster.state.status!.nowMicros) {
-      const stepped = await cluster.send({ case: "step", value: { unit: StepUnit.TIME, nowMicros } });
-      if (stepped?.failure !== "") return null;
-    }
+    return stepped?.failure === "" && (cluster.state.status!.nowMicros >= nowMicros || goTo(nowMicros, steps));
+  };
+  const exportRun = async (): Promise<Run | null> => {
     const exported = await cluster.send({ case: "exportRun", value: {} });
     return exported?.result.case === "run" ? exported.result.value : null;
   };
   const migration = create(MigrationSchema, { fromRevision: run.config!.revision });
-  const give = async (from: number, to: number, endMicros: bigint): Promise<Run | null> => {
+  const give = async (from: number, to: number, end: RunPosition): Promise<Run | null> => {
     for (const [at, saved] of done.slice(from, to).entries()) {
-      const reply = (await runAt(saved.atMicros)) && (await cluster.send({ case: "act", value: { action: saved } }));
+      const reply = (await goTo(saved.atMicros, saved.afterStep)) && (await cluster.send({ case: "act", value: { action: saved } }));
       if (!reply) return null;
       const { failure } = reply;
-      const message = saved.message || failure ? undefined : (await runAt(0n))?.actions.at(-1)?.message;
+      const message = saved.message || failure ? undefined : (await exportRun())?.actions.at(-1)?.message;
       if (!failure && !message) continue;
       const action = { ...saved, message: saved.message ?? message };
       migration.actions.push(create(MigratedActionSchema, { number: from + at + 1, action, failure }));
     }
-    return runAt(endMicros);
+    return (await goTo(end.nowMicros, end.steps)) ? exportRun() : null;
   };
   const beforeTask = Math.max(first, start.actionsDone);
-  const newStart = beforeTask > first ? await give(first, beforeTask, start.nowMicros) : ofLesson;
+  const newStart = beforeTask > first ? await give(first, beforeTask, start) : ofLesson;
   // The attempt keeps the time that it had after its last action, even if that action had to wait.
   const waitedMicros = ofLesson.nowMicros > start.nowMicros ? ofLesson.nowMicros - start.nowMicros : 0n;
-  const newRun = newStart && (await give(beforeTask, done.length, run.nowMicros + waitedMicros));
+  const newRun = newStart && (await give(beforeTask, done.length, { ...run, nowMicros: run.nowMicros + waitedMicros }));
   return newRun && { attempt: { run: newRun, start: newStart }, migration };
 }

@@ -104,6 +104,30 @@ test("in a solution of another revision, a command finds its message, or says wh
   expect(migrated?.migration.actions).toMatchObject([{ failure: "", action: { message: attempt.run.actions.at(-2)!.message } }]);
 });
 
+test.each(["drop 9999", "crash S9"])("if the lesson's `%s` fails today, its later commands do not count as the student's", async (line) => {
+  const sourceWith = (command: string): string => lessonWith("check S5 is down", `seed 68\n2 s\n${command}\nput city Kyoto`);
+  const attempt = await attemptWith("crash S5", sourceWith("get city"));
+  const judged = await judge(sourceWith(line), ofOtherRevision(attempt, true));
+  expect(judged).toMatchObject({ flaw: "", hasOwnStart: false, commands: [{ text: "crash S5" }] });
+  expect(judged.migrated?.mistakes).toMatchObject([{ line: 8 }]);
+});
+
+test("in a solution of another revision, a command between two steps of an instant stays there", async () => {
+  const source = lessonWith("check S5 is down", "seed 68\njitter 0 ms\nuntil S1 leads");
+  const player = await begin(source, 1);
+  await cluster.send({ case: "step", value: { unit: StepUnit.MESSAGE } });
+  const { messages } = cluster.state.cluster;
+  const { id } = messages.find(({ dueMicros }) => dueMicros === Number(cluster.state.status!.nowMicros))!;
+  for (const action of [`drop ${id}`, "crash S5"].flatMap((text) => player.parse(text).actions)) {
+    await cluster.send({ case: "act", value: { action } });
+  }
+  const attempt = await exportAttempt(player);
+  attempt.run.config!.revision--;
+  const judged = await judge(source, attempt);
+  expect(judged.migrated?.migration.actions).toEqual([]);
+  expect(judged.commands.map(({ text }) => text)).toEqual([`drop ${id}`, "crash S5"]);
+});
+
 test("a stored solution continues its lesson although its actions have only the numbers of their messages", async () => {
   const source = lessonWith("check S2 is down", "seed 68\nuntil a store asks for votes\n1 ms\ndrop 2");
   const attempt = await attemptWith("crash S2", source);

@@ -8,7 +8,7 @@ import { joinSentences } from "../../model/words/format";
 import type { Action, Migration, Run } from "../../pb/sessionpb/v1/run_pb";
 import { continuesLesson, handInCommandsMax, isSamePosition, positionBefore, readersActions, type Attempt } from "../attempt";
 import type { UnseenCluster } from "../checkLesson";
-import type { Task } from "../lesson";
+import type { Mistake, Task } from "../lesson";
 import { LessonPlayer } from "../lessonPlayer";
 import { migrateAttempt } from "../migrateAttempt";
 import { outcomeMicrosMax } from "../taskAttempt";
@@ -31,8 +31,8 @@ export interface Judgement {
   readonly hasOwnStart: boolean;
   /** The last event of the attempt; 0 if it cannot be played. */
   readonly endSeq: number;
-  /** Set if the attempt was made in another revision: the attempt that was judged in its place. */
-  readonly migrated?: { readonly attempt: Attempt; readonly migration: Migration };
+  /** Set if the attempt was made in another revision: the attempt that was judged in its place, and the lesson's lines that fail today. */
+  readonly migrated?: { readonly attempt: Attempt; readonly migration: Migration; readonly mistakes: readonly Mistake[] };
 }
 
 interface Given {
@@ -55,8 +55,10 @@ export async function judgeHandIn({ lesson, step, attempt }: HandIn, cluster: Un
   player.stop();
   await cluster.send({ case: "setWatches", value: {} });
   if (!needsMigration(attempt.run, cluster.state.hello)) return judgeAttempt(attempt, ofLesson, player, cluster);
-  const migrated = await migrateAttempt(attempt, ofLesson, cluster);
-  return migrated ? { ...(await judgeAttempt(migrated.attempt, ofLesson, player, cluster)), migrated } : unplayable(isOtherRun);
+  const mistakes = [...player.mistakes];
+  const migrated = await migrateAttempt(attempt, ofLesson, player.failedLines.size, cluster);
+  if (!migrated) return unplayable(isOtherRun);
+  return { ...(await judgeAttempt(migrated.attempt, ofLesson, player, cluster)), migrated: { ...migrated, mistakes } };
 }
 
 async function judgeAttempt(attempt: Attempt, ofLesson: Run, player: LessonPlayer, cluster: UnseenCluster): Promise<Judgement> {

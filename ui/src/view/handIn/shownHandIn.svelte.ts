@@ -22,7 +22,8 @@ class ShownHandIn {
     this.judgement = judgement;
     await onScreen.loaded();
     if (!signal.aborted) await this.play();
-    if (!signal.aborted && !(judgement instanceof Error) && judgement.migrated) showMigration(judgement.migrated.migration);
+    const migrated = judgement instanceof Error ? undefined : judgement.migrated;
+    if (!signal.aborted && migrated) showMigration(migrated.migration, { mistakes: migrated.mistakes });
   }
 
   /** Plays from the beginning of the task to the end of the attempt. */

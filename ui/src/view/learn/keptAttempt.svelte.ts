@@ -5,7 +5,6 @@ import type { LessonPlayer } from "../../lesson/lessonPlayer";
 import { migrateAttempt } from "../../lesson/migrateAttempt";
 import { withUnseenSimulation } from "../../lesson/unseenSimulation";
 import { needsMigration } from "../../model/runs/revision";
-import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { tabStorage } from "../../source/storage";
 import { showMigration } from "../session/migrationNotice.svelte";
 import { onScreen } from "../session/onScreen.svelte";
@@ -54,7 +53,7 @@ export class KeptAttempt {
     const { lesson, step, hints = 0 } = this.#beforeReload;
     const isSameTask = lesson === this.#lesson && step === player.stepIndex && player.taskAttempt !== null;
     const stored = isSameTask && !player.wandered ? readAttempt(this.#beforeReload) : null;
-    const attempt = stored && needsMigration(stored.run, onScreen.hello) ? await migrate(stored, player.taskStart!) : stored;
+    const attempt = stored && needsMigration(stored.run, onScreen.hello) ? await migrate(stored, player) : stored;
     if (attempt && isCurrent() && step === player.stepIndex && !player.wandered) {
       player.hints = Math.min(Number(hints) || 0, player.step.task!.hints.length);
       if (await player.resume(attempt)) this.#beforeReload = {};
@@ -82,8 +81,11 @@ export class KeptAttempt {
   }
 }
 
-async function migrate(attempt: Attempt, ofLesson: Run): Promise<Attempt | null> {
-  const migrated = await withUnseenSimulation((cluster) => migrateAttempt(attempt, ofLesson, cluster), onScreen.signal).catch(() => null);
+async function migrate(attempt: Attempt, { taskStart, failedLines }: LessonPlayer): Promise<Attempt | null> {
+  const migrated = await withUnseenSimulation(
+    (cluster) => migrateAttempt(attempt, taskStart!, failedLines.size, cluster),
+    onScreen.signal,
+  ).catch(() => null);
   if (migrated) showMigration(migrated.migration);
   return migrated?.attempt ?? null;
 }

@@ -68,7 +68,7 @@ function receive({ frame, reset, replayed, switched }: Change): void {
     current.skipped = () => toSentence(fromCore(skipped.failure));
     notices.inform(current.skipped);
   }
-  for (const { result } of frame.replies) if (result.case === "migration") showMigration(result.value, current.saveOriginal);
+  for (const { result } of frame.replies) if (result.case === "migration") showMigration(result.value, { action: current.saveOriginal });
   if (onScreen.playing && !notices.current && !current.saidForgetting && current.simulation?.events?.startSeq) {
     current.saidForgetting = true;
     notices.inform(() =>
