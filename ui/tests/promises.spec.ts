@@ -113,7 +113,9 @@ for (const isClosed of [false, true]) {
     await playground.button("Share").click();
     await playground.button("Save the originals").click();
     await expect.poll(() => files.length).toBe(2);
-    const saved = await Promise.all(files.map(async (file) => fromJsonString(RunSchema, readFileSync(await file.path(), "utf8"))));
+    const texts = await Promise.all(files.map(async (file) => readFileSync(await file.path(), "utf8")));
+    expect(texts.join()).toContain('"note": "As it was sent"');
+    const saved = texts.map((text) => fromJsonString(RunSchema, text, { ignoreUnknownFields: true }));
     expect(saved.map(({ config }) => config?.revision)).toEqual([1, 1]);
     const crashed = saved.map(({ actions }) =>
       actions.flatMap(({ action }) => (action.case === "crashStore" ? Number(action.value.storeId) : [])),
@@ -121,6 +123,16 @@ for (const isClosed of [false, true]) {
     expect(crashed.sort()).toEqual([[2], [5]]);
   });
 }
+
+test("if the browser cannot keep the original of a migrated run, the notice says so", async ({ page, playground }) => {
+  await writeStorage(page, load("version-0.4.0-b97bfa60", "branches-of-revision-1.json.gz") as Visit["stored"]);
+  // A database of a later version cannot be opened.
+  await page.evaluate(() => new Promise((resolve) => (indexedDB.open("raftplay originals", 2).onsuccess = resolve)));
+  await page.goto("./");
+  const saved = page.waitForEvent("download");
+  await playground.button("Save the original now: this browser cannot keep it").click();
+  expect((await saved).suggestedFilename()).toContain("original");
+});
 
 test("the links and the addresses of all releases still work", async ({ page, playground, request }) => {
   const visits = releasesWith("visit.json.gz").map((release) => ({ release, visit: load(release, "visit.json.gz") as Visit }));

@@ -159,6 +159,20 @@ test("opening a long run can be stopped, and the previous one restored", async (
   await expect(playground.answers).toContainText("put city Kyoto");
 });
 
+test("a run that is stopped while it is migrated does not replace the open one", async ({ playground, page }) => {
+  await playground.open();
+  await playground.order("put city Kyoto");
+  const { config } = JSON.parse(readFileSync("../core/session/testdata/version-0.1.0/late.json").toString()) as { config: object };
+  await playground.button("Share").click();
+  const run = { config, actions: [{ atMicros: "3600000000000", byTime: true, crashStore: { storeId: "1" } }] };
+  await page.locator("input[type=file]").setInputFiles({ name: "run.json", mimeType: "application/json", buffer: Buffer.from(JSON.stringify(run)) });
+  await page.keyboard.press("Escape");
+  await playground.button("Stop here").click();
+  await expect(page.getByText("The run was not opened, because you stopped it")).toBeVisible();
+  await expect(page.getByText("A new run with seed")).toBeHidden();
+  await expect(playground.answers).toContainText("put city Kyoto");
+});
+
 test("scenes that the user has only looked at do not take away the way back", async ({ playground, page }) => {
   await playground.open();
   await playground.order("crash S2");

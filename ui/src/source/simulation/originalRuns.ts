@@ -3,22 +3,21 @@
  * save it at any time. The version that made it can still play it exactly.
  */
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
+import { createStore, get, update } from "idb-keyval";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
-import type { BranchList } from "../../pb/sessionpb/v1/session_pb";
+import { withNote } from "../runs/runNote";
 import { base64url, fromBase64url } from "../runs/shareLink";
-import { sharedStorage } from "../storage";
+import type { BranchesAtExit } from "./savedRun";
 
-const key = "raftplay.originalRuns";
+const store = createStore("raftplay originals", "runs");
 
-const encodedRuns = (): string[] => sharedStorage.get(key).split(" ").filter(Boolean);
-
-/** Returns the runs of all branches, beginning with the open one. */
-export function keepOriginal(run: Run, list?: BranchList): Run[] {
-  const others = list?.branches.filter(({ id }) => id !== list.branchId).map((branch) => atLastAction(branch.run!)) ?? [];
-  const runs = [run, ...others];
-  const encoded = new Set([...encodedRuns(), ...runs.map((each) => base64url(toBinary(RunSchema, each)))]);
-  sharedStorage.set(key, [...encoded].join(" "));
-  return runs;
+/** The run of each branch, beginning with the open one. Its note is the branch's name. */
+export function runsOfBranches(run: Run, branches?: BranchesAtExit): Run[] {
+  if (!branches) return [run];
+  const { list, labels } = branches;
+  const named = (each: Run, id: number): Run => withNote(each, labels.get(id)?.name ?? "");
+  const others = list.branches.filter(({ id }) => id !== list.branchId);
+  return [named(run, list.branchId), ...others.map((branch) => named(atLastAction(branch.run!), branch.id))];
 }
 
 /** The run of a branch has no position of its own. */
@@ -28,13 +27,22 @@ function atLastAction(run: Run): Run {
   return { ...run, actionsDone: run.actions.length, steps: last?.afterStep ?? 0n, nowMicros: last?.atMicros ?? 0n, byTime };
 }
 
-/** Returns all that were ever kept in this browser. */
-export function originalRuns(): Run[] {
-  return encodedRuns().flatMap((text) => {
-    try {
-      return fromBinary(RunSchema, fromBase64url(text));
-    } catch {
-      return []; // The storage may hold anything.
-    }
-  });
+/** Reports whether the browser has stored them. */
+export async function keepOriginals(runs: readonly Run[]): Promise<boolean> {
+  const encoded = runs.map((run) => base64url(toBinary(RunSchema, run)));
+  try {
+    await update<string[]>("runs", (kept = []) => [...new Set([...kept, ...encoded])], store);
+    return true;
+  } catch {
+    return false; // The storage is forbidden or full.
+  }
+}
+
+/** All that were ever kept in this browser. */
+export async function originalRuns(): Promise<Run[]> {
+  try {
+    return (await get<string[]>("runs", store))?.map((text) => fromBinary(RunSchema, fromBase64url(text))) ?? [];
+  } catch {
+    return []; // The storage is forbidden or damaged.
+  }
 }

@@ -8,10 +8,9 @@ import { joinSentences, toSentence } from "../../model/words/format";
 import { isUntouched, latestRevision, needsMigration } from "../../model/runs/revision";
 import { ownRun, teachersRun } from "../../model/navigation/route";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
-import type { BranchList } from "../../pb/sessionpb/v1/session_pb";
 import { noteOf, withNote } from "../../source/runs/runNote";
 import { decodeShareLink, ShareLinkError } from "../../source/runs/shareLink";
-import { keepOriginal } from "../../source/simulation/originalRuns";
+import { keepOriginals, runsOfBranches } from "../../source/simulation/originalRuns";
 import type { RunKeeper } from "../../source/simulation/runStore";
 import { hasStoredRun, saveRun, takeSavedRun, type RunAtExit } from "../../source/simulation/savedRun";
 import { Simulation } from "../../source/simulation/simulation";
@@ -119,15 +118,13 @@ class Playground implements Activity {
     if (stored) atExit = this.#atExit = this.#keeper!.toMigrate(stored, atExit) ?? atExit;
     // If its events were stored in time, the run is resumed at once. Otherwise, the core repeats it.
     const resumed = stored && (await this.#keeper!.continue(stored, atExit));
-    await this.#shown();
     const isDefault = !this.link && atExit !== null && !atExit.branches && isUntouched(atExit.run, hello);
     const toRepeat = resumed || isDefault ? null : atExit;
+    const saveOriginal = toRepeat && needsMigration(toRepeat.run, hello) ? await keepToSave(toRepeat) : undefined;
+    await this.#shown();
     // A shared moment starts paused.
     const { run, playing } = resumed ?? toRepeat ?? { run: first, playing: !this.link };
-    const list = toRepeat?.branches?.list;
-    const reply = resumed
-      ? null
-      : await runs.replaceRun(run, run !== first || !playing, playing, list, toRepeat ? keepToSave(run, list) : undefined);
+    const reply = resumed ? null : await runs.replaceRun(run, run !== first || !playing, playing, toRepeat?.branches?.list, saveOriginal);
     if (toRepeat && !reply?.failure) {
       // Another revision numbers its events differently.
       await this.source.completeRestore(needsMigration(run, hello) ? { ...toRepeat, seq: 0n } : toRepeat, stored?.run);
@@ -185,7 +182,7 @@ class Playground implements Activity {
           await runs.reset(adopted.run, {
             restorePosition: true,
             branches: adopted.branches,
-            saveOriginal: keepToSave(adopted.run, adopted.branches?.list),
+            saveOriginal: await keepToSave(adopted),
           });
         else notices.error(() => t("That run cannot be continued here: another tab has it, or it is damaged."));
       };
@@ -231,11 +228,12 @@ for (const link of ["", teachersRun.link].filter(hasStoredRun))
     .catch(() => {});
 
 /** Keeps the original of a stored run that is about to be migrated, and returns the button that saves it. */
-function keepToSave(run: Run, branches?: BranchList): NoticeAction | undefined {
-  if (!needsMigration(run, onScreen.hello)) return undefined;
-  const originals = keepOriginal(run, branches);
+async function keepToSave({ run, branches }: RunAtExit): Promise<NoticeAction> {
+  const originals = runsOfBranches(run, branches);
+  const isKept = await keepOriginals(originals);
   const save = async (): Promise<void> => (await import("../widgets/saveRunFile")).saveOriginalFiles(originals);
-  return { label: () => t("Save the original"), run: () => void save() };
+  const label = (): string => (isKept ? t("Save the original") : t("Save the original now: this browser cannot keep it"));
+  return { label, run: () => void save() };
 }
 
 /** A notice with a button. */

@@ -37,7 +37,7 @@
   let link = $state("");
   let hash = $state("");
   let error = $state("");
-  const originals = $derived(dialogs.share ? originalRuns() : []);
+  let originals = $state.raw<readonly Run[]>([]);
 
   // The run is paused while the dialog is open.
   $effect(() => (dialogs.share ? untrack(() => playback.pauseForNow()) : undefined));
@@ -49,6 +49,7 @@
     run = null;
     note = link = hash = error = "";
     part = parts[0];
+    void originalRuns().then((kept) => (originals = kept));
     if (!hasLink) return;
     const exported = await runs.exportRun();
     if (!exported) {

@@ -171,7 +171,7 @@ class Runs {
     current.runRequestedByUser = true;
     const commands: CommandInit[] = [{ case: "reset", value: { run, restorePosition, branches } }];
     if (play) commands.push(...watches(), playCommand());
-    const { signal } = onScreen;
+    const { signal, runsBegun } = onScreen;
     let stopped = false;
     const stop = () => {
       stopped = true;
@@ -196,7 +196,10 @@ class Runs {
     if (stopped && reply?.failure) notices.takeRefusal();
     if (!stopped && reply?.failure) dismissMigration();
     // A run that is stopped while it is migrated never begins.
-    if (stopped && !current.state.status?.branchId) return reply;
+    if (stopped && onScreen.runsBegun === runsBegun) {
+      if (!signal.aborted) notices.inform(() => t("The run was not opened, because you stopped it while it was being migrated."));
+      return reply;
+    }
     if (!reply?.failure && !signal.aborted) void this.checkGivenLogs(run);
     return stopped ? null : reply;
   }

@@ -1,6 +1,7 @@
 import { toJson } from "@bufbuild/protobuf";
 import { inJson } from "../../i18n";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import { noteOf } from "../../source/runs/runNote";
 import { download } from "./download";
 
 /** note: what its sender says about the run. */
@@ -11,5 +12,5 @@ export function saveRunFile(run: Run, note = "", suffix = ""): void {
 
 /** Saves runs as they were before their migration, each in a file of its own. */
 export function saveOriginalFiles(runs: readonly Run[]): void {
-  for (const [at, run] of runs.entries()) saveRunFile(run, "", `-original-${at + 1}`);
+  for (const [at, run] of runs.entries()) saveRunFile(run, noteOf(run), `-original-${at + 1}`);
 }
