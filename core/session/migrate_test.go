@@ -171,6 +171,10 @@ func TestAMigratedRunStillStandsBeforeTheActionThatItsUserHasGoneBackOver(t *tes
 		if played, err := sim.Play(run); err != nil || played.Store(5) == nil || played.Now() != w.Now() {
 			t.Errorf("a player has crashed S5, or has failed: %v", err)
 		}
+		run.NowMicros++
+		if played, err := sim.Play(run); err != nil || played.Store(5) != nil {
+			t.Errorf("a player has left out an action before the run's time, or has failed: %v", err)
+		}
 	}
 }
 

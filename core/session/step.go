@@ -74,8 +74,7 @@ func (j *stepJob) status(s *Session) *sessionpb.Work {
 func (j *stepJob) work(s *Session) (bool, error) {
 	if len(s.pending) == 0 {
 		due, ok := s.due()
-		isWithinInstant := j.steps != nil && due == j.deadline && s.world.Steps() == *j.steps
-		if j.unit == sessionpb.StepUnit_STEP_UNIT_TIME && (!ok || due > j.deadline || isWithinInstant) {
+		if j.unit == sessionpb.StepUnit_STEP_UNIT_TIME && (!ok || due > j.deadline || j.hasItsSteps(s.world)) {
 			return true, s.world.AdvanceTo(j.deadline)
 		}
 		if ok && due > j.deadline {
@@ -110,6 +109,15 @@ func (s *Session) stepWithinLimits() error {
 		return errNothingDue
 	}
 	return nil
+}
+
+// hasItsSteps reports whether the run is at the wanted place within an instant. An action of the run that is due there still comes first.
+func (j *stepJob) hasItsSteps(w *branchWorld) bool {
+	if j.steps == nil || w.Steps() != *j.steps {
+		return false
+	}
+	due, isAction, _ := w.due()
+	return due == j.deadline && !isAction
 }
 
 func (j *stepJob) wanted(s *Session, e *sessionpb.Event) bool {

@@ -68,6 +68,10 @@ func hasUnknownFields(m protoreflect.Message) (has bool) {
 func inThisRevision(run *sessionpb.Run) *sessionpb.Run {
 	run = proto.CloneOf(run)
 	run.Version, run.Config.Revision = core.Version, core.Revision
+	// Where the position's numbers disagree, its time counts.
+	for int(run.ActionsDone) < len(run.Actions) && run.Actions[run.ActionsDone].GetAtMicros() < run.GetNowMicros() {
+		run.ActionsDone++
+	}
 	return run
 }
 
