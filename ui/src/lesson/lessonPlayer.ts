@@ -72,8 +72,6 @@ export class LessonPlayer {
   /** Why the task did not allow a command of an attempt, which was therefore left out; "" if it allowed all of them. */
   refusal = "";
 
-  /** The lines whose commands have failed since the last scene. */
-  readonly failedLines = new Set<number>();
   /** Called after a line has acted on a single message, which it names by its number. */
   onMessageCommand?: (line: Pick<ScriptLine, "line" | "text">) => Promise<void>;
 
@@ -401,7 +399,6 @@ export class LessonPlayer {
       config = withLogs;
     }
     this.#clusters++;
-    this.failedLines.clear();
     const run = from ? repeatRun(from.run, config, repeats.without, begin!.run) : create(RunSchema, { config });
     await this.#send(scene.settings[0]?.line ?? this.step.line, { case: "reset", value: { run, restorePosition: from !== null } });
     if (repeats && from) this.#repeated.set(this.#clusters, { from, config, without: repeats.without });
@@ -491,10 +488,7 @@ export class LessonPlayer {
 
   async #runCommand({ line, text }: ScriptLine): Promise<void> {
     const { actions, mistake } = this.parse(text);
-    if (mistake) {
-      this.#report(line, mistake());
-      this.failedLines.add(line);
-    }
+    if (mistake) this.#report(line, mistake());
     const refusal = this.#attempting && this.step.task ? taskRefusal(this.step.task.rules, actions, this.actions, this.#limits) : "";
     if (refusal) {
       this.refusal = refusal;
@@ -503,7 +497,6 @@ export class LessonPlayer {
     for (const action of actions) {
       this.actions++;
       const reply = await this.#send(line, { case: "act", value: { action } });
-      if (reply?.failure) this.failedLines.add(line);
       if (reply?.failure === "" && "messageId" in action.action.value!) await this.onMessageCommand?.({ line, text });
     }
   }

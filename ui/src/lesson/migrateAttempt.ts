@@ -1,24 +1,37 @@
 /** Carries an attempt at a task over from another revision, in which the lesson itself may have gone differently. */
-import { create } from "@bufbuild/protobuf";
-import { MigratedActionSchema, MigrationSchema, type Migration, type Run } from "../pb/sessionpb/v1/run_pb";
+import { create, equals } from "@bufbuild/protobuf";
+import { ActionSchema, MigratedActionSchema, MigrationSchema, type Action, type Migration, type Run } from "../pb/sessionpb/v1/run_pb";
 import { StepUnit } from "../pb/sessionpb/v1/session_pb";
 import { handInCommandsMax, type Attempt, type RunPosition } from "./attempt";
 import type { UnseenCluster } from "./checkLesson";
+import type { Step } from "./lesson";
+
+/**
+ * How many of the stored actions before a task are the lesson's. It may have fewer today, because a line such as `drop 17` fails now.
+ * If the reader could act in an earlier step, the lesson's end with the one that is its last today.
+ */
+function countLessonsActions(beforeTask: readonly Action[], ofLesson: Run, earlierSteps: readonly Step[]): number {
+  if (!earlierSteps.some(({ task, typed }) => task || typed)) return beforeTask.length;
+  const count = Math.min(ofLesson.actionsDone, beforeTask.length);
+  const bare = (saved?: Action): Action => create(ActionSchema, { action: saved?.action });
+  const last = bare(ofLesson.actions[ofLesson.actionsDone - 1]);
+  const storedLast = beforeTask.findIndex((saved, at) => at >= count - 1 && equals(ActionSchema, bare(saved), last));
+  return storedLast < 0 ? count : storedLast + 1;
+}
 
 /**
  * Gives the reader's actions, at their times, to the run with which the task begins today. If that
  * begins later than it did, the first of them wait for it. The core finds their messages. Resolves
- * with null if the attempt cannot be played. failedLines: how many commands of the lesson fail
- * today. The stored run has their actions, and ofLesson does not.
+ * with null if the attempt cannot be played. earlierSteps: those of the lesson before the task.
  */
 export async function migrateAttempt(
   { run, start }: Attempt,
   ofLesson: Run,
-  failedLines: number,
+  earlierSteps: readonly Step[],
   cluster: UnseenCluster,
 ): Promise<{ attempt: Attempt; migration: Migration } | null> {
   const done = run.actions.slice(0, run.actionsDone);
-  let first = Math.min(ofLesson.actionsDone + failedLines, start.actionsDone);
+  let first = countLessonsActions(done.slice(0, start.actionsDone), ofLesson, earlierSteps);
   // A scene that repeats another one has actions that are still to come. Only those go by time alone.
   while (done[first]?.byTime) first++;
   if (done.length - first > handInCommandsMax) return null;

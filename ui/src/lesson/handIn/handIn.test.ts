@@ -105,11 +105,34 @@ test("in a solution of another revision, a command finds its message, or says wh
 });
 
 test.each(["drop 9999", "crash S9"])("if the lesson's `%s` fails today, its later commands do not count as the student's", async (line) => {
-  const sourceWith = (command: string): string => lessonWith("check S5 is down", `seed 68\n2 s\n${command}\nput city Kyoto`);
+  const sourceWith = (command: string): string => lessonWith("check S5 is down", `seed 68\n2 s\n${command}\nput city Kyoto\n${command}`);
   const attempt = await attemptWith("crash S5", sourceWith("get city"));
   const judged = await judge(sourceWith(line), ofOtherRevision(attempt, true));
   expect(judged).toMatchObject({ flaw: "", hasOwnStart: false, commands: [{ text: "crash S5" }] });
-  expect(judged.migrated?.mistakes).toMatchObject([{ line: 8 }]);
+  expect(judged.migrated?.mistakes).toMatchObject([{ line: 8 }, { line: 10 }]);
+});
+
+test.each([
+  ["crash S9", "crash S9"],
+  ["get city\nput a 1", "drop 9999\nput a 1"],
+])("a command of an earlier task stays the student's if the lesson had %j, and has %j today", async (before, today) => {
+  const second = `\n---\n\nAgain.\n\n${block("check S4 is down and S5 is down")}`;
+  const sourceWith = (lines: string): string => lessonWith("check S4 is down", `seed 68\n2 s\n${lines}`) + second;
+  const player = await begin(sourceWith(before), 1);
+  await player.attempt(["crash S4", "until S4 is down"].map((text) => parseScriptLine({ line: 1, text })));
+  await player.next();
+  await player.attempt([parseScriptLine({ line: 1, text: "crash S5" })]);
+  const judged = await judge(sourceWith(today), ofOtherRevision(await exportAttempt(player), true), 2);
+  expect(judged.flaw).toBe("");
+  expect(judged.commands.map(({ text }) => text)).toEqual(["crash S4", "crash S5"]);
+});
+
+test("in a solution of another revision, a command follows that of a repeated scene in the same instant", async () => {
+  const task = `Your turn.\n\n${block("same as step 2 from step 1", "scene")}\n${block("check S4 is down and S5 is down")}`;
+  const source = `# Title\n\nPromise.\n\n${block("seed 68\n2 s", "scene")}\nFirst.\n\n---\n\nSecond.\n\n${block("1 s\ncrash S4\n1 s")}\n---\n\n${task}`;
+  const attempt = await attemptWith("1 s\ncrash S5", source, 2);
+  attempt.run.config!.revision--;
+  expect(await judge(source, attempt, 2)).toMatchObject({ flaw: "", commands: [{ text: "crash S5" }] });
 });
 
 test("in a solution of another revision, a command between two steps of an instant stays there", async () => {

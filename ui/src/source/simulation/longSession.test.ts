@@ -221,6 +221,11 @@ test("a stored run of another revision is migrated with all its branches and the
     expect(branches!.list.branches.map((branch) => branch.run!.actions.length)).toEqual([2, 2]);
     expect(branches!.labels).toEqual(known.labels);
   }
+
+  const last = known.run(2)!.actions[1];
+  const beforeLast = { ...stored.shown, seq: Number(seq), nowMicros: last.atMicros };
+  const { run } = keeper.toMigrate({ ...stored, shown: beforeLast }, null)!;
+  expect(run).toMatchObject({ actionsDone: 1, steps: last.afterStep, nowMicros: last.atMicros, byTime: false });
 });
 
 test("a tab can open its store after another one has taken it for abandoned", async () => {

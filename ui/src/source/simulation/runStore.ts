@@ -54,6 +54,7 @@ interface StateRecord {
 
 interface LoadedRun extends StoredRun {
   readonly savedMillis: number;
+  readonly actionSeqs: RunRecord["actionSeqs"];
 }
 
 export class RunStore {
@@ -133,7 +134,7 @@ export class RunStore {
     const branchList = fromBinary(BranchListSchema, record.branches);
     const run = new KnownRun(branchList);
     run.labels = record.labels ?? run.labels;
-    const loaded = { run, shown: record.shown, checkResults: state.checkResults, savedMillis: record.savedMillis };
+    const loaded = { run, shown: record.shown, checkResults: state.checkResults, savedMillis: record.savedMillis, actionSeqs: record.actionSeqs };
     // The events of another revision are not those that the core will give.
     if (needsMigration(runsOf(record)[0], hello)) return loaded;
     const events = [...stored].filter(([key]) => typeof key === "number").sort(([a], [b]) => Number(a) - Number(b));
@@ -242,7 +243,12 @@ export class RunKeeper {
     if (hasGoneOn) stored.run.schedule(branchId, { ...ofStore, actions: atExit.run.actions });
     const branches = { list: stored.run.branchList(branchId), labels: stored.run.labels };
     if (atExit && (hasGoneOn || shown!.nowMicros === atExit.run.nowMicros) && continues(atExit.run, ofStore)) return { ...atExit, branches };
-    return { run: { ...ofStore, nowMicros: shown!.nowMicros, byTime: true }, seq: 0n, playing: shown!.playing, branches };
+    const { seq, nowMicros, playing } = shown!;
+    const actionsDone = stored.actionSeqs.get(branchId)?.filter((before) => before < seq).length ?? 0;
+    const next = ofStore.actions.at(actionsDone);
+    // The time alone would also be after an action of that instant which the user has gone back over.
+    const position = next?.atMicros === nowMicros && !next.byTime ? { steps: next.afterStep, actionsDone, byTime: false } : { byTime: true };
+    return { run: { ...ofStore, nowMicros, ...position }, seq: 0n, playing, branches };
   }
 
   #instantToShow(stored: LoadedRun, atExit: RunAtExit | null): Shown | null {

@@ -81,9 +81,9 @@ export class KeptAttempt {
   }
 }
 
-async function migrate(attempt: Attempt, { taskStart, failedLines }: LessonPlayer): Promise<Attempt | null> {
+async function migrate(attempt: Attempt, { taskStart, lesson, stepIndex }: LessonPlayer): Promise<Attempt | null> {
   const migrated = await withUnseenSimulation(
-    (cluster) => migrateAttempt(attempt, taskStart!, failedLines.size, cluster),
+    (cluster) => migrateAttempt(attempt, taskStart!, lesson.steps.slice(0, stepIndex), cluster),
     onScreen.signal,
   ).catch(() => null);
   if (migrated) showMigration(migrated.migration);

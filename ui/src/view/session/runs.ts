@@ -197,8 +197,9 @@ class Runs {
     if (!stopped && reply?.failure) dismissMigration();
     // A run that is stopped while it is migrated never begins.
     if (stopped && onScreen.runsBegun === runsBegun) {
-      if (!signal.aborted) notices.inform(() => t("The run was not opened, because you stopped it while it was being migrated."));
-      return reply;
+      const sentence = (): string => t("The run was not opened, because you stopped it while it was being migrated.");
+      if (reply) notices.inform(sentence);
+      return reply && { ...reply, failure: sentence() };
     }
     if (!reply?.failure && !signal.aborted) void this.checkGivenLogs(run);
     return stopped ? null : reply;
