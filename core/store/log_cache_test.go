@@ -4,7 +4,28 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"go.etcd.io/raft/v3/raftpb"
 )
+
+func TestEntriesThatReplaceOthersAreCachedAtTheirOwnIndex(t *testing.T) {
+	entries := func(first, last, term uint64) (all []*raftpb.Entry) {
+		for index := first; index <= last; index++ {
+			all = append(all, &raftpb.Entry{Index: new(index), Term: new(term)})
+		}
+		return all
+	}
+	// The new entries begin before the cached ones, among them, or just after them.
+	for first := uint64(3); first <= 8; first++ {
+		cache := entryCache{first: 5}
+		cache.append(entries(5, 7, 1))
+		cache.append(entries(first, 9, 2))
+		for index := uint64(5); index <= 9; index++ {
+			wantEqual(t, "the index", cache.at(index).GetIndex(), index)
+			wantEqual(t, "whether it is new", cache.at(index).GetTerm() == 2, index >= first)
+		}
+	}
+}
 
 func TestManyBusyRegionsShareTheCacheOfEntriesAndKeepTheirLastOne(t *testing.T) {
 	const regions, limit = 32, 64 << 10
