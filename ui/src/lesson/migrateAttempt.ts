@@ -6,32 +6,41 @@ import { handInCommandsMax, type Attempt, type RunPosition } from "./attempt";
 import type { UnseenCluster } from "./checkLesson";
 import type { Step } from "./lesson";
 
+/** Reports whether the last step, a task, begins with what the reader has done in earlier ones. A scene or a script undoes that. */
+function beginsWithReadersActions(steps: readonly Step[]): boolean {
+  const lastPlayed = steps.findLastIndex(({ scene, script }) => scene !== null || script.length > 0);
+  return steps.slice(Math.max(lastPlayed, 0), -1).some(({ task, typed }) => task || typed);
+}
+
 /**
- * How many of the stored actions before a task are the lesson's. It may have fewer today, because a line such as `drop 17` fails now.
- * If the reader could act in an earlier step, the lesson's end with the one that is its last today.
+ * How many of the stored actions are the lesson's, if the reader's follow them. Each action that the lesson has today is looked up in
+ * order. They can differ: `drop 17` may fail in one of the revisions, and `crash leader` may hit another store.
  */
-function countLessonsActions(beforeTask: readonly Action[], ofLesson: Run, earlierSteps: readonly Step[]): number {
-  if (!earlierSteps.some(({ task, typed }) => task || typed)) return beforeTask.length;
-  const count = Math.min(ofLesson.actionsDone, beforeTask.length);
-  const bare = (saved?: Action): Action => create(ActionSchema, { action: saved?.action });
-  const last = bare(ofLesson.actions[ofLesson.actionsDone - 1]);
-  const storedLast = beforeTask.findIndex((saved, at) => at >= count - 1 && equals(ActionSchema, bare(saved), last));
-  return storedLast < 0 ? count : storedLast + 1;
+function countLessonsActions(stored: readonly Action[], ofLesson: Run): number {
+  const bare = ({ action }: Action): Action => create(ActionSchema, { action });
+  let count = 0;
+  for (const today of ofLesson.actions.slice(0, ofLesson.actionsDone)) {
+    const rest = stored.slice(count);
+    const same = rest.findIndex((saved) => equals(ActionSchema, bare(saved), bare(today)));
+    count += 1 + (same >= 0 ? same : rest.findIndex(({ action }) => action.case === today.action.case));
+  }
+  return count;
 }
 
 /**
  * Gives the reader's actions, at their times, to the run with which the task begins today. If that
  * begins later than it did, the first of them wait for it. The core finds their messages. Resolves
- * with null if the attempt cannot be played. earlierSteps: those of the lesson before the task.
+ * with null if the attempt cannot be played. lessonSteps: up to and including the task.
  */
 export async function migrateAttempt(
   { run, start }: Attempt,
   ofLesson: Run,
-  earlierSteps: readonly Step[],
+  lessonSteps: readonly Step[],
   cluster: UnseenCluster,
 ): Promise<{ attempt: Attempt; migration: Migration } | null> {
   const done = run.actions.slice(0, run.actionsDone);
-  let first = countLessonsActions(done.slice(0, start.actionsDone), ofLesson, earlierSteps);
+  const atStart = done.slice(0, start.actionsDone);
+  let first = beginsWithReadersActions(lessonSteps) ? countLessonsActions(atStart, ofLesson) : atStart.length;
   // A scene that repeats another one has actions that are still to come. Only those go by time alone.
   while (done[first]?.byTime) first++;
   if (done.length - first > handInCommandsMax) return null;

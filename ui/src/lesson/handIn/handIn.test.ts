@@ -115,6 +115,9 @@ test.each(["drop 9999", "crash S9"])("if the lesson's `%s` fails today, its late
 test.each([
   ["crash S9", "crash S9"],
   ["get city\nput a 1", "drop 9999\nput a 1"],
+  ["drop 9999\nput a 1", "get city\nput a 1"],
+  ["get city\nput a 1\nput a 1", "drop 9999\nput a 1\nput a 1"],
+  ["crash S2", "crash S3"],
 ])("a command of an earlier task stays the student's if the lesson had %j, and has %j today", async (before, today) => {
   const second = `\n---\n\nAgain.\n\n${block("check S4 is down and S5 is down")}`;
   const sourceWith = (lines: string): string => lessonWith("check S4 is down", `seed 68\n2 s\n${lines}`) + second;
@@ -125,6 +128,15 @@ test.each([
   const judged = await judge(sourceWith(today), ofOtherRevision(await exportAttempt(player), true), 2);
   expect(judged.flaw).toBe("");
   expect(judged.commands.map(({ text }) => text)).toEqual(["crash S4", "crash S5"]);
+});
+
+test.each(["scene", "script"])("after an earlier task, a failed command of the task's own %s is not the student's", async (part) => {
+  const blocksWith = (line: string): string =>
+    part === "scene" ? `${block(`seed 68\n2 s\n${line}`, "scene")}\n${block("check S5 is down")}` : block(`${line}\ncheck S5 is down`);
+  const sourceWith = (line: string): string => `${lessonWith("check S4 is down")}\n---\n\nAgain.\n\n${blocksWith(line)}`;
+  const attempt = await attemptWith("crash S5", sourceWith("get city"), 2);
+  const judged = await judge(sourceWith("drop 9999"), ofOtherRevision(attempt, true), 2);
+  expect(judged).toMatchObject({ flaw: "", hasOwnStart: false, commands: [{ text: "crash S5" }] });
 });
 
 test("in a solution of another revision, a command follows that of a repeated scene in the same instant", async () => {

@@ -83,7 +83,7 @@ export class KeptAttempt {
 
 async function migrate(attempt: Attempt, { taskStart, lesson, stepIndex }: LessonPlayer): Promise<Attempt | null> {
   const migrated = await withUnseenSimulation(
-    (cluster) => migrateAttempt(attempt, taskStart!, lesson.steps.slice(0, stepIndex), cluster),
+    (cluster) => migrateAttempt(attempt, taskStart!, lesson.steps.slice(0, stepIndex + 1), cluster),
     onScreen.signal,
   ).catch(() => null);
   if (migrated) showMigration(migrated.migration);
