@@ -57,6 +57,11 @@ interface LoadedRun extends StoredRun {
   readonly actionSeqs: RunRecord["actionSeqs"];
 }
 
+/** A stored run of another revision. Its database waits for a later visit until markMigrated is called. */
+export interface UnmigratedRun extends RunAtExit {
+  readonly markMigrated?: () => Promise<void>;
+}
+
 export class RunStore {
   readonly #store: UseStore;
   #records = 0;
@@ -266,7 +271,7 @@ export class RunKeeper {
    * If a closed tab has left a run, calls offer with a function that continues it in this tab. For a run of another revision, that
    * resolves with what the core has to migrate instead. offer reports whether the user sees it.
    */
-  async offerAbandoned(offer: (adopt: () => Promise<boolean | RunAtExit>) => boolean): Promise<void> {
+  async offerAbandoned(offer: (adopt: () => Promise<boolean | UnmigratedRun>) => boolean): Promise<void> {
     void keepFiles();
     const found = await findAbandonedRun(this.#hello);
     if (!found) return;
@@ -275,14 +280,17 @@ export class RunKeeper {
       if (found.needsMigration) {
         // Its database stays as it is, and this tab stores the migrated run in its own.
         const old = await new RunStore(found.name).load(this.#hello).catch(() => null);
-        return (old && this.toMigrate(old, null)) ?? false;
+        const run = old && this.toMigrate(old, null);
+        if (!run) return false;
+        await found.setOffered(false);
+        return { ...run, markMigrated: () => found.setOffered(true) };
       }
       tabStorage.set(tabKey(""), found.name);
       this.#store = Promise.resolve(new RunStore(found.name));
       const stored = await this.load();
       return stored !== null && (await this.continue(stored, null)) !== null;
     };
-    if (offer(adopt)) await found.markOffered().catch(() => {});
+    if (offer(adopt)) await found.setOffered(true);
   }
 
   /** Stores the run from now on, until that fails. */
@@ -320,8 +328,14 @@ function hasSameBranches({ run, shown }: StoredRun, { list, labels }: BranchesAt
   return hasLabels && equals(BranchListSchema, run.branchList(shown.branchId), list);
 }
 
+interface AbandonedRun {
+  readonly name: string;
+  readonly needsMigration: boolean;
+  readonly setOffered: (offered: boolean) => Promise<void>;
+}
+
 /** The newest run of a closed tab that has not been offered; null if there is none. It is deleted later, unless it is continued. */
-async function findAbandonedRun(hello: Hello): Promise<{ name: string; needsMigration: boolean; markOffered: () => Promise<void> } | null> {
+async function findAbandonedRun(hello: Hello): Promise<AbandonedRun | null> {
   try {
     const names = (await indexedDB.databases()).flatMap(({ name }) => (name?.startsWith(prefix) ? [name] : []));
     const held = await lockedNames();
@@ -336,8 +350,8 @@ async function findAbandonedRun(hello: Hello): Promise<{ name: string; needsMigr
     for (const { name } of wanted.slice(abandonedMax)) indexedDB.deleteDatabase(name);
     if (wanted.length === 0) return null;
     const [{ name, record }] = wanted;
-    const markOffered = (): Promise<void> => visit(name, (store) => set("run", { ...record, offered: true }, store));
-    return { name, needsMigration: needsMigration(runsOf(record)[0], hello), markOffered };
+    const setOffered = (offered: boolean): Promise<void> => visit(name, (store) => set("run", { ...record, offered }, store)).catch(() => {});
+    return { name, needsMigration: needsMigration(runsOf(record)[0], hello), setOffered };
   } catch {
     return null;
   }

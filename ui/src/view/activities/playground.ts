@@ -11,7 +11,7 @@ import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { noteOf, withNote } from "../../source/runs/runNote";
 import { decodeShareLink, ShareLinkError } from "../../source/runs/shareLink";
 import { keepOriginals, runsOfBranches } from "../../source/simulation/originalRuns";
-import type { RunKeeper } from "../../source/simulation/runStore";
+import type { RunKeeper, UnmigratedRun } from "../../source/simulation/runStore";
 import { hasStoredRun, saveRun, takeSavedRun, type RunAtExit } from "../../source/simulation/savedRun";
 import { Simulation } from "../../source/simulation/simulation";
 import { StateViewer } from "../../source/stateViewer";
@@ -142,6 +142,7 @@ class Playground implements Activity {
       await this.#shown();
       notices.takeRefusal();
       notices.error(() => joinSentences([toSentence(fromCore(reply.failure)), t("The default run was started instead.")]));
+      if (toRepeat && needsMigration(run, hello)) this.#offerStored(() => this.#migrate(toRepeat));
     } else this.#greet(run, first);
     // A stored run must stay current, or a crash would bring back an old one. A first visit has other files to load first.
     void this.#keeper?.keep();
@@ -175,20 +176,32 @@ class Playground implements Activity {
     if (this.link) return;
     await keeper?.offerAbandoned((adopt) => {
       if (notices.current || contributions.activity !== this) return false;
-      const run = async (): Promise<void> => {
+      this.#offerStored(async () => {
         const adopted = await adopt();
         if (adopted === true) runs.forgetRun();
-        else if (adopted)
-          await runs.reset(adopted.run, {
-            restorePosition: true,
-            branches: adopted.branches,
-            saveOriginal: await keepToSave(adopted),
-          });
+        else if (adopted) await this.#migrate(adopted);
         else notices.error(() => t("That run cannot be continued here: another tab has it, or it is damaged."));
-      };
-      notices.show(offer(msg("The run from your last visit is still there."), msg("Continue it"), run));
+      });
       return true;
     });
+  }
+
+  #offerStored(open: () => Promise<void>): void {
+    notices.show(offer(msg("The run from your last visit is still there."), msg("Continue it"), open));
+  }
+
+  /** Opens a stored run of another revision. A reload on the way starts that again. If it is stopped, the run is offered again. */
+  async #migrate(stored: UnmigratedRun): Promise<void> {
+    const { run, branches, markMigrated } = stored;
+    const saveOriginal = await keepToSave(stored);
+    if (contributions.activity !== this) return;
+    const wayBack = this.viewer.state.status?.actions ? { keepPrevious: true, sentence: () => t("The run is restored.") } : {};
+    // Without its time, it counts as newer than what this tab has stored since.
+    this.#atExit = { ...stored, savedMillis: undefined };
+    const isOpen = await runs.reset(run, { restorePosition: true, branches, saveOriginal, ...wayBack });
+    this.#atExit = null;
+    if (isOpen) await markMigrated?.();
+    else if (contributions.activity === this) this.#offerStored(() => this.#migrate(stored));
   }
 }
 

@@ -237,12 +237,12 @@ export class Comparison implements OtherRun {
     if (signal.aborted || runNumber !== onScreen.runNumber) return;
     const options = { restorePosition: true, keepPrevious: true };
     this.#stop();
-    if (own?.branches === undefined) return runs.reset(run, { ...options, sentence: () => t("The other run is open.") });
-    const { branches } = own;
-    if (branches === null) {
-      const sentence = () => t("The branches could not be repeated, so only the previous run has them.");
-      return runs.reset(run, { ...options, sentence });
+    if (!own?.branches) {
+      const sentence = () => (own?.branches === null ? t("The branches could not be repeated, so only the previous run has them.") : t("The other run is open."));
+      await runs.reset(run, { ...options, sentence });
+      return;
     }
+    const { branches } = own;
     const sentence = () => t("All branches were repeated with the other run’s rules and settings.");
     await runs.reset(own.run, { ...options, branches, sentence });
     if (signal.aborted) return;

@@ -58,11 +58,11 @@ class Runs {
     return current.simulation;
   }
 
-  /** Starts a run. The previous one can be restored from the notice, which otherwise says what the new run shows. */
-  async reset(run: Run, options: ResetOptions = {}): Promise<void> {
+  /** Starts a run, and reports whether it is shown. The previous one can be restored from the notice, which otherwise says what the new run shows. */
+  async reset(run: Run, options: ResetOptions = {}): Promise<boolean> {
     const { signal } = onScreen;
     const { activity } = current;
-    if (options.keepPrevious && extensions.isHeld()) return;
+    if (options.keepPrevious && extensions.isHeld()) return false;
     if (options.keepPrevious) current.last("userMoved")?.();
     stepping.cancel();
     current.stopOpening?.();
@@ -74,7 +74,7 @@ class Runs {
     await activity.begun;
     if (options.keepPrevious) await current.last("beforeReset")?.();
     const before = options.keepPrevious && onScreen.headSeq > 0 ? await this.exportRun() : null;
-    if (signal.aborted) return;
+    if (signal.aborted) return false;
     const { runs: runsBefore, status } = current.state;
     const previous = before && this.#setAside(before);
     const { branches } = options;
@@ -83,13 +83,14 @@ class Runs {
     if (branches && !reply?.failure && !signal.aborted) {
       await this.simulation?.completeRestore({ run, seq: 0n, branches }, branches.events);
     }
-    if (signal.aborted) return;
+    if (signal.aborted) return false;
     if (reply?.failure && status && onScreen.runsBegun !== runsBefore) {
       // The new run had begun. The core is back at the previous one, but the page needs its events again.
       await activity.source.send({ case: "seek", value: { seq: 1n } });
       await activity.source.send({ case: "seek", value: { seq: status.seq, nowMicros: status.nowMicros } });
     }
-    if (reply?.failure || (!before && !options.sentence)) return;
+    if (reply?.failure) return false;
+    if (!before && !options.sentence) return true;
     const opened = this.describeOpened(run);
     const seed = run.config?.seed ?? 0n;
     const { sentence = () => t("A new run with seed {seed} has started.", { seed }) } = options;
@@ -101,6 +102,7 @@ class Runs {
       waits: previous?.hasWork,
       isPassing: !isWorthKeeping && !options.sentence && !opened(),
     });
+    return true;
   }
 
   #setAside(run: Run): PreviousRun {

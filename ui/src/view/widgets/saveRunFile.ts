@@ -10,7 +10,10 @@ export function saveRunFile(run: Run, note = "", suffix = ""): void {
   download(inJson(text), "application/json", `raftplay-run-${run.config?.seed ?? 0n}${suffix}.json`);
 }
 
+/** Chromium drops the downloads of a page after the tenth in a second. */
+const betweenFilesMillis = 200;
+
 /** Saves runs as they were before their migration, each in a file of its own. */
 export function saveOriginalFiles(runs: readonly Run[]): void {
-  for (const [at, run] of runs.entries()) saveRunFile(run, noteOf(run), `-original-${at + 1}`);
+  for (const [at, run] of runs.entries()) setTimeout(() => saveRunFile(run, noteOf(run), `-original-${at + 1}`), at * betweenFilesMillis);
 }
