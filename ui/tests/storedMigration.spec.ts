@@ -37,12 +37,12 @@ for (const isClosed of [false, true]) {
     await page.goto("./");
     if (isClosed) await playground.button("Continue it").click();
     await playground.button("Stop here").click();
-    await playground.button("Continue it").click();
+    await playground.button(isClosed ? "Continue it" : "Try again").click();
     await expect(playground.button("Stop here")).toBeVisible();
     // Without the other branch, the run would open at once.
     await page.reload();
     await playground.button("Stop here").click();
-    await expect(playground.button("Continue it")).toBeVisible();
+    await expect(playground.button("Try again")).toBeVisible();
 
     await page.close();
     const nextVisit = new Playground(await context.newPage());

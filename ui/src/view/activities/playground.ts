@@ -141,8 +141,9 @@ class Playground implements Activity {
       await runs.replaceRun(create(RunSchema, { config: configDefault }), false, true);
       await this.#shown();
       notices.takeRefusal();
-      notices.error(() => joinSentences([toSentence(fromCore(reply.failure)), t("The default run was started instead.")]));
-      if (toRepeat && needsMigration(run, hello)) this.#offerStored(() => this.#migrate(toRepeat));
+      const again =
+        toRepeat && needsMigration(run, hello) ? { label: () => t("Try again"), run: () => void this.#migrate(toRepeat) } : undefined;
+      notices.error(() => joinSentences([toSentence(fromCore(reply.failure)), t("The default run was started instead.")]), again);
     } else this.#greet(run, first);
     // A stored run must stay current, or a crash would bring back an old one. A first visit has other files to load first.
     void this.#keeper?.keep();
