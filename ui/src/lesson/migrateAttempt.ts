@@ -4,25 +4,29 @@ import { ActionSchema, MigratedActionSchema, MigrationSchema, type Action, type 
 import { StepUnit } from "../pb/sessionpb/v1/session_pb";
 import { handInCommandsMax, type Attempt, type RunPosition } from "./attempt";
 import type { UnseenCluster } from "./checkLesson";
-import type { Step } from "./lesson";
+import type { LessonPlayer } from "./lessonPlayer";
 
-/** Reports whether the last step, a task, begins with what the reader has done in earlier ones. A scene or a script undoes that. */
-function beginsWithReadersActions(steps: readonly Step[]): boolean {
-  const lastPlayed = steps.findLastIndex(({ scene, script }) => scene !== null || script.length > 0);
-  return steps.slice(Math.max(lastPlayed, 0), -1).some(({ task, typed }) => task || typed);
+/** A player that has played its lesson up to the task. */
+type PlayedLesson = Pick<LessonPlayer, "lesson" | "stepIndex" | "mistakes">;
+
+/** Reports whether the task begins with what the reader has done in an earlier one. Any scene undoes that, and so does the next step's script. */
+function beginsWithReadersActions({ lesson: { steps }, stepIndex }: PlayedLesson): boolean {
+  const lastScene = steps.findLastIndex(({ scene }, at) => scene !== null && at <= stepIndex);
+  return steps.some(({ task, typed }, at) => at >= lastScene && at < stepIndex && (task || typed) && steps[at + 1].script.length === 0);
 }
 
 /**
  * How many of the stored actions are the lesson's, if the reader's follow them. Each action that the lesson has today is looked up in
- * order. They can differ: `drop 17` may fail in one of the revisions, and `crash leader` may hit another store.
+ * order. One of the same kind will do, because `crash leader` may hit another store. A line that fails today, such as `drop 17`, may have
+ * left one in between.
  */
-function countLessonsActions(stored: readonly Action[], ofLesson: Run): number {
+function countLessonsActions(stored: readonly Action[], ofLesson: Run, failedLines: number): number {
   const bare = ({ action }: Action): Action => create(ActionSchema, { action });
   let count = 0;
-  for (const today of ofLesson.actions.slice(0, ofLesson.actionsDone)) {
-    const rest = stored.slice(count);
-    const same = rest.findIndex((saved) => equals(ActionSchema, bare(saved), bare(today)));
-    count += 1 + (same >= 0 ? same : rest.findIndex(({ action }) => action.case === today.action.case));
+  for (const [at, today] of ofLesson.actions.slice(0, ofLesson.actionsDone).entries()) {
+    const next = stored.slice(count, at + 1 + failedLines);
+    const same = next.findIndex((saved) => equals(ActionSchema, bare(saved), bare(today)));
+    count += 1 + (same >= 0 ? same : next.findIndex(({ action }) => action.case === today.action.case));
   }
   return count;
 }
@@ -30,17 +34,17 @@ function countLessonsActions(stored: readonly Action[], ofLesson: Run): number {
 /**
  * Gives the reader's actions, at their times, to the run with which the task begins today. If that
  * begins later than it did, the first of them wait for it. The core finds their messages. Resolves
- * with null if the attempt cannot be played. lessonSteps: up to and including the task.
+ * with null if the attempt cannot be played.
  */
 export async function migrateAttempt(
   { run, start }: Attempt,
   ofLesson: Run,
-  lessonSteps: readonly Step[],
+  played: PlayedLesson,
   cluster: UnseenCluster,
 ): Promise<{ attempt: Attempt; migration: Migration } | null> {
   const done = run.actions.slice(0, run.actionsDone);
   const atStart = done.slice(0, start.actionsDone);
-  let first = beginsWithReadersActions(lessonSteps) ? countLessonsActions(atStart, ofLesson) : atStart.length;
+  let first = beginsWithReadersActions(played) ? countLessonsActions(atStart, ofLesson, played.mistakes.length) : atStart.length;
   // A scene that repeats another one has actions that are still to come. Only those go by time alone.
   while (done[first]?.byTime) first++;
   if (done.length - first > handInCommandsMax) return null;

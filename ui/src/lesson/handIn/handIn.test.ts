@@ -130,6 +130,31 @@ test.each([
   expect(judged.commands.map(({ text }) => text)).toEqual(["crash S4", "crash S5"]);
 });
 
+test.each([
+  ["crash S2\nput a 1", "crash S3\nput a 1", "put b 2\ncrash S3\ncrash S4", ["put b 2", "crash S4"]],
+  ["drop 9999\nput a 1", "get city\nput a 1", "crash S4\nget b", ["crash S4", "get b"]],
+])("if the lesson had %j, and has %j today, the student's %j is not searched for it", async (before, today, commands, kept) => {
+  const sourceWith = (lines: string): string =>
+    `${lessonWith("check S4 is down", `seed 68\n2 s\n${lines}`)}\n---\n\nAgain.\n\n${block("check S4 is down and S5 is down")}`;
+  const player = await begin(sourceWith(before), 1);
+  await player.attempt(commands.split("\n").map((text) => parseScriptLine({ line: 1, text })));
+  await player.next();
+  await player.attempt([parseScriptLine({ line: 1, text: "crash S5" })]);
+  const judged = await judge(sourceWith(today), ofOtherRevision(await exportAttempt(player), true), 2);
+  expect(judged.flaw).toBe("");
+  expect(judged.commands.map(({ text }) => text)).toEqual([...kept, "crash S5"]);
+});
+
+test("a command of an earlier task outlasts a step of words and the script after it", async () => {
+  const source = `${lessonWith("check S4 is down")}\n---\n\nWords.\n\n---\n\nAgain.\n\n${block("1 s\ncheck S4 is down and S5 is down")}`;
+  const player = await begin(source, 1);
+  await player.attempt([parseScriptLine({ line: 1, text: "crash S4" })]);
+  while (!player.atEnd) await player.next();
+  await player.attempt([parseScriptLine({ line: 1, text: "crash S5" })]);
+  const judged = await judge(source, ofOtherRevision(await exportAttempt(player), true), 3);
+  expect(judged).toMatchObject({ flaw: "", commands: [{ text: "crash S4" }, { text: "crash S5" }] });
+});
+
 test.each(["scene", "script"])("after an earlier task, a failed command of the task's own %s is not the student's", async (part) => {
   const blocksWith = (line: string): string =>
     part === "scene" ? `${block(`seed 68\n2 s\n${line}`, "scene")}\n${block("check S5 is down")}` : block(`${line}\ncheck S5 is down`);

@@ -56,7 +56,7 @@ export async function judgeHandIn({ lesson, step, attempt }: HandIn, cluster: Un
   await cluster.send({ case: "setWatches", value: {} });
   if (!needsMigration(attempt.run, cluster.state.hello)) return judgeAttempt(attempt, ofLesson, player, cluster);
   const mistakes = [...player.mistakes];
-  const migrated = await migrateAttempt(attempt, ofLesson, lesson.steps.slice(0, step + 1), cluster);
+  const migrated = await migrateAttempt(attempt, ofLesson, player, cluster);
   if (!migrated) return unplayable(isOtherRun);
   return { ...(await judgeAttempt(migrated.attempt, ofLesson, player, cluster)), migrated: { ...migrated, mistakes } };
 }

@@ -81,9 +81,9 @@ export class KeptAttempt {
   }
 }
 
-async function migrate(attempt: Attempt, { taskStart, lesson, stepIndex }: LessonPlayer): Promise<Attempt | null> {
+async function migrate(attempt: Attempt, { taskStart, lesson, stepIndex, mistakes }: LessonPlayer): Promise<Attempt | null> {
   const migrated = await withUnseenSimulation(
-    (cluster) => migrateAttempt(attempt, taskStart!, lesson.steps.slice(0, stepIndex + 1), cluster),
+    (cluster) => migrateAttempt(attempt, taskStart!, { lesson, stepIndex, mistakes }, cluster),
     onScreen.signal,
   ).catch(() => null);
   if (migrated) showMigration(migrated.migration);
