@@ -68,6 +68,24 @@ test("a closed tab's run does not take away the actions that the user has made s
   await expect(playground.store(/^S4, down/)).toBeVisible();
 });
 
+test("leaving or reloading during a migration keeps the actions that the user has made since", async ({ page, playground }) => {
+  await writeStorage(page, storedWith(makeEndless, true));
+  await page.goto("./");
+  await expect(playground.button("Continue it")).toBeVisible();
+  await playground.order("crash S4");
+  await playground.button("Pause").click();
+  await playground.button("Continue it").click();
+  await expect(playground.button("Stop here")).toBeVisible();
+  await playground.button("Learn").click();
+  await expect(page.getByRole("list", { name: "Lessons" })).toBeVisible();
+  await playground.button("Simulation").click();
+  await expect(playground.store(/^S4, down/)).toBeVisible();
+  await playground.button("Continue it").click();
+  await expect(playground.button("Stop here")).toBeVisible();
+  await page.reload();
+  await expect(playground.store(/^S4, down/)).toBeVisible();
+});
+
 test("the originals of 14 branches are saved as 14 files", async ({ page, playground }) => {
   const addBranches = ({ branches }: BranchList): void => {
     while (branches.length < 14) {

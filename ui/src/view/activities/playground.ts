@@ -42,6 +42,8 @@ class Playground implements Activity {
   readonly #sent: Run | null;
   /** Where the run was before the reload, until it is there again. */
   #atExit: RunAtExit | null = null;
+  /** A stored run whose migration was stopped. It is offered whenever the user returns. */
+  #unmigrated: UnmigratedRun | null = null;
   #keeper: RunKeeper | undefined;
   #played = false;
   #waitingNotices: readonly Notice[] = [];
@@ -64,6 +66,7 @@ class Playground implements Activity {
     else if (this.#sent && (this.viewer.state.status?.actions ?? 0) > this.#sent.actions.length) this.#greet(create(RunSchema), this.#sent);
     this.begun ??= this.#begin();
     this.#entered();
+    this.#offerUnmigrated();
     for (const notice of this.#waitingNotices) notices.showAgain(notice);
     if (this.#played) playback.play();
     this.#played = false;
@@ -141,8 +144,8 @@ class Playground implements Activity {
       await runs.replaceRun(create(RunSchema, { config: configDefault }), false, true);
       await this.#shown();
       notices.takeRefusal();
-      const again =
-        toRepeat && needsMigration(run, hello) ? { label: () => t("Try again"), run: () => void this.#migrate(toRepeat) } : undefined;
+      const unmigrated = (this.#unmigrated = needsMigration(run, hello) ? toRepeat : null);
+      const again = unmigrated ? { label: () => t("Try again"), run: () => void this.#migrate(unmigrated) } : undefined;
       notices.error(() => joinSentences([toSentence(fromCore(reply.failure)), t("The default run was started instead.")]), again);
     } else this.#greet(run, first);
     // A stored run must stay current, or a crash would bring back an old one. A first visit has other files to load first.
@@ -191,18 +194,29 @@ class Playground implements Activity {
     notices.show(offer(msg("The run from your last visit is still there."), msg("Continue it"), open));
   }
 
-  /** Opens a stored run of another revision. A reload on the way starts that again. If it is stopped, the run is offered again. */
+  #offerUnmigrated(): void {
+    const stored = this.#unmigrated;
+    if (stored && contributions.activity === this) this.#offerStored(() => this.#migrate(stored));
+  }
+
+  /** Opens a stored run of another revision. Leaving the playground stops that. */
   async #migrate(stored: UnmigratedRun): Promise<void> {
     const { run, branches, markMigrated } = stored;
+    const { signal } = onScreen;
+    this.#unmigrated = null;
     const saveOriginal = await keepToSave(stored);
-    if (contributions.activity !== this) return;
-    const wayBack = this.viewer.state.status?.actions ? { keepPrevious: true, sentence: () => t("The run is restored.") } : {};
-    // Without its time, it counts as newer than what this tab has stored since.
-    this.#atExit = { ...stored, savedMillis: undefined };
-    const isOpen = await runs.reset(run, { restorePosition: true, branches, saveOriginal, ...wayBack });
+    const hasActions = Boolean(this.viewer.state.status?.actions);
+    const wayBack = hasActions ? { keepPrevious: true, sentence: () => t("The run is restored.") } : {};
+    // A reload returns to the user's newer actions, or else migrates again. Without its time, the run counts as this tab's latest.
+    this.#atExit = hasActions ? this.source.toRunAtExit() : { ...stored, savedMillis: undefined };
+    const stop = (): void => void this.source.send({ case: "pause", value: {} });
+    signal.addEventListener("abort", stop);
+    const isOpen = !signal.aborted && (await runs.reset(run, { restorePosition: true, branches, saveOriginal, ...wayBack }));
+    signal.removeEventListener("abort", stop);
     this.#atExit = null;
-    if (isOpen) await markMigrated?.();
-    else if (contributions.activity === this) this.#offerStored(() => this.#migrate(stored));
+    if (isOpen) return markMigrated?.();
+    this.#unmigrated = stored;
+    this.#offerUnmigrated();
   }
 }
 
