@@ -68,6 +68,27 @@ test("a closed tab's run does not take away the actions that the user has made s
   await expect(playground.store(/^S4, down/)).toBeVisible();
 });
 
+test("a closed tab's run is not offered again once it is migrated", async ({ page, playground }) => {
+  const stored = storedWith(() => {}, true);
+  await writeStorage(page, stored);
+  await page.goto("./");
+  await playground.button("Continue it").click();
+  await expect(playground.store(/^S2, down/)).toBeVisible();
+  const { name } = stored.databases.find(({ stores }) => stores.run)!;
+  const isOffered = (): Promise<boolean> =>
+    page.evaluate(async (database) => {
+      const result = <T>(request: IDBRequest<T>): Promise<T> =>
+        new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
+      const db = await result(indexedDB.open(database));
+      const record = await result<{ offered: boolean }>(
+        db.transaction("run").objectStore("run").get("run") as IDBRequest<{ offered: boolean }>,
+      );
+      db.close();
+      return record.offered;
+    }, name);
+  await expect.poll(isOffered).toBe(true);
+});
+
 test("leaving or reloading during a migration keeps the actions that the user has made since", async ({ page, playground }) => {
   await writeStorage(page, storedWith(makeEndless, true));
   await page.goto("./");

@@ -18,7 +18,7 @@ function beginsWithReadersActions({ lesson: { steps }, stepIndex }: PlayedLesson
 /**
  * How many of the stored actions are the lesson's, if the reader's follow them. Each action that the lesson has today is looked up in
  * order. One of the same kind will do, because `crash leader` may hit another store. A line that fails today, such as `drop 17`, may have
- * left one in between.
+ * worked when the actions were stored, so the search looks one action further for each such line.
  */
 function countLessonsActions(stored: readonly Action[], ofLesson: Run, failedLines: number): number {
   const bare = ({ action }: Action): Action => create(ActionSchema, { action });

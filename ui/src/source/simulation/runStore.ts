@@ -282,6 +282,7 @@ export class RunKeeper {
         const old = await new RunStore(found.name).load(this.#hello).catch(() => null);
         const run = old && this.toMigrate(old, null);
         if (!run) return false;
+        // The next visit deletes a run that has been offered, but this one is needed until its migration has succeeded.
         await found.setOffered(false);
         return { ...run, markMigrated: () => found.setOffered(true) };
       }

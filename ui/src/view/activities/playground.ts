@@ -8,6 +8,7 @@ import { joinSentences, toSentence } from "../../model/words/format";
 import { isUntouched, latestRevision, needsMigration } from "../../model/runs/revision";
 import { ownRun, teachersRun } from "../../model/navigation/route";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import type { Hello } from "../../pb/sessionpb/v1/session_pb";
 import { noteOf, withNote } from "../../source/runs/runNote";
 import { decodeShareLink, ShareLinkError } from "../../source/runs/shareLink";
 import { keepOriginals, runsOfBranches } from "../../source/simulation/originalRuns";
@@ -121,7 +122,7 @@ class Playground implements Activity {
     if (stored) atExit = this.#atExit = this.#keeper!.toMigrate(stored, atExit) ?? atExit;
     // If its events were stored in time, the run is resumed at once. Otherwise, the core repeats it.
     const resumed = stored && (await this.#keeper!.continue(stored, atExit));
-    const isDefault = !this.link && atExit !== null && !atExit.branches && isUntouched(atExit.run, hello);
+    const isDefault = !this.link && atExit !== null && !hasWork(atExit, hello);
     const toRepeat = resumed || isDefault ? null : atExit;
     const saveOriginal = toRepeat && needsMigration(toRepeat.run, hello) ? await keepToSave(toRepeat) : undefined;
     await this.#shown();
@@ -205,10 +206,11 @@ class Playground implements Activity {
     const { signal } = onScreen;
     this.#unmigrated = null;
     const saveOriginal = await keepToSave(stored);
-    const hasActions = Boolean(this.viewer.state.status?.actions);
-    const wayBack = hasActions ? { keepPrevious: true, sentence: () => t("The run is restored.") } : {};
-    // A reload returns to the user's newer actions, or else migrates again. Without its time, the run counts as this tab's latest.
-    this.#atExit = hasActions ? this.source.toRunAtExit() : { ...stored, savedMillis: undefined };
+    const shown = this.source.toRunAtExit();
+    const work = shown && hasWork(shown, this.viewer.state.hello!) ? shown : null;
+    const wayBack = work && { keepPrevious: true, sentence: () => t("The run is restored.") };
+    // A reload returns to the user's newer work, or else migrates again. An old savedMillis would lose against this tab's database.
+    this.#atExit = work ?? { ...stored, savedMillis: undefined };
     const stop = (): void => void this.source.send({ case: "pause", value: {} });
     signal.addEventListener("abort", stop);
     const isOpen = !signal.aborted && (await runs.reset(run, { restorePosition: true, branches, saveOriginal, ...wayBack }));
@@ -219,6 +221,9 @@ class Playground implements Activity {
     this.#offerUnmigrated();
   }
 }
+
+/** Reports whether a run is more than the default run, which the user has only watched. */
+const hasWork = ({ run, branches }: RunAtExit, hello: Hello): boolean => branches !== undefined || !isUntouched(run, hello);
 
 const own = new Playground("", null);
 /** That of the last link. */
