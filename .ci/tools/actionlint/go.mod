@@ -1,7 +1,7 @@
 // The linter of .github/workflows. It has a module of its own, so that raftplay does not depend on it.
 module raftplay/tools/actionlint
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/rhysd/actionlint/cmd/actionlint
 

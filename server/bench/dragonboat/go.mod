@@ -1,6 +1,6 @@
 module raftplay/server/bench/dragonboat
 
-go 1.26.0
+go 1.27.0
 
 require github.com/lni/dragonboat/v3 v3.3.8
 
