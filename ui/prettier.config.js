@@ -1,4 +1,3 @@
-// This is not TypeScript, because Prettier cannot load that on Node.js 20.
 import { createJiti } from "jiti";
 
 /** @type {typeof import("./tools/lint/oldFiles")} */

@@ -125,7 +125,7 @@ export default defineConfig(({ isSsrBuild, mode }) => ({
       },
     },
     // A test in server/web/precompress has a budget for the compressed page, wasm included.
-    chunkSizeWarningLimit: 600,
+    chunkSizeWarningLimit: 700,
   },
   worker: { format: "es", plugins: () => [workerLicenses], rolldownOptions: { checks: { bundlerTimings: false } } },
   // For `npm run dev`, with the live cluster of a running server.

@@ -34,9 +34,7 @@
 <svelte:window {onkeydown} ondragover={(e) => e.dataTransfer?.types.includes("Files") && e.preventDefault()} {ondrop} {onpaste} />
 
 <div
-  class="app {arrangement.layout} {arrangement.form}"
-  class:wide-card={activity.card?.layout === "wide"}
-  class:shares-stage={panels.sheet && !arrangement.isStageCovered}
+  class={["app", arrangement.layout, arrangement.form, { "wide-card": activity.card?.layout === "wide", "shares-stage": panels.sheet && !arrangement.isStageCovered }]}
   style:--side="{paneSizes.shown.side}vw"
   style:--logs="{paneSizes.shown.logs}dvh"
   style:--top-bar-height="{arrangement.topBarHeight}px"

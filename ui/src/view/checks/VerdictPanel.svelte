@@ -28,7 +28,7 @@
       <button class="btn small" type="button" onclick={() => historyCheck.cancel()}>{t("Cancel")}</button>
     {:else}
       {#if check.kind === "done"}
-        {@const tone = verdictTone(check.verdict.kind)}
+        {const tone = $derived(verdictTone(check.verdict.kind))}
         <h2 class={tones[tone]}><span aria-hidden="true">{symbols[tone]}</span> {verdictTitle(check.verdict.kind)}</h2>
       {:else}
         <h2 class="bad">{t("Check failed")}</h2>
@@ -41,14 +41,14 @@
   {:else if check.kind === "failed"}
     <p role="alert">{toSentence(check.sentence)}</p>
   {:else if check.kind === "done"}
-    {@const verdict = check.verdict}
+    {const verdict = $derived(check.verdict)}
     <!-- A violation's message is shown with its key below. -->
     {#if !verdict.keyVerdicts.some((f) => f.message === verdict.message && f.kind !== VerdictKind.LINEARIZABLE)}<p>{@render withLinks(verdict.message)}</p>{/if}
     <p class="muted">{joinSentences([describeScope(verdict), t("The check covers the run up to {time}.", { time: formatSeconds(check.nowMicros) })])}</p>
-    {@const findings = sortBySeverity(verdict.keyVerdicts)}
+    {const findings = $derived(sortBySeverity(verdict.keyVerdicts))}
     <ul class="findings" aria-label={t("Results by key")}>
       {#each findings.slice(0, findingsMax) as finding, at (at)}
-        {@const tone = verdictTone(finding.kind)}
+        {const tone = $derived(verdictTone(finding.kind))}
         <li>
           <p>
             <span class={tones[tone]} aria-hidden="true">{symbols[tone]}</span>
@@ -59,7 +59,7 @@
           {#if finding.operationIds.length > 0}
             <ul class="operations" aria-label={t("Operations that are not linearizable, {keys}", { keys: formatKeys(finding) })}>
               {#each finding.operationIds.slice(0, operationsMax) as id (id)}
-                {@const o = historyCheck.operations.get(Number(id))}
+                {const o = $derived(historyCheck.operations.get(Number(id)))}
                 <li>
                   <button
                     type="button"

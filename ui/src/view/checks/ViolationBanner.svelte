@@ -42,8 +42,8 @@
 </script>
 
 {#if violation && shownViolation.open}
-  {@const values = { check: fromCore(violation.check), time: formatSeconds(violation.timeMicros), message: sentenceFromCore(violation.message) }}
-  {@const entryName = t("entry {index}", { index: formatCount(violation.index) })}
+  {const values = $derived({ check: fromCore(violation.check), time: formatSeconds(violation.timeMicros), message: sentenceFromCore(violation.message) })}
+  {const entryName = $derived(t("entry {index}", { index: formatCount(violation.index) }))}
   <section class="banner notice" aria-label={t("Violation")}>
     <div class="message">
       <div class="about">
@@ -69,7 +69,7 @@
           <summary>{t("Related events")}</summary>
           <ol aria-label={t("Related events")}>
             {#each evidence as seq (seq)}
-              {@const event = eventAt(onScreen.history, seq)}
+              {const event = $derived(eventAt(onScreen.history, seq))}
               <li>
                 <button
                   type="button"

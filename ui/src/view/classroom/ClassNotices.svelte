@@ -26,7 +26,7 @@
 </script>
 
 {#snippet notice(sentence: string, isBad = false)}
-  {#if sentence}<p class="notice" class:bad={isBad} role="status">{sentence}</p>{/if}
+  {#if sentence}<p class={["notice", { bad: isBad }]} role="status">{sentence}</p>{/if}
 {/snippet}
 
 {#if classroom.role}

@@ -131,7 +131,7 @@
 
 {#snippet invitation()}
   {#if classroom.code}<Invitation code={classroom.code} addresses={classroom.addresses} />{/if}
-  <p role="status" class:bad={classroom.connectionProblem}>{classroom.connected ? tn(counts.devices, "{count} device in the class", "{count} devices in the class") : classroom.connectionProblem || t("Connecting…")}</p>
+  <p role="status" class={{ bad: classroom.connectionProblem }}>{classroom.connected ? tn(counts.devices, "{count} device in the class", "{count} devices in the class") : classroom.connectionProblem || t("Connecting…")}</p>
 {/snippet}
 
 {#if classroom.role}

@@ -67,7 +67,7 @@
   </form>
   <ol class="mono" aria-label={t("Responses")} aria-live="polite">
     {#each requests as request (request.id)}
-      {@const { text, tone } = outcome(request)}
+      {const { text, tone } = $derived(outcome(request))}
       <li><b translate="no">{request.text}</b> <span class={tone}>{text}</span></li>
     {/each}
   </ol>

@@ -25,7 +25,7 @@
 </script>
 
 {#if peer}
-  {@const role = displayRole(store, peer)}
+  {const role = $derived(displayRole(store, peer))}
   <PropertyList
     title={t("What it knows")}
     rows={[
@@ -41,7 +41,7 @@
       <thead><tr><th>{t("Index")}</th><th>{t("Term")}</th><th>{t("Command")}</th><th>{t("State")}</th></tr></thead>
       <tbody>
         {#each peer.entries.slice(-shownMax).reverse() as entry (entry.index)}
-          {@const state = describeEntryState(peer, entry.index)}
+          {const state = $derived(describeEntryState(peer, entry.index))}
           <tr>
             <td>{entry.index}</td>
             <td style:color={termColour(entry.term)}>{entry.term}</td>

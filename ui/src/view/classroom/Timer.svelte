@@ -22,7 +22,7 @@
 </script>
 
 {#if classroom.timerEnds > 0}
-  <span class="timer" class:over={seconds === 0} role="timer" aria-label={t("Time left")}>{seconds > 0 ? text : t("Time is up")}</span>
+  <span class={["timer", { over: seconds === 0 }]} role="timer" aria-label={t("Time left")}>{seconds > 0 ? text : t("Time is up")}</span>
 {/if}
 
 <style>

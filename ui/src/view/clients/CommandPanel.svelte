@@ -345,8 +345,8 @@
   <Rich message={msg("Press Enter to send {command}")}>{#snippet command()}<button translate="no" class="as-link mono" type="button" onclick={takeOffer}>{offer}</button>{/snippet}</Rich>
 {/snippet}
 
-<section aria-label={t("Client")} class:guided={contributions.activity.guided}>
-  <div class="row" style:--digits={String(target.regionId).length} class:several={severalRegions}>
+<section aria-label={t("Client")} class={{ guided: contributions.activity.guided }}>
+  <div class={["row", { several: severalRegions }]} style:--digits={String(target.regionId).length}>
     <form
       onsubmit={(event) => {
         event.preventDefault();
@@ -406,7 +406,7 @@
     {/if}
     <ResponseList {enabled} message={error || confirmation || intervention.latest} route={routeToRegion} onsend={(storeId, request) => void showOutcome(commands.act(propose(storeId, request)))} />
     {#if suggestion}
-      {@const { sentence, command } = suggestion}
+      {const { sentence, command } = $derived(suggestion)}
       <p class="muted suggestion"><Rich message={msg("Try this: {advice}")}>{#snippet advice()}<button  class="as-link" type="button" translate={sentence.includes(command) ? "no" : "yes"} title={command} onclick={() => sendLine(command)}>{sentence}</button>{/snippet}</Rich></p>
     {/if}
   </ReplyRow>

@@ -29,13 +29,13 @@
 
 <svelte:window onclickcapture={() => (isErrorRead = arrangement.hasSheets && error !== "")} onsubmitcapture={() => (isErrorRead = false)} />
 
-<div class="replies" class:guided={contributions.activity.guided}>
+<div class={["replies", { guided: contributions.activity.guided }]}>
   {#if noticeRoom.sizeInRow === "open"}
     <div class="for-text" bind:offsetWidth={noticeRoom.widthInRow}></div>
   {:else if noticeRoom.sizeInRow === "bell"}
     <div class="for-bell"></div>
   {/if}
-  <div class="answers" class:refuses={error && !isErrorRead} class:beside-notice={noticeRoom.sizeInRow === "open"}>
+  <div class={["answers", { refuses: error && !isErrorRead, "beside-notice": noticeRoom.sizeInRow === "open" }]}>
     {@render children()}
   </div>
   <Chooser />

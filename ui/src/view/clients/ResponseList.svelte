@@ -98,13 +98,13 @@
     {#if !message && !isNewestShown}<p class="muted" aria-hidden="true">{t("Your command waits, because time stands still.")}</p>{/if}
     <button class="as-link beside play" type="button" onclick={() => void playback.pauseWhen("the client is answered", true)}>{t("Play until it is answered")}</button>
   {:else if operations.length > 1 || !isNewestShown}
-    <button class="as-link beside" class:needs-user={allShown} type="button" aria-expanded={allShown} onclick={() => (allShown = !allShown)}>{allShown ? t("Hide earlier") : t("Show earlier")}</button>
+    <button class={["as-link beside", { "needs-user": allShown }]} type="button" aria-expanded={allShown} onclick={() => (allShown = !allShown)}>{allShown ? t("Hide earlier") : t("Show earlier")}</button>
   {/if}
   <ol class="mono" aria-label={t("Responses")}>
     {#each operations as operation, at (operation.id)}
-      {@const response = describeOutcome(operation)}
-      {@const shown = allShown || (at === 0 && isNewestShown)}
-      <li class="response" class:visually-hidden={!shown}>
+      {const response = $derived(describeOutcome(operation))}
+      {const shown = $derived(allShown || (at === 0 && isNewestShown))}
+      <li class={["response", { "visually-hidden": !shown }]}>
         {#if !listed}
           <button class="command" type="button" title={t("Follow this command")} tabindex={shown ? 0 : -1} onclick={() => panels.inspect({ kind: "operation", id: operation.id })}><b translate="no">{formatCommand(operation)}</b></button>
         {:else}
@@ -120,7 +120,7 @@
             <span class="muted">{formatDuration(operation.endedMicros - operation.startedMicros)}</span>
           {/if}
           {#if response.readDetail}<span class="muted served">{response.readDetail}</span>{/if}
-          {@const next = response.leader > 0 ? response.leader : findNewLeader(operation)}
+          {const next = $derived(response.leader > 0 ? response.leader : findNewLeader(operation))}
           {#if next > 0 && enabled && shown}
             <button class="as-link needs-user" type="button" onclick={() => sendAgain(operation, next)}>{t("Send to {store}", { store: storeName(next) })}</button>
           {:else if enabled && shown && chosenRun.regions.some((r) => r.id === response.region)}

@@ -52,12 +52,12 @@
 
 <div class="kinds" role="group" aria-label={t("Workload clients")}>
   {#each workloadKinds as kind (kind)}
-    {@const clients = countClients(workloads, kind)}
-    {@const { name, does } = workloadDescriptions[kind]}
+    {const clients = $derived(countClients(workloads, kind))}
+    {const { name, does } = $derived(workloadDescriptions[kind])}
     <span translate="no"><GlossaryTerm label={name} note={does} /></span>
     <span class="count">
       <button class="step" type="button" aria-label={t("Remove a client from {workload}", { workload: name })} title={refusal || undefined} disabled={disabled || clients === 0} onclick={() => addClients(kind, -1)}><Minus aria-hidden="true" /></button>
-      <output class="mono" class:some={clients > 0} aria-label={t("Clients on {workload}", { workload: name })}>{clients}</output>
+      <output class={["mono", { some: clients > 0 }]} aria-label={t("Clients on {workload}", { workload: name })}>{clients}</output>
       <button class="step" type="button" aria-label={t("Add a client to {workload}", { workload: name })} title={refusal || does} disabled={disabled || clientsLeft <= 0} onclick={() => addClients(kind, 1)}><Plus aria-hidden="true" /></button>
     </span>
   {/each}

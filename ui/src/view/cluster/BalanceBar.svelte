@@ -63,7 +63,7 @@
         </select>
       </label>
     {/if}
-    <div class="text" class:bad={progress?.stage === BalanceStage.FAILED}>
+    <div class={["text", { bad: progress?.stage === BalanceStage.FAILED }]}>
       {#if !progress}
         <span class="muted">
           {onScreen.can(Capability.ADD_STORES)

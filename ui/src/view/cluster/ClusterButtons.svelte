@@ -57,8 +57,7 @@
     {t("Partition…")}
   </button>
   <button
-    class="btn"
-    class:needed={needsHealing}
+    class={["btn", { needed: needsHealing }]}
     type="button"
     disabled={healRefusal !== "" || isBeyondRepair}
     title={healRefusal || undefined}

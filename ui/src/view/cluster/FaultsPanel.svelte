@@ -36,7 +36,7 @@
   <!-- svelte-ignore a11y_no_redundant_roles -->
   <ul role="list" aria-label={t("Faults")}>
     {#each faults.slice(0, shownMax) as fault (fault.key)}
-      {@const refusal = repairRefusal(fault)}
+      {const refusal = $derived(repairRefusal(fault))}
       <li
         onmouseenter={() => fault.storeId > 0 && sharedSelection.hover({ kind: "store", id: fault.storeId })}
         onmouseleave={() => sharedSelection.hover({ kind: "none" })}

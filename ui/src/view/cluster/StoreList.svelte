@@ -53,8 +53,8 @@
   <!-- svelte-ignore a11y_no_redundant_roles -->
   <ul role="list" aria-label={t("Stores")}>
     {#each stores as store (store.id)}
-      {@const selected = chosen?.id === store.id}
-      {@const description = describeStore(store, onScreen.regionId)}
+      {const selected = $derived(chosen?.id === store.id)}
+      {const description = $derived(describeStore(store, onScreen.regionId))}
       <li aria-label={description}>
         <button
           class="name"

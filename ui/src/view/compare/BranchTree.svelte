@@ -94,7 +94,7 @@
     <h2>{t("Branches")}</h2>
     <ul>
       {#each branches as branch (branch.id)}
-        <li class:current={branch.isCurrent} style:--depth={branch.depth}>
+        <li class={{ current: branch.isCurrent }} style:--depth={branch.depth}>
           {#if renamed === branch.id}
             <input
               class="field"

@@ -40,7 +40,7 @@
   <p>{t("Drafts that you have changed stay in this browser until you delete them.")}</p>
   <ul>
     {#each others as draft (draft.key)}
-      {@const isDeleted = deleted.includes(draft)}
+      {const isDeleted = $derived(deleted.includes(draft))}
       <li>
         <span class="name">
           <bdi class="ellipsis">{titleOf(draft)}</bdi><span class="muted">{isDeleted ? t("Deleted.") : dateOf(draft)}</span>

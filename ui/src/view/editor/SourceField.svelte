@@ -74,7 +74,7 @@
   <div class="sheet mono" translate="no">
     <div class="copy" aria-hidden="true" bind:this={copy}>
       {#each lines as line, at (at)}
-        <div class:current={current && at + 1 >= current.first && at + 1 <= current.last} class:wrong={wrong.has(at + 1)}>{line}</div>
+        <div class={{ current: current && at + 1 >= current.first && at + 1 <= current.last, wrong: wrong.has(at + 1) }}>{line}</div>
       {/each}
     </div>
     <textarea

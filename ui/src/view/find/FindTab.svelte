@@ -77,7 +77,7 @@
     </div>
     {#if asked.text && state.kind !== "found"}<p class="mono muted" translate="no">find {asked.text}</p>{/if}
     <p>
-      <span role="status" class:bad={state.kind === "failed"}>{status}</span>
+      <span role="status" class={{ bad: state.kind === "failed" }}>{status}</span>
       {#if state.kind === "searching"}
         <span class="muted">
           {state.soFar
@@ -91,8 +91,7 @@
       {/if}
     </p>
     {#if isBusy}
-      {@const isTimed = state.kind === "searching" && !state.soFar}
-      {#if isTimed}
+      {#if state.kind === "searching" && !state.soFar}
         <progress aria-label={t("Time of the search")} max={millisFor(asked)} value={state.millis}></progress>
       {:else}
         <progress aria-label={t("Time of the search")}></progress>

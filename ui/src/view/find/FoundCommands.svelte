@@ -40,7 +40,7 @@
 
 <ol class="choice-list" role="list" aria-label={t("Commands of the find")} bind:this={list}>
   {#each rows as { micros }, at (at)}
-    {@const command = find.commands.at(at)}
+    {const command = $derived(find.commands.at(at))}
     <li>
       <button type="button" aria-current={at === reached ? "step" : undefined} onclick={() => void goTo(at)}>
         <span class="mono muted nowrap">{formatSeconds(Number(micros))}</span>

@@ -65,8 +65,8 @@
   <h3>{t("Evidence")}</h3>
   <ol class="choice-list" aria-label={t("Evidence")}>
     {#each evidence as line, at (at)}
-      {@const excerpt = opened?.line === line ? opened.excerpt : ""}
-      {@const title = seqOf(line) > 0 ? t("Go to this moment, and show the line in its log") : t("Show the line in its log")}
+      {const excerpt = $derived(opened?.line === line ? opened.excerpt : "")}
+      {const title = $derived(seqOf(line) > 0 ? t("Go to this moment, and show the line in its log") : t("Show the line in its log"))}
       <li>
         <button
           type="button"
@@ -86,8 +86,8 @@
             tabindex="0"
           >
             {#each excerpt.lines as text, index (index)}
-              {@const number = excerpt.first + index}
-              <div translate="no" class:here={number === Number(line.line)} title={text}>
+              {const number = $derived(excerpt.first + index)}
+              <div translate="no" class={{ here: number === Number(line.line) }} title={text}>
                 <span class="muted">{number}</span>
                 {shortLine(text)}
               </div>

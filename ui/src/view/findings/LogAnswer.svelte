@@ -58,7 +58,7 @@
 </script>
 
 {#snippet details(finding: Finding, at: number)}
-  {@const other = elsewhere(finding)}
+  {const other = $derived(elsewhere(finding))}
   {#if other >= 0 && !contributions.of("follows")}
     <div class="button-row">
       <button class="btn primary" type="button" onclick={() => show(at)}>{t("Show {cluster}", { cluster: titleOf(other) })}</button>
@@ -73,7 +73,7 @@
   />
 {/snippet}
 
-<section class="column" class:alone={!hasEvents} aria-labelledby="answer-title">
+<section class={["column", { alone: !hasEvents }]} aria-labelledby="answer-title">
   <header>
     <h2 id="answer-title">{t("What the logs show")}</h2>
     <CopyAnswer />
@@ -87,8 +87,8 @@
       {@render details(finding, at)}
     {:else}
       <details open={open === at}>
-        <summary use:follow={at} onclick={(event) => toggle(event, at)}>
-          <ChevronRight aria-hidden="true" /><span class:sentence={open === at}>{finding.text}</span>
+        <summary {@attach (summary) => follow(summary, at)} onclick={(event) => toggle(event, at)}>
+          <ChevronRight aria-hidden="true" /><span class={{ sentence: open === at }}>{finding.text}</span>
         </summary>
         {#if open === at}<div class="body column">{@render details(finding, at)}</div>{/if}
       </details>

@@ -73,7 +73,7 @@
     <p><b>{winners.length > 0 ? formatList(winners) : t("Nobody: a majority is not up.")}</b></p>
     <ul>
       {#each candidates as { canWin, text, refusals }, at (at)}
-        <li class:muted={!canWin}>
+        <li class={{ muted: !canWin }}>
           {#if refusals.length === 0}
             <p class="plain">{wordSentence(text)}</p>
           {:else}
@@ -95,7 +95,7 @@
     {@render guessed(verdicts.safeIndex)}
     <dl>
       {#each fates as [fate, meaning] (fate)}
-        {@const runs = runsOfFate(analysis, fate)}
+        {const runs = $derived(runsOfFate(analysis, fate))}
         <dt><i class="log-box entry fate-{fate}"></i><b>{meaning}</b></dt>
         {#if runs.length === 0}
           <dd class="muted">{t("None.")}</dd>

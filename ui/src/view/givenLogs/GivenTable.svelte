@@ -102,7 +102,7 @@
     {onkeydown}
     onfocusin={(event) => (focused = placeOf(event) ?? focused)}
     aria-label={t("Given logs")}
-    class:commands={hasCommands}
+    class={{ commands: hasCommands }}
     style:--columns={columns}
   >
     <thead>
@@ -113,9 +113,9 @@
     </thead>
     <tbody>
       {#each servers as { name, unknown }, server (server)}
-        {@const log = logs[server]}
+        {const log = $derived(logs[server])}
         <tr data-server={server}>
-          <th scope="row" class:leads={frame?.step?.leader === server}>
+          <th scope="row" class={{ leads: frame?.step?.leader === server }}>
             <button
               type="button"
               tabindex={tabIndex(server, 0)}
@@ -127,19 +127,17 @@
             </button>
           </th>
           {#each { length: Math.max(columns, log.length) }, at (at)}
-            {@const [index, term] = [at + 1, log[at]]}
+            {const [index, term] = $derived([at + 1, log[at]])}
             <td>
               {#if at < log.length}
-                {@const fate = fateOf(index, term)}
-                {@const command = commandOf(server, at, term)}
-                {@const marked = isMarked({ server, index }, term)}
+                {const fate = $derived(fateOf(index, term))}
+                {const command = $derived(commandOf(server, at, term))}
+                {const marked = $derived(isMarked({ server, index }, term))}
                 <button
                   type="button"
                   tabindex={tabIndex(server, index)}
                   aria-disabled={frame !== undefined}
-                  class="log-box entry {fate ? `fate-${fate}` : ''}"
-                  class:marked
-                  class:new={frame?.before && frame.before[server][at] !== term}
+                  class={["log-box entry", fate ? `fate-${fate}` : "", { marked, new: frame?.before && frame.before[server][at] !== term }]}
                   style:--tint={termColour(term)}
                   aria-pressed={isAt(selected, server, index)}
                   aria-label={joinFacts([
@@ -153,7 +151,7 @@
                   {#if command}<small class="ellipsis" translate="no" title={command}>{command}</small>{/if}
                 </button>
               {:else if at === log.length && !frame}
-                {@const label = t("Add an entry to {server}", { server: name })}
+                {const label = $derived(t("Add an entry to {server}", { server: name }))}
                 <button
                   type="button"
                   tabindex={tabIndex(server, index)}

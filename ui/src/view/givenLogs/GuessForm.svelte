@@ -13,6 +13,10 @@
   let { servers, guess = $bindable(), onreveal }: Props = $props();
   const id = $props.id();
   const longest = $derived(Math.max(...servers.map(({ log }) => log.length)));
+
+  function setWinner(name: string, wins: boolean): void {
+    guess.winners = wins ? [...guess.winners, name] : guess.winners.filter((other) => other !== name);
+  }
 </script>
 
 <Choices
@@ -28,7 +32,10 @@
     <legend>{t("Who can win the next election?")}</legend>
     <div class="button-row">
       {#each servers as { name } (name)}
-        <label class="option"><input type="checkbox" value={name} bind:group={guess.winners} /> <span translate="no">{name}</span></label>
+        <label class="option">
+          <input type="checkbox" bind:checked={() => guess.winners.includes(name), (wins) => setWinner(name, wins)} />
+          <span translate="no">{name}</span>
+        </label>
       {/each}
     </div>
   </fieldset>

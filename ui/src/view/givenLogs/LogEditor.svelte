@@ -150,7 +150,7 @@
     {#if problem?.choices.length}
       <Readings choices={problem.choices} onchoose={(text) => replaceText(() => draft.replace(text))} />
     {/if}
-    <div class="column picture" inert={problem !== null} class:walks={frames} class:outdated={problem}>
+    <div class={["column picture", { walks: frames, outdated: problem }]} inert={problem !== null}>
       {#if servers.length > 0}
         <GivenTable
           {servers}
@@ -211,8 +211,7 @@
       <label class="option"><input type="checkbox" bind:checked={draft.hidesAnswers} /> {t("Hide the answers until I have guessed")}</label>
     </div>
     <div
-      class="column answers"
-      class:answered={analysis}
+      class={["column answers", { answered: analysis }]}
       role="region"
       aria-label={tc("about given logs", "Answers")}
       tabindex="-1"
@@ -222,8 +221,8 @@
         <div class="read">
           <p>{wordSentences(analysis.summary)}</p>
           {#if analysis.oldLeader}
-            {@const { server, term } = analysis.oldLeader}
-            {@const withOldLeader = analysis.servers.with(server, { ...analysis.servers[server], term })}
+            {const { server, term } = $derived(analysis.oldLeader)}
+            {const withOldLeader = $derived(analysis.servers.with(server, { ...analysis.servers[server], term }))}
             <button class="as-link" type="button" onclick={() => replaceText(() => draft.setServers(withOldLeader))}>
               {t("Ask about the old leader of term {term}", { term })}
             </button>

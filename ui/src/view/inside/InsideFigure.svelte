@@ -75,7 +75,7 @@
   width={layout.width * zoom}
   height={layout.height * zoom}
   viewBox="0 0 {layout.width} {layout.height}"
-  class:flat={layout.isFlat}
+  class={{ flat: layout.isFlat }}
   role="group"
   aria-label={t("The parts of the loop")}
 >
@@ -84,7 +84,7 @@
       <path class="hatch" d="M0 0V5" />
     </pattern>
   </defs>
-  <rect class="track" class:stopped={!at} x={track.x} y={track.y} width={track.width} height={track.height} rx={track.radius} />
+  <rect class={["track", { stopped: !at }]} x={track.x} y={track.y} width={track.width} height={track.height} rx={track.radius} />
   <g class="status" role="img" aria-label={status.sentence}>
     {#each layout.picture as { glyph, x, y, scale }, i (i)}{@render draw(glyph, x, y, scale)}{/each}
     <g transform="translate({sentence.x} {sentence.y}) scale({sentence.scale})">
@@ -92,11 +92,10 @@
     </g>
   </g>
   {#each layout.parts as { name, label, title, contents, rows, entrance } (name)}
-    {@const tip = pointAt(track, entrance - 6 / lengthOf(track))}
+    {const tip = $derived(pointAt(track, entrance - 6 / lengthOf(track)))}
     <path class="arrow" d="M5 0l-10 -5.5v11z" transform="translate({tip.x} {tip.y}) rotate({tip.degrees})" />
     <g
-      class="part"
-      class:marked={marked.includes(name)}
+      class={["part", { marked: marked.includes(name) }]}
       data-part={name}
       aria-current={name === at ? "step" : undefined}
       aria-label={describePart(model, name)}
@@ -110,7 +109,7 @@
           height={contents.height + 3}
           rx="5"
         />{/if}
-      <g class="label" class:current={name === at}>
+      <g class={["label", { current: name === at }]}>
         <rect {...label} rx={labelHeight / 2} />
         {@render draw(
           { kind: "icon", name: name === "held" && isClosed ? "closed" : name },

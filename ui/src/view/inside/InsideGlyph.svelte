@@ -39,10 +39,10 @@
 {#if glyph.kind === "icon"}
   <path class="icon {glyph.name}" d={icons[glyph.name]} />
 {:else if glyph.kind === "message"}
-  {@const { shape, size, colour, hollow } = messageShape(glyph.type)}
-  <path class="message tint-{colour}" class:hollow d={shapePath(shape, Math.min(size, 7))} />
+  {const { shape, size, colour, hollow } = $derived(messageShape(glyph.type))}
+  <path class={["message", `tint-${colour}`, { hollow }]} d={shapePath(shape, Math.min(size, 7))} />
 {:else if glyph.kind === "entry"}
-  {@const width = glyphWidth(glyph)}
+  {const width = $derived(glyphWidth(glyph))}
   <InsideSpan
     placed={{ span: glyph, text: String(glyph.index), x: -width / 2, y: -lineHeight / 2, width }}
     {storeId}
@@ -50,7 +50,7 @@
     hovered={noSelection}
   />
 {:else}
-  <g class="voter" class:agrees={glyph.agrees} transform="scale(0.5)">
+  <g class={["voter", { agrees: glyph.agrees }]} transform="scale(0.5)">
     <circle cy="-7" r="14" />
     <path class="icon" transform="translate(0 -7) scale(0.85)" d={glyph.agrees ? icons.done : icons.answer} />
     <text y="21">{storeName(glyph.storeId)}</text>

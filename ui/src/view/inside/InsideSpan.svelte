@@ -23,15 +23,17 @@
 </script>
 
 {#if span.kind === "entry"}
-  {@const { regionId, index } = span}
+  {const { regionId, index } = $derived(span)}
   <g
-    class="entry"
-    class:committed={span.isCommitted}
-    class:unsynced={!span.isSynced}
-    class:hovered={hovered.kind === "entry" &&
-      hovered.index === index &&
-      hovered.regionId === regionId &&
-      [0, storeId].includes(hovered.storeId)}
+    class={[
+      "entry",
+      {
+        committed: span.isCommitted,
+        unsynced: !span.isSynced,
+        hovered:
+          hovered.kind === "entry" && hovered.index === index && hovered.regionId === regionId && [0, storeId].includes(hovered.storeId),
+      },
+    ]}
     style:--tint={span.term > 0 ? termColour(span.term) : "var(--muted)"}
     data-entry-index={index}
     data-entry-store={storeId}
@@ -43,10 +45,9 @@
     {#if span.isApplied}<path class="applied" d="M{x + 3} {y + lineHeight + 0.5}h{width - 6}" />{/if}
   </g>
 {:else if span.kind === "value"}
-  {@const { value } = span}
+  {const { value } = $derived(span)}
   <g
-    class="value"
-    class:hovered={hovered.kind === "value" && hovered.text === value}
+    class={["value", { hovered: hovered.kind === "value" && hovered.text === value }]}
     data-value={value}
     {@attach pointing((inside) => onhover?.(inside ? { kind: "value", text: value } : noSelection))}
   >
@@ -54,10 +55,9 @@
     <text x={x + width / 2} y={baseline}>{text}</text>
   </g>
 {:else if span.kind === "message"}
-  {@const { shape, size, colour, hollow } = messageShape(span.type)}
+  {const { shape, size, colour, hollow } = $derived(messageShape(span.type))}
   <path
-    class="symbol tint-{colour}"
-    class:hollow
+    class={["symbol", `tint-${colour}`, { hollow }]}
     d={shapePath(shape, Math.min(size, symbolSizeMax))}
     transform="translate({x + width / 2} {y + lineHeight / 2})"
   />

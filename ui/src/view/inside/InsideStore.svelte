@@ -121,8 +121,7 @@
 <svelte:window bind:innerHeight />
 
 <section
-  class="inside"
-  class:presenting
+  class={["inside", { presenting }]}
   aria-label={t("Inside {store}", { store: storeName(storeId) })}
   aria-busy={shown.isBehind}
   data-seq={model?.seq}
@@ -133,13 +132,12 @@
       <button class="btn" type="button" title={t("Back to the stage (Esc)")} aria-label={t("Back to the stage")} onclick={() => onopen(0)}>
         <ArrowLeft /><span class="back">{t("Stage")}</span>
       </button>
-      <div class="stores" class:brief={cluster.stores.length > 5} role="group" aria-label={t("The store to look inside")}>
+      <div class={["stores", { brief: cluster.stores.length > 5 }]} role="group" aria-label={t("The store to look inside")}>
         {#each cluster.stores as store (store.id)}
-          {@const role = displayRole(store, findPeer(store, regionId))}
+          {const role = $derived(displayRole(store, findPeer(store, regionId)))}
           <button
             type="button"
-            class="store role-{role}"
-            class:hovered={hovered.kind === "store" && hovered.id === store.id}
+            class={["store", `role-${role}`, { hovered: hovered.kind === "store" && hovered.id === store.id }]}
             data-store-id={store.id}
             aria-pressed={store.id === storeId}
             aria-label={describeStore(store, regionId)}
@@ -184,7 +182,7 @@
     {/if}
   </div>
   {#if !presenting && model && layout}
-    <p class="hint muted" class:optional={!limitation}>
+    <p class={["hint muted", { optional: !limitation }]}>
       {limitation || t("Point at a part or tap it to learn what it does, and its names here and in TiKV.")}
     </p>
     <PartExplanation {model} part={pointed} isAbove={(explained?.label.y ?? 0) > layout.height / 2} {idOf} />

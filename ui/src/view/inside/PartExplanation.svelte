@@ -25,8 +25,8 @@
 {/snippet}
 
 {#each partNames as name (name)}
-  {@const { title, sentence, here, files, first, today } = partDescriptions[name]}
-  <div class="explanation" class:above={isAbove} hidden={part !== name}>
+  {const { title, sentence, here, files, first, today } = $derived(partDescriptions[name])}
+  <div class={["explanation", { above: isAbove }]} hidden={part !== name}>
     <div id={idOf(name)}>
       <p><Rich message={msg("<strong>{title}.</strong> {explanation}", { title, explanation: sentence })} /></p>
       <p>

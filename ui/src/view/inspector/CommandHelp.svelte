@@ -39,7 +39,7 @@
     <h3>{group.title}</h3>
     <dl>
       {#each group.commands as help (help.usage)}
-        {@const { line, obstacle } = fit(help.template, help.when)}
+        {const { line, obstacle } = $derived(fit(help.template, help.when))}
         <dt class="mono" translate="no">
           {#if obstacle}<WholeFlags text={line} />{:else}<button class="as-link" type="button" onclick={() => ontry(line)}><WholeFlags text={line} /></button>{/if}
         </dt>

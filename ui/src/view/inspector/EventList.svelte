@@ -108,15 +108,13 @@
 {/snippet}
 
 {#snippet row(event: HistoryEvent, at: number)}
-  {@const selected = sharedSelection.selected.kind === "event" && sharedSelection.selected.seq === event.seq}
-  {@const moment = momentsByEvent.get(event)}
-  {@const { sentence, outcome } = wordRow({ event, moment })}
-  {@const endSeq = moment?.seq ?? event.seq}
+  {const selected = $derived(sharedSelection.selected.kind === "event" && sharedSelection.selected.seq === event.seq)}
+  {const moment = $derived(momentsByEvent.get(event))}
+  {const { sentence, outcome } = $derived(wordRow({ event, moment }))}
+  {const endSeq = $derived(moment?.seq ?? event.seq)}
   <li
-    class:selected
-    class:now={found ? event.seq === newestSeq : at === 0 && (!History || !onScreen.playing)}
+    class={{ selected, now: found ? event.seq === newestSeq : at === 0 && (!History || !onScreen.playing), bad: (event.group === "faults" && isBadEvent(event)) || hasFailed(event) }}
     data-group={moment && event.group === "heartbeats" ? "messages" : event.group}
-    class:bad={(event.group === "faults" && isBadEvent(event)) || hasFailed(event)}
     aria-setsize={History ? undefined : at === 0 || !onScreen.playing ? total : -1}
     aria-posinset={History ? undefined : total - at}
     onmouseenter={() => sharedSelection.hover({ kind: "event", seq: event.seq })}
@@ -153,7 +151,7 @@
     {/if}
     {#if selected && onScreen.can(Capability.WATCH)}
       {#await import("../../model/command/eventCondition") then { eventCondition }}
-        {@const condition = eventCondition(event)}
+        {const condition = $derived(eventCondition(event))}
         {#if condition}
           <button class="as-link again" type="button" onclick={() => void playback.pauseWhen(condition, false)}>{t("Pause when this happens again")}</button>
         {/if}

@@ -158,7 +158,7 @@
         <button class="btn" type="button" disabled={event.seq === onScreen.seq} onclick={() => void playback.seek(event.seq)}>{t("Go to event")}</button>
       {/if}
       {#if event.message}
-        {@const id = event.message.id}
+        {const id = $derived(event.message.id)}
         <button class="btn" type="button" onclick={() => sharedSelection.select({ kind: "message", id })}>{t("Show message")}</button>
       {/if}
     </div>

@@ -55,17 +55,17 @@
     </thead>
     <tbody>
       {#each peer.region.members as member (member.peerId)}
-        {@const progress = peer.progress.find((p) => p.peerId === member.peerId)}
-        {@const what = memberRoleLabel(member.role)}
-        {@const missing = describeMemberProblem(onScreen.cluster, peer.regionId, member.storeId)}
-        {@const hasMore = leads && (member.role !== PeerRole.VOTER || missing)}
-        <tr class:has-more={hasMore}>
+        {const progress = $derived(peer.progress.find((p) => p.peerId === member.peerId))}
+        {const what = $derived(memberRoleLabel(member.role))}
+        {const missing = $derived(describeMemberProblem(onScreen.cluster, peer.regionId, member.storeId))}
+        {const hasMore = $derived(leads && (member.role !== PeerRole.VOTER || missing))}
+        <tr class={{ "has-more": hasMore }}>
           <td>
             <button type="button" class="as-link" onclick={() => sharedSelection.select({ kind: "store", id: member.storeId })}>{storeName(member.storeId)}</button>
           </td>
           {#if leads}
-            {@const state = progress ? progressStateLabel(progress.state) : "–"}
-            {@const own = member.storeId === peer.storeId}
+            {const state = $derived(progress ? progressStateLabel(progress.state) : "–")}
+            {const own = $derived(member.storeId === peer.storeId)}
             <td class="nowrap">{own ? peer.syncedIndex : (progress?.match ?? "–")}</td>
             <td class="nowrap">{own ? "–" : (progress?.next ?? "–")}</td>
             <td class={own || progress?.state === ProgressState.REPLICATE ? "" : "wait"}>

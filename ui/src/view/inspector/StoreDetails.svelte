@@ -242,7 +242,7 @@
         </thead>
         <tbody>
           {#each log as entry (entry.index)}
-            {@const s = describeEntryState(peer, entry.index)}
+            {const s = $derived(describeEntryState(peer, entry.index))}
             <tr>
               <td class="nowrap">
                 <button
@@ -286,7 +286,7 @@
             {/each}
           </tbody>
         </table>
-        {@const more = describeMoreKeys(peer, Math.min(peer.keys.length, keysShownMax))}
+        {const more = $derived(describeMoreKeys(peer, Math.min(peer.keys.length, keysShownMax)))}
         {#if more}
           <p class="muted">
             {more}

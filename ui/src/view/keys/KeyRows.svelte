@@ -32,7 +32,7 @@
   </thead>
   <tbody>
     {#each rows as row, at (row.key.join())}
-      {@const key = labels[at]}
+      {const key = $derived(labels[at])}
       <tr>
         <td class="bytes key" translate="no">{key}</td>
         <td class="value">

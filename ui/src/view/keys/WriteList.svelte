@@ -38,7 +38,7 @@
   }
 </script>
 
-<div bind:this={list} class="writes" class:filled={writes.all.length > 0} tabindex="-1" aria-live="polite">
+<div bind:this={list} class={["writes", { filled: writes.all.length > 0 }]} tabindex="-1" aria-live="polite">
   {#if writes.waiting.length > 0 && !onScreen.playing}
     <p>
       <span class="wait">{t("The run is paused, and a write needs time to pass.")}</span>
@@ -47,7 +47,7 @@
   {/if}
   {#each writes.all as write, at (write)}
     <p>
-      <span id="{id}-{at}" class:bad={write.state === "bad"} class:wait={write.state === "unsure"}>{write.sentence}</span>
+      <span id="{id}-{at}" class={{ bad: write.state === "bad", wait: write.state === "unsure" }}>{write.sentence}</span>
       {#if canWrite && (write.canUndo || write.canRetry)}
         <button class="btn" type="button" aria-describedby="{id}-{at}" onclick={() => undo(write)}>
           {write.canUndo ? t("Undo") : t("Try again")}

@@ -15,7 +15,7 @@
 </script>
 
 {#if card}
-  <svelte:element this={element} class="card" class:panel={!isPlain} aria-label={card.label} bind:offsetHeight={arrangement.cardHeight}>
+  <svelte:element this={element} class={["card", { panel: !isPlain }]} aria-label={card.label} bind:offsetHeight={arrangement.cardHeight}>
     <card.component />
   </svelte:element>
 {/if}

@@ -44,7 +44,7 @@
   }
 </script>
 
-<section id="logs-pane" class="logs-pane" class:open={isOpen} aria-label={tc("of Raft", "Logs")}>
+<section id="logs-pane" class={["logs-pane", { open: isOpen }]} aria-label={tc("of Raft", "Logs")}>
   {#if hasHead}
     <div class="head">
       <button class="quiet title" type="button" aria-expanded={isOpen} onclick={() => arrangement.toggleLogs()}>

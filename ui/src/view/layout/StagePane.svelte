@@ -35,7 +35,7 @@
     </LazyComponent>
     <SentenceBar />
   {/if}
-  <div class="stage-area" class:two={Beside} class:many={stores > 5} class:most={stores > 8}>
+  <div class={["stage-area", { two: Beside, many: stores > 5, most: stores > 8 }]}>
     {#if !arrangement.isStageCovered}
       {#if isOpened}
         <LazyComponent wanted load={() => import("../stageArea/OpenedStore.svelte")} />

@@ -49,7 +49,7 @@
 </script>
 
 <div bind:clientWidth={width}></div>
-<p class:short={isShort} role={isNarrated ? "status" : undefined}>
+<p class={{ short: isShort }} role={isNarrated ? "status" : undefined}>
   {#if onScreen.playing && !isNarrated}{sentence}{:else}<LinkedSentence text={sentence} />{/if}
 </p>
 

@@ -61,8 +61,8 @@
 
 <div role="tablist" aria-label={t("Panel")}>
   {#each items as item, at (item)}
-    {@const { count = 0, words } = counts[item] ?? {}}
-    {@const controlled = item === "logs" ? "logs-pane" : "tab-content"}
+    {const { count, words } = $derived(counts[item] ?? { count: 0, words: "" })}
+    {const controlled = $derived(item === "logs" ? "logs-pane" : "tab-content")}
     <button
       class="tab"
       id="tab-{item}"
@@ -76,7 +76,7 @@
       onkeydown={(event) => onkeydown(event, at)}
     >
       {names[item]}
-      {#if count > 0}<span class:faults={item === "faults"} aria-hidden="true">{count}</span>{/if}
+      {#if count > 0}<span class={{ faults: item === "faults" }} aria-hidden="true">{count}</span>{/if}
     </button>
   {/each}
 </div>

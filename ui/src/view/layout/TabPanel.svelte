@@ -45,7 +45,7 @@
     bind:this={content}
   >
     {#if tab === "explanation" || hasAnswer}
-      <div class="column" class:behind={tab !== "explanation"}><Explanation /></div>
+      <div class={["column", { behind: tab !== "explanation" }]}><Explanation /></div>
     {/if}
     <LazyComponent wanted={tab === "events"} load={() => import("../inspector/EventList.svelte")} />
     <LazyComponent wanted={tab === "details"} load={() => import("./DetailsTab.svelte")} />

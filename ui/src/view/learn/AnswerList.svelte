@@ -38,19 +38,19 @@
   }
 </script>
 
-<div role="group" class:brief aria-label={t("Answers")}>
+<div role="group" class={{ brief }} aria-label={t("Answers")}>
   {#each answers as { index, text }, at (index)}
-    {@const isChosen = chosen.includes(index)}
-    {@const isRight = right.includes(index)}
-    {@const wrong = right.length > 0 && !isRight && isChosen}
-    {@const Box = isChosen ? SquareCheck : Square}
-    {@const latest = compact ? results.at(-1) : undefined}
-    <button class="answer" class:tallied={latest} style:--share={latest && `${(100 * latest[index]) / Math.max(1, totals.at(-1)!)}%`} class:right={isRight} class:wrong type="button" aria-pressed={isChosen} disabled={disabled(index)} onclick={() => onchoose(index)}>
+    {const isChosen = $derived(chosen.includes(index))}
+    {const isRight = $derived(right.includes(index))}
+    {const wrong = $derived(right.length > 0 && !isRight && isChosen)}
+    {const Box = $derived(isChosen ? SquareCheck : Square)}
+    {const latest = $derived(compact ? results.at(-1) : undefined)}
+    <button class={["answer", { tallied: latest, right: isRight, wrong }]} style:--share={latest && `${(100 * latest[index]) / Math.max(1, totals.at(-1)!)}%`} type="button" aria-pressed={isChosen} disabled={disabled(index)} onclick={() => onchoose(index)}>
       {#if !brief}<span class="muted" aria-hidden="true">{#if several}<Box class="box" />{/if}{String.fromCharCode(65 + at)}</span>{/if}<span>{#if brief}{#if several}<Box class="box" aria-hidden="true" />{/if}{text}{:else}<LessonText {text} inline onButton {linked} />{/if}</span>
       {#if isRight}<Check class="good" role="img" aria-label={t("Right answer")} />{:else if wrong}<X class="bad" role="img" aria-label={t("Wrong answer")} />{/if}
       {#if latest}<b class="nowrap" title={tn(latest[index], "{count} vote", "{count} votes")}>{results.map((votes) => votes[index]).join(" → ")}</b>{/if}
       {#each compact ? [] : results as votes, round}
-        {@const total = totals[round]}
+        {const total = $derived(totals[round])}
         <span class="votes" style:--share="{(100 * votes[index]) / Math.max(1, total)}%">
           {describeVotes(votes[index], total, round)}
         </span>

@@ -22,8 +22,7 @@
 </script>
 
 <button
-  class="btn"
-  class:primary={learn.origin !== "course" && learn.solution}
+  class={["btn", { primary: learn.origin !== "course" && learn.solution }]}
   type="button"
   aria-haspopup="dialog"
   onclick={() => (open = true)}

@@ -150,22 +150,22 @@
     <footer>
       <button class="btn" type="button" disabled={learn.starting || learn.player.stepIndex === 0} onclick={() => void learn.back()}>{tc("previous step of a lesson", "Back")}</button>
       {#if classVote && waitsForAnswer && !learn.player.running}
-        <button class="btn" class:primary={classVote.results.length > 0} type="button" disabled={learn.starting} onclick={(event) => answer(event.currentTarget, [])}>{t("Show what is right")}</button>
+        <button class={["btn", { primary: classVote.results.length > 0 }]} type="button" disabled={learn.starting} onclick={(event) => answer(event.currentTarget, [])}>{t("Show what is right")}</button>
       {:else if several && waitsForAnswer && !learn.player.running}
         <button class="btn primary" type="button" disabled={learn.starting || learn.marked.length === 0} onclick={(event) => answer(event.currentTarget, learn.marked)}>{t("Check my answers")}</button>
       {:else if learn.player.atEnd && !learn.player.running}
         {#if learn.following}
-          <button class="btn" class:primary={!step.task || learn.player.solved} type="button" onclick={() => void learn.next()}>{t("Next lesson")}</button>
+          <button class={["btn", { primary: !step.task || learn.player.solved }]} type="button" onclick={() => void learn.next()}>{t("Next lesson")}</button>
         {:else}
-          <button class="btn" class:primary={!step.task} type="button" onclick={() => void learn.open()}>{t("All lessons")}</button>
+          <button class={["btn", { primary: !step.task }]} type="button" onclick={() => void learn.open()}>{t("All lessons")}</button>
         {/if}
       {:else}
-        <button class="btn" class:primary={!step.task || learn.player.solved} type="button" disabled={learn.starting || (!learn.player.running && !learn.player.canContinue)} onclick={() => void learn.next()}>
+        <button class={["btn", { primary: !step.task || learn.player.solved }]} type="button" disabled={learn.starting || (!learn.player.running && !learn.player.canContinue)} onclick={() => void learn.next()}>
           {learn.player.running ? t("Skip ahead") : step.task && !learn.player.solved ? t("Skip the task") : step.button || tc("next step of a lesson", "Next")}
         </button>
       {/if}
       <ol class="dots" aria-label={t("Step {number} of {total}", { number: learn.player.stepIndex + 1, total: learn.player.lesson.steps.length })}>
-        {#each learn.player.lesson.steps as _, at}<li class:done={at <= learn.player.stepIndex}></li>{/each}
+        {#each learn.player.lesson.steps as _, at}<li class={{ done: at <= learn.player.stepIndex }}></li>{/each}
       </ol>
     </footer>
   {/if}

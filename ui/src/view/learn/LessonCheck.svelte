@@ -36,7 +36,7 @@
   });
 </script>
 
-<div role="status" class:compact={online}>
+<div role="status" class={{ compact: online }}>
   {#if mistakes.length > 0}
     <details open>
       <summary>{tn(mistakes.length, "Your lesson has one mistake", "Your lesson has {count} mistakes")}</summary>

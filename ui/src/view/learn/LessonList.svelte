@@ -30,7 +30,7 @@
 
 {#snippet lesson(item: CatalogItem, number: number)}
   <li>
-    <button type="button" class:next={item === next} onclick={() => open(item)}>
+    <button type="button" class={{ next: item === next }} onclick={() => open(item)}>
       <span class="muted number">{number}</span>
       <span class="title">{item.title}</span>
       {#if finished.has(item.name)}<Check aria-label={t("Finished")} />{:else}<span class="muted">{learn.progress.seen.includes(item.name) ? t("seen, not solved") : item.note}</span>{/if}

@@ -41,12 +41,12 @@
     {#if typeof node === "string"}
       {node}
     {:else if "things" in node}
-      {@const tabindex = onButton ? undefined : tabStops.includes(node) ? 0 : -1}
+      {const tabindex = $derived(onButton ? undefined : tabStops.includes(node) ? 0 : -1)}
       {#key nameOf(node.things[0])}<LinkedWord text={node.text} thing={node.things[0]} {tabindex} neutral={linked === "neutral"} />{/key}
     {:else if node.tag === "img"}
       <LessonImage src={node.attributes.src ?? ""} alt={node.children.join("")} title={node.attributes.title} />
     {:else if node.tag === "a"}
-      {@const href = onButton ? "" : linkAddress(node.attributes.href ?? "")}
+      {const href = $derived(onButton ? "" : linkAddress(node.attributes.href ?? ""))}
       {#if href}
         <a class="as-link" {href} title={node.attributes.title} target={href.startsWith("#") ? undefined : "_blank"} rel="noreferrer"
           >{@render show(node.children)}</a

@@ -61,7 +61,7 @@
       <p role="status">{t("This lesson is too long for a link. Send it as a file, which your students drop on the page.")}</p>
     {/if}
     <div class="button-row">
-      <button class="btn" class:primary={!hash} type="button" onclick={save}>{t("Save as a file")}</button>
+      <button class={["btn", { primary: !hash }]} type="button" onclick={save}>{t("Save as a file")}</button>
     </div>
   {/await}
 </Dialog>

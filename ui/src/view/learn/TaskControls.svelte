@@ -62,8 +62,7 @@
         </button>
       {/each}
       <button
-        class="btn time"
-        class:primary={actions > 0 && !onScreen.playing && !learn.lost}
+        class={["btn time", { primary: actions > 0 && !onScreen.playing && !learn.lost }]}
         type="button"
         onclick={() => (onScreen.playing || learn.player?.running ? playback.toggle() : void learn.run(waitCommand))}
       >
@@ -79,7 +78,7 @@
       {/if}
     </div>
   {/if}
-  <p role="status" class:done={solved && !isShown} class:lost={learn.lost} class:clock={!solved && !learn.lost}>
+  <p role="status" class={{ done: solved && !isShown, lost: learn.lost, clock: !solved && !learn.lost }}>
     {#if solved && isShown}
       {t("You have seen a solution. To solve the task yourself, start it again.")}
     {:else if solved}
@@ -93,7 +92,7 @@
       {#snippet children(HandIn)}{#if solution}<HandIn attempt={solution} />{/if}{/snippet}
     </LazyComponent>
     {#if learn.player?.wandered || isOver}
-      <button class="btn" class:primary={learn.lost} type="button" onclick={() => void learn.player?.returnToLesson()}>
+      <button class={["btn", { primary: learn.lost }]} type="button" onclick={() => void learn.player?.returnToLesson()}>
         {t("Start the task again")}
       </button>
     {/if}

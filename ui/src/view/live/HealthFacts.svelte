@@ -53,9 +53,9 @@
   }
 </script>
 
-<div class:brief={!isComplete}>
+<div class={{ brief: !isComplete }}>
   {#if connection.kind === "waiting" || connection.kind === "closed"}
-    <span class:bad={connection.kind === "closed"}><WholeFlags text={connection.sentence} /></span>
+    <span class={{ bad: connection.kind === "closed" }}><WholeFlags text={connection.sentence} /></span>
     <div class="last-line">
       {#if connection.kind === "waiting"}
         <button class="as-link" type="button" onclick={() => liveConnection.retryNow()}>{t("Try now")}</button>
@@ -65,15 +65,15 @@
     </div>
   {:else if !liveConnection.isSilent}
     {#if health}<HealthNotice {health} {isComplete} />{/if}
-    {#if replacement}<span class:bad={replacement.problem !== ""}>{describeReplacement(replacement)}</span>{/if}
+    {#if replacement}<span class={{ bad: replacement.problem !== "" }}>{describeReplacement(replacement)}</span>{/if}
     <!-- With a problem of etcd, nothing is said about replicas. -->
     {#if replicas && problems.size === 0 && (!replacement || replacement.ended)}
-      <span class:bad={!replicas.full} class:muted={replicas.full} title={replicas.detail}>{replicas.label}</span>
+      <span class={{ bad: !replicas.full, muted: replicas.full }} title={replicas.detail}>{replicas.label}</span>
     {/if}
     {#each problems as problem (problem)}<span class="bad">{fromCore(problem)}</span>{/each}
     {#each unreachable as store (store.storeId)}
-      {@const needed = isNeeded(store)}
-      <span class:bad={needed} class:muted={!needed} title={needed ? fromCore(store.reason) : t("No region has a replica on it")}>
+      {const needed = $derived(isNeeded(store))}
+      <span class={{ bad: needed, muted: !needed }} title={needed ? fromCore(store.reason) : t("No region has a replica on it")}>
         {describeUnreachable(store)}
       </span>
     {/each}

@@ -18,7 +18,7 @@
   {/each}
 {/snippet}
 
-<div class="health" class:bad={!isHealthy} role="group" aria-label={t("Health")}>
+<div class={["health", { bad: !isHealthy }]} role="group" aria-label={t("Health")}>
   <b>{@render sentence(health.summary)}</b>
   {#if isComplete && others.length > 0}
     <ul aria-label={t("Details of health")}>

@@ -135,7 +135,7 @@
   <button class="quiet" type="button" onclick={() => void liveConnection.showEverything()}>{t("Show everything")}</button>
 {/if}
 {#if liveConnection.recordingStart}
-  {@const { moment, when } = liveConnection.recordingStart}
+  {const { moment, when } = $derived(liveConnection.recordingStart)}
   <button
     class="btn primary"
     type="button"

@@ -25,14 +25,16 @@
 
 <!-- A note also takes the room between the last column and the match and next indexes. -->
 <td
-  class:compact={isCompact}
-  class:note={kind === "note"}
-  class:pointed-at={isPointedAt}
-  class:changed={isChanged}
-  class:hovered={isHovered}
-  class:selected={isSelected}
-  class:log-match={cell.matchAfter}
-  class:log-next={cell.nextAfter}
+  class={{
+    compact: isCompact,
+    note: kind === "note",
+    "pointed-at": isPointedAt,
+    changed: isChanged,
+    hovered: isHovered,
+    selected: isSelected,
+    "log-match": cell.matchAfter,
+    "log-next": cell.nextAfter,
+  }}
   colspan={kind === "note" && width > 0 ? cell.span + 1 : undefined}
   tabindex={isTabStop ? 0 : -1}
   data-column={cell.first}
@@ -43,12 +45,17 @@
     {cell.text}
   {:else}
     <div
-      class="log-box {kind}"
-      class:committed={cell.committed}
-      class:unaware={cell.unaware}
-      class:applied={cell.applied}
-      class:unsynced={entry && !cell.synced}
-      class:continued={kind === "snapshot" && cell.snapshotEnd === 0}
+      class={[
+        "log-box",
+        kind,
+        {
+          committed: cell.committed,
+          unaware: cell.unaware,
+          applied: cell.applied,
+          unsynced: entry && !cell.synced,
+          continued: kind === "snapshot" && cell.snapshotEnd === 0,
+        },
+      ]}
       style:--tint={entry ? termColour(entry.term) : undefined}
       aria-hidden="true"
       translate="no"

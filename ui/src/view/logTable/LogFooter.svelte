@@ -42,7 +42,7 @@
   {@render button(name, Icon, until === null ? null : () => onturn(until))}
 {/snippet}
 
-<div class="footer" class:narrow={isNarrow}>
+<div class={["footer", { narrow: isNarrow }]}>
   {@render turn(t("Older entries"), ChevronLeft, older)}
   <!-- Screen readers find all of this in the cells. -->
   <div class="key" aria-hidden="true">

@@ -237,15 +237,17 @@
           {#each columns as column, i (column.elided ? -column.first : column.first)}
             <th
               scope="col"
-              class:conflict={column.conflict}
-              class:pointed-at={pointsAt.some((part) => part.kind === "entry" && covers(column, part.index))}
-              class:hovered={covers(column, hoveredEntry?.index ?? 0)}
+              class={{
+                conflict: column.conflict,
+                "pointed-at": pointsAt.some((part) => part.kind === "entry" && covers(column, part.index)),
+                hovered: covers(column, hoveredEntry?.index ?? 0),
+              }}
               data-column={column.first}
               style:--width={widths[i]}
             >
               {#if column.elided || column.conflict}
-                {@const [first, last] = [column.first, column.last].map(shownIndex)}
-                {@const indexes = first < last ? tc("indexes", "{first} to {last}", { first, last }) : first}
+                {const [first, last] = $derived([column.first, column.last].map(shownIndex))}
+                {const indexes = $derived(first < last ? tc("indexes", "{first} to {last}", { first, last }) : first)}
                 <span aria-hidden="true">{labelColumn(column, widths[i], layout.isCompact)}</span>
                 <span class="visually-hidden">{column.conflict ? t("{indexes}, where the logs differ", { indexes }) : indexes}</span>
               {:else}{shownIndex(column.first)}{/if}
@@ -259,23 +261,27 @@
       </thead>
       <tbody>
         {#each rows as row (row.storeId)}
-          {@const { storeId } = row}
-          {@const heading = joinFacts([storeName(storeId), labelStatus(row, false)])}
-          {@const progressText = joinSentences(row.progress.slice(progressColumns).map((of) => of?.text))}
+          {const { storeId } = $derived(row)}
+          {const heading = $derived(joinFacts([storeName(storeId), labelStatus(row, false)]))}
+          {const progressText = $derived(joinSentences(row.progress.slice(progressColumns).map((of) => of?.text)))}
           <tr data-row={storeId}>
             <th
               scope="row"
-              class="role-{row.role}"
-              class:pointed-at={isPointedAt(pointsAt, storeId)}
-              class:hovered={hovered.kind === "store" && hovered.id === storeId}
-              class:selected={selection.kind === "store" && selection.id === storeId}
+              class={[
+                `role-${row.role}`,
+                {
+                  "pointed-at": isPointedAt(pointsAt, storeId),
+                  hovered: hovered.kind === "store" && hovered.id === storeId,
+                  selected: selection.kind === "store" && selection.id === storeId,
+                },
+              ]}
               tabindex={tabStop.storeId === storeId && tabStop.index === 0 ? 0 : -1}
             >
               <span aria-hidden="true"><b translate="no">{shortStoreName(storeId)}</b> {labelStatus(row, layout.isNarrow)}</span>
               <span class="visually-hidden">{progressText ? joinSentences([withFullStop(heading), progressText]) : heading}</span>
             </th>
             {#each row.cells as cell, i (columns[i]?.elided ? -cell.first : cell.first)}
-              {@const cellWidth = widths[i] ?? 0}
+              {const cellWidth = $derived(widths[i] ?? 0)}
               <LogCell
                 {cell}
                 {storeId}
@@ -292,8 +298,8 @@
             {/each}
             {#if columns.length > 0 && row.cells.at(-1)?.kind !== "note"}<td aria-hidden="true"></td>{/if}
             {#each { length: progressColumns }, i (i)}
-              {@const progress = row.progress[i]}
-              <td class="progress" class:stale={i > 0}>{progress ? `${progress.match}, ${progress.next}` : ""}</td>
+              {const progress = $derived(row.progress[i])}
+              <td class={["progress", { stale: i > 0 }]}>{progress ? `${progress.match}, ${progress.next}` : ""}</td>
             {/each}
           </tr>
         {/each}

@@ -45,7 +45,7 @@
 
 {#snippet table(at: number, logs: readonly StoreLog[], heading: string | undefined)}
   <!-- The details of an entry are those of the first run. -->
-  {@const isSelectable = (selection: Selection) => at === 0 || selection.kind === "store"}
+  {const isSelectable = $derived((selection: Selection) => at === 0 || selection.kind === "store")}
   <div class="run">
     {#if heading}<p class="heading ellipsis" aria-hidden="true">{heading}</p>{/if}
     <div bind:clientWidth={widths[at]}>
@@ -64,7 +64,7 @@
   </div>
 {/snippet}
 
-<div class="logs-panel" class:hides-commits={hidesCommits}>
+<div class={["logs-panel", { "hides-commits": hidesCommits }]}>
   {@render table(0, own, ownTitle)}
   {#if isComparing}{@render table(1, other, title)}{/if}
 </div>

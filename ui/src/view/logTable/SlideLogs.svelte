@@ -46,7 +46,7 @@
   const font = $derived(Math.min(fontMax, width / (table.width + progressWidth), lineHeight / rowMin, Math.max(fontMin, lineHeight / 1.8)));
 </script>
 
-<div class="slide-logs" class:hides-commits={hidesCommits} bind:contentRect={box}>
+<div class={["slide-logs", { "hides-commits": hidesCommits }]} bind:contentRect={box}>
   <table aria-label={t("Logs")} style:font-size="{font * canvasTheme.zoom}px" style:--row="{Math.min(rowMax, lineHeight / font)}em">
     <thead>
       <tr>
@@ -69,17 +69,19 @@
               </td>
             {:else}
               <td
-                class:pointed-at={isPointedAt(pointsAt, storeId, cell)}
-                class:log-match={showsProgress && cell.matchAfter}
-                class:log-next={showsProgress && cell.nextAfter}
+                class={{
+                  "pointed-at": isPointedAt(pointsAt, storeId, cell),
+                  "log-match": showsProgress && cell.matchAfter,
+                  "log-next": showsProgress && cell.nextAfter,
+                }}
                 aria-label={cell.text}
               >
                 <div
-                  class="log-box {cell.kind}"
-                  class:committed={cell.committed}
-                  class:unaware={cell.unaware}
-                  class:applied={cell.applied}
-                  class:unsynced={cell.entry && !cell.synced}
+                  class={[
+                    "log-box",
+                    cell.kind,
+                    { committed: cell.committed, unaware: cell.unaware, applied: cell.applied, unsynced: cell.entry && !cell.synced },
+                  ]}
                   style:--tint={cell.entry && termColour(cell.entry.term)}
                   translate="no"
                 >

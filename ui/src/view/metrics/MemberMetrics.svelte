@@ -17,7 +17,7 @@
 </script>
 
 {#if member?.databaseBytes}
-  {@const sizes = { size: size(member.databaseBytes), used: size(member.databaseBytesUsed), limit: size(member.databaseBytesMax) }}
+  {const sizes = $derived({ size: size(member.databaseBytes), used: size(member.databaseBytesUsed), limit: size(member.databaseBytesMax) })}
   <section aria-label={t("Metrics of {store}", { store: storeName(storeId) })}>
     <h2>{t("Metrics")}</h2>
     <dl class="property-list short">

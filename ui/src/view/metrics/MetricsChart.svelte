@@ -100,7 +100,7 @@
     <b>{chart.title}</b> <span class="muted">{chart.unit}</span>
     <span class="now mono">{chart.now}</span>
     <span class="keys" aria-hidden="true">
-      {#each chart.series as s (s.name)}<span class="key" style:--tint="var({s.tint})" class:dashed={s.dashed}>{s.name}</span>{/each}
+      {#each chart.series as s (s.name)}<span class={["key", { dashed: s.dashed }]} style:--tint="var({s.tint})">{s.name}</span>{/each}
     </span>
   </figcaption>
   <div class="plot" bind:this={box} bind:contentRect={null, resize} aria-hidden="true"></div>

@@ -24,10 +24,10 @@
   <h2>{t("Evidence")}</h2>
   <ol aria-label={t("Evidence")}>
     {#each evidence as piece (piece.number)}
-      {@const { number, seq, note, event, origin } = piece}
+      {const { number, seq, note, event, origin } = $derived(piece)}
       <li>
         <button type="button" aria-current={seq === onScreen.seq} onclick={() => goTo(piece)}>
-          <span class="number" class:ahead={seq > onScreen.seq}>{number}</span>
+          <span class={["number", { ahead: seq > onScreen.seq }]}>{number}</span>
           <span>{fromTest(note)} <span class="muted nowrap">· {formatSeconds(Number(event.timeMicros))}</span></span>
           {#if origin.text}<code class="muted" translate="no">{origin.method} {shorten(origin.text, quotedLengthMax)}</code>{/if}
         </button>

@@ -38,7 +38,7 @@
   {#if culprit}<circle class="line" cx={culprit.x} cy={culprit.y} r={edge} />{/if}
   {#each marks as { curve, text } (text)}
     {#if curve}
-      {@const { x, y, degrees } = pointOnCurve(curve, 1)}
+      {const { x, y, degrees } = $derived(pointOnCurve(curve, 1))}
       <path class="line" d={curvePath(subcurve(curve, 0, 1 - 8 / Math.max(16, curve.length)))} />
       <path d="M-11 -5.5L0 0L-11 5.5Z" transform="translate({x} {y}) rotate({degrees})" />
     {/if}

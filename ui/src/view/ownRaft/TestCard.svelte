@@ -73,15 +73,15 @@
       {@render howFar()}
       {@render wait()}
     {:else if violation?.rule}
-      {@const { rule } = violation}
-      {@const inPanel = rulesOfFindings[rule.name]?.[0]}
+      {const rule = $derived(violation.rule)}
+      {const inPanel = $derived(rulesOfFindings[rule.name]?.[0])}
       <h2 class="bad">{t("The first mistake")}</h2>
-      {#each violation.what.split("\n") as line, at (at)}<p class:what={at === 0}>{fromTest(line)}</p>{/each}
+      {#each violation.what.split("\n") as line, at (at)}<p class={{ what: at === 0 }}>{fromTest(line)}</p>{/each}
       {@render handler()}
       {@render howFar()}
       {#if diagnosis?.window}<p>{fromTest(diagnosis.window)}</p>{/if}
       {#if failure}
-        {@const duration = formatDuration(Math.max(0, Number(failure.timeMicros - (test.eventAt(resultSeq)?.timeMicros ?? 0n))))}
+        {const duration = $derived(formatDuration(Math.max(0, Number(failure.timeMicros - (test.eventAt(resultSeq)?.timeMicros ?? 0n)))))}
         {@render quote(t("The course's test failed {duration} later:", { duration }), fromTest(failure.text))}
       {:else if lab}
         <p>{t("The course's test passed nevertheless.")}</p>
@@ -112,7 +112,7 @@
       <p>{t("None of the rules that could be checked was broken.")}</p>
     {:else if gaps.length > 0}
       <h2>{t("The test was incomplete")}</h2>
-      {#each gaps as gap, at (at)}<p class:what={at === 0}>{fromTest(gap)}</p>{/each}
+      {#each gaps as gap, at (at)}<p class={{ what: at === 0 }}>{fromTest(gap)}</p>{/each}
       {@render howFar()}
       <p>{t("None of the rules that could be checked was broken.")}</p>
     {:else}
@@ -137,9 +137,11 @@
         {lab ? fromTest(phase.text) : t("The test at this moment: {phase}", { phase: fromTest(phase.text) })}
       </p>{/if}
     {#if violation || failure}
-      {@const isThere = onScreen.seq === resultSeq}
-      {@const [go, there] = violation ? [t("Go to the mistake"), t("At the mistake")] : [t("Go to the failure"), t("At the failure")]}
-      <button class="btn" class:primary={!isThere} type="button" aria-disabled={isThere} onclick={goToResult}>
+      {const isThere = $derived(onScreen.seq === resultSeq)}
+      {const [go, there] = $derived(
+        violation ? [t("Go to the mistake"), t("At the mistake")] : [t("Go to the failure"), t("At the failure")],
+      )}
+      <button class={["btn", { primary: !isThere }]} type="button" aria-disabled={isThere} onclick={goToResult}>
         {isThere ? there : go}
       </button>
     {/if}

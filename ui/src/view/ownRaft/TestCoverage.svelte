@@ -11,14 +11,14 @@
 </script>
 
 {#snippet list(title: string, open: boolean, groups: { items: readonly string[]; reason?: string }[])}
-  {@const count = groups.flatMap(({ items }) => items).length}
+  {const count = $derived(groups.flatMap(({ items }) => items).length)}
   {#if count > 0}
     <!-- Each of a lab's tests is meant to cover only a part. -->
     <details open={open && !report.lab}>
       <summary><b>{title}</b> <span class="muted">{count}</span></summary>
       {#each groups as { items, reason }, group (group)}
         {#if reason}<p>{toSentence(fromTest(reason))}</p>{/if}
-        <ul aria-label={title} class:muted={reason}>
+        <ul aria-label={title} class={{ muted: reason }}>
           {#each items as item, at (at)}<li>{fromTest(item)}</li>{/each}
         </ul>
       {/each}

@@ -43,7 +43,7 @@
 
 <div class="test-details">
   {#if start?.body.case === "messageSent" && start.body.value.message}
-    {@const message = messageFromProto(start.body.value.message)}
+    {const message = $derived(messageFromProto(start.body.value.message))}
     <section aria-label={t("Message")}>
       <h2>{messageTitle(message)}</h2>
       <pre translate="no">{#if start.method}<b>{start.method}</b><br />{/if}{start.text}</pre>

@@ -28,7 +28,7 @@
 {#snippet content(isButton: boolean)}
   <span class="time mono muted">{formatMoment(micros, sameDayMicros)}</span>
   <span>
-    <span class:bad={isFault}>{first}</span>{rest}
+    <span class={{ bad: isFault }}>{first}</span>{rest}
     {#if isButton}<span class="replay">{tc("verb", "Replay")}</span>{/if}
   </span>
 {/snippet}

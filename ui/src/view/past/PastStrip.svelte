@@ -54,7 +54,7 @@
       "History since {time}: {count} entries of the list of events",
       { time: formatTimeOfDay(scene.window.fromMicros) },
     )}
-    class:replays={pointed?.replay && shownPast.canReplay}
+    class={{ replays: pointed?.replay && shownPast.canReplay }}
     font-size={12 * zoom}
     onpointermove={(event) => (pointerX = event.pointerType === "mouse" ? xOf(event) : null)}
     onpointerleave={() => (pointerX = null)}
@@ -67,7 +67,7 @@
     {#each picture.labels as { text, x, y }, at (at)}<text class="leader" {x} {y}>{text}</text>{/each}
     {#each scene.marks as { entry, x, width } (entry.id)}
       <rect
-        class:fault={entry.isFault}
+        class={{ fault: entry.isFault }}
         x={Math.min(x, frame.width - markPixelsMin)}
         width={Math.max(width, markPixelsMin)}
         height={markHeight * zoom}

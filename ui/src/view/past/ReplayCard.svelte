@@ -65,7 +65,7 @@
         <li>
           <button
             type="button"
-            class:muted={step.seq > onScreen.seq}
+            class={{ muted: step.seq > onScreen.seq }}
             aria-current={step === reached ? "step" : undefined}
             onclick={() => void goTo(step)}
           >

@@ -193,9 +193,7 @@
   bind:this={slide}
 >
   <div
-    class="caption"
-    class:bad={problem && notice?.tone !== "info"}
-    class:muted={moments.isMoving}
+    class={["caption", { bad: problem && notice?.tone !== "info", muted: moments.isMoving }]}
     aria-live={activity.guided || onScreen.playing ? "off" : "polite"}
     {@attach fitFont(1.6)}
   >
@@ -206,7 +204,7 @@
     </h1>
   </div>
   <LazyComponent onlyWhenWanted wanted={presenting.showsRule} load={() => import("./SlideRule.svelte")} />
-  <div class="picture" class:wide={!(hasLogs || hasMap) || compared || sharedSelection.opened > 0} data-aside={aside}>
+  <div class={["picture", { wide: !(hasLogs || hasMap) || compared || sharedSelection.opened > 0 }]} data-aside={aside}>
     {#key activity}
       {#if sharedSelection.opened > 0}
         <div class="figure"><OpenedStore presenting /></div>

@@ -39,7 +39,7 @@
 
 {#snippet button(label: string, onclick: () => unknown)}<button class="btn" type="button" {onclick}>{label}</button>{/snippet}
 
-<footer class:covered={dialogs.partition}>
+<footer class={{ covered: dialogs.partition }}>
   <button
     class="btn icon"
     type="button"

@@ -14,7 +14,7 @@
 </script>
 
 {#if step?.question && original?.question}
-  {@const { text, answers } = step.question}
+  {const { text, answers } = $derived(step.question)}
   <section aria-label={t("Prediction")}>
     <h2><LessonText {text} inline /></h2>
     <AnswerList
@@ -30,7 +30,7 @@
     />
   </section>
 {:else if step?.task}
-  <p role="status" class:good={learn.player?.solved} class:bad={learn.lost}>
+  <p role="status" class={{ good: learn.player?.solved, bad: learn.lost }}>
     {#if learn.player?.solved}{learn.player.isShown ? t("This is one solution.") : t("Solved.")}
     {:else if learn.lost}{learn.lost}
     {:else if learn.player?.wandered && !lessonDeck.solution}<LessonText text={learn.timeStatus} inline />

@@ -18,9 +18,9 @@
 
 <section class="slide-rule" aria-label={t("Rule")} {@attach fitFont(1.1)}>
   {#if current}
-    {@const { group, section, statement } = ruleOf(current.rule)}
+    {const { group, section, statement } = $derived(ruleOf(current.rule))}
     <p>{say(statement)} <span class="muted">{joinFacts([say(group.title), section && say(section)])}</span></p>
-    <p class="values" class:bad={current.isBroken}>
+    <p class={["values", { bad: current.isBroken }]}>
       {current.storeId > 0 ? t("{store}: {sentence}", { store: storeName(current.storeId), sentence: current.sentence }) : current.sentence}
     </p>
   {:else}

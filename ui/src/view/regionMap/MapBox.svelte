@@ -6,9 +6,7 @@
 </script>
 
 <span
-  class="map-box"
-  class:solid={look.fill === 1}
-  class:mixed={led > 0}
+  class={["map-box", { solid: look.fill === 1, mixed: led > 0 }]}
   style:--tint="var({look.colour})"
   style:--fill="{look.fill * 100}%"
   style:--led="{Math.round(led * 100)}%"

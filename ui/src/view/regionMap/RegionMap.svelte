@@ -47,7 +47,7 @@
   }
 </script>
 
-<div class="region-map" class:pointed={marked.some((part) => part.kind === "panel" && part.panel === "map")}>
+<div class={["region-map", { pointed: marked.some((part) => part.kind === "panel" && part.panel === "map") }]}>
   <div class="frame" style:width={px(totalWidths.reduce((sum, of) => sum + of, nameWidth + columns.length * columnWidth))}>
     <table aria-label={t("Regions")}>
       <colgroup>
@@ -70,8 +70,8 @@
         <tr bind:this={header}>
           <td></td>
           {#each columns as column, i (i)}
-            {@const name = describeColumn(column)}
-            <th class:stopped={isStopped(column)} scope="col" title={name} onclick={() => show(i)}>
+            {const name = $derived(describeColumn(column))}
+            <th class={{ stopped: isStopped(column) }} scope="col" title={name} onclick={() => show(i)}>
               {#if isOnSlide}
                 <span class="visually-hidden">{name}</span><MapBox look={healthLooks[column.health]} />
               {:else}
@@ -93,14 +93,14 @@
       </thead>
       <tbody style:--row-height={rowHeight}>
         {#each rows as row (row.storeId)}
-          <tr class:down={!row.up}>
-            <th scope="row" class:marked={marked.some((part) => part.kind === "store" && part.storeId === row.storeId)}>
+          <tr class={{ down: !row.up }}>
+            <th scope="row" class={{ marked: marked.some((part) => part.kind === "store" && part.storeId === row.storeId) }}>
               {shortStoreName(row.storeId)}
             </th>
             {#each row.cells as cell, i (i)}
-              {@const name = describeCell(cell, layout.isShared)}
-              {@const { look, led, text } = lookOfCell(cell, layout)}
-              <td class:stopped={isStopped(columns[i])} title={name} aria-label={name} onclick={() => show(i)}>
+              {const name = $derived(describeCell(cell, layout.isShared))}
+              {const { look, led, text } = $derived(lookOfCell(cell, layout))}
+              <td class={{ stopped: isStopped(columns[i]) }} title={name} aria-label={name} onclick={() => show(i)}>
                 <MapBox {look} {led} {text} />
               </td>
             {/each}
@@ -113,9 +113,9 @@
     </table>
     {#if shown >= 0}<div class="shown" style:left={px(nameWidth + shown * columnWidth)} style:width={px(columnWidth)}></div>{/if}
   </div>
-  <p class="legend" class:narrow={width < 600}>
+  <p class={["legend", { narrow: width < 600 }]}>
     {#each layout.legend as { look, text, isTrouble }, i (i)}
-      <span class:trouble={isTrouble}>
+      <span class={{ trouble: isTrouble }}>
         {#if look}<MapBox {look} />{/if}{text}
       </span>
     {/each}

@@ -19,7 +19,7 @@
 </script>
 
 <details>
-  <summary class:bad={active.length > 0}>
+  <summary class={{ bad: active.length > 0 }}>
     {#each active as change (change)}
       <span>{t("Changed: {name}", { name: bugDescriptions[change].name })}</span>
     {:else}

@@ -143,7 +143,7 @@
       tabindex="0"
     >
       {#each applications as { sentence, isBroken }, at (at)}
-        <p class:bad={isBroken}>{sentence}</p>
+        <p class={{ bad: isBroken }}>{sentence}</p>
       {:else}
         <p class="muted">
           {#if onScreen.isInferred}
@@ -161,15 +161,17 @@
       <h3>{say(title)}</h3>
       <ul>
         {#each rules as rule (rule.id)}
-          {@const marks = applications.filter((application) => application.rule === rule.id)}
-          {@const changes = ruleChanges.filter((change) => isChanged(rule.id, [change]))}
+          {const marks = $derived(applications.filter((application) => application.rule === rule.id))}
+          {const changes = $derived(ruleChanges.filter((change) => isChanged(rule.id, [change])))}
           <li
             data-rule={rule.id}
             tabindex="-1"
-            class:marked={marks.length > 0}
-            class:broken={marks.some(({ isBroken }) => isBroken) || found.includes(rule.id)}
-            class:pointed-at={pointedAt === rule.id}
-            class:addition={kind === "addition"}
+            class={{
+              marked: marks.length > 0,
+              broken: marks.some(({ isBroken }) => isBroken) || found.includes(rule.id),
+              "pointed-at": pointedAt === rule.id,
+              addition: kind === "addition",
+            }}
             aria-current={marks.length > 0 ? "step" : undefined}
           >
             {#if canPlay && kind !== "property"}

@@ -28,11 +28,10 @@
 </script>
 
 {#each labels.ofStores as placed (placed.key)}
-  {@const { storeId, colour, look } = placed.content}
-  {@const index = placed.set.label.flat().find(isChip)?.last}
+  {const { storeId, colour, look } = $derived(placed.content)}
+  {const index = $derived(placed.set.label.flat().find(isChip)?.last)}
   <g
-    class:dimmed={focus.dimsStore(storeId)}
-    class:reacts={index !== undefined}
+    class={{ dimmed: focus.dimsStore(storeId), reacts: index !== undefined }}
     style:--tint="var(--{colour})"
     transform={placeOf(placed)}
     data-label-of={storeId}
@@ -50,9 +49,7 @@
     {#if labels.step}
       <!-- The keyboard reaches the same details through the list of events. -->
       <g
-        class:dimmed={arrow && focus.dimsMessage(arrow.message.id)}
-        class:reacts={arrow}
-        class:opens={arrow && onselect}
+        class={{ dimmed: arrow && focus.dimsMessage(arrow.message.id), reacts: arrow, opens: arrow && onselect }}
         role="presentation"
         onclick={() => arrow && onselect?.({ kind: "message", id: arrow.message.id })}
         style:--tint="var(--{arrow?.colour ?? 'focus'})"

@@ -17,10 +17,10 @@
 </script>
 
 {#each arrows as { message, curve, kind, colour, lostAt }, at (at)}
-  {@const hasArrived = kind === "last" && lostAt === undefined}
-  {@const line = subcurve(curve, 0, 1 - headLength / Math.max(2 * headLength, curve.length))}
-  <g class:dimmed={focus.dimsMessage(message.id)} style:--tint="var(--{colour})" aria-hidden="true">
-    <path class="line" class:dashed={!hasArrived} data-arrow="{message.from}-{message.to}" d={curvePath(line)} />
+  {const hasArrived = $derived(kind === "last" && lostAt === undefined)}
+  {const line = $derived(subcurve(curve, 0, 1 - headLength / Math.max(2 * headLength, curve.length)))}
+  <g class={{ dimmed: focus.dimsMessage(message.id) }} style:--tint="var(--{colour})" aria-hidden="true">
+    <path class={["line", { dashed: !hasArrived }]} data-arrow="{message.from}-{message.to}" d={curvePath(line)} />
     <path d={hasArrived ? "M-15 -7L0 0L-15 7Z" : "M-10 -4.5L0 0L-10 4.5Z"} transform={placeOn(curve, 1)} />
     {#if lostAt !== undefined}
       <path class="line" d={curvePath(subcurve(curve, 0, lostAt))} />

@@ -328,10 +328,7 @@
 </script>
 
 <div
-  class="stage"
-  class:still={reducedMotion}
-  class:playing
-  class:stale
+  class={["stage", { still: reducedMotion, playing, stale }]}
   role="group"
   aria-label={t("Cluster")}
   tabindex="-1"
@@ -343,7 +340,7 @@
     <SvgDefs {id} />
 
     {#if partition && layout.cells.length > 0}<PartitionBoundary {partition} {placements} {layout} hasWords={!onSlide || voterSets.length === 0} />{/if}
-    <g class:dimmed={focus.dimsLinks}>
+    <g class={{ dimmed: focus.dimsLinks }}>
       <LinkLayer
         {links}
         {config}

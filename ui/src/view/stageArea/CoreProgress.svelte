@@ -9,8 +9,8 @@
 </script>
 
 <!-- Screen readers announce the sentence once. They read the percentage only on request. -->
-<div class="place" class:empty={isEmpty}>
-  <div class:panel={coreStatus.showsProgress}>
+<div class={["place", { empty: isEmpty }]}>
+  <div class={{ panel: coreStatus.showsProgress }}>
     <p id="core-progress" aria-live="polite">
       {#if coreStatus.showsProgress}
         {t("Waiting for the simulation to download…")}

@@ -35,7 +35,7 @@
     <div class="property-list">
       <p>
         {#if severalRegions || !isForeign(onScreen.cluster)}
-          {@const values = { region: shown.id, range: describeKeyRange(shown.region) }}
+          {const values = $derived({ region: shown.id, range: describeKeyRange(shown.region) })}
           <span><Rich message={severalRegions ? msg("<term>Region {region}</term> {range}", values) : msg("<term>Region {region}</term> holds all keys", values)}>{#snippet term(words)}<GlossaryTerm of="region" label={words} />{/snippet}</Rich></span>
         {/if}
         {#if severalRegions}<span><span class="muted">{termName("leader")}</span> {shown.leader ? storeName(shown.leader.storeId) : tc("no leader", "none")}</span>{/if}

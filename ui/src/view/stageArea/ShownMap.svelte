@@ -35,7 +35,7 @@
   });
 </script>
 
-<div class:slide-map={isOnSlide} bind:clientWidth={width} bind:clientHeight={height}>
+<div class={{ "slide-map": isOnSlide }} bind:clientWidth={width} bind:clientHeight={height}>
   <RegionMap
     {cluster}
     isReported={!onScreen.isSimulated}

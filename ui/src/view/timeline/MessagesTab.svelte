@@ -24,7 +24,7 @@
     </LazyComponent>
     <LazyComponent wanted={!isTimeline} load={() => import("./exchange/ExchangeDiagram.svelte")}>
       {#snippet children(ExchangeDiagram)}
-        {@const { history, run, cluster } = content()}
+        {const { history, run, cluster } = $derived(content())}
         <ExchangeDiagram {history} {run} {cluster} {height} />
       {/snippet}
     </LazyComponent>

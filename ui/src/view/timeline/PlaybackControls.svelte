@@ -52,7 +52,7 @@
 {/snippet}
 
 <!-- The main buttons never move: whatever comes and goes is beside the strip of the run. -->
-<div class="controls" class:all={showsAll} role="group" aria-label={t("Time")}>
+<div class={["controls", { all: showsAll }]} role="group" aria-label={t("Time")}>
   <div class="keys">
     {#if stepping.isOffered}
       <button
@@ -65,7 +65,7 @@
         {tc("button that goes to the previous moment", "Back")}
       </button>
     {/if}
-    <button class="btn icon play" class:main={!stepping.isOffered} type="button" aria-label={isMoving ? t("Pause") : t("Play")} title={isMoving ? t("Pause (Space)") : t("Play (Space)")} disabled={!canPlay} onclick={() => playback.toggle()}>
+    <button class={["btn icon play", { main: !stepping.isOffered }]} type="button" aria-label={isMoving ? t("Pause") : t("Play")} title={isMoving ? t("Pause (Space)") : t("Play (Space)")} disabled={!canPlay} onclick={() => playback.toggle()}>
       {#if isMoving}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
     </button>
     {#if stepping.isOffered}

@@ -35,9 +35,9 @@
 
 <div class="position mono">
   <div>
-    <span class="now" class:short={isNow}>{#if !contributions.activity.past}<span class="symbol">t =</span>{/if} {time}</span>
+    <span class={["now", { short: isNow }]}>{#if !contributions.activity.past}<span class="symbol">t =</span>{/if} {time}</span>
     <span class="muted ellipsis">{count}</span>
-    <span class="note ellipsis" translate="yes" class:past={onScreen.inPast && !onScreen.playing} class:working={onScreen.status?.work !== undefined}>{note}</span>
+    <span class={["note ellipsis", { past: onScreen.inPast && !onScreen.playing, working: onScreen.status?.work !== undefined }]} translate="yes">{note}</span>
   </div>
 </div>
 

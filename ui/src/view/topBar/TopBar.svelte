@@ -95,7 +95,7 @@
   {/if}
 {/snippet}
 
-<header class:bare={isBare} bind:offsetHeight={height}>
+<header class={{ bare: isBare }} bind:offsetHeight={height}>
   {#if hasPanel}
     <button class="btn skip" type="button" onclick={() => focusTab(panels.tab)}>{t("Skip to the panel")}</button>
   {/if}
@@ -112,6 +112,8 @@
   {#if hasMenu.current}
     <button class="btn icon" type="button" aria-label={t("Menu")} popovertarget="page-menu"><MenuIcon aria-hidden="true" /></button>
   {/if}
+  <!-- The clicks are those of the buttons inside, which keys press too. -->
+  <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions -->
   <div id="page-menu" popover={hasMenu.current ? "auto" : undefined} bind:this={menu} onclickcapture={closeMenu}>
     {#if isSmallScreen()}{@render modes()}{@render forProjector()}{/if}
     {#if isCrowded}{@render newRun()}{/if}

@@ -13,7 +13,7 @@
   <legend>{label}</legend>
   <div>
     {#each choices as choice (choice.value)}
-      <label class="btn" class:primary={choice.value === value}>
+      <label class={["btn", { primary: choice.value === value }]}>
         <input type="radio" name={id} checked={choice.value === value} onchange={() => (value = choice.value)} />
         {choice.name}
       </label>

@@ -33,7 +33,7 @@
 <div class="copy">
   <label for={id}>{label}</label>
   <input {id} bind:this={field} class="field mono" translate="no" readonly value={text} onfocus={() => field.select()} />
-  <button class="btn" class:primary={isPrimary} type="button" disabled={text === ""} onclick={() => void copy()}>{action}</button>
+  <button class={["btn", { primary: isPrimary }]} type="button" disabled={text === ""} onclick={() => void copy()}>{action}</button>
   <p role="status">
     {#if copied?.text === text}
       {copied.isDone ? t("Copied.") : t("The browser did not allow that. The text is selected, so you can copy it yourself.")}

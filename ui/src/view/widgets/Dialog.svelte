@@ -45,7 +45,7 @@
 </script>
 
 <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
-<dialog bind:this={dialog} class:wide={isWide} aria-labelledby={id} oncancel={close} onclick={close} onclose={closed}>
+<dialog bind:this={dialog} class={{ wide: isWide }} aria-labelledby={id} oncancel={close} onclick={close} onclose={closed}>
   {#if open}
     <div class="box">
       <div class="head">

@@ -134,7 +134,7 @@
       type="button"
       role="menuitem"
       tabindex="-1"
-      class:danger={item.danger}
+      class={{ danger: item.danger }}
       aria-disabled={item.refusal ? true : undefined}
       aria-label={item.name}
       aria-describedby="{id}-{at}"

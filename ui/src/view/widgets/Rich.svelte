@@ -31,7 +31,7 @@
 </script>
 
 {#each parts as { name, words }, at (at)}
-  {@const snippet = snippets[name]}
+  {const snippet = $derived(snippets[name])}
   {#if typeof snippet === "function"}
     {@render snippet(words)}
   {:else if elements.includes(name)}

@@ -126,10 +126,11 @@
 </script>
 
 <g
-  class="client {tone}"
-  class:pointed-at={pointedAt}
-  class:last-step={isLastStep}
-  class:recedes={recedes && !isLastStep && !isWaiting && !pointedAt}
+  class={[
+    "client",
+    tone,
+    { "pointed-at": pointedAt, "last-step": isLastStep, recedes: recedes && !isLastStep && !isWaiting && !pointedAt },
+  ]}
 >
   {#each busy as other, at (at)}<path class="line busy" d={curvePath(other)} />{/each}
   {#if redirect}
@@ -154,11 +155,10 @@
     <rect class="pointed" x="-4" y="-4" width={room.width + 8} height={height + 8} rx="12" />
     <rect class="body" width={room.width} {height} rx="9" />
     {#each lines as line, at (at)}
-      {@const value = valueOf(line)}
-      {@const of = { kind: "value", text: value ?? "" } as const}
+      {const value = $derived(valueOf(line))}
+      {const of = $derived({ kind: "value", text: value ?? "" } as const)}
       <text
-        class={line.kind}
-        class:named={value && hovered.kind === "value" && isValue(value, hovered.text)}
+        class={[line.kind, { named: value && hovered.kind === "value" && isValue(value, hovered.text) }]}
         x={line.x}
         y={line.y}
         font-size={line.size}

@@ -28,19 +28,19 @@
     <path class="direction" d="M-5.5 0H5M1.5 -3.5L5 0L1.5 3.5" transform="translate(10 {height / 2}) rotate({degrees.toFixed(0)})" />
   {/if}
   {#each set.lines as line, row (row)}
-    {@const start = alignedX(set.inner, line.width, align)}
-    {@const y = line.y + line.height / 2}
+    {const start = $derived(alignedX(set.inner, line.width, align))}
+    {const y = $derived(line.y + line.height / 2)}
     {#each line.pieces as { piece, x, width }, at (at)}
       {#if typeof piece === "string"}
         <text class="words" data-fitted x={start + x} y={y + fontSize * 0.35}>{piece}</text>
       {:else if isChip(piece)}
-        <g class="chip" class:committed={piece.isCommitted} class:pointed={isPointedAt(piece)} style:--term={termColour(piece.term)}>
+        <g class={["chip", { committed: piece.isCommitted, pointed: isPointedAt(piece) }]} style:--term={termColour(piece.term)}>
           <rect x={start + x} y={y - chipHeight / 2} {width} height={chipHeight} rx="4" />
           <text x={start + x + width / 2} y={y + chipFontSize * 0.35} font-size={chipFontSize}>{piece.text}</text>
         </g>
       {:else}
         {#each piece.stores as storeId, dot (storeId)}
-          <circle class:got={dot < piece.got.length} cx={start + x + (dot + 0.5) * dotSpacing} cy={y} r="4.2" />
+          <circle class={{ got: dot < piece.got.length }} cx={start + x + (dot + 0.5) * dotSpacing} cy={y} r="4.2" />
         {/each}
       {/if}
     {/each}

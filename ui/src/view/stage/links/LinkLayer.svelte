@@ -64,9 +64,9 @@
 </script>
 
 {#snippet way(curve: Curve, link: LinkState, hasHead: boolean)}
-  {@const mark = findMarkPosition(curve, avoid, 9 * scale)}
+  {const mark = $derived(findMarkPosition(curve, avoid, 9 * scale))}
   {#if link.cut}
-    {@const halfGap = Math.min(0.2, (11 * scale) / Math.max(40, curve.length))}
+    {const halfGap = $derived(Math.min(0.2, (11 * scale) / Math.max(40, curve.length)))}
     <path class="line cut" d={curvePath(subcurve(curve, 0, mark - halfGap))} />
     <path class="line cut" d={curvePath(subcurve(curve, mark + halfGap, 1))} />
     <g transform={transformAt(curve, mark)}>
@@ -77,7 +77,7 @@
     <path class="line open" d={curvePath(curve)} />
   {/if}
   {#if hasHead}
-    <path class="head" class:cut={link.cut} d="M-9 -4L0 0L-9 4" transform={transformAt(curve, 1)} />
+    <path class={["head", { cut: link.cut }]} d="M-9 -4L0 0L-9 4" transform={transformAt(curve, 1)} />
   {/if}
   {#if link.clogged}
     <g transform={transformAt(curve, 0.985)}>
@@ -93,18 +93,14 @@
   {/if}
 {/snippet}
 
-<g class="links" class:many={layout.placements.length > 6} style:pointer-events={passive ? "none" : null} role="group" aria-label={t("Links")} bind:this={group}>
+<g class={["links", { many: layout.placements.length > 6 }]} style:pointer-events={passive ? "none" : null} role="group" aria-label={t("Links")} bind:this={group}>
   {#each links as link (link.key)}
-    {@const { a, b, centre } = link}
-    {@const appearance = linkAppearance(config, a, b)}
-    {@const selected = selection.kind === "link" && selection.a === a && selection.b === b}
-    {@const handlers = handlersOf(link)}
+    {const { a, b, centre } = $derived(link)}
+    {const appearance = $derived(linkAppearance(config, a, b))}
+    {const selected = $derived(selection.kind === "link" && selection.a === a && selection.b === b)}
+    {const handlers = $derived(handlersOf(link))}
     <g
-      class="link"
-      class:idle={!isUp.has(a) || !isUp.has(b)}
-      class:outside={!isMember.has(a) || !isMember.has(b)}
-      class:across={isAcross(a, b)}
-      class:selected
+      class={["link", { idle: !isUp.has(a) || !isUp.has(b), outside: !isMember.has(a) || !isMember.has(b), across: isAcross(a, b), selected }]}
       {...passive ? { role: "img" } : { role: "button", tabindex: link.key === tabbable ? 0 : -1, "aria-pressed": selected, "aria-haspopup": "menu" }}
       aria-label={appearance.label}
       data-link="{a}-{b}"

@@ -120,13 +120,7 @@
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (it is a button whenever it has a tabindex) -->
 <div
-  class="message tint-{shape.colour}"
-  class:hollow={shape.hollow}
-  class:refused={message.reject}
-  class:highlighted
-  class:faded
-  class:selected
-  class:labelled={set}
+  class={["message", `tint-${shape.colour}`, { hollow: shape.hollow, refused: message.reject, highlighted, faded, selected, labelled: set }]}
   role={passive ? "img" : "button"}
   tabindex={passive ? undefined : tabbable ? 0 : -1}
   aria-label={label}

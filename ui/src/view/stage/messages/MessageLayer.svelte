@@ -105,7 +105,7 @@
   let focused = 0;
   const tabbable = $derived(shown.some((m) => m.id === current) ? current : (shown[0]?.id ?? 0));
   const figure = (message: number) => findElement(group, { kind: "message", id: message });
-  /** A figure loses the focus while it is removed, and can no longer read an {@const} then. */
+  /** A figure loses the focus while it is removed, and can no longer read a {const} tag then. */
   const selectionOf = ({ id }: Message): Selection => ({ kind: "message", id });
   const titleOf = (m: Message) => `${messageTypeName(m.type)} ${storeName(m.from)} → ${storeName(m.to)}`;
 
@@ -149,7 +149,7 @@
     {/each}
   </svg>
   {#each shown as message (keys.get(message.id))}
-    {@const isLit = isMessageAbout(message, hovered)}
+    {const isLit = $derived(isMessageAbout(message, hovered))}
     <MessageFigure
       {message}
       curve={curveOf(message)}

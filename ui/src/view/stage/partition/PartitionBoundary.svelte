@@ -54,7 +54,7 @@
   {#if upright && room}
     {#each upright as character, at (at)}<text class="upright" x={centreOf(room).x} y={room.y + 13 + 14 * at}>{character}</text>{/each}
   {:else if room}
-    {@const { x, y } = centreOf(room)}
+    {const { x, y } = $derived(centreOf(room))}
     <text
       transform="translate({x} {y}) rotate({isVertical ? -90 : 0})"
       y="4"

@@ -137,9 +137,9 @@
   <path class="line" d={line.map((p, i) => `${i === 0 ? "M" : "L"}${p.x.toFixed(1)} ${p.y.toFixed(1)}`).join("")} />
   {#if b.length > 0 && !ring}
     {#each storeIds as store, i (store)}
-      {@const place = placements[i]}
+      {const place = $derived(placements[i])}
       {#if place}
-        <circle class="side" class:b={sideB.has(store)} cx={place.x} cy={place.y} r={radius + 9} />
+        <circle class={["side", { b: sideB.has(store) }]} cx={place.x} cy={place.y} r={radius + 9} />
         <g transform="translate({place.x + radius * 0.78} {place.y + radius * 0.78})">
           <circle class="plate" r="9.5" />
           <text y="4.4" font-size="12">{sideB.has(store) ? "B" : "A"}</text>
@@ -149,7 +149,7 @@
   {/if}
 </svg>
 
-<div class="panel" class:small role="dialog" aria-label={tc("the tool", "Partition")} tabindex="-1" bind:this={panel} bind:offsetHeight={panelHeight} {onkeydown}>
+<div class={["panel", { small }]} role="dialog" aria-label={tc("the tool", "Partition")} tabindex="-1" bind:this={panel} bind:offsetHeight={panelHeight} {onkeydown}>
   <form onsubmit={cut}>
     <fieldset disabled={ring}>
       <legend class="visually-hidden">{t("Stores on side B")}</legend>

@@ -32,9 +32,9 @@
   const faulty = $derived(fault !== DiskFault.UNSPECIFIED || crash !== CrashMoment.UNSPECIFIED);
 </script>
 
-<g class="disk" class:faulty transform="translate({x} {y}) scale({scale})" aria-hidden="true">
+<g class={["disk", { faulty }]} transform="translate({x} {y}) scale({scale})" aria-hidden="true">
   <circle class="plate" r="11" />
-  <circle class="track" class:broken={fault === DiskFault.SYNC_ERROR} r="11" />
+  <circle class={["track", { broken: fault === DiskFault.SYNC_ERROR }]} r="11" />
   {#if writes.length > 0}
     <circle
       class="done"
@@ -48,8 +48,8 @@
       <path class="notch" d="M0 -8V-14" transform="rotate({writtenAt.toFixed(0)})" />
     {/if}
   {/if}
-  <path class="drum" class:full={fault === DiskFault.FULL} d="M-4.5 -3V3.4C-4.5 6.2 4.5 6.2 4.5 3.4V-3" />
-  <ellipse class="drum" class:full={fault === DiskFault.FULL} cy="-3" rx="4.5" ry="2" />
+  <path class={["drum", { full: fault === DiskFault.FULL }]} d="M-4.5 -3V3.4C-4.5 6.2 4.5 6.2 4.5 3.4V-3" />
+  <ellipse class={["drum", { full: fault === DiskFault.FULL }]} cy="-3" rx="4.5" ry="2" />
   {#if fault === DiskFault.WRITE_ERROR || fault === DiskFault.SYNC_ERROR}
     <path class="cross back" d="M-6 -6L6 6M-6 6L6 -6" />
     <path class="cross" d="M-6 -6L6 6M-6 6L6 -6" />

@@ -40,11 +40,11 @@
 
 <g aria-hidden="true">
   {#each captions as { store, peer, placement, appearance } (store.id)}
-    {@const dimmed = focus.dimsStore(store.id)}
-    {@const [caption, detail] = layout.mode === "small" ? smallCaption(store, appearance) : [appearance.roleTextShort]}
+    {const dimmed = $derived(focus.dimsStore(store.id))}
+    {const [caption, detail] = $derived(layout.mode === "small" ? smallCaption(store, appearance) : [appearance.roleTextShort])}
     <g data-label-of={store.id} {@attach slideTo(placement.x, placement.y)}>
       {#if placement.caption}
-        <text class:dimmed class:vote={layout.mode === "small" && appearance.votedFor > 0} class="role-{appearance.role}" text-anchor={placement.align} x={alignedX(placement.caption, 0, placement.align)} y={placement.caption.y + 11} {...squeeze(canvasTheme.measure(caption, 12) + (detail ? canvasTheme.measure(` ${detail}`, 12, "mono") : 0), placement.caption.width)}
+        <text class={[`role-${appearance.role}`, { dimmed, vote: layout.mode === "small" && appearance.votedFor > 0 }]} text-anchor={placement.align} x={alignedX(placement.caption, 0, placement.align)} y={placement.caption.y + 11} {...squeeze(canvasTheme.measure(caption, 12) + (detail ? canvasTheme.measure(` ${detail}`, 12, "mono") : 0), placement.caption.width)}
           >{caption}{#if detail}&nbsp;<tspan class="term">{detail}</tspan>{/if}</text
         >
       {/if}

@@ -26,7 +26,7 @@
 </script>
 
 {#snippet line(kind: "role-text" | "term", text: string, y: number, size: number)}
-  {@const width = canvasTheme.measure(text, size, kind === "term" ? "mono" : "plain")}
+  {const width = $derived(canvasTheme.measure(text, size, kind === "term" ? "mono" : "plain"))}
   <text class={kind} {y} font-size={size} {...squeeze(width, 2 * Math.sqrt(r * r - y * y) - 6)}>{text}</text>
 {/snippet}
 

@@ -131,21 +131,18 @@
 </script>
 
 {#each stores as store, i (store.id)}
-  {@const placement = layout.placements[i]}
-  {@const peer = findPeer(store, regionId)}
+  {const placement = $derived(layout.placements[i])}
+  {const peer = $derived(findPeer(store, regionId))}
   {#if placement}
-    {@const storeId = store.id}
-    {@const appearance = storeAppearance(cluster, store, regionId)}
-    {@const role = appearance.role}
-    {@const selected = selection.kind === "store" && selection.id === storeId}
-    {@const clockDirection = Math.sign(store.clock.ratePpm - 1_000_000 || skewMicros(store.clock, nowMicros))}
-    {@const handlers = handlersOf(storeId)}
-    <g class:dimmed={focus.dimsStore(storeId)} {@attach slideTo(placement.x, placement.y)}>
+    {const storeId = $derived(store.id)}
+    {const appearance = $derived(storeAppearance(cluster, store, regionId))}
+    {const role = $derived(appearance.role)}
+    {const selected = $derived(selection.kind === "store" && selection.id === storeId)}
+    {const clockDirection = $derived(Math.sign(store.clock.ratePpm - 1_000_000 || skewMicros(store.clock, nowMicros)))}
+    {const handlers = $derived(handlersOf(storeId))}
+    <g class={{ dimmed: focus.dimsStore(storeId) }} {@attach slideTo(placement.x, placement.y)}>
       <g
-        class="store {role} role-{role}"
-        class:paused={store.paused}
-        class:selected
-        class:highlighted={isHighlighted(storeId)}
+        class={["store", role, `role-${role}`, { paused: store.paused, selected, highlighted: isHighlighted(storeId) }]}
         role="button"
         tabindex="0"
         aria-label={labelOf(store, peer, appearance)}

@@ -12,11 +12,10 @@
   const width = $derived(Math.max(4, radius * 0.095));
 </script>
 
-<g class={appearance.role} class:paused>
+<g class={[appearance.role, { paused }]}>
   <circle class="track" r={radius} stroke-width={width} />
   <circle
-    class="ring"
-    class:empty={appearance.timerFraction === 0}
+    class={["ring", { empty: appearance.timerFraction === 0 }]}
     r={radius}
     stroke-width={width}
     pathLength="100"

@@ -56,8 +56,8 @@
 
 <!-- A line without an applied value. Its subject is cut, so that the words around it fit. -->
 {#snippet remark(subject: string, word: (subject: string) => string, baseline: number)}
-  {@const room = columns - countColumns(word("k")) + 1}
-  {@const text = word(fitText(subject, Math.max(subjectColumnsMin, room)))}
+  {const room = $derived(columns - countColumns(word("k")) + 1)}
+  {const text = $derived(word(fitText(subject, Math.max(subjectColumnsMin, room))))}
   <text
     style:text-anchor={align}
     x={alignedX(box, 0, align)}
@@ -70,21 +70,20 @@
 {/snippet}
 
 {#each keys as record, at (at)}
-  {@const { key } = record}
-  {@const value = values[at]}
-  {@const logged = !isUp && putOnlyInLog(peer, record)}
-  {@const y = box.y + valueHeight * (at + 0.5)}
-  {@const baseline = y + valueSize * 0.35}
+  {const { key } = $derived(record)}
+  {const value = $derived(values[at])}
+  {const logged = $derived(!isUp && putOnlyInLog(peer, record))}
+  {const y = $derived(box.y + valueHeight * (at + 0.5))}
+  {const baseline = $derived(y + valueSize * 0.35)}
   {#if value === null && isUp}
     {@render remark(key, (key) => t("no {key}", { key }), baseline)}
   {:else if logged}
     {@render remark(namePut(logged), (value) => t("{value} in its log", { value }), baseline)}
   {:else if value}
-    {@const line = fit(key, value)}
-    {@const of = { kind: "value", text: value } as const}
+    {const line = $derived(fit(key, value))}
+    {const of = $derived({ kind: "value", text: value } as const)}
     <g
-      class="value"
-      class:pointed={hovered.kind === "value" && isValue(value, hovered.text)}
+      class={["value", { pointed: hovered.kind === "value" && isValue(value, hovered.text) }]}
       data-value={value}
       font-size={valueSize}
       {@attach pointing((inside) => onpoint(inside ? of : noSelection, inside))}

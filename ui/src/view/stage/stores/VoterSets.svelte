@@ -43,18 +43,18 @@
 </script>
 
 {#each sets as set, row (set.half)}
-  {@const y = top + 5 + voterRowHeight * (row + 0.5)}
-  {@const name = nameOf(set)}
-  {@const lacks = set.together.length < set.needed}
+  {const y = $derived(top + 5 + voterRowHeight * (row + 0.5))}
+  {const name = $derived(nameOf(set))}
+  {const lacks = $derived(set.together.length < set.needed)}
   <g class={set.half} role="img" aria-label={joinClauses([withDetail(name, storeNames(set.voters)), verdict(set)])}>
     <text class="name" x={left} y={y + 4}>{name}</text>
     {#each set.voters as id (id)}
-      <g class:together={set.together.includes(id)} transform="translate({left + nameWidth + (all.indexOf(id) + 0.5) * step} {y})">
+      <g class={{ together: set.together.includes(id) }} transform="translate({left + nameWidth + (all.indexOf(id) + 0.5) * step} {y})">
         <rect x={1 - step / 2} y="-9.5" width={step - 2} height="19" rx="9" />
         <text y="4.2">{shortStoreName(id)}</text>
       </g>
     {/each}
-    <text class="verdict" class:lacks x={left + nameWidth + 6 + all.length * step} y={y + 4}> {wording(set)}</text>
+    <text class={["verdict", { lacks }]} x={left + nameWidth + 6 + all.length * step} y={y + 4}> {wording(set)}</text>
   </g>
 {/each}
 

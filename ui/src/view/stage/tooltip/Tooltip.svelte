@@ -34,8 +34,7 @@
 </script>
 
 <div
-  class="tooltip"
-  class:placed={side !== null}
+  class={["tooltip", { placed: side !== null }]}
   role="tooltip"
   translate="no"
   bind:offsetWidth={ownWidth}

@@ -29,8 +29,7 @@
 </script>
 
 <div
-  class="tip"
-  class:bare={!title}
+  class={["tip", { bare: !title }]}
   role="tooltip"
   bind:offsetWidth={tipWidth}
   bind:offsetHeight={tipHeight}

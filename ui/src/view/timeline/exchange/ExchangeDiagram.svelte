@@ -117,7 +117,7 @@
 <div class="exchange" bind:clientWidth={width}>
   {#if exchange}
     <div class="heading">
-      <h2 id="{id}-title" class:covered={shownLine}>{title}</h2>
+      <h2 id="{id}-title" class={{ covered: shownLine }}>{title}</h2>
       {#if shownLine}<p class="arrow" aria-hidden="true">{describeArrow(shownLine.arrow, shownLine.label)}</p>{/if}
       {#if other}
         <button class="as-link" type="button" onclick={() => shownExchange.choose(other)}>
@@ -134,7 +134,7 @@
       aria-labelledby="{id}-title"
       aria-describedby="{id}-legend"
       aria-activedescendant={activeId > 0 && activeId <= lines.length ? `${id}-${activeId}` : undefined}
-      class:points={pointedId > 0}
+      class={{ points: pointedId > 0 }}
       onpointermove={(event) => (pointedId = lineAt(event)?.id ?? 0)}
       onpointerleave={() => (pointedId = 0)}
       onclick={(event) => select(lineAt(event))}

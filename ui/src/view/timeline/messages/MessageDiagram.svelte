@@ -173,7 +173,7 @@
 
 <div class="time-chart" bind:clientWidth bind:clientHeight>
   <div
-    class="track"
+    class={["track", { dragging: panZoom.dragging, grabs: panZoom.grabs }]}
     role="slider"
     tabindex="0"
     aria-label={t("Playhead")}
@@ -183,8 +183,6 @@
     aria-valuenow={Math.round(nowMicros / 1000)}
     aria-valuetext={t("{time}, event {number}", { time: formatSeconds(nowMicros), number: cluster.seq })}
     aria-describedby="{id}-description"
-    class:dragging={panZoom.dragging}
-    class:grabs={panZoom.grabs}
     onkeydown={(event) => timelineWindow.zoomByKey(event) || movePlayhead(event)}
     {@attach panZoom.listen}
   >

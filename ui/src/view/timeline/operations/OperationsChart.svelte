@@ -150,15 +150,13 @@
 
 <div class="time-chart" bind:clientWidth bind:clientHeight>
   <div
-    class="track"
+    class={["track", { dragging: panZoom.dragging, grabs: panZoom.grabs }]}
     bind:this={scroller}
     role="listbox"
     tabindex="0"
     aria-label={t("Client operations")}
     aria-activedescendant="{id}-option"
     aria-describedby="{id}-description"
-    class:dragging={panZoom.dragging}
-    class:grabs={panZoom.grabs}
     onscroll={(e) => (scrolled = e.currentTarget.scrollTop)}
     {onkeydown}
     {@attach panZoom.listen}
