@@ -32,6 +32,11 @@ func transcribed(found *[]string) *Walk {
 	}
 }
 
+func discard(_ string, text io.Reader) error {
+	_, err := io.Copy(io.Discard, text)
+	return err
+}
+
 func withoutAdvice(err error) string {
 	text, _, _ := strings.Cut(err.Error(), ":")
 	return text
@@ -103,7 +108,7 @@ func TestAWalkRefusesEndlessArchives(t *testing.T) {
 	skip.UnderRace(t)
 	gzipped := func(content []byte) []byte {
 		var packed bytes.Buffer
-		w := gzip.NewWriter(&packed)
+		w, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // The default level packs zeros less than 800 times.
 		_, _ = w.Write(content)
 		_ = w.Close()
 		return packed.Bytes()
@@ -112,6 +117,7 @@ func TestAWalkRefusesEndlessArchives(t *testing.T) {
 	_ = tar.NewWriter(&folder).WriteHeader(&tar.Header{Name: "d/", Typeflag: tar.TypeDir})
 	for want, repeated := range map[string][]byte{"800 times its size": gzipped(make([]byte, 8<<20)), "limit of 500000": folder.Bytes()} {
 		w := transcribed(new([]string))
+		w.Text = discard
 		if err := w.Stream("f", endless("", string(repeated))); !errors.Is(err, ErrTooLarge) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
@@ -123,10 +129,7 @@ func BenchmarkWalk(b *testing.B) {
 	b.SetBytes(int64(len(log)))
 	for b.Loop() {
 		w := transcribed(nil)
-		w.Text = func(_ string, text io.Reader) error {
-			_, err := io.Copy(io.Discard, text)
-			return err
-		}
+		w.Text = discard
 		if err := w.Stream("f", bytes.NewReader(log)); err != nil {
 			b.Fatal(err)
 		}
