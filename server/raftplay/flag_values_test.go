@@ -119,6 +119,8 @@ func TestAWrongSettingIsNamedBeforeAnythingIsCreated(t *testing.T) {
 		"store --tick 1min":                                    "--tick: a tick lasts from",
 		"store --election-ticks 99999999999999":                "--election-ticks: the election timeout has at most",
 		"store --id one":                                       `"--id" flag: use a whole number`,
+		"store --id 99999999999999999999":                      `"--id" flag: the number is too large`,
+		"store --id -1":                                        `"--id" flag: use a whole number`,
 		"store --peers 1=https://127.0.0.1:1":                  "--peers has https://, but TLS needs --tls-cert",
 		"store --data-dir $STATE/x":                            "$STATE is not replaced",
 		"serve --stores 99999999999":                           "--stores: a cluster in one process has from 1 to 9",

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -30,12 +31,19 @@ func (v *typedValue) Set(text string) error {
 		return err
 	}
 	err = v.Value.Set(text)
-	if errors.Is(err, strconv.ErrRange) {
+	switch {
+	case err == nil || !isInteger(v.Type()):
+		return err
+	case digits.MatchString(text): // pflag would say that this is no integer.
 		return errors.New("the number is too large")
-	} else if errors.Is(err, strconv.ErrSyntax) {
-		return errors.New("use a whole number, such as 3")
 	}
-	return err
+	return errors.New("use a whole number, such as 3")
+}
+
+var digits = regexp.MustCompile(`^\d+(,\d+)*$`)
+
+func isInteger(kind string) bool {
+	return strings.HasPrefix(kind, "int") || strings.HasPrefix(kind, "uint")
 }
 
 // AcceptTypedValues makes every flag of a command and its subcommands a typedValue. Variables and settings files set the same flags.
@@ -75,7 +83,7 @@ func readerOf(f *pflag.Flag) func(string) (string, error) {
 		return func(text string) (string, error) { d, err := parse.Duration(text); return d.String(), err }
 	case kind == "bool" && called == "":
 		return func(text string) (string, error) { is, err := parse.Bool(text); return strconv.FormatBool(is), err }
-	case strings.HasPrefix(kind, "int") || strings.HasPrefix(kind, "uint"):
+	case isInteger(kind):
 		return func(text string) (string, error) { return parse.Integer(text), nil }
 	case called == "level" || called == "format":
 		return func(text string) (string, error) { return parse.Plain(text), nil }
