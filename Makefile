@@ -206,7 +206,7 @@ mutate: need-go ## break the store in one way at a time and check that a test fa
 
 .PHONY: clean
 clean: ## delete everything that was built or installed
-	rm -rf bin dist ui/build ui/node_modules ui/test-results ui/playwright-report ui/.svelte-check
+	rm -rf bin dist ui/build ui/node_modules ui/test-results ui/playwright-report
 	find static/dist static/packed -mindepth 1 ! -name .gitkeep -delete
 
 .PHONY: need-go need-node
