@@ -272,11 +272,14 @@ $(modules): ui/package.json ui/package-lock.json
 	cd ui && npm ci --prefer-offline --ignore-scripts --no-audit --no-fund --loglevel=error
 	@touch $@
 
+# Builds ui/$(1) for Node. Vite allows one build at a time by default, but each of these has a folder of its own.
+build_tool = cd ui && node_modules/.bin/vite build --ssr $(1) --outDir $(@D:ui/%=%) --bypass-lock --logLevel warn
+
 # The recorder runs as soon as it is built, so it stands for ui/build/openings.
 $(openings): $(filter $(addprefix ui/,public/lessons% src/lesson/% src/model/% src/pb/% %/opening.ts %/playbackSpeeds.ts),$(ui_files)) \
 	$(patsubst %,ui/tools/lessons/%.ts,recordOpenings openingRecorder wasmCluster wasmAnalyzer) $(wasm) $(wasm_js) $(given) $(modules)
 	@.ci/need node
-	cd ui && node_modules/.bin/vite build --ssr tools/lessons/recordOpenings.ts --outDir build/recorder --logLevel warn
+	$(call build_tool,tools/lessons/recordOpenings.ts)
 	@node $@ $(filter-out %/README.md,$(wildcard ui/public/lessons/en/*.md))
 	@touch $@
 
@@ -306,15 +309,15 @@ bin/claims: $(core_files) $(wildcard server/claims/*.go) go.mod go.sum | need-go
 	$(go_build) -o $@ ./server/claims
 
 $(checker): $(ui_files) $(call ui_sources,tools/claims tools/lessons) $(wasm_js) $(given) $(modules)
-	cd ui && node_modules/.bin/vite build --ssr tools/claims/main.ts --outDir build/claims --logLevel warn
+	$(call build_tool,tools/claims/main.ts)
 	@touch $@
 
 $(lessons): $(ui_files) $(call ui_sources,tools/lessons) $(wasm_js) $(given) $(modules)
-	cd ui && node_modules/.bin/vite build --ssr tools/lessons/main.ts --outDir build/lessons --logLevel warn
+	$(call build_tool,tools/lessons/main.ts)
 	@touch $@
 
 $(pictures): $(ui_files) $(call ui_sources,tools/claims tools/lessons) $(wasm_js) $(given) $(modules)
-	cd ui && node_modules/.bin/vite build --ssr tools/claims/lessonsMain.ts --outDir build/pictures --logLevel warn
+	$(call build_tool,tools/claims/lessonsMain.ts)
 	@touch $@
 
 bin/bench: $(core_files) $(wildcard server/bench/core/*.go) go.mod go.sum | need-go
