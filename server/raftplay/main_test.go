@@ -45,6 +45,7 @@ func TestWrongUsageIsReportedInOneSentence(t *testing.T) {
 func TestHelpVersionAndCompletion(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"", "Available Commands"}, {"--help", "Examples"}, {"serve --help", "--listen"}, {"sim", "Usage"},
+		{"--help", "-v, --version  "}, {"ctl put --help", "-h, --help  "}, {"completion bash --help", "--no-descriptions  "},
 		{"--version", "raftplay " + core.Version + "\ncommit unknown\n"}, {"completion bash", "bash completion"}, {"completion fish", "fish completion"},
 	} {
 		code, stdout, stderr := runProgram(t, strings.Fields(c.args)...)

@@ -56,6 +56,12 @@ func (p *Program) Root(commands ...Command) *cobra.Command {
 		root.AddCommand(command(p))
 	}
 	settings.AcceptTypedValues(root)
+	// cobra adds flags of its own later, and pflag would list those as --help[=true|false].
+	usage := root.UsageFunc()
+	root.SetUsageFunc(func(command *cobra.Command) error {
+		settings.AcceptTypedValues(command)
+		return usage(command)
+	})
 	return root
 }
 

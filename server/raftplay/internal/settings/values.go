@@ -3,8 +3,8 @@ package settings
 import (
 	"errors"
 	"fmt"
+	"math/big"
 	"os"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -31,16 +31,18 @@ func (v *typedValue) Set(text string) error {
 		return err
 	}
 	err = v.Value.Set(text)
-	switch {
-	case err == nil || !isInteger(v.Type()):
+	if err == nil || !isInteger(v.Type()) {
 		return err
-	case digits.MatchString(text): // pflag would say that this is no integer.
+	}
+	// pflag says of a single number out of range that it is no integer.
+	switch number, isWhole := new(big.Int).SetString(text, 0); {
+	case isWhole && number.Sign() < 0:
+		return errors.New("the number is too small")
+	case isWhole || errors.Is(err, strconv.ErrRange):
 		return errors.New("the number is too large")
 	}
 	return errors.New("use a whole number, such as 3")
 }
-
-var digits = regexp.MustCompile(`^\d+(,\d+)*$`)
 
 func isInteger(kind string) bool {
 	return strings.HasPrefix(kind, "int") || strings.HasPrefix(kind, "uint")
