@@ -205,8 +205,14 @@ export async function violations(page: Page, about: { part?: string; but?: strin
   if (about.colours) axe.withRules(colourRules);
   if (about.part) axe.include(about.part);
   if (about.but) axe.exclude(about.but);
-  return (await axe.analyze()).violations.map((v) => `${v.id}: ${v.nodes.map((n) => n.html).join(" | ")}`);
+  return (await axe.analyze()).violations.flatMap(({ id, nodes }) => {
+    const elements = nodes.map(({ html }) => html).filter((html) => id !== "label-content-name-mismatch" || !hasDescription.test(html));
+    return elements.length > 0 ? `${id}: ${elements.join(" | ")}` : [];
+  });
 }
+
+/** A store and a menu item show their name with a description below it. axe takes both for the label, which the name must contain. */
+const hasDescription = /^<(g .*?data-store-id|button .*?role="menuitem")/;
 
 const openPreferences = {
   panels: { more: true },
