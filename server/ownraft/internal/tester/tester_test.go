@@ -29,14 +29,14 @@ func eventsOf(r *Result, kind trace.EventKind) []trace.Event {
 
 func TestALineThatBreaksTheProtocolIsNamed(t *testing.T) {
 	for line, want := range map[string]string{
-		`starting up`:                           "not JSON",
-		`2026/01/01 starting up`:                "not JSON",
-		`{"src":"n0","dest":"n1","body":{}`:     "not JSON",
-		`{"src":"n0","dest":"n1","body":{}} ok`: "not JSON",
-		strings.Repeat("[", 8<<20):              "not JSON",
-		`17`:                                    "not a message",
-		`{"type":"init_ok"}`:                    "not a message",
-		`{"src":"n0","dest":"n2","body":{}}`:    `to "n2", which is neither`,
+		`starting up`:                                        "not JSON",
+		`2026/01/01 starting up`:                             "not JSON",
+		`{"src":"n0","dest":"n1","body":{}`:                  "not JSON",
+		`{"src":"n0","dest":"n1","body":{}} ok`:              "not JSON",
+		strings.Repeat("[", 8<<20):                           "not JSON",
+		`17`:                                                 "not a message",
+		`{"type":"init_ok"}`:                                 "not a message",
+		`{"src":"n0","dest":"n2","body":{}}`:                 `to "n2", which is neither`,
 		`{"src":"n0","dest":"c0","body":{"type":"init_ok"}}`: "in_reply_to",
 	} {
 		test, _ := byHand(t)
