@@ -64,6 +64,7 @@ export async function withProbe(port: number, use: (url: string) => Promise<void
     const forwarded = request({ host, port, method, path, headers }, async (response) => {
       responsesByHost.get(headers.host!)?.push({ path, bytes: Number(response.headers["content-length"] ?? 0) });
       if (path.endsWith(".css")) await setTimeout(path.includes("/page-") ? themeDelayMillis : styleSheetDelayMillis);
+      if (outgoing.destroyed) return void response.destroy(); // The browser has left the page.
       if (isPage) delete response.headers["content-length"];
       outgoing.writeHead(response.statusCode!, response.headers);
       if (isPage) outgoing.end((await text(response)).replace("<head>", `<head><script src="${scriptPath}"></script>`));
