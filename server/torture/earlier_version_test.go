@@ -14,7 +14,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -34,6 +33,7 @@ import (
 	"raftplay/internal/skip"
 	"raftplay/server/client"
 	"raftplay/server/cluster"
+	"raftplay/server/loopback"
 	"raftplay/server/transport"
 )
 
@@ -77,9 +77,11 @@ func openFolders(t *testing.T, recorded string, timing cluster.Timing, others cl
 	return peers
 }
 
+// listen avoids 127.0.0.1, where the recorded stores ran. A store asks at its former address, and takes itself for a copy if the same store
+// of another test answers there.
 func listen(t testing.TB) net.Listener {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", net.JoinHostPort(loopback.Host(), "0"))
 	must(t, err)
 	return listener
 }
@@ -211,7 +213,10 @@ func TestFoldersOfEarlierVersionsAreReadAsTheseVersionsReadThem(t *testing.T) {
 }
 
 // acknowledged is what a store has told others: for each region, the highest index that it has acknowledged and the highest term in which it
-// has voted for another store, and how much of a snapshot it has accepted.
+// has voted for another store, whose snapshot it has begun to receive, and which one it has completed.
+//
+// The chunks after the first are left out, because a store need not acknowledge them. If chunks 1, 2 and the last one arrive during one
+// write, the next answer is about the whole snapshot. Sending them again cannot make up for it once their leader has been replaced.
 type acknowledged map[string]uint64
 
 func (a acknowledged) add(envelopes ...*rpcpb.MessageEnvelope) {
@@ -228,8 +233,8 @@ func (a acknowledged) add(envelopes ...*rpcpb.MessageEnvelope) {
 		case ack.GetRefused() != "": // it is repeated, and S3 has it already
 		case isSnapshot && ack.GetDone():
 			set("snapshot of region", m.RegionID, ack.GetSnapshotId())
-		case isSnapshot:
-			set("snapshot chunks of region", m.RegionID, uint64(ack.GetNext()))
+		case isSnapshot && ack.GetNext() > 0:
+			set(fmt.Sprintf("first chunk from S%d of region", m.ToStore), m.RegionID, ack.GetSnapshotId())
 		case m.Raft.GetReject():
 		case m.Raft.GetType() == raftpb.MsgAppResp:
 			set("index in region", m.RegionID, m.Raft.GetIndex())
@@ -369,6 +374,7 @@ func TestAStoreFollowsLeadersOfTheLastRelease(t *testing.T) {
 		r.conn = dial(t, r.peers[3])
 
 		// If a connection breaks or was not open yet, messages are lost. A leader would repeat them, and so does the replay.
+		// Without a clock, S3 also needs another message to notice that its engine is ready to install a large snapshot.
 		var want acknowledged
 		var failed error
 		eventually(t, "S3 has answered everything", func() bool {
@@ -379,13 +385,6 @@ func TestAStoreFollowsLeadersOfTheLastRelease(t *testing.T) {
 			return failed == nil
 		})
 		r.mu.Lock()
-		// Several chunks are in flight, and it depends on timing whether the last ones are acknowledged before the whole snapshot is. So
-		// S3 may have acknowledged more of them.
-		for what, chunks := range r.answers {
-			if strings.HasPrefix(what, "snapshot chunks") {
-				want[what] = max(want[what], chunks)
-			}
-		}
 		if !maps.Equal(r.answers, want) {
 			t.Errorf("S3 has answered %v, want %v", r.answers, want)
 		}
