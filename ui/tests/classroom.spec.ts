@@ -6,6 +6,7 @@ import { answers, bar, button, notices, openClass } from "./classPages";
 import { passTime, read, whileTimePasses } from "./clock";
 import { test } from "./devices";
 import { drop, etcdLogs, expect, Playground, violations } from "./playground";
+import { storedSoFar } from "./storedSoFar";
 
 test("a class follows a lesson, predicts together, and tries things alone", async ({ device }) => {
   const teacher = await device();
@@ -171,7 +172,7 @@ test("a class follows a simulated run", async ({ device }) => {
   // Somebody else opens a link during the class. Its run is kept, although this address is not secure.
   const visitor = await device();
   await visitor.goto(`./${readFileSync("../server/raftplay/testdata/version-0.2.0-7426f54a/link.txt", "utf8").trim()}`);
-  await expect.poll(() => visitor.evaluate(async () => (await indexedDB.databases()).map((d) => d.name).join())).toContain("raftplay run");
+  await expect.poll(async () => (await storedSoFar(visitor)).runs).toHaveLength(1);
   await expect(button(visitor, "Classroom")).toBeVisible();
   await expect(visitor.getByRole("dialog")).toBeHidden();
 });

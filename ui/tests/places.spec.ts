@@ -2,19 +2,10 @@
 import { readFileSync } from "node:fs";
 import { passTime } from "./clock";
 import { drop, expect, test } from "./playground";
+import { storedSoFar } from "./storedSoFar";
 
 const released = "../server/raftplay/testdata/version-0.2.0-7426f54a";
 const link = readFileSync(`${released}/link.txt`, "utf8").trim();
-
-/** Runs in the page. The database exists before a file is in it. */
-async function storedFiles(): Promise<number> {
-  const result = <T>(request: IDBRequest<T>) => new Promise<T>((resolve) => (request.onsuccess = () => resolve(request.result)));
-  if (!(await indexedDB.databases()).some(({ name }) => name === "raftplay files")) return 0;
-  const db = await result(indexedDB.open("raftplay files"));
-  const count = await result(db.transaction("files").objectStore("files").count());
-  db.close();
-  return count;
-}
 
 test("Back, Forward and a reload lead to each place, and nothing of one shows in another", async ({ playground, page }) => {
   const lesson = page.getByRole("region", { name: "Lesson" });
@@ -33,7 +24,7 @@ test("Back, Forward and a reload lead to each place, and nothing of one shows in
   await expect(lesson).toContainText("Lesson 12");
   await drop(page, [{ name: "mine.md", text: "# Mine\n\nA promise.\n\n```scene\nseed 7\n```\n\nA step.\n" }]);
   await expect(page).toHaveTitle("Mine – raftplay");
-  await expect.poll(() => page.evaluate(storedFiles)).toBe(1);
+  await expect.poll(async () => (await storedSoFar(page)).files).toHaveLength(1);
   await page.reload();
   await expect(lesson).toContainText("A step.");
 

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { expect, test } from "./playground";
+import { storedSoFar } from "./storedSoFar";
 
 test("a run, its position and its responses are there again after a reload", async ({ playground, page }) => {
   await playground.open();
@@ -34,7 +35,7 @@ test("a run, its position and its responses are there again after a reload", asy
 test("branches that were made just before a reload are kept, also just after another one", async ({ playground, page }) => {
   await playground.open();
   await playground.until("a store leads");
-  await expect.poll(() => page.evaluate(async () => (await indexedDB.databases()).map((d) => d.name).join())).toContain("raftplay run");
+  await expect.poll(async () => (await storedSoFar(page)).runs).toHaveLength(1);
   for (const [i, store] of ["S4", "S5"].entries()) {
     // A busy browser may drop what a page has written to IndexedDB just before it ends.
     await page.evaluate(() => void (IDBTransaction.prototype.commit = IDBTransaction.prototype.abort));

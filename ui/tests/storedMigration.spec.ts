@@ -5,6 +5,7 @@ import { BranchListSchema, BranchSchema, type BranchList } from "../src/pb/sessi
 import { load, test } from "./baseline/baseline";
 import { writeStorage, type Stored } from "./baseline/storage";
 import { expect, Playground } from "./playground";
+import { storedSoFar } from "./storedSoFar";
 
 /** What 0.4 has stored of a run with two branches, after an edit to them. Only its database has the run. */
 function storedWith(edit: (list: BranchList) => void, isClosed: boolean): Stored {
@@ -75,18 +76,7 @@ test("a closed tab's run is not offered again once it is migrated", async ({ pag
   await playground.button("Continue it").click();
   await expect(playground.store(/^S2, down/)).toBeVisible();
   const { name } = stored.databases.find(({ stores }) => stores.run)!;
-  const isOffered = (): Promise<boolean> =>
-    page.evaluate(async (database) => {
-      const result = <T>(request: IDBRequest<T>): Promise<T> =>
-        new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
-      const db = await result(indexedDB.open(database));
-      const record = await result<{ offered: boolean }>(
-        db.transaction("run").objectStore("run").get("run") as IDBRequest<{ offered: boolean }>,
-      );
-      db.close();
-      return record.offered;
-    }, name);
-  await expect.poll(isOffered).toBe(true);
+  await expect.poll(async () => (await storedSoFar(page)).runs.find(({ database }) => database === name)?.offered).toBe(true);
 });
 
 test("leaving or reloading during a migration keeps the actions that the user has made since", async ({ page, playground }) => {

@@ -1,20 +1,10 @@
 import { expect, test, type Playground } from "./playground";
+import { storedSoFar } from "./storedSoFar";
 
 test.use({ everythingOpen: true, contextOptions: { reducedMotion: "no-preference" } });
 
 const position = ({ page }: Playground) => page.getByText(/^event [\d,]+ of /);
 const seq = async (playground: Playground) => Number(/event ([\d,]+)/.exec((await position(playground).textContent()) ?? "")![1].replace(",", ""));
-
-/** Runs in the page, and counts the branches that the browser has stored for its tab. */
-async function storedBranches(): Promise<number> {
-  const result = <T>(request: IDBRequest<T>) => new Promise<T>((resolve) => (request.onsuccess = () => resolve(request.result)));
-  const name = (await indexedDB.databases()).find((d) => d.name?.startsWith("raftplay run"))?.name;
-  if (!name) return 0;
-  const db = await result(indexedDB.open(name));
-  const record = await result<{ actionSeqs: Map<number, unknown> } | undefined>(db.transaction("run").objectStore("run").get("run"));
-  db.close();
-  return record?.actionSeqs.size ?? 0;
-}
 
 test("a split vote is compared with what could have been, explained, and shown to a friend", async ({ playground, page, otherBrowser }) => {
   // Two stores ask for votes at the same moment, and nobody wins.
@@ -52,7 +42,7 @@ test("a split vote is compared with what could have been, explained, and shown t
   await tree.getByRole("button", { name: /^S2 becomes leader/ }).waitFor();
   // The branch is named after its events, so these must be stored. session.spec.ts has the reloads that come too early for that.
   await page.evaluate(() => dispatchEvent(new Event("beforeunload")));
-  await expect.poll(() => page.evaluate(storedBranches)).toBe(2);
+  await expect.poll(() => storedSoFar(page)).toMatchObject({ runs: [{ branches: 2 }] });
   await page.reload();
   await expect(page.getByText("Your run continues after the reload.")).toBeVisible();
   await expect(playground.leader()).toHaveCount(0);

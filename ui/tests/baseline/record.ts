@@ -8,6 +8,7 @@ import type { Page } from "@playwright/test";
 import { RunSchema } from "../../src/pb/sessionpb/v1/run_pb";
 import { answers, ask, bar, button, downloadVotes, notices, openClass, setOption } from "../classPages";
 import { expect, Playground } from "../playground";
+import { storedSoFar } from "../storedSoFar";
 import {
   enterAddress,
   expectFindings,
@@ -51,23 +52,8 @@ async function saveLiveRecording(page: Page, name: string): Promise<void> {
   await page.keyboard.press("Escape");
 }
 
-/** What the page has stored so far, which it does not show: the ids of its files, and the number of actions in its run. */
-function storedSoFar(page: Page): Promise<{ files: IDBValidKey[]; actions: number }> {
-  return page.evaluate(async () => {
-    const result = <T>(request: IDBRequest<T>): Promise<T> => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
-    const stored = { files: [] as IDBValidKey[], actions: 0 };
-    for (const { name = "" } of await indexedDB.databases()) {
-      const db = await result(indexedDB.open(name));
-      const store = (name: string): IDBObjectStore => db.transaction(name).objectStore(name);
-      if (db.objectStoreNames.contains("files")) stored.files = await result(store("files").getAllKeys());
-      if (db.objectStoreNames.contains("run")) {
-        const run = (await result(store("run").get("run"))) as { actionSeqs: Map<number, number[]> } | undefined;
-        stored.actions += [...(run?.actionSeqs.values() ?? [])].flat().length;
-      }
-      db.close();
-    }
-    return stored;
-  });
+async function storedActions(page: Page): Promise<number> {
+  return (await storedSoFar(page)).runs.reduce((sum, { actions }) => sum + actions, 0);
 }
 
 test("a live cluster", async ({ page, playground, program, server }) => {
@@ -171,7 +157,7 @@ test("a visit", async ({ page, playground }) => {
   writeFileSync(join(baseline, "link.txt"), `${new URL(await link.inputValue()).hash}\n`);
   await download(page, "Export run", "run.json");
   const { version, actions } = JSON.parse(readFileSync(join(baseline, "run.json"), "utf8")) as { version: string; actions: unknown[] };
-  await expect.poll(async () => (await storedSoFar(page)).actions).toBe(actions.length);
+  await expect.poll(() => storedActions(page)).toBe(actions.length);
   const stored = await readStorage(page);
 
   const files = readdirSync(join(release, "ui/public/lessons/en")).filter((name) => name !== "README.md");
@@ -238,7 +224,7 @@ async function saveTab(page: Page, name: string, onStage: readonly string[]): Pr
   const link = new URL(await page.getByRole("textbox", { name: "Link" }).inputValue()).hash;
   await download(page, "Export run", `${name}.json`);
   const run = JSON.parse(readFileSync(join(baseline, `${name}.json`), "utf8")) as { actions: unknown[] };
-  await expect.poll(async () => (await storedSoFar(page)).actions).toBe(run.actions.length);
+  await expect.poll(() => storedActions(page)).toBe(run.actions.length);
   save(`${name}.tab.json.gz`, { stored: await readStorage(page), link, hash, onStage } satisfies Tab);
 }
 
