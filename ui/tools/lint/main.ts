@@ -1,6 +1,6 @@
 /** Runs ESLint and Prettier on the page's new files, or on those of them that are named. With --fix, they correct what they can. */
 import { spawnSync } from "node:child_process";
-import { filesToLint } from "./oldFiles";
+import { filesToLint } from "./oldFiles.ts";
 
 function passes(command: string, ...args: string[]): boolean {
   const { status, error } = spawnSync(command, args, { stdio: "inherit" });
