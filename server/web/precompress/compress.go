@@ -20,7 +20,7 @@ import (
 )
 
 // encodings use the highest compression level, because files are compressed once but sent often. For large files that are loaded on
-// demand, it is not worth its time: brotli takes twenty times as long to save a tenth, and gzip four times as long to save a fiftieth.
+// demand, it is not worth its time: brotli takes twenty times as long to save a tenth, and gzip ten times as long to save 4 %.
 var encodings = []struct {
 	suffix string
 	writer func(w io.Writer, quick bool) (io.WriteCloser, error)
