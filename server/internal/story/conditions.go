@@ -19,6 +19,10 @@ type conditions struct {
 type storeCondition struct {
 	// These count the reasons to say that the store does not run, and that it may not.
 	down, mayBeDown int
+	// mayBeBack says that a store which counts as down may have restarted since its address last refused
+	// the reader. unreachedBy has the stores that still had no link to it then.
+	mayBeBack   bool
+	unreachedBy []uint64
 	// Its journal has all its victories since victoriesFrom, and all leaders that it has followed
 	// since leadersFrom. Each is 0 if the journal lacks that for the present.
 	victoriesFrom, leadersFrom int64
@@ -70,6 +74,9 @@ func (s *Story) findConditions() []conditions {
 		}
 	}
 	for id, c := range s.coverages {
+		if c.isRefused() {
+			s.addTimeSinceRefusal(&changes, id, c)
+		}
 		trusted := s.trustedSpans(c)
 		if len(trusted) > 0 {
 			unread := span{trusted[len(trusted)-1].to, forever}
@@ -101,6 +108,19 @@ func (s *Story) findConditions() []conditions {
 		stores[change.store] = changed
 	}
 	return all
+}
+
+// addTimeSinceRefusal adds the time for which the reader has not looked at an address that refuses it.
+func (s *Story) addTimeSinceRefusal(changes *conditionChanges, storeID uint64, c *coverage) {
+	unchecked := span{c.own.LastRefusalMicros - refusalAgeMicrosMax, s.now}
+	changes.addSpan(storeID, unchecked, func(of *storeCondition, by int) { of.mayBeBack = by > 0 })
+	for _, l := range s.lossesOf[storeID] {
+		if l.isOfLink() && l.overlaps(unchecked) {
+			changes.addSpan(storeID, l.span, func(of *storeCondition, by int) {
+				of.unreachedBy = withStore(of.unreachedBy, l.observer, by > 0)
+			})
+		}
+	}
 }
 
 // addUnseen adds the time just after the end of a store's journal.

@@ -199,7 +199,16 @@ func (r *regionState) readRole(it *item) {
 func (r *regionState) mayServe() bool {
 	runs := func(id uint64) bool { return r.stores[id].down == 0 }
 	hears := func(id, other uint64) bool { return !slices.Contains(r.stores[id].unheard, other) }
-	return r.knownLeaderServes(runs, hears) || r.mayHaveUnknownLeader(runs)
+	takesPart := func(id uint64) bool { return runs(id) || r.mayHaveRejoined(id) }
+	return r.knownLeaderServes(takesPart, hears) || r.mayHaveUnknownLeader(runs)
+}
+
+// mayHaveRejoined reports whether a store that counts as down may follow the leader again, without any
+// record of that. For example, S2 is killed and restarts while the leader is suspended. The leader wakes
+// and connects again so quickly that it never records a lost link, and the reader has yet to read S2.
+func (r *regionState) mayHaveRejoined(storeID uint64) bool {
+	store := r.stores[storeID]
+	return store.mayBeBack && storeID != r.leader() && !slices.Contains(store.unreachedBy, r.leader())
 }
 
 // surelyServes reports whether the journals give no reason to doubt that. Only a known leader ends a

@@ -162,12 +162,12 @@ func TestALaterCutDoesNotDateASilence(t *testing.T) {
 func TestADowntimeMayHaveBegunWhenAJournalFellSilent(t *testing.T) {
 	s := newScriptWithoutS3()
 	s.note(2, stop, 0, 62)
-	copies := s.read(62.5, 3)
+	copies := s.read(63.5, 3)
 	copies[0] = s.read(60)[0]
 	copies[1].Problem = journal.ErrRefused.Error()
-	copies[1].FirstRefusalMicros, copies[1].LastRefusalMicros = micros(62), micros(62.5)
+	copies[1].FirstRefusalMicros, copies[1].LastRefusalMicros = micros(62), micros(63.5)
 	var f Follower
-	events, _ := f.Next(Tell(copies, 0, micros(62.5)), forever)
+	events, _ := f.Next(Tell(copies, 0, micros(63.5)), forever)
 	at := slices.IndexFunc(events, func(e Event) bool { return e.Kind == KindUnavailable })
 	if at < 0 || events[at].Micros != micros(62) || events[at].EarliestMicros != micros(60) {
 		t.Errorf("the events are %+v", events)
@@ -230,5 +230,39 @@ func TestOneMessageShowsTheEndOfAShortCut(t *testing.T) {
 		if text := spellAll(s.tell(120)); !strings.Contains(text, "Contact was restored") {
 			t.Errorf("if S1 follows S3 at %v: %s", followsAt, text)
 		}
+	}
+}
+
+func TestARefusalProvesNoDowntimeAfterItsStoreMayHaveRestarted(t *testing.T) {
+	// S2 and S3 are killed, and the leader is suspended. S2 restarts at 69, and serves with the leader from 70 on. The reader does not know
+	// that yet: its last refusal, at 69.7, repeats an earlier attempt. It only sees that the leader reaches S3 at 71.
+	end := func(hasLeaderMissedS2 bool) Event {
+		s := newScript(1)
+		s.note(1, linkLost, 3, 60)
+		if hasLeaderMissedS2 {
+			s.note(1, linkLost, 2, 60)
+		}
+		s.pause(1, 60, 70)
+		s.note(1, linkBack, 3, 71)
+		copies, reader := s.read(71.2), journal.Copy{IsObserved: true}
+		for _, id := range []uint64{2, 3} {
+			killed := &copies[id-1]
+			*killed = s.read(60)[id-1]
+			killed.Problem, killed.FirstRefusalMicros, killed.LastRefusalMicros = journal.ErrRefused.Error(), micros(60), micros(69.7)
+			reader.Observe(&journalpb.Record{Kind: linkLost, OtherStore: id}, micros(60))
+		}
+		var f Follower
+		events, _ := f.Next(Tell(append(copies, reader), 0, micros(71.2)), forever)
+		at := slices.IndexFunc(events, func(e Event) bool { return e.Kind == KindAvailable })
+		if at < 0 {
+			t.Fatalf("the events are %+v", events)
+		}
+		return events[at]
+	}
+	if e := end(false); e.Micros != micros(71) || e.EarliestMicros == 0 || e.EarliestMicros > micros(70) {
+		t.Errorf("keys were served from 70 on, but the end is %+v", e)
+	}
+	if e := end(true); e.Micros != micros(71) || e.EarliestMicros != 0 {
+		t.Errorf("the leader has had no link to S2, but the end is %+v", e)
 	}
 }
