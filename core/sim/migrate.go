@@ -30,11 +30,16 @@ func NewerRunError(revision uint64) error {
 
 // ValidateStoredRun is ValidateRun for a run that any version may have written.
 func ValidateStoredRun(run *sessionpb.Run) error {
-	err := ValidateRun(run)
-	if revision := run.GetConfig().GetRevision(); revision > core.Revision && (err != nil || hasUnknownFields(run.ProtoReflect())) {
+	err, revision := ValidateRun(run), run.GetConfig().GetRevision()
+	switch {
+	case revision <= core.Revision:
+		return err
+	case hasUnknownFields(run.ProtoReflect()):
 		return NewerRunError(uint64(revision))
+	case err != nil: // It may be damaged, or valid by later rules.
+		return fmt.Errorf("the run has revision %d, and may need a newer raftplay: %w", revision, err)
 	}
-	return err
+	return nil
 }
 
 // noteField has the sender's note in a link. Only the page shows it, so the schema does not name it.

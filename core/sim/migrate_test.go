@@ -231,25 +231,30 @@ func TestAnActionWithOnlyANumberIsReportedWithTheMessageThatHasItNow(t *testing.
 }
 
 func TestARunOfALaterRevisionPlaysUnlessItHasSomethingUnknown(t *testing.T) {
+	const isNewer, mayBeNewer = "needs a newer raftplay", "may need a newer raftplay: "
 	unknown := func(field protowire.Number) []byte {
 		return protowire.AppendString(protowire.AppendTag(nil, field, protowire.BytesType), "text")
 	}
 	for name, c := range map[string]struct {
-		change    func(*sessionpb.Run)
-		isRefused bool
+		change  func(*sessionpb.Run)
+		refusal string
 	}{
-		"nothing":           {func(*sessionpb.Run) {}, false},
-		"the sender's note": {func(r *sessionpb.Run) { r.ProtoReflect().SetUnknown(unknown(1000)) }, false},
-		"a field":           {func(r *sessionpb.Run) { r.ProtoReflect().SetUnknown(append(unknown(1000), unknown(99)...)) }, true},
-		"a setting":         {func(r *sessionpb.Run) { r.Config.Raft.ProtoReflect().SetUnknown(unknown(99)) }, true},
-		"part of an action": {func(r *sessionpb.Run) { r.Actions[0].GetCrashStore().ProtoReflect().SetUnknown(unknown(99)) }, true},
-		"a bug":             {func(r *sessionpb.Run) { r.Config.Bugs = []sessionpb.Bug{999} }, true},
+		"nothing":           {func(*sessionpb.Run) {}, ""},
+		"the sender's note": {func(r *sessionpb.Run) { r.ProtoReflect().SetUnknown(unknown(1000)) }, ""},
+		"a field":           {func(r *sessionpb.Run) { r.ProtoReflect().SetUnknown(append(unknown(1000), unknown(99)...)) }, isNewer},
+		"a setting":         {func(r *sessionpb.Run) { r.Config.Raft.ProtoReflect().SetUnknown(unknown(99)) }, isNewer},
+		"part of an action": {func(r *sessionpb.Run) { r.Actions[0].GetCrashStore().ProtoReflect().SetUnknown(unknown(99)) }, isNewer},
+		"a bug":             {func(r *sessionpb.Run) { r.Config.Bugs = []sessionpb.Bug{999} }, mayBeNewer},
+		"another order": {func(r *sessionpb.Run) {
+			r.Actions[0].AtMicros = second
+			r.Actions = append(r.Actions, crash(2))
+		}, mayBeNewer + "action 2 of the run is earlier"},
 	} {
 		run := &sessionpb.Run{Config: sim.DefaultConfig(), Actions: []*sessionpb.Action{crash(1)}, NowMicros: second, ByTime: true}
 		run.Config.Revision++
 		c.change(run)
 		_, err := sim.Play(run)
-		if (err != nil) != c.isRefused || err != nil && !strings.Contains(err.Error(), "needs a newer raftplay") {
+		if (err != nil) != (c.refusal != "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
