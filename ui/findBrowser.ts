@@ -1,4 +1,4 @@
-/** Prints the file of the first browser that Playwright can start, or an empty line for Playwright's own. Exits with 1 if there is none. */
+/** Prints the file of the first browser that Playwright can start, or an empty line for Playwright's own. Exits with 3 if there is none. */
 import { chromium } from "@playwright/test";
 import { commonArgs, installedBrowsers } from "./chromium.js";
 
@@ -13,7 +13,7 @@ async function starts(executablePath: string | undefined): Promise<boolean> {
   }
 }
 
-process.exitCode = 1;
+process.exitCode = 3; // Node takes 1 for an error in this program.
 for (const path of [...installedBrowsers, undefined]) {
   if (await starts(path)) {
     console.log(path ?? "");
