@@ -39,7 +39,7 @@ func Command(p *cli.Program) *cobra.Command {
 		Short: "Print what happened in a recording or an exported run, or export it for another tool",
 		Long: "trace reads a recording that the page has made of a live cluster, or a run that it has exported, which it simulates again.\n" +
 			"In place of FILE, you can give the share link of a run, in quotes.\n" +
-			"The same file always gives the same output. --format selects what to write:\n\n" +
+			"In one version of raftplay, the same file always gives the same output. --format selects what to write:\n\n" +
 			"  json       events, one JSON object per line\n" +
 			"  mermaid    a sequence diagram for Mermaid, and so for GitHub, GitLab and many editors\n" +
 			"  shiviz     a log with vector clocks for ShiViz\n" +
