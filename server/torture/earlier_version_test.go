@@ -77,8 +77,8 @@ func openFolders(t *testing.T, recorded string, timing cluster.Timing, others cl
 	return peers
 }
 
-// listen avoids 127.0.0.1, where the recorded stores ran. A store asks at its former address, and takes itself for a copy if the same store
-// of another test answers there.
+// On Linux, listen avoids 127.0.0.1, where the recorded stores ran. A store asks at its former address, and takes itself for a copy if the
+// same store of another test answers there.
 func listen(t testing.TB) net.Listener {
 	t.Helper()
 	listener, err := net.Listen("tcp", net.JoinHostPort(loopback.Host(), "0"))
@@ -213,7 +213,7 @@ func TestFoldersOfEarlierVersionsAreReadAsTheseVersionsReadThem(t *testing.T) {
 }
 
 // acknowledged is what a store has told others: for each region, the highest index that it has acknowledged and the highest term in which it
-// has voted for another store, whose snapshot it has begun to receive, and which one it has completed.
+// has voted for another store, whose snapshot it has begun to receive, and the id of the last one that it has completed.
 //
 // The chunks after the first are left out, because a store need not acknowledge them. If chunks 1, 2 and the last one arrive during one
 // write, the next answer is about the whole snapshot. Sending them again cannot make up for it once their leader has been replaced.
