@@ -112,7 +112,7 @@ func (s *Story) findConditions() []conditions {
 
 // addTimeSinceRefusal adds the time for which the reader has not looked at an address that refuses it.
 func (s *Story) addTimeSinceRefusal(changes *conditionChanges, storeID uint64, c *coverage) {
-	unchecked := span{c.own.LastRefusalMicros - refusalAgeMicrosMax, s.now}
+	unchecked := span{c.own.LastRefusalMicros - refusalAgeMicrosMax, forever}
 	changes.addSpan(storeID, unchecked, func(of *storeCondition, by int) { of.mayBeBack = by > 0 })
 	for _, l := range s.lossesOf[storeID] {
 		if l.isOfLink() && l.overlaps(unchecked) {

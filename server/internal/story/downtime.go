@@ -117,6 +117,8 @@ func (s *Story) findDowntimesOf(regionID uint64, changes []conditions) (found, r
 	}
 	first := items[0]
 	unprovenSince := int64(forever)
+	// strict has the same downtimes as found, and proves none by a refusal that may be outdated.
+	var strict downtimeList
 	changes = changes[sort.Search(len(changes), func(i int) bool { return changes[i].from > at })-1:]
 	for at != forever {
 		for ; len(changes) > 0 && changes[0].from <= at; changes = changes[1:] {
@@ -127,6 +129,7 @@ func (s *Story) findDowntimesOf(regionID uint64, changes []conditions) (found, r
 			r.read(items[0])
 		}
 		isPossible := !r.surelyServes(found.open != nil)
+		strict.note(at, isPossible, isPossible && !r.mayServeAfterRestarts())
 		if d := found.note(at, isPossible, isPossible && !r.mayServe()); d != nil {
 			d.regionID, d.members, d.leader = regionID, r.members, r.leader()
 			d.anchor = cmp.Or(r.elected, first)
@@ -147,6 +150,13 @@ func (s *Story) findDowntimesOf(regionID uint64, changes []conditions) (found, r
 		}
 		if len(items) > 0 {
 			at = min(at, items[0].at)
+		}
+	}
+	// While a downtime lasts, the next refusal confirms or corrects it. But its end is printed only once.
+	for i, d := range found.all {
+		if d.to != forever && !slices.Equal(d.certain, strict.all[i].certain) {
+			d.certain = strict.all[i].certain
+			s.IsProvisional = s.IsProvisional || s.now-d.to <= refusalMicrosMax
 		}
 	}
 	return found, refusals
@@ -195,20 +205,27 @@ func (r *regionState) readRole(it *item) {
 	}
 }
 
-// mayServe reports whether anything but a downtime fits the journals.
+// mayServe reports whether anything but a downtime fits the journals, if the stores that have last
+// refused the reader are still down.
 func (r *regionState) mayServe() bool {
 	runs := func(id uint64) bool { return r.stores[id].down == 0 }
-	hears := func(id, other uint64) bool { return !slices.Contains(r.stores[id].unheard, other) }
-	takesPart := func(id uint64) bool { return runs(id) || r.mayHaveRejoined(id) }
-	return r.knownLeaderServes(takesPart, hears) || r.mayHaveUnknownLeader(runs)
+	return r.knownLeaderServes(runs, r.mayHear) || r.mayHaveUnknownLeader(runs)
 }
 
-// mayHaveRejoined reports whether a store that counts as down may follow the leader again, without any
-// record of that. For example, S2 is killed and restarts while the leader is suspended. The leader wakes
-// and connects again so quickly that it never records a lost link, and the reader has yet to read S2.
-func (r *regionState) mayHaveRejoined(storeID uint64) bool {
-	store := r.stores[storeID]
-	return store.mayBeBack && storeID != r.leader() && !slices.Contains(store.unreachedBy, r.leader())
+// mayServeAfterRestarts is mayServe without that condition. For example, S2 is killed and restarts while
+// the leader is suspended. The leader wakes, and connects again so quickly that it records no lost link.
+// They serve, and nothing shows that until the reader next tries S2.
+func (r *regionState) mayServeAfterRestarts() bool {
+	runs := func(id uint64) bool { return r.stores[id].down == 0 || r.stores[id].mayBeBack }
+	takesPart := func(id uint64) bool {
+		mayRejoin := id != r.leader() && !slices.Contains(r.stores[id].unreachedBy, r.leader())
+		return r.stores[id].down == 0 || runs(id) && mayRejoin
+	}
+	return r.knownLeaderServes(takesPart, r.mayHear) || r.mayHaveUnknownLeader(runs)
+}
+
+func (r *regionState) mayHear(storeID, other uint64) bool {
+	return !slices.Contains(r.stores[storeID].unheard, other)
 }
 
 // surelyServes reports whether the journals give no reason to doubt that. Only a known leader ends a

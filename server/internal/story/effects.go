@@ -114,6 +114,7 @@ func (s *Story) tellDowntime(d *downtime) {
 		p.end = Event{Micros: d.to, Kind: KindAvailable, Sentence: say(back), RegionID: d.regionID}
 	}
 	if lasted.least < downtimeMicrosMin {
+		p.end.EarliestMicros = d.from // for a Follower to which it once seemed proven
 		s.addPeriod(p, nil, nil)
 		return
 	}

@@ -162,12 +162,12 @@ func TestALaterCutDoesNotDateASilence(t *testing.T) {
 func TestADowntimeMayHaveBegunWhenAJournalFellSilent(t *testing.T) {
 	s := newScriptWithoutS3()
 	s.note(2, stop, 0, 62)
-	copies := s.read(63.5, 3)
+	copies := s.read(62.5, 3)
 	copies[0] = s.read(60)[0]
 	copies[1].Problem = journal.ErrRefused.Error()
-	copies[1].FirstRefusalMicros, copies[1].LastRefusalMicros = micros(62), micros(63.5)
+	copies[1].FirstRefusalMicros, copies[1].LastRefusalMicros = micros(62), micros(62.5)
 	var f Follower
-	events, _ := f.Next(Tell(copies, 0, micros(63.5)), forever)
+	events, _ := f.Next(Tell(copies, 0, micros(62.5)), forever)
 	at := slices.IndexFunc(events, func(e Event) bool { return e.Kind == KindUnavailable })
 	if at < 0 || events[at].Micros != micros(62) || events[at].EarliestMicros != micros(60) {
 		t.Errorf("the events are %+v", events)
@@ -233,36 +233,80 @@ func TestOneMessageShowsTheEndOfAShortCut(t *testing.T) {
 	}
 }
 
-func TestARefusalProvesNoDowntimeAfterItsStoreMayHaveRestarted(t *testing.T) {
-	// S2 and S3 are killed, and the leader is suspended. S2 restarts at 69, and serves with the leader from 70 on. The reader does not know
-	// that yet: its last refusal, at 69.7, repeats an earlier attempt. It only sees that the leader reaches S3 at 71.
-	end := func(hasLeaderMissedS2 bool) Event {
+// tellWithKilled tells a story in which the reader has lost some stores at a time, and has been refused by them until another.
+func (s *script) tellWithKilled(at, killedAt, refusedAt float64, storeIDs ...uint64) *Story {
+	copies, reader := s.read(at), journal.Copy{IsObserved: true}
+	for _, id := range storeIDs {
+		killed := &copies[id-1]
+		*killed = s.read(killedAt)[id-1]
+		killed.Problem, killed.FirstRefusalMicros, killed.LastRefusalMicros = journal.ErrRefused.Error(), micros(killedAt), micros(refusedAt)
+		reader.Observe(&journalpb.Record{Kind: linkLost, OtherStore: id}, micros(killedAt))
+	}
+	return Tell(append(copies, reader), 0, micros(at))
+}
+
+// followedEnd returns the new event that says that keys were served again.
+func followedEnd(t *testing.T, f *Follower, s *Story) Event {
+	t.Helper()
+	events, _ := f.Next(s, forever)
+	at := slices.IndexFunc(events, func(e Event) bool { return e.Kind == KindAvailable })
+	if at < 0 {
+		t.Fatalf("the events are %+v", events)
+	}
+	return events[at]
+}
+
+func TestTheEndOfADowntimeAllowsForRestartsSinceTheLastRefusal(t *testing.T) {
+	// S2 and S3 are killed while the leader is suspended, and restart at 69. The reader's last refusal, at 69.7, repeats an earlier attempt.
+	for name, wake := range map[string]func(*script){
+		"S1 serves with S2 from 70 on, and never misses it": func(s *script) {
+			s.pause(1, 60, 70)
+			s.note(1, linkLost, 3, 70)
+			s.note(1, linkBack, 3, 71)
+		},
+		"S2 and S3 elect a leader at 70": func(s *script) {
+			s.pause(1, 60, 70.9)
+			for _, id := range []uint64{2, 3} {
+				s.note(1, linkLost, id, 70.9)
+				s.note(1, linkBack, id, 70.95)
+			}
+			s.role(1, 1, 2, 71, &journalpb.RoleChange{Role: follower, RoleBefore: leader, TermBefore: 1, LeaderStore: 2})
+		},
+	} {
 		s := newScript(1)
-		s.note(1, linkLost, 3, 60)
-		if hasLeaderMissedS2 {
-			s.note(1, linkLost, 2, 60)
+		wake(s)
+		end := followedEnd(t, &Follower{}, s.tellWithKilled(71.2, 60, 69.7, 2, 3))
+		if end.EarliestMicros < micros(68) || end.EarliestMicros > micros(70) || end.Micros < micros(70) {
+			t.Errorf("%s, but the end is %+v", name, end)
 		}
-		s.pause(1, 60, 70)
-		s.note(1, linkBack, 3, 71)
-		copies, reader := s.read(71.2), journal.Copy{IsObserved: true}
-		for _, id := range []uint64{2, 3} {
-			killed := &copies[id-1]
-			*killed = s.read(60)[id-1]
-			killed.Problem, killed.FirstRefusalMicros, killed.LastRefusalMicros = journal.ErrRefused.Error(), micros(60), micros(69.7)
-			reader.Observe(&journalpb.Record{Kind: linkLost, OtherStore: id}, micros(60))
-		}
-		var f Follower
-		events, _ := f.Next(Tell(append(copies, reader), 0, micros(71.2)), forever)
-		at := slices.IndexFunc(events, func(e Event) bool { return e.Kind == KindAvailable })
-		if at < 0 {
-			t.Fatalf("the events are %+v", events)
-		}
-		return events[at]
 	}
-	if e := end(false); e.Micros != micros(71) || e.EarliestMicros == 0 || e.EarliestMicros > micros(70) {
-		t.Errorf("keys were served from 70 on, but the end is %+v", e)
+}
+
+func TestAStoreThatTheLeaderCannotReachBlursNoEndOfADowntime(t *testing.T) {
+	s := newScript(1)
+	s.kill(3, 30)
+	s.pause(2, 60, 62.5)
+	told := s.tellWithKilled(63, 30, 62.1, 3)
+	if end := followedEnd(t, &Follower{}, told); end.EarliestMicros != 0 || distance(end.Micros, micros(62.5)) > exactMicrosMax {
+		t.Errorf("the end is %+v", end)
 	}
-	if e := end(true); e.Micros != micros(71) || e.EarliestMicros != 0 {
-		t.Errorf("the leader has had no link to S2, but the end is %+v", e)
+}
+
+func TestADowntimeThatLastsIsExactBetweenTwoRefusals(t *testing.T) {
+	if text := spellAll(newScript(1).tellWithKilled(70, 60, 69.1, 1, 2, 3)); !strings.Contains(text, "No key has been served for 10 s") {
+		t.Error(text)
+	}
+}
+
+func TestAShortDowntimeThatLosesItsProofEndsWithBounds(t *testing.T) {
+	s := newScript(1)
+	s.note(1, linkLost, 3, 60)
+	s.pause(1, 60, 60.3) // It does not notice that S2 is killed, too.
+	var f Follower
+	wantTold(t, followed(&f, s.tellWithKilled(60.8, 60, 60.7, 2, 3)), "unavailable", true)
+	s.start(3, 60.9)
+	s.note(1, linkBack, 3, 61)
+	if end := followedEnd(t, &f, s.tellWithKilled(61.2, 60, 60.7, 2)); end.EarliestMicros != micros(60) {
+		t.Errorf("the end is %+v", end)
 	}
 }
