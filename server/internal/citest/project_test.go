@@ -49,4 +49,8 @@ func TestWithoutABrowserTheMainFlowsAreLeftOutUnlessToolsAreRequired(t *testing.
 			t.Errorf("RAFTPLAY_REQUIRE_TOOLS=%s: exit code %d after:\n%s", required, code, out)
 		}
 	}
+	out, code := shell(t, root, "NODE_OPTIONS=--import=./missing.js RAFTPLAY_REQUIRE_TOOLS= .ci/main-flows")
+	if code == 0 || strings.Contains(out, "left out") {
+		t.Errorf("a broken search for a browser has the exit code %d after:\n%s", code, out)
+	}
 }
