@@ -110,9 +110,9 @@ func (s *Story) findConditions() []conditions {
 	return all
 }
 
-// addTimeSinceRefusal adds the time for which the reader has not looked at an address that refuses it.
+// addTimeSinceRefusal marks the time since a store last refused the reader's connection, in which it may have restarted.
 func (s *Story) addTimeSinceRefusal(changes *conditionChanges, storeID uint64, c *coverage) {
-	unchecked := span{c.own.LastRefusalMicros - refusalAgeMicrosMax, forever}
+	unchecked := span{c.own.LastRefusalMicros - cachedErrorMicrosMax, forever}
 	changes.addSpan(storeID, unchecked, func(of *storeCondition, by int) { of.mayBeBack = by > 0 })
 	for _, l := range s.lossesOf[storeID] {
 		if l.isOfLink() && l.overlaps(unchecked) {

@@ -117,7 +117,7 @@ func (s *Story) findDowntimesOf(regionID uint64, changes []conditions) (found, r
 	}
 	first := items[0]
 	unprovenSince := int64(forever)
-	// strict has the same downtimes as found, and proves none by a refusal that may be outdated.
+	// strict has the same downtimes as found, but allows for stores that have restarted since they last refused a connection.
 	var strict downtimeList
 	changes = changes[sort.Search(len(changes), func(i int) bool { return changes[i].from > at })-1:]
 	for at != forever {
@@ -152,7 +152,8 @@ func (s *Story) findDowntimesOf(regionID uint64, changes []conditions) (found, r
 			at = min(at, items[0].at)
 		}
 	}
-	// While a downtime lasts, the next refusal confirms or corrects it. But its end is printed only once.
+	// A downtime that lasts is corrected when the reader next connects. But `ctl events --follow` never takes back an end that it has
+	// printed, so one that has ended gets the strict proof.
 	for i, d := range found.all {
 		if d.to != forever && !slices.Equal(d.certain, strict.all[i].certain) {
 			d.certain = strict.all[i].certain
@@ -218,8 +219,9 @@ func (r *regionState) mayServe() bool {
 func (r *regionState) mayServeAfterRestarts() bool {
 	runs := func(id uint64) bool { return r.stores[id].down == 0 || r.stores[id].mayBeBack }
 	takesPart := func(id uint64) bool {
-		mayRejoin := id != r.leader() && !slices.Contains(r.stores[id].unreachedBy, r.leader())
-		return r.stores[id].down == 0 || runs(id) && mayRejoin
+		store := r.stores[id]
+		mayFollowAgain := store.mayBeBack && id != r.leader() && !slices.Contains(store.unreachedBy, r.leader())
+		return store.down == 0 || mayFollowAgain
 	}
 	return r.knownLeaderServes(takesPart, r.mayHear) || r.mayHaveUnknownLeader(runs)
 }

@@ -114,7 +114,8 @@ func (s *Story) tellDowntime(d *downtime) {
 		p.end = Event{Micros: d.to, Kind: KindAvailable, Sentence: say(back), RegionID: d.regionID}
 	}
 	if lasted.least < downtimeMicrosMin {
-		p.end.EarliestMicros = d.from // for a Follower to which it once seemed proven
+		// `ctl events --follow` may have printed its beginning while it still seemed proven. Its end then needs bounds.
+		p.end.EarliestMicros = d.from
 		s.addPeriod(p, nil, nil)
 		return
 	}

@@ -21,9 +21,9 @@ const (
 	lossMicrosMin = second
 	// refusalMicrosMax is how long a refusal holds. The reader tries again sooner.
 	refusalMicrosMax = 3 * second
-	// refusalAgeMicrosMax is how old a refusal may be when the reader gets it. gRPC repeats its last
-	// failure until it next tries to connect, which a client does after at most 0.75 s by default.
-	refusalAgeMicrosMax = second
+	// cachedErrorMicrosMax is how old a "connection refused" may be when the reader gets it. gRPC repeats
+	// that error until it next tries to connect, which a client does after at most 0.75 s by default.
+	cachedErrorMicrosMax = second
 	// lateMicrosMin is how long a store must have sent the reader nothing to be in doubt. That is one
 	// and a half of a journal's heartbeats.
 	lateMicrosMin = overdueMicros / 2

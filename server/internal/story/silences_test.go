@@ -282,7 +282,7 @@ func TestTheEndOfADowntimeAllowsForRestartsSinceTheLastRefusal(t *testing.T) {
 	}
 }
 
-func TestAStoreThatTheLeaderCannotReachBlursNoEndOfADowntime(t *testing.T) {
+func TestTheEndOfADowntimeIsExactIfTheLeaderHasNoLinkToTheKilledStore(t *testing.T) {
 	s := newScript(1)
 	s.kill(3, 30)
 	s.pause(2, 60, 62.5)
