@@ -1,22 +1,22 @@
 <!-- The page: its top bar, the panes of the activity, and its dialogs. -->
 <script lang="ts">
   import { setContext } from "svelte";
-  import ActivityCard from "./view/layout/ActivityCard.svelte";
-  import NoticeArea from "./view/layout/NoticeArea.svelte";
-  import PageDialogs from "./view/layout/PageDialogs.svelte";
-  import { paneSizes } from "./view/layout/paneSizes.svelte";
-  import "./view/layout/grid.css";
-  import PresentLayout from "./view/layout/PresentLayout.svelte";
-  import RunPanes from "./view/layout/RunPanes.svelte";
-  import { address } from "./view/navigation/address";
+  import ActivityCard from "./view/page/layout/ActivityCard.svelte";
+  import NoticeArea from "./view/page/layout/NoticeArea.svelte";
+  import PageDialogs from "./view/page/layout/PageDialogs.svelte";
+  import { paneSizes } from "./view/page/layout/paneSizes.svelte";
+  import "./view/page/layout/grid.css";
+  import PresentLayout from "./view/page/layout/PresentLayout.svelte";
+  import RunPanes from "./view/page/layout/RunPanes.svelte";
+  import { address } from "./view/session/navigation/address";
   import { announcer } from "./view/session/announcer.svelte";
   import { contributions } from "./view/session/contributions.svelte";
   import { onScreen } from "./view/session/onScreen.svelte";
   import { panels } from "./view/session/panels.svelte";
-  import { arrangement } from "./view/shell/arrangement.svelte";
-  import { ondrop, onkeydown, onpaste, reportMissingPart } from "./view/shell/controls.svelte";
-  import CoreProgress from "./view/stageArea/CoreProgress.svelte";
-  import TopBar from "./view/topBar/TopBar.svelte";
+  import { arrangement } from "./view/session/shell/arrangement.svelte";
+  import { ondrop, onkeydown, onpaste, reportMissingPart } from "./view/session/shell/controls.svelte";
+  import CoreProgress from "./view/playground/stageArea/CoreProgress.svelte";
+  import TopBar from "./view/page/topBar/TopBar.svelte";
   import LazyComponent, { loadingKey, type Loading } from "./view/widgets/LazyComponent.svelte";
 
   // While style sheets load, WebKit lays out new elements late, and then reports a ResizeObserver loop. So the first run comes first.
@@ -43,7 +43,7 @@
   style:--card-height="{arrangement.cardHeight}px"
 >
   <TopBar hasPanel={arrangement.hasPanel} bind:height={arrangement.topBarHeight} isBare={address.embedded || arrangement.layout === "opening"}>
-    <LazyComponent wanted load={() => import("./view/classroom/ClassroomButton.svelte")} />
+    <LazyComponent wanted load={() => import("./view/learning/classroom/ClassroomButton.svelte")} />
   </TopBar>
   <NoticeArea />
   {#if arrangement.layout === "present"}

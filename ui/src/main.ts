@@ -6,7 +6,7 @@ import { t } from "./i18n";
 import { chooseLanguage } from "./i18n/choice";
 import { openAddress } from "./places";
 import { loadWasm } from "./source/simulation/loadWasm";
-import { address } from "./view/navigation/address";
+import { address } from "./view/session/navigation/address";
 import { language } from "./view/session/language.svelte";
 import { notices } from "./view/session/notices.svelte";
 import { whenIdle } from "./view/widgets/whenIdle";

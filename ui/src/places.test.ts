@@ -119,8 +119,8 @@ class Tab {
     );
     const page = {
       ...(await import("./places")),
-      ...(await import("./view/navigation/router.svelte")),
-      ...(await import("./view/navigation/openFiles")),
+      ...(await import("./view/session/navigation/router.svelte")),
+      ...(await import("./view/session/navigation/openFiles")),
       ...(await import("./view/session/commands")),
       ...(await import("./view/session/current.svelte")),
       ...(await import("./view/session/notices.svelte")),
@@ -236,7 +236,7 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
     const isLesson = kind === "learn" && shown.seed !== undefined;
     if (isLesson) {
       // The check of a dropped lesson has a worker, which must end with it.
-      const { learn } = await import("./view/learn/learn.svelte");
+      const { learn } = await import("./view/learning/lessons/learn.svelte");
       await until(() => learn.check !== "running");
     }
     expect(FakeSocket.all.filter((socket) => !socket.closed)).toHaveLength(kind === "live" ? 1 : 0);

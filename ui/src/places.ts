@@ -4,31 +4,31 @@ import { lessonRoute, ownRun } from "./model/navigation/route";
 import { cutText } from "./model/state/bytes";
 import { hasStoredRun } from "./source/simulation/savedRun";
 import { isStaticSite, loadAdvice } from "./source/staticSite";
-import { router, type FindPlace } from "./view/navigation/router.svelte";
-import { findPlayground } from "./view/activities/playground";
-import { serverClasses } from "./view/classroom/serverClasses";
+import { router, type FindPlace } from "./view/session/navigation/router.svelte";
+import { findPlayground } from "./view/playground/playgroundActivity";
+import { serverClasses } from "./view/learning/classroom/serverClasses";
 import { dialogs } from "./view/session/dialogs.svelte";
 import { panels } from "./view/session/panels.svelte";
 import { isFirstVisit } from "./view/session/preferences.svelte";
-import { address } from "./view/navigation/address";
+import { address } from "./view/session/navigation/address";
 
 const findPlace: FindPlace = async (route, signal) => {
   switch (route.kind) {
     case "playground":
       return findPlayground(route.link);
     case "learn": {
-      const part = await import("./view/activities/lessonActivity").catch(() => null);
-      if (part && route.tool === "edit") return (await import("./view/editor/editorActivity")).findEditor(route);
+      const part = await import("./view/learning/lessons/lessonActivity").catch(() => null);
+      if (part && route.tool === "edit") return (await import("./view/learning/editor/editorActivity")).findEditor(route);
       if (part) return part.findLesson(route);
       return () => t("The lessons could not be loaded. {advice}", { advice: loadAdvice() });
     }
     case "solution":
-      return (await import("./view/handIn/handInActivity")).findHandIn(route);
+      return (await import("./view/learning/lessons/handInActivity")).findHandIn(route);
     case "live":
       if (isStaticSite) return () => t("This site cannot show a live cluster. For that, run “raftplay serve” on your own computer.");
-      return { route, activity: (await import("./view/activities/liveActivity")).savedCluster() };
+      return { route, activity: (await import("./view/live/liveActivity")).savedCluster() };
     case "recording":
-      return (await import("./view/activities/recordingActivity")).findRecording(route, signal);
+      return (await import("./view/live/recordingActivity")).findRecording(route, signal);
     case "logs": {
       const place = await findPlayground(router.playground.link);
       return typeof place === "function" ? place : { ...place, arrived: () => (dialogs.files = true) };
@@ -38,12 +38,12 @@ const findPlace: FindPlace = async (route, signal) => {
       return typeof place === "function" ? place : { ...place, arrived: () => panels.showRule(route.rule) };
     }
     case "class": {
-      const activity = (await import("./view/classroom/classPlace")).classPlace.activity?.();
+      const activity = (await import("./view/learning/classroom/classPlace")).classPlace.activity?.();
       return activity ? { route, activity } : findPlace(route.over, signal);
     }
     case "join":
       if (isStaticSite) return () => t("This site has no classes. Ask your teacher for the address of the class.");
-      return (await import("./view/classroom/ClassroomButton.svelte")).enterClass(route.code);
+      return (await import("./view/learning/classroom/ClassroomButton.svelte")).enterClass(route.code);
     case "unknown":
       return () =>
         t("This page has no place called “#{text}”. Check the address, or choose a place at the top.", {

@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, test, vi } from "vitest";
-import { noSessionState } from "../model/history/sessionState";
+import { noSessionState } from "../model/eventLog/sessionState";
 import { ReplySchema, WatchMetSchema } from "../pb/sessionpb/v1/session_pb";
 import { LessonPlayer } from "./lessonPlayer";
 import { parseLesson } from "./parseLesson";

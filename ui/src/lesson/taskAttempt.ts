@@ -4,7 +4,7 @@
  */
 import { equals, type MessageInitShape } from "@bufbuild/protobuf";
 import { commandsCovering } from "../model/command/definitions";
-import type { SessionState } from "../model/history/sessionState";
+import type { SessionState } from "../model/eventLog/sessionState";
 import { noCluster } from "../model/state/state";
 import { ActionSchema, type Action } from "../pb/sessionpb/v1/run_pb";
 import { Pace, type Reply, type WatchMet, type WatchSchema } from "../pb/sessionpb/v1/session_pb";

@@ -1,7 +1,7 @@
 /** What the page shows comes from a source: the simulation in a worker, a live cluster, or a recording. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import type { RunSummary } from "../model/history/runSummary";
-import type { SessionState } from "../model/history/sessionState";
+import type { RunSummary } from "../model/eventLog/runSummary";
+import type { SessionState } from "../model/eventLog/sessionState";
 import type { Cluster } from "../model/state/state";
 import type { Event } from "../pb/sessionpb/v1/event_pb";
 import type { Run } from "../pb/sessionpb/v1/run_pb";

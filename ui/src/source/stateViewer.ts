@@ -1,6 +1,6 @@
 /** A viewer that keeps what its source has sent, whether the page shows it or not. */
 import { create } from "@bufbuild/protobuf";
-import { applyFrame, noSessionState, type SessionState } from "../model/history/sessionState";
+import { applyFrame, noSessionState, type SessionState } from "../model/eventLog/sessionState";
 import type { Cluster } from "../model/state/state";
 import { FrameSchema, type Frame } from "../pb/sessionpb/v1/session_pb";
 import type { Condition, Viewer } from "./source";

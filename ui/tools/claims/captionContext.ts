@@ -3,7 +3,7 @@ import { shorten } from "../../src/model/state/bytes";
 import { describeEntry } from "../../src/model/words/describe/entries";
 import { eventSentence } from "../../src/model/words/describe/events";
 import { withFullStop } from "../../src/model/words/format";
-import type { HistoryEvent } from "../../src/model/history/history";
+import type { HistoryEvent } from "../../src/model/eventLog/eventLog";
 import { momentMicrosMax } from "../../src/model/words/moments/moments";
 import { findEntry, findPeerOn, listPeers } from "../../src/model/state/regions";
 import type { Cluster, Peer } from "../../src/model/state/state";

@@ -2,7 +2,7 @@
  * Which events can have caused another. The simulation knows: each of its steps handles one input of a store, with everything that
  * follows from it immediately. Steps are connected by messages and by writes.
  */
-import type { EventKind, HistoryEvent } from "../../src/model/history/historyEvent";
+import type { EventKind, HistoryEvent } from "../../src/model/eventLog/loggedEvent";
 import { bodyOf } from "../../src/model/words/why/past";
 import type { Moment } from "./whyClaims";
 

@@ -1,6 +1,6 @@
 /** What the stage says that the last step has changed at a store. The evidence is the store's states, and what its raft has logged. */
-import type { HistoryEvent } from "../../src/model/history/history";
-import type { Reaction } from "../../src/model/history/reaction";
+import type { HistoryEvent } from "../../src/model/eventLog/eventLog";
+import type { Reaction } from "../../src/model/eventLog/reaction";
 import { findEntry, findPeerOn } from "../../src/model/state/regions";
 import type { Cluster, Message, Peer } from "../../src/model/state/state";
 import { PeerRole } from "../../src/pb/metapb/v1/metapb_pb";

@@ -1,5 +1,5 @@
 /** The sentences in the list of events (model/describe/events.ts). */
-import type { EventKind } from "../../src/model/history/historyEvent";
+import type { EventKind } from "../../src/model/eventLog/loggedEvent";
 import { isLearner } from "../../src/model/state/members";
 import { entryFromProto } from "../../src/model/state/reducer/fromProto";
 import { findEntry, findPeer, findPeerOn } from "../../src/model/state/regions";

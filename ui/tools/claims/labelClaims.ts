@@ -1,6 +1,6 @@
 /** The labels on the stage: what messages say, what the last step has changed, and what leaders count. */
-import type { History } from "../../src/model/history/history";
-import { readRecent } from "../../src/model/history/recent";
+import type { History } from "../../src/model/eventLog/eventLog";
+import { readRecent } from "../../src/model/eventLog/recent";
 import { findEntry, findPeerOn, listPeers, listRegions } from "../../src/model/state/regions";
 import type { Cluster, Message, Peer } from "../../src/model/state/state";
 import { labelLeaderCounts } from "../../src/model/words/labels/countLabels";

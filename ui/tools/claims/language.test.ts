@@ -13,7 +13,7 @@ import { describeLoss, describeVoter } from "../../src/model/words/describe/quor
 import { describeRegionRecovery, recoveryTitle } from "../../src/model/words/describe/recovery";
 import { redundancy } from "../../src/model/words/describe/redundancy";
 import { describeCluster } from "../../src/model/words/describe/summary";
-import { eventContext, HistoryEvent } from "../../src/model/history/historyEvent";
+import { eventContext, HistoryEvent } from "../../src/model/eventLog/loggedEvent";
 import { describePart, insideModel } from "../../src/model/inside/insideModel";
 import { loopFromItems } from "../../src/model/inside/loop";
 import { partNames } from "../../src/model/inside/parts";
@@ -37,7 +37,7 @@ import {
   type RecoveryResult,
   type Verdict,
 } from "../../src/pb/sessionpb/v1/session_pb";
-import { layoutTable } from "../../src/view/logTable/tableLayout";
+import { layoutTable } from "../../src/view/pictures/logTable/tableLayout";
 import { analyzer } from "../testing/analyzer";
 
 const { predict } = analyzer;

@@ -5,7 +5,7 @@ import { LessonPlayer, type LessonCluster } from "../../src/lesson/lessonPlayer"
 import { nameOf } from "../../src/lesson/mentions";
 import { namedAt, openedAt, panelsAt, writtenInLesson, writtenInRun } from "../../src/lesson/stepFocus";
 import type { WasmCluster } from "../lessons/wasmCluster";
-import type { SessionState } from "../../src/model/history/sessionState";
+import type { SessionState } from "../../src/model/eventLog/sessionState";
 import { insideModel, type InsideModel } from "../../src/model/inside/insideModel";
 import { loopFromItems } from "../../src/model/inside/loop";
 import { itemsAt, positionOf, type PastEvents } from "../../src/model/inside/position";

@@ -9,8 +9,8 @@ import { readLogs } from "../../src/model/logTable/storeLogs";
 import { findPeerOn, listPeers, listRegions, messagesOfRegion } from "../../src/model/state/regions";
 import { chooseKeys, isValue, valueAt } from "../../src/model/state/shownKeys";
 import type { Cluster, Peer } from "../../src/model/state/state";
-import { labelCell, layoutTable, needsOfLesson } from "../../src/view/logTable/tableLayout";
-import { stageFocus } from "../../src/view/stage/layout/stageFocus";
+import { labelCell, layoutTable, needsOfLesson } from "../../src/view/pictures/logTable/tableLayout";
+import { stageFocus } from "../../src/view/pictures/stage/layout/stageFocus";
 
 /** One run at the end of a step. */
 export interface Picture {

@@ -1,4 +1,4 @@
-/** A store's tooltip (view/stage/tooltip/tooltipText.ts), its description, and whether the regions have all their replicas. */
+/** A store's tooltip (view/pictures/stage/tooltip/tooltipText.ts), its description, and whether the regions have all their replicas. */
 import { hasQuorum, isLearner, majorities, voters } from "../../src/model/state/members";
 import { describeMembers } from "../../src/model/words/describe";
 import { findEntry, findPeer, findPeerOn, listRegions, type RegionView } from "../../src/model/state/regions";

@@ -7,7 +7,7 @@ import type { Cluster, Peer } from "../../src/model/state/state";
 import { describeEntry } from "../../src/model/words/describe/entries";
 import { ProgressState } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
-import { layoutTable } from "../../src/view/logTable/tableLayout";
+import { layoutTable } from "../../src/view/pictures/logTable/tableLayout";
 import { firstWrong, wrong, type Form } from "./forms";
 import { hasEntry, type Truth } from "./situation";
 import type { Note } from "./stateClaims";

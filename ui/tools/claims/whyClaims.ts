@@ -2,7 +2,7 @@
 import { eventSentence } from "../../src/model/words/describe/events";
 import { bodyOf, delivered, type Body } from "../../src/model/words/why/past";
 import type { Step } from "../../src/model/words/why/answer";
-import type { EventKind, HistoryEvent } from "../../src/model/history/historyEvent";
+import type { EventKind, HistoryEvent } from "../../src/model/eventLog/loggedEvent";
 import { hasQuorum, majorities, votersAll } from "../../src/model/state/members";
 import { findPeer, findPeerOn } from "../../src/model/state/regions";
 import type { Cluster, Message, Peer } from "../../src/model/state/state";

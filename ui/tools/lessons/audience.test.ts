@@ -6,8 +6,8 @@ import { asksAboutCommit } from "../../src/lesson/stepFocus";
 import { readLogs } from "../../src/model/logTable/storeLogs";
 import { eventsOfHistory, MomentReader } from "../../src/model/words/moments/moments";
 import { describeSituation } from "../../src/model/words/moments/situation";
-import { layoutSlideTable } from "../../src/view/logTable/slideTable";
-import { layoutTable } from "../../src/view/logTable/tableLayout";
+import { layoutSlideTable } from "../../src/view/pictures/logTable/slideTable";
+import { layoutTable } from "../../src/view/pictures/logTable/tableLayout";
 import { playLesson, simulate } from "./simulatedRun";
 
 const folder = "public/lessons/en/";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { parseLesson } from "../../src/lesson/parseLesson";
 import { isExamChange } from "../../src/model/words/describe/plantedBugs";
-import type { SessionState } from "../../src/model/history/sessionState";
+import type { SessionState } from "../../src/model/eventLog/sessionState";
 import { eventsOfHistory } from "../../src/model/words/moments/moments";
 import { operationOutcome } from "../../src/model/state/operationOutcome";
 import { findEntry, findLeader, listPeers } from "../../src/model/state/regions";

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { parseLesson } from "../../src/lesson/parseLesson";
 import { findCommitStatus } from "../../src/model/decisions/commit";
 import { findNewestLog } from "../../src/model/decisions/logs";
-import type { SessionState } from "../../src/model/history/sessionState";
+import type { SessionState } from "../../src/model/eventLog/sessionState";
 import { readLogs } from "../../src/model/logTable/storeLogs";
 import { listPeers, logEnd } from "../../src/model/state/regions";
 import type { Cluster } from "../../src/model/state/state";
@@ -13,7 +13,7 @@ import { describeLoss, describeVoter } from "../../src/model/words/describe/quor
 import { eventsOfHistory, MomentReader } from "../../src/model/words/moments/moments";
 import { describeReversal, judgeClassVote } from "../../src/model/words/outcome/reversedVote";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
-import { layoutTable } from "../../src/view/logTable/tableLayout";
+import { layoutTable } from "../../src/view/pictures/logTable/tableLayout";
 import { analyzer } from "../testing/analyzer";
 import { playLesson, simulate } from "./simulatedRun";
 

@@ -2,18 +2,18 @@
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "vitest";
 import { reverseVote } from "../../src/model/actions/builders";
-import { extendHistory, startHistory, type History } from "../../src/model/history/history";
-import { summarize } from "../../src/model/history/runSummary";
+import { extendHistory, startHistory, type History } from "../../src/model/eventLog/eventLog";
+import { summarize } from "../../src/model/eventLog/runSummary";
 import { eventsOfHistory } from "../../src/model/words/moments/moments";
 import { noCluster } from "../../src/model/state/state";
 import { EventSchema } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
-import { ExchangeReader, type RunEvents } from "../../src/view/timeline/exchange/exchange";
-import { buildExchangeScene, unwrap, type ExchangeScene } from "../../src/view/timeline/exchange/exchangeScene";
-import { describeArrow, explainAbsence, noteOn, titleOf } from "../../src/view/timeline/exchange/exchangeWords";
-import { findCommand, findElection, laterOf } from "../../src/view/timeline/exchange/subject";
-import { nearestLine } from "../../src/view/timeline/messages/hitTest";
+import { ExchangeReader, type RunEvents } from "../../src/view/playground/timeline/exchange/exchange";
+import { buildExchangeScene, unwrap, type ExchangeScene } from "../../src/view/playground/timeline/exchange/exchangeScene";
+import { describeArrow, explainAbsence, noteOn, titleOf } from "../../src/view/playground/timeline/exchange/exchangeWords";
+import { findCommand, findElection, laterOf } from "../../src/view/playground/timeline/exchange/subject";
+import { nearestLine } from "../../src/view/playground/timeline/messages/hitTest";
 import { TypedRun } from "../testing/typedRun";
 import { simulate } from "./simulatedRun";
 

@@ -1,7 +1,7 @@
 /** The moments of real runs: how many there are, what they say, and how they are listed. */
 import { expect, it } from "vitest";
-import { filterEventsBefore } from "../../src/model/history/eventFilter";
-import { stateAt, type History } from "../../src/model/history/history";
+import { filterEventsBefore } from "../../src/model/eventLog/eventFilter";
+import { stateAt, type History } from "../../src/model/eventLog/eventLog";
 import { ListRows, MomentList } from "../../src/model/words/moments/momentList";
 import { eventsOfHistory, MomentReader, type Moment } from "../../src/model/words/moments/moments";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";

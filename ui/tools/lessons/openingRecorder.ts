@@ -1,6 +1,6 @@
 /** Plays a lesson on the real core as the page would for a reader who only goes on, and keeps what was sent; see source/simulation/opening.ts. */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import { applyFrame, noSessionState, type SessionState } from "../../src/model/history/sessionState";
+import { applyFrame, noSessionState, type SessionState } from "../../src/model/eventLog/sessionState";
 import { CommandSchema, FrameSchema, RequestSchema, type Command, type Frame, type Reply } from "../../src/pb/sessionpb/v1/session_pb";
 import { recordedId, sliceMicros, type Exchange } from "../../src/source/simulation/opening";
 import type { CommandInit } from "../../src/source/source";

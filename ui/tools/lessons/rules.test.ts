@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { findIgnoredLeader } from "../../src/model/words/describe/oldLeader";
 import { messageFields, storeFields } from "../../src/model/words/describe/paperFields";
-import type { SessionState } from "../../src/model/history/sessionState";
+import type { SessionState } from "../../src/model/eventLog/sessionState";
 import { eventsOfHistory, type Events } from "../../src/model/words/moments/moments";
 import { findPeerOn } from "../../src/model/state/regions";
 import { formatRoute, parseRoute } from "../../src/model/navigation/route";

@@ -5,7 +5,7 @@ import { parseLesson } from "../../src/lesson/parseLesson";
 import { playScene } from "../../src/lesson/sceneLesson";
 import { describeFailedElection } from "../../src/model/words/describe/failedElection";
 import { shownVote } from "../../src/model/decisions/election";
-import { filterEventsBefore } from "../../src/model/history/eventFilter";
+import { filterEventsBefore } from "../../src/model/eventLog/eventFilter";
 import { eventsOfHistory, momentBefore, MomentReader } from "../../src/model/words/moments/moments";
 import { repeatedRun } from "../../src/model/runs/repeatedRun";
 import { listPeers } from "../../src/model/state/regions";

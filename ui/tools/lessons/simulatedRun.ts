@@ -1,7 +1,7 @@
 /** Runs of the real core for tests, written as the scripts of lessons. */
 import { LessonPlayer } from "../../src/lesson/lessonPlayer";
 import { parseLesson } from "../../src/lesson/parseLesson";
-import type { SessionState } from "../../src/model/history/sessionState";
+import type { SessionState } from "../../src/model/eventLog/sessionState";
 import { WasmCluster } from "./wasmCluster";
 
 let core: Promise<WasmCluster> | undefined;

@@ -1,7 +1,7 @@
 /** A simulated cluster that runs in this process, for programs without a page. */
 import { readFile } from "node:fs/promises";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import { applyFrame, noSessionState, type SessionState } from "../../src/model/history/sessionState";
+import { applyFrame, noSessionState, type SessionState } from "../../src/model/eventLog/sessionState";
 import type { Event } from "../../src/pb/sessionpb/v1/event_pb";
 import { CommandSchema, FrameSchema, Pace, RequestSchema, type Command, type Reply, type WatchMet } from "../../src/pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../../src/source/source";

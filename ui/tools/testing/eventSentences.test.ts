@@ -3,7 +3,7 @@ import { findPeer } from "../../src/model/state/regions";
 import { eventSentence } from "../../src/model/words/describe/events";
 import { Bug } from "../../src/pb/sessionpb/v1/fault_pb";
 import type { Config } from "../../src/pb/sessionpb/v1/run_pb";
-import { storeLines } from "../../src/view/stage/tooltip/tooltipText";
+import { storeLines } from "../../src/view/pictures/stage/tooltip/tooltipText";
 import { TypedRun } from "./typedRun";
 
 let run: TypedRun;

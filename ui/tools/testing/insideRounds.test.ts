@@ -1,7 +1,7 @@
 /** What counts as the work of a store's loop, on runs of the real core. */
 import { expect, test } from "vitest";
 import { dropMessage, duplicateMessage, reverseVote } from "../../src/model/actions/builders";
-import { movesLoop } from "../../src/model/history/movesLoop";
+import { movesLoop } from "../../src/model/eventLog/movesLoop";
 import { latestRound } from "../../src/model/inside/round";
 import { eventsOfHistory } from "../../src/model/words/moments/moments";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";

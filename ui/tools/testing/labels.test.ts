@@ -1,8 +1,8 @@
 import { create } from "@bufbuild/protobuf";
 import { beforeAll, expect, test } from "vitest";
 import { duplicateMessage, reverseVote } from "../../src/model/actions/builders";
-import { extendHistory, startHistory } from "../../src/model/history/history";
-import { changedEntries, readRecent } from "../../src/model/history/recent";
+import { extendHistory, startHistory } from "../../src/model/eventLog/eventLog";
+import { changedEntries, readRecent } from "../../src/model/eventLog/recent";
 import { findLeader } from "../../src/model/state/regions";
 import type { Message } from "../../src/model/state/state";
 import { labelLeaderCounts, labelVotes } from "../../src/model/words/labels/countLabels";
@@ -12,8 +12,8 @@ import { LossReason, Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { GapSchema, StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
 import { EventBuffer } from "../../src/source/events/eventBuffer";
-import { listMessageLabels } from "../../src/view/stage/messages/labelledMessages";
-import { describeLastStep } from "../../src/view/stage/stageLabels";
+import { listMessageLabels } from "../../src/view/pictures/stage/messages/labelledMessages";
+import { describeLastStep } from "../../src/view/pictures/stage/stageLabels";
 import { LiveScript } from "./liveScript";
 import { TypedRun } from "./typedRun";
 

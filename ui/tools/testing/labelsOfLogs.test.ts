@@ -1,12 +1,12 @@
 /** What the stage and Step say about real stores, whose events take time and are only partly known. */
 import { beforeAll, expect, test } from "vitest";
-import { extendHistory, startHistory, stateAt } from "../../src/model/history/history";
-import { readRecent } from "../../src/model/history/recent";
+import { extendHistory, startHistory, stateAt } from "../../src/model/eventLog/eventLog";
+import { readRecent } from "../../src/model/eventLog/recent";
 import { labelVotes } from "../../src/model/words/labels/countLabels";
 import { labelText } from "../../src/model/words/labels/label";
 import { eventsOfHistory, MomentReader } from "../../src/model/words/moments/moments";
 import { EventBuffer } from "../../src/source/events/eventBuffer";
-import { describeLastStep } from "../../src/view/stage/stageLabels";
+import { describeLastStep } from "../../src/view/pictures/stage/stageLabels";
 import { explain, folders } from "./explainedLogs";
 
 const steps: string[] = [];

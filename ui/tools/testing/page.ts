@@ -53,13 +53,13 @@ localStorage.setItem("raftplay", "{}");
 
 const { default: App } = await import("../../src/App.svelte");
 // A later test file would get the module without its replacement.
-await import("../../src/view/givenLogs/draft.svelte");
+await import("../../src/view/tools/givenLogs/draft.svelte");
 await import("../../src/source/givenLogs/impossibleStart");
-const { finder } = await import("../../src/view/find/finder.svelte");
-const { randomFaults } = await import("../../src/view/randomFaults/randomFaults.svelte");
+const { finder } = await import("../../src/view/playground/find/finder.svelte");
+const { randomFaults } = await import("../../src/view/playground/cluster/randomFaults.svelte");
 const { openAddress } = await import("../../src/places");
 const { Simulation } = await import("../../src/source/simulation/simulation");
-const { router } = await import("../../src/view/navigation/router.svelte");
+const { router } = await import("../../src/view/session/navigation/router.svelte");
 const { closeDialogs } = await import("../../src/view/session/dialogs.svelte");
 const { preferences } = await import("../../src/view/session/preferences.svelte");
 const { current } = await import("../../src/view/session/current.svelte");

@@ -3,7 +3,7 @@ import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { findCommitStatus, storesWithDurableEntry, wasEverCommitted } from "../../src/model/decisions/commit";
 import { findCommitNews } from "../../src/model/decisions/commitProgress";
-import { extendHistory, startHistory, type History } from "../../src/model/history/history";
+import { extendHistory, startHistory, type History } from "../../src/model/eventLog/eventLog";
 import { applyEvent, clusterFromKeyframe } from "../../src/model/state/reducer/clusterReducer";
 import { findPeerOn } from "../../src/model/state/regions";
 import { noCluster } from "../../src/model/state/state";

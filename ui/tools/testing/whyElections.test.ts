@@ -1,6 +1,6 @@
 import { beforeAll, beforeEach, expect, test } from "vitest";
 import { duplicateMessage, reverseVote } from "../../src/model/actions/builders";
-import type { HistoryEvent } from "../../src/model/history/historyEvent";
+import type { HistoryEvent } from "../../src/model/eventLog/loggedEvent";
 import type { Selection } from "../../src/model/navigation/selection";
 import { eventSentence } from "../../src/model/words/describe/events";
 import type { Answer } from "../../src/model/words/why/answer";

@@ -15,7 +15,7 @@ var alwaysInteresting = strings.Fields(interesting)
 
 // IsInteresting reports whether a step to the next interesting event ends at e, unless e is the response to a workload client,
 // of which there can be hundreds in a second. The page has the same function in
-// ui/src/model/history/interestingEvents.ts; testdata/interesting.json tests both.
+// ui/src/model/eventLog/interestingEvents.ts; testdata/interesting.json tests both.
 func IsInteresting(e *Event) bool {
 	switch body := e.GetBody().(type) {
 	case nil:

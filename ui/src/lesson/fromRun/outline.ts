@@ -1,6 +1,6 @@
 /** Divides a transcript into the steps of a lesson, and chooses the sentences that each one tells. */
 import { t } from "../../i18n";
-import type { HistoryEvent } from "../../model/history/history";
+import type { HistoryEvent } from "../../model/eventLog/eventLog";
 import { shorten } from "../../model/state/bytes";
 import { findPeerOn } from "../../model/state/regions";
 import type { Cluster } from "../../model/state/state";

@@ -3,7 +3,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { fromCore } from "../../i18n";
 import type { CommandLimits } from "../../model/command/limits";
 import { limitsOf } from "../../model/command/limitsOf";
-import { historyEventsMax, type History } from "../../model/history/history";
+import { historyEventsMax, type History } from "../../model/eventLog/eventLog";
 import type { Cluster } from "../../model/state/state";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { Pace, StepUnit, type Reply, type WatchSchema } from "../../pb/sessionpb/v1/session_pb";

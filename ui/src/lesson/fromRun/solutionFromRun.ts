@@ -1,7 +1,7 @@
 /** Turns what a teacher has done in a task into the lines of its solution. */
 import { t } from "../../i18n";
 import { plainCondition } from "../../model/command/plainCondition";
-import { eventAt } from "../../model/history/history";
+import { eventAt } from "../../model/eventLog/eventLog";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import type { UnseenCluster } from "../checkLesson";
 import { roundDuration, secondMicros } from "./durations";

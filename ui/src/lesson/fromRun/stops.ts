@@ -1,6 +1,6 @@
 /** The places at which a script has to stop, and the conditions that a person would write there. */
 import { eventCondition } from "../../model/command/eventCondition";
-import type { HistoryEvent } from "../../model/history/history";
+import type { HistoryEvent } from "../../model/eventLog/eventLog";
 import { findPeerOn } from "../../model/state/regions";
 import type { Cluster, Peer } from "../../model/state/state";
 import { Role, type RoleChanged } from "../../pb/sessionpb/v1/event_pb";

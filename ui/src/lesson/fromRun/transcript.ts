@@ -3,7 +3,7 @@
  * from this repetition, so they are true even if something of the run is left out.
  */
 import { t, tn } from "../../i18n";
-import { eventAt, firstSeq, type History, type HistoryEvent } from "../../model/history/history";
+import { eventAt, firstSeq, type History, type HistoryEvent } from "../../model/eventLog/eventLog";
 import { formatDuration } from "../../model/words/format";
 import { eventsOfHistory, MomentReader, type Moment } from "../../model/words/moments/moments";
 import type { Action, Run } from "../../pb/sessionpb/v1/run_pb";

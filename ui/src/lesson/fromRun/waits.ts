@@ -2,7 +2,7 @@
  * Writes the waits of a script while it plays them. A condition is only written if the simulation
  * has first met it at the intended place.
  */
-import { stateAt } from "../../model/history/history";
+import { stateAt } from "../../model/eventLog/eventLog";
 import { parseScriptLine } from "../script";
 import { playsAsWritten, type Command } from "./actionLines";
 import { roundDuration, secondMicros, unitsMicros, writeDuration } from "./durations";

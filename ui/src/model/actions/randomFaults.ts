@@ -5,7 +5,7 @@
 import { create } from "@bufbuild/protobuf";
 import { RaftCommandRequestSchema } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { PartitionKind } from "../../pb/sessionpb/v1/fault_pb";
-import type { OperationSpan } from "../history/operationSpans";
+import type { OperationSpan } from "../eventLog/operationSpans";
 import { changedLinks } from "../state/linkState";
 import { findLeader } from "../state/regions";
 import type { Cluster } from "../state/state";

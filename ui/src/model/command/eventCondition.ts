@@ -1,7 +1,7 @@
 /** The condition that is true when something like an event happens again; "" if there is none. */
 import { Role, SnapshotStage } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import type { HistoryEvent } from "../history/history";
+import type { HistoryEvent } from "../eventLog/eventLog";
 
 export function eventCondition({ event: { body }, storeId, regionId, message, group }: HistoryEvent): string {
   const store = `S${storeId}`;

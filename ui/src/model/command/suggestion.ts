@@ -2,7 +2,7 @@
 import { t } from "../../i18n";
 import { storeName } from "../words/describe/names";
 import { formatRequest } from "../state/requests";
-import type { History } from "../history/history";
+import type { History } from "../eventLog/eventLog";
 import { changedLinks } from "../state/linkState";
 import { findLeader } from "../state/regions";
 import type { Cluster } from "../state/state";

@@ -1,7 +1,7 @@
 /** What is different between two runs at the same time, for a reader who sees both. */
 import { fromCore, t, tc, tn } from "../../i18n";
 import { CommittedLog } from "../decisions/commit";
-import type { HistoryEvent } from "../history/historyEvent";
+import type { HistoryEvent } from "../eventLog/loggedEvent";
 import { countAllClients } from "../actions/workloadSettings";
 import { eventSentence } from "../words/describe/events";
 import { formatCount, formatDuration, formatList, formatSeconds, formatSize } from "../words/format";

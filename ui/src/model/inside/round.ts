@@ -1,6 +1,6 @@
 /** The latest round of a store's loop according to its events: what woke it, and what it has done since. */
 import { LossReason, type Event } from "../../pb/sessionpb/v1/event_pb";
-import type { EventKind } from "../history/historyEvent";
+import type { EventKind } from "../eventLog/loggedEvent";
 import type { Cluster, Store } from "../state/state";
 import { isInput, type Loop } from "./loop";
 import type { PastEvents } from "./position";

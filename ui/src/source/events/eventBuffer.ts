@@ -5,8 +5,8 @@
  */
 import { clone, create, toBinary } from "@bufbuild/protobuf";
 import { firstIndexWhere } from "../../model/collections/binarySearch";
-import { withoutAbandoned } from "../../model/history/operationSpans";
-import { RunSummary } from "../../model/history/runSummary";
+import { withoutAbandoned } from "../../model/eventLog/operationSpans";
+import { RunSummary } from "../../model/eventLog/runSummary";
 import { clusterFromKeyframe } from "../../model/state/reducer/clusterReducer";
 import { noCluster, type Cluster } from "../../model/state/state";
 import { KeyframeSchema, LossReason, type Event, type Keyframe, type Message } from "../../pb/sessionpb/v1/event_pb";

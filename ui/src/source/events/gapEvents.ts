@@ -1,7 +1,7 @@
 /** Creates the events that lead from one state to a later one when nothing in between was received. */
 import { create, equals, type MessageInitShape } from "@bufbuild/protobuf";
 import { msg } from "../../i18n";
-import { unseenEnd } from "../../model/history/historyEvent";
+import { unseenEnd } from "../../model/eventLog/loggedEvent";
 import type { Cluster } from "../../model/state/state";
 import { EventSchema, SettingsChangedSchema, type Event, type Keyframe, type SettingsChanged } from "../../pb/sessionpb/v1/event_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";

@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { extendHistory, startHistory } from "../../model/history/history";
+import { extendHistory, startHistory } from "../../model/eventLog/eventLog";
 import { operationsMax } from "../../model/state/reducer/clusterReducer";
 import { EventSchema } from "../../pb/sessionpb/v1/event_pb";
 import { GapSchema } from "../../pb/sessionpb/v1/session_pb";

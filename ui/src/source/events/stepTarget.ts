@@ -2,7 +2,7 @@
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
 import { StepUnit, type Step } from "../../pb/sessionpb/v1/session_pb";
 import type { EventBuffer } from "./eventBuffer";
-import { isInteresting } from "../../model/history/interestingEvents";
+import { isInteresting } from "../../model/eventLog/interestingEvents";
 
 /** The last event of a step that begins after an event; 0 if the buffer does not have it yet. */
 export function findStepEnd(buffer: EventBuffer, after: number, step: Step): number {

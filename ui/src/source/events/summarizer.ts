@@ -1,6 +1,6 @@
 /** Keeps the summary of a run complete. Most events come from what the page shows anyway; others are read a few at a time. */
-import { extendHistory, lastSeq, startHistory, type History } from "../../model/history/history";
-import type { RunSummary } from "../../model/history/runSummary";
+import { extendHistory, lastSeq, startHistory, type History } from "../../model/eventLog/eventLog";
+import type { RunSummary } from "../../model/eventLog/runSummary";
 import type { KnownEvents } from "../source";
 
 /** How many events are read in one task, which takes a few milliseconds. */

@@ -4,7 +4,7 @@ import { PastSchema } from "../../pb/journalpb/v1/past_pb";
 import { LossReason, MessageSchema } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { HelloSchema, type Recording } from "../../pb/sessionpb/v1/session_pb";
-import { noSessionState } from "../../model/history/sessionState";
+import { noSessionState } from "../../model/eventLog/sessionState";
 import { propose } from "../../model/actions/builders";
 import { put } from "../../../tools/testing/eventScript";
 import { FakeSocket } from "../../../tools/testing/fakeSocket";

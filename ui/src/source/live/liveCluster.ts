@@ -2,7 +2,7 @@
 import { clone, create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { msg, t } from "../../i18n";
 import { formatSize } from "../../model/words/format";
-import { applyPast, type KnownPast } from "../../model/past/knownPast";
+import { applyPast, type KnownPast } from "../../model/history/knownHistory";
 import { mergePoints } from "../../model/state/metricsPoints";
 import { PastSchema, type Past } from "../../pb/journalpb/v1/past_pb";
 import {

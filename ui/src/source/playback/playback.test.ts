@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "vitest";
-import { applyFrame, noSessionState, type SessionState } from "../../model/history/sessionState";
+import { applyFrame, noSessionState, type SessionState } from "../../model/eventLog/sessionState";
 import { EventSchema, OperationEndedSchema, OperationStartedSchema, Role, type Event } from "../../pb/sessionpb/v1/event_pb";
 import { FrameSchema, Pace, StepUnit, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import { EventBuffer } from "../events/eventBuffer";

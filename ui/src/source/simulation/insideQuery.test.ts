@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { movesLoop } from "../../model/history/movesLoop";
+import { movesLoop } from "../../model/eventLog/movesLoop";
 import { insideModel, type InsideModel } from "../../model/inside/insideModel";
 import { loopFromEvents, loopFromItems } from "../../model/inside/loop";
 import { positionOf } from "../../model/inside/position";

@@ -1,14 +1,14 @@
 /** What the page knows of a simulated run: the events of all branches, and where actions were carried out. */
 import { create } from "@bufbuild/protobuf";
 import { firstIndexWhere } from "../../model/collections/binarySearch";
-import { lastSharedSeq } from "../../model/history/sessionState";
-import type { CheckResults } from "../../model/history/violations";
+import { lastSharedSeq } from "../../model/eventLog/sessionState";
+import type { CheckResults } from "../../model/eventLog/violations";
 import { clusterFromKeyframe } from "../../model/state/reducer/clusterReducer";
 import { noCluster, type Cluster } from "../../model/state/state";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { BranchListSchema, BranchSchema, StatusSchema, type Branch, type BranchList, type Frame, type Status } from "../../pb/sessionpb/v1/session_pb";
 import type { EncodedEvents } from "../events/encodedEvents";
-import { EventLog } from "../events/eventLog";
+import { EventLog } from "../events/branchEvents";
 import { isSameRun, sharedActions } from "./branchLists";
 
 /** A snapshot of the core's memory; see snapshots.ts. */

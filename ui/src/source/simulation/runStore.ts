@@ -4,8 +4,8 @@
  */
 import { equals, fromBinary } from "@bufbuild/protobuf";
 import { createStore, entries, get, promisifyRequest, set, type UseStore } from "idb-keyval";
-import type { CheckResults } from "../../model/history/violations";
-import type { SessionState } from "../../model/history/sessionState";
+import type { CheckResults } from "../../model/eventLog/violations";
+import type { SessionState } from "../../model/eventLog/sessionState";
 import { isUntouched, latestRevision, needsMigration } from "../../model/runs/revision";
 import type { Cluster } from "../../model/state/state";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";

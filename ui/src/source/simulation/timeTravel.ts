@@ -3,9 +3,9 @@
  * user stays there: it is taken back to a snapshot of its memory, or repeats the run.
  */
 import { create } from "@bufbuild/protobuf";
-import { extendHistory, firstSeq, lastSeq, startHistory, type History } from "../../model/history/history";
-import { lastSharedSeq, noSessionState, type SessionState } from "../../model/history/sessionState";
-import { updateCheckResults } from "../../model/history/violations";
+import { extendHistory, firstSeq, lastSeq, startHistory, type History } from "../../model/eventLog/eventLog";
+import { lastSharedSeq, noSessionState, type SessionState } from "../../model/eventLog/sessionState";
+import { updateCheckResults } from "../../model/eventLog/violations";
 import { applyEvent } from "../../model/state/reducer/clusterReducer";
 import type { Cluster } from "../../model/state/state";
 import {

@@ -1,10 +1,10 @@
 /** Announces events to screen readers through a polite live region, at a pace that can be followed. */
 import { t } from "../../i18n";
-import { matters } from "../../model/history/eventFilter";
-import { eventAt, type HistoryEvent } from "../../model/history/history";
+import { matters } from "../../model/eventLog/eventFilter";
+import { eventAt, type HistoryEvent } from "../../model/eventLog/eventLog";
 import { eventSentence } from "../../model/words/describe/events";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
-import { isInteresting } from "../../model/history/interestingEvents";
+import { isInteresting } from "../../model/eventLog/interestingEvents";
 import { onScreen } from "./onScreen.svelte";
 
 const announceMillisMin = 1200;

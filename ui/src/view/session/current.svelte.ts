@@ -4,7 +4,7 @@
  */
 import { noWords } from "../../i18n";
 import { sentenceFromCore } from "../../model/words/describe/names";
-import { noSessionState } from "../../model/history/sessionState";
+import { noSessionState } from "../../model/eventLog/sessionState";
 import type { Reply } from "../../pb/sessionpb/v1/session_pb";
 import { Simulation } from "../../source/simulation/simulation";
 import type { CommandInit } from "../../source/source";

@@ -1,6 +1,6 @@
 /** Which events the list has. Any panel may read it. */
-import { groupsInDetail, type EventFilter } from "../../model/history/eventFilter";
-import { eventGroups } from "../../model/history/history";
+import { groupsInDetail, type EventFilter } from "../../model/eventLog/eventFilter";
+import { eventGroups } from "../../model/eventLog/eventLog";
 import { current } from "./current.svelte";
 import { onScreen } from "./onScreen.svelte";
 import { preferences } from "./preferences.svelte";

@@ -13,7 +13,7 @@
  */
 import { withIncluded } from "../../model/actions/capabilities";
 import { nameStores, watchNames } from "../../model/words/describe/names";
-import { noSessionState, type SessionState } from "../../model/history/sessionState";
+import { noSessionState, type SessionState } from "../../model/eventLog/sessionState";
 import { listRegions, type RegionView } from "../../model/state/regions";
 import type { Cluster, Store } from "../../model/state/state";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";

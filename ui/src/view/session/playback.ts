@@ -2,8 +2,8 @@
 import { fromCore, t } from "../../i18n";
 import type { Intervention } from "../../model/words/outcome/outcome";
 import { toSentence } from "../../model/words/format";
-import { filterEventsBefore, hasMessageEnded, matchesFilter } from "../../model/history/eventFilter";
-import { eventAt } from "../../model/history/history";
+import { filterEventsBefore, hasMessageEnded, matchesFilter } from "../../model/eventLog/eventFilter";
+import { eventAt } from "../../model/eventLog/eventLog";
 import { Capability, Pace, StepUnit, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../../source/source";
 import { announceShownEvent } from "./announcer.svelte";

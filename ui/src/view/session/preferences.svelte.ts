@@ -1,5 +1,5 @@
 /** The user's preferences, remembered in the browser if it allows that. */
-import { eventGroups, type EventGroup } from "../../model/history/history";
+import { eventGroups, type EventGroup } from "../../model/eventLog/eventLog";
 import { sharedStorage } from "../../source/storage";
 
 export type Theme = "dark" | "light";

@@ -2,7 +2,7 @@
 import { create } from "@bufbuild/protobuf";
 import { noWords, t, type Wording } from "../../i18n";
 import { joinSentences } from "../../model/words/format";
-import { noSessionState } from "../../model/history/sessionState";
+import { noSessionState } from "../../model/eventLog/sessionState";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import type { Branch, BranchList, Reply } from "../../pb/sessionpb/v1/session_pb";
 import { describeNote } from "../../source/runs/runFile";

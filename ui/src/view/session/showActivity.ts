@@ -1,7 +1,7 @@
 /** Puts an activity on the screen, and from then on all that its source sends. Only the router may use it. */
 import { fromCore, noWords, t } from "../../i18n";
 import { toSentence } from "../../model/words/format";
-import { lastSeq } from "../../model/history/history";
+import { lastSeq } from "../../model/eventLog/eventLog";
 import { millisPerUpdate } from "../../source/pageUpdates";
 import type { Change } from "../../source/stateViewer";
 import type { Activity } from "./activity";

@@ -1,6 +1,6 @@
 /** What a live cluster's history says that an incident has cost, compared with the commits of the run. */
 import { wrong, type Form } from "../forms";
-import { spanOf, type PastContext } from "./pastClaims";
+import { spanOf, type PastContext } from "./historyClaims";
 import type { Outage } from "./runTruth";
 
 /** A downtime may begin this long before its entry: a silence begins with the last message. */

@@ -2,8 +2,8 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import { eventSentence } from "../../../src/model/words/describe/events";
 import { withFullStop } from "../../../src/model/words/format";
-import { extendHistory, startHistory, type History, type HistoryEvent } from "../../../src/model/history/history";
-import { applyPast, wordSentences, type KnownPast } from "../../../src/model/past/knownPast";
+import { extendHistory, startHistory, type History, type HistoryEvent } from "../../../src/model/eventLog/eventLog";
+import { applyPast, wordSentences, type KnownPast } from "../../../src/model/history/knownHistory";
 import { bodyOf, eventsOf, isRefusal, Past } from "../../../src/model/words/why/past";
 import { questionsAbout } from "../../../src/model/words/why/questions";
 import { PastSchema, type Entry, type Replay } from "../../../src/pb/journalpb/v1/past_pb";
@@ -12,7 +12,7 @@ import { Role } from "../../../src/pb/sessionpb/v1/event_pb";
 import { EventBuffer } from "../../../src/source/events/eventBuffer";
 import { Findings } from "../findings";
 import { effectForms } from "./effectClaims";
-import { pastForms } from "./pastClaims";
+import { pastForms } from "./historyClaims";
 import { RunTruth } from "./runTruth";
 import { sampleForms, trueRolesOf } from "./sampleClaims";
 

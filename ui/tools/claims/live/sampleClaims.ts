@@ -1,5 +1,5 @@
 /** What "Why?" says of real stores, in a replay or from a sample of their events, and what must have happened for it to be true. */
-import type { HistoryEvent } from "../../../src/model/history/history";
+import type { HistoryEvent } from "../../../src/model/eventLog/eventLog";
 import { bodyOf } from "../../../src/model/words/why/past";
 import { Role } from "../../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../src/pb/sessionpb/v1/fault_pb";

@@ -8,7 +8,7 @@ import { describeKeyRange } from "../../words/describe/names";
 import { encodeText } from "../bytes";
 import { routeCommand } from "../commandRouting";
 import { describeMembers, describeStore } from "../../words/describe";
-import { extendHistory, roleSpanKey, startHistory } from "../../history/history";
+import { extendHistory, roleSpanKey, startHistory } from "../../eventLog/eventLog";
 import { hasQuorum, isJoint, learners, majorities, displayRole, voters, votersOld } from "../members";
 import { findLeader, messagesOfRegion, findPeer, findRegionByKey, listRegions, findSnapshotTo } from "../regions";
 import { noCluster, type Cluster } from "../state";

@@ -11,7 +11,7 @@ import { LossReason, PeerOrigin, RegionChangeReason, Role } from "../../../pb/se
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { addLearner, addVoter, changePeers, demotePeer, promotePeer } from "../../actions/regionRequests";
 import { formatCount, formatDuration, formatList } from "../format";
-import { extendHistory, startHistory } from "../../history/history";
+import { extendHistory, startHistory } from "../../eventLog/eventLog";
 import { applyEvent } from "../../state/reducer/clusterReducer";
 import { noCluster } from "../../state/state";
 import { electLeader, entry, peerId, put, region, EventScript } from "../../../../tools/testing/eventScript";

@@ -3,7 +3,7 @@ import { catalog, fromCore, fromTest, t, tn, type Catalog } from "../../../i18n"
 import { PeerRole } from "../../../pb/metapb/v1/metapb_pb";
 import type { PeerProgress } from "../../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { LossReason, PeerOrigin, RegionChangeReason, Role, SnapshotStage, type Event, type FoundInLog, type PeerTimer, type PeerWrite, type RoleChanged, type SnapshotProgress, type StoreStarted, type StoreStateReported } from "../../../pb/sessionpb/v1/event_pb";
-import type { EventContext, HistoryEvent } from "../../history/historyEvent";
+import type { EventContext, HistoryEvent } from "../../eventLog/loggedEvent";
 import { formatBytes } from "../../state/bytes";
 import { clockAfterSet } from "../../state/clock";
 import { peerCountdown } from "../../decisions/election";

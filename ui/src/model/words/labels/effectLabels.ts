@@ -1,7 +1,7 @@
 /** What the last step has changed at a store. */
 import { t, tc } from "../../../i18n";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import type { Effect, EffectOf, Reaction, Refusal } from "../../history/reaction";
+import type { Effect, EffectOf, Reaction, Refusal } from "../../eventLog/reaction";
 import { shortStoreName } from "../describe/names";
 import { numberEntries, termChip, type Line, type Wordings } from "./label";
 import { describeReason } from "./messageLabels";

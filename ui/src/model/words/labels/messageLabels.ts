@@ -3,7 +3,7 @@ import { t, tc } from "../../../i18n";
 import { SnapshotSignal } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { lastIndexOf } from "../../decisions/append";
-import type { Refusal } from "../../history/reaction";
+import type { Refusal } from "../../eventLog/reaction";
 import { findEntry, findPeerOn } from "../../state/regions";
 import { reversalBehind } from "../../state/reversal";
 import type { Cluster, Message } from "../../state/state";

@@ -7,7 +7,7 @@ import { storeName } from "../describe/names";
 import { describeFailedElection, spell } from "../describe/failedElection";
 import { runningPeers } from "../../decisions/election";
 import { joinSentences } from "../format";
-import { turnMicrosMax, type HistoryEvent } from "../../history/historyEvent";
+import { turnMicrosMax, type HistoryEvent } from "../../eventLog/loggedEvent";
 import { hasQuorum, majorities } from "../../state/members";
 import { findPeerOn, listPeers, logEnd } from "../../state/regions";
 import type { Cluster, Peer } from "../../state/state";

@@ -1,6 +1,6 @@
 /** A fact is one thing that an audience should be told. Facts of one phase that happen close together are a moment; see moments.ts. */
 import { listStores } from "../describe/names";
-import type { HistoryEvent } from "../../history/history";
+import type { HistoryEvent } from "../../eventLog/eventLog";
 import type { Cluster, Entry } from "../../state/state";
 
 export type Phase =

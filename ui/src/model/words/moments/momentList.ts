@@ -1,6 +1,6 @@
 /** The list of what matters: the moments of a region, and among them the events that matter and that no caption tells. */
-import { countFilteredEvents, filterEventsBefore, matchesFilter, matters, type EventFilter } from "../../history/eventFilter";
-import { eventAt, firstSeq, lastSeq, type History, type HistoryEvent } from "../../history/history";
+import { countFilteredEvents, filterEventsBefore, matchesFilter, matters, type EventFilter } from "../../eventLog/eventFilter";
+import { eventAt, firstSeq, lastSeq, type History, type HistoryEvent } from "../../eventLog/eventLog";
 import { eventsOfHistory, momentMicrosMax, MomentReader, type Moment } from "./moments";
 
 export interface ListRow {

@@ -5,8 +5,8 @@
 import type { Event } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { joinSentences } from "../format";
-import { eventAt, firstSeq, lastSeq, stateAt, type History } from "../../history/history";
-import { eventContext, HistoryEvent, turnMicrosMax } from "../../history/historyEvent";
+import { eventAt, firstSeq, lastSeq, stateAt, type History } from "../../eventLog/eventLog";
+import { eventContext, HistoryEvent, turnMicrosMax } from "../../eventLog/loggedEvent";
 import { applyEvent } from "../../state/reducer/clusterReducer";
 import { storesWithEntry } from "../../state/regions";
 import type { Cluster } from "../../state/state";

@@ -1,8 +1,8 @@
 /** Tells the events that cannot be part of a moment from the others, without the cluster's state. Most events of a run are quiet. */
 import { LossReason } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import { matters } from "../../history/eventFilter";
-import type { HistoryEvent } from "../../history/history";
+import { matters } from "../../eventLog/eventFilter";
+import type { HistoryEvent } from "../../eventLog/eventLog";
 import { findPeer } from "../../state/regions";
 
 /** hasLoad: single entries are no news. */

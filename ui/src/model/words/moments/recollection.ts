@@ -1,8 +1,8 @@
 /** What the finders of facts remember of earlier events, mostly to tell news from repetition. */
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import type { HistoryEvent } from "../../history/history";
-import { handlerOf, mayHaveUnseenEntries, touchesLog } from "../../history/unseenEntries";
+import type { HistoryEvent } from "../../eventLog/eventLog";
+import { handlerOf, mayHaveUnseenEntries, touchesLog } from "../../eventLog/unseenEntries";
 import { findPeerOn } from "../../state/regions";
 import type { Cluster, LogPosition, Message, Peer } from "../../state/state";
 import type { Change } from "./fact";

@@ -5,7 +5,7 @@ import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { decideAppend } from "../../decisions/append";
 import { answers } from "../../decisions/replies";
 import { decideVote } from "../../decisions/vote";
-import { isSimulated } from "../../history/historyEvent";
+import { isSimulated } from "../../eventLog/loggedEvent";
 import { onlyReads } from "../../state/commandRouting";
 import { hasGaps } from "../../state/origin";
 import { findPeerOn } from "../../state/regions";

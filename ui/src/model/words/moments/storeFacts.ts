@@ -1,14 +1,14 @@
 /** What an audience is told about the stores themselves: their faults, the network between them, their members, and the loop inside one. */
 import { fromCore, t, tn } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
-import { matters } from "../../history/eventFilter";
-import { movesLoop } from "../../history/movesLoop";
+import { matters } from "../../eventLog/eventFilter";
+import { movesLoop } from "../../eventLog/movesLoop";
 import { shorten } from "../../state/bytes";
 import { eventSentence } from "../describe/events";
 import { listStores } from "../describe/names";
 import { changesSettings } from "../describe/settingsChanges";
 import { withFullStop } from "../format";
-import { isInteresting } from "../../history/interestingEvents";
+import { isInteresting } from "../../eventLog/interestingEvents";
 import { changedLinks, findSides } from "../../state/linkState";
 import { findPeer, findPeerOn } from "../../state/regions";
 import type { Cluster } from "../../state/state";

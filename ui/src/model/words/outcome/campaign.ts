@@ -6,7 +6,7 @@ import { decideVote } from "../../decisions/vote";
 import { isVoteRequest, requestTypes } from "../describe/messages";
 import { listStores, storeName } from "../describe/names";
 import { joinSentences } from "../format";
-import { eventAt, stateAt, type Flight, type History, type HistoryEvent } from "../../history/history";
+import { eventAt, stateAt, type Flight, type History, type HistoryEvent } from "../../eventLog/eventLog";
 import { findPeerOn } from "../../state/regions";
 import type { Message } from "../../state/state";
 

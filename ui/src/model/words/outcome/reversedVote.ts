@@ -1,8 +1,8 @@
 /** Judges the answer that a user or a class gives in place of a voter. */
 import { t } from "../../../i18n";
 import { answersVote, decideVote, type VoteDecision } from "../../decisions/vote";
-import { stateAt, type History } from "../../history/history";
-import { mayHaveUnseenEntries, touchesLog } from "../../history/unseenEntries";
+import { stateAt, type History } from "../../eventLog/eventLog";
+import { mayHaveUnseenEntries, touchesLog } from "../../eventLog/unseenEntries";
 import { findPeerOn } from "../../state/regions";
 import type { Message } from "../../state/state";
 import { storeName } from "../describe/names";

@@ -1,6 +1,6 @@
 /** A mark says that a store has followed a rule, and with which values. It rests on what the store was seen to do, not on a prediction. */
 import type { Bug } from "../../../pb/sessionpb/v1/fault_pb";
-import type { HistoryEvent } from "../../history/historyEvent";
+import type { HistoryEvent } from "../../eventLog/loggedEvent";
 import type { Cluster, Message, Peer } from "../../state/state";
 import type { RuleId } from "../../decisions/ruleId";
 

@@ -5,10 +5,10 @@
 import { t } from "../../../i18n";
 import { Role, type Event } from "../../../pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import { handlerOf, mayHaveUnseenEntries, touchesLog } from "../../history/unseenEntries";
+import { handlerOf, mayHaveUnseenEntries, touchesLog } from "../../eventLog/unseenEntries";
 import { onlyReads } from "../../state/commandRouting";
 import { listStores, sentenceFromCore, storeName } from "../describe/names";
-import { eventContext, HistoryEvent, turnMicrosMax, type EventKind } from "../../history/historyEvent";
+import { eventContext, HistoryEvent, turnMicrosMax, type EventKind } from "../../eventLog/loggedEvent";
 import type { Events } from "../moments/moments";
 import { applyEvent } from "../../state/reducer/clusterReducer";
 import { findPeerOn } from "../../state/regions";

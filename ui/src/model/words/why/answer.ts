@@ -1,5 +1,5 @@
 /** An answer to "Why?": the events that led to something, in the order in which they happened. */
-import type { HistoryEvent } from "../../history/historyEvent";
+import type { HistoryEvent } from "../../eventLog/loggedEvent";
 import type { Message } from "../../state/state";
 import { eventSentence } from "../describe/events";
 import { storeName } from "../describe/names";

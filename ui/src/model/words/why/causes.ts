@@ -4,7 +4,7 @@ import { RaftCommandRequestSchema, type RequestHeader } from "../../../pb/raftcm
 import { EntryType, Role, type LogEntry } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { requestTypes } from "../describe/messages";
-import type { EventKind, HistoryEvent } from "../../history/historyEvent";
+import type { EventKind, HistoryEvent } from "../../eventLog/loggedEvent";
 import { findEntry } from "../../state/regions";
 import type { Entry, Message, Operation } from "../../state/state";
 import { bodyOf, delivered, findSending, roleChange, startsElectionOf, type Past } from "./past";

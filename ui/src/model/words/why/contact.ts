@@ -3,7 +3,7 @@ import { t, tn } from "../../../i18n";
 import { HoldReason, LossReason, Role } from "../../../pb/sessionpb/v1/event_pb";
 import type { Config } from "../../../pb/sessionpb/v1/run_pb";
 import { storeName } from "../describe";
-import type { HistoryEvent } from "../../history/historyEvent";
+import type { HistoryEvent } from "../../eventLog/loggedEvent";
 import { linkState } from "../../state/linkState";
 import { findBlockingFilter } from "../../state/messageFate";
 import { fromCoreWithNames } from "../describe/names";

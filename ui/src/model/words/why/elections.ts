@@ -4,7 +4,7 @@ import { PeerOrigin, Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { listStores, messageTypeLabel, storeName } from "../describe";
 import { formatDuration, joinSentences } from "../format";
-import type { HistoryEvent } from "../../history/historyEvent";
+import type { HistoryEvent } from "../../eventLog/loggedEvent";
 import { hasQuorum, majorities, votersAll } from "../../state/members";
 import { reversalBehind } from "../../state/reversal";
 import type { Message, Peer, Region } from "../../state/state";

@@ -2,7 +2,7 @@
 import { t } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { storeName } from "../describe";
-import type { HistoryEvent } from "../../history/historyEvent";
+import type { HistoryEvent } from "../../eventLog/loggedEvent";
 import { reversalBehind } from "../../state/reversal";
 import type { Entry } from "../../state/state";
 import type { Explanation } from "./answer";

@@ -6,7 +6,7 @@ import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { compareBytes } from "../../state/bytes";
 import { storeName } from "../describe";
 import { joinSentences } from "../format";
-import type { HistoryEvent } from "../../history/historyEvent";
+import type { HistoryEvent } from "../../eventLog/loggedEvent";
 import { findLeader } from "../../state/regions";
 import type { Operation } from "../../state/state";
 import type { Explanation } from "./answer";

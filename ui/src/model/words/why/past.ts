@@ -1,8 +1,8 @@
 /** What the page knows of a run up to the event that it shows, to find the causes of what happened. */
 import { Role, type Event, type RoleChanged } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import { eventAt, firstSeq, lastSeq, stateAt, type History } from "../../history/history";
-import { isSimulated, unseenEnd, type EventKind, type HistoryEvent } from "../../history/historyEvent";
+import { eventAt, firstSeq, lastSeq, stateAt, type History } from "../../eventLog/eventLog";
+import { isSimulated, unseenEnd, type EventKind, type HistoryEvent } from "../../eventLog/loggedEvent";
 import { findPeer } from "../../state/regions";
 import { isSendersOwn } from "../../state/reversal";
 import type { Cluster, Message, Peer, Store } from "../../state/state";

@@ -3,7 +3,7 @@ import { t } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { linkLabel, messageKindLabel, storeName } from "../describe";
 import { formatDuration } from "../format";
-import type { HistoryEvent } from "../../history/historyEvent";
+import type { HistoryEvent } from "../../eventLog/loggedEvent";
 import { linkState } from "../../state/linkState";
 import { operationOutcome } from "../../state/operationOutcome";
 import { findLeader, findPeer } from "../../state/regions";

@@ -1,8 +1,8 @@
 /** Why nothing happened for a while. */
 import { t } from "../../../i18n";
 import { storeName } from "../describe";
-import { isInteresting } from "../../history/interestingEvents";
-import type { HistoryEvent } from "../../history/historyEvent";
+import { isInteresting } from "../../eventLog/interestingEvents";
+import type { HistoryEvent } from "../../eventLog/loggedEvent";
 import { findLeader } from "../../state/regions";
 import type { Explanation } from "./answer";
 import { explainNoLeader } from "./elections";

@@ -1,7 +1,7 @@
 /** The part of a run that belongs to one command of a client. */
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import type { HistoryEvent } from "../../history/historyEvent";
+import type { HistoryEvent } from "../../eventLog/loggedEvent";
 import type { Message, Operation } from "../../state/state";
 import { carries, requestId, requestIdOf } from "./causes";
 import { bodyOf, type Past } from "./past";

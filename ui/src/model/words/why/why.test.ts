@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { RaftCommandRequestSchema, RaftCommandResponseSchema, ReadMode, type RaftCommandRequest } from "../../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { LossReason, Role, type RunStarted } from "../../../pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import { extendHistory, startHistory } from "../../history/history";
+import { extendHistory, startHistory } from "../../eventLog/eventLog";
 import { encodeText } from "../../state/bytes";
 import { clusterFromKeyframe } from "../../state/reducer/clusterReducer";
 import type { Selection } from "../../navigation/selection";

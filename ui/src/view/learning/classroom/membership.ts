@@ -1,0 +1,143 @@
+/**
+ * Remembers who a tab is in a class. sessionStorage has that for a reload. localStorage has a copy for each tab, so that a new tab can take the
+ * place of one that was closed.
+ */
+import { storeDeviceKey, TabClaims } from "../../../source/tabs";
+import { tabKey } from "./classOfTab";
+import type { RoomCopy, TeacherNotes } from "./classRecord";
+import type { Clusters, Shown } from "./news";
+
+export interface Membership {
+  readonly role: "" | "teacher" | "student";
+  readonly code: string;
+  readonly secret: string;
+  readonly device: string;
+  /** With these, the teacher's page restores its room if the server is restarted. */
+  readonly roomCopy?: RoomCopy;
+  readonly clusters?: Clusters | null;
+  readonly notes?: TeacherNotes;
+  /** The step of a lesson that the teacher shows. */
+  readonly step?: Shown | null;
+  /** The name that the student has typed, which only one server knows. */
+  readonly ownName?: string;
+  /** Only in a copy: the value of storeDeviceKey in its tab. */
+  readonly storeDevice?: string;
+}
+
+interface Copy extends Membership {
+  readonly savedMillis: number;
+}
+
+const copyPrefix = `${tabKey}.`;
+const keptMillis = 12 * 60 * 60 * 1000;
+/** How long a tab waits for the one whose place it wants. */
+const answerMillisMax = 1000;
+/** A tab that answers within this time was only busy, and keeps its place. After that it was frozen, and its user has moved on. */
+const busyMillisMax = 10_000;
+
+/** The first half of a device's token is its ID. */
+const nameOf = ({ role, code, device }: Membership): string => (role === "teacher" ? code : device.slice(0, 32));
+
+export class Memberships {
+  readonly #claims = new TabClaims(tabKey);
+  readonly #replaced: () => void;
+  readonly #tabStorage: () => Storage;
+  #held = "";
+  #busyTimer: ReturnType<typeof setTimeout> | undefined;
+
+  /** replaced is called when another tab turns out to be the same member. */
+  constructor(replaced: () => void, tabStorage: () => Storage = () => sessionStorage) {
+    this.#replaced = replaced;
+    this.#tabStorage = tabStorage;
+  }
+
+  /** What this tab was before a reload. */
+  load(): Membership | null {
+    return attempt(() => JSON.parse(this.#tabStorage().getItem(tabKey) ?? "null") as Membership | null);
+  }
+
+  save(member: Membership): void {
+    attempt(() => this.#tabStorage().setItem(tabKey, JSON.stringify(member)));
+    const name = member.role ? nameOf(member) : "";
+    if (name !== this.#held) this.#hold(name, -Date.now());
+    if (!name) return;
+    attempt(() => {
+      const copy: Copy = { ...member, savedMillis: Date.now(), storeDevice: this.#tabStorage().getItem(storeDeviceKey) ?? "" };
+      localStorage.setItem(copyPrefix + name, JSON.stringify(copy));
+    });
+  }
+
+  /** For a class that has ended. */
+  forget(code: string): void {
+    for (const copy of copies()) if (copy.code === code) localStorage.removeItem(copyPrefix + nameOf(copy));
+  }
+
+  /** Continues as a member, unless another tab answers that it is this one, such as the tab of which this is a duplicate. */
+  continueAs(member: Membership): void {
+    const { storeDevice } = member;
+    if (storeDevice !== undefined) attempt(() => this.#tabStorage().setItem(storeDeviceKey, storeDevice));
+    this.#hold(nameOf(member), Date.now());
+    this.#busyTimer = setTimeout(() => this.#hold(nameOf(member), -Date.now()), busyMillisMax);
+  }
+
+  release(): void {
+    this.#hold("", 0);
+  }
+
+  /** A student who is in no tab any more: that with the given token if possible, or else the most recent one. */
+  async findStudent(code: string, device: string): Promise<Membership | null> {
+    const students = copies().filter((copy) => copy.role === "student" && copy.code === code);
+    const own = students.filter((student) => student.device === device);
+    const free = await this.#firstFree([...own, ...students.filter((student) => student.device !== device)]);
+    // A tab may have a token without a copy. The server ignores the token if it is of another class.
+    return free ?? (device && own.length === 0 ? { role: "student", code, secret: "", device } : null);
+  }
+
+  /** The most recent class that was taught in this browser, has not been ended, and is in no tab any more. */
+  closedClass(): Promise<Membership | null> {
+    return this.#firstFree(copies().filter((copy) => copy.role === "teacher"));
+  }
+
+  async #firstFree(candidates: readonly Copy[]): Promise<Copy | null> {
+    // This leaves the claim of this tab as it is.
+    const claims = new TabClaims(tabKey);
+    try {
+      for (const copy of candidates) if (await claims.isFree(nameOf(copy), Date.now(), answerMillisMax)) return copy;
+      return null;
+    } finally {
+      claims.close();
+    }
+  }
+
+  /** Ranks are times. Among tabs that want a place, the first one wins. Those that have it use negative times, so that the last one wins. */
+  #hold(name: string, rank: number): void {
+    clearTimeout(this.#busyTimer);
+    this.#held = name;
+    if (!name) return this.#claims.release();
+    this.#claims.claim(name, rank, () => {
+      this.release();
+      this.#replaced();
+    });
+  }
+}
+
+/** The most recent one first. It deletes those that are old or damaged. */
+function copies(): Copy[] {
+  const keys = attempt(() => Array.from({ length: localStorage.length }, (_, i) => localStorage.key(i) ?? "")) ?? [];
+  const kept: Copy[] = [];
+  for (const key of keys.filter((key) => key.startsWith(copyPrefix))) {
+    const copy = attempt(() => JSON.parse(localStorage.getItem(key) ?? "") as Copy);
+    if (typeof copy?.device === "string" && Date.now() - copy.savedMillis < keptMillis) kept.push(copy);
+    else localStorage.removeItem(key);
+  }
+  return kept.sort((a, b) => b.savedMillis - a.savedMillis);
+}
+
+/** Without storage, a student types the code again and joins as a new device. */
+function attempt<T>(useStorage: () => T): T | null {
+  try {
+    return useStorage();
+  } catch {
+    return null;
+  }
+}

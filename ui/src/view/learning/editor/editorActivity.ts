@@ -1,0 +1,36 @@
+/** The lesson editor, as an activity. It plays the draft like any lesson, beside a card with its text. */
+import { t, type Wording } from "../../../i18n";
+import type { Route } from "../../../model/navigation/route";
+import { lessonActivity } from "../lessons/lessonActivity";
+import type { Place } from "../../session/navigation/router.svelte";
+import { preferences } from "../../session/preferences.svelte";
+import { lessonKey } from "../../session/shell/keyboardShortcuts";
+import { drafts } from "./drafts.svelte";
+import { editor } from "./editor.svelte";
+import EditorCard from "./EditorCard.svelte";
+
+export function findEditor(route: Route & { kind: "learn" }): Place | Wording {
+  if (!drafts.open)
+    return () => t("This browser has no draft of a lesson. Do something in the simulation, and then choose “Make a lesson”.");
+  const lesson = lessonActivity(route, { origin: "draft", name: "", text: drafts.open.text });
+  const controls = { next: async () => editor.goToStep(editor.step + 1), back: async () => editor.goToStep(editor.step - 1) };
+  return {
+    route,
+    activity: {
+      ...lesson,
+      get title() {
+        return t("Lesson editor");
+      },
+      get card() {
+        return { component: EditorCard, label: t("Lesson editor"), layout: "wide" } as const;
+      },
+      // A press on a store does not answer a question here.
+      pick: undefined,
+      key: (event) => lessonKey(event, preferences.keysOff, controls),
+      enter(signal) {
+        lesson.enter(signal);
+        editor.enter(signal);
+      },
+    },
+  };
+}

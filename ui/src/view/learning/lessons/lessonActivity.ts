@@ -1,0 +1,118 @@
+/** A lesson, or the list of lessons, as an activity. A lesson has a simulation of its own, so that the run in the playground is kept. */
+import { sayError, t, type Wording } from "../../../i18n";
+import { hashText } from "../../../lesson/hashText";
+import { canonicalName, decodeName, meantName, withoutExtension } from "../../../lesson/lessonAddress";
+import { parseInline, plainText } from "../../../lesson/richText";
+import { lessonRoute, type Route } from "../../../model/navigation/route";
+import { isLessonFile } from "../../../source/files/chosenFiles";
+import { filesGone, findFiles, keepFiles } from "../../../source/files/keptFiles";
+import { loadOpening } from "../../../source/simulation/loadOpening";
+import { Simulation } from "../../../source/simulation/simulation";
+import type { CreateStandIn } from "../../../source/simulation/workerMessages";
+import { StateViewer } from "../../../source/stateViewer";
+import type { Place } from "../../session/navigation/router.svelte";
+import type { Activity } from "../../session/activity";
+import { preferences } from "../../session/preferences.svelte";
+import { lessonKey } from "../../session/shell/keyboardShortcuts";
+import FirstMinute from "./FirstMinute.svelte";
+import { fetchLesson, firstMinute, learn, StepFocus, type LoadedLesson } from "./learn.svelte";
+import LessonCard from "./LessonCard.svelte";
+import LessonList from "./LessonList.svelte";
+
+export async function findLesson(route: Route & { kind: "learn" }): Promise<Place | Wording> {
+  if (route.link) return findLinkedLesson(route, route.link);
+  if (route.tool === "check") return findCheck(route);
+  const standIn = route.file === undefined ? loadOpening(route.name) : undefined;
+  // The first minute does not wait for the list.
+  const listed = learn.loadCatalog(route.file === undefined ? route.name : "");
+  const problem = route.name === firstMinute ? "" : await listed;
+  const name = meantName(route.name, [firstMinute, ...learn.items.map((item) => item.name)]);
+  if (route.file !== undefined) {
+    const files = (await findFiles(route.file)) ?? [];
+    const file = files.find(isLessonFile);
+    if (!file) return filesGone;
+    const { readImages, readLessonFile } = await import("../../../lesson/lessonFile");
+    const text = await readLessonFile(file, file.name).catch((error: Error) => error);
+    if (text instanceof Error) return () => sayError(text);
+    // The devices of a class get the file under its encoded name.
+    const lesson: LoadedLesson = {
+      origin: "file",
+      name: canonicalName(withoutExtension(file.name)),
+      text,
+      file,
+      images: await readImages(files),
+    };
+    return { route, activity: lessonActivity(route, lesson), arrived: () => void keepFiles(route.file) };
+  }
+  const isKnown = name === firstMinute || !learn.catalog || learn.items.some((item) => item.name === name);
+  const lesson = name
+    ? (isKnown && (await fetchLesson(name))) || t('There is no lesson "{name}". Choose one from the list.', { name: decodeName(name) })
+    : problem;
+  const found = typeof lesson === "string" ? lessonRoute() : { ...route, name };
+  return { route: found, activity: lessonActivity({ ...route, name }, lesson, name === route.name ? standIn : loadOpening(name)) };
+}
+
+/** A class gets the lesson as a file, whose id is the same after a reload. */
+async function findLinkedLesson(route: Route & { kind: "learn" }, link: string): Promise<Place | Wording> {
+  const { decodeLessonLink } = await import("../../../lesson/lessonLink");
+  const text = await decodeLessonLink(link).catch((error: Error) => error);
+  if (text instanceof Error) return () => sayError(text);
+  const name = `link${hashText(text)}`;
+  const lesson: LoadedLesson = { origin: "link", name, text, file: new File([text], `${name}.md`) };
+  return { route: { ...route, file: name }, activity: lessonActivity(route, lesson) };
+}
+
+async function findCheck(route: Route & { kind: "learn" }): Promise<Place> {
+  const [{ default: component }, problem] = await Promise.all([import("./CheckAll.svelte"), learn.loadCatalog("README")]);
+  const activity: Activity = {
+    ...lessonActivity(route, problem),
+    get card() {
+      return { component, label: t("Check of your lessons"), layout: "alone" } as const;
+    },
+  };
+  return { route, activity };
+}
+
+/** lesson: for the list, a sentence about what went wrong, or "". */
+export function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson | string, standIn?: CreateStandIn): Activity {
+  const viewer = new StateViewer();
+  const source = new Simulation(viewer);
+  const common = { viewer, source, guided: true };
+  if (typeof lesson === "string") {
+    return {
+      ...common,
+      get title() {
+        return t("Learn");
+      },
+      get card() {
+        return { component: LessonList, label: t("Learn"), layout: "alone" } as const;
+      },
+      enter: () => (learn.error = lesson),
+    };
+  }
+  const focus = new StepFocus();
+  return {
+    ...common,
+    focus,
+    lesson: lesson.origin === "draft" ? "edited" : "played",
+    get title() {
+      return plainText(parseInline(learn.lesson?.title ?? "")) || learn.item?.title || t("Learn");
+    },
+    get card() {
+      const label = t("Lesson");
+      return route.name === firstMinute
+        ? ({ component: FirstMinute, label, layout: "opening" } as const)
+        : { component: LessonCard, label };
+    },
+    admit: (actions) => learn.player?.admit(...actions) ?? null,
+    act: (action, send) => learn.player?.act(action, send) ?? send(),
+    watchMet: (met) => learn.player?.watchMet(met),
+    pick: (storeId) => learn.pick(storeId),
+    key: (event) => lessonKey(event, preferences.keysOff, learn),
+    enter(signal) {
+      source.start(standIn);
+      signal.addEventListener("abort", () => source.stop());
+      learn.enter(route, lesson, viewer, focus, signal);
+    },
+  };
+}

@@ -1,0 +1,82 @@
+<!-- The stage for the instant that the page shows. -->
+<script lang="ts">
+  import type { ComponentProps } from "svelte";
+  import type { Action } from "../../../model/actions/builders";
+  import type { Selection } from "../../../model/navigation/selection";
+  import { Capability } from "../../../pb/sessionpb/v1/session_pb";
+  import { violatingStores } from "../../playground/checks/shownViolation.svelte";
+  import { sendsByForm } from "../../playground/clients/ClientButtons.svelte";
+  import { commands } from "../../session/commands";
+  import { contributions } from "../../session/contributions.svelte";
+  import { dialogs } from "../../session/dialogs.svelte";
+  import { onScreen } from "../../session/onScreen.svelte";
+  import { panels } from "../../session/panels.svelte";
+  import { speedIndexDefault } from "../../session/playbackSpeeds";
+  import { preferences } from "../../session/preferences.svelte";
+  import { sharedSelection } from "../../session/sharedSelection.svelte";
+  import { stepping } from "../../session/stepping.svelte";
+  import { arrangement } from "../../session/shell/arrangement.svelte";
+  import { choose, selectOnStage } from "../../session/shell/controls.svelte";
+  import Stage from "../../pictures/stage/Stage.svelte";
+
+  const { activity, focus } = $derived(contributions);
+  const overlay = $derived(activity.overlay as ComponentProps<typeof Stage>["overlay"]);
+  /** The first minute shows no last step, which would point away from its one instruction, in words that it has not explained. */
+  const history = $derived(arrangement.layout === "opening" ? null : onScreen.history);
+
+  /** "Partition…" opens its tool on this stage, whichever runs are chosen. */
+  function partition(action: Action, beganOnStage: boolean): void {
+    void commands.act(action, beganOnStage ? "this" : undefined);
+  }
+
+  /** On a phone, the details would take the stage away from under its menu. */
+  function selectForMenu(of: Selection): void {
+    if (arrangement.form === "columns" && of.kind !== "store") selectOnStage(of);
+    else sharedSelection.select(of);
+  }
+</script>
+
+<Stage
+  cluster={onScreen.cluster}
+  regionId={onScreen.regionId}
+  region={onScreen.region}
+  {history}
+  nowMicros={onScreen.nowMicros}
+  selection={sharedSelection.selected}
+  onselect={selectOnStage}
+  onmenu={selectForMenu}
+  hovered={sharedSelection.hovered}
+  onhover={(s) => sharedSelection.hover(s)}
+  violatingStores={contributions.shows("checks") ? violatingStores() : []}
+  reducedMotion={preferences.reducedMotion}
+  can={onScreen.can}
+  bind:partitioning={dialogs.partition}
+  onchoose={(item) => choose(item, "this")}
+  onaction={partition}
+  playing={onScreen.playing || stepping.isMoving}
+  speedPpm={onScreen.playing ? onScreen.speedPpm : 0}
+  isAsking={contributions.isAsking}
+  isGuided={contributions.activity.guided}
+  isFast={onScreen.speedIndex > speedIndexDefault && !stepping.isMoving}
+  pointsAt={focus.pointsAt}
+  named={focus.named}
+  hidesCommits={focus.hidesCommits}
+  notes={contributions.of("notes")}
+  owners={contributions.of("owners")}
+  awaitDevices={contributions.of("awaitDevices")}
+  ownOperations={activity.operations}
+  traffic={activity.traffic}
+  stale={activity.stale}
+  isSampled={activity.isSampled}
+  trace={sharedSelection.trace}
+  countsTicks={!onScreen.playing && !stepping.isMoving && !activity.guided}
+  onclient={sendsByForm() ? () => (dialogs.send = onScreen.can(Capability.PROPOSE) ? "put" : "get") : undefined}
+  showsKeys={focus.panels?.has("keys")}
+  showsCommands={contributions.shows("commands")}
+  showsDetails={contributions.shows("details")}
+  hasChangesInTitle={arrangement.hasSheets && !contributions.of("beside")}
+  isBare={onScreen.isInferred}
+  {overlay}
+  onopen={onScreen.isInferred ? undefined : (storeId) => (sharedSelection.opened = storeId)}
+  onwhy={(about) => panels.inspect(about, "why")}
+/>

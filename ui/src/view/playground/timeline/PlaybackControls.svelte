@@ -1,0 +1,275 @@
+<script lang="ts">
+  import ChevronFirst from "@lucide/svelte/icons/chevron-first";
+  import ChevronLast from "@lucide/svelte/icons/chevron-last";
+  import Ellipsis from "@lucide/svelte/icons/ellipsis";
+  import GitBranch from "@lucide/svelte/icons/git-branch";
+  import Pause from "@lucide/svelte/icons/pause";
+  import Play from "@lucide/svelte/icons/play";
+  import RotateCcw from "@lucide/svelte/icons/rotate-ccw";
+  import StepBack from "@lucide/svelte/icons/step-back";
+  import StepForward from "@lucide/svelte/icons/step-forward";
+  import { MediaQuery } from "svelte/reactivity";
+  import { t, tc } from "../../../i18n";
+  import { Capability } from "../../../pb/sessionpb/v1/session_pb";
+  import { speeds, speedLabel } from "../../session/playbackSpeeds";
+  import { contributions } from "../../session/contributions.svelte";
+  import { onScreen } from "../../session/onScreen.svelte";
+  import { playback } from "../../session/playback";
+  import { preferences } from "../../session/preferences.svelte";
+  import { runs } from "../../session/runs";
+  import { stepping } from "../../session/stepping.svelte";
+  import { reportMissingPart } from "../../session/shell/controls.svelte";
+  import { canPressStep, pressStep } from "../../session/shell/pressStep";
+  import LazyComponent from "../../widgets/LazyComponent.svelte";
+  import { repeatWhileHeld } from "../../widgets/repeatWhileHeld";
+  import PlaybackPosition from "./PlaybackPosition.svelte";
+
+  const Strip = $derived(contributions.activity.strip);
+  const canStep = $derived(onScreen.can(Capability.STEP));
+  const canPlay = $derived(onScreen.can(Capability.PLAY));
+  const canGoBack = $derived(onScreen.can(Capability.GO_BACK));
+  const atStart = $derived(onScreen.seq <= 1);
+  const atHead = $derived(onScreen.seq >= onScreen.headSeq);
+  const speed = $derived(speeds[onScreen.speedIndex]);
+
+  /** What is rarely used is folded away until it is asked for, or is the way back from the past or to another branch. */
+  const showsAll = $derived(preferences.showsAllControls);
+  const isNarrow = new MediaQuery("max-width: 34rem");
+  const foldsEventButtons = $derived(stepping.isOffered && isNarrow.current);
+  /** A step plays in several legs, and pauses between them. */
+  const isMoving = $derived(onScreen.playing || stepping.isMoving);
+
+  const branchesTotal = $derived(runs.shownBranches.length);
+  let branchesOpen = $state(false);
+  /** A press outside the panel closes it before the button is clicked. */
+  let wasOpen = false;
+  let branchesButton: HTMLButtonElement | undefined = $state();
+</script>
+
+{#snippet eventButtons()}
+  <button class="btn icon" type="button" aria-label={t("Previous event")} title={t("Previous event (←)")} disabled={!canGoBack || atStart} onclick={() => void playback.previousEvent()}><StepBack aria-hidden="true" /></button>
+  <button class="btn icon" type="button" aria-label={t("Next event")} title={t("Next event (→)")} disabled={!canStep} onclick={() => void playback.nextEvent()}><StepForward aria-hidden="true" /></button>
+{/snippet}
+
+<!-- The main buttons never move: whatever comes and goes is beside the strip of the run. -->
+<div class={["controls", { all: showsAll }]} role="group" aria-label={t("Time")}>
+  <div class="keys">
+    {#if stepping.isOffered}
+      <button
+        class="btn step"
+        type="button"
+        title={t("Back to the previous moment (B)")}
+        disabled={!canPressStep("back")}
+        onclick={() => pressStep("back").catch(reportMissingPart)}
+      >
+        {tc("button that goes to the previous moment", "Back")}
+      </button>
+    {/if}
+    <button class={["btn icon play", { main: !stepping.isOffered }]} type="button" aria-label={isMoving ? t("Pause") : t("Play")} title={isMoving ? t("Pause (Space)") : t("Play (Space)")} disabled={!canPlay} onclick={() => playback.toggle()}>
+      {#if isMoving}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
+    </button>
+    {#if stepping.isOffered}
+      <button
+        class="btn step primary"
+        type="button"
+        title={t("Go to the next moment that matters (S)")}
+        disabled={!canPressStep("forward")}
+        onclick={() => pressStep("forward").catch(reportMissingPart)}
+      >
+        {tc("button that goes to the next moment", "Step")}
+      </button>
+    {/if}
+    {#if !onScreen.isInferred}
+      <button class="btn step" type="button" title={t("Advance every running store by one tick; hold to repeat (T)")} disabled={!canStep} {@attach repeatWhileHeld(() => playback.tick())}>{tc("button that runs to the next tick", "Tick")}</button>
+    {/if}
+    <button class="btn step" type="button" title={t("Run until a message is delivered or lost (M)")} disabled={!canStep} onclick={() => void playback.nextMessage()}>{t("Next message")}</button>
+    {#if !foldsEventButtons}{@render eventButtons()}{/if}
+    <button class="btn icon" type="button" aria-label={t("More controls")} title={t("More controls: first event, reset and branches")} aria-expanded={showsAll} onclick={() => preferences.setShowsAllControls(!showsAll)}><Ellipsis aria-hidden="true" /></button>
+  </div>
+  <PlaybackPosition />
+  <div class="speed" title={t("Speed")}>
+    <span class="mono value" aria-hidden="true">{speedLabel(speed)}</span>
+    <input
+      type="range"
+      min="0"
+      max={speeds.length - 1}
+      step="1"
+      value={onScreen.speedIndex}
+      aria-label={t("Speed")}
+      aria-valuetext={speedLabel(speed)}
+      disabled={!canPlay}
+      oninput={(e) => playback.setSpeed(e.currentTarget.valueAsNumber)}
+    />
+  </div>
+  <div class="run">
+    <div class="overview">
+      <LazyComponent wanted={!Strip} load={() => import("./overview/RunOverview.svelte")} />
+      <Strip />
+    </div>
+    {#if showsAll && foldsEventButtons}{@render eventButtons()}{/if}
+    {#if showsAll}<button class="btn icon compact" type="button" aria-label={t("First event")} title={t("First event")} disabled={!canGoBack || atStart} onclick={() => void playback.seek(1)}><ChevronFirst aria-hidden="true" /></button>{/if}
+    <!-- Its place is kept, so that the strip does not change its width while the user drags into the past. -->
+    <div class="newest">{#if showsAll || onScreen.inPast}<button class="btn icon compact" type="button" aria-label={t("Newest event")} title={t("Newest event")} disabled={!canGoBack || atHead} onclick={() => void playback.newest()}><ChevronLast aria-hidden="true" /></button>{/if}</div>
+    {#if showsAll && !onScreen.lacks(Capability.RESET)}<button class="btn icon compact" type="button" aria-label={t("Reset")} title={t("Reset: restart with the same seed")} disabled={onScreen.condition.kind === "loading" || onScreen.condition.kind === "replaying"} onclick={() => void runs.restartRun()}><RotateCcw aria-hidden="true" /></button>{/if}
+    {#if contributions.activity.ownsRun && (showsAll || branchesOpen || branchesTotal > 1)}
+      <button
+        class="btn icon compact"
+        type="button"
+        id="branches-button"
+        aria-label={t("Branches")}
+        title={t("Branches, and two futures side by side")}
+        aria-haspopup="dialog"
+        aria-expanded={branchesOpen}
+        disabled={!canGoBack}
+        bind:this={branchesButton}
+        onpointerdown={() => (wasOpen = branchesOpen)}
+        onkeydown={() => (wasOpen = branchesOpen)}
+        onclick={() => (branchesOpen = !wasOpen)}><GitBranch aria-hidden="true" />{#if branchesTotal > 1}{branchesTotal}{/if}</button
+      >
+    {/if}
+  </div>
+</div>
+<LazyComponent wanted={branchesOpen} load={() => import("../compare/BranchTree.svelte")}>
+  {#snippet children(BranchTree)}<BranchTree anchor={branchesButton!} onclose={() => (branchesOpen = false)} />{/snippet}
+</LazyComponent>
+
+<style>
+  .controls {
+    display: grid;
+    grid-template-columns: auto minmax(0, 1fr) clamp(9.5rem, 15cqw, 14rem);
+    grid-template-areas:
+      "run run run"
+      "keys position speed";
+    align-items: center;
+    gap: 0.1rem 1rem;
+    padding: 0.1rem 1rem 0.1rem 0.5rem;
+    border-top: 1px solid var(--line);
+    background: var(--panel);
+  }
+
+  .keys {
+    grid-area: keys;
+    display: flex;
+    gap: 0.4rem;
+  }
+
+  .run {
+    grid-area: run;
+    /* Its buttons come and go, and move nothing. */
+    height: 2.8rem;
+    display: flex;
+    align-items: center;
+    gap: 0.4rem;
+  }
+
+  .overview {
+    flex: 1;
+    min-width: 0;
+    min-height: 2.1rem;
+  }
+
+  .newest {
+    min-width: 2rem;
+
+    @media (pointer: coarse) {
+      min-width: 44px;
+    }
+  }
+
+  .controls > :global(.position) {
+    grid-area: position;
+  }
+
+  /* It is held, which must neither select its text nor zoom the page. */
+  .step {
+    touch-action: manipulation;
+    -webkit-user-select: none;
+    user-select: none;
+  }
+
+  .play {
+    min-width: 3rem;
+  }
+
+  .main {
+    background: var(--text);
+    border-color: var(--text);
+    color: var(--bg);
+  }
+
+  .main:hover:not(:disabled) {
+    background: var(--muted);
+    border-color: var(--muted);
+    color: var(--bg);
+  }
+
+  .main:disabled {
+    background: var(--raised);
+    border-color: var(--line-strong);
+    color: var(--faint);
+  }
+
+  .speed {
+    grid-area: speed;
+    display: flex;
+    align-items: center;
+    gap: 0.5rem;
+  }
+
+  .speed .value {
+    min-width: 3.4rem;
+    text-align: right;
+  }
+
+  .speed input {
+    flex: 1;
+    width: 0;
+  }
+
+  [aria-expanded="true"] {
+    border-color: var(--focus);
+  }
+
+  @container playback (min-width: 70rem) {
+    .controls {
+      grid-template-areas:
+        "keys run run"
+        "keys position speed";
+    }
+  }
+
+  /* The buttons have a row of their own, and the speed is among the controls that are folded away. */
+  @container playback (max-width: 52rem) {
+    .controls {
+      grid-template-columns: 9.5rem minmax(0, 1fr);
+      grid-template-areas:
+        "position run"
+        "keys keys";
+      gap: 0 0.4rem;
+      padding-inline: 0.25rem;
+    }
+
+    .controls.all {
+      grid-template-areas:
+        "run run"
+        "position speed"
+        "keys keys";
+    }
+
+    .controls:not(.all) .speed {
+      display: none;
+    }
+
+    .keys {
+      gap: 0.3rem;
+    }
+
+    .step {
+      flex: 1 1 auto;
+      min-width: 44px;
+      padding-inline: 0.3rem;
+      line-height: 1.1;
+      white-space: normal;
+    }
+  }
+</style>

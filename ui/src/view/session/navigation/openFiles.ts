@@ -1,0 +1,25 @@
+/** Opens a lesson, a recording, a run or logs, wherever they were chosen, dropped or pasted. */
+import { t } from "../../../i18n";
+import type { Route } from "../../../model/navigation/route";
+import { asLesson, droppedFiles, pastedFile, type Dropped } from "../../../source/files/chosenFiles";
+import { addFiles } from "../../../source/files/keptFiles";
+import { extensions } from "../extensions";
+import { notices } from "../notices.svelte";
+import { router } from "./router.svelte";
+
+/** Resolves with a sentence if they cannot be opened. quiet: the caller shows it. */
+export function openFiles(files: readonly File[], quiet = false): Promise<string> {
+  const lesson = asLesson(files);
+  const file = addFiles(lesson ?? files);
+  extensions.handler("filesOpened")?.(file);
+  const route: Route = lesson ? { kind: "learn", name: "", step: 0, file } : { kind: "recording", file, cluster: 0 };
+  return router.navigate(route, { quiet });
+}
+
+/** Opens pasted text, or dropped files and folders. signal: the user has moved on. */
+export async function openGiven(given: string | readonly Dropped[], signal: AbortSignal): Promise<void> {
+  const files = typeof given === "string" ? [pastedFile(given)] : await droppedFiles(given);
+  if (signal.aborted) return;
+  if (files.length > 0) await openFiles(files);
+  else notices.error(() => t("That folder has no files."));
+}

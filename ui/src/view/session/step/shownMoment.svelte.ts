@@ -1,0 +1,77 @@
+/** The caption of the instant that the page shows. */
+import { translateListed } from "../../../lesson/catalog";
+import type { Part } from "../../../lesson/lesson";
+import { eventAt, firstSeq, lastSeq } from "../../../model/eventLog/eventLog";
+import { eventSentence } from "../../../model/words/describe/events";
+import { joinSentences, withFullStop } from "../../../model/words/format";
+import { MomentReader, type Viewpoint } from "../../../model/words/moments/moments";
+import { describeSituation } from "../../../model/words/moments/situation";
+import { contributions } from "../contributions.svelte";
+import { onScreen } from "../onScreen.svelte";
+import { sharedSelection } from "../sharedSelection.svelte";
+
+/** After a longer jump, reading begins anew. */
+const continuedEventsMax = 3_000;
+
+/** Enough to read a caption in, if the run plays in real time. */
+const readingMicros = 3_000_000;
+
+export const viewpoint = (): Viewpoint => ({ regionId: onScreen.regionId, opened: sharedSelection.opened });
+
+/** A find can end in the middle of a moment, which then has no caption yet. "" if time has passed since the event. */
+function describeLastEvent(): string {
+  const event = eventAt(onScreen.history, onScreen.seq);
+  return event?.timeMicros === onScreen.nowMicros && event.kind !== "violation" ? withFullStop(eventSentence(event)) : "";
+}
+
+export class ShownMoment {
+  #reader: MomentReader | null = null;
+  #readerOf = "";
+
+  /** A paused page shows the moment of that instant. One that plays shows the latest, so that it can be read. */
+  readonly #latest = $derived.by(() => {
+    const { seq, run, runNumber, status, playing, cluster, history } = onScreen;
+    if (!run.events || seq > run.events.lastSeq) return {};
+    const of = `${runNumber} ${status?.branchId} ${JSON.stringify(viewpoint())}`;
+    const readSeq = this.#reader?.seq ?? 0;
+    const isJustAhead = readSeq <= seq && seq - readSeq <= continuedEventsMax;
+    const isInHistory = firstSeq(history) <= readSeq + 1 && seq <= lastSeq(history);
+    if (this.#reader && of === this.#readerOf && isJustAhead && isInHistory) this.#reader.skimThrough(history, seq);
+    else this.#reader = new MomentReader(run.events, seq, viewpoint()).readThrough(run.events, seq);
+    this.#readerOf = of;
+    const { moments } = this.#reader;
+    moments.splice(0, moments.length - 1);
+    return { moment: moments.find(({ timeMicros }) => playing || timeMicros === cluster.timeMicros) };
+  });
+
+  /** The note of a scene that has just opened, in English; otherwise "". */
+  readonly note = $derived.by(() => {
+    const scene = contributions.of("scene");
+    return scene?.seq === onScreen.seq ? scene.note : "";
+  });
+
+  readonly situation = $derived(
+    onScreen.cluster.stores.length > 0 ? describeSituation(onScreen.cluster, onScreen.regionId) : contributions.words.starting,
+  );
+  readonly caption = $derived.by(() => {
+    if (this.note) return translateListed(this.note);
+    const told = this.#latest.moment?.captionWithRegion;
+    const goal = contributions.of("goal");
+    if (!goal || onScreen.playing) return told ?? this.situation;
+    const { seq, nowMicros } = onScreen;
+    if (seq === goal.seq && nowMicros >= goal.micros) return joinSentences([told ?? describeLastEvent(), goal.sentence()]);
+    return told ?? goal.stops.find((stop) => stop.seq === seq)?.sentence() ?? this.situation;
+  });
+  /** The cluster has gone on for a while since the caption's moment. */
+  readonly isOutdated = $derived.by(() => {
+    const { moment } = this.#latest;
+    return moment !== undefined && onScreen.cluster.timeMicros - moment.end.timeMicros > readingMicros;
+  });
+  /** As text, which stays equal while the run goes on. */
+  readonly #pointsAt = $derived.by(() => {
+    const entries = this.#latest.moment?.entriesIn(onScreen.regionId) ?? [];
+    return JSON.stringify(entries.map((entry): Part => ({ kind: "entry", ...entry })));
+  });
+  /** The entries that the caption is about. */
+  readonly pointsAt = $derived(JSON.parse(this.#pointsAt) as Part[]);
+}
