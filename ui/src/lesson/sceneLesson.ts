@@ -1,5 +1,5 @@
 /** Turns some steps of a lesson into a scene: a run that is paused just before something happens, with the actions that bring it about. */
-import { eventsOfHistory, momentMicrosMax, MomentReader } from "../model/words/moments/moments";
+import { eventsOfEventLog, momentMicrosMax, MomentReader } from "../model/words/moments/moments";
 import type { Run } from "../pb/sessionpb/v1/run_pb";
 import { StepUnit } from "../pb/sessionpb/v1/session_pb";
 import type { KnownEvents } from "../source/source";
@@ -48,7 +48,7 @@ export async function playScene(
   await cluster.send({ case: "step", value: { unit: StepUnit.TIME, nowMicros: nowMicros + BigInt(momentMicrosMax) } });
 
   const opened = openedAt(lesson, step - 1);
-  const events = cluster.events ?? eventsOfHistory(cluster.state.history);
+  const events = cluster.events ?? eventsOfEventLog(cluster.state.eventLog);
   const key = new MomentReader(events, seq, { regionId: 1, opened })
     .readThrough(events, events.lastSeq)
     .moments.findLast(({ firstSeq }) => firstSeq <= endSeq);

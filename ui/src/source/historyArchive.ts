@@ -5,7 +5,7 @@ import { PastSchema, type Past, type PastEvent, type Replay, type ReplayKey } fr
 import type { GetPastSchema } from "../pb/sessionpb/v1/session_pb";
 import type { Source } from "./source";
 
-export interface PastArchive {
+export interface HistoryArchive {
   replay(key: ReplayKey): Promise<Replay | string>;
   details(entryId: bigint, firstEvent: number): Promise<readonly PastEvent[] | string>;
 }
@@ -13,7 +13,7 @@ export interface PastArchive {
 const noResponse = msg("the connection was lost before a response arrived").text;
 const notRecorded = msg("this recording does not include that").text;
 
-export function liveArchive(source: Source): PastArchive {
+export function liveArchive(source: Source): HistoryArchive {
   async function ask(value: MessageInitShape<typeof GetPastSchema>): Promise<Past | string> {
     const reply = await source.send({ case: "getPast", value });
     return reply ? reply.failure || fromBinary(PastSchema, reply.past) : noResponse;
@@ -30,7 +30,7 @@ export function liveArchive(source: Source): PastArchive {
   };
 }
 
-export function recordedArchive({ replays, details }: Past): PastArchive {
+export function recordedArchive({ replays, details }: Past): HistoryArchive {
   return {
     replay: ({ entryId, regionId }) =>
       Promise.resolve(replays.find(({ key }) => key?.entryId === entryId && key.regionId === regionId) ?? notRecorded),

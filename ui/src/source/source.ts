@@ -26,7 +26,7 @@ export interface Viewer {
    */
   frame(frame: Frame, reset: boolean, at?: Cluster): SessionState;
   /** Replaces what the page knows besides the instant that it shows: the events around it, and the results of checks. */
-  update(known: Partial<Pick<SessionState, "history" | "checkResults">>): SessionState;
+  update(known: Partial<Pick<SessionState, "eventLog" | "checkResults">>): SessionState;
   condition(condition: Condition): void;
   /** A new worker has reached the position of the previous one. */
   replayed(): void;

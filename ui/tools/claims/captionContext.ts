@@ -3,7 +3,7 @@ import { shorten } from "../../src/model/state/bytes";
 import { describeEntry } from "../../src/model/words/describe/entries";
 import { eventSentence } from "../../src/model/words/describe/events";
 import { withFullStop } from "../../src/model/words/format";
-import type { HistoryEvent } from "../../src/model/eventLog/eventLog";
+import type { LoggedEvent } from "../../src/model/eventLog/eventLog";
 import { momentMicrosMax } from "../../src/model/words/moments/moments";
 import { findEntry, findPeerOn, listPeers } from "../../src/model/state/regions";
 import type { Cluster, Peer } from "../../src/model/state/state";
@@ -14,7 +14,7 @@ import type { Moment as Logged } from "./whyClaims";
 
 /** An event, and what it has done to its store's peer. */
 interface Happening {
-  readonly event: HistoryEvent;
+  readonly event: LoggedEvent;
   readonly before: Cluster;
   readonly after: Cluster;
   readonly was: Peer | undefined;
@@ -94,7 +94,7 @@ export function forms(text: string, holds: (args: readonly string[], context: Ca
 }
 
 /** Each store in the first placeholder has had an event of a kind that passes the test. */
-export function each(text: string, kind: HistoryEvent["kind"], test: Test = () => true, micros?: number): Claim[] {
+export function each(text: string, kind: LoggedEvent["kind"], test: Test = () => true, micros?: number): Claim[] {
   return forms(text, ([stores, ...args], context) =>
     parseStores(stores).every((store) =>
       context.has((h) => h.event.storeId === store && h.event.kind === kind && test(h as never, args, context), micros),

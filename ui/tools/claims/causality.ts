@@ -2,18 +2,18 @@
  * Which events can have caused another. The simulation knows: each of its steps handles one input of a store, with everything that
  * follows from it immediately. Steps are connected by messages and by writes.
  */
-import type { EventKind, HistoryEvent } from "../../src/model/eventLog/loggedEvent";
+import type { EventKind, LoggedEvent } from "../../src/model/eventLog/loggedEvent";
 import { bodyOf } from "../../src/model/words/why/past";
 import type { Moment } from "./whyClaims";
 
 /** Whether an event matters by a rule, not by what it has set in motion: a fault prevents something, and an error has its own reason. */
-export function isReason(event: HistoryEvent): boolean {
+export function isReason(event: LoggedEvent): boolean {
   const response = bodyOf(event, "operationEnded")?.response;
   return reasons.has(event.kind) || response?.header?.error !== undefined || response?.compareFailed !== undefined;
 }
 
 /** Whether an event starts the operation that another one sends again or ends. */
-export function begins(event: HistoryEvent, end: HistoryEvent): boolean {
+export function begins(event: LoggedEvent, end: LoggedEvent): boolean {
   return event.kind === "operationStarted" && ["operationSent", "operationEnded"].includes(end.kind) && event.context.operation?.id === end.context.operation?.id;
 }
 

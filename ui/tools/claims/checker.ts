@@ -19,12 +19,12 @@ import { eventSentence } from "../../src/model/words/describe/events";
 import { describeLoss, describeVoter } from "../../src/model/words/describe/quorum";
 import { redundancy } from "../../src/model/words/describe/redundancy";
 import type { Predict } from "../../src/model/decisions/forecast";
-import { extendHistory, startHistory, type History } from "../../src/model/eventLog/eventLog";
-import { eventContext, HistoryEvent } from "../../src/model/eventLog/loggedEvent";
+import { extendEventLog, startEventLog, type EventLog } from "../../src/model/eventLog/eventLog";
+import { eventContext, LoggedEvent } from "../../src/model/eventLog/loggedEvent";
 import { applyEvent, clusterFromKeyframe } from "../../src/model/state/reducer/clusterReducer";
 import { isInteresting } from "../../src/model/eventLog/interestingEvents";
 import { votersAll } from "../../src/model/state/members";
-import { eventsOfHistory, MomentReader } from "../../src/model/words/moments/moments";
+import { eventsOfEventLog, MomentReader } from "../../src/model/words/moments/moments";
 import { findEntry, findPeer, listRegions } from "../../src/model/state/regions";
 import { RuleReader } from "../../src/model/words/rules/ruleReader";
 import type { Selection } from "../../src/model/navigation/selection";
@@ -78,7 +78,7 @@ export class Checker {
   #confirmations: Confirmation[] = [];
   #joinedMicros = 0;
   /** Everything that the viewer remembers, and the same with the state before each event. */
-  #history: History = startHistory(noCluster);
+  #eventLog: EventLog = startEventLog(noCluster);
   #log: Moment[] = [];
   #raftLines: RaftLine[] = [];
   #causality = new Causality();
@@ -110,7 +110,7 @@ export class Checker {
     if (frame.events.length > 0) this.#checkCaptions(Number(frame.events[0].seq));
     this.#raftLines.push(...situation.raftLines);
     if (frame.events.length > 0) this.#checkRules(Number(frame.events[0].seq));
-    if (frame.events.length > 0) compareLabels({ history: this.#history, log: this.#log, raftLines: this.#raftLines, truth }, Number(frame.events[0].seq), this.#findings);
+    if (frame.events.length > 0) compareLabels({ eventLog: this.#eventLog, log: this.#log, raftLines: this.#raftLines, truth }, Number(frame.events[0].seq), this.#findings);
     const replicas = redundancy(this.#cluster, listRegions(this.#cluster));
     if (replicas) this.#checkSentences("regions", "the regions", [replicas.label], redundancyForms, truth);
     for (const view of listRegions(this.#cluster)) this.#checkSentences("regions", `region ${view.id}`, [describeRegion(view.region, view.leader?.storeId ?? 0)], regionForms, truth);
@@ -121,7 +121,7 @@ export class Checker {
     this.#cluster = cluster;
     this.#confirmations = [];
     this.#joinedMicros = cluster.timeMicros;
-    this.#history = startHistory(cluster);
+    this.#eventLog = startEventLog(cluster);
     this.#log = [];
     this.#raftLines = [];
     this.#causality = new Causality();
@@ -136,7 +136,7 @@ export class Checker {
       const context = eventContext(before, event, after);
       if (sameStep[0]?.step !== event.step) sameStep = [];
       const forms = eventForms.filter((f) => f.kind === event.body.case);
-      const shown = new HistoryEvent(event, context);
+      const shown = new LoggedEvent(event, context);
       this.#log.push({ event: shown, before });
       this.#causality.add({ event: shown, before });
       if (event.body.case === "balanceProgress") this.#checkBalance(shown, event.body.value, after);
@@ -204,7 +204,7 @@ export class Checker {
   /** Of the moments from an event on. */
   #checkCaptions(from: number): void {
     compareElections(this.#log, from, this.#noteOn("votes"));
-    const [events, regions] = [eventsOfHistory(this.#history), listRegions(this.#cluster)];
+    const [events, regions] = [eventsOfEventLog(this.#eventLog), listRegions(this.#cluster)];
     // These runs have busy clients. The captions of single entries are checked for their newest events.
     for (const [at, { id: regionId }] of [...regions.slice(0, 1), ...regions.slice(-1)].entries()) {
       const first = at === 0 ? from : Math.max(from, events.lastSeq - eventsWithEveryEntry);
@@ -219,7 +219,7 @@ export class Checker {
 
   /** Of the marks in the first region, from an event on. */
   #checkRules(from: number): void {
-    const events = eventsOfHistory(this.#history);
+    const events = eventsOfEventLog(this.#eventLog);
     const regionId = 1;
     const first = Math.max(from, events.lastSeq - eventsWithRules);
     const { turns } = new RuleReader(events, first, { regionId, isSimulated: true }).readThrough(events, events.lastSeq);
@@ -240,7 +240,7 @@ export class Checker {
     }
   }
 
-  #checkBalance(event: HistoryEvent, progress: BalanceProgress, cluster: Cluster): void {
+  #checkBalance(event: LoggedEvent, progress: BalanceProgress, cluster: Cluster): void {
     const { seq } = event;
     // A problem is in the core's own words.
     const clauses = [...eventSentence(event).split("; "), ...listBalanceDetails(progress)].filter((clause) => !progress.problem.includes(clause));
@@ -279,8 +279,8 @@ export class Checker {
 
   /** Asks why about the new events, all that matter and some others, and about what is on the stage now. */
   #checkAnswers(events: readonly Event[]): void {
-    this.#history = extendHistory(this.#history, events);
-    const past = new Past(eventsOf(this.#history));
+    this.#eventLog = extendEventLog(this.#eventLog, events);
+    const past = new Past(eventsOf(this.#eventLog));
     const asked = events.filter((e, at) => at % eventsPerQuestion === 0 || isInteresting(e) || (e.body.case === "operationEnded" && at % 4 === 0));
     const { stores, messages, operations } = this.#cluster;
     for (const { id: regionId } of listRegions(this.#cluster)) {

@@ -1,5 +1,5 @@
 /** What the stage says that the last step has changed at a store. The evidence is the store's states, and what its raft has logged. */
-import type { HistoryEvent } from "../../src/model/eventLog/eventLog";
+import type { LoggedEvent } from "../../src/model/eventLog/eventLog";
 import type { Reaction } from "../../src/model/eventLog/reaction";
 import { findEntry, findPeerOn } from "../../src/model/state/regions";
 import type { Cluster, Message, Peer } from "../../src/model/state/state";
@@ -75,7 +75,7 @@ export class EffectContext {
   }
 
   /** Reports whether the store has had an event since the input. The test gets its peer before and after that. */
-  had(kind: HistoryEvent["kind"], test: (was: Peer, is: Peer, event: HistoryEvent) => unknown = () => true): boolean {
+  had(kind: LoggedEvent["kind"], test: (was: Peer, is: Peer, event: LoggedEvent) => unknown = () => true): boolean {
     return this.#since.some(({ event, before }, at) => {
       const [was, is] = [before, this.#since.at(at + 1)?.before ?? this.now].map((state) =>
         findPeerOn(state, this.storeId, this.regionId)!,

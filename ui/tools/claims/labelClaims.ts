@@ -1,5 +1,5 @@
 /** The labels on the stage: what messages say, what the last step has changed, and what leaders count. */
-import type { History } from "../../src/model/eventLog/eventLog";
+import type { EventLog } from "../../src/model/eventLog/eventLog";
 import { readRecent } from "../../src/model/eventLog/recent";
 import { findEntry, findPeerOn, listPeers, listRegions } from "../../src/model/state/regions";
 import type { Cluster, Message, Peer } from "../../src/model/state/state";
@@ -20,14 +20,14 @@ const eventsPerLook = 97;
 const looksMax = 25;
 
 /** from: the first event that was not checked before. */
-export function compareLabels(evidence: Evidence & { readonly history: History }, from: number, findings: Findings): void {
-  const { history, log, truth } = evidence;
-  for (const { id: regionId } of listRegions(history.end)) {
-    const recent = readRecent(history, history.end, regionId);
-    for (const shown of listPeers(history.end, regionId).filter(({ role }) => role === Role.LEADER)) {
+export function compareLabels(evidence: Evidence & { readonly eventLog: EventLog }, from: number, findings: Findings): void {
+  const { eventLog, log, truth } = evidence;
+  for (const { id: regionId } of listRegions(eventLog.end)) {
+    const recent = readRecent(eventLog, eventLog.end, regionId);
+    for (const shown of listPeers(eventLog.end, regionId).filter(({ role }) => role === Role.LEADER)) {
       const leader = truth.peer(shown.storeId, regionId);
       if (!leader || !truth.store(leader.storeId).up) continue;
-      for (const [label] of labelLeaderCounts(history.end, shown, recent)) {
+      for (const [label] of labelLeaderCounts(eventLog.end, shown, recent)) {
         const context = { ...evidence, leader, index: 0 };
         findings.checkSentences("counts", `S${leader.storeId} in region ${regionId}`, label.flatMap(partsOf), countForms, context);
       }
@@ -41,8 +41,8 @@ export function compareLabels(evidence: Evidence & { readonly history: History }
   const stride = Math.ceil(looks.length / looksMax);
   for (const { event } of looks.filter((_, at) => at % stride === 0)) {
     const { seq, regionId } = event;
-    const cluster = log.at(seq + 1 - log[0].event.seq)?.before ?? history.end;
-    const { steps, refusals } = readRecent(history, cluster, regionId);
+    const cluster = log.at(seq + 1 - log[0].event.seq)?.before ?? eventLog.end;
+    const { steps, refusals } = readRecent(eventLog, cluster, regionId);
     for (const message of cluster.messages.filter((m) => m.regionId === regionId)) {
       const text = labelText(labelMessage(cluster, message, refusals.get(message.id))[0]);
       findings.checkSentences("labels", `message ${message.id} at event ${seq}`, [text], messageForms, { ...evidence, cluster, message });

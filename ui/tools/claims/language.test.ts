@@ -13,7 +13,7 @@ import { describeLoss, describeVoter } from "../../src/model/words/describe/quor
 import { describeRegionRecovery, recoveryTitle } from "../../src/model/words/describe/recovery";
 import { redundancy } from "../../src/model/words/describe/redundancy";
 import { describeCluster } from "../../src/model/words/describe/summary";
-import { eventContext, HistoryEvent } from "../../src/model/eventLog/loggedEvent";
+import { eventContext, LoggedEvent } from "../../src/model/eventLog/loggedEvent";
 import { describePart, insideModel } from "../../src/model/inside/insideModel";
 import { loopFromItems } from "../../src/model/inside/loop";
 import { partNames } from "../../src/model/inside/parts";
@@ -82,7 +82,7 @@ const untranslated = new Set(
   ].flatMap((line) => line.split(" ")),
 );
 
-const events: HistoryEvent[] = [];
+const events: LoggedEvent[] = [];
 /** By the number of events before each. */
 const states: Cluster[] = [noCluster];
 /** The states at which the script has waited. */
@@ -115,7 +115,7 @@ beforeAll(async () => {
     for (const event of added) {
       const before = states[Number(event.seq) - 1];
       const after = (states[Number(event.seq)] = applyEvent(before, event));
-      events[Number(event.seq) - 1] = new HistoryEvent(event, eventContext(before, event, after));
+      events[Number(event.seq) - 1] = new LoggedEvent(event, eventContext(before, event, after));
     }
   };
   await core.send({ case: "reset", value: { run: { config } } });

@@ -2,7 +2,7 @@
 import { eventSentence } from "../../src/model/words/describe/events";
 import { bodyOf, delivered, type Body } from "../../src/model/words/why/past";
 import type { Step } from "../../src/model/words/why/answer";
-import type { EventKind, HistoryEvent } from "../../src/model/eventLog/loggedEvent";
+import type { EventKind, LoggedEvent } from "../../src/model/eventLog/loggedEvent";
 import { hasQuorum, majorities, votersAll } from "../../src/model/state/members";
 import { findPeer, findPeerOn } from "../../src/model/state/regions";
 import type { Cluster, Message, Peer } from "../../src/model/state/state";
@@ -15,7 +15,7 @@ import type { EntryId } from "./storeFacts";
 
 /** An event that the viewer has received, and the state before it. */
 export interface Moment {
-  readonly event: HistoryEvent;
+  readonly event: LoggedEvent;
   readonly before: Cluster;
 }
 
@@ -49,7 +49,7 @@ function leads(c: WhyContext, store: string, term: string): string | null {
 }
 
 /** The scheduler step in which something happens begins with what causes it. */
-function causedBy(c: WhyContext, holds: (e: HistoryEvent) => boolean): string | null {
+function causedBy(c: WhyContext, holds: (e: LoggedEvent) => boolean): string | null {
   const { event } = momentOf(c);
   return wrong(c.log.some((m) => m.event.step === event.step && m.event.seq < event.seq && holds(m.event)), "something else has caused it");
 }

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { parseLesson } from "../../src/lesson/parseLesson";
 import { asksAboutCommit } from "../../src/lesson/stepFocus";
 import { readLogs } from "../../src/model/logTable/storeLogs";
-import { eventsOfHistory, MomentReader } from "../../src/model/words/moments/moments";
+import { eventsOfEventLog, MomentReader } from "../../src/model/words/moments/moments";
 import { describeSituation } from "../../src/model/words/moments/situation";
 import { layoutSlideTable } from "../../src/view/pictures/logTable/slideTable";
 import { layoutTable } from "../../src/view/pictures/logTable/tableLayout";
@@ -32,9 +32,9 @@ it("has no cell that says whether Oslo is committed while that is asked", async 
 
 it("names the region in captions if there are several, and cuts no verb in a cell", async () => {
   const splits = ["split lake", "3 s", "split river", "3 s", "delete city", "0.3 s", "compact 2", "0.3 s"];
-  const { cluster, history } = await simulate("stores 3", "until S1 leads", "0.3 s", ...splits, "crash S1", "0.1 s");
+  const { cluster, eventLog } = await simulate("stores 3", "until S1 leads", "0.3 s", ...splits, "crash S1", "0.1 s");
   expect(describeSituation(cluster, 1)).toBe("Region 1: No store leads. S1 is down.");
-  const events = eventsOfHistory(history);
+  const events = eventsOfEventLog(eventLog);
   const { moments } = new MomentReader(events, 0, { regionId: 1, opened: 0 }).readThrough(events, events.lastSeq);
   const captions = moments.map(({ captionWithRegion }) => captionWithRegion);
   expect(captions[0]).toMatch(/^S1 times out/);

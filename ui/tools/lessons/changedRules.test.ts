@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { parseLesson } from "../../src/lesson/parseLesson";
 import { isExamChange } from "../../src/model/words/describe/plantedBugs";
 import type { SessionState } from "../../src/model/eventLog/sessionState";
-import { eventsOfHistory } from "../../src/model/words/moments/moments";
+import { eventsOfEventLog } from "../../src/model/words/moments/moments";
 import { operationOutcome } from "../../src/model/state/operationOutcome";
 import { findEntry, findLeader, listPeers } from "../../src/model/state/regions";
 import { lessonsOfChanges } from "../../src/model/words/rules/figure2";
@@ -61,8 +61,8 @@ const expected: Partial<Record<Bug, readonly [isHarmed: (cluster: Cluster) => bo
   [Bug.RAISE_MATCH_INDEX]: [lacksCommittedEntry, "Somebody changes S1’s matchIndex for S2 from 1 to 2."],
 };
 
-function brokenMarks({ history }: SessionState) {
-  const events = eventsOfHistory(history);
+function brokenMarks({ eventLog }: SessionState) {
+  const events = eventsOfEventLog(eventLog);
   const { turns } = new RuleReader(events, 0, { regionId: 1, isSimulated: true }).readThrough(events, events.lastSeq);
   return turns.flatMap(({ applications }) => applications).filter(({ isBroken }) => isBroken);
 }

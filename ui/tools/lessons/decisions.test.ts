@@ -10,7 +10,7 @@ import { listPeers, logEnd } from "../../src/model/state/regions";
 import type { Cluster } from "../../src/model/state/state";
 import { findCommitBlockers } from "../../src/model/words/describe/commitBlockers";
 import { describeLoss, describeVoter } from "../../src/model/words/describe/quorum";
-import { eventsOfHistory, MomentReader } from "../../src/model/words/moments/moments";
+import { eventsOfEventLog, MomentReader } from "../../src/model/words/moments/moments";
 import { describeReversal, judgeClassVote } from "../../src/model/words/outcome/reversedVote";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { layoutTable } from "../../src/view/pictures/logTable/tableLayout";
@@ -27,8 +27,8 @@ function playChange(name: string): Promise<SessionState> {
   return playLesson(text, parseLesson(text).steps.findIndex(({ scene }) => scene?.repeats) - 1);
 }
 
-function captionsOf({ history }: SessionState): string {
-  const events = eventsOfHistory(history);
+function captionsOf({ eventLog }: SessionState): string {
+  const events = eventsOfEventLog(eventLog);
   const { moments } = new MomentReader(events, 0, { regionId: 1, opened: 0 }).readThrough(events, events.lastSeq);
   return moments.map(({ caption }) => caption).join("\n");
 }
@@ -81,10 +81,10 @@ describe("a candidate whose log is behind", () => {
   const script = ["as in the paper", ...elect, "crash S3", "put a 1", "0.3 s", "crash S1", "0.05 s", "restart S3", "timeout S3"];
 
   async function ask(...changes: string[]) {
-    const { history, cluster } = await simulate(...changes, ...script, "until S2 sends S3 a vote-response");
+    const { eventLog, cluster } = await simulate(...changes, ...script, "until S2 sends S3 a vote-response");
     const response = cluster.messages.find(({ type }) => type === MessageType.VOTE_RESPONSE)!;
-    const judge = (saysYes: boolean) => judgeClassVote(history, response, saysYes);
-    return { judge, reversal: describeReversal(history, response), prospect: describeVoter(cluster, 1, 3) };
+    const judge = (saysYes: boolean) => judgeClassVote(eventLog, response, saysYes);
+    return { judge, reversal: describeReversal(eventLog, response), prospect: describeVoter(cluster, 1, 3) };
   }
 
   it("is rightly refused", async () => {
@@ -183,7 +183,7 @@ describe("an entry whose leader has crashed", () => {
 it.each(["rule-01-ignore-logs", "rule-02-longer-log", "rule-04-older-terms", "rule-08-old-replies", "rule-10-match-index"])(
   "an entry that was committed in %s stays committed in every log that has it",
   async (name) => {
-    const events = eventsOfHistory((await playChange(name)).history);
+    const events = eventsOfEventLog((await playChange(name)).eventLog);
     const committed = new Set<string>();
     const statuses = new Set<string>();
     for (const { seq, body } of events.eventsBetween(events.startSeq, events.lastSeq)) {

@@ -2,9 +2,9 @@
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "vitest";
 import { reverseVote } from "../../src/model/actions/builders";
-import { extendHistory, startHistory, type History } from "../../src/model/eventLog/eventLog";
+import { extendEventLog, startEventLog, type EventLog } from "../../src/model/eventLog/eventLog";
 import { summarize } from "../../src/model/eventLog/runSummary";
-import { eventsOfHistory } from "../../src/model/words/moments/moments";
+import { eventsOfEventLog } from "../../src/model/words/moments/moments";
 import { noCluster } from "../../src/model/state/state";
 import { EventSchema } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
@@ -20,21 +20,21 @@ import { simulate } from "./simulatedRun";
 const widthOf = (text: string): number => 7.5 * text.length;
 const elected = ["until all stores follow one leader", "0.3 s"];
 
-function eventsOf(history: History): RunEvents {
-  const { startSeq, eventsBetween } = eventsOfHistory(history);
-  return { startSeq, summary: summarize(history), eventsBetween: (after, through) => [...eventsBetween(after, through)] };
+function eventsOf(eventLog: EventLog): RunEvents {
+  const { startSeq, eventsBetween } = eventsOfEventLog(eventLog);
+  return { startSeq, summary: summarize(eventLog), eventsBetween: (after, through) => [...eventsBetween(after, through)] };
 }
 
-function draw(history: History, width = 940): ExchangeScene & { title: string; note: string } {
-  const run = eventsOf(history);
-  const cluster = history.end;
+function draw(eventLog: EventLog, width = 940): ExchangeScene & { title: string; note: string } {
+  const run = eventsOf(eventLog);
+  const cluster = eventLog.end;
   const subject = laterOf(findElection(run.summary.messages, 1, cluster.seq), findCommand(run.summary, cluster.seq))!;
   const exchange = new ExchangeReader(subject).read(run)!;
   const scene = buildExchangeScene(exchange, cluster, run.summary.roleSpans, { width, laneHeight: 20, zoom: 1, widthOf });
   return { ...scene, title: titleOf(exchange, cluster), note: noteOn(exchange, cluster) };
 }
 
-const drawRun = async (...lines: string[]): Promise<ReturnType<typeof draw>> => draw((await simulate(...lines)).history);
+const drawRun = async (...lines: string[]): Promise<ReturnType<typeof draw>> => draw((await simulate(...lines)).eventLog);
 const legendOf = ({ legend }: ExchangeScene): string[] => legend.items.map(({ text }) => text);
 
 /** The label of each column, with the number of arrows that begin in it. */
@@ -66,7 +66,7 @@ describe("the message diagram", () => {
     while (!findVote()) await run.step(StepUnit.MESSAGE);
     await run.core.send({ case: "act", value: { action: reverseVote(findVote()!.id) } });
     await run.pass(300_000);
-    const scene = draw(run.core.state.history);
+    const scene = draw(run.core.state.eventLog);
     const votes = scene.lines.filter(({ label }) => label.name === "vote");
     const answers = votes.map(({ arrow, label }) => describeArrow(arrow, label).replace(/^.* vote, /, ""));
     expect(answers.sort()).toEqual([...Array(3).fill("granted"), "granted (replaced)", "refused (reversed)"]);
@@ -113,9 +113,9 @@ describe("the message diagram", () => {
   });
 
   it.each([3, 5, 9])("gives each label room of its own, and keeps each lane in order, with %i stores and a split vote", async (stores) => {
-    const { history } = await simulate(`stores ${stores}`, "pre-vote off", "timeout S2", "timeout S3", "0.3 s");
+    const { eventLog } = await simulate(`stores ${stores}`, "pre-vote off", "timeout S2", "timeout S3", "0.3 s");
     for (const width of [360, 940]) {
-      const scene = draw(history, width);
+      const scene = draw(eventLog, width);
       scene.columns.forEach(({ x0, x1, name, detail }, at) => {
         expect(x1 - x0).toBeGreaterThan(Math.max(widthOf(name), widthOf(detail)));
         expect(x0).toBeGreaterThanOrEqual((scene.columns[at - 1]?.x1 ?? 0) - 0.01);
@@ -135,7 +135,7 @@ describe("the message diagram", () => {
   });
 
   it("finds the arrow under the pointer in the second row of a phone", async () => {
-    const scene = draw((await simulate(...elected)).history, 360);
+    const scene = draw((await simulate(...elected)).eventLog, 360);
     const line = scene.lines.at(-1)!;
     const row = scene.rows - 1;
     expect(row).toBeGreaterThan(0);
@@ -144,11 +144,11 @@ describe("the message diagram", () => {
   });
 
   it("does not call a message lost or delivered if a busy store has left its end out", async () => {
-    const { history } = await simulate("stores 3", ...elected, "put city Kyoto", "5 ms");
-    const events = history.events.map(({ event }) => event);
+    const { eventLog } = await simulate("stores 3", ...elected, "put city Kyoto", "5 ms");
+    const events = eventLog.events.map(({ event }) => event);
     const report = { case: "storeStateReported", value: { eventsLeftOut: 500n } } as const;
     const gap = create(EventSchema, { seq: BigInt(events.length + 1), timeMicros: events.at(-1)!.timeMicros, storeId: 2n, body: report });
-    const scene = draw(extendHistory(startHistory(noCluster), [...events, gap]));
+    const scene = draw(extendEventLog(startEventLog(noCluster), [...events, gap]));
     expect(scene.lines.map(({ end }) => end)).toEqual(["arrived", "flying", "flying"]);
     expect(legendOf(scene)).toContain("arrival not reported");
     expect(scene.note).toMatch(/arrows may be missing\. Reduce the load/);
@@ -156,7 +156,7 @@ describe("the message diagram", () => {
 
   it("says what to do if the election was before the page's first event", async () => {
     const { cluster } = await simulate(...elected);
-    expect(findElection(summarize(startHistory(cluster)).messages, 1, cluster.seq)).toBeNull();
+    expect(findElection(summarize(startEventLog(cluster)).messages, 1, cluster.seq)).toBeNull();
     expect(explainAbsence(cluster, 1, false)).toMatch(/^S1 leads term 1, but this page does not have .* write a value/);
   });
 });

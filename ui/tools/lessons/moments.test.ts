@@ -1,16 +1,16 @@
 /** The moments of real runs: how many there are, what they say, and how they are listed. */
 import { expect, it } from "vitest";
 import { filterEventsBefore } from "../../src/model/eventLog/eventFilter";
-import { stateAt, type History } from "../../src/model/eventLog/eventLog";
+import { stateAt, type EventLog } from "../../src/model/eventLog/eventLog";
 import { ListRows, MomentList } from "../../src/model/words/moments/momentList";
-import { eventsOfHistory, MomentReader, type Moment } from "../../src/model/words/moments/moments";
+import { eventsOfEventLog, MomentReader, type Moment } from "../../src/model/words/moments/moments";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { simulate, simulateSeed } from "./simulatedRun";
 
 const elected = ["until a store leads", "0.3 s"];
 
-function momentsOf(history: History, seq = history.end.seq): Moment[] {
-  const events = eventsOfHistory(history);
+function momentsOf(eventLog: EventLog, seq = eventLog.end.seq): Moment[] {
+  const events = eventsOfEventLog(eventLog);
   return new MomentReader(events, 0, { regionId: 1, opened: 0 }).readThrough(events, seq).moments;
 }
 
@@ -19,8 +19,8 @@ const captionsOf = (moments: readonly Moment[]): string[] => moments.map(({ capt
 /** Of the moments after the first election. */
 async function captionsAfter(...lines: string[]): Promise<string[]> {
   const { cluster } = await simulate(...elected);
-  const { history } = await simulate(...elected, ...lines);
-  return captionsOf(momentsOf(history).filter(({ firstSeq }) => firstSeq > cluster.seq));
+  const { eventLog } = await simulate(...elected, ...lines);
+  return captionsOf(momentsOf(eventLog).filter(({ firstSeq }) => firstSeq > cluster.seq));
 }
 
 it.each([
@@ -28,8 +28,8 @@ it.each([
   [5, 6],
 ])("with %i stores, an election has seven moments and a put has %i", async (stores, putMoments) => {
   for (const seed of [1, 2, 3, 4, 5, 6, 7, 68]) {
-    const { history } = await simulateSeed(seed, `stores ${stores}`, ...elected, "put a 1", "1 s");
-    const captions = captionsOf(momentsOf(history));
+    const { eventLog } = await simulateSeed(seed, `stores ${stores}`, ...elected, "put a 1", "1 s");
+    const captions = captionsOf(momentsOf(eventLog));
     const putAt = captions.findIndex((caption) => caption.includes("adds entry 2 (a=1)"));
     const story = `seed ${seed}:\n${captions.join("\n")}`;
     const hasRivals = /time out|times out.*times out/s.test(story);
@@ -45,17 +45,17 @@ it("ends a shortened command or answer with an ellipsis", async () => {
 });
 
 it("does not call an election failed that a wrong quorum wins", async () => {
-  const { history } = await simulate("bug wrong-quorum", ...elected, "crash S1", "crash S4", "crash S5", "10 s");
-  const story = captionsOf(momentsOf(history)).join(" ");
+  const { eventLog } = await simulate("bug wrong-quorum", ...elected, "crash S1", "crash S4", "crash S5", "10 s");
+  const story = captionsOf(momentsOf(eventLog)).join(" ");
   expect(story).toContain("leads term 2");
   expect(story).not.toContain("Nobody leads");
 });
 
 it("ends a moment when its messages are in flight", async () => {
-  const { history } = await simulate(...elected, "put a 1", "1 s");
+  const { eventLog } = await simulate(...elected, "put a 1", "1 s");
   const typesAt = (words: string): MessageType[] => {
-    const { seq } = momentsOf(history).find(({ caption }) => caption.includes(words))!;
-    return stateAt(history, seq)!.messages.map(({ type }) => type);
+    const { seq } = momentsOf(eventLog).find(({ caption }) => caption.includes(words))!;
+    return stateAt(eventLog, seq)!.messages.map(({ type }) => type);
   };
   expect(typesAt("times out")).toEqual(Array(4).fill(MessageType.PRE_VOTE));
   expect(typesAt("have not voted")).toEqual(Array(4).fill(MessageType.VOTE_RESPONSE));
@@ -92,30 +92,30 @@ it.each([
   ["busy", "clients registers 2"],
 ])("lists the moments of a %s run at any pace and backwards, and loses no event that matters", async (_, line) => {
   const faults = ["partition S1 S2", "put a 1", "5 s", "put a 2", "0.5 s", "heal", "1 s", "crash S2", "crash S4", "1 s"];
-  const { history, cluster } = await simulate(...elected, line, "0.5 s", ...faults);
+  const { eventLog, cluster } = await simulate(...elected, line, "0.5 s", ...faults);
   const describe = (moments: readonly Moment[]): string[] => moments.map(({ seq, caption }) => `${seq} ${caption}`);
-  const all = momentsOf(history);
+  const all = momentsOf(eventLog);
   for (const stride of [1, 97, cluster.seq]) {
     const list = new MomentList();
-    for (let seq = 1; seq < cluster.seq; seq += stride) list.through(history, 1, seq);
-    expect(describe(list.through(history, 1, cluster.seq))).toEqual(describe(all));
+    for (let seq = 1; seq < cluster.seq; seq += stride) list.through(eventLog, 1, seq);
+    expect(describe(list.through(eventLog, 1, cluster.seq))).toEqual(describe(all));
     for (const { firstSeq } of all.slice(0, 7).reverse()) {
-      expect(captionsOf(list.through(history, 1, firstSeq))).toEqual(captionsOf(momentsOf(history, firstSeq)));
+      expect(captionsOf(list.through(eventLog, 1, firstSeq))).toEqual(captionsOf(momentsOf(eventLog, firstSeq)));
     }
   }
 
   const filter = { groups: null, regionId: 0 };
-  const list = new ListRows(history, filter, cluster.seq, new MomentList().through(history, 1, cluster.seq));
+  const list = new ListRows(eventLog, filter, cluster.seq, new MomentList().through(eventLog, 1, cluster.seq));
   const rows = list.newest(Infinity);
   expect(new Set(rows.map(({ event }) => event.seq)).size).toBe(list.total);
   const told = new Set(rows.flatMap(({ event, moment }) => moment?.events ?? event));
-  expect(filterEventsBefore(history, filter, cluster.seq, Infinity).filter((event) => !told.has(event))).toEqual([]);
+  expect(filterEventsBefore(eventLog, filter, cluster.seq, Infinity).filter((event) => !told.has(event))).toEqual([]);
 });
 
 it("says what Figure 2 does instead of an empty entry and at a restart, but only as in the paper", async () => {
   const script = ["stores 3", "timeout S1", "0.3 s", "crash S2", "0.1 s", "restart S2", "0.1 s"];
   const notesOf = async (...lines: string[]): Promise<string[]> =>
-    captionsOf(momentsOf((await simulate(...lines)).history)).filter((caption) => caption.includes("Figure 2"));
+    captionsOf(momentsOf((await simulate(...lines)).eventLog)).filter((caption) => caption.includes("Figure 2"));
   expect(await notesOf("as in the paper", ...script)).toEqual([
     expect.stringMatching(/with an empty entry\. Figure 2 has none: there, the next command commits older entries\.$/),
     expect.stringMatching(/^S2 restarts .* commitIndex and lastApplied would restart at 0/),

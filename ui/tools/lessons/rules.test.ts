@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { findIgnoredLeader } from "../../src/model/words/describe/oldLeader";
 import { messageFields, storeFields } from "../../src/model/words/describe/paperFields";
 import type { SessionState } from "../../src/model/eventLog/sessionState";
-import { eventsOfHistory, type Events } from "../../src/model/words/moments/moments";
+import { eventsOfEventLog, type Events } from "../../src/model/words/moments/moments";
 import { findPeerOn } from "../../src/model/state/regions";
 import { formatRoute, parseRoute } from "../../src/model/navigation/route";
 import { findRule, rulesOfFindings } from "../../src/model/words/rules/figure2";
@@ -17,8 +17,8 @@ function readAll(events: Events, isSimulated = true): RuleReader {
   return new RuleReader(events, 0, { regionId: 1, isSimulated }).readThrough(events, events.lastSeq);
 }
 
-function marksOf({ history }: SessionState, isSimulated = true): string[] {
-  return readAll(eventsOfHistory(history), isSimulated).turns.flatMap(({ storeId, applications }) =>
+function marksOf({ eventLog }: SessionState, isSimulated = true): string[] {
+  return readAll(eventsOfEventLog(eventLog), isSimulated).turns.flatMap(({ storeId, applications }) =>
     applications.map(({ rule, sentence }) => `S${storeId} ${rule}: ${sentence}`),
   );
 }
@@ -70,7 +70,7 @@ it("marks what etcd's raft adds as such, and what sends no message only if the t
 });
 
 it("marks nothing for events that are only assumed", async () => {
-  const events = eventsOfHistory((await simulate(...elected)).history);
+  const events = eventsOfEventLog((await simulate(...elected)).eventLog);
   const assumed: Events = {
     ...events,
     eventsBetween: (...range) => events.eventsBetween(...range).map((e) => ({ ...e, description: "It may have" })),
@@ -80,7 +80,7 @@ it("marks nothing for events that are only assumed", async () => {
 });
 
 it("finds the next use of a rule, by any store or by one", async () => {
-  const reader = readAll(eventsOfHistory((await simulate(...elected)).history));
+  const reader = readAll(eventsOfEventLog((await simulate(...elected)).eventLog));
   const first = reader.findAfter(0, "one-vote", 0, true)!.seq;
   const second = reader.findAfter(first, "one-vote", 0, true)!.seq;
   expect([2, 3].map((id) => reader.findAfter(0, "one-vote", id, true)!.seq).sort((a, b) => a - b)).toEqual([first, second]);
@@ -101,9 +101,9 @@ it("explains a leader of an old term that is ignored, which as in the paper step
 });
 
 it("gives fields the paper's names, and invents none for a heartbeat", async () => {
-  const { cluster, history } = await simulate(...elected, "put a 1", "0.5 s");
+  const { cluster, eventLog } = await simulate(...elected, "put a 1", "0.5 s");
   const fieldsOf = (type: MessageType): string[] => {
-    const { message } = history.flights.findLast((flight) => flight.type === type && flight.to === 2)!;
+    const { message } = eventLog.flights.findLast((flight) => flight.type === type && flight.to === 2)!;
     return messageFields(message)!.fields.map((field) => field.join(" "));
   };
   expect(fieldsOf(MessageType.APPEND)).toEqual([

@@ -6,7 +6,7 @@ import { playScene } from "../../src/lesson/sceneLesson";
 import { describeFailedElection } from "../../src/model/words/describe/failedElection";
 import { shownVote } from "../../src/model/decisions/election";
 import { filterEventsBefore } from "../../src/model/eventLog/eventFilter";
-import { eventsOfHistory, momentBefore, MomentReader } from "../../src/model/words/moments/moments";
+import { eventsOfEventLog, momentBefore, MomentReader } from "../../src/model/words/moments/moments";
 import { repeatedRun } from "../../src/model/runs/repeatedRun";
 import { listPeers } from "../../src/model/state/regions";
 import { Bug } from "../../src/pb/sessionpb/v1/fault_pb";
@@ -26,7 +26,7 @@ async function watch(title: string, seconds: number) {
   await cluster.send({ case: "reset", value: { run, restorePosition: true } });
   const { seq } = cluster.state.cluster;
   await cluster.send({ case: "step", value: { unit: StepUnit.TIME, nowMicros: run.nowMicros + BigInt(seconds * 1e6) } });
-  const [events, viewpoint] = [eventsOfHistory(cluster.state.history), { regionId: 1, opened }];
+  const [events, viewpoint] = [eventsOfEventLog(cluster.state.eventLog), { regionId: 1, opened }];
   const moments = new MomentReader(events, seq, viewpoint).readThrough(events, events.lastSeq).moments.filter((moment) => moment.seq > seq);
   return { note: scene.note, moments, keySeq, events, viewpoint };
 }
@@ -52,7 +52,7 @@ it("shows the votes of a split vote until it is settled, and lists it once among
   const votesAt = (seq: number, state = events.clusterAt(seq)) => listPeers(state, 1).map((peer) => shownVote(state, peer));
   expect(votesAt(keySeq)).toEqual([0, 0, 0, 3, 2]);
   expect(votesAt(moments.at(-1)!.seq)).toEqual([0, 0, 0, 0, 0]);
-  const listed = filterEventsBefore(cluster.state.history, { groups: null, regionId: 0 }, events.lastSeq, 100);
+  const listed = filterEventsBefore(cluster.state.eventLog, { groups: null, regionId: 0 }, events.lastSeq, 100);
   expect(listed.flatMap(({ context }) => context.failedElection ?? []).map(describeFailedElection)).toEqual([
     "S2 and S3 have two votes each, and need three. Nobody leads term 2.",
   ]);

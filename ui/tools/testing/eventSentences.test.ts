@@ -20,7 +20,7 @@ async function sentencesOf(store: string, lines: readonly string[], micros: numb
   const after = run.cluster.seq;
   for (const line of lines) await run.type(line);
   await run.pass(micros);
-  const events = run.core.state.history.events.filter(({ seq }) => seq > after);
+  const events = run.core.state.eventLog.events.filter(({ seq }) => seq > after);
   return events.map((e) => eventSentence(e)).filter((sentence) => sentence.startsWith(`${store} `));
 }
 

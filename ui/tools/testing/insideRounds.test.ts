@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { dropMessage, duplicateMessage, reverseVote } from "../../src/model/actions/builders";
 import { movesLoop } from "../../src/model/eventLog/movesLoop";
 import { latestRound } from "../../src/model/inside/round";
-import { eventsOfHistory } from "../../src/model/words/moments/moments";
+import { eventsOfEventLog } from "../../src/model/words/moments/moments";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
 import { TypedRun } from "./typedRun";
@@ -19,12 +19,12 @@ test.each([
   const { id, from } = findVote()!;
   await run.core.send({ case: "act", value: { action: change(id) } });
 
-  const { history } = run.core.state;
-  const votes = history.events.filter(
+  const { eventLog } = run.core.state;
+  const votes = eventLog.events.filter(
     (e) => e.kind === "messageSent" && e.storeId === from && e.message?.type === MessageType.VOTE_RESPONSE,
   );
   expect(votes.map((event) => movesLoop(event, from))).toEqual([true, false]);
-  const round = latestRound(eventsOfHistory(history), run.cluster.seq, from, true);
+  const round = latestRound(eventsOfEventLog(eventLog), run.cluster.seq, from, true);
   expect(votes.map(({ event }) => round.events.includes(event))).toEqual([true, false]);
 });
 
@@ -36,8 +36,8 @@ test("the votes that stores send after the user has dropped another are their wo
   await run.core.send({ case: "act", value: { action: dropMessage(findVote()!.id) } });
   while (!findVote()) await run.step(StepUnit.EVENT);
 
-  const { history } = run.core.state;
+  const { eventLog } = run.core.state;
   const { id, from } = findVote()!;
-  const sending = history.events.find(({ kind, messageId }) => kind === "messageSent" && messageId === id)!;
-  expect(latestRound(eventsOfHistory(history), sending.seq, from, true).events).toContain(sending.event);
+  const sending = eventLog.events.find(({ kind, messageId }) => kind === "messageSent" && messageId === id)!;
+  expect(latestRound(eventsOfEventLog(eventLog), sending.seq, from, true).events).toContain(sending.event);
 });

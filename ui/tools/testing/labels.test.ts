@@ -1,13 +1,13 @@
 import { create } from "@bufbuild/protobuf";
 import { beforeAll, expect, test } from "vitest";
 import { duplicateMessage, reverseVote } from "../../src/model/actions/builders";
-import { extendHistory, startHistory } from "../../src/model/eventLog/eventLog";
+import { extendEventLog, startEventLog } from "../../src/model/eventLog/eventLog";
 import { changedEntries, readRecent } from "../../src/model/eventLog/recent";
 import { findLeader } from "../../src/model/state/regions";
 import type { Message } from "../../src/model/state/state";
 import { labelLeaderCounts, labelVotes } from "../../src/model/words/labels/countLabels";
 import { labelText } from "../../src/model/words/labels/label";
-import { eventsOfHistory, MomentReader } from "../../src/model/words/moments/moments";
+import { eventsOfEventLog, MomentReader } from "../../src/model/words/moments/moments";
 import { LossReason, Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { GapSchema, StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
@@ -22,7 +22,7 @@ beforeAll(async () => {
   run = await TypedRun.start();
 });
 
-const recentNow = () => readRecent(run.core.state.history, run.cluster, 1);
+const recentNow = () => readRecent(run.core.state.eventLog, run.cluster, 1);
 
 function inFlight(isAsking = false) {
   const { cluster } = run;
@@ -149,7 +149,7 @@ test.each([
   const { id, from, to } = findGrant()!;
   const reverse = async (messageId: number) => {
     await run.core.send({ case: "act", value: { action: reverseVote(messageId) } });
-    const events = eventsOfHistory(run.core.state.history);
+    const events = eventsOfEventLog(run.core.state.eventLog);
     return new MomentReader(events, 0, { regionId: 1, opened: 0 }).readThrough(events, events.lastSeq).moments.at(-1)!.sentences;
   };
   const says = (answer: string) => expect.stringMatching(`S${from} → S${to} is reversed on its way, and now says: .*${answer}`);
@@ -170,8 +170,8 @@ function lastLiveStep(tell: (script: LiveScript, buffer: EventBuffer) => void): 
   const buffer = new EventBuffer();
   buffer.addKeyframe(script.keyframe(), null);
   tell(script, buffer);
-  const history = extendHistory(startHistory(buffer.clusterAt(buffer.startSeq)), buffer.eventsBetween(buffer.startSeq, buffer.lastSeq));
-  return describeLastStep(readRecent(history, history.end, 1));
+  const eventLog = extendEventLog(startEventLog(buffer.clusterAt(buffer.startSeq)), buffer.eventsBetween(buffer.startSeq, buffer.lastSeq));
+  return describeLastStep(readRecent(eventLog, eventLog.end, 1));
 }
 
 test("just after events were left out, there is no last step", () => {

@@ -1,10 +1,10 @@
 /** What the stage and Step say about real stores, whose events take time and are only partly known. */
 import { beforeAll, expect, test } from "vitest";
-import { extendHistory, startHistory, stateAt } from "../../src/model/eventLog/eventLog";
+import { extendEventLog, startEventLog, stateAt } from "../../src/model/eventLog/eventLog";
 import { readRecent } from "../../src/model/eventLog/recent";
 import { labelVotes } from "../../src/model/words/labels/countLabels";
 import { labelText } from "../../src/model/words/labels/label";
-import { eventsOfHistory, MomentReader } from "../../src/model/words/moments/moments";
+import { eventsOfEventLog, MomentReader } from "../../src/model/words/moments/moments";
 import { EventBuffer } from "../../src/source/events/eventBuffer";
 import { describeLastStep } from "../../src/view/pictures/stage/stageLabels";
 import { explain, folders } from "./explainedLogs";
@@ -17,14 +17,17 @@ beforeAll(async () => {
   for (const folder of folders) {
     const buffer = new EventBuffer(Infinity, Infinity);
     buffer.addSegments((await explain(folder)).recording.segments);
-    const history = extendHistory(startHistory(buffer.clusterAt(buffer.startSeq)), buffer.eventsBetween(buffer.startSeq, buffer.lastSeq));
-    for (const { seq } of history.events) {
-      const cluster = stateAt(history, seq)!;
-      const recent = readRecent(history, cluster, 1);
+    const eventLog = extendEventLog(
+      startEventLog(buffer.clusterAt(buffer.startSeq)),
+      buffer.eventsBetween(buffer.startSeq, buffer.lastSeq),
+    );
+    for (const { seq } of eventLog.events) {
+      const cluster = stateAt(eventLog, seq)!;
+      const recent = readRecent(eventLog, cluster, 1);
       steps.push(describeLastStep({ ...recent, steps: recent.steps.slice(0, 1) }));
       counts.push(...cluster.stores.flatMap(({ peers }) => peers.map((peer) => labelText(labelVotes(peer)[0]))));
     }
-    const events = eventsOfHistory(history);
+    const events = eventsOfEventLog(eventLog);
     const { moments } = new MomentReader(events, events.startSeq, { regionId: 1, opened: 0 }).readThrough(events, events.lastSeq);
     captions.push(...moments.map(({ caption }) => caption));
   }

@@ -71,11 +71,11 @@ test("a request is said to be ignored only if it gets no response, also after a 
       await run.type(line);
       await run.pass(2_500_000);
     }
-    const { history } = run.core.state;
-    for (const { message, timeMicros } of history.events.filter((event) => leaderStillHeard(history, event) > 0)) {
+    const { eventLog } = run.core.state;
+    for (const { message, timeMicros } of eventLog.events.filter((event) => leaderStillHeard(eventLog, event) > 0)) {
       const { from, to, type } = message!;
       const responseType = type === MessageType.VOTE ? MessageType.VOTE_RESPONSE : MessageType.PRE_VOTE_RESPONSE;
-      const responses = history.flights.filter((f) => f.from === to && f.to === from && f.type === responseType);
+      const responses = eventLog.flights.filter((f) => f.from === to && f.to === from && f.type === responseType);
       expect(
         responses.filter(({ sentMicros }) => sentMicros >= timeMicros && sentMicros < timeMicros + 50_000),
         `seed ${seed}`,

@@ -3,13 +3,13 @@ import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { findCommitStatus, storesWithDurableEntry, wasEverCommitted } from "../../src/model/decisions/commit";
 import { findCommitNews } from "../../src/model/decisions/commitProgress";
-import { extendHistory, startHistory, type History } from "../../src/model/eventLog/eventLog";
+import { extendEventLog, startEventLog, type EventLog } from "../../src/model/eventLog/eventLog";
 import { applyEvent, clusterFromKeyframe } from "../../src/model/state/reducer/clusterReducer";
 import { findPeerOn } from "../../src/model/state/regions";
 import { noCluster } from "../../src/model/state/state";
 import { findCommitBlockers } from "../../src/model/words/describe/commitBlockers";
 import { describeLoss, describeVoter } from "../../src/model/words/describe/quorum";
-import { eventsOfHistory, MomentReader } from "../../src/model/words/moments/moments";
+import { eventsOfEventLog, MomentReader } from "../../src/model/words/moments/moments";
 import { RuleReader } from "../../src/model/words/rules/ruleReader";
 import { eventsOf, Past } from "../../src/model/words/why/past";
 import { questionsAbout } from "../../src/model/words/why/questions";
@@ -19,10 +19,10 @@ import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { analyzer } from "./analyzer";
 import { entry, EventScript, peerId, put, region, storeStates } from "./eventScript";
 
-const historyOf = (script: EventScript): History => extendHistory(startHistory(noCluster), script.events);
+const eventLogOf = (script: EventScript): EventLog => extendEventLog(startEventLog(noCluster), script.events);
 
 function lastCaption(script: EventScript): string | undefined {
-  const events = eventsOfHistory(historyOf(script));
+  const events = eventsOfEventLog(eventLogOf(script));
   return new MomentReader(events, 0, { regionId: 1, opened: 0 }).readThrough(events, events.lastSeq).moments.at(-1)?.caption;
 }
 
@@ -70,7 +70,7 @@ test.each([
   const script = withBusyDisk(receivesEntry);
   ask(script, 0n, 0n);
   script.send(10, 2, 1, MessageType.VOTE_RESPONSE, { term: 3n, reject: true });
-  const [question] = questionsAbout(new Past(eventsOf(historyOf(script))), { kind: "event", seq: script.seq }, 1);
+  const [question] = questionsAbout(new Past(eventsOf(eventLogOf(script))), { kind: "event", seq: script.seq }, 1);
   expect(question.answer().steps.at(-1)?.sentence).toContain(words);
 });
 
@@ -98,7 +98,7 @@ test("the vote of a peer that the request has created is marked", () => {
     script.changeRole(2, Role.FOLLOWER, 3, { vote: 1, termBefore: 0 }),
   ];
   for (const event of results) Object.assign(event, { step, timeMicros });
-  const events = eventsOfHistory(historyOf(script));
+  const events = eventsOfEventLog(eventLogOf(script));
   const { turns } = new RuleReader(events, 0, { regionId: 1, isSimulated: true }).readThrough(events, events.lastSeq);
   expect(turns.at(-1)?.applications.map(({ sentence }) => sentence)).toContain("votedFor was empty in term 3, and is now S1.");
 });
@@ -243,7 +243,7 @@ test("Why? gives the reason of a peer that the request has created", () => {
   ask(script, 0n, 0n);
   script.add(2, { case: "peerCreated", value: { peer: { ...storeStates(3)[1].peers[0], uninitialized: true } } });
   script.send(10, 2, 1, MessageType.VOTE_RESPONSE, { term: 3n, reject: true });
-  const [question] = questionsAbout(new Past(eventsOf(historyOf(script))), { kind: "event", seq: script.seq }, 1);
+  const [question] = questionsAbout(new Past(eventsOf(eventLogOf(script))), { kind: "event", seq: script.seq }, 1);
   expect(question.answer().steps.at(-1)?.sentence).toContain("the two logs end alike");
 });
 

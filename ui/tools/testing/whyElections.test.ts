@@ -1,6 +1,6 @@
 import { beforeAll, beforeEach, expect, test } from "vitest";
 import { duplicateMessage, reverseVote } from "../../src/model/actions/builders";
-import type { HistoryEvent } from "../../src/model/eventLog/loggedEvent";
+import type { LoggedEvent } from "../../src/model/eventLog/loggedEvent";
 import type { Selection } from "../../src/model/navigation/selection";
 import { eventSentence } from "../../src/model/words/describe/events";
 import type { Answer } from "../../src/model/words/why/answer";
@@ -16,11 +16,11 @@ beforeAll(async () => {
 });
 beforeEach(() => run.elect(({ raft }) => Object.assign(raft!, { preVote: false, checkQuorum: false, leaseReads: false })));
 
-const events = (): readonly HistoryEvent[] => run.core.state.history.events;
+const events = (): readonly LoggedEvent[] => run.core.state.eventLog.events;
 const sentencesOf = ({ steps }: Answer): string[] => steps.map(({ sentence }) => sentence);
 
 function ask(about: Selection): Answer {
-  return questionsAbout(new Past(eventsOf(run.core.state.history)), about, 1)[0].answer();
+  return questionsAbout(new Past(eventsOf(run.core.state.eventLog)), about, 1)[0].answer();
 }
 
 /** S2 asks for votes in term 2, and in term 3 before any answer has arrived. */

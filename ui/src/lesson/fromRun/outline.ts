@@ -1,6 +1,6 @@
 /** Divides a transcript into the steps of a lesson, and chooses the sentences that each one tells. */
 import { t } from "../../i18n";
-import type { HistoryEvent } from "../../model/eventLog/eventLog";
+import type { LoggedEvent } from "../../model/eventLog/eventLog";
 import { shorten } from "../../model/state/bytes";
 import { findPeerOn } from "../../model/state/regions";
 import type { Cluster } from "../../model/state/state";
@@ -59,7 +59,7 @@ export interface Passage {
   until?: Stop;
 }
 
-function weighEvent({ event: { body }, storeId }: HistoryEvent, end: Cluster): number {
+function weighEvent({ event: { body }, storeId }: LoggedEvent, end: Cluster): number {
   switch (body.case) {
     case "violation":
       return weights.violation;
@@ -104,7 +104,7 @@ function heaviest<Item>(items: readonly Item[], weigh: (item: Item) => number): 
 }
 
 /** The event by which all that a moment says has happened. */
-function lastToldEvent({ events }: Moment, transcript: Transcript): HistoryEvent {
+function lastToldEvent({ events }: Moment, transcript: Transcript): LoggedEvent {
   const last = heaviest(events, ({ seq }) => seq)!;
   const { body } = last.event;
   const isOnlyCommit = events.length === 1 && body.case === "applied";

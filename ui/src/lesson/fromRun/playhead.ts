@@ -3,7 +3,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { fromCore } from "../../i18n";
 import type { CommandLimits } from "../../model/command/limits";
 import { limitsOf } from "../../model/command/limitsOf";
-import { historyEventsMax, type History } from "../../model/eventLog/eventLog";
+import { loggedEventsMax, type EventLog } from "../../model/eventLog/eventLog";
 import type { Cluster } from "../../model/state/state";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { Pace, StepUnit, type Reply, type WatchSchema } from "../../pb/sessionpb/v1/session_pb";
@@ -13,8 +13,8 @@ import type { Command } from "./actionLines";
 
 type Watch = MessageInitShape<typeof WatchSchema>;
 
-/** The history must still have all events of a stretch when they are read. */
-const stretchEventsMax = historyEventsMax / 2;
+/** The event log must still have all events of a stretch when they are read. */
+const stretchEventsMax = loggedEventsMax / 2;
 /** The watch that pauses. The ids of the others follow it. */
 const goalId = 1;
 
@@ -33,8 +33,8 @@ export class Playhead {
     return this.#core.state.cluster;
   }
 
-  get history(): History {
-    return this.#core.state.history;
+  get eventLog(): EventLog {
+    return this.#core.state.eventLog;
   }
 
   /** The last event that has been shown. Later ones of the same step may be pending. */

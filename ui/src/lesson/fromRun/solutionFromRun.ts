@@ -53,10 +53,10 @@ export async function solutionFromRun(
  * The earliest event at which the task may have begun, because a run's position does not say how
  * much of its last step was shown. 0 if time has passed since that step.
  */
-function firstSeqOfInstant({ history, seq, micros }: Playhead): number {
-  const last = eventAt(history, seq);
+function firstSeqOfInstant({ eventLog, seq, micros }: Playhead): number {
+  const last = eventAt(eventLog, seq);
   if (last?.timeMicros !== micros) return 0;
-  return history.events.find(({ step, timeMicros }) => step === last.step && timeMicros === micros)!.seq;
+  return eventLog.events.find(({ step, timeMicros }) => step === last.step && timeMicros === micros)!.seq;
 }
 
 /**

@@ -1,6 +1,6 @@
 /** The places at which a script has to stop, and the conditions that a person would write there. */
 import { eventCondition } from "../../model/command/eventCondition";
-import type { HistoryEvent } from "../../model/eventLog/eventLog";
+import type { LoggedEvent } from "../../model/eventLog/eventLog";
 import { findPeerOn } from "../../model/state/regions";
 import type { Cluster, Peer } from "../../model/state/state";
 import { Role, type RoleChanged } from "../../pb/sessionpb/v1/event_pb";
@@ -24,7 +24,7 @@ const counts = ["two", "three", "four", "five", "six", "seven", "eight", "nine"]
 const clientConditions = ["the client is answered", "the client gives up", "a command succeeds"];
 
 /** The best come first. after: the cluster at the end of the event's step. */
-export function guessConditions(event: HistoryEvent, after: Cluster): string[] {
+export function guessConditions(event: LoggedEvent, after: Cluster): string[] {
   if (event.kind === "operationEnded") return event.group === "client" ? clientConditions : [];
   if (event.regionId > firstRegionId) return [];
   const peer = findPeerOn(after, event.storeId, firstRegionId);
@@ -36,7 +36,7 @@ export function guessConditions(event: HistoryEvent, after: Cluster): string[] {
   return conditions.filter((text) => text !== "" && !/\bentry 0\b/.test(text));
 }
 
-function peerConditions({ event: { body } }: HistoryEvent, peer: Peer, stores: number): string[] {
+function peerConditions({ event: { body } }: LoggedEvent, peer: Peer, stores: number): string[] {
   const store = `S${peer.storeId}`;
   switch (body.case) {
     case "roleChanged":

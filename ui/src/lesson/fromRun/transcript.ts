@@ -3,9 +3,9 @@
  * from this repetition, so they are true even if something of the run is left out.
  */
 import { t, tn } from "../../i18n";
-import { eventAt, firstSeq, type History, type HistoryEvent } from "../../model/eventLog/eventLog";
+import { eventAt, firstSeq, type EventLog, type LoggedEvent } from "../../model/eventLog/eventLog";
 import { formatDuration } from "../../model/words/format";
-import { eventsOfHistory, MomentReader, type Moment } from "../../model/words/moments/moments";
+import { eventsOfEventLog, MomentReader, type Moment } from "../../model/words/moments/moments";
 import type { Action, Run } from "../../pb/sessionpb/v1/run_pb";
 import { splitAction, writeCommand, type Command } from "./actionLines";
 import { nameAction } from "./actionNames";
@@ -31,7 +31,7 @@ export interface Transcript {
   readonly setup: readonly Command[];
   readonly episodes: readonly Episode[];
   /** The event at which a store last committed an entry, which is before it applies it. */
-  findCommit(storeId: number, index: bigint): HistoryEvent | undefined;
+  findCommit(storeId: number, index: bigint): LoggedEvent | undefined;
   readonly leftOut: readonly string[];
 }
 
@@ -55,7 +55,7 @@ export function transcribe(run: Run, playhead: Playhead, from: Beginning): Promi
 class Transcriber {
   readonly #playhead: Playhead;
   readonly #reader: MomentReader;
-  readonly #commits = new Map<string, HistoryEvent>();
+  readonly #commits = new Map<string, LoggedEvent>();
   readonly #leftOut = new Set<string>();
   readonly #episodes: Episode[] = [];
   #isExact: boolean;
@@ -63,12 +63,12 @@ class Transcriber {
   #current: { readonly command?: Command; readonly beginMicros: number; readonly seq: number };
 
   constructor(playhead: Playhead, isExact: boolean) {
-    const { history, seq, micros } = playhead;
+    const { eventLog, seq, micros } = playhead;
     const viewpoint = { regionId: firstRegionId, opened: 0 };
     this.#playhead = playhead;
     this.#isExact = isExact;
     this.#current = { beginMicros: micros, seq };
-    this.#reader = new MomentReader(eventsOfHistory(history), seq, viewpoint);
+    this.#reader = new MomentReader(eventsOfEventLog(eventLog), seq, viewpoint);
   }
 
   async transcribe(run: Run, from: Beginning): Promise<Transcript> {
@@ -93,13 +93,13 @@ class Transcriber {
   }
 
   #read(): void {
-    const { history, seq } = this.#playhead;
-    for (const event of eventsFrom(history, this.#reader.seq + 1)) {
+    const { eventLog, seq } = this.#playhead;
+    for (const event of eventsFrom(eventLog, this.#reader.seq + 1)) {
       const { body } = event.event;
       if (body.case !== "committed" || event.regionId !== firstRegionId) continue;
       this.#commits.set(`${event.storeId} ${body.value.index}`, event);
     }
-    this.#reader.skimThrough(history, seq);
+    this.#reader.skimThrough(eventLog, seq);
   }
 
   /** Gives the run's actions from one on. Returns where the lesson ends. */
@@ -189,18 +189,18 @@ class Transcriber {
 
   /** The stop for a command. It has no leeway, or the run would go another way. */
   #stopHere(): Stop {
-    const { seq, micros, history, cluster } = this.#playhead;
-    const last = eventAt(history, seq);
+    const { seq, micros, eventLog, cluster } = this.#playhead;
+    const last = eventAt(eventLog, seq);
     if (last?.timeMicros !== micros) {
       return { seq, seqMin: seq + 1, micros, conditions: [], times: { min: micros, max: micros } };
     }
     // A command shows the rest of its step, so any event of that step will do.
-    const isInStep = (other: number): boolean => eventAt(history, other)?.step === last.step;
+    const isInStep = (other: number): boolean => eventAt(eventLog, other)?.step === last.step;
     let seqMin = seq;
     while (seqMin - 1 > this.#current.seq && isInStep(seqMin - 1)) seqMin--;
     // A change of state says more than the messages that come with it.
-    const rank = ({ message }: HistoryEvent): number => (message ? 1 : 0);
-    const events = eventsFrom(history, seqMin).sort((a, b) => rank(a) - rank(b));
+    const rank = ({ message }: LoggedEvent): number => (message ? 1 : 0);
+    const events = eventsFrom(eventLog, seqMin).sort((a, b) => rank(a) - rank(b));
     const conditions = new Set(events.flatMap((event) => guessConditions(event, cluster)));
     return { seq, seqMin, micros, conditions: [...conditions] };
   }
@@ -218,8 +218,8 @@ class Transcriber {
   }
 }
 
-function eventsFrom(history: History, seq: number): HistoryEvent[] {
-  return history.events.slice(seq - firstSeq(history));
+function eventsFrom(eventLog: EventLog, seq: number): LoggedEvent[] {
+  return eventLog.events.slice(seq - firstSeq(eventLog));
 }
 
 function describeAhead(count: number): string {

@@ -131,7 +131,7 @@ export class ScriptWriter {
     const fits = (seq: number | undefined): boolean => {
       if (seq === undefined || seq < stop.seqMin) return false;
       // A command is read before the rest of the step is shown, so it may not know a message yet.
-      return !command || playsAsWritten(command, playhead.limitsAt(stateAt(playhead.history, seq)!));
+      return !command || playsAsWritten(command, playhead.limitsAt(stateAt(playhead.eventLog, seq)!));
     };
     const at = metSeqs.findIndex(fits);
     if (at < 0) return false;

@@ -6,7 +6,7 @@ import { ActionSchema } from "../../pb/sessionpb/v1/run_pb";
 import { FrameSchema } from "../../pb/sessionpb/v1/session_pb";
 import { localMicros, skewMicros } from "../state/clock";
 import { describeFilter, describePartition } from "../words/describe";
-import { extendHistory, startHistory } from "../eventLog/eventLog";
+import { extendEventLog, startEventLog } from "../eventLog/eventLog";
 import { applyFrame, noSessionState } from "../eventLog/sessionState";
 import { changedLinks, findPartition, type LinkState } from "../state/linkState";
 import { positionOnLink } from "../state/messagePosition";
@@ -22,7 +22,7 @@ function clusterAfter(script: EventScript): Cluster {
 }
 
 function transcript(script: EventScript): string[] {
-  return extendHistory(startHistory(noCluster), script.events).events.map((e) => eventSentence(e)).slice(1);
+  return extendEventLog(startEventLog(noCluster), script.events).events.map((e) => eventSentence(e)).slice(1);
 }
 
 const link = (from: number, to: number, more: object = { cut: true }) => ({ fromStore: BigInt(from), toStore: BigInt(to), ...more });
@@ -41,7 +41,7 @@ describe("position of a message", () => {
     expect(positionOnLink(m, 5500)).toBeCloseTo(0.625);
   });
 
-  test("a message from a keyframe takes its path from the history", () => {
+  test("a message from a keyframe takes its path from the event log", () => {
     const script = new EventScript();
     script.send(1, 1, 2, MessageType.APPEND, { sentMicros: 2000n, dueMicros: 6000n });
     script.add(0, { case: "messageHeld", value: { id: 1n, reason: HoldReason.USER } });
@@ -57,7 +57,7 @@ describe("position of a message", () => {
     expect(on.cluster.messages).toEqual(forth.cluster.messages);
   });
 
-  test("a held message without history is placed according to its hold reason", () => {
+  test("a held message without event log is placed according to its hold reason", () => {
     const at = (held: HoldReason) =>
       positionOnLink(clusterFromKeyframe(create(KeyframeSchema, { ...keyframe(9), messages: [message(1, 1, 2, MessageType.APPEND, 0, { held })] })).messages[0], 9000);
     expect([HoldReason.FILTER, HoldReason.USER, HoldReason.CLOGGED, HoldReason.PAUSED].map(at)).toEqual([0, 0.5, 1, 1]);

@@ -1,9 +1,9 @@
 /** The condition that is true when something like an event happens again; "" if there is none. */
 import { Role, SnapshotStage } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import type { HistoryEvent } from "../eventLog/eventLog";
+import type { LoggedEvent } from "../eventLog/eventLog";
 
-export function eventCondition({ event: { body }, storeId, regionId, message, group }: HistoryEvent): string {
+export function eventCondition({ event: { body }, storeId, regionId, message, group }: LoggedEvent): string {
   const store = `S${storeId}`;
   // Conditions are about the first region.
   if (regionId > 1) return "";

@@ -2,7 +2,7 @@
 import { t } from "../../i18n";
 import { storeName } from "../words/describe/names";
 import { formatRequest } from "../state/requests";
-import type { History } from "../eventLog/eventLog";
+import type { EventLog } from "../eventLog/eventLog";
 import { changedLinks } from "../state/linkState";
 import { findLeader } from "../state/regions";
 import type { Cluster } from "../state/state";
@@ -17,8 +17,8 @@ export interface Suggestion {
 const quietMicrosMin = 1_500_000;
 
 /** null while something is happening, and after everything has been tried. */
-export function suggestCommand(cluster: Cluster, history: History, regionId: number, nowMicros: number): Suggestion | null {
-  const { operations, marks, elections } = history;
+export function suggestCommand(cluster: Cluster, eventLog: EventLog, regionId: number, nowMicros: number): Suggestion | null {
+  const { operations, marks, elections } = eventLog;
   const busy = operations.some((o) => o.endedSeq === 0) || (cluster.config?.workloads ?? []).length > 0;
   const lastMicros = Math.max(operations.at(-1)?.operation.endedMicros ?? 0, marks.at(-1)?.timeMicros ?? 0, elections.at(-1)?.timeMicros ?? 0);
   if (busy || nowMicros < lastMicros + quietMicrosMin) return null;

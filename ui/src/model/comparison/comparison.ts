@@ -1,7 +1,7 @@
 /** What is different between two runs at the same time, for a reader who sees both. */
 import { fromCore, t, tc, tn } from "../../i18n";
 import { CommittedLog } from "../decisions/commit";
-import type { HistoryEvent } from "../eventLog/loggedEvent";
+import type { LoggedEvent } from "../eventLog/loggedEvent";
 import { countAllClients } from "../actions/workloadSettings";
 import { eventSentence } from "../words/describe/events";
 import { formatCount, formatDuration, formatList, formatSeconds, formatSize } from "../words/format";
@@ -74,7 +74,7 @@ function describeCommitted({ committed: index }: Outcome, { committed: otherInde
 }
 
 /** The first event that only one of the runs has. If they go different ways at the same time, both are given. */
-export function describeFirstDifference(here: HistoryEvent | undefined, there: HistoryEvent | undefined): string {
+export function describeFirstDifference(here: LoggedEvent | undefined, there: LoggedEvent | undefined): string {
   const first = !there || (here && here.timeMicros <= there.timeMicros) ? here : there;
   if (!first) return "";
   const values = { time: formatSeconds(first.timeMicros), event: eventSentence(first) };

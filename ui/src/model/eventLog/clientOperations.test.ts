@@ -11,7 +11,7 @@ import { bugGroups, bugDescriptions } from "../words/describe/plantedBugs";
 import { applyEvent, operationsMax } from "../state/reducer/clusterReducer";
 import { noCluster, type Operation } from "../state/state";
 import { put, EventScript } from "../../../tools/testing/eventScript";
-import { truncateHistory, extendHistory, startHistory } from "./eventLog";
+import { truncateEventLog, extendEventLog, startEventLog } from "./eventLog";
 import { mergeOperations } from "./knownOperations";
 
 const ok = create(RaftCommandResponseSchema, { responses: [{ response: { case: "put", value: {} } }] });
@@ -33,10 +33,10 @@ describe("operations", () => {
     ask(script, 1, 3);
     const eventsBefore = script.events.slice();
     answer(script, 1);
-    const history = extendHistory(startHistory(noCluster), script.events);
-    expect(history.operations.map((o) => [o.id, o.operation.workloadClient, o.startedSeq, o.endedSeq])).toEqual([[1, 3, 2, 3]]);
+    const eventLog = extendEventLog(startEventLog(noCluster), script.events);
+    expect(eventLog.operations.map((o) => [o.id, o.operation.workloadClient, o.startedSeq, o.endedSeq])).toEqual([[1, 3, 2, 3]]);
     const at = eventsBefore.reduce(applyEvent, noCluster);
-    const [open] = truncateHistory(history, at).operations;
+    const [open] = truncateEventLog(eventLog, at).operations;
     expect([open.endedSeq, open.operation.response]).toEqual([0, null]);
   });
 
@@ -46,9 +46,9 @@ describe("operations", () => {
     script.add(2, { case: "operationSent", value: { id: 1n, toStore: 2n } });
     const [, waiting, sent] = script.events.map((_, i) => script.events.slice(0, i + 1).reduce(applyEvent, noCluster).operations[0]);
     expect([describeDestination(waiting), describeDestination(sent)]).toEqual(["waiting for a leader", "at S2"]);
-    const history = extendHistory(startHistory(noCluster), script.events);
-    expect(history.operations[0].operation.toStore).toBe(2);
-    expect(history.events.slice(1).map((e) => `${e.group}: ${eventSentence(e)}`)).toEqual([
+    const eventLog = extendEventLog(startEventLog(noCluster), script.events);
+    expect(eventLog.operations[0].operation.toStore).toBe(2);
+    expect(eventLog.events.slice(1).map((e) => `${e.group}: ${eventSentence(e)}`)).toEqual([
       "client: Client waits for a leader: put k v",
       "client: Client sends S2: put k v",
     ]);
@@ -73,7 +73,7 @@ describe("operations", () => {
     ask(script, 1);
     ask(script, 2, 4);
     ask(script, 3, 4, 2);
-    const { events } = extendHistory(startHistory(noCluster), script.events);
+    const { events } = extendEventLog(startEventLog(noCluster), script.events);
     expect(events.slice(1).map((e) => `${e.group}: ${eventSentence(e)}`)).toEqual([
       "client: Client sends S1: put k1 v",
       "workloads: Client 4 sends S1: put k2 v",
@@ -81,10 +81,10 @@ describe("operations", () => {
     ]);
   });
 
-  test("checked operations that the history has dropped are listed before the remembered ones", () => {
+  test("checked operations that the event log has dropped are listed before the remembered ones", () => {
     const script = new EventScript();
     ask(script, 7, 1);
-    const { operations } = extendHistory(startHistory(noCluster), script.events);
+    const { operations } = extendEventLog(startEventLog(noCluster), script.events);
     const checked = new Map<number, Operation>([2, 7, 9].map((id) => [id, { ...operations[0].operation, id }]));
     // 9 began later than what is known now: it is of another future.
     expect(mergeOperations(operations, checked).map((o) => o.id)).toEqual([2, 7]);

@@ -1,6 +1,6 @@
 /** Selects the events that the list of events shows. */
 import { isInteresting } from "./interestingEvents";
-import { eventGroups, type EventGroup, type History, type HistoryEvent } from "./eventLog";
+import { eventGroups, type EventGroup, type EventLog, type LoggedEvent } from "./eventLog";
 
 export interface EventFilter {
   /** null: elections, commands, faults, violations, and changes of members and regions. */
@@ -14,7 +14,7 @@ export interface EventFilter {
 /** Everything that a reader can follow step by step. */
 export const groupsInDetail: ReadonlySet<EventGroup> = new Set(eventGroups.filter((g) => g !== "ticks" && g !== "workloads"));
 
-export function matchesFilter(event: HistoryEvent, { groups, regionId, hasHistory }: EventFilter): boolean {
+export function matchesFilter(event: LoggedEvent, { groups, regionId, hasHistory }: EventFilter): boolean {
   const isImportant = matters(event) && (!hasHistory || addsToHistory(event));
   const listed = groups ? groups.has(event.group) : isImportant;
   const endsElection = event.context.failedElection !== undefined && (groups?.has("roles") ?? !hasHistory);
@@ -22,21 +22,21 @@ export function matchesFilter(event: HistoryEvent, { groups, regionId, hasHistor
 }
 
 /** Reports whether an event is one of those that a reader should see in any case. */
-export function matters({ group, kind, event, context }: HistoryEvent): boolean {
+export function matters({ group, kind, event, context }: LoggedEvent): boolean {
   // That events were left out is said once, on the stage.
   if (event.body.case === "storeStateReported") return !event.body.value.store?.up || context.silentMicros !== undefined;
   return group === "client" || kind === "runStarted" || (group !== "workloads" && isInteresting(event));
 }
 
 /** No journal has the commands and faults that come from a page, or what etcd has logged. */
-function addsToHistory({ group, kind }: HistoryEvent): boolean {
+function addsToHistory({ group, kind }: LoggedEvent): boolean {
   return group === "client" || kind === "settingsChanged" || kind === "storePaused" || kind === "storeResumed" || kind === "foundInLog";
 }
 
 /** Matching events up to seq and not before seqMin, newest first; at most `max`. */
-export function filterEventsBefore(history: History, filter: EventFilter, seq: number, max = 2, seqMin = 0): HistoryEvent[] {
-  const events = history.events;
-  const listed: HistoryEvent[] = [];
+export function filterEventsBefore(eventLog: EventLog, filter: EventFilter, seq: number, max = 2, seqMin = 0): LoggedEvent[] {
+  const events = eventLog.events;
+  const listed: LoggedEvent[] = [];
   if (events.length === 0) return listed;
   const from = Math.max(0, seqMin - events[0].seq);
   for (let at = Math.min(events.length - 1, seq - events[0].seq); at >= from && listed.length < max; at--) {
@@ -47,9 +47,9 @@ export function filterEventsBefore(history: History, filter: EventFilter, seq: n
 
 /** The list is counted after every command, so the counts of whole blocks of events are kept, by the last event of each. */
 const blockEvents = 256;
-const blockCounts = new WeakMap<HistoryEvent, EventFilter & { readonly count: number }>();
+const blockCounts = new WeakMap<LoggedEvent, EventFilter & { readonly count: number }>();
 
-function countBlock(events: readonly HistoryEvent[], from: number, to: number, filter: EventFilter): number {
+function countBlock(events: readonly LoggedEvent[], from: number, to: number, filter: EventFilter): number {
   const { groups, regionId, hasHistory } = filter;
   const last = events[to - 1];
   const isWhole = to - from === blockEvents;
@@ -62,7 +62,7 @@ function countBlock(events: readonly HistoryEvent[], from: number, to: number, f
   return count;
 }
 
-export function countFilteredEvents({ events }: History, filter: EventFilter, seq: number): number {
+export function countFilteredEvents({ events }: EventLog, filter: EventFilter, seq: number): number {
   const end = Math.min(events.length, seq + 1 - (events[0]?.seq ?? 0));
   let total = 0;
   for (let from = 0, to = 0; from < end; from = to) {
@@ -73,7 +73,7 @@ export function countFilteredEvents({ events }: History, filter: EventFilter, se
 }
 
 /** Reports whether a message of the region was delivered or lost after an event. */
-export function hasMessageEnded(events: readonly HistoryEvent[], after: number, regionId: number): boolean {
+export function hasMessageEnded(events: readonly LoggedEvent[], after: number, regionId: number): boolean {
   for (let at = events.length - 1; at >= 0 && events[at].seq > after; at--) {
     const event = events[at];
     if ((event.kind === "messageDelivered" || event.kind === "messageLost") && event.regionId === regionId) return true;

@@ -1,6 +1,6 @@
 /**
  * The part of a run that the page remembers, arranged so that the diagram and the list of events can draw from it
- * directly. Immutable: extendHistory and truncateHistory return new values that share what has not changed. Events
+ * directly. Immutable: extendEventLog and truncateEventLog return new values that share what has not changed. Events
  * have no gaps between firstSeq and lastSeq. After going back in time, those after the cluster's own seq lie ahead
  * and are drawn dimmed.
  */
@@ -9,28 +9,28 @@ import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { replaceById } from "../collections/binarySearch";
 import { applyEvent } from "../state/reducer/clusterReducer";
 import type { Cluster } from "../state/state";
-import { eventContext, HistoryEvent, type EventKind } from "./loggedEvent";
+import { eventContext, LoggedEvent, type EventKind } from "./loggedEvent";
 import { flightsAt, newFlight, withNewPath, type Flight } from "./messageFlights";
 import { newOperationSpan, operationsAt, withoutAbandoned, type OperationSpan } from "./operationSpans";
 import { roleSpansAfter, roleSpansAt, startRoleSpans, updateRoleSpans, type RoleSpan, type RoleSpans } from "./roleSpans";
 
-export { eventGroups, HistoryEvent, type EventGroup } from "./loggedEvent";
+export { eventGroups, LoggedEvent, type EventGroup } from "./loggedEvent";
 export type { Flight } from "./messageFlights";
 export type { OperationSpan } from "./operationSpans";
 export { roleSpanKey, type RoleSpan } from "./roleSpans";
 
-export interface History {
+export interface EventLog {
   /** Ascending by seq, without gaps. */
-  readonly events: readonly HistoryEvent[];
+  readonly events: readonly LoggedEvent[];
   /** Ascending by message id, which is the order of sending. */
   readonly flights: readonly Flight[];
   /** Ascending by operation id, which is the order of their starts. */
   readonly operations: readonly OperationSpan[];
   readonly roleSpans: RoleSpans;
   /** Crashes, restarts, pauses, election timeouts, changed settings and violations: the diagram's vertical marks. */
-  readonly marks: readonly HistoryEvent[];
+  readonly marks: readonly LoggedEvent[];
   /** Role changes to leader. */
-  readonly elections: readonly HistoryEvent[];
+  readonly elections: readonly LoggedEvent[];
   /** The state before the first event, and after every hundred events, for stateAt. */
   readonly states: readonly Cluster[];
   /** The state after the last event. */
@@ -38,7 +38,7 @@ export interface History {
 }
 
 /** How many events to keep, unless the caller needs fewer. Older ones are dropped a quarter of that at a time. */
-export const historyEventsMax = 12_000;
+export const loggedEventsMax = 12_000;
 const eventsBetweenStates = 100;
 
 const markKinds: ReadonlySet<EventKind> = new Set<EventKind>([
@@ -63,8 +63,8 @@ const markKinds: ReadonlySet<EventKind> = new Set<EventKind>([
   "diskCorrupted",
 ]);
 
-/** Starts a history with the state from a keyframe. later: one of the same branch that ends later. */
-export function startHistory(cluster: Cluster, later?: History): History {
+/** Starts an event log with the state from a keyframe. later: one of the same branch that ends later. */
+export function startEventLog(cluster: Cluster, later?: EventLog): EventLog {
   return {
     events: [],
     flights: cluster.messages.map((m) => newFlight(m, cluster.seq)),
@@ -77,81 +77,81 @@ export function startHistory(cluster: Cluster, later?: History): History {
   };
 }
 
-export function firstSeq(history: History): number {
-  return history.events.length > 0 ? history.events[0].seq : history.end.seq + 1;
+export function firstSeq(eventLog: EventLog): number {
+  return eventLog.events.length > 0 ? eventLog.events[0].seq : eventLog.end.seq + 1;
 }
 
-export function lastSeq(history: History): number {
-  return history.end.seq;
+export function lastSeq(eventLog: EventLog): number {
+  return eventLog.end.seq;
 }
 
-/** The event with this number, if the history still has it. */
-export function eventAt(history: History, seq: number): HistoryEvent | undefined {
-  return history.events[seq - firstSeq(history)];
+/** The event with this number, if the event log still has it. */
+export function eventAt(eventLog: EventLog, seq: number): LoggedEvent | undefined {
+  return eventLog.events[seq - firstSeq(eventLog)];
 }
 
-/** The state just after an event, if the history reaches back to it. */
-export function stateAt(history: History, seq: number): Cluster | undefined {
-  const known = history.states.findLast((s) => s.seq <= seq);
-  return known && history.events.slice(known.seq + 1 - firstSeq(history), seq + 1 - firstSeq(history)).reduce((state, e) => applyEvent(state, e.event), known);
+/** The state just after an event, if the event log reaches back to it. */
+export function stateAt(eventLog: EventLog, seq: number): Cluster | undefined {
+  const known = eventLog.states.findLast((s) => s.seq <= seq);
+  return known && eventLog.events.slice(known.seq + 1 - firstSeq(eventLog), seq + 1 - firstSeq(eventLog)).reduce((state, e) => applyEvent(state, e.event), known);
 }
 
 /**
  * Appends the events that follow the last one and skips those already known. `end` of the result is the state after the
  * last event.
  */
-export function extendHistory(history: History, events: readonly Event[], eventsMax = historyEventsMax): History {
-  const last = lastSeq(history);
+export function extendEventLog(eventLog: EventLog, events: readonly Event[], eventsMax = loggedEventsMax): EventLog {
+  const last = lastSeq(eventLog);
   const fresh = events.length > 0 && Number(events[0].seq) > last ? events : events.filter((e) => Number(e.seq) > last);
-  if (fresh.length === 0) return history;
+  if (fresh.length === 0) return eventLog;
   const draft: Draft = {
-    ...history,
-    flights: history.flights.slice(),
-    operations: history.operations.slice(),
-    roleSpans: new Map(history.roleSpans),
-    marks: history.marks.slice(),
-    elections: history.elections.slice(),
+    ...eventLog,
+    flights: eventLog.flights.slice(),
+    operations: eventLog.operations.slice(),
+    roleSpans: new Map(eventLog.roleSpans),
+    marks: eventLog.marks.slice(),
+    elections: eventLog.elections.slice(),
   };
   // They are appended all at once, because there are thousands before them.
-  draft.events = history.events.concat(fresh.map((event) => addEvent(draft, event)));
+  draft.events = eventLog.events.concat(fresh.map((event) => addEvent(draft, event)));
   return draft.events.length > 1.25 * eventsMax ? dropOldest(draft, eventsMax) : draft;
 }
 
 /** Drops everything after an event, because a branch begins there. `at` is the state just after that event. */
-export function truncateHistory(history: History, at: Cluster): History {
-  if (at.seq >= lastSeq(history)) return history;
-  if (at.seq < firstSeq(history) - 1) return startHistory(at);
-  const keep = (e: HistoryEvent) => e.seq <= at.seq;
+export function truncateEventLog(eventLog: EventLog, at: Cluster): EventLog {
+  if (at.seq >= lastSeq(eventLog)) return eventLog;
+  if (at.seq < firstSeq(eventLog) - 1) return startEventLog(at);
+  const keep = (e: LoggedEvent) => e.seq <= at.seq;
   return {
-    events: history.events.slice(0, at.seq - firstSeq(history) + 1),
-    flights: flightsAt(history.flights, at.seq),
-    operations: operationsAt(history.operations, at.seq),
-    roleSpans: roleSpansAt(history.roleSpans, at.seq),
-    marks: history.marks.filter(keep),
-    elections: history.elections.filter(keep),
-    states: history.states.filter((s) => s.seq <= at.seq),
+    events: eventLog.events.slice(0, at.seq - firstSeq(eventLog) + 1),
+    flights: flightsAt(eventLog.flights, at.seq),
+    operations: operationsAt(eventLog.operations, at.seq),
+    roleSpans: roleSpansAt(eventLog.roleSpans, at.seq),
+    marks: eventLog.marks.filter(keep),
+    elections: eventLog.elections.filter(keep),
+    states: eventLog.states.filter((s) => s.seq <= at.seq),
     end: at,
   };
 }
 
-/** A history that nobody else has seen yet, so it can be changed. */
-interface Draft extends History {
-  events: readonly HistoryEvent[];
+/** An event log that nobody else has seen yet, so it can be changed. */
+interface Draft extends EventLog {
+  events: readonly LoggedEvent[];
   readonly flights: Flight[];
   readonly operations: OperationSpan[];
   readonly roleSpans: Map<string, readonly RoleSpan[]>;
-  readonly marks: HistoryEvent[];
-  readonly elections: HistoryEvent[];
+  readonly marks: LoggedEvent[];
+  readonly elections: LoggedEvent[];
   states: readonly Cluster[];
   end: Cluster;
 }
 
 /** Applies an event to all parts of a draft but its list of events, and returns it for that list. */
-function addEvent(draft: Draft, event: Event): HistoryEvent {
+function addEvent(draft: Draft, event: Event): LoggedEvent {
   const { flights, operations, states, end: before } = draft;
   if (before.seq >= states[states.length - 1].seq + eventsBetweenStates) draft.states = [...states, before];
   const after = (draft.end = applyEvent(before, event));
-  const added = new HistoryEvent(event, eventContext(before, event, after));
+  const added = new LoggedEvent(event, eventContext(before, event, after));
   const { seq, timeMicros, storeId } = added;
   const { body } = event;
   switch (body.case) {
@@ -212,22 +212,22 @@ function addEvent(draft: Draft, event: Event): HistoryEvent {
   return added;
 }
 
-function endFlight(flights: Flight[], id: number, { kind, timeMicros, seq }: HistoryEvent): void {
+function endFlight(flights: Flight[], id: number, { kind, timeMicros, seq }: LoggedEvent): void {
   replaceById(flights, id, (flight): Flight => ({ ...flight, endMicros: timeMicros, endSeq: seq, outcome: kind === "messageLost" ? "lost" : "delivered" }));
 }
 
-function updateRoles({ end, roleSpans }: Draft, { storeId, timeMicros, seq }: HistoryEvent): void {
+function updateRoles({ end, roleSpans }: Draft, { storeId, timeMicros, seq }: LoggedEvent): void {
   const store = end.stores.find((s) => s.id === storeId);
   if (store) updateRoleSpans(roleSpans, store, timeMicros, seq);
 }
 
 /** Keeps the newest events, and those before them back to a state. What had not ended at that state stays, too. */
-function dropOldest({ events, flights, operations, roleSpans, marks, elections, states, end }: History, eventsMax: number): History {
+function dropOldest({ events, flights, operations, roleSpans, marks, elections, states, end }: EventLog, eventsMax: number): EventLog {
   const oldest = events[events.length - eventsMax].seq;
   const keptStates = states.slice(states.findLastIndex((s) => s.seq < oldest));
   const [start] = keptStates;
   const awaited = events.some((e) => e.kind === "storeStateReported") ? withoutAbandoned(operations, start) : operations;
-  const keep = (e: HistoryEvent) => e.seq > start.seq;
+  const keep = (e: LoggedEvent) => e.seq > start.seq;
   return {
     events: events.slice(start.seq + 1 - events[0].seq),
     flights: flights.filter((f) => f.outcome === "flying" || f.endSeq > start.seq),

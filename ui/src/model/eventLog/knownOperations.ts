@@ -1,4 +1,4 @@
-/** All known operations: those in the history, and older ones that a check has returned. */
+/** All known operations: those in the event log, and older ones that a check has returned. */
 import type { Operation } from "../state/state";
 import type { OperationSpan } from "./eventLog";
 

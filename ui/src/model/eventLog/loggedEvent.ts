@@ -38,7 +38,7 @@ export const turnMicrosMax = 1_000;
  * Reports whether an event is from a simulation. Other sources have no steps, or a step for each event. Steps of several events
  * therefore identify a simulation even if its seed is 0.
  */
-export const isSimulated = ({ step, seq }: HistoryEvent, config: Config | null): boolean => step > 0 && (hasSeed(config) || step !== seq);
+export const isSimulated = ({ step, seq }: LoggedEvent, config: Config | null): boolean => step > 0 && (hasSeed(config) || step !== seq);
 
 /** What an event refers to but does not contain. */
 export interface EventContext {
@@ -61,7 +61,7 @@ export interface EventContext {
   readonly failedElection?: FailedElection;
 }
 
-export class HistoryEvent {
+export class LoggedEvent {
   readonly seq: number;
   readonly step: number;
   readonly timeMicros: number;

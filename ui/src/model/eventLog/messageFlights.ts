@@ -52,7 +52,7 @@ function reopened(flight: Flight, seq: number): Flight {
   return { ...newFlight(flight.message, flight.sentSeq), endMicros: pathSegments.at(-1)?.dueMicros ?? flight.message.dueMicros, pathSegments };
 }
 
-/** A keyframe does not say how a message got to where it is held; the history does. */
+/** A keyframe does not say how a message got to where it is held; the event log does. */
 export function withPathSegments(cluster: Cluster, flights: readonly Flight[]): Cluster {
   let changed = false;
   const messages = cluster.messages.map((message) => {

@@ -1,9 +1,9 @@
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { isSendersOwn } from "../state/reversal";
-import type { HistoryEvent } from "./loggedEvent";
+import type { LoggedEvent } from "./loggedEvent";
 
 /** Reports whether somebody who follows a put or an election through a store should stop at an event. Ticks and heartbeats pass. */
-export function movesLoop({ storeId: of, kind, message }: HistoryEvent, storeId: number): boolean {
+export function movesLoop({ storeId: of, kind, message }: LoggedEvent, storeId: number): boolean {
   if (of !== storeId) return false;
   switch (kind) {
     case "messageSent": {

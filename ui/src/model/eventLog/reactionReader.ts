@@ -13,7 +13,7 @@ import { onlyReads } from "../state/commandRouting";
 import { findEntry, findPeerOn } from "../state/regions";
 import { isSendersOwn } from "../state/reversal";
 import type { Cluster, Message, Peer } from "../state/state";
-import { isSimulated, turnMicrosMax, unseenEnd, type HistoryEvent } from "./loggedEvent";
+import { isSimulated, turnMicrosMax, unseenEnd, type LoggedEvent } from "./loggedEvent";
 import { canAddEntry, canChangeRole, findEffect, roleEffects, voteEffect, type Effect, type Reaction, type Refusal } from "./reaction";
 import { handlerOf, mayHaveUnseenEntries, touchesLog } from "./unseenEntries";
 
@@ -23,12 +23,12 @@ class StoreMemory {
   /** The requests that it has yet to answer, each with the refusal that the rules demand. */
   readonly unanswered: { readonly reaction: Reaction; readonly request: Message; readonly refusal?: Refusal }[] = [];
   readonly newMatches = new Map<number, number>();
-  lastTouch?: HistoryEvent;
+  lastTouch?: LoggedEvent;
 }
 
 /** An event with the states around it. */
 interface Change {
-  readonly event: HistoryEvent;
+  readonly event: LoggedEvent;
   readonly before: Cluster;
   readonly after: Cluster;
   readonly storeId: number;
@@ -56,7 +56,7 @@ export class ReactionReader {
     this.#regionId = regionId;
   }
 
-  read(event: HistoryEvent, before: Cluster, after: Cluster): void {
+  read(event: LoggedEvent, before: Cluster, after: Cluster): void {
     const regionId = this.#regionId;
     const storeId = handlerOf(event);
     const memory = this.memories.get(storeId) ?? new StoreMemory();

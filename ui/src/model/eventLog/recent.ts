@@ -5,7 +5,7 @@ import { onlyReads } from "../state/commandRouting";
 import { hasGaps } from "../state/origin";
 import { applyEvent } from "../state/reducer/clusterReducer";
 import type { Cluster, Message, Peer } from "../state/state";
-import { eventAt, firstSeq, stateAt, type History } from "./eventLog";
+import { eventAt, firstSeq, stateAt, type EventLog } from "./eventLog";
 import { findEffect, type Reaction, type Refusal } from "./reaction";
 import { ReactionReader } from "./reactionReader";
 
@@ -34,19 +34,19 @@ export const followsGap = ({ gapMicros, timeMicros }: Cluster): boolean =>
   gapMicros !== undefined && timeMicros - gapMicros < afterGapMicros;
 
 /** The stage and the log table ask about the same instant. */
-const known = new WeakMap<Cluster, { readonly history: History; readonly regionId: number; readonly recent: Recent }>();
+const known = new WeakMap<Cluster, { readonly eventLog: EventLog; readonly regionId: number; readonly recent: Recent }>();
 
-export function readRecent(history: History | null, cluster: Cluster, regionId: number): Recent {
+export function readRecent(eventLog: EventLog | null, cluster: Cluster, regionId: number): Recent {
   // Of another program, only messages are seen, and its rules may be any.
-  if (!history || !eventAt(history, cluster.seq) || cluster.stores.at(0)?.inferred) return nothingRecent;
+  if (!eventLog || !eventAt(eventLog, cluster.seq) || cluster.stores.at(0)?.inferred) return nothingRecent;
   if (followsGap(cluster)) return nothingRecent;
   const kept = known.get(cluster);
-  if (kept?.history === history && kept.regionId === regionId) return kept.recent;
+  if (kept?.eventLog === eventLog && kept.regionId === regionId) return kept.recent;
 
   const reader = new ReactionReader(regionId);
-  const start = stateAt(history, Math.max(firstSeq(history) - 1, cluster.seq - recentEvents))!;
+  const start = stateAt(eventLog, Math.max(firstSeq(eventLog) - 1, cluster.seq - recentEvents))!;
   for (let before = start; before.seq < cluster.seq;) {
-    const event = eventAt(history, before.seq + 1)!;
+    const event = eventAt(eventLog, before.seq + 1)!;
     const after = applyEvent(before, event.event);
     reader.read(event, before, after);
     before = after;
@@ -57,7 +57,7 @@ export function readRecent(history: History | null, cluster: Cluster, regionId: 
     newMatches: (leaderId) => reader.memories.get(leaderId)?.newMatches,
     readRound: (leader) => findReadRound(reader, cluster, leader),
   };
-  known.set(cluster, { history, regionId, recent });
+  known.set(cluster, { eventLog, regionId, recent });
   return recent;
 }
 

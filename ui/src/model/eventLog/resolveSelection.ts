@@ -2,12 +2,12 @@ import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { findById } from "../collections/binarySearch";
 import { noSelection, type Selection } from "../navigation/selection";
 import type { Message } from "../state/state";
-import { eventAt, type History } from "./eventLog";
+import { eventAt, type EventLog } from "./eventLog";
 
 /** Maps a selected event to the message, entry or store that it is about, which is then highlighted. */
-export function resolveSelection(selection: Selection, history: History | null): Selection {
-  if (selection.kind !== "event" || !history) return selection;
-  const event = eventAt(history, selection.seq);
+export function resolveSelection(selection: Selection, eventLog: EventLog | null): Selection {
+  if (selection.kind !== "event" || !eventLog) return selection;
+  const event = eventAt(eventLog, selection.seq);
   if (!event) return selection;
   if (event.messageId > 0) return { kind: "message", id: event.messageId };
   const body = event.event.body;
@@ -32,7 +32,7 @@ export function entryOf(message: Message | null | undefined): Selection | undefi
 }
 
 /** Maps a selected event or message to the entry that it is about, if there is one. */
-export function resolveEntry(selection: Selection, history: History): Selection {
-  const resolved = resolveSelection(selection, history);
-  return resolved.kind === "message" ? (entryOf(findById(history.flights, resolved.id)?.message) ?? resolved) : resolved;
+export function resolveEntry(selection: Selection, eventLog: EventLog): Selection {
+  const resolved = resolveSelection(selection, eventLog);
+  return resolved.kind === "message" ? (entryOf(findById(eventLog.flights, resolved.id)?.message) ?? resolved) : resolved;
 }

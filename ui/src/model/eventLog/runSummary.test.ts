@@ -3,8 +3,8 @@ import { LossReason, Role, type Event } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { noCluster } from "../state/state";
 import { electLeader, EventScript, put } from "../../../tools/testing/eventScript";
-import { extendHistory, roleSpanKey, startHistory, stateAt } from "./eventLog";
-import { RunSummary, summarize as summarizeHistory } from "./runSummary";
+import { extendEventLog, roleSpanKey, startEventLog, stateAt } from "./eventLog";
+import { RunSummary, summarize as summarizeEventLog } from "./runSummary";
 
 /** Elections, operations, messages and crashes, all of them more than once. */
 function busyRun(): readonly Event[] {
@@ -31,11 +31,11 @@ function busyRun(): readonly Event[] {
 }
 
 const events = busyRun();
-const whole = extendHistory(startHistory(noCluster), events);
+const whole = extendEventLog(startEventLog(noCluster), events);
 
 function summarize(count: number): RunSummary {
   const summary = new RunSummary(noCluster);
-  summary.extend(extendHistory(startHistory(noCluster), events.slice(0, count)));
+  summary.extend(extendEventLog(startEventLog(noCluster), events.slice(0, count)));
   return summary;
 }
 
@@ -57,15 +57,15 @@ test("has the same counts as all events", () => {
 test("is the same whether the events arrive one by one, with gaps in between, or from a later state", () => {
   const expected = summarize(events.length);
   const oneByOne = new RunSummary(noCluster);
-  let history = startHistory(noCluster);
-  for (const event of events) oneByOne.extend((history = extendHistory(history, [event])));
+  let eventLog = startEventLog(noCluster);
+  for (const event of events) oneByOne.extend((eventLog = extendEventLog(eventLog, [event])));
   expect(oneByOne).toEqual(expected);
 
   const fromStates = new RunSummary(noCluster);
   for (let seq = 0; seq < events.length; seq += 37) {
-    const later = extendHistory(startHistory(stateAt(whole, seq)!), events.slice(seq, seq + 50));
+    const later = extendEventLog(startEventLog(stateAt(whole, seq)!), events.slice(seq, seq + 50));
     expect(fromStates.extend(later)).toBe(true);
-    if (seq + 51 < events.length) expect(fromStates.extend(startHistory(stateAt(whole, seq + 51)!))).toBe(false);
+    if (seq + 51 < events.length) expect(fromStates.extend(startEventLog(stateAt(whole, seq + 51)!))).toBe(false);
   }
   expect(fromStates).toEqual(expected);
 });
@@ -93,6 +93,6 @@ test("messages to a store whose events were left out are no longer in flight", (
   script.send(1, 1, 2, MessageType.APPEND);
   script.send(2, 1, 3, MessageType.APPEND);
   script.add(2, { case: "storeStateReported", value: { store: { id: 2n, up: true }, eventsLeftOut: 7n } });
-  const { messages } = summarizeHistory(extendHistory(startHistory(noCluster), script.events));
+  const { messages } = summarizeEventLog(extendEventLog(startEventLog(noCluster), script.events));
   expect(messages.endMicros).toEqual([4000, Infinity]);
 });

@@ -1,11 +1,11 @@
 /**
  * What the overview and the charts show of a whole run. It is much smaller than the events, and grows as they arrive. Unlike a
- * History, it never drops anything that its source still has.
+ * EventLog, it never drops anything that its source still has.
  */
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
 import { findById, firstIndexWhere } from "../collections/binarySearch";
 import type { Message } from "../state/state";
-import { firstSeq, lastSeq, type History, type HistoryEvent } from "./eventLog";
+import { firstSeq, lastSeq, type EventLog, type LoggedEvent } from "./eventLog";
 import { operationsAt, type OperationSpan } from "./operationSpans";
 import { roleSpansAfter, roleSpansAt, type RoleSpan, type RoleSpans } from "./roleSpans";
 
@@ -98,10 +98,10 @@ export class RunSummary {
   lastSeq: number;
   endMicros: number;
   messages = new SentMessages();
-  /** See History for these. */
+  /** See EventLog for these. */
   operations: readonly OperationSpan[] = [];
-  marks: readonly HistoryEvent[] = [];
-  elections: readonly HistoryEvent[] = [];
+  marks: readonly LoggedEvent[] = [];
+  elections: readonly LoggedEvent[] = [];
   roleSpans: RoleSpans = new Map();
   commits: readonly CommitMark[] = [];
   /** The last committed index of each region. */
@@ -120,34 +120,34 @@ export class RunSummary {
     return { seq: this.lastSeq, timeMicros: this.endMicros };
   }
 
-  /** Adds what a history of the same run knows beyond the last event. Returns false if there are events in between. */
-  extend(history: History): boolean {
+  /** Adds what an event log of the same run knows beyond the last event. Returns false if there are events in between. */
+  extend(eventLog: EventLog): boolean {
     const after = this.lastSeq;
-    if (lastSeq(history) <= after) return firstSeq(history) - 1 <= after;
-    if (firstSeq(history) - 1 > after) return false;
-    if (after === this.startSeq && firstSeq(history) - 1 === after) {
-      for (const message of history.states[0].messages) this.messages.add(message, after);
-      this.operations = history.states[0].operations.flatMap((o) => findById(history.operations, o.id) ?? []);
+    if (lastSeq(eventLog) <= after) return firstSeq(eventLog) - 1 <= after;
+    if (firstSeq(eventLog) - 1 > after) return false;
+    if (after === this.startSeq && firstSeq(eventLog) - 1 === after) {
+      for (const message of eventLog.states[0].messages) this.messages.add(message, after);
+      this.operations = eventLog.states[0].operations.flatMap((o) => findById(eventLog.operations, o.id) ?? []);
     }
     const operations = new Map<number, OperationSpan>();
     const commits: CommitMark[] = [];
-    for (let at = after + 1 - firstSeq(history); at < history.events.length; at++) {
-      const event = history.events[at];
+    for (let at = after + 1 - firstSeq(eventLog); at < eventLog.events.length; at++) {
+      const event = eventLog.events[at];
       this.#addMessageEvent(event);
       const id = operationId(event.event);
-      const span = id > 0 ? findById(history.operations, id) : undefined;
+      const span = id > 0 ? findById(eventLog.operations, id) : undefined;
       if (span) operations.set(id, span);
       const commit = this.#commitOf(event);
       if (commit) commits.push(commit);
     }
-    const newer = (list: readonly HistoryEvent[]) => list.slice(firstIndexWhere(list, (e) => e.seq > after));
-    this.marks = join(this.marks, newer(history.marks));
-    this.elections = join(this.elections, newer(history.elections));
+    const newer = (list: readonly LoggedEvent[]) => list.slice(firstIndexWhere(list, (e) => e.seq > after));
+    this.marks = join(this.marks, newer(eventLog.marks));
+    this.elections = join(this.elections, newer(eventLog.elections));
     this.commits = join(this.commits, commits);
     this.#addOperations(operations);
-    this.#addRoles(history.roleSpans, after);
-    this.lastSeq = lastSeq(history);
-    this.endMicros = history.end.timeMicros;
+    this.#addRoles(eventLog.roleSpans, after);
+    this.lastSeq = lastSeq(eventLog);
+    this.endMicros = eventLog.end.timeMicros;
     return true;
   }
 
@@ -168,14 +168,14 @@ export class RunSummary {
     return part;
   }
 
-  #addMessageEvent({ event: { body }, message, seq, timeMicros, storeId }: HistoryEvent): void {
+  #addMessageEvent({ event: { body }, message, seq, timeMicros, storeId }: LoggedEvent): void {
     if (body.case === "messageSent" && message) this.messages.add(message, seq);
     else if (body.case === "messageDelivered" || body.case === "messageLost") this.messages.end(Number(body.value.id), timeMicros, seq, body.case === "messageLost");
     else if (body.case === "storeStateReported" && body.value.eventsLeftOut > 0n) this.messages.endAllTo(storeId, timeMicros, seq);
   }
 
   /** The leader is the first to know of a commit; the others learn of it with the next message. */
-  #commitOf({ event: { body }, seq, timeMicros, storeId, regionId }: HistoryEvent): CommitMark | null {
+  #commitOf({ event: { body }, seq, timeMicros, storeId, regionId }: LoggedEvent): CommitMark | null {
     if (body.case !== "committed") return null;
     const index = Number(body.value.index);
     if (index <= (this.#committed.get(regionId) ?? 0)) return null;
@@ -188,7 +188,7 @@ export class RunSummary {
     const operations = this.operations.slice();
     for (const [id, span] of [...changed].sort(([a], [b]) => a - b)) {
       const at = firstIndexWhere(operations, (o) => o.id >= id);
-      // A history that begins later does not know when the operation started.
+      // An event log that begins later does not know when the operation started.
       if (operations[at]?.id === id) operations[at] = { ...span, startedSeq: operations[at].startedSeq };
       else operations.splice(at, 0, span);
     }
@@ -205,7 +205,7 @@ export class RunSummary {
       if (first === list.length || (open && first === list.length - 1 && list[first].fromSeq <= after && list[first].toSeq === null)) continue;
       const next = known.slice();
       for (const span of list.slice(first)) {
-        // The span that was open before may have begun earlier than the history.
+        // The span that was open before may have begun earlier than the event log.
         if (span.fromSeq <= after && open) next[next.length - 1] = { ...open, toMicros: span.toMicros, toSeq: span.toSeq };
         else next.push(span);
       }
@@ -216,10 +216,10 @@ export class RunSummary {
   }
 }
 
-/** The summary of a history alone. */
-export function summarize(history: History): RunSummary {
-  const summary = new RunSummary(history.states[0]);
-  summary.extend(history);
+/** The summary of an event log alone. */
+export function summarize(eventLog: EventLog): RunSummary {
+  const summary = new RunSummary(eventLog.states[0]);
+  summary.extend(eventLog);
   return summary;
 }
 

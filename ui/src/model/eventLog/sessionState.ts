@@ -1,18 +1,18 @@
 /**
- * Everything the page knows of a session: the cluster now, the history and the branches. Each frame leads to the next
+ * Everything the page knows of a session: the cluster now, the event log and the branches. Each frame leads to the next
  * state.
  */
 import type { Branch, Frame, Hello, Status } from "../../pb/sessionpb/v1/session_pb";
 import { applyEvent, clusterFromKeyframe } from "../state/reducer/clusterReducer";
 import { noCluster, type Cluster } from "../state/state";
-import { truncateHistory, extendHistory, firstSeq, lastSeq, startHistory, type History } from "./eventLog";
+import { truncateEventLog, extendEventLog, firstSeq, lastSeq, startEventLog, type EventLog } from "./eventLog";
 import { withPathSegments } from "./messageFlights";
 import { updateCheckResults, noCheckResults, type CheckResults } from "./violations";
 
 export interface SessionState {
   readonly hello: Hello | null;
   readonly cluster: Cluster;
-  readonly history: History;
+  readonly eventLog: EventLog;
   readonly checkResults: CheckResults;
   readonly status: Status | null;
   readonly branches: readonly Branch[];
@@ -25,7 +25,7 @@ export interface SessionState {
 export const noSessionState: SessionState = {
   hello: null,
   cluster: noCluster,
-  history: startHistory(noCluster),
+  eventLog: startEventLog(noCluster),
   checkResults: noCheckResults,
   status: null,
   branches: [],
@@ -41,47 +41,47 @@ export function applyFrame(previous: SessionState, frame: Frame, resetRequested:
   const reset = resetRequested && (state !== undefined || frame.keyframe !== undefined || frame.events[0]?.seq === 1n);
   const branches = frame.branchList?.branches ?? previous.branches;
   const status = frame.status ?? previous.status;
-  let { cluster, history } = previous;
+  let { cluster, eventLog } = previous;
   if (reset) {
     cluster = noCluster;
-    history = startHistory(noCluster);
+    eventLog = startEventLog(noCluster);
   }
   const before = previous.status?.branchId ?? 0;
   const now = status?.branchId ?? 0;
   // The branch ends earlier than before if its future was discarded.
   const headSeq = Number(frame.status?.headSeq ?? 0n);
-  const endSeq = headSeq > 0 && headSeq < lastSeq(history) ? headSeq : Infinity;
+  const endSeq = headSeq > 0 && headSeq < lastSeq(eventLog) ? headSeq : Infinity;
   // Events up to here also belong to the current branch.
   const sharedSeq = reset ? Infinity : before === now ? endSeq : lastSharedSeq(branches, before, now);
   const at = state ?? (frame.keyframe ? clusterFromKeyframe(frame.keyframe) : null);
   if (at) {
-    history = continueHistory(history, at, sharedSeq);
-    cluster = withPathSegments(at, history.flights);
-    if (history.end === at) history = { ...history, end: cluster };
+    eventLog = continueEventLog(eventLog, at, sharedSeq);
+    cluster = withPathSegments(at, eventLog.flights);
+    if (eventLog.end === at) eventLog = { ...eventLog, end: cluster };
   } else if (sharedSeq !== Infinity) {
-    history = truncateHistory(history, cluster);
+    eventLog = truncateEventLog(eventLog, cluster);
   }
   if (frame.events.length > 0) {
-    const inStep = cluster.seq === lastSeq(history);
-    history = extendHistory(history, frame.events);
+    const inStep = cluster.seq === lastSeq(eventLog);
+    eventLog = extendEventLog(eventLog, frame.events);
     if (inStep) {
-      cluster = history.end;
+      cluster = eventLog.end;
     } else {
       for (const event of frame.events) cluster = applyEvent(cluster, event);
-      if (cluster.seq === lastSeq(history)) cluster = history.end;
+      if (cluster.seq === lastSeq(eventLog)) cluster = eventLog.end;
     }
   }
   const checkResults = updateCheckResults(reset ? noCheckResults : previous.checkResults, frame, sharedSeq);
   const steps = Number(status?.steps ?? 0n);
   const headSteps = sharedSeq === Infinity && !reset ? Math.max(previous.headSteps, steps) : steps;
-  return { hello: frame.hello ?? previous.hello, cluster, history, checkResults, status, branches, headSteps, runs: previous.runs + (reset ? 1 : 0) };
+  return { hello: frame.hello ?? previous.hello, cluster, eventLog, checkResults, status, branches, headSteps, runs: previous.runs + (reset ? 1 : 0) };
 }
 
-/** Keeps the history if it reaches the keyframe, and starts a new one otherwise. */
-function continueHistory(history: History, at: Cluster, sharedSeq: number): History {
-  const reaches = at.seq >= firstSeq(history) - 1 && at.seq <= lastSeq(history) && lastSeq(history) > 0;
-  if (!reaches || at.seq > sharedSeq) return startHistory(at, at.seq <= Math.min(lastSeq(history), sharedSeq) ? history : undefined);
-  return sharedSeq === Infinity ? history : truncateHistory(history, at);
+/** Keeps the event log if it reaches the keyframe, and starts a new one otherwise. */
+function continueEventLog(eventLog: EventLog, at: Cluster, sharedSeq: number): EventLog {
+  const reaches = at.seq >= firstSeq(eventLog) - 1 && at.seq <= lastSeq(eventLog) && lastSeq(eventLog) > 0;
+  if (!reaches || at.seq > sharedSeq) return startEventLog(at, at.seq <= Math.min(lastSeq(eventLog), sharedSeq) ? eventLog : undefined);
+  return sharedSeq === Infinity ? eventLog : truncateEventLog(eventLog, at);
 }
 
 /** The last event that two branches share. */

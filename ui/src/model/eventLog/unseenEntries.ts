@@ -5,13 +5,13 @@ import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { mayChangeLog } from "../decisions/append";
 import { onlyReads } from "../state/commandRouting";
 import type { Cluster, Peer } from "../state/state";
-import { isSimulated, turnMicrosMax, type HistoryEvent } from "./loggedEvent";
+import { isSimulated, turnMicrosMax, type LoggedEvent } from "./loggedEvent";
 
 /** The store at which an event happens. A client's command belongs to the store that gets it. */
-export const handlerOf = ({ context, storeId }: HistoryEvent): number => context.operation?.toStore ?? storeId;
+export const handlerOf = ({ context, storeId }: LoggedEvent): number => context.operation?.toStore ?? storeId;
 
 /** Reports whether an event may give a peer entries, or shows those that it has. peer: at any time until its next write. */
-export function touchesLog(event: HistoryEvent, peer: Peer, config: Config | null): boolean {
+export function touchesLog(event: LoggedEvent, peer: Peer, config: Config | null): boolean {
   if (handlerOf(event) !== peer.storeId) return false;
   const { body } = event.event;
   if (body.case === "writeStarted") return true;
@@ -34,7 +34,7 @@ export function touchesLog(event: HistoryEvent, peer: Peer, config: Config | nul
 export function mayHaveUnseenEntries(
   { stores, config }: Cluster,
   peer: Peer,
-  lastTouch: HistoryEvent | undefined,
+  lastTouch: LoggedEvent | undefined,
   nowMicros: number,
 ): boolean {
   const isDiskBusy = stores.some(({ id, writes }) => id === peer.storeId && writes.length > 0);

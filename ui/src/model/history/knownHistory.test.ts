@@ -1,17 +1,20 @@
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "vitest";
 import { PastSchema, SentenceSchema } from "../../pb/journalpb/v1/past_pb";
-import { applyPast, findExplainingEntry, searchEntries, wordSentences } from "./knownHistory";
+import { applyHistory, findExplainingEntry, searchEntries, wordSentences } from "./knownHistory";
 
 describe("the history", () => {
   const entry = (id: bigint, text: string) => ({ id, sentences: [{ text }] });
 
   it("keeps the entries that a frame does not repeat, and drops those that it no longer names", () => {
-    const first = applyPast(
+    const first = applyHistory(
       null,
       create(PastSchema, { entryIds: [1n, 2n, 3n], entries: [entry(1n, "a"), entry(2n, "b"), entry(3n, "c")] }),
     );
-    const next = applyPast(first, create(PastSchema, { entryIds: [4n, 2n, 3n], entries: [entry(3n, "c, ended"), entry(4n, "earlier")] }));
+    const next = applyHistory(
+      first,
+      create(PastSchema, { entryIds: [4n, 2n, 3n], entries: [entry(3n, "c, ended"), entry(4n, "earlier")] }),
+    );
     expect(next.entries.map(({ sentences }) => sentences[0].text)).toEqual(["earlier", "b", "c, ended"]);
   });
 
@@ -48,7 +51,7 @@ describe("the history", () => {
       { timeMicros: 11n, replay: { entryId: 1n, regionId: 7n } },
       { timeMicros: 22n, replay: { entryId: 2n, regionId: 7n } },
     ];
-    const known = applyPast(null, create(PastSchema, { entryIds: [1n, 2n], entries, leaderships }));
+    const known = applyHistory(null, create(PastSchema, { entryIds: [1n, 2n], entries, leaderships }));
     expect(findExplainingEntry(known, 1, false, 30)?.id).toBe(2n);
     expect(findExplainingEntry(known, 3, false, 30)).toBeUndefined();
     expect(findExplainingEntry(known, 3, true, 15)?.replay).toMatchObject({ entryId: 1n, regionId: 7n });

@@ -3,7 +3,7 @@ import type { Entry, Leadership, Past, Sentence } from "../../pb/journalpb/v1/pa
 import { fromCoreWithNames } from "../words/describe/names";
 import { formatMoment, joinSentences, withFullStop } from "../words/format";
 
-export interface KnownPast {
+export interface KnownHistory {
   /** Oldest first. */
   readonly entries: readonly Entry[];
   /** What limits it, such as a journal that is missing. */
@@ -13,7 +13,7 @@ export interface KnownPast {
 }
 
 /** Returns the history after a frame, which has only the entries that have changed. */
-export function applyPast(known: KnownPast | null, received: Past): KnownPast {
+export function applyHistory(known: KnownHistory | null, received: Past): KnownHistory {
   const byId = new Map([...(known?.entries ?? []), ...received.entries].map((entry) => [entry.id, entry]));
   const entries = received.entryIds.flatMap((id) => byId.get(id) ?? []);
   return { entries, notes: received.notes, leaderships: received.leaderships };
@@ -38,7 +38,7 @@ export function searchEntries(entries: readonly Entry[], text: string): Entry[] 
 
 /** The entry that explains a store's state at a time: the fault that it has, or else the election of its region's leader. */
 export function findExplainingEntry(
-  { entries, leaderships }: KnownPast,
+  { entries, leaderships }: KnownHistory,
   storeId: number,
   isUp: boolean,
   micros: number,

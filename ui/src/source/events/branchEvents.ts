@@ -23,7 +23,7 @@ function decode(chunk: EncodedEvents): readonly Event[] {
   return events;
 }
 
-export class EventLog implements KnownEvents {
+export class BranchEvents implements KnownEvents {
   /** It may lack the newest events; see Summarizer. */
   summary: RunSummary;
   #chunks: EncodedEvents[] = [];
@@ -101,8 +101,8 @@ export class EventLog implements KnownEvents {
   }
 
   /** The log of a branch that begins after an event. Both share what happened before. */
-  fork(seq: number): EventLog {
-    const fork = new EventLog(this.clusterAt(this.#startSeq), this.#states.upTo(seq));
+  fork(seq: number): BranchEvents {
+    const fork = new BranchEvents(this.clusterAt(this.#startSeq), this.#states.upTo(seq));
     fork.#chunks = [...this.#chunks];
     fork.#bytes = this.#bytes;
     fork.summary = this.#summaryUpTo(seq);
@@ -112,7 +112,7 @@ export class EventLog implements KnownEvents {
   }
 
   /** The last event up to which both logs are the same. They are known to be the same up to `after`. */
-  lastCommonSeq(other: EventLog, after: number): number {
+  lastCommonSeq(other: BranchEvents, after: number): number {
     const last = Math.min(this.lastSeq, other.lastSeq);
     for (let common = after; common < last; ) {
       const [a, b] = [this, other].map((log) => log.#chunks[log.#chunkOf(common + 1)]);

@@ -1,5 +1,5 @@
 /** Keeps the summary of a run complete. Most events come from what the page shows anyway; others are read a few at a time. */
-import { extendHistory, lastSeq, startHistory, type History } from "../../model/eventLog/eventLog";
+import { extendEventLog, lastSeq, startEventLog, type EventLog } from "../../model/eventLog/eventLog";
 import type { RunSummary } from "../../model/eventLog/runSummary";
 import type { KnownEvents } from "../source";
 
@@ -11,7 +11,7 @@ export class Summarizer {
   readonly #onProgress: () => void;
   #events: KnownEvents | null = null;
   #summary: RunSummary | null = null;
-  #history: History | null = null;
+  #eventLog: EventLog | null = null;
   #scheduled: ReturnType<typeof setTimeout> | 0 = 0;
   #reportedMillis = 0;
 
@@ -21,7 +21,7 @@ export class Summarizer {
   }
 
   /** shown: the events around the instant that the page shows. isGrowing: it will soon have the next events, too. */
-  update(events: KnownEvents, shown: History, isGrowing: boolean): void {
+  update(events: KnownEvents, shown: EventLog, isGrowing: boolean): void {
     const { summary, lastSeq: last } = events;
     const follows = lastSeq(shown) <= last && summary.extend(shown);
     if (summary.lastSeq >= last || (follows && isGrowing)) return;
@@ -38,18 +38,18 @@ export class Summarizer {
     const events = this.#events!;
     const { summary } = events;
     if (summary.lastSeq < events.lastSeq) {
-      const continues = this.#history && this.#summary === summary && lastSeq(this.#history) === summary.lastSeq;
-      const before = continues ? this.#history! : startHistory(events.clusterAt(summary.lastSeq));
-      this.#history = extendHistory(before, events.eventsBetween(summary.lastSeq, summary.lastSeq + taskEvents), taskEvents);
+      const continues = this.#eventLog && this.#summary === summary && lastSeq(this.#eventLog) === summary.lastSeq;
+      const before = continues ? this.#eventLog! : startEventLog(events.clusterAt(summary.lastSeq));
+      this.#eventLog = extendEventLog(before, events.eventsBetween(summary.lastSeq, summary.lastSeq + taskEvents), taskEvents);
       this.#summary = summary;
-      summary.extend(this.#history);
-      events.save(this.#history.end);
+      summary.extend(this.#eventLog);
+      events.save(this.#eventLog.end);
       this.#scheduled = setTimeout(this.#read);
     } else {
-      this.#history = this.#summary = null;
+      this.#eventLog = this.#summary = null;
     }
     const now = performance.now();
-    if (this.#history && now - this.#reportedMillis < reportMillis) return;
+    if (this.#eventLog && now - this.#reportedMillis < reportMillis) return;
     this.#reportedMillis = now;
     this.#onProgress();
   };

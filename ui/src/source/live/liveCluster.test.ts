@@ -33,7 +33,7 @@ const withoutHeartbeats: EventFilterInit = { excludeTypes: [MessageType.HEARTBEA
 function live(interest?: EventFilterInit, past?: Recording, listener: Partial<LiveClusterListener> = {}) {
   const nothing = () => {};
   const viewer = { frame: () => noSessionState, update: () => noSessionState, condition: nothing, replayed: nothing };
-  const source = new LiveCluster("ws://here/api/live", "", viewer, { connectionChanged: nothing, positionChanged: nothing, statusReceived: nothing, metricsReceived: nothing, pastReceived: nothing, reconnected: nothing, clusterReplaced: nothing, ...listener }, interest, past);
+  const source = new LiveCluster("ws://here/api/live", "", viewer, { connectionChanged: nothing, positionChanged: nothing, statusReceived: nothing, metricsReceived: nothing, historyReceived: nothing, reconnected: nothing, clusterReplaced: nothing, ...listener }, interest, past);
   source.start();
   wire().onopen?.();
   return { source, script: new LiveScript() };

@@ -2,7 +2,7 @@
 import { clone, create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { msg, t } from "../../i18n";
 import { formatSize } from "../../model/words/format";
-import { applyPast, type KnownPast } from "../../model/history/knownHistory";
+import { applyHistory, type KnownHistory } from "../../model/history/knownHistory";
 import { mergePoints } from "../../model/state/metricsPoints";
 import { PastSchema, type Past } from "../../pb/journalpb/v1/past_pb";
 import {
@@ -57,7 +57,7 @@ export interface LiveClusterListener {
   statusReceived(status: LiveStatus): void;
   /** In the page's time. */
   metricsReceived(points: readonly MetricsPoint[]): void;
-  pastReceived(past: KnownPast): void;
+  historyReceived(history: KnownHistory): void;
   /** The connection was restored after a loss. */
   reconnected(): void;
   /** The server shows another cluster than before. All that was known of the earlier one is gone. */
@@ -77,7 +77,7 @@ export class LiveCluster implements Source {
   /** The points of this connection, and those that only earlier ones have had. */
   #points: readonly MetricsPoint[] = [];
   #earlierPoints: readonly MetricsPoint[] = [];
-  #knownPast: KnownPast | null = null;
+  #knownPast: KnownHistory | null = null;
   #zeroMicros = 0;
   #awaitsKeyframe = false;
   /** Commands that change the event filter. The keyframe that comes with the reply replaces the buffer's state. */
@@ -185,11 +185,11 @@ export class LiveCluster implements Source {
     const metrics = this.#metrics.filter(({ timeMicros }) => !from?.point || timeMicros > from.point.timeMicros);
     const wallMicros = BigInt(Math.round(this.#zeroMicros || Date.now() * 1000 - this.playback.liveMicros));
     const hello = this.#hello!;
-    return encodeRecording({ version: hello.version, hello, wallMicros, segments, metrics, past: await this.#recordPast() });
+    return encodeRecording({ version: hello.version, hello, wallMicros, segments, metrics, past: await this.#recordHistory() });
   }
 
   /** Without a connection, it lacks the replays. */
-  async #recordPast(): Promise<Uint8Array | undefined> {
+  async #recordHistory(): Promise<Uint8Array | undefined> {
     const known = this.#knownPast;
     if (!known) return undefined;
     const reply = await this.send({ case: "getPast", value: {} });
@@ -257,7 +257,7 @@ export class LiveCluster implements Source {
     this.#measureClock(frame.status);
     this.playback.receive(frame);
     if (frame.status?.live) this.#listener.statusReceived(frame.status.live);
-    if (frame.past.length > 0) this.#receivePast(fromBinary(PastSchema, frame.past));
+    if (frame.past.length > 0) this.#receiveHistory(fromBinary(PastSchema, frame.past));
     this.#receivePoints(frame.metrics);
     for (const reply of frame.replies) this.#onReply(reply);
     this.#overviewBytes = frame.keyframe ? 0 : this.#overviewBytes + (frame.overview?.table.length ?? 0);
@@ -293,9 +293,9 @@ export class LiveCluster implements Source {
     if (!frame.keyframe) void this.#requestKeyframe();
   }
 
-  #receivePast(received: Past): void {
-    this.#knownPast = applyPast(this.#knownPast, received);
-    this.#listener.pastReceived(this.#knownPast);
+  #receiveHistory(received: Past): void {
+    this.#knownPast = applyHistory(this.#knownPast, received);
+    this.#listener.historyReceived(this.#knownPast);
     this.#receivePoints(received.metrics);
   }
 

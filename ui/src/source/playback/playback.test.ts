@@ -265,7 +265,7 @@ describe("playback of a live cluster", () => {
     expect(page.seq).toBe(3);
     page.ask({ case: "seek", value: { seq: 2n } });
     expect(page.timeline.cluster.messages.map((m) => m.id)).toEqual([1]);
-    expect(page.timeline.history.events.length).toBe(3);
+    expect(page.timeline.eventLog.events.length).toBe(3);
     page.ask({ case: "seek", value: { seq: 3n } });
     expect(page.timeline.cluster.messages).toEqual([]);
   });

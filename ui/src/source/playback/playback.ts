@@ -433,8 +433,8 @@ export class Playback {
       // Once the buffer has events, they are shown instead.
       work: this.buffer.empty ? this.#work : undefined,
     });
-    const { history } = this.#viewer.frame(create(FrameSchema, { ...more, events, status }), reset, at);
-    if (!this.buffer.empty) this.#summarizer.update(this.buffer, history, this.#playing && this.#live);
+    const { eventLog } = this.#viewer.frame(create(FrameSchema, { ...more, events, status }), reset, at);
+    if (!this.buffer.empty) this.#summarizer.update(this.buffer, eventLog, this.#playing && this.#live);
     this.#highlights.forget(this.#seq, this.liveMicros - commandMicrosMax);
     const unshown = this.#highlights.changes.at(0);
     this.#listener.positionChanged({

@@ -25,7 +25,7 @@ const operationsMax = 10_100;
 /** The page shows all findings of an answer at once. */
 const answerValuesMax = 100_000;
 const reportValuesMax = 200_000;
-const pastValuesMax = 2_000_000;
+const historyValuesMax = 2_000_000;
 
 export class RecordingError extends WordedError {}
 
@@ -57,8 +57,8 @@ export function parseRecording(name: string, { kind, problem, content }: SavedFi
     answerOf(recording);
     if (countValues(recording.report, ReportSchema, reportValuesMax) > reportValuesMax) throw damaged;
     reportOf(recording);
-    if (countValues(recording.past, PastSchema, pastValuesMax) > pastValuesMax) throw damaged;
-    for (const { segment } of pastOf(recording)?.replays ?? []) validateRecording({ ...recording, segments: segment ? [segment] : [] });
+    if (countValues(recording.past, PastSchema, historyValuesMax) > historyValuesMax) throw damaged;
+    for (const { segment } of historyOf(recording)?.replays ?? []) validateRecording({ ...recording, segments: segment ? [segment] : [] });
   } catch (error) {
     throw error instanceof RecordingError ? error : damaged;
   }
@@ -114,7 +114,7 @@ export function reportOf({ report }: Recording): Report | null {
 }
 
 /** The history of the cluster that was recorded; null if its server has had none. */
-export function pastOf({ past }: Recording): Past | null {
+export function historyOf({ past }: Recording): Past | null {
   return past.length > 0 ? fromBinary(PastSchema, past) : null;
 }
 

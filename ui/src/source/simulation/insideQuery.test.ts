@@ -102,7 +102,7 @@ test("the stops of a put lead round the loop of its leader, and of a follower", 
   const before = viewer.state.cluster.seq;
   await put("Rome");
   await wait(500_000);
-  const events = viewer.state.history.events.filter(({ seq }) => seq > before);
+  const events = viewer.state.eventLog.events.filter(({ seq }) => seq > before);
   async function stops(storeId: number): Promise<string[]> {
     const said = [];
     for (const { seq } of events.filter((event) => movesLoop(event, storeId))) {

@@ -8,7 +8,7 @@ import { noCluster, type Cluster } from "../../model/state/state";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { BranchListSchema, BranchSchema, StatusSchema, type Branch, type BranchList, type Frame, type Status } from "../../pb/sessionpb/v1/session_pb";
 import type { EncodedEvents } from "../events/encodedEvents";
-import { EventLog } from "../events/branchEvents";
+import { BranchEvents } from "../events/branchEvents";
 import { isSameRun, sharedActions } from "./branchLists";
 
 /** A snapshot of the core's memory; see snapshots.ts. */
@@ -21,7 +21,7 @@ export interface SnapshotMark {
 
 export interface KnownBranch {
   readonly id: number;
-  log: EventLog;
+  log: BranchEvents;
   /** The last event that has happened. The core may not have sent it yet. */
   headSeq: number;
   /** For each action that has been carried out, the last event before it. */
@@ -121,7 +121,7 @@ export class KnownRun {
   /** Adds the events of a frame. Returns false if they differ from those known. */
   addEvents(branchId: number, { keyframe, status, actionSeqs }: Frame, events: EncodedEvents): boolean {
     const branch = this.#branchOrFork(branchId);
-    if (keyframe && !branch.log.has(Number(keyframe.seq))) branch.log = new EventLog(clusterFromKeyframe(keyframe));
+    if (keyframe && !branch.log.has(Number(keyframe.seq))) branch.log = new BranchEvents(clusterFromKeyframe(keyframe));
     const done = status ? status.actions - status.actionsAhead : 0;
     const known = branch.actionSeqs;
     if (actionSeqs.length > 0) branch.actionSeqs = known.slice(0, done - actionSeqs.length).concat(actionSeqs.map(Number), known.slice(done));
@@ -173,7 +173,7 @@ export class KnownRun {
     const listed = this.#list.branches.find((b) => b.id === id);
     const parent = this.#branches.get(listed?.parentId ?? 0);
     const forkSeq = Number(listed?.forkSeq ?? 0n);
-    const branch: KnownBranch = { id, log: new EventLog(noCluster), headSeq: 0, actionSeqs: [], snapshots: [] };
+    const branch: KnownBranch = { id, log: new BranchEvents(noCluster), headSeq: 0, actionSeqs: [], snapshots: [] };
     if (parent) {
       // One at the fork itself may already contain the other branch's next action.
       branch.snapshots = parent.snapshots.filter((s) => s.seq < forkSeq);

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { beforeAll, expect, test, vi } from "vitest";
 import { Dice } from "../../../tools/testing/dice";
-import { extendHistory, startHistory } from "../../model/eventLog/eventLog";
+import { extendEventLog, startEventLog } from "../../model/eventLog/eventLog";
 import { RunSummary } from "../../model/eventLog/runSummary";
 import { applyFrame, noSessionState } from "../../model/eventLog/sessionState";
 import { noCluster } from "../../model/state/state";
@@ -174,8 +174,8 @@ async function expectCompleteSummary(page: Page, story: string): Promise<void> {
   const events = page.simulation.events!;
   await until(() => events.summary.lastSeq === events.lastSeq);
   const expected = new RunSummary(noCluster);
-  for (let history = startHistory(noCluster); expected.lastSeq < events.lastSeq; expected.extend(history)) {
-    history = extendHistory(history, events.eventsBetween(expected.lastSeq, expected.lastSeq + 5000));
+  for (let eventLog = startEventLog(noCluster); expected.lastSeq < events.lastSeq; expected.extend(eventLog)) {
+    eventLog = extendEventLog(eventLog, events.eventsBetween(expected.lastSeq, expected.lastSeq + 5000));
   }
   const { messages, operations, roleSpans, commits, marks, elections, end } = events.summary;
   const { messages: m, operations: o, roleSpans: r, commits: c, end: e } = expected;

@@ -3,7 +3,7 @@
  * user stays there: it is taken back to a snapshot of its memory, or repeats the run.
  */
 import { create } from "@bufbuild/protobuf";
-import { extendHistory, firstSeq, lastSeq, startHistory, type History } from "../../model/eventLog/eventLog";
+import { extendEventLog, firstSeq, lastSeq, startEventLog, type EventLog } from "../../model/eventLog/eventLog";
 import { lastSharedSeq, noSessionState, type SessionState } from "../../model/eventLog/sessionState";
 import { updateCheckResults } from "../../model/eventLog/violations";
 import { applyEvent } from "../../model/state/reducer/clusterReducer";
@@ -371,15 +371,15 @@ export class TimeTravel {
 
   #summarize(): void {
     const log = this.#shownBranch()?.log;
-    if (log) this.#summarizer.update(log, this.#state.history, (this.#state.status!.playing && !this.#target) || this.#reached !== null);
+    if (log) this.#summarizer.update(log, this.#state.eventLog, (this.#state.status!.playing && !this.#target) || this.#reached !== null);
   }
 
   /** Shows an instant, and at least a few events around it. */
   #present(branch: KnownBranch, seq: number, nowMicros: bigint): void {
     const { log } = branch;
-    const { history, status, branches } = this.#state;
-    const first = firstSeq(history) - 1;
-    const last = Math.min(lastSeq(history), status!.branchId === branch.id ? Infinity : lastSharedSeq(branches, status!.branchId, branch.id));
+    const { eventLog, status, branches } = this.#state;
+    const first = firstSeq(eventLog) - 1;
+    const last = Math.min(lastSeq(eventLog), status!.branchId === branch.id ? Infinity : lastSharedSeq(branches, status!.branchId, branch.id));
     const isNear = seq >= first && seq <= last + nearEvents && first <= last;
     const from = isNear ? last : Math.max(log.startSeq, seq - nearEvents);
     const through = isNear ? Math.max(seq, last) : Math.min(log.lastSeq, seq + nearEvents);
@@ -399,24 +399,24 @@ export class TimeTravel {
   #fill(): void {
     const branch = this.#shownBranch();
     if (!branch) return;
-    const { history, cluster } = this.#state;
+    const { eventLog, cluster } = this.#state;
     const { log } = branch;
     const isComplete =
-      firstSeq(history) - 1 <= Math.max(log.startSeq, cluster.seq - eventsMissingMax) &&
-      lastSeq(history) >= Math.min(log.lastSeq, cluster.seq + eventsMissingMax);
-    if (!isComplete) this.#extend(branch, startHistory(log.clusterAt(Math.max(log.startSeq, cluster.seq - eventsBefore)), history));
+      firstSeq(eventLog) - 1 <= Math.max(log.startSeq, cluster.seq - eventsMissingMax) &&
+      lastSeq(eventLog) >= Math.min(log.lastSeq, cluster.seq + eventsMissingMax);
+    if (!isComplete) this.#extend(branch, startEventLog(log.clusterAt(Math.max(log.startSeq, cluster.seq - eventsBefore)), eventLog));
   }
 
-  #extend(branch: KnownBranch, history: History): void {
+  #extend(branch: KnownBranch, eventLog: EventLog): void {
     if (branch !== this.#shownBranch()) return this.#fill();
-    const { cluster, history: shown } = this.#state;
+    const { cluster, eventLog: shown } = this.#state;
     const through = Math.min(branch.log.lastSeq, Math.max(cluster.seq + eventsAfter, lastSeq(shown)));
-    const last = lastSeq(history);
+    const last = lastSeq(eventLog);
     if (last >= through) {
-      this.#state = this.#viewer.update({ history });
+      this.#state = this.#viewer.update({ eventLog });
       return;
     }
-    const next = extendHistory(history, branch.log.eventsBetween(last, Math.min(through, last + taskEvents)));
+    const next = extendEventLog(eventLog, branch.log.eventsBetween(last, Math.min(through, last + taskEvents)));
     this.#filling = window.setTimeout(() => this.#extend(branch, next));
   }
 }

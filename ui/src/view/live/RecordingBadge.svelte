@@ -6,7 +6,7 @@
   import { withoutNames } from "../../source/recording/anonymousRecording";
   import { encodeRecording } from "../../source/recording/recording";
   import { router } from "../session/navigation/router.svelte";
-  import { shownPast } from "./history/shownHistory.svelte";
+  import { shownHistory } from "./history/shownHistory.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
@@ -57,7 +57,7 @@
 
 <Badge label={withDetail(kind, contributions.activity.title)} title={kind} bind:open={showsDetails}>
   <span class="name">{contributions.activity.title}</span>
-  {#if (hasEvents || !isFromLogs) && !shownPast.replay}
+  {#if (hasEvents || !isFromLogs) && !shownHistory.replay}
     <span class="muted">
       {joinClauses([facts, gapEvents > 0 && tn(gapEvents, "{count} more was not recorded", "{count} more were not recorded")])}
     </span>
@@ -68,7 +68,7 @@
     <button class="btn" type="button" onclick={openAnother}>{t("Open…")}</button>
   {/if}
 </Badge>
-{#if shownPast.replay}<button class="btn primary" type="button" onclick={() => shownPast.endReplay()}>
+{#if shownHistory.replay}<button class="btn primary" type="button" onclick={() => shownHistory.endReplay()}>
     {t("Back to the recording")}
   </button>{/if}
 {#if opened!.clusters.length > 1}

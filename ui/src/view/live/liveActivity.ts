@@ -15,10 +15,10 @@ import { liveHealth } from "./connection/liveHealth.svelte";
 import { LiveRequests } from "./connection/liveRequests.svelte";
 import { rememberInTab, savedAddress, savedToken, websocketURL } from "./connection/serverAddress";
 import StoreFacts from "./metrics/StoreFacts.svelte";
-import { pastParts } from "./history/historyParts";
-import PastStrip from "./history/HistoryStrip.svelte";
+import { historyParts } from "./history/historyParts";
+import HistoryStrip from "./history/HistoryStrip.svelte";
 import ReplayCard from "./history/ReplayCard.svelte";
-import { shownPast } from "./history/shownHistory.svelte";
+import { shownHistory } from "./history/shownHistory.svelte";
 import type { Activity } from "../session/activity";
 import { onScreen } from "../session/onScreen.svelte";
 
@@ -29,7 +29,7 @@ export const realCluster = {
 } satisfies Partial<Activity>;
 
 /** What the stores have counted at the instant on the stage. */
-export const shownTraffic = (): Traffic | null => (shownPast.replay ? null : trafficAt(liveConnection.metrics, onScreen.nowMicros));
+export const shownTraffic = (): Traffic | null => (shownHistory.replay ? null : trafficAt(liveConnection.metrics, onScreen.nowMicros));
 
 export const realClusterWords = (): NonNullable<Activity["words"]> => ({
   about: t("These are real stores with real disks and network connections. The page plays their events slowly enough to follow."),
@@ -47,11 +47,11 @@ export function liveActivity(url: string, token: string, excerpt: Recording | nu
   const live = liveConnection.createSource(url, token, viewer, excerpt);
   const replays = new Replays(live, viewer);
   const requests = new LiveRequests();
-  const hasPast = (): boolean => shownPast.zeroMicros > 0;
+  const hasHistory = (): boolean => shownHistory.zeroMicros > 0;
   return {
     ...realCluster,
     get words() {
-      return shownPast.replay ? { ...realClusterWords(), inPast: tc("playback", "paused") } : realClusterWords();
+      return shownHistory.replay ? { ...realClusterWords(), inPast: tc("playback", "paused") } : realClusterWords();
     },
     get title() {
       return liveConnection.status ? `${liveHealth.word} – ${t("Live cluster")}` : t("Live cluster");
@@ -63,24 +63,24 @@ export function liveActivity(url: string, token: string, excerpt: Recording | nu
       const { connection, position } = liveConnection;
       // The health is that of now, and would contradict an earlier picture.
       const isBehind = connection.kind === "attached" && (position.paused || position.byHand);
-      return shownPast.replay || isBehind ? undefined : HealthFacts;
+      return shownHistory.replay || isBehind ? undefined : HealthFacts;
     },
     get explanation() {
-      return shownPast.replay ? ReplayCard : liveConnection.explained ? LeaderChanges : undefined;
+      return shownHistory.replay ? ReplayCard : liveConnection.explained ? LeaderChanges : undefined;
     },
-    get past() {
-      return hasPast() ? pastParts : undefined;
+    get history() {
+      return hasHistory() ? historyParts : undefined;
     },
     // Whoever has paused or gone back needs the strip to move among the newest events.
     get strip() {
       const { paused, byHand } = liveConnection.position;
-      return hasPast() && !shownPast.replay && !paused && !byHand ? PastStrip : undefined;
+      return hasHistory() && !shownHistory.replay && !paused && !byHand ? HistoryStrip : undefined;
     },
     get stale() {
-      return shownPast.replay ? "" : liveHealth.staleNote;
+      return shownHistory.replay ? "" : liveHealth.staleNote;
     },
     get isSampled() {
-      return !shownPast.replay && liveConnection.position.isBusy;
+      return !shownHistory.replay && liveConnection.position.isBusy;
     },
     get traffic() {
       return shownTraffic();
@@ -88,10 +88,10 @@ export function liveActivity(url: string, token: string, excerpt: Recording | nu
     get operations() {
       return requests.operations;
     },
-    isRetired: (storeId) => !shownPast.replay && (liveConnection.status?.health?.retiredStores.includes(BigInt(storeId)) ?? false),
+    isRetired: (storeId) => !shownHistory.replay && (liveConnection.status?.health?.retiredStores.includes(BigInt(storeId)) ?? false),
     act: (action, send) => requests.track(action, Number(viewer.state.status?.nowMicros ?? 0n), send),
     enter(signal) {
-      shownPast.enter(replays, liveArchive(live), signal);
+      shownHistory.enter(replays, liveArchive(live), signal);
       liveConnection.enter(live, url, signal);
     },
   };

@@ -2,7 +2,7 @@
 import { fromCore, msg, noWords, sayError, t, tc, type Message, type Wording } from "../../i18n";
 import { withUnseenSimulation } from "../../lesson/unseenSimulation";
 import { joinSentences, showClockTimes, toSentence } from "../../model/words/format";
-import { applyPast } from "../../model/history/knownHistory";
+import { applyHistory } from "../../model/history/knownHistory";
 import { latestRevision } from "../../model/runs/revision";
 import { cutText } from "../../model/state/bytes";
 import type { Route } from "../../model/navigation/route";
@@ -16,7 +16,7 @@ import { binaryProblem } from "../../source/files/savedText";
 import { LogsTooLargeError, readLogs, readRange, type ReadLogs } from "../../source/logs/readLogs";
 import { describeUnused, someNames } from "../../source/logs/unusedFiles";
 import { recordedArchive } from "../../source/historyArchive";
-import { answerOf, parseRecording, pastOf, RecordingError, RecordingSource, reportOf } from "../../source/recording/recording";
+import { answerOf, parseRecording, historyOf, RecordingError, RecordingSource, reportOf } from "../../source/recording/recording";
 import { Replays } from "../../source/recording/replays";
 import { namedRevision, parseRun } from "../../source/runs/runFile";
 import { StateViewer } from "../../source/stateViewer";
@@ -32,9 +32,9 @@ import LeaderChanges from "../tools/logs/LeaderChanges.svelte";
 import { realCluster, realClusterWords, shownTraffic } from "./liveActivity";
 import { liveConnection } from "./connection/liveConnection.svelte";
 import LogAnswer from "../tools/logs/LogAnswer.svelte";
-import { pastParts } from "./history/historyParts";
+import { historyParts } from "./history/historyParts";
 import ReplayCard from "./history/ReplayCard.svelte";
-import { shownPast } from "./history/shownHistory.svelte";
+import { shownHistory } from "./history/shownHistory.svelte";
 import { hasEvents, openedRecording, type Opened } from "../session/openedRecording.svelte";
 import RecordingBadge from "./RecordingBadge.svelte";
 
@@ -183,7 +183,7 @@ function recordingActivity(opened: Opened, recording: Recording): Activity {
   const viewer = new StateViewer();
   const source = new RecordingSource(recording, viewer, { positionChanged: () => {} });
   const replays = new Replays(source, viewer);
-  const past = pastOf(recording);
+  const history = historyOf(recording);
   const { answer } = source;
   const isFromLogs = answer !== null || recording.notes.length > 0;
   const isAlone = answer !== null && !hasEvents(recording);
@@ -199,9 +199,9 @@ function recordingActivity(opened: Opened, recording: Recording): Activity {
     viewer: replays.viewer,
     badge: RecordingBadge,
     get explanation() {
-      return shownPast.replay ? ReplayCard : answer ? LogAnswer : isFromLogs ? LeaderChanges : undefined;
+      return shownHistory.replay ? ReplayCard : answer ? LogAnswer : isFromLogs ? LeaderChanges : undefined;
     },
-    past: past ? pastParts : undefined,
+    history: history ? historyParts : undefined,
     get traffic() {
       return recording.metrics.length > 0 ? shownTraffic() : undefined;
     },
@@ -226,10 +226,10 @@ function recordingActivity(opened: Opened, recording: Recording): Activity {
         liveConnection.metrics = [];
         showClockTimes(0);
       });
-      if (past) {
-        shownPast.enter(replays, recordedArchive(past), signal);
-        shownPast.known = applyPast(null, past);
-        shownPast.setZero(Number(recording.wallMicros));
+      if (history) {
+        shownHistory.enter(replays, recordedArchive(history), signal);
+        shownHistory.known = applyHistory(null, history);
+        shownHistory.setZero(Number(recording.wallMicros));
       }
       void keepFiles(opened.id);
       source.start();

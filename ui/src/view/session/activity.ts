@@ -4,7 +4,7 @@ import { t, type Wording } from "../../i18n";
 import type { Named, PanelName, Part, Step } from "../../lesson/lesson";
 import type { Action } from "../../model/actions/builders";
 import type { MenuAction } from "../../model/actions/membershipActions";
-import type { History, HistoryEvent } from "../../model/eventLog/eventLog";
+import type { EventLog, LoggedEvent } from "../../model/eventLog/eventLog";
 import type { SessionState } from "../../model/eventLog/sessionState";
 import type { Traffic } from "../../model/state/metricsPoints";
 import type { Cluster, Operation } from "../../model/state/state";
@@ -69,7 +69,7 @@ export interface Contribution {
   /** A second stage. */
   readonly beside?: Component<{ onchoose: (item: MenuAction, inRun: RunChoice) => void }>;
   /** The run on the second stage, and the titles of both. */
-  readonly compared?: { readonly cluster: Cluster; readonly history: History; readonly title: string; readonly ownTitle: string };
+  readonly compared?: { readonly cluster: Cluster; readonly eventLog: EventLog; readonly title: string; readonly ownTitle: string };
   /** Next to the command line: where commands go. */
   readonly chooser?: Component;
   /** Why the user cannot go elsewhere, in a sentence. */
@@ -128,18 +128,18 @@ export interface Handlers {
 
 export type Extension = Contribution & Handlers;
 
-export interface PastListProps {
-  events: readonly HistoryEvent[];
+export interface HistoryListProps {
+  events: readonly LoggedEvent[];
   /** Draws one of the events. */
-  row: Snippet<[HistoryEvent, number]>;
+  row: Snippet<[LoggedEvent, number]>;
   /** The text that the user searches for, which all the events have; "" without a search. */
   wanted: string;
 }
 
 /** How the page shows the history of a real cluster. */
-export interface PastParts {
+export interface HistoryParts {
   /** The items of the list of what matters: the entries of the history among the page's own events. */
-  readonly list: Component<PastListProps>;
+  readonly list: Component<HistoryListProps>;
   /** Adds to the answer to "Why?" about a store. */
   readonly why?: Component<{ storeId: number }>;
   /** The stage shows a replay from it. */
@@ -181,7 +181,7 @@ export interface ActivityTraits extends Contribution {
   readonly stale?: string;
   /** The stage shows only some of the messages and entries. */
   readonly isSampled?: boolean;
-  readonly past?: PastParts;
+  readonly history?: HistoryParts;
   /** Takes the place of the strip of the run. */
   readonly strip?: Component;
   readonly words?: typeof simulatedWords;

@@ -1,7 +1,7 @@
 /** Announces events to screen readers through a polite live region, at a pace that can be followed. */
 import { t } from "../../i18n";
 import { matters } from "../../model/eventLog/eventFilter";
-import { eventAt, type HistoryEvent } from "../../model/eventLog/eventLog";
+import { eventAt, type LoggedEvent } from "../../model/eventLog/eventLog";
 import { eventSentence } from "../../model/words/describe/events";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { isInteresting } from "../../model/eventLog/interestingEvents";
@@ -41,7 +41,7 @@ class Announcer {
 }
 
 /** How important it is to announce an event during playback: from 0, not at all, to 3. */
-function eventImportance(shown: HistoryEvent): number {
+function eventImportance(shown: LoggedEvent): number {
   const { event, group, kind } = shown;
   // Responses to workloads would drown out everything else.
   if (group === "workloads" || !(kind === "storeStateReported" ? matters(shown) : isInteresting(event))) return 0;
@@ -66,21 +66,21 @@ function eventImportance(shown: HistoryEvent): number {
 export const announcer = new Announcer();
 
 /** With several regions, the announcement names the region. */
-function announcementText(event: HistoryEvent): string {
+function announcementText(event: LoggedEvent): string {
   const { regionId } = event;
   const description = eventSentence(event);
   return onScreen.regions.length > 1 && regionId > 0 ? t("Region {region}: {description}", { region: regionId, description }) : description;
 }
 
 export function announceShownEvent(): void {
-  const event = eventAt(onScreen.history, onScreen.seq);
+  const event = eventAt(onScreen.eventLog, onScreen.seq);
   if (event) announcer.announce(announcementText(event));
 }
 
 /** Announces the most important event after a seq, the newest of several; reports whether there was one. */
 export function announceImportant(after: number): boolean {
-  const { events } = onScreen.history;
-  let best: HistoryEvent | null = null;
+  const { events } = onScreen.eventLog;
+  let best: LoggedEvent | null = null;
   for (let at = events.length - 1; at >= 0 && events[at].seq > after; at--) {
     if (eventImportance(events[at]) > (best ? eventImportance(best) : 0)) best = events[at];
   }

@@ -15,7 +15,7 @@ class ChosenRun {
   /** What the other run shows, whether or not it is chosen. */
   readonly otherState = $derived(this.#other?.state);
   readonly cluster = $derived(this.isOther ? this.#other!.state.cluster : onScreen.cluster);
-  readonly history = $derived(this.isOther ? this.#other!.state.history : onScreen.history);
+  readonly eventLog = $derived(this.isOther ? this.#other!.state.eventLog : onScreen.eventLog);
   readonly regions = $derived(this.isOther ? listRegions(this.cluster) : onScreen.regions);
   readonly balance = $derived(this.isOther ? this.cluster.balance : onScreen.balance);
   readonly config = $derived(this.cluster.config);

@@ -19,7 +19,7 @@ class EventList {
   readonly filter = $derived<EventFilter>({
     groups: onScreen.isInferred ? allGroups : preferences.eventGroups,
     regionId: this.#regionId,
-    hasHistory: current.activity.past !== undefined,
+    hasHistory: current.activity.history !== undefined,
   });
   /** Where Next event and Previous event stop. They go by single events, even while the list has only what matters. */
   readonly stepFilter = $derived<EventFilter>({ ...this.filter, groups: this.filter.groups ?? groupsInDetail });

@@ -29,7 +29,7 @@ class OnScreen {
     const { reduced } = this;
     return this.knownEvents?.withOverview?.(reduced, this.nowMicros, current.regionChosen) ?? reduced;
   });
-  history = $state.raw(noSessionState.history);
+  eventLog = $state.raw(noSessionState.eventLog);
   checkResults = $state.raw(noSessionState.checkResults);
   branches = $state.raw(noSessionState.branches);
   seq = $derived(this.cluster.seq);
@@ -62,7 +62,7 @@ class OnScreen {
   runNumber = $state(0);
   /** The events of the whole run; null at its start. A new object whenever there may be more of them. */
   run = $derived.by<{ readonly events: KnownEvents | null }>(() => {
-    void [this.status, this.history, current.updates];
+    void [this.status, this.eventLog, current.updates];
     return { events: this.knownEvents };
   });
 
@@ -109,14 +109,14 @@ watchNames(() => void namedStores);
 
 export function writeState(state: SessionState): void {
   current.state = state;
-  const { history, checkResults, status, branches, hello, runs, headSteps } = state;
+  const { eventLog, checkResults, status, branches, hello, runs, headSteps } = state;
   let { cluster } = state;
   const stores = cluster.stores.filter((s) => s.up || !current.last("hasLeft")?.(s.id));
   if (stores.length < cluster.stores.length) cluster = { ...cluster, stores };
   const isRetired = (store: Store): boolean => !store.up && current.last("isRetired")?.(store.id) === true;
   if (stores.some(isRetired)) cluster = { ...cluster, stores: stores.map((s) => (isRetired(s) ? { ...s, retired: true } : s)) };
   if (cluster.stores !== onScreen.reduced.stores && nameStores(cluster.stores)) namedStores = cluster.stores;
-  Object.assign(writableScreen, { reduced: cluster, history, checkResults, status, branches, hello, runsBegun: runs });
+  Object.assign(writableScreen, { reduced: cluster, eventLog, checkResults, status, branches, hello, runsBegun: runs });
   writableScreen.nowMicros = Number(status?.nowMicros ?? 0n);
   writableScreen.playing = status?.playing ?? false;
   writableScreen.speedPpm = Number(status?.speedPpm ?? 0n);

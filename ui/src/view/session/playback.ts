@@ -106,7 +106,7 @@ class Playback {
       const before = onScreen.seq;
       const unit = preferences.eventGroups?.has("ticks") ? StepUnit.EVENT : StepUnit.EVENT_EXCEPT_TICK;
       await step(unit);
-      const event = eventAt(onScreen.history, onScreen.seq);
+      const event = eventAt(onScreen.eventLog, onScreen.seq);
       if (event && matchesFilter(event, eventList.stepFilter)) break;
       if (onScreen.seq === before) break;
     }
@@ -116,8 +116,8 @@ class Playback {
 
   /** Undoes nextEvent. */
   async previousEvent(): Promise<void> {
-    const { history, seq, signal } = onScreen;
-    const [shown, earlier] = filterEventsBefore(history, eventList.stepFilter, seq);
+    const { eventLog, seq, signal } = onScreen;
+    const [shown, earlier] = filterEventsBefore(eventLog, eventList.stepFilter, seq);
     if (!shown) return;
     // Without an earlier event of these types, go back by a single event.
     await goTo(earlier?.seq ?? Math.max(1, shown.seq - 1));
@@ -141,7 +141,7 @@ class Playback {
     for (let i = 0; i < stepsToListedMax && !signal.aborted; i++) {
       const before = onScreen.seq;
       await step(StepUnit.MESSAGE);
-      if (onScreen.seq === before || onScreen.regions.length < 2 || hasMessageEnded(onScreen.history.events, before, onScreen.regionId))
+      if (onScreen.seq === before || onScreen.regions.length < 2 || hasMessageEnded(onScreen.eventLog.events, before, onScreen.regionId))
         break;
     }
     announceShownEvent();

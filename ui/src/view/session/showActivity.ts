@@ -84,5 +84,5 @@ function receive({ frame, reset, replayed, switched }: Change): void {
     // Between two updates of the stage, so that no frame has to draw both.
     setTimeout(() => (current.listSeq = onScreen.seq), millisPerUpdate() / 2);
   }
-  if (onScreen.playing && !stepping.isMoving && onScreen.seq > before.cluster.seq) announceImportant(lastSeq(before.history));
+  if (onScreen.playing && !stepping.isMoving && onScreen.seq > before.cluster.seq) announceImportant(lastSeq(before.eventLog));
 }

@@ -1,6 +1,6 @@
 /** What a live cluster's history says that an incident has cost, compared with the commits of the run. */
 import { wrong, type Form } from "../forms";
-import { spanOf, type PastContext } from "./historyClaims";
+import { spanOf, type HistoryContext } from "./historyClaims";
 import type { Outage } from "./runTruth";
 
 /** A downtime may begin this long before its entry: a silence begins with the last message. */
@@ -18,7 +18,7 @@ function leastOf(words: string): number {
 }
 
 /** Reports whether some regions have all committed nothing for so long during an entry. */
-function stoodStill(regionIds: readonly number[], words: string, c: PastContext): boolean {
+function stoodStill(regionIds: readonly number[], words: string, c: HistoryContext): boolean {
   if (c.errorMicros === Infinity) return true;
   const [from, to] = [c.from - leadMicros, c.isOngoing ? Infinity : c.to];
   const commits = regionIds.flatMap((id) => c.truth.commits.get(id) ?? []).filter((at) => at > from && at < to);
@@ -28,26 +28,26 @@ function stoodStill(regionIds: readonly number[], words: string, c: PastContext)
   return (words.endsWith("in total") ? sum : Math.max(...pauses)) + slackMicros >= leastOf(words);
 }
 
-const regionsOf = (c: PastContext): number[] => [...new Set(c.truth.roles.map(({ regionId }) => regionId))];
+const regionsOf = (c: HistoryContext): number[] => [...new Set(c.truth.roles.map(({ regionId }) => regionId))];
 
-const checkCluster = ([words]: readonly string[], c: PastContext): string | null =>
+const checkCluster = ([words]: readonly string[], c: HistoryContext): string | null =>
   wrong(stoodStill(regionsOf(c), words, c), "entries were committed");
 
 /** regions is "Region 7", "3 regions" or "3 of 60 regions". */
-function checkRegions([regions, words]: readonly string[], c: PastContext): string | null {
+function checkRegions([regions, words]: readonly string[], c: HistoryContext): string | null {
   const number = Number(/\d+/.exec(regions)![0]);
   const still = regionsOf(c).filter((id) => stoodStill([id], words, c));
   return wrong(regions.startsWith("Region") ? still.includes(number) : still.length >= number, "entries were committed");
 }
 
 /** Only a journal that lacks some time leaves a doubt. */
-function checkDoubt(_: readonly string[], c: PastContext): string | null {
+function checkDoubt(_: readonly string[], c: HistoryContext): string | null {
   const hadOutage = c.truth.outages.some((o) => o.to >= c.from - c.errorMicros);
   return wrong(hadOutage, "all stores have run ever since");
 }
 
 /** A leader that crashes always leaves its region without one for an election timeout. */
-function checkHarmless(_: readonly string[], c: PastContext): string | null {
+function checkHarmless(_: readonly string[], c: HistoryContext): string | null {
   if (c.errorMicros === Infinity) return null;
   const own = c.storeIds.flatMap((id) => c.truth.outagesIn(id, [c.from, c.from + leadMicros]).slice(0, 1));
   const isMeanwhile = ({ from }: Outage): boolean => own.some((o) => o.from <= from && from + slackMicros < o.to);
@@ -58,7 +58,7 @@ function checkHarmless(_: readonly string[], c: PastContext): string | null {
   return wrong(!hasCost, "a leader has crashed");
 }
 
-export const effectForms: readonly Form<PastContext>[] = [
+export const effectForms: readonly Form<HistoryContext>[] = [
   { form: "No key was served for {…}.", check: checkCluster },
   { form: "No key has been served for {…}.", check: checkCluster },
   { form: "{regions} had no leader for {…}.", check: checkRegions },

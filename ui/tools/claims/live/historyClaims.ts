@@ -4,7 +4,7 @@ import { PeerOrigin, Role, SnapshotStage } from "../../../src/pb/sessionpb/v1/ev
 import { parseStores, wrong, type Form } from "../forms";
 import type { Fact, Outage, RunTruth, Span } from "./runTruth";
 
-export interface PastContext {
+export interface HistoryContext {
   readonly truth: RunTruth;
   /** When the entry begins and ends, and the time that the sentence names; 0 if it names none. */
   readonly from: number;
@@ -26,8 +26,8 @@ const noticeMicros = 3_000_000;
 /** The shortest election timeout of the generated runs is longer. */
 const silenceMicrosMin = 200_000;
 
-const around = ({ errorMicros }: PastContext, from: number, to = from): Span => [from - errorMicros, to + errorMicros];
-const during = (c: PastContext): Span => around(c, c.from, c.to);
+const around = ({ errorMicros }: HistoryContext, from: number, to = from): Span => [from - errorMicros, to + errorMicros];
+const during = (c: HistoryContext): Span => around(c, c.from, c.to);
 const storeOf = (text: string): number => parseStores(text)[0];
 const regionOf = (where: string): number => Number(/region (\d+)/.exec(where)?.[1] ?? 0);
 const unitMicros: Readonly<Record<string, number>> = { ms: 1e3, s: 1e6, min: 60e6, h: 3600e6 };
@@ -37,10 +37,10 @@ export const spanOf = (text: string): number =>
 const each = (stores: readonly number[], holds: (id: number) => boolean, problem: string): string | null =>
   wrong(stores.every(holds), `that is not true of S${stores.find((id) => !holds(id))}: ${problem}`);
 
-const hadOutage = (c: PastContext, id: number, span: Span, kind?: Outage["kind"]): boolean =>
+const hadOutage = (c: HistoryContext, id: number, span: Span, kind?: Outage["kind"]): boolean =>
   c.truth.outagesIn(id, span).some((o) => !kind || o.kind === kind);
 
-function happened(c: PastContext, matches: (fact: Fact) => boolean): string | null {
+function happened(c: HistoryContext, matches: (fact: Fact) => boolean): string | null {
   const [from, to] = during(c);
   return wrong(
     c.truth.facts.some((fact) => fact.micros >= from && fact.micros <= to && matches(fact)),
@@ -48,7 +48,7 @@ function happened(c: PastContext, matches: (fact: Fact) => boolean): string | nu
   );
 }
 
-function checkStart([stores]: readonly string[], c: PastContext): string | null {
+function checkStart([stores]: readonly string[], c: HistoryContext): string | null {
   const [from, to] = around(c, c.from, c.from + togetherMicros);
   return each(
     parseStores(stores),
@@ -57,7 +57,7 @@ function checkStart([stores]: readonly string[], c: PastContext): string | null 
   );
 }
 
-function checkSilence([stores]: readonly string[], c: PastContext): string | null {
+function checkSilence([stores]: readonly string[], c: HistoryContext): string | null {
   const span = around(c, c.from, c.from + noticeMicros);
   return each(
     parseStores(stores),
@@ -67,7 +67,7 @@ function checkSilence([stores]: readonly string[], c: PastContext): string | nul
 }
 
 /** when: the time of the sentence, if it has one. */
-function checkElection(store: string, where: string, c: PastContext, when?: number): string | null {
+function checkElection(store: string, where: string, c: HistoryContext, when?: number): string | null {
   // If the winner's journal is missing, the time is that at which another store has learned of it.
   const [from, to] = when === undefined ? during(c) : around(c, when - roundingMicros, when + roundingMicros);
   return wrong(
@@ -79,7 +79,7 @@ function checkElection(store: string, where: string, c: PastContext, when?: numb
 /** Durations of ten seconds and more are whole seconds. */
 const roundingMicros = 500_000;
 
-function checkStepDown(store: string, where: string, c: PastContext): string | null {
+function checkStepDown(store: string, where: string, c: HistoryContext): string | null {
   const stepDowns = c.truth.became(Role.FOLLOWER, storeOf(store), regionOf(where), during(c));
   return wrong(
     stepDowns.some(({ change, trigger }) => change.roleBefore === Role.LEADER && trigger === "timer"),
@@ -87,12 +87,12 @@ function checkStepDown(store: string, where: string, c: PastContext): string | n
   );
 }
 
-function checkCount(count: string, c: PastContext): string | null {
+function checkCount(count: string, c: HistoryContext): string | null {
   const elected = c.truth.became(Role.LEADER, 0, 0, [-Infinity, c.to + c.errorMicros]).length;
   return wrong(elected >= Number(count), `there were only ${elected}`);
 }
 
-function checkMember(store: string, region: string, c: PastContext, roles: readonly (PeerRole | undefined)[]): string | null {
+function checkMember(store: string, region: string, c: HistoryContext, roles: readonly (PeerRole | undefined)[]): string | null {
   // A store that was down applies a change late, and its journal may be the only one.
   return happened({ ...c, from: -Infinity }, ({ event: { body } }) => {
     const changed = body.case === "regionChanged" ? body.value.region : undefined;
@@ -105,41 +105,41 @@ const learnerRoles = [PeerRole.LEARNER, PeerRole.DEMOTING_VOTER];
 const goneRoles = [undefined, PeerRole.LEAVING_VOTER];
 
 /** Each of the stores must have got one of the roles, in so many regions altogether. */
-function checkMembers(stores: string, count: string, c: PastContext, roles: readonly (PeerRole | undefined)[]): string | null {
+function checkMembers(stores: string, count: string, c: HistoryContext, roles: readonly (PeerRole | undefined)[]): string | null {
   const regionIds = [...new Set(c.truth.roles.map(({ regionId }) => String(regionId)))];
   const counts = parseStores(stores).map((id) => regionIds.filter((region) => !checkMember(`S${id}`, region, c, roles)).length);
   return wrong(!counts.includes(0) && counts.reduce((sum, n) => sum + n) >= Number(count), `they did in ${counts.join()} regions`);
 }
 
-const checkMoves = (count: string, from: string, to: string, c: PastContext): string | null =>
+const checkMoves = (count: string, from: string, to: string, c: HistoryContext): string | null =>
   checkMembers(from, count, c, goneRoles) ?? checkMembers(to, count, c, voterRoles);
 
-function checkRetired(store: string, c: PastContext): string | null {
+function checkRetired(store: string, c: HistoryContext): string | null {
   const changes = c.truth.facts.flatMap(({ event: { body } }) => (body.case === "regionChanged" ? [body.value.region!] : []));
   const ascending = changes.toSorted((a, b) => Number(a.regionEpoch!.confVer - b.regionEpoch!.confVer));
   const members = [...new Map(ascending.map((region) => [region.id, region.peers])).values()].flat();
   return wrong(!members.some((p) => Number(p.storeId) === storeOf(store)), "it has a replica");
 }
 
-function checkAnySilence(c: PastContext, span: Span): string | null {
+function checkAnySilence(c: HistoryContext, span: Span): string | null {
   const wasSilent = c.truth.starts.some(({ storeId }) => c.truth.wasSilent(storeId, 0, span, silenceMicrosMin));
   return wrong(wasSilent, "all stores were heard");
 }
 
 /** A journal must have ended, or a change of leaders or members must have left two stores with nothing to say to each other. */
-function checkUnseenEnd(_: readonly string[], c: PastContext): string | null {
+function checkUnseenEnd(_: readonly string[], c: HistoryContext): string | null {
   const hasEnded = c.truth.outages.some((o) => o.to >= c.from - c.errorMicros);
   const hasNewRoles = c.truth.became(Role.FOLLOWER, 0, 0, during(c)).length > 0;
   const hasNewMembers = happened(c, ({ event }) => event.body.case === "regionChanged") === null;
   return wrong(hasEnded || hasNewRoles || hasNewMembers, "all journals go on, with the same leaders and members");
 }
 
-function checkRepetitions([count]: readonly string[], c: PastContext): string | null {
+function checkRepetitions([count]: readonly string[], c: HistoryContext): string | null {
   if (c.storeIds.length === 0) return checkAnySilence(c, around(c, c.namedMicros));
   return each(c.storeIds, (id) => c.truth.outagesIn(id, during(c)).length >= Number(count), "it had fewer outages");
 }
 
-function checkSnapshot(from: string, to: string, region: string, stage: SnapshotStage, c: PastContext): string | null {
+function checkSnapshot(from: string, to: string, region: string, stage: SnapshotStage, c: HistoryContext): string | null {
   return happened(c, ({ storeId, event: { body } }) => {
     const progress = body.case === "snapshotProgress" ? body.value : undefined;
     return (
@@ -159,27 +159,27 @@ const isSplit = ({ event: { body } }: Fact, regionId = 0n): boolean =>
   body.case === "peerCreated" && body.value.origin === PeerOrigin.SPLIT && (regionId === 0n || body.value.peer?.region?.id === regionId);
 
 /** A journal that ends with a crash may lack the stop that an error has caused. */
-const checkCrash = ([stores]: readonly string[], c: PastContext): string | null =>
+const checkCrash = ([stores]: readonly string[], c: HistoryContext): string | null =>
   each(parseStores(stores), (id) => c.truth.outagesIn(id, around(c, c.from, c.to)).some((o) => o.kind !== "paused"), "it has not crashed");
 
-const checkReturn = (stores: string, c: PastContext, at: number): string | null =>
+const checkReturn = (stores: string, c: HistoryContext, at: number): string | null =>
   each(parseStores(stores), (id) => c.truth.ran(id, around(c, at - togetherMicros, at)), "it was not running");
 
-const checkAbsence = ([stores]: readonly string[], c: PastContext): string | null =>
+const checkAbsence = ([stores]: readonly string[], c: HistoryContext): string | null =>
   wrong(
     parseStores(stores).some((id) => hadOutage(c, id, [Number.MAX_SAFE_INTEGER, Infinity])),
     "it is running",
   );
 
-const checkCampaigns = (store: string, count: number, where: string, c: PastContext): string | null =>
+const checkCampaigns = (store: string, count: number, where: string, c: HistoryContext): string | null =>
   wrong(c.truth.campaigns(storeOf(store), regionOf(where)) >= count, "it did not campaign so often");
 
-function checkAtLeast(count: string, c: PastContext, kind: string): string | null {
+function checkAtLeast(count: string, c: HistoryContext, kind: string): string | null {
   const times = c.truth.facts.filter(({ event }) => event.body.case === kind).length;
   return wrong(times >= Number(count), `there were only ${times}`);
 }
 
-export const pastForms: readonly Form<PastContext>[] = [
+export const entryForms: readonly Form<HistoryContext>[] = [
   { form: "{stores} started.", check: checkStart },
   {
     form: "{stores} stopped answering at some time before {clock}.",

@@ -2,8 +2,8 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import { eventSentence } from "../../../src/model/words/describe/events";
 import { withFullStop } from "../../../src/model/words/format";
-import { extendHistory, startHistory, type History, type HistoryEvent } from "../../../src/model/eventLog/eventLog";
-import { applyPast, wordSentences, type KnownPast } from "../../../src/model/history/knownHistory";
+import { extendEventLog, startEventLog, type EventLog, type LoggedEvent } from "../../../src/model/eventLog/eventLog";
+import { applyHistory, wordSentences, type KnownHistory } from "../../../src/model/history/knownHistory";
 import { bodyOf, eventsOf, isRefusal, Past } from "../../../src/model/words/why/past";
 import { questionsAbout } from "../../../src/model/words/why/questions";
 import { PastSchema, type Entry, type Replay } from "../../../src/pb/journalpb/v1/past_pb";
@@ -12,7 +12,7 @@ import { Role } from "../../../src/pb/sessionpb/v1/event_pb";
 import { EventBuffer } from "../../../src/source/events/eventBuffer";
 import { Findings } from "../findings";
 import { effectForms } from "./effectClaims";
-import { pastForms } from "./historyClaims";
+import { entryForms } from "./historyClaims";
 import { RunTruth } from "./runTruth";
 import { sampleForms, trueRolesOf } from "./sampleClaims";
 
@@ -29,12 +29,12 @@ interface Line {
 /** How far a time may be off if no clock was set. */
 const errorMicros = 400_000;
 
-const historyForms = [...effectForms, ...pastForms];
+const historyForms = [...effectForms, ...entryForms];
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, "base64");
 
-function historyOf(buffer: EventBuffer): History {
-  return extendHistory(startHistory(buffer.clusterAt(buffer.startSeq)), buffer.eventsBetween(buffer.startSeq, buffer.lastSeq), Infinity);
+function eventLogOf(buffer: EventBuffer): EventLog {
+  return extendEventLog(startEventLog(buffer.clusterAt(buffer.startSeq)), buffer.eventsBetween(buffer.startSeq, buffer.lastSeq), Infinity);
 }
 
 export class LiveChecker {
@@ -48,9 +48,9 @@ export class LiveChecker {
     this.#truth = new RunTruth(decodeFrame(bytes(this.#line.truth)).events, this.#line.zeroMicros);
     this.#ballots = new Set(this.#truth.ballots.map((m) => [m.fromStore, m.toStore, m.regionId, m.type, m.term, m.reject].join()));
     const { buffer, known } = this.#receive();
-    const history = historyOf(buffer);
-    this.#checkEvents("the stage", history, true);
-    this.#checkEnd(history);
+    const eventLog = eventLogOf(buffer);
+    this.#checkEvents("the stage", eventLog, true);
+    this.#checkEnd(eventLog);
 
     const recorded = fromBinary(PastSchema, bytes(this.#line.past));
     const ids = (entries: readonly Entry[]): string => entries.map(({ id }) => id).join();
@@ -67,15 +67,15 @@ export class LiveChecker {
     return this.#findings.report(verbose, { history: historyForms, answers: sampleForms });
   }
 
-  #receive(): { buffer: EventBuffer; known: KnownPast | null } {
+  #receive(): { buffer: EventBuffer; known: KnownHistory | null } {
     const buffer = new EventBuffer(Infinity, Infinity);
-    let known: KnownPast | null = null;
+    let known: KnownHistory | null = null;
     for (const frames of this.#line.connections) {
       buffer.beginConnection();
       for (const frame of frames.map((encoded) => decodeFrame(bytes(encoded)))) {
         if (frame.keyframe) buffer.addKeyframe(frame.keyframe, frame.gap ?? null);
         buffer.addEvents(frame.events);
-        if (frame.past.length > 0) known = applyPast(known, fromBinary(PastSchema, frame.past));
+        if (frame.past.length > 0) known = applyHistory(known, fromBinary(PastSchema, frame.past));
       }
     }
     return { buffer, known };
@@ -102,11 +102,11 @@ export class LiveChecker {
     const what = `the replay of "${wordSentences(sentences, Number(wallMicros))}"`;
     const buffer = new EventBuffer(Infinity, Infinity);
     buffer.addSegments([segment!]);
-    const history = historyOf(buffer);
-    this.#checkEvents(what, history, false);
+    const eventLog = eventLogOf(buffer);
+    this.#checkEvents(what, eventLog, false);
 
     // Whatever the clocks say, a leader is elected before anybody follows it. One with a description was only found later.
-    const changes = history.events.flatMap((event) => (event.event.description ? [] : (bodyOf(event, "roleChanged") ?? [])));
+    const changes = eventLog.events.flatMap((event) => (event.event.description ? [] : (bodyOf(event, "roleChanged") ?? [])));
     for (const [at, { role, term }] of changes.entries()) {
       if (role !== Role.LEADER) continue;
       const isFollowedBefore = changes
@@ -114,16 +114,16 @@ export class LiveChecker {
         .some((earlier) => earlier.term === term && earlier.leader !== 0n && earlier.role !== Role.LEADER);
       this.#findings.note("replays: a leader comes before its followers", !isFollowedBefore, () => `${what}, term ${term}`);
     }
-    for (const { message: shown } of history.flights) {
+    for (const { message: shown } of eventLog.flights) {
       const isSent = this.#ballots.has([shown.from, shown.to, shown.regionId, shown.type, shown.term, shown.reject].join());
       this.#findings.note("replays: each message was sent", isSent, () => `${what}, ${JSON.stringify(shown)}`);
     }
   }
 
   /** Checks each change of a role, and asks why it has happened. */
-  #checkEvents(what: string, history: History, isWhole: boolean): void {
-    const past = new Past(eventsOf(history));
-    for (const event of history.events) {
+  #checkEvents(what: string, eventLog: EventLog, isWhole: boolean): void {
+    const past = new Past(eventsOf(eventLog));
+    for (const event of eventLog.events) {
       // A voter that is down now may still grant its vote later, so this is only wrong if some of the votes may be missing.
       const { failedElection: failed } = event.context;
       const hasWinner = failed && !isWhole && this.#truth.leaderOf(failed.regionId, failed.term);
@@ -146,7 +146,7 @@ export class LiveChecker {
     }
   }
 
-  #checkRole(what: string, event: HistoryEvent): void {
+  #checkRole(what: string, event: LoggedEvent): void {
     const { role, term } = bodyOf(event, "roleChanged")!;
     // With a description, it is concluded from the journals of others, or has only been found.
     const isTrue = event.event.description
@@ -156,7 +156,7 @@ export class LiveChecker {
   }
 
   /** When the cluster has come to rest, the stage has the true roles, however many events were left out. */
-  #checkEnd({ end }: History): void {
+  #checkEnd({ end }: EventLog): void {
     for (const store of end.stores) {
       const isOut = this.#truth.outages.some((o) => o.storeId === store.id && o.to === Infinity);
       this.#findings.note("the stage: a store is up if it runs", store.up !== isOut, () => `S${store.id}`);

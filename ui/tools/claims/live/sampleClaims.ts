@@ -1,5 +1,5 @@
 /** What "Why?" says of real stores, in a replay or from a sample of their events, and what must have happened for it to be true. */
-import type { HistoryEvent } from "../../../src/model/eventLog/eventLog";
+import type { LoggedEvent } from "../../../src/model/eventLog/eventLog";
 import { bodyOf } from "../../../src/model/words/why/past";
 import { Role } from "../../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../src/pb/sessionpb/v1/fault_pb";
@@ -9,7 +9,7 @@ import type { RunTruth, TrueRole } from "./runTruth";
 export interface SampleContext {
   readonly truth: RunTruth;
   /** The event that the sentence is about. */
-  readonly event: HistoryEvent;
+  readonly event: LoggedEvent;
 }
 
 /** The true changes of a role that an event may stand for. A store may be a pre-candidate many times in one term. */

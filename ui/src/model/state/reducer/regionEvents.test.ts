@@ -8,7 +8,7 @@ import { describeKeyRange } from "../../words/describe/names";
 import { encodeText } from "../bytes";
 import { routeCommand } from "../commandRouting";
 import { describeMembers, describeStore } from "../../words/describe";
-import { extendHistory, roleSpanKey, startHistory } from "../../eventLog/eventLog";
+import { extendEventLog, roleSpanKey, startEventLog } from "../../eventLog/eventLog";
 import { hasQuorum, isJoint, learners, majorities, displayRole, voters, votersOld } from "../members";
 import { findLeader, messagesOfRegion, findPeer, findRegionByKey, listRegions, findSnapshotTo } from "../regions";
 import { noCluster, type Cluster } from "../state";
@@ -16,7 +16,7 @@ import { electLeader, entry, put, region, EventScript } from "../../../../tools/
 import { applyEvent } from "./clusterReducer";
 
 const clusterAfter = (script: EventScript): Cluster => script.events.reduce(applyEvent, noCluster);
-const words = (script: EventScript) => extendHistory(startHistory(noCluster), script.events).events.map((e) => eventSentence(e));
+const words = (script: EventScript) => extendEventLog(startEventLog(noCluster), script.events).events.map((e) => eventSentence(e));
 const one = region(1, [1, 2, 3]);
 const left = region(1, [1, 2, 3], { end: "m", version: 2 });
 const right = region(2, [1, 2, 3], { start: "m", version: 2 });
@@ -132,7 +132,7 @@ describe("membership", () => {
       "S4 creates a peer of region 1, which waits for a snapshot",
       "S4 applies the snapshot of region 1 at entry 9: 3 keys",
     ]);
-    const spans = extendHistory(startHistory(noCluster), script.events).roleSpans.get(roleSpanKey(4, 1))!;
+    const spans = extendEventLog(startEventLog(noCluster), script.events).roleSpans.get(roleSpanKey(4, 1))!;
     expect(spans.map((s) => [s.waiting, s.learner, s.toSeq === null])).toEqual([
       [true, false, false],
       [false, true, true],

@@ -11,7 +11,7 @@ import { LossReason, PeerOrigin, RegionChangeReason, Role } from "../../../pb/se
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { addLearner, addVoter, changePeers, demotePeer, promotePeer } from "../../actions/regionRequests";
 import { formatCount, formatDuration, formatList } from "../format";
-import { extendHistory, startHistory } from "../../eventLog/eventLog";
+import { extendEventLog, startEventLog } from "../../eventLog/eventLog";
 import { applyEvent } from "../../state/reducer/clusterReducer";
 import { noCluster } from "../../state/state";
 import { electLeader, entry, peerId, put, region, EventScript } from "../../../../tools/testing/eventScript";
@@ -20,7 +20,7 @@ import { eventSentence } from "./events";
 
 /** The sentences in the list of events. */
 function transcript(script: EventScript): string[] {
-  return extendHistory(startHistory(noCluster), script.events).events.map((e) => eventSentence(e));
+  return extendEventLog(startEventLog(noCluster), script.events).events.map((e) => eventSentence(e));
 }
 
 describe("descriptions of events", () => {

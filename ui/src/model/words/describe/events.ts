@@ -3,7 +3,7 @@ import { catalog, fromCore, fromTest, t, tn, type Catalog } from "../../../i18n"
 import { PeerRole } from "../../../pb/metapb/v1/metapb_pb";
 import type { PeerProgress } from "../../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { LossReason, PeerOrigin, RegionChangeReason, Role, SnapshotStage, type Event, type FoundInLog, type PeerTimer, type PeerWrite, type RoleChanged, type SnapshotProgress, type StoreStarted, type StoreStateReported } from "../../../pb/sessionpb/v1/event_pb";
-import type { EventContext, HistoryEvent } from "../../eventLog/loggedEvent";
+import type { EventContext, LoggedEvent } from "../../eventLog/loggedEvent";
 import { formatBytes } from "../../state/bytes";
 import { clockAfterSet } from "../../state/clock";
 import { peerCountdown } from "../../decisions/election";
@@ -21,10 +21,10 @@ import { formatRequest } from "../../state/requests";
 import { describeResponse } from "./responses";
 import { describeSettingsChange } from "./settingsChanges";
 
-const sentences = new WeakMap<HistoryEvent, { readonly language: Catalog; readonly text: string }>();
+const sentences = new WeakMap<LoggedEvent, { readonly language: Catalog; readonly text: string }>();
 
 /** The sentence of describeEvent, created on first use in each language. */
-export function eventSentence(event: HistoryEvent): string {
+export function eventSentence(event: LoggedEvent): string {
   const language = catalog();
   const known = sentences.get(event);
   if (known?.language === language) return known.text;

@@ -7,7 +7,7 @@ import { storeName } from "../describe/names";
 import { describeFailedElection, spell } from "../describe/failedElection";
 import { runningPeers } from "../../decisions/election";
 import { joinSentences } from "../format";
-import { turnMicrosMax, type HistoryEvent } from "../../eventLog/loggedEvent";
+import { turnMicrosMax, type LoggedEvent } from "../../eventLog/loggedEvent";
 import { hasQuorum, majorities } from "../../state/members";
 import { findPeerOn, listPeers, logEnd } from "../../state/regions";
 import type { Cluster, Peer } from "../../state/state";
@@ -28,7 +28,7 @@ export function failedElectionFact({ event, regionId }: Change): Fact | undefine
 
 export function electionFacts(recollection: Recollection): FactFinder {
   /** What each store has last been woken by. */
-  const inputs = new Map<number, HistoryEvent>();
+  const inputs = new Map<number, LoggedEvent>();
   return ({ event, before, after, regionId }) => {
     const { kind, storeId, message } = event;
     if (kind === "ticked" || kind === "timedOut" || kind === "messageDelivered") inputs.set(message?.to ?? storeId, event);
@@ -49,7 +49,7 @@ export function electionFacts(recollection: Recollection): FactFinder {
   };
 }
 
-function campaign(was: Peer, is: Peer, input: HistoryEvent | undefined, cluster: Cluster): Fact {
+function campaign(was: Peer, is: Peer, input: LoggedEvent | undefined, cluster: Cluster): Fact {
   const { term } = is;
   const fact = (topic: string, say: Fact["say"]): Fact => ({
     phase: is.role === Role.CANDIDATE ? "campaign" : "pre-vote",
@@ -117,7 +117,7 @@ function campaign(was: Peer, is: Peer, input: HistoryEvent | undefined, cluster:
       );
 }
 
-function follow(was: Peer, is: Peer, input: HistoryEvent | undefined, cluster: Cluster, hasUnseenEntries: boolean): Fact | undefined {
+function follow(was: Peer, is: Peer, input: LoggedEvent | undefined, cluster: Cluster, hasUnseenEntries: boolean): Fact | undefined {
   const { term } = is;
   const request = input?.message?.type === MessageType.VOTE && input.message.term === term ? input.message : undefined;
   const hasVoted = is.vote > 0 && is.vote !== is.storeId && (is.vote !== was.vote || term !== was.term);
@@ -172,7 +172,7 @@ function win({ storeId, term, region, regionId, votes }: Peer, cluster: Cluster)
   return { phase: "outcome", topic: `win ${storeId}`, say };
 }
 
-function stepDown(was: Peer, { storeId, term }: Peer, input: HistoryEvent | undefined): Fact {
+function stepDown(was: Peer, { storeId, term }: Peer, input: LoggedEvent | undefined): Fact {
   const say = (): string => {
     const values = { store: storeName(storeId), term };
     if (term > was.term) return t("{store} hears of term {term}, which is higher than its own, so it steps down.", values);

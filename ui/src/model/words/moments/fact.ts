@@ -1,6 +1,6 @@
 /** A fact is one thing that an audience should be told. Facts of one phase that happen close together are a moment; see moments.ts. */
 import { listStores } from "../describe/names";
-import type { HistoryEvent } from "../../eventLog/eventLog";
+import type { LoggedEvent } from "../../eventLog/eventLog";
 import type { Cluster, Entry } from "../../state/state";
 
 export type Phase =
@@ -54,7 +54,7 @@ export function subjectOf(storeIds: Iterable<number>): Subject {
 
 /** An event with the states around it, as seen from one region. */
 export interface Change {
-  readonly event: HistoryEvent;
+  readonly event: LoggedEvent;
   readonly before: Cluster;
   readonly after: Cluster;
   readonly regionId: number;

@@ -5,8 +5,8 @@
 import type { Event } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { joinSentences } from "../format";
-import { eventAt, firstSeq, lastSeq, stateAt, type History } from "../../eventLog/eventLog";
-import { eventContext, HistoryEvent, turnMicrosMax } from "../../eventLog/loggedEvent";
+import { eventAt, firstSeq, lastSeq, stateAt, type EventLog } from "../../eventLog/eventLog";
+import { eventContext, LoggedEvent, turnMicrosMax } from "../../eventLog/loggedEvent";
 import { applyEvent } from "../../state/reducer/clusterReducer";
 import { storesWithEntry } from "../../state/regions";
 import type { Cluster } from "../../state/state";
@@ -36,13 +36,13 @@ export interface Events {
   eventsBetween(after: number, through: number): readonly Event[];
 }
 
-export function eventsOfHistory(history: History): Events {
-  const startSeq = firstSeq(history) - 1;
+export function eventsOfEventLog(eventLog: EventLog): Events {
+  const startSeq = firstSeq(eventLog) - 1;
   return {
     startSeq,
-    lastSeq: lastSeq(history),
-    clusterAt: (seq) => stateAt(history, seq)!,
-    eventsBetween: (after, through) => history.events.slice(after - startSeq, through - startSeq).map(({ event }) => event),
+    lastSeq: lastSeq(eventLog),
+    clusterAt: (seq) => stateAt(eventLog, seq)!,
+    eventsBetween: (after, through) => eventLog.events.slice(after - startSeq, through - startSeq).map(({ event }) => event),
   };
 }
 
@@ -61,7 +61,7 @@ const backEventsMax = 160_000;
 interface Topic {
   readonly fact: Fact;
   /** By the store that the sentence names. */
-  readonly events: Map<number, HistoryEvent>;
+  readonly events: Map<number, LoggedEvent>;
 }
 
 export class Moment {
@@ -76,7 +76,7 @@ export class Moment {
   #regionId = 0;
   /** The store whose messages still belong to the moment; 0: none. */
   #senderId = 0;
-  readonly #added: { readonly fact: Fact; readonly event: HistoryEvent; readonly at: Cluster }[] = [];
+  readonly #added: { readonly fact: Fact; readonly event: LoggedEvent; readonly at: Cluster }[] = [];
   readonly #topics = new Map<string, Topic>();
 
   constructor(phase: Fact["phase"], at: Cluster) {
@@ -99,7 +99,7 @@ export class Moment {
   }
 
   /** The events that the caption tells. Of a store's facts with one topic, it tells only the last. */
-  get events(): HistoryEvent[] {
+  get events(): LoggedEvent[] {
     return this.#toldTopics.flatMap(({ events }) => [...events.values()]);
   }
 
@@ -123,14 +123,14 @@ export class Moment {
   }
 
   /** Adds a fact, unless it begins another moment. Reports whether it has. */
-  add(fact: Fact, event: HistoryEvent, at: Cluster): boolean {
+  add(fact: Fact, event: LoggedEvent, at: Cluster): boolean {
     const storeId = fact.storeId ?? event.storeId;
     const isSoon = at.timeMicros - this.#beganMicros <= (fact.phase === "fault" ? faultMicrosMax : momentMicrosMax);
     const known = this.#topics.get(fact.topic);
     // A store that crashes twice must not be said to have crashed and then restarted.
     const hasRoom = known ? fact.phase !== "fault" || !known.events.has(storeId) : this.#topics.size < sentencesMax;
     if (at !== this.end && !(fact.phase === this.#phase && fact.phase !== "loop" && isSoon && hasRoom)) return false;
-    this.#topics.set(fact.topic, { fact, events: (known?.events ?? new Map<number, HistoryEvent>()).set(storeId, event) });
+    this.#topics.set(fact.topic, { fact, events: (known?.events ?? new Map<number, LoggedEvent>()).set(storeId, event) });
     this.end = at;
     this.seq = at.seq;
     this.timeMicros = at.timeMicros;
@@ -143,7 +143,7 @@ export class Moment {
   }
 
   /** Takes in an event without a fact, if it completes what the store of the last fact has begun. */
-  extend({ seq, timeMicros, kind, group, storeId, message }: HistoryEvent): void {
+  extend({ seq, timeMicros, kind, group, storeId, message }: LoggedEvent): void {
     // A new candidate gets the last pre-votes while its requests wait for its disk.
     const isLatePreVote = this.#phase === "campaign" && message?.type === MessageType.PRE_VOTE_RESPONSE;
     if ((kind === "messageDelivered" && !isLatePreVote) || timeMicros - this.end.timeMicros > momentMicrosMax) this.#senderId = 0;
@@ -205,7 +205,7 @@ export class MomentReader {
     if (this.cluster.seq < events.startSeq) this.cluster = events.clusterAt(events.startSeq);
     for (const event of events.eventsBetween(this.cluster.seq, Math.min(seq, events.lastSeq))) {
       const after = applyEvent(this.cluster, event);
-      this.#read(new HistoryEvent(event, eventContext(this.cluster, event, after)), after);
+      this.#read(new LoggedEvent(event, eventContext(this.cluster, event, after)), after);
     }
     this.#alertUntilMicros = findSyncedMicros(this.cluster) + momentMicrosMax;
     return this;
@@ -216,28 +216,28 @@ export class MomentReader {
     return Math.max(this.cluster.seq, this.#skimmedSeq);
   }
 
-  /** Like readThrough, but cheap enough for playback: it computes no states for quiet stretches. The history must have all unread events. */
-  skimThrough(history: History, seq: number): this {
-    const first = firstSeq(history);
+  /** Like readThrough, but cheap enough for playback: it computes no states for quiet stretches. The event log must have all unread events. */
+  skimThrough(eventLog: EventLog, seq: number): this {
+    const first = firstSeq(eventLog);
     for (let next = this.seq + 1; next <= seq; next++) {
-      const event = history.events[next - first];
+      const event = eventLog.events[next - first];
       const hasLoad = Boolean(this.cluster.config?.workloads.length);
       const mayMatter = this.#regionId === 0 || !isQuiet(event, this.#regionId, hasLoad);
-      if (mayMatter || event.timeMicros <= this.#alertUntilMicros) this.#catchUp(history, next);
+      if (mayMatter || event.timeMicros <= this.#alertUntilMicros) this.#catchUp(eventLog, next);
       if (mayMatter) this.#alertUntilMicros = findSyncedMicros(this.cluster) + momentMicrosMax;
       this.#skimmedSeq = next;
     }
     return this;
   }
 
-  #catchUp(history: History, seq: number): void {
-    const saved = history.states.findLast((state) => state.seq < seq - causeEvents) ?? history.states[0];
+  #catchUp(eventLog: EventLog, seq: number): void {
+    const saved = eventLog.states.findLast((state) => state.seq < seq - causeEvents) ?? eventLog.states[0];
     if (saved.seq > this.cluster.seq) {
       this.cluster = saved;
       this.#recollection.noteSkip();
     }
     for (let next = this.cluster.seq + 1; next <= seq; next++) {
-      const event = eventAt(history, next)!;
+      const event = eventAt(eventLog, next)!;
       this.#read(event, applyEvent(this.cluster, event.event));
     }
   }
@@ -249,7 +249,7 @@ export class MomentReader {
     return isOpen && !isEnd ? undefined : next;
   }
 
-  #read(event: HistoryEvent, after: Cluster): void {
+  #read(event: LoggedEvent, after: Cluster): void {
     const [before, regionId] = [this.cluster, this.#regionId];
     this.cluster = after;
     if (regionId > 0 && event.regionId > 0 && event.regionId !== regionId) return;

@@ -2,11 +2,11 @@
 import { LossReason } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { matters } from "../../eventLog/eventFilter";
-import type { HistoryEvent } from "../../eventLog/eventLog";
+import type { LoggedEvent } from "../../eventLog/eventLog";
 import { findPeer } from "../../state/regions";
 
 /** hasLoad: single entries are no news. */
-export function isQuiet(shown: HistoryEvent, regionId: number, hasLoad: boolean): boolean {
+export function isQuiet(shown: LoggedEvent, regionId: number, hasLoad: boolean): boolean {
   const { group, kind, message, context } = shown;
   const { body } = shown.event;
   if (shown.regionId > 0 && shown.regionId !== regionId) return true;
@@ -32,11 +32,11 @@ export function isQuiet(shown: HistoryEvent, regionId: number, hasLoad: boolean)
 }
 
 /** The repair of a log goes back to entries of earlier leaders. */
-function probesOlderTerm({ message }: HistoryEvent): boolean {
+function probesOlderTerm({ message }: LoggedEvent): boolean {
   return message !== null && message.logTerm > 0 && message.logTerm < message.term;
 }
 
-function replacesEntries({ event: { body }, context }: HistoryEvent, regionId: number): boolean {
+function replacesEntries({ event: { body }, context }: LoggedEvent, regionId: number): boolean {
   if (body.case !== "writeStarted" || !context.store) return false;
   const first = body.value.peers.find((part) => Number(part.regionId) === regionId)?.entries.at(0);
   return first !== undefined && first.index <= (findPeer(context.store, regionId)?.lastIndex ?? 0);

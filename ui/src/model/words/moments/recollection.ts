@@ -1,7 +1,7 @@
 /** What the finders of facts remember of earlier events, mostly to tell news from repetition. */
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import type { HistoryEvent } from "../../eventLog/eventLog";
+import type { LoggedEvent } from "../../eventLog/eventLog";
 import { handlerOf, mayHaveUnseenEntries, touchesLog } from "../../eventLog/unseenEntries";
 import { findPeerOn } from "../../state/regions";
 import type { Cluster, LogPosition, Message, Peer } from "../../state/state";
@@ -16,7 +16,7 @@ const firstRoundMicros = 100_000;
 export class Recollection {
   readonly #everyEntry: boolean;
   // These are by store.
-  readonly #lastTouches = new Map<number, HistoryEvent>();
+  readonly #lastTouches = new Map<number, LoggedEvent>();
   readonly #preCandidateSinceMicros = new Map<number, number>();
   readonly #firstAdded = new Map<number, LogPosition>();
   /** By fate, type and link. */

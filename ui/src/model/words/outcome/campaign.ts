@@ -6,41 +6,41 @@ import { decideVote } from "../../decisions/vote";
 import { isVoteRequest, requestTypes } from "../describe/messages";
 import { listStores, storeName } from "../describe/names";
 import { joinSentences } from "../format";
-import { eventAt, stateAt, type Flight, type History, type HistoryEvent } from "../../eventLog/eventLog";
+import { eventAt, stateAt, type Flight, type EventLog, type LoggedEvent } from "../../eventLog/eventLog";
 import { findPeerOn } from "../../state/regions";
 import type { Message } from "../../state/state";
 
 /** Finding the state before an event is slow, and each update of the page asks about the same events. */
-const heardLeaders = new WeakMap<HistoryEvent, number>();
+const heardLeaders = new WeakMap<LoggedEvent, number>();
 
 /** If the event delivers a request that its receiver ignores: the leader that the receiver still hears. Otherwise 0. */
-export function leaderStillHeard(history: History, event: HistoryEvent): number {
+export function leaderStillHeard(eventLog: EventLog, event: LoggedEvent): number {
   const { message, seq, kind } = event;
   if (kind !== "messageDelivered" || !message || !isVoteRequest(message)) return 0;
   if (!heardLeaders.has(event)) {
-    const before = stateAt(history, seq - 1);
+    const before = stateAt(eventLog, seq - 1);
     const voter = before && findPeerOn(before, message.to, message.regionId);
     if (!voter) return 0;
     const { answer, reason } = decideVote(message, voter, before.config);
     heardLeaders.set(event, answer === "ignored" && reason?.rule === "loyalty" ? reason.leader : 0);
   }
   // A request that follows a transfer of the leadership is never ignored.
-  return changesRole(history, event, message.to) ? 0 : heardLeaders.get(event)!;
+  return changesRole(eventLog, event, message.to) ? 0 : heardLeaders.get(event)!;
 }
 
-function changesRole(history: History, { seq, step }: HistoryEvent, storeId: number): boolean {
-  for (let next = eventAt(history, seq + 1); next?.step === step; next = eventAt(history, next.seq + 1)) {
+function changesRole(eventLog: EventLog, { seq, step }: LoggedEvent, storeId: number): boolean {
+  for (let next = eventAt(eventLog, seq + 1); next?.step === step; next = eventAt(eventLog, next.seq + 1)) {
     if (next.kind === "roleChanged" && next.storeId === storeId) return true;
   }
   return false;
 }
 
 /** Describes the requests that were sent together with this one, as far as they have got at an event. */
-export function describeCampaign(history: History, request: Message, seq: number): string {
+export function describeCampaign(eventLog: EventLog, request: Message, seq: number): string {
   const { from, type, regionId, sentMicros } = request;
-  const since = history.flights.filter((f) => f.sentMicros >= sentMicros && f.sentSeq <= seq && f.message.regionId === regionId);
+  const since = eventLog.flights.filter((f) => f.sentMicros >= sentMicros && f.sentSeq <= seq && f.message.regionId === regionId);
   const requests = since.filter((f) => f.from === from && f.type === type && f.sentMicros === sentMicros && f.message.copyOf === 0);
-  const endOf = (flight: Flight): HistoryEvent | undefined => (flight.endSeq <= seq ? eventAt(history, flight.endSeq) : undefined);
+  const endOf = (flight: Flight): LoggedEvent | undefined => (flight.endSeq <= seq ? eventAt(eventLog, flight.endSeq) : undefined);
 
   const ignoring = new Map<number, number[]>();
   const lost: number[] = [];
@@ -48,7 +48,7 @@ export function describeCampaign(history: History, request: Message, seq: number
   for (const flight of requests) {
     const end = endOf(flight);
     if (!end) continue;
-    const leader = leaderStillHeard(history, end);
+    const leader = leaderStillHeard(eventLog, end);
     const response = since.find((f) => f.sentSeq > end.seq && f.from === flight.to && f.to === from && requestTypes[f.type] === type);
     if (end.kind === "messageLost") lost.push(flight.to);
     else if (leader > 0) ignoring.set(leader, [...(ignoring.get(leader) ?? []), flight.to]);
@@ -65,14 +65,14 @@ export function describeCampaign(history: History, request: Message, seq: number
   const store = storeName(from);
   return joinSentences([
     type === MessageType.PRE_VOTE ? t("{store} asked for pre-votes.", { store }) : t("{store} asked for votes.", { store }),
-    joinSentences(reasons) || describeGivingUp(history, requests[0], seq),
+    joinSentences(reasons) || describeGivingUp(eventLog, requests[0], seq),
   ]);
 }
 
 /** Nobody has objected, but a store that hears from its leader stops asking. "" if it has not. */
-function describeGivingUp(history: History, { from, sentSeq, message }: Flight, seq: number): string {
+function describeGivingUp(eventLog: EventLog, { from, sentSeq, message }: Flight, seq: number): string {
   for (let at = sentSeq + 1; at <= seq; at++) {
-    const event = eventAt(history, at);
+    const event = eventAt(eventLog, at);
     const body = event?.event.body;
     if (body?.case !== "roleChanged" || event?.storeId !== from || event.regionId !== message.regionId) continue;
     const leader = body.value.role === Role.FOLLOWER ? event.context.peerStores.get(Number(body.value.leader)) : undefined;

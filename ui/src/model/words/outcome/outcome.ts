@@ -12,7 +12,7 @@ import { describeReplacing } from "../describe/stores";
 import { runningTimer } from "../../decisions/election";
 import { joinClauses, joinSentences, withFullStop } from "../format";
 import { matters } from "../../eventLog/eventFilter";
-import { firstSeq, type History, type HistoryEvent } from "../../eventLog/eventLog";
+import { firstSeq, type EventLog, type LoggedEvent } from "../../eventLog/eventLog";
 import type { EventKind } from "../../eventLog/loggedEvent";
 import { findLeader } from "../../state/regions";
 import type { Cluster } from "../../state/state";
@@ -31,7 +31,7 @@ export interface Intervention {
 
 /** What the page shows. */
 export interface Situation {
-  readonly history: History;
+  readonly eventLog: EventLog;
   readonly cluster: Cluster;
   readonly regionId: number;
 }
@@ -69,26 +69,26 @@ const kindsOfAction: Partial<Record<NonNullable<Action["action"]["case"]>, reado
 /** null if the page shows another time than the intervention is about, and "" if none of its events has come yet. */
 export function describeOutcome(intervention: Intervention, situation: Situation): string | null {
   const { what, afterSeq, throughSeq } = intervention;
-  const { history, cluster } = situation;
-  if (cluster.seq < throughSeq || afterSeq + 1 < firstSeq(history)) return null;
-  const from = afterSeq + 1 - firstSeq(history);
+  const { eventLog, cluster } = situation;
+  if (cluster.seq < throughSeq || afterSeq + 1 < firstSeq(eventLog)) return null;
+  const from = afterSeq + 1 - firstSeq(eventLog);
   if (typeof what === "string") {
-    return cluster.seq === throughSeq ? describeStep(what, history.events.slice(from, from + throughSeq - afterSeq), situation) : null;
+    return cluster.seq === throughSeq ? describeStep(what, eventLog.events.slice(from, from + throughSeq - afterSeq), situation) : null;
   }
-  const events = history.events.slice(from, from + Math.min(followingEventsMax, cluster.seq - afterSeq));
+  const events = eventLog.events.slice(from, from + Math.min(followingEventsMax, cluster.seq - afterSeq));
   return describeAction(what, intervention, events, situation);
 }
 
-function describeStep(unit: "tick" | "message" | "event", all: readonly HistoryEvent[], situation: Situation): string {
-  const { history, cluster, regionId } = situation;
+function describeStep(unit: "tick" | "message" | "event", all: readonly LoggedEvent[], situation: Situation): string {
+  const { eventLog, cluster, regionId } = situation;
   if (unit === "event") return sentenceOf(all.at(-1));
   const events = all.filter((event) => event.regionId === 0 || event.regionId === regionId);
   const failed = events.findLast((event) => event.context.failedElection)?.context.failedElection;
-  const ignored = events.findLast((event) => leaderStillHeard(history, event) > 0);
+  const ignored = events.findLast((event) => leaderStillHeard(eventLog, event) > 0);
   const news =
     sentenceOf(events.findLast(changesLeader)) ||
     (failed && describeFailedElection(failed)) ||
-    (ignored && describeCampaign(history, ignored.message!, cluster.seq)) ||
+    (ignored && describeCampaign(eventLog, ignored.message!, cluster.seq)) ||
     sentenceOf(events.findLast(matters));
   if (news) return news;
   if (unit === "message") return sentenceOf(events.findLast(({ kind }) => kind === "messageDelivered" || kind === "messageLost"));
@@ -112,11 +112,11 @@ function describeTimers(cluster: Cluster, regionId: number): string {
   });
 }
 
-function describeAction({ action }: Action, intervention: Intervention, events: readonly HistoryEvent[], situation: Situation): string {
+function describeAction({ action }: Action, intervention: Intervention, events: readonly LoggedEvent[], situation: Situation): string {
   if (action.case === "timeOutStore") return describeTimeout(events, situation);
   if (action.case === "reverseVote") {
     const response = events.find(({ messageId }) => messageId === Number(action.value.messageId))?.message;
-    return response ? describeReversal(situation.history, response) : "";
+    return response ? describeReversal(situation.eventLog, response) : "";
   }
   const clocks = action.case === "heal" && describeWrongClocks(situation.cluster, action.value.storeIds);
   if (clocks) return t("The faults are repaired, but healing sets no clock: {clocks}.", { clocks });
@@ -153,31 +153,31 @@ function describeWithoutEvents(action: Action["action"]): string {
 }
 
 /** Reports whether an event concerns the message or the store that an action names, if it names one. */
-function isAbout(event: HistoryEvent, action: object | undefined): boolean {
+function isAbout(event: LoggedEvent, action: object | undefined): boolean {
   const { messageId, storeId } = action as { messageId?: bigint; storeId?: bigint };
   if (messageId && event.message) return [event.message.id, event.message.copyOf].includes(Number(messageId));
   if (event.kind === "storeStateReported" && !matters(event)) return false;
   return !storeId || event.storeId === 0 || event.storeId === Number(storeId);
 }
 
-function changesNothing({ event: { body }, context }: HistoryEvent): boolean {
+function changesNothing({ event: { body }, context }: LoggedEvent): boolean {
   return body.case === "settingsChanged" && !changesSettings(body.value, context.config, context.storeIds);
 }
 
-function describeTimeout(all: readonly HistoryEvent[], { history, cluster }: Situation): string {
+function describeTimeout(all: readonly LoggedEvent[], { eventLog, cluster }: Situation): string {
   const timedOut = all.find(({ kind }) => kind === "timedOut");
   if (!timedOut) return "";
   const events = all.filter((e) => e.seq > timedOut.seq && e.regionId === timedOut.regionId);
   const soon = events.filter(({ timeMicros }) => timeMicros <= timedOut.timeMicros + electionMicrosMax);
   const request = soon.find((e) => e.kind === "messageSent" && e.storeId === timedOut.storeId && isVoteRequest(e.message!))?.message;
-  const campaign = request ? describeCampaign(history, request, cluster.seq) : sentenceOf(timedOut);
+  const campaign = request ? describeCampaign(eventLog, request, cluster.seq) : sentenceOf(timedOut);
   return joinSentences([campaign, sentenceOf(soon.findLast(changesLeader))]);
 }
 
-function changesLeader({ event: { body } }: HistoryEvent): boolean {
+function changesLeader({ event: { body } }: LoggedEvent): boolean {
   return body.case === "roleChanged" && (body.value.role === Role.LEADER) !== (body.value.roleBefore === Role.LEADER);
 }
 
-function sentenceOf(event: HistoryEvent | undefined): string {
+function sentenceOf(event: LoggedEvent | undefined): string {
   return event ? withFullStop(eventSentence(event)) : "";
 }

@@ -1,7 +1,7 @@
 /** Judges the answer that a user or a class gives in place of a voter. */
 import { t } from "../../../i18n";
 import { answersVote, decideVote, type VoteDecision } from "../../decisions/vote";
-import { stateAt, type History } from "../../eventLog/eventLog";
+import { stateAt, type EventLog } from "../../eventLog/eventLog";
 import { mayHaveUnseenEntries, touchesLog } from "../../eventLog/unseenEntries";
 import { findPeerOn } from "../../state/regions";
 import type { Message } from "../../state/state";
@@ -9,8 +9,8 @@ import { storeName } from "../describe/names";
 import { joinSentences } from "../format";
 
 /** What is said once a response has been reversed. */
-export function describeReversal(history: History, response: Message): string {
-  const decision = findDecision(history, response);
+export function describeReversal(eventLog: EventLog, response: Message): string {
+  const decision = findDecision(eventLog, response);
   const isNowRight = decision?.paper.answer === (response.reject ? "granted" : "refused");
   const wasRight = decision?.paper.answer === (response.reject ? "refused" : "granted");
   return joinSentences([
@@ -21,15 +21,15 @@ export function describeReversal(history: History, response: Message): string {
 }
 
 /** Undefined if the page no longer has the request. */
-function findDecision(history: History, response: Message): VoteDecision | undefined {
-  const sentSeq = history.flights.findLast(({ message }) => message.id === response.id)?.sentSeq ?? 0;
-  const delivery = history.events.findLast(
+function findDecision(eventLog: EventLog, response: Message): VoteDecision | undefined {
+  const sentSeq = eventLog.flights.findLast(({ message }) => message.id === response.id)?.sentSeq ?? 0;
+  const delivery = eventLog.events.findLast(
     ({ seq, kind, message }) => seq < sentSeq && kind === "messageDelivered" && message !== null && answersVote(response, message),
   );
-  const before = delivery && stateAt(history, delivery.seq - 1);
+  const before = delivery && stateAt(eventLog, delivery.seq - 1);
   const voter = before && findPeerOn(before, response.from, response.regionId);
   if (!voter) return undefined;
-  const lastTouch = history.events.findLast((event) => event.seq < delivery.seq && touchesLog(event, voter, before.config));
+  const lastTouch = eventLog.events.findLast((event) => event.seq < delivery.seq && touchesLog(event, voter, before.config));
   const hasUnseenEntries = mayHaveUnseenEntries(before, voter, lastTouch, delivery.timeMicros);
   return decideVote(delivery.message!, voter, before.config, { isGranted: !response.reject, hasUnseenEntries });
 }
@@ -40,9 +40,9 @@ export interface ClassVerdict {
 }
 
 /** response: the store's own. saysYes: the answer that goes to the candidate. */
-export function judgeClassVote(history: History, response: Message, saysYes: boolean): ClassVerdict {
+export function judgeClassVote(eventLog: EventLog, response: Message, saysYes: boolean): ClassVerdict {
   const values = { voter: storeName(response.from) };
-  const decision = findDecision(history, response);
+  const decision = findDecision(eventLog, response);
   const plain = saysYes ? t("{voter} says yes.", values) : t("{voter} says no.", values);
   if (!decision || decision.paper.answer === "unknown") {
     return { isWrong: false, sentence: joinSentences([plain, t("The page cannot tell what Raft’s rules demand here.")]) };

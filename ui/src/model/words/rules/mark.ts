@@ -1,6 +1,6 @@
 /** A mark says that a store has followed a rule, and with which values. It rests on what the store was seen to do, not on a prediction. */
 import type { Bug } from "../../../pb/sessionpb/v1/fault_pb";
-import type { HistoryEvent } from "../../eventLog/loggedEvent";
+import type { LoggedEvent } from "../../eventLog/loggedEvent";
 import type { Cluster, Message, Peer } from "../../state/state";
 import type { RuleId } from "../../decisions/ruleId";
 
@@ -28,11 +28,11 @@ export interface Request {
 /** What is remembered of a peer from one event to the next. */
 export class PeerMemory {
   /** What it is handling: a message, a tick or a timeout. Unset if that is not known. */
-  input?: HistoryEvent;
+  input?: LoggedEvent;
   /** The requests that it has yet to answer, oldest first. */
   requests: Request[] = [];
   /** The latest event that touches its log. */
-  lastTouch?: HistoryEvent;
+  lastTouch?: LoggedEvent;
   /** As a leader: the match indexes that it has learned since its progress was last shown, by store. */
   readonly newMatches = new Map<number, number>();
   /** What its write in progress makes durable. */
@@ -43,7 +43,7 @@ export class PeerMemory {
 
 /** An event with the peer that it is about. */
 export interface Step {
-  readonly event: HistoryEvent;
+  readonly event: LoggedEvent;
   readonly was: Peer;
   readonly is: Peer;
   readonly cluster: Cluster;

@@ -8,7 +8,7 @@ import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { handlerOf, mayHaveUnseenEntries, touchesLog } from "../../eventLog/unseenEntries";
 import { onlyReads } from "../../state/commandRouting";
 import { listStores, sentenceFromCore, storeName } from "../describe/names";
-import { eventContext, HistoryEvent, turnMicrosMax, type EventKind } from "../../eventLog/loggedEvent";
+import { eventContext, LoggedEvent, turnMicrosMax, type EventKind } from "../../eventLog/loggedEvent";
 import type { Events } from "../moments/moments";
 import { applyEvent } from "../../state/reducer/clusterReducer";
 import { findPeerOn } from "../../state/regions";
@@ -115,7 +115,7 @@ export class RuleReader {
   /** The turn that the next mark of its store joins. */
   #open: Turn | null = null;
   /** The latest delivery of a message to a store that had no peer. */
-  #peerlessDelivery: HistoryEvent | null = null;
+  #peerlessDelivery: LoggedEvent | null = null;
 
   /** Finds the turns from the event `seq` on, and possibly some earlier ones. */
   constructor(events: Events, seq: number, viewpoint: RuleViewpoint) {
@@ -156,7 +156,7 @@ export class RuleReader {
     const before = this.cluster;
     const cluster = (this.cluster = applyEvent(before, next));
     if (next.description || cluster.stores[0]?.inferred) return;
-    const event = new HistoryEvent(next, eventContext(before, next, cluster));
+    const event = new LoggedEvent(next, eventContext(before, next, cluster));
     const { regionId } = this.#viewpoint;
     if (next.body.case === "violation") return this.#noteViolation(event, next.body.value);
     const storeId = handlerOf(event);
@@ -170,7 +170,7 @@ export class RuleReader {
     if (is?.uninitialized && delivery?.storeId === storeId && delivery.step === event.step) this.#markEvent(delivery, is, is);
   }
 
-  #markEvent(event: HistoryEvent, was: Peer, is: Peer): void {
+  #markEvent(event: LoggedEvent, was: Peer, is: Peer): void {
     const { cluster } = this;
     const { regionId, isSimulated } = this.#viewpoint;
     const { storeId } = is;
@@ -192,7 +192,7 @@ export class RuleReader {
     return memory;
   }
 
-  #noteInput(event: HistoryEvent, memory: PeerMemory): void {
+  #noteInput(event: LoggedEvent, memory: PeerMemory): void {
     const { kind, timeMicros, message, regionId } = event;
     const isInput = kind === "ticked" || kind === "timedOut" || kind === "messageDelivered";
     if (isInput) {
@@ -204,7 +204,7 @@ export class RuleReader {
     }
   }
 
-  #add(mark: Mark, storeId: number, { seq, timeMicros }: HistoryEvent): void {
+  #add(mark: Mark, storeId: number, { seq, timeMicros }: LoggedEvent): void {
     if (this.#open?.storeId !== storeId || timeMicros - this.#open.timeMicros > turnMicrosMax) {
       this.#open = new Turn(storeId, timeMicros);
       this.turns.push(this.#open);
@@ -213,7 +213,7 @@ export class RuleReader {
   }
 
   /** A lost property joins the turn that has revealed it. */
-  #noteViolation(event: HistoryEvent, { check, message }: { check: string; message: string }): void {
+  #noteViolation(event: LoggedEvent, { check, message }: { check: string; message: string }): void {
     const rule = findRule(check);
     if (rule?.group.kind !== "property" || event.regionId !== this.#viewpoint.regionId) return;
     const storeId = this.#open?.timeMicros === event.timeMicros ? this.#open.storeId : 0;

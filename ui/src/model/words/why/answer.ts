@@ -1,5 +1,5 @@
 /** An answer to "Why?": the events that led to something, in the order in which they happened. */
-import type { HistoryEvent } from "../../eventLog/loggedEvent";
+import type { LoggedEvent } from "../../eventLog/loggedEvent";
 import type { Message } from "../../state/state";
 import { eventSentence } from "../describe/events";
 import { storeName } from "../describe/names";
@@ -38,19 +38,19 @@ export class Explanation {
   readonly regionId: number;
   /** The entry that it is about; 0 for none. Messages and writes may have others, too. */
   index = 0;
-  readonly #explain: (x: Explanation, event: HistoryEvent) => void;
+  readonly #explain: (x: Explanation, event: LoggedEvent) => void;
   readonly #steps = new Map<number, Step>();
   #isCut = false;
 
   /** explain: adds an event and its causes. */
-  constructor(past: Past, regionId: number, explain: (x: Explanation, event: HistoryEvent) => void) {
+  constructor(past: Past, regionId: number, explain: (x: Explanation, event: LoggedEvent) => void) {
     this.past = past;
     this.regionId = regionId;
     this.#explain = explain;
   }
 
   /** An event is a step only once, with its first sentence. Without a sentence, it is described as in the list of events. */
-  add(event: HistoryEvent, sentence = withFullStop(eventSentence(event)), messages: readonly Message[] = []): void {
+  add(event: LoggedEvent, sentence = withFullStop(eventSentence(event)), messages: readonly Message[] = []): void {
     if (this.#steps.has(event.seq)) return;
     const { seq, timeMicros, message } = event;
     // Names are the same in every language.
@@ -62,7 +62,7 @@ export class Explanation {
   }
 
   /** Explains a cause in turn. undefined: it was not found, which is no surprise if the page does not remember the start of the run. */
-  because(cause: HistoryEvent | undefined): void {
+  because(cause: LoggedEvent | undefined): void {
     if (!cause) this.#isCut ||= !this.past.start;
     else if (!this.#steps.has(cause.seq) && this.#steps.size < stepsMax) this.#explain(this, cause);
   }

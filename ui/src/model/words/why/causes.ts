@@ -4,7 +4,7 @@ import { RaftCommandRequestSchema, type RequestHeader } from "../../../pb/raftcm
 import { EntryType, Role, type LogEntry } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { requestTypes } from "../describe/messages";
-import type { EventKind, HistoryEvent } from "../../eventLog/loggedEvent";
+import type { EventKind, LoggedEvent } from "../../eventLog/loggedEvent";
 import { findEntry } from "../../state/regions";
 import type { Entry, Message, Operation } from "../../state/state";
 import { bodyOf, delivered, findSending, roleChange, startsElectionOf, type Past } from "./past";
@@ -21,7 +21,7 @@ const firstCauses: ReadonlySet<EventKind> = new Set<EventKind>(["runStarted", "t
  * Returns null for a first cause, and undefined if the cause is not known. Steps that say nothing new are left out. A write may be
  * about several regions and entries: wanted says whose cause to return.
  */
-export function causeOf(past: Past, event: HistoryEvent, wanted: Subject): HistoryEvent | null | undefined {
+export function causeOf(past: Past, event: LoggedEvent, wanted: Subject): LoggedEvent | null | undefined {
   const { seq, storeId } = event;
   if (firstCauses.has(event.kind)) return null;
   switch (event.kind) {
@@ -56,12 +56,12 @@ export function causeOf(past: Past, event: HistoryEvent, wanted: Subject): Histo
 }
 
 /** A store may have waited for its disk before it sent a response. */
-function causeOfMessage(past: Past, event: HistoryEvent, wanted: Subject): HistoryEvent | null | undefined {
+function causeOfMessage(past: Past, event: LoggedEvent, wanted: Subject): LoggedEvent | null | undefined {
   const { type, from, to, regionId, term, index, reject, entryTerms } = event.message!;
   const trigger = past.triggerOf(event);
   if (type === MessageType.APPEND && entryTerms.length > 0) {
     const entry = wanted.index > index && wanted.index <= index + entryTerms.length ? wanted.index : index + entryTerms.length;
-    const writes = (e: HistoryEvent) => e.storeId === from && writtenEntry(e, regionId, entry, entryTerms[entry - index - 1]) !== undefined;
+    const writes = (e: LoggedEvent) => e.storeId === from && writtenEntry(e, regionId, entry, entryTerms[entry - index - 1]) !== undefined;
     // A leader sends an entry just before it writes it.
     return past.findFirst(event.seq, writes, event.seq + eventsPerStep) ?? past.findLast(event.seq, writes);
   }
@@ -87,13 +87,13 @@ function causeOfMessage(past: Past, event: HistoryEvent, wanted: Subject): Histo
 const eventsPerStep = 60;
 
 /** The beginning of the write that an event finishes. */
-function startOf(past: Past, event: HistoryEvent): HistoryEvent | undefined {
+function startOf(past: Past, event: LoggedEvent): LoggedEvent | undefined {
   const id = (bodyOf(event, "written") ?? bodyOf(event, "synced"))?.writeId;
   return past.findLast(event.seq, (e) => bodyOf(e, "writeStarted")?.writeId === id);
 }
 
 /** A leader writes what a client has sent, or the first entry of its term; a follower, what a leader has sent. */
-function causeOfWrite(past: Past, event: HistoryEvent, { regionId, index }: Subject): HistoryEvent | null | undefined {
+function causeOfWrite(past: Past, event: LoggedEvent, { regionId, index }: Subject): LoggedEvent | null | undefined {
   const entries = bodyOf(event, "writeStarted")!.peers.find((p) => Number(p.regionId) === regionId)?.entries ?? [];
   const entry = entries.find((e) => Number(e.index) === index) ?? entries.at(-1);
   const { seq, storeId } = event;
@@ -109,9 +109,9 @@ function causeOfWrite(past: Past, event: HistoryEvent, { regionId, index }: Subj
 }
 
 /** The change of term or vote that a write saves. It may have happened while the disk was busy with the write before. */
-function savedRoleChange(past: Past, write: HistoryEvent, regionId: number): HistoryEvent | undefined {
-  const isOwn = (e: HistoryEvent) => e.storeId === write.storeId;
-  const changesTermOrVote = (e: HistoryEvent): boolean => {
+function savedRoleChange(past: Past, write: LoggedEvent, regionId: number): LoggedEvent | undefined {
+  const isOwn = (e: LoggedEvent) => e.storeId === write.storeId;
+  const changesTermOrVote = (e: LoggedEvent): boolean => {
     const change = roleChange(e, regionId);
     const before = change && past.peerBefore(e.seq, e.storeId, regionId);
     return before !== undefined && (Number(change!.term) !== before.term || (change!.vote > 0n && before.vote === 0));
@@ -121,7 +121,7 @@ function savedRoleChange(past: Past, write: HistoryEvent, regionId: number): His
 }
 
 /** A store receives a command. */
-function isOperation(event: HistoryEvent): boolean {
+function isOperation(event: LoggedEvent): boolean {
   return event.kind === "operationStarted" || event.kind === "operationSent";
 }
 
@@ -131,7 +131,7 @@ export function carries(message: Message | undefined, to: number, regionId: numb
   return message.entryTerms[index - message.index - 1] === term;
 }
 
-export function writtenEntry(event: HistoryEvent, regionId: number, index: number, term: number): LogEntry | undefined {
+export function writtenEntry(event: LoggedEvent, regionId: number, index: number, term: number): LogEntry | undefined {
   const part = bodyOf(event, "writeStarted")?.peers.find((p) => Number(p.regionId) === regionId);
   const entry = part?.entries[index - Number(part.firstIndex)];
   return entry && Number(entry.term) === term ? entry : undefined;
@@ -147,7 +147,7 @@ export const requestIdOf = (operation: Operation | null): string => idOf(operati
 const idOf = (header: RequestHeader | undefined): string => (header && header.client > 0n ? `${header.client}/${header.sequence}` : "");
 
 /** The entries of other terms that a store's write replaces. */
-export function replacedEntries(past: Past, event: HistoryEvent, regionId: number): readonly Entry[] {
+export function replacedEntries(past: Past, event: LoggedEvent, regionId: number): readonly Entry[] {
   const part = bodyOf(event, "writeStarted")?.peers.find((p) => Number(p.regionId) === regionId && p.entries.length > 0);
   if (!part) return [];
   const peer = past.peerBefore(event.seq, event.storeId, regionId);

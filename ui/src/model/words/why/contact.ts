@@ -3,7 +3,7 @@ import { t, tn } from "../../../i18n";
 import { HoldReason, LossReason, Role } from "../../../pb/sessionpb/v1/event_pb";
 import type { Config } from "../../../pb/sessionpb/v1/run_pb";
 import { storeName } from "../describe";
-import type { HistoryEvent } from "../../eventLog/loggedEvent";
+import type { LoggedEvent } from "../../eventLog/loggedEvent";
 import { linkState } from "../../state/linkState";
 import { findBlockingFilter } from "../../state/messageFate";
 import { fromCoreWithNames } from "../describe/names";
@@ -16,7 +16,7 @@ export function explainLostContact(x: Explanation, from: number, to: number, aft
   const { past, regionId } = x;
   if (past.isSample) return explainSeenSilence(x, from, to, after, before);
   const stop = past.findFirst(after, (e) => stops(e, from, regionId), before) ?? stoppedBefore(past, from, after);
-  const isOnTheWay = (e: HistoryEvent) => e.message?.from === from && e.message.to === to && (e.regionId === regionId || e.regionId === 0);
+  const isOnTheWay = (e: LoggedEvent) => e.message?.from === from && e.message.to === to && (e.regionId === regionId || e.regionId === 0);
   const failures = past.findAll(after, (e) => (e.kind === "messageLost" || e.kind === "messageHeld") && isOnTheWay(e), stop?.seq ?? before);
   // Now and then, the network loses a message without consequences.
   const decisive = failures.find((e) => bodyOf(e, "messageLost")?.reason !== LossReason.NETWORK);
@@ -42,21 +42,21 @@ function explainSeenSilence(x: Explanation, from: number, to: number, after: num
 }
 
 /** The last message of a store may arrive after the store has stopped. */
-function stoppedBefore(past: Past, storeId: number, seq: number): HistoryEvent | undefined {
+function stoppedBefore(past: Past, storeId: number, seq: number): LoggedEvent | undefined {
   if (seq <= past.firstSeq) return undefined;
   const store = past.stateBefore(seq).stores.find((s) => s.id === storeId);
   return !store || (store.up && !store.paused) ? undefined : past.findLast(seq, (e) => stops(e, storeId, 0));
 }
 
 /** A store goes down, is paused, loses its peer, or stops leading. Region 0: only what stops the whole store. */
-export function stops(event: HistoryEvent, storeId: number, regionId: number): boolean {
+export function stops(event: LoggedEvent, storeId: number, regionId: number): boolean {
   if (event.storeId !== storeId) return false;
   if (stepsDown(event, regionId)) return true;
   if (event.kind === "storeStateReported") return bodyOf(event, "storeStateReported")!.store?.silentSinceMicros !== undefined;
   return event.kind === "storeCrashed" || event.kind === "storeStopped" || event.kind === "storePaused" || (event.kind === "peerDestroyed" && event.regionId === regionId);
 }
 
-export function explainStop(x: Explanation, event: HistoryEvent): void {
+export function explainStop(x: Explanation, event: LoggedEvent): void {
   const peer = x.past.peerBefore(event.seq, event.storeId, x.regionId);
   const leads = peer?.role === Role.LEADER;
   const values = { store: storeName(event.storeId), term: peer?.term ?? 0, region: x.regionId, reason: fromCoreWithNames(bodyOf(event, "storeStopped")?.reason ?? "") };
@@ -73,7 +73,7 @@ export function explainStop(x: Explanation, event: HistoryEvent): void {
 }
 
 /** Adds why a message was lost or held: for a cut link, when it was cut. */
-export function explainFailedMessage(x: Explanation, event: HistoryEvent): void {
+export function explainFailedMessage(x: Explanation, event: LoggedEvent): void {
   const { past } = x;
   const { from, to, type, regionId } = event.message!;
   const lost = bodyOf(event, "messageLost")?.reason;
@@ -87,7 +87,7 @@ export function explainFailedMessage(x: Explanation, event: HistoryEvent): void 
 }
 
 /** The event since which a setting applies. */
-export function settingSince(past: Past, before: number, applies: (config: Config | null) => boolean): HistoryEvent | undefined {
-  const begins = (e: HistoryEvent) => (e.kind === "settingsChanged" || e.kind === "runStarted") && !applies(past.stateBefore(e.seq).config) && applies(past.stateBefore(e.seq + 1).config);
+export function settingSince(past: Past, before: number, applies: (config: Config | null) => boolean): LoggedEvent | undefined {
+  const begins = (e: LoggedEvent) => (e.kind === "settingsChanged" || e.kind === "runStarted") && !applies(past.stateBefore(e.seq).config) && applies(past.stateBefore(e.seq + 1).config);
   return past.findLast(before, begins);
 }

@@ -4,7 +4,7 @@ import { PeerOrigin, Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { listStores, messageTypeLabel, storeName } from "../describe";
 import { formatDuration, joinSentences } from "../format";
-import type { HistoryEvent } from "../../eventLog/loggedEvent";
+import type { LoggedEvent } from "../../eventLog/loggedEvent";
 import { hasQuorum, majorities, votersAll } from "../../state/members";
 import { reversalBehind } from "../../state/reversal";
 import type { Message, Peer, Region } from "../../state/state";
@@ -13,7 +13,7 @@ import { explainLostContact, stops } from "./contact";
 import { becomes, bodyOf, delivered, findSending, roleChange, type Past } from "./past";
 
 /** event: a store becomes leader. */
-export function explainLeader(x: Explanation, event: HistoryEvent): void {
+export function explainLeader(x: Explanation, event: LoggedEvent): void {
   const { past, regionId } = x;
   const { storeId } = event;
   const { term, votes } = bodyOf(event, "roleChanged")!;
@@ -26,7 +26,7 @@ export function explainLeader(x: Explanation, event: HistoryEvent): void {
 }
 
 /** event: a store becomes candidate or pre-candidate. */
-export function explainCampaign(x: Explanation, event: HistoryEvent): void {
+export function explainCampaign(x: Explanation, event: LoggedEvent): void {
   const { past, regionId } = x;
   const { storeId } = event;
   const { role, roleBefore, term, votes } = bodyOf(event, "roleChanged")!;
@@ -44,7 +44,7 @@ export function explainCampaign(x: Explanation, event: HistoryEvent): void {
   }
   const trigger = past.triggerOf(event);
   const request = delivered(trigger);
-  const isSplitOff = (e: HistoryEvent): boolean => bodyOf(e, "peerCreated")?.origin === PeerOrigin.SPLIT && past.isSameStep(e, event);
+  const isSplitOff = (e: LoggedEvent): boolean => bodyOf(e, "peerCreated")?.origin === PeerOrigin.SPLIT && past.isSameStep(e, event);
   const parent = past.findLast(event.seq, (e) => isSplitOff(e) && e.storeId === storeId && e.regionId === regionId, trigger?.seq);
   if (request?.type === MessageType.TIMEOUT_NOW) {
     const handover = { ...values, leader: storeName(request.from) };
@@ -84,7 +84,7 @@ export function explainCampaign(x: Explanation, event: HistoryEvent): void {
 }
 
 /** Adds how the user has reversed any of the votes that an event counts. */
-function addReversals(x: Explanation, event: HistoryEvent, votes: readonly Message[]): void {
+function addReversals(x: Explanation, event: LoggedEvent, votes: readonly Message[]): void {
   for (const reversalId of votes.map(reversalBehind)) {
     const reversal = reversalId && findSending(x.past, event.seq, reversalId);
     if (reversal) x.add(reversal);
@@ -92,7 +92,7 @@ function addReversals(x: Explanation, event: HistoryEvent, votes: readonly Messa
 }
 
 /** event: a follower asks for votes. A sample may lack the TimeoutNow that has made it, so its timer is not blamed without evidence. */
-function mayFollowUnseenTransfer(past: Past, event: HistoryEvent): boolean {
+function mayFollowUnseenTransfer(past: Past, event: LoggedEvent): boolean {
   if (!past.isSample) return false;
   // With pre-votes, only a transfer makes a store ask for votes at once.
   if (past.stateBefore(event.seq).config?.raft?.preVote) return true;
@@ -102,7 +102,7 @@ function mayFollowUnseenTransfer(past: Past, event: HistoryEvent): boolean {
 }
 
 /** Adds why a store hears from no leader, and returns what it knows of that: "S1 has heard nothing from its leader, S3, for 1.3 s." */
-function explainSilence(x: Explanation, event: HistoryEvent): string {
+function explainSilence(x: Explanation, event: LoggedEvent): string {
   const { past, regionId } = x;
   const { storeId, seq } = event;
   const leader = past.peerBefore(seq, storeId, regionId)!.leader;
@@ -137,12 +137,12 @@ export function explainNoLeader(x: Explanation, seq: number): void {
 }
 
 /** How a leader ended whose election was not seen. */
-function lastLeaderStop(past: Past, regionId: number, before: number): HistoryEvent | undefined {
+function lastLeaderStop(past: Past, regionId: number, before: number): LoggedEvent | undefined {
   return past.findLatest(before, (e) => stops(e, e.storeId, regionId) && past.peerBefore(e.seq, e.storeId, regionId)?.role === Role.LEADER);
 }
 
 /** event: a leader becomes follower. */
-export function explainStepDown(x: Explanation, event: HistoryEvent): void {
+export function explainStepDown(x: Explanation, event: LoggedEvent): void {
   const { past, regionId } = x;
   const { storeId, seq } = event;
   const { term, termBefore } = bodyOf(event, "roleChanged")!;
@@ -183,7 +183,7 @@ export function explainLostQuorum(x: Explanation, leader: Peer, seq: number): vo
 }
 
 /** A store receives a message of a region from another store. */
-function hears(event: HistoryEvent, storeId: number, from: number, regionId: number): boolean {
+function hears(event: LoggedEvent, storeId: number, from: number, regionId: number): boolean {
   const message = delivered(event);
   return message?.to === storeId && message.from === from && (message.regionId === regionId || message.regionId === 0);
 }
@@ -207,9 +207,9 @@ function storesOf(past: Past, seq: number, peerIds: readonly bigint[]): readonly
 }
 
 /** The requests of a (pre-)candidate, and the (pre-)votes that it received until it had enough. Late ones of earlier terms do not count. */
-function ballots(past: Past, start: HistoryEvent | undefined, end: HistoryEvent, request: MessageType, response: MessageType): readonly Message[] {
-  const asks = ({ kind, message: m }: HistoryEvent) => kind === "messageSent" && m?.from === end.storeId && m.type === request;
-  const grants = ({ kind, message: m }: HistoryEvent) => kind === "messageDelivered" && m?.to === end.storeId && m.type === response && !m.reject;
+function ballots(past: Past, start: LoggedEvent | undefined, end: LoggedEvent, request: MessageType, response: MessageType): readonly Message[] {
+  const asks = ({ kind, message: m }: LoggedEvent) => kind === "messageSent" && m?.from === end.storeId && m.type === request;
+  const grants = ({ kind, message: m }: LoggedEvent) => kind === "messageDelivered" && m?.to === end.storeId && m.type === response && !m.reject;
   const term = Number(bodyOf(end, "roleChanged")!.term);
   const found = past.findAll(start?.seq ?? end.seq, (e) => e.regionId === end.regionId && (asks(e) || grants(e)), end.seq);
   return found.map((e) => e.message!).filter((m) => m.term === term);

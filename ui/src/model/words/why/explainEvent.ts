@@ -2,7 +2,7 @@
 import { t } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { storeName } from "../describe";
-import type { HistoryEvent } from "../../eventLog/loggedEvent";
+import type { LoggedEvent } from "../../eventLog/loggedEvent";
 import { reversalBehind } from "../../state/reversal";
 import type { Entry } from "../../state/state";
 import type { Explanation } from "./answer";
@@ -13,7 +13,7 @@ import { explainResponse, operationEvent } from "./operations";
 import { becomes, bodyOf, delivered, findSending, isRefusal, roleChange, sendsCopyOrReversal, takesRole } from "./past";
 import { explainRefusal } from "./votes";
 
-export function explainEvent(x: Explanation, event: HistoryEvent): void {
+export function explainEvent(x: Explanation, event: LoggedEvent): void {
   // The disk of a store works for all of its regions.
   if (event.regionId > 0 && event.regionId !== x.regionId) return x.add(event);
   // The server has worded all that the journals know of it.
@@ -62,7 +62,7 @@ export function explainEvent(x: Explanation, event: HistoryEvent): void {
 }
 
 /** A client that waited for a leader has found one. */
-function explainSending(x: Explanation, event: HistoryEvent): void {
+function explainSending(x: Explanation, event: LoggedEvent): void {
   const { seq, context, storeId } = event;
   x.add(event);
   const started = context.operation ? operationEvent(x.past, "operationStarted", context.operation.id) : undefined;
@@ -72,7 +72,7 @@ function explainSending(x: Explanation, event: HistoryEvent): void {
 }
 
 /** Describes an event as the list of events does, and explains what has caused it. */
-function explainCause(x: Explanation, event: HistoryEvent): void {
+function explainCause(x: Explanation, event: LoggedEvent): void {
   x.add(event);
   x.index ||= Number((bodyOf(event, "committed") ?? bodyOf(event, "applied"))?.index ?? 0n);
   const cause = causeOf(x.past, event, x);
@@ -80,7 +80,7 @@ function explainCause(x: Explanation, event: HistoryEvent): void {
 }
 
 /** event: a store replaces the end of its log with what another leader has sent. */
-function explainReplacement(x: Explanation, event: HistoryEvent, replaced: readonly Entry[]): void {
+function explainReplacement(x: Explanation, event: LoggedEvent, replaced: readonly Entry[]): void {
   const { past, regionId } = x;
   const [{ index, term }] = replaced;
   const message = delivered(causeOf(past, event, x) ?? undefined);

@@ -6,7 +6,7 @@ import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { compareBytes } from "../../state/bytes";
 import { storeName } from "../describe";
 import { joinSentences } from "../format";
-import type { HistoryEvent } from "../../eventLog/loggedEvent";
+import type { LoggedEvent } from "../../eventLog/loggedEvent";
 import { findLeader } from "../../state/regions";
 import type { Operation } from "../../state/state";
 import type { Explanation } from "./answer";
@@ -17,12 +17,12 @@ import { becomes, bodyOf, type Past } from "./past";
 import { findProposal, requestMessages, type Proposal } from "./request";
 
 /** The event with which an operation began or ended. */
-export function operationEvent(past: Past, kind: "operationStarted" | "operationEnded", id: number): HistoryEvent | undefined {
+export function operationEvent(past: Past, kind: "operationStarted" | "operationEnded", id: number): LoggedEvent | undefined {
   return past.findLast(past.lastSeq + 1, (e) => e.kind === kind && e.context.operation?.id === id);
 }
 
 /** event: a client receives the response to its operation, or gives up. */
-export function explainResponse(x: Explanation, event: HistoryEvent): void {
+export function explainResponse(x: Explanation, event: LoggedEvent): void {
   const { past, regionId } = x;
   const { operation } = event.context;
   const response = bodyOf(event, "operationEnded")!.response;
@@ -53,14 +53,14 @@ function explainFirstCommit(x: Explanation, leader: number, after: number, befor
 }
 
 /** A command in the log is answered once its entry is committed and applied. */
-function findCommit(past: Past, event: HistoryEvent, regionId: number, { index }: Proposal): HistoryEvent | undefined {
+function findCommit(past: Past, event: LoggedEvent, regionId: number, { index }: Proposal): LoggedEvent | undefined {
   return past.findLast(event.seq, (e) => {
     const committed = e.storeId === event.storeId && e.regionId === regionId ? bodyOf(e, "committed") : undefined;
     return committed !== undefined && committed.indexBefore < index && index <= committed.index;
   });
 }
 
-function explainError(x: Explanation, seq: number, operation: Operation, { reason }: PbError, started: HistoryEvent | undefined): void {
+function explainError(x: Explanation, seq: number, operation: Operation, { reason }: PbError, started: LoggedEvent | undefined): void {
   const { past, regionId } = x;
   const { toStore } = operation;
   switch (reason.case) {
@@ -88,7 +88,7 @@ function explainError(x: Explanation, seq: number, operation: Operation, { reaso
 }
 
 /** Adds why an operation has no response at an event: there is no leader, or the leader cannot commit. */
-export function explainWaiting(x: Explanation, seq: number, operation: Operation, started: HistoryEvent | undefined): void {
+export function explainWaiting(x: Explanation, seq: number, operation: Operation, started: LoggedEvent | undefined): void {
   const { past, regionId } = x;
   const leader = findLeader(past.stateBefore(seq), regionId);
   if (!leader) return explainNoLeader(x, seq);
@@ -100,7 +100,7 @@ export function explainWaiting(x: Explanation, seq: number, operation: Operation
 }
 
 /** The response to a write that was newer than what a read returned, although it came before the read began. */
-function findMissedWrite(past: Past, started: HistoryEvent, ended: HistoryEvent): HistoryEvent | undefined {
+function findMissedWrite(past: Past, started: LoggedEvent, ended: LoggedEvent): LoggedEvent | undefined {
   const header = bodyOf(ended, "operationEnded")!.response?.header;
   const keys = (started.context.operation?.request.requests ?? []).flatMap(({ request: r }) => (r.case === "get" ? [r.value.key] : []));
   if (keys.length === 0 || !header || header.error || header.index === 0n) return undefined;
@@ -113,7 +113,7 @@ function findMissedWrite(past: Past, started: HistoryEvent, ended: HistoryEvent)
 }
 
 /** event: the response to a read that missed a write. */
-function explainStaleRead(x: Explanation, event: HistoryEvent, missed: HistoryEvent): void {
+function explainStaleRead(x: Explanation, event: LoggedEvent, missed: LoggedEvent): void {
   const operation = event.context.operation!;
   const { header } = bodyOf(event, "operationEnded")!.response!;
   const index = bodyOf(missed, "operationEnded")!.response!.header!.index;
@@ -129,6 +129,6 @@ function describeStaleRead(store: string, mode: ReadMode, modeWanted: ReadMode |
   return t("{store} has confirmed that it leads, but lacks an acknowledged write.", { store });
 }
 
-function lastChangeOf(past: Past, before: HistoryEvent, regionId: number, key: Uint8Array): HistoryEvent | undefined {
+function lastChangeOf(past: Past, before: LoggedEvent, regionId: number, key: Uint8Array): LoggedEvent | undefined {
   return past.findLast(before.seq, (e) => e.regionId === regionId && bodyOf(e, "applied")?.changes.some((c) => compareBytes(c.key, key) === 0) === true);
 }

@@ -1,29 +1,29 @@
 /** What the page knows of a run up to the event that it shows, to find the causes of what happened. */
 import { Role, type Event, type RoleChanged } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import { eventAt, firstSeq, lastSeq, stateAt, type History } from "../../eventLog/eventLog";
-import { isSimulated, unseenEnd, type EventKind, type HistoryEvent } from "../../eventLog/loggedEvent";
+import { eventAt, firstSeq, lastSeq, stateAt, type EventLog } from "../../eventLog/eventLog";
+import { isSimulated, unseenEnd, type EventKind, type LoggedEvent } from "../../eventLog/loggedEvent";
 import { findPeer } from "../../state/regions";
 import { isSendersOwn } from "../../state/reversal";
 import type { Cluster, Message, Peer, Store } from "../../state/state";
 
-/** Events without gaps, and the states between them. A history is one source of them. */
+/** Events without gaps, and the states between them. An event log is one source of them. */
 export interface KnownEvents {
   readonly firstSeq: number;
   readonly lastSeq: number;
-  eventAt(seq: number): HistoryEvent | undefined;
+  eventAt(seq: number): LoggedEvent | undefined;
   /** The state just after an event, or before the first one. */
   stateAt(seq: number): Cluster | undefined;
 }
 
-export function eventsOf(history: History): KnownEvents {
-  return { firstSeq: firstSeq(history), lastSeq: lastSeq(history), eventAt: (seq) => eventAt(history, seq), stateAt: (seq) => stateAt(history, seq) };
+export function eventsOf(eventLog: EventLog): KnownEvents {
+  return { firstSeq: firstSeq(eventLog), lastSeq: lastSeq(eventLog), eventAt: (seq) => eventAt(eventLog, seq), stateAt: (seq) => stateAt(eventLog, seq) };
 }
 
 export type Body<K extends EventKind> = Extract<Event["body"], { case: K }>["value"];
 
 /** The content of an event if it is of this kind. */
-export function bodyOf<K extends EventKind>(event: HistoryEvent | undefined, kind: K): Body<K> | undefined {
+export function bodyOf<K extends EventKind>(event: LoggedEvent | undefined, kind: K): Body<K> | undefined {
   const body = event?.event.body;
   return body?.case === kind ? (body.value as never) : undefined;
 }
@@ -42,7 +42,7 @@ export class Past {
   }
 
   /** The event that began the run, unless the page knows only what came later. */
-  get start(): HistoryEvent | undefined {
+  get start(): LoggedEvent | undefined {
     const first = this.#events.eventAt(this.firstSeq);
     return first?.kind === "runStarted" ? first : undefined;
   }
@@ -55,12 +55,12 @@ export class Past {
     return !isSimulated(first, config) && !stores[0]?.inferred;
   }
 
-  eventAt(seq: number): HistoryEvent | undefined {
+  eventAt(seq: number): LoggedEvent | undefined {
     return seq <= this.lastSeq ? this.#events.eventAt(seq) : undefined;
   }
 
   /** The newest matching event before one event and after another. */
-  findLast(before: number, matches: (event: HistoryEvent) => boolean, after = 0): HistoryEvent | undefined {
+  findLast(before: number, matches: (event: LoggedEvent) => boolean, after = 0): LoggedEvent | undefined {
     for (let seq = Math.min(before - 1, this.lastSeq); seq > after && seq >= this.firstSeq; seq--) {
       const event = this.#events.eventAt(seq);
       if (event && matches(event)) return event;
@@ -69,13 +69,13 @@ export class Past {
   }
 
   /** The same, unless events were left out since then, among which there may have been a newer one. */
-  findLatest(before: number, matches: (event: HistoryEvent) => boolean, after = 0): HistoryEvent | undefined {
+  findLatest(before: number, matches: (event: LoggedEvent) => boolean, after = 0): LoggedEvent | undefined {
     const found = this.findLast(before, (e) => matches(e) || isGap(e), after);
     return found && matches(found) ? found : undefined;
   }
 
   /** The oldest matching event after one event and before another. */
-  findFirst(after: number, matches: (event: HistoryEvent) => boolean, before = this.lastSeq + 1): HistoryEvent | undefined {
+  findFirst(after: number, matches: (event: LoggedEvent) => boolean, before = this.lastSeq + 1): LoggedEvent | undefined {
     for (let seq = Math.max(after + 1, this.firstSeq); seq < before && seq <= this.lastSeq; seq++) {
       const event = this.#events.eventAt(seq);
       if (event && matches(event)) return event;
@@ -84,8 +84,8 @@ export class Past {
   }
 
   /** All matching events after one event and before another, oldest first. */
-  findAll(after: number, matches: (event: HistoryEvent) => boolean, before?: number): HistoryEvent[] {
-    const found: HistoryEvent[] = [];
+  findAll(after: number, matches: (event: LoggedEvent) => boolean, before?: number): LoggedEvent[] {
+    const found: LoggedEvent[] = [];
     for (let event = this.findFirst(after, matches, before); event; event = this.findFirst(event.seq, matches, before)) found.push(event);
     return found;
   }
@@ -111,13 +111,13 @@ export class Past {
    * What made a store act: the message, tick, finished write or command just before an event of that store. In a simulation, they
    * belong to the same step; commands that reach a store after a pause are not shown.
    */
-  triggerOf(event: HistoryEvent): HistoryEvent | undefined {
+  triggerOf(event: LoggedEvent): LoggedEvent | undefined {
     const trigger = this.findLatest(event.seq, (e) => e.storeId === event.storeId && inputKinds.has(e.kind));
     return trigger && this.isSameStep(trigger, event) ? trigger : undefined;
   }
 
   /** Real stores have no steps, so there it is a matter of time. */
-  isSameStep(earlier: HistoryEvent, later: HistoryEvent): boolean {
+  isSameStep(earlier: LoggedEvent, later: LoggedEvent): boolean {
     return this.isSample ? later.timeMicros - earlier.timeMicros <= stepMicrosMax : earlier.step === later.step;
   }
 }
@@ -126,7 +126,7 @@ export class Past {
 const stepMicrosMax = 100_000;
 
 /** A store's state is reported in place of events. */
-function isGap(event: HistoryEvent): boolean {
+function isGap(event: LoggedEvent): boolean {
   const report = bodyOf(event, "storeStateReported");
   return report !== undefined && (report.eventsLeftOut > 0n || (report.reason !== "" && report.store?.up === true));
 }
@@ -143,12 +143,12 @@ const inputKinds: ReadonlySet<EventKind> = new Set<EventKind>([
 ]);
 
 /** The message that an event delivers, if it does. */
-export function delivered(event: HistoryEvent | undefined): Message | undefined {
+export function delivered(event: LoggedEvent | undefined): Message | undefined {
   return event?.kind === "messageDelivered" && event.event.description !== unseenEnd ? (event.message ?? undefined) : undefined;
 }
 
 /** A change of a store's role in a region. */
-export function roleChange(event: HistoryEvent | undefined, regionId: number, storeId = 0): RoleChanged | undefined {
+export function roleChange(event: LoggedEvent | undefined, regionId: number, storeId = 0): RoleChanged | undefined {
   const change = bodyOf(event, "roleChanged");
   return change && event!.regionId === regionId && (storeId === 0 || event!.storeId === storeId) ? change : undefined;
 }
@@ -158,13 +158,13 @@ export function takesRole({ role, roleBefore, term, termBefore }: RoleChanged): 
   return role !== roleBefore || (role === Role.CANDIDATE && term !== termBefore);
 }
 
-export function becomes(event: HistoryEvent, role: Role, regionId: number, storeId = 0): boolean {
+export function becomes(event: LoggedEvent, role: Role, regionId: number, storeId = 0): boolean {
   const change = roleChange(event, regionId, storeId);
   return change !== undefined && change.role === role && takesRole(change);
 }
 
 /** The event starts the election that a vote or pre-vote request belongs to. Its sender may have started others since. */
-export function startsElectionOf(event: HistoryEvent, { type, regionId, from, term }: Message): boolean {
+export function startsElectionOf(event: LoggedEvent, { type, regionId, from, term }: Message): boolean {
   if (type === MessageType.VOTE) {
     return becomes(event, Role.CANDIDATE, regionId, from) && Number(roleChange(event, regionId)!.term) === term;
   }
@@ -173,21 +173,21 @@ export function startsElectionOf(event: HistoryEvent, { type, regionId, from, te
   return event.context.store?.inferred !== undefined || Number(roleChange(event, regionId)!.term) < term;
 }
 
-export function stepsDown(event: HistoryEvent, regionId: number, storeId = 0): boolean {
+export function stepsDown(event: LoggedEvent, regionId: number, storeId = 0): boolean {
   const change = roleChange(event, regionId, storeId);
   return change !== undefined && change.roleBefore === Role.LEADER && change.role !== Role.LEADER;
 }
 
 /** A store sends a refusal of its vote or pre-vote. */
-export function isRefusal({ kind, message }: HistoryEvent): boolean {
+export function isRefusal({ kind, message }: LoggedEvent): boolean {
   const type = kind === "messageSent" && message?.reject && isSendersOwn(message) ? message.type : undefined;
   return type === MessageType.VOTE_RESPONSE || type === MessageType.PRE_VOTE_RESPONSE;
 }
 
-export function sendsCopyOrReversal({ kind, message }: HistoryEvent): boolean {
+export function sendsCopyOrReversal({ kind, message }: LoggedEvent): boolean {
   return kind === "messageSent" && message !== null && !isSendersOwn(message);
 }
 
-export function findSending(past: Past, before: number, messageId: number | undefined): HistoryEvent | undefined {
+export function findSending(past: Past, before: number, messageId: number | undefined): LoggedEvent | undefined {
   return past.findLast(before, (event) => event.kind === "messageSent" && event.messageId === messageId);
 }

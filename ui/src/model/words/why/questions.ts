@@ -3,7 +3,7 @@ import { t } from "../../../i18n";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { linkLabel, messageKindLabel, storeName } from "../describe";
 import { formatDuration } from "../format";
-import type { HistoryEvent } from "../../eventLog/loggedEvent";
+import type { LoggedEvent } from "../../eventLog/loggedEvent";
 import { linkState } from "../../state/linkState";
 import { operationOutcome } from "../../state/operationOutcome";
 import { findLeader, findPeer } from "../../state/regions";
@@ -27,7 +27,7 @@ export function questionsAbout(past: Past, selection: Selection, regionId: numbe
       return x.answer(text);
     },
   });
-  const askAbout = (event: HistoryEvent | undefined, text = event && questionAbout(event)) =>
+  const askAbout = (event: LoggedEvent | undefined, text = event && questionAbout(event)) =>
     event && text ? [ask(text, (x) => (x.because(event), x.add(event)), regionOf(event) || regionId)] : [];
   const end = past.lastSeq + 1;
   switch (selection.kind) {
@@ -51,7 +51,7 @@ export function questionsAbout(past: Past, selection: Selection, regionId: numbe
     }
     case "entry": {
       const { storeId, index } = selection;
-      const isOwn = (e: HistoryEvent) => e.storeId === storeId && e.regionId === regionId;
+      const isOwn = (e: LoggedEvent) => e.storeId === storeId && e.regionId === regionId;
       const wrote = past.findLast(end, (e) => e.storeId === storeId && bodyOf(e, "writeStarted")?.peers.some((p) => Number(p.regionId) === regionId && p.entries.some((entry) => Number(entry.index) === index)) === true);
       const committed = past.findLast(end, (e) => isOwn(e) && Number(bodyOf(e, "committed")?.index ?? 0n) >= index && Number(bodyOf(e, "committed")!.indexBefore) < index);
       const replaced = past.findLast(end, (e) => e.storeId === storeId && replacedEntries(past, e, regionId).some((entry) => entry.index === index));
@@ -92,13 +92,13 @@ export function questionsAbout(past: Past, selection: Selection, regionId: numbe
 }
 
 /** The region that an event is about; 0 if it is about a whole store, or about nothing in particular. */
-function regionOf({ regionId, context, event }: HistoryEvent): number {
+function regionOf({ regionId, context, event }: LoggedEvent): number {
   const response = event.body.case === "operationEnded" ? event.body.value.response : undefined;
   return regionId || Number(response?.header?.regionId || context.operation?.request.header?.regionId || 0n);
 }
 
 /** "Why did S1 become leader?" */
-function questionAbout(event: HistoryEvent): string {
+function questionAbout(event: LoggedEvent): string {
   const store = storeName(event.storeId);
   const { message } = event;
   const sent = message && { sender: storeName(message.from), receiver: storeName(message.to), messageType: messageKindLabel(message) };

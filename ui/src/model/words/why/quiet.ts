@@ -2,7 +2,7 @@
 import { t } from "../../../i18n";
 import { storeName } from "../describe";
 import { isInteresting } from "../../eventLog/interestingEvents";
-import type { HistoryEvent } from "../../eventLog/loggedEvent";
+import type { LoggedEvent } from "../../eventLog/loggedEvent";
 import { findLeader } from "../../state/regions";
 import type { Explanation } from "./answer";
 import { explainNoLeader } from "./elections";
@@ -12,19 +12,19 @@ import { bodyOf, type Past } from "./past";
 const quietMicrosMin = 1_000_000;
 
 /** The last event of the region that changed something, if nothing did between it and an event for more than a second. */
-export function quietSince(past: Past, event: HistoryEvent, regionId: number): HistoryEvent | undefined {
+export function quietSince(past: Past, event: LoggedEvent, regionId: number): LoggedEvent | undefined {
   if (!changes(event, regionId)) return undefined;
   const before = past.findLast(event.seq, (e) => changes(e, regionId));
   return before && event.timeMicros - before.timeMicros >= quietMicrosMin ? before : undefined;
 }
 
-function changes(event: HistoryEvent, regionId: number): boolean {
+function changes(event: LoggedEvent, regionId: number): boolean {
   if (event.regionId !== regionId && event.regionId !== 0) return false;
   return event.kind === "committed" || event.kind.startsWith("operation") || isInteresting(event.event);
 }
 
 /** Adds what kept a region from doing anything between two events. */
-export function explainQuiet(x: Explanation, since: HistoryEvent, event: HistoryEvent): void {
+export function explainQuiet(x: Explanation, since: LoggedEvent, event: LoggedEvent): void {
   const { past, regionId } = x;
   const { seq } = event;
   const state = past.stateBefore(seq);

@@ -1,7 +1,7 @@
 /** The part of a run that belongs to one command of a client. */
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import type { HistoryEvent } from "../../eventLog/loggedEvent";
+import type { LoggedEvent } from "../../eventLog/loggedEvent";
 import type { Message, Operation } from "../../state/state";
 import { carries, requestId, requestIdOf } from "./causes";
 import { bodyOf, type Past } from "./past";
@@ -9,7 +9,7 @@ import { bodyOf, type Past } from "./past";
 /** The entry that a leader has made of a command. If its client retries the command, each attempt may have an entry of its own. */
 export interface Proposal {
   /** The leader writes it. */
-  readonly event: HistoryEvent;
+  readonly event: LoggedEvent;
   readonly index: number;
   readonly term: number;
 }
@@ -17,7 +17,7 @@ export interface Proposal {
 export function findProposal(past: Past, operation: Operation, regionId: number, after: number, before: number): Proposal | undefined {
   const id = requestIdOf(operation);
   if (id === "") return undefined;
-  const entryIn = (e: HistoryEvent) => bodyOf(e, "writeStarted")?.peers.find((p) => Number(p.regionId) === regionId)?.entries.findLast((entry) => requestId(entry) === id);
+  const entryIn = (e: LoggedEvent) => bodyOf(e, "writeStarted")?.peers.find((p) => Number(p.regionId) === regionId)?.entries.findLast((entry) => requestId(entry) === id);
   // A leader that was paused may write the entries of earlier attempts only now.
   const event = past.findLast(before, (e) => entryIn(e) !== undefined && past.peerBefore(e.seq, e.storeId, regionId)?.role === Role.LEADER, after);
   const entry = event && entryIn(event);

@@ -6,22 +6,22 @@ import type { LogDecision } from "../../decisions/logs";
 import { answersVote, decideVote, termOfRefusal } from "../../decisions/vote";
 import { mayHaveUnseenEntries, touchesLog } from "../../eventLog/unseenEntries";
 import { storeName } from "../describe";
-import type { HistoryEvent } from "../../eventLog/loggedEvent";
+import type { LoggedEvent } from "../../eventLog/loggedEvent";
 import type { Explanation } from "./answer";
 import { becomes, delivered, roleChange, startsElectionOf } from "./past";
 import { withDetail, withFullStop } from "../format";
 
 /** event: a store sends a refusal. Raft has three reasons: the candidate's term, an earlier vote, and the candidate's log. */
-export function explainRefusal(x: Explanation, event: HistoryEvent): void {
+export function explainRefusal(x: Explanation, event: LoggedEvent): void {
   const { past, regionId } = x;
   const { from, to, type, term } = event.message!;
   const isPreVote = type === MessageType.PRE_VOTE_RESPONSE;
-  const isRequest = (e: HistoryEvent) => {
+  const isRequest = (e: LoggedEvent) => {
     const m = delivered(e);
     return m !== undefined && answersVote(event.message!, m);
   };
   // While its disk was busy, the store may have received later requests, which it grants, or refuses in a later term.
-  const termAt = (e: HistoryEvent) => {
+  const termAt = (e: LoggedEvent) => {
     const voter = past.peerBefore(e.seq, from, regionId);
     return voter && termOfRefusal(e.message!, voter, past.stateBefore(e.seq).config);
   };
@@ -46,11 +46,11 @@ interface Reason {
   /** The text compares the ends of the two logs. */
   readonly isBehind?: boolean;
   /** Finds the event since which the reason holds. */
-  readonly decidedBy?: (event: HistoryEvent) => boolean;
+  readonly decidedBy?: (event: LoggedEvent) => boolean;
 }
 
 /** Why a store refuses a request for its vote when it arrives; null if it does not. The text is empty if its log is not known. */
-function findReason({ past, regionId }: Explanation, request: HistoryEvent): Reason | null {
+function findReason({ past, regionId }: Explanation, request: LoggedEvent): Reason | null {
   const { from, to, term } = request.message!;
   // A store that has no peer creates one for the request.
   const next = past.eventAt(request.seq + 1);
@@ -60,7 +60,7 @@ function findReason({ past, regionId }: Explanation, request: HistoryEvent): Rea
   const lastTouch = past.findLast(request.seq, (e) => touchesLog(e, peer, before.config));
   const evidence = { isGranted: false, hasUnseenEntries: mayHaveUnseenEntries(before, peer, lastTouch, request.timeMicros) };
   const { reason } = decideVote(request.message!, peer, before.config, evidence);
-  const change = (e: HistoryEvent) => roleChange(e, regionId, to);
+  const change = (e: LoggedEvent) => roleChange(e, regionId, to);
   switch (reason?.rule) {
     case "vote-term": {
       const ownTerm = reason.currentTerm;

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { RaftCommandRequestSchema, RaftCommandResponseSchema, ReadMode, type RaftCommandRequest } from "../../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { LossReason, Role, type RunStarted } from "../../../pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import { extendHistory, startHistory } from "../../eventLog/eventLog";
+import { extendEventLog, startEventLog } from "../../eventLog/eventLog";
 import { encodeText } from "../../state/bytes";
 import { clusterFromKeyframe } from "../../state/reducer/clusterReducer";
 import type { Selection } from "../../navigation/selection";
@@ -16,7 +16,7 @@ import { questionsAbout } from "./questions";
 function questions(script: EventScript, about: Selection, start = noCluster): readonly Question[] {
   // As in a live cluster, which has no steps.
   const events = script.events.map((e) => ({ ...e, step: 0n }));
-  return questionsAbout(new Past(eventsOf(extendHistory(startHistory(start), events))), about, 1);
+  return questionsAbout(new Past(eventsOf(extendEventLog(startEventLog(start), events))), about, 1);
 }
 
 /** The first question about something after the last event, and the sentences of its answer. */

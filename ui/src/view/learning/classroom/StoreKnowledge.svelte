@@ -18,7 +18,7 @@
 
   const store = $derived(onScreen.cluster.stores[0]);
   const peer = $derived(store && findPeer(store, onScreen.regionId));
-  const arrived = $derived(onScreen.history.events.slice(-searchedMax).filter((e) => e.kind === "messageDelivered" && e.message).reverse());
+  const arrived = $derived(onScreen.eventLog.events.slice(-searchedMax).filter((e) => e.kind === "messageDelivered" && e.message).reverse());
   const heartbeats = $derived(arrived.filter((e) => isHeartbeat(e.message!.type) && e.timeMicros > onScreen.nowMicros - heartbeatMicros).map((e) => e.message!));
   const heartbeatsFrom = $derived(storeNames([...new Set(heartbeats.map((m) => m.from))].sort()));
   const others = $derived(arrived.filter((e) => !isHeartbeat(e.message!.type)).slice(0, shownMax));

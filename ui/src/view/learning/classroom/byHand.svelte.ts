@@ -104,7 +104,7 @@ class ByHand {
     if (!isFree || this.#runNumber === null || !contributions.activity.ownsRun) return undefined;
     // During fast playback, a request is sent and arrives between two updates of the page.
     const isPlaying = onScreen.playing && !stepping.isMoving;
-    const missed = isPlaying ? arrivedRequests(onScreen.history, this.#seenSeq) : [];
+    const missed = isPlaying ? arrivedRequests(onScreen.eventLog, this.#seenSeq) : [];
     const requests = [...missed, ...openRequests(onScreen.cluster).map(({ message }) => message)];
     const { askedElections } = classroom.notes;
     return requests.map(electionOfMessage).find((election) => !askedElections.includes(election));
@@ -121,7 +121,7 @@ class ByHand {
     const isCancelled = (): boolean => onScreen.runNumber !== runNumber || !this.isOn;
     await playback.paused();
     if (isCancelled()) return;
-    const sentSeq = lastSentSeq(onScreen.history, election);
+    const sentSeq = lastSentSeq(onScreen.eventLog, election);
     if (!chooseRequest(election) && sentSeq > 0) await playback.seek(sentSeq);
     if (isCancelled()) return;
     const request = chooseRequest(election);
@@ -152,8 +152,8 @@ class ByHand {
     }
     // If the class cannot decide, the store does.
     const says = yes === no ? !own.reject : yes > no;
-    const { history } = onScreen;
-    const judge = () => judgeClassVote(history, own, says);
+    const { eventLog } = onScreen;
+    const judge = () => judgeClassVote(eventLog, own, says);
     if (says === own.reject) await commands.act(reverseVote(own.id), "this");
     notices.dismiss(this.#feedback);
     this.#feedback = notices[judge().isWrong ? "error" : "inform"](() => judge().sentence);

@@ -37,7 +37,7 @@ const firstWordings = new Map<string, Question["lesson"]>();
 
 const questionId = (player: LessonPlayer): string => `${learn.name}/${player.target}`;
 
-const isReplay = (): boolean => contributions.activity.past?.isReplay === true;
+const isReplay = (): boolean => contributions.activity.history?.isReplay === true;
 
 /** The editor, the check of all lessons, or a solution that a student has handed in. */
 function isPrivatePage(): boolean {

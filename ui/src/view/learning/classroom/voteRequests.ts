@@ -1,6 +1,6 @@
 /** Which requests for votes a class can answer in place of a store. */
 import { decideVote, findLostVote } from "../../../model/decisions/vote";
-import type { History } from "../../../model/eventLog/eventLog";
+import type { EventLog } from "../../../model/eventLog/eventLog";
 import { messageFate } from "../../../model/state/messageFate";
 import { findPeer, logEnd } from "../../../model/state/regions";
 import type { Cluster, Message, Peer } from "../../../model/state/state";
@@ -42,14 +42,14 @@ export function openRequests(cluster: Cluster): OpenRequest[] {
 }
 
 /** The requests that were sent after an event, and have arrived already. */
-export function arrivedRequests({ flights }: History, afterSeq: number): Message[] {
+export function arrivedRequests({ flights }: EventLog, afterSeq: number): Message[] {
   const first = flights.findLastIndex(({ sentSeq }) => sentSeq <= afterSeq) + 1;
   const arrived = flights.slice(first).filter(({ outcome }) => outcome === "delivered");
   return arrived.map(({ message }) => message).filter(isVoteRequest);
 }
 
 /** The event at which the candidate has last sent a request of an election; 0 if none is known. */
-export function lastSentSeq({ flights }: History, election: string): number {
+export function lastSentSeq({ flights }: EventLog, election: string): number {
   const isOfElection = (message: Message): boolean => isVoteRequest(message) && electionOfMessage(message) === election;
   return flights.findLast(({ message }) => isOfElection(message))?.sentSeq ?? 0;
 }

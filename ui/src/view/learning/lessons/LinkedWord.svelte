@@ -31,7 +31,7 @@
   });
   const highlighted = $derived.by(() => {
     if (sharedSelection.hovered.kind === "none") return false;
-    const hovered = resolveEntry(sharedSelection.hovered, onScreen.history);
+    const hovered = resolveEntry(sharedSelection.hovered, onScreen.eventLog);
     if (hovered.kind === "value" && thing.kind === "value") return isValue(thing.text, hovered.text);
     if (hovered.kind !== "entry" || thing.kind !== "entry") return isSameSelection(hovered, counterpart);
     return hovered.index === thing.index && (hovered.storeId === thing.storeId || hovered.storeId === 0 || thing.storeId === 0);

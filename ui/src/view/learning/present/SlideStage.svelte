@@ -48,7 +48,7 @@
   {onaction}
   playing={onScreen.playing || isMoving}
   speedPpm={onScreen.playing ? onScreen.speedPpm : 0}
-  history={other ? contributions.of("compared")?.history : onScreen.history}
+  eventLog={other ? contributions.of("compared")?.eventLog : onScreen.eventLog}
   isAsking={contributions.isAsking}
   isGuided={contributions.activity.guided}
   isFast={onScreen.speedIndex > speedIndexDefault && !isMoving}

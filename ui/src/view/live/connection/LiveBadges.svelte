@@ -3,7 +3,7 @@
   import { t, tc, tn } from "../../../i18n";
   import { formatAge } from "../../../model/words/format";
   import { Capability, HealthState, ViewerRole } from "../../../pb/sessionpb/v1/session_pb";
-  import { shownPast } from "../history/shownHistory.svelte";
+  import { shownHistory } from "../history/shownHistory.svelte";
   import { announcer } from "../../session/announcer.svelte";
   import { contributions } from "../../session/contributions.svelte";
   import { onScreen } from "../../session/onScreen.svelte";
@@ -20,14 +20,14 @@
     hello?.live?.hidden ? t("read-only") : hello?.live?.role === ViewerRole.OPERATOR ? tc("role", "operator") : tc("role", "viewer"),
   );
   const behindOnPurpose = $derived(position.paused || position.byHand);
-  const showsEarlier = $derived(shownPast.replay !== null || behindOnPurpose);
+  const showsEarlier = $derived(shownHistory.replay !== null || behindOnPurpose);
   const lateMicros = $derived(Math.max(liveConnection.lateMicros, position.unshownMicros));
   const isLate = $derived(lateMicros > lateMicrosMin);
   const positionLabel = $derived.by(() => {
     if (connection.kind === "connecting") return t("Connecting…");
     if (connection.kind === "waiting") return t("Reconnecting…");
     if (connection.kind === "closed") return t("Not connected");
-    if (shownPast.replay) return tc("noun", "Replay");
+    if (shownHistory.replay) return tc("noun", "Replay");
     if (position.paused) return t("Paused, {delay} behind", { delay: formatAge(position.behindMicros) });
     if (position.byHand) return t("{delay} behind", { delay: formatAge(position.behindMicros) });
     return isLate ? t("{delay} late", { delay: formatAge(lateMicros) }) : t("Live · {role}", { role });
@@ -101,7 +101,7 @@
       >
         {liveConnection.recordingStart ? t("Save all") : t("Save recording")}
       </button>
-      {#if !filtered && !shownPast.replay && onScreen.can(Capability.FILTER_EVENTS)}
+      {#if !filtered && !shownHistory.replay && onScreen.can(Capability.FILTER_EVENTS)}
         <button
           class="btn"
           type="button"
@@ -118,11 +118,11 @@
     </div>
   {/if}
 </Badge>
-{#if shownPast.replay || (behindOnPurpose && connection.kind === "attached" && !contributions.of("follows"))}
+{#if shownHistory.replay || (behindOnPurpose && connection.kind === "attached" && !contributions.of("follows"))}
   <button class="btn primary" type="button" onclick={() => liveConnection.skipToPresent()}>{t("Back to now")}</button>
 {/if}
 <!-- The filter is about the present. -->
-{#if filtered && !shownPast.replay}
+{#if filtered && !shownHistory.replay}
   <button
     class="chip ellipsis wait"
     type="button"

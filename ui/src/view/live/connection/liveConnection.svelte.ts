@@ -8,7 +8,7 @@ import { atPresent, type PlaybackPosition } from "../../../source/playback/playb
 import type { ConnectionState } from "../../../source/live/serverConnection";
 import type { Viewer } from "../../../source/source";
 import { router } from "../../session/navigation/router.svelte";
-import { shownPast } from "../history/shownHistory.svelte";
+import { shownHistory } from "../history/shownHistory.svelte";
 import { announcer } from "../../session/announcer.svelte";
 import { notices } from "../../session/notices.svelte";
 import { onScreen } from "../../session/onScreen.svelte";
@@ -71,7 +71,7 @@ class LiveConnection {
       positionChanged: (position) => (this.position = position),
       statusReceived: (status) => this.#onStatus(status),
       metricsReceived: (points) => (this.metrics = points),
-      pastReceived: (past) => (shownPast.known = past),
+      historyReceived: (history) => (shownHistory.known = history),
       reconnected: () => this.#onReconnect(),
       clusterReplaced: () => this.#onNewCluster(),
     }, filterToProto(this.eventFilter), excerpt);
@@ -144,7 +144,7 @@ class LiveConnection {
   /** Also ends a replay. */
   skipToPresent(): void {
     this.#live?.skipToPresent();
-    shownPast.endReplay();
+    shownHistory.endReplay();
   }
 
   /** Starts a recording at the current moment. */
@@ -175,7 +175,7 @@ class LiveConnection {
     this.hello = live.hello;
     this.#heardMillis = Date.now();
     this.#silentMillis = 0;
-    if (live.hello?.capabilities.includes(Capability.GET_PAST)) shownPast.setZero(live.zeroMicros);
+    if (live.hello?.capabilities.includes(Capability.GET_PAST)) shownHistory.setZero(live.zeroMicros);
     if (status.health || performance.now() - this.#judgedMillis < refreshMillis) return;
     this.#judgedMillis = performance.now();
     const { buffer } = live.playback;
@@ -184,7 +184,7 @@ class LiveConnection {
   }
 
   #onNewCluster(): void {
-    shownPast.endReplay();
+    shownHistory.endReplay();
     this.recordingStart = null;
     runs.forgetRun();
     const notice = notices.inform(() => t("This is a new cluster. The events and charts of the one before are no longer shown."));
@@ -193,7 +193,7 @@ class LiveConnection {
 
   #onReconnect(): void {
     const lostMicros = (performance.now() - this.#lostMillis) * 1000;
-    const hasHistory = Boolean(shownPast.known);
+    const hasHistory = Boolean(shownHistory.known);
     const notice = notices.inform(() => {
         const duration = formatAge(lostMicros);
         return hasHistory

@@ -2,8 +2,8 @@
 <script lang="ts">
   import { t, tn } from "../../../i18n";
   import type { Entry, PastEvent } from "../../../pb/journalpb/v1/past_pb";
-  import PastRow from "./HistoryRow.svelte";
-  import { shownPast } from "./shownHistory.svelte";
+  import HistoryRow from "./HistoryRow.svelte";
+  import { shownHistory } from "./shownHistory.svelte";
 
   const { entry }: { entry: Entry } = $props();
 
@@ -13,13 +13,13 @@
 
   async function loadMore(): Promise<void> {
     const before = events;
-    const more = await shownPast.details(entry.id, before.length);
+    const more = await shownHistory.details(entry.id, before.length);
     if (events === before) events = [...before, ...more];
   }
 </script>
 
 <li>
-  <PastRow {micros} sameDayMicros={micros} sentences={entry.sentences} replay={entry.replay} isFault={entry.isFault} />
+  <HistoryRow {micros} sameDayMicros={micros} sentences={entry.sentences} replay={entry.replay} isFault={entry.isFault} />
   {#if entry.events > 0}
     <button class="as-link" type="button" aria-expanded={isUnfolded} onclick={() => (isUnfolded ? (events = []) : void loadMore())}>
       {isUnfolded ? t("Hide its events") : tn(entry.events, "Show its {count} event", "Show its {count} events")}
@@ -28,7 +28,7 @@
   {#if isUnfolded}
     <ol aria-label={t("Its events, oldest first")}>
       {#each events as { timeMicros, sentence, replay }, at (at)}
-        <li><PastRow micros={Number(timeMicros)} sameDayMicros={micros} sentences={sentence ? [sentence] : []} {replay} /></li>
+        <li><HistoryRow micros={Number(timeMicros)} sameDayMicros={micros} sentences={sentence ? [sentence] : []} {replay} /></li>
       {/each}
     </ol>
     {#if events.length < entry.events}<button class="as-link" type="button" onclick={() => void loadMore()}>{t("Show more")}</button>{/if}

@@ -4,7 +4,7 @@
   import { formatMoment } from "../../../model/words/format";
   import { wordSentences } from "../../../model/history/knownHistory";
   import type { ReplayKey, Sentence } from "../../../pb/journalpb/v1/past_pb";
-  import { shownPast } from "./shownHistory.svelte";
+  import { shownHistory } from "./shownHistory.svelte";
   import { todayMicros } from "../../widgets/timeOfDay";
 
   interface Props {
@@ -21,7 +21,7 @@
   const first = $derived(wordSentences(sentences.slice(0, 1), micros));
   // It begins with the space between two sentences, if the language has one.
   const rest = $derived(wordSentences(sentences, micros).slice(first.length));
-  const shown = $derived(shownPast.replay?.key);
+  const shown = $derived(shownHistory.replay?.key);
   const isShown = $derived(shown !== undefined && shown.entryId === replay?.entryId && shown.regionId === replay.regionId);
 </script>
 
@@ -33,14 +33,14 @@
   </span>
 {/snippet}
 
-{#if replay && shownPast.canReplay}
+{#if replay && shownHistory.canReplay}
   <button
     class="row"
     type="button"
     aria-current={isShown}
     data-replay={replay.entryId}
     title={t("Replays this on the stage")}
-    onclick={() => void shownPast.play(replay)}
+    onclick={() => void shownHistory.play(replay)}
   >
     {@render content(true)}
   </button>

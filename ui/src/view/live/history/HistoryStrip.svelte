@@ -8,8 +8,8 @@
   import { xToTime, type ChartFrame } from "../../playground/timeline/chart/timeAxis";
   import { drawOverview, overviewHeight } from "../../playground/timeline/overview/overviewPicture";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
-  import { buildPastScene, entryAt } from "./historyScene";
-  import { shownPast } from "./shownHistory.svelte";
+  import { buildHistoryScene, entryAt } from "./historyScene";
+  import { shownHistory } from "./shownHistory.svelte";
   import { formatTimeOfDay } from "../../widgets/timeOfDay";
 
   /** How far from a mark a click still means it. */
@@ -24,8 +24,8 @@
   $effect(() => canvasTheme.watch());
   const zoom = $derived(canvasTheme.zoom);
   const frame = $derived<ChartFrame>({ width: clientWidth || 1100, height: overviewHeight * zoom, left: 0, right: 0, top: 0, bottom: 0 });
-  const nowMicros = $derived(Math.ceil((shownPast.zeroMicros + onScreen.nowMicros) / paintMicros + 1) * paintMicros);
-  const scene = $derived(buildPastScene(shownPast.known ?? { entries: [], notes: [], leaderships: [] }, nowMicros, frame));
+  const nowMicros = $derived(Math.ceil((shownHistory.zeroMicros + onScreen.nowMicros) / paintMicros + 1) * paintMicros);
+  const scene = $derived(buildHistoryScene(shownHistory.known ?? { entries: [], notes: [], leaderships: [] }, nowMicros, frame));
   const picture = $derived(drawOverview({ ...scene, slots: new Map(), requestsMax: 1 }, frame, zoom, (text) => canvasTheme.widthOf(text)));
 
   function pointedAt(x: number) {
@@ -35,7 +35,7 @@
     const micros = xToTime(frame, scene.window, x);
     const leader = scene.leaderships.findLast((l) => l.fromMicros <= micros && micros < l.toMicros);
     if (!leader) return { micros, text: t("No leader is known"), replay: undefined };
-    const { replay } = shownPast.known!.leaderships.find(({ term }) => Number(term) === leader.term)!;
+    const { replay } = shownHistory.known!.leaderships.find(({ term }) => Number(term) === leader.term)!;
     return { micros, text: t("{store} leads term {term}", { store: storeName(leader.storeId), term: leader.term }), replay };
   }
 
@@ -54,13 +54,13 @@
       "History since {time}: {count} entries of the list of events",
       { time: formatTimeOfDay(scene.window.fromMicros) },
     )}
-    class={{ replays: pointed?.replay && shownPast.canReplay }}
+    class={{ replays: pointed?.replay && shownHistory.canReplay }}
     font-size={12 * zoom}
     onpointermove={(event) => (pointerX = event.pointerType === "mouse" ? xOf(event) : null)}
     onpointerleave={() => (pointerX = null)}
     onclick={(event) => {
       const { replay } = pointedAt(xOf(event));
-      if (replay) void shownPast.play(replay);
+      if (replay) void shownHistory.play(replay);
     }}
   >
     {#each picture.paths as { d, colour, opacity }, at (at)}<path {d} style:fill="var(--{colour})" fill-opacity={opacity} />{/each}
@@ -82,7 +82,7 @@
     <ChartTooltip
       at={{ x: pointerX, y: 0 }}
       {frame}
-      micros={pointed.micros - shownPast.zeroMicros}
+      micros={pointed.micros - shownHistory.zeroMicros}
       title={pointed.text}
       detail=""
       outside

@@ -4,7 +4,7 @@
   import { storeName } from "../../../model/words/describe";
   import { eventSentence } from "../../../model/words/describe/events";
   import { formatDate, formatSeconds } from "../../../model/words/format";
-  import type { HistoryEvent } from "../../../model/eventLog/eventLog";
+  import type { LoggedEvent } from "../../../model/eventLog/eventLog";
   import { wordSentences } from "../../../model/history/knownHistory";
   import { becomes, isRefusal } from "../../../model/words/why/past";
   import { Role } from "../../../pb/sessionpb/v1/event_pb";
@@ -12,17 +12,17 @@
   import { panels } from "../../session/panels.svelte";
   import { playback } from "../../session/playback";
   import { sharedSelection } from "../../session/sharedSelection.svelte";
-  import { shownPast } from "./shownHistory.svelte";
+  import { shownHistory } from "./shownHistory.svelte";
 
   /** The last elections of a replay get a button each. */
   const whyButtonsMax = 3;
 
-  const { replay } = $derived(shownPast);
+  const { replay } = $derived(shownHistory);
   const wallMicros = $derived(Number(replay?.wallMicros ?? 0n));
   // Votes that are granted show in the changes of roles, and on the stage.
-  const isStep = (event: HistoryEvent): boolean =>
+  const isStep = (event: LoggedEvent): boolean =>
     isRefusal(event) || (event.message === null && event.kind !== "ticked" && event.kind !== "storeStateReported");
-  const steps = $derived(onScreen.history.events.filter(isStep));
+  const steps = $derived(onScreen.eventLog.events.filter(isStep));
   const reached = $derived(steps.findLast(({ seq }) => seq <= onScreen.seq));
   const elections = $derived(steps.filter((event) => becomes(event, Role.LEADER, onScreen.regionId)).slice(-whyButtonsMax));
 
@@ -33,12 +33,12 @@
     if (list && item instanceof HTMLElement) list.scrollTop = item.offsetTop + item.offsetHeight - list.clientHeight;
   });
 
-  async function askWhy({ seq }: HistoryEvent): Promise<void> {
+  async function askWhy({ seq }: LoggedEvent): Promise<void> {
     await playback.seek(seq);
     panels.inspect({ kind: "event", seq }, "why");
   }
 
-  async function goTo({ seq }: HistoryEvent): Promise<void> {
+  async function goTo({ seq }: LoggedEvent): Promise<void> {
     await playback.seek(seq);
     sharedSelection.select({ kind: "event", seq });
   }

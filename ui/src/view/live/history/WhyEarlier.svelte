@@ -4,8 +4,8 @@
   import { t } from "../../../i18n";
   import { findExplainingEntry } from "../../../model/history/knownHistory";
   import { onScreen } from "../../session/onScreen.svelte";
-  import PastRow from "./HistoryRow.svelte";
-  import { shownPast } from "./shownHistory.svelte";
+  import HistoryRow from "./HistoryRow.svelte";
+  import { shownHistory } from "./shownHistory.svelte";
 
   const { storeId }: { storeId: number } = $props();
 
@@ -14,7 +14,7 @@
 
   // Like the rest of the answer, it is about the moment at which it was asked.
   const entry = $derived.by(() => {
-    const { known, zeroMicros } = shownPast;
+    const { known, zeroMicros } = shownHistory;
     const { cluster, nowMicros } = untrack(() => ({ cluster: onScreen.cluster, nowMicros: onScreen.nowMicros }));
     const isUp = cluster.stores.some(({ id, up }) => id === storeId && up);
     return known && findExplainingEntry(known, storeId, isUp, zeroMicros + nowMicros + sameMomentMicros);
@@ -23,7 +23,7 @@
 
 {#if entry}
   <p class="muted">{t("The stores' journals say:")}</p>
-  <div><PastRow micros={Number(entry.timeMicros)} sentences={entry.sentences} replay={entry.replay} isFault={entry.isFault} /></div>
+  <div><HistoryRow micros={Number(entry.timeMicros)} sentences={entry.sentences} replay={entry.replay} isFault={entry.isFault} /></div>
 {:else}
   <p class="muted">{t("The stores' journals do not say how this began.")}</p>
 {/if}

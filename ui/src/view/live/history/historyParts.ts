@@ -1,17 +1,17 @@
 /** What an activity with a history adds to the page. */
-import type { PastParts } from "../../session/activity";
-import PastList from "./HistoryList.svelte";
-import { shownPast } from "./shownHistory.svelte";
+import type { HistoryParts } from "../../session/activity";
+import HistoryList from "./HistoryList.svelte";
+import { shownHistory } from "./shownHistory.svelte";
 import WhyEarlier from "./WhyEarlier.svelte";
 
-export const pastParts: PastParts = {
-  list: PastList,
+export const historyParts: HistoryParts = {
+  list: HistoryList,
   // A replay is what the journals say.
   get why() {
-    return shownPast.replay ? undefined : WhyEarlier;
+    return shownHistory.replay ? undefined : WhyEarlier;
   },
   get isReplay() {
-    return shownPast.replay !== null;
+    return shownHistory.replay !== null;
   },
-  endReplay: () => shownPast.endReplay(),
+  endReplay: () => shownHistory.endReplay(),
 };

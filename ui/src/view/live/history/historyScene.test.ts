@@ -1,13 +1,13 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { expect, it } from "vitest";
 import { PastSchema } from "../../../pb/journalpb/v1/past_pb";
-import { buildPastScene, entryAt } from "./historyScene";
+import { buildHistoryScene, entryAt } from "./historyScene";
 
 const hour = 3_600_000_000;
 const now = new Date(2026, 11, 29, 8, 0).getTime() * 1000;
 const frame = { width: 1000, height: 40, left: 0, right: 0, top: 0, bottom: 0 };
 const ago = (hours: number) => BigInt(now - hours * hour);
-const sceneOf = (past: MessageInitShape<typeof PastSchema>) => buildPastScene(create(PastSchema, past), now, frame);
+const sceneOf = (past: MessageInitShape<typeof PastSchema>) => buildHistoryScene(create(PastSchema, past), now, frame);
 
 it("gives the first time of each day its date", () => {
   const { ticks } = sceneOf({ entries: [{ timeMicros: ago(12) }] });

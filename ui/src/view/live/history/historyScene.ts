@@ -1,6 +1,6 @@
 /** The strip of a cluster's history as a list of things to draw. Its times are microseconds since 1970. */
 import { formatMoment, localDate } from "../../../model/words/format";
-import type { KnownPast } from "../../../model/history/knownHistory";
+import type { KnownHistory } from "../../../model/history/knownHistory";
 import type { Entry } from "../../../pb/journalpb/v1/past_pb";
 import { timeToX, type AxisTick, type ChartFrame, type TimeWindow } from "../../playground/timeline/chart/timeAxis";
 import type { Leadership } from "../../playground/timeline/overview/overviewScene";
@@ -17,14 +17,14 @@ const tickSteps = [1 / 6, 1 / 2, 1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 14
 const tickPixels = 76;
 const datePixels = 140;
 
-export interface PastScene {
+export interface HistoryScene {
   readonly window: TimeWindow;
   readonly leaderships: readonly Leadership[];
   readonly marks: readonly { readonly entry: Entry; readonly x: number; readonly width: number }[];
   readonly ticks: readonly AxisTick[];
 }
 
-export function buildPastScene({ entries, leaderships }: KnownPast, nowMicros: number, frame: ChartFrame): PastScene {
+export function buildHistoryScene({ entries, leaderships }: KnownHistory, nowMicros: number, frame: ChartFrame): HistoryScene {
   const times = [...entries, ...leaderships].map(({ timeMicros }) => Number(timeMicros));
   const reach = Math.max(spanMicrosMax, nowMicros - Number(entries.at(-1)?.timeMicros ?? nowMicros));
   const span = Math.max(spanMicrosMin, Math.min(nowMicros - Math.min(nowMicros, ...times), reach));
@@ -64,7 +64,7 @@ function findTicks(window: TimeWindow, frame: ChartFrame): readonly AxisTick[] {
 }
 
 /** The entry whose mark is at a position, or near it. Of several, the one that begins nearest. */
-export function entryAt({ marks }: PastScene, x: number, pixelsMax: number): Entry | undefined {
+export function entryAt({ marks }: HistoryScene, x: number, pixelsMax: number): Entry | undefined {
   const near = marks.filter((mark) => x >= mark.x - pixelsMax && x <= mark.x + mark.width + pixelsMax);
   return near.toSorted((a, b) => Math.abs(a.x - x) - Math.abs(b.x - x)).at(0)?.entry;
 }

@@ -2,9 +2,9 @@
 import { tick } from "svelte";
 import { fromCore, t } from "../../../i18n";
 import { showClockTimes, toSentence } from "../../../model/words/format";
-import type { KnownPast } from "../../../model/history/knownHistory";
+import type { KnownHistory } from "../../../model/history/knownHistory";
 import type { PastEvent, Replay, ReplayKey } from "../../../pb/journalpb/v1/past_pb";
-import type { PastArchive } from "../../../source/historyArchive";
+import type { HistoryArchive } from "../../../source/historyArchive";
 import type { Replays } from "../../../source/recording/replays";
 import { announcer } from "../../session/announcer.svelte";
 import { contributions } from "../../session/contributions.svelte";
@@ -16,21 +16,21 @@ import { playback } from "../../session/playback";
 import { showRegion } from "../../session/showRegion";
 import { formatTimeOfDay } from "../../widgets/timeOfDay";
 
-class ShownPast {
+class ShownHistory {
   /** null until it has been told. */
-  known = $state.raw<KnownPast | null>(null);
+  known = $state.raw<KnownHistory | null>(null);
   replay = $state.raw<Replay | null>(null);
   /** The time of day at the time 0 of the live cluster or the recording; 0 if the page counts seconds. */
   zeroMicros = $state(0);
   /** A page that follows a teacher's stays with the live cluster. */
   readonly canReplay = $derived(!contributions.of("follows"));
-  #source: { readonly replays: Replays; readonly archive: PastArchive } | null = null;
+  #source: { readonly replays: Replays; readonly archive: HistoryArchive } | null = null;
   /** The region that was shown before the replay. */
   #regionBefore = 0;
   /** Counts the requests for replays. Only the last one is shown. */
   #requests = 0;
 
-  enter(replays: Replays, archive: PastArchive, signal: AbortSignal): void {
+  enter(replays: Replays, archive: HistoryArchive, signal: AbortSignal): void {
     this.#source = { replays, archive };
     signal.addEventListener("abort", () => {
       this.#source = this.known = this.replay = null;
@@ -90,4 +90,4 @@ class ShownPast {
   }
 }
 
-export const shownPast = new ShownPast();
+export const shownHistory = new ShownHistory();

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { t } from "../../../i18n";
   import { liveConnection } from "../connection/liveConnection.svelte";
-  import { shownPast } from "../history/shownHistory.svelte";
+  import { shownHistory } from "../history/shownHistory.svelte";
   import { openedRecording } from "../../session/openedRecording.svelte";
   import { buildCharts, describeMetrics } from "./metrics";
   import MetricsChart from "./MetricsChart.svelte";
@@ -26,7 +26,7 @@
       </p>
     {:else}
       {#each charts as chart (chart.title)}
-        <MetricsChart {chart} zeroMicros={shownPast.zeroMicros} />
+        <MetricsChart {chart} zeroMicros={shownHistory.zeroMicros} />
       {/each}
       <p class="visually-hidden">{description}</p>
     {/if}

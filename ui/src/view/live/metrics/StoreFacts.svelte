@@ -4,7 +4,7 @@
   import { storeName } from "../../../model/words/describe";
   import { formatAge, formatSize } from "../../../model/words/format";
   import { liveConnection } from "../connection/liveConnection.svelte";
-  import { shownPast } from "../history/shownHistory.svelte";
+  import { shownHistory } from "../history/shownHistory.svelte";
   import { onScreen } from "../../session/onScreen.svelte";
   import MemberMetrics from "./MemberMetrics.svelte";
 
@@ -36,4 +36,4 @@
     </dl>
   </section>
 {/if}
-{#if !shownPast.replay}<MemberMetrics {storeId} />{/if}
+{#if !shownHistory.replay}<MemberMetrics {storeId} />{/if}

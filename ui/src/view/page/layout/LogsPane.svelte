@@ -29,11 +29,11 @@
   let height = $state(0);
 
   const hovered = $derived(
-    sharedSelection.hovered.kind === "none" ? sharedSelection.hovered : resolveEntry(sharedSelection.hovered, onScreen.history),
+    sharedSelection.hovered.kind === "none" ? sharedSelection.hovered : resolveEntry(sharedSelection.hovered, onScreen.eventLog),
   );
   const changed = $derived.by(() => {
     if (onScreen.playing || stepping.isMoving || activity.isSampled || contributions.isAsking) return undefined;
-    return changedEntries(readRecent(onScreen.history, onScreen.cluster, onScreen.regionId));
+    return changedEntries(readRecent(onScreen.eventLog, onScreen.cluster, onScreen.regionId));
   });
 
   function enterLogs(fromStage: boolean): void {

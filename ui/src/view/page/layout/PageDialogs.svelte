@@ -13,7 +13,12 @@
 <LazyComponent stays wanted={dialogs.scenes} load={() => import("../../playground/newRun/ScenesDialog.svelte")} />
 <LazyComponent stays onlyWhenWanted wanted={dialogs.find} load={() => import("../../playground/find/FindDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.run} load={() => import("../../playground/newRun/NewRunDialog.svelte")} />
-<LazyComponent stays onlyWhenWanted wanted={dialogs.givenLogs !== null} load={() => import("../../tools/givenLogs/GivenLogsDialog.svelte")} />
+<LazyComponent
+  stays
+  onlyWhenWanted
+  wanted={dialogs.givenLogs !== null}
+  load={() => import("../../tools/givenLogs/GivenLogsDialog.svelte")}
+/>
 <LazyComponent stays wanted={dialogs.link !== null} load={() => import("../../playground/cluster/LinkDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.recovery} load={() => import("../../playground/checks/RecoveryDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.timeoutStoreId > 0} load={() => import("../../playground/cluster/ElectionTimeoutDialog.svelte")} />

@@ -22,7 +22,7 @@
   const { activity, focus } = $derived(contributions);
   const overlay = $derived(activity.overlay as ComponentProps<typeof Stage>["overlay"]);
   /** The first minute shows no last step, which would point away from its one instruction, in words that it has not explained. */
-  const history = $derived(arrangement.layout === "opening" ? null : onScreen.history);
+  const eventLog = $derived(arrangement.layout === "opening" ? null : onScreen.eventLog);
 
   /** "Partition…" opens its tool on this stage, whichever runs are chosen. */
   function partition(action: Action, beganOnStage: boolean): void {
@@ -40,7 +40,7 @@
   cluster={onScreen.cluster}
   regionId={onScreen.regionId}
   region={onScreen.region}
-  {history}
+  {eventLog}
   nowMicros={onScreen.nowMicros}
   selection={sharedSelection.selected}
   onselect={selectOnStage}

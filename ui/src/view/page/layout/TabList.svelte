@@ -12,11 +12,11 @@
 
   type Item = Tab | "logs";
 
-  const { past, ownsRun } = $derived(contributions.activity);
+  const { history, ownsRun } = $derived(contributions.activity);
   const names: Record<Item, string> = $derived({
     logs: tc("of Raft", "Logs"),
-    explanation: past?.isReplay ? tc("noun", "Replay") : tc("about logs", "Answer"),
-    events: past ? t("History") : t("Events"),
+    explanation: history?.isReplay ? tc("noun", "Replay") : tc("about logs", "Answer"),
+    events: history ? t("History") : t("Events"),
     details: t("Details"),
     rules: t("Rules"),
     messages: t("Messages"),

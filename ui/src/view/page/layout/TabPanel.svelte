@@ -10,10 +10,10 @@
   import PaneButtons from "./PaneButtons.svelte";
   import TabList from "./TabList.svelte";
 
-  const { explanation: Explanation, metrics, past } = $derived(contributions.activity);
+  const { explanation: Explanation, metrics, history } = $derived(contributions.activity);
   const tab = $derived(arrangement.showsPanel ? panels.tab : undefined);
   /** An answer about logs stays, because it chooses the election that the timeline shows. */
-  const hasAnswer = $derived(panels.tabs.includes("explanation") && !past?.isReplay);
+  const hasAnswer = $derived(panels.tabs.includes("explanation") && !history?.isReplay);
   let content = $state<HTMLElement>();
 
   // The focus must not vanish with a tab's content.

@@ -12,7 +12,7 @@
   import { findEffect } from "../../../model/eventLog/reaction";
   import { describeClient } from "../../../model/words/describe/client";
   import { changedRulesLabel } from "../../../model/words/describe/plantedBugs";
-  import type { History } from "../../../model/eventLog/eventLog";
+  import type { EventLog } from "../../../model/eventLog/eventLog";
   import { entryOf, resolveSelection } from "../../../model/eventLog/resolveSelection";
   import { changedLinks, findSides } from "../../../model/state/linkState";
   import { memberOn } from "../../../model/state/members";
@@ -78,7 +78,7 @@
     /** Virtual time in millionths of wall time, while the run plays. 0: only the page's updates move messages. */
     speedPpm?: number;
     /** The events that lead to this instant. Without them, the last step is not known. */
-    history?: History | null;
+    eventLog?: EventLog | null;
     /** The parts that a lesson is about; everything else is dimmed. Empty: nothing is dimmed. */
     pointsAt?: readonly Part[];
     /** What the lesson's text names. It is shown, and not dimmed. */
@@ -146,7 +146,7 @@
     partitioning = $bindable(false),
     playing = false,
     speedPpm = 0,
-    history = null,
+    eventLog = null,
     pointsAt = [],
     named = [],
     hidesCommits = false,
@@ -257,7 +257,7 @@
   const labeller = new Labeller();
   const { labels, travelling, steps, lastStep, storeFacts, messageFacts } = $derived(
     labeller.label({
-      ...{ cluster, regionId, nowMicros, history, geometry, voterSets, notes, owners, countsTicks, violatingStores },
+      ...{ cluster, regionId, nowMicros, eventLog, geometry, voterSets, notes, owners, countsTicks, violatingStores },
       ...{ playing, speedPpm, isFast, reducedMotion, isSampled, isAsking, isGuided },
       messages: messages.filter((m) => !heldLayout.hidden.has(m.id)),
       shareOf,
@@ -279,7 +279,7 @@
   }
 
   // The hovered item and everything related to it is highlighted.
-  const hovered = $derived(resolveSelection(hoveredRaw, history));
+  const hovered = $derived(resolveSelection(hoveredRaw, eventLog));
   const hoveredMessage = $derived.by(() => {
     if (hovered.kind !== "message") return null;
     const wanted = hovered.id;

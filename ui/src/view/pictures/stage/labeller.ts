@@ -1,6 +1,6 @@
 /** Decides how much the stage says at an instant, and keeps what has not changed, so that playback draws as little as possible. */
 import { isRoutine } from "../../../model/decisions/routine";
-import type { History } from "../../../model/eventLog/eventLog";
+import type { EventLog } from "../../../model/eventLog/eventLog";
 import type { Reaction } from "../../../model/eventLog/reaction";
 import { followsGap, nothingRecent, readRecent, type Recent } from "../../../model/eventLog/recent";
 import type { Message } from "../../../model/state/state";
@@ -21,7 +21,7 @@ export interface Instant
     Omit<MessageContext, "recent">,
     Pick<WantedLabels, "hasValues" | "clientStores" | "violatingStores" | "queues"> {
   readonly geometry: StageGeometry;
-  readonly history: History | null;
+  readonly eventLog: EventLog | null;
   /** Those that are drawn. */
   readonly messages: readonly Message[];
   readonly shareOf: (message: Message) => number;
@@ -88,13 +88,13 @@ export class Labeller {
 
 const isRoutineStep = ({ message, before }: Reaction): boolean => message !== undefined && isRoutine(before, message);
 
-function recentOf({ history, cluster, regionId, playing, isAsking, isSampled, isGuided }: Instant, messages: readonly Message[]): Recent {
+function recentOf({ eventLog, cluster, regionId, playing, isAsking, isSampled, isGuided }: Instant, messages: readonly Message[]): Recent {
   // Between sampled events, causes are not known.
   if (isAsking || isSampled) return nothingRecent;
   // A held message would make each update read the recent events again, for as long as it is held.
   const needsCause = (message: Message): boolean => (message.reject || message.readContext) && !isHeldByUser(message);
   if (playing && !messages.some(needsCause)) return nothingRecent;
-  const recent = readRecent(history, cluster, regionId);
+  const recent = readRecent(eventLog, cluster, regionId);
   const distracts = isGuided && recent.steps.some(isRoutineStep);
   return playing || distracts ? { ...recent, steps: nothingRecent.steps } : recent;
 }

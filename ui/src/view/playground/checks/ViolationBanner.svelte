@@ -69,7 +69,7 @@
           <summary>{t("Related events")}</summary>
           <ol aria-label={t("Related events")}>
             {#each evidence as seq (seq)}
-              {const event = $derived(eventAt(onScreen.history, seq))}
+              {const event = $derived(eventAt(onScreen.eventLog, seq))}
               <li>
                 <button
                   type="button"

@@ -18,8 +18,8 @@
   import WorkloadRate from "./WorkloadRate.svelte";
 
   const content = chartContent(() => true);
-  const { nowMicros, run, history } = $derived(content());
-  const operations = $derived(mergeOperations(run.events?.summary.operations ?? history.operations, historyCheck.operations));
+  const { nowMicros, run, eventLog } = $derived(content());
+  const operations = $derived(mergeOperations(run.events?.summary.operations ?? eventLog.operations, historyCheck.operations));
   const knownMicros = $derived(Math.max(run.events?.summary.endMicros ?? 0, nowMicros));
   const clients = $derived(countAllClients(onScreen.config?.workloads ?? []));
   const violating = $derived(historyCheck.violatingOperations);

@@ -190,7 +190,7 @@
   }
 
   const suggestion = $derived(
-    contributions.activity.ownsRun && onScreen.playing && !error ? suggestCommand(chosenRun.cluster, chosenRun.history, onScreen.regionId, onScreen.nowMicros) : null,
+    contributions.activity.ownsRun && onScreen.playing && !error ? suggestCommand(chosenRun.cluster, chosenRun.eventLog, onScreen.regionId, onScreen.nowMicros) : null,
   );
 
   /** The line stays until it is accepted, but is selected, so that whatever is typed next takes its place. */

@@ -24,7 +24,7 @@
   $effect(() => {
     const read = () => {
       const counts = { open: 0, ok: 0, refused: 0, unknown: 0 };
-      for (const { operation, startedSeq } of chosenRun.history.operations) {
+      for (const { operation, startedSeq } of chosenRun.eventLog.operations) {
         if (operation.workloadClient > 0 && startedSeq <= chosenRun.cluster.seq) counts[operationOutcome(operation)]++;
       }
       outcomeCounts = counts;

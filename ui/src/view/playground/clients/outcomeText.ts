@@ -27,8 +27,8 @@ export function actionOutcome(): string {
 function describe(latest: RunIntervention): string {
   const run = latest.isOther ? chosenRun.otherState : onScreen;
   if (!run) return "";
-  const { history, cluster } = run;
-  const outcome = describeOutcome(latest, { history, cluster, regionId: onScreen.regionId });
+  const { eventLog, cluster } = run;
+  const outcome = describeOutcome(latest, { eventLog, cluster, regionId: onScreen.regionId });
   if (outcome && latest.isOther) return t("In the other run: {reason}", { reason: outcome });
   if (outcome && chosenRun.isOther) return t("In this run: {reason}", { reason: outcome });
   const awaitsLiveEvent = outcome === "" && !onScreen.isSimulated && !isStep(latest);

@@ -26,7 +26,7 @@
 
   const { onchoose }: { onchoose: (item: MenuItem, inRun: RunChoice) => void } = $props();
 
-  const { cluster, history } = $derived(comparison.state);
+  const { cluster, eventLog } = $derived(comparison.state);
   const region = $derived(listRegions(cluster).find((r) => r.id === onScreen.regionId));
   const act = (action: Action) => void commands.act(action, "other");
   const inLesson = contributions.activity.guided;
@@ -51,7 +51,7 @@
     <div class="picture">
       <Stage
         {cluster}
-        {history}
+        {eventLog}
         {region}
         regionId={onScreen.regionId}
         nowMicros={comparison.nowMicros}

@@ -1,7 +1,7 @@
 /** The branches of the run as the user knows them: with names, and without deleted ones. */
 import { t } from "../../../i18n";
 import { clientName, storeName } from "../../../model/words/describe";
-import type { HistoryEvent } from "../../../model/eventLog/loggedEvent";
+import type { LoggedEvent } from "../../../model/eventLog/loggedEvent";
 import { eventSentence } from "../../../model/words/describe/events";
 import type { Run } from "../../../pb/sessionpb/v1/run_pb";
 import type { Branch } from "../../../pb/sessionpb/v1/session_pb";
@@ -51,7 +51,7 @@ export function listBranches(): readonly ListedBranch[] {
 }
 
 /** The list is made anew for every frame, so an event is only searched again if there are other events to search. */
-const firstEvents = new WeakMap<Run, { readonly searched: string; readonly event: HistoryEvent | undefined }>();
+const firstEvents = new WeakMap<Run, { readonly searched: string; readonly event: LoggedEvent | undefined }>();
 
 /** The first event that matters and is not in the branch that it began in. */
 function defaultName(run: KnownRun | undefined, branch: Branch): string {
@@ -68,7 +68,7 @@ function defaultName(run: KnownRun | undefined, branch: Branch): string {
 }
 
 /** "S1 crashes", without "1 unsynced batch is lost". */
-function describeBriefly(event: HistoryEvent): string {
+function describeBriefly(event: LoggedEvent): string {
   const store = storeName(event.storeId);
   const { operation } = event.context;
   switch (event.kind) {

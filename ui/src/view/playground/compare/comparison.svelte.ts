@@ -8,11 +8,11 @@ import { repeatedRun } from "../../../model/runs/repeatedRun";
 import type { Cluster } from "../../../model/state/state";
 import { sentenceFromCore } from "../../../model/words/describe/names";
 import { capitalize, formatList, joinSentences, toSentence } from "../../../model/words/format";
-import type { HistoryEvent } from "../../../model/eventLog/loggedEvent";
+import type { LoggedEvent } from "../../../model/eventLog/loggedEvent";
 import { noSessionState, type SessionState } from "../../../model/eventLog/sessionState";
 import { ConfigSchema, type Config, type Run } from "../../../pb/sessionpb/v1/run_pb";
 import { StepUnit, type Reply } from "../../../pb/sessionpb/v1/session_pb";
-import type { EventLog } from "../../../source/events/branchEvents";
+import type { BranchEvents } from "../../../source/events/branchEvents";
 import { Simulation } from "../../../source/simulation/simulation";
 import type { CommandInit } from "../../../source/source";
 import { StateViewer } from "../../../source/stateViewer";
@@ -30,8 +30,8 @@ import { repeatWithBranches } from "./repeatBranches";
 
 interface Difference {
   /** The first event of each run that the other one lacks. */
-  readonly here: HistoryEvent | undefined;
-  readonly there: HistoryEvent | undefined;
+  readonly here: LoggedEvent | undefined;
+  readonly there: LoggedEvent | undefined;
   /** When the runs begin to differ. */
   readonly micros: number;
 }
@@ -320,8 +320,8 @@ export class Comparison implements OtherRun {
   /** What has come of the difference by now, in a sentence. */
   readonly outcome = $derived.by(() => {
     if (!this.open || !this.difference || this.nowMicros < this.difference.micros) return "";
-    const of = ({ cluster, history, checkResults }: Pick<SessionState, "cluster" | "history" | "checkResults">) => {
-      const operations = history.operations.filter((o) => o.operation.startedMicros >= this.#sinceMicros && o.endedSeq > 0 && o.endedSeq <= cluster.seq);
+    const of = ({ cluster, eventLog, checkResults }: Pick<SessionState, "cluster" | "eventLog" | "checkResults">) => {
+      const operations = eventLog.operations.filter((o) => o.operation.startedMicros >= this.#sinceMicros && o.endedSeq > 0 && o.endedSeq <= cluster.seq);
       // The cluster lacks the violations that are no events.
       const violations = [...cluster.violations, ...checkResults.violations.filter((v) => v.seq <= cluster.seq)];
       return outcomeOf({ ...cluster, violations }, onScreen.regionId, operations.map((o) => o.operation));
@@ -353,7 +353,7 @@ export class Comparison implements OtherRun {
     this.#remove();
     this.choice = "both";
     const other = () => (this.choice === "other" ? this.state.cluster : undefined);
-    const compared = (): Extension["compared"] => ({ cluster: this.state.cluster, history: this.state.history, title: this.title, ownTitle: this.ownTitle });
+    const compared = (): Extension["compared"] => ({ cluster: this.state.cluster, eventLog: this.state.eventLog, title: this.title, ownTitle: this.ownTitle });
     this.#remove = extensions.use({
       ...this.views,
       get compared() {
@@ -393,7 +393,7 @@ export class Comparison implements OtherRun {
     return id;
   }
 
-  get #logs(): { readonly here: EventLog; readonly there: EventLog } | null {
+  get #logs(): { readonly here: BranchEvents; readonly there: BranchEvents } | null {
     const [here, there] = [logOf(runs.simulation), logOf(this.#other)];
     return here && there ? { here, there } : null;
   }
@@ -412,7 +412,7 @@ export class Comparison implements OtherRun {
     }
     while (!this.difference && logs) {
       const [a, b] = this.#reading.map((r) => r.next());
-      const isKnown = (event: HistoryEvent | undefined) => event !== undefined && event.timeMicros <= this.nowMicros;
+      const isKnown = (event: LoggedEvent | undefined) => event !== undefined && event.timeMicros <= this.nowMicros;
       if (!isKnown(a) && !isKnown(b)) return;
       // The session's run can stop between events that happen at the same time.
       const hasSameActions = onScreen.status?.actions === this.state.status?.actions;

@@ -1,10 +1,10 @@
 /** Keeps what has happened in a second simulation as a branch of the run that it was forked from. */
-import type { EventLog } from "../../../source/events/branchEvents";
+import type { BranchEvents } from "../../../source/events/branchEvents";
 import { isSameRun } from "../../../source/simulation/branchLists";
 import type { Simulation } from "../../../source/simulation/simulation";
 
 /** The events of the branch that a simulation is on. */
-export function logOf(simulation: Simulation | null): EventLog | undefined {
+export function logOf(simulation: Simulation | null): BranchEvents | undefined {
   const { run, state } = simulation?.known ?? {};
   return run?.branch(state?.status?.branchId ?? 0)?.log;
 }

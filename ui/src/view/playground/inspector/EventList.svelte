@@ -4,7 +4,7 @@
   import { MomentList } from "../../../model/words/moments/momentList";
   import { formatSeconds } from "../../../model/words/format";
   import { groupsInDetail } from "../../../model/eventLog/eventFilter";
-  import { eventGroups, type EventGroup, type HistoryEvent } from "../../../model/eventLog/eventLog";
+  import { eventGroups, type EventGroup, type LoggedEvent } from "../../../model/eventLog/eventLog";
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { panels } from "../../session/panels.svelte";
   import { preferences } from "../../session/preferences.svelte";
@@ -39,7 +39,7 @@
     ticks: tc("type of events", "Ticks"),
   });
 
-  function hasFailed({ event: { body } }: HistoryEvent): boolean {
+  function hasFailed({ event: { body } }: LoggedEvent): boolean {
     const response = body.case === "operationEnded" ? body.value.response : undefined;
     return Boolean(response?.header?.error ?? response?.compareFailed);
   }
@@ -57,12 +57,12 @@
   }
 
   const moments = new MomentList();
-  /** During playback, the history grows in every frame, and the list only follows now and then. */
-  const history = $derived.by(() => {
+  /** During playback, the event log grows in every frame, and the list only follows now and then. */
+  const eventLog = $derived.by(() => {
     void eventList.seq;
-    return onScreen.playing ? untrack(() => onScreen.history) : onScreen.history;
+    return onScreen.playing ? untrack(() => onScreen.eventLog) : onScreen.eventLog;
   });
-  const rows = $derived(listRows(moments, history, eventList.seq));
+  const rows = $derived(listRows(moments, eventLog, eventList.seq));
 
   // While the user steps, the oldest event shown is kept, so that each step adds or removes exactly one.
   let oldestSeq = 0;
@@ -78,7 +78,7 @@
   const wanted = $derived(eventList.isFilterOpen ? eventList.search.trim().toLowerCase() : "");
   const found = $derived.by(() => {
     if (!wanted) return null;
-    const searched = listRows(moments, history, Number.MAX_SAFE_INTEGER).newest(onScreen.playing ? steppedMax : searchedMax);
+    const searched = listRows(moments, eventLog, Number.MAX_SAFE_INTEGER).newest(onScreen.playing ? steppedMax : searchedMax);
     return searched.filter((row) => rowSays(row, wanted));
   });
   const shownRows = $derived(found?.slice(0, shownMax) ?? listed);
@@ -88,8 +88,8 @@
   let list = $state<HTMLOListElement>();
   const groups = $derived(preferences.eventGroups);
   const isDetailed = $derived(groups !== null && eventGroups.every((g) => groupsInDetail.has(g) === groups.has(g)));
-  const past = $derived(contributions.activity.past);
-  const History = $derived(groups === null ? past?.list : undefined);
+  const history = $derived(contributions.activity.history);
+  const History = $derived(groups === null ? history?.list : undefined);
 
   // Keep the newest event visible at the top while time goes on. To read scrollTop here would lay out the page.
   let scrolled = 0;
@@ -107,7 +107,7 @@
   </label>
 {/snippet}
 
-{#snippet row(event: HistoryEvent, at: number)}
+{#snippet row(event: LoggedEvent, at: number)}
   {const selected = $derived(sharedSelection.selected.kind === "event" && sharedSelection.selected.seq === event.seq)}
   {const moment = $derived(momentsByEvent.get(event))}
   {const { sentence, outcome } = $derived(wordRow({ event, moment }))}
@@ -190,7 +190,7 @@
       {/if}
     </div>
   {/if}
-  {#if past && !past.isReplay && !History}
+  {#if history && !history.isReplay && !History}
     <p class="muted">
       {t("These are only the events that this page has seen.")}
       <button class="as-link" type="button" onclick={showHistory}>{t("Show the history")}</button>

@@ -45,13 +45,13 @@
     return cluster.stores.find((s) => s.id === id);
   });
   const messageInFlight = $derived(selected.kind === "message" ? cluster.messages.find((m) => m.id === selected.id) : undefined);
-  const flight = $derived(selected.kind === "message" ? onScreen.history.flights.find((f) => f.id === selected.id) : undefined);
+  const flight = $derived(selected.kind === "message" ? onScreen.eventLog.flights.find((f) => f.id === selected.id) : undefined);
   const message = $derived(messageInFlight ?? flight?.message);
   /** The peer that the selected entry belongs to. */
   const peer = $derived(selected.kind === "entry" ? findPeer(cluster.stores.find((s) => s.id === selected.storeId), selected.regionId) : undefined);
-  const operations = $derived(selected.kind === "operation" ? mergeOperations(onScreen.history.operations, historyCheck.operations) : []);
+  const operations = $derived(selected.kind === "operation" ? mergeOperations(onScreen.eventLog.operations, historyCheck.operations) : []);
   const operation = $derived(selected.kind === "operation" ? operations.find((o) => o.id === selected.id) : undefined);
-  const event = $derived(selected.kind === "event" ? eventAt(onScreen.history, selected.seq) : undefined);
+  const event = $derived(selected.kind === "event" ? eventAt(onScreen.eventLog, selected.seq) : undefined);
 
   /** Of a store whose log is not known, the fields of messages are not known either. */
   const paperFields = $derived(message && !message.summary && findPeerOn(cluster, message.from, message.regionId)?.firstIndex !== 0 ? messageFields(message) : null);

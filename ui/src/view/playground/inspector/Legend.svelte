@@ -72,7 +72,7 @@
   ]);
 
   let all = $state(false);
-  const seen = $derived(seenSymbols(onScreen.cluster, onScreen.history));
+  const seen = $derived(seenSymbols(onScreen.cluster, onScreen.eventLog));
   const shown = $derived(
     all ? groups : groups.map((g) => ({ ...g, items: g.items.filter((i) => seen.has(i.term)) })).filter((g) => g.items.length > 0),
   );

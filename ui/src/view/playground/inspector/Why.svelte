@@ -32,7 +32,7 @@
     const question = questions.at(chosen);
     return untrack(() => question?.answer() ?? null);
   });
-  const Earlier = $derived(contributions.activity.past?.why);
+  const Earlier = $derived(contributions.activity.history?.why);
   const isToldEarlier = $derived(Earlier !== undefined && about.kind === "store");
   let heading = $state<HTMLElement>();
   const canGo = $derived(onScreen.can(Capability.GO_BACK));
@@ -40,7 +40,7 @@
   // The answer stays the same while the user goes back to what it names.
   $effect.pre(() => {
     const seq = until ?? untrack(() => onScreen.seq);
-    const [past, subject, regionId] = untrack(() => [new Past(eventsOf(onScreen.history), seq), about, onScreen.regionId] as const);
+    const [past, subject, regionId] = untrack(() => [new Past(eventsOf(onScreen.eventLog), seq), about, onScreen.regionId] as const);
     ask = () => questionsAbout(past, subject, regionId);
     chosen = 0;
     if (until === undefined) focusHeading();
@@ -79,7 +79,7 @@
   <h2 id="why-title" tabindex="-1" bind:this={heading}>{answer?.question ?? t("Why?")}</h2>
   {#if Earlier && about.kind === "store"}<Earlier storeId={about.id} />{/if}
   {#if answer?.isCut}
-    <p class="muted">{contributions.activity.past?.isReplay ? t("The journals do not say what has led to the first of these steps.") : t("It began before the events that this page remembers.")}</p>
+    <p class="muted">{contributions.activity.history?.isReplay ? t("The journals do not say what has led to the first of these steps.") : t("It began before the events that this page remembers.")}</p>
   {/if}
   {#if !isToldEarlier && (!answer || (answer.steps.length === 1 && !answer.isCut))}<p class="muted">{t("Nothing that this page shows has led to it.")}</p>{/if}
   {#if answer}

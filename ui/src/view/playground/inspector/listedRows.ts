@@ -1,6 +1,6 @@
 /** The rows of the event list, and their words. */
 import { matters } from "../../../model/eventLog/eventFilter";
-import { eventAt, type History, type HistoryEvent } from "../../../model/eventLog/eventLog";
+import { eventAt, type EventLog, type LoggedEvent } from "../../../model/eventLog/eventLog";
 import { eventSentence } from "../../../model/words/describe/events";
 import { describeFailedElection } from "../../../model/words/describe/failedElection";
 import { ListRows, type ListRow, type MomentList } from "../../../model/words/moments/momentList";
@@ -14,19 +14,19 @@ import { sharedSelection } from "../../session/sharedSelection.svelte";
 const listsMoments = (): boolean => eventList.filter.groups === null && !contributions.focus.step?.question;
 
 /** The event that the page shows has a row if a link has selected it. So does a single event in a lesson, which has no other place to tell it. */
-function findPinned(history: History, seq: number): HistoryEvent | undefined {
+function findPinned(eventLog: EventLog, seq: number): LoggedEvent | undefined {
   if (eventList.filter.groups !== null) return undefined;
   const { selected } = sharedSelection;
   const { latest } = intervention;
   const isSelected = selected.kind === "event" && selected.seq === seq;
   const isSteppedTo = (latest?.what === "event" || latest?.what === "message") && latest.throughSeq === seq;
-  return isSelected || (isSteppedTo && contributions.activity.guided) ? eventAt(history, seq) : undefined;
+  return isSelected || (isSteppedTo && contributions.activity.guided) ? eventAt(eventLog, seq) : undefined;
 }
 
-export function listRows(moments: MomentList, history: History, seq: number): ListRows {
+export function listRows(moments: MomentList, eventLog: EventLog, seq: number): ListRows {
   const { regionId } = onScreen;
-  const listed = listsMoments() ? moments.through(history, regionId, seq) : [];
-  return new ListRows(history, eventList.filter, seq, listed, findPinned(history, seq));
+  const listed = listsMoments() ? moments.through(eventLog, regionId, seq) : [];
+  return new ListRows(eventLog, eventList.filter, seq, listed, findPinned(eventLog, seq));
 }
 
 /** outcome: that an election has failed, unless the sentence says so. */

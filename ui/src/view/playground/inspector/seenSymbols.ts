@@ -1,5 +1,5 @@
 /** Which symbols of the legend the stage shows, or has shown in this run. */
-import type { History } from "../../../model/eventLog/eventLog";
+import type { EventLog } from "../../../model/eventLog/eventLog";
 import { changedLinks } from "../../../model/state/linkState";
 import type { Cluster } from "../../../model/state/state";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
@@ -22,11 +22,11 @@ const roleTerms: Partial<Record<Role, GlossaryKey>> = {
   [Role.PRE_CANDIDATE]: "pre-candidate",
 };
 
-export function seenSymbols(cluster: Cluster, history: History): ReadonlySet<GlossaryKey> {
+export function seenSymbols(cluster: Cluster, eventLog: EventLog): ReadonlySet<GlossaryKey> {
   const seen = new Set<GlossaryKey>(["election timer"]);
-  if (history.flights.length > 0 && !cluster.stores.at(0)?.inferred) for (const term of ["strong arrow", "dashed arrow", "count"] as const) seen.add(term);
+  if (eventLog.flights.length > 0 && !cluster.stores.at(0)?.inferred) for (const term of ["strong arrow", "dashed arrow", "count"] as const) seen.add(term);
   const addIf = (is: boolean, term: GlossaryKey) => void (is && seen.add(term));
-  for (const spans of history.roleSpans.values()) {
+  for (const spans of eventLog.roleSpans.values()) {
     for (const { up, paused, learner, role } of spans) {
       seen.add(!up ? "down" : learner ? "learner" : (roleTerms[role] ?? "follower"));
       addIf(paused, "paused");
@@ -36,14 +36,14 @@ export function seenSymbols(cluster: Cluster, history: History): ReadonlySet<Glo
     if (peer.lastIndex > 0) for (const term of ["entry", "not synced", "committed", "applied"] as const) seen.add(term);
     addIf(peer.firstIndex > 1, "compacted");
   }
-  for (const { type, message, outcome, pathSegments } of history.flights) {
+  for (const { type, message, outcome, pathSegments } of eventLog.flights) {
     const term = messageTerms.get(type);
     if (term) seen.add(term);
     addIf(message.reject, "refused");
     addIf(outcome === "lost", "lost");
     addIf(pathSegments.length > 0, "held");
   }
-  const configs = [cluster.config, ...history.marks.map((m) => m.context.config)];
+  const configs = [cluster.config, ...eventLog.marks.map((m) => m.context.config)];
   for (const link of configs.flatMap((c) => changedLinks(c?.links ?? []))) {
     addIf(link.cut, "cut");
     addIf(link.clogged, "clogged");

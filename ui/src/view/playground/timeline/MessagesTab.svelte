@@ -24,8 +24,8 @@
     </LazyComponent>
     <LazyComponent wanted={!isTimeline} load={() => import("./exchange/ExchangeDiagram.svelte")}>
       {#snippet children(ExchangeDiagram)}
-        {const { history, run, cluster } = $derived(content())}
-        <ExchangeDiagram {history} {run} {cluster} {height} />
+        {const { eventLog, run, cluster } = $derived(content())}
+        <ExchangeDiagram {eventLog} {run} {cluster} {height} />
       {/snippet}
     </LazyComponent>
   </div>

@@ -24,7 +24,7 @@
     const { text, seq } = contributions.activity.pauseConditions?.lastMet ?? {};
     if (!onScreen.playing && text && seq === onScreen.seq) return t("paused: {condition}", { condition: text });
     if (onScreen.inPast && !onScreen.playing) return contributions.words.inPast;
-    if (!onScreen.playing && atHead && contributions.activity.past?.isReplay) return t("end of the replay");
+    if (!onScreen.playing && atHead && contributions.activity.history?.isReplay) return t("end of the replay");
     if (!onScreen.playing) return atHead ? t("paused at the newest event") : tc("playback", "paused");
     // A real cluster has no virtual time, and its playback may be fast while messages are in flight.
     if (!onScreen.capabilities.has(Capability.EXPORT_RUN)) return speed.kind === "fixed" ? t("playing at {speed}", { speed: speedLabel(speed) }) : tc("playback", "playing");
@@ -35,7 +35,7 @@
 
 <div class="position mono">
   <div>
-    <span class={["now", { short: isNow }]}>{#if !contributions.activity.past}<span class="symbol">t =</span>{/if} {time}</span>
+    <span class={["now", { short: isNow }]}>{#if !contributions.activity.history}<span class="symbol">t =</span>{/if} {time}</span>
     <span class="muted ellipsis">{count}</span>
     <span class={["note ellipsis", { past: onScreen.inPast && !onScreen.playing, working: onScreen.status?.work !== undefined }]} translate="yes">{note}</span>
   </div>

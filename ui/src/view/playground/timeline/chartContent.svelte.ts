@@ -8,7 +8,7 @@ const drawMillis = 250;
 /** About two pixels. */
 const visiblePart = 0.002;
 
-type Content = Pick<typeof onScreen, "nowMicros" | "cluster" | "history" | "run">;
+type Content = Pick<typeof onScreen, "nowMicros" | "cluster" | "eventLog" | "run">;
 
 /**
  * During playback, the content changes when the playhead has moved visibly, and otherwise a few
@@ -18,14 +18,14 @@ export function chartContent(hasPlayhead: () => boolean): () => Content {
   let drawn: { content: Content; branch: string; millis: number } | undefined;
 
   const content = $derived.by(() => {
-    const { nowMicros, cluster, history, run, playing } = onScreen;
+    const { nowMicros, cluster, eventLog, run, playing } = onScreen;
     const branch = onScreen.branchKey;
     const millis = performance.now();
     if (playing && drawn?.branch === branch && millis - drawn.millis < drawMillis) {
       const movedMicros = Math.abs(nowMicros - drawn.content.nowMicros);
       if (!hasPlayhead() || movedMicros <= timelineWindow.span * visiblePart) return drawn.content;
     }
-    drawn = { content: { nowMicros, cluster, history, run }, branch, millis };
+    drawn = { content: { nowMicros, cluster, eventLog, run }, branch, millis };
     return drawn.content;
   });
 

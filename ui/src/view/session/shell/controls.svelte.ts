@@ -82,7 +82,7 @@ export function onkeydown(event: KeyboardEvent): void {
     const hasDetails = sharedSelection.selected.kind !== "none" || sharedSelection.details === "quorum";
     if (sharedSelection.opened && !isInFront) sharedSelection.opened = 0;
     else if (isInFront || hasDetails) panels.closeDetails();
-    else contributions.activity.past?.endReplay();
+    else contributions.activity.history?.endReplay();
     return;
   }
   const action = keyAction(event, preferences.keysOff);

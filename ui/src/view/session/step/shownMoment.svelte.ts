@@ -20,7 +20,7 @@ export const viewpoint = (): Viewpoint => ({ regionId: onScreen.regionId, opened
 
 /** A find can end in the middle of a moment, which then has no caption yet. "" if time has passed since the event. */
 function describeLastEvent(): string {
-  const event = eventAt(onScreen.history, onScreen.seq);
+  const event = eventAt(onScreen.eventLog, onScreen.seq);
   return event?.timeMicros === onScreen.nowMicros && event.kind !== "violation" ? withFullStop(eventSentence(event)) : "";
 }
 
@@ -30,13 +30,13 @@ export class ShownMoment {
 
   /** A paused page shows the moment of that instant. One that plays shows the latest, so that it can be read. */
   readonly #latest = $derived.by(() => {
-    const { seq, run, runNumber, status, playing, cluster, history } = onScreen;
+    const { seq, run, runNumber, status, playing, cluster, eventLog } = onScreen;
     if (!run.events || seq > run.events.lastSeq) return {};
     const of = `${runNumber} ${status?.branchId} ${JSON.stringify(viewpoint())}`;
     const readSeq = this.#reader?.seq ?? 0;
     const isJustAhead = readSeq <= seq && seq - readSeq <= continuedEventsMax;
-    const isInHistory = firstSeq(history) <= readSeq + 1 && seq <= lastSeq(history);
-    if (this.#reader && of === this.#readerOf && isJustAhead && isInHistory) this.#reader.skimThrough(history, seq);
+    const isInEventLog = firstSeq(eventLog) <= readSeq + 1 && seq <= lastSeq(eventLog);
+    if (this.#reader && of === this.#readerOf && isJustAhead && isInEventLog) this.#reader.skimThrough(eventLog, seq);
     else this.#reader = new MomentReader(run.events, seq, viewpoint()).readThrough(run.events, seq);
     this.#readerOf = of;
     const { moments } = this.#reader;

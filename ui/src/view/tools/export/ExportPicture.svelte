@@ -45,7 +45,7 @@
     const shown = { cluster, regionId, nowMicros, selection: sharedSelection.selected, trace: sharedSelection.trace };
     const summary = onScreen.knownEvents?.summary;
     if (subject === "timeline" && summary) {
-      figure = drawTimeline({ ...shown, summary, history: onScreen.history }, theme);
+      figure = drawTimeline({ ...shown, summary, eventLog: onScreen.eventLog }, theme);
       return;
     }
     if (subject === "diagram") {

@@ -1,6 +1,6 @@
 /** Draws the stage for pictures, in a size and theme of its own, next to the one on the page. */
 import { flushSync, mount, unmount } from "svelte";
-import { extendHistory, startHistory, type History } from "../../../model/eventLog/eventLog";
+import { extendEventLog, startEventLog, type EventLog } from "../../../model/eventLog/eventLog";
 import { changedEntries, recentEvents, type EntryRange } from "../../../model/eventLog/recent";
 import { storeName } from "../../../model/words/describe/names";
 import { describeCluster } from "../../../model/words/describe/summary";
@@ -75,8 +75,8 @@ export class StageFigure {
         get trace() {
           return shown().trace ?? null;
         },
-        get history() {
-          return historyBefore(shown().cluster);
+        get eventLog() {
+          return eventLogBefore(shown().cluster);
         },
         isAsking: contributions.isAsking,
         isGuided: contributions.activity.guided,
@@ -124,12 +124,12 @@ export function drawStage(component: StageComponent, theme: Theme, shown: Shown)
   return figure;
 }
 
-/** The events that explain an instant, which may be older than the page's history. */
-function historyBefore({ seq }: Cluster): History | null {
+/** The events that explain an instant, which may be older than the page's event log. */
+function eventLogBefore({ seq }: Cluster): EventLog | null {
   const events = onScreen.knownEvents;
   if (!events || seq <= events.startSeq || seq > events.lastSeq) return null;
   const from = Math.max(events.startSeq, seq - recentEvents);
-  return extendHistory(startHistory(events.clusterAt(from)), events.eventsBetween(from, seq));
+  return extendEventLog(startEventLog(events.clusterAt(from)), events.eventsBetween(from, seq));
 }
 
 /** Animations follow the frames, however long each takes to draw. */

@@ -1,7 +1,7 @@
 /** Draws the timeline for pictures: the messages in the time window that the page shows. */
 import { t } from "../../../i18n";
 import { joinSentences } from "../../../model/words/format";
-import type { History } from "../../../model/eventLog/eventLog";
+import type { EventLog } from "../../../model/eventLog/eventLog";
 import type { RunSummary } from "../../../model/eventLog/runSummary";
 import type { Selection, Trace } from "../../../model/navigation/selection";
 import type { Cluster } from "../../../model/state/state";
@@ -20,7 +20,7 @@ const laneHeight = 48;
 
 interface Shown {
   readonly summary: RunSummary;
-  readonly history: History;
+  readonly eventLog: EventLog;
   readonly cluster: Cluster;
   readonly regionId: number;
   readonly nowMicros: number;
@@ -28,12 +28,12 @@ interface Shown {
   readonly trace: Trace | null;
 }
 
-export function drawTimeline({ summary, history, cluster, regionId, nowMicros, selection, trace }: Shown, theme: Theme): Figure {
+export function drawTimeline({ summary, eventLog, cluster, regionId, nowMicros, selection, trace }: Shown, theme: Theme): Figure {
   const palette = readPalette(readTheme(theme));
   const height = 50 + laneHeight * cluster.stores.length;
   const frame = { width, height, left: 44, right: 14, top: 22, bottom: 28 };
   const stores = cluster.stores.map((s) => s.id);
-  const scene = buildScene(summary, history.flights, stores, regionId, timelineWindow.window, nowMicros, frame, (text) => canvasTheme.measure(text, 12));
+  const scene = buildScene(summary, eventLog.flights, stores, regionId, timelineWindow.window, nowMicros, frame, (text) => canvasTheme.measure(text, 12));
   const canvas = new SvgCanvas();
   const highlight = {
     messages: new Set(trace?.messageIds),

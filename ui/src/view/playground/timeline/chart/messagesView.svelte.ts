@@ -9,7 +9,7 @@ class MessagesView {
   readonly isTimeline = $derived.by(() => {
     const { activity } = contributions;
     if (this.#choice?.activity === activity) return this.#choice.isTimeline;
-    return Boolean(activity.guided || activity.test || (activity.explanation && !activity.past?.isReplay));
+    return Boolean(activity.guided || activity.test || (activity.explanation && !activity.history?.isReplay));
   });
 
   /** The choice holds until the user goes to another place. */

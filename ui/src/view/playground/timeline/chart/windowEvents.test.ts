@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { eventAt, extendHistory, firstSeq, lastSeq, startHistory } from "../../../../model/eventLog/eventLog";
+import { eventAt, extendEventLog, firstSeq, lastSeq, startEventLog } from "../../../../model/eventLog/eventLog";
 import { EventScript, keyframe } from "../../../../../tools/testing/eventScript";
 import { MessageType } from "../../../../pb/sessionpb/v1/fault_pb";
 import { EventBuffer } from "../../../../source/events/eventBuffer";
-import { WindowHistory } from "./windowEvents.svelte";
+import { WindowEvents } from "./windowEvents.svelte";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -17,10 +17,10 @@ test("loads the events of a window that is far from the shown instant", () => {
   const buffer = new EventBuffer();
   buffer.addKeyframe(keyframe(1), null);
   buffer.addEvents(script.events.slice(1));
-  buffer.summary.extend(extendHistory(startHistory(buffer.clusterAt(1)), buffer.eventsBetween(1, buffer.lastSeq)));
-  const near = extendHistory(startHistory(buffer.clusterAt(3900)), buffer.eventsBetween(3900, buffer.lastSeq));
+  buffer.summary.extend(extendEventLog(startEventLog(buffer.clusterAt(1)), buffer.eventsBetween(1, buffer.lastSeq)));
+  const near = extendEventLog(startEventLog(buffer.clusterAt(3900)), buffer.eventsBetween(3900, buffer.lastSeq));
 
-  const windows = new WindowHistory();
+  const windows = new WindowEvents();
   const window = { fromMicros: 1_000_000, toMicros: 1_100_000 };
   expect(windows.find(near, buffer.summary, { fromMicros: 3_950_000, toMicros: 9_000_000 })).toBe(near);
   expect(windows.find(near, buffer.summary, window)).toBeNull();

@@ -3,7 +3,7 @@
   import { untrack } from "svelte";
   import { t } from "../../../../i18n";
   import { joinFacts } from "../../../../model/words/format";
-  import type { History } from "../../../../model/eventLog/eventLog";
+  import type { EventLog } from "../../../../model/eventLog/eventLog";
   import { resolveSelection } from "../../../../model/eventLog/resolveSelection";
   import { isSameSelection, noSelection, type Selection } from "../../../../model/navigation/selection";
   import type { Cluster } from "../../../../model/state/state";
@@ -20,11 +20,11 @@
   interface Props {
     /** Of the place for the diagram, in pixels. */
     height: number;
-    history: History;
+    eventLog: EventLog;
     run: { readonly events: KnownEvents | null };
     cluster: Cluster;
   }
-  const { history, run, cluster, height }: Props = $props();
+  const { eventLog, run, cluster, height }: Props = $props();
 
   /** The lanes share this part of the height, within these bounds. */
   const lanesPart = 0.36;
@@ -59,7 +59,7 @@
   }
 
   function linesOf(selection: Selection): number[] {
-    const subject = resolveSelection(selection, history);
+    const subject = resolveSelection(selection, eventLog);
     return lines.filter((line) => isSameSelection(selectionOf(line), subject)).map((line) => line.id);
   }
   const selectedIds = $derived(linesOf(sharedSelection.selected));

@@ -28,15 +28,15 @@ class ShownExchange {
 
   at(cluster: Cluster, run: RunEvents | null): Shown {
     const { regionId, runsBegun, runNumber, status } = onScreen;
-    const { past } = contributions.activity;
+    const { history } = contributions.activity;
     const election = run && findElection(run.summary.messages, regionId, cluster.seq);
     const command = run && findCommand(run.summary, cluster.seq);
-    const branch = `${runNumber} ${runsBegun} ${status?.branchId} ${regionId} ${past?.isReplay}`;
+    const branch = `${runNumber} ${runsBegun} ${status?.branchId} ${regionId} ${history?.isReplay}`;
     this.#latestCommand = `${branch} ${command?.firstSeq}`;
     const chosen = this.#choice?.until === this.#latestCommand ? [election, command].find((one) => one?.kind === this.#choice?.kind) : null;
     const subject = chosen ?? laterOf(election, command);
     const exchange = run && this.#read(subject, run, branch, cluster.seq);
-    if (!exchange) return { exchange: null, title: "", note: explainAbsence(cluster, regionId, past?.isReplay === false), other: null };
+    if (!exchange) return { exchange: null, title: "", note: explainAbsence(cluster, regionId, history?.isReplay === false), other: null };
     const other = election && command && (subject === election ? command : election);
     const title = titleOf(exchange, cluster);
     return { exchange, title, note: noteOn(exchange, cluster), other: other?.kind ?? null };

@@ -5,7 +5,7 @@
   import { messageDetail, messageTitle, shortStoreName } from "../../../../model/words/describe";
   import { eventSentence } from "../../../../model/words/describe/events";
   import { formatDuration, formatSeconds, joinClauses } from "../../../../model/words/format";
-  import { eventAt, HistoryEvent, type History } from "../../../../model/eventLog/eventLog";
+  import { eventAt, LoggedEvent, type EventLog } from "../../../../model/eventLog/eventLog";
   import type { Flight } from "../../../../model/eventLog/messageFlights";
   import { summarize } from "../../../../model/eventLog/runSummary";
   import { resolveSelection } from "../../../../model/eventLog/resolveSelection";
@@ -23,7 +23,7 @@
   import { PanZoom, type Point } from "../chart/panZoom.svelte";
   import { xToTime, timeToX, type ChartFrame } from "../chart/timeAxis";
   import { timelineWindow } from "../chart/timeWindow.svelte";
-  import { WindowHistory } from "../chart/windowEvents.svelte";
+  import { WindowEvents } from "../chart/windowEvents.svelte";
   import { buildScene } from "./diagramScene";
   import { hitTest, describeScene } from "./hitTest";
   import { describeSlot } from "./messageDensity";
@@ -31,14 +31,14 @@
 
   interface Props {
     /** The events around the shown instant. */
-    history: History;
+    eventLog: EventLog;
     /** All events. */
     run: { readonly events: KnownEvents | null };
     cluster: Cluster;
     nowMicros: number;
   }
 
-  const { history, run, cluster, nowMicros }: Props = $props();
+  const { eventLog, run, cluster, nowMicros }: Props = $props();
   const { selected: selection, hovered, trace } = $derived(sharedSelection);
 
   const id = $props.id();
@@ -62,18 +62,18 @@
 
   const window = $derived(timelineWindow.window);
   const storeIds = $derived(cluster.stores.map((s) => s.id));
-  const windowHistory = new WindowHistory();
+  const windowEvents = new WindowEvents();
   /** The first events are not in the summary yet. */
-  const summary = $derived.by(() => ({ of: run.events?.summary ?? summarize(history) }));
+  const summary = $derived.by(() => ({ of: run.events?.summary ?? summarize(eventLog) }));
   /** The events in the window, if they are known. */
-  const events = $derived(windowHistory.find(history, summary.of, window));
-  const scene = $derived(buildScene(summary.of, (events ?? history).flights, storeIds, onScreen.regionId, window, nowMicros, frame, (text) => canvasTheme.widthOf(text)));
+  const events = $derived(windowEvents.find(eventLog, summary.of, window));
+  const scene = $derived(buildScene(summary.of, (events ?? eventLog).flights, storeIds, onScreen.regionId, window, nowMicros, frame, (text) => canvasTheme.widthOf(text)));
 
   // Single messages can be pointed at once their events are loaded.
   const missing = $derived(events || scene.density ? null : window);
   $effect(() => {
     const wanted = missing;
-    return wanted ? untrack(() => run.events && windowHistory.load(run.events, wanted)) ?? undefined : undefined;
+    return wanted ? untrack(() => run.events && windowEvents.load(run.events, wanted)) ?? undefined : undefined;
   });
 
   // What is hovered, here or in another view.
@@ -94,11 +94,11 @@
     }
     return ids;
   }
-  const hoveredSubject = $derived(resolveSelection(hovered, history));
-  const selectedSubject = $derived(resolveSelection(selection, history));
+  const hoveredSubject = $derived(resolveSelection(hovered, eventLog));
+  const selectedSubject = $derived(resolveSelection(selection, eventLog));
   /** The position of an event: its time and its store's lane. */
   function pointOf(what: Selection): { x: number; y: number } | null {
-    const event = what.kind === "event" ? eventAt(history, what.seq) : undefined;
+    const event = what.kind === "event" ? eventAt(eventLog, what.seq) : undefined;
     const lane = event && scene.lanes.find((l) => l.storeId === event.storeId);
     return event && lane ? { x: timeToX(frame, window, event.timeMicros), y: lane.y } : null;
   }
@@ -125,7 +125,7 @@
     if (hit === null) return { time, title: "", detail: "" };
     if ("counts" in hit) return { time: hit.fromMicros, ...describeSlot(hit) };
     if ("more" in hit) return { time: hit.event.timeMicros, title: eventSentence(hit.event), detail: hit.more > 0 ? tn(hit.more, "and {count} more: zoom in to see it", "and {count} more: zoom in to see them") : "" };
-    if (hit instanceof HistoryEvent) return { time: hit.timeMicros, title: eventSentence(hit), detail: "" };
+    if (hit instanceof LoggedEvent) return { time: hit.timeMicros, title: eventSentence(hit), detail: "" };
     const { flight } = hit;
     if (!flight) return { time, title: "", detail: "" };
     return { time, title: messageTitle(flight.message), detail: joinClauses([messageDetail(flight.message), describeEnd(flight)]) };

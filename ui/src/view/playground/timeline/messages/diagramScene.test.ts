@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "vitest";
-import { extendHistory, startHistory, type History } from "../../../../model/eventLog/eventLog";
+import { extendEventLog, startEventLog, type EventLog } from "../../../../model/eventLog/eventLog";
 import { summarize } from "../../../../model/eventLog/runSummary";
 import type { Cluster } from "../../../../model/state/state";
 import { EventSchema, HoldReason, LossReason, Role, type Event } from "../../../../pb/sessionpb/v1/event_pb";
@@ -27,8 +27,8 @@ const window = { fromMicros: 0, toMicros: 1_000_000 };
 type SceneInput = Parameters<typeof buildSceneOf> extends [unknown, unknown, ...infer Rest] ? Rest : never;
 
 /** The scene of a run that is known completely. */
-function buildScene(history: History, ...input: SceneInput): DiagramScene {
-  return buildSceneOf(summarize(history), history.flights, ...input);
+function buildScene(eventLog: EventLog, ...input: SceneInput): DiagramScene {
+  return buildSceneOf(summarize(eventLog), eventLog.flights, ...input);
 }
 
 /** A run of three stores, written event by event. */
@@ -97,8 +97,8 @@ class Script {
     this.add(micros, 0, { case: "messageLost", value: { id, reason } });
   }
 
-  history(): History {
-    return extendHistory(startHistory(empty), this.events);
+  eventLog(): EventLog {
+    return extendEventLog(startEventLog(empty), this.events);
   }
 }
 
@@ -109,7 +109,7 @@ describe("a held message", () => {
     script.add(110_000, 3, { case: "messageHeld", value: { id, reason: HoldReason.USER } });
     script.add(300_000, 3, { case: "messageRescheduled", value: { id, dueMicros: 310_000n } });
     script.deliver(310_000, 3, id);
-    const at = (nowMicros: number) => buildScene(extendHistory(startHistory(empty), script.events), [1, 2, 3], 1, window, nowMicros, frame).lines[0];
+    const at = (nowMicros: number) => buildScene(extendEventLog(startEventLog(empty), script.events), [1, 2, 3], 1, window, nowMicros, frame).lines[0];
     const [held, on] = at(400_000).via;
     expect([held.x, on.x]).toEqual([160, 350]);
     expect(held.y).toBe(on.y);
@@ -117,7 +117,7 @@ describe("a held message", () => {
     const waiting = new Script();
     waiting.send(100_000, 1, 3);
     waiting.add(110_000, 3, { case: "messageHeld", value: { id: 1n, reason: HoldReason.USER } });
-    const [line] = buildScene(extendHistory(startHistory(empty), waiting.events), [1, 2, 3], 1, window, 500_000, frame).lines;
+    const [line] = buildScene(extendEventLog(startEventLog(empty), waiting.events), [1, 2, 3], 1, window, 500_000, frame).lines;
     expect([line.x1, line.y1, line.end]).toEqual([550, held.y, "flying"]);
   });
 });
@@ -128,7 +128,7 @@ describe("diagram scene", () => {
     script.role(100_000, 2, Role.CANDIDATE, Role.FOLLOWER, 2);
     script.role(200_000, 2, Role.LEADER, Role.CANDIDATE, 2);
     script.add(600_000, 2, { case: "storeCrashed", value: { batchesLost: 0, bytesLost: 0 } });
-    const scene = buildScene(script.history(), [1, 2, 3], 1, window, 800_000, frame);
+    const scene = buildScene(script.eventLog(), [1, 2, 3], 1, window, 800_000, frame);
     expect(scene.lanes.map((l) => l.segments.map((s) => [s.tone, Math.round(s.x0), Math.round(s.x1)]))).toEqual([
       [["follower", 50, 850]],
       [
@@ -147,7 +147,7 @@ describe("diagram scene", () => {
     const script = new Script();
     const id = script.send(100_000, 1, 3);
     script.deliver(120_000, 3, id);
-    const [line] = buildScene(script.history(), [1, 2, 3], 1, window, 500_000, frame).lines;
+    const [line] = buildScene(script.eventLog(), [1, 2, 3], 1, window, 500_000, frame).lines;
     expect(line).toMatchObject({ id: 1, x0: 150, x1: 170, y0: 50, y1: 170, end: "arrived", colour: "append" });
   });
 
@@ -157,7 +157,7 @@ describe("diagram scene", () => {
     script.lose(120_000, willBeLost, LossReason.NETWORK);
     const dropped = script.send(200_000, 1, 3);
     script.lose(205_000, dropped, LossReason.USER);
-    const [first, second] = buildScene(script.history(), [1, 2, 3], 1, window, 500_000, frame).lines;
+    const [first, second] = buildScene(script.eventLog(), [1, 2, 3], 1, window, 500_000, frame).lines;
     expect(first.end).toBe("lost");
     expect(first.y1).toBeLessThan(170);
     expect(first.y1).toBeGreaterThan(90);
@@ -167,7 +167,7 @@ describe("diagram scene", () => {
   it("ends a message in flight at the current time", () => {
     const script = new Script();
     script.send(100_000, 1, 3);
-    const [line] = buildScene(script.history(), [1, 2, 3], 1, window, 110_000, frame).lines;
+    const [line] = buildScene(script.eventLog(), [1, 2, 3], 1, window, 110_000, frame).lines;
     expect(line).toMatchObject({ end: "flying", x1: 160, y1: 110 });
   });
 
@@ -176,12 +176,12 @@ describe("diagram scene", () => {
     script.deliver(120_000, 3, script.send(100_000, 1, 3));
     script.lose(220_000, script.send(200_000, 2, 1, MessageType.HEARTBEAT, true), LossReason.NETWORK);
     script.send(490_000, 1, 2);
-    const history = script.history();
-    const scene = (flights: History["flights"]) => buildSceneOf(summarize(history), flights, [1, 2, 3], 1, window, 500_000, frame).lines;
+    const eventLog = script.eventLog();
+    const scene = (flights: EventLog["flights"]) => buildSceneOf(summarize(eventLog), flights, [1, 2, 3], 1, window, 500_000, frame).lines;
     const plain = scene([]);
     expect(plain.map((l) => l.flight)).toEqual([null, null, null]);
     // Only the position of a message in flight is not known exactly.
-    expect(plain.slice(0, 2)).toEqual(scene(history.flights).slice(0, 2).map((l) => ({ ...l, flight: null })));
+    expect(plain.slice(0, 2)).toEqual(scene(eventLog.flights).slice(0, 2).map((l) => ({ ...l, flight: null })));
     expect(plain[2]).toMatchObject({ end: "flying", x1: 550 });
   });
 
@@ -192,18 +192,18 @@ describe("diagram scene", () => {
       if (i % 50 === 7) script.lose(i * 100 + 50, id, LossReason.NETWORK);
       else if (i % 5) script.deliver(i * 100 + 50, 1 + ((i + 1) % 3), id);
     }
-    const history = script.history();
-    const { lines, density, lanes } = buildScene(history, [1, 2, 3], 1, window, 900_000, frame);
+    const eventLog = script.eventLog();
+    const { lines, density, lanes } = buildScene(eventLog, [1, 2, 3], 1, window, 900_000, frame);
     expect(lines).toEqual([]);
     const slots = density!.lanes.flat().filter((slot) => slot !== undefined);
     expect(density!.totalMax).toBe(Math.max(...slots.map((slot) => slot.total)));
     for (const slot of slots) {
-      const sent = history.flights.filter((f) => f.from === slot.storeId && f.sentMicros >= slot.fromMicros && f.sentMicros < slot.toMicros);
+      const sent = eventLog.flights.filter((f) => f.from === slot.storeId && f.sentMicros >= slot.fromMicros && f.sentMicros < slot.toMicros);
       const heartbeats = sent.filter((f) => f.type === MessageType.HEARTBEAT).length;
       expect(slot).toMatchObject({ total: sent.length, lost: sent.filter((f) => f.outcome === "lost").length, counts: [heartbeats, 0, sent.length - heartbeats, 0, 0, 0] });
     }
     expect(slots.reduce((sum, slot) => sum + slot.total, 0)).toBe(linesMax + 500);
-    const scene = buildScene(history, [1, 2, 3], 1, window, 900_000, frame);
+    const scene = buildScene(eventLog, [1, 2, 3], 1, window, 900_000, frame);
     expect(hitTest(scene, null, 60, lanes[1].y - 5)).toMatchObject({ storeId: 2, fromMicros: 10_000 });
     expect(describeScene(scene, 900_000)).toContain("2500 messages, 50 lost.");
   });
@@ -211,7 +211,7 @@ describe("diagram scene", () => {
   it("does not move the counts of a slot when the window moves", () => {
     const script = new Script();
     for (let i = 0; i < 3 * linesMax; i++) script.send(i * 100, 1, 2);
-    const slotsOf = (fromMicros: number) => buildScene(script.history(), [1, 2, 3], 1, { fromMicros, toMicros: fromMicros + 500_000 }, 900_000, frame).density!.lanes[0];
+    const slotsOf = (fromMicros: number) => buildScene(script.eventLog(), [1, 2, 3], 1, { fromMicros, toMicros: fromMicros + 500_000 }, 900_000, frame).density!.lanes[0];
     const [here, later] = [slotsOf(0), slotsOf(3456)];
     const shared = here.filter((slot) => slot && slot.fromMicros >= 10_000 && slot.fromMicros < 400_000);
     expect(shared.length).toBeGreaterThan(100);
@@ -223,7 +223,7 @@ describe("diagram scene", () => {
     const script = new Script();
     for (let i = 0; i < 2 * marksMax; i++) script.add(i * 1000, 1 + (i % 3), { case: "storeCrashed", value: {} });
     for (let i = 1; i <= 300; i++) script.add(400_000 + i * 100, 1, { case: "committed", value: { regionId: 1n, index: BigInt(i) } });
-    const { marks, commits } = buildScene(script.history(), [1, 2, 3], 1, window, 900_000, frame);
+    const { marks, commits } = buildScene(script.eventLog(), [1, 2, 3], 1, window, 900_000, frame);
     expect(marks.length).toBeLessThan(marksMax);
     expect(marks.reduce((sum, mark) => sum + 1 + mark.more, 0)).toBe(2 * marksMax);
     expect(commits.length).toBeLessThan(10);
@@ -235,7 +235,7 @@ describe("diagram scene", () => {
     for (let i = 0; i < 10; i++) {
       script.add(300_000 + i * 5000, 1, { case: "storeCrashed", value: {} });
     }
-    const { marks } = buildScene(script.history(), [1, 2, 3], 1, window, 900_000, frame);
+    const { marks } = buildScene(script.eventLog(), [1, 2, 3], 1, window, 900_000, frame);
     expect(marks).toHaveLength(10);
     const labels = marks.filter((m) => m.labelX !== null).map((m) => m.labelX as number);
     expect(labels.length).toBeGreaterThan(0);
@@ -248,7 +248,7 @@ describe("diagram scene", () => {
     script.add(100_000, 2, { case: "committed", value: { regionId: 1n, index: 5n, indexBefore: 4n } });
     script.add(150_000, 1, { case: "committed", value: { regionId: 1n, index: 5n, indexBefore: 4n } });
     script.add(300_000, 2, { case: "committed", value: { regionId: 1n, index: 6n, indexBefore: 5n } });
-    const { commits } = buildScene(script.history(), [1, 2, 3], 1, window, 900_000, frame);
+    const { commits } = buildScene(script.eventLog(), [1, 2, 3], 1, window, 900_000, frame);
     expect(commits.map((c) => [c.index, c.y, c.label])).toEqual([
       [5, 110, "5"],
       [6, 110, "6"],
@@ -260,7 +260,7 @@ describe("diagram scene", () => {
     script.role(200_000, 2, Role.LEADER, Role.CANDIDATE, 2);
     const id = script.send(300_000, 2, 1);
     script.lose(320_000, id, LossReason.NETWORK);
-    const scene = buildScene(script.history(), [1, 2, 3], 1, window, 800_000, frame);
+    const scene = buildScene(script.eventLog(), [1, 2, 3], 1, window, 800_000, frame);
     expect(describeScene(scene, 800_000)).toBe(
       "From 0.00 s to 1.00 s, now at 0.80 s. 1 message, 1 lost. S2 leads term 2 at 0.20 s.",
     );
@@ -274,12 +274,12 @@ describe("hit test", () => {
     script.deliver(120_000, 3, id);
     script.role(500_000, 2, Role.LEADER, Role.CANDIDATE, 2);
     script.add(700_000, 3, { case: "synced", value: { writeId: 1n } });
-    const history = script.history();
-    const scene = buildScene(history, [1, 2, 3], 1, window, 900_000, frame);
-    expect(hitTest(scene, history, 160, 111)).toMatchObject({ id: 1 });
-    expect(hitTest(scene, history, 551, 60)).toMatchObject({ event: { kind: "roleChanged" } });
-    expect(hitTest(scene, history, 752, 168)).toMatchObject({ kind: "synced" });
-    expect(hitTest(scene, history, 900, 110)).toBeNull();
+    const eventLog = script.eventLog();
+    const scene = buildScene(eventLog, [1, 2, 3], 1, window, 900_000, frame);
+    expect(hitTest(scene, eventLog, 160, 111)).toMatchObject({ id: 1 });
+    expect(hitTest(scene, eventLog, 551, 60)).toMatchObject({ event: { kind: "roleChanged" } });
+    expect(hitTest(scene, eventLog, 752, 168)).toMatchObject({ kind: "synced" });
+    expect(hitTest(scene, eventLog, 900, 110)).toBeNull();
   });
 
   it("converts between times and positions", () => {

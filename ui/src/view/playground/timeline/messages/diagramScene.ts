@@ -65,7 +65,7 @@ export interface DiagramScene {
   readonly commits: readonly Commit[];
   readonly ticks: readonly AxisTick[];
   readonly playheadX: number;
-  /** The end of the known history. */
+  /** The end of the known event log. */
   readonly knownX: number;
 }
 

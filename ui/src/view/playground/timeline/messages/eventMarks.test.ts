@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { extendHistory, startHistory } from "../../../../model/eventLog/eventLog";
+import { extendEventLog, startEventLog } from "../../../../model/eventLog/eventLog";
 import { noCluster } from "../../../../model/state/state";
 import { EventScript } from "../../../../../tools/testing/eventScript";
 import { DiskFault, FilterAction } from "../../../../pb/sessionpb/v1/fault_pb";
@@ -30,8 +30,8 @@ test("a change of settings is marked with what has changed", () => {
     [{ network: { latencyMicros: 90_000n } }, "network"],
   ];
   for (const [change] of changes) script.add(0, { case: "settingsChanged", value: { ...base, ...change } });
-  const history = extendHistory(startHistory(noCluster), script.events);
-  const marks = layoutMarks(history, 1, { fromMicros: 0, toMicros: 100_000 }, (micros) => 50 + micros / 100, new Map(), frame, () => 1);
+  const eventLog = extendEventLog(startEventLog(noCluster), script.events);
+  const marks = layoutMarks(eventLog, 1, { fromMicros: 0, toMicros: 100_000 }, (micros) => 50 + micros / 100, new Map(), frame, () => 1);
   expect(marks.map((mark) => mark.label)).toEqual(changes.map(([, label]) => label));
 });
 
@@ -45,6 +45,6 @@ test("only faults are bad: not the start of a run, a repair or a restart", () =>
   script.add(2, { case: "faultScheduled", value: {} });
   script.add(0, { case: "settingsChanged", value: { links: cutPairs([1, 2]) } });
   script.add(0, { case: "settingsChanged", value: {} });
-  const { events } = extendHistory(startHistory(noCluster), script.events);
+  const { events } = extendEventLog(startEventLog(noCluster), script.events);
   expect(events.map(isBadEvent)).toEqual([false, true, false, true, false, true, false, true, false]);
 });

@@ -3,7 +3,7 @@ import { equals, type DescMessage, type MessageShape } from "@bufbuild/protobuf"
 import { fromCore, t, tc, tn } from "../../../../i18n";
 import { formatBytes } from "../../../../model/state/bytes";
 import { storeName, isInferred } from "../../../../model/words/describe/names";
-import type { HistoryEvent } from "../../../../model/eventLog/eventLog";
+import type { LoggedEvent } from "../../../../model/eventLog/eventLog";
 import { changedLinks, findNewPartition, findPartition, linkKey, type LinkState } from "../../../../model/state/linkState";
 import { RegionChangeReason, type FaultScheduled } from "../../../../pb/sessionpb/v1/event_pb";
 import { CrashMoment, DiskFault, FilterSchema, LinkSchema, NetworkSchema, StoreDiskSchema, WorkloadSchema } from "../../../../pb/sessionpb/v1/fault_pb";
@@ -12,7 +12,7 @@ import { cacheTexts } from "../../../widgets/cacheTexts";
 export type MarkTone = "bad" | "leader" | "good" | "snapshot" | "quiet";
 
 export interface MarkDraft {
-  readonly event: HistoryEvent;
+  readonly event: LoggedEvent;
   readonly label: string;
   readonly tone: MarkTone;
   readonly dashed: boolean;
@@ -21,13 +21,13 @@ export interface MarkDraft {
 }
 
 /** Whether an event is a fault or a violation, and not, for example, the end of one. */
-export function isBadEvent(event: HistoryEvent): boolean {
+export function isBadEvent(event: LoggedEvent): boolean {
   return draftMark(event)?.tone === "bad";
 }
 
 export const draftMark = cacheTexts(newDraft);
 
-function newDraft(event: HistoryEvent): MarkDraft | null {
+function newDraft(event: LoggedEvent): MarkDraft | null {
   const who = storeName(event.storeId);
   const body = event.event.body;
   switch (body.case) {
@@ -82,7 +82,7 @@ function newDraft(event: HistoryEvent): MarkDraft | null {
 }
 
 /** Names what has changed. */
-function settingsMark(event: HistoryEvent): MarkDraft {
+function settingsMark(event: LoggedEvent): MarkDraft {
   const mark = (label: string, tone: MarkTone, rank: number) => ({ event, label, tone, dashed: true, rank });
   const body = event.event.body;
   if (body.case !== "settingsChanged") return mark(t("settings"), "quiet", 5);

@@ -2,7 +2,7 @@
 import { t, tn } from "../../../../i18n";
 import { firstIndexWhere } from "../../../../model/collections/binarySearch";
 import { formatSeconds, joinFacts, joinSentences, toSentence } from "../../../../model/words/format";
-import type { History, HistoryEvent } from "../../../../model/eventLog/eventLog";
+import type { EventLog, LoggedEvent } from "../../../../model/eventLog/eventLog";
 import { xToTime, timeToX } from "../chart/timeAxis";
 import type { Line, DiagramScene, Stroke } from "./diagramScene";
 import type { Mark } from "./markLayout";
@@ -10,16 +10,16 @@ import type { DensitySlot, MessageDensity } from "./messageDensity";
 import { shownIndex } from "../../../../model/words/describe/names";
 
 /**
- * What is under the pointer: a message first, then a mark, then the nearest notable event. history: the events in the window, if they are
+ * What is under the pointer: a message first, then a mark, then the nearest notable event. eventLog: the events in the window, if they are
  * known. Where messages are only counted, it is a mark close to the pointer, or else the count.
  */
-export function hitTest(scene: DiagramScene, history: History | null, x: number, y: number): Line | Mark | HistoryEvent | DensitySlot | null {
+export function hitTest(scene: DiagramScene, eventLog: EventLog | null, x: number, y: number): Line | Mark | LoggedEvent | DensitySlot | null {
   const line = nearestLine(scene.lines, x, y, 6);
   if (line) return line;
   let mark: Mark | null = null;
   for (const one of scene.marks) if (Math.abs(one.x - x) < 5 && (!mark || Math.abs(one.x - x) < Math.abs(mark.x - x))) mark = one;
   if (scene.density) return mark && (y < scene.frame.top || Math.abs((mark.y ?? -Infinity) - y) < 8) ? mark : slotAt(scene, scene.density, x, y);
-  return mark ?? (history && nearestEvent(scene, history, x, y));
+  return mark ?? (eventLog && nearestEvent(scene, eventLog, x, y));
 }
 
 /** The line that is closest to a point, unless all are further than `reach` from it. */
@@ -43,13 +43,13 @@ function slotAt({ frame, window, lanes }: DiagramScene, { lanes: counted }: Mess
   return counted[lane]?.find((slot) => slot && slot.fromMicros <= micros && micros < slot.toMicros) ?? null;
 }
 
-function nearestEvent(scene: DiagramScene, history: History, x: number, y: number): HistoryEvent | null {
-  const { events } = history;
+function nearestEvent(scene: DiagramScene, eventLog: EventLog, x: number, y: number): LoggedEvent | null {
+  const { events } = eventLog;
   const from = xToTime(scene.frame, scene.window, x - 8);
   const to = xToTime(scene.frame, scene.window, x + 8);
   const spacing = scene.lanes.length > 1 ? scene.lanes[1].y - scene.lanes[0].y : 40;
   const laneY = new Map(scene.lanes.map((l) => [l.storeId, l.y]));
-  let best: HistoryEvent | null = null;
+  let best: LoggedEvent | null = null;
   let least = Infinity;
   const first = firstIndexWhere(events, (e) => e.timeMicros >= from);
   for (let i = first; i < events.length && i < first + 2000 && events[i].timeMicros <= to; i++) {

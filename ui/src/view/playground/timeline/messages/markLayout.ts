@@ -1,6 +1,6 @@
 /** Places the diagram's marks for faults, elections and commits, with labels where there is room. */
 import { firstIndexWhere } from "../../../../model/collections/binarySearch";
-import type { HistoryEvent } from "../../../../model/eventLog/eventLog";
+import type { LoggedEvent } from "../../../../model/eventLog/eventLog";
 import type { CommitMark, RunSummary } from "../../../../model/eventLog/runSummary";
 import { timeSlots, type ChartFrame, type TimeWindow } from "../chart/timeAxis";
 import { draftMark, type MarkDraft, type MarkTone } from "./eventMarks";
@@ -17,7 +17,7 @@ export interface Mark {
   readonly label: string;
   /** null if there is no room for the label. */
   readonly labelX: number | null;
-  readonly event: HistoryEvent;
+  readonly event: LoggedEvent;
   /** The number of other marks that are drawn as this one. */
   readonly more: number;
 }
@@ -32,7 +32,7 @@ export interface Commit {
 }
 
 /** Changes that every store applies at its own time are marked only once, at the first store. */
-function onceKey(event: HistoryEvent): string {
+function onceKey(event: LoggedEvent): string {
   const body = event.event.body;
   switch (body.case) {
     case "logCompacted":

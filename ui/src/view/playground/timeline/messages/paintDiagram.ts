@@ -68,7 +68,7 @@ function paintGrid(ctx: Painter, scene: DiagramScene, options: PaintOptions): vo
   const { palette } = options;
   const { frame } = scene;
   paintTicks(ctx, scene, options);
-  // Every lane continues faintly beyond the known history.
+  // Every lane continues faintly beyond the known event log.
   ctx.strokeStyle = palette.line;
   ctx.lineWidth = 1.5;
   ctx.beginPath();

@@ -171,7 +171,7 @@
   </div>
   <p class="visually-hidden" id="{id}-description">{description}</p>
   {#if operations.length === 0}
-    <p class="empty muted">{contributions.activity.past?.isReplay ? t("The journals have no commands.") : onScreen.lacks(Capability.READ) ? t("No operations yet.") : t("No operations yet. Type a command, or start some workload clients.")}</p>
+    <p class="empty muted">{contributions.activity.history?.isReplay ? t("The journals have no commands.") : onScreen.lacks(Capability.READ) ? t("No operations yet.") : t("No operations yet. Type a command, or start some workload clients.")}</p>
   {/if}
   {#if tooltip && pointer}
     <ChartTooltip at={pointer} {frame} micros={tooltip.micros} title={tooltip.title} detail={tooltip.detail} />

@@ -75,7 +75,7 @@ export interface ChartInput {
   readonly clients: number;
   readonly window: TimeWindow;
   readonly nowMicros: number;
-  /** The end of the known history, up to which open operations extend. */
+  /** The end of the known event log, up to which open operations extend. */
   readonly knownMicros: number;
   readonly frame: ChartFrame;
   /** The height of one bar with its margin. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { HistoryEvent } from "../../../../model/eventLog/eventLog";
+import type { LoggedEvent } from "../../../../model/eventLog/eventLog";
 import { drawOverview, type OverviewPicture } from "./overviewPicture";
 import type { Leadership, OverviewScene } from "./overviewScene";
 
@@ -30,7 +30,7 @@ test("a leader that does not know of a newer term keeps only the lower part of t
 });
 
 test("failed requests and faults are red, in front of all requests", () => {
-  const picture = draw([], new Map([[10, { requests: 4, failed: 2, faults: [{} as HistoryEvent], violations: [] }]]));
+  const picture = draw([], new Map([[10, { requests: 4, failed: 2, faults: [{} as LoggedEvent], violations: [] }]]));
   expect(picture.paths.slice(-2).map(({ colour, d }) => [colour, d])).toEqual([
     ["faint", "M30 24h2.5v8h-2.5z"],
     ["bad", "M30 28h2.5v4h-2.5zM30 0h2v5h-2z"],

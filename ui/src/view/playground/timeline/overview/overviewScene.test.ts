@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { extendHistory, startHistory } from "../../../../model/eventLog/eventLog";
+import { extendEventLog, startEventLog } from "../../../../model/eventLog/eventLog";
 import { summarize } from "../../../../model/eventLog/runSummary";
 import { applyEvent } from "../../../../model/state/reducer/clusterReducer";
 import { noCluster } from "../../../../model/state/state";
@@ -11,7 +11,7 @@ import { buildOverview, describeLeaderAt, describeOverview, leaderAt, overviewWi
 const frame = { width: 1000, height: 32, left: 0, right: 0, top: 0, bottom: 0 };
 
 function overview(script: EventScript) {
-  return buildOverview(summarize(extendHistory(startHistory(noCluster), script.events)), 1, frame);
+  return buildOverview(summarize(extendEventLog(startEventLog(noCluster), script.events)), 1, frame);
 }
 
 test("shows who led when, also if two stores lead at once", () => {
@@ -77,7 +77,7 @@ test("in a cluster that is joined later, the leader is no change of leader, and 
   const script = new EventScript();
   electLeader(script);
   const joined = script.events.reduce(applyEvent, noCluster);
-  const describe = () => describeOverview(buildOverview(summarize(extendHistory(startHistory(joined), script.events.slice(joined.seq))), 1, frame));
+  const describe = () => describeOverview(buildOverview(summarize(extendEventLog(startEventLog(joined), script.events.slice(joined.seq))), 1, frame));
   script.add(2, { case: "storeStateReported", value: { store: { id: 2n, up: true } } });
   expect(describe()).toMatch(/^The run has 0 changes of leader, 0 faults, /);
   for (let i = 0; i < 2; i++) script.add(1, { case: "storeStateReported", value: { store: { id: 1n } } });

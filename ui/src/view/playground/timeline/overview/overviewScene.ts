@@ -2,7 +2,7 @@
 import { t, tn } from "../../../../i18n";
 import { storeName } from "../../../../model/words/describe";
 import { joinFacts } from "../../../../model/words/format";
-import type { HistoryEvent } from "../../../../model/eventLog/eventLog";
+import type { LoggedEvent } from "../../../../model/eventLog/eventLog";
 import type { RunSummary } from "../../../../model/eventLog/runSummary";
 import { operationOutcome } from "../../../../model/state/operationOutcome";
 import { Role } from "../../../../pb/sessionpb/v1/event_pb";
@@ -18,8 +18,8 @@ export interface Leadership {
 
 /** What happened in one slot. */
 interface OverviewSlot {
-  readonly faults: readonly HistoryEvent[];
-  readonly violations: readonly HistoryEvent[];
+  readonly faults: readonly LoggedEvent[];
+  readonly violations: readonly LoggedEvent[];
   /** Requests by the time of their start. */
   readonly requests: number;
   readonly failed: number;
@@ -49,7 +49,7 @@ export function overviewWindow(fromMicros: number, toMicros: number): TimeWindow
 /** isSample: the run has only some of the requests, so they are not counted. */
 export function buildOverview(run: RunSummary, regionId: number, frame: ChartFrame, isSample = false): OverviewScene {
   const window = overviewWindow(run.startMicros, run.endMicros);
-  const slots = new Map<number, { faults: HistoryEvent[]; violations: HistoryEvent[]; requests: number; failed: number }>();
+  const slots = new Map<number, { faults: LoggedEvent[]; violations: LoggedEvent[]; requests: number; failed: number }>();
   const slotAt = (micros: number) => {
     const at = Math.floor(timeToX(frame, window, micros) / slotPixels);
     let slot = slots.get(at);
