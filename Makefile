@@ -17,9 +17,9 @@ LISTEN ?= 127.0.0.1:8080
 # Go and the page embed these lists.
 lists      := $(wildcard core/pb/sessionpb/v1/*.txt core/condition/*.txt)
 # Includes folders, so that deleting a file also triggers a build, except for wasm, which is also the name of a target.
-go_files   := $(lists) $(filter-out wasm,$(shell find core internal/find internal/sizes internal/usertext server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
+go_files   := $(lists) $(filter-out wasm,$(shell find core internal/find core/sizes internal/text/usertext server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
 core_files := $(filter core core/% internal/%,$(go_files))
-store_files := $(filter $(foreach folder,classroom/device node rpc health latency internal/bounds internal/cmderr internal/evidence internal/ids internal/oserr internal/wait internal/words,server/$(folder)/%) wasm/store/%,$(go_files))
+store_files := $(filter $(foreach folder,classroom/device node rpc health latency internal/bounds internal/cmderr internal/evidence internal/ids internal/oserr internal/wait internal/words,server/$(folder)/%) server/internal/classroom/device/wasm/%,$(go_files))
 ui_sources  = $(shell find $(addprefix ui/,$(1)) ! -name '*.test.ts')
 # The page, and of its tools only those that its build runs.
 ui_files   := $(call ui_sources,src public locales index.html svelte.config.js vite.config.ts tools/vite) $(lists) \
@@ -96,7 +96,7 @@ dist: $(raftplay) ## build archives for all systems, deb and rpm packages, the s
 .PHONY: dist-test
 dist-test: dist ## install and run the archives, the packages and `make install`, and build them again elsewhere
 	@.ci/need qemu rpm unzip lintian man
-	@go test -count=1 -timeout 0 -v -run . ./server/internal/disttest -dist
+	@go test -count=1 -timeout 0 -v -run . ./server/internal/dev/disttest -dist
 
 .PHONY: wasm
 wasm: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings) ## build what runs in the browser: simulation, openings of lessons, exporters, reader of logs, search, live store, answers about given logs
@@ -158,11 +158,11 @@ swarm: $(raftplay) ## simulate many runs with random faults: make swarm SEEDS=10
 
 .PHONY: hunt
 hunt: need-go ## time how soon the swarm finds each real bug, and list what it never reaches: make hunt [BUG=name|none] [LIMIT=5m] [START=seed] [SAVE=1]
-	@.ci/hunt "$${BUG:-}" $(if $(LIMIT),-limit "$$LIMIT") $(if $(START),-start "$$START") $(if $(filter-out 0,$(SAVE)),-save server/swarm/testdata/real-bugs)
+	@.ci/hunt "$${BUG:-}" $(if $(LIMIT),-limit "$$LIMIT") $(if $(START),-start "$$START") $(if $(filter-out 0,$(SAVE)),-save internal/swarm/testdata/real-bugs)
 
 .PHONY: finds
 finds: need-go ## search again for the runs that "Show what breaks" opens: make finds [BUG=stale-read]
-	@go run ./server/swarm/internal/finds ui/public/finds $(BUG)
+	@go run ./server/internal/dev/finds ui/public/finds $(BUG)
 
 .PHONY: claims
 claims: bin/claims $(checker) ## compare what the page says in random situations with the truth: make claims RUNS=2000 [SEED=7]
@@ -190,19 +190,19 @@ tortures := TestAcknowledgedWritesSurviveKilledAndFrozenProcesses TestMachinesCa
 .PHONY: torture
 torture: need-go $(site) ## put real stores under load through kills, upgrades, slow links, full disks, strangers and damaged files: make torture CYCLES=200 [SEED=7]
 	@.ci/need nginx
-	@PATH="$$PATH:$$PWD/bin" go test -count=1 -timeout 0 -v -run '^($(subst $() ,|,$(tortures)))$$' ./server/torture -cycles=$(or $(CYCLES),200) -seed=$(SEED)
+	@PATH="$$PATH:$$PWD/bin" go test -count=1 -timeout 0 -v -run '^($(subst $() ,|,$(tortures)))$$' ./server/internal/dev/torture -cycles=$(or $(CYCLES),200) -seed=$(SEED)
 
 .PHONY: own-raft
 own-raft: need-go ## check that `raftplay test` and `lab` name each mistake of a Raft, accuse no correct one, and say nothing untrue
-	@go test -count=1 -timeout 0 ./server/ownraft/internal/dialect -run . -seeds 30
-	@go test -count=1 -timeout 0 ./server/ownraft/internal/rules -run . -runs 20000
-	@go test -count=1 -timeout 0 ./server/ownraft/internal/tester -run . -runs 200
-	@go test -count=1 -timeout 0 ./server/ownraft/internal/oracle -run . -runs 200
-	@go test -count=1 -timeout 0 -parallel 4 -v -run '^TestTheDefaultTest' ./server/ownraft -whole
+	@go test -count=1 -timeout 0 ./internal/ownraft/dialect -run . -seeds 30
+	@go test -count=1 -timeout 0 ./internal/ownraft/rules -run . -runs 20000
+	@go test -count=1 -timeout 0 ./internal/ownraft/tester -run . -runs 200
+	@go test -count=1 -timeout 0 ./internal/ownraft/oracle -run . -runs 200
+	@go test -count=1 -timeout 0 -parallel 4 -v -run '^TestTheDefaultTest' ./internal/ownraft -whole
 
 .PHONY: mutate
 mutate: need-go ## break the store in one way at a time and check that a test fails: make mutate [ONLY=test|bug]
-	@go run ./server/internal/mutation/mutate $(ONLY)
+	@go run ./server/internal/dev/mutation/mutate $(ONLY)
 
 .PHONY: clean
 clean: ## delete everything that was built or installed
@@ -259,7 +259,7 @@ $(given): $(wildcard wasm/givenlogs/*.go)
 	$(call build_wasm,./wasm/givenlogs)
 
 $(store): $(store_files)
-	$(call build_wasm,./wasm/store)
+	$(call build_wasm,./server/internal/classroom/device/wasm)
 
 # wasm_exec.js must match the compiler's version, so it is copied from there.
 $(wasm_js): $(wasm)
@@ -283,9 +283,9 @@ $(openings): $(filter $(addprefix ui/,public/lessons% src/lesson/% src/model/% s
 	@node $@ $(filter-out %/README.md,$(wildcard ui/public/lessons/en/*.md))
 	@touch $@
 
-bin/precompress: $(wildcard server/web/precompress/*.go) go.mod go.sum | bin/exportglobals
+bin/precompress: $(wildcard server/internal/dev/precompress/*.go) go.mod go.sum | bin/exportglobals
 	@.ci/need go
-	$(go_build) -o $@ ./server/web/precompress
+	$(go_build) -o $@ ./server/internal/dev/precompress
 	@touch $@
 
 $(site): $(ui_files) $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings) $(modules) bin/precompress
@@ -299,14 +299,14 @@ $(brotli): $(site)
 	bin/precompress
 	@touch $@
 
-bin/seeds: $(core_files) $(wildcard server/bench/runhash/*.go server/swarm/*.go server/internal/oracle/*.go) go.mod go.sum | need-go
-	$(go_build) -o $@ ./server/bench/runhash
+bin/seeds: $(core_files) $(wildcard server/internal/dev/runhash/*.go internal/swarm/*.go internal/swarm/oracle/*.go) go.mod go.sum | need-go
+	$(go_build) -o $@ ./server/internal/dev/runhash
 
-bin/seeds.wasm: $(core_files) $(wildcard server/bench/runhash/*.go server/swarm/*.go server/internal/oracle/*.go) go.mod go.sum | need-go need-node
-	.ci/wasm $(go_build) -o $@ ./server/bench/runhash
+bin/seeds.wasm: $(core_files) $(wildcard server/internal/dev/runhash/*.go internal/swarm/*.go internal/swarm/oracle/*.go) go.mod go.sum | need-go need-node
+	.ci/wasm $(go_build) -o $@ ./server/internal/dev/runhash
 
-bin/claims: $(core_files) $(wildcard server/claims/*.go) go.mod go.sum | need-go
-	$(go_build) -o $@ ./server/claims
+bin/claims: $(core_files) $(wildcard server/internal/dev/claims/*.go) go.mod go.sum | need-go
+	$(go_build) -o $@ ./server/internal/dev/claims
 
 $(checker): $(ui_files) $(call ui_sources,tools/claims tools/lessons) $(wasm_js) $(given) $(modules)
 	$(call build_tool,tools/claims/main.ts)
@@ -320,17 +320,17 @@ $(pictures): $(ui_files) $(call ui_sources,tools/claims tools/lessons) $(wasm_js
 	$(call build_tool,tools/claims/lessonsMain.ts)
 	@touch $@
 
-bin/bench: $(core_files) $(wildcard server/bench/core/*.go) go.mod go.sum | need-go
-	$(go_build) -o $@ ./server/bench/core
+bin/bench: $(core_files) $(wildcard server/internal/dev/bench/core/*.go) go.mod go.sum | need-go
+	$(go_build) -o $@ ./server/internal/dev/bench/core
 
-bin/bench.wasm: $(core_files) $(wildcard server/bench/core/*.go) go.mod go.sum | need-go need-node
-	.ci/wasm $(go_build) -o $@ ./server/bench/core
+bin/bench.wasm: $(core_files) $(wildcard server/internal/dev/bench/core/*.go) go.mod go.sum | need-go need-node
+	.ci/wasm $(go_build) -o $@ ./server/internal/dev/bench/core
 
 bin/bench-live: $(go_files) go.mod go.sum | need-go
-	$(go_build) -o $@ ./server/bench/live
+	$(go_build) -o $@ ./server/internal/dev/bench/live
 
 # These are separate modules, so that nothing else depends on etcd or dragonboat.
-bin/bench-etcd: $(wildcard server/bench/etcd/*)
-bin/bench-dragonboat: $(wildcard server/bench/dragonboat/*)
+bin/bench-etcd: $(wildcard server/internal/dev/bench/etcd/*)
+bin/bench-dragonboat: $(wildcard server/internal/dev/bench/dragonboat/*)
 bin/bench-etcd bin/bench-dragonboat: bin/bench-%: | need-go
-	cd server/bench/$* && $(go_build) -tags= -o ../../../$@ .
+	cd server/internal/dev/bench/$* && $(go_build) -tags= -o ../../../$@ .

@@ -10,7 +10,7 @@ job = @.ci/job $@
 computing_job = @nice .ci/job $@
 
 # The Go packages that belong to no other part.
-server_packages = $$(go list ./... | grep -Ev "^raftplay/(core|server/raftplay|server/torture)(/|$$)")
+server_packages = $$(go list ./... | grep -Ev "^raftplay/(core|server/raftplay|server/internal/dev/torture)(/|$$)")
 
 # It can use only one of two cores, so it must not wait for the others.
 quick/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
@@ -35,7 +35,7 @@ tools.browser := chromium cjk_fonts etcd nginx
 rest/browser: $(raftplay)
 	$(job) 'npm --prefix ui run --silent e2e -- --grep-invert "@main|@alone"'
 
-# Only the server gets the race detector. core starts no goroutines, which core/imports_test.go enforces. The commands' tests simulate
+# Only the server gets the race detector. core starts no goroutines, which server/internal/dev/repository/imports_test.go enforces. The commands' tests simulate
 # whole runs, and would take three times as long; what they start in a live cluster has tests of its own.
 tools.server := gcc etcd nats git
 rest/server: $(raftplay)
@@ -58,7 +58,7 @@ rest/commands: $(raftplay)
 
 tools.torture := nats nginx ip
 rest/torture: $(raftplay)
-	$(job) 'RAFTPLAY_TORTURE_PROGRAM=$$PWD/$(raftplay) .ci/go-test -short -run . ./server/torture'
+	$(job) 'RAFTPLAY_TORTURE_PROGRAM=$$PWD/$(raftplay) .ci/go-test -short -run . ./server/internal/dev/torture'
 
 rest/lint: $(raftplay)
 	$(computing_job) '.ci/lint'

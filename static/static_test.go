@@ -10,7 +10,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"raftplay/internal/skip"
+	"raftplay/internal/testing/skip"
 )
 
 func gzipped(text string) *fstest.MapFile {

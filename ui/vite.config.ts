@@ -124,7 +124,7 @@ export default defineConfig(({ isSsrBuild, mode }) => ({
         codeSplitting: isSsrBuild ? undefined : { groups: chunkGroups },
       },
     },
-    // A test in server/web/precompress has a budget for the compressed page, wasm included.
+    // A test in server/internal/dev/precompress has a budget for the compressed page, wasm included.
     chunkSizeWarningLimit: 700,
   },
   worker: { format: "es", plugins: () => [workerLicenses], rolldownOptions: { checks: { bundlerTimings: false } } },

@@ -8,7 +8,7 @@ import (
 	"raftplay/core"
 	"raftplay/core/check/history"
 	"raftplay/core/session"
-	"raftplay/wasm/internal/jsbytes"
+	"raftplay/internal/jsbytes"
 )
 
 func main() {

@@ -1,5 +1,5 @@
 // Package engine defines the ordered key-value engine that a store keeps its state in. Memory implements it in memory and can
-// simulate crashes; server/disk implements it on a disk.
+// simulate crashes; server/internal/live/disk implements it on a disk.
 package engine
 
 // Reader reads key-value pairs. Returned slices belong to the engine: they stay valid and must not be modified.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"raftplay/core/engine"
-	"raftplay/core/engine/enginetest"
+	"raftplay/internal/testing/enginetest"
 )
 
 const pkg = "./core/engine"

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"raftplay/core/givenlogs"
-	"raftplay/core/givenlogs/logtext"
+	"raftplay/internal/givenlogs/logtext"
 )
 
 const figure7 = `top (down): 1 1 1 4 4 5 5 6 6 6

@@ -10,7 +10,7 @@ import (
 
 	"raftplay/core/givenlogs"
 	"raftplay/core/random"
-	"raftplay/internal/skip"
+	"raftplay/internal/testing/skip"
 )
 
 // The naive search of naive_test.go, for servers that also have a term and a role.

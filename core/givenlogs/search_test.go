@@ -8,7 +8,7 @@ import (
 
 	"raftplay/core/givenlogs"
 	"raftplay/core/random"
-	"raftplay/internal/skip"
+	"raftplay/internal/testing/skip"
 )
 
 var (

@@ -6,7 +6,7 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/internal/sizes"
+	"raftplay/core/sizes"
 )
 
 // RangeRead continues a seek or scan from region to region, because a store answers only for one. Its client sends the request

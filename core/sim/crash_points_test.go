@@ -11,7 +11,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/internal/skip"
+	"raftplay/internal/testing/skip"
 )
 
 // A store can crash at any moment, and then finds a prefix of what it wrote on its disk. These tests crash stores at every

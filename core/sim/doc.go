@@ -1,5 +1,5 @@
 // Package sim simulates a cluster: stores, the network between them, their disks and clocks, and clients, all on one virtual
-// clock. It drives core/store as server/node does on real machines. A run is determined by its configuration and its
+// clock. It drives core/store as server/internal/live/node does on real machines. A run is determined by its configuration and its
 // actions: the same run gives the same events, natively and in wasm.
 //
 //	w, err := sim.New(sim.DefaultConfig(), observer)

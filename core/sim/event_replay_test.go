@@ -11,7 +11,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
-	"raftplay/internal/skip"
+	"raftplay/internal/testing/skip"
 )
 
 // replayedState is the state that a run's events add up to. It must equal the keyframe, except for what events do not report.

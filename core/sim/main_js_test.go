@@ -3,7 +3,7 @@ package sim_test
 import (
 	"testing"
 
-	"raftplay/internal/skip"
+	"raftplay/internal/testing/skip"
 )
 
 // These tests take too long in wasm. .ci/seeds and .ci/lessons compare whole runs there instead.

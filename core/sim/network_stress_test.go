@@ -10,7 +10,7 @@ import (
 	"raftplay/core/check"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/internal/skip"
+	"raftplay/internal/testing/skip"
 )
 
 // randomNetwork performs random actions on the network of a cluster, and records them as a run.

@@ -6,8 +6,8 @@ import (
 	"math"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/sizes"
 	"raftplay/core/store"
-	"raftplay/internal/sizes"
 )
 
 // A run can lower the limits of its stores, disks and network, so that a few small commands meet

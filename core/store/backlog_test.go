@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/internal/sizes"
+	"raftplay/core/sizes"
 )
 
 func withSmallBatches(cfg *Config) {

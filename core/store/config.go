@@ -12,7 +12,7 @@ import (
 	errorpb "raftplay/core/pb/errorpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/internal/sizes"
+	"raftplay/core/sizes"
 )
 
 // Config configures a Store. DefaultConfig sets the options and limits.
@@ -97,7 +97,7 @@ type Config struct {
 	LogRaft func(storeID, regionID, peerID uint64) RaftLogger
 }
 
-// Limits bound what a Store accepts and keeps. internal/sizes says how the defaults follow from each other.
+// Limits bound what a Store accepts and keeps. core/sizes says how the defaults follow from each other.
 type Limits struct {
 	KeyBytesMax         int
 	ValueBytesMax       int

@@ -10,7 +10,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
-	"raftplay/internal/sizes"
+	"raftplay/core/sizes"
 )
 
 // largeBytes is far more than a session keeps.

@@ -12,7 +12,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/session"
 	"raftplay/core/sim"
-	"raftplay/internal/skip"
+	"raftplay/internal/testing/skip"
 )
 
 // runsMax is about what a browser tries in half a minute.

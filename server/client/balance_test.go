@@ -13,7 +13,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/client"
-	"raftplay/server/client/clienttest"
+	"raftplay/server/internal/dev/clienttest"
 )
 
 // balance runs a balance to its end. afterMove may be nil.

@@ -7,7 +7,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/client"
-	"raftplay/server/client/clienttest"
+	"raftplay/server/internal/dev/clienttest"
 )
 
 // BenchmarkPuts measures the puts of 256 concurrent callers through one client to a cluster in the same process.

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"raftplay/internal/sizes"
+	"raftplay/core/sizes"
 )
 
 // Config configures a Client. A zero means the default.

@@ -17,12 +17,12 @@ import (
 	"time"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/server/api"
-	"raftplay/server/auth"
+	"raftplay/internal/testing/leaktest"
+	"raftplay/internal/testing/loopback"
 	"raftplay/server/client"
-	"raftplay/server/client/clienttest"
-	"raftplay/server/internal/leaktest"
-	"raftplay/server/loopback"
+	"raftplay/server/internal/dev/clienttest"
+	"raftplay/server/internal/live/api"
+	"raftplay/server/internal/live/auth"
 )
 
 func TestMain(m *testing.M) { leaktest.Main(m) }

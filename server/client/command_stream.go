@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/server/internal/wait"
+	"raftplay/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 

@@ -13,11 +13,11 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/core/region"
-	"raftplay/server/health"
-	"raftplay/server/internal/dialer"
-	"raftplay/server/internal/errtext"
-	"raftplay/server/internal/evidence"
-	"raftplay/server/internal/wait"
+	"raftplay/internal/text/errtext"
+	"raftplay/internal/wait"
+	"raftplay/server/internal/live/dialer"
+	"raftplay/server/internal/live/evidence"
+	"raftplay/server/internal/live/health"
 	"raftplay/server/rpc"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )

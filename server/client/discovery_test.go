@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"raftplay/server/client"
-	"raftplay/server/client/clienttest"
+	"raftplay/server/internal/dev/clienttest"
 )
 
 func TestAClientOutlivesAllStoresThatItKnewAtFirst(t *testing.T) {

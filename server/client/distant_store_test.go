@@ -10,9 +10,9 @@ import (
 
 	"google.golang.org/grpc/test/bufconn"
 
+	"raftplay/internal/testing/slowlink"
 	"raftplay/server/client"
-	"raftplay/server/client/clienttest"
-	"raftplay/server/internal/slowlink"
+	"raftplay/server/internal/dev/clienttest"
 )
 
 // openFarFrom returns a client whose only endpoint is near, and whose link to another store is slow.

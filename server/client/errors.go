@@ -11,8 +11,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
-	"raftplay/server/internal/errtext"
-	"raftplay/server/internal/oserr"
+	"raftplay/internal/files/oserr"
+	"raftplay/internal/text/errtext"
 	"raftplay/server/rpc"
 )
 

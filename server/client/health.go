@@ -8,8 +8,8 @@ import (
 	"time"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/server/health"
-	"raftplay/server/internal/oserr"
+	"raftplay/internal/files/oserr"
+	"raftplay/server/internal/live/health"
 )
 
 // ClusterHealth is the state of a cluster with the stores and regions that it follows from.

@@ -10,8 +10,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	journalpb "raftplay/core/pb/journalpb/v1"
-	"raftplay/server/internal/journal"
-	"raftplay/server/internal/oserr"
+	"raftplay/internal/files/oserr"
+	"raftplay/server/internal/live/journal"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 

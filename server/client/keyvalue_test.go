@@ -9,9 +9,9 @@ import (
 	"time"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/internal/sizes"
+	"raftplay/core/sizes"
 	"raftplay/server/client"
-	"raftplay/server/client/clienttest"
+	"raftplay/server/internal/dev/clienttest"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
-	"raftplay/server/health"
+	"raftplay/server/internal/live/health"
 )
 
 // findLags finds the replicas that are behind. One status cannot tell them from those of a busy region, nor a store that is cut off from

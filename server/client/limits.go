@@ -5,8 +5,8 @@ import (
 
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/internal/sizes"
-	"raftplay/server/internal/cmderr"
+	"raftplay/core/sizes"
+	"raftplay/server/internal/live/cmderr"
 )
 
 // A store cannot refuse a message that is too large to be received. gRPC ends the stream instead,

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/internal/sizes"
+	"raftplay/core/sizes"
 	"raftplay/server/client"
-	"raftplay/server/client/clienttest"
+	"raftplay/server/internal/dev/clienttest"
 )
 
 // commandOfSize returns the most puts that a command may have, with so many bytes of keys and values.

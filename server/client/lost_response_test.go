@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/internal/sizes"
-	"raftplay/server/client/clienttest"
+	"raftplay/core/sizes"
+	"raftplay/server/internal/dev/clienttest"
 )
 
 // retryTooLate executes a command on a large value of k. It then retries it as if the response had been

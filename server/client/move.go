@@ -9,8 +9,8 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
-	"raftplay/server/health"
-	"raftplay/server/internal/words"
+	"raftplay/internal/text/words"
+	"raftplay/server/internal/live/health"
 )
 
 // This file carries out one move of one region, for ReplaceStore and for Balance.

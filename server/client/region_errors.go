@@ -7,7 +7,7 @@ import (
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
-	"raftplay/server/internal/errtext"
+	"raftplay/internal/text/errtext"
 )
 
 // handleError decides how to go on after a store's error.

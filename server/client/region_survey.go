@@ -11,7 +11,7 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
-	"raftplay/server/health"
+	"raftplay/server/internal/live/health"
 )
 
 // questionsMax is how many regions are asked at a time for what their stores have in memory.

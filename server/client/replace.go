@@ -11,8 +11,8 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
-	"raftplay/server/internal/errtext"
-	"raftplay/server/internal/words"
+	"raftplay/internal/text/errtext"
+	"raftplay/internal/text/words"
 )
 
 // ReplaceProgress describes what ReplaceStore is doing.

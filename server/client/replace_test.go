@@ -14,7 +14,7 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/client"
-	"raftplay/server/client/clienttest"
+	"raftplay/server/internal/dev/clienttest"
 )
 
 // splitCluster starts a cluster with stores 1 to 3, the spare stores 4 and 5, and four regions: 1, and those that begin at g, m

@@ -7,7 +7,7 @@ import (
 
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/server/internal/wait"
+	"raftplay/internal/wait"
 )
 
 // retryDecision is what to do after an attempt.

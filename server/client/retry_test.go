@@ -13,7 +13,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/client"
-	"raftplay/server/client/clienttest"
+	"raftplay/server/internal/dev/clienttest"
 )
 
 func TestAWriteWithoutAResponseHasAnUnknownOutcome(t *testing.T) {

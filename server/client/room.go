@@ -6,7 +6,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
-	"raftplay/server/health"
+	"raftplay/server/internal/live/health"
 )
 
 // This file finds out whether a store has room for replicas.

@@ -16,11 +16,11 @@ import (
 	"time"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/internal/sizes"
-	"raftplay/internal/skip"
-	"raftplay/server/backup"
+	"raftplay/core/sizes"
+	"raftplay/internal/testing/skip"
 	"raftplay/server/client"
 	"raftplay/server/cluster"
+	"raftplay/server/internal/backup"
 )
 
 var (

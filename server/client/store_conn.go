@@ -22,8 +22,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/server/internal/dialer"
-	"raftplay/server/internal/errtext"
+	"raftplay/internal/text/errtext"
+	"raftplay/server/internal/live/dialer"
 	"raftplay/server/rpc"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"raftplay/server/client"
-	"raftplay/server/client/clienttest"
+	"raftplay/server/internal/dev/clienttest"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 

@@ -10,11 +10,11 @@ import (
 	"sync"
 	"time"
 
-	"raftplay/server/disk"
-	"raftplay/server/internal/errtext"
-	"raftplay/server/internal/wait"
+	"raftplay/internal/text/errtext"
+	"raftplay/internal/wait"
+	"raftplay/server/internal/live/disk"
+	"raftplay/server/internal/live/transport"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
-	"raftplay/server/transport"
 )
 
 // ErrNotAdmitted is the error of a store with an empty folder that must not start under its id.

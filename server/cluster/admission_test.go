@@ -15,9 +15,9 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 
 	"raftplay/core/region"
+	"raftplay/internal/testing/loopback"
 	"raftplay/server/client"
-	"raftplay/server/health"
-	"raftplay/server/loopback"
+	"raftplay/server/internal/live/health"
 )
 
 // machines are stores in this process, each with a disk in memory.

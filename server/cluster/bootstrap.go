@@ -5,7 +5,7 @@ import (
 
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 
-	"raftplay/server/disk"
+	"raftplay/server/internal/live/disk"
 )
 
 // bootstrap decides when a store with an empty folder may create the first region of a new cluster. A store that has lost its folder looks

@@ -12,7 +12,7 @@ import (
 
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 
-	"raftplay/server/disk"
+	"raftplay/server/internal/live/disk"
 )
 
 // modelStore is a store of the model: a folder, and a process unless it is down.

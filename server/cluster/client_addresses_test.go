@@ -11,8 +11,8 @@ import (
 
 	journalpb "raftplay/core/pb/journalpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/testing/loopback"
 	"raftplay/server/client"
-	"raftplay/server/loopback"
 )
 
 // A client that only reads journals sends no command, so no failed command makes it look for the store.

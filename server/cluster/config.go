@@ -16,12 +16,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"raftplay/server/api"
-	"raftplay/server/connlimit"
-	"raftplay/server/disk"
-	"raftplay/server/internal/errtext"
-	"raftplay/server/internal/parse"
-	"raftplay/server/transport"
+	"raftplay/internal/text/errtext"
+	"raftplay/internal/text/parse"
+	"raftplay/server/internal/live/api"
+	"raftplay/server/internal/live/connlimit"
+	"raftplay/server/internal/live/disk"
+	"raftplay/server/internal/live/transport"
 )
 
 // Config is the configuration of a live store.

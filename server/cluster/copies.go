@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"raftplay/server/disk"
-	"raftplay/server/node"
+	"raftplay/server/internal/live/disk"
+	"raftplay/server/internal/live/node"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 

@@ -9,10 +9,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/engine"
-	"raftplay/server/disk"
-	"raftplay/server/node"
+	"raftplay/server/internal/live/disk"
+	"raftplay/server/internal/live/node"
+	"raftplay/server/internal/live/transport"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
-	"raftplay/server/transport"
 )
 
 // delays make the incoming links and the disk of one embedded store slow. They outlive a crash of the store. While there are none, a

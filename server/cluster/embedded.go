@@ -23,10 +23,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/api"
-	"raftplay/server/connlimit"
-	"raftplay/server/disk"
-	"raftplay/server/internal/errtext"
+	"raftplay/internal/text/errtext"
+	"raftplay/server/internal/live/api"
+	"raftplay/server/internal/live/connlimit"
+	"raftplay/server/internal/live/disk"
 )
 
 // EmbeddedConfig is the configuration of a cluster whose stores run in one process.

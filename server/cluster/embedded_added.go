@@ -13,9 +13,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"raftplay/server/connlimit"
-	"raftplay/server/disk"
-	"raftplay/server/internal/errtext"
+	"raftplay/internal/text/errtext"
+	"raftplay/server/internal/live/connlimit"
+	"raftplay/server/internal/live/disk"
 )
 
 // A file in the folder of an embedded cluster has the ids of the stores that were added, one on each line. An id is written before its store

@@ -10,9 +10,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"raftplay/server/disk"
-	"raftplay/server/internal/wait"
-	"raftplay/server/loopback"
+	"raftplay/internal/testing/loopback"
+	"raftplay/internal/wait"
+	"raftplay/server/internal/live/disk"
 )
 
 func openInMemory(t *testing.T, fsys vfs.FS, stores int) *Embedded {

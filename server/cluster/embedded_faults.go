@@ -5,7 +5,7 @@ import (
 	"time"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/internal/wait"
+	"raftplay/internal/wait"
 )
 
 // CheckRuns returns an error unless a store of this process runs. It may be paused.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	journalpb "raftplay/core/pb/journalpb/v1"
-	"raftplay/server/internal/journal"
+	"raftplay/server/internal/live/journal"
 )
 
 func TestTheJournalRecordsAPause(t *testing.T) {

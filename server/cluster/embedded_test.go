@@ -17,9 +17,9 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 
+	"raftplay/internal/testing/loopback"
 	"raftplay/server/client"
-	"raftplay/server/disk"
-	"raftplay/server/loopback"
+	"raftplay/server/internal/live/disk"
 )
 
 // quick makes elections short.

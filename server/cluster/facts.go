@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"raftplay/server/health"
+	"raftplay/server/internal/live/health"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 

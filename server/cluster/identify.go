@@ -13,15 +13,15 @@ import (
 	"raftplay/core"
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/server/api"
-	"raftplay/server/connlimit"
-	"raftplay/server/disk"
-	"raftplay/server/health"
-	"raftplay/server/internal/cmderr"
-	"raftplay/server/node"
+	"raftplay/server/internal/live/api"
+	"raftplay/server/internal/live/cmderr"
+	"raftplay/server/internal/live/connlimit"
+	"raftplay/server/internal/live/disk"
+	"raftplay/server/internal/live/health"
+	"raftplay/server/internal/live/node"
+	"raftplay/server/internal/live/transport"
 	"raftplay/server/rpc"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
-	"raftplay/server/transport"
 )
 
 // peerService serves other stores. While the store waits to belong to a cluster, only Identify works.

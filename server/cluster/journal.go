@@ -7,10 +7,10 @@ import (
 	"time"
 
 	journalpb "raftplay/core/pb/journalpb/v1"
-	"raftplay/server/disk"
-	"raftplay/server/health"
-	"raftplay/server/internal/journal"
-	"raftplay/server/internal/platform"
+	"raftplay/internal/files/platform"
+	"raftplay/server/internal/live/disk"
+	"raftplay/server/internal/live/health"
+	"raftplay/server/internal/live/journal"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -113,7 +113,7 @@ func (s *Store) journalFailedStart(err error) {
 	s.journal.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_STOP, Text: err.Error()})
 }
 
-// ServeJournal makes server/api serve the journal.
+// ServeJournal makes server/internal/live/api serve the journal.
 func (n nodeService) ServeJournal(ctx context.Context, request *journalpb.ReadRequest, send func(*journalpb.ReadResponse) error) error {
 	return n.s.journal.Serve(ctx, request, func(response *journalpb.ReadResponse) error {
 		response.StoreIds = StoreAddresses(n.s.Addresses()).IDs()

@@ -9,8 +9,8 @@ import (
 
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 
-	"raftplay/server/disk"
-	"raftplay/server/transport"
+	"raftplay/server/internal/live/disk"
+	"raftplay/server/internal/live/transport"
 )
 
 // roster is what a member of a cluster knows about all its stores.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"raftplay/server/internal/wait"
+	"raftplay/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"raftplay/internal/skip"
+	"raftplay/internal/testing/skip"
 )
 
 func TestAStoreClosesAConnectionThatAnswersNoPing(t *testing.T) {

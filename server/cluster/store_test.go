@@ -12,8 +12,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"raftplay/server/disk"
-	"raftplay/server/loopback"
+	"raftplay/internal/testing/loopback"
+	"raftplay/server/internal/live/disk"
 )
 
 // mustBeFree fails the test if the address is in use.

@@ -11,10 +11,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftplay/core/store"
-	"raftplay/server/disk"
-	"raftplay/server/node"
+	"raftplay/server/internal/live/disk"
+	"raftplay/server/internal/live/node"
+	"raftplay/server/internal/live/transport"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
-	"raftplay/server/transport"
 )
 
 // Survivor is a stopped store that is to continue alone, because a majority of its cluster is lost for good.

@@ -12,9 +12,9 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 
-	"raftplay/internal/skip"
+	"raftplay/internal/testing/loopback"
+	"raftplay/internal/testing/skip"
 	"raftplay/server/client"
-	"raftplay/server/loopback"
 )
 
 // openAlone opens the first store of a cluster whose others are gone.

@@ -20,7 +20,7 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/internal/skip"
+	"raftplay/internal/testing/skip"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"
 )

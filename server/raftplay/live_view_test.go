@@ -13,7 +13,7 @@ import (
 
 	"raftplay/core/event"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/loopback"
+	"raftplay/internal/testing/loopback"
 )
 
 // liveView knows what the page would show of a live cluster.

@@ -23,7 +23,7 @@ import (
 	"google.golang.org/grpc/grpclog"
 
 	"raftplay/core"
-	"raftplay/server/internal/output"
+	"raftplay/internal/files/output"
 	"raftplay/server/raftplay/internal/bench"
 	"raftplay/server/raftplay/internal/cert"
 	"raftplay/server/raftplay/internal/cli"

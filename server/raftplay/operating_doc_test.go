@@ -25,10 +25,10 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"raftplay/internal/skip"
+	"raftplay/internal/testing/loopback"
+	"raftplay/internal/testing/skip"
 	"raftplay/server/cluster"
-	"raftplay/server/loopback"
-	"raftplay/server/transport"
+	"raftplay/server/internal/live/transport"
 )
 
 // block is a code block of docs/operating.md.
@@ -126,7 +126,7 @@ func TestTheCommandsInTheOperatingGuideWork(t *testing.T) {
 		case b.kind == "bash" && b.name == "background":
 			started++
 			running = append(running, runInBackground(t, folder, environment, where, strings.TrimSpace(text)))
-		case b.kind == "bash" && b.name == "proxied": // server/torture runs it behind nginx.
+		case b.kind == "bash" && b.name == "proxied": // server/internal/dev/torture runs it behind nginx.
 		case b.kind == "bash":
 			shells++
 			if b.name == "stopped" {

@@ -19,7 +19,7 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 
-	"raftplay/server/loopback"
+	"raftplay/internal/testing/loopback"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"
 )

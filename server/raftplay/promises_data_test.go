@@ -90,7 +90,7 @@ func checkPairs(t *testing.T, p *server, file string) {
 	}
 }
 
-// server/torture has the folders of single stores, in more difficult states.
+// server/internal/dev/torture has the folders of single stores, in more difficult states.
 func TestServeContinuesWithTheDataDirectoriesOfReleases(t *testing.T) {
 	forEachRelease(t, "data.zip", func(t *testing.T, file string) {
 		data := unzip(t, file)

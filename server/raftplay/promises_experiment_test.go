@@ -17,7 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	journalpb "raftplay/core/pb/journalpb/v1"
-	"raftplay/server/internal/journal"
+	"raftplay/server/internal/live/journal"
 )
 
 const experimentStores = 4

@@ -13,15 +13,15 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	ownraftpb "raftplay/core/pb/ownraftpb/v1"
-	"raftplay/server/internal/recordingfile"
-	"raftplay/server/internal/standin"
+	"raftplay/internal/ownraft/lab/standin"
+	"raftplay/internal/recordingfile"
 )
 
 // recordOwnRaft saves what `raftplay test` and `raftplay lab` write about Rafts with mistakes.
 func recordOwnRaft(t *testing.T, dir string) {
 	// A recording has the command that was tested, so that is found without a path.
 	programs := t.TempDir()
-	build := exec.Command("go", "build", "-o", filepath.Join(programs, "testraft"), "../ownraft/internal/testraft/main")
+	build := exec.Command("go", "build", "-o", filepath.Join(programs, "testraft"), "../../internal/ownraft/testraft/main")
 	if output, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}

@@ -17,9 +17,9 @@ import (
 	"github.com/gorilla/websocket"
 	"github.com/spf13/cobra"
 
-	"raftplay/core/export"
-	"raftplay/internal/skip"
-	"raftplay/server/loopback"
+	"raftplay/internal/export"
+	"raftplay/internal/testing/loopback"
+	"raftplay/internal/testing/skip"
 )
 
 // A prober runs a command or sends a request. It returns the facts on which a program can rely, such as the exit code and the JSON
@@ -168,7 +168,7 @@ func startProbedCluster(t *testing.T) *server {
 func commandProber(t *testing.T, cluster *server, release string, known answers) prober {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir()) // so that only the variable names the cluster
 	t.Setenv("RAFTPLAY_ENDPOINTS", cluster.Endpoints)
-	variables := map[string]string{"TMP": t.TempDir(), "RELEASE": release, "NOBODY": freeAddress(t), "LOGS": "../../core/etcdlog/testdata"}
+	variables := map[string]string{"TMP": t.TempDir(), "RELEASE": release, "NOBODY": freeAddress(t), "LOGS": "../../internal/explain/testdata"}
 	for _, n := range []string{"1", "2", "3"} {
 		variables["LOG"+n] = incident("leader-frozen", "m"+n)
 	}

@@ -23,8 +23,8 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/store"
-	"raftplay/internal/usertext"
-	"raftplay/server/api"
+	"raftplay/internal/text/usertext"
+	"raftplay/server/internal/live/api"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 

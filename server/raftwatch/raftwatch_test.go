@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/event"
-	"raftplay/internal/skip"
+	"raftplay/internal/testing/skip"
 )
 
 // testNode is a RawNode that is watched. shown is what its watcher knows.

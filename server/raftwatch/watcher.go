@@ -13,8 +13,8 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/api"
-	"raftplay/server/internal/wait"
+	"raftplay/internal/wait"
+	"raftplay/server/internal/live/api"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 

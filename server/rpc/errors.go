@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftplay/server/internal/oserr"
+	"raftplay/internal/files/oserr"
 )
 
 // UnwrapMessage returns the cause in gRPC's message about a failed connection, such as `connection error: desc = "transport:

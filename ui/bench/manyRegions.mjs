@@ -15,7 +15,7 @@ export async function measureMap(browser, port) {
   let load;
   try {
     await once(server.stdout, "data");
-    await promisify(execFile)("go", ["run", "../server/bench/split", "-endpoint", endpoint, "-regions", "5000"]);
+    await promisify(execFile)("go", ["run", "../server/internal/dev/bench/split", "-endpoint", endpoint, "-regions", "5000"]);
     load = start("bench", "--endpoints", endpoint, "--clients", "16", "--for", "10m");
     const page = await openPage(browser, `http://${address}/#live`);
     await page.getByRole("tab", { name: "Regions" }).click();

@@ -22,7 +22,7 @@ export async function reducerSpeeds() {
   });
 }
 
-/** Returns the messages per second of the bare loop, as printed by server/bench/core. */
+/** Returns the messages per second of the bare loop, as printed by server/internal/dev/bench/core. */
 function bareSpeed() {
   const output = execFileSync(".ci/exec-wasm", ["bin/bench.wasm", "-rounds", "1"], { cwd: "..", encoding: "utf8" });
   const match = /^plain loop.*?\s(\d+)\s*$/m.exec(output);
@@ -38,7 +38,7 @@ async function startWasm() {
   return globalThis.raftplayHandle;
 }
 
-/** Starts a run with the fastest network and disk, as in server/bench/core. Returns a function that plays it for one round. */
+/** Starts a run with the fastest network and disk, as in server/internal/dev/bench/core. Returns a function that plays it for one round. */
 function startRun(handle, { create, toBinary, RequestSchema, Pace, decodeFrame, applyEvent, noCluster }) {
   let cluster = noCluster;
   let messages = 0;

@@ -88,7 +88,7 @@ test.describe(() => {
   test.use({ colorScheme: "light", viewport: { width: 1280, height: 800 } });
 
   test("the docs' picture of a mistake", { tag: "@picture" }, async ({ page }, info) => {
-    execFileSync("go", ["build", "-o", info.outputPath("raft"), "../server/ownraft/internal/testraft/main"]);
+    execFileSync("go", ["build", "-o", info.outputPath("raft"), "../internal/ownraft/testraft/main"]);
     await page.goto(await testAndOpen(info.outputDir, "--seed", "7", "--", "./raft", "-mistake", "always-truncates"));
     await expect(page.getByRole("region", { name: "Result of the test" })).toContainText("rejected an append");
     await expect(page.locator("[data-evidence]").first()).toBeVisible();

@@ -219,10 +219,10 @@ const openPreferences = {
   eventGroups: ["roles", "regions", "snapshots", "messages", "heartbeats", "log", "disk", "client", "faults"],
 };
 
-/** The logs of the members in one of the incidents that core/etcdlog is tested with. */
+/** The logs of the members in one of the incidents that internal/explain is tested with. */
 export function etcdLogs(incident: string, members: readonly string[]): TextFile[] {
   return members.map((member) => {
-    const file = new URL(`../../core/etcdlog/testdata/incidents/${incident}/${member}.log.gz`, import.meta.url);
+    const file = new URL(`../../internal/explain/testdata/incidents/${incident}/${member}.log.gz`, import.meta.url);
     return { name: `${member}.log`, text: gunzipSync(readFileSync(file)).toString() };
   });
 }

@@ -1,4 +1,4 @@
-/** The page behind nginx, with the configuration and the command of docs/operating.md. server/torture tests the rest of them. */
+/** The page behind nginx, with the configuration and the command of docs/operating.md. server/internal/dev/torture tests the rest of them. */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";

@@ -105,7 +105,7 @@ test("the list of faults shows all of them, and says how many there are", async 
 });
 
 test("a run and a recording open in each other's dialog, however they were saved", async ({ playground, page }) => {
-  const { cases } = JSON.parse(readFileSync("../server/internal/input/testdata/cases.json", "utf8")) as {
+  const { cases } = JSON.parse(readFileSync("../internal/files/input/testdata/cases.json", "utf8")) as {
     cases: { name: string; file: string }[];
   };
   const choose = (buffer: Buffer) =>

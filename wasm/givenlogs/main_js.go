@@ -10,7 +10,7 @@ import (
 	"syscall/js"
 
 	"raftplay/core/givenlogs"
-	"raftplay/core/givenlogs/logtext"
+	"raftplay/internal/givenlogs/logtext"
 )
 
 type object = map[string]any

@@ -10,7 +10,7 @@ import (
 	findpb "raftplay/core/pb/findpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/find"
-	"raftplay/wasm/internal/jsbytes"
+	"raftplay/internal/jsbytes"
 )
 
 // A search keeps little, and leaves much behind. With this, the collector runs at about 32 MB.

@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core"
-	"raftplay/core/etcdlog"
-	"raftplay/wasm/internal/jsbytes"
+	"raftplay/internal/explain"
+	"raftplay/internal/jsbytes"
 )
 
 // setLogReader sets raftplayLogs, whose functions read the logs of members one after the other, in pieces.

@@ -8,8 +8,8 @@ import (
 	"errors"
 	"syscall/js"
 
-	"raftplay/core/export"
-	"raftplay/wasm/internal/jsbytes"
+	"raftplay/internal/export"
+	"raftplay/internal/jsbytes"
 )
 
 func main() {

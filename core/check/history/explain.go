@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/internal/usertext"
+	"raftplay/internal/text/usertext"
 )
 
 // explainMax is the largest number of transactions that are all searched for a simple explanation.

@@ -12,7 +12,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/internal/usertext"
+	"raftplay/internal/text/usertext"
 )
 
 // Annotation is an interval on porcupine's page, in the same row as all others with its tag.

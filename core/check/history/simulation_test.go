@@ -8,7 +8,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
-	"raftplay/internal/skip"
+	"raftplay/internal/testing/skip"
 )
 
 // faultyRun is a run with crashes, a lossy network and workloads of every kind.

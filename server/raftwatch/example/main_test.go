@@ -10,9 +10,9 @@ import (
 
 	"raftplay/core/event"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/testing/loopback"
 	"raftplay/server/client"
-	"raftplay/server/gateway"
-	"raftplay/server/loopback"
+	"raftplay/server/internal/view/gateway"
 )
 
 func TestThePageShowsTheProgram(t *testing.T) {

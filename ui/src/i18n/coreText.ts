@@ -1,5 +1,5 @@
 /**
- * Translates the sentences that Go makes, by finding the format that each was made from. core/texts_test.go collects the formats in
+ * Translates the sentences that Go makes, by finding the format that each was made from. server/internal/dev/repository/texts_test.go collects the formats in
  * locales/core.pot. There, {d1} is a number, {q1} a text in quotation marks, {v1} a name or value, and {s1} may be another such sentence.
  */
 import { catalog, fill, say, type Catalog } from "./text";

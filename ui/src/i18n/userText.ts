@@ -1,6 +1,6 @@
 /**
  * Keeps text from outside, such as a link's note or a server's name, from acting on what shows it. There is one function for each kind of
- * output. Go has its own in internal/usertext.
+ * output. Go has its own in internal/text/usertext.
  */
 
 const directionControl = /\p{Bidi_Control}/u;

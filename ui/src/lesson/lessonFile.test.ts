@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { readLessonFile } from "./lessonFile";
 
-/** server/internal/lessons has the same test. */
-const { text, cases } = JSON.parse(readFileSync("../server/internal/lessons/testdata/files.json", "utf8")) as {
+/** server/internal/view/lessons has the same test. */
+const { text, cases } = JSON.parse(readFileSync("../server/internal/view/lessons/testdata/files.json", "utf8")) as {
   text: string;
   cases: { name: string; file: string; spaces?: number; problem?: string }[];
 };

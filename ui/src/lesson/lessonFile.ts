@@ -1,4 +1,4 @@
-/** Reads the files of a teacher. server/internal/lessons reads them in the same way, and its testdata/files.json tests both. */
+/** Reads the files of a teacher. server/internal/view/lessons reads them in the same way, and its testdata/files.json tests both. */
 import { msg, WordedError } from "../i18n";
 import { describeProblem, FileProblem, tooLarge } from "../source/files/fileProblem";
 import { readSavedFile } from "../source/files/savedFile";

@@ -26,7 +26,7 @@ export type MarkdownBlock = MarkdownLine &
 /** The targets of links such as [paper][1], by their labels. */
 export type References = NonNullable<Env["references"]>;
 
-/** server/internal/lessons has the same pattern. */
+/** server/internal/view/lessons has the same pattern. */
 const frontMatter = /^\s*---[ \t]*\n(?:#.*\n)*[\w"'][^:\n]*:[^]*?\n(?:---|\.\.\.)[ \t]*(?=\n|$)/;
 const answerLine = /^\s*(?:\d{1,9}(?=[.)]))?([-*+.)])\s*\[ ?([xX]?) ?\](?![([])\s*(\S.*)$/;
 

@@ -1,7 +1,7 @@
 import { t } from "../i18n";
 
 /**
- * Whether this page is a copy that `raftplay site` has written (server/internal/site). Its host only sends files, so there are no live
+ * Whether this page is a copy that `raftplay site` has written (server/internal/view/site). Its host only sends files, so there are no live
  * clusters or classes, and its wasm is compressed with gzip.
  */
 export const isStaticSite: boolean = typeof document !== "undefined" && document.querySelector('meta[name="raftplay-site"]') !== null;

@@ -284,7 +284,7 @@ test("opened files", async ({ page, playground, program }) => {
     { name: "dot.svg", mimeType: "image/svg+xml", buffer: Buffer.from('<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"/>') },
   ]);
 
-  const incident = ["m1", "m2", "m3"].map((member) => `../core/etcdlog/testdata/incidents/two-causes/${member}.log.gz`);
+  const incident = ["m1", "m2", "m3"].map((member) => `../internal/explain/testdata/incidents/two-causes/${member}.log.gz`);
   // These lines show no election, so their recording has no stores and no events.
   const rejected = test.info().outputPath("rejected.log");
   const fields = `"msg":"rejected connection","remote-addr":"192.0.2.2:41000","error":"tls: x509: certificate has expired or is not yet valid"`;

@@ -12,7 +12,7 @@ import type { Cluster, Entry, Peer, Store } from "../../src/model/state/state";
 import { parseDuration } from "./forms";
 import { StoreFacts, type ReportedFacts } from "./storeFacts";
 
-/** One line of the output of server/claims, where the fields are explained. */
+/** One line of the output of server/internal/dev/claims, where the fields are explained. */
 interface Line extends ReportedFacts {
   readonly seed: number;
   readonly instant: number;

@@ -1,4 +1,4 @@
-/** What the stores themselves say about logs, votes and commits. The fields are explained in server/claims. */
+/** What the stores themselves say about logs, votes and commits. The fields are explained in server/internal/dev/claims. */
 
 export interface EntryId {
   readonly index: number;

@@ -121,7 +121,7 @@ it("gives fields the paper's names, and invents none for a heartbeat", async () 
 });
 
 it("has a rule for each finding of raftplay test that is about one", () => {
-  const catalog = readFileSync("../server/ownraft/internal/rules/catalog.go", "utf8");
+  const catalog = readFileSync("../internal/ownraft/rules/catalog.go", "utf8");
   const names = [...catalog.matchAll(/Name: "([\w-]+)"/g)].map(([, name]) => name);
   expect(names.filter((name) => !rulesOfFindings[name])).toEqual(["linearizability", "progress", "snapshot-moves-forward"]);
   expect(names).toEqual(expect.arrayContaining(Object.keys(rulesOfFindings)));

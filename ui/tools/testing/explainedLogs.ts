@@ -10,7 +10,7 @@ const scope = globalThis as unknown as {
   raftplayLogs: { open(name: string): void; write(piece: Uint8Array): unknown; close(): void; finish(): { recordings: Uint8Array[] } };
 };
 
-const testdata = "../core/etcdlog/testdata";
+const testdata = "../internal/explain/testdata";
 export const folders = ["incidents", "troubles"].flatMap((kind) => readdirSync(`${testdata}/${kind}`).map((name) => `${kind}/${name}`));
 let module: WebAssembly.Module | undefined;
 

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: etcdpb/v1/etcdpb.proto
 
-// What the logs of a cluster show; see core/etcdlog.
+// What the logs of a cluster show; see internal/explain.
 
 package etcdpb
 

@@ -666,7 +666,7 @@ type ReadResponse struct {
 	// The present on the journal's clock, and as the store's time of day.
 	NowMicros  int64 `protobuf:"varint,5,opt,name=now_micros,json=nowMicros,proto3" json:"now_micros,omitempty"`
 	WallMicros int64 `protobuf:"varint,6,opt,name=wall_micros,json=wallMicros,proto3" json:"wall_micros,omitempty"`
-	// Records as they are in the file; see server/internal/journal.
+	// Records as they are in the file; see server/internal/live/journal.
 	Records []byte `protobuf:"bytes,7,opt,name=records,proto3" json:"records,omitempty"`
 	// The records that the reader has are not from this journal.
 	IsOtherJournal bool `protobuf:"varint,8,opt,name=is_other_journal,json=isOtherJournal,proto3" json:"is_other_journal,omitempty"`

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftplay/internal/usertext"
-	"raftplay/server/latency"
+	"raftplay/internal/text/usertext"
+	"raftplay/server/internal/live/latency"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/connect"
 )

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"raftplay/internal/skip"
-	"raftplay/server/client/clienttest"
-	"raftplay/server/latency"
+	"raftplay/internal/testing/skip"
+	"raftplay/server/internal/dev/clienttest"
+	"raftplay/server/internal/live/latency"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"
 )

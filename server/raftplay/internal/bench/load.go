@@ -11,9 +11,9 @@ import (
 	"time"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/wait"
 	"raftplay/server/client"
-	"raftplay/server/internal/wait"
-	"raftplay/server/latency"
+	"raftplay/server/internal/live/latency"
 	"raftplay/server/raftplay/internal/cli"
 )
 

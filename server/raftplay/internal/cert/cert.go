@@ -24,10 +24,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftplay/internal/usertext"
-	"raftplay/server/internal/input"
+	"raftplay/internal/files/input"
+	"raftplay/internal/text/usertext"
+	"raftplay/server/internal/live/transport"
 	"raftplay/server/raftplay/internal/cli"
-	"raftplay/server/transport"
 )
 
 const (

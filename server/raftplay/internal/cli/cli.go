@@ -17,7 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftplay/internal/usertext"
+	"raftplay/internal/text/usertext"
 	"raftplay/server/raftplay/internal/settings"
 )
 

@@ -8,8 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"raftplay/server/internal/input"
-	"raftplay/server/internal/platform"
+	"raftplay/internal/files/input"
+	"raftplay/internal/files/platform"
 )
 
 // OpenInput opens a file, or standard input if the name is -. It also returns what to call it in errors.

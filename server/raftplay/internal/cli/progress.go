@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/term"
 
-	"raftplay/internal/usertext"
+	"raftplay/internal/text/usertext"
 )
 
 // Progress shows a progress bar on a terminal once a command has taken longer than a second.

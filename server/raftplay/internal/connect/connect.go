@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"raftplay/server/auth"
 	"raftplay/server/client"
+	"raftplay/server/internal/live/auth"
+	"raftplay/server/internal/live/transport"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/settings"
-	"raftplay/server/transport"
 )
 
 // Flags holds the flags for connecting to a cluster.

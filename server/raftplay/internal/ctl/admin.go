@@ -12,8 +12,8 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/wait"
 	"raftplay/server/client"
-	"raftplay/server/internal/wait"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/notation"
 )

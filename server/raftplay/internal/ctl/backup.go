@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftplay/core"
-	"raftplay/internal/usertext"
-	"raftplay/server/backup"
+	"raftplay/internal/files/platform"
+	"raftplay/internal/text/usertext"
 	"raftplay/server/client"
-	"raftplay/server/internal/platform"
+	"raftplay/server/internal/backup"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/notation"
 )

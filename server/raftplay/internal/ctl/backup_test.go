@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftplay/server/auth"
-	"raftplay/server/client/clienttest"
+	"raftplay/server/internal/dev/clienttest"
+	"raftplay/server/internal/live/auth"
 	"raftplay/server/raftplay/internal/cli"
 )
 
@@ -62,7 +62,7 @@ func TestCtlExportsAndImportsAllKeys(t *testing.T) {
 func TestCtlImportRefusesOtherFilesAndChangesNothing(t *testing.T) {
 	cluster := clienttest.Start(t, clienttest.Options{Stores: 1})
 	folder := t.TempDir()
-	whole, err := os.ReadFile("../../../backup/testdata/format-1.gz")
+	whole, err := os.ReadFile("../../../internal/backup/testdata/format-1.gz")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +98,7 @@ func TestAViewerMayExportButNotImport(t *testing.T) {
 }
 
 func TestAnUnpackedBackupIsImportedFromAFileAndFromStandardInput(t *testing.T) {
-	packed, err := os.Open("../../../backup/testdata/format-1.gz")
+	packed, err := os.Open("../../../internal/backup/testdata/format-1.gz")
 	if err != nil {
 		t.Fatal(err)
 	}

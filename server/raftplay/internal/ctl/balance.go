@@ -14,10 +14,10 @@ import (
 	"raftplay/core/balance"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/region"
-	"raftplay/internal/usertext"
+	"raftplay/internal/text/errtext"
+	"raftplay/internal/text/usertext"
+	"raftplay/internal/text/words"
 	"raftplay/server/client"
-	"raftplay/server/internal/errtext"
-	"raftplay/server/internal/words"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/notation"
 )

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftplay/server/auth"
-	"raftplay/server/client/clienttest"
+	"raftplay/server/internal/dev/clienttest"
+	"raftplay/server/internal/live/auth"
 	"raftplay/server/raftplay/internal/cli"
 )
 

@@ -24,7 +24,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftplay/internal/usertext"
+	"raftplay/internal/text/usertext"
 	"raftplay/server/client"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/connect"

@@ -8,7 +8,7 @@ import (
 	"io"
 	"unicode/utf8"
 
-	"raftplay/internal/sizes"
+	"raftplay/core/sizes"
 	"raftplay/server/raftplay/internal/notation"
 )
 

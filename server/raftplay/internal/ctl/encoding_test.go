@@ -11,8 +11,8 @@ import (
 	"unicode/utf8"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/internal/skip"
-	"raftplay/server/client/clienttest"
+	"raftplay/internal/testing/skip"
+	"raftplay/server/internal/dev/clienttest"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/notation"
 )

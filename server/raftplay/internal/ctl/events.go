@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftplay/internal/usertext"
+	"raftplay/internal/text/parse"
+	"raftplay/internal/text/usertext"
+	"raftplay/internal/wait"
 	"raftplay/server/client"
-	"raftplay/server/internal/journal"
-	"raftplay/server/internal/parse"
-	"raftplay/server/internal/story"
-	"raftplay/server/internal/wait"
+	"raftplay/server/internal/live/journal"
+	"raftplay/server/internal/view/history"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"raftplay/internal/skip"
-	"raftplay/server/auth"
-	"raftplay/server/client/clienttest"
+	"raftplay/internal/testing/skip"
+	"raftplay/server/internal/dev/clienttest"
+	"raftplay/server/internal/live/auth"
 	"raftplay/server/raftplay/internal/cli"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/server/client"
-	"raftplay/server/health"
+	"raftplay/server/internal/live/health"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/notation"
 )

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"testing"
 
-	"raftplay/internal/skip"
-	"raftplay/server/client/clienttest"
-	"raftplay/server/health"
+	"raftplay/internal/testing/skip"
+	"raftplay/server/internal/dev/clienttest"
+	"raftplay/server/internal/live/health"
 	"raftplay/server/raftplay/internal/cli"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"unsafe"
 
-	"raftplay/server/client/clienttest"
+	"raftplay/server/internal/dev/clienttest"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"
 )

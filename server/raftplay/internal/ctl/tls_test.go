@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"raftplay/server/client/clienttest"
+	"raftplay/server/internal/dev/clienttest"
 	"raftplay/server/raftplay/internal/cli"
 )
 

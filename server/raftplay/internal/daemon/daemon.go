@@ -17,14 +17,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"raftplay/server/auth"
+	"raftplay/internal/files/oserr"
+	"raftplay/internal/wait"
 	"raftplay/server/cluster"
-	"raftplay/server/connlimit"
-	"raftplay/server/disk"
-	"raftplay/server/internal/oserr"
-	"raftplay/server/internal/wait"
+	"raftplay/server/internal/live/auth"
+	"raftplay/server/internal/live/connlimit"
+	"raftplay/server/internal/live/disk"
+	"raftplay/server/internal/view/web"
 	"raftplay/server/raftplay/internal/cli"
-	"raftplay/server/web"
 )
 
 // closeTimeout is how long it may take to stop everything.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"raftplay/server/disk"
-	"raftplay/server/internal/parse"
-	"raftplay/server/internal/tempdir"
+	"raftplay/internal/files/tempdir"
+	"raftplay/internal/text/parse"
+	"raftplay/server/internal/live/disk"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/settings"
 )

@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftplay/server/auth"
 	"raftplay/server/cluster"
+	"raftplay/server/internal/live/auth"
+	"raftplay/server/internal/live/transport"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/settings"
-	"raftplay/server/transport"
 )
 
 // Flags are those that `raftplay serve` and `raftplay store` both have. Each command adds the ones whose help differs.

@@ -1,4 +1,4 @@
-// Package explain is `raftplay explain`, which passes files of logs to core/etcdlog (files.go) and prints what that finds.
+// Package explain is `raftplay explain`, which passes files of logs to internal/explain (files.go) and prints what that finds.
 package explain
 
 import (
@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftplay/core/etcdlog"
-	"raftplay/internal/usertext"
+	"raftplay/internal/explain"
+	"raftplay/internal/text/usertext"
 	"raftplay/server/raftplay/internal/cli"
 )
 

@@ -17,7 +17,7 @@ var program = clitest.With(Command)
 
 // incident is the path of the log of a member in a real incident.
 func incident(name, member string) string {
-	return filepath.Join("../../../../core/etcdlog/testdata/incidents", name, member+".log.gz")
+	return filepath.Join("../../../../internal/explain/testdata/incidents", name, member+".log.gz")
 }
 
 func TestExplainSaysWhyTheLeaderChanged(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"raftplay/core/etcdlog"
-	"raftplay/internal/usertext"
-	"raftplay/server/internal/input"
+	"raftplay/internal/explain"
+	"raftplay/internal/files/input"
+	"raftplay/internal/text/usertext"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/notation"
 )

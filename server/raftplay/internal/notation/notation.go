@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	metapb "raftplay/core/pb/metapb/v1"
-	"raftplay/server/internal/words"
+	"raftplay/internal/text/words"
 )
 
 // Bytes formats bytes as a word of a POSIX shell: Oslo, 'New York', $'two\nlines'. The page uses the same notation. No argument can

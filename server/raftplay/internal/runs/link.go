@@ -14,8 +14,8 @@ import (
 
 	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/internal/input"
-	"raftplay/server/internal/recordingfile"
+	"raftplay/internal/files/input"
+	"raftplay/internal/recordingfile"
 )
 
 // The page has the same limit on values; see ui/src/source/runs/shareLink.ts.

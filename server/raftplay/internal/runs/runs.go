@@ -15,8 +15,8 @@ import (
 	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/server/internal/input"
-	"raftplay/server/internal/recordingfile"
+	"raftplay/internal/files/input"
+	"raftplay/internal/recordingfile"
 	"raftplay/server/raftplay/internal/cli"
 )
 

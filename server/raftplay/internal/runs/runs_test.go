@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/sim/generate"
-	"raftplay/server/internal/input/inputtest"
+	"raftplay/internal/files/input/inputtest"
 )
 
 func unzipFile(t *testing.T, name string) []byte {

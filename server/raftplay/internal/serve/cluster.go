@@ -6,15 +6,15 @@ import (
 	"strings"
 
 	"raftplay/core"
+	"raftplay/internal/files/tempdir"
 	"raftplay/server/client"
 	"raftplay/server/cluster"
-	"raftplay/server/gateway"
-	"raftplay/server/internal/tempdir"
+	"raftplay/server/internal/live/transport"
+	"raftplay/server/internal/view/gateway"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/connect"
 	"raftplay/server/raftplay/internal/daemon"
 	"raftplay/server/raftplay/internal/serve/load"
-	"raftplay/server/transport"
 )
 
 // openCluster starts or attaches to the cluster that the page shows.

@@ -11,12 +11,12 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"raftplay/server/etcd"
-	"raftplay/server/gateway"
-	"raftplay/server/internal/input"
-	"raftplay/server/internal/parse"
+	"raftplay/internal/files/input"
+	"raftplay/internal/text/parse"
+	"raftplay/server/internal/live/transport"
+	"raftplay/server/internal/view/etcd"
+	"raftplay/server/internal/view/gateway"
 	"raftplay/server/raftplay/internal/cli"
-	"raftplay/server/transport"
 )
 
 // etcdWait is how long `serve --etcd` waits for an answer before it says that there is none. It tries again later.

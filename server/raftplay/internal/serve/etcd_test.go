@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftplay/server/transport"
+	"raftplay/server/internal/live/transport"
 )
 
 func TestEtcdctlsVariablesCompleteTheFlags(t *testing.T) {

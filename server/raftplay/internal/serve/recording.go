@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/internal/recordingfile"
+	"raftplay/internal/recordingfile"
+	"raftplay/server/internal/view/web"
 	"raftplay/server/raftplay/internal/cli"
-	"raftplay/server/web"
 )
 
 // Recording shows a recording in the user's browser. It serves only the page and the recording, to this machine, until ctx is done.

@@ -18,17 +18,17 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"raftplay/internal/usertext"
-	"raftplay/server/classroom"
+	"raftplay/internal/files/tempdir"
+	"raftplay/internal/text/usertext"
 	"raftplay/server/cluster"
-	"raftplay/server/connlimit"
-	"raftplay/server/gateway"
-	"raftplay/server/internal/tempdir"
+	"raftplay/server/internal/classroom"
+	"raftplay/server/internal/live/connlimit"
+	"raftplay/server/internal/live/transport"
+	"raftplay/server/internal/view/gateway"
+	"raftplay/server/internal/view/web"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/daemon"
 	"raftplay/server/raftplay/internal/settings"
-	"raftplay/server/transport"
-	"raftplay/server/web"
 )
 
 const (

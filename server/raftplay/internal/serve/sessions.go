@@ -7,10 +7,10 @@ import (
 	"time"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/auth"
-	"raftplay/server/classroom"
-	"raftplay/server/gateway"
-	"raftplay/server/web"
+	"raftplay/server/internal/classroom"
+	"raftplay/server/internal/live/auth"
+	"raftplay/server/internal/view/gateway"
+	"raftplay/server/internal/view/web"
 )
 
 // slowDeviceTimeout is how long a student's phone may take to load the part of the page for live clusters.

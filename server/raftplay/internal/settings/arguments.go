@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftplay/server/internal/parse"
+	"raftplay/internal/text/parse"
 )
 
 // SetArguments gives root a command line, after repairing what pflag would not read as people mean it.

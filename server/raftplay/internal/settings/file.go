@@ -14,7 +14,7 @@ import (
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 
-	"raftplay/server/internal/input"
+	"raftplay/internal/files/input"
 )
 
 // Limits of a settings file. The parser's memory grows with the square of the nesting, and with the length of a name times the

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"raftplay/server/internal/parse"
+	"raftplay/internal/text/parse"
 )
 
 // typedValue is the value of a flag that accepts what people type. It passes that on in the form that pflag reads.

@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftplay/core/givenlogs"
-	"raftplay/core/givenlogs/logtext"
-	"raftplay/internal/usertext"
-	"raftplay/server/internal/input"
+	"raftplay/internal/files/input"
+	"raftplay/internal/givenlogs/logtext"
+	"raftplay/internal/text/usertext"
 	"raftplay/server/raftplay/internal/cli"
 )
 

@@ -8,8 +8,8 @@ import (
 	"text/tabwriter"
 
 	"raftplay/core/givenlogs"
-	"raftplay/core/givenlogs/logtext"
-	"raftplay/server/internal/words"
+	"raftplay/internal/givenlogs/logtext"
+	"raftplay/internal/text/words"
 )
 
 // report is what `raftplay sim analyze` prints.

@@ -16,9 +16,9 @@ import (
 	findpb "raftplay/core/pb/findpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/internal/files/platform"
 	"raftplay/internal/find"
-	"raftplay/internal/usertext"
-	"raftplay/server/internal/platform"
+	"raftplay/internal/text/usertext"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/runs"
 )

@@ -13,9 +13,9 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/internal/usertext"
+	"raftplay/internal/swarm"
+	"raftplay/internal/text/usertext"
 	"raftplay/server/raftplay/internal/runs"
-	"raftplay/server/swarm"
 )
 
 // runStats counts the events of a run.

@@ -19,13 +19,13 @@ import (
 
 	"raftplay/core/check/history"
 	"raftplay/core/condition"
-	"raftplay/core/export/tla"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
+	"raftplay/internal/export/tla"
+	"raftplay/internal/swarm"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/runs"
-	"raftplay/server/swarm"
 )
 
 // Command returns `raftplay sim`.

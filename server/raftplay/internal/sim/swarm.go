@@ -13,9 +13,9 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"raftplay/core/sim"
-	"raftplay/internal/usertext"
+	"raftplay/internal/swarm"
+	"raftplay/internal/text/usertext"
 	"raftplay/server/raftplay/internal/cli"
-	"raftplay/server/swarm"
 )
 
 // seedsMax bounds --seeds to a few days of work.

@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"raftplay/core/export/tla"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/internal/platform"
+	"raftplay/internal/export/tla"
+	"raftplay/internal/files/platform"
 	"raftplay/server/raftplay/internal/cli"
 )
 

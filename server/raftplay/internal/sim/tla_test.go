@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"raftplay/core/export/tla"
 	"raftplay/core/sim/generate"
+	"raftplay/internal/export/tla"
 	"raftplay/server/raftplay/internal/cli"
 )
 

@@ -1,4 +1,4 @@
-// Package site is `raftplay site`, which writes the files of server/internal/site to a folder.
+// Package site is `raftplay site`, which writes the files of server/internal/view/site to a folder.
 package site
 
 import (
@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftplay/internal/usertext"
-	"raftplay/server/internal/site"
+	"raftplay/internal/text/usertext"
+	"raftplay/server/internal/view/site"
+	"raftplay/server/internal/view/web"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/notation"
-	"raftplay/server/web"
 )
 
 // Command returns `raftplay site`.

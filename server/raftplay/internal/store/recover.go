@@ -21,12 +21,12 @@ import (
 	"raftplay/core/region"
 	"raftplay/server/client"
 	"raftplay/server/cluster"
-	"raftplay/server/internal/dialer"
+	"raftplay/server/internal/live/dialer"
+	"raftplay/server/internal/live/transport"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/daemon"
 	"raftplay/server/raftplay/internal/notation"
 	"raftplay/server/raftplay/internal/settings"
-	"raftplay/server/transport"
 )
 
 // recoverOptions holds the flags of `raftplay recover`.

@@ -14,14 +14,14 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftplay/core"
-	"raftplay/internal/usertext"
+	"raftplay/internal/text/parse"
+	"raftplay/internal/text/usertext"
 	"raftplay/server/cluster"
-	"raftplay/server/connlimit"
-	"raftplay/server/internal/parse"
+	"raftplay/server/internal/live/connlimit"
+	"raftplay/server/internal/view/web"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/daemon"
 	"raftplay/server/raftplay/internal/settings"
-	"raftplay/server/web"
 )
 
 // storeOptions holds the flags of `raftplay store`.

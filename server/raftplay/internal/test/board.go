@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/term"
 
-	"raftplay/server/ownraft"
+	"raftplay/internal/ownraft"
 	"raftplay/server/raftplay/internal/notation"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftplay/server/ownraft"
+	"raftplay/internal/ownraft"
 	"raftplay/server/raftplay/internal/cli"
 )
 

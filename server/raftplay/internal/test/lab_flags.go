@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"raftplay/server/internal/parse"
-	"raftplay/server/ownraft"
+	"raftplay/internal/ownraft"
+	"raftplay/internal/text/parse"
 	"raftplay/server/raftplay/internal/cli"
 )
 

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/internal/standin"
-	"raftplay/server/ownraft"
+	"raftplay/internal/ownraft"
+	"raftplay/internal/ownraft/lab/standin"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"
 )

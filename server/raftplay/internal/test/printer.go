@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/internal/parse"
-	"raftplay/server/ownraft"
+	"raftplay/internal/ownraft"
+	"raftplay/internal/text/parse"
 	"raftplay/server/raftplay/internal/cli"
 )
 

@@ -14,9 +14,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftplay/server/internal/input"
-	"raftplay/server/internal/output"
-	"raftplay/server/ownraft"
+	"raftplay/internal/files/input"
+	"raftplay/internal/files/output"
+	"raftplay/internal/ownraft"
 	"raftplay/server/raftplay/internal/cli"
 )
 

@@ -18,8 +18,8 @@ import (
 	"github.com/spf13/pflag"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/internal/skip"
-	"raftplay/server/ownraft"
+	"raftplay/internal/ownraft"
+	"raftplay/internal/testing/skip"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"
 	"raftplay/server/raftplay/internal/runs"
@@ -29,7 +29,7 @@ import (
 var testRaft string
 
 var buildTestRaft = sync.OnceValues(func() ([]byte, error) {
-	const source = "../../../ownraft/internal/testraft"
+	const source = "../../../../internal/ownraft/testraft"
 	_, _ = os.ReadDir(source) // Go then knows that a cached result depends on these files.
 	return exec.Command("go", "build", "-ldflags=-s -w", "-o", testRaft, source+"/main").CombinedOutput()
 })

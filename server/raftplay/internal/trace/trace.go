@@ -1,4 +1,4 @@
-// Package trace is `raftplay trace`, which passes the events of a recording or of a run to core/export.
+// Package trace is `raftplay trace`, which passes the events of a recording or of a run to internal/export.
 package trace
 
 import (
@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftplay/core/check/history"
-	"raftplay/core/export"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/server/internal/platform"
+	"raftplay/internal/export"
+	"raftplay/internal/files/platform"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/runs"
 )

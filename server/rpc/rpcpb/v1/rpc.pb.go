@@ -213,7 +213,7 @@ func (x *StoreIdentity) GetVersion() string {
 	return ""
 }
 
-// StoreFacts is what a store knows about its own ability to work. server/health decides what follows from it.
+// StoreFacts is what a store knows about its own ability to work. server/internal/live/health decides what follows from it.
 type StoreFacts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The time since the store's start. It also orders the reports of one start.

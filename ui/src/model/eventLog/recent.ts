@@ -26,7 +26,7 @@ export const recentEvents = 400;
 /** For this long, a step matters more than the heartbeats after it. */
 const notableMicrosMin = 100_000;
 
-/** A busy cluster shows the events just after each gap, for about a second at most; see server/gateway/sampling.go. */
+/** A busy cluster shows the events just after each gap, for about a second at most; see server/internal/view/gateway/sampling.go. */
 const afterGapMicros = 2_000_000;
 
 /** Reports whether an instant may be part of a sample, however calm the cluster is now. */

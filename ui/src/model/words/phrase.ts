@@ -1,4 +1,4 @@
-/** Puts the findings about logs into the user's language. They come from core/etcdlog as data, beside their English. */
+/** Puts the findings about logs into the user's language. They come from internal/explain as data, beside their English. */
 import { fromBinary } from "@bufbuild/protobuf";
 import { catalog, fill, formatNumber, fromCore, locale, pluralForm } from "../../i18n";
 import { LeaderChangeSchema, ListKind, type Answer, type LeaderChange, type Phrase, type Template } from "../../pb/etcdpb/v1/etcdpb_pb";

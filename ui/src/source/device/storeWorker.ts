@@ -1,4 +1,4 @@
-/** The worker's side of ownStore.ts: runs a store, its disk and its connection to the server. The store itself is wasm/store. */
+/** The worker's side of ownStore.ts: runs a store, its disk and its connection to the server. The store itself is server/internal/classroom/device/wasm. */
 import "../../../build/wasm_exec.js";
 import { deleteDB } from "idb";
 import { msg } from "../../i18n";
@@ -29,7 +29,7 @@ interface StoreProgram {
   wake(): string;
 }
 
-/** Globals set by Go's wasm_exec.js and wasm/store/main_js.go. */
+/** Globals set by Go's wasm_exec.js and server/internal/classroom/device/wasm/main_js.go. */
 declare const globalThis: {
   Go: new () => { importObject: WebAssembly.Imports; run(instance: WebAssembly.Instance): Promise<void> };
   raftplayOpenStore: (options: StoreOptions) => StoreProgram | string;

@@ -1,4 +1,4 @@
-/** The worker's side of exportData.ts: runs the exporters of core/export. */
+/** The worker's side of exportData.ts: runs the exporters of internal/export. */
 import "../../../build/wasm_exec.js";
 import type { ExportRequest, ExportResult } from "./exportData";
 

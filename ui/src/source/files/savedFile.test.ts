@@ -13,7 +13,7 @@ interface Case {
 }
 
 const { run, recording, cases } = JSON.parse(
-  readFileSync(new URL("../../../../server/internal/input/testdata/cases.json", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../../internal/files/input/testdata/cases.json", import.meta.url), "utf8"),
 ) as { run: string; recording: string; cases: Case[] };
 
 async function open({ file = "", repeat = [] }: Case): Promise<{ kind: string; content: unknown }> {

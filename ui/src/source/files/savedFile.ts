@@ -1,6 +1,6 @@
 /**
  * Reads runs and recordings as people save them: packed or not, and in any encoding of Unicode. It goes by content, as the command line
- * does in server/internal/input, whose testdata/cases.json tests both.
+ * does in internal/files/input, whose testdata/cases.json tests both.
  */
 import { gunzip, Input, isClutter, packingOf, tarEntries, zipEntries, zipNames, type Pieces } from "./archiveEntries";
 import { damaged, FileProblem, headBytes, tooLarge } from "./fileProblem";

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { LimitError, Walk } from "./walkFiles";
 import { describeProblem } from "./fileProblem";
 
-const path = new URL("../../../../server/internal/input/testdata/walks.json", import.meta.url);
+const path = new URL("../../../../internal/files/input/testdata/walks.json", import.meta.url);
 const cases = JSON.parse(readFileSync(path, "utf8")) as { name: string; file: string; want: string[] }[];
 
 /** What a walk finds. Of a problem, it has what comes before the advice. */

@@ -1,6 +1,6 @@
 /**
  * Reads all logs in files and archives, and gets what it can out of those that are damaged. It yields the same names and text as
- * server/internal/input/walk.go, whose testdata/walks.json tests both. It blocks, so it belongs in a worker.
+ * internal/files/input/walk.go, whose testdata/walks.json tests both. It blocks, so it belongs in a worker.
  */
 import { gunzip, Input, isClutter, packingOf, pieceBytes, tarEntries, zipEntries, type Entry, type Pieces } from "./archiveEntries";
 import { FileProblem, headBytes, latin1 } from "./fileProblem";

@@ -1,6 +1,6 @@
 /**
  * Finds out why a websocket does not open, which browsers do not tell. A plain request to the same address shows who refuses it; see
- * server/web/refusals.go.
+ * server/internal/view/web/refusals.go.
  */
 import { fromCore, t } from "../../i18n";
 

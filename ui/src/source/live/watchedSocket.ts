@@ -1,6 +1,6 @@
 /**
  * A websocket that closes when it has been silent for ten seconds, also in its handshake. A browser takes minutes to notice that the network
- * has stopped forwarding. The server's side is server/classroom/socket.go.
+ * has stopped forwarding. The server's side is server/internal/classroom/socket.go.
  */
 import { steadyTimeout } from "./steadyTimer";
 

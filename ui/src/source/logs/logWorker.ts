@@ -1,4 +1,4 @@
-/** The worker's side of readLogs.ts: walks over the files, and runs core/etcdlog or looks for a line. */
+/** The worker's side of readLogs.ts: walks over the files, and runs internal/explain or looks for a line. */
 import "../../../build/wasm_exec.js";
 import { pieceBytes, type Pieces } from "../files/archiveEntries";
 import { FileProblem } from "../files/fileProblem";

@@ -12,7 +12,7 @@ import { readSavedFile, recordingLargeTimes, type SavedFile } from "../files/sav
 import { protocolVersion, type CommandInit, type KnownEvents, type Source, type Viewer } from "../source";
 import { describeProblem } from "../files/fileProblem";
 
-/** Messages and repeated values. This limit and the following ones are those of the server (server/gateway). */
+/** Messages and repeated values. This limit and the following ones are those of the server (server/internal/view/gateway). */
 const valuesMax = 2_000_000;
 /** A large recording may have more values, if it has this many bytes for each. */
 const valueBytesMin = 16;

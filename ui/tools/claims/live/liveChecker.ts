@@ -1,4 +1,4 @@
-/** Compares what the page says of a cluster that it has watched through the gateway with the truth. See server/gateway/claims_test.go. */
+/** Compares what the page says of a cluster that it has watched through the gateway with the truth. See server/internal/view/gateway/claims_test.go. */
 import { fromBinary } from "@bufbuild/protobuf";
 import { eventSentence } from "../../../src/model/words/describe/events";
 import { withFullStop } from "../../../src/model/words/format";

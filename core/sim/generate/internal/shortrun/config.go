@@ -6,7 +6,7 @@ import (
 	"raftplay/core/sim"
 )
 
-// These limits follow from each other, as those of internal/sizes do.
+// These limits follow from each other, as those of core/sizes do.
 const (
 	keyBytesMax     = 6
 	valueBytesMax   = 4 << 10

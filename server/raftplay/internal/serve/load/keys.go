@@ -17,9 +17,9 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
+	"raftplay/internal/wait"
 	"raftplay/server/client"
-	"raftplay/server/disk"
-	"raftplay/server/internal/wait"
+	"raftplay/server/internal/live/disk"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/internal/wait"
 	"raftplay/server/client"
-	"raftplay/server/internal/wait"
 )
 
 const (

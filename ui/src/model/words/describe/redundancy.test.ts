@@ -5,7 +5,7 @@ import { LostReplicasSchema } from "../../../pb/sessionpb/v1/session_pb";
 import { regionFromProto, type RegionView } from "../../state/regions";
 import { noCluster, type Cluster, type Store } from "../../state/state";
 import { region } from "../../../../tools/testing/eventScript";
-import cases from "../../../../../server/health/testdata/redundancy.json";
+import cases from "../../../../../server/internal/live/health/testdata/redundancy.json";
 import { lackingReplicas, redundancy } from "./redundancy";
 
 type Members = Parameters<typeof region>[1];

@@ -30,7 +30,7 @@ export interface Shortage {
 /**
  * Returns the regions that lack a replica: all voters should work, and a region should survive as many failures as most
  * others. Learners do not count, because they do not help when a store is lost. `raftplay ctl status` has the same rule
- * (shortages in server/health); server/health/testdata/redundancy.json tests both. Only the stores know which replicas are cut off or
+ * (shortages in server/internal/live/health); server/internal/live/health/testdata/redundancy.json tests both. Only the stores know which replicas are cut off or
  * behind, and they have `reported` those.
  */
 export function lackingReplicas(cluster: Cluster, regions: readonly RegionView[], reported: readonly LostReplicas[] = []): readonly Shortage[] {

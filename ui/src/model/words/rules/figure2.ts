@@ -119,7 +119,7 @@ export const lessonsOfChanges: Readonly<Partial<Record<Bug, string>>> = {
   [Bug.FORGET_VOTE]: "14-forgotten-vote",
 };
 
-/** By the names in server/ownraft/internal/rules/catalog.go. Linearizability, progress and snapshots are in neither figure. */
+/** By the names in internal/ownraft/rules/catalog.go. Linearizability, progress and snapshots are in neither figure. */
 export const rulesOfFindings: Readonly<Partial<Record<string, readonly RuleId[]>>> = {
   "one-vote-per-term": ["one-vote"],
   "leader-needs-majority": ["win"],

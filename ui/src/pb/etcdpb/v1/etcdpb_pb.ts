@@ -2,7 +2,7 @@
 // @generated from file etcdpb/v1/etcdpb.proto (package etcdpb.v1, syntax proto3)
 /* eslint-disable */
 
-// What the logs of a cluster show; see core/etcdlog.
+// What the logs of a cluster show; see internal/explain.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";

@@ -392,7 +392,7 @@ export type ReadResponse = Message<"journalpb.v1.ReadResponse"> & {
   wallMicros: bigint;
 
   /**
-   * Records as they are in the file; see server/internal/journal.
+   * Records as they are in the file; see server/internal/live/journal.
    *
    * @generated from field: bytes records = 7;
    */

@@ -1,7 +1,7 @@
 /**
  * What a teacher's page keeps of its class, for a reload and for a restart of the server. The
  * room on the server owns all that the class shares, and this page only keeps a copy that it never
- * reads; see server/classroom/internal/room/copy.go. The notes are what the room must not know.
+ * reads; see server/internal/classroom/room/copy.go. The notes are what the room must not know.
  */
 
 export interface CopySection {

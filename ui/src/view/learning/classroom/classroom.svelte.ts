@@ -1,4 +1,4 @@
-/** The class that this page takes part in, as its teacher's or as a student's. What the server says is in server/classroom. */
+/** The class that this page takes part in, as its teacher's or as a student's. What the server says is in server/internal/classroom. */
 import { untrack } from "svelte";
 import { t } from "../../../i18n";
 import { watchForProblem } from "../../../source/live/connectionProblem";

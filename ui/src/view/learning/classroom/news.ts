@@ -1,4 +1,4 @@
-/** What the server tells the pages of a class; see server/classroom. */
+/** What the server tells the pages of a class; see server/internal/classroom. */
 import type { Motion } from "../../session/stepping.svelte";
 import type { RoomCopy } from "./classRecord";
 

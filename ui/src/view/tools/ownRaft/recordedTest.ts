@@ -13,7 +13,7 @@ export interface Evidence {
   readonly origin: Event;
 }
 
-/** The names of the findings that are about the test rather than the cluster, as in server/ownraft/internal/recording. */
+/** The names of the findings that are about the test rather than the cluster, as in internal/ownraft/recording. */
 const endedEarly = "ended-early";
 const incomplete = "incomplete";
 

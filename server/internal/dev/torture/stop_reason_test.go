@@ -1,0 +1,30 @@
+//go:build linux
+
+package torture
+
+import (
+	"strings"
+	"testing"
+
+	"raftplay/internal/testing/skip"
+)
+
+func TestADiskThatFillsSuddenlyIsToldAsTheCause(t *testing.T) {
+	skip.Long(t)
+	t.Parallel()
+	g, disks := startOnSmallDisks(t, 64*mebibyte)
+	c := openForFaults(t, g.endpoints())
+	mustPut(t, c, "a", "1")
+	g.store(3).expectEnd()
+	eventually(t, "S3 runs out of space", func() bool {
+		disks[3].leave(0)
+		mustPut(t, c, "a", strings.Repeat("x", 64<<10))
+		return g.store(3).hasEnded()
+	})
+	disks[3].empty()
+	must(t, g.start(3))
+	out := g.awaitPrint("ctl events", 0, "S3 stopped because of an error")
+	if !strings.Contains(out, "the disk is full") || strings.Contains(out, "crashed") {
+		t.Errorf("the history is\n%s", out)
+	}
+}

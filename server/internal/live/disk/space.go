@@ -1,0 +1,138 @@
+package disk
+
+import (
+	"fmt"
+	"math"
+	"strings"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"raftplay/internal/text/words"
+)
+
+// Pebble writes new files before it deletes the old ones, and does not ask whether they fit. This file says how much space that takes.
+
+const (
+	// compactionReserveBytes is more than two compactions write at a time, however much data there is.
+	compactionReserveBytes = 512 << 20
+	// smallFilesBytes is enough for what a start or a flush writes besides tables.
+	smallFilesBytes = 256 << 10
+	// tableOverheadDivisor says by what part a table may be larger than the log that it is made of.
+	tableOverheadDivisor = 16
+	// writtenBytesMin is how much is committed between two signals of Engine.Written.
+	writtenBytesMin = 128 << 10
+	tableSuffix     = ".sst"
+)
+
+// Space describes the file system of a data folder.
+type Space struct {
+	FreeBytes, TotalBytes uint64
+	// WorkBytes is the most that flushes and compactions need, even if nothing more is committed.
+	WorkBytes uint64
+	// TotalInodes is 0 if the file system reports no inode count.
+	FreeInodes, TotalInodes uint64
+	// WorkInodes estimates how many files it takes to write WorkBytes.
+	WorkInodes uint64
+}
+
+// Space measures the space. known is false if the file system does not say, or the engine has stopped. It may wait for a disk that hangs.
+func (e *Engine) Space() (space Space, known bool) {
+	if e.acquire() != nil {
+		return Space{}, false
+	}
+	defer e.release()
+	d := e.folder.dataDir
+	usage, err := d.fs.GetDiskUsage(d.dir)
+	if err != nil || usage.TotalBytes == 0 {
+		return Space{}, false
+	}
+	m := e.db.Metrics()
+	// A running compaction has already taken a part of what it needs.
+	taken := uint64(max(m.Compact.InProgressBytes, 0)) + m.Table.Local.ObsoleteSize
+	compaction := min(m.Table.Local.LiveSize, compactionReserveBytes)
+	work := flushBytes(m.WAL.Size) + compaction - min(taken, compaction)
+	inodes := d.inodes()
+	return Space{
+		FreeBytes: usage.AvailBytes, TotalBytes: usage.TotalBytes, WorkBytes: work,
+		FreeInodes: inodes.free, TotalInodes: inodes.total, WorkInodes: inodesFor(work),
+	}, true
+}
+
+// Written is signalled when enough has been committed to change the Space noticeably.
+func (e *Engine) Written() <-chan struct{} { return e.written }
+
+func (e *Engine) countWritten(bytes int) {
+	if e.writtenBytes.Add(int64(bytes)) >= writtenBytesMin {
+		e.writtenBytes.Store(0)
+		e.written.Notify()
+	}
+}
+
+// flushBytes returns how much space it takes to turn logs into tables.
+func flushBytes(logBytes uint64) uint64 {
+	return logBytes + logBytes/tableOverheadDivisor + smallFilesBytes
+}
+
+// freeBytes returns the free space. If the file system does not say, there is no limit.
+func (f dataDir) freeBytes() uint64 {
+	usage, err := f.fs.GetDiskUsage(f.dir)
+	if err != nil || usage.TotalBytes == 0 {
+		return math.MaxUint64
+	}
+	return usage.AvailBytes
+}
+
+// fileBytes adds up the sizes of some files. One that has just been deleted counts as empty.
+func (f dataDir) fileBytes(counts func(name string) bool) (sum uint64) {
+	names, _ := f.fs.List(f.dir)
+	for _, name := range names {
+		if !counts(name) {
+			continue
+		}
+		if info, err := f.fs.Stat(f.path(name)); err == nil {
+			sum += uint64(info.Size())
+		}
+	}
+	return sum
+}
+
+// fitsCompaction reports whether any compaction fits besides some other bytes. garbageBytes of the tables are known not to be written again.
+func (f dataDir) fitsCompaction(garbageBytes, otherBytes uint64) bool {
+	free := f.freeBytes()
+	inodes := f.inodes()
+	fits := func(bytes uint64) bool { return free >= bytes && inodes.fits(bytes) }
+	if fits(compactionReserveBytes + otherBytes) {
+		return true
+	}
+	tables := f.fileBytes(func(name string) bool { return strings.HasSuffix(name, tableSuffix) })
+	return fits(tables - min(garbageBytes, tables) + otherBytes)
+}
+
+// checkSpaceToStart returns an ErrFull if Pebble could not turn its logs into tables. It would fail halfway, and leave files that it deletes
+// only after a flush has succeeded.
+func (f dataDir) checkSpaceToStart() error {
+	db, err := pebble.Peek(f.dir, f.fs)
+	if err != nil || !db.Exists {
+		return err
+	}
+	manifest := f.fs.PathBase(db.ManifestFilename)
+	firstLog, err := f.firstUnflushedLog(manifest)
+	if err != nil {
+		return err
+	}
+	needed := flushBytes(f.fileBytes(func(name string) bool {
+		return name == manifest || strings.HasSuffix(name, logSuffix) && fileNumber(name) >= firstLog
+	}))
+	free := f.freeBytes()
+	if free >= needed {
+		return f.checkInodesToStart(needed)
+	}
+	return fmt.Errorf("%w: the store needs %s of free space to start, and has %s; free at least %s more", ErrFull,
+		wholeMebibytes(needed), words.Size(free), wholeMebibytes(needed-free))
+}
+
+// wholeMebibytes rounds up, so that it is enough to free what the text says.
+func wholeMebibytes(bytes uint64) string {
+	const mebibyte = 1 << 20
+	return fmt.Sprintf("%d MiB", (bytes+mebibyte-1)/mebibyte)
+}
