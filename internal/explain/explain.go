@@ -1,4 +1,4 @@
-// Package etcdlog reads the logs of etcd, of TiKV and of other programs on their raft libraries, and says what they show: whether there
+// Package explain reads the logs of etcd, of TiKV and of other programs on their raft libraries, and says what they show: whether there
 // is a leader, why it changed, and which other troubles there are.
 //
 // Each stage is an internal package, and imports only those before it:
@@ -10,7 +10,7 @@
 //	report, recording   findings to words, and to a recording for the page
 //
 // All but the first use phrase (sentences as data), trouble (the catalogue of troubles and advice) and lists (loops over slices).
-package etcdlog
+package explain
 
 import (
 	"cmp"

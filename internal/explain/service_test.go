@@ -1,4 +1,4 @@
-package etcdlog
+package explain
 
 import (
 	"strings"

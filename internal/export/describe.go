@@ -12,7 +12,6 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/internal/text/usertext"
 )
 
 // The texts use the page's words, but are shorter: they have to fit on an arrow.
@@ -377,7 +376,7 @@ func found(is bool, text string) string {
 
 // quote returns a key or value, with quotes if it is empty, long, or not a word.
 func quote(b []byte) string {
-	quoted := usertext.Quote(b)
+	quoted := raftcmdpb.Quote(b)
 	if len(b) == 0 || quoted != `"`+string(b)+`"` || strings.ContainsAny(quoted[1:len(quoted)-1], " ;=") {
 		return quoted
 	}

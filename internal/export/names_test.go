@@ -20,9 +20,9 @@ import (
 // exportLogs returns what an exporter writes about the election in the logs of three members. names replaces the names that etcd has.
 func exportLogs(t *testing.T, format string, names ...string) string {
 	t.Helper()
-	logs := &etcdlog.Logs{}
+	logs := &explain.Logs{}
 	for _, member := range []string{"1", "2", "3"} {
-		content, err := os.ReadFile("../etcdlog/testdata/raft/node" + member + ".log")
+		content, err := os.ReadFile("../explain/testdata/raft/node" + member + ".log")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -104,5 +104,5 @@ func writeFile(t *testing.T, name, content string) string {
 
 // incident is the path of the log of a member in a real incident.
 func incident(name, member string) string {
-	return filepath.Join("..", "..", "core", "etcdlog", "testdata", "incidents", name, member+".log.gz")
+	return filepath.Join("..", "..", "internal", "explain", "testdata", "incidents", name, member+".log.gz")
 }

@@ -14,8 +14,8 @@ import (
 
 // setLogReader sets raftplayLogs, whose functions read the logs of members one after the other, in pieces.
 func setLogReader() {
-	logs := &etcdlog.Logs{Now: time.Now().UnixMicro()}
-	var file *etcdlog.File
+	logs := &explain.Logs{Now: time.Now().UnixMicro()}
+	var file *explain.File
 	var buffer []byte
 	js.Global().Set("raftplayLogs", map[string]any{
 		"open": js.FuncOf(func(_ js.Value, args []js.Value) any {
@@ -27,7 +27,7 @@ func setLogReader() {
 				buffer = make([]byte, n)
 			}
 			if _, err := file.Write(buffer[:js.CopyBytesToGo(buffer, args[0])]); err != nil {
-				return map[string]any{"reason": err.Error(), "endsFile": errors.Is(err, etcdlog.ErrNoLines)}
+				return map[string]any{"reason": err.Error(), "endsFile": errors.Is(err, explain.ErrNoLines)}
 			}
 			return nil
 		}),
@@ -41,7 +41,7 @@ func setLogReader() {
 
 // finish returns {recordings, unrecognized, unsupported}: an encoded recording for each cluster or region, the names of files without
 // lines of etcd or TiKV, and a sentence if some are logs of another raft.
-func finish(logs *etcdlog.Logs) map[string]any {
+func finish(logs *explain.Logs) map[string]any {
 	recordings, unrecognized := []any{}, []any{}
 	for _, recording := range logs.Recordings(logs.Changes()) {
 		recording.Version, recording.Hello.Version = core.Version, core.Version

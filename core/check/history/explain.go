@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/internal/text/usertext"
 )
 
 // explainMax is the largest number of transactions that are all searched for a simple explanation.
@@ -135,7 +134,7 @@ func (a observation) String() string {
 	if !a.found {
 		return keyText(a.key) + " = nothing"
 	}
-	return keyText(a.key) + " = " + usertext.Quote(a.value)
+	return keyText(a.key) + " = " + raftcmdpb.Quote(a.value)
 }
 
 // observations returns the values that a transaction found before it changed them.
@@ -228,7 +227,7 @@ func (t *transaction) describeResponse() string {
 
 // keyText returns a key without quotes if it is readable that way.
 func keyText(key []byte) string {
-	quoted := usertext.Quote(key)
+	quoted := raftcmdpb.Quote(key)
 	if quoted == `"`+string(key)+`"` && !strings.ContainsAny(quoted, " =,") {
 		return string(key)
 	}

@@ -11,8 +11,8 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/internal/text/usertext"
 )
 
 // Annotation is an interval on porcupine's page, in the same row as all others with its tag.
@@ -109,7 +109,7 @@ func newPageGroup(g *keyGroup) *pageGroup {
 	}
 	group.values[unobserved] = "a value that nobody read"
 	for bytes, v := range s.in.values {
-		group.values[v] = usertext.Quote([]byte(bytes))
+		group.values[v] = raftcmdpb.Quote([]byte(bytes))
 	}
 	return group
 }

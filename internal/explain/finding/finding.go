@@ -18,7 +18,7 @@ import (
 
 // Finding is one thing that the logs show, however often it happened.
 type Finding struct {
-	// These are the fields of etcdlog.Finding, which describes them.
+	// These are the fields of explain.Finding, which describes them.
 	Kind, Text      string
 	Members, Advice []string
 	Regions         []uint64

@@ -43,8 +43,8 @@ const excerptsPerRun, wordsMax = 250, 100
 // answer is what the reader says about an excerpt: as callers get it, and with its sentences as data.
 type answer struct {
 	*excerpt
-	changes  []etcdlog.Change
-	findings []etcdlog.Finding
+	changes  []explain.Change
+	findings []explain.Finding
 	report   string
 
 	innerChanges []*cause.Change
@@ -53,13 +53,13 @@ type answer struct {
 	troubles   int
 }
 
-func explain(t *testing.T, e *excerpt) *answer {
+func answerTo(t *testing.T, e *excerpt) *answer {
 	defer func() {
 		if problem := recover(); problem != nil {
 			panic(fmt.Sprintf("%v\n%s", problem, e.replay()))
 		}
 	}()
-	var logs etcdlog.Logs
+	var logs explain.Logs
 	var files fact.Files
 	for i, text := range e.files {
 		for _, file := range []io.WriteCloser{logs.File(fileName(i)), files.File(fileName(i))} {
@@ -122,7 +122,7 @@ func (a *answer) check() (wrong, said []string) {
 }
 
 // checkChange returns the first field that is untrue, or "".
-func (e *excerpt) checkChange(c etcdlog.Change, inner *cause.Change) string {
+func (e *excerpt) checkChange(c explain.Change, inner *cause.Change) string {
 	in, end, term := e.peerCalled(cmp.Or(c.To, c.From)).region, e.whole.last, uint64(math.MaxUint64)
 	if c.To != "" {
 		won := e.peerCalled(c.To).leadershipOf(c.Term)
@@ -139,7 +139,7 @@ func (e *excerpt) checkChange(c etcdlog.Change, inner *cause.Change) string {
 		if len(former) == 0 {
 			return "Change.From"
 		}
-		if !slices.Contains(c.Causes, etcdlog.Unknown) && !some(former, func(l *leadership) bool { return l.endedBy(c.Causes) }) {
+		if !slices.Contains(c.Causes, explain.Unknown) && !some(former, func(l *leadership) bool { return l.endedBy(c.Causes) }) {
 			return fmt.Sprint("Change.Causes ", c.Causes)
 		}
 	}
@@ -150,7 +150,7 @@ func (e *excerpt) checkChange(c etcdlog.Change, inner *cause.Change) string {
 }
 
 // checkWithoutLeader allows an error of an election timeout, as the manual does, and half of one for the time between heartbeats.
-func (e *excerpt) checkWithoutLeader(c etcdlog.Change, micros int64) string {
+func (e *excerpt) checkWithoutLeader(c explain.Change, micros int64) string {
 	switch stated, tolerance := c.WithoutLeader.Microseconds()/e.program.slowness(), timeout*3/2+e.precision; {
 	case stated > micros+tolerance:
 		return "Change.WithoutLeader is too long"
@@ -161,9 +161,9 @@ func (e *excerpt) checkWithoutLeader(c etcdlog.Change, micros int64) string {
 }
 
 // checkFinding returns the first field that is untrue, or "". The sentences have the same counts and durations.
-func (e *excerpt) checkFinding(f etcdlog.Finding) string {
+func (e *excerpt) checkFinding(f explain.Finding) string {
 	isInExcerpt := func(at int64) bool { return at == 0 || e.instant(at, e.precision).overlaps(e.whole) }
-	isQuoted := func(quote etcdlog.Evidence) bool {
+	isQuoted := func(quote explain.Evidence) bool {
 		writer := e.peerCalled(quote.Member)
 		return some(e.lines, func(l *line) bool {
 			return (l.peer == writer || writer.id == 0) && (e.precision == 0 || e.instant(quote.At, e.precision).has(l.at))
@@ -248,7 +248,7 @@ func (u *usefulness) add(a *answer, said []string) {
 	})
 	u.elections.add(some(a.lines, (*line).showsElection), uses(reasons) || uses(obstacles))
 	u.changes.add(hasChange, uses(reasons))
-	u.decided.add(hasChange, some(a.changes, func(c etcdlog.Change) bool { return !slices.Contains(c.Causes, etcdlog.Unknown) }))
+	u.decided.add(hasChange, some(a.changes, func(c explain.Change) bool { return !slices.Contains(c.Causes, explain.Unknown) }))
 	u.failures.add(hasFailure, uses(obstacles))
 }
 
@@ -264,7 +264,7 @@ func TestStatementsAboutSimulatedLogsAreTrue(t *testing.T) {
 	counts, shortest := map[string]int{}, map[string]*answer{}
 	for seed, left := *firstSeed, cmp.Or(*onlyExcerpt, *excerptCount, count); left > 0; seed, left = seed+1, left-excerptsPerRun {
 		for _, e := range simulate(t, seed).excerpts(min(left, excerptsPerRun))[max(*onlyExcerpt-1, 0):] {
-			a := explain(t, e)
+			a := answerTo(t, e)
 			wrong, said := a.check()
 			untrue.add(true, len(wrong) > 0)
 			useful.add(a, said)
@@ -333,7 +333,7 @@ func TestFalsifiedStatementsAreCaught(t *testing.T) {
 	var answers []*answer
 	for seed := range uint64(4) {
 		for _, e := range simulate(t, *firstSeed+seed).excerpts(50) {
-			answers = append(answers, explain(t, e))
+			answers = append(answers, answerTo(t, e))
 		}
 	}
 	for name, falsify := range falsifications {
@@ -359,16 +359,16 @@ func TestFalsifiedStatementsAreCaught(t *testing.T) {
 func TestFalsifiedChangesAreCaught(t *testing.T) {
 	tried := 0
 	for _, e := range simulate(t, *firstSeed).excerpts(100) {
-		a := explain(t, e)
+		a := answerTo(t, e)
 		for i, c := range a.changes {
 			if c.From == "" || c.At == 0 || c.From == c.To {
 				continue
 			}
 			tried++
-			wrong := slices.Repeat([]etcdlog.Change{c}, 5)
+			wrong := slices.Repeat([]explain.Change{c}, 5)
 			wrong[0].To, wrong[1].From, wrong[2].At, wrong[3].WithoutLeader = c.From, "999", start.UnixMicro()-2*second, time.Hour
-			wrong[4].Causes = []etcdlog.Cause{etcdlog.Stopped}
-			if j := slices.IndexFunc(wrong, func(c etcdlog.Change) bool { return e.checkChange(c, a.innerChanges[i]) == "" }); j >= 0 {
+			wrong[4].Causes = []explain.Cause{explain.Stopped}
+			if j := slices.IndexFunc(wrong, func(c explain.Change) bool { return e.checkChange(c, a.innerChanges[i]) == "" }); j >= 0 {
 				t.Errorf("%+v passes: %s", wrong[j], e.replay())
 			}
 		}

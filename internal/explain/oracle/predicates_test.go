@@ -196,10 +196,10 @@ var summaries = map[string]predicate{
 	"{store} has no leader in {regions}":                  inRegions(func(c claim, l *line) bool { return l == c.lastLineOf(l.peer) && l.after.hasNoLeader() }),
 	"one change of leader":                                func(c claim) bool { return int(c.template.GetCount()) <= len(c.changes) },
 	"one region":                                          func(c claim) bool { return int(c.template.GetCount()) <= len(c.regions) },
-	"when {former} handed over its leadership":            someEnded(etcdlog.Transferred),
-	"after the process of {former} had ended":             someEnded(etcdlog.Killed),
-	"after a higher term had disturbed {former}":          someEnded(etcdlog.Disturbed),
-	"after {former} had lost contact with a majority":     someEnded(etcdlog.Network, etcdlog.QuorumLost),
+	"when {former} handed over its leadership":            someEnded(explain.Transferred),
+	"after the process of {former} had ended":             someEnded(explain.Killed),
+	"after a higher term had disturbed {former}":          someEnded(explain.Disturbed),
+	"after {former} had lost contact with a majority":     someEnded(explain.Network, explain.QuorumLost),
 	"after {former} was no longer heard":                  func(c claim) bool { return some(c.changes, func(one *cause.Change) bool { return one.IsSilence }) },
 }
 
@@ -318,7 +318,7 @@ func byHigherTerm(c claim, l *leadership) bool {
 }
 
 // someEnded holds if each former leader has lost a leadership to one of some causes, or if the claim is only called likely.
-func someEnded(causes ...etcdlog.Cause) predicate {
+func someEnded(causes ...explain.Cause) predicate {
 	return func(c claim) bool {
 		return c.said[len(c.said)-2] == "most likely {cause}" || every(c.peersIn(c.value("former")), func(p *peer) bool {
 			return some(p.region.leaderships, func(l *leadership) bool { return l.leader == p && l.lostAt() <= c.whole.last && l.endedBy(causes) })
@@ -326,8 +326,8 @@ func someEnded(causes ...etcdlog.Cause) predicate {
 	}
 }
 
-func (l *leadership) endedBy(causes []etcdlog.Cause) bool {
-	return some(l.causes(), func(one etcdlog.Cause) bool { return slices.Contains(causes, one) })
+func (l *leadership) endedBy(causes []explain.Cause) bool {
+	return some(l.causes(), func(one explain.Cause) bool { return slices.Contains(causes, one) })
 }
 
 // isSeenCampaigning reports whether a peer has campaigned during the excerpt, or a request of it has arrived then.

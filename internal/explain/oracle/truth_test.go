@@ -219,22 +219,22 @@ func (l *leadership) wasHandedOver() bool {
 }
 
 // causes returns all that has contributed to the end of a leadership.
-func (l *leadership) causes() (causes []etcdlog.Cause) {
+func (l *leadership) causes() (causes []explain.Cause) {
 	lost, own := l.lostAt(), l.leader.machine
 	shortlyBefore := period{lost - 3*timeout, lost}.overlaps
 	voters := filter(l.leader.region.peers, func(p *peer) bool { return slices.Contains(l.end.voters, p.id) })
 	away := filter(voters, func(p *peer) bool {
 		return some(p.machine.down, shortlyBefore) || some(p.machine.paused, shortlyBefore)
 	})
-	for cause, holds := range map[etcdlog.Cause]bool{
-		etcdlog.Killed:      l.end.at == lost && l.hasCrashed(),
-		etcdlog.Transferred: l.wasHandedOver(),
-		etcdlog.Removed:     l.end.after.isUp && !slices.Contains(voters, l.leader),
-		etcdlog.Frozen:      some(own.paused, shortlyBefore),
-		etcdlog.Disk:        some(voters, func(p *peer) bool { return some(p.machine.slowDisk, shortlyBefore) }),
-		etcdlog.Network:     some(own.badNetwork, shortlyBefore),
-		etcdlog.QuorumLost:  len(away) > 0 && l.end.did == steppedDown,
-		etcdlog.Disturbed:   l.end.at == lost && l.end.isRaised() && !(l.wasHandedOver() && l.end.after.vote == l.end.got.from),
+	for cause, holds := range map[explain.Cause]bool{
+		explain.Killed:      l.end.at == lost && l.hasCrashed(),
+		explain.Transferred: l.wasHandedOver(),
+		explain.Removed:     l.end.after.isUp && !slices.Contains(voters, l.leader),
+		explain.Frozen:      some(own.paused, shortlyBefore),
+		explain.Disk:        some(voters, func(p *peer) bool { return some(p.machine.slowDisk, shortlyBefore) }),
+		explain.Network:     some(own.badNetwork, shortlyBefore),
+		explain.QuorumLost:  len(away) > 0 && l.end.did == steppedDown,
+		explain.Disturbed:   l.end.at == lost && l.end.isRaised() && !(l.wasHandedOver() && l.end.after.vote == l.end.got.from),
 	} {
 		if holds {
 			causes = append(causes, cause)

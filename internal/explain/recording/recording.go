@@ -321,7 +321,7 @@ func shorten(keyframe *sessionpb.Keyframe, events []*sessionpb.Event) []*session
 // recordingsMax is how many clusters or regions get a recording.
 const recordingsMax = 30
 
-// Recordings implements etcdlog.Logs.Recordings.
+// Recordings implements explain.Logs.Recordings.
 func Recordings(l *account.Account, changes []*cause.Change) []*sessionpb.Recording {
 	findings := finding.Find(l, changes, false)
 	if len(findings) == 0 {

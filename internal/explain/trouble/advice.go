@@ -90,7 +90,7 @@ func (p Program) Collecting() phrase.Template {
 // Cause is why a leader lost its leadership.
 type Cause string
 
-// The causes, which package etcdlog describes.
+// The causes, which package explain describes.
 const (
 	Killed, Stopped, Transferred, Removed Cause = "killed", "stopped", "transferred", "removed"
 	Frozen, Disk, Network                 Cause = "frozen", "disk", "network"

@@ -45,7 +45,7 @@ func (c *cluster) advice(kind string, provoke func(timeout time.Duration)) (comm
 			provoke(timeout)
 		}
 		findings, _ := c.explain()
-		return slices.ContainsFunc(findings, func(f etcdlog.Finding) bool {
+		return slices.ContainsFunc(findings, func(f explain.Finding) bool {
 			commands = commandsIn(strings.Join(f.Advice, " "))
 			return f.Kind == kind && commands != nil
 		})
@@ -205,7 +205,7 @@ func majorityDown(c *cluster) {
 	}
 	c.await("no leader", func(time.Duration) bool {
 		findings, _ := c.explain()
-		return slices.ContainsFunc(findings, func(f etcdlog.Finding) bool { return f.Kind == "no_leader" })
+		return slices.ContainsFunc(findings, func(f explain.Finding) bool { return f.Kind == "no_leader" })
 	})
 	run := func(kind string, commands []string) {
 		for _, command := range commands {

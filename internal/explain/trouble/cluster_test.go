@@ -201,8 +201,8 @@ func (c *cluster) find(pattern, text string) string {
 	return groups[len(groups)-1]
 }
 
-func (c *cluster) explain() ([]etcdlog.Finding, string) {
-	var logs etcdlog.Logs
+func (c *cluster) explain() ([]explain.Finding, string) {
+	var logs explain.Logs
 	names, _ := filepath.Glob(filepath.Join(c.dir, "*.log"))
 	for _, name := range names {
 		text, err := os.ReadFile(name)

@@ -1,5 +1,5 @@
 // Package usertext keeps text from outside, such as keys, names and the lines of other programs, from acting on what shows it. There is
-// one function for each kind of output: Terminal, JSON, and Quote for a sentence. The page has its own in ui/src/i18n/userText.ts.
+// one function for each kind of output: Terminal, JSON, and raftcmdpb.Quote for a sentence. The page has its own in ui/src/i18n/userText.ts.
 package usertext
 
 import (
@@ -114,17 +114,4 @@ func WriteJSON(out io.Writer, value any) error {
 	}
 	_, err := out.Write(JSON(line.Bytes()))
 	return err
-}
-
-// quotedBytesMax is enough to recognize a key or value, and leaves room for the sentence around it.
-const quotedBytesMax = 40
-
-// Quote returns a key or value for a sentence: in quotes, with escapes, and with an ellipsis if it was cut, which happens between
-// characters.
-func Quote(text []byte) string {
-	quoted := strconv.Quote(string(raftcmdpb.Cut(text, quotedBytesMax)))
-	if len(text) > quotedBytesMax {
-		return quoted + "…"
-	}
-	return quoted
 }

@@ -42,20 +42,6 @@ func TestJSONShowsEveryCharacterAndKeepsItsValue(t *testing.T) {
 	}
 }
 
-func TestQuoteCutsBetweenCharacters(t *testing.T) {
-	for text, want := range map[string]string{
-		"":                            `""`,
-		"m\u009b\u202e\xff":           `"m\u009b\u202e\xff"`,
-		strings.Repeat("é", 20):       `"` + strings.Repeat("é", 20) + `"`,
-		"M" + strings.Repeat("é", 40): `"M` + strings.Repeat("é", 19) + `"…`,
-		"M" + strings.Repeat("🙂", 10): `"M` + strings.Repeat("🙂", 9) + `"…`,
-	} {
-		if got := Quote([]byte(text)); got != want {
-			t.Errorf("Quote(%q) = %s, want %s", text, got, want)
-		}
-	}
-}
-
 func TestFileNameReplacesWhatIsNotVisible(t *testing.T) {
 	if got, want := FileName("logs/\x1b[2J\u202e\t\xffé 1"), "logs/\ufffd[2J\ufffd\ufffd\ufffdé 1"; got != want {
 		t.Errorf("got %q, want %q", got, want)

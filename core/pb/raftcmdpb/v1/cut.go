@@ -1,6 +1,9 @@
 package raftcmdpb
 
-import "unicode/utf8"
+import (
+	"strconv"
+	"unicode/utf8"
+)
 
 // Cut returns the beginning of a key, a value or another text: at most bytesMax bytes, without half a character at the end.
 func Cut[T ~string | ~[]byte](text T, bytesMax int) T {
@@ -21,4 +24,17 @@ func WholeCharacters[T ~string | ~[]byte](text T) T {
 		}
 	}
 	return text
+}
+
+// quotedBytesMax is enough to recognize a key or value, and leaves room for the sentence around it.
+const quotedBytesMax = 40
+
+// Quote returns a key or value for a sentence: in quotes, with escapes, and with an ellipsis if it was cut, which happens between
+// characters.
+func Quote(text []byte) string {
+	quoted := strconv.Quote(string(Cut(text, quotedBytesMax)))
+	if len(text) > quotedBytesMax {
+		return quoted + "…"
+	}
+	return quoted
 }

@@ -19,3 +19,17 @@ func TestCutKeepsAsManyWholeCharactersAsFit(t *testing.T) {
 		t.Errorf("of bytes that are not text, %q remain", got)
 	}
 }
+
+func TestQuoteCutsBetweenCharacters(t *testing.T) {
+	for text, want := range map[string]string{
+		"":                            `""`,
+		"m\u009b\u202e\xff":           `"m\u009b\u202e\xff"`,
+		strings.Repeat("é", 20):       `"` + strings.Repeat("é", 20) + `"`,
+		"M" + strings.Repeat("é", 40): `"M` + strings.Repeat("é", 19) + `"…`,
+		"M" + strings.Repeat("🙂", 10): `"M` + strings.Repeat("🙂", 9) + `"…`,
+	} {
+		if got := Quote([]byte(text)); got != want {
+			t.Errorf("Quote(%q) = %s, want %s", text, got, want)
+		}
+	}
+}

@@ -144,7 +144,7 @@ func (c *Cluster) explainChange(now time.Time) *sessionpb.Event {
 	if from == to {
 		sentence = fmt.Sprintf("%s was elected again. Before, it %s.", to.name, reason)
 	}
-	change := &etcdpb.LeaderChange{FromStore: from.storeID, ToStore: to.storeID, Advice: etcdlog.Advice(causes[0])}
+	change := &etcdpb.LeaderChange{FromStore: from.storeID, ToStore: to.storeID, Advice: explain.Advice(causes[0])}
 	for _, cause := range causes {
 		change.Causes = append(change.Causes, string(cause))
 	}
@@ -152,53 +152,53 @@ func (c *Cluster) explainChange(now time.Time) *sessionpb.Event {
 }
 
 // reasonOf returns what the metrics allow to say about why a leader lost its leadership.
-func (c *Cluster) reasonOf(from, to *member) ([]etcdlog.Cause, string) {
+func (c *Cluster) reasonOf(from, to *member) ([]explain.Cause, string) {
 	var before, after *measurement
 	if read := slices.DeleteFunc(slices.Clone(from.last.measured), func(m *measurement) bool { return !m.hasMetrics }); len(read) > 0 {
 		before, after = read[0], read[len(read)-1]
 	}
 	connected, known := c.isConnected(from)
 	stalled, stallReason := from.last.stalled.After(c.leader.at), "did not answer here for a second or more at that time: it may have been paused, or had no CPU"
-	stallCauses := []etcdlog.Cause{etcdlog.Frozen, etcdlog.Network, etcdlog.Disk, etcdlog.Transferred}
+	stallCauses := []explain.Cause{explain.Frozen, explain.Network, explain.Disk, explain.Transferred}
 	switch {
 	case !c.isMember(from):
-		return []etcdlog.Cause{etcdlog.Removed}, "is no longer a member"
+		return []explain.Cause{explain.Removed}, "is no longer a member"
 	case from.last.err != nil && connected:
-		return []etcdlog.Cause{etcdlog.Unknown}, "cannot be reached from here, but is connected to other members"
+		return []explain.Cause{explain.Unknown}, "cannot be reached from here, but is connected to other members"
 	case from.last.err != nil && !from.last.reached && known:
-		return []etcdlog.Cause{etcdlog.Killed, etcdlog.Stopped, etcdlog.Network, etcdlog.Frozen},
+		return []explain.Cause{explain.Killed, explain.Stopped, explain.Network, explain.Frozen},
 			"cannot be reached from here, nor from the members that answer"
 	case from.last.err != nil && !from.last.reached:
-		return []etcdlog.Cause{etcdlog.Unknown}, "cannot be reached from here"
+		return []explain.Cause{explain.Unknown}, "cannot be reached from here"
 	case errors.Is(from.last.err, errRefused):
-		return []etcdlog.Cause{etcdlog.Killed, etcdlog.Stopped}, "is not running any more"
+		return []explain.Cause{explain.Killed, explain.Stopped}, "is not running any more"
 	case from.last.err != nil:
-		return []etcdlog.Cause{etcdlog.Frozen, etcdlog.Network}, fmt.Sprintf("cannot be reached from here either: %v", from.last.err)
+		return []explain.Cause{explain.Frozen, explain.Network}, fmt.Sprintf("cannot be reached from here either: %v", from.last.err)
 	case from.last.transferee == to.id && from.last.transferTerm == c.leader.fromTerm:
-		return []etcdlog.Cause{etcdlog.Transferred}, "handed over its leadership and still runs"
+		return []explain.Cause{explain.Transferred}, "handed over its leadership and still runs"
 	case stalled && after == before:
 		return stallCauses, stallReason
 	case after == nil:
-		return []etcdlog.Cause{etcdlog.Unknown}, "is running. Its metrics may say why, but could not be read: name their URL with --etcd-metrics"
+		return []explain.Cause{explain.Unknown}, "is running. Its metrics may say why, but could not be read: name their URL with --etcd-metrics"
 	case after == before || after.at.Before(c.leader.at):
-		return []etcdlog.Cause{etcdlog.Unknown}, "still runs"
+		return []explain.Cause{explain.Unknown}, "still runs"
 	case after.started != before.started:
-		return []etcdlog.Cause{etcdlog.Killed, etcdlog.Stopped}, "has been restarted"
+		return []explain.Cause{explain.Killed, explain.Stopped}, "has been restarted"
 	}
 	// Each of etcd's buckets is twice as wide as the one before.
 	if took := percentile(before.syncs, after.syncs, 100) / 2; took >= slowSyncMicros {
-		return []etcdlog.Cause{etcdlog.Disk, etcdlog.Frozen},
+		return []explain.Cause{explain.Disk, explain.Frozen},
 			fmt.Sprintf("needed more than %v to sync its log to disk", (time.Duration(took) * time.Microsecond).Truncate(500*time.Millisecond))
 	}
 	if n := after.lateBeats - before.lateBeats; after.lateBeats > before.lateBeats {
-		return []etcdlog.Cause{etcdlog.Frozen, etcdlog.Disk}, fmt.Sprintf("had sent %d heartbeats late: its process had no CPU, or its disk was slow", n)
+		return []explain.Cause{explain.Frozen, explain.Disk}, fmt.Sprintf("had sent %d heartbeats late: its process had no CPU, or its disk was slow", n)
 	}
 	if n := after.disconnected - before.disconnected; after.disconnected > before.disconnected {
-		return []etcdlog.Cause{etcdlog.Network, etcdlog.Frozen}, fmt.Sprintf("had lost its connections to other members %d times", n)
+		return []explain.Cause{explain.Network, explain.Frozen}, fmt.Sprintf("had lost its connections to other members %d times", n)
 	}
 	if stalled {
 		return stallCauses, stallReason
 	}
-	return []etcdlog.Cause{etcdlog.Transferred, etcdlog.Network, etcdlog.Frozen, etcdlog.Disk},
+	return []explain.Cause{explain.Transferred, explain.Network, explain.Frozen, explain.Disk},
 		"still runs, and whose metrics show no trouble: it may have handed over its leadership"
 }

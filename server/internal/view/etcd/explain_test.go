@@ -40,11 +40,11 @@ func TestOneLongSyncAmongManyExplainsAChange(t *testing.T) {
 	c := twoMembers(t)
 	c.members[0].last.measured = []*measurement{{hasMetrics: true, syncs: syncs(1_000, 0)}, {hasMetrics: true, syncs: syncs(2_000, 1)}}
 	causes, reason := c.reasonOf(c.members[0], c.members[1])
-	if causes[0] != etcdlog.Disk || reason != "needed more than 8s to sync its log to disk" {
+	if causes[0] != explain.Disk || reason != "needed more than 8s to sync its log to disk" {
 		t.Errorf("the causes are %v: %s", causes, reason)
 	}
 	c.members[0].last.measured[1].syncs = syncs(2_000, 0)
-	if causes, reason := c.reasonOf(c.members[0], c.members[1]); !strings.Contains(reason, "no trouble") || !slices.Contains(causes, etcdlog.Disk) {
+	if causes, reason := c.reasonOf(c.members[0], c.members[1]); !strings.Contains(reason, "no trouble") || !slices.Contains(causes, explain.Disk) {
 		t.Errorf("without a long sync, the causes are %v: %s", causes, reason)
 	}
 }
@@ -62,7 +62,7 @@ func TestNothingIsSaidAboutMetricsThatWereNotRead(t *testing.T) {
 		{[]*measurement{{at: before, hasMetrics: true}, {at: before, hasMetrics: true}}, "still runs"},
 	} {
 		c.members[0].last.measured = each.measured
-		if causes, reason := c.reasonOf(c.members[0], c.members[1]); causes[0] != etcdlog.Unknown || !strings.HasSuffix(reason, each.want) {
+		if causes, reason := c.reasonOf(c.members[0], c.members[1]); causes[0] != explain.Unknown || !strings.HasSuffix(reason, each.want) {
 			t.Errorf("the causes are %v: %s", causes, reason)
 		}
 	}
@@ -97,7 +97,7 @@ func TestALeaderThatDidNotAnswerIsNotCalledHealthy(t *testing.T) {
 	c.members[0].last.stalled = time.Now()
 	for _, hasMetrics := range []bool{false, true} {
 		c.members[0].last.measured = []*measurement{{hasMetrics: hasMetrics}, {hasMetrics: hasMetrics}}
-		if causes, reason := c.reasonOf(c.members[0], c.members[1]); causes[0] != etcdlog.Frozen || strings.Contains(reason, "metrics") {
+		if causes, reason := c.reasonOf(c.members[0], c.members[1]); causes[0] != explain.Frozen || strings.Contains(reason, "metrics") {
 			t.Errorf("the causes are %v: %s", causes, reason)
 		}
 	}

@@ -200,7 +200,7 @@ func (l *logs) read() (*sessionpb.Recording, time.Time) {
 		recent[i] = s.recent // What it holds now does not change.
 	}
 	l.mu.Unlock()
-	logs := &etcdlog.Logs{Now: time.Now().UnixMicro()}
+	logs := &explain.Logs{Now: time.Now().UnixMicro()}
 	for i, s := range l.sources {
 		f := logs.File(s.name)
 		_, _ = f.Write(recent[i][:bytes.LastIndexByte(recent[i], '\n')+1]) // It never fails. The last line may not be complete yet.

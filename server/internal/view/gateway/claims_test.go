@@ -142,19 +142,19 @@ func checkLeaders(t *testing.T, g *Gateway, stores *tapedStores, events tape) {
 		}
 	}
 	g.watch.mu.Lock()
-	told := g.watch.past.story
+	told := g.watch.history.whole
 	g.watch.mu.Unlock()
 	listed := map[leaderTerm]int{}
 	for _, entry := range told.Entries {
 		for _, e := range entry.Events {
-			if of := (leaderTerm{e.RegionID, e.Term}); e.Kind == story.KindLeader {
+			if of := (leaderTerm{e.RegionID, e.Term}); e.Kind == history.KindLeader {
 				if listed[of]++; listed[of] > 1 || elected[of] != e.StoreID {
 					t.Errorf("%q is listed %d times, and S%d was elected", e.Text, listed[of], elected[of])
 				}
 			}
 		}
 	}
-	var follower story.Follower
+	var follower history.Follower
 	follower.Next(told, math.MaxInt64)
 	if again, _ := follower.Next(told, math.MaxInt64); len(again) > 0 {
 		t.Errorf("--follow would print this again and again: %v", again)

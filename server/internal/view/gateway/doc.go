@@ -22,10 +22,10 @@
 // Beside the events, viewers get an overview of all regions each second (overview.go). In a cluster of many regions, the stores send
 // states and events only for those that viewers show (selection.go).
 //
-// # The past
+// # The history
 //
 // A gateway that remembers reads the journals of the stores all the time (memory.go), and makes the records itself for stores that keep
-// none (observer.go). Package story builds the history from these records. Viewers get its entries with their frames, and ask for replays (past.go). The
+// none (observer.go). Package history builds the history from these records. Viewers get its entries with their frames, and ask for replays (history.go). The
 // journals also have the counters of the last hour (past_points.go).
 //
 // # Actions

@@ -46,7 +46,7 @@ func (s *Session) nextFrame() *EncodedFrame {
 		d.frame.Overview, s.overview = w.overview.after(s.overview), w.overview.number
 	}
 	d.frame.Metrics, s.nextPoint = w.metrics.after(s.nextPoint)
-	d.frame.Past = s.nextPast()
+	d.frame.Past = s.nextHistory()
 	d.frame.Status = s.status(now)
 	return d
 }

@@ -49,7 +49,7 @@ type Gateway struct {
 	balancer  *balancer
 	// memory is nil unless the gateway remembers.
 	memory *memory
-	// recording serializes the making of a past for a recording.
+	// recording serializes the making of a history for a recording.
 	recording sync.Mutex
 }
 
@@ -139,7 +139,7 @@ func (g *Gateway) open(role sessionpb.ViewerRole, attach *sessionpb.Attach, only
 	g.sessions[s] = struct{}{}
 	g.viewers.Store(int64(len(g.sessions)))
 	if len(g.sessions) == 1 {
-		g.watch.wantsStory.Notify()
+		g.watch.wantsHistory.Notify()
 	}
 	return s, nil
 }

@@ -10,8 +10,8 @@ import (
 	"raftplay/server/internal/view/history"
 )
 
-// pastPoints returns a point for each second of the last hour that the journals have, up to a session time.
-func (g *Gateway) pastPoints(copies []journal.Copy, s *story.Story, untilMicros int64) []*sessionpb.MetricsPoint {
+// historyPoints returns a point for each second of the last hour that the journals have, up to a session time.
+func (g *Gateway) historyPoints(copies []journal.Copy, s *history.History, untilMicros int64) []*sessionpb.MetricsPoint {
 	now := g.micros()
 	zero := g.wallMicros(0)
 	first, last := (zero+now-journal.CountsMicrosMax)/secondMicros+1, (zero+untilMicros)/secondMicros

@@ -18,8 +18,8 @@ import (
 	"raftplay/server/client"
 )
 
-// awaitPast returns the first frame's part of the history.
-func (w *testViewer) awaitPast() *journalpb.Past {
+// awaitHistory returns the first frame's part of the history.
+func (w *testViewer) awaitHistory() *journalpb.Past {
 	w.t.Helper()
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); {
 		if encoded := w.request().GetPast(); len(encoded) > 0 {
@@ -30,7 +30,7 @@ func (w *testViewer) awaitPast() *journalpb.Past {
 			return past
 		}
 	}
-	w.t.Fatal("no frame has a past")
+	w.t.Fatal("no frame has a history")
 	return nil
 }
 
@@ -82,7 +82,7 @@ func TestAViewerWhoComesLateGetsEveryTransferAndExactCounts(t *testing.T) {
 		time.Sleep(2 * time.Second)
 
 		g, _ := c.openWith(Config{Remembers: true})
-		past := attach(t, g, viewer, nil).awaitPast()
+		past := attach(t, g, viewer, nil).awaitHistory()
 		var got []string
 		for _, e := range past.GetEntries()[1:] {
 			got = append(got, e.GetSentences()[0].GetText())
@@ -187,7 +187,7 @@ func TestWithoutJournalsTheGatewayRemembersWhatItHasSeenWithoutAViewer(t *testin
 		c.repair(1)
 		time.Sleep(5 * time.Minute)
 
-		past := attach(t, g, viewer, nil).awaitPast()
+		past := attach(t, g, viewer, nil).awaitHistory()
 		entries, notes := past.GetEntries(), past.GetNotes()
 		if len(entries) != 1 || entries[0].GetSentences()[0].GetText() != "S1 stopped answering this server" || entries[0].GetIsOngoing() {
 			t.Errorf("the history is %v", entries)

@@ -70,7 +70,7 @@ type Session struct {
 	balance     *sessionpb.BalanceProgress // likewise
 
 	shownRegionID uint64
-	past          pastPosition
+	history       historyPosition
 	// wholeUntilMicros is until when the viewer's budget does not apply.
 	wholeUntilMicros int64
 }
@@ -236,7 +236,7 @@ func (s *Session) staggerFrame(ctx context.Context, interval time.Duration) {
 // ready reports whether there is something to show. The caller holds the watch's mutex.
 func (s *Session) ready() bool {
 	w := s.w
-	if s.helloVersion != 0 && s.lacksPast() {
+	if s.helloVersion != 0 && s.lacksHistory() {
 		return true
 	}
 	if fresh := w.latest != nil && w.latest.round > s.afterRound; s.needsKeyframe || s.keyframeRequested && s.gap == nil && fresh {

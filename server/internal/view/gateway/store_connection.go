@@ -222,8 +222,8 @@ func (w *watch) onDisconnect(storeID uint64, err error) {
 		w.overview.forget(storeID)
 	}
 	c.hello, c.failure, c.cause = nil, reason, err
-	if w.past != nil {
-		w.dateSilences(w.past.story)
+	if w.history != nil {
+		w.dateSilences(w.history.whole)
 	}
 	w.endWaitFor(storeID)
 	w.advance()

@@ -59,10 +59,10 @@ type watch struct {
 	wantsStores wait.Signal
 	// health is nil if it is not known. It is replaced, never changed.
 	health *sessionpb.Health
-	// past is nil until the story has been told. wantsStory is notified when the first viewer comes.
-	past       *toldPast
-	wantsStory wait.Signal
-	observer   observer
+	// history is nil until the history has been told. wantsHistory is notified when the first viewer comes.
+	history      *toldHistory
+	wantsHistory wait.Signal
+	observer     observer
 	// interests has all viewers, with nil before their first request. selection is what the stores are asked for; nil: all regions.
 	interests map[*Session]*viewerInterest
 	selection *rpcpb.RegionSelection
@@ -86,7 +86,7 @@ func startWatch(g *Gateway) *watch {
 		roundMicros: now - g.limits.RoundInterval.Microseconds(), window: samplingWindow{startedMicros: now},
 		overview: newOverview(), interests: map[*Session]*viewerInterest{},
 	}
-	w.wantsStory, w.wantsStores = wait.NewSignal(), wait.NewSignal()
+	w.wantsHistory, w.wantsStores = wait.NewSignal(), wait.NewSignal()
 	w.observer = observer{w: w, stores: map[uint64]*observedStore{}, ballots: map[uint64]*sessionpb.Message{}}
 	w.merger.onEvent = func(e *sessionpb.Event, subject eventSubject, leftOut uint64) {
 		w.log.append(e, subject, leftOut)

@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"fmt"
@@ -7,12 +7,12 @@ import (
 
 	journalpb "raftplay/core/pb/journalpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
-	"raftplay/internal/text/usertext"
 )
 
 // findChanges finds the events that need no other record to be understood.
-func (s *Story) findChanges(timeline []*item) {
+func (s *History) findChanges(timeline []*item) {
 	// Every member records a change of its region.
 	type epoch struct{ regionID, confVer, version uint64 }
 	seen := map[epoch]bool{}
@@ -44,7 +44,7 @@ func (s *Story) findChanges(timeline []*item) {
 	}
 }
 
-func (s *Story) addGap(it *item, text string) {
+func (s *History) addGap(it *item, text string) {
 	in := s.addIncident(it, it.at)
 	in.addLine(it.at, say(text))
 	in.addEvent(Event{Micros: it.at, Kind: KindGap, Sentence: say(text), StoreID: it.store})
@@ -52,7 +52,7 @@ func (s *Story) addGap(it *item, text string) {
 
 // addHealth returns the incident of the store's problem, or nil if it is well. One problem that turns
 // into another stays one incident.
-func (s *Story) addHealth(it *item, in *incident) *incident {
+func (s *History) addHealth(it *item, in *incident) *incident {
 	e := Event{Micros: it.at, Kind: KindHealth, StoreID: it.store}
 	e.Text = fmt.Sprintf("S%d reported a problem: %s", it.store, it.GetText())
 	switch {
@@ -91,12 +91,12 @@ func (in *incident) addChange(e Event) {
 	in.addEvent(e)
 }
 
-func (s *Story) addRegionChange(it *item) {
+func (s *History) addRegionChange(it *item) {
 	id := it.GetRegionId()
 	if it.is(journalpb.RecordKind_RECORD_KIND_SPLIT) {
 		in := s.chain(chainOfSplits, it)
 		s.splits[it.GetNewRegionId()] = in
-		key := usertext.Quote(it.GetRegion().GetEndKey())
+		key := raftcmdpb.Quote(it.GetRegion().GetEndKey())
 		text := fmt.Sprintf("Region %d was split at %s, where the new region %d begins", id, key, it.GetNewRegionId())
 		in.addChange(Event{Micros: it.at, Kind: KindSplit, Sentence: say(text), RegionID: id})
 		return
@@ -118,7 +118,7 @@ func (s *Story) addRegionChange(it *item) {
 const catchUpMicrosMax = 60 * second
 
 // incidentOfMembers returns the incident for a membership change.
-func (s *Story) incidentOfMembers(it *item) *incident {
+func (s *History) incidentOfMembers(it *item) *incident {
 	in := s.chains[chainOfMoves]
 	swapsVoters := it.GetRegion().GetJoint()
 	if in != nil && swapsVoters && in.regions[it.GetRegionId()] && it.at-in.to <= catchUpMicrosMax {
@@ -141,7 +141,7 @@ func roleOn(r *metapb.Region, storeID uint64) metapb.PeerRole {
 	}
 }
 
-func (s *Story) addSnapshot(it *item) {
+func (s *History) addSnapshot(it *item) {
 	e := Event{Micros: it.at, Kind: KindSnapshot, RegionID: it.GetRegionId(), StoreID: it.store, OtherStore: it.GetOtherStore()}
 	if it.is(journalpb.RecordKind_RECORD_KIND_SNAPSHOT_DONE) {
 		e.Text = fmt.Sprintf("S%d sent S%d a snapshot of region %d", it.store, e.OtherStore, e.RegionID)

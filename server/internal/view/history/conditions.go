@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"cmp"
@@ -63,7 +63,7 @@ func (c *conditionChanges) addSpan(storeID uint64, during span, change func(of *
 }
 
 // findConditions returns them in the order of their times, beginning at 0.
-func (s *Story) findConditions() []conditions {
+func (s *History) findConditions() []conditions {
 	var changes conditionChanges
 	for _, o := range s.outages {
 		changes.addSpan(o.store, o.down, func(of *storeCondition, by int) { of.down += by })
@@ -111,7 +111,7 @@ func (s *Story) findConditions() []conditions {
 }
 
 // addTimeSinceRefusal marks the time since a store last refused the reader's connection, in which it may have restarted.
-func (s *Story) addTimeSinceRefusal(changes *conditionChanges, storeID uint64, c *coverage) {
+func (s *History) addTimeSinceRefusal(changes *conditionChanges, storeID uint64, c *coverage) {
 	unchecked := span{c.own.LastRefusalMicros - cachedErrorMicrosMax, forever}
 	changes.addSpan(storeID, unchecked, func(of *storeCondition, by int) { of.mayBeBack = by > 0 })
 	for _, l := range s.lossesOf[storeID] {
@@ -124,7 +124,7 @@ func (s *Story) addTimeSinceRefusal(changes *conditionChanges, storeID uint64, c
 }
 
 // addUnseen adds the time just after the end of a store's journal.
-func (s *Story) addUnseen(changes *conditionChanges, storeID uint64, c *coverage) {
+func (s *History) addUnseen(changes *conditionChanges, storeID uint64, c *coverage) {
 	unseen := s.doubtAfter(c.covered[len(c.covered)-1].to, linkTimeoutMicros)
 	isExplained := slices.ContainsFunc(s.outagesOf[storeID], func(o *outage) bool { return o.to > unseen.from })
 	changes.addSpan(storeID, unseen, func(of *storeCondition, by int) {
@@ -159,7 +159,7 @@ func (o *outage) possible() span {
 }
 
 // addSilences adds each one up to the next message, whether or not it is told as a fault.
-func (s *Story) addSilences(changes *conditionChanges) {
+func (s *History) addSilences(changes *conditionChanges) {
 	silences := map[channel]*item{}
 	add := func(on channel, until int64) {
 		changes.addSpan(on.start.of.StoreID, span{silences[on].since(), until}, func(of *storeCondition, by int) {
@@ -203,7 +203,7 @@ func withStore(storeIDs []uint64, storeID uint64, isAdded bool) []uint64 {
 
 // stepDownMicrosMax returns how long a leader can last if a silence has taken its majority. That is two
 // election timeouts, and noticing the silence has taken one, unless its observer was suspended.
-func (s *Story) stepDownMicrosMax(silence *item) int64 {
+func (s *History) stepDownMicrosMax(silence *item) int64 {
 	noticing := span{silence.since(), silence.at}
 	if slices.ContainsFunc(s.outagesOf[silence.store], func(o *outage) bool { return o.overlaps(noticing) }) {
 		return linkTimeoutMicros
@@ -212,7 +212,7 @@ func (s *Story) stepDownMicrosMax(silence *item) int64 {
 }
 
 // doubtAfter returns the span of a doubt that passes by itself. While it lasts, it ends with forever.
-func (s *Story) doubtAfter(from, lengthMicros int64) span {
+func (s *History) doubtAfter(from, lengthMicros int64) span {
 	if from > s.now-lengthMicros {
 		return span{from, forever}
 	}
@@ -220,7 +220,7 @@ func (s *Story) doubtAfter(from, lengthMicros int64) span {
 }
 
 // holdsUntil returns up to when the last records of a start describe its store.
-func (s *Story) holdsUntil(part *start) int64 {
+func (s *History) holdsUntil(part *start) int64 {
 	if c := s.coverageOf(part.of.StoreID); c.isCurrent(part) && s.isUpToDate(c) {
 		return forever
 	}

@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"cmp"
@@ -81,7 +81,7 @@ type replica struct {
 
 // contactReader goes through the records of all stores.
 type contactReader struct {
-	s      *Story
+	s      *History
 	losses []*loss
 	// links has the losses of each link, and silences the silence that has not ended.
 	links     map[channel][]*loss
@@ -99,7 +99,7 @@ type contactReader struct {
 }
 
 // findLosses returns them by their beginnings. It also finds the times at which stores have returned.
-func (s *Story) findLosses(timeline []*item) []*loss {
+func (s *History) findLosses(timeline []*item) []*loss {
 	r := &contactReader{
 		s: s, links: map[channel][]*loss{}, silences: map[channel]*loss{}, hasWorked: map[channel]bool{},
 		expects: map[channel]int{}, expected: map[replica][]uint64{}, leads: map[replica]bool{},
@@ -338,7 +338,7 @@ func (r *contactReader) fallsSilent(on channel, during span) bool {
 }
 
 // lossesNear returns the losses of a store that may have been noticed during a time, or have begun then.
-func (s *Story) lossesNear(storeID uint64, during span) []*loss {
+func (s *History) lossesNear(storeID uint64, during span) []*loss {
 	all := s.lossesOf[storeID]
 	first := sort.Search(len(all), func(i int) bool { return all[i].from >= during.from-s.noticeDelayMax })
 	end := sort.Search(len(all), func(i int) bool { return all[i].from > during.to })

@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"fmt"
@@ -30,14 +30,14 @@ type coverage struct {
 	isNew bool
 }
 
-func (s *Story) coverageOf(storeID uint64) *coverage {
+func (s *History) coverageOf(storeID uint64) *coverage {
 	if c := s.coverages[storeID]; c != nil {
 		return c
 	}
 	return &coverage{observedFrom: forever}
 }
 
-func (s *Story) addCoverage(of *journal.Copy, starts []*start) {
+func (s *History) addCoverage(of *journal.Copy, starts []*start) {
 	c := s.coverageOf(of.StoreID)
 	s.coverages[of.StoreID] = c
 	for _, part := range starts {
@@ -93,12 +93,12 @@ func (c *coverage) isRead() bool { return c.own != nil && c.own.Problem == "" }
 // isRefused reports whether the store's address has refused the reader since it last answered.
 func (c *coverage) isRefused() bool { return c.own != nil && c.own.FirstRefusalMicros != 0 }
 
-func (s *Story) isUpToDate(c *coverage) bool {
+func (s *History) isUpToDate(c *coverage) bool {
 	return c.isRead() && s.now-c.own.ReadMicros <= overdueMicros
 }
 
 // knownUntil returns the last time at which a start is known to have run.
-func (s *Story) knownUntil(part *start) int64 {
+func (s *History) knownUntil(part *start) int64 {
 	if starts := s.coverageOf(part.of.StoreID).starts; len(starts) > 0 && part == starts[len(starts)-1] {
 		return max(part.end(), part.of.ReadMicros)
 	}
@@ -111,7 +111,7 @@ func (c *coverage) trustedFrom() int64 {
 }
 
 // trustedSpans returns the times for which the lack of a record proves something.
-func (s *Story) trustedSpans(c *coverage) []span {
+func (s *History) trustedSpans(c *coverage) []span {
 	spans := slices.Clone(c.covered)
 	for i := range spans {
 		spans[i].from = max(spans[i].from, c.trustedFrom())
@@ -123,7 +123,7 @@ func (s *Story) trustedSpans(c *coverage) []span {
 }
 
 // lacksRecordsAfter reports whether a journal has lost or only counted some records since a time.
-func (s *Story) lacksRecordsAfter(at int64) bool {
+func (s *History) lacksRecordsAfter(at int64) bool {
 	for _, c := range s.coverages {
 		if c.wholeFrom > at {
 			return true
@@ -132,13 +132,13 @@ func (s *Story) lacksRecordsAfter(at int64) bool {
 	return false
 }
 
-func (s *Story) hasJournals() bool {
+func (s *History) hasJournals() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(s.coverages)), func(c *coverage) bool { return len(c.starts) > 0 })
 }
 
 // knowsDowntimes reports whether the journals would show any downtime during a fault of some stores.
 // That takes the journals of all other members: a store that was away has not seen them fail.
-func (s *Story) knowsDowntimes(during span, faulty []uint64) bool {
+func (s *History) knowsDowntimes(during span, faulty []uint64) bool {
 	for id, c := range s.coverages {
 		if during.from < max(c.trustedFrom(), c.keptFrom[journal.OfVotes]) {
 			return false
@@ -152,7 +152,7 @@ func (s *Story) knowsDowntimes(during span, faulty []uint64) bool {
 }
 
 // Offset returns what to add to the times that a store has recorded in one of its starts.
-func (s *Story) Offset(storeID, incarnation uint64) int64 {
+func (s *History) Offset(storeID, incarnation uint64) int64 {
 	for _, part := range slices.Backward(s.coverageOf(storeID).starts) {
 		if part.incarnation == incarnation {
 			return part.offset
@@ -162,7 +162,7 @@ func (s *Story) Offset(storeID, incarnation uint64) int64 {
 }
 
 // Uncounted returns a function that reports whether a store that holds a region may have run at a time, without its journal having that time.
-func (s *Story) Uncounted() func(micros int64) bool {
+func (s *History) Uncounted() func(micros int64) bool {
 	members := map[uint64]bool{}
 	for _, id := range s.regionIDs {
 		for _, peer := range s.regionAt(id, s.now).GetPeers() {
@@ -183,7 +183,7 @@ func (s *Story) Uncounted() func(micros int64) bool {
 }
 
 // writeNotes says whose journal is missing, and how far back the others reach.
-func (s *Story) writeNotes() {
+func (s *History) writeNotes() {
 	var keptFrom int64
 	unread := map[string][]uint64{}
 	for _, id := range slices.Sorted(maps.Keys(s.coverages)) {
@@ -209,7 +209,7 @@ func (s *Story) writeNotes() {
 	}
 }
 
-func (s *Story) describeUnread(storeIDs []uint64, problem string) Sentence {
+func (s *History) describeUnread(storeIDs []uint64, problem string) Sentence {
 	if len(storeIDs) > 1 {
 		return say(fmt.Sprintf("The journals of %s cannot be read at present: %s", listStores(storeIDs), problem))
 	}
@@ -221,7 +221,7 @@ func (s *Story) describeUnread(storeIDs []uint64, problem string) Sentence {
 	return sayAt(end, fmt.Sprintf("The journal of S%d cannot be read from %s on: %s", storeIDs[0], timeValue(end), problem))
 }
 
-func (s *Story) noteObserved() {
+func (s *History) noteObserved() {
 	var ids []uint64
 	var since int64
 	for _, id := range slices.Sorted(maps.Keys(s.coverages)) {

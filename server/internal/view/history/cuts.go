@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"cmp"
@@ -34,7 +34,7 @@ func (g *cutGroup) isRestored() bool {
 func (l *loss) pair() [2]uint64 { return [2]uint64{min(l.observer, l.other), max(l.observer, l.other)} }
 
 // tellCuts makes one incident of the cuts that begin together.
-func (s *Story) tellCuts() {
+func (s *History) tellCuts() {
 	slices.SortStableFunc(s.cuts, func(a, b *loss) int { return cmp.Compare(a.from, b.from) })
 	var groups []*cutGroup
 	for _, l := range s.cuts {
@@ -51,7 +51,7 @@ func (s *Story) tellCuts() {
 	}
 }
 
-func (s *Story) tellCut(g *cutGroup) {
+func (s *History) tellCut(g *cutGroup) {
 	in := s.addFault(g.losses[0].begin, g.span)
 	in.isCut = true
 	others := map[uint64][]uint64{}
@@ -81,7 +81,7 @@ func (s *Story) tellCut(g *cutGroup) {
 	s.tellEndOfCut(in, g)
 }
 
-func (s *Story) tellEndOfCut(in *incident, g *cutGroup) {
+func (s *History) tellEndOfCut(in *incident, g *cutGroup) {
 	open := slices.DeleteFunc(slices.Clone(g.losses), func(l *loss) bool { return !l.isOpen })
 	isNeeded := func(l *loss) bool { return !s.isRetired(l.observer) && !s.isRetired(l.other) }
 	switch {

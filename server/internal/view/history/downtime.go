@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"cmp"
@@ -93,7 +93,7 @@ type regionState struct {
 }
 
 // findDowntimes finds those of each region. What a reader has observed itself is too sparse for that.
-func (s *Story) findDowntimes() {
+func (s *History) findDowntimes() {
 	if !s.hasJournals() {
 		return
 	}
@@ -108,7 +108,7 @@ func (s *Story) findDowntimes() {
 	}
 }
 
-func (s *Story) findDowntimesOf(regionID uint64, changes []conditions) (found, refusals downtimeList) {
+func (s *History) findDowntimesOf(regionID uint64, changes []conditions) (found, refusals downtimeList) {
 	items, at := s.ofRegions[regionID], s.layout.bornAt[regionID]
 	r := regionState{leftAt: map[uint64]int64{}, followedAt: map[uint64]int64{}}
 	r.setMembers(s.regionAt(regionID, at))
@@ -324,7 +324,7 @@ func (r *regionState) hasQuorum(counts func(storeID uint64) bool) bool {
 
 // findBlackouts returns the downtimes of the whole cluster. Each belongs to the incident that has
 // stopped the last region.
-func (s *Story) findBlackouts(downtimes []*downtime) []*downtime {
+func (s *History) findBlackouts(downtimes []*downtime) []*downtime {
 	type change struct {
 		at                int64
 		possible, certain int

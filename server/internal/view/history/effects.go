@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"cmp"
@@ -18,7 +18,7 @@ const (
 )
 
 // findCauses gives the downtimes to the faults with which they begin.
-func (s *Story) findCauses() {
+func (s *History) findCauses() {
 	for _, downtimes := range s.downtimes {
 		for _, d := range downtimes {
 			d.of = s.causeOfDowntime(d)
@@ -27,7 +27,7 @@ func (s *Story) findCauses() {
 }
 
 // causeOfDowntime returns an outage of the leader, or else the member's fault that begins nearest, or nil.
-func (s *Story) causeOfDowntime(d *downtime) (cause *incident) {
+func (s *History) causeOfDowntime(d *downtime) (cause *incident) {
 	beginning := span{d.from + 1, min(d.from+causeMicrosMax, d.to)}
 	for _, o := range s.outagesOf[d.leader] {
 		if o.of != nil && o.kind != started && o.overlaps(beginning) {
@@ -46,7 +46,7 @@ func (s *Story) causeOfDowntime(d *downtime) (cause *incident) {
 }
 
 // downtimeAt returns the downtime that a region had at a time, or nil.
-func (s *Story) downtimeAt(regionID uint64, at int64) *downtime {
+func (s *History) downtimeAt(regionID uint64, at int64) *downtime {
 	all := s.downtimes[regionID]
 	if i := sort.Search(len(all), func(i int) bool { return all[i].to >= at }); i < len(all) && all[i].has(at) {
 		return all[i]
@@ -55,14 +55,14 @@ func (s *Story) downtimeAt(regionID uint64, at int64) *downtime {
 }
 
 // claimDowntime gives a downtime without a known cause to the incident of the first event within it.
-func (s *Story) claimDowntime(regionID uint64, at int64, in *incident) {
+func (s *History) claimDowntime(regionID uint64, at int64, in *incident) {
 	if d := s.downtimeAt(regionID, at); d != nil && d.of == nil {
 		d.of = in
 	}
 }
 
 // tellDowntimes adds them to their incidents.
-func (s *Story) tellDowntimes() {
+func (s *History) tellDowntimes() {
 	var all []*downtime
 	for _, id := range s.regionIDs {
 		all = append(all, s.downtimes[id]...)
@@ -90,7 +90,7 @@ func (s *Story) tellDowntimes() {
 	}
 }
 
-func (s *Story) tellDowntime(d *downtime) {
+func (s *History) tellDowntime(d *downtime) {
 	in, lasted := d.of, d.lengthAt(s.now)
 	if s.phaseOf(d) != untold {
 		in.downtimes = append(in.downtimes, d)
@@ -143,7 +143,7 @@ const (
 	untold
 )
 
-func (s *Story) phaseOf(d *downtime) phase {
+func (s *History) phaseOf(d *downtime) phase {
 	lasted := d.lengthAt(s.now)
 	isProven := lasted.least >= downtimeMicrosMin
 	switch {
@@ -160,7 +160,7 @@ func (s *Story) phaseOf(d *downtime) phase {
 }
 
 // describeEffects returns the sentences with which an entry begins or, with a region, its replay.
-func (s *Story) describeEffects(in *incident, regionID uint64) (effects []Sentence) {
+func (s *History) describeEffects(in *incident, regionID uint64) (effects []Sentence) {
 	var blackouts, ofRegions [untold][]*downtime
 	for _, d := range in.downtimes {
 		if p := s.phaseOf(d); d.regionID == 0 {
@@ -182,7 +182,7 @@ func (s *Story) describeEffects(in *incident, regionID uint64) (effects []Senten
 
 // outlasting returns the downtimes of the regions that have lost clearly more time than the whole
 // cluster. Regions never get their leaders all at once, which is not worth a sentence.
-func (s *Story) outlasting(downtimes, blackouts []*downtime) []*downtime {
+func (s *History) outlasting(downtimes, blackouts []*downtime) []*downtime {
 	sums := s.sumLengths(slices.Concat(downtimes, blackouts))
 	return slices.DeleteFunc(downtimes, func(d *downtime) bool {
 		return len(blackouts) > 0 && sums[d.regionID].most-sums[0].most <= aboutMicrosMax
@@ -190,7 +190,7 @@ func (s *Story) outlasting(downtimes, blackouts []*downtime) []*downtime {
 }
 
 // sumLengths adds up the downtimes of each region.
-func (s *Story) sumLengths(downtimes []*downtime) map[uint64]length {
+func (s *History) sumLengths(downtimes []*downtime) map[uint64]length {
 	sums := map[uint64]length{}
 	for _, d := range downtimes {
 		sums[d.regionID] = sums[d.regionID].plus(d.lengthAt(s.now))
@@ -208,7 +208,7 @@ type cost struct {
 	howLong string
 }
 
-func (s *Story) costOf(downtimes []*downtime) cost {
+func (s *History) costOf(downtimes []*downtime) cost {
 	sums := s.sumLengths(downtimes)
 	last := slices.MaxFunc(downtimes, func(a, b *downtime) int { return cmp.Compare(a.from, b.from) })
 	c := cost{count: len(sums)}
@@ -224,7 +224,7 @@ func (s *Story) costOf(downtimes []*downtime) cost {
 }
 
 // describeDowntimes describes some of one phase, which are all of the cluster, or all of regions.
-func (s *Story) describeDowntimes(downtimes []*downtime, p phase) Sentence {
+func (s *History) describeDowntimes(downtimes []*downtime, p phase) Sentence {
 	c := s.costOf(downtimes)
 	if downtimes[0].regionID != 0 {
 		return describeLeaderless(p, c)

@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"cmp"
@@ -70,7 +70,7 @@ func (c *campaign) attempts() uint64 {
 
 // regionReader goes through the records of one region.
 type regionReader struct {
-	s     *Story
+	s     *History
 	items []*item
 	trouble
 	byTerm map[uint64]*election
@@ -88,7 +88,7 @@ type finding struct {
 }
 
 // findElections tells those of all regions in the order of their times, so that those which happen together are one entry.
-func (s *Story) findElections() {
+func (s *History) findElections() {
 	var found []finding
 	for _, id := range s.regionIDs {
 		if !s.isWanted(id) {
@@ -262,7 +262,7 @@ func (r *regionReader) finish() {
 // causeOf returns the fault that is the likeliest reason for something in a region at a time, or nil. That is the cause of its downtime, or
 // the first outage which the leader cannot have survived. Otherwise it is the leader's last fault before the trouble began or, if it had
 // none and any member's will do, the last one of those.
-func (s *Story) causeOf(regionID uint64, at int64, since trouble, anyMember bool) (cause *incident) {
+func (s *History) causeOf(regionID uint64, at int64, since trouble, anyMember bool) (cause *incident) {
 	if d := s.downtimeAt(regionID, at); d != nil && d.of != nil {
 		return d.of
 	}
@@ -297,7 +297,7 @@ func (s *Story) causeOf(regionID uint64, at int64, since trouble, anyMember bool
 }
 
 // faultsUntil returns the latest faults that may have begun by a time.
-func (s *Story) faultsUntil(at int64) []*incident {
+func (s *History) faultsUntil(at int64) []*incident {
 	end, _ := slices.BinarySearchFunc(s.faults, at+1, func(in *incident, at int64) int { return cmp.Compare(in.faultFrom, at) })
 	return s.faults[max(0, end-faultsSearchedMax):end]
 }
@@ -311,7 +311,7 @@ func (in *incident) endsLeadershipBy(at int64) bool {
 }
 
 // transferIncident returns the stop or the problem for which a store hands over, or else the incident of the transfers at that time.
-func (s *Story) transferIncident(it *item) *incident {
+func (s *History) transferIncident(it *item) *incident {
 	if reason := it.GetText(); reason != "" && reason != journal.TransferAsked {
 		for _, in := range slices.Backward(s.faults) {
 			if in.faultFrom <= it.at && it.at <= in.faultTo && slices.Contains(in.stores, it.store) {
@@ -325,7 +325,7 @@ func (s *Story) transferIncident(it *item) *incident {
 	return s.chain(chainOfTransfers, it)
 }
 
-func (s *Story) addElection(e *election) {
+func (s *History) addElection(e *election) {
 	at := e.first.at
 	switch {
 	case e.isFirstSight:
@@ -367,13 +367,13 @@ func (e *election) describe() string {
 		e.store, e.regionID, e.term, listStores(e.voters), listStores(e.refusers))
 }
 
-func (s *Story) addFailedTransfer(it *item) {
+func (s *History) addFailedTransfer(it *item) {
 	text := fmt.Sprintf("S%d began to hand the leadership of region %d to S%d, which is not known to have taken over", it.store, it.GetRegionId(), it.GetOtherStore())
 	failed := Event{Micros: it.at, Kind: KindTransfer, Sentence: say(text), RegionID: it.GetRegionId(), StoreID: it.store, OtherStore: it.GetOtherStore()}
 	s.transferIncident(it).addChange(failed)
 }
 
-func (s *Story) addStepDown(it *item, since trouble) {
+func (s *History) addStepDown(it *item, since trouble) {
 	in := s.causeOf(it.GetRegionId(), it.at, since, true)
 	if in == nil {
 		in = s.chain(chainOfStepDowns, it)
@@ -385,7 +385,7 @@ func (s *Story) addStepDown(it *item, since trouble) {
 	in.addEvent(Event{Micros: it.at, Kind: KindStepDown, Sentence: say(text), RegionID: it.GetRegionId(), StoreID: it.store, Term: it.GetTerm()})
 }
 
-func (s *Story) addCampaign(c *campaign) {
+func (s *History) addCampaign(c *campaign) {
 	it := c.first
 	in := s.causeOf(it.GetRegionId(), it.at, c.trouble, true)
 	if in == nil {

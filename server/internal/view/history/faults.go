@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"cmp"
@@ -30,7 +30,7 @@ const (
 )
 
 // findFaults finds the outages, and the cuts between stores that were both running.
-func (s *Story) findFaults(timeline []*item) {
+func (s *History) findFaults(timeline []*item) {
 	losses := s.findLosses(timeline)
 	s.findOwnOutages()
 	for queue := slices.Clone(losses); len(queue) > 0; {
@@ -58,7 +58,7 @@ func (s *Story) findFaults(timeline []*item) {
 }
 
 // explanation returns an outage of either store that is the reason why a loss has begun, or nil.
-func (s *Story) explanation(l *loss) *outage {
+func (s *History) explanation(l *loss) *outage {
 	endsAfter := l.from - noticeMicros
 	if l.after != nil {
 		endsAfter = l.from
@@ -74,7 +74,7 @@ func (s *Story) explanation(l *loss) *outage {
 }
 
 // explain puts a loss down to an outage. If the loss has outlasted that, it returns the rest.
-func (s *Story) explain(l *loss, o *outage) *loss {
+func (s *History) explain(l *loss, o *outage) *loss {
 	if o.store == l.other {
 		o.losses = append(o.losses, l)
 	}
@@ -92,7 +92,7 @@ func (s *Story) explain(l *loss, o *outage) *loss {
 
 // judge decides about a loss that no known outage explains. It adds a cut if the other store ran, and
 // otherwise returns a new outage.
-func (s *Story) judge(l *loss) *outage {
+func (s *History) judge(l *loss) *outage {
 	if l.hasEnded && l.to-l.from < lossMicrosMin {
 		return nil
 	}
@@ -113,7 +113,7 @@ func (s *Story) judge(l *loss) *outage {
 }
 
 // evidenceOn returns what is known about a store since it was missed, and whether that is all.
-func (s *Story) evidenceOn(l *loss) (seen evidence.Evidence, isComplete bool) {
+func (s *History) evidenceOn(l *loss) (seen evidence.Evidence, isComplete bool) {
 	other, since := s.coverageOf(l.other), l.noticedAt+noticeMicros
 	if l.hasEnded {
 		// An outage that began only just before the end, or after it, is not the cause.
@@ -139,14 +139,14 @@ func (s *Story) evidenceOn(l *loss) (seen evidence.Evidence, isComplete bool) {
 
 // isMissedByReaderAndStore reports whether both have lost the store of a loss at the same moment. One
 // broken link does not explain that, so there is no need to wait for other witnesses.
-func (s *Story) isMissedByReaderAndStore(l *loss) bool {
+func (s *History) isMissedByReaderAndStore(l *loss) bool {
 	return slices.ContainsFunc(s.lossesOf[l.other], func(other *loss) bool {
 		return (other.observer == 0) != (l.observer == 0) && distance(other.from, l.from) <= sameMomentMicros
 	})
 }
 
 // isReached reports whether a third store has stayed connected to the one that is missed.
-func (s *Story) isReached(l *loss) (isReached, isKnown bool) {
+func (s *History) isReached(l *loss) (isReached, isKnown bool) {
 	timeout := span{l.from, l.from + linkTimeoutMicros}
 	isKnown = true
 	for id, witness := range s.coverages {
@@ -170,7 +170,7 @@ func (s *Story) isReached(l *loss) (isReached, isKnown bool) {
 	return false, isKnown
 }
 
-func (s *Story) addSilentOutage(l *loss) *outage {
+func (s *History) addSilentOutage(l *loss) *outage {
 	o := &outage{store: l.other, kind: silent, anchor: l.begin, latest: l.from}
 	o.span = span{l.from, firstAfter(s.returns[l.other], l.noticedAt)}
 	if away := l.after; away != nil && away.store == l.observer {
@@ -193,7 +193,7 @@ func (s *Story) addSilentOutage(l *loss) *outage {
 }
 
 // weighOutage finds when a store is known not to have run, now that all its losses are known.
-func (s *Story) weighOutage(o *outage) {
+func (s *History) weighOutage(o *outage) {
 	if o.kind == crashed {
 		return // Its witnesses have settled that.
 	}

@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"cmp"
@@ -20,7 +20,7 @@ type period struct {
 }
 
 // addPeriod adds its events to two incidents, which are nil if it is not told.
-func (s *Story) addPeriod(p period, ofBegin, ofEnd *incident) {
+func (s *History) addPeriod(p period, ofBegin, ofEnd *incident) {
 	p.isTold = ofBegin != nil
 	p.to = max(p.to, p.from)
 	p.provenTo = cmp.Or(p.provenTo, p.to)
@@ -41,7 +41,7 @@ var periodKinds = []Kind{KindDown, KindBack, KindLinkLost, KindLinkBack, KindUna
 // sameEventMicros is how far the time of an event may move when another journal adds to it.
 const sameEventMicros = 2 * second
 
-// Follower finds the new events in each version of a story. What has begun is ended exactly once,
+// Follower finds the new events in each version of a history. What has begun is ended exactly once,
 // however a later version tells it. The zero value has seen nothing.
 type Follower struct {
 	// times has those of the single events that it has returned, and periods the periods, ascending.
@@ -50,7 +50,7 @@ type Follower struct {
 	version int
 }
 
-// subject is what stays the same when the story learns more about an event.
+// subject is what stays the same when the history learns more about an event.
 type subject struct {
 	kind                              Kind
 	regionID, store, otherStore, term uint64
@@ -63,7 +63,7 @@ func (e *Event) subject() subject {
 type followedPeriod struct {
 	span
 	hasEnded bool
-	// version is that of the last story that had it.
+	// version is that of the last history that had it.
 	version int
 }
 
@@ -85,7 +85,7 @@ func (n *news) take(e Event) (isTaken bool) {
 }
 
 // Next returns the new events up to a time, oldest first, and whether there are later ones.
-func (f *Follower) Next(s *Story, untilMicros int64) (events []Event, hasMore bool) {
+func (f *Follower) Next(s *History, untilMicros int64) (events []Event, hasMore bool) {
 	if f.version == 0 {
 		f.times, f.periods = map[subject][]int64{}, map[subject][]*followedPeriod{}
 	}
@@ -102,9 +102,9 @@ func (f *Follower) Next(s *Story, untilMicros int64) (events []Event, hasMore bo
 
 func compareEvents(a, b Event) int { return cmp.Compare(a.Micros, b.Micros) }
 
-// followEvents lets each known event stand for only one of the story, so that one which repeats
+// followEvents lets each known event stand for only one of the history, so that one which repeats
 // quickly is still new.
-func (f *Follower) followEvents(s *Story, n *news) {
+func (f *Follower) followEvents(s *History, n *news) {
 	var all []Event
 	for _, entry := range s.Entries {
 		all = append(all, entry.Events...)
@@ -178,7 +178,7 @@ func (f *Follower) match(known []*followedPeriod, during span) *followedPeriod {
 }
 
 // unmatchedSince returns the periods that last until a time or longer, and that stand for none of the
-// present story yet. The newest comes first.
+// present history yet. The newest comes first.
 func (f *Follower) unmatchedSince(known []*followedPeriod, since int64) (found []*followedPeriod) {
 	for _, p := range slices.Backward(known) {
 		if p.to < since {
@@ -191,11 +191,11 @@ func (f *Follower) unmatchedSince(known []*followedPeriod, since int64) (found [
 	return found
 }
 
-// endWithdrawn ends the periods that a story no longer has, such as the silence of a store whose
+// endWithdrawn ends the periods that a history no longer has, such as the silence of a store whose
 // journal shows that it was only cut off.
 //
 //raftplay:untranslated
-func (f *Follower) endWithdrawn(s *Story, n *news) {
+func (f *Follower) endWithdrawn(s *History, n *news) {
 	for of, all := range f.periods {
 		last := all[len(all)-1]
 		if last.hasEnded || last.version == f.version {

@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"fmt"
@@ -12,7 +12,7 @@ import (
 // so that is no downtime, but it is measured like one.
 
 // addFullDisks adds the times for which each store's journal says that its disk was full.
-func (s *Story) addFullDisks(changes *conditionChanges) {
+func (s *History) addFullDisks(changes *conditionChanges) {
 	newest := map[*start]*item{}
 	add := func(it *item, until int64) {
 		if it == nil {
@@ -55,7 +55,7 @@ func (r *regionState) fullVoter() (last *item) {
 }
 
 // tellRefusals adds those of a region to the incidents that have taken its last majority with room.
-func (s *Story) tellRefusals(refusals []*downtime) {
+func (s *History) tellRefusals(refusals []*downtime) {
 	for _, d := range refusals {
 		in := s.unwell[d.anchor]
 		for _, id := range storesOf(d.members) {
@@ -80,7 +80,7 @@ func (s *Story) tellRefusals(refusals []*downtime) {
 }
 
 // gotRoomAt reports whether a store has recorded at exactly a time that its disk has room.
-func (s *Story) gotRoomAt(at int64) bool {
+func (s *History) gotRoomAt(at int64) bool {
 	then := s.ofStores[firstFrom(s.ofStores, at):firstFrom(s.ofStores, at+1)]
 	return slices.ContainsFunc(then, func(it *item) bool {
 		_, hasRoom := evidence.RoomIn(it.store, it.GetText())
@@ -89,7 +89,7 @@ func (s *Story) gotRoomAt(at int64) bool {
 }
 
 // describeRefusals returns a sentence about those of an incident that last, and one about the others.
-func (s *Story) describeRefusals(in *incident, regionID uint64) (all []Sentence) {
+func (s *History) describeRefusals(in *incident, regionID uint64) (all []Sentence) {
 	var lasting, ended []*downtime
 	for _, d := range inRegion(in.refusals, regionID, func(d *downtime) uint64 { return d.regionID }) {
 		if d.to == forever {

@@ -1,5 +1,5 @@
-// Package story builds a cluster's history from the journals of its stores, for the page and for `raftplay ctl events`. It is a pure function of
-// the copies that a reader has, and says nothing that they do not. The schema and the page's code call this history the past. A ballot is any
+// Package history builds a cluster's history from the journals of its stores, for the page and for `raftplay ctl events`. It is a pure function of
+// the copies that a reader has, and says nothing that they do not. The schema calls the history Past. A ballot is any
 // message of an election.
 //
 //	timeline.go            the records of all journals on one clock, causes first
@@ -22,12 +22,12 @@
 //	changes.go             membership changes, splits, snapshots, health, and gaps
 //	moves.go               replacements and balances
 //	repeats.go             faults that repeat, and rolling restarts
-//	follow.go              the new events in each version of a story
+//	follow.go              the new events in each version of a history
 //	incident.go            the events that belong together, and their sentences
-//	past.go                the messages for viewers
+//	messages.go            the messages for viewers
 //	replay.go              an incident as a recording: its first state, its outages and its cuts
 //	replay_records.go      the events for the records in it
-package story
+package history
 
 import (
 	"cmp"
@@ -41,11 +41,11 @@ import (
 
 const second = int64(time.Second / time.Microsecond)
 
-// Story never changes, so it is safe for concurrent use.
-type Story struct {
+// History never changes, so it is safe for concurrent use.
+type History struct {
 	// Entries are in the order of their times.
 	Entries []*Entry
-	// Notes say what limits the story.
+	// Notes say what limits the history.
 	Notes []Sentence
 	// IsProvisional says that it may change within seconds, even without new records.
 	IsProvisional bool
@@ -164,8 +164,8 @@ const (
 )
 
 // Tell builds the history as of a time of day, in microseconds since 1970. With a region, it leaves out what is only about others.
-func Tell(copies []journal.Copy, regionID uint64, nowMicros int64) *Story {
-	s := &Story{
+func Tell(copies []journal.Copy, regionID uint64, nowMicros int64) *History {
+	s := &History{
 		now: nowMicros, coverages: map[uint64]*coverage{}, ofRegions: map[uint64][]*item{}, returns: map[uint64][]int64{},
 		elections: map[uint64][]*election{}, byID: map[uint64]*incident{}, chains: map[chainKind]*incident{}, splits: map[uint64]*incident{},
 		outagesOf: map[uint64][]*outage{}, lostMajority: map[*item]bool{},
@@ -205,7 +205,7 @@ func Tell(copies []journal.Copy, regionID uint64, nowMicros int64) *Story {
 	return s
 }
 
-func (s *Story) sort(it *item) {
+func (s *History) sort(it *item) {
 	id := it.GetRegionId()
 	if id == 0 {
 		s.ofStores = append(s.ofStores, it)
@@ -218,9 +218,11 @@ func (s *Story) sort(it *item) {
 }
 
 // HasRegion reports whether any journal has an event of a region.
-func (s *Story) HasRegion(regionID uint64) bool { return s.ofRegions[regionID] != nil }
+func (s *History) HasRegion(regionID uint64) bool { return s.ofRegions[regionID] != nil }
 
-func (s *Story) isWanted(regionID uint64) bool { return s.onlyRegion == 0 || regionID == s.onlyRegion }
+func (s *History) isWanted(regionID uint64) bool {
+	return s.onlyRegion == 0 || regionID == s.onlyRegion
+}
 
 // firstFrom returns the index of the first item at a time or later.
 func firstFrom(items []*item, at int64) int {

@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"cmp"
@@ -112,7 +112,7 @@ func (s *script) elect(regionID, winner, voter, term uint64, at float64) {
 	s.role(voter, regionID, term, at+0.003, &journalpb.RoleChange{Role: follower, RoleBefore: follower, TermBefore: term, LeaderStore: winner})
 }
 
-func (s *script) tell(at float64, missing ...uint64) *Story {
+func (s *script) tell(at float64, missing ...uint64) *History {
 	return Tell(s.read(at, missing...), 0, micros(at))
 }
 
@@ -147,7 +147,7 @@ func spell(sentences []Sentence) (text string) {
 }
 
 // wantEntries compares all entries after the first, which is the start of the cluster.
-func wantEntries(t *testing.T, s *Story, want ...string) {
+func wantEntries(t *testing.T, s *History, want ...string) {
 	t.Helper()
 	var got []string
 	for _, e := range s.Entries[1:] {
@@ -328,7 +328,7 @@ func TestAnElectionIsNotPutDownToAFaultThatTheLeaderSurvived(t *testing.T) {
 }
 
 // wantLastElectionIn checks how the entry with the last election begins.
-func wantLastElectionIn(t *testing.T, s *Story, beginning string) {
+func wantLastElectionIn(t *testing.T, s *History, beginning string) {
 	t.Helper()
 	got := ""
 	for _, e := range s.Entries {

@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"cmp"
@@ -75,7 +75,7 @@ type line struct {
 }
 
 // addIncident adds one whose id stays the same as long as the record that it begins with is kept.
-func (s *Story) addIncident(anchor *item, at int64) *incident {
+func (s *History) addIncident(anchor *item, at int64) *incident {
 	id := hashOf(anchor.store, anchor.GetIncarnation(), anchor.GetNumber(), uint64(anchor.GetKind()))
 	for s.byID[id] != nil {
 		id = hashOf(id)
@@ -93,7 +93,7 @@ func hashOf(numbers ...uint64) uint64 {
 	return h.Sum64() | 1
 }
 
-func (s *Story) addFault(anchor *item, lasting span) *incident {
+func (s *History) addFault(anchor *item, lasting span) *incident {
 	in := s.addIncident(anchor, lasting.from)
 	in.replayFrom, in.isFault = forever, true
 	in.faultFrom, in.faultTo = lasting.from, lasting.to
@@ -118,7 +118,7 @@ const (
 const chainBreakMicros = 3 * second
 
 // chain returns the incident for an event. A second leader of a region begins another entry, so that each can be replayed by itself.
-func (s *Story) chain(kind chainKind, anchor *item) *incident {
+func (s *History) chain(kind chainKind, anchor *item) *incident {
 	in := s.chains[kind]
 	mayRepeat := kind == chainOfMoves || kind == chainOfSplits || kind == chainOfCampaigns
 	if in == nil || anchor.at-in.to > chainBreakMicros || in.regions[anchor.GetRegionId()] && !mayRepeat {
@@ -143,7 +143,7 @@ func (in *incident) addEvent(e Event) {
 const listedMax = 3
 
 // sentences returns all that an entry says about an incident or, with a region, what it says about that one.
-func (s *Story) sentences(in *incident, regionID uint64) (all []Sentence, isSummary bool) {
+func (s *History) sentences(in *incident, regionID uint64) (all []Sentence, isSummary bool) {
 	t := entryWriter{s: s, in: in, lines: slices.Clone(in.lines)}
 	t.tellChanges(inRegion(in.changes, regionID, func(e Event) uint64 { return e.RegionID }))
 	t.tellStepDowns(inRegion(in.stepDowns, regionID, (*item).GetRegionId))
@@ -173,7 +173,7 @@ func inRegion[T any](all []T, regionID uint64, regionOf func(T) uint64) []T {
 
 // entryWriter writes the sentences for the consequences of an incident.
 type entryWriter struct {
-	s         *Story
+	s         *History
 	in        *incident
 	lines     []line
 	isSummary bool
@@ -220,7 +220,7 @@ const firstRegionID = 1
 
 func compareIncidents(a, b *incident) int { return cmp.Compare(a.from, b.from) }
 
-func (s *Story) writeEntries() {
+func (s *History) writeEntries() {
 	s.incidents = slices.DeleteFunc(s.incidents, func(in *incident) bool { return in.isJoined })
 	slices.SortStableFunc(s.incidents, compareIncidents)
 	for i, in := range s.incidents {
@@ -246,7 +246,7 @@ func (s *Story) writeEntries() {
 }
 
 // mainRegion returns the region in which an incident is best replayed, or 0.
-func (s *Story) mainRegion(in *incident) uint64 {
+func (s *History) mainRegion(in *incident) uint64 {
 	if i := slices.IndexFunc(in.events, func(e Event) bool { return e.Kind == KindLeader }); i >= 0 && len(in.changes) == 0 {
 		return in.events[i].RegionID
 	}

@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"fmt"
@@ -34,8 +34,8 @@ func (s *script) stepDown(storeID, term uint64, at float64) {
 	s.role(storeID, 1, term, at, &journalpb.RoleChange{Role: follower, RoleBefore: leader, TermBefore: term})
 }
 
-// followed returns the new events of a story, such as "down 3" or "link_lost 1 3".
-func followed(f *Follower, s *Story) (lines []string) {
+// followed returns the new events of a history, such as "down 3" or "link_lost 1 3".
+func followed(f *Follower, s *History) (lines []string) {
 	events, _ := f.Next(s, s.now)
 	for _, e := range events {
 		lines = append(lines, strings.ReplaceAll(fmt.Sprint(e.Kind, " ", e.StoreID, e.OtherStore), " 0", ""))
@@ -43,7 +43,7 @@ func followed(f *Follower, s *Story) (lines []string) {
 	return lines
 }
 
-func wantFollowed(t *testing.T, f *Follower, s *Story, want ...string) {
+func wantFollowed(t *testing.T, f *Follower, s *History, want ...string) {
 	t.Helper()
 	if got := followed(f, s); !slices.Equal(got, want) {
 		t.Errorf("the new events are %q, want %q", got, want)
@@ -294,7 +294,7 @@ func TestAStoreThatOnlyTheReaderStillMissesIsBack(t *testing.T) {
 }
 
 func TestPeriodsThatTouchAreFollowedOnce(t *testing.T) {
-	s := &Story{now: micros(90)}
+	s := &History{now: micros(90)}
 	for _, during := range []span{{micros(60), micros(70)}, {micros(70), forever}} {
 		p := period{span: during, begin: Event{Micros: during.from, Kind: KindDown, StoreID: 3}}
 		if during.to != forever {
@@ -308,8 +308,8 @@ func TestPeriodsThatTouchAreFollowedOnce(t *testing.T) {
 }
 
 func TestADoubtDoesNotReopenADowntime(t *testing.T) {
-	tell := func(to int64) *Story {
-		s := &Story{now: micros(90)}
+	tell := func(to int64) *History {
+		s := &History{now: micros(90)}
 		p := period{span: span{micros(60), to}, provenTo: micros(70)}
 		p.begin = Event{Micros: p.from, Kind: KindUnavailable}
 		p.end = Event{Micros: to, Kind: KindAvailable}
@@ -342,7 +342,7 @@ func TestARegionIsNeverSaidToHaveLostLessThanTheCluster(t *testing.T) {
 	}
 	lose(1, 60, 61.5)
 	lose(2, 60, 65)
-	got := spell((&Story{now: micros(120)}).describeEffects(in, 0))
+	got := spell((&History{now: micros(120)}).describeEffects(in, 0))
 	if want := "No key was served for 8.0 s in total. Region 2 had no leader for 13 s in total."; got != want {
 		t.Errorf("the effects are %q, want %q", got, want)
 	}
@@ -510,7 +510,7 @@ func TestJournalsThatFallSilentEndNoDowntime(t *testing.T) {
 	for _, silentAt := range []float64{59.9, 60.1} {
 		s := newScript(1)
 		s.note(1, stop, 0, 60)
-		tell := func(at float64) *Story {
+		tell := func(at float64) *History {
 			copies := s.read(silentAt)
 			copies[0] = s.read(60)[0]
 			copies[0].Problem = journal.ErrNoAnswer.Error()

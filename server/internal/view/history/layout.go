@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"bytes"
@@ -27,7 +27,7 @@ type layout struct {
 	successors map[uint64][]uint64
 }
 
-func (s *Story) findLayout(timeline []*item) {
+func (s *History) findLayout(timeline []*item) {
 	l := layout{
 		bornAt: map[uint64]int64{}, isMember: map[uint64]bool{},
 		leftAt: map[uint64]int64{}, successors: map[uint64][]uint64{},
@@ -123,12 +123,12 @@ func (l *layout) regionsAt(at int64) int {
 }
 
 // isRetired reports whether a store is known to have no replica, so that nobody has to wait for it.
-func (s *Story) isRetired(storeID uint64) bool {
+func (s *History) isRetired(storeID uint64) bool {
 	return s.layout.completeFrom != forever && !s.layout.isMember[storeID]
 }
 
 // tellRetirement ends a fault of a retired store.
-func (s *Story) tellRetirement(in *incident, storeID uint64) {
+func (s *History) tellRetirement(in *incident, storeID uint64) {
 	at, successors := s.layout.leftAt[storeID], s.layout.successors[storeID]
 	switch {
 	case at < in.from:
@@ -152,7 +152,7 @@ func storesOf(r *metapb.Region) []uint64 {
 }
 
 // shareRegion reports whether two stores had members of one region at a time.
-func (s *Story) shareRegion(a, b uint64, at int64) bool {
+func (s *History) shareRegion(a, b uint64, at int64) bool {
 	return slices.ContainsFunc(s.regionIDs, func(id uint64) bool {
 		r := s.regionAt(id, at)
 		return region.PeerOn(r, a) != nil && region.PeerOn(r, b) != nil
@@ -160,7 +160,7 @@ func (s *Story) shareRegion(a, b uint64, at int64) bool {
 }
 
 // regionOn returns a region that has a member on one of some stores at a time, or 0.
-func (s *Story) regionOn(storeIDs []uint64, at int64) uint64 {
+func (s *History) regionOn(storeIDs []uint64, at int64) uint64 {
 	for _, id := range s.regionIDs {
 		if hasMemberOn(s.regionAt(id, at), storeIDs) {
 			return id
@@ -174,7 +174,7 @@ func hasMemberOn(r *metapb.Region, storeIDs []uint64) bool {
 }
 
 // regionAt returns a region as it was at a time, or as it was first recorded. It returns nil if no record has it.
-func (s *Story) regionAt(regionID uint64, at int64) *metapb.Region {
+func (s *History) regionAt(regionID uint64, at int64) *metapb.Region {
 	items := s.ofRegions[regionID]
 	next := firstFrom(items, at)
 	for _, it := range slices.Backward(items[:next]) {

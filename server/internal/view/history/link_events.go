@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"fmt"
@@ -20,7 +20,7 @@ type lossRun struct {
 type direction struct{ observer, other uint64 }
 
 // tellLosses adds their events.
-func (s *Story) tellLosses(losses []*loss) {
+func (s *History) tellLosses(losses []*loss) {
 	for _, r := range s.findLossRuns(losses) {
 		p := r.period()
 		var first, last *incident
@@ -33,7 +33,7 @@ func (s *Story) tellLosses(losses []*loss) {
 	}
 }
 
-func (s *Story) findLossRuns(losses []*loss) (runs []*lossRun) {
+func (s *History) findLossRuns(losses []*loss) (runs []*lossRun) {
 	connects := map[direction][]int64{}
 	for _, it := range s.ofStores {
 		if it.is(journalpb.RecordKind_RECORD_KIND_LINK_BACK) {

@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"fmt"
@@ -24,7 +24,7 @@ const (
 )
 
 // Listed returns the entries for viewers.
-func (s *Story) Listed() (entries []*journalpb.Entry) {
+func (s *History) Listed() (entries []*journalpb.Entry) {
 	for _, e := range s.listed() {
 		entry := &journalpb.Entry{
 			Id: e.ID, TimeMicros: e.Micros, EndMicros: e.EndMicros, Sentences: ToProto(e.Sentences),
@@ -38,7 +38,7 @@ func (s *Story) Listed() (entries []*journalpb.Entry) {
 	return entries
 }
 
-func (s *Story) listed() []*Entry {
+func (s *History) listed() []*Entry {
 	if len(s.Entries) <= ListedEntriesMax {
 		return s.Entries
 	}
@@ -61,7 +61,7 @@ func ToProto(sentences []Sentence) (converted []*journalpb.Sentence) {
 }
 
 // Details returns some events of a listed entry, from one on. It returns nil if there is no such entry.
-func (s *Story) Details(entryID uint64, first int) *journalpb.Details {
+func (s *History) Details(entryID uint64, first int) *journalpb.Details {
 	for _, e := range s.listed() {
 		if e.ID == entryID {
 			return detailsOf(e, min(first, len(e.Events)))
@@ -83,7 +83,7 @@ func detailsOf(entry *Entry, first int) *journalpb.Details {
 }
 
 // Leaderships returns the newest ones of a region.
-func (s *Story) Leaderships(regionID uint64) (all []*journalpb.Leadership) {
+func (s *History) Leaderships(regionID uint64) (all []*journalpb.Leadership) {
 	elections := s.elections[regionID]
 	for _, e := range elections[max(0, len(elections)-leadershipsMax):] {
 		l := &journalpb.Leadership{StoreId: e.store, Term: e.term, TimeMicros: e.first.at, EndMicros: e.endedAt}
@@ -108,8 +108,8 @@ func (o *outage) endsLeadership() bool {
 	return o.to == forever || o.of != nil && len(o.of.elections) > 0
 }
 
-// Recorded returns the story for a recording.
-func (s *Story) Recorded(stage Stage, regionID uint64) *journalpb.Past {
+// Recorded returns the history for a recording.
+func (s *History) Recorded(stage Stage, regionID uint64) *journalpb.Past {
 	past := &journalpb.Past{Entries: s.Listed(), Notes: ToProto(s.Notes), Leaderships: s.Leaderships(regionID)}
 	var keys []*journalpb.ReplayKey
 	for _, entry := range past.Entries {

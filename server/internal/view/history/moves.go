@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"fmt"
@@ -120,7 +120,7 @@ func (c *roleChange) describe() string {
 }
 
 // findMoves notes the replacements and balances, to which transfers may belong.
-func (s *Story) findMoves() {
+func (s *History) findMoves() {
 	for _, in := range s.incidents {
 		if slices.ContainsFunc(netChanges(ofKind(in.changes, KindMembers)), (*roleChange).isMove) {
 			s.moves = append(s.moves, in)
@@ -129,7 +129,7 @@ func (s *Story) findMoves() {
 }
 
 // moveAt returns the replacement or balance to which a transfer at a time belongs, or nil.
-func (s *Story) moveAt(at int64) *incident {
+func (s *History) moveAt(at int64) *incident {
 	for _, in := range s.moves {
 		if (span{in.from - second, in.to + chainBreakMicros}).has(at) {
 			in.from = min(in.from, at)

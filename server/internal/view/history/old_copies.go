@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"maps"
@@ -12,7 +12,7 @@ import (
 // copy was made. By itself, that journal says that the store did not run for all that time.
 
 // findLostStarts separates two starts of a store if another store was connected to it between them.
-func (s *Story) findLostStarts(starts []*start) {
+func (s *History) findLostStarts(starts []*start) {
 	connections := s.findConnections()
 	for _, part := range starts {
 		if part.next == nil {
@@ -43,7 +43,7 @@ func (s *Story) findLostStarts(starts []*start) {
 
 // findConnections returns for each store the connections to it that have begun and ended, in the
 // order of their ends.
-func (s *Story) findConnections() map[uint64][]span {
+func (s *History) findConnections() map[uint64][]span {
 	connectedAt := map[channel]int64{}
 	connections := map[uint64][]span{}
 	for _, it := range s.ofStores {

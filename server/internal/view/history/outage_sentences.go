@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"cmp"
@@ -15,7 +15,7 @@ const (
 )
 
 // tellOutages makes one incident of the outages that begin together, as when a whole cluster fails.
-func (s *Story) tellOutages() {
+func (s *History) tellOutages() {
 	told := slices.DeleteFunc(slices.Clone(s.outages), func(o *outage) bool {
 		isUnnoticed := o.kind == paused && len(o.losses) == 0 && o.to-o.from < pauseMicrosMin
 		// The end of the outage before has told of this start.
@@ -35,7 +35,7 @@ func (s *Story) tellOutages() {
 }
 
 // isWitnessed reports whether another store ran that could have noticed an outage.
-func (s *Story) isWitnessed(o *outage) bool {
+func (s *History) isWitnessed(o *outage) bool {
 	middle := (o.from + o.to) / 2
 	for id, c := range s.coverages {
 		if c.covers(middle) && s.outageAt(id, middle) == nil {
@@ -67,7 +67,7 @@ func (o *outage) joins(others []*outage) bool {
 
 var anyNumber = regexp.MustCompile(`\d+`)
 
-func (s *Story) tellOutage(outages []*outage) {
+func (s *History) tellOutage(outages []*outage) {
 	first := outages[0]
 	in := s.addFault(first.anchor, span{first.from, first.from})
 	in.outages, in.stores = outages, storesWith(outages, func(*outage) bool { return true })
@@ -134,7 +134,7 @@ func (in *incident) tellReturns() {
 }
 
 // tellAbsences says what has become of the stores that are not known to be back.
-func (s *Story) tellAbsences(in *incident) {
+func (s *History) tellAbsences(in *incident) {
 	for _, o := range in.outages {
 		if o.to == forever && s.isRetired(o.store) {
 			s.tellRetirement(in, o.store)
@@ -189,7 +189,7 @@ func (in *incident) tellCauses() {
 	in.addLine(forever, say(text))
 }
 
-func (s *Story) addOutageEvents(o *outage) {
+func (s *History) addOutageEvents(o *outage) {
 	in := o.of
 	for _, l := range o.losses {
 		l.whole.toldIn = append(l.whole.toldIn, in)

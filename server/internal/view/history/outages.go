@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"maps"
@@ -55,7 +55,7 @@ func (o *outage) dateAt(at int64) {
 	o.downAt, o.latest = o.from, o.from
 }
 
-func (s *Story) addOutage(o *outage) {
+func (s *History) addOutage(o *outage) {
 	o.downAt = max(o.downAt, o.from)
 	o.latest = min(max(o.latest, o.downAt), o.to)
 	s.outages = append(s.outages, o)
@@ -63,7 +63,7 @@ func (s *Story) addOutage(o *outage) {
 }
 
 // outageAt returns the outage that a store had at a time, or nil.
-func (s *Story) outageAt(storeID uint64, at int64) *outage {
+func (s *History) outageAt(storeID uint64, at int64) *outage {
 	for _, o := range s.outagesOf[storeID] {
 		if o.downAt <= at && at < o.to {
 			return o
@@ -73,7 +73,7 @@ func (s *Story) outageAt(storeID uint64, at int64) *outage {
 }
 
 // SilentSince returns since when a store has been stopped or silent, or 0 if it is not known to be.
-func (s *Story) SilentSince(storeID uint64) int64 {
+func (s *History) SilentSince(storeID uint64) int64 {
 	if o := s.outageAt(storeID, s.now); o != nil && o.to == forever {
 		return o.downAt
 	}
@@ -81,7 +81,7 @@ func (s *Story) SilentSince(storeID uint64) int64 {
 }
 
 // findOwnOutages finds those that the journals of their stores have.
-func (s *Story) findOwnOutages() {
+func (s *History) findOwnOutages() {
 	for _, id := range slices.Sorted(maps.Keys(s.coverages)) {
 		starts := s.coverages[id].starts
 		for i, part := range starts {
@@ -108,7 +108,7 @@ func (s *start) find(kind journalpb.RecordKind) *item {
 	return nil
 }
 
-func (s *Story) addStop(part *start) {
+func (s *History) addStop(part *start) {
 	stop := part.find(journalpb.RecordKind_RECORD_KIND_STOP)
 	if stop == nil {
 		return
@@ -131,7 +131,7 @@ func (s *Story) addStop(part *start) {
 }
 
 // addCrash dates a crash by those who have noticed it. Without a witness, it has only bounds.
-func (s *Story) addCrash(ended *start, began *item) {
+func (s *History) addCrash(ended *start, began *item) {
 	o := &outage{store: began.store, kind: crashed, anchor: began, hasOwnEnd: true}
 	o.span = span{min(ended.end(), began.at), began.at}
 	o.latest = min(began.at, ended.endedBy())
@@ -177,7 +177,7 @@ func wasCut(ended *start, storeID uint64) bool {
 }
 
 // addPauses narrows each pause to the longest time in it without a record: a store notices one only when it next looks at its clock.
-func (s *Story) addPauses(part *start) {
+func (s *History) addPauses(part *start) {
 	for i, it := range part.items {
 		if !it.is(journalpb.RecordKind_RECORD_KIND_PAUSE) {
 			continue

@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"fmt"
@@ -19,7 +19,7 @@ const (
 
 // joinRollingRestarts joins the stops of different stores, of which each was back before the next.
 // Any other fault ends that, so that its cost is not taken for that of the restarts.
-func (s *Story) joinRollingRestarts() {
+func (s *History) joinRollingRestarts() {
 	var run []*incident
 	for _, in := range s.faults {
 		if len(in.outages) > 0 && in.outages[0].kind == started {
@@ -68,7 +68,7 @@ func joinRestarts(run []*incident) {
 
 // joinRepetitions joins the faults of one topic that follow each other closely. Any fault that does
 // not repeat comes between them, so that it is listed beside those that it has met.
-func (s *Story) joinRepetitions() {
+func (s *History) joinRepetitions() {
 	faults := slices.DeleteFunc(slices.Clone(s.faults), func(in *incident) bool { return in.topic == "" || in.isJoined })
 	repeats := map[*incident]bool{}
 	for _, in := range slices.Concat(findRepetitions(faults)...) {
@@ -101,7 +101,7 @@ func findRepetitions(faults []*incident) (runs [][]*incident) {
 }
 
 // joinRepeated keeps how the first fault has begun, and how the last one has ended.
-func (s *Story) joinRepeated(run []*incident) {
+func (s *History) joinRepeated(run []*incident) {
 	in, last := join(run), run[len(run)-1]
 	in.lines = slices.DeleteFunc(in.lines, func(l line) bool { return l.at > in.from })
 	text := fmt.Sprintf("That happened %d times, most recently at %s", len(run), timeValue(last.from))

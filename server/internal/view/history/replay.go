@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"cmp"
@@ -33,7 +33,7 @@ type Stage struct {
 
 // replayer turns the records of one region into events. It keeps the state that they lead to.
 type replayer struct {
-	s        *Story
+	s        *History
 	stage    Stage
 	regionID uint64
 	span
@@ -60,8 +60,8 @@ type step struct {
 	do func(at int64)
 }
 
-// Replay returns an entry as it was in a region, or nil if the story lacks either.
-func (s *Story) Replay(entryID, regionID uint64, stage Stage) *journalpb.Replay {
+// Replay returns an entry as it was in a region, or nil if the history lacks either.
+func (s *History) Replay(entryID, regionID uint64, stage Stage) *journalpb.Replay {
 	in := s.byID[entryID]
 	if in == nil {
 		return nil
@@ -207,7 +207,7 @@ func (r *replayer) withPeerIDs(recorded *metapb.Region) *metapb.Region {
 }
 
 // hasNotStartedYet reports whether a store is known not to have had its first start before a time.
-func (s *Story) hasNotStartedYet(storeID uint64, at int64) bool {
+func (s *History) hasNotStartedYet(storeID uint64, at int64) bool {
 	return slices.ContainsFunc(s.outagesOf[storeID], func(o *outage) bool {
 		return o.kind == started && o.anchor.GetIncarnation() == 1 && o.to >= at
 	})
@@ -256,12 +256,12 @@ func (r *replayer) firstPeer(of *sessionpb.StoreState, first *metapb.Region, ite
 }
 
 // hasRestarted reports whether a store's process is known to have ended during a time.
-func (s *Story) hasRestarted(storeID uint64, during span) bool {
+func (s *History) hasRestarted(storeID uint64, during span) bool {
 	return slices.ContainsFunc(s.outagesOf[storeID], func(o *outage) bool { return o.isRestart() && during.has(o.downAt) })
 }
 
 // stillLeads reports whether nothing is known to have ended a leadership before a time, which is before the next election.
-func (s *Story) stillLeads(e *election, at int64) bool {
+func (s *History) stillLeads(e *election, at int64) bool {
 	hasEnded := func(o *outage) bool { return e.first.at <= o.downAt && o.downAt < at }
 	return (e.endedAt == 0 || e.endedAt >= at) && !slices.ContainsFunc(s.outagesOf[e.store], hasEnded)
 }

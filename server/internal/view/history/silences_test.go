@@ -1,4 +1,4 @@
-package story
+package history
 
 import (
 	"slices"
@@ -29,7 +29,7 @@ func wantTold(t *testing.T, lines []string, line string, want bool) {
 	}
 }
 
-func spellAll(s *Story) (text string) {
+func spellAll(s *History) (text string) {
 	for _, e := range s.Entries {
 		text += spell(e.Sentences) + "\n"
 	}
@@ -42,7 +42,7 @@ func TestASilenceDoesNotEndWithTheJournalThatRecordsIt(t *testing.T) {
 		end := 60.2 + electionTimeout
 		silence := &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_SILENCE, OtherStore: 1, SinceMicros: micros(60)}
 		s.add(2, 60+electionTimeout, silence)
-		tell := func(at float64) *Story {
+		tell := func(at float64) *History {
 			copies := s.read(at, 3)
 			copies[1] = s.read(end)[1]
 			copies[1].Problem = journal.ErrNoAnswer.Error()
@@ -150,11 +150,11 @@ func TestALaterCutDoesNotDateASilence(t *testing.T) {
 	copies[2].Problem = journal.ErrNoAnswer.Error()
 	reader := journal.Copy{IsObserved: true}
 	reader.Observe(&journalpb.Record{Kind: linkLost, OtherStore: 3, SinceMicros: micros(60)}, micros(63))
-	story := Tell(append(copies, reader), 0, micros(64))
-	if text := spellAll(story); !strings.Contains(text, "S3 stopped answering") {
+	history := Tell(append(copies, reader), 0, micros(64))
+	if text := spellAll(history); !strings.Contains(text, "S3 stopped answering") {
 		t.Fatal(text)
 	}
-	if got := story.Entries[len(story.Entries)-1].Micros; got != micros(60) {
+	if got := history.Entries[len(history.Entries)-1].Micros; got != micros(60) {
 		t.Errorf("the outage is dated %d µs after the last message", got-micros(60))
 	}
 }
@@ -233,8 +233,8 @@ func TestOneMessageShowsTheEndOfAShortCut(t *testing.T) {
 	}
 }
 
-// tellWithKilled tells a story in which the reader has lost some stores at a time, and has been refused by them until another.
-func (s *script) tellWithKilled(at, killedAt, refusedAt float64, storeIDs ...uint64) *Story {
+// tellWithKilled tells a history in which the reader has lost some stores at a time, and has been refused by them until another.
+func (s *script) tellWithKilled(at, killedAt, refusedAt float64, storeIDs ...uint64) *History {
 	copies, reader := s.read(at), journal.Copy{IsObserved: true}
 	for _, id := range storeIDs {
 		killed := &copies[id-1]
@@ -246,7 +246,7 @@ func (s *script) tellWithKilled(at, killedAt, refusedAt float64, storeIDs ...uin
 }
 
 // followedEnd returns the new event that says that keys were served again.
-func followedEnd(t *testing.T, f *Follower, s *Story) Event {
+func followedEnd(t *testing.T, f *Follower, s *History) Event {
 	t.Helper()
 	events, _ := f.Next(s, forever)
 	at := slices.IndexFunc(events, func(e Event) bool { return e.Kind == KindAvailable })

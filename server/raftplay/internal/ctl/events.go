@@ -27,13 +27,13 @@ const (
 
 // eventLine is a line of `ctl events --json`.
 type eventLine struct {
-	Time   string     `json:"time"`
-	Kind   story.Kind `json:"kind"`
-	Text   string     `json:"text"`
-	Region uint64     `json:"region,omitempty"`
-	Store  uint64     `json:"store,omitempty"`
-	Other  uint64     `json:"otherStore,omitempty"`
-	Term   uint64     `json:"term,omitempty"`
+	Time   string       `json:"time"`
+	Kind   history.Kind `json:"kind"`
+	Text   string       `json:"text"`
+	Region uint64       `json:"region,omitempty"`
+	Store  uint64       `json:"store,omitempty"`
+	Other  uint64       `json:"otherStore,omitempty"`
+	Term   uint64       `json:"term,omitempty"`
 	// Earliest is set if the event is only known to have happened between then and Time.
 	Earliest string `json:"earliest,omitempty"`
 }
@@ -77,9 +77,9 @@ func (o *ctl) eventsCommand() *cobra.Command {
 type eventPrinter struct {
 	*ctl
 	sinceMicros int64
-	follower    story.Follower
+	follower    history.Follower
 	// notes are the last ones.
-	notes []story.Sentence
+	notes []history.Sentence
 }
 
 func (p *eventPrinter) run(ctx context.Context, c *client.Client, follows bool) error {
@@ -89,7 +89,7 @@ func (p *eventPrinter) run(ctx context.Context, c *client.Client, follows bool) 
 	if err != nil {
 		return err
 	}
-	told := story.Tell(copies, p.regionID, time.Now().UnixMicro())
+	told := history.Tell(copies, p.regionID, time.Now().UnixMicro())
 	if p.regionID != 0 && !told.HasRegion(p.regionID) {
 		fmt.Fprintf(p.Stderr, "raftplay: no journal has an event of region %d\n", p.regionID)
 	}
@@ -105,14 +105,14 @@ func (p *eventPrinter) run(ctx context.Context, c *client.Client, follows bool) 
 			}
 		}
 		now := time.Now()
-		told = story.Tell(reader.Copies(), p.regionID, now.UnixMicro())
+		told = history.Tell(reader.Copies(), p.regionID, now.UnixMicro())
 		p.printNotes(told)
 		events, hasMore := p.follower.Next(told, now.Add(-followInterval).UnixMicro())
 		isDue = told.IsProvisional || hasMore
 		if err := p.printEvents(events); err != nil {
 			return err
 		}
-		// A long story must not take all the time of a processor.
+		// A long history must not take all the time of a processor.
 		wait.Sleep(ctx, time.Since(now))
 	}
 	return nil
@@ -148,7 +148,7 @@ func (p *eventPrinter) readAll(ctx context.Context, c *client.Client, reader *jo
 	return nil, fmt.Errorf("no journal could be read: S%d: %s", copies[0].StoreID, copies[0].Problem)
 }
 
-func (p *eventPrinter) printHistory(told *story.Story) error {
+func (p *eventPrinter) printHistory(told *history.History) error {
 	defer p.printNotes(told)
 	events, _ := p.follower.Next(told, math.MaxInt64)
 	if p.json {
@@ -168,7 +168,7 @@ func (p *eventPrinter) printHistory(told *story.Story) error {
 // jsonTimeLayout is RFC 3339 with all digits, so that times sort as text.
 const jsonTimeLayout = "2006-01-02T15:04:05.000000Z07:00"
 
-func (p *eventPrinter) printEvents(events []story.Event) error {
+func (p *eventPrinter) printEvents(events []history.Event) error {
 	for _, e := range events {
 		if e.Micros < p.sinceMicros {
 			continue
@@ -180,7 +180,7 @@ func (p *eventPrinter) printEvents(events []story.Event) error {
 	return nil
 }
 
-func (p *eventPrinter) printEvent(e story.Event) error {
+func (p *eventPrinter) printEvent(e history.Event) error {
 	if !p.json {
 		return p.printLine(e.Micros, e.WithBounds()...)
 	}
@@ -194,7 +194,7 @@ func (p *eventPrinter) printEvent(e story.Event) error {
 	return usertext.WriteJSON(p.Stdout, line)
 }
 
-func (p *eventPrinter) printLine(micros int64, sentences ...story.Sentence) error {
+func (p *eventPrinter) printLine(micros int64, sentences ...history.Sentence) error {
 	line := time.UnixMicro(micros).Format(time.DateTime) + " "
 	for _, s := range sentences {
 		line += " " + s.In(time.Local, micros) + "."
@@ -204,7 +204,7 @@ func (p *eventPrinter) printLine(micros int64, sentences ...story.Sentence) erro
 }
 
 // printNotes prints those that are new.
-func (p *eventPrinter) printNotes(told *story.Story) {
+func (p *eventPrinter) printNotes(told *history.History) {
 	for _, note := range told.Notes {
 		if !slices.Contains(p.notes, note) {
 			fmt.Fprintf(p.Stderr, "raftplay: %s.\n", usertext.Terminal(note.In(time.Local, time.Now().UnixMicro())))

@@ -42,7 +42,7 @@ func Command(p *cli.Program) *cobra.Command {
 			if options.asJSON && options.findings {
 				return errors.New("--json prints the changes of leader and --findings the findings, both as JSON: choose one")
 			}
-			return p.Schedule(func(ctx context.Context) error { return explain(ctx, p, args, options) })
+			return p.Schedule(func(ctx context.Context) error { return run(ctx, p, args, options) })
 		},
 	}
 	command.Flags().BoolVar(&options.asJSON, "json", false, "print the changes of leader as JSON objects, one per line")
@@ -51,8 +51,8 @@ func Command(p *cli.Program) *cobra.Command {
 	return command
 }
 
-func explain(ctx context.Context, p *cli.Program, args []string, options flags) error {
-	logs := &etcdlog.Logs{Now: time.Now().UnixMicro()}
+func run(ctx context.Context, p *cli.Program, args []string, options flags) error {
+	logs := &explain.Logs{Now: time.Now().UnixMicro()}
 	if err := readLogs(ctx, p, logs, args); err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ type changeJSON struct {
 	To            *string         `json:"to"`
 	Term          uint64          `json:"term"`
 	WithoutLeader int64           `json:"without_leader_ms"`
-	Causes        []etcdlog.Cause `json:"causes"`
+	Causes        []explain.Cause `json:"causes"`
 	Evidence      []evidenceJSON  `json:"evidence"`
 	Region        uint64          `json:"region,omitempty"`
 }
@@ -104,7 +104,7 @@ type findingJSON struct {
 	First    *string         `json:"first"`
 	Last     *string         `json:"last"`
 	Worst    int64           `json:"worst_ms,omitempty"`
-	Causes   []etcdlog.Cause `json:"causes,omitempty"`
+	Causes   []explain.Cause `json:"causes,omitempty"`
 	Evidence []evidenceJSON  `json:"evidence"`
 	Advice   []string        `json:"advice"`
 }
@@ -115,7 +115,7 @@ type evidenceJSON struct {
 	Text string `json:"text"`
 }
 
-func changeForJSON(c *etcdlog.Change) changeJSON {
+func changeForJSON(c *explain.Change) changeJSON {
 	result := changeJSON{
 		At: timeForJSON(c.At), Term: c.Term, WithoutLeader: c.WithoutLeader.Milliseconds(), Causes: c.Causes, Evidence: evidenceForJSON(c.Evidence),
 		Region: c.Region,
@@ -129,7 +129,7 @@ func changeForJSON(c *etcdlog.Change) changeJSON {
 	return result
 }
 
-func findingForJSON(f *etcdlog.Finding) findingJSON {
+func findingForJSON(f *explain.Finding) findingJSON {
 	return findingJSON{
 		Kind: f.Kind, Text: f.Text, Members: append([]string{}, f.Members...), Regions: f.Regions, Count: f.Count, First: timeForJSON(f.First),
 		Last: timeForJSON(f.Last), Worst: f.Worst.Milliseconds(), Causes: f.Causes, Evidence: evidenceForJSON(f.Evidence), Advice: f.Advice,
@@ -140,10 +140,10 @@ func timeForJSON(micros int64) *string {
 	if micros == 0 {
 		return nil
 	}
-	return new(etcdlog.FormatTime(micros))
+	return new(explain.FormatTime(micros))
 }
 
-func evidenceForJSON(evidence []etcdlog.Evidence) []evidenceJSON {
+func evidenceForJSON(evidence []explain.Evidence) []evidenceJSON {
 	lines := []evidenceJSON{}
 	for _, e := range evidence {
 		lines = append(lines, evidenceJSON{e.File, e.Line, e.Text})

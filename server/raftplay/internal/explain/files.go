@@ -18,7 +18,7 @@ import (
 )
 
 // readLogs reads the files, folders and archives that the arguments of explain name. It fails if none has lines that logs understands.
-func readLogs(ctx context.Context, p *cli.Program, logs *etcdlog.Logs, args []string) error {
+func readLogs(ctx context.Context, p *cli.Program, logs *explain.Logs, args []string) error {
 	r := logReader{logs: logs, buffer: make([]byte, 256<<10), failed: map[string]bool{}}
 	progress := p.Progress()
 	walk := input.Walk{Text: r.read, Failed: r.fail, Ignored: func(name string) { r.ignored = append(r.ignored, name) }}
@@ -69,7 +69,7 @@ func expandWildcards(args []string) (names []string) {
 
 // logReader passes texts on to logs, and remembers the files that were of no use.
 type logReader struct {
-	logs   *etcdlog.Logs
+	logs   *explain.Logs
 	buffer []byte
 	texts  int
 	bytes  int64
@@ -93,7 +93,7 @@ func (r *logReader) read(name string, text io.Reader) error {
 		n, end := text.Read(r.buffer)
 		r.bytes += int64(n)
 		switch _, err := log.Write(r.buffer[:n]); {
-		case errors.Is(err, etcdlog.ErrNoLines):
+		case errors.Is(err, explain.ErrNoLines):
 			r.fail(name, err)
 			return nil
 		case err != nil:
@@ -106,7 +106,7 @@ func (r *logReader) read(name string, text io.Reader) error {
 
 func (r *logReader) fail(name string, err error) {
 	predicate := fmt.Sprintf("cannot be read: %v", err)
-	if errors.Is(err, input.ErrTruncated) || errors.Is(err, input.ErrDamaged) || errors.Is(err, etcdlog.ErrNoLines) {
+	if errors.Is(err, input.ErrTruncated) || errors.Is(err, input.ErrDamaged) || errors.Is(err, explain.ErrNoLines) {
 		predicate = fmt.Sprintf("could only be read in part, because %v", err)
 	} else if problem, is := errors.AsType[*input.Problem](err); is {
 		predicate = problem.Predicate

@@ -69,7 +69,7 @@ func explainTimes(rounds int, logs ...[]byte) (seconds, kept []float64) {
 	kept = make([]float64, len(logs))
 	for range rounds {
 		for i, log := range logs {
-			before, began, l := liveBytes(), time.Now(), &etcdlog.Logs{}
+			before, began, l := liveBytes(), time.Now(), &explain.Logs{}
 			file := l.File("log")
 			for piece := range slices.Chunk(log, 256<<10) {
 				_, _ = file.Write(piece) // It is within the limits.
@@ -97,7 +97,7 @@ func busyLog(incident string) []byte {
 // readLogs returns how many megabytes of etcd's logs are read per second. Most lines of a busy cluster are warnings about slow requests.
 func readLogs(length time.Duration) float64 {
 	const folder = "very-slow-disk/"
-	logs, read := &etcdlog.Logs{}, 0
+	logs, read := &explain.Logs{}, 0
 	var spent time.Duration
 	for _, name := range []string{"m1.log", "m2.log", "m3.log"} {
 		content, routine := readLog(folder+name, "took too long")

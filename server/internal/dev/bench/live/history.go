@@ -30,7 +30,7 @@ const (
 	openingDelayMax  = time.Second
 )
 
-func measurePast(ctx context.Context, p plan) error {
+func measureHistory(ctx context.Context, p plan) error {
 	if err := measureLeaderDelay(ctx, p); err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func main() {
 	flag.IntVar(&p.rounds, "rounds", 3,
 		fmt.Sprintf("number of rounds, whose medians are printed; for load, %d unless given", etcdRounds))
 	flag.BoolVar(&p.gigabyte, "gigabyte", true, "also measure how long a store with 1 GiB of data takes to start")
-	flag.StringVar(&p.only, "only", "", "measure only this part: load, earlier, regions, balance, viewer, viewers, past, idle, import, links, memory, disk, health, scans, large, keys or swarm")
+	flag.StringVar(&p.only, "only", "", "measure only this part: load, earlier, regions, balance, viewer, viewers, history, idle, import, links, memory, disk, health, scans, large, keys or swarm")
 	flag.BoolVar(&p.pprof, "pprof", false, "serve profiles of the process that serves the viewers")
 	counts := flag.String("viewers", "0,1,200", "numbers of viewers, each measured separately and compared with the first")
 	flag.IntVar(&p.rate, "rate", 0, fmt.Sprintf("puts per second for viewers and health (default as many as possible) and balance (default %d)", balanceRate))
@@ -91,7 +91,7 @@ func run(ctx context.Context, p plan) error {
 		{"load", compareWithEtcd}, {"regions", measureRegions}, {"viewers", measureViewers}, {"idle", measureIdleAndStart}, {"import", measureImports},
 		{"earlier", compareWithEarlier}, {"links", measureSlowLinks}, {"memory", measureSnapshotMemory}, {"disk", measureOverwrites},
 		{"balance", measureBalance}, {"health", measureHealth}, {"scans", measureScans}, {"swarm", compareSwarms},
-		{"viewer", compareOneViewer}, {"past", measurePast}, {"keys", measureKeyPages},
+		{"viewer", compareOneViewer}, {"history", measureHistory}, {"keys", measureKeyPages},
 		{"large", measureLargeCommands},
 	}
 	known := p.only == ""
