@@ -202,7 +202,7 @@ own-raft: need-go ## check that `raftplay test` and `lab` name each mistake of a
 
 .PHONY: mutate
 mutate: need-go ## break the store in one way at a time and check that a test fails: make mutate [ONLY=test|bug]
-	@go run ./server/internal/dev/mutation/mutate $(ONLY)
+	@go run ./server/internal/dev/mutate $(ONLY)
 
 .PHONY: clean
 clean: ## delete everything that was built or installed

@@ -10,8 +10,8 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/swarm"
+	"raftplay/internal/testing/mutation"
 	"raftplay/internal/testing/skip"
-	"raftplay/server/internal/dev/mutation"
 )
 
 func readRun(t *testing.T, name string) *sessionpb.Run {

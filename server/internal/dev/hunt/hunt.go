@@ -16,7 +16,7 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/swarm"
-	"raftplay/server/internal/dev/mutation"
+	"raftplay/internal/testing/mutation"
 )
 
 var errFailsToday = errors.New("today's store fails")

@@ -22,7 +22,7 @@ import (
 	"strings"
 	"time"
 
-	"raftplay/server/internal/dev/mutation"
+	"raftplay/internal/testing/mutation"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/swarm"
-	"raftplay/server/internal/dev/mutation"
+	"raftplay/internal/testing/mutation"
 )
 
 // mutant is the path of this very program, built with a real bug in its store. The hunt starts it with a job, and judges what it

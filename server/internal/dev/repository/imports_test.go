@@ -238,8 +238,8 @@ var importRules = []importRule{
 	// Random situations for the claims checker in ui/tools/claims.
 	{folder: "server/internal/dev/claims", own: []string{"core"}, others: []string{protobuf, raft}},
 	// Builds the store with a mistake, for `make mutate` and `make hunt`.
-	{folder: "server/internal/dev/mutation"},
-	{folder: "server/internal/dev/hunt", own: []string{"core/pb", "server/internal/dev/mutation", "internal/swarm"}, others: []string{protobuf, "golang.org/x/tools/cover"}},
+	{folder: "internal/testing/mutation"},
+	{folder: "server/internal/dev/hunt", own: []string{"core/pb", "internal/testing/mutation", "internal/swarm"}, others: []string{protobuf, "golang.org/x/tools/cover"}},
 	{folder: "server/internal/dev/finds", own: []string{"core", "internal/find"}, others: []string{protobuf}},
 	{folder: "internal/swarm", own: []string{"core", "internal/swarm/oracle"}, others: []string{raft, protobuf}},
 	// Contains only tests.

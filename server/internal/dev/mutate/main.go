@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftplay/server/internal/dev/mutation"
+	"raftplay/internal/testing/mutation"
 )
 
 func main() {

@@ -22,7 +22,7 @@ import (
 )
 
 func readAll(t *testing.T) (all []Mutation) {
-	t.Chdir("../../../..")
+	t.Chdir("../../..")
 	for _, list := range []string{Behaviours, RealBugs} {
 		listed, err := Read(list)
 		if err != nil || len(listed) < 30 {
