@@ -17,9 +17,10 @@ LISTEN ?= 127.0.0.1:8080
 # Go and the page embed these lists.
 lists      := $(wildcard core/pb/sessionpb/v1/*.txt core/condition/*.txt)
 # Includes folders, so that deleting a file also triggers a build, except for wasm, which is also the name of a target.
-go_files   := $(lists) $(filter-out wasm,$(shell find core internal/find core/sizes internal/text/usertext server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
-core_files := $(filter core core/% internal/%,$(go_files))
-store_files := $(filter $(foreach folder,classroom/device node rpc health latency internal/bounds internal/cmderr internal/evidence internal/ids internal/oserr internal/wait internal/words,server/$(folder)/%) server/internal/classroom/device/wasm/%,$(go_files))
+go_files   := $(lists) $(filter-out wasm,$(shell find core internal server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
+# What the programs for browsers may import.
+wasm_files := $(filter core core/% $(foreach folder,explain export files find givenlogs jsbytes text wait,internal/$(folder) internal/$(folder)/%),$(go_files))
+store_files := $(filter $(addprefix server/,rpc/% internal/live/% internal/classroom/device/%),$(go_files))
 ui_sources  = $(shell find $(addprefix ui/,$(1)) ! -name '*.test.ts')
 # The page, and of its tools only those that its build runs.
 ui_files   := $(call ui_sources,src public locales index.html svelte.config.js vite.config.ts tools/vite) $(lists) \
@@ -241,7 +242,7 @@ define build_wasm
 bin/exportglobals $@
 endef
 
-$(wasm) $(tools) $(store) $(given): $(core_files) $(filter wasm/internal/%,$(go_files)) bin/exportglobals .ci/wasm go.mod go.sum
+$(wasm) $(tools) $(store) $(given): $(wasm_files) bin/exportglobals .ci/wasm go.mod go.sum
 $(tools) $(store) $(given): | $(wasm)
 
 bin/exportglobals: $(filter wasm/exportglobals/%,$(go_files)) go.mod
@@ -299,13 +300,13 @@ $(brotli): $(site)
 	bin/precompress
 	@touch $@
 
-bin/seeds: $(core_files) $(wildcard server/internal/dev/runhash/*.go internal/swarm/*.go internal/swarm/oracle/*.go) go.mod go.sum | need-go
+bin/seeds: $(go_files) go.mod go.sum | need-go
 	$(go_build) -o $@ ./server/internal/dev/runhash
 
-bin/seeds.wasm: $(core_files) $(wildcard server/internal/dev/runhash/*.go internal/swarm/*.go internal/swarm/oracle/*.go) go.mod go.sum | need-go need-node
+bin/seeds.wasm: $(go_files) go.mod go.sum | need-go need-node
 	.ci/wasm $(go_build) -o $@ ./server/internal/dev/runhash
 
-bin/claims: $(core_files) $(wildcard server/internal/dev/claims/*.go) go.mod go.sum | need-go
+bin/claims: $(go_files) go.mod go.sum | need-go
 	$(go_build) -o $@ ./server/internal/dev/claims
 
 $(checker): $(ui_files) $(call ui_sources,tools/claims tools/lessons) $(wasm_js) $(given) $(modules)
@@ -320,10 +321,10 @@ $(pictures): $(ui_files) $(call ui_sources,tools/claims tools/lessons) $(wasm_js
 	$(call build_tool,tools/claims/lessonsMain.ts)
 	@touch $@
 
-bin/bench: $(core_files) $(wildcard server/internal/dev/bench/core/*.go) go.mod go.sum | need-go
+bin/bench: $(go_files) go.mod go.sum | need-go
 	$(go_build) -o $@ ./server/internal/dev/bench/core
 
-bin/bench.wasm: $(core_files) $(wildcard server/internal/dev/bench/core/*.go) go.mod go.sum | need-go need-node
+bin/bench.wasm: $(go_files) go.mod go.sum | need-go need-node
 	.ci/wasm $(go_build) -o $@ ./server/internal/dev/bench/core
 
 bin/bench-live: $(go_files) go.mod go.sum | need-go
@@ -333,4 +334,4 @@ bin/bench-live: $(go_files) go.mod go.sum | need-go
 bin/bench-etcd: $(wildcard server/internal/dev/bench/etcd/*)
 bin/bench-dragonboat: $(wildcard server/internal/dev/bench/dragonboat/*)
 bin/bench-etcd bin/bench-dragonboat: bin/bench-%: | need-go
-	cd server/internal/dev/bench/$* && $(go_build) -tags= -o ../../../$@ .
+	cd server/internal/dev/bench/$* && $(go_build) -tags= -o $(CURDIR)/$@ .

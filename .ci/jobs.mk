@@ -10,14 +10,16 @@ job = @.ci/job $@
 computing_job = @nice .ci/job $@
 
 # The Go packages that belong to no other part.
-server_packages = $$(go list ./... | grep -Ev "^raftplay/(core|server/raftplay|server/internal/dev/torture)(/|$$)")
+server_packages = $$(go list ./... | grep -Ev "^raftplay/(core|internal/(explain|export|givenlogs)|server/raftplay|server/internal/dev/(torture|repository))(/|$$)")
+# Those that compute without goroutines, natively and in wasm.
+core_packages = ./core/... ./internal/explain/... ./internal/export/... ./internal/givenlogs/...
 
 # It can use only one of two cores, so it must not wait for the others.
 quick/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
 	$(job) 'npm --prefix ui test --silent -- --project shared --project isolated'
 
 quick/core:
-	$(computing_job) '.ci/go-test ./core/...'
+	$(computing_job) '.ci/go-test $(core_packages) ./server/internal/dev/repository'
 
 quick/server: $(raftplay)
 	$(job) '.ci/go-test $(server_packages)'
@@ -35,7 +37,7 @@ tools.browser := chromium cjk_fonts etcd nginx
 rest/browser: $(raftplay)
 	$(job) 'npm --prefix ui run --silent e2e -- --grep-invert "@main|@alone"'
 
-# Only the server gets the race detector. core starts no goroutines, which server/internal/dev/repository/imports_test.go enforces. The commands' tests simulate
+# Only the server gets the race detector. core starts no goroutines, which server/internal/dev/repository/determinism_test.go enforces. The commands' tests simulate
 # whole runs, and would take three times as long; what they start in a live cluster has tests of its own.
 tools.server := gcc etcd nats git
 rest/server: $(raftplay)
@@ -46,11 +48,11 @@ rest/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
 	$(job) 'nice npm --prefix ui test --silent -- --project long; npm --prefix ui test --silent -- --project components'
 
 rest/core:
-	$(computing_job) '.ci/marked Long ./core/...'
+	$(computing_job) '.ci/marked Long $(core_packages)'
 
 # The short form of long tests is enough in wasm: a difference would show in many of them.
 rest/wasm:
-	$(computing_job) '.ci/go-test -wasm -short -run . ./core/...'
+	$(computing_job) '.ci/go-test -wasm -short -run . $(core_packages)'
 
 tools.commands := python curl
 rest/commands: $(raftplay)

@@ -1,4 +1,4 @@
-// Package core holds the version of raftplay, and the revision of its simulation. Its tests enforce the import rules of the repository.
+// Package core holds the version of raftplay, and the revision of its simulation.
 package core
 
 // Version is the version of the product. It is raised after each release.

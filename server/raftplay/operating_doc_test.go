@@ -265,6 +265,7 @@ func TestTroubleshootingQuotesWhatIsPrinted(t *testing.T) {
 		syscall.ECONNREFUSED.Error(), x509.CertificateInvalidError{Reason: x509.Expired}.Error(), x509.UnknownAuthorityError{}.Error(),
 	}
 	printed = append(printed, stringsInSource(t, "..")...)
+	printed = append(printed, stringsInSource(t, "../../internal")...)
 	quotes := regexp.MustCompile(`\*([^*]+)\*`).FindAllStringSubmatch(strings.Join(strings.Fields(section), " "), -1)
 	for _, quote := range quotes {
 		if !isPrinted(quote[1], printed) {

@@ -144,7 +144,7 @@ func jsonObjects(t *testing.T) (lines []string) {
 		}
 		return nil
 	}
-	for _, folder := range []string{"../../core", ".."} {
+	for _, folder := range []string{"../../core", "../../internal", ".."} {
 		noError(t, filepath.WalkDir(folder, read))
 	}
 	var fieldsOf func(o *object) []string

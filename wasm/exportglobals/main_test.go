@@ -11,7 +11,7 @@ import (
 	"slices"
 	"testing"
 
-	"raftplay/internal/skip"
+	"raftplay/internal/testing/skip"
 )
 
 // module has two globals, a memory that is exported as "m", and a custom section at the end.

@@ -1,12 +1,12 @@
 // Package classroom relays what a teacher's page shows to the pages of a class, and collects their votes. Rooms are only in memory.
-// After a restart, the teacher's page restores its room (internal/room/copy.go).
+// After a restart, the teacher's page restores its room (room/copy.go).
 //
 // This package has the network: the websockets of pages (connection.go) and of stores (stores.go), and files. The rest is in three
 // packages, each of which only imports those below it:
 //
-//	internal/share     several servers share their classes, over NATS
-//	internal/room      a class: what is shown, its devices, and its votes. How a vote is counted is in internal/room/votes.go.
-//	internal/clusters  live clusters whose stores run on the devices of a class
+//	share     several servers share their classes, over NATS
+//	room      a class: what is shown, its devices, and its votes. How a vote is counted is in room/votes.go.
+//	clusters  live clusters whose stores run on the devices of a class
 //
 // # Locks
 //

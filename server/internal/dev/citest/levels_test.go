@@ -30,7 +30,7 @@ func newMarkedModule(t *testing.T) string {
 	t.Helper()
 	t.Setenv("RAFTPLAY_REQUIRE_TOOLS", "")
 	module := newModule(t)
-	if err := os.CopyFS(filepath.Join(module, "internal", "skip"), os.DirFS("../../../../internal/testing/skip")); err != nil {
+	if err := os.CopyFS(filepath.Join(module, "internal", "testing", "skip"), os.DirFS("../../../../internal/testing/skip")); err != nil {
 		t.Fatal(err)
 	}
 	addFiles(t, module, map[string]string{"marks/marks_test.go": `package marks_test

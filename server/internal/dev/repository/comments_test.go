@@ -1,6 +1,4 @@
-//go:build !js
-
-package core
+package repository
 
 import (
 	"bytes"
@@ -27,10 +25,10 @@ var (
 
 // citedElsewhere are names and files of other projects, and examples.
 var citedElsewhere = strings.Fields(`
-	JavaScript TigerBeetle TextMarshaler TextUnmarshaler ReadDirFile MethodByName raft.go /src/raft.go commitTo T3Nsbw EarlierVersion ResumeThread PrintStack`)
+	JavaScript TypeScript TigerBeetle TextMarshaler TextUnmarshaler ReadDirFile MethodByName raft.go /src/raft.go commitTo T3Nsbw EarlierVersion ResumeThread PrintStack`)
 
 func TestCommentsCiteOnlyNamesAndFilesThatExist(t *testing.T) {
-	root, positions := os.DirFS(".."), token.NewFileSet()
+	root, positions := os.DirFS("."), token.NewFileSet()
 	var comments []*ast.Comment
 	// exists has the words of all Go code, and each file's path with every number of its folders.
 	exists := map[string]bool{}

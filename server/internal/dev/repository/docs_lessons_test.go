@@ -1,6 +1,4 @@
-//go:build !js
-
-package core
+package repository
 
 import (
 	"fmt"
@@ -20,7 +18,7 @@ import (
 // translations must have the same code as their originals.
 func TestDocsOfLessonsNameCodeWhereItIs(t *testing.T) {
 	declared, names := storeDeclarations(t), 0
-	visit(t, os.DirFS(".."), "ui/public/lessons/en", []string{".md"}, func(lesson string, text []byte) {
+	visit(t, os.DirFS("."), "ui/public/lessons/en", ".md", func(lesson string, text []byte) {
 		problems, checked := checkCodeNames(string(text), declared)
 		names += checked
 		for _, problem := range problems {
@@ -42,7 +40,7 @@ func TestDocsOfLessonsWithMovedOrUnknownCodeAreReported(t *testing.T) {
 
 // storeDeclarations returns the files of each function, method and field, both with and without its type.
 func storeDeclarations(t *testing.T) map[string][]string {
-	files, _ := filepath.Glob("store/*.go")
+	files, _ := filepath.Glob("core/store/*.go")
 	declared := map[string][]string{}
 	for _, name := range slices.DeleteFunc(files, func(name string) bool { return strings.HasSuffix(name, "_test.go") }) {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)

@@ -1,6 +1,4 @@
-//go:build !js
-
-package core
+package repository
 
 import (
 	"fmt"
@@ -21,7 +19,7 @@ import (
 var unitsOfLimits = map[string]int64{"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "ms": 1e3, "s": 1e6, "hours": 3600e6}
 
 func TestDocsHaveTheLimitsOfTheCode(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/limits.md")
+	page, err := os.ReadFile("docs/limits.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +49,7 @@ func valuesOf(t *testing.T, folder, name string) (values []int64) {
 	if folder == "core/sizes" {
 		return []int64{derivedSize(t, name)}
 	}
-	files, _ := filepath.Glob(filepath.Join("..", folder, "*.[gt][os]"))
+	files, _ := filepath.Glob(filepath.Join(folder, "*.[gt][os]"))
 	assignment := regexp.MustCompile(`\b` + name + ` *[=:] *(\d[\d_ <*]*)`)
 	for _, file := range files {
 		if strings.HasSuffix(file, "_test.go") || strings.HasSuffix(file, ".test.ts") {
@@ -76,7 +74,7 @@ func valuesOf(t *testing.T, folder, name string) (values []int64) {
 // derivedSize returns a constant of core/sizes, most of which are computed from others.
 func derivedSize(t *testing.T, name string) int64 {
 	positions := token.NewFileSet()
-	file, err := parser.ParseFile(positions, "../../../../core/sizes/sizes.go", nil, 0)
+	file, err := parser.ParseFile(positions, "core/sizes/sizes.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

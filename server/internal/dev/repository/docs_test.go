@@ -1,6 +1,4 @@
-//go:build !js
-
-package core
+package repository
 
 import (
 	"fmt"
@@ -15,7 +13,7 @@ import (
 )
 
 func TestDocsHaveNoBrokenLinksAndListEveryPage(t *testing.T) {
-	for _, problem := range checkDocs(t, os.DirFS("..")) {
+	for _, problem := range checkDocs(t, os.DirFS(".")) {
 		t.Error(problem)
 	}
 }
@@ -52,7 +50,7 @@ func checkDocs(t *testing.T, root fs.FS) []string {
 	const readme, decisions = "README.md", "docs/decisions/README.md"
 	pages := map[string]string{}
 	read := func(name string, text []byte) { pages[name] = withoutCodeBlocks(string(text)) }
-	visit(t, root, "docs", []string{".md"}, read)
+	visit(t, root, "docs", ".md", read)
 	for _, name := range []string{readme, "CHANGELOG.md", "CONTRIBUTING.md"} {
 		if text, err := fs.ReadFile(root, name); err == nil {
 			read(name, text)

@@ -1,6 +1,4 @@
-//go:build !js
-
-package core
+package repository
 
 import (
 	"errors"
@@ -64,7 +62,7 @@ func (known stageImporter) Import(path string) (*types.Package, error) {
 	}
 	if known[path] == nil {
 		positions := token.NewFileSet()
-		names, _ := filepath.Glob(strings.TrimPrefix(path, "raftplay/core/") + "/*.go")
+		names, _ := filepath.Glob(strings.TrimPrefix(path, "raftplay/") + "/*.go")
 		var files []*ast.File
 		for _, name := range slices.DeleteFunc(names, func(name string) bool { return strings.HasSuffix(name, "_test.go") }) {
 			file, err := parser.ParseFile(positions, name, nil, 0)

@@ -1,6 +1,4 @@
-//go:build !js
-
-package core
+package repository
 
 import (
 	"flag"
@@ -21,7 +19,7 @@ import (
 var update = flag.Bool("update", false, "write ui/locales/core.pot")
 
 const (
-	templatePath = "../../../../ui/locales/core.pot"
+	templatePath = "ui/locales/core.pot"
 	// testsFolder tests other programs.
 	testsFolder = "internal/ownraft"
 	// namesPath has the words from which the devices of a class get their names.
@@ -49,7 +47,7 @@ var notForThePage = regexp.MustCompile(`^(` + strings.Join(strings.Fields(`
 	internal/explain/fact/source
 	internal/export/(describe|history|jepsen.*|mermaid|names|perfetto.*|roles|selection|shiviz)
 	core/store/(config|raft_assumptions|raft_internals|recover)
-	wasm/.*main_other
+	.*/main_other
 	server/internal/classroom/(share/nats|room/votes_table)
 	server/client/(client|export|keyvalue|health)
 	server/cluster/(admission|config|registry|store|survivor)
@@ -139,7 +137,7 @@ func TestTemplateHasTheSentencesOfGo(t *testing.T) {
 		}
 	}
 	for _, folder := range foldersWithTexts {
-		names, _ := filepath.Glob(filepath.Join("..", folder, "*.go"))
+		names, _ := filepath.Glob(filepath.Join(folder, "*.go"))
 		sources := map[string]any{}
 		for _, name := range names {
 			if !strings.HasSuffix(name, "_test.go") && !strings.HasSuffix(name, ".pb.go") {
@@ -193,7 +191,7 @@ func TestTemplateHasTheSentencesOfGo(t *testing.T) {
 		}
 	}
 	if written, err := os.ReadFile(templatePath); err != nil || string(written) != template.String() {
-		t.Errorf("ui/locales/core.pot is not current. Run `go test ./core -run Template -update` and `npm --prefix ui run texts`, and translate what is new")
+		t.Errorf("ui/locales/core.pot is not current. Run `go test ./server/internal/dev/repository -run Template -update` and `npm --prefix ui run texts`, and translate what is new")
 	}
 }
 
@@ -210,14 +208,14 @@ func TestLessonProblemsAreThoseOfTheServer(t *testing.T) {
 
 func sourceOf(t *testing.T, file string) string {
 	t.Helper()
-	source, err := os.ReadFile(filepath.Join("..", file))
+	source, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return string(source)
 }
 
-const templateHeader = `# The sentences that Go makes for the page. Written by: go test ./core -run Template -update
+const templateHeader = `# The sentences that Go makes for the page. Written by: go test ./server/internal/dev/repository -run Template -update
 # {d1} is a number, {q1} a text in quotation marks, {v1} a name or value, and {s1} a quantity or another of these texts.
 # The context "logs" has the findings about logs, and the answers about given ones. A text that begins or ends with a space or a comma is a part that others may have, such
 # as {opening}, {when} and {often}. {reason} says what happened to the former leader, which is its subject.

@@ -158,7 +158,7 @@ func TestThePageALiveClusterAndAClassWorkBehindNginx(t *testing.T) {
 	checked := map[string]bool{}
 	for _, match := range regexp.MustCompile(`"([\w./-]+\.(?:js|css|wasm|md|html))"`).FindAllSubmatch(worker, -1) {
 		name := string(match[1])
-		want, err := os.ReadFile(filepath.Join("..", "..", "static", "dist", name))
+		want, err := os.ReadFile(filepath.Join(repository, "static", "dist", name))
 		must(t, err)
 		response, got := p.request(t, "GET", proxiedPage+name, "", nil)
 		if kind := response.Header.Get("Content-Type"); !bytes.Equal(got, want) || !strings.HasPrefix(kind, types[path.Ext(name)]) {

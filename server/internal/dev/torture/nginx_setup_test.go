@@ -52,7 +52,7 @@ const (
 
 // documented returns the code block of docs/operating.md that has this label.
 func documented(t *testing.T, label string) string {
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "operating.md"))
+	page, err := os.ReadFile(filepath.Join(repository, "docs", "operating.md"))
 	must(t, err)
 	block := regexp.MustCompile("(?s)```" + label + "\n(.*?)```").FindSubmatch(page)
 	if block == nil {
@@ -64,7 +64,7 @@ func documented(t *testing.T, label string) string {
 // startProxied starts both programs. mistakes alternates between texts of nginx's configuration and their replacements.
 func startProxied(t *testing.T, mistakes ...string) *proxied {
 	skip.WithoutTool(t, "nginx")
-	if _, err := os.Stat(filepath.Join("..", "..", "static", "dist", "index.html")); err != nil {
+	if _, err := os.Stat(filepath.Join(repository, "static", "dist", "index.html")); err != nil {
 		skip.Missing(t, "the page is not built: run `make build`")
 	}
 	p := &proxied{dir: t.TempDir()}

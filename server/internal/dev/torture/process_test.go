@@ -275,3 +275,6 @@ func (b *binary) remove() {
 		_ = os.RemoveAll(b.dir)
 	}
 }
+
+// repository is the root of the checkout.
+const repository = "../../../.."

@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"raftplay/internal/testing/skip"
@@ -33,21 +32,16 @@ func buildEarlier(t testing.TB, commit string) string {
 	}
 	dir := t.TempDir()
 	program := filepath.Join(dir, "raftplay")
+	root, err := filepath.Abs(repository)
+	must(t, err)
 	build := exec.Command("bash", "-euo", "pipefail", "-c",
 		`mkdir source && git -C "$1" archive "$2" | tar -x -C source && cd source && go build -trimpath -buildvcs=false -o "$3" ./server/raftplay`,
-		"build", repositoryRoot(t), commit, program)
+		"build", root, commit, program)
 	build.Dir = dir
 	if output, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("the program of commit %s is not built: %v\n%s", commit, err, output)
 	}
 	return program
-}
-
-func repositoryRoot(t testing.TB) string {
-	t.Helper()
-	root, err := exec.Command("git", "rev-parse", "--show-toplevel").Output()
-	must(t, err)
-	return strings.TrimSpace(string(root))
 }
 
 // TestARollingUpgradeLosesNothing starts a cluster of the last release, and replaces the program of one store after the other while clients

@@ -26,7 +26,7 @@
 //
 // A gateway that remembers reads the journals of the stores all the time (memory.go), and makes the records itself for stores that keep
 // none (observer.go). Package history builds the history from these records. Viewers get its entries with their frames, and ask for replays (history.go). The
-// journals also have the counters of the last hour (past_points.go).
+// journals also have the counters of the last hour (history_points.go).
 //
 // # Actions
 //

@@ -1,16 +1,55 @@
-//go:build !js
-
-package core
+package repository
 
 import (
 	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"os"
 	"path"
 	"strconv"
 	"strings"
+	"testing"
 )
+
+// deterministic has the folders whose results must be the same on every machine, natively and in wasm.
+var deterministic = []string{"core", "internal/explain", "internal/export", "internal/find", "internal/givenlogs"}
+
+// librariesOfCore are the other modules that those folders may use.
+var librariesOfCore = []string{"google.golang.org/protobuf", "go.etcd.io/raft/v3", "github.com/tidwall/btree", "github.com/anishathalye/porcupine"}
+
+func TestCoreIsDeterministic(t *testing.T) {
+	for _, folder := range deterministic {
+		visit(t, os.DirFS("."), folder, ".go", func(name string, source []byte) {
+			for _, problem := range checkGo(name, source) {
+				t.Error(problem)
+			}
+		})
+	}
+}
+
+func TestCodeThatIsNotDeterministicIsReported(t *testing.T) {
+	for _, c := range []struct{ folder, source, want string }{
+		{"core/sim", `import clock "time"; var _ = clock.Since`, "core/sim/a.go:1: uses clock.Since"},
+		{"core/sim", `import . "time"`, "import the package under a name"},
+		{"core/sim", `import "time"; const second = time.Second`, ""},
+		{"internal/explain", `import "time"; var _ = time.UnixMicro(1).UTC()`, ""},
+		{"internal/explain", `import "time"; var _ = time.Local`, "uses time.Local"},
+		{"core/sim", `import "math/rand/v2"; var _ = rand.IntN(3)`, "uses rand.IntN"},
+		{"core/sim", `import "math/rand/v2"; var _ = rand.New(rand.NewPCG(1, 2)).IntN(3)`, ""},
+		{"core/sim", `import "os/exec"`, "core has no os"},
+		{"core/sim", `import "google.golang.org/grpc"`, "core uses only"},
+		{"core/sim", `import "reflect"`, "only core/store/raft_internals.go"},
+		{"core/sim", `var share float64`, "uses float64"},
+		{"core/sim", `var share = 0.5`, "has the number 0.5"},
+		{"core/sim", `func f() { go f() }`, "starts a goroutine"},
+	} {
+		got := strings.Join(checkGo(c.folder+"/a.go", []byte("package a; "+c.source)), "\n")
+		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", c.source, got, c.want)
+		}
+	}
+}
 
 // bannedInCore lists packages of the standard library whose results differ between two executions of a run.
 var bannedInCore = []struct{ pkg, instead string }{
@@ -43,8 +82,8 @@ var allowedOf = map[string]struct {
 	},
 }
 
-// logReaders read and write the dates of logs. They may use all of package time but clockAndZone.
-var logReaders = []string{"internal/explain", "internal/explain/logline"}
+// logReader reads and writes the dates of logs. It may use all of package time but clockAndZone.
+const logReader = "internal/explain"
 
 // clockAndZone is what reads the clock or the machine's time zones.
 const clockAndZone = " Now Since Until Sleep After AfterFunc Tick NewTicker NewTimer Ticker Timer Local LoadLocation "
@@ -60,21 +99,16 @@ func checkGo(name string, source []byte) []string {
 	report := func(at token.Pos, what, rule string) {
 		problems = append(problems, fmt.Sprintf("%s:%d: %s: %s", name, files.Position(at).Line, what, rule))
 	}
-	isDeterministic := withinAny(name, []string{"core", "internal/find"}) && !ast.IsGenerated(file)
+	if ast.IsGenerated(file) {
+		return nil
+	}
 	for _, spec := range file.Imports {
 		imported, _ := strconv.Unquote(spec.Path.Value)
-		if rule := checkImport(name, imported); rule != "" {
+		if rule := checkCoreImport(name, imported, spec); rule != "" {
 			report(spec.Pos(), "imports "+imported, rule)
 		}
-		if isDeterministic {
-			if rule := checkCoreImport(name, imported, spec); rule != "" {
-				report(spec.Pos(), "imports "+imported, rule)
-			}
-		}
 	}
-	if isDeterministic {
-		checkCore(name, file, report)
-	}
+	checkCore(name, file, report)
 	return problems
 }
 
@@ -84,6 +118,12 @@ func checkCoreImport(name, imported string, spec *ast.ImportSpec) string {
 	}
 	if (imported == "unsafe" || imported == "reflect") && name != rawAccessFile {
 		return "only " + rawAccessFile + " may access unexported fields: use types and interfaces"
+	}
+	if host, _, _ := strings.Cut(imported, "/"); strings.Contains(host, ".") && !within(imported, librariesOfCore...) {
+		return "core uses only " + strings.Join(librariesOfCore, ", ")
+	}
+	if within(imported, "raftplay/internal/files", "raftplay/internal/wait") {
+		return "core has no I/O and no clock: take what it would read as an argument"
 	}
 	for _, banned := range bannedInCore {
 		// math/rand/v2 is another package than math/rand.
@@ -124,7 +164,7 @@ func checkCore(name string, file *ast.File, report func(at token.Pos, what, rule
 			if !ok || local.Obj != nil { // a variable of the same name hides the package
 				return true
 			}
-			if packages[local.Name] == "time" && withinAny(name, logReaders) {
+			if packages[local.Name] == "time" && within(name, logReader) {
 				if strings.Contains(clockAndZone, " "+n.Sel.Name+" ") {
 					report(n.Pos(), "uses "+local.Name+"."+n.Sel.Name, "take the current time as an argument, and use UTC")
 				}
