@@ -5,7 +5,7 @@
  * itself, which never affects a run: `sharedSelection`, `eventList`, `preferences`, `dialogs` and the other small files of this folder.
  * To act, it imports the part for that job: `playback` moves in time, `commands` acts on the cluster, `runs` replaces or exports the run,
  * `showRegion` chooses the region, `notices` tells the user something, and `extensions` adds to the activity. A folder's row in
- * server/internal/dev/repository/imports_ui_test.go must name those of them that change the run or the activity.
+ * ui/tools/imports.test.ts must name those of them that change the run or the activity.
  *
  * While two runs are compared, `commands` reaches the one that the user has chosen. Controls therefore read `chosenRun`.
  *
