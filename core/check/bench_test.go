@@ -6,7 +6,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 // ignoreEvents is an observer that does nothing, to measure the cost of creating the events.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 func TestRewindRestoresExactState(t *testing.T) {

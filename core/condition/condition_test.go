@@ -9,7 +9,7 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 // watcher evaluates conditions after every event.

@@ -9,7 +9,7 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 // After regions have split, moved and crashed, and a period without faults: the regions cover all keys without overlap, each

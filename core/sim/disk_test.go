@@ -7,7 +7,7 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 func TestCrashLosesExactlyWhatWasNotSynced(t *testing.T) {

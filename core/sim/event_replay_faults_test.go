@@ -12,7 +12,7 @@ import (
 	"raftplay/core/event"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 // replayedClock is a store's clock as ClockSet events describe it.

@@ -10,7 +10,7 @@ import (
 	"raftplay/core/event"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 	"raftplay/internal/testing/skip"
 )
 

@@ -8,7 +8,7 @@ import (
 	"raftplay/core/check"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 func TestMessagesOfALinkArriveInOrder(t *testing.T) {

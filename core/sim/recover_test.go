@@ -7,8 +7,8 @@ import (
 	"raftplay/core/engine"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
 	"raftplay/core/store"
+	"raftplay/internal/generate"
 )
 
 // After a random run with splits, membership changes and crashes, each store in turn is the only one left.

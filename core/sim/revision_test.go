@@ -12,7 +12,7 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 // rewordingHasher hashes a run as if every text in it had been reworded.

@@ -9,8 +9,8 @@ import (
 	"raftplay/core/check/history"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
 	"raftplay/internal/export"
+	"raftplay/internal/generate"
 )
 
 type events []*sessionpb.Event

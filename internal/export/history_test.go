@@ -8,8 +8,8 @@ import (
 
 	"raftplay/core/check/history"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/core/sim/generate"
 	"raftplay/internal/export"
+	"raftplay/internal/generate"
 )
 
 func TestJepsenProcessesHaveOneOperationAtATime(t *testing.T) {

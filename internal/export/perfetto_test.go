@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 	"google.golang.org/protobuf/types/dynamicpb"
 
-	"raftplay/core/sim/generate"
 	"raftplay/internal/export"
+	"raftplay/internal/generate"
 )
 
 // perfettoSchema is the part of Perfetto's schema that traces of clusters use.

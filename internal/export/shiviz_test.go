@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftplay/core/sim/generate"
 	"raftplay/internal/export"
+	"raftplay/internal/generate"
 )
 
 // TestShiVizAcceptsTheClocks checks what ShiViz requires of a log: its header finds the events, the clock of each host counts its own

@@ -9,7 +9,7 @@ import (
 	findpb "raftplay/core/pb/findpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 // attempt is one way to go on from the start of a search. A world cannot be copied, so each attempt

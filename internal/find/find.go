@@ -18,7 +18,7 @@ import (
 	findpb "raftplay/core/pb/findpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 // Progress is how far a search has got.

@@ -4,7 +4,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/random"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 // generators take turns by seed in long runs. Odd seeds mix all faults, and even ones aim at moments that such a mix rarely hits.

@@ -9,7 +9,7 @@ import (
 	"raftplay/core/check/history"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 // Result is the result of one run.

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 // ShrinkTriesMax limits the number of runs that Shrink tries.

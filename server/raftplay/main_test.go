@@ -9,7 +9,7 @@ import (
 
 	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"
 )

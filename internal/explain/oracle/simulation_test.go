@@ -15,8 +15,8 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
 	"raftplay/core/store"
+	"raftplay/internal/generate"
 )
 
 // runLikeEtcd returns a swarm run without what cannot happen to etcd. Its timers neither hibernate nor fire on command, they follow a

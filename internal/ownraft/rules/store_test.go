@@ -8,7 +8,7 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 	"raftplay/internal/ownraft/rules"
 	"raftplay/internal/ownraft/trace"
 	"raftplay/internal/testing/skip"

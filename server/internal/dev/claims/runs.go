@@ -8,7 +8,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/random"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 // One in so many runs has each property. They are independent, so all combinations occur.

@@ -14,7 +14,7 @@ import (
 	"raftplay/core/check"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 	"raftplay/internal/swarm"
 )
 

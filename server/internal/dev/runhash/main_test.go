@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 func TestEachSeedHasItsOwnRepeatableHash(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 	"raftplay/internal/testing/skip"
 	"raftplay/server/internal/live/journal"
 	"raftplay/server/internal/view/history"

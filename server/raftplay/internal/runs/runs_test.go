@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
-	"raftplay/core/sim/generate"
 	"raftplay/internal/files/input/inputtest"
+	"raftplay/internal/generate"
 )
 
 func unzipFile(t *testing.T, name string) []byte {

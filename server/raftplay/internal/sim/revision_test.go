@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"raftplay/core"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 	"raftplay/server/raftplay/internal/cli"
 )
 

@@ -16,7 +16,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/session"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"
 )

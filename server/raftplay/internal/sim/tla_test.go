@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"raftplay/core/sim/generate"
 	"raftplay/internal/export/tla"
+	"raftplay/internal/generate"
 	"raftplay/server/raftplay/internal/cli"
 )
 

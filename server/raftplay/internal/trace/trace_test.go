@@ -15,7 +15,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 	"raftplay/internal/recordingfile"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"

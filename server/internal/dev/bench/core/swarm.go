@@ -8,7 +8,7 @@ import (
 	"raftplay/core/check/history"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 // swarmSeeds is the number of runs in one measurement.

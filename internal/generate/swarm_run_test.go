@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 func TestSwarmRunIsValidRepeatableAndTolerable(t *testing.T) {

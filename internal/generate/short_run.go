@@ -3,8 +3,8 @@ package generate
 import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate/internal/shortrun"
-	"raftplay/core/sim/generate/internal/shrink"
+	"raftplay/internal/generate/shortrun"
+	"raftplay/internal/generate/shrink"
 )
 
 // ShortConfig returns a small cluster with low limits, for ShortRun.

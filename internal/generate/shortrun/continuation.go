@@ -9,7 +9,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/random"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate/internal/typed"
+	"raftplay/internal/generate/typed"
 )
 
 // Continuation says how to go on with somebody's run. All actions that are drawn for it can be

@@ -10,7 +10,7 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 var extremes = map[protoreflect.Kind][]any{

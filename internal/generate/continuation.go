@@ -3,9 +3,9 @@ package generate
 import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate/internal/shortrun"
-	"raftplay/core/sim/generate/internal/shrink"
-	"raftplay/core/sim/generate/internal/typed"
+	"raftplay/internal/generate/shortrun"
+	"raftplay/internal/generate/shrink"
+	"raftplay/internal/generate/typed"
 )
 
 // Continuation says how Continue goes on with a run.

@@ -13,7 +13,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/random"
 	"raftplay/core/sim"
-	"raftplay/core/sim/generate"
+	"raftplay/internal/generate"
 )
 
 var givenSeeds = flag.Uint64("given-seeds", 150, "number of swarm runs from given logs")
