@@ -10,7 +10,7 @@ job = @.ci/job $@
 computing_job = @nice .ci/job $@
 
 # The Go packages that belong to no other part.
-server_packages = $$(go list ./... | grep -Ev "^raftplay/(core|internal/(explain|export|givenlogs)|server/raftplay|server/internal/dev/(torture|repository))(/|$$)")
+server_packages = $$(go list ./... | grep -Ev "^raftplay/(core|internal/(explain|export|generate|givenlogs)|server/raftplay|server/internal/dev/(torture|repository))(/|$$)")
 # Those that compute without goroutines, natively and in wasm.
 core_packages = ./core/... ./internal/explain/... ./internal/export/... ./internal/givenlogs/...
 
@@ -19,7 +19,7 @@ quick/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
 	$(job) 'npm --prefix ui test --silent -- --project shared --project isolated'
 
 quick/core:
-	$(computing_job) '.ci/go-test $(core_packages) ./server/internal/dev/repository'
+	$(computing_job) '.ci/go-test $(core_packages) ./internal/generate/... ./server/internal/dev/repository'
 
 quick/server: $(raftplay)
 	$(job) '.ci/go-test $(server_packages)'
@@ -48,7 +48,7 @@ rest/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
 	$(job) 'nice npm --prefix ui test --silent -- --project long; npm --prefix ui test --silent -- --project components'
 
 rest/core:
-	$(computing_job) '.ci/marked Long $(core_packages)'
+	$(computing_job) '.ci/marked Long $(core_packages) ./internal/generate/...'
 
 # The short form of long tests is enough in wasm: a difference would show in many of them.
 rest/wasm:

@@ -58,7 +58,7 @@ func BenchmarkPutChecked(b *testing.B) {
 func benchmarkExercises(b *testing.B, observers func() []sim.Observer) {
 	b.ReportAllocs()
 	for i := range b.N {
-		if _, err := sim.Play(generate.RegionRun(uint64(i%40)+1), observers()...); err != nil {
+		if _, err := sim.Play(generate.Regions.Run(uint64(i%40)+1), observers()...); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -37,14 +37,14 @@ func TestCorrectRunsViolateNothing(t *testing.T) {
 	}
 	for seed := uint64(1); seed <= busy; seed++ {
 		checker := New(func(v *sessionpb.Violation) { t.Errorf("exercise %d: %v", seed, v) })
-		feed(checker, record(t, generate.BusyRun(seed)))
+		feed(checker, record(t, generate.Busy.Run(seed)))
 		for i, c := range checker.Cases() {
 			met[i] += c.Count
 		}
 	}
 	for seed := uint64(1); seed <= withRegions; seed++ {
 		checker := New(func(v *sessionpb.Violation) { t.Errorf("exercise of regions %d: %v", seed, v) })
-		feed(checker, record(t, generate.RegionRun(seed)))
+		feed(checker, record(t, generate.Regions.Run(seed)))
 		for i, c := range checker.Cases() {
 			met[i] += c.Count
 		}
@@ -63,7 +63,7 @@ func TestCorrectRunsViolateNothing(t *testing.T) {
 func TestRunWithoutSyncsIsReported(t *testing.T) {
 	found := map[string]int{}
 	checker := New(func(v *sessionpb.Violation) { found[v.Check]++ })
-	for _, e := range record(t, generate.BusyRun(1)) {
+	for _, e := range record(t, generate.Busy.Run(1)) {
 		if e.GetSynced() == nil || e.GetStoreId() == 1 {
 			checker.Event(e)
 		}
@@ -91,7 +91,7 @@ func TestPlantedBugsAreReported(t *testing.T) {
 			if testing.Short() && !slices.ContainsFunc(c.checks, missing) {
 				break
 			}
-			run := generate.BusyRun(seed)
+			run := generate.Busy.Run(seed)
 			run.Config.Bugs = []sessionpb.Bug{c.bug}
 			run.Config.Disk.FsyncMicros = 30_000 // longer than a message takes
 			var events recording

@@ -18,9 +18,9 @@ func TestRewindRestoresExactState(t *testing.T) {
 			continue
 		}
 		rng := rand.New(rand.NewPCG(seed, 1))
-		run := generate.BusyRun(seed)
+		run := generate.Busy.Run(seed)
 		if seed > 4 {
-			run = generate.RegionRun(seed)
+			run = generate.Regions.Run(seed)
 		}
 		events := record(t, run)
 		if seed%2 == 0 {
@@ -48,7 +48,7 @@ func TestRewindRestoresExactState(t *testing.T) {
 }
 
 func TestRewindTwiceToSameEventRestoresExactState(t *testing.T) {
-	events := record(t, generate.RegionRun(2))
+	events := record(t, generate.Regions.Run(2))
 	if testing.Short() {
 		events = events[:len(events)/4]
 	}
@@ -68,7 +68,7 @@ func TestRewindTwiceToSameEventRestoresExactState(t *testing.T) {
 }
 
 func TestMemoryIsBoundedAndRewindReportsIt(t *testing.T) {
-	events := record(t, generate.BusyRun(3))
+	events := record(t, generate.Busy.Run(3))
 	checker := New(func(v *sessionpb.Violation) { t.Errorf("unexpected violation: %v", v) })
 	checker.indexesMax, checker.chunksMax = 16, 0
 	feed(checker, events)

@@ -195,7 +195,7 @@ func splitBrain(untilMicros int64) *sessionpb.Run {
 
 func TestConditionsAboutThePresentAreTrueExactlyWhenTheyShouldBe(t *testing.T) {
 	changes := map[string]int{}
-	runs := []*sessionpb.Run{splitBrain(10_000_000), generate.BusyRun(3), generate.RegionRun(5)}
+	runs := []*sessionpb.Run{splitBrain(10_000_000), generate.Busy.Run(3), generate.Regions.Run(5)}
 	if testing.Short() {
 		runs = runs[:1]
 	}

@@ -156,7 +156,7 @@ func reset(r *sessionpb.Reset) *sessionpb.Command {
 // fuzzSeeds returns sensible sequences of all kinds of requests.
 func fuzzSeeds() [][][]*sessionpb.Command {
 	type commands = []*sessionpb.Command
-	run := generate.BusyRun(7)
+	run := generate.Busy.Run(7)
 	run.Actions = run.Actions[:12]
 	run.NowMicros = run.Actions[11].AtMicros
 	small := sim.DefaultConfig()

@@ -168,7 +168,7 @@ func TestAnInspectedRunKeepsItsHash(t *testing.T) {
 		var hashes [2]string
 		for inspected := range hashes {
 			hasher := sim.NewHasher()
-			p, err := sim.NewPlayer(generate.SwarmRun(seed, true), hasher)
+			p, err := sim.NewPlayer(generate.Faults.Unsafe(true).Run(seed), hasher)
 			if err != nil {
 				t.Fatal(err)
 			}

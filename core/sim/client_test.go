@@ -65,7 +65,7 @@ func TestUserWritesAreNumberedUnlessTheyHaveAnID(t *testing.T) {
 func TestEveryOperationEndsExactlyOnce(t *testing.T) {
 	for seed := uint64(30); seed < 38; seed++ {
 		var seen recording
-		run := generate.BusyRun(seed)
+		run := generate.Busy.Run(seed)
 		if _, err := sim.Play(run, &seen); err != nil {
 			t.Fatal(err)
 		}

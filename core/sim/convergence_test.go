@@ -17,7 +17,7 @@ import (
 func TestRegionsConvergeAfterTheFaultsEnd(t *testing.T) {
 	for seed := uint64(1); seed <= seedsOf(40); seed++ {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
-			w, err := sim.Play(generate.RegionRun(seed))
+			w, err := sim.Play(generate.Regions.Run(seed))
 			if err != nil {
 				t.Fatal(err)
 			}

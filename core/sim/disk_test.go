@@ -97,7 +97,7 @@ func TestWritesAndSyncsTakeTheConfiguredTime(t *testing.T) {
 
 func TestNothingIsAcknowledgedBeforeItIsSynced(t *testing.T) {
 	var seen recording
-	if _, err := sim.Play(generate.BusyRun(12), &seen); err != nil {
+	if _, err := sim.Play(generate.Busy.Run(12), &seen); err != nil {
 		t.Fatal(err)
 	}
 	synced := map[uint64]uint64{}

@@ -65,7 +65,7 @@ func (f *replayedState) applyFault(e *sessionpb.Event) bool {
 
 // runWithFaults adds faults of disks, processes and clocks to a busy run; unsafe adds those that Raft does not tolerate, too.
 func runWithFaults(seed uint64, unsafe bool) *sessionpb.Run {
-	run, draw := generate.BusyRun(seed), rand.New(rand.NewPCG(seed, 1))
+	run, draw := generate.Busy.Run(seed), rand.New(rand.NewPCG(seed, 1))
 	run.Config.Disk.JitterMicros = 1_000
 	run.Config.Disks = []*sessionpb.StoreDisk{{StoreId: 2, Disk: &sessionpb.Disk{WriteMicros: 5_000, FsyncMicros: 20_000}}}
 	actions := run.Actions

@@ -124,7 +124,7 @@ func (f *replayedState) difference(k *sessionpb.Keyframe) string {
 
 func TestEventsAddUpToTheKeyframe(t *testing.T) {
 	for seed := uint64(20); seed < 20+seedsOf(5); seed++ {
-		compareWithKeyframes(t, fmt.Sprintf("exercise %d", seed), generate.BusyRun(seed))
+		compareWithKeyframes(t, fmt.Sprintf("exercise %d", seed), generate.Busy.Run(seed))
 	}
 }
 
@@ -154,7 +154,7 @@ func compareWithKeyframes(t *testing.T, name string, run *sessionpb.Run) map[str
 }
 
 func TestKeyframeIsTheSameWithAndWithoutObservers(t *testing.T) {
-	compareWithUnobserved(t, generate.BusyRun(9))
+	compareWithUnobserved(t, generate.Busy.Run(9))
 }
 
 func compareWithUnobserved(t *testing.T, run *sessionpb.Run) {
@@ -184,12 +184,12 @@ func seedsOf(all uint64) uint64 {
 func TestEventsOfRegionRunsReplayToTheKeyframe(t *testing.T) {
 	skip.Long(t)
 	for seed := range seedsOf(10) {
-		compareWithKeyframes(t, fmt.Sprintf("region run %d", seed), generate.RegionRun(seed))
+		compareWithKeyframes(t, fmt.Sprintf("region run %d", seed), generate.Regions.Run(seed))
 	}
 }
 
 func TestKeyframeOfRegionRunsIsTheSameWithAndWithoutObservers(t *testing.T) {
 	for seed := uint64(10); seed < 20; seed++ {
-		compareWithUnobserved(t, generate.RegionRun(seed))
+		compareWithUnobserved(t, generate.Regions.Run(seed))
 	}
 }

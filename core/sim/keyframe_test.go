@@ -12,7 +12,7 @@ import (
 
 func TestDurableStatesAreThoseFromWhichStoresRestartAfterACrash(t *testing.T) {
 	for seed := uint64(1); seed <= 5; seed++ {
-		player, err := sim.NewPlayer(generate.RegionRun(seed))
+		player, err := sim.NewPlayer(generate.Regions.Run(seed))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -49,7 +49,7 @@ func TestMessagesOfALinkArriveInOrder(t *testing.T) {
 
 func TestEveryMessageIsDeliveredOrLostOnce(t *testing.T) {
 	var seen recording
-	p, err := sim.NewPlayer(generate.BusyRun(4), &seen)
+	p, err := sim.NewPlayer(generate.Busy.Run(4), &seen)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +162,7 @@ func TestNoViolationOnABadNetwork(t *testing.T) {
 		n.DuplicatePpm, n.ReorderPpm, n.SlowPpm, n.SlowMicros, n.BytesPerSecond = 200_000, 200_000, 30_000, 100_000, 50_000
 	}
 	for seed := uint64(1); seed <= 8; seed++ {
-		for name, run := range map[string]*sessionpb.Run{"exercise": generate.BusyRun(seed), "exercise of regions": generate.RegionRun(seed)} {
+		for name, run := range map[string]*sessionpb.Run{"exercise": generate.Busy.Run(seed), "exercise of regions": generate.Regions.Run(seed)} {
 			spoil(run.Config.Network)
 			for _, a := range run.Actions {
 				if n := a.GetSetNetwork().GetNetwork(); n != nil {

@@ -12,11 +12,11 @@ import (
 
 func TestObserversDoNotChangeTheRun(t *testing.T) {
 	for seed := uint64(1); seed <= 8; seed++ {
-		unseen, err := sim.Play(generate.BusyRun(seed))
+		unseen, err := sim.Play(generate.Busy.Run(seed))
 		if err != nil {
 			t.Fatal(err)
 		}
-		seen, err := sim.Play(generate.BusyRun(seed), &recording{})
+		seen, err := sim.Play(generate.Busy.Run(seed), &recording{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -31,7 +31,7 @@ func TestObserversDoNotChangeTheRun(t *testing.T) {
 }
 
 func TestOneChangedByteChangesTheHash(t *testing.T) {
-	run := generate.BusyRun(3)
+	run := generate.Busy.Run(3)
 	before := hashOf(t, run)
 	for _, a := range run.Actions {
 		for _, r := range a.GetPropose().GetRequest().GetRequests() {
@@ -86,7 +86,7 @@ func TestRecordedActionsReplayToTheSameHash(t *testing.T) {
 
 func TestObserverThatReturnsReceivesTheSameEvents(t *testing.T) {
 	var straight recording
-	run := generate.BusyRun(5)
+	run := generate.Busy.Run(5)
 	if _, err := sim.Play(run, &straight); err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 func TestEveryStoreOfARandomRunCanContinueAlone(t *testing.T) {
 	regions, unapplied := 0, 0
 	for seed := uint64(1); seed <= 12; seed++ {
-		w, err := sim.Play(generate.RegionRun(seed))
+		w, err := sim.Play(generate.Regions.Run(seed))
 		if err != nil {
 			t.Fatal(err)
 		}

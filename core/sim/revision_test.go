@@ -36,7 +36,7 @@ func (h rewordingHasher) Event(e *sessionpb.Event) {
 
 func TestRewordingChangesNoHash(t *testing.T) {
 	plain, reworded := sim.NewHasher(), rewordingHasher{sim.NewHasher(), map[protoreflect.FullName]bool{}}
-	w, err := sim.Play(generate.MembershipRun(38, false), plain, reworded)
+	w, err := sim.Play(generate.Members.Run(38), plain, reworded)
 	if err != nil || len(reworded.fields) < 3 {
 		t.Fatalf("the run has texts in %v: %v", reworded.fields, err)
 	}
@@ -46,7 +46,7 @@ func TestRewordingChangesNoHash(t *testing.T) {
 }
 
 func TestADryRunOfABalanceChangesNoStore(t *testing.T) {
-	run := generate.MembershipRun(38, false)
+	run := generate.Members.Run(38)
 	contents := func() string {
 		w, err := sim.Play(run)
 		if err != nil {

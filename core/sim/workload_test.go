@@ -26,7 +26,7 @@ func setWorkloads(workloads ...*sessionpb.Workload) *sessionpb.Action {
 
 // busyRun returns a busy run with additional workloads.
 func busyRun(seed uint64, workloads ...*sessionpb.Workload) *sessionpb.Run {
-	run := generate.BusyRun(seed)
+	run := generate.Busy.Run(seed)
 	run.Config.Workloads = workloads
 	return run
 }

@@ -30,7 +30,7 @@ func TestFirstEventHoldsTheConfigurationAndEveryStore(t *testing.T) {
 
 func TestEventsAreNumberedAndInOrder(t *testing.T) {
 	var seen recording
-	w, err := sim.Play(generate.BusyRun(2), &seen)
+	w, err := sim.Play(generate.Busy.Run(2), &seen)
 	if err != nil {
 		t.Fatal(err)
 	}

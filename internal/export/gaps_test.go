@@ -21,7 +21,7 @@ func (r *events) Event(e *sessionpb.Event) { *r = append(*r, e) }
 // order, as only a damaged file has them.
 func TestEveryFormatAcceptsIncompleteRecordings(t *testing.T) {
 	all := events{}
-	if _, err := sim.Play(generate.RegionRun(4), &all); err != nil {
+	if _, err := sim.Play(generate.Regions.Run(4), &all); err != nil {
 		t.Fatal(err)
 	}
 	for _, format := range export.Formats() {

@@ -15,7 +15,7 @@ import (
 func TestJepsenProcessesHaveOneOperationAtATime(t *testing.T) {
 	line := regexp.MustCompile(`^\{:type :(\w+), :f :([\w-]+), :value (.*), :time (\d+), :process (:?\w+), :index (\d+)\}$`)
 	for name, s := range map[string]export.Selection{"everything": {}, "a part": {FromMicros: 10_000_000, ToMicros: 20_000_000}} {
-		text, err := exportRun(t, generate.SwarmRun(3, false), "jepsen", s)
+		text, err := exportRun(t, generate.Faults.Run(3), "jepsen", s)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}

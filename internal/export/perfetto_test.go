@@ -140,9 +140,9 @@ func TestPerfettoTracesOfRandomRunsAreValid(t *testing.T) {
 			if testing.Short() && run == "regions" && name != "everything" {
 				continue
 			}
-			r := generate.BusyRun(2)
+			r := generate.Busy.Run(2)
 			if run == "regions" {
-				r = generate.RegionRun(2)
+				r = generate.Regions.Run(2)
 			}
 			trace, err := exportRun(t, r, "perfetto", s)
 			if err != nil {

@@ -18,7 +18,7 @@ func TestShiVizAcceptsTheClocks(t *testing.T) {
 		"from the middle":  {FromMicros: 5_000_000, ToMicros: 20_000_000},
 		"only some stores": {ToMicros: 20_000_000, Stores: []uint64{1, 2}, Types: []string{"append", "heartbeat", "role_changed"}},
 	} {
-		log, err := exportRun(t, generate.BusyRun(1), "shiviz", s)
+		log, err := exportRun(t, generate.Busy.Run(1), "shiviz", s)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}

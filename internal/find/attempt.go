@@ -9,7 +9,7 @@ import (
 	findpb "raftplay/core/pb/findpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/internal/generate"
+	"raftplay/internal/generate/typed"
 )
 
 // attempt is one way to go on from the start of a search. A world cannot be copied, so each attempt
@@ -105,7 +105,7 @@ func (a *attempt) runUntil(micros int64) bool {
 
 // act skips an action that the world refuses, or that no command gives now that others are left out.
 func (a *attempt) act(action *sessionpb.Action) {
-	line := generate.TypedLine(action, a.world.Config())
+	line := typed.Line(action, a.world.Config())
 	if line == "" || !a.namesAllStores(action.GetPartition()) {
 		return
 	}

@@ -18,7 +18,9 @@ import (
 	findpb "raftplay/core/pb/findpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/internal/generate"
+	"raftplay/internal/generate/shortrun"
+	"raftplay/internal/generate/shrink"
+	"raftplay/internal/generate/typed"
 )
 
 // Progress is how far a search has got.
@@ -205,7 +207,7 @@ func (s *search) try(from lead, number uint64, isBrief bool) (*attempt, error) {
 	}
 	a.play(from.actions, from.micros)
 	names := s.goal.names
-	drawn := generate.Continue(a.world, generate.Continuation{
+	drawn := shortrun.Continue(a.world, shortrun.Continuation{
 		Seed: s.seed, Number: number, IsBrief: isBrief, Before: slices.Concat(s.start.Actions, from.actions),
 		Stores: names.Stores, Keys: names.Keys, Values: names.Values, StoresMin: s.goal.storesMin(),
 		IsOver: a.isOver,
@@ -236,7 +238,7 @@ func (s *search) shrink(met lead) lead {
 	}
 	run := &sessionpb.Run{Config: s.start.GetConfig(), ByTime: true}
 	keep(run, met)
-	generate.ShrinkContinuation(run, fixed, func(shorter *sessionpb.Run) (holds, more bool) {
+	shrink.Continuation(run, fixed, func(shorter *sessionpb.Run) (holds, more bool) {
 		a, err := s.begin(s.goal.names.Checks)
 		if err != nil {
 			return false, false
@@ -247,7 +249,7 @@ func (s *search) shrink(met lead) lead {
 			keep(shorter, a.lead())
 		}
 		return a.isMet, !s.isStopped()
-	})
+	}, typed.Simpler)
 	return met
 }
 

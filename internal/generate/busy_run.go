@@ -1,29 +1,25 @@
-// Package generate returns random runs for tests, comparisons and the swarm. A run depends only on its seed, and never
-// changes: hashes of these runs are recorded. The exception is ShortRun, which reacts to the store.
 package generate
 
 import (
 	"fmt"
 
-	"google.golang.org/protobuf/proto"
-
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/core/random"
 	"raftplay/core/sim"
 )
 
-// BusyRun returns a run with one region under load: three or five stores on a lossy network, and a client that writes,
+// Busy has one region under load: three or five stores on a lossy network, and a client that writes,
 // reads, deletes and compares, mostly at the leader. Meanwhile every store crashes once and restarts, election timers are
 // fired, and the network gets worse and better. Every run has at least one crash, one restart, one lost message, two terms
 // and twenty acknowledged writes (tested), which makes it worth comparing between platforms. Some of its actions are
 // refused: the store to crash may be down already, for example.
-func BusyRun(seed uint64) *sessionpb.Run {
-	x := &busyRun{draw: random.New(seed, "exercise")}
+var Busy = Profile{stream: "exercise", plan: (*builder).planBusy}
+
+func (x *builder) planBusy() {
 	x.newProposal = func() *sessionpb.Propose {
 		return &sessionpb.Propose{StoreId: x.drawTarget(), Request: x.drawCommand()}
 	}
-	x.configure(seed)
+	x.configureBusy()
 	election := int64(x.config.Raft.ElectionTicksMin) * x.config.Raft.BaseTickMicros
 
 	// The first leader is elected after one or two election timeouts.
@@ -36,24 +32,10 @@ func BusyRun(seed uint64) *sessionpb.Run {
 	x.add(x.now, &sessionpb.SetNetwork{Network: x.drawNetwork(0)})
 	x.addTraffic(x.now+3*election, 3*election, 16)
 	x.extendTo(x.now + election)
-	return &sessionpb.Run{Config: x.config, Actions: x.actions, NowMicros: x.now, ByTime: true}
 }
 
-// busyRun builds a run.
-type busyRun struct {
-	draw    random.Stream
-	config  *sessionpb.Config
-	actions []*sessionpb.Action
-	// now is the time up to which the run is planned.
-	now int64
-	// writes counts the values written, so that each is different.
-	writes      uint64
-	newProposal func() *sessionpb.Propose
-}
-
-func (x *busyRun) configure(seed uint64) {
-	cfg := sim.DefaultConfig()
-	cfg.Seed = seed
+func (x *builder) configureBusy() {
+	cfg := x.config
 	cfg.Stores = 3 + 2*uint32(x.draw.Below(2))
 	cfg.Raft.BaseTickMicros = x.draw.Between(20_000, 100_000)
 	cfg.Raft.HeartbeatTicks = uint32(x.draw.Between(1, 3))
@@ -64,31 +46,18 @@ func (x *busyRun) configure(seed uint64) {
 	cfg.Disk.WriteMicros = x.draw.Between(0, 2_000)
 	cfg.Disk.FsyncMicros = x.draw.Between(0, 8_000)
 	cfg.ClientTimeoutMicros = x.draw.Between(500_000, 3_000_000)
-	x.config = cfg
+	x.stores = uint64(cfg.Stores)
 	cfg.Network = x.drawNetwork(uint32(x.draw.Between(5_000, 50_000)))
 }
 
 // drawNetwork returns a network whose latency is short compared to the base tick.
-func (x *busyRun) drawNetwork(lossPPM uint32) *sessionpb.Network {
+func (x *builder) drawNetwork(lossPPM uint32) *sessionpb.Network {
 	latency := x.draw.Between(1_000, x.config.Raft.BaseTickMicros/4)
 	return &sessionpb.Network{LatencyMicros: latency, JitterMicros: x.draw.Between(0, latency), LossPpm: lossPPM}
 }
 
-// extendTo moves now forward to a time, never back.
-func (x *busyRun) extendTo(micros int64) int64 {
-	x.now = max(x.now, micros)
-	return x.now
-}
-
-// add adds an action. Actions must be added in the order of their times.
-func (x *busyRun) add(micros int64, body proto.Message) {
-	a := sim.NewAction(body)
-	a.ByTime, a.AtMicros = true, x.extendTo(micros)
-	x.actions = append(x.actions, a)
-}
-
 // addTraffic adds commands, spread over a period.
-func (x *busyRun) addTraffic(from, length int64, commands int64) {
+func (x *builder) addTraffic(from, length int64, commands int64) {
 	for i := range commands {
 		gap := length / commands
 		x.add(from+i*gap+x.draw.Between(0, gap-1), x.newProposal())
@@ -97,17 +66,15 @@ func (x *busyRun) addTraffic(from, length int64, commands int64) {
 }
 
 // drawTarget returns 0, the leader, most of the time, and otherwise a random store.
-func (x *busyRun) drawTarget() uint64 {
+func (x *builder) drawTarget() uint64 {
 	if x.draw.OneIn(6) {
 		return x.drawStore()
 	}
 	return 0
 }
 
-func (x *busyRun) drawStore() uint64 { return 1 + x.draw.Below(uint64(x.config.Stores)) }
-
 // addOutage crashes a store under load, perhaps with one more fault, and restarts it.
-func (x *busyRun) addOutage(storeID uint64, election int64) {
+func (x *builder) addOutage(storeID uint64, election int64) {
 	x.addTraffic(x.now, x.draw.Between(election/4, election), 4)
 	x.add(x.now, &sessionpb.CrashStore{StoreId: storeID})
 	switch x.draw.Below(4) {
@@ -126,7 +93,7 @@ func (x *busyRun) addOutage(storeID uint64, election int64) {
 }
 
 // drawCommand returns a put most of the time, and otherwise a read, a delete, a conditional put, or several at once.
-func (x *busyRun) drawCommand() *raftcmdpb.RaftCommandRequest {
+func (x *builder) drawCommand() *raftcmdpb.RaftCommandRequest {
 	x.writes++
 	key := fmt.Appendf(nil, "key-%d", x.draw.Below(12))
 	value := fmt.Appendf(nil, "value-%d", x.writes)

@@ -49,7 +49,7 @@ func TestEveryBusyRunHasCrashesLossesElectionsAndWrites(t *testing.T) {
 	}
 	for seed := range seeds {
 		c := newBusyTally()
-		if _, err := sim.Play(generate.BusyRun(seed), c); err != nil {
+		if _, err := sim.Play(generate.Busy.Run(seed), c); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 		if c.crashes < 1 || c.restarts < 1 || c.messagesLost < 1 || len(c.terms) < 2 || c.writesAcknowledged < 20 {
@@ -62,7 +62,7 @@ func TestEveryBusyRunHasCrashesLossesElectionsAndWrites(t *testing.T) {
 func TestABusyRunDependsOnItsSeedAlone(t *testing.T) {
 	hash := func(seed uint64) string {
 		h := sim.NewHasher()
-		w, err := sim.Play(generate.BusyRun(seed), h)
+		w, err := sim.Play(generate.Busy.Run(seed), h)
 		if err != nil {
 			t.Fatal(err)
 		}

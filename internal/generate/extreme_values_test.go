@@ -55,7 +55,7 @@ func TestARunWithAnExtremeNumberIsRefusedOrEnds(t *testing.T) {
 		})
 	}
 	for seed := range uint64(20) {
-		for _, from := range []*sessionpb.Run{generate.SwarmRun(seed, true), generate.RegionRun(seed)} {
+		for _, from := range []*sessionpb.Run{generate.Faults.Unsafe(true).Run(seed), generate.Regions.Run(seed)} {
 			try(&sessionpb.Run{Config: from.GetConfig(), ByTime: true, NowMicros: 2_500_000})
 			for _, a := range from.GetActions() {
 				a = proto.CloneOf(a)

@@ -26,7 +26,7 @@ const (
 
 // swarmFromGivenLogs returns the beginning of a swarm run that starts with random logs, and with many short elections.
 func swarmFromGivenLogs(seed uint64) *sessionpb.Run {
-	run := generate.SwarmRun(seed, false)
+	run := generate.Faults.Run(seed)
 	draws, cfg := random.New(seed, "given"), run.Config
 	cfg.Members, cfg.Raft.LeaseReads, cfg.Workloads = 0, false, nil
 	for _, s := range givenlogs.Random(&draws, givenlogs.Size{Servers: int(cfg.Stores), Entries: 8, Terms: 8}) {

@@ -6,26 +6,26 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/core/random"
 	"raftplay/core/sim"
 )
 
-// RegionRun returns a run with several regions under load. It starts with three stores, of which one or all hold the first
+// Regions has several regions under load. It starts with three stores, of which one or all hold the first
 // region, and adds more. Regions are split on command and by size; their members are added, promoted, demoted and removed,
 // one at a time and jointly; logs are compacted and leaders transferred; and stores stay down until only a snapshot can
 // bring them up to date. Clients write, read in every mode, and scan in both directions. Many actions and commands are
 // refused, because the outcome of earlier ones is not known when the run is generated. Fifty seeds cover all of this (tested).
-func RegionRun(seed uint64) *sessionpb.Run {
-	x := &regionRun{busyRun: busyRun{draw: random.New(seed, "exercise of regions")}}
+var Regions = Profile{stream: "exercise of regions", plan: (*builder).planRegions}
+
+func (x *builder) planRegions() {
 	x.newProposal = x.drawCommandAnywhere
-	x.configure(seed)
+	x.configureRegions()
 	x.electionMicros = 2 * int64(x.config.Raft.ElectionTicksMin) * x.config.Raft.BaseTickMicros
 
 	x.addTraffic(x.extendTo(2*x.electionMicros), x.electionMicros, 8)
 	x.addStore()
 	changes := []func(){
-		x.split, x.split, x.split,
-		x.changeOnePeer, x.changeOnePeer, x.changeOnePeer, x.changeOnePeer, x.changeSeveralPeers, x.changeSeveralPeers,
+		x.splitAnywhere, x.splitAnywhere, x.splitAnywhere,
+		x.changeOnePeer, x.changeOnePeer, x.changeOnePeer, x.changeOnePeer, x.changePeersJointly, x.changePeersJointly,
 		x.compact, x.transfer, x.transfer, x.outageUntilSnapshot, x.outageUntilSnapshot, x.addStore, x.worsenNetwork,
 	}
 	for len(changes) > 0 {
@@ -39,19 +39,10 @@ func RegionRun(seed uint64) *sessionpb.Run {
 	x.add(x.now, &sessionpb.SetNetwork{Network: x.drawNetwork(0)})
 	x.addTraffic(x.now+x.electionMicros, 2*x.electionMicros, 16)
 	x.extendTo(x.now + x.electionMicros)
-	return &sessionpb.Run{Config: x.config, Actions: x.actions, NowMicros: x.now, ByTime: true}
 }
 
-type regionRun struct {
-	busyRun
-	// electionMicros is longer than most elections take.
-	electionMicros int64
-	// stores is the number of stores at this point of the run.
-	stores uint64
-}
-
-func (x *regionRun) configure(seed uint64) {
-	x.busyRun.configure(seed)
+func (x *builder) configureRegions() {
+	x.configureBusy()
 	cfg := x.config
 	cfg.Stores, x.stores = 3, 3
 	if x.draw.OneIn(4) {
@@ -72,7 +63,7 @@ func (x *regionRun) configure(seed uint64) {
 }
 
 // addAdmin adds an admin command.
-func (x *regionRun) addAdmin(regionID uint64, request *raftcmdpb.AdminRequest) {
+func (x *builder) addAdmin(regionID uint64, request *raftcmdpb.AdminRequest) {
 	x.add(x.now, adminCommand(regionID, request))
 }
 
@@ -96,30 +87,28 @@ func splitAt(key []byte) *raftcmdpb.AdminRequest {
 }
 
 // drawRegion returns one of the first four regions; the first one is the most likely.
-func (x *regionRun) drawRegion() uint64 {
+func (x *builder) drawRegion() uint64 {
 	if x.draw.OneIn(2) {
 		return sim.FirstRegionID
 	}
 	return sim.FirstRegionID + x.draw.Below(4)
 }
 
-func (x *regionRun) drawStore() uint64 { return 1 + x.draw.Below(x.stores) }
-
-func (x *regionRun) addStore() {
+func (x *builder) addStore() {
 	x.stores++
 	x.add(x.now, &sessionpb.AddStore{})
 }
 
-func (x *regionRun) split()    { x.addAdmin(0, splitAt(x.drawKey())) }
-func (x *regionRun) compact()  { x.addAdmin(x.drawRegion(), compactLog()) }
-func (x *regionRun) transfer() { x.addAdmin(x.drawRegion(), transferTo(x.drawStore())) }
+func (x *builder) splitAnywhere()    { x.addAdmin(0, splitAt(x.drawKey())) }
+func (x *builder) compact()  { x.addAdmin(x.drawRegion(), compactLog()) }
+func (x *builder) transfer() { x.addAdmin(x.drawRegion(), transferTo(x.drawStore())) }
 
-func (x *regionRun) changePeers(regionID uint64, change *raftcmdpb.ChangePeersRequest) {
+func (x *builder) changePeers(regionID uint64, change *raftcmdpb.ChangePeersRequest) {
 	x.addAdmin(regionID, &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_ChangePeers{ChangePeers: change}})
 }
 
 // drawPeerChange returns a change of a region's members; three in four add a member.
-func (x *regionRun) drawPeerChange(storeID uint64) *raftcmdpb.PeerChange {
+func (x *builder) drawPeerChange(storeID uint64) *raftcmdpb.PeerChange {
 	kinds := []raftcmdpb.PeerChangeType{
 		raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER,
 		raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_LEARNER, raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_REMOVE,
@@ -127,20 +116,20 @@ func (x *regionRun) drawPeerChange(storeID uint64) *raftcmdpb.PeerChange {
 	return &raftcmdpb.PeerChange{Type: kinds[x.draw.Below(uint64(len(kinds)))], Peer: &metapb.Peer{StoreId: storeID}}
 }
 
-func (x *regionRun) changeOnePeer() {
+func (x *builder) changeOnePeer() {
 	x.changePeers(x.drawRegion(), &raftcmdpb.ChangePeersRequest{Changes: []*raftcmdpb.PeerChange{x.drawPeerChange(x.drawStore())}})
 }
 
-// changeSeveralPeers changes two or three members at once. A joint configuration that does not end by itself is left after
+// changePeersJointly changes two or three members at once. A joint configuration that does not end by itself is left after
 // some traffic.
-func (x *regionRun) changeSeveralPeers() {
+func (x *builder) changePeersJointly() {
 	if regionID, staysJoint := x.startJointChange(); staysJoint {
 		x.addTraffic(x.now, x.draw.Between(x.electionMicros/2, x.electionMicros), 4)
 		x.changePeers(regionID, &raftcmdpb.ChangePeersRequest{LeaveJoint: true})
 	}
 }
 
-func (x *regionRun) startJointChange() (regionID uint64, staysJoint bool) {
+func (x *builder) startJointChange() (regionID uint64, staysJoint bool) {
 	regionID, first := x.drawRegion(), x.draw.Below(x.stores)
 	change := &raftcmdpb.ChangePeersRequest{Transition: raftcmdpb.ConfTransition(x.draw.Below(3))}
 	for i := range 2 + x.draw.Below(2) {
@@ -151,7 +140,7 @@ func (x *regionRun) startJointChange() (regionID uint64, staysJoint bool) {
 }
 
 // outageUntilSnapshot crashes a store and restarts it after the others have compacted their logs.
-func (x *regionRun) outageUntilSnapshot() {
+func (x *builder) outageUntilSnapshot() {
 	storeID := x.drawStore()
 	x.add(x.now, &sessionpb.CrashStore{StoreId: storeID})
 	x.addTraffic(x.now+x.electionMicros, x.electionMicros, 10)
@@ -164,7 +153,7 @@ func (x *regionRun) outageUntilSnapshot() {
 }
 
 // worsenNetwork makes the network lose more messages, and sometimes fires an election timer.
-func (x *regionRun) worsenNetwork() {
+func (x *builder) worsenNetwork() {
 	if x.draw.OneIn(2) {
 		x.add(x.now, &sessionpb.TimeOutStore{StoreId: x.drawStore(), RegionId: x.draw.Below(3)})
 	}
@@ -172,12 +161,12 @@ func (x *regionRun) worsenNetwork() {
 }
 
 // drawKey returns a key that begins with one of two letters, so that both halves of a split hold some.
-func (x *regionRun) drawKey() []byte {
+func (x *builder) drawKey() []byte {
 	return fmt.Appendf(nil, "%c%d", 'a'+rune(x.draw.Below(2)), x.draw.Below(10))
 }
 
 // drawCommandAnywhere returns a command of any kind. One that writes two keys may concern two regions, which is refused.
-func (x *regionRun) drawCommandAnywhere() *sessionpb.Propose {
+func (x *builder) drawCommandAnywhere() *sessionpb.Propose {
 	x.writes++
 	key, value := x.drawKey(), fmt.Appendf(nil, "value-%d", x.writes)
 	p := &sessionpb.Propose{Request: &raftcmdpb.RaftCommandRequest{Header: &raftcmdpb.RequestHeader{}}}
@@ -205,7 +194,7 @@ func (x *regionRun) drawCommandAnywhere() *sessionpb.Propose {
 }
 
 // drawRead returns a get, a seek, or a scan in either direction.
-func (x *regionRun) drawRead(key []byte) *raftcmdpb.Request {
+func (x *builder) drawRead(key []byte) *raftcmdpb.Request {
 	switch x.draw.Below(4) {
 	case 0:
 		return &raftcmdpb.Request{Request: &raftcmdpb.Request_Seek{Seek: &raftcmdpb.SeekRequest{Key: key}}}

@@ -81,7 +81,7 @@ func TestRegionRunsCoverEveryChangeOfRegions(t *testing.T) {
 	}
 	c := &regionTally{count: map[string]int{}}
 	for seed := range seeds {
-		if _, err := sim.Play(generate.RegionRun(seed), c); err != nil {
+		if _, err := sim.Play(generate.Regions.Run(seed), c); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 	}

@@ -4,9 +4,12 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
 
-// BalanceRun is SwarmRun with several regions on few of the stores, and with balances among the faults. It draws from a stream of its own.
-func BalanceRun(seed uint64, unsafe bool) *sessionpb.Run {
-	x := newSwarmRun(seed, "swarm with balance", unsafe)
+// Balances is Faults with several regions on few of the stores, and with balances among the faults.
+var Balances = Profile{stream: "swarm with balance", plan: (*builder).planBalances}
+
+func (x *builder) planBalances() {
+	x.configureSwarm()
+	x.drawWorkloads()
 	x.config.Members = []uint32{1, 2, 3, 3, 3, 3, 3, 0}[x.draw.Below(8)]
 	x.addAt(0, &sessionpb.Balance{DryRun: true})
 	for range x.draw.Between(2, 5) {
@@ -17,11 +20,11 @@ func BalanceRun(seed uint64, unsafe bool) *sessionpb.Run {
 	for range len(kinds) / 4 {
 		kinds = append(kinds, x.balance)
 	}
-	return x.finish(kinds)
+	x.addEpisodes(kinds)
 }
 
 // balance starts a balance, which takes over from the one before. Some empty a store or fill all again, and some are interrupted.
-func (x *swarmRun) balance() {
+func (x *builder) balance() {
 	request := &sessionpb.Balance{Keep: x.draw.OneIn(3)}
 	drained := x.drawStore() * x.draw.Below(2)
 	refills := !x.draw.OneIn(4)
@@ -39,7 +42,7 @@ func (x *swarmRun) balance() {
 }
 
 // replace replaces a store for the length of the episode.
-func (x *swarmRun) replace() {
+func (x *builder) replace() {
 	old := x.drawStore()
 	x.atStart(&sessionpb.ReplaceStore{StoreId: old, WithStoreId: x.drawStore()})
 	x.addAt(min(x.episodeEnd, swarmMicros), &sessionpb.ReplaceStore{StoreId: old})

@@ -5,17 +5,17 @@ import (
 	"slices"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/core/random"
 	"raftplay/core/sim"
 )
 
 const electionRunStores = 5
 
-// ElectionRun is a swarm run in which most leaders last only a few round trips, so that logs drift apart as in the paper's Figures 7 and 8.
+// Elections has runs in which most leaders last only a few round trips, so that logs drift apart as in the paper's Figures 7 and 8.
 // In other runs, a new leader nearly always repairs the logs before the next fault.
-func ElectionRun(seed uint64, unsafe bool) *sessionpb.Run {
-	x := &swarmRun{regionRun: regionRun{busyRun: busyRun{draw: random.New(seed, "swarm of elections")}}, unsafe: unsafe}
-	x.configure(seed)
+var Elections = Profile{stream: "swarm of elections", plan: (*builder).planElections}
+
+func (x *builder) planElections() {
+	x.configureSwarm()
 	cfg := x.config
 	cfg.Stores = electionRunStores
 	cfg.Members = 0
@@ -31,14 +31,14 @@ func ElectionRun(seed uint64, unsafe bool) *sessionpb.Run {
 	// The episodes write for themselves. Busy clients would make every log longer than the last.
 	cfg.Workloads = cfg.Workloads[:1]
 	cfg.Workloads[0].Clients = 1
-	return x.finish([]func(){x.overturnLeaders, x.spreadAnOldEntry, x.delayReplyByTwoTerms})
+	x.addEpisodes([]func(){x.overturnLeaders, x.spreadAnOldEntry, x.delayReplyByTwoTerms})
 }
 
 // shortTermsPerEpisode lets several logs end in different terms.
 const shortTermsPerEpisode = 12
 
 // overturnLeaders lets one store after the other campaign, and leaves it with a minority a little later.
-func (x *swarmRun) overturnLeaders() {
+func (x *builder) overturnLeaders() {
 	for range shortTermsPerEpisode {
 		ids := x.shuffleStores()
 		x.campaign(ids[0], ids[1:3]...)
@@ -51,7 +51,7 @@ func (x *swarmRun) overturnLeaders() {
 }
 
 // spreadAnOldEntry has the shape of Figure 8. The first leader returns, and is silenced while it sends its old entry to a third store.
-func (x *swarmRun) spreadAnOldEntry() {
+func (x *builder) spreadAnOldEntry() {
 	ids := x.shuffleStores()
 	first, friend, third, rival, rest := ids[0], ids[1], ids[2], ids[3], ids[4]
 	x.leadAll(first)
@@ -82,7 +82,7 @@ const (
 )
 
 // delayReplyByTwoTerms lets a leader get acknowledgements for entries that it has lost since, when it leads again.
-func (x *swarmRun) delayReplyByTwoTerms() {
+func (x *builder) delayReplyByTwoTerms() {
 	ids := x.shuffleStores()
 	first, friend, third, rival, rest := ids[0], ids[1], ids[2], ids[3], ids[4]
 	x.leadAll(first)
@@ -113,7 +113,7 @@ func (x *swarmRun) delayReplyByTwoTerms() {
 const timeoutsMax = 5
 
 // askForVotes connects a candidate with some voters alone, and waits until its requests have arrived.
-func (x *swarmRun) askForVotes(candidate uint64, voters ...uint64) {
+func (x *builder) askForVotes(candidate uint64, voters ...uint64) {
 	x.connectOnly(append([]uint64{candidate}, voters...)...)
 	// A restart ends a leadership that it may still have.
 	x.outage(candidate, x.now, x.now)
@@ -126,48 +126,48 @@ func (x *swarmRun) askForVotes(candidate uint64, voters ...uint64) {
 }
 
 // campaign also waits for the votes.
-func (x *swarmRun) campaign(candidate uint64, voters ...uint64) {
+func (x *builder) campaign(candidate uint64, voters ...uint64) {
 	x.askForVotes(candidate, voters...)
 	x.passRoundTrips(1, 1)
 }
 
-func (x *swarmRun) leadAll(id uint64) {
+func (x *builder) leadAll(id uint64) {
 	x.awaitRepair()
 	x.campaign(id, x.storesBut(id)...)
 	x.awaitRepair()
 }
 
 // awaitRepair waits until a leader has noticed its followers, and has brought them up to date.
-func (x *swarmRun) awaitRepair() {
+func (x *builder) awaitRepair() {
 	x.now += int64(x.config.Raft.HeartbeatTicks) * x.config.Raft.BaseTickMicros
 	x.passRoundTrips(6, 8)
 }
 
-func (x *swarmRun) passRoundTrips(least, most int64) {
+func (x *builder) passRoundTrips(least, most int64) {
 	x.now += x.draw.Between(least*x.roundTripMicros(), most*x.roundTripMicros())
 }
 
 // connectOnly isolates every other store.
-func (x *swarmRun) connectOnly(ids ...uint64) {
+func (x *builder) connectOnly(ids ...uint64) {
 	groups := []*sessionpb.PartitionGroup{{StoreIds: slices.Clone(ids)}}
 	x.atStart(&sessionpb.Partition{Kind: sessionpb.PartitionKind_PARTITION_KIND_SYMMETRIC, Groups: groups})
 }
 
 // silence loses the messages that a store sends, but not those that it gets.
-func (x *swarmRun) silence(id uint64) {
+func (x *builder) silence(id uint64) {
 	groups := []*sessionpb.PartitionGroup{{StoreIds: []uint64{id}}, {StoreIds: x.storesBut(id)}}
 	x.atStart(&sessionpb.Partition{Kind: sessionpb.PartitionKind_PARTITION_KIND_ONE_WAY, Groups: groups})
 }
 
 // writeAt gives each write a key of its own, or the history of so many without a response would take too long to check.
-func (x *swarmRun) writeAt(id, writes uint64) {
+func (x *builder) writeAt(id, writes uint64) {
 	for range writes {
 		key := fmt.Appendf(nil, "e/%d", len(x.actions))
 		x.atStart(&sessionpb.Propose{StoreId: id, Request: sim.NewCommand(sim.Put(key, []byte("1")))})
 	}
 }
 
-func (x *swarmRun) shuffleStores() (ids []uint64) {
+func (x *builder) shuffleStores() (ids []uint64) {
 	for id := uint64(1); id <= x.stores; id++ {
 		ids = slices.Insert(ids, int(x.draw.Below(id)), id)
 	}

@@ -9,11 +9,15 @@ import (
 	"raftplay/core/sim"
 )
 
-// MembershipRun is a swarm run whose members change all the time, while stores miss those changes or fail in the middle of them. Its
+// Members has runs whose members change all the time, while stores miss those changes or fail in the middle of them. Their
 // regions shrink down to one voter. In most of these runs, the clients stop early, because each write syncs the disks and wakes the regions, which
 // repairs much by accident.
-func MembershipRun(seed uint64, unsafe bool) *sessionpb.Run {
-	x := &membershipRun{swarmRun: newSwarmRun(seed, "swarm of membership changes", unsafe)}
+var Members = Profile{stream: "swarm of membership changes", plan: planMembers}
+
+func planMembers(b *builder) {
+	x := &membershipRun{builder: b}
+	x.configureSwarm()
+	x.drawWorkloads()
 	x.config.Members = uint32(x.draw.Between(2, int64(x.stores)))
 	x.membersWanted = int(x.draw.Between(2, int64(x.config.Members)))
 	for id := range uint64(x.config.Members) {
@@ -26,11 +30,11 @@ func MembershipRun(seed uint64, unsafe bool) *sessionpb.Run {
 	kinds = append(kinds, x.drawHalf(
 		x.crashSeveral, x.isolatePair, x.duplicateLate, x.loseRemovalNotices, x.split, x.compact, x.transfer,
 		x.changeSeveralPeers, x.slowDisk, x.anyFault())...)
-	return x.finish(kinds)
+	x.addEpisodes(kinds)
 }
 
 type membershipRun struct {
-	*swarmRun
+	*builder
 	// members are the stores that would have a peer if every change succeeded. Their number stays near membersWanted.
 	members       []uint64
 	membersWanted int

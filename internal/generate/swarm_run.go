@@ -8,7 +8,6 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/core/random"
 	"raftplay/core/sim"
 )
 
@@ -18,41 +17,19 @@ const swarmMicros = 60_000_000
 // firstRegions is how many regions get a command that is meant for all. A plan cannot know which ones will exist.
 const firstRegions = 4
 
-// SwarmRun returns a run in which clients work while faults begin and end, several at a time. Each seed enables a random
+// Faults lets clients work while faults begin and end, several at a time. Each seed enables a random
 // half of the kinds of faults, so that many seeds together meet every combination (Groce et al., "Swarm Testing", 2012).
-// Faults that begin near the end of the run stay. unsafe adds faults that Raft does not promise to survive.
-func SwarmRun(seed uint64, unsafe bool) *sessionpb.Run {
-	x := newSwarmRun(seed, "swarm", unsafe)
-	return x.finish(x.drawFaults())
-}
+// Faults that begin near the end of the run stay.
+var Faults = Profile{stream: "swarm", plan: (*builder).planFaults}
 
-func newSwarmRun(seed uint64, stream string, unsafe bool) *swarmRun {
-	x := &swarmRun{regionRun: regionRun{busyRun: busyRun{draw: random.New(seed, stream)}}, unsafe: unsafe}
-	x.configure(seed)
+func (x *builder) planFaults() {
+	x.configureSwarm()
 	x.drawWorkloads()
-	return x
+	x.addEpisodes(x.drawFaults())
 }
 
-// finish adds episodes of the given kinds, and returns the run.
-func (x *swarmRun) finish(kinds []func()) *sessionpb.Run {
-	x.addEpisodes(kinds)
-	slices.SortStableFunc(x.actions, func(a, b *sessionpb.Action) int { return cmp.Compare(a.GetAtMicros(), b.GetAtMicros()) })
-	return &sessionpb.Run{Config: x.config, Actions: x.actions, NowMicros: swarmMicros, ByTime: true}
-}
-
-// swarmRun builds a swarm run out of episodes. An episode begins at now and ends at episodeEnd. Its actions may be added in
-// any order.
-type swarmRun struct {
-	regionRun
-	unsafe     bool
-	episodeEnd int64
-	// retriedWrites counts the calls of retryAcrossSnapshot; each uses a client id of its own.
-	retriedWrites uint64
-}
-
-func (x *swarmRun) configure(seed uint64) {
-	cfg := sim.DefaultConfig()
-	cfg.Seed = seed
+func (x *builder) configureSwarm() {
+	cfg := x.config
 	cfg.Stores = []uint32{3, 4, 5, 5, 5, 5, 6, 7}[x.draw.Below(8)]
 	x.stores = uint64(cfg.Stores)
 	if x.draw.OneIn(4) {
@@ -80,12 +57,11 @@ func (x *swarmRun) configure(seed uint64) {
 	cfg.Network = &sessionpb.Network{LatencyMicros: latency, JitterMicros: x.draw.Between(0, latency)}
 	cfg.Disk = &sessionpb.Disk{
 		WriteMicros: x.draw.Between(0, 1_000), FsyncMicros: x.draw.Between(0, 5_000), JitterMicros: x.draw.Between(0, 2_000)}
-	x.config = cfg
 	x.electionMicros = 2 * int64(raft.ElectionTicksMin) * raft.BaseTickMicros
 }
 
 // drawWorkloads always includes clients of registers; each other kind has a chance of one half.
-func (x *swarmRun) drawWorkloads() {
+func (x *builder) drawWorkloads() {
 	timeout := x.draw.Between(x.electionMicros/2, 2*x.electionMicros)
 	for kind := sessionpb.WorkloadKind_WORKLOAD_KIND_REGISTERS; kind <= sessionpb.WorkloadKind_WORKLOAD_KIND_BANK; kind++ {
 		if kind != sessionpb.WorkloadKind_WORKLOAD_KIND_REGISTERS && x.draw.OneIn(2) {
@@ -107,35 +83,31 @@ func (x *swarmRun) drawWorkloads() {
 	}
 }
 
-// addEpisodes adds episodes of the given kinds, after a few seconds without faults.
-func (x *swarmRun) addEpisodes(kinds []func()) {
+// addEpisodes adds episodes of the given kinds, after a few seconds without faults, and ends the run. The actions of an
+// episode may be added in any order.
+func (x *builder) addEpisodes(kinds []func()) {
 	for x.now = 3_000_000; x.now < swarmMicros; x.now += x.draw.Between(0, x.electionMicros) {
 		x.episodeEnd = x.now + x.draw.Between(x.electionMicros/4, 3*x.electionMicros)
 		kinds[x.draw.Below(uint64(len(kinds)))]()
 	}
 	x.actions = slices.DeleteFunc(x.actions, func(a *sessionpb.Action) bool { return a.GetAtMicros() > swarmMicros })
+	slices.SortStableFunc(x.actions, func(a, b *sessionpb.Action) int { return cmp.Compare(a.GetAtMicros(), b.GetAtMicros()) })
+	x.now = swarmMicros
 }
 
 // roundTripMicros is about how long a store waits for the acknowledgement of something that has to be synced.
-func (x *swarmRun) roundTripMicros() int64 {
+func (x *builder) roundTripMicros() int64 {
 	disk := x.config.Disk
 	return 2*x.config.Network.LatencyMicros + disk.WriteMicros + disk.FsyncMicros
 }
 
-// addAt adds an action at any time.
-func (x *swarmRun) addAt(micros int64, body proto.Message) {
-	a := sim.NewAction(body)
-	a.ByTime, a.AtMicros = true, micros
-	x.actions = append(x.actions, a)
-}
-
 // atStart and atEnd add an action with which the episode begins or ends.
-func (x *swarmRun) atStart(body proto.Message) { x.addAt(x.now, body) }
+func (x *builder) atStart(body proto.Message) { x.addAt(x.now, body) }
 
-func (x *swarmRun) atEnd(body proto.Message) { x.addAt(x.episodeEnd, body) }
+func (x *builder) atEnd(body proto.Message) { x.addAt(x.episodeEnd, body) }
 
 // splitStores divides the stores into two groups, neither of them empty.
-func (x *swarmRun) splitStores() (some, others []uint64) {
+func (x *builder) splitStores() (some, others []uint64) {
 	for {
 		some, others = nil, nil
 		for id := uint64(1); id <= x.stores; id++ {

@@ -12,11 +12,11 @@ import (
 func TestSwarmRunIsValidRepeatableAndTolerable(t *testing.T) {
 	for seed := uint64(1); seed <= 200; seed++ {
 		for _, unsafe := range []bool{false, true} {
-			run := generate.SwarmRun(seed, unsafe)
+			run := generate.Faults.Unsafe(unsafe).Run(seed)
 			if err := sim.ValidateRun(run); err != nil {
 				t.Fatalf("seed %d: %v", seed, err)
 			}
-			if !proto.Equal(run, generate.SwarmRun(seed, unsafe)) {
+			if !proto.Equal(run, generate.Faults.Unsafe(unsafe).Run(seed)) {
 				t.Fatalf("seed %d gives two different runs", seed)
 			}
 			for _, a := range run.Actions {

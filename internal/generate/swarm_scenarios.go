@@ -12,7 +12,7 @@ import (
 // Episodes that test one guarantee, with faults and commands at the moments that matter.
 
 // isolateLeader makes a store a leader, and then stops its messages to the others.
-func (x *swarmRun) isolateLeader() {
+func (x *builder) isolateLeader() {
 	id, regionID := x.drawStore(), x.drawRegion()
 	x.addAdmin(regionID, transferTo(id))
 	x.now += x.draw.Between(x.electionMicros/8, x.electionMicros/2)
@@ -28,7 +28,7 @@ func (x *swarmRun) isolateLeader() {
 	}
 }
 
-func (x *swarmRun) storesBut(id uint64) (others []uint64) {
+func (x *builder) storesBut(id uint64) (others []uint64) {
 	for other := uint64(1); other <= x.stores; other++ {
 		if other != id {
 			others = append(others, other)
@@ -38,20 +38,20 @@ func (x *swarmRun) storesBut(id uint64) (others []uint64) {
 }
 
 // transferLeadersTo makes a store the leader of the first four regions.
-func (x *swarmRun) transferLeadersTo(micros int64, id uint64) {
+func (x *builder) transferLeadersTo(micros int64, id uint64) {
 	for regionID := uint64(sim.FirstRegionID); regionID < sim.FirstRegionID+firstRegions; regionID++ {
 		x.addAt(micros, adminCommand(regionID, transferTo(id)))
 	}
 }
 
 // drawRegister returns the key of a register that the workload writes.
-func (x *swarmRun) drawRegister() []byte {
+func (x *builder) drawRegister() []byte {
 	return fmt.Appendf(nil, "r/%02d", 1+x.draw.Below(uint64(x.config.Workloads[0].GetObjects())))
 }
 
 // readFrom reads a key from a store, with a lease read if leases are on. The store may no longer be the leader, and must
 // not return an old value then.
-func (x *swarmRun) readFrom(micros int64, id uint64, key []byte) {
+func (x *builder) readFrom(micros int64, id uint64, key []byte) {
 	header := &raftcmdpb.RequestHeader{}
 	if x.config.Raft.LeaseReads {
 		header.ReadMode = raftcmdpb.ReadMode_READ_MODE_LEASE
@@ -62,7 +62,7 @@ func (x *swarmRun) readFrom(micros int64, id uint64, key []byte) {
 
 // isolateStore partitions a store from the others until the episode ends: in both directions, or only its incoming messages.
 // It removes the actions of earlier episodes that would end the partition.
-func (x *swarmRun) isolateStore(id uint64, incomingOnly bool) {
+func (x *builder) isolateStore(id uint64, incomingOnly bool) {
 	x.actions = slices.DeleteFunc(x.actions, func(a *sessionpb.Action) bool {
 		return a.GetPartition() != nil && a.GetAtMicros() > x.now && a.GetAtMicros() <= x.episodeEnd
 	})
@@ -74,14 +74,14 @@ func (x *swarmRun) isolateStore(id uint64, incomingOnly bool) {
 }
 
 // writeKey writes a key at its region's leader.
-func (x *swarmRun) writeKey(micros int64, key []byte) {
+func (x *builder) writeKey(micros int64, key []byte) {
 	x.addAt(micros, &sessionpb.Propose{
 		Request: sim.NewCommand(sim.Put(key, fmt.Appendf(nil, "at %d", micros)))})
 }
 
 // readFromIsolatedLeader makes a store a leader and isolates it for so long that the others elect a new one and clients
 // write there, while reads still go to the old one. No other episode begins in the meantime.
-func (x *swarmRun) readFromIsolatedLeader() {
+func (x *builder) readFromIsolatedLeader() {
 	id := x.drawStore()
 	x.transferLeadersTo(x.now, id)
 	x.now += x.draw.Between(x.electionMicros/8, x.electionMicros/2)
@@ -96,7 +96,7 @@ func (x *swarmRun) readFromIsolatedLeader() {
 // readAroundTransfer makes a store a leader, gives it a lease by reading from it, and transfers leadership right after a
 // write. It reads from the new leader at once, before that may have applied the write; and from the old one, which does not
 // learn of the new leader, while its lease would still be valid.
-func (x *swarmRun) readAroundTransfer() {
+func (x *builder) readAroundTransfer() {
 	id, to, key, latency := x.drawStore(), x.drawStore(), x.drawRegister(), x.config.Network.GetLatencyMicros()
 	x.transferLeadersTo(x.now, id)
 	x.now += x.draw.Between(x.electionMicros/4, x.electionMicros)
@@ -121,7 +121,7 @@ func (x *swarmRun) readAroundTransfer() {
 
 // retryAcrossSnapshot crashes a store until the others have compacted their logs, so that it needs a snapshot, and then makes
 // it the leader. Meanwhile a write is retried with the same request id; it must take effect once.
-func (x *swarmRun) retryAcrossSnapshot() {
+func (x *builder) retryAcrossSnapshot() {
 	id := x.drawStore()
 	x.retriedWrites++
 	write := &sessionpb.Propose{Request: &raftcmdpb.RaftCommandRequest{

@@ -5,10 +5,13 @@ import (
 	"raftplay/core/sim"
 )
 
-// SnapshotRun is a swarm run in which snapshots of many chunks are nearly always on their way, and faults hit them there. In other runs, a
+// Snapshots has runs in which snapshots of many chunks are nearly always on their way, and faults hit them there. In other runs, a
 // transfer takes milliseconds, and hardly ever meets one.
-func SnapshotRun(seed uint64, unsafe bool) *sessionpb.Run {
-	x := newSwarmRun(seed, "swarm of snapshots", unsafe)
+var Snapshots = Profile{stream: "swarm of snapshots", plan: (*builder).planSnapshots}
+
+func (x *builder) planSnapshots() {
+	x.configureSwarm()
+	x.drawWorkloads()
 	chunkBytesMin := int64(sim.Limits().GetSnapshotChunkBytesMin())
 	x.config.Raft.SnapshotChunkBytesMax = uint32(x.draw.Between(chunkBytesMin, 2*chunkBytesMin))
 	if x.draw.OneIn(2) {
@@ -16,14 +19,14 @@ func SnapshotRun(seed uint64, unsafe bool) *sessionpb.Run {
 		x.config.Disk.FsyncMicros = x.draw.Between(10_000, 60_000)
 	}
 	faults := append(x.drawHalf(x.split, x.transfer, x.compact, x.changeOnePeer, x.anyFault()), func() {})
-	return x.finish([]func(){func() { x.disturbSnapshots(faults) }})
+	x.addEpisodes([]func(){func() { x.disturbSnapshots(faults) }})
 }
 
-// transferRoundTrips is about how long a snapshot takes in a SnapshotRun.
+// transferRoundTrips is about how long a snapshot takes in this profile.
 const transferRoundTrips = 16
 
 // disturbSnapshots makes a store need snapshots. While they arrive over a bad network, it restarts a few times, and one more fault begins.
-func (x *swarmRun) disturbSnapshots(faults []func()) {
+func (x *builder) disturbSnapshots(faults []func()) {
 	id := x.drawStore()
 	back := x.now + x.electionMicros/2
 	x.outage(id, x.now, back)

@@ -5,12 +5,11 @@ import (
 	"raftplay/core/random"
 	"raftplay/core/sim"
 	"raftplay/internal/generate"
+	"raftplay/internal/generate/shortrun"
 )
 
-// generators take turns by seed in long runs. Odd seeds mix all faults, and even ones aim at moments that such a mix rarely hits.
-var generators = [...]func(seed uint64, unsafe bool) *sessionpb.Run{
-	generate.SnapshotRun, generate.SwarmRun, generate.MembershipRun, generate.SwarmRun,
-}
+// profiles take turns by seed in long runs. Odd seeds mix all faults, and even ones aim at moments that such a mix rarely hits.
+var profiles = [...]generate.Profile{generate.Snapshots, generate.Faults, generate.Members, generate.Faults}
 
 // One seed in eight has short terms instead of a mix of all faults.
 const (
@@ -45,12 +44,12 @@ func (o *Options) Plan(seed uint64) *sessionpb.Run {
 	if err != nil {
 		return &sessionpb.Run{Config: cfg} // Playing it gives the same error.
 	}
-	run, _ := generate.ShortRun(w)
+	run, _ := shortrun.Generate(w)
 	return run
 }
 
 func (o *Options) shortConfig(seed uint64) *sessionpb.Config {
-	cfg := generate.ShortConfig(seed)
+	cfg := shortrun.Config(seed)
 	o.configure(cfg)
 	if len(cfg.Raft.Optimizations) == len(sessionpb.Optimizations()) {
 		// A live store also asks its members before it changes them.
@@ -60,14 +59,14 @@ func (o *Options) shortConfig(seed uint64) *sessionpb.Config {
 }
 
 func (o *Options) longRun(seed uint64) *sessionpb.Run {
-	plan := generators[seed%uint64(len(generators))]
+	profile := profiles[seed%uint64(len(profiles))]
 	if seed%electionSeedsEvery == electionSeed {
-		plan = generate.ElectionRun
+		profile = generate.Elections
 	}
 	if o.Balance {
-		plan = generate.BalanceRun
+		profile = generate.Balances
 	}
-	return plan(seed, o.Unsafe)
+	return profile.Unsafe(o.Unsafe).Run(seed)
 }
 
 func (o *Options) configure(cfg *sessionpb.Config) {

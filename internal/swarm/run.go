@@ -20,7 +20,7 @@ type Options struct {
 	Live bool
 	// Balance adds balances to the faults. A seed then stands for another run.
 	Balance bool
-	// Short makes every run a short one (generate.ShortRun), and Long none. By default, most are short. With Unsafe or Balance,
+	// Short makes every run a short one (shortrun.Generate), and Long none. By default, most are short. With Unsafe or Balance,
 	// there are only long ones.
 	Short, Long bool
 	// Paper makes the stores follow the Raft paper where etcd's raft differs from it; see sim.FollowThePaper.

@@ -9,7 +9,7 @@ import (
 	"raftplay/core/check/history"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/internal/generate"
+	"raftplay/internal/generate/shortrun"
 )
 
 // Result is the result of one run.
@@ -75,7 +75,7 @@ func runShort(ctx context.Context, cfg *sessionpb.Config) *Result {
 		return RunOne(ctx, &sessionpb.Run{Config: cfg})
 	}
 	t.oracles.World = w
-	run, hasPanicked := generate.ShortRun(w, t.observers...)
+	run, hasPanicked := shortrun.Generate(w, t.observers...)
 	if hasPanicked {
 		return RunOne(ctx, run)
 	}

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/internal/generate"
+	"raftplay/internal/generate/shrink"
 )
 
 // ShrinkTriesMax limits the number of runs that Shrink tries.
@@ -38,7 +38,7 @@ func Shrink(ctx context.Context, run *sessionpb.Run, report func(tries, actions 
 			run = cut
 		}
 	}
-	smaller = generate.Shrink(run, stillFails)
+	smaller = shrink.Shrink(run, stillFails)
 	return smaller, tries
 }
 

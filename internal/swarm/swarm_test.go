@@ -145,7 +145,7 @@ func TestARunWithLiveStoresPassesRepeatsAndDiffers(t *testing.T) {
 func TestAHealedLeaderIsNotBlamedForAStoreThatKeepsCampaigning(t *testing.T) {
 	skip.UnderRace(t)
 	const seed = 205708
-	run := generate.SwarmRun(seed, false)
+	run := generate.Faults.Run(seed)
 	run.Config.Raft.Live = true
 	w, err := sim.Play(run)
 	if err != nil {

@@ -56,7 +56,7 @@ func TestHelpVersionAndCompletion(t *testing.T) {
 }
 
 func TestAFileOfAnotherKindIsToldWhichCommandReadsIt(t *testing.T) {
-	run, recording, sampleBackup := writeRun(t, generate.BusyRun(1)), "testdata/version-0.1.0/recording.raftplay", "../internal/backup/testdata/format-1.gz"
+	run, recording, sampleBackup := writeRun(t, generate.Busy.Run(1)), "testdata/version-0.1.0/recording.raftplay", "../internal/backup/testdata/format-1.gz"
 	const isRun, isRecording, isBackup = "is an exported run, which `raftplay sim run --actions`",
 		"is a recording of a live cluster, which `raftplay trace` reads", "is a backup of a cluster's keys, which `raftplay ctl import` reads"
 	for _, c := range []struct{ command, file, want string }{

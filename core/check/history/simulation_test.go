@@ -13,9 +13,9 @@ import (
 
 // faultyRun is a run with crashes, a lossy network and workloads of every kind.
 func faultyRun(seed uint64, regions bool) *sessionpb.Run {
-	run := generate.BusyRun(seed)
+	run := generate.Busy.Run(seed)
 	if regions {
-		run = generate.RegionRun(seed)
+		run = generate.Regions.Run(seed)
 	}
 	run.Config.Network.LossPpm = 150_000
 	for _, a := range run.Actions {

@@ -22,7 +22,7 @@ import (
 // runLikeEtcd returns a swarm run without what cannot happen to etcd. Its timers neither hibernate nor fire on command, they follow a
 // monotonic clock, and its transport never delivers a message twice.
 func runLikeEtcd(seed uint64) *sessionpb.Run {
-	run := generate.SwarmRun(seed, false)
+	run := generate.Faults.Run(seed)
 	run.Config.Raft.HibernateTicks = 0
 	// One client is enough to make logs differ, and more take most of the time.
 	run.Config.Workloads = run.Config.Workloads[:1]

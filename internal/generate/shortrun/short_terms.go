@@ -13,7 +13,7 @@ import (
 
 // In a run of short terms, one majority after the other elects a leader, which is cut off within a
 // few round trips. So logs drift apart, as in the paper's Figures 7 and 8. After faults at random
-// times, a new leader nearly always repairs the logs first. generate.ElectionRun has the same idea,
+// times, a new leader nearly always repairs the logs first. generate.Elections has the same idea,
 // but must guess when a candidate has won.
 
 const (

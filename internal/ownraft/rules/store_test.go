@@ -160,7 +160,7 @@ func (f *storeFeed) Event(e *sessionpb.Event) {
 }
 
 func feedSwarmRun(t *testing.T, seed uint64, bugs ...sessionpb.Bug) *storeFeed {
-	run := generate.SwarmRun(seed, false)
+	run := generate.Faults.Run(seed)
 	run.Config.Bugs, run.Config.Raft.Live = bugs, seed%2 == 0
 	f := &storeFeed{regions: map[uint64]*regionFeed{}, messages: map[uint64]sentMessage{}}
 	player, err := sim.NewPlayer(run, f)

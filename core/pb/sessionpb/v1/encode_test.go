@@ -37,7 +37,7 @@ func (o observer) Event(e *sessionpb.Event) { o(e) }
 func TestEventsOfRunsAreEncodedAsProtoDoes(t *testing.T) {
 	kinds := map[string]int{}
 	for seed := uint64(1); seed <= 5; seed++ {
-		if _, err := sim.Play(generate.BusyRun(seed), observer(func(e *sessionpb.Event) {
+		if _, err := sim.Play(generate.Busy.Run(seed), observer(func(e *sessionpb.Event) {
 			kinds[fmt.Sprintf("%T", e.GetBody())]++
 			wantProtos(t, e)
 		})); err != nil {

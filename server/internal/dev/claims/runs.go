@@ -23,10 +23,10 @@ const (
 )
 
 // runKinds lists a kind as often as it is to be drawn.
-var runKinds = []func(seed uint64, unsafe bool) *sessionpb.Run{
-	generate.SwarmRun, generate.SwarmRun, generate.SwarmRun,
-	generate.BalanceRun, generate.BalanceRun,
-	generate.ElectionRun, generate.MembershipRun, generate.SnapshotRun,
+var runKinds = []generate.Profile{
+	generate.Faults, generate.Faults, generate.Faults,
+	generate.Balances, generate.Balances,
+	generate.Elections, generate.Members, generate.Snapshots,
 }
 
 // readBugs let a store read without asking a quorum. The page must not claim that a quorum was asked.
@@ -48,7 +48,7 @@ func listRuleChanges() (rules []sessionpb.Bug) {
 
 func drawRun(seed uint64) *sessionpb.Run {
 	draw := random.New(seed, "claims run")
-	run := drawOne(&draw, runKinds)(seed, true)
+	run := drawOne(&draw, runKinds).Unsafe(true).Run(seed)
 	cfg := run.Config
 	if seed%changedRuleEvery == 0 {
 		// The rules take turns, so that a few runs have them all.

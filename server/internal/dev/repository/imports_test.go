@@ -17,7 +17,7 @@ var floors = strings.Fields(`
 	core/sim core/session
 
 	internal/wait internal/jsbytes internal/text internal/files internal/recordingfile internal/testing
-	internal/givenlogs internal/explain internal/export internal/find internal/swarm internal/ownraft
+	internal/givenlogs internal/explain internal/export internal/generate internal/find internal/swarm internal/ownraft
 
 	static
 	server/rpc server/internal/live server/client server/cluster server/raftwatch

@@ -27,9 +27,9 @@ func main() {
 		fmt.Println(core.Revision)
 		return
 	}
-	plan := generate.BusyRun
+	plan := generate.Busy.Run
 	if *regions {
-		plan = generate.RegionRun
+		plan = generate.Regions.Run
 	} else if *swarmRuns {
 		plan = (&swarm.Options{Unsafe: true}).Plan
 	}

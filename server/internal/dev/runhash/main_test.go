@@ -9,7 +9,7 @@ import (
 
 func TestEachSeedHasItsOwnRepeatableHash(t *testing.T) {
 	seen := map[string]string{}
-	for name, of := range map[string]generator{"exercise": generate.BusyRun, "exercise of regions": generate.RegionRun} {
+	for name, of := range map[string]generator{"exercise": generate.Busy.Run, "exercise of regions": generate.Regions.Run} {
 		for seed := uint64(7); seed <= 8; seed++ {
 			this := fmt.Sprintf("%s %d", name, seed)
 			first, err := hashOf(of(seed))

@@ -59,9 +59,9 @@ func TestEveryLeaderThatAJournalKnowsIsListedOnce(t *testing.T) {
 		lines = json.NewEncoder(file)
 	}
 	for seed := *firstSeed; seed <= *lastSeed; seed++ {
-		run := generate.SwarmRun(seed, false)
+		run := generate.Faults.Run(seed)
 		if seed%4 == 0 {
-			run = generate.BalanceRun(seed, false)
+			run = generate.Balances.Run(seed)
 		}
 		var events tape
 		if _, err := sim.Play(run, &events); err != nil {

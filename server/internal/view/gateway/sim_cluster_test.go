@@ -95,7 +95,7 @@ func (s *simCluster) deliver(id uint64, waiting []*rpcpb.ObservedEvent) {
 func TestMergedEventsOfASimulationLeadToItsState(t *testing.T) {
 	skip.UnderRace(t)
 	for seed := uint64(1); seed <= 3; seed++ {
-		for name, run := range map[string]*sessionpb.Run{"exercise": generate.BusyRun(seed), "regions": generate.RegionRun(seed)} {
+		for name, run := range map[string]*sessionpb.Run{"exercise": generate.Busy.Run(seed), "regions": generate.Regions.Run(seed)} {
 			if what := checkMergedRun(t, run, seed); what != "" {
 				t.Fatalf("%s %d: %s", name, seed, what)
 			}

@@ -34,7 +34,7 @@ func unzipFile(t *testing.T, name string) []byte {
 }
 
 func TestRunsAndRecordingsAreTheSameHoweverTheyWereSaved(t *testing.T) {
-	run, name := generate.BusyRun(1), "../../testdata/version-0.1.0/recording.raftplay"
+	run, name := generate.Busy.Run(1), "../../testdata/version-0.1.0/recording.raftplay"
 	var text bytes.Buffer
 	if err := json.Indent(&text, []byte(`{"note":"Köln 東京",`+protojson.Format(run)[1:]), "", "  "); err != nil {
 		t.Fatal(err)

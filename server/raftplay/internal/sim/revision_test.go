@@ -36,7 +36,7 @@ func TestAnyOtherRevisionMakesAScriptFail(t *testing.T) {
 
 func TestARunOfAnotherRevisionIsMigratedByEachCommand(t *testing.T) {
 	for _, revision := range []uint32{core.Revision - 1, core.Revision + 1} {
-		run := generate.BusyRun(1)
+		run := generate.Busy.Run(1)
 		run.Config.Revision = revision
 		for _, command := range [][]string{{"run"}, {"run", "--recover"}, {"find", "a store leads"}} {
 			code, stdout, stderr := program.Run(t, append(append([]string{"sim"}, command...), "--json", "--actions", writeRun(t, run))...)

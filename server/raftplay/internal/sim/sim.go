@@ -160,9 +160,9 @@ func (o *runFlags) run(stdin io.Reader) (*sessionpb.Run, error) {
 	var run *sessionpb.Run
 	switch {
 	case o.exercise:
-		run = generate.BusyRun(o.seed)
+		run = generate.Busy.Run(o.seed)
 	case o.regions:
-		run = generate.RegionRun(o.seed)
+		run = generate.Regions.Run(o.seed)
 	case o.swarm:
 		return o.swarmRun()
 	default:

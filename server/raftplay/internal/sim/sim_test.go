@@ -119,7 +119,7 @@ func TestJSONHasAnEmptyListOfViolationsAfterARecovery(t *testing.T) {
 }
 
 func TestAnExportedRunReplaysToTheSameHash(t *testing.T) {
-	for flag, run := range map[string]*sessionpb.Run{"--exercise": generate.BusyRun(7), "--regions": generate.RegionRun(7)} {
+	for flag, run := range map[string]*sessionpb.Run{"--exercise": generate.Busy.Run(7), "--regions": generate.Regions.Run(7)} {
 		exportedRunEndsInItsHash(t, flag, run)
 	}
 }
@@ -214,11 +214,11 @@ func TestInvalidInputIsReportedInOneSentence(t *testing.T) {
 		}
 		return name
 	}
-	whole, err := os.ReadFile(writeRun(t, generate.BusyRun(1)))
+	whole, err := os.ReadFile(writeRun(t, generate.Busy.Run(1)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	unreachable := generate.BusyRun(1)
+	unreachable := generate.Busy.Run(1)
 	unreachable.Actions, unreachable.NowMicros, unreachable.Steps, unreachable.ByTime = nil, 1000, 100, false
 	for _, c := range []struct{ args, want string }{
 		{"--seed x", "invalid argument"},
@@ -260,7 +260,7 @@ func TestARunWithAViolationFails(t *testing.T) {
 		counted.Event(&sessionpb.Event{Seq: uint64(i + 40), Body: &sessionpb.Event_Violation{
 			Violation: &sessionpb.Violation{Check: "election safety", Message: "S1 and S2 lead term 3"}}})
 	}
-	run := generate.BusyRun(1)
+	run := generate.Busy.Run(1)
 	player, err := sim.NewPlayer(run)
 	if err != nil {
 		t.Fatal(err)

@@ -27,7 +27,7 @@ func TestTLAWritesAFileForEachRegion(t *testing.T) {
 		t.Errorf("code %d, stderr %q, error %v, trace\n%s", code, stderr, err, text)
 	}
 	run := filepath.Join(folder, "run.json")
-	split := generate.RegionRun(3)
+	split := generate.Regions.Run(3)
 	split.NowMicros = 20_000_000
 	if err := os.WriteFile(run, []byte(protojson.Format(split)), 0o600); err != nil {
 		t.Fatal(err)

@@ -142,7 +142,7 @@ func (c *collector) Event(e *sessionpb.Event) { c.events = append(c.events, e) }
 
 func TestTracePrintsEveryEventOfABusyRun(t *testing.T) {
 	c := &collector{}
-	if _, err := sim.Play(generate.RegionRun(3), c); err != nil {
+	if _, err := sim.Play(generate.Regions.Run(3), c); err != nil {
 		t.Fatal(err)
 	}
 	c.events = c.events[:min(len(c.events), 5_000)]
@@ -178,7 +178,7 @@ func exportedRun(t *testing.T, run *sessionpb.Run) string {
 }
 
 func TestTraceSimulatesAnExportedRunAgain(t *testing.T) {
-	run := generate.BusyRun(1)
+	run := generate.Busy.Run(1)
 	c := &collector{}
 	if _, err := sim.Play(run, c); err != nil {
 		t.Fatal(err)
@@ -219,12 +219,12 @@ func TestTraceReportsInvalidInputInOneSentence(t *testing.T) {
 		t.Fatal(err)
 	}
 	truncated, noRun, longRun := filepath.Join(folder, "truncated"), filepath.Join(folder, "no-run"), filepath.Join(folder, "run.json")
-	manyClients, clients := filepath.Join(folder, "clients.json"), generate.BusyRun(1)
+	manyClients, clients := filepath.Join(folder, "clients.json"), generate.Busy.Run(1)
 	clients.Actions, clients.NowMicros = nil, 10_000_000
 	clients.Config.Workloads = []*sessionpb.Workload{{
 		Kind: sessionpb.WorkloadKind_WORKLOAD_KIND_REGISTERS, Clients: 20, Objects: 3, ThinkMicros: 1_000, TimeoutMicros: 1_000_000, AttemptsMax: 3}}
 	for name, content := range map[string]string{
-		truncated: string(content[:len(content)-20]), noRun: `{"seed": 7}`, longRun: exportedRun(t, generate.BusyRun(1)), manyClients: exportedRun(t, clients),
+		truncated: string(content[:len(content)-20]), noRun: `{"seed": 7}`, longRun: exportedRun(t, generate.Busy.Run(1)), manyClients: exportedRun(t, clients),
 	} {
 		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
 			t.Fatal(err)

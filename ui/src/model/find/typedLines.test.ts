@@ -16,7 +16,7 @@ interface TypedLine {
   readonly action: JsonValue;
 }
 
-const file = readFileSync(`${import.meta.dirname}/../../../../internal/generate/testdata/typed.jsonl`, "utf8");
+const file = readFileSync(`${import.meta.dirname}/../../../../internal/generate/shortrun/testdata/typed.jsonl`, "utf8");
 const typedLines = file
   .trim()
   .split("\n")

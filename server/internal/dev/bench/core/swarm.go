@@ -55,7 +55,7 @@ func (discardEvents) Event(*sessionpb.Event) {}
 func playSwarm(observers func(w **sim.World) []sim.Observer) (micros int64) {
 	for seed := uint64(1); seed <= swarmSeeds; seed++ {
 		var w *sim.World
-		player := mustGet(sim.NewPlayer(generate.SwarmRun(seed, false), observers(&w)...))
+		player := mustGet(sim.NewPlayer(generate.Faults.Run(seed), observers(&w)...))
 		w = player.World
 		for mustGet(player.Next()) {
 		}

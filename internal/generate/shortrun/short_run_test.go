@@ -1,4 +1,4 @@
-package generate_test
+package shortrun_test
 
 import (
 	"slices"
@@ -6,17 +6,18 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/internal/generate"
+	"raftplay/internal/generate/shortrun"
+	"raftplay/internal/generate/shrink"
 )
 
 func TestAShortRunIsReplayedWithTheHashThatItWasDrawnWith(t *testing.T) {
 	for seed := range uint64(6) {
 		drawn, replayed := sim.NewHasher(), sim.NewHasher()
-		w, err := sim.New(generate.ShortConfig(seed), drawn)
+		w, err := sim.New(shortrun.Config(seed), drawn)
 		if err != nil {
 			t.Fatal(err)
 		}
-		run, hasPanicked := generate.ShortRun(w, drawn)
+		run, hasPanicked := shortrun.Generate(w, drawn)
 		again, err := sim.Play(run, replayed)
 		if err != nil || hasPanicked || drawn.Sum(w) != replayed.Sum(again) {
 			t.Errorf("seed %d is replayed differently; panic %v, error %v", seed, hasPanicked, err)
@@ -46,7 +47,7 @@ func TestShrinkingFollowsAMessageWhoseNumberChanges(t *testing.T) {
 	messages := inFlight(run)
 	add(run.NowMicros, sim.NewAction(&sessionpb.HoldMessage{MessageId: messages[slices.IndexFunc(messages, hasEntry)].GetId()}))
 
-	small := generate.Shrink(run, func(changed *sessionpb.Run) (holds, more bool) {
+	small := shrink.Shrink(run, func(changed *sessionpb.Run) (holds, more bool) {
 		return slices.ContainsFunc(inFlight(changed), func(m *sessionpb.Message) bool { return hasEntry(m) && m.GetHeld() != 0 }), true
 	})
 	if len(small.GetActions()) != 2 || len(run.GetActions()) != 6 {

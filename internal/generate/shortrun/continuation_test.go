@@ -1,4 +1,4 @@
-package generate_test
+package shortrun_test
 
 import (
 	"bytes"
@@ -17,7 +17,8 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/internal/generate"
+	"raftplay/internal/generate/shortrun"
+	"raftplay/internal/generate/typed"
 )
 
 var update = flag.Bool("update", false, "write testdata/typed.jsonl")
@@ -35,7 +36,7 @@ func continued(t *testing.T, number uint64) (*sessionpb.Run, string) {
 	t.Helper()
 	cfg := sim.DefaultConfig()
 	cfg.Stores = 3 + uint32(number%3)
-	c := generate.Continuation{Seed: 1, Number: number, IsOver: func() bool { return false }}
+	c := shortrun.Continuation{Seed: 1, Number: number, IsOver: func() bool { return false }}
 	if number%8 == 0 {
 		c.Keys, c.Values = []string{"if", "城市", "a b", "S1"}, []string{"", `"`, "it's\n", "--lease", "a;b", `\x`, "\xff"}
 	}
@@ -44,7 +45,7 @@ func continued(t *testing.T, number uint64) (*sessionpb.Run, string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	actions := generate.Continue(w, c, hasher)
+	actions := shortrun.Continue(w, c, hasher)
 	w.RunUntil(w.Now())
 	return &sessionpb.Run{Config: cfg, Actions: actions, ByTime: true, NowMicros: w.Now()}, hasher.Sum(w)
 }
@@ -91,7 +92,7 @@ func TestThePageHasALineOfEachShapeToParse(t *testing.T) {
 		w, _ := sim.New(run.Config)
 		for _, action := range run.Actions {
 			w.RunUntil(action.AtMicros)
-			line := generate.TypedLine(action, w.Config())
+			line := typed.Line(action, w.Config())
 			if line == "" {
 				t.Fatalf("continuation %d: %v cannot be typed", number, action)
 			}
