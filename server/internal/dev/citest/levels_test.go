@@ -38,7 +38,7 @@ func newMarkedModule(t *testing.T) string {
 import (
 	"testing"
 
-	"m/internal/skip"
+	"m/internal/testing/skip"
 )
 
 func TestQuick(t *testing.T) {

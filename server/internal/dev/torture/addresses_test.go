@@ -19,16 +19,16 @@ func TestStoresThatAllMoveAtOnceFindEachOther(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := newProcessCluster(t, 3)
-	through := g.peers[1]
-	g.args = func(id uint64) []string {
+	through := g.Peers[1]
+	g.Args = func(id uint64) []string {
 		if id == 1 {
-			return []string{"--peers", "1=" + g.peers[1]}
+			return []string{"--peers", "1=" + g.Peers[1]}
 		}
-		return []string{"--peers=", "--listen", g.peers[id], "--join", through}
+		return []string{"--peers=", "--listen", g.Peers[id], "--join", through}
 	}
 	g.startAll()
 	for id := uint64(2); id <= 3; id++ {
-		mustChange(t, open(t, g.endpoints()), 1, raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, id)
+		mustChange(t, open(t, g.Endpoints()), 1, raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, id)
 		g.mustReach(id, "Oslo")
 	}
 	a := freeAddresses(t, 4)
@@ -40,8 +40,8 @@ func TestStoresThatAllMoveAtOnceFindEachOther(t *testing.T) {
 		{"each has the address of another", a[2], cluster.StoreAddresses{1: a[2], 2: a[3], 3: a[1]}},
 		{"the same, and --join is wrong", a[4], cluster.StoreAddresses{1: a[3], 2: a[1], 3: a[2]}},
 	} {
-		must(t, g.each(g.peers.IDs(), g.kill))
-		g.peers, through = move.to, move.through
+		must(t, g.Each(g.Peers.IDs(), g.kill))
+		g.Peers, through = move.to, move.through
 		g.startAll()
 		g.mustReplicate(move.name)
 	}
@@ -60,18 +60,18 @@ func TestAddressesMayHaveAnIPv6Zone(t *testing.T) {
 	}
 	must(t, listener.Close())
 	g := newProcessCluster(t, 2)
-	for id, address := range g.peers {
+	for id, address := range g.Peers {
 		_, port, _ := net.SplitHostPort(address)
-		g.peers[id] = fmt.Sprintf("%s:%s", host, port)
+		g.Peers[id] = fmt.Sprintf("%s:%s", host, port)
 	}
-	mustRun(t, "cert", "authority", g.dir)
-	mustRun(t, "cert", "issue", g.dir, "store", "--host", host)
+	mustRun(t, "cert", "authority", g.Dir)
+	mustRun(t, "cert", "issue", g.Dir, "store", "--host", host)
 	secure := []string{
-		"--tls-ca", filepath.Join(g.dir, "ca.pem"), "--tls-cert", filepath.Join(g.dir, "store.pem"), "--tls-key", filepath.Join(g.dir, "store.key"),
+		"--tls-ca", filepath.Join(g.Dir, "ca.pem"), "--tls-cert", filepath.Join(g.Dir, "store.pem"), "--tls-key", filepath.Join(g.Dir, "store.key"),
 	}
-	g.args = func(uint64) []string { return secure }
+	g.Args = func(uint64) []string { return secure }
 	g.startAll()
-	for _, endpoint := range []string{g.peers[1], "https://" + strings.Replace(g.peers[2], "%", "%25", 1)} {
+	for _, endpoint := range []string{g.Peers[1], "https://" + strings.Replace(g.Peers[2], "%", "%25", 1)} {
 		mustRun(t, append([]string{"ctl", "put", "city", "Oslo", "--timeout", "1m", "--endpoints", endpoint}, secure...)...)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"raftplay/internal/testing/skip"
+	"raftplay/server/internal/dev/processes"
 )
 
 // Exit codes of raftplay.
@@ -27,7 +28,7 @@ const (
 func runProgram(t testing.TB, args ...string) (code int, said string) {
 	t.Helper()
 	program := raftplay(t) // the first call builds it
-	ctx, cancel := context.WithTimeout(t.Context(), startsWithin)
+	ctx, cancel := context.WithTimeout(t.Context(), processes.StartsWithin)
 	defer cancel()
 	command := exec.CommandContext(ctx, program, args...)
 	var stderr bytes.Buffer
@@ -124,16 +125,16 @@ func TestAFolderOfAnotherStoreIsRefusedWithOneSentence(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 1)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	mustPut(t, c, "a", "1")
-	folder := []string{"--data-dir", g.dataDir(1)}
+	folder := []string{"--data-dir", g.DataDir(1)}
 	mustRefuseToStart(t, "a folder in use", "is in use by a running process", storeArgs(t, folder...)...)
 	must(t, g.kill(1))
 	mustRefuseToStart(t, "another store's folder", "belongs to store 1, not to store 2",
 		storeArgs(t, append(folder, "--id", "2", "--peers", "2=127.0.0.1:7000", "--cluster-id", fmt.Sprint(c.ClusterID()))...)...)
 	mustRefuseToStart(t, "another cluster's folder", fmt.Sprintf("belongs to cluster %d, not to cluster 77", c.ClusterID()),
 		storeArgs(t, append(folder, "--cluster-id", "77")...)...)
-	must(t, g.start(1))
+	must(t, g.Start(1))
 	mustGet(t, c, "a", "1")
 }
 
@@ -142,18 +143,18 @@ func TestASecondStoreWithTheSameIDIsRefused(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	mustPut(t, c, "a", "1")
-	args := []string{"store", "--id", "2", "--peers", g.peers.String(), "--tick", tickText}
-	mustRefuseToStart(t, "the same folder at the same address", "taken", append(args, "--data-dir", g.dataDir(2))...)
+	args := []string{"store", "--id", "2", "--peers", g.Peers.String(), "--tick", tickText}
+	mustRefuseToStart(t, "the same folder at the same address", "taken", append(args, "--data-dir", g.DataDir(2))...)
 	elsewhere := freeAddresses(t, 1)[1]
-	mustRefuseToStart(t, "the same folder elsewhere", "is in use", append(args, "--data-dir", g.dataDir(2), "--listen", elsewhere)...)
-	empty := append(args, "--data-dir", filepath.Join(g.dir, "twin"), "--listen", elsewhere)
+	mustRefuseToStart(t, "the same folder elsewhere", "is in use", append(args, "--data-dir", g.DataDir(2), "--listen", elsewhere)...)
+	empty := append(args, "--data-dir", filepath.Join(g.Dir, "twin"), "--listen", elsewhere)
 	mustRefuseToStart(t, "an empty folder elsewhere", "store 2 has belonged to this cluster", empty...)
 	// The folder still counts as empty, and the disk of the other store as the right one.
 	must(t, g.kill(2))
 	mustRefuseToStart(t, "an empty folder while the other store is down", "store 2 has belonged to this cluster", empty...)
-	must(t, g.start(2))
+	must(t, g.Start(2))
 	mustPut(t, c, "a", "2")
 	awaitValue(t, c, 2, "a", "2")
 }

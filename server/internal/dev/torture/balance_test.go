@@ -29,7 +29,7 @@ func TestBalancesUnderLoadSurviveKills(t *testing.T) {
 		}
 	})
 	f := startFleet(t, seed)
-	l := startLoad(t, f.endpoints(), seed)
+	l := startLoad(t, f.Endpoints(), seed)
 	for range 3 {
 		id, err := f.startNew()
 		must(t, err)
@@ -74,11 +74,11 @@ func TestBalancesUnderLoadSurviveKills(t *testing.T) {
 		if err = errors.Join(err, spreadOver(t, l.patient, without(f.members, drained))); err != nil || !strings.HasSuffix(output, "the cluster is balanced\n") {
 			t.Fatalf("cycle %d, %v: %v\n%s\n%s", n+1, args, err, strings.Join(steps, "\n"), output)
 		}
-		must(t, f.unexpectedExits())
+		must(t, f.UnexpectedExits())
 	}
 	l.stop()
 	must(t, l.readBack(t))
-	l.h.mustBeLinearizable(t, f.dir)
+	l.h.mustBeLinearizable(t, f.Dir)
 }
 
 // balance runs `raftplay ctl balance`, and kills it after some time.
@@ -124,7 +124,7 @@ func TestABalanceAfterAnEarlyRelease(t *testing.T) {
 		t.Skip("it builds the release: run make torture")
 	}
 	g := newProcessCluster(t, 3)
-	g.program = buildEarlier(t, beforeBalanceCommit)
+	g.Program = buildEarlier(t, beforeBalanceCommit)
 	f := g.startAsFleet(*seedFlag)
 	f.mustPrint("ctl split m --timeout 1m", 0, "")
 	_, err := f.startNew()
@@ -139,5 +139,5 @@ func TestABalanceAfterAnEarlyRelease(t *testing.T) {
 	if output, err := f.balance(t, replaceWithin); err != nil || !strings.Contains(output, "--with 3 refills it") {
 		t.Errorf("%v: %s", err, output)
 	}
-	must(t, spreadOver(t, open(t, f.endpoints()), []uint64{1, 2, 4}))
+	must(t, spreadOver(t, open(t, f.Endpoints()), []uint64{1, 2, 4}))
 }

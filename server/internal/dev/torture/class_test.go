@@ -28,6 +28,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/testing/skip"
+	"raftplay/server/internal/dev/processes"
 )
 
 // classHost is a name that browsers do not trust, unlike that of the loopback interface.
@@ -58,13 +59,13 @@ func (b *browser) start() error {
 	if err := b.command.Start(); err != nil {
 		return err
 	}
-	for began := time.Now(); time.Since(began) < startsWithin; time.Sleep(10 * time.Millisecond) {
+	for began := time.Now(); time.Since(began) < processes.StartsWithin; time.Sleep(10 * time.Millisecond) {
 		if lines, err := os.ReadFile(portFile); err == nil && strings.Contains(string(lines), "\n") {
 			b.port, _, _ = strings.Cut(string(lines), "\n")
 			return b.openTab()
 		}
 	}
-	return fmt.Errorf("the browser does not start within %v", startsWithin)
+	return fmt.Errorf("the browser does not start within %v", processes.StartsWithin)
 }
 
 // devTools sends a request to the browser's HTTP endpoints for developer tools.

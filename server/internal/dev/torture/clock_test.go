@@ -77,10 +77,10 @@ func TestStoresServeWhileTheirClocksJump(t *testing.T) {
 		t.Skip("it compiles the program and all its libraries again; make torture runs it")
 	}
 	g := newProcessCluster(t, 3)
-	g.program = raftplayWithJumpingClock(t)
+	g.Program = raftplayWithJumpingClock(t)
 	g.startAll()
-	l := startLoad(t, g.endpoints(), *seedFlag)
-	watch, err := open(t, g.endpoints()).Watch(t.Context(), 1, 0)
+	l := startLoad(t, g.Endpoints(), *seedFlag)
+	watch, err := open(t, g.Endpoints()).Watch(t.Context(), 1, 0)
 	must(t, err)
 	nextTime := func() (micros int64) {
 		for micros == 0 {
@@ -93,11 +93,11 @@ func TestStoresServeWhileTheirClocksJump(t *testing.T) {
 	jumps, last := map[uint64]int{}, nextTime()
 	// Each jump waits for the metrics of the next second, so the clocks stay behind for two rounds of gRPC's keepalive.
 	for _, signal := range []syscall.Signal{syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGUSR2, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGUSR1, syscall.SIGUSR1} {
-		for _, id := range g.peers.IDs() {
-			must(t, g.store(id).signal(signal))
+		for _, id := range g.Peers.IDs() {
+			must(t, g.Store(id).Signal(signal))
 			jumps[id]++
 			eventually(t, fmt.Sprintf("the clock of S%d jumps", id), func() bool {
-				log, _ := os.ReadFile(g.log(id))
+				log, _ := os.ReadFile(g.Log(id))
 				return strings.Count(string(log), "the clock has jumped") == jumps[id]
 			})
 			must(t, l.awaitWrite(t))
@@ -108,17 +108,17 @@ func TestStoresServeWhileTheirClocksJump(t *testing.T) {
 			last = now
 		}
 	}
-	must(t, g.unexpectedExits())
-	for _, id := range g.peers.IDs() {
+	must(t, g.UnexpectedExits())
+	for _, id := range g.Peers.IDs() {
 		if g.hasLogged(id, "the connection broke") {
-			t.Errorf("S%d has lost a connection: %s", id, g.logTail(id))
+			t.Errorf("S%d has lost a connection: %s", id, g.LogTail(id))
 		}
 	}
 	// After a restart, the clock of this store is two years ahead of what it was, and of the others.
 	must(t, g.stop(2))
-	must(t, g.start(2))
+	must(t, g.Start(2))
 	must(t, l.awaitWrite(t))
 	l.stop()
 	must(t, l.readBack(t))
-	l.h.mustBeLinearizable(t, g.dir)
+	l.h.mustBeLinearizable(t, g.Dir)
 }

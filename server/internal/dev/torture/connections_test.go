@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"raftplay/internal/testing/skip"
+	"raftplay/server/internal/dev/processes"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -127,34 +128,34 @@ func TestStoresServeWhileStrangersHoldAllConnections(t *testing.T) {
 	} {
 		t.Run(attack.name, func(t *testing.T) {
 			g := newProcessCluster(t, 3)
-			g.openFilesMax = fewFiles
+			g.OpenFilesMax = fewFiles
 			monitoring := freeAddresses(t, 3)
-			g.args = func(id uint64) []string { return []string{"--http", monitoring[id], "--insecure"} }
+			g.Args = func(id uint64) []string { return []string{"--http", monitoring[id], "--insecure"} }
 			g.startAll()
-			mustPut(t, open(t, g.endpoints()), "before", "1")
+			mustPut(t, open(t, g.Endpoints()), "before", "1")
 			a, stop := startAttackers(t)
-			for id, address := range g.peers {
+			for id, address := range g.Peers {
 				attack.start(a, address, monitoring[id])
 			}
 			for id, address := range monitoring {
-				for _, port := range []string{address, g.peers[id]} {
+				for _, port := range []string{address, g.Peers[id]} {
 					eventually(t, port+" has too many connections", func() bool { return hasClosedConnections(t, address, port) })
 				}
 			}
 
-			c := open(t, g.endpoints()) // a new client, which has to get in
+			c := open(t, g.Endpoints()) // a new client, which has to get in
 			mustPut(t, c, "during", "1")
 			old := leaderOf(t, c)
 			must(t, g.kill(old))
 			mustPut(t, c, "after the election", "1")
-			must(t, g.start(old))
+			must(t, g.Start(old))
 			awaitValue(t, c, old, "after the election", "1")
 			for id := range monitoring {
 				eventually(t, fmt.Sprintf("S%d reports the attack", id), func() bool { return id == old || g.hasLogged(id, "the port has too many connections") })
 			}
 			stop()
-			mustPut(t, open(t, g.endpoints()), "after", "1")
-			must(t, g.unexpectedExits())
+			mustPut(t, open(t, g.Endpoints()), "after", "1")
+			must(t, g.UnexpectedExits())
 		})
 	}
 }
@@ -164,14 +165,13 @@ func TestAServerWithItsOwnStoresServesWhileStrangersHoldAllConnections(t *testin
 	skip.Long(t)
 	t.Parallel()
 	g := newProcessCluster(t, 3) // only for its program and folder
-	host, _, err := net.SplitHostPort(g.peers[1])
+	host, _, err := net.SplitHostPort(g.Peers[1])
 	must(t, err)
 	page, endpoints := host+":2000", []string{host + ":2001", host + ":2002", host + ":2003"}
-	p, err := spawn("/bin/sh", 1, []string{"-c", `ulimit -n 600 && exec "$0" "$@"`, g.program, "serve",
-		"--listen", page, "--store-listen", endpoints[0], "--data-dir", g.dir, "--tick", tickText,
-	}, []string{"XDG_CACHE_HOME=" + g.dir}, g.log(1))
+	p, err := g.LaunchAs(1, processes.Command{Program: "/bin/sh", Args: []string{"-c", `ulimit -n 600 && exec "$0" "$@"`, g.Program, "serve",
+		"--listen", page, "--store-listen", endpoints[0], "--data-dir", g.Dir, "--tick", tickText,
+	}, Env: []string{"XDG_CACHE_HOME=" + g.Dir}})
 	must(t, err)
-	g.stores[1] = p
 	mustPut(t, open(t, endpoints), "before", "1")
 	a, _ := startAttackers(t)
 	for _, address := range append(endpoints, page) {
@@ -184,8 +184,8 @@ func TestAServerWithItsOwnStoresServesWhileStrangersHoldAllConnections(t *testin
 	for n := range 100 {
 		mustPut(t, c, "during", fmt.Sprint(n))
 	}
-	must(t, g.unexpectedExits())
-	must(t, p.stop())
+	must(t, g.UnexpectedExits())
+	must(t, p.Stop())
 }
 
 // hasClosedConnections reports whether a port has closed connections because it had too many. Metrics are served at address.
@@ -216,16 +216,16 @@ func TestTooFewFilesAreRefusedAtStart(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := newProcessCluster(t, 1)
-	g.openFilesMax = 100
-	p, err := g.launch(1)
+	g.OpenFilesMax = 100
+	p, err := g.Launch(1)
 	must(t, err)
-	p.expectEnd()
-	<-p.ended
+	p.ExpectEnd()
+	<-p.Ended
 	const want = "raftplay: this process may open only 100 files, and needs at least 219: raise the limit, for example with `ulimit -n 4096`"
-	if code, said := p.command.ProcessState.ExitCode(), g.logTail(1); code != exitUsage || said != want {
+	if code, said := p.ExitCode(), g.LogTail(1); code != exitUsage || said != want {
 		t.Errorf("code %d: %s", code, said)
 	}
-	g.openFilesMax = 219
-	must(t, g.start(1))
+	g.OpenFilesMax = 219
+	must(t, g.Start(1))
 	must(t, g.stop(1))
 }

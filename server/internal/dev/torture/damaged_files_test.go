@@ -16,7 +16,7 @@ import (
 // files returns the paths in a store's folder that match a pattern. There is at least one.
 func (g *processCluster) files(id uint64, pattern string) []string {
 	g.t.Helper()
-	paths, err := filepath.Glob(filepath.Join(g.dataDir(id), pattern))
+	paths, err := filepath.Glob(filepath.Join(g.DataDir(id), pattern))
 	if err != nil || len(paths) == 0 {
 		g.t.Fatalf("S%d has no %s: %v", id, pattern, err)
 	}
@@ -27,23 +27,23 @@ func (g *processCluster) files(id uint64, pattern string) []string {
 func (g *processCluster) savedFolder(id uint64) string {
 	g.t.Helper()
 	dir := g.t.TempDir()
-	must(g.t, os.CopyFS(dir, os.DirFS(g.dataDir(id))))
+	must(g.t, os.CopyFS(dir, os.DirFS(g.DataDir(id))))
 	return dir
 }
 
 // startDamaged starts a store, and returns 0 if it serves. Otherwise it must say how to replace it, and the result is its exit code.
 func (g *processCluster) startDamaged(id uint64) int {
 	g.t.Helper()
-	must(g.t, os.Truncate(g.log(id), 0))
-	p, err := g.launch(id)
+	must(g.t, os.Truncate(g.Log(id), 0))
+	p, err := g.Launch(id)
 	must(g.t, err)
-	if err = p.awaitServing(); err == nil {
+	if err = p.AwaitServing(); err == nil {
 		return 0
 	}
-	must(g.t, p.kill())
-	code := p.command.ProcessState.ExitCode()
+	must(g.t, p.Kill())
+	code := p.ExitCode()
 	if code <= 0 || !g.hasLogged(id, fmt.Sprintf("raftplay ctl replace %d --with", id)) {
-		g.t.Fatalf("%v: %s", err, g.logTail(id))
+		g.t.Fatalf("%v: %s", err, g.LogTail(id))
 	}
 	return code
 }
@@ -75,16 +75,16 @@ func TestAStoreWithADamagedFileDoesNotHelpToLoseAWrite(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			g := startProcessCluster(t, 3)
-			c := open(t, g.endpoints())
+			c := open(t, g.Endpoints())
 			mustPut(t, c, "city", "Oslo")
 			must(t, g.stop(3))
 			older := g.savedFolder(3)
-			must(t, g.start(3))
+			must(t, g.Start(3))
 			must(t, g.stop(2))
 			mustPut(t, c, "city", "Kyoto")
-			must(t, g.each([]uint64{1, 3}, func(id uint64) error { return end(g, id) }))
+			must(t, g.Each([]uint64{1, 3}, func(id uint64) error { return end(g, id) }))
 			whole := g.savedFolder(3)
-			must(t, g.start(2))
+			must(t, g.Start(2))
 			for _, d := range []struct{ pattern, kind string }{
 				{"*.log", "empty"}, {"*.log", "missing"}, {"*.log", "cut short"}, {"MANIFEST-*", "empty"}, {"MANIFEST-*", "cut short"},
 				{"*.sst", "missing"}, {"identity.json", "older"}, {"stores.json", "older"}, {"stores.json", "missing"},
@@ -98,7 +98,7 @@ func TestAStoreWithADamagedFileDoesNotHelpToLoseAWrite(t *testing.T) {
 				}
 				restoreFiles(t, whole, paths...)
 			}
-			must(t, g.start(3))
+			must(t, g.Start(3))
 			mustGet(t, c, "city", "Kyoto")
 		})
 	}
@@ -117,24 +117,24 @@ func TestTheLastStoreIsRecoveredWithWhatItsDamagedFolderStillHas(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 1)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	mustPut(t, c, "city", "Oslo")
 	must(t, g.stop(1))
-	must(t, g.start(1)) // which moves the write to a table
+	must(t, g.Start(1)) // which moves the write to a table
 	mustPut(t, c, "city", "Kyoto")
 	must(t, g.kill(1))
 	for _, path := range g.files(1, "*.log") {
 		damage(t, path, "empty", "")
 	}
-	if code, output := runRaftplay(t, "recover", "--data-dir", g.dataDir(1)); code != 2 || !strings.Contains(output, "The folder is damaged") {
+	if code, output := runRaftplay(t, "recover", "--data-dir", g.DataDir(1)); code != 2 || !strings.Contains(output, "The folder is damaged") {
 		t.Fatalf("code %d: %s", code, output)
 	}
 	if g.startDamaged(1) == 0 {
 		t.Fatal("the store starts after a recovery that was not confirmed")
 	}
-	mustRun(t, "recover", "--data-dir", g.dataDir(1), "--confirm-store", "1")
-	must(t, g.start(1))
-	mustGet(t, open(t, g.endpoints()), "city", "Oslo")
+	mustRun(t, "recover", "--data-dir", g.DataDir(1), "--confirm-store", "1")
+	must(t, g.Start(1))
+	mustGet(t, open(t, g.Endpoints()), "city", "Oslo")
 }
 
 // In each cycle, a store with a damaged file has to form a majority with one that lacks the latest writes. If it refuses, it gets the file back.
@@ -147,7 +147,7 @@ func TestAcknowledgedWritesSurviveDamagedFiles(t *testing.T) {
 		}
 	})
 	g := startProcessCluster(t, 3)
-	l := startLoad(t, g.endpoints(), *seedFlag)
+	l := startLoad(t, g.Endpoints(), *seedFlag)
 	draw := rand.New(rand.NewPCG(*seedFlag, 5000))
 	older := map[uint64]string{}
 	for n := range max(2, *cyclesFlag/4) {
@@ -156,24 +156,24 @@ func TestAcknowledgedWritesSurviveDamagedFiles(t *testing.T) {
 		behind, damaged, other := uint64(order[0]+1), uint64(order[1]+1), uint64(order[2]+1)
 		must(t, g.kill(behind))
 		must(t, l.awaitWrite(t))
-		must(t, g.each([]uint64{damaged, other}, []func(uint64) error{g.kill, g.stop}[draw.IntN(2)]))
+		must(t, g.Each([]uint64{damaged, other}, []func(uint64) error{g.kill, g.stop}[draw.IntN(2)]))
 		whole := g.savedFolder(damaged)
 		paths := g.files(damaged, []string{"*", "*.log", "MANIFEST-*", "*.json"}[draw.IntN(4)])
 		path, kind := paths[draw.IntN(len(paths))], []string{"missing", "empty", "cut short", "older"}[draw.IntN(4)]
 		damage(t, path, kind, older[damaged])
 		older[damaged] = whole
-		must(t, g.start(behind))
+		must(t, g.Start(behind))
 		refused := g.startDamaged(damaged) != 0
 		t.Logf("cycle %d: %s of S%d is %s; refused: %v", n+1, filepath.Base(path), damaged, kind, refused)
 		if refused {
 			restoreFiles(t, whole, path)
-			must(t, g.start(damaged))
+			must(t, g.Start(damaged))
 		}
 		must(t, l.awaitWrite(t))
-		must(t, g.start(other))
-		must(t, g.unexpectedExits())
+		must(t, g.Start(other))
+		must(t, g.UnexpectedExits())
 	}
 	l.stop()
 	must(t, l.readBack(t))
-	l.h.mustBeLinearizable(t, g.dir)
+	l.h.mustBeLinearizable(t, g.Dir)
 }

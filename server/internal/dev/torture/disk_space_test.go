@@ -46,19 +46,19 @@ func TestStoresGiveSpaceBackWithinAMinute(t *testing.T) {
 		"most keys are deleted":  {keys, keys, func(t *testing.T, _ *processCluster, c *client.Client) { deleteMost(t, c) }},
 		"most keys are deleted before a kill": {keys, keys, func(t *testing.T, g *processCluster, c *client.Client) {
 			deleteMost(t, c)
-			must(t, g.each(g.peers.IDs(), g.kill))
+			must(t, g.Each(g.Peers.IDs(), g.kill))
 			g.startAll()
 		}},
 		"the region leaves": {keys, keys, func(t *testing.T, g *processCluster, _ *client.Client) {
 			g.join(4)
-			mustRun(t, "ctl", "replace", "3", "--with", "4", "--endpoints", g.peers[1], patient)
+			mustRun(t, "ctl", "replace", "3", "--with", "4", "--endpoints", g.Peers[1], patient)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newProcessCluster(t, 3)
-			g.args = func(uint64) []string { return []string{"--tick", "100ms"} } // so that large writes on a busy machine cause no elections
+			g.Args = func(uint64) []string { return []string{"--tick", "100ms"} } // so that large writes on a busy machine cause no elections
 			g.startAll()
-			c := open(t, g.endpoints())
+			c := open(t, g.Endpoints())
 			for n := range test.puts {
 				mustPut(t, c, fmt.Sprint(n%test.keys), string(value))
 			}

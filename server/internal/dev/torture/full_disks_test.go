@@ -55,9 +55,9 @@ func isRefusedAsFull(err error) bool {
 
 func (g *processCluster) mustHaveStoppedAsFull(id uint64) {
 	g.t.Helper()
-	said := g.logTail(id)
+	said := g.LogTail(id)
 	lastLine := said[strings.LastIndex(said, "\n")+1:]
-	if code := g.store(id).command.ProcessState.ExitCode(); code != exitFailed || !strings.Contains(lastLine, "the disk is full") {
+	if code := g.Store(id).ExitCode(); code != exitFailed || !strings.Contains(lastLine, "the disk is full") {
 		g.t.Fatalf("S%d has ended with code %d: %s", id, code, said)
 	}
 }
@@ -66,18 +66,18 @@ func TestAnIdleStoreExitsWhenItsDiskFailsInTheBackground(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g, disks := startOnSmallDisks(t, 96*mebibyte)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	last := putLargeValues(t, c, 5*mebibyte) - 1
 	follower := leaderOf(t, c)%3 + 1
 	awaitValue(t, c, follower, largeKey(last), largeValue(last))
-	g.store(follower).expectEnd()
+	g.Store(follower).ExpectEnd()
 	// Filling a disk can take seconds, and the store must not flush its log before the disk is full.
 	must(t, g.freeze(follower))
 	disks[follower].leave(0)
 	must(t, g.thaw(follower))
 	eventually(t, "the store has exited", func() bool {
 		disks[follower].leave(0)
-		return g.store(follower).hasEnded()
+		return g.Store(follower).HasEnded()
 	})
 	g.mustHaveStoppedAsFull(follower)
 	g.awaitPrint(fmt.Sprint("ctl ok-to-stop --timeout 2s ", follower%3+1), exitFailed, fmt.Sprintf("because S%d is down", follower))
@@ -91,18 +91,18 @@ func TestAStoreWithAFullDiskStopsWithAnError(t *testing.T) {
 	disk := g.mountSmallDisk(1, 256*mebibyte)
 	disk.leave(24 * mebibyte)
 	g.startAll()
-	c := open(t, g.endpoints())
-	g.store(1).expectEnd()
+	c := open(t, g.Endpoints())
+	g.Store(1).ExpectEnd()
 	written := 0
 	eventually(t, "S1 has exited", func() bool {
 		mustPut(t, c, largeKey(written), largeValue(written))
 		written++
-		return g.store(1).hasEnded()
+		return g.Store(1).HasEnded()
 	})
 	g.mustHaveStoppedAsFull(1)
 	mustPut(t, c, "after", "1")
 	disk.empty()
-	must(t, g.start(1))
+	must(t, g.Start(1))
 	awaitValue(t, c, 1, "after", "1")
 	mustHaveLargeValues(t, c, written)
 }
@@ -115,12 +115,12 @@ func TestAPutBesideAFullDiskNamesTheVoterThatIsMissing(t *testing.T) {
 	g.startAll()
 	g.awaitPrint("ctl health", 0, "S1: the disk is full: it has ")
 	must(t, g.kill(3))
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	eventually(t, "a put is refused for good", func() bool { return isRefusedAsFull(c.Put(within(t), []byte("a"), nil)) })
 	const bothCauses = "or delete keys; also, there is no answer from S3"
 	g.awaitPrint("ctl put a 1", exitFailed, bothCauses)
 	g.awaitPrint("ctl health", 0, bothCauses)
-	must(t, g.start(3))
+	must(t, g.Start(3))
 	g.awaitPrint("ctl put a 2", 0, "ok")
 }
 
@@ -129,7 +129,7 @@ func TestDisksThatAnotherProgramHasFilledRefuseWritesUntilThereIsRoom(t *testing
 	t.Parallel()
 	const diskBytes = 128 * mebibyte
 	g, disks := startOnSmallDisks(t, diskBytes)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	mustPut(t, c, "kept", "1")
 	mustPut(t, c, "deleted", "1")
 
@@ -164,7 +164,7 @@ func TestAClusterThatClientsFillKeepsRunningAndWritesAgainAfterDeletes(t *testin
 	t.Parallel()
 	const regions, writers = 3, 32
 	g, _ := startOnSmallDisks(t, 64*mebibyte)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	for r := 1; r < regions; r++ {
 		mustSplit(t, c, fmt.Sprint(r))
 	}
@@ -176,7 +176,7 @@ func TestAClusterThatClientsFillKeepsRunningAndWritesAgainAfterDeletes(t *testin
 		writing.Go(func() {
 			value, random := make([]byte, mebibyte), rand.NewChaCha8([32]byte{byte(w)})
 			var err error
-			for err == nil || errors.As(err, new(*client.UnknownOutcome)) && g.unexpectedExits() == nil { // A full leader hands over.
+			for err == nil || errors.As(err, new(*client.UnknownOutcome)) && g.UnexpectedExits() == nil { // A full leader hands over.
 				_, _ = random.Read(value)
 				err = c.Put(within(t), []byte(keyOf(sent.Add(1))), value)
 			}
@@ -186,7 +186,7 @@ func TestAClusterThatClientsFillKeepsRunningAndWritesAgainAfterDeletes(t *testin
 		})
 	}
 	writing.Wait()
-	must(t, g.unexpectedExits())
+	must(t, g.UnexpectedExits())
 	for number := range sent.Load() + 1 {
 		_, err := c.Do(within(t), remove(keyOf(number)))
 		must(t, err)
@@ -200,29 +200,29 @@ func TestAStartOnAFullDiskSaysHowMuchItNeedsAndUsesUpNothing(t *testing.T) {
 	g := newProcessCluster(t, 1)
 	disk := g.mountSmallDisk(1, 96*mebibyte)
 	g.startAll()
-	count := putLargeValues(t, open(t, g.endpoints()), 5*mebibyte)
+	count := putLargeValues(t, open(t, g.Endpoints()), 5*mebibyte)
 	must(t, g.kill(1))
 
 	const left = 200 << 10
 	disk.leave(left)
 	for range 8 {
-		p, err := g.launch(1)
+		p, err := g.Launch(1)
 		must(t, err)
-		p.expectEnd()
-		eventually(t, "the start has failed", p.hasEnded)
+		p.ExpectEnd()
+		eventually(t, "the start has failed", p.HasEnded)
 		if g.mustHaveStoppedAsFull(1); disk.free() < left {
 			t.Fatalf("a failed start has left %d of %d bytes", disk.free(), left)
 		}
 	}
-	advice := regexp.MustCompile(`free at least (\d+) MiB more$`).FindStringSubmatch(g.logTail(1))
+	advice := regexp.MustCompile(`free at least (\d+) MiB more$`).FindStringSubmatch(g.LogTail(1))
 	if advice == nil {
-		t.Fatalf("it does not say what it needs: %s", g.logTail(1))
+		t.Fatalf("it does not say what it needs: %s", g.LogTail(1))
 	}
 	more, err := strconv.ParseInt(advice[1], 10, 64)
 	must(t, err)
 	disk.leave(disk.free() + more*mebibyte)
-	must(t, g.start(1))
-	mustHaveLargeValues(t, open(t, g.endpoints()), count)
+	must(t, g.Start(1))
+	mustHaveLargeValues(t, open(t, g.Endpoints()), count)
 }
 
 func TestNothingMovesToAStoreWithoutRoom(t *testing.T) {
@@ -230,7 +230,7 @@ func TestNothingMovesToAStoreWithoutRoom(t *testing.T) {
 	t.Parallel()
 	const regions, regionBytes = 8, 3 * mebibyte
 	g := startProcessCluster(t, 3)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	for r := 1; r < regions; r++ {
 		mustSplit(t, c, largeKey(r*regionBytes/largeValueBytes))
 	}
@@ -243,7 +243,7 @@ func TestNothingMovesToAStoreWithoutRoom(t *testing.T) {
 		g.join(id)
 		eventually(t, "the new store has introduced itself to the others", func() bool {
 			stores, _ := c.Stores(within(t)) // After an error, there are none.
-			return slices.ContainsFunc(stores, func(s client.StoreInfo) bool { return s.ID == id && len(s.Facts.GetReachedStores()) >= len(g.peers) })
+			return slices.ContainsFunc(stores, func(s client.StoreInfo) bool { return s.ID == id && len(s.Facts.GetReachedStores()) >= len(g.Peers) })
 		})
 	}
 	g.awaitPrint("ctl replace 1 --with 4 "+patient, exitFailed, "S4 cannot replace S1: the disk of S4 has room for only ")
@@ -282,7 +282,7 @@ func TestAcknowledgedWritesSurviveDisksThatFillAndEmpty(t *testing.T) {
 		}
 	})
 	g, disks := startOnSmallDisks(t, 96*mebibyte)
-	l := startLoad(t, g.endpoints(), seed)
+	l := startLoad(t, g.Endpoints(), seed)
 	draw := rand.New(rand.NewPCG(seed, 0))
 	for n := range cycles {
 		l.epoch.Store(int64(n))
@@ -290,20 +290,20 @@ func TestAcknowledgedWritesSurviveDisksThatFillAndEmpty(t *testing.T) {
 		for _, at := range draw.Perm(len(disks))[:1+draw.IntN(len(disks))] {
 			id := uint64(at + 1)
 			if left[id] = []int64{0, 40 << 10, enoughBytes}[draw.IntN(3)]; left[id] < enoughBytes {
-				g.store(id).expectEnd()
+				g.Store(id).ExpectEnd()
 			}
 			disks[id].leave(left[id])
 		}
 		t.Logf("cycle %d: bytes left by store: %v", n+1, left)
 		time.Sleep(drawMillis(draw, fullMax))
 		for id, bytes := range left {
-			if g.store(id).hasEnded() {
+			if g.Store(id).HasEnded() {
 				g.mustHaveStoppedAsFull(id)
 			}
 			// It may be about to exit.
 			if disks[id].empty(); bytes < enoughBytes {
 				must(t, g.kill(id))
-				must(t, g.start(id))
+				must(t, g.Start(id))
 			}
 		}
 		eventually(t, "writes resume", func() bool {
@@ -313,9 +313,9 @@ func TestAcknowledgedWritesSurviveDisksThatFillAndEmpty(t *testing.T) {
 			}
 			return err == nil
 		})
-		must(t, g.unexpectedExits())
+		must(t, g.UnexpectedExits())
 	}
 	l.stop()
 	must(t, l.readBack(t))
-	l.h.mustBeLinearizable(t, g.dir)
+	l.h.mustBeLinearizable(t, g.Dir)
 }

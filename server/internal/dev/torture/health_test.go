@@ -19,9 +19,9 @@ import (
 
 // serveHTTP restarts the stores with --http, and returns a function that gets a path of one.
 func (g *slowCluster) serveHTTP() func(id uint64, path string) string {
-	addresses, args := freeAddresses(g.t, 3), g.args
-	g.args = func(id uint64) []string { return append(args(id), "--http", addresses[id]) }
-	must(g.t, g.each(g.peers.IDs(), g.stop))
+	addresses, args := freeAddresses(g.t, 3), g.Args
+	g.Args = func(id uint64) []string { return append(args(id), "--http", addresses[id]) }
+	must(g.t, g.Each(g.Peers.IDs(), g.stop))
 	g.startAll()
 	return func(id uint64, path string) string {
 		response, err := http.Get("http://" + addresses[id] + path)
@@ -64,7 +64,7 @@ func TestAStoreThatLacksDataIsNotReadyAndMakesTheClusterDegraded(t *testing.T) {
 			}
 			g.fill(c.regions, values, 1<<20, c.compact)
 			g.link.Set(1e6, 20*time.Millisecond) // which takes longer than the test may
-			must(t, g.start(3))
+			must(t, g.Start(3))
 			await := func(line string, wantCode int, want string) {
 				eventually(t, line+" prints "+want, func() bool {
 					var out strings.Builder
@@ -149,7 +149,7 @@ func TestExportAndImportCrossASlowLinkOnce(t *testing.T) {
 	g.fill(1, 100, 10_000, false)
 	mustPut(t, g.client, "large", strings.Repeat("x", 1<<20))
 	g.link.Set(2e6, 100*time.Millisecond)
-	file := filepath.Join(g.dir, "backup.gz")
+	file := filepath.Join(g.Dir, "backup.gz")
 	for _, command := range []string{"export", "import --overwrite"} {
 		before := g.link.Bytes()
 		g.mustPrint("ctl "+command+" "+file, 0, "ported 101 keys")
@@ -174,7 +174,7 @@ func TestAnExportOfSmallValuesFinishesOnAVerySlowLink(t *testing.T) {
 	g.fill(1, values, valueBytes, false)
 	g.link.Set(8*100_000, 20*time.Millisecond)
 	before, began := g.link.Bytes(), time.Now()
-	g.mustPrint("ctl export "+filepath.Join(g.dir, "backup.gz"), 0, fmt.Sprintf("exported %d keys", values))
+	g.mustPrint("ctl export "+filepath.Join(g.Dir, "backup.gz"), 0, fmt.Sprintf("exported %d keys", values))
 	t.Logf("it took %v", time.Since(began).Round(time.Second))
 	if sent := g.link.Bytes() - before; sent > values*valueBytes*12/10 {
 		t.Errorf("%d bytes were sent for 3 MB", sent)

@@ -125,7 +125,7 @@ func (r *incidentRun) runCycle(draw *rand.Rand) {
 
 // begin causes a fault, and returns the function that ends it.
 func (r *incidentRun) begin(f *causedFault, draw *rand.Rand) (end func()) {
-	cause, cure := r.g.kill, r.g.start
+	cause, cure := r.g.kill, r.g.Start
 	switch f.kind {
 	case sigterm:
 		cause = r.g.stop
@@ -198,7 +198,7 @@ func (r *incidentRun) watch(ctx context.Context, regions []client.RegionInfo) {
 		key := append(slices.Clone(of.Region.GetStartKey()), 'a')
 		repeat(r.writes, of.Region.GetId(), func(ctx context.Context) error { return c.Put(ctx, key, key) })
 	}
-	for id := range r.g.peers {
+	for id := range r.g.Peers {
 		repeat(r.answers, id, func(ctx context.Context) error {
 			_, err := c.DoOnStore(ctx, id, get("a", raftcmdpb.ReadMode_READ_MODE_STALE))
 			return err
@@ -210,7 +210,7 @@ func (r *incidentRun) watch(ctx context.Context, regions []client.RegionInfo) {
 }
 
 func (r *incidentRun) followEvents(ctx context.Context) {
-	follow := exec.CommandContext(ctx, r.g.program, "ctl", "events", "--follow", "--json", "--endpoints", r.endpoints())
+	follow := exec.CommandContext(ctx, r.g.Program, "ctl", "events", "--follow", "--json", "--endpoints", r.endpoints())
 	out, err := follow.StdoutPipe()
 	must(r, err)
 	must(r, follow.Start())
@@ -239,7 +239,7 @@ func (r *incidentRun) askHealth(ctx context.Context) {
 	r.watchers.Go(func() {
 		for wait.Sleep(ctx, 300*time.Millisecond) {
 			shown := shownHealth{by: "ctl", interval: interval{from: time.Now()}}
-			out, _ := exec.CommandContext(ctx, r.g.program, "ctl", "status", "--json", "--endpoints", r.endpoints()).Output()
+			out, _ := exec.CommandContext(ctx, r.g.Program, "ctl", "status", "--json", "--endpoints", r.endpoints()).Output()
 			shown.to = time.Now()
 			var status struct {
 				State    string

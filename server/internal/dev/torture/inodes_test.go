@@ -28,7 +28,7 @@ func TestAStoreThatRunsOutOfInodesNamesThemAtEveryStage(t *testing.T) {
 	t.Parallel()
 	const ample, few, tooFew = 1000, 60, 30
 	g, disks := startOnSmallDisks(t, 256*mebibyte)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	disks[1].leaveInodes(few)
 	g.awaitPrint("ctl health", 0, "S1: the disk is nearly out of inodes: it has ")
 	disks[1].leaveInodes(tooFew)
@@ -41,30 +41,30 @@ func TestAStoreThatRunsOutOfInodesNamesThemAtEveryStage(t *testing.T) {
 
 	mustNameInodes := func() {
 		t.Helper()
-		said := g.logTail(1)
+		said := g.LogTail(1)
 		lastLine := said[strings.LastIndex(said, "\n")+1:]
-		code := g.store(1).command.ProcessState.ExitCode()
+		code := g.Store(1).ExitCode()
 		if code != exitFailed || !strings.Contains(lastLine, "the disk is out of inodes") {
 			t.Fatalf("S1 has ended with code %d: %s", code, said)
 		}
 		t.Log(lastLine)
 	}
-	g.store(1).expectEnd()
+	g.Store(1).ExpectEnd()
 	written := 0
 	eventually(t, "S1 has exited", func() bool {
 		disks[1].leaveInodes(0)
 		mustPut(t, c, largeKey(written), largeValue(written))
 		written++
-		return g.store(1).hasEnded()
+		return g.Store(1).HasEnded()
 	})
 	mustNameInodes()
-	restarted, err := g.launch(1)
+	restarted, err := g.Launch(1)
 	must(t, err)
-	restarted.expectEnd()
-	eventually(t, "S1 has failed to start", restarted.hasEnded)
+	restarted.ExpectEnd()
+	eventually(t, "S1 has failed to start", restarted.HasEnded)
 	mustNameInodes()
 
 	disks[1].leaveInodes(ample)
-	must(t, g.start(1))
+	must(t, g.Start(1))
 	awaitValue(t, c, 1, largeKey(written-1), largeValue(written-1))
 }

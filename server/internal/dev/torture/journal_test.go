@@ -35,7 +35,7 @@ func TestTheJournalsTellWhatHappenedWhileNobodyWatched(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
-	c := openForFaults(t, g.endpoints())
+	c := openForFaults(t, g.Endpoints())
 	const secret = "a value that no journal has"
 	mustPut(t, c, "a", secret)
 
@@ -44,7 +44,7 @@ func TestTheJournalsTellWhatHappenedWhileNobodyWatched(t *testing.T) {
 	g.awaitPrint("ctl events", 0, fmt.Sprintf("S%d has not come back.", killed))
 	g.awaitPrint("ctl events", 0, fmt.Sprintf("The journal of S%d cannot be read", killed))
 	mustPut(t, c, "a", secret)
-	must(t, g.start(killed))
+	must(t, g.Start(killed))
 	g.awaitPrint("ctl events", 0, "probably crashed or been killed")
 
 	led := map[uint64]uint64{}
@@ -55,7 +55,7 @@ func TestTheJournalsTellWhatHappenedWhileNobodyWatched(t *testing.T) {
 		led[region.Term] = region.Leader.GetStoreId()
 	}
 	// The history survives a restart of all stores.
-	must(t, g.each(g.peers.IDs(), g.stop))
+	must(t, g.Each(g.Peers.IDs(), g.stop))
 	g.startAll()
 	listed := map[uint64]uint64{}
 	var last time.Time
@@ -79,8 +79,8 @@ func TestTheJournalsTellWhatHappenedWhileNobodyWatched(t *testing.T) {
 	if out := g.mustPrint("ctl events --json --since 2999-01-01", 0, ""); out != "" {
 		t.Errorf("the future has\n%s", out)
 	}
-	for _, id := range g.peers.IDs() {
-		data, err := os.ReadFile(filepath.Join(g.dataDir(id), "journal"))
+	for _, id := range g.Peers.IDs() {
+		data, err := os.ReadFile(filepath.Join(g.DataDir(id), "journal"))
 		if err != nil || strings.Contains(string(data), secret) {
 			t.Errorf("the journal of S%d cannot be read, or has a value: %v", id, err)
 		}
@@ -91,9 +91,9 @@ func TestEventsCanBeFollowed(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 1)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	mustPut(t, c, "a", "1")
-	follow := exec.CommandContext(within(t), g.program, "ctl", "events", "--follow", "--json", "--endpoints", g.endpoints()[0])
+	follow := exec.CommandContext(within(t), g.Program, "ctl", "events", "--follow", "--json", "--endpoints", g.Endpoints()[0])
 	out, err := follow.StdoutPipe()
 	must(t, err)
 	must(t, follow.Start())
@@ -113,7 +113,7 @@ func TestEventsCanBeFollowed(t *testing.T) {
 	}
 	awaitLeader(func(e eventLine) bool { return e.Region == 1 })
 	must(t, g.stop(1))
-	must(t, g.start(1))
+	must(t, g.Start(1))
 	awaitLeader(func(e eventLine) bool { return e.Region == 1 })
 	mustSplit(t, c, "m")
 	awaitLeader(func(e eventLine) bool { return e.Region != 1 })
@@ -127,9 +127,9 @@ func TestNoJournalStopsAStore(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 1)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	mustPut(t, c, "a", "1")
-	path := filepath.Join(g.dataDir(1), "journal")
+	path := filepath.Join(g.DataDir(1), "journal")
 	for _, step := range []struct {
 		damage func() error
 		says   string
@@ -140,7 +140,7 @@ func TestNoJournalStopsAStore(t *testing.T) {
 	} {
 		must(t, g.stop(1))
 		must(t, step.damage())
-		must(t, g.start(1))
+		must(t, g.Start(1))
 		mustGet(t, c, "a", "1")
 		g.awaitPrint("ctl events", 0, step.says)
 	}

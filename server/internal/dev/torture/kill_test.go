@@ -35,10 +35,10 @@ func TestAcknowledgedWritesSurviveKilledAndFrozenProcesses(t *testing.T) {
 		}
 	})
 	g := newProcessCluster(t, 3)
-	g.logsThroughPipes = true
+	g.LogsThroughPipes = true
 	g.startAll()
 	began := time.Now()
-	l := startLoad(t, g.endpoints(), seed)
+	l := startLoad(t, g.Endpoints(), seed)
 	o := l.operate(3, seed, operatorPauseMax)
 	draw := rand.New(rand.NewPCG(seed, 0))
 	for n := range cycles {
@@ -57,7 +57,7 @@ func TestAcknowledgedWritesSurviveKilledAndFrozenProcesses(t *testing.T) {
 		if err := l.awaitWrite(t); err != nil {
 			t.Fatalf("cycle %d, %v: %v", n+1, c, err)
 		}
-		must(t, g.unexpectedExits())
+		must(t, g.UnexpectedExits())
 	}
 	l.stop()
 	must(t, l.readBack(t))
@@ -66,7 +66,7 @@ func TestAcknowledgedWritesSurviveKilledAndFrozenProcesses(t *testing.T) {
 	took := time.Since(began)
 	t.Logf("%d cycles in %v, %v each", cycles, took.Round(time.Millisecond), (took / time.Duration(cycles)).Round(time.Millisecond))
 	t.Logf("the operator's changes: %v", o.done)
-	l.h.mustBeLinearizable(t, g.dir)
+	l.h.mustBeLinearizable(t, g.Dir)
 }
 
 // fault is a fault of one store.
@@ -155,7 +155,7 @@ func drawCycle(draw *rand.Rand, n int) cycle {
 func (g *processCluster) injectAll(c cycle) error {
 	time.Sleep(c.after)
 	if c.outputClosed != 0 {
-		g.store(c.outputClosed).closeOutputs()
+		g.Store(c.outputClosed).CloseOutputs()
 	}
 	failed := make(chan error, len(c.faults))
 	for _, b := range c.faults {
@@ -183,16 +183,16 @@ func (g *processCluster) inject(b fault) error {
 	}
 	time.Sleep(b.lasts)
 	if b.again > 0 {
-		if _, err := g.launch(b.store); err != nil {
+		if _, err := g.Launch(b.store); err != nil {
 			return err
 		}
 		time.Sleep(b.again)
-		if err := g.store(b.store).unexpectedExit(); err != nil {
-			return fmt.Errorf("%w: %s", err, g.logTail(b.store))
+		if err := g.Store(b.store).UnexpectedExit(); err != nil {
+			return err
 		}
 		if err := g.kill(b.store); err != nil {
 			return err
 		}
 	}
-	return g.start(b.store)
+	return g.Start(b.store)
 }

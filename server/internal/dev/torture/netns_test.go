@@ -132,18 +132,18 @@ func TestResponsesAreLinearizableWithLossInTheKernelsNetwork(t *testing.T) {
 	}
 	w := newNamespaces(t, 3)
 	g := newProcessCluster(t, 3)
-	g.peers = cluster.StoreAddresses{}
+	g.Peers = cluster.StoreAddresses{}
 	for id := uint64(1); id <= 3; id++ {
-		g.peers[id] = w.address(id) + ":7000"
+		g.Peers[id] = w.address(id) + ":7000"
 	}
 	// `ip netns exec` replaces itself with the program, so the process is the store.
-	program := g.program
-	g.program = "ip"
-	g.before = func(id uint64) []string { return []string{"netns", "exec", w.namespace(id), program} }
-	g.args = func(uint64) []string { return []string{"--insecure"} }
+	program := g.Program
+	g.Program = "ip"
+	g.Before = func(id uint64) []string { return []string{"netns", "exec", w.namespace(id), program} }
+	g.Args = func(uint64) []string { return []string{"--insecure"} }
 	g.startAll()
-	l := startLoad(t, g.endpoints(), *seedFlag)
-	l.patient = openForFaults(t, g.endpoints())
+	l := startLoad(t, g.Endpoints(), *seedFlag)
+	l.patient = openForFaults(t, g.Endpoints())
 	draw := rand.New(rand.NewPCG(*seedFlag, 0))
 	for n := range cycles {
 		l.epoch.Store(int64(n))
@@ -169,16 +169,16 @@ func TestResponsesAreLinearizableWithLossInTheKernelsNetwork(t *testing.T) {
 		if err := l.awaitWrite(t); err != nil {
 			t.Fatalf("cycle %d: %v", n+1, err)
 		}
-		must(t, g.unexpectedExits())
+		must(t, g.UnexpectedExits())
 	}
 	l.stop()
 	must(t, l.readBack(t))
 	key := keyOf(int64(cycles-1), 0)
 	mustPut(t, l.patient, key+"/last", "1")
-	for id := range g.peers {
+	for id := range g.Peers {
 		awaitValue(t, l.patient, id, key+"/last", "1")
 	}
-	l.h.mustBeLinearizable(t, g.dir)
+	l.h.mustBeLinearizable(t, g.Dir)
 }
 
 func TestAStoreWaitsUntilTheMachineHasItsAddress(t *testing.T) {

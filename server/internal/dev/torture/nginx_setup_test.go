@@ -16,12 +16,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/gorilla/websocket"
 
 	"raftplay/internal/testing/skip"
+	"raftplay/server/internal/dev/processes"
 )
 
 const (
@@ -96,22 +96,20 @@ func startProxied(t *testing.T, mistakes ...string) *proxied {
 	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, public)
 	}
-	p.client = &http.Client{Transport: &http.Transport{DialContext: dial, TLSClientConfig: trust}, Timeout: startsWithin}
-	p.dialer = &websocket.Dialer{NetDialContext: dial, TLSClientConfig: trust, Subprotocols: []string{"raftplay.v1"}, HandshakeTimeout: startsWithin}
+	p.client = &http.Client{Transport: &http.Transport{DialContext: dial, TLSClientConfig: trust}, Timeout: processes.StartsWithin}
+	p.dialer = &websocket.Dialer{NetDialContext: dial, TLSClientConfig: trust, Subprotocols: []string{"raftplay.v1"}, HandshakeTimeout: processes.StartsWithin}
 	return p
 }
 
 // start runs a program until the test ends, and waits until it listens.
 func (p *proxied) start(t *testing.T, address, program string, args ...string) {
-	group, err := reaper()
-	must(t, err)
 	name := filepath.Base(program)
 	log, err := os.Create(filepath.Join(p.dir, name+".log"))
 	must(t, err)
 	command := exec.Command(program, args...)
 	command.Dir, command.Stdout, command.Stderr = p.dir, log, log
 	command.Env = append(os.Environ(), "TMPDIR="+p.dir, "XDG_CACHE_HOME="+p.dir)
-	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: group}
+	must(t, processes.Confine(command))
 	must(t, command.Start())
 	t.Cleanup(func() {
 		_ = command.Process.Kill()

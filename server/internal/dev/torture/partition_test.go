@@ -16,11 +16,11 @@ import (
 func startWithLinkProxy(t testing.TB, args ...string) (*processCluster, *linkProxy) {
 	t.Helper()
 	g := newProcessCluster(t, 3)
-	inside := g.peers
+	inside := g.Peers
 	x := newLinkProxy(t, inside)
-	g.peers = x.outside
-	g.args = func(id uint64) []string { return append([]string{"--listen", inside[id]}, args...) }
-	g.env = x.env
+	g.Peers = x.outside
+	g.Args = func(id uint64) []string { return append([]string{"--listen", inside[id]}, args...) }
+	g.Env = x.env
 	g.startAll()
 	return g, x
 }
@@ -62,7 +62,7 @@ func TestInAPartitionOnlyTheMajorityServes(t *testing.T) {
 		x.heal()
 		awaitValue(t, c, old, "a", value)
 	}
-	must(t, g.unexpectedExits())
+	must(t, g.UnexpectedExits())
 }
 
 // injectRandomFault isolates a store, breaks a link in one or both directions, or slows links down. It returns a description.
@@ -117,11 +117,11 @@ func TestResponsesAreLinearizableWithRandomNetworkFaults(t *testing.T) {
 		if err := l.awaitWrite(t); err != nil {
 			t.Fatalf("cycle %d, %s: %v", n+1, what, err)
 		}
-		must(t, g.unexpectedExits())
+		must(t, g.UnexpectedExits())
 	}
 	l.stop()
 	must(t, l.readBack(t))
-	l.h.mustBeLinearizable(t, g.dir)
+	l.h.mustBeLinearizable(t, g.Dir)
 }
 
 // Both ends of the broken link still reach the third store.
@@ -138,5 +138,5 @@ func TestTheClusterServesWithOneBrokenLinkOfThree(t *testing.T) {
 	}
 	x.heal()
 	awaitValue(t, c, leader%3+1, "a", "19")
-	must(t, g.unexpectedExits())
+	must(t, g.UnexpectedExits())
 }

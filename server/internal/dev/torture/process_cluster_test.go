@@ -3,46 +3,28 @@
 package torture
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-
 	"raftplay/internal/testing/loopback"
 	"raftplay/server/client"
 	"raftplay/server/cluster"
+	"raftplay/server/internal/dev/processes"
 )
 
-// processCluster is a cluster of `raftplay store` processes.
+// processCluster is the cluster of a test.
 type processCluster struct {
-	t       testing.TB
-	program string
-	// programs are the programs of stores that do not run program.
-	programs map[uint64]string
-	dir      string // has a folder and a log for each store
-	peers    cluster.StoreAddresses
-	// before and args return more arguments of a store, before and after the others. env returns more of its environment. They may be nil.
-	before func(id uint64) []string
-	args   func(id uint64) []string
-	env    func(id uint64) []string
+	processes.Cluster
+	t testing.TB
 	// commandArgs are more arguments for runCommand.
 	commandArgs []string
-	// openFilesMax is how many files each store may have open; 0 means no special limit.
-	openFilesMax int
-	// logsThroughPipes lets process.closeOutputs affect the log, too.
-	logsThroughPipes bool
-
-	mu     sync.Mutex
-	stores map[uint64]*process
 }
 
 // tickText is the duration of a tick. A leader is elected within a second.
@@ -51,8 +33,12 @@ const tickText = "20ms"
 // newProcessCluster prepares a cluster without starting it. The folders are kept if the test fails.
 func newProcessCluster(t testing.TB, stores int) *processCluster {
 	t.Helper()
-	g := &processCluster{t: t, program: raftplay(t), dir: keptDir(t), peers: freeAddresses(t, stores), stores: map[uint64]*process{}}
-	t.Cleanup(g.end)
+	g := &processCluster{t: t, Program: raftplay(t), Dir: keptDir(t), Peers: freeAddresses(t, stores), Flags: []string{"--tick", tickText, "--log-level", "warn"}}
+	t.Cleanup(func() {
+		if err := errors.Join(g.UnexpectedExits(), g.KillAll()); err != nil {
+			t.Error(err)
+		}
+	})
 	return g
 }
 
@@ -96,137 +82,22 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// launch starts a store without waiting for it.
-func (g *processCluster) launch(id uint64) (*process, error) {
-	var args []string
-	if g.before != nil {
-		args = g.before(id)
-	}
-	args = append(args, "store", "--id", fmt.Sprint(id), "--peers", g.peers.String(), "--data-dir", g.dataDir(id), "--tick", tickText,
-		"--log-level", "warn")
-	if g.args != nil {
-		args = append(args, g.args(id)...)
-	}
-	var env []string
-	if g.env != nil {
-		env = g.env(id)
-	}
-	program := cmp.Or(g.programs[id], g.program)
-	if g.openFilesMax > 0 {
-		args = append([]string{"-c", fmt.Sprintf(`ulimit -n %d && exec "$0" "$@"`, g.openFilesMax), program}, args...)
-		program = "/bin/sh"
-	}
-	run := spawn
-	if g.logsThroughPipes {
-		run = spawnWithPipe
-	}
-	p, err := run(program, id, args, env, g.log(id))
-	if err == nil {
-		g.mu.Lock()
-		g.stores[id] = p
-		g.mu.Unlock()
-	}
-	return p, err
-}
-
-// start starts a store and waits until it serves.
-func (g *processCluster) start(id uint64) error {
-	p, err := g.launch(id)
-	if err == nil {
-		err = p.awaitServing()
-	}
-	if err != nil {
-		return fmt.Errorf("%w: %s", err, g.logTail(id))
-	}
-	return nil
-}
-
 // startAll starts all stores at the same time.
 func (g *processCluster) startAll() {
 	g.t.Helper()
-	must(g.t, g.each(g.peers.IDs(), g.start))
+	must(g.t, g.Each(g.Peers.IDs(), g.Start))
 }
 
-// each calls do for several stores at the same time.
-func (g *processCluster) each(ids []uint64, do func(id uint64) error) error {
-	failed := make([]error, len(ids))
-	var work sync.WaitGroup
-	for i, id := range ids {
-		work.Go(func() { failed[i] = do(id) })
-	}
-	work.Wait()
-	return errors.Join(failed...)
-}
-
-func (g *processCluster) store(id uint64) *process {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.stores[id]
-}
-
-func (g *processCluster) kill(id uint64) error   { return g.store(id).kill() }
-func (g *processCluster) stop(id uint64) error   { return g.store(id).stop() }
-func (g *processCluster) freeze(id uint64) error { return g.store(id).signal(syscall.SIGSTOP) }
-func (g *processCluster) thaw(id uint64) error   { return g.store(id).signal(syscall.SIGCONT) }
-
-func (g *processCluster) dataDir(id uint64) string {
-	return filepath.Join(g.dir, fmt.Sprintf("store-%d", id))
-}
-func (g *processCluster) log(id uint64) string {
-	return filepath.Join(g.dir, fmt.Sprintf("store-%d.log", id))
-}
-
-// logTail returns the last lines of a store's log.
-func (g *processCluster) logTail(id uint64) string {
-	const linesMax = 5
-	text, err := os.ReadFile(g.log(id))
-	if err != nil {
-		return err.Error()
-	}
-	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	return strings.Join(lines[max(0, len(lines)-linesMax):], "\n")
-}
+func (g *processCluster) kill(id uint64) error   { return g.Store(id).Kill() }
+func (g *processCluster) stop(id uint64) error   { return g.Store(id).Stop() }
+func (g *processCluster) freeze(id uint64) error { return g.Store(id).Signal(syscall.SIGSTOP) }
+func (g *processCluster) thaw(id uint64) error   { return g.Store(id).Signal(syscall.SIGCONT) }
 
 // hasLogged reports whether a store's log contains a text.
 func (g *processCluster) hasLogged(id uint64, text string) bool {
-	log, err := os.ReadFile(g.log(id))
+	log, err := os.ReadFile(g.Log(id))
 	must(g.t, err)
 	return strings.Contains(string(log), text)
-}
-
-// unexpectedExits returns an error for each store that has ended without being told to.
-func (g *processCluster) unexpectedExits() error {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	var failed error
-	for id, p := range g.stores {
-		if err := p.unexpectedExit(); err != nil {
-			failed = errors.Join(failed, fmt.Errorf("%w: %s", err, g.logTail(id)))
-		}
-	}
-	return failed
-}
-
-// end kills all stores. It fails the test if one has ended unexpectedly.
-func (g *processCluster) end() {
-	if err := g.unexpectedExits(); err != nil {
-		g.t.Error(err)
-	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	for _, p := range g.stores {
-		if err := p.kill(); err != nil {
-			g.t.Error(err)
-		}
-	}
-}
-
-func (g *processCluster) endpoints() []string {
-	var all []string
-	for _, id := range g.peers.IDs() {
-		all = append(all, g.peers[id])
-	}
-	return all
 }
 
 // open returns a client that waits for a store on a busy machine, instead of adding to its load with more attempts.

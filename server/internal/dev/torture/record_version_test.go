@@ -42,10 +42,10 @@ func TestRecordAnEarlierVersion(t *testing.T) {
 	dir := *recordFolder
 	must(t, os.MkdirAll(dir, 0o755))
 	g := newProcessCluster(t, 3)
-	g.program = *recordFlag
+	g.Program = *recordFlag
 	listen := freeAddresses(t, 3)
-	for id := range g.peers {
-		g.peers[id] = r.proxy(t, id, listen[id])
+	for id := range g.Peers {
+		g.Peers[id] = r.proxy(t, id, listen[id])
 	}
 	args := func(withoutClock ...uint64) func(uint64) []string {
 		return func(id uint64) []string {
@@ -62,27 +62,27 @@ func TestRecordAnEarlierVersion(t *testing.T) {
 	}
 	isWatch := func(m recordedMessage) bool { return strings.Contains(m.Method, "WatchService") }
 
-	g.args = args()
+	g.Args = args()
 	g.fillFolders(t)
-	written := g.dir
+	written := g.Dir
 	archive(t, filepath.Join(dir, "folders.zip"), written)
 
 	t.Log("what the stores find in their folders")
-	g.dir = filepath.Join(written, "copy")
-	must(t, os.CopyFS(g.dir, openZip(t, filepath.Join(dir, "folders.zip"))))
-	g.args = args(1, 2, 3)
+	g.Dir = filepath.Join(written, "copy")
+	must(t, os.CopyFS(g.Dir, openZip(t, filepath.Join(dir, "folders.zip"))))
+	g.Args = args(1, 2, 3)
 	g.startAll()
 	r.take()
 	g.view(t)()
 	save("opened.gz", r.take(), isWatch)
-	must(t, g.each(g.peers.IDs(), g.kill))
+	must(t, g.Each(g.Peers.IDs(), g.kill))
 
 	t.Log("the stores continue")
-	g.dir, g.args = written, args(3)
+	g.Dir, g.Args = written, args(3)
 	r.take()
 	g.startAll()
 	leave := g.view(t)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	regions, err := c.Regions(within(t))
 	must(t, err)
 	for _, r := range regions {
@@ -118,7 +118,7 @@ func TestRecordAnEarlierVersion(t *testing.T) {
 	}
 	last := r.begin()
 
-	c = open(t, g.endpoints())
+	c = open(t, g.Endpoints())
 	awaitValue(t, c, 3, "key00", "last")
 	must(t, c.Close())
 	leave()
@@ -140,7 +140,7 @@ func TestRecordAnEarlierVersion(t *testing.T) {
 // region has a joint configuration.
 func (g *processCluster) fillFolders(t *testing.T) {
 	g.startAll()
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	for n := range 30 {
 		mustPut(t, c, fmt.Sprintf("key%02d", n), fmt.Sprint("value ", n))
 	}
@@ -186,7 +186,7 @@ func (g *processCluster) fillFolders(t *testing.T) {
 			must(t, err)
 		}
 		if value == "snapshot" {
-			must(t, g.start(3))
+			must(t, g.Start(3))
 			awaitValue(t, c, 3, "key09", value)
 			awaitValue(t, c, 3, "key19", value)
 		}
@@ -194,20 +194,20 @@ func (g *processCluster) fillFolders(t *testing.T) {
 	_, err := c.Delete(within(t), []byte("key01"))
 	must(t, err)
 	// Another client's commands, so that the deletion has been applied on every disk, and remains the last command of its client.
-	other := open(t, g.endpoints())
+	other := open(t, g.Endpoints())
 	mustPut(t, other, "key02", "after the deletion")
 	mustPut(t, other, "key02", "after the deletion")
 	must(t, g.stop(2))
 	must(t, g.kill(1))
-	for id := range g.peers {
-		must(t, os.Remove(g.log(id)))
+	for id := range g.Peers {
+		must(t, os.Remove(g.Log(id)))
 	}
 }
 
 // ctl runs `raftplay ctl` of the cluster's version.
 func (g *processCluster) ctl(t *testing.T, wantCode int, args ...string) {
 	t.Helper()
-	command := exec.Command(g.program, append(append([]string{"ctl"}, args...), "--endpoints", strings.Join(g.endpoints(), ","))...)
+	command := exec.Command(g.Program, append(append([]string{"ctl"}, args...), "--endpoints", strings.Join(g.Endpoints(), ","))...)
 	output, err := command.CombinedOutput()
 	if command.ProcessState == nil || command.ProcessState.ExitCode() != wantCode {
 		t.Fatalf("ctl %q: %v, %s", args, err, output)
@@ -219,7 +219,7 @@ func (g *processCluster) ctl(t *testing.T, wantCode int, args ...string) {
 // leaves, it requests that state once more.
 func (g *processCluster) view(t *testing.T) (leave func()) {
 	t.Helper()
-	command := exec.Command(g.program, "serve", "--listen", "127.0.0.1:0", "--attach", strings.Join(g.endpoints(), ","))
+	command := exec.Command(g.Program, "serve", "--listen", "127.0.0.1:0", "--attach", strings.Join(g.Endpoints(), ","))
 	stdout, err := command.StdoutPipe()
 	must(t, err)
 	must(t, command.Start())
@@ -245,7 +245,7 @@ func (g *processCluster) view(t *testing.T) (leave func()) {
 			// A keyframe also lists a store that has not answered yet, as down.
 			stores := decode[sessionpb.Frame](t, data).GetKeyframe().GetStores()
 			isDown := func(s *sessionpb.StoreState) bool { return !s.GetUp() }
-			if len(stores) == len(g.peers) && !slices.ContainsFunc(stores, isDown) {
+			if len(stores) == len(g.Peers) && !slices.ContainsFunc(stores, isDown) {
 				return
 			}
 			request = &sessionpb.Request{}

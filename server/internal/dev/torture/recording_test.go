@@ -19,6 +19,8 @@ import (
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/mem"
+
+	"raftplay/server/internal/dev/processes"
 )
 
 // recordedMessage is a message of a gRPC call.
@@ -84,7 +86,7 @@ func dialRaw(t testing.TB, address string) *grpc.ClientConn {
 	// With gRPC's growing delays, a store that has restarted would stay unreachable for seconds.
 	reconnect := grpc.ConnectParams{
 		Backoff:           backoff.Config{BaseDelay: reconnectDelay, MaxDelay: reconnectDelay, Multiplier: 1},
-		MinConnectTimeout: startsWithin,
+		MinConnectTimeout: processes.StartsWithin,
 	}
 	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithConnectParams(reconnect),

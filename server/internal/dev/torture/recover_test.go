@@ -15,6 +15,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/internal/testing/skip"
+	"raftplay/server/internal/dev/processes"
 )
 
 // runRaftplay runs a command to its end, without a terminal.
@@ -46,14 +47,14 @@ func TestOneSurvivorContinuesAsANewClusterAndGrowsAgain(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	for i := range 50 {
 		mustPut(t, c, fmt.Sprintf("key/%02d", i), fmt.Sprint(i))
 	}
 	mustSplit(t, c, "key/25")
 	awaitValue(t, c, 1, "key/49", "49")
 
-	recovery := []string{"recover", "--data-dir", g.dataDir(1), "--peers", g.peers.String()}
+	recovery := []string{"recover", "--data-dir", g.DataDir(1), "--peers", g.Peers.String()}
 	refuse := func(want string, more ...string) {
 		t.Helper()
 		if code, output := runRaftplay(t, append(recovery, more...)...); code != 2 || !strings.Contains(output, want) {
@@ -68,7 +69,7 @@ func TestOneSurvivorContinuesAsANewClusterAndGrowsAgain(t *testing.T) {
 	must(t, g.kill(3))
 	refuse("confirm the recovery with --confirm-store 1")
 	refuse("the folder belongs to store 1, not to store 2", "--confirm-store", "2")
-	must(t, g.start(1)) // a refused recovery changes nothing
+	must(t, g.Start(1)) // a refused recovery changes nothing
 	must(t, g.kill(1))
 
 	output := mustRun(t, append(recovery, "--confirm-store", "1")...)
@@ -79,18 +80,18 @@ func TestOneSurvivorContinuesAsANewClusterAndGrowsAgain(t *testing.T) {
 	}
 	refuse("is the only member of its regions already", "--confirm-store", "1")
 
-	must(t, g.start(1))
-	alone := open(t, []string{g.peers[1]})
+	must(t, g.Start(1))
+	alone := open(t, []string{g.Peers[1]})
 	for i := range 50 {
 		mustGet(t, alone, fmt.Sprintf("key/%02d", i), fmt.Sprint(i))
 	}
 	mustPut(t, alone, "after", "the recovery")
 
 	// An old member comes back. It belongs to the old cluster, and cannot find a majority there.
-	must(t, g.start(2))
+	must(t, g.Start(2))
 	mustPut(t, alone, "after", "its return")
 	eventually(t, "the old member has reached S1", func() bool { return g.hasLogged(2, "S1 belongs to cluster") })
-	old := open(t, []string{g.peers[2]})
+	old := open(t, []string{g.Peers[2]})
 	eventually(t, "the old member answers", func() bool {
 		answer, err := old.DoOnStore(within(t), 2, get("key/00", readIndex))
 		if err == nil && answer.GetHeader().GetError() == nil {
@@ -102,17 +103,17 @@ func TestOneSurvivorContinuesAsANewClusterAndGrowsAgain(t *testing.T) {
 
 	for id, address := range freeAddresses(t, 5) {
 		if id > 3 {
-			g.peers[id] = address
+			g.Peers[id] = address
 		}
 	}
-	g.args = func(id uint64) []string {
+	g.Args = func(id uint64) []string {
 		if id > 3 {
 			return []string{"--join"}
 		}
 		return nil
 	}
 	for id := uint64(4); id <= 5; id++ {
-		must(t, g.start(id))
+		must(t, g.Start(id))
 		for _, r := range awaitRegions(t, alone, 2) {
 			mustChange(t, alone, r.Region.GetId(), raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, id)
 		}
@@ -120,7 +121,7 @@ func TestOneSurvivorContinuesAsANewClusterAndGrowsAgain(t *testing.T) {
 		awaitValue(t, alone, id, "key/49", "49")
 	}
 	must(t, g.kill(1))
-	grown := open(t, []string{g.peers[4], g.peers[5]})
+	grown := open(t, []string{g.Peers[4], g.Peers[5]})
 	for i := range 50 {
 		mustGet(t, grown, fmt.Sprintf("key/%02d", i), fmt.Sprint(i))
 	}
@@ -131,12 +132,12 @@ func TestKilledExportsAndImportsLeaveNothingHalfDone(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	from, to := startProcessCluster(t, 3), startProcessCluster(t, 1)
-	c := open(t, from.endpoints())
+	c := open(t, from.Endpoints())
 	value := strings.Repeat("some text ", 10_000)
 	for i := range 60 {
 		mustPut(t, c, fmt.Sprintf("key/%02d", i), value+fmt.Sprint(i))
 	}
-	endpoints := "--endpoints=" + strings.Join(from.endpoints(), ",")
+	endpoints := "--endpoints=" + strings.Join(from.Endpoints(), ",")
 	folder := t.TempDir()
 	file := filepath.Join(folder, "backup.gz")
 	must(t, os.WriteFile(file, []byte("the last backup"), 0o600))
@@ -145,7 +146,7 @@ func TestKilledExportsAndImportsLeaveNothingHalfDone(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	defer silent.Close()
-	must(t, silent.(*net.TCPListener).SetDeadline(time.Now().Add(startsWithin)))
+	must(t, silent.(*net.TCPListener).SetDeadline(time.Now().Add(processes.StartsWithin)))
 	export := exec.Command(raftplay(t), "ctl", "export", file, "--timeout=1h", "--endpoints="+silent.Addr().String())
 	must(t, export.Start())
 	connection, err := silent.Accept()
@@ -165,8 +166,8 @@ func TestKilledExportsAndImportsLeaveNothingHalfDone(t *testing.T) {
 		t.Errorf("the killed export has left something: %v, %v", files, err)
 	}
 
-	destination := "--endpoints=" + to.peers[1]
-	target := open(t, to.endpoints())
+	destination := "--endpoints=" + to.Peers[1]
+	target := open(t, to.Endpoints())
 	imported := exec.Command(raftplay(t), "ctl", "import", file, destination, patient)
 	must(t, imported.Start())
 	eventually(t, "the import has written something", func() bool {
@@ -176,7 +177,7 @@ func TestKilledExportsAndImportsLeaveNothingHalfDone(t *testing.T) {
 	must(t, imported.Process.Kill())
 	_ = imported.Wait()
 	must(t, to.kill(1))
-	must(t, to.start(1))
+	must(t, to.Start(1))
 	mustRun(t, "ctl", "import", file, destination, patient)
 	for i := range 60 {
 		mustGet(t, target, fmt.Sprintf("key/%02d", i), value+fmt.Sprint(i))
@@ -188,7 +189,7 @@ func TestTwoSurvivorsWithDifferentRegionsAreMerged(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	left, right := mustSplit(t, c, "m")
 	mustPut(t, c, "a", "first")
 	mustPut(t, c, "z", "second")
@@ -205,32 +206,32 @@ func TestTwoSurvivorsWithDifferentRegionsAreMerged(t *testing.T) {
 	// While the others run, only --force recovers a store. The old cluster is not affected. Not killed: a store that loses the removal
 	// of its peer still has that peer's data.
 	must(t, g.stop(1))
-	copied := filepath.Join(g.dir, "copy")
-	must(t, os.CopyFS(copied, os.DirFS(g.dataDir(1))))
-	if code, output := runRaftplay(t, "recover", "--data-dir", copied, "--peers", g.peers.String(), "--confirm-store", "1"); code != 2 {
+	copied := filepath.Join(g.Dir, "copy")
+	must(t, os.CopyFS(copied, os.DirFS(g.DataDir(1))))
+	if code, output := runRaftplay(t, "recover", "--data-dir", copied, "--peers", g.Peers.String(), "--confirm-store", "1"); code != 2 {
 		t.Fatalf("code %d, %s", code, output)
 	}
-	mustRun(t, "recover", "--data-dir", copied, "--peers", g.peers.String(), "--confirm-store", "1", "--force")
-	must(t, g.start(1))
+	mustRun(t, "recover", "--data-dir", copied, "--peers", g.Peers.String(), "--confirm-store", "1", "--force")
+	must(t, g.Start(1))
 	mustPut(t, c, "z", "still the old cluster")
 	awaitValue(t, c, 1, "z", "still the old cluster")
 
-	must(t, g.each(g.peers.IDs(), g.stop))
+	must(t, g.Each(g.Peers.IDs(), g.stop))
 	output := mustRun(t, "recover", "--data-dir", copied, "--confirm-store", "1", "--create-missing")
 	if !strings.Contains(output, "new, and empty") {
 		t.Errorf("the copy: %s", output)
 	}
 	for id := uint64(1); id <= 2; id++ {
-		if code, output := runRaftplay(t, "recover", "--data-dir", g.dataDir(id)); code != 2 || !strings.Contains(output, `The store has no data of the keys from`) {
+		if code, output := runRaftplay(t, "recover", "--data-dir", g.DataDir(id)); code != 2 || !strings.Contains(output, `The store has no data of the keys from`) {
 			t.Errorf("code %d, %s", code, output)
 		}
-		mustRun(t, "recover", "--data-dir", g.dataDir(id), "--confirm-store", fmt.Sprint(id), "--create-missing")
-		must(t, g.start(id))
+		mustRun(t, "recover", "--data-dir", g.DataDir(id), "--confirm-store", fmt.Sprint(id), "--create-missing")
+		must(t, g.Start(id))
 	}
-	file := filepath.Join(g.dir, "backup.gz")
-	mustRun(t, "ctl", "export", file, "--endpoints", g.peers[2], patient)
-	mustRun(t, "ctl", "import", file, "--endpoints", g.peers[1], patient)
-	merged := open(t, []string{g.peers[1]})
+	file := filepath.Join(g.Dir, "backup.gz")
+	mustRun(t, "ctl", "export", file, "--endpoints", g.Peers[2], patient)
+	mustRun(t, "ctl", "import", file, "--endpoints", g.Peers[1], patient)
+	merged := open(t, []string{g.Peers[1]})
 	mustGet(t, merged, "a", "first")
 	mustGet(t, merged, "z", "still the old cluster")
 }

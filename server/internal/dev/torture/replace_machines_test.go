@@ -40,7 +40,7 @@ func TestMachinesCanBeReplacedUnderLoad(t *testing.T) {
 		}
 	})
 	f := startFleet(t, seed)
-	l := startLoad(t, f.endpoints(), seed)
+	l := startLoad(t, f.Endpoints(), seed)
 	began := time.Now()
 	done := map[changeKind]int{}
 	var order []int
@@ -66,7 +66,7 @@ func TestMachinesCanBeReplacedUnderLoad(t *testing.T) {
 		if err != nil {
 			t.Fatalf("cycle %d, %s: %v", n+1, change, err)
 		}
-		must(t, f.unexpectedExits())
+		must(t, f.UnexpectedExits())
 		done[kind]++
 	}
 	l.stop()
@@ -74,7 +74,7 @@ func TestMachinesCanBeReplacedUnderLoad(t *testing.T) {
 	took := time.Since(began)
 	t.Logf("%d cycles in %v, %v each: %v; %d processes killed, %d commands interrupted", cycles, took.Round(time.Millisecond),
 		(took / time.Duration(cycles)).Round(time.Millisecond), done, f.killed, f.interrupted)
-	l.h.mustBeLinearizable(t, f.dir)
+	l.h.mustBeLinearizable(t, f.Dir)
 }
 
 // changeKind is what happens to a machine.
@@ -109,12 +109,12 @@ func startFleet(t *testing.T, seed uint64) *fleet {
 
 func (g *processCluster) startAsFleet(seed uint64) *fleet {
 	f := &fleet{processCluster: g, draw: rand.New(rand.NewPCG(seed, 2000)), addresses: map[uint64]string{}, lastID: fleetSize}
-	for id, address := range g.peers {
+	for id, address := range g.Peers {
 		f.members = append(f.members, id)
 		f.addresses[id] = address
 	}
 	slices.Sort(f.members)
-	g.args = f.joinArgs
+	g.Args = f.joinArgs
 	g.startAll()
 	return f
 }
@@ -122,7 +122,7 @@ func (g *processCluster) startAsFleet(seed uint64) *fleet {
 // joinArgs returns the arguments of a store that is not started as its cluster's first configuration says. It knows the address of only one
 // other store.
 func (f *fleet) joinArgs(id uint64) []string {
-	if f.peers[id] == f.addresses[id] {
+	if f.Peers[id] == f.addresses[id] {
 		return nil
 	}
 	known := slices.IndexFunc(f.members, func(other uint64) bool { return other != id && f.runs(other) })
@@ -135,7 +135,7 @@ func (f *fleet) joinArgs(id uint64) []string {
 
 func (f *fleet) runs(id uint64) bool {
 	select {
-	case <-f.store(id).ended:
+	case <-f.Store(id).Ended:
 		return false
 	default:
 		return true
@@ -151,7 +151,7 @@ func without(ids []uint64, id uint64) []uint64 {
 
 // newAddress returns a free address on the cluster's host.
 func (f *fleet) newAddress() (string, error) {
-	host, _, err := net.SplitHostPort(f.peers[1])
+	host, _, err := net.SplitHostPort(f.Peers[1])
 	if err != nil {
 		return "", err
 	}
@@ -169,7 +169,7 @@ func (f *fleet) startNew() (id uint64, err error) {
 	if f.addresses[id], err = f.newAddress(); err != nil {
 		return id, err
 	}
-	return id, f.start(id)
+	return id, f.Start(id)
 }
 
 // change changes one machine, and says what it did.
@@ -182,14 +182,14 @@ func (f *fleet) change(t *testing.T, kind changeKind) (description string, err e
 	case replaced:
 		if f.draw.IntN(2) == 0 {
 			step("S%d is lost for ever", id)
-			if err := errors.Join(f.kill(id), os.RemoveAll(f.dataDir(id))); err != nil {
+			if err := errors.Join(f.kill(id), os.RemoveAll(f.DataDir(id))); err != nil {
 				return "", err
 			}
 		}
 		return "", f.replaceWithNew(t, id, step)
 	case wiped:
 		step("S%d loses its disk", id)
-		if err := errors.Join(f.kill(id), os.RemoveAll(f.dataDir(id))); err != nil {
+		if err := errors.Join(f.kill(id), os.RemoveAll(f.DataDir(id))); err != nil {
 			return "", err
 		}
 		if err := f.mustRefuse(id); err != nil {
@@ -204,12 +204,12 @@ func (f *fleet) change(t *testing.T, kind changeKind) (description string, err e
 			return "", err
 		}
 		step("S%d moves to %s", id, f.addresses[id])
-		return "", f.disturb(without(f.members, id), step, func() error { return f.start(id) })
+		return "", f.disturb(without(f.members, id), step, func() error { return f.Start(id) })
 	default:
 		if err := f.replaceWithNew(t, id, step); err != nil {
 			return "", err
 		}
-		if err := f.start(id); err != nil { // replaceWithNew has stopped it
+		if err := f.Start(id); err != nil { // replaceWithNew has stopped it
 			return "", err
 		}
 		replacement := f.lastID
@@ -253,7 +253,7 @@ func (f *fleet) replace(t *testing.T, old, next uint64, step func(string, ...any
 		ctx, cancel := context.WithTimeout(t.Context(), replaceWithin)
 		defer cancel()
 		run := func(ctx context.Context) (string, error) {
-			command := exec.CommandContext(ctx, f.program, "ctl", "replace", fmt.Sprint(old), "--with", fmt.Sprint(next),
+			command := exec.CommandContext(ctx, f.Program, "ctl", "replace", fmt.Sprint(old), "--with", fmt.Sprint(next),
 				"--endpoints", strings.Join(alive, ","), "--timeout", replaceWithin.String())
 			output, err := command.CombinedOutput()
 			return string(output), err
@@ -282,27 +282,25 @@ func (f *fleet) disturb(ids []uint64, step func(string, ...any), operation func(
 		time.Sleep(after)
 		err := f.kill(id)
 		time.Sleep(down)
-		disturbed <- errors.Join(err, f.start(id))
+		disturbed <- errors.Join(err, f.Start(id))
 	}()
 	return errors.Join(operation(), <-disturbed)
 }
 
 // mustRefuse starts a store that has lost its folder. It must exit with an explanation, without having served.
 func (g *processCluster) mustRefuse(id uint64) error {
-	p, err := g.launch(id)
+	p, err := g.Launch(id)
 	if err != nil {
 		return err
 	}
-	p.expectEnd()
-	select {
-	case <-p.ended:
-	case <-p.serving:
+	p.ExpectEnd()
+	if err := p.AwaitServing(); err == nil {
 		return fmt.Errorf("S%d serves, although it has lost its data", id)
-	case <-time.After(startsWithin):
-		return fmt.Errorf("S%d has lost its data, and neither serves nor exits within %v: %s", id, startsWithin, g.logTail(id))
+	} else if !p.HasEnded() {
+		return fmt.Errorf("S%d has lost its data, and neither serves nor exits: %w", id, err)
 	}
-	if code := p.command.ProcessState.ExitCode(); code != 2 || !strings.Contains(g.logTail(id), "ctl replace") {
-		return fmt.Errorf("S%d has lost its data, and exits with code %d: %s", id, code, g.logTail(id))
+	if code := p.ExitCode(); code != 2 || !strings.Contains(g.LogTail(id), "ctl replace") {
+		return fmt.Errorf("S%d has lost its data, and exits with code %d: %s", id, code, g.LogTail(id))
 	}
 	return nil
 }

@@ -18,8 +18,8 @@ func TestALostStoreIsReplacedUnderLoad(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
-	l := startLoad(t, g.endpoints(), *seedFlag)
-	c := open(t, g.endpoints())
+	l := startLoad(t, g.Endpoints(), *seedFlag)
+	c := open(t, g.Endpoints())
 	for n := range keysPerEpoch {
 		mustSplit(t, c, keyOf(0, n))
 	}
@@ -27,7 +27,7 @@ func TestALostStoreIsReplacedUnderLoad(t *testing.T) {
 	must(t, g.kill(3))
 
 	replace := func() (*exec.Cmd, *bufio.Scanner) {
-		command := exec.Command(g.program, "ctl", "replace", "3", "--with", "4", "--endpoints", strings.Join(g.endpoints(), ","))
+		command := exec.Command(g.Program, "ctl", "replace", "3", "--with", "4", "--endpoints", strings.Join(g.Endpoints(), ","))
 		stdout, err := command.StdoutPipe()
 		must(t, err)
 		command.Stderr = command.Stdout
@@ -42,7 +42,7 @@ func TestALostStoreIsReplacedUnderLoad(t *testing.T) {
 	_ = interrupted.Wait()
 	must(t, g.kill(4))
 	must(t, l.awaitWrite(t)) // the loss of the new store does no harm
-	must(t, g.start(4))
+	must(t, g.Start(4))
 
 	var said []string
 	repeated, lines := replace()
@@ -61,5 +61,5 @@ func TestALostStoreIsReplacedUnderLoad(t *testing.T) {
 	must(t, l.awaitWrite(t))
 	l.stop()
 	must(t, l.readBack(t))
-	l.h.mustBeLinearizable(t, g.dir)
+	l.h.mustBeLinearizable(t, g.Dir)
 }

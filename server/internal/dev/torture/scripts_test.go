@@ -17,8 +17,8 @@ import (
 // runCommand runs the program with the endpoints of the cluster.
 func (g *processCluster) runCommand(stdout io.Writer, line string) (code int, stderr string) {
 	var errs strings.Builder
-	command := exec.CommandContext(g.t.Context(), g.program, append(strings.Fields(line), g.commandArgs...)...)
-	command.Env = append(os.Environ(), "RAFTPLAY_ENDPOINTS="+strings.Join(g.endpoints(), ","))
+	command := exec.CommandContext(g.t.Context(), g.Program, append(strings.Fields(line), g.commandArgs...)...)
+	command.Env = append(os.Environ(), "RAFTPLAY_ENDPOINTS="+strings.Join(g.Endpoints(), ","))
 	command.Stdout, command.Stderr = stdout, &errs
 	if err := command.Run(); command.ProcessState == nil {
 		g.t.Fatal(err)
@@ -57,10 +57,10 @@ func TestACommandFailsIfItCannotWriteItsResult(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 1)
-	readOnly, err := os.Open(g.log(1))
+	readOnly, err := os.Open(g.Log(1))
 	must(t, err)
 	defer readOnly.Close()
-	lines := []string{"--help", "--version", "help ctl", "sim", "completion bash", "sim run --for 1s", "cert authority " + filepath.Join(g.dir, "ca")}
+	lines := []string{"--help", "--version", "help ctl", "sim", "completion bash", "sim run --for 1s", "cert authority " + filepath.Join(g.Dir, "ca")}
 	for _, ctl := range []string{"put a 1", "get a", "scan", "status", "health --json", "export -", "put a 2 --if-absent --json"} {
 		lines = append(lines, "ctl --timeout 1m "+ctl)
 	}

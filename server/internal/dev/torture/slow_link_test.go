@@ -27,18 +27,18 @@ type slowCluster struct {
 
 func startSlowCluster(t *testing.T, regions int) *slowCluster {
 	g := &slowCluster{processCluster: newProcessCluster(t, 3), values: map[string]string{}, random: rand.NewChaCha8([32]byte{})}
-	end, inside := listen(t), g.peers[3]
+	end, inside := listen(t), g.Peers[3]
 	t.Cleanup(func() { _ = end.Close() })
 	go g.link.Serve(end, func() (net.Conn, error) { return net.Dial("tcp", inside) })
-	g.peers[3] = end.Addr().String()
-	g.args = func(id uint64) []string {
+	g.Peers[3] = end.Addr().String()
+	g.Args = func(id uint64) []string {
 		if id == 3 {
 			return []string{"--tick", "100ms", "--listen", inside}
 		}
 		return []string{"--tick", "100ms"}
 	}
 	g.startAll()
-	g.client = open(t, g.endpoints()[:2])
+	g.client = open(t, g.Endpoints()[:2])
 	for r := regions - 1; r > 0; r-- {
 		mustSplit(t, g.client, fmt.Sprintf("%d/", r))
 	}
@@ -123,7 +123,7 @@ func TestAStoreCatchesUpOverASlowLinkAndGetsEverythingOnce(t *testing.T) {
 			g.link.Set(int64(c.megabits*1e6), 100*time.Millisecond)
 			defer g.keepWriting()()
 			before, terms := g.link.Bytes(), g.terms(c.regions)
-			must(t, g.start(3))
+			must(t, g.Start(3))
 			sent, data := g.awaitS3(c.regions)-before, int64(c.regions*c.values*c.valueBytes)
 			// A busy machine can cause an election, and the new leader begins again. `make bench` counts elections.
 			elections := g.terms(c.regions) - terms
@@ -152,22 +152,22 @@ func TestSnapshotsOverSlowLinksSurviveKills(t *testing.T) {
 	programs := []string{"", buildEarlier(t, latestCommit)}
 	g, draw := startSlowCluster(t, regions), rand.New(rand.NewPCG(*seedFlag, 0))
 	t.Logf("replay: make torture CYCLES=%d SEED=%d", *cyclesFlag, *seedFlag)
-	l := startLoad(t, g.endpoints(), *seedFlag)
+	l := startLoad(t, g.Endpoints(), *seedFlag)
 	for n := range max(*cyclesFlag/10, len(programs)) {
 		l.epoch.Store(int64(n))
 		must(t, g.stop(3))
 		g.fill(regions, values, valueBytes, true)
 		g.link.Set((20+draw.Int64N(80))*1e6, drawMillis(draw, 100*time.Millisecond))
-		g.programs = nil
+		g.Programs = nil
 		killAt := g.link.Bytes() + draw.Int64N(regions*values*valueBytes)
-		must(t, g.start(3))
+		must(t, g.Start(3))
 		eventually(t, "the transfers have come far enough", func() bool { return g.link.Bytes() >= killAt })
-		g.programs = map[uint64]string{3: programs[n%len(programs)]}
+		g.Programs = map[uint64]string{3: programs[n%len(programs)]}
 		must(t, g.inject(fault{store: []uint64{1, 2, 3, 3}[draw.IntN(4)], again: drawMillis(draw, time.Second)}))
 		g.awaitS3(regions)
-		must(t, g.unexpectedExits())
+		must(t, g.UnexpectedExits())
 	}
 	l.stop()
 	must(t, l.readBack(t))
-	l.h.mustBeLinearizable(t, g.dir)
+	l.h.mustBeLinearizable(t, g.Dir)
 }

@@ -23,14 +23,14 @@ type smallDisk struct {
 // mountSmallDisk puts the folder of a store that has not started yet on a file system of some size.
 func (g *processCluster) mountSmallDisk(id uint64, bytes int) smallDisk {
 	g.t.Helper()
-	d := smallDisk{g.t, filepath.Join(g.dir, fmt.Sprint("disk-", id))}
+	d := smallDisk{g.t, filepath.Join(g.Dir, fmt.Sprint("disk-", id))}
 	must(g.t, os.Mkdir(d.dir, 0o700))
 	if said, err := exec.Command("mount", "-t", "tmpfs", "-o", fmt.Sprint("size=", bytes), "tmpfs", d.dir).CombinedOutput(); err != nil {
 		g.t.Skipf("a small disk cannot be mounted here: %v: %s", err, said)
 	}
 	g.t.Cleanup(func() { must(g.t, syscall.Unmount(d.dir, syscall.MNT_DETACH)) })
 	must(g.t, os.Mkdir(filepath.Join(d.dir, "data"), 0o700))
-	must(g.t, os.Symlink(filepath.Join(d.dir, "data"), g.dataDir(id)))
+	must(g.t, os.Symlink(filepath.Join(d.dir, "data"), g.DataDir(id)))
 	return d
 }
 
@@ -38,7 +38,7 @@ func (g *processCluster) mountSmallDisk(id uint64, bytes int) smallDisk {
 func startOnSmallDisks(t testing.TB, bytes int) (*processCluster, map[uint64]smallDisk) {
 	t.Helper()
 	g, disks := newProcessCluster(t, 3), map[uint64]smallDisk{}
-	for id := range g.peers {
+	for id := range g.Peers {
 		disks[id] = g.mountSmallDisk(id, bytes)
 	}
 	g.startAll()
@@ -69,13 +69,4 @@ func (d smallDisk) leave(bytes int64) {
 func (d smallDisk) empty() {
 	d.t.Helper()
 	must(d.t, os.RemoveAll(filepath.Join(d.dir, "filler")))
-}
-
-func (p *process) hasEnded() bool {
-	select {
-	case <-p.ended:
-		return true
-	default:
-		return false
-	}
 }

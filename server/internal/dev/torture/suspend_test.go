@@ -16,12 +16,12 @@ func TestASuspendedLeaderServesNoStaleReads(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
-	l := startLoad(t, g.endpoints(), *seedFlag)
-	c := openForFaults(t, g.endpoints())
+	l := startLoad(t, g.Endpoints(), *seedFlag)
+	c := openForFaults(t, g.Endpoints())
 	mustPut(t, c, "a", "old")
 	leader := leaderOf(t, c)
 	// A stream that is open already lets requests wait in the socket, so that they are the first inputs of the store when it resumes.
-	stream, err := rpcpb.NewCommandServiceClient(dial(t, g.peers[leader])).Stream(within(t))
+	stream, err := rpcpb.NewCommandServiceClient(dial(t, g.Peers[leader])).Stream(within(t))
 	must(t, err)
 	region := awaitRegions(t, c, 1)[0].Region
 	ask := func(id uint64, mode raftcmdpb.ReadMode) {
@@ -53,8 +53,8 @@ func TestASuspendedLeaderServesNoStaleReads(t *testing.T) {
 	awaitValue(t, c, leader, "a", "new")
 	l.stop()
 	must(t, l.readBack(t))
-	l.h.mustBeLinearizable(t, g.dir)
-	must(t, g.unexpectedExits())
+	l.h.mustBeLinearizable(t, g.Dir)
+	must(t, g.UnexpectedExits())
 }
 
 // All stores are suspended, as when a machine sleeps.
@@ -62,17 +62,17 @@ func TestASuspendedClusterContinues(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
-	l := startLoad(t, g.endpoints(), *seedFlag)
+	l := startLoad(t, g.Endpoints(), *seedFlag)
 	for epoch := range int64(2) {
 		l.epoch.Store(epoch)
 		must(t, l.awaitWrite(t))
-		must(t, g.each(g.peers.IDs(), g.freeze))
+		must(t, g.Each(g.Peers.IDs(), g.freeze))
 		time.Sleep(time.Second) // the fault: longer than any election timeout
-		must(t, g.each(g.peers.IDs(), g.thaw))
+		must(t, g.Each(g.Peers.IDs(), g.thaw))
 		must(t, l.awaitWrite(t))
 	}
 	l.stop()
 	must(t, l.readBack(t))
-	l.h.mustBeLinearizable(t, g.dir)
-	must(t, g.unexpectedExits())
+	l.h.mustBeLinearizable(t, g.Dir)
+	must(t, g.UnexpectedExits())
 }

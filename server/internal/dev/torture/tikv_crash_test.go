@@ -16,7 +16,7 @@ func TestANewLeaderServesAfterTheLeaderIsKilled(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 5)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	mustPut(t, c, "before", "1")
 	old := leaderOf(t, c)
 	must(t, g.kill(old))
@@ -28,7 +28,7 @@ func TestANewLeaderServesAfterTheLeaderIsKilled(t *testing.T) {
 		mustPut(t, c, fmt.Sprint("after", i), "2")
 	}
 	mustGet(t, c, "before", "1")
-	must(t, g.start(old))
+	must(t, g.Start(old))
 	awaitValue(t, c, old, "after19", "2")
 	mustPut(t, c, "later", "3")
 	awaitValue(t, c, old, "later", "3")
@@ -38,7 +38,7 @@ func TestAllDataSurvivesARestartOfAllStores(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	eachKey(t, 100, func(ctx context.Context, key string) error { return c.Put(ctx, []byte(key), []byte("kept "+key)) })
 	_, err := c.Delete(within(t), []byte("key100"))
 	must(t, err)
@@ -47,7 +47,7 @@ func TestAllDataSurvivesARestartOfAllStores(t *testing.T) {
 		ends = ends[:1]
 	}
 	for round, end := range ends {
-		must(t, g.each(g.peers.IDs(), end))
+		must(t, g.Each(g.Peers.IDs(), end))
 		g.startAll()
 		eachKey(t, 99, func(ctx context.Context, key string) error {
 			got, _, err := c.Get(ctx, []byte(key), readIndex)
@@ -69,7 +69,7 @@ func TestWritesFailUntilAMajorityIsBack(t *testing.T) {
 		t.Run(fmt.Sprintf("stores=%d", stores), func(t *testing.T) {
 			t.Parallel()
 			g := startProcessCluster(t, stores)
-			c := open(t, g.endpoints())
+			c := open(t, g.Endpoints())
 			mustPut(t, c, "before", "1")
 			leader := leaderOf(t, c)
 			var down, up []uint64
@@ -81,7 +81,7 @@ func TestWritesFailUntilAMajorityIsBack(t *testing.T) {
 					up = append(up, id)
 				}
 			}
-			must(t, g.each(down, g.kill))
+			must(t, g.Each(down, g.kill))
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			during := make(chan error, 1)
@@ -97,11 +97,11 @@ func TestWritesFailUntilAMajorityIsBack(t *testing.T) {
 			if cancel(); <-during == nil {
 				t.Error("a write was acknowledged without a majority")
 			}
-			must(t, g.start(down[0]))
+			must(t, g.Start(down[0]))
 			mustPut(t, c, "after", "1")
 			mustGet(t, c, "after", "1")
 			mustGet(t, c, "before", "1")
-			must(t, g.unexpectedExits())
+			must(t, g.UnexpectedExits())
 		})
 	}
 }
@@ -115,7 +115,7 @@ func TestTheClusterServesWhileRandomStoresAreKilled(t *testing.T) {
 		rounds = 3
 	}
 	g := startProcessCluster(t, 3)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	draw := rand.New(rand.NewPCG(*seedFlag, 0))
 	for round := range rounds {
 		id := 1 + draw.Uint64N(3)
@@ -127,7 +127,7 @@ func TestTheClusterServesWhileRandomStoresAreKilled(t *testing.T) {
 		for i := range 5 {
 			mustPut(t, c, fmt.Sprint("key", i), fmt.Sprint(round))
 		}
-		must(t, g.start(id))
+		must(t, g.Start(id))
 		awaitValue(t, c, id, "key4", fmt.Sprint(round))
 		awaitValue(t, c, id, "during", "x")
 	}

@@ -9,7 +9,6 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-
 	"raftplay/internal/testing/skip"
 	"raftplay/server/client"
 	"raftplay/server/internal/dev/clienttest"
@@ -19,7 +18,7 @@ func TestPeersCanBeAddedAndRemoved(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	mustPut(t, c, "k1", "v1")
 	g.join(4)
 	change := func(kind raftcmdpb.PeerChangeType, id uint64) *metapb.Region {
@@ -43,7 +42,7 @@ func TestPeersCanBeAddedAndRemoved(t *testing.T) {
 	}
 	eventually(t, "S1 has no region", gone)
 	must(t, g.kill(1)) // no region needs it any more
-	must(t, g.start(1))
+	must(t, g.Start(1))
 	// If the removal was not synced, the other stores notify it again.
 	eventually(t, "S1 has no region after its restart", gone)
 	back := change(raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, 1)
@@ -61,13 +60,13 @@ func TestPeersCanBeAddedAndRemoved(t *testing.T) {
 func (g *processCluster) join(id uint64) {
 	g.t.Helper()
 	address := freeAddresses(g.t, 1)[1]
-	g.args = func(of uint64) []string {
+	g.Args = func(of uint64) []string {
 		if of == id {
-			return []string{"--join", "--peers", g.peers.String() + fmt.Sprintf(",%d=%s", id, address)}
+			return []string{"--join", "--peers", g.Peers.String() + fmt.Sprintf(",%d=%s", id, address)}
 		}
 		return nil
 	}
-	must(g.t, g.start(id))
+	must(g.t, g.Start(id))
 }
 
 // mustChange changes a peer of a region. If the leader changes meanwhile, the outcome is unknown, and the region has to show it.
@@ -166,5 +165,5 @@ func TestWritesSucceedWhileOneStoreIsPartitioned(t *testing.T) {
 	awaitValue(t, c, leader, "a", "1") // It is isolated.
 	x.heal()
 	awaitValue(t, c, leader, "a", "2")
-	must(t, g.unexpectedExits())
+	must(t, g.UnexpectedExits())
 }

@@ -134,7 +134,7 @@ func TestSeekFindsTheNextKeyAcrossRegions(t *testing.T) {
 // openEngine opens the engine of a store that is not running.
 func (g *processCluster) openEngine(id, clusterID uint64) *disk.Engine {
 	g.t.Helper()
-	e, err := disk.Open(disk.Options{Dir: g.dataDir(id), StoreID: id, ClusterID: clusterID})
+	e, err := disk.Open(disk.Options{Dir: g.DataDir(id), StoreID: id, ClusterID: clusterID})
 	must(g.t, err)
 	return e
 }
@@ -162,12 +162,12 @@ func TestAnAcknowledgedWriteIsOnAMajorityOfDisks(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	const value = "a value that can be found anywhere"
 	mustPut(t, c, "a1", value)
-	must(t, g.each(g.peers.IDs(), g.kill))
+	must(t, g.Each(g.Peers.IDs(), g.kill))
 	logged := 0
-	for id := range g.peers {
+	for id := range g.Peers {
 		e := g.openEngine(id, c.ClusterID())
 		must(t, e.Ascend(nil, nil, func(_, entry []byte) bool {
 			if bytes.Contains(entry, []byte(value)) {
@@ -187,15 +187,15 @@ func TestAnAcknowledgedWriteIsOnAMajorityOfDisks(t *testing.T) {
 	if err != nil || !found {
 		t.Fatalf("delete: %v, %v", found, err)
 	}
-	for id := range g.peers {
+	for id := range g.Peers {
 		awaitValue(t, c, id, "a1", value)
 		awaitNoValue(t, c, id, "a2")
 	}
 	if testing.Short() { // a graceful stop takes longer
 		return
 	}
-	must(t, g.each(g.peers.IDs(), g.stop))
-	for id := range g.peers {
+	must(t, g.Each(g.Peers.IDs(), g.stop))
+	for id := range g.Peers {
 		e := g.openEngine(id, c.ClusterID())
 		got := g.appliedData(e, id)
 		if a2, found := got["a2"]; got["a1"] != value || found {

@@ -86,11 +86,11 @@ func TestALeaderWhoseCertificateExpiresHandsOver(t *testing.T) {
 	}
 	mustRun(t, "cert", "authority", dir)
 	mustRun(t, "cert", "issue", dir, "admin")
-	for id, address := range g.peers {
+	for id, address := range g.Peers {
 		host, _, _ := net.SplitHostPort(address)
 		mustRun(t, "cert", "issue", dir, fmt.Sprint("store", id), "--host", host)
 	}
-	g.args = func(id uint64) []string { return append(flags(fmt.Sprint("store", id)), "--http", web[id]) }
+	g.Args = func(id uint64) []string { return append(flags(fmt.Sprint("store", id)), "--http", web[id]) }
 	g.startAll()
 	ctl := "ctl " + strings.Join(flags("admin"), " ")
 	g.awaitPrint(ctl+" ok-to-stop 1", 0, "can be stopped")
@@ -128,7 +128,7 @@ func TestASlowDiskGetsNoLeadersFromABalance(t *testing.T) {
 	const regions, slowSync = 6, 120 * time.Millisecond
 	g := newProcessCluster(t, 3)
 	for _, id := range []uint64{2, 3} {
-		_, err := g.launch(id)
+		_, err := g.Launch(id)
 		must(t, err)
 	}
 	var isSlow atomic.Bool
@@ -138,10 +138,10 @@ func TestASlowDiskGetsNoLeadersFromABalance(t *testing.T) {
 		}
 		return nil
 	}))
-	s1, err := cluster.Open(cluster.Config{StoreID: 1, Peers: g.peers, DataDir: g.dataDir(1), FS: fs, Timing: cluster.Timing{BaseTick: 20 * time.Millisecond}})
+	s1, err := cluster.Open(cluster.Config{StoreID: 1, Peers: g.Peers, DataDir: g.DataDir(1), FS: fs, Timing: cluster.Timing{BaseTick: 20 * time.Millisecond}})
 	must(t, err)
 	defer s1.Kill()
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	for r := 1; r < regions; r++ {
 		mustSplit(t, c, fmt.Sprint(r))
 	}
@@ -178,7 +178,7 @@ func TestARetiredStoreThatIsSilentIsNotAwaitedAndATimeoutIsCalledOne(t *testing.
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	g.join(4)
 	eventually(t, "S4 answers", func() bool { return storesOf(t, c)[4] != "" })
 	must(t, g.freeze(4))
@@ -196,12 +196,12 @@ func TestACopyAtAnotherAddressDoesNotLeadClientsToItsOriginal(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	mustPut(t, c, "city", "Oslo")
 	backup := g.copyStore(1)
-	must(t, backup.start(1))
+	must(t, backup.Start(1))
 	for range 3 {
-		g.awaitPrint("ctl put city Kyoto --endpoints "+backup.peers[1], exitFailed, "the other stores refuse S1 at "+backup.peers[1])
+		g.awaitPrint("ctl put city Kyoto --endpoints "+backup.Peers[1], exitFailed, "the other stores refuse S1 at "+backup.Peers[1])
 	}
 	mustGet(t, c, "city", "Oslo")
 }
@@ -210,21 +210,21 @@ func TestTheAdviceForArchivesFromDifferentTimesWorks(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	archives := t.TempDir()
 	archive := func(id uint64) string { return filepath.Join(archives, fmt.Sprint(id)) }
-	for _, id := range g.peers.IDs() {
+	for _, id := range g.Peers.IDs() {
 		mustPut(t, c, "archived", fmt.Sprint(id))
 		awaitValue(t, c, id, "archived", fmt.Sprint(id))
 		must(t, g.stop(id))
-		must(t, os.CopyFS(archive(id), os.DirFS(g.dataDir(id))))
-		must(t, g.start(id))
+		must(t, os.CopyFS(archive(id), os.DirFS(g.DataDir(id))))
+		must(t, g.Start(id))
 		g.awaitPrint(fmt.Sprint("ctl ok-to-stop ", id%3+1), 0, "can be stopped")
 	}
-	must(t, g.each(g.peers.IDs(), g.stop))
-	for _, id := range g.peers.IDs() {
-		must(t, os.RemoveAll(g.dataDir(id)))
-		must(t, os.Rename(archive(id), g.dataDir(id)))
+	must(t, g.Each(g.Peers.IDs(), g.stop))
+	for _, id := range g.Peers.IDs() {
+		must(t, os.RemoveAll(g.DataDir(id)))
+		must(t, os.Rename(archive(id), g.DataDir(id)))
 	}
 	g.startAll()
 	g.awaitPrint("ctl health", exitFailed, "2 of 3 voters are refused (S1, S2); start them with their latest data folders, or if those are lost, "+
@@ -232,11 +232,11 @@ func TestTheAdviceForArchivesFromDifferentTimesWorks(t *testing.T) {
 
 	// It also works while the refused stores run.
 	must(t, g.stop(3))
-	output := mustRun(t, "recover", "--data-dir", g.dataDir(3), "--peers", g.peers.String(), "--confirm-store", "3")
+	output := mustRun(t, "recover", "--data-dir", g.DataDir(3), "--peers", g.Peers.String(), "--confirm-store", "3")
 	if !strings.Contains(output, "is running, but is refused") {
 		t.Errorf("recover says:\n%s", output)
 	}
-	must(t, g.each([]uint64{1, 2}, g.stop))
-	must(t, g.start(3))
-	mustGet(t, open(t, []string{g.peers[3]}), "archived", "3")
+	must(t, g.Each([]uint64{1, 2}, g.stop))
+	must(t, g.Start(3))
+	mustGet(t, open(t, []string{g.Peers[3]}), "archived", "3")
 }

@@ -54,16 +54,16 @@ func TestARollingUpgradeLosesNothing(t *testing.T) {
 	const stores = 3
 	earlier := buildEarlier(t, latestCommit)
 	g := newProcessCluster(t, stores)
-	g.programs = map[uint64]string{1: earlier, 2: earlier, 3: earlier}
+	g.Programs = map[uint64]string{1: earlier, 2: earlier, 3: earlier}
 	g.startAll()
-	l := startLoad(t, g.endpoints(), *seedFlag)
+	l := startLoad(t, g.Endpoints(), *seedFlag)
 	o := l.operate(stores, *seedFlag, operatorPauseMax)
 	draw := rand.New(rand.NewPCG(*seedFlag, 3000))
 	step := func(format string, args ...any) {
 		t.Helper()
 		t.Logf(format, args...)
 		must(t, l.awaitWrite(t))
-		must(t, g.unexpectedExits())
+		must(t, g.UnexpectedExits())
 		l.epoch.Add(1)
 	}
 	step("all stores run the earlier version")
@@ -71,12 +71,12 @@ func TestARollingUpgradeLosesNothing(t *testing.T) {
 	order := draw.Perm(stores)
 	for n, at := range order {
 		id := uint64(at + 1)
-		g.restart(t, o, draw, id, g.program)
+		g.restart(t, o, draw, id, g.Program)
 		step("S%d runs this version", id)
 		if n == 0 {
 			g.restart(t, o, draw, id, earlier)
 			step("S%d runs the earlier version again", id)
-			g.restart(t, o, draw, id, g.program)
+			g.restart(t, o, draw, id, g.Program)
 			step("S%d runs this version again", id)
 		}
 		for _, other := range order { // versions meet in both roles
@@ -95,11 +95,11 @@ func TestARollingUpgradeLosesNothing(t *testing.T) {
 	must(t, o.restoreAll(t.Context()))
 	must(t, o.awaitCaughtUp(t.Context()))
 	t.Logf("the operator's changes: %v", o.done)
-	l.h.mustBeLinearizable(t, g.dir)
+	l.h.mustBeLinearizable(t, g.Dir)
 
 	id := 1 + draw.Uint64N(stores)
 	must(t, g.kill(id))
-	must(t, os.RemoveAll(g.dataDir(id)))
+	must(t, os.RemoveAll(g.DataDir(id)))
 	must(t, g.mustRefuse(id))
 }
 
@@ -115,17 +115,17 @@ func TestAClusterThatIsTooOldIsRefusedAndCanBeUpgraded(t *testing.T) {
 	must(t, os.WriteFile(token, []byte("a-token-for-one-test"), 0o600))
 	start := func(t *testing.T) *processCluster {
 		g := newProcessCluster(t, 3)
-		mustRun(t, "cert", "authority", g.dir)
-		issue := []string{"cert", "issue", g.dir, "store"}
-		for _, address := range g.peers {
+		mustRun(t, "cert", "authority", g.Dir)
+		issue := []string{"cert", "issue", g.Dir, "store"}
+		for _, address := range g.Peers {
 			host, _, _ := net.SplitHostPort(address)
 			issue = append(issue, "--host", host)
 		}
 		mustRun(t, issue...)
 		secure := []string{
-			"--tls-ca", filepath.Join(g.dir, "ca.pem"), "--tls-cert", filepath.Join(g.dir, "store.pem"), "--tls-key", filepath.Join(g.dir, "store.key"),
+			"--tls-ca", filepath.Join(g.Dir, "ca.pem"), "--tls-cert", filepath.Join(g.Dir, "store.pem"), "--tls-key", filepath.Join(g.Dir, "store.key"),
 		}
-		g.program, g.args = tooOld, func(uint64) []string { return append([]string{"--operator-token-file", token}, secure...) }
+		g.Program, g.Args = tooOld, func(uint64) []string { return append([]string{"--operator-token-file", token}, secure...) }
 		g.commandArgs = append([]string{"--token-file", token}, secure...)
 		g.startAll()
 		g.mustPutEverywhere("Oslo")
@@ -135,14 +135,14 @@ func TestAClusterThatIsTooOldIsRefusedAndCanBeUpgraded(t *testing.T) {
 	t.Run("all stores together, after one alone was refused", func(t *testing.T) {
 		const refusal = "runs raftplay 0.3.0-dev, which is too old: upgrade the cluster to 0.4 first"
 		g := start(t)
-		g.program = raftplay(t)
+		g.Program = raftplay(t)
 		g.awaitPrint("ctl ok-to-stop 1", 1, refusal)
 		must(t, g.stop(1))
-		must(t, g.start(1))
-		for _, id := range g.peers.IDs() {
+		must(t, g.Start(1))
+		for _, id := range g.Peers.IDs() {
 			g.awaitLog(id, refusal)
 		}
-		g.program = tooOld
+		g.Program = tooOld
 		g.mustPrint("ctl put town Nara --timeout 1m", 0, "") // The two others still serve.
 
 		g.upgradeTogether(1, 2, 3)
@@ -152,11 +152,11 @@ func TestAClusterThatIsTooOldIsRefusedAndCanBeUpgraded(t *testing.T) {
 	})
 	t.Run("one store at a time, through the last release", func(t *testing.T) {
 		g := start(t)
-		for _, g.program = range []string{buildEarlier(t, latestCommit), raftplay(t)} {
-			for _, id := range g.peers.IDs() {
+		for _, g.Program = range []string{buildEarlier(t, latestCommit), raftplay(t)} {
+			for _, id := range g.Peers.IDs() {
 				g.mustPrint(fmt.Sprint("ctl ok-to-stop --timeout 1m ", id), 0, "can be stopped")
 				must(t, g.stop(id))
-				must(t, g.start(id))
+				must(t, g.Start(id))
 				g.mustPrint("ctl get city --timeout 1m", 0, "Oslo")
 			}
 		}
@@ -167,19 +167,19 @@ func TestAClusterThatIsTooOldIsRefusedAndCanBeUpgraded(t *testing.T) {
 // upgradeTogether stops all these stores, and then starts them with this version and with empty logs.
 func (g *processCluster) upgradeTogether(ids ...uint64) {
 	g.t.Helper()
-	must(g.t, g.each(ids, g.stop))
+	must(g.t, g.Each(ids, g.stop))
 	for _, id := range ids {
-		must(g.t, os.Remove(g.log(id)))
+		must(g.t, os.Remove(g.Log(id)))
 	}
-	g.program = raftplay(g.t)
-	must(g.t, g.each(ids, g.start))
+	g.Program = raftplay(g.t)
+	must(g.t, g.Each(ids, g.Start))
 }
 
 // mustPutEverywhere writes a value with the cluster's own program, and reads it with each store as the leader.
 func (g *processCluster) mustPutEverywhere(value string) {
 	g.t.Helper()
 	g.mustPrint("ctl put city --timeout 1m "+value, 0, "")
-	for _, id := range g.peers.IDs() {
+	for _, id := range g.Peers.IDs() {
 		g.awaitPrint(fmt.Sprint("ctl transfer ", id), 0, "")
 		g.awaitPrint("ctl get city", 0, value)
 	}
@@ -193,7 +193,7 @@ func (g *processCluster) restart(t testing.TB, o *operator, draw *rand.Rand, id 
 	g.mustPrint(fmt.Sprint("ctl ok-to-stop --timeout 1m ", id), 0, "can be stopped")
 	o.keepsPeers.Store(false)
 	must(t, g.kill(id))
-	g.programs[id] = program
+	g.Programs[id] = program
 	must(t, g.inject(fault{store: id, kind: killed, lasts: drawMillis(draw, downtimeMax), again: drawMillis(draw, againMax)}))
 }
 

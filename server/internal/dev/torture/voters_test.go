@@ -28,7 +28,7 @@ func TestOneCommandGivesARecoveredClusterThreeVoters(t *testing.T) {
 	t.Parallel()
 	const regions = 3
 	g := startProcessCluster(t, 3)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	for r := 1; r < regions; r++ {
 		mustSplit(t, c, fmt.Sprint(r))
 	}
@@ -36,10 +36,10 @@ func TestOneCommandGivesARecoveredClusterThreeVoters(t *testing.T) {
 		mustPut(t, c, fmt.Sprint(r), "kept")
 		awaitValue(t, c, 1, fmt.Sprint(r), "kept")
 	}
-	must(t, g.each(g.peers.IDs(), g.kill))
-	mustRun(t, "recover", "--data-dir", g.dataDir(1), "--peers", g.peers.String(), "--confirm-store", "1")
-	must(t, g.start(1))
-	c = open(t, g.endpoints()[:1])
+	must(t, g.Each(g.Peers.IDs(), g.kill))
+	mustRun(t, "recover", "--data-dir", g.DataDir(1), "--peers", g.Peers.String(), "--confirm-store", "1")
+	must(t, g.Start(1))
+	c = open(t, g.Endpoints()[:1])
 	for _, id := range []uint64{4, 5} {
 		g.join(id)
 		eventually(t, "the new store answers", func() bool { return storesOf(t, c)[id] != "" })
@@ -62,9 +62,9 @@ func TestFiveVotersBecomeThreeUnderLoad(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 5)
-	c := open(t, g.endpoints())
+	c := open(t, g.Endpoints())
 	mustSplit(t, c, keyOf(0, 1))
-	l := startLoad(t, g.endpoints(), *seedFlag)
+	l := startLoad(t, g.Endpoints(), *seedFlag)
 	must(t, l.awaitWrite(t))
 	g.awaitPrint("ctl balance --without 4,5", exitFailed, "add a store first, or ask for fewer voters with --voters 3")
 	must(t, g.kill(5))
@@ -74,5 +74,5 @@ func TestFiveVotersBecomeThreeUnderLoad(t *testing.T) {
 	g.awaitPrint("ctl status", 0, "the cluster is healthy")
 	l.stop()
 	must(t, l.readBack(t))
-	l.h.mustBeLinearizable(t, g.dir)
+	l.h.mustBeLinearizable(t, g.Dir)
 }

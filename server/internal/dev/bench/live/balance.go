@@ -73,13 +73,13 @@ func (p plan) balanceUnderLoad(ctx context.Context, rate int) (r balanceRound, e
 		return r, err
 	}
 	defer s.close()
-	if err := splitEvenly(ctx, s.endpoints, balanceRegions); err != nil {
+	if err := splitEvenly(ctx, s.Endpoints(), balanceRegions); err != nil {
 		return r, err
 	}
-	if _, err := p.load(ctx, s.endpoints, fmt.Sprint(putClients), "0"); err != nil { // so that there are keys to move
+	if _, err := p.load(ctx, s.Endpoints(), fmt.Sprint(putClients), "0"); err != nil { // so that there are keys to move
 		return r, err
 	}
-	load, err := startPuts(ctx, s.endpoints, rate)
+	load, err := startPuts(ctx, s.Endpoints(), rate)
 	if err != nil {
 		return r, err
 	}
@@ -101,13 +101,13 @@ func (r *balanceRound) run(ctx context.Context, p plan, s *stores) (err error) {
 	wait.Sleep(ctx, settle)
 	r.before = s.observe(func() { wait.Sleep(ctx, p.length) })
 	for range 3 {
-		if err := s.join(p.raftplay); err != nil {
+		if err := s.join(); err != nil {
 			return err
 		}
 	}
 	wait.Sleep(ctx, settle)
 	var out []byte
-	balance := exec.CommandContext(ctx, p.raftplay, "ctl", "balance", "--endpoints", strings.Join(s.endpoints, ","))
+	balance := exec.CommandContext(ctx, p.raftplay, "ctl", "balance", "--endpoints", strings.Join(s.Endpoints(), ","))
 	if r.during = s.observe(func() { out, err = balance.CombinedOutput() }); err != nil {
 		return fmt.Errorf("ctl balance: %w: %s", err, out)
 	}
@@ -119,12 +119,12 @@ func (r *balanceRound) run(ctx context.Context, p plan, s *stores) (err error) {
 // observe returns when work ran, and the CPU time of each store meanwhile.
 func (s *stores) observe(work func()) phase {
 	ph := phase{from: time.Now()}
-	for _, p := range s.processes {
-		ph.cpu = append(ph.cpu, p.cpuTime())
+	for _, p := range s.Stores() {
+		ph.cpu = append(ph.cpu, p.CPUTime())
 	}
 	work()
-	for i, p := range s.processes {
-		ph.cpu[i] = p.cpuTime() - ph.cpu[i]
+	for i, p := range s.Stores() {
+		ph.cpu[i] = p.CPUTime() - ph.cpu[i]
 	}
 	ph.to = time.Now()
 	return ph

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 
 	"raftplay/server/client"
 )
@@ -20,14 +19,14 @@ func measureSnapshotMemory(ctx context.Context, p plan) error {
 	var peaks []float64
 	for _, regions := range []int{3, 30} {
 		err := withFilledStores(ctx, p, regions, 50*regions, func(s *stores, c *client.Client) error {
-			spare, _, err := s.prepareReplacement(ctx, p.raftplay, c)
+			spare, _, err := s.prepareReplacement(ctx, c)
 			if err != nil {
 				return err
 			}
 			if _, err := c.ReplaceStore(ctx, spare, 4, func(client.ReplaceProgress) {}); err != nil {
 				return err
 			}
-			kib, err := s.processes[3].memoryKiB("VmHWM")
+			kib, err := s.Stores()[3].MemoryKiB("VmHWM")
 			peaks = append(peaks, float64(kib<<10)/megabyte)
 			return err
 		})
@@ -66,7 +65,7 @@ func measureOverwrites(ctx context.Context, p plan) error {
 
 // diskBytes returns the size of a store's files, except for those that disappear meanwhile.
 func (s *stores) diskBytes(id int) (bytes int64) {
-	files, _ := os.ReadDir(filepath.Join(s.dir, fmt.Sprint(id)))
+	files, _ := os.ReadDir(s.DataDir(uint64(id)))
 	for _, file := range files {
 		if info, err := file.Info(); err == nil {
 			bytes += info.Size()

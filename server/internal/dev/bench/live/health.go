@@ -50,10 +50,10 @@ func (p plan) checkHealthUnderLoad(ctx context.Context, regions int) (times []ti
 		return nil, nil, err
 	}
 	defer s.close()
-	if err := splitEvenly(ctx, s.endpoints, regions); err != nil {
+	if err := splitEvenly(ctx, s.Endpoints(), regions); err != nil {
 		return nil, nil, err
 	}
-	load, err := startPuts(ctx, s.endpoints, p.rate)
+	load, err := startPuts(ctx, s.Endpoints(), p.rate)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -61,7 +61,7 @@ func (p plan) checkHealthUnderLoad(ctx context.Context, regions int) (times []ti
 	for range healthChecksPerRound * p.rounds {
 		wait.Sleep(ctx, time.Second)
 		began := time.Now()
-		out, err := exec.CommandContext(ctx, p.raftplay, "ctl", "health", "--endpoints", strings.Join(s.endpoints, ",")).CombinedOutput()
+		out, err := exec.CommandContext(ctx, p.raftplay, "ctl", "health", "--endpoints", strings.Join(s.Endpoints(), ",")).CombinedOutput()
 		if times = append(times, time.Since(began)); err != nil || len(out) > 0 {
 			wrong = append(wrong, string(out))
 		}
@@ -109,7 +109,7 @@ func (p plan) scanAtOnce(ctx context.Context, scans int) (r scanRound, err error
 	defer s.close()
 	clients := make([]*client.Client, scans)
 	for i := range clients {
-		if clients[i], err = client.Open(client.Config{Endpoints: s.endpoints}); err != nil {
+		if clients[i], err = client.Open(client.Config{Endpoints: s.Endpoints()}); err != nil {
 			return r, err
 		}
 		defer clients[i].Close()

@@ -16,6 +16,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/wait"
 	"raftplay/server/client"
+	"raftplay/server/internal/dev/processes"
 )
 
 const (
@@ -39,7 +40,7 @@ func measureHistory(ctx context.Context, p plan) error {
 
 // liveViewer has the state that its frames lead to.
 type liveViewer struct {
-	page    *process
+	page    *processes.Process
 	conn    *websocket.Conn
 	state   *event.Cluster
 	hasPast bool
@@ -60,7 +61,7 @@ func openViewer(ctx context.Context, p plan, s *stores) (*liveViewer, error) {
 		err = v.request(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: protocolVersion}})
 	}
 	if err != nil {
-		page.stop()
+		page.Stop()
 		return nil, err
 	}
 	return v, nil
@@ -68,7 +69,7 @@ func openViewer(ctx context.Context, p plan, s *stores) (*liveViewer, error) {
 
 func (v *liveViewer) close() {
 	_ = v.conn.Close()
-	v.page.stop()
+	v.page.Stop()
 }
 
 func (v *liveViewer) request(r *sessionpb.Request) error {
@@ -105,7 +106,7 @@ func (v *liveViewer) request(r *sessionpb.Request) error {
 
 func (v *liveViewer) until(what string, holds func() bool) error {
 	for began := time.Now(); v.state == nil || !holds(); {
-		if time.Since(began) > startTimeout {
+		if time.Since(began) > processes.StartsWithin {
 			return fmt.Errorf("the viewer has waited in vain for %s", what)
 		}
 		if err := v.request(&sessionpb.Request{}); err != nil {
@@ -137,12 +138,12 @@ func measureLeaderDelay(ctx context.Context, p plan) error {
 		return err
 	}
 	defer v.close()
-	load, err := startPuts(ctx, s.endpoints, p.rate)
+	load, err := startPuts(ctx, s.Endpoints(), p.rate)
 	if err != nil {
 		return err
 	}
 	defer load.stop()
-	c, err := client.Open(client.Config{Endpoints: s.endpoints})
+	c, err := client.Open(client.Config{Endpoints: s.Endpoints()})
 	if err != nil {
 		return err
 	}
@@ -181,12 +182,12 @@ func measureOpening(ctx context.Context, p plan) error {
 		return err
 	}
 	defer s.close()
-	if err := splitEvenly(ctx, s.endpoints, journalRegions); err != nil {
+	if err := splitEvenly(ctx, s.Endpoints(), journalRegions); err != nil {
 		return err
 	}
 	// Each restart adds an election for every region.
 	for isFull := false; !isFull; isFull = s.smallestJournal() >= fullJournalBytes {
-		if err := s.restart(ctx, p, false); err != nil {
+		if err := s.restart(ctx, false); err != nil {
 			return err
 		}
 	}
@@ -195,7 +196,7 @@ func measureOpening(ctx context.Context, p plan) error {
 	if err != nil {
 		return err
 	}
-	if err := s.restart(ctx, p, true); err != nil {
+	if err := s.restart(ctx, true); err != nil {
 		return err
 	}
 	fresh, err := timeOpening(ctx, p, s)
@@ -227,12 +228,12 @@ func timeOpening(ctx context.Context, p plan, s *stores) (seconds float64, err e
 }
 
 func (s *stores) journalPath(index int) string {
-	return filepath.Join(s.dir, fmt.Sprint(index+1), "journal")
+	return filepath.Join(s.DataDir(uint64(index+1)), "journal")
 }
 
 func (s *stores) smallestJournal() (bytes int64) {
 	var sizes []int64
-	for i := range s.processes {
+	for i := range s.Stores() {
 		info, err := os.Stat(s.journalPath(i))
 		if err != nil {
 			return 0
@@ -245,23 +246,19 @@ func (s *stores) smallestJournal() (bytes int64) {
 // electionsTime is enough for all regions to elect their leaders, and for the journals to be written.
 const electionsTime = 5 * time.Second
 
-func (s *stores) restart(ctx context.Context, p plan, deletesJournals bool) error {
-	for _, store := range s.processes {
-		store.stop()
-	}
-	count := len(s.processes)
-	s.processes = nil
-	for i := range count {
+func (s *stores) restart(ctx context.Context, deletesJournals bool) error {
+	for i, store := range s.Stores() {
+		if err := store.Stop(); err != nil {
+			return err
+		}
 		if deletesJournals {
 			if err := os.Remove(s.journalPath(i)); err != nil {
 				return err
 			}
 		}
-		store, err := s.startStore(p.raftplay, i+1)
-		if err != nil {
-			return err
-		}
-		s.processes = append(s.processes, store)
+	}
+	if err := s.Each(s.Peers.IDs(), s.Start); err != nil {
+		return err
 	}
 	wait.Sleep(ctx, electionsTime)
 	return s.ready(ctx)

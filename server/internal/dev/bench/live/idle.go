@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"raftplay/server/client"
+	"raftplay/server/internal/dev/processes"
 )
 
 const (
@@ -23,16 +24,16 @@ const (
 
 // measureIdleAndStart measures the memory of an idle cluster, and how long a store with much data takes to start.
 func measureIdleAndStart(ctx context.Context, p plan) error {
-	idle, err := start(p.raftplay, "serve", "--listen", "127.0.0.1:0")
+	idle, err := processes.Command{Program: p.raftplay, Args: []string{"serve", "--listen", "127.0.0.1:0"}, Log: os.DevNull}.Start()
 	if err != nil {
 		return err
 	}
-	defer idle.stop()
-	if _, err := idle.waitForLine("endpoints "); err != nil {
+	defer idle.Stop()
+	if _, err := idle.AwaitLine("endpoints "); err != nil {
 		return err
 	}
 	time.Sleep(idleTime)
-	kib, err := idle.memoryKiB("VmRSS")
+	kib, err := idle.MemoryKiB("VmRSS")
 	if err != nil {
 		return err
 	}
@@ -50,20 +51,21 @@ func startWithData(ctx context.Context, p plan) error {
 		return err
 	}
 	defer s.close()
-	if err := fill(ctx, s.endpoints); err != nil {
+	if err := fill(ctx, s.Endpoints()); err != nil {
 		return err
 	}
 	for _, how := range []string{"a shutdown", "kill -9"} {
 		var slowest time.Duration
 		for range startsOfData {
+			end := s.Store(3).Kill
 			if how == "a shutdown" {
-				s.processes[2].stop()
-			} else {
-				_ = s.processes[2].command.Process.Kill()
-				<-s.processes[2].ended
+				end = s.Store(3).Stop
+			}
+			if err := end(); err != nil {
+				return err
 			}
 			began := time.Now()
-			if s.processes[2], err = s.startStore(p.raftplay, 3); err != nil {
+			if err := s.Start(3); err != nil {
 				return err
 			}
 			slowest = max(slowest, time.Since(began))

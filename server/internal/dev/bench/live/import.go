@@ -16,6 +16,8 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
+
+	"raftplay/server/internal/dev/processes"
 )
 
 // importCase is one import. All go into the same cluster, one after the other.
@@ -80,11 +82,11 @@ func importAll(ctx context.Context, raftplay string, keys int) ([]importCost, er
 }
 
 func (c importCase) measure(ctx context.Context, raftplay string, s *stores, keys int) (importCost, error) {
-	file := filepath.Join(s.dir, "backup.gz")
+	file := filepath.Join(s.Dir, "backup.gz")
 	if err := writeBackup(file, keys, c.differEvery); err != nil {
 		return importCost{}, err
 	}
-	command := exec.CommandContext(ctx, raftplay, "ctl", "import", "--json", "--endpoints", strings.Join(s.endpoints, ","),
+	command := exec.CommandContext(ctx, raftplay, "ctl", "import", "--json", "--endpoints", strings.Join(s.Endpoints(), ","),
 		fmt.Sprintf("--overwrite=%t", c.overwrite), file)
 	var stderr strings.Builder
 	command.Stderr = &stderr
@@ -106,10 +108,10 @@ func (c importCase) measure(ctx context.Context, raftplay string, s *stores, key
 func (s *stores) settledCPUTime() time.Duration {
 	const pause = 300 * time.Millisecond
 	last := -pause
-	for deadline := time.Now().Add(startTimeout); ; time.Sleep(pause) {
+	for deadline := time.Now().Add(processes.StartsWithin); ; time.Sleep(pause) {
 		var now time.Duration
-		for _, p := range s.processes {
-			now += p.cpuTime()
+		for _, p := range s.Stores() {
+			now += p.CPUTime()
 		}
 		if now-last < pause/10 || time.Now().After(deadline) {
 			return now

@@ -86,7 +86,7 @@ func (l largeLoad) measure(
 	defer s.close()
 	clients := make([]*client.Client, largeClients)
 	for i := range clients {
-		if clients[i], err = client.Open(client.Config{Endpoints: s.endpoints}); err != nil {
+		if clients[i], err = client.Open(client.Config{Endpoints: s.Endpoints()}); err != nil {
 			return 0, 0, err
 		}
 		defer clients[i].Close()
@@ -112,7 +112,7 @@ func (s *stores) awaitApplied(ctx context.Context, c *client.Client) error {
 	if err := c.Put(ctx, largestKey, last); err != nil {
 		return err
 	}
-	for at := range s.processes {
+	for at := range s.Stores() {
 		id := uint64(at + 1)
 		for {
 			response, err := c.DoOnStore(ctx, id, getLargest(raftcmdpb.ReadMode_READ_MODE_STALE, 1))
@@ -168,7 +168,7 @@ func putDuringStall(
 			return 0, err
 		}
 	}
-	if err := stallDisk(s.processes[0]); err != nil {
+	if err := stallDisk(s.Stores()[0]); err != nil {
 		return 0, err
 	}
 	value := largestValue()

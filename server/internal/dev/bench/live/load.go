@@ -69,7 +69,7 @@ func (p plan) loadNewCluster(ctx context.Context) ([]result, error) {
 		return nil, err
 	}
 	defer s.close()
-	return p.load(ctx, s.endpoints, p.clients, "0", "100")
+	return p.load(ctx, s.Endpoints(), p.clients, "0", "100")
 }
 
 // One client's ratio changes by tens of percent from one round to the next, so etcd takes many short turns unless flags say otherwise.
@@ -167,8 +167,8 @@ func (c *comparison) takeTurnsWithEarlier(ctx context.Context, p plan, rounds in
 	defer theirStores.close()
 	for _, reads := range []string{"0", "100"} {
 		for clients := range strings.SplitSeq(p.clients, ",") {
-			ours := func() ([]result, error) { return p.load(ctx, ourStores.endpoints, clients, reads) }
-			theirs := func() ([]result, error) { return earlier.load(ctx, theirStores.endpoints, clients, reads) }
+			ours := func() ([]result, error) { return p.load(ctx, ourStores.Endpoints(), clients, reads) }
+			theirs := func() ([]result, error) { return earlier.load(ctx, theirStores.Endpoints(), clients, reads) }
 			if err := c.takeTurns(rounds, ours, theirs); err != nil {
 				return err
 			}

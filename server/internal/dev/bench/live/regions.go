@@ -87,10 +87,10 @@ func (p plan) putsOverRegions(ctx context.Context, regions int) (result, error) 
 		return result{}, err
 	}
 	defer s.close()
-	if err := splitEvenly(ctx, s.endpoints, regions); err != nil {
+	if err := splitEvenly(ctx, s.Endpoints(), regions); err != nil {
 		return result{}, fmt.Errorf("split into %d regions: %w", regions, err)
 	}
-	figures, err := p.load(ctx, s.endpoints, strconv.Itoa(regionsClients), "0")
+	figures, err := p.load(ctx, s.Endpoints(), strconv.Itoa(regionsClients), "0")
 	if err != nil {
 		return result{}, err
 	}

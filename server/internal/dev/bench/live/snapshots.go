@@ -30,7 +30,7 @@ func measureSlowLinks(ctx context.Context, p plan) error {
 	for _, c := range []struct{ megabits, megabytes int }{{2, 4}, {20, 20}, {200, 60}} {
 		for _, regions := range []int{1, 8} {
 			err := withFilledStores(ctx, p, regions, c.megabytes, func(s *stores, cluster *client.Client) error {
-				spare, before, err := s.prepareReplacement(ctx, p.raftplay, cluster)
+				spare, before, err := s.prepareReplacement(ctx, cluster)
 				if err != nil {
 					return err
 				}
@@ -63,10 +63,10 @@ func withFilledStores(ctx context.Context, p plan, regions, megabytes int, measu
 	if err := s.open(ctx, p.raftplay); err != nil {
 		return err
 	}
-	if err := splitEvenly(ctx, s.endpoints, regions); err != nil {
+	if err := splitEvenly(ctx, s.Endpoints(), regions); err != nil {
 		return err
 	}
-	c, err := client.Open(client.Config{Endpoints: s.endpoints})
+	c, err := client.Open(client.Config{Endpoints: s.Endpoints()})
 	if err != nil {
 		return err
 	}
@@ -93,8 +93,8 @@ func writeLargeValues(ctx context.Context, c *client.Client, megabytes int) erro
 }
 
 // prepareReplacement starts S4. It returns the store that leads the fewest regions, and the sum of their terms.
-func (s *stores) prepareReplacement(ctx context.Context, raftplay string, c *client.Client) (spare, terms uint64, err error) {
-	if err := s.join(raftplay); err != nil {
+func (s *stores) prepareReplacement(ctx context.Context, c *client.Client) (spare, terms uint64, err error) {
+	if err := s.join(); err != nil {
 		return 0, 0, err
 	}
 	leaders, terms, err := leadersAndTerms(ctx, c)

@@ -16,6 +16,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/wait"
 	"raftplay/server/cluster"
+	"raftplay/server/internal/dev/processes"
 )
 
 const (
@@ -35,7 +36,7 @@ func openStallingStore(context.Context, string) (_ *stores, err error) {
 		return nil, err
 	}
 	s := &stores{}
-	if s.dir, err = os.MkdirTemp("", "raftplay-bench-"); err != nil {
+	if s.Dir, err = os.MkdirTemp("", "raftplay-bench-"); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -43,25 +44,24 @@ func openStallingStore(context.Context, string) (_ *stores, err error) {
 			s.close()
 		}
 	}()
-	store, err := start(self, "-"+stallingStoreFlag, s.dir)
+	store, err := s.LaunchAs(1, processes.Command{Program: self, Args: []string{"-" + stallingStoreFlag, s.Dir}})
 	if err != nil {
 		return nil, err
 	}
-	s.processes = []*process{store}
-	address, err := store.waitForLine(servesLine)
+	address, err := store.AwaitLine(servesLine)
 	if err != nil {
 		return nil, err
 	}
-	s.endpoints = []string{address}
+	s.Peers = cluster.StoreAddresses{1: address}
 	return s, nil
 }
 
 // stallDisk returns when the stall has begun. It ends by itself after stallTime.
-func stallDisk(store *process) error {
-	if err := store.command.Process.Signal(stallSignal); err != nil {
+func stallDisk(store *processes.Process) error {
+	if err := store.Signal(stallSignal); err != nil {
 		return err
 	}
-	_, err := store.waitForLine(stalledLine)
+	_, err := store.AwaitLine(stalledLine)
 	return err
 }
 

@@ -2,27 +2,26 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"raftplay/internal/testing/slowlink"
 	"raftplay/server/client"
+	"raftplay/server/cluster"
+	"raftplay/server/internal/dev/processes"
 )
 
-// stores is a cluster of three store processes, which a fourth may join.
+const firstStores = 3
+
+// stores is a cluster of three store processes, which more may join.
 type stores struct {
-	dir       string
-	peers     string
-	processes []*process
-	// The stores are reached at endpoints. With behindLinks, these are the ends of links that lead to the addresses in listen.
-	endpoints, listen []string
-	behindLinks       bool
-	links             []*slowlink.Link
-	linkListeners     []net.Listener
+	processes.Cluster
+	// The stores are reached at Peers. With behindLinks, these are the ends of links that lead to the addresses in listen.
+	listen        []string
+	behindLinks   bool
+	links         []*slowlink.Link
+	linkListeners []net.Listener
 }
 
 // openStores starts three stores on free ports and waits until they serve.
@@ -36,20 +35,24 @@ func openStores(ctx context.Context, raftplay string) (*stores, error) {
 }
 
 func (s *stores) open(ctx context.Context, raftplay string) (err error) {
-	if s.dir, err = os.MkdirTemp("", "raftplay-bench-"); err != nil {
+	if s.Dir, err = os.MkdirTemp("", "raftplay-bench-"); err != nil {
 		return err
 	}
-	for range 3 {
+	s.Program, s.Peers = raftplay, cluster.StoreAddresses{}
+	s.Args = func(id uint64) []string {
+		args := []string{"--listen", s.listen[id-1]}
+		if id > firstStores {
+			args = append(args, "--join")
+		}
+		return args
+	}
+	for range firstStores {
 		if err := s.addAddress(); err != nil {
 			return err
 		}
 	}
-	for id := 1; id <= 3; id++ {
-		p, err := s.startStore(raftplay, id)
-		if err != nil {
-			return err
-		}
-		s.processes = append(s.processes, p)
+	if err := s.Each(s.Peers.IDs(), s.Start); err != nil {
+		return err
 	}
 	return s.ready(ctx)
 }
@@ -81,41 +84,24 @@ func (s *stores) addAddress() error {
 		s.links, s.linkListeners = append(s.links, link), append(s.linkListeners, end)
 		go link.Serve(end, func() (net.Conn, error) { return net.Dial("tcp", address) })
 	}
-	s.listen, s.endpoints = append(s.listen, address), append(s.endpoints, end.Addr().String())
-	s.peers = strings.TrimPrefix(fmt.Sprintf("%s,%d=%s", s.peers, len(s.endpoints), end.Addr()), ",")
+	s.listen = append(s.listen, address)
+	s.Peers[uint64(len(s.listen))] = end.Addr().String()
 	return nil
 }
 
 // join starts one more store.
-func (s *stores) join(raftplay string) error {
+func (s *stores) join() error {
 	if err := s.addAddress(); err != nil {
 		return err
 	}
-	p, err := s.startStore(raftplay, len(s.endpoints), "--join")
-	if err == nil {
-		s.processes = append(s.processes, p)
-	}
-	return err
-}
-
-func (s *stores) startStore(raftplay string, id int, flags ...string) (*process, error) {
-	args := []string{"store", "--id", fmt.Sprint(id), "--peers", s.peers, "--listen", s.listen[id-1], "--data-dir", filepath.Join(s.dir, fmt.Sprint(id))}
-	p, err := start(raftplay, append(args, flags...)...)
-	if err != nil {
-		return nil, err
-	}
-	if _, err := p.waitForLine("store "); err != nil {
-		p.stop()
-		return nil, err
-	}
-	return p, nil
+	return s.Start(uint64(len(s.Peers)))
 }
 
 // ready waits until the cluster has executed a command.
 func (s *stores) ready(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	ctx, cancel := context.WithTimeout(ctx, processes.StartsWithin)
 	defer cancel()
-	c, err := client.Open(client.Config{Endpoints: s.endpoints})
+	c, err := client.Open(client.Config{Endpoints: s.Endpoints()})
 	if err != nil {
 		return err
 	}
@@ -125,8 +111,8 @@ func (s *stores) ready(ctx context.Context) error {
 
 // peakMegabytes returns the most resident memory that any of the stores has had.
 func (s *stores) peakMegabytes() (peak float64, err error) {
-	for _, store := range s.processes {
-		kib, err := store.memoryKiB("VmHWM")
+	for _, store := range s.Stores() {
+		kib, err := store.MemoryKiB("VmHWM")
 		if err != nil {
 			return 0, err
 		}
@@ -136,11 +122,9 @@ func (s *stores) peakMegabytes() (peak float64, err error) {
 }
 
 func (s *stores) close() {
-	for _, p := range s.processes {
-		p.stop()
-	}
+	_ = s.KillAll()
 	for _, listener := range s.linkListeners {
 		_ = listener.Close()
 	}
-	_ = os.RemoveAll(s.dir)
+	_ = os.RemoveAll(s.Dir)
 }

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/internal/dev/processes"
 )
 
 // viewersSilent of a hundred viewers request one frame and never read it.
@@ -39,7 +40,7 @@ func measureViewers(ctx context.Context, p plan) error {
 	if err != nil {
 		return err
 	}
-	defer page.stop()
+	defer page.Stop()
 	if p.pprof {
 		fmt.Printf("profiles of the process that serves the viewers: %sdebug/pprof/\n", address)
 	}
@@ -68,7 +69,7 @@ type viewerCosts struct {
 	length        time.Duration
 }
 
-func (w *viewerCosts) measure(ctx context.Context, p plan, s *stores, page *process, address string, n int) error {
+func (w *viewerCosts) measure(ctx context.Context, p plan, s *stores, page *processes.Process, address string, n int) error {
 	crowd, err := attachViewers(ctx, address, n)
 	if err != nil {
 		return err
@@ -76,22 +77,22 @@ func (w *viewerCosts) measure(ctx context.Context, p plan, s *stores, page *proc
 	defer crowd.close()
 	time.Sleep(settleTime)
 	processor := func() (stores, one, self time.Duration) {
-		for _, each := range s.processes {
-			stores += each.cpuTime()
+		for _, each := range s.Stores() {
+			stores += each.CPUTime()
 		}
-		return stores, page.cpuTime(), cpuTimeOf("self")
+		return stores, page.CPUTime(), processes.CPUTimeOf("self")
 	}
 	frames, bytes := crowd.frames.Load(), crowd.bytes.Load()
 	stores, one, self := processor()
 	began := time.Now()
-	figures, err := p.put(ctx, s.endpoints)
+	figures, err := p.put(ctx, s.Endpoints())
 	if err != nil {
 		return err
 	}
 	w.length += time.Since(began)
 	storesAfter, oneAfter, selfAfter := processor()
 	w.stores, w.page, w.self = w.stores+storesAfter-stores, w.page+oneAfter-one, w.self+selfAfter-self
-	kib, err := page.memoryKiB("VmRSS")
+	kib, err := page.MemoryKiB("VmRSS")
 	if err != nil {
 		return err
 	}

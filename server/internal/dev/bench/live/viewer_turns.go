@@ -3,11 +3,13 @@ package main
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"raftplay/internal/wait"
+	"raftplay/server/internal/dev/processes"
 )
 
 const (
@@ -26,7 +28,7 @@ func compareOneViewer(ctx context.Context, p plan) error {
 		return err
 	}
 	defer s.close()
-	load, err := startPuts(ctx, s.endpoints, 0)
+	load, err := startPuts(ctx, s.Endpoints(), 0)
 	if err != nil {
 		return err
 	}
@@ -76,7 +78,7 @@ func takeWatchedTurn(ctx context.Context, p plan, s *stores) (began time.Time, e
 	if err != nil {
 		return began, err
 	}
-	defer page.stop()
+	defer page.Stop()
 	viewer, err := attachViewers(ctx, address, 1)
 	if err != nil {
 		return began, err
@@ -87,16 +89,16 @@ func takeWatchedTurn(ctx context.Context, p plan, s *stores) (began time.Time, e
 }
 
 // attachServer starts `raftplay serve --attach`, and returns the address of its page.
-func (s *stores) attachServer(p plan) (page *process, address string, err error) {
-	args := []string{"serve", "--listen", "127.0.0.1:0", "--attach", strings.Join(s.endpoints, ",")}
+func (s *stores) attachServer(p plan) (page *processes.Process, address string, err error) {
+	args := []string{"serve", "--listen", "127.0.0.1:0", "--attach", strings.Join(s.Endpoints(), ",")}
 	if p.pprof {
 		args = append(args, "--pprof")
 	}
-	if page, err = start(p.raftplay, args...); err != nil {
+	if page, err = (processes.Command{Program: p.raftplay, Args: args, Log: filepath.Join(s.Dir, "serve.log")}).Start(); err != nil {
 		return nil, "", err
 	}
-	if address, err = page.waitForLine("raftplay is at "); err != nil {
-		page.stop()
+	if address, err = page.AwaitLine("raftplay is at "); err != nil {
+		page.Stop()
 		return nil, "", err
 	}
 	return page, address, nil

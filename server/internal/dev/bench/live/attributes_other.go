@@ -1,8 +1,0 @@
-//go:build !linux
-
-package main
-
-import "syscall"
-
-// attributes is nil, because other systems cannot tie a process to this program.
-func attributes() *syscall.SysProcAttr { return nil }
