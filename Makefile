@@ -40,8 +40,9 @@ lessons  := ui/build/lessons/main.js
 pictures := ui/build/pictures/lessonsMain.js
 openings := ui/build/recorder/recordOpenings.js
 commit   := bin/commit
-# Brotli takes half a minute, and saves a visitor on the same machine nothing. So the page gets it only if it may be passed on.
-is_local := $(if $(filter-out run quick/%,$(MAKECMDGOALS)),,yes)
+# Brotli takes half a minute, and saves a visitor on the same machine nothing. So the page gets it only if it may be passed on,
+# or if its size is tested.
+is_local := $(if $(RAFTPLAY_TEST_ALL)$(filter-out run quick/%,$(MAKECMDGOALS)),,yes)
 page     := $(if $(is_local),$(site),$(brotli))
 go_build := go build -ldflags='-s -w'
 build_raftplay = go build -ldflags="-s -w -X 'main.commit=$$(cat $(commit))'"

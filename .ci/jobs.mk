@@ -1,6 +1,7 @@
 # Included by the Makefile: the jobs of the tests, which .ci/test runs side by side.
 #
-# quick/PART belongs to `make test`, and needs only Go and Node. rest/PART is what `make test-all` adds, and needs the tools in tools.PART.
+# quick/PART belongs to `make test`, and needs only Go and Node. In `make test-all`, it also runs Go's long tests.
+# rest/PART is what else `make test-all` adds. That needs the tools in tools.PART.
 # alone/PART is like rest/PART, but needs all cores to keep up with real time, so these jobs run last and one at a time.
 # Within each of these three stages, the jobs start in the order of this file, so the longest come first.
 
@@ -9,67 +10,59 @@ job = @.ci/job $@
 # Jobs that only compute have a low priority. They use what browsers and real stores leave while these wait for their timers.
 computing_job = @nice .ci/job $@
 
-# The Go packages that belong to no other part.
-server_packages = $$(go list ./... | grep -Ev "^raftplay/(core|internal/(explain|export|generate|givenlogs)|server/raftplay|server/internal/dev/(torture|repository))(/|$$)")
-# Those that compute without goroutines, natively and in wasm.
-core_packages = ./core/... ./internal/explain/... ./internal/export/... ./internal/givenlogs/...
+# The Go packages of the parts.
+core_packages = $(addprefix ./,core/... internal/explain/... internal/export/... internal/givenlogs/...)
+server_packages = $$(go list ./... | grep -vxF "$$(go list $(core_packages) ./server/raftplay/... ./server/internal/dev/{torture,runhash})")
+# Those that share memory between goroutines. The commands' tests simulate whole runs, and would take three times as long with the race
+# detector; what they start in a live cluster has tests of its own.
+race_packages = $$(go list ./server/... ./internal/files/... ./internal/wait ./internal/swarm ./internal/ownraft \
+	./internal/ownraft/process ./internal/ownraft/lab/... | grep -Ev "/server/(raftplay|internal/dev)")
 
 # It can use only one of two cores, so it must not wait for the others.
 quick/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
 	$(job) 'npm --prefix ui test --silent -- --project shared --project isolated'
 
 quick/core:
-	$(computing_job) '.ci/go-test $(core_packages) ./internal/generate/... ./server/internal/dev/repository'
+	$(computing_job) '.ci/go-test $(core_packages)'
 
 quick/server: $(raftplay)
 	$(job) '.ci/go-test $(server_packages)'
 
+tools.commands := python curl
 quick/commands: $(raftplay)
 	$(job) '.ci/go-test ./server/raftplay/...'
 
 quick/browser: $(raftplay)
 	$(job) '.ci/main-flows'
 
-quick/seeds: bin/seeds bin/seeds.wasm
-	$(computing_job) '.ci/seeds --first'
+quick/seeds:
+	$(computing_job) '.ci/go-test -wasm ./server/internal/dev/runhash && .ci/go-test ./server/internal/dev/runhash'
 
 tools.browser := chromium cjk_fonts etcd nginx
 rest/browser: $(raftplay)
 	$(job) 'npm --prefix ui run --silent e2e -- --grep-invert "@main|@alone"'
 
-# Only the server gets the race detector. core starts no goroutines, which server/internal/dev/repository/determinism_test.go enforces. The commands' tests simulate
-# whole runs, and would take three times as long; what they start in a live cluster has tests of its own.
 tools.server := gcc etcd nats git
 rest/server: $(raftplay)
-	$(job) '.ci/go-test -race -short -p 3 -run . $(server_packages); .ci/marked Long,UnderRace $(server_packages)'
+	$(job) '.ci/go-test -race -short -p 3 $(race_packages)'
 
 # A component test mounts the whole page, with its real timers. Together, they take longer than all of its unit tests.
 rest/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
 	$(job) 'nice npm --prefix ui test --silent -- --project long; npm --prefix ui test --silent -- --project components'
 
-rest/core:
-	$(computing_job) '.ci/marked Long $(core_packages) ./internal/generate/...'
-
 # The short form of long tests is enough in wasm: a difference would show in many of them.
 rest/wasm:
-	$(computing_job) '.ci/go-test -wasm -short -run . $(core_packages)'
-
-tools.commands := python curl
-rest/commands: $(raftplay)
-	$(job) '.ci/marked Long ./server/raftplay/...'
+	$(computing_job) '.ci/go-test -wasm -short $(core_packages)'
 
 tools.torture := nats nginx ip
 rest/torture: $(raftplay)
-	$(job) 'RAFTPLAY_TORTURE_PROGRAM=$$PWD/$(raftplay) .ci/go-test -short -run . ./server/internal/dev/torture'
+	$(job) 'RAFTPLAY_TORTURE_PROGRAM=$$PWD/$(raftplay) .ci/go-test -short ./server/internal/dev/torture'
 
 rest/lint: $(raftplay)
 	$(computing_job) '.ci/lint'
 
 rest/fuzz: $(raftplay)
 	$(computing_job) '.ci/fuzz'
-
-rest/seeds: bin/seeds bin/seeds.wasm
-	$(computing_job) '.ci/seeds --others'
 
 swarm := $(raftplay) sim swarm --workers 1
 rest/swarm: $(raftplay)

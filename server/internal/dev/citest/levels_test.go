@@ -25,88 +25,46 @@ func addFiles(t *testing.T, module string, files map[string]string) {
 	}
 }
 
-// newMarkedModule adds internal/testing/skip to a new module, and a package whose tests use it. Each of them fails if it runs to its end.
-func newMarkedModule(t *testing.T) string {
-	t.Helper()
-	t.Setenv("RAFTPLAY_REQUIRE_TOOLS", "")
-	module := newModule(t)
-	if err := os.CopyFS(filepath.Join(module, "internal", "testing", "skip"), os.DirFS("../../../../internal/testing/skip")); err != nil {
-		t.Fatal(err)
-	}
-	addFiles(t, module, map[string]string{"marks/marks_test.go": `package marks_test
-
-import (
-	"testing"
-
-	"m/internal/testing/skip"
-)
-
-func TestQuick(t *testing.T) {
-	t.Error("ran quick")
-}
-` + markedTest("TestSlow", "Long(t)") + markedTest("TestBulky", "Long(t)", "UnderRace(t)") +
-		markedTest("TestTool", `WithoutTool(t, "no-such-program")`) + `
-func TestHidden(t *testing.T) { t.Run("part", func(t *testing.T) { skip.Long(t) }) }
-`})
-	return module
-}
-
-// markedTest writes no mark at the start of a line of this file, where .ci/marked would find it.
-func markedTest(name string, marks ...string) string {
-	text := "\nfunc " + name + "(t *testing.T) {\n"
-	for _, mark := range marks {
-		text += "\tskip." + mark + "\n"
-	}
-	return text + "\tt.Error(\"ran " + strings.ToLower(name[len("Test"):]) + "\")\n}\n"
-}
-
 func testsThatRan(output string) string {
 	return strings.Join(regexp.MustCompile(`ran \w+`).FindAllString(output, -1), ", ")
 }
 
-func TestALongTestIsSkippedWithACommandThatRunsIt(t *testing.T) {
-	module := newMarkedModule(t)
-	out, _ := shell(t, module, "go test -vet=off -v ./marks")
-	if got := testsThatRan(out); got != "ran quick" {
-		t.Errorf("%s in:\n%s", got, out)
-	}
-	for _, want := range []string{"no-such-program is not on the PATH: install it", "call skip.Long in the test's own function"} {
-		if !strings.Contains(out, want) {
-			t.Errorf("no %q in:\n%s", want, out)
-		}
-	}
-	command := regexp.MustCompile("`(go test .*TestSlow.*?)`").FindStringSubmatch(out)
-	if command == nil {
-		t.Fatalf("no command in:\n%s", out)
-	}
-	if out, _ = shell(t, module, command[1]+" -vet=off"); testsThatRan(out) != "ran slow" {
-		t.Errorf("%s prints:\n%s", command[1], out)
-	}
-}
+// Each of these tests fails if it runs to its end.
+const markedTests = `package marks
 
-func TestTheSecondLevelRunsOnlyWhatTheFirstHasSkipped(t *testing.T) {
-	module := newMarkedModule(t)
-	for marks, want := range map[string]string{"Long": "ran slow, ran bulky", "Long,UnderRace": "ran bulky"} {
-		if out, code := shell(t, module, ".ci/marked "+marks+" ./..."); testsThatRan(out) != want || code == 0 {
-			t.Errorf("%s: exit code %d, and not %q in:\n%s", marks, code, want, out)
-		}
-	}
-	if out, code := shell(t, module, ".ci/marked Long ./fails"); out != "" || code != 0 {
-		t.Errorf("without a long test: exit code %d after:\n%s", code, out)
-	}
-}
+import (
+	"testing"
 
-func TestAMissingToolIsAFailureWhereToolsAreRequired(t *testing.T) {
-	out, code := shell(t, newMarkedModule(t), "RAFTPLAY_REQUIRE_TOOLS=1 .ci/go-test ./marks -run TestTool")
-	if code == 0 || !strings.Contains(out, "no-such-program is not on the PATH") || testsThatRan(out) != "" {
-		t.Errorf("exit code %d after:\n%s", code, out)
+	"m/skip"
+)
+
+func TestQuick(t *testing.T) { t.Error("ran quick") }
+func TestSlow(t *testing.T)  { skip.Long(t); t.Error("ran slow") }
+func TestTool(t *testing.T)  { skip.WithoutTool(t, "no-such-program"); t.Error("ran tool") }
+`
+
+func TestOnlyTheQuickLevelSkipsLongTestsAndThoseWithoutTheirTool(t *testing.T) {
+	t.Setenv("RAFTPLAY_TEST_ALL", "")
+	module := newModule(t)
+	if err := os.CopyFS(filepath.Join(module, "skip"), os.DirFS("../../../../internal/testing/skip")); err != nil {
+		t.Fatal(err)
+	}
+	addFiles(t, module, map[string]string{"marks_test.go": markedTests})
+	for _, c := range []struct{ command, ran, says string }{
+		{".ci/go-test -v", "ran quick", "a long test: run it with -run '^TestSlow$'"},
+		{".ci/go-test -v -run 'Slow|Tool'", "ran slow", "--- SKIP: TestTool"},
+		{"RAFTPLAY_TEST_ALL=1 .ci/go-test", "ran quick, ran slow", "--- FAIL: TestTool"},
+	} {
+		if out, _ := shell(t, module, c.command); testsThatRan(out) != c.ran || !strings.Contains(out, c.says) {
+			t.Errorf("%s prints:\n%s\nwant %+v", c.command, out, c)
+		}
 	}
 }
 
 func TestEachLevelRunsItsJobsAndReportsWhatItHasNotChecked(t *testing.T) {
 	skip.WithoutTool(t, "make")
 	skip.WithoutTool(t, "node")
-	t.Setenv("RAFTPLAY_REQUIRE_TOOLS", "")
+	t.Setenv("RAFTPLAY_TEST_ALL", "")
 	module := newModule(t)
 	addFiles(t, module, map[string]string{
 		"Makefile": "include .ci/jobs.mk\ntest-tools:\n\t@echo ran tools\nbroken:\n\t@false\n",
@@ -117,7 +75,7 @@ quick/both:
 quick/optional:
 	@.ci/job $@ 'echo "left out: a check without its tool"'
 rest/both:
-	@.ci/job $@ 'echo ran rest$$RAFTPLAY_REQUIRE_TOOLS'
+	@.ci/job $@ 'echo ran rest$$RAFTPLAY_TEST_ALL'
 rest/failing:
 	@.ci/job $@ 'false | cat; echo ran on'
 quick/unbuilt: $(BROKEN)

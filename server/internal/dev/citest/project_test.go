@@ -29,6 +29,7 @@ func TestOnlyAPageThatMayBePassedOnWaitsForBrotli(t *testing.T) {
 	skip.WithoutTool(t, "make")
 	root := project(t, "Makefile", ".ci/jobs.mk")
 	t.Setenv("MAKEFLAGS", "")
+	t.Setenv("RAFTPLAY_TEST_ALL", "")
 	for target, want := range map[string]bool{"run": false, "quick/browser": false, "build": true, "install": true, "dist": true} {
 		out, code := shell(t, root, "make --dry-run --always-make "+target)
 		commands := strings.Split(out, "\n")
@@ -44,12 +45,12 @@ func TestWithoutABrowserTheMainFlowsAreLeftOutUnlessToolsAreRequired(t *testing.
 	t.Setenv("CHROMIUM", filepath.Join(t.TempDir(), "no-browser"))
 	t.Setenv("PLAYWRIGHT_BROWSERS_PATH", t.TempDir())
 	for required, want := range map[string]int{"": 0, "1": 1} {
-		out, code := shell(t, root, "RAFTPLAY_REQUIRE_TOOLS="+required+" .ci/main-flows")
+		out, code := shell(t, root, "RAFTPLAY_TEST_ALL="+required+" .ci/main-flows")
 		if code != want || !strings.Contains(out, "left out: the page's main flows") {
-			t.Errorf("RAFTPLAY_REQUIRE_TOOLS=%s: exit code %d after:\n%s", required, code, out)
+			t.Errorf("RAFTPLAY_TEST_ALL=%s: exit code %d after:\n%s", required, code, out)
 		}
 	}
-	out, code := shell(t, root, "NODE_OPTIONS=--import=./missing.js RAFTPLAY_REQUIRE_TOOLS= .ci/main-flows")
+	out, code := shell(t, root, "NODE_OPTIONS=--import=./missing.js RAFTPLAY_TEST_ALL= .ci/main-flows")
 	if code == 0 || strings.Contains(out, "left out") {
 		t.Errorf("a broken search for a browser has the exit code %d after:\n%s", code, out)
 	}

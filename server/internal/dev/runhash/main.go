@@ -4,13 +4,12 @@
 package main
 
 import (
-	"bufio"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"strconv"
 
-	"raftplay/core"
 	"raftplay/core/check"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
@@ -21,21 +20,16 @@ import (
 func main() {
 	regions := flag.Bool("regions", false, "use region runs")
 	swarmRuns := flag.Bool("swarm", false, "use swarm runs")
-	printRevision := flag.Bool("print-revision", false, "only print the revision")
 	flag.Parse()
-	if *printRevision {
-		fmt.Println(core.Revision)
-		return
-	}
 	plan := generate.Busy.Run
 	if *regions {
 		plan = generate.Regions.Run
 	} else if *swarmRuns {
-		plan = (&swarm.Options{Unsafe: true}).Plan
+		plan = swarmRun
 	}
 	first, last, err := arguments(flag.Args())
 	if err == nil {
-		err = printHashes(plan, first, last)
+		err = printHashes(os.Stdout, plan, first, last)
 	}
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "runhash: %v\n", err)
@@ -55,11 +49,12 @@ func arguments(args []string) (first, last uint64, err error) {
 	return first, last, nil
 }
 
+var swarmRun = (&swarm.Options{Unsafe: true}).Plan
+
 // generator returns the run of a seed.
 type generator func(seed uint64) *sessionpb.Run
 
-func printHashes(run generator, first, last uint64) error {
-	out := bufio.NewWriter(os.Stdout)
+func printHashes(out io.Writer, run generator, first, last uint64) error {
 	for seed := first; ; seed++ {
 		hash, err := hashOf(run(seed))
 		if err != nil {
@@ -67,7 +62,7 @@ func printHashes(run generator, first, last uint64) error {
 		}
 		fmt.Fprintln(out, seed, hash)
 		if seed == last {
-			return out.Flush()
+			return nil
 		}
 	}
 }
