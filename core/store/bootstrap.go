@@ -24,12 +24,6 @@ func BootstrapWithRegion(storeID, clusterID uint64, r *metapb.Region) *engine.Ba
 	return b
 }
 
-// BootstrapWithLog is BootstrapWithRegion for a store that is in a term, and whose log has an entry without a command for each of
-// entryTerms. It has voted for nobody, and knows of nothing that is committed.
-func BootstrapWithLog(storeID, clusterID uint64, r *metapb.Region, term uint64, entryTerms []uint64) *engine.Batch {
-	return BootstrapWithState(storeID, clusterID, r, InitialState{Term: term, EntryTerms: entryTerms})
-}
-
 // InitialState is that of a peer which starts in the middle of a history.
 type InitialState struct {
 	// Vote is a peer's id, or 0.
