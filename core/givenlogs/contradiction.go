@@ -3,11 +3,13 @@ package givenlogs
 import (
 	"slices"
 	"strings"
+
+	"raftplay/core/phrase"
 )
 
 // Contradiction is a reason why logs cannot arise.
 type Contradiction struct {
-	Reason []Sentence
+	Reason []phrase.Phrase
 	Marked []Cell
 }
 
@@ -40,11 +42,11 @@ func findFallingTerm(servers []Server, at int) *Contradiction {
 		if term >= before {
 			continue
 		}
-		v := Values{"server": servers[at].Name, "index": indexAt(servers, index), "term": term, "before": before}
+		v := phrase.Values{"server": servers[at].Name, "index": indexAt(servers, index), "term": term, "before": before}
 		return &Contradiction{
-			Reason: []Sentence{
-				Say("Entry {index} of {server} has term {term}, but the entry before it has term {before}.", v),
-				Say("Terms never fall within a log, because a leader has no entry of a later term than its own.", nil),
+			Reason: []phrase.Phrase{
+				phrase.Fill("Entry {index} of {server} has term {term}, but the entry before it has term {before}.", v),
+				phrase.Say("Terms never fall within a log, because a leader has no entry of a later term than its own."),
 			},
 			Marked: []Cell{{at, index - 1}, {at, index}},
 		}
@@ -60,11 +62,11 @@ func findMismatch(servers []Server, a, b int) *Contradiction {
 		if !second.Has(index, term) {
 			continue
 		}
-		v := Values{"servers": namesOf(servers, []int{a, b}), "index": indexAt(servers, index), "term": term, "before": indexAt(servers, index-1)}
+		v := phrase.Values{"servers": namesOf(servers, []int{a, b}), "index": indexAt(servers, index), "term": term, "before": indexAt(servers, index-1)}
 		return &Contradiction{
-			Reason: []Sentence{
-				Say("{servers} both have entry {index} of term {term}, but they differ in entry {before}.", v),
-				Say("That breaks log matching: logs that have the same entry are equal up to it.", nil),
+			Reason: []phrase.Phrase{
+				phrase.Fill("{servers} both have entry {index} of term {term}, but they differ in entry {before}.", v),
+				phrase.Say("That breaks log matching: logs that have the same entry are equal up to it."),
 			},
 			Marked: []Cell{{a, index - 1}, {a, index}, {b, index - 1}, {b, index}},
 		}
@@ -79,14 +81,14 @@ func findTwoLeaders(servers []Server, a, b int) *Contradiction {
 		if there == 0 || here == there {
 			continue
 		}
-		v := Values{
+		v := phrase.Values{
 			"term": term, "first": servers[a].Name, "second": servers[b].Name,
 			"here": indexAt(servers, here), "there": indexAt(servers, there),
 		}
 		return &Contradiction{
-			Reason: []Sentence{
-				Say("Term {term} begins with entry {here} on {first}, but with entry {there} on {second}.", v),
-				Say("A term has only one leader, and all its entries come from that leader's log.", nil),
+			Reason: []phrase.Phrase{
+				phrase.Fill("Term {term} begins with entry {here} on {first}, but with entry {there} on {second}.", v),
+				phrase.Say("A term has only one leader, and all its entries come from that leader's log."),
 			},
 			Marked: []Cell{{a, here}, {b, there}},
 		}
@@ -101,11 +103,11 @@ func findTwoCommands(servers []Server, a, b int) *Contradiction {
 		if first == "" || second == "" || withoutSpaces(first) == withoutSpaces(second) {
 			continue
 		}
-		v := Values{"servers": namesOf(servers, []int{a, b}), "index": indexAt(servers, index), "term": term}
+		v := phrase.Values{"servers": namesOf(servers, []int{a, b}), "index": indexAt(servers, index), "term": term}
 		return &Contradiction{
-			Reason: []Sentence{
-				Say("{servers} both have entry {index} of term {term}, but with different commands.", v),
-				Say("A term has only one leader, and that creates only one entry for each index.", nil),
+			Reason: []phrase.Phrase{
+				phrase.Fill("{servers} both have entry {index} of term {term}, but with different commands.", v),
+				phrase.Say("A term has only one leader, and that creates only one entry for each index."),
 			},
 			Marked: []Cell{{a, index}, {b, index}},
 		}
@@ -120,11 +122,11 @@ func findEntryOfLaterTerm(servers []Server, at int) *Contradiction {
 	if !s.HasTerm() || s.Log.LastTerm() <= s.Term {
 		return nil
 	}
-	v := Values{"server": s.Name, "current": s.Term, "index": indexAt(servers, len(s.Log)), "term": s.Log.LastTerm()}
+	v := phrase.Values{"server": s.Name, "current": s.Term, "index": indexAt(servers, len(s.Log)), "term": s.Log.LastTerm()}
 	return &Contradiction{
-		Reason: []Sentence{
-			Say("{server} is in term {current}, but its entry {index} has term {term}.", v),
-			Say("A server that receives an entry also moves to the sender's term, and terms never fall.", nil),
+		Reason: []phrase.Phrase{
+			phrase.Fill("{server} is in term {current}, but its entry {index} has term {term}.", v),
+			phrase.Say("A server that receives an entry also moves to the sender's term, and terms never fall."),
 		},
 		Marked: []Cell{{at, len(s.Log)}},
 	}
@@ -133,12 +135,12 @@ func findEntryOfLaterTerm(servers []Server, at int) *Contradiction {
 // findPastOfTermZero looks for what a server in term 0 cannot have, apart from the entries that are shown.
 func findPastOfTermZero(servers []Server, at int) *Contradiction {
 	s := servers[at]
-	v := Values{"server": s.Name, "index": indexAt(servers, 1)}
+	v := phrase.Values{"server": s.Name, "index": indexAt(servers, 1)}
 	switch {
 	case s.InTermZero && s.Leads:
-		return &Contradiction{Reason: []Sentence{Say("{server} cannot lead term 0, because the first election is for term 1.", v)}}
+		return &Contradiction{Reason: []phrase.Phrase{phrase.Fill("{server} cannot lead term 0, because the first election is for term 1.", v)}}
 	case s.InTermZero && hasEarlierEntries(servers):
-		return &Contradiction{Reason: []Sentence{Say("{server} is in term 0, so it cannot have the entries before index {index}.", v)}}
+		return &Contradiction{Reason: []phrase.Phrase{phrase.Fill("{server} is in term 0, so it cannot have the entries before index {index}.", v)}}
 	}
 	return nil
 }
@@ -154,11 +156,11 @@ func findLeadersLack(servers []Server, at int) *Contradiction {
 		if !other.Log.Has(index, leader.Term) || leader.Log.Has(index, leader.Term) {
 			continue
 		}
-		v := Values{"leader": leader.Name, "term": leader.Term, "server": other.Name, "index": indexAt(servers, index)}
+		v := phrase.Values{"leader": leader.Name, "term": leader.Term, "server": other.Name, "index": indexAt(servers, index)}
 		return &Contradiction{
-			Reason: []Sentence{
-				Say("{leader} leads term {term}, but lacks entry {index} of that term, which {server} has.", v),
-				Say("Only the leader creates entries of its term, and it never deletes one.", nil),
+			Reason: []phrase.Phrase{
+				phrase.Fill("{leader} leads term {term}, but lacks entry {index} of that term, which {server} has.", v),
+				phrase.Say("Only the leader creates entries of its term, and it never deletes one."),
 			},
 			Marked: []Cell{{i, index}},
 		}
@@ -170,8 +172,8 @@ func findRivals(servers []Server, a, b int) *Contradiction {
 	if !servers[a].Leads || !servers[b].Leads || servers[a].Term != servers[b].Term {
 		return nil
 	}
-	return &Contradiction{Reason: []Sentence{
-		Say("{servers} both lead the same term.", Values{"servers": namesOf(servers, []int{a, b})}),
-		Say("Each would have needed a majority, and a server votes only once in a term.", nil),
+	return &Contradiction{Reason: []phrase.Phrase{
+		phrase.Fill("{servers} both lead the same term.", phrase.Values{"servers": namesOf(servers, []int{a, b})}),
+		phrase.Say("Each would have needed a majority, and a server votes only once in a term."),
 	}}
 }

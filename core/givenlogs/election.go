@@ -1,20 +1,24 @@
 package givenlogs
 
-import "slices"
+import (
+	"slices"
+
+	"raftplay/core/phrase"
+)
 
 // Candidate is how a server would do in the next election, if it asked first and no message were lost.
 type Candidate struct {
 	CanWin bool
 	// Voters are the servers that would vote for it, including itself. One that is down has none.
 	Voters   []int
-	Text     Sentence
+	Text     phrase.Phrase
 	Refusals []Refusal
 }
 
 // Refusal is a vote that a candidate does not get from a server that is up.
 type Refusal struct {
 	Voter int
-	Text  Sentence
+	Text  phrase.Phrase
 }
 
 func nextElection(servers []Server) []Candidate {
@@ -28,7 +32,7 @@ func nextElection(servers []Server) []Candidate {
 func campaign(servers []Server, at int) Candidate {
 	candidate := servers[at]
 	if candidate.Down {
-		return Candidate{Text: Say("{candidate} is down.", Values{"candidate": candidate.Name})}
+		return Candidate{Text: phrase.Fill("{candidate} is down.", phrase.Values{"candidate": candidate.Name})}
 	}
 	var c Candidate
 	for i, voter := range servers {
@@ -42,54 +46,54 @@ func campaign(servers []Server, at int) Candidate {
 	}
 	quorum := majority(len(servers))
 	c.CanWin = len(c.Voters) >= quorum
-	v := Values{"candidate": candidate.Name, "voters": namesOf(servers, c.Voters), "quorum": quorum}
+	v := phrase.Values{"candidate": candidate.Name, "voters": namesOf(servers, c.Voters), "quorum": quorum}
 	switch {
 	case c.CanWin && len(c.Voters) == 1:
-		c.Text = Say("{candidate} can win with its own vote.", v)
+		c.Text = phrase.Fill("{candidate} can win with its own vote.", v)
 	case c.CanWin:
-		c.Text = Say("{candidate} can win, with the votes of {voters}.", v)
+		c.Text = phrase.Fill("{candidate} can win, with the votes of {voters}.", v)
 	case len(c.Voters) == 1:
-		c.Text = Say("{candidate} cannot win: it needs {quorum} votes, and gets only its own.", v)
+		c.Text = phrase.Fill("{candidate} cannot win: it needs {quorum} votes, and gets only its own.", v)
 	default:
-		c.Text = Say("{candidate} cannot win: it needs {quorum} votes, and gets only those of {voters}.", v)
+		c.Text = phrase.Fill("{candidate} cannot win: it needs {quorum} votes, and gets only those of {voters}.", v)
 	}
 	return c
 }
 
-func describeRefusal(voter, candidate Server) Sentence {
-	v := Values{
+func describeRefusal(voter, candidate Server) phrase.Phrase {
+	v := phrase.Values{
 		"voter": voter.Name, "term": voter.Log.LastTerm(), "index": len(voter.Log) + voter.IndexOffset,
 		"candidate": candidate.Name, "candidateTerm": candidate.Log.LastTerm(), "candidateIndex": len(candidate.Log) + voter.IndexOffset,
 	}
 	switch {
 	case len(candidate.Log) == 0 && voter.IndexOffset > 0:
-		return Say("{voter} refuses: it has all entries of {candidate}, and more.", v)
+		return phrase.Fill("{voter} refuses: it has all entries of {candidate}, and more.", v)
 	case len(candidate.Log) == 0:
-		return Say("{voter} refuses: its log ends in term {term}, and that of {candidate} is empty.", v)
+		return phrase.Fill("{voter} refuses: its log ends in term {term}, and that of {candidate} is empty.", v)
 	case voter.Log.LastTerm() > candidate.Log.LastTerm():
-		return Say("{voter} refuses: its log ends in a later term, {term} against {candidateTerm}.", v)
+		return phrase.Fill("{voter} refuses: its log ends in a later term, {term} against {candidateTerm}.", v)
 	case voter.IndexOffset != 0:
-		return Say("{voter} refuses: both logs end in term {term}, and that of {voter} goes further, to entry {index} against {candidateIndex}.", v)
+		return phrase.Fill("{voter} refuses: both logs end in term {term}, and that of {voter} goes further, to entry {index} against {candidateIndex}.", v)
 	default:
-		return Say("{voter} refuses: both logs end in term {term}, and that of {voter} is longer, {index} entries against {candidateIndex}.", v)
+		return phrase.Fill("{voter} refuses: both logs end in term {term}, and that of {voter} is longer, {index} entries against {candidateIndex}.", v)
 	}
 }
 
 // describeElectionTerm returns nothing if the question names neither a leader nor a current term.
-func describeElectionTerm(servers []Server) []Sentence {
-	var notes []Sentence
+func describeElectionTerm(servers []Server) []phrase.Phrase {
+	var notes []phrase.Phrase
 	latest := highestTerm(servers)
 	if slices.ContainsFunc(servers, func(s Server) bool { return s.Term > 0 }) {
-		notes = append(notes, Say("That election is for a term after {term}.", Values{"term": latest}))
+		notes = append(notes, phrase.Fill("That election is for a term after {term}.", phrase.Values{"term": latest}))
 	}
 	// Its next term is one in which others may have voted, or which they have left behind.
 	isBehind := func(s Server) bool { return !s.Down && s.HasTerm() && s.Term < latest }
 	if behind := findServers(servers, isBehind); len(behind) > 0 {
-		v := Values{"servers": namesOf(servers, behind), "term": latest}
-		notes = append(notes, Say("To stand in it, {servers} must first reach term {term}.", v))
+		v := phrase.Values{"servers": namesOf(servers, behind), "term": latest}
+		notes = append(notes, phrase.Fill("To stand in it, {servers} must first reach term {term}.", v))
 	}
 	if slices.ContainsFunc(servers, Server.leadsNow) {
-		notes = append(notes, Say("A leader votes, too. If it crashes in the question, write (down) after its name.", nil))
+		notes = append(notes, phrase.Say("A leader votes, too. If it crashes in the question, write (down) after its name."))
 	}
 	return notes
 }

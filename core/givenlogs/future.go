@@ -3,6 +3,8 @@ package givenlogs
 import (
 	"cmp"
 	"slices"
+
+	"raftplay/core/phrase"
 )
 
 // Future is a way in which a server becomes the leader, and commits all of its log.
@@ -47,7 +49,7 @@ func planFutures(servers []Server, first []Step) []Future {
 		f.Steps = slices.Concat(first, f.Steps)
 		addTexts(servers, f.Steps)
 		if f.Returning != nil {
-			returns := Say("First, {servers} must come back.", Values{"servers": namesOf(servers, down)})
+			returns := phrase.Fill("First, {servers} must come back.", phrase.Values{"servers": namesOf(servers, down)})
 			f.Steps[0].Text = slices.Insert(f.Steps[0].Text, 0, returns)
 		}
 		futures = append(futures, f)

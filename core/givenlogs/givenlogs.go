@@ -7,7 +7,11 @@
 // they are exact. The package logtext reads logs as people write them.
 package givenlogs
 
-import "slices"
+import (
+	"slices"
+
+	"raftplay/core/phrase"
+)
 
 // The limits of a question, and of the logs with which a run can start.
 const (
@@ -67,7 +71,7 @@ type Analysis struct {
 	// Servers are the given ones. A leader without a term has got one, if any fits.
 	Servers []Server
 	// Summary says what the question is about.
-	Summary []Sentence
+	Summary []phrase.Phrase
 	// OldLeader is set if a leader without a term is taken to be the latest one, but can also lead an earlier term.
 	OldLeader *Leadership
 
@@ -75,7 +79,7 @@ type Analysis struct {
 	// History leads from empty logs to the given ones, if they are possible.
 	History []Step
 	// Reason says why they are impossible or undecided, and Marked has the cells that it is about.
-	Reason []Sentence
+	Reason []phrase.Phrase
 	Marked []Cell
 	// ServersNeeded is the size of a larger cluster in which impossible logs can arise, or 0.
 	ServersNeeded int
@@ -85,7 +89,7 @@ type Analysis struct {
 	// Candidates has an item for each server.
 	Candidates []Candidate
 	// ElectionNotes say what a leader and current terms mean for that election.
-	ElectionNotes []Sentence
+	ElectionNotes []phrase.Phrase
 	// Entries has each entry once, by index and then by term.
 	Entries []Entry
 	// Futures are those that the open entries refer to.

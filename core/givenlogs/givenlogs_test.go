@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"raftplay/core/givenlogs"
+	"raftplay/core/phrase"
 	"raftplay/internal/givenlogs/logtext"
 )
 
@@ -96,7 +97,7 @@ func TestImpossibleLogsGetTheirReasonAndNoOtherAnswer(t *testing.T) {
 		},
 	} {
 		_, a := analyze(t, logs)
-		reason := givenlogs.Paragraph(a.Reason)
+		reason := phrase.Paragraph(a.Reason...).String()
 		if a.Possibility != givenlogs.Impossible || !strings.HasPrefix(reason, c.reason) || fmt.Sprint(a.Marked) != c.marked {
 			t.Errorf("%s: %v, %s %v", logs, a.Possibility, reason, a.Marked)
 		}
@@ -154,7 +155,7 @@ func TestTheHistoryOfFigure8IsThePapers(t *testing.T) {
 	_, a := analyze(t, "1 2 4; 1 2; 1 2; 1; 1 3")
 	var got []string
 	for _, step := range a.History {
-		got = append(got, givenlogs.Paragraph(step.Text))
+		got = append(got, phrase.Paragraph(step.Text...).String())
 	}
 	want := []string{
 		"Term 1: S1 wins with S2 and S3, and appends one entry. It sends its whole log to S2, S3, S4 and S5.",
@@ -227,8 +228,8 @@ func TestLeadersTermsAndCommandsCanMakeLogsImpossible(t *testing.T) {
 		"first index: 0; S1: 1 2 1":                    "Entry 2 of S1 has term 1",
 		"first index: 10; 1; 2; 3":                     "The winner's log would have ended with entry 9.",
 	} {
-		if _, a := analyze(t, logs); a.Possibility != givenlogs.Impossible || !strings.Contains(givenlogs.Paragraph(a.Reason), want) {
-			t.Errorf("%s: %v, %s", logs, a.Possibility, givenlogs.Paragraph(a.Reason))
+		if _, a := analyze(t, logs); a.Possibility != givenlogs.Impossible || !strings.Contains(phrase.Paragraph(a.Reason...).String(), want) {
+			t.Errorf("%s: %v, %s", logs, a.Possibility, phrase.Paragraph(a.Reason...).String())
 		}
 	}
 }
@@ -252,9 +253,9 @@ func TestALeaderWithoutATermIsTheLatestOneIfItCanBe(t *testing.T) {
 	} {
 		_, a := analyze(t, logs)
 		old := cmp.Or(a.OldLeader, new(givenlogs.Leadership))
-		namesOld := strings.Contains(givenlogs.Paragraph(a.Summary), fmt.Sprintf("old leader that still leads term %d.", old.Term))
+		namesOld := strings.Contains(phrase.Paragraph(a.Summary...).String(), fmt.Sprintf("old leader that still leads term %d.", old.Term))
 		if a.Possibility != givenlogs.Possible || a.Servers[0].Term != want.term || old.Term != want.asOldLeader || namesOld != (old.Term > 0) {
-			t.Errorf("%s: %v, %s", logs, a.Possibility, givenlogs.Paragraph(a.Summary))
+			t.Errorf("%s: %v, %s", logs, a.Possibility, phrase.Paragraph(a.Summary...).String())
 		}
 	}
 }
@@ -268,7 +269,7 @@ func TestNoLeaderOrTermIsBlamedForLogsThatAreImpossibleAnyway(t *testing.T) {
 		_, plain := analyze(t, logs)
 		for _, mark := range marks {
 			_, a := analyze(t, strings.Replace(logs, "S1", "S1 "+mark, 1))
-			if got := givenlogs.Paragraph(a.Reason); got != givenlogs.Paragraph(plain.Reason) || !slices.Equal(a.Marked, plain.Marked) {
+			if got := phrase.Paragraph(a.Reason...).String(); got != phrase.Paragraph(plain.Reason...).String() || !slices.Equal(a.Marked, plain.Marked) {
 				t.Errorf("%s with %s: %s %v", logs, mark, got, a.Marked)
 			}
 		}
@@ -280,7 +281,7 @@ func TestTheStageSaysThatItCannotKeepAServerInTermZero(t *testing.T) {
 		"S1: 2; S2: 2; S3 (term 0): -":   "On the stage, the term of S3 is 2, and not 0.",
 		"S1 (term 0): -; S2 (term 0): -": "",
 	} {
-		if servers, _ := analyze(t, logs); givenlogs.Paragraph(givenlogs.StartDifferences(servers)) != want {
+		if servers, _ := analyze(t, logs); phrase.Paragraph(givenlogs.StartDifferences(servers)...).String() != want {
 			t.Errorf("%s: %s", logs, givenlogs.StartDifferences(servers))
 		}
 	}

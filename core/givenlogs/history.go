@@ -1,6 +1,10 @@
 package givenlogs
 
-import "slices"
+import (
+	"slices"
+
+	"raftplay/core/phrase"
+)
 
 // A search is bounded by its work and not by time, so that every machine gives the same answer.
 const (
@@ -85,7 +89,7 @@ func searchHistory(servers []Server, workLeft *int) Analysis {
 		}
 	}
 	if s.doubts > 0 {
-		return Analysis{Servers: servers, Reason: []Sentence{Say("The search has found no history, and could not rule one out.", nil)}}
+		return Analysis{Servers: servers, Reason: []phrase.Phrase{phrase.Say("The search has found no history, and could not rule one out.")}}
 	}
 	return s.lost.explain(servers)
 }

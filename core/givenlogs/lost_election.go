@@ -3,6 +3,8 @@ package givenlogs
 import (
 	"cmp"
 	"slices"
+
+	"raftplay/core/phrase"
 )
 
 // lostElection is the earliest one that the search has found no votes for, in the state in which it came closest.
@@ -20,39 +22,39 @@ func (l *lostElection) note(other lostElection) {
 }
 
 func (l *lostElection) explain(servers []Server) Analysis {
-	reason := []Sentence{Say("Nobody can have won term {term}.", Values{"term": l.term.number})}
+	reason := []phrase.Phrase{phrase.Fill("Nobody can have won term {term}.", phrase.Values{"term": l.term.number})}
 	if l.term.leader != noLeader {
-		reason[0] = Say("{leader} cannot have won term {term}.", Values{"leader": servers[l.leader].Name, "term": l.term.number})
+		reason[0] = phrase.Fill("{leader} cannot have won term {term}.", phrase.Values{"leader": servers[l.leader].Name, "term": l.term.number})
 	}
 	absent := findServers(servers, func(s Server) bool { return !s.hasReached(l.term.number) })
-	v := Values{"quorum": majority(len(servers)), "servers": len(servers), "absent": namesOf(servers, absent)}
+	v := phrase.Values{"quorum": majority(len(servers)), "servers": len(servers), "absent": namesOf(servers, absent)}
 	if len(servers)-len(absent) < majority(len(servers)) {
-		reason = append(reason, Say("The winner needed {quorum} of {servers} votes, but {absent} never reached that term.", v))
+		reason = append(reason, phrase.Fill("The winner needed {quorum} of {servers} votes, but {absent} never reached that term.", v))
 		return Analysis{Servers: servers, Possibility: Impossible, Reason: reason}
 	}
 	newer := len(servers) - len(absent) - l.votes
 	v["newer"] = newer
-	refusal := Say("It needed {quorum} of {servers} votes, but {newer} servers must have had a newer log by then.", v)
+	refusal := phrase.Fill("It needed {quorum} of {servers} votes, but {newer} servers must have had a newer log by then.", v)
 	if newer == 1 {
-		refusal = Say("It needed {quorum} of {servers} votes, but one server must have had a newer log by then.", v)
+		refusal = phrase.Fill("It needed {quorum} of {servers} votes, but one server must have had a newer log by then.", v)
 	}
 	reason = append(reason, l.describeCandidate(servers), refusal)
 	if len(absent) > 0 {
-		reason = append(reason, Say("Besides, {absent} never reached that term.", v))
+		reason = append(reason, phrase.Fill("Besides, {absent} never reached that term.", v))
 	}
 	return Analysis{Servers: servers, Possibility: Impossible, Reason: reason, Marked: l.mark(servers)}
 }
 
-func (l *lostElection) describeCandidate(servers []Server) Sentence {
+func (l *lostElection) describeCandidate(servers []Server) phrase.Phrase {
 	elected := l.logs[l.leader]
-	v := Values{"index": indexAt(servers, len(elected)), "before": elected.LastTerm()}
+	v := phrase.Values{"index": indexAt(servers, len(elected)), "before": elected.LastTerm()}
 	switch {
 	case len(elected) > 0:
-		return Say("The winner's log would have ended with entry {index} of term {before}.", v)
+		return phrase.Fill("The winner's log would have ended with entry {index} of term {before}.", v)
 	case hasEarlierEntries(servers):
-		return Say("The winner's log would have ended with entry {index}.", v)
+		return phrase.Fill("The winner's log would have ended with entry {index}.", v)
 	}
-	return Say("The winner's log would have been empty.", nil)
+	return phrase.Say("The winner's log would have been empty.")
 }
 
 // mark returns the first entry of the term, and the last entry of each voter that refuses.

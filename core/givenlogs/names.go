@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"raftplay/core/phrase"
 )
 
 // DefaultName is that of a server without one. Servers count from 0.
@@ -32,17 +34,17 @@ func CanBeShown(text string) bool {
 }
 
 // CheckName reports whether a name is short, can be shown, and is not that of another server. If not, it returns the cause.
-func CheckName(name string, others []Server) (cause Sentence, ok bool) {
-	v := Values{"name": strconv.Quote(name), "max": NameCharactersMax}
+func CheckName(name string, others []Server) (cause phrase.Phrase, ok bool) {
+	v := phrase.Values{"name": strconv.Quote(name), "max": NameCharactersMax}
 	switch {
 	case utf8.RuneCountInString(name) > NameCharactersMax:
-		return Say("a name can have at most {max} characters", v), false
+		return phrase.Fill("a name can have at most {max} characters", v), false
 	case !CanBeShown(name):
-		return Say("the name {name} has a character that cannot be shown", v), false
+		return phrase.Fill("the name {name} has a character that cannot be shown", v), false
 	case slices.ContainsFunc(others, func(s Server) bool { return s.Name == name }):
-		return Say("two servers are called {name}: give each its own name, followed by a colon", v), false
+		return phrase.Fill("two servers are called {name}: give each its own name, followed by a colon", v), false
 	}
-	return Sentence{}, true
+	return phrase.Phrase{}, true
 }
 
 // AsStores returns the servers as the stores of a run, where commands call the first one S1 or 1, whatever its name. Servers with such

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"raftplay/core/givenlogs"
+	"raftplay/core/phrase"
 	"raftplay/core/random"
 	"raftplay/internal/testing/skip"
 )
@@ -168,7 +169,7 @@ func checkRandomPasts(t *testing.T, draw func(*random.Stream) []givenlogs.Server
 		checkEvidence(t, servers, a)
 		switch a.Possibility {
 		case givenlogs.Impossible:
-			t.Fatalf("echo '%s' | raftplay sim analyze -\n%s", show(servers), givenlogs.Paragraph(a.Reason))
+			t.Fatalf("echo '%s' | raftplay sim analyze -\n%s", show(servers), phrase.Paragraph(a.Reason...).String())
 		case givenlogs.Undecided:
 			undecided++
 			t.Log(show(servers))

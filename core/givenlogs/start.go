@@ -1,6 +1,10 @@
 package givenlogs
 
-import "slices"
+import (
+	"slices"
+
+	"raftplay/core/phrase"
+)
 
 // How real stores start from a question. Each leader must have a term, as in Analysis.Servers.
 
@@ -57,24 +61,24 @@ func findWinner(servers []Server, term uint64) int {
 }
 
 // StartDifferences says where real stores cannot start as the question says.
-func StartDifferences(servers []Server) []Sentence {
-	var sentences []Sentence
+func StartDifferences(servers []Server) []phrase.Phrase {
+	var sentences []phrase.Phrase
 	offset := servers[0].IndexOffset
 	switch {
 	case offset < 0:
-		sentences = append(sentences, Say("The stage counts entries from 1, so each index there is higher by one.", nil))
+		sentences = append(sentences, phrase.Say("The stage counts entries from 1, so each index there is higher by one."))
 	case offset > 0:
-		sentences = append(sentences, Say("On the stage, the entries up to {index} are in a snapshot.", Values{"index": offset}))
+		sentences = append(sentences, phrase.Fill("On the stage, the entries up to {index} are in a snapshot.", phrase.Values{"index": offset}))
 	}
 	starts := StartOf(servers)
 	if inZero := findServers(servers, func(s Server) bool { return s.InTermZero }); len(inZero) > 0 && starts[inZero[0]].Term > 0 {
-		v := Values{"servers": namesOf(servers, inZero), "term": starts[inZero[0]].Term}
-		sentences = append(sentences, Say("On the stage, the term of {servers} is {term}, and not 0.", v))
+		v := phrase.Values{"servers": namesOf(servers, inZero), "term": starts[inZero[0]].Term}
+		sentences = append(sentences, phrase.Fill("On the stage, the term of {servers} is {term}, and not 0.", v))
 	}
 	for _, s := range servers {
 		if s.leadsNow() && s.Log.LastTerm() < s.Term {
-			v := Values{"leader": s.Name, "index": max(offset, 0) + len(s.Log) + 1, "term": s.Term}
-			sentences = append(sentences, Say("On the stage, {leader} also has an empty entry {index} of term {term}, because a leader of etcd's raft adds one at once.", v))
+			v := phrase.Values{"leader": s.Name, "index": max(offset, 0) + len(s.Log) + 1, "term": s.Term}
+			sentences = append(sentences, phrase.Fill("On the stage, {leader} also has an empty entry {index} of term {term}, because a leader of etcd's raft adds one at once.", v))
 		}
 	}
 	return sentences

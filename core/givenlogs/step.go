@@ -1,6 +1,10 @@
 package givenlogs
 
-import "slices"
+import (
+	"slices"
+
+	"raftplay/core/phrase"
+)
 
 // Step is what happens in one term that has a leader. Servers count from 0.
 type Step struct {
@@ -16,7 +20,7 @@ type Step struct {
 	Sent []Send
 	// Logs are those of all servers at the end of the term.
 	Logs []Log
-	Text []Sentence
+	Text []phrase.Phrase
 }
 
 // Send says that a follower receives the leader's log up to an index.
@@ -108,10 +112,10 @@ func addTexts(servers []Server, steps []Step) {
 	}
 }
 
-func (s Step) describe(servers []Server) []Sentence {
-	text := []Sentence{s.describeElection(servers)}
+func (s Step) describe(servers []Server) []phrase.Phrase {
+	text := []phrase.Phrase{s.describeElection(servers)}
 	if len(s.Sent) == 0 {
-		return append(text, Say("It sends nothing to the others.", nil))
+		return append(text, phrase.Say("It sends nothing to the others."))
 	}
 	for upTo := len(s.Logs[s.Leader]); upTo > 0; upTo-- {
 		var receivers []int
@@ -121,36 +125,36 @@ func (s Step) describe(servers []Server) []Sentence {
 			}
 		}
 		slices.Sort(receivers)
-		v := Values{"followers": namesOf(servers, receivers), "index": indexAt(servers, upTo)}
+		v := phrase.Values{"followers": namesOf(servers, receivers), "index": indexAt(servers, upTo)}
 		switch {
 		case len(receivers) == 0:
 		case upTo == len(s.Logs[s.Leader]):
-			text = append(text, Say("It sends its whole log to {followers}.", v))
+			text = append(text, phrase.Fill("It sends its whole log to {followers}.", v))
 		default:
-			text = append(text, Say("It sends its log up to entry {index} to {followers}.", v))
+			text = append(text, phrase.Fill("It sends its log up to entry {index} to {followers}.", v))
 		}
 	}
 	return text
 }
 
-func (s Step) describeElection(servers []Server) Sentence {
-	v := Values{"term": s.Term, "leader": servers[s.Leader].Name, "voters": namesOf(servers, s.Voters), "entries": s.Appended}
+func (s Step) describeElection(servers []Server) phrase.Phrase {
+	v := phrase.Values{"term": s.Term, "leader": servers[s.Leader].Name, "voters": namesOf(servers, s.Voters), "entries": s.Appended}
 	switch {
 	case s.StillLeads && s.Appended == 0:
-		return Say("Term {term}: {leader} has not heard of a later term, and still leads.", v)
+		return phrase.Fill("Term {term}: {leader} has not heard of a later term, and still leads.", v)
 	case s.StillLeads:
-		return Say("Term {term}: {leader} has not heard of a later term, and appends one entry.", v)
+		return phrase.Fill("Term {term}: {leader} has not heard of a later term, and appends one entry.", v)
 	case len(s.Voters) == 0 && s.Appended == 0:
-		return Say("Term {term}: {leader} wins alone, and appends nothing.", v)
+		return phrase.Fill("Term {term}: {leader} wins alone, and appends nothing.", v)
 	case len(s.Voters) == 0 && s.Appended == 1:
-		return Say("Term {term}: {leader} wins alone, and appends one entry.", v)
+		return phrase.Fill("Term {term}: {leader} wins alone, and appends one entry.", v)
 	case len(s.Voters) == 0:
-		return Say("Term {term}: {leader} wins alone, and appends {entries} entries.", v)
+		return phrase.Fill("Term {term}: {leader} wins alone, and appends {entries} entries.", v)
 	case s.Appended == 0:
-		return Say("Term {term}: {leader} wins with {voters}, and appends nothing.", v)
+		return phrase.Fill("Term {term}: {leader} wins with {voters}, and appends nothing.", v)
 	case s.Appended == 1:
-		return Say("Term {term}: {leader} wins with {voters}, and appends one entry.", v)
+		return phrase.Fill("Term {term}: {leader} wins with {voters}, and appends one entry.", v)
 	default:
-		return Say("Term {term}: {leader} wins with {voters}, and appends {entries} entries.", v)
+		return phrase.Fill("Term {term}: {leader} wins with {voters}, and appends {entries} entries.", v)
 	}
 }

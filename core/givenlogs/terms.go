@@ -1,6 +1,10 @@
 package givenlogs
 
-import "slices"
+import (
+	"slices"
+
+	"raftplay/core/phrase"
+)
 
 // What current terms and leaders say about the past.
 
@@ -79,7 +83,7 @@ func explainWithLeadersTerm(servers []Server, leader int, workLeft *int) Analysi
 		return old
 	}
 	next.Servers = servers
-	next.Reason = append(next.Reason, Say("No other term fits {leader} either.", Values{"leader": servers[leader].Name}))
+	next.Reason = append(next.Reason, phrase.Fill("No other term fits {leader} either.", phrase.Values{"leader": servers[leader].Name}))
 	return next
 }
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/testing/skip"
 )
@@ -281,7 +281,7 @@ func TestDaysOfCampaignsAreCountedAndNotKept(t *testing.T) {
 			lines = append(lines, fmt.Sprintf(`%d warn prober detected unhealthy status| "remote-peer-id":"$B","error":"dial tcp: i/o timeout"`, 2*i+1))
 		}
 		a := answerTo(zap(lines...))
-		a.check(t, "no_leader", "asked for votes "+phrase.Times(rounds).String(), "$B timed out", "!Lines are missing")
+		a.check(t, "no_leader", "asked for votes "+prose.Times(rounds).String(), "$B timed out", "!Lines are missing")
 		return a.logs.files.Kept
 	}
 	if few, many := kept(300), kept(3000); many > 2*few {

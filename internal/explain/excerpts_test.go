@@ -14,8 +14,9 @@ import (
 	"testing"
 
 	"raftplay/internal/explain/finding"
+	"raftplay/internal/explain/lists"
 	"raftplay/internal/explain/logline/loglinetest"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
 	"raftplay/internal/testing/skip"
 )
 
@@ -106,7 +107,7 @@ func checkTruth(t *testing.T, what string, truth incident, a answer) {
 		case c.inner.IsDirect && (i == 0 || !is(c.From, truth.Leaders[i-1].Leader)):
 			wrong("%s has not led before term %d", c.From, c.Term)
 		// A member that has been cut off may get the requests for votes as late as the news of the winner.
-		case c.At < at(i)-phrase.Second || c.At > at(i)+2*phrase.Second && !c.inner.IsSeenLater && (c.From != "" || truth.Incident != "leader-cut-off"):
+		case c.At < at(i)-logtime.Second || c.At > at(i)+2*logtime.Second && !c.inner.IsSeenLater && (c.From != "" || truth.Incident != "leader-cut-off"):
 			wrong("term %d began at %s", c.Term, truth.Leaders[i].At)
 		case i > 0 && len(want) >= i && is(c.From, truth.Leaders[i-1].Leader) && !slices.Contains(c.Causes, want[i-1]) && !slices.Contains(c.Causes, Unknown):
 			wrong("the cause was %s, not %v", want[i-1], c.Causes)
@@ -114,12 +115,12 @@ func checkTruth(t *testing.T, what string, truth incident, a answer) {
 	}
 	for _, f := range a.findings {
 		for i := 1; i < len(truth.Leaders) && f.Kind == "no_change" && !hasTwoClusters; i++ {
-			if at(i) > f.First+phrase.Second && at(i) < f.Last {
+			if at(i) > f.First+logtime.Second && at(i) < f.Last {
 				wrong("the leader changed at %s", truth.Leaders[i].At)
 			}
 		}
 		if strings.Contains(f.Text, "there is no leader") && !truth.EndsWithoutLeader && !hasTwoClusters {
-			if last := len(truth.Leaders) - 1; f.inner.Cluster.Last() > at(last)+2*phrase.Second {
+			if last := len(truth.Leaders) - 1; f.inner.Cluster.Last() > at(last)+2*logtime.Second {
 				wrong("there was a leader")
 			}
 		}
@@ -184,7 +185,7 @@ func TestAnyWrappingGivesTheSameAnswer(t *testing.T) {
 	plain := map[string]map[string][]byte{"TiKV": {
 		"m1.log": []byte(tikvElection(1, 10, 11, 12, 7) + tikvCampaign(2, 20, 21, 9)), "m2.log": []byte(tikvPreVote(1, 10, 12, 11, 7) + tikvVote(1, 10, 12, 11, 7)),
 	}}
-	for _, folder := range folders[:cmp.Or(phrase.OneIf(testing.Short()), len(folders))] {
+	for _, folder := range folders[:cmp.Or(lists.OneIf(testing.Short()), len(folders))] {
 		_, plain[folder] = readFolder(t, filepath.Join("testdata", strings.TrimPrefix(folder, "testdata")))
 	}
 	for folder, logs := range plain {

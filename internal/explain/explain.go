@@ -9,7 +9,8 @@
 //	cause, finding      that to the causes of changes, and to findings
 //	report, recording   findings to words, and to a recording for the page
 //
-// All but the first use phrase (sentences as data), trouble (the catalogue of troubles and advice) and lists (loops over slices).
+// All but the first use trouble (the catalogue of troubles and advice), logtime (times and durations), prose (what their sentences add
+// to core/phrase) and lists (loops over slices).
 package explain
 
 import (
@@ -19,12 +20,13 @@ import (
 	"time"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/phrase"
 	"raftplay/internal/explain/account"
 	"raftplay/internal/explain/cause"
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/finding"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
 	"raftplay/internal/explain/recording"
 	"raftplay/internal/explain/report"
 	"raftplay/internal/explain/trouble"
@@ -119,7 +121,7 @@ func (l *Logs) Recordings(changes []Change) []*sessionpb.Recording {
 func Advice(cause Cause) []string { return trouble.Etcd.AdviceFor(trouble.Cause(cause)).Sentences() }
 
 // FormatTime writes microseconds since 1970 as RFC 3339, in UTC with milliseconds.
-func FormatTime(micros int64) string { return phrase.FormatTime(micros) }
+func FormatTime(micros int64) string { return logtime.FormatTime(micros) }
 
 // Cause is why a leader lost its leadership.
 type Cause string
@@ -210,7 +212,7 @@ func publicChange(c *cause.Change) Change {
 	if c.Next != nil {
 		change.To, change.Term = c.To().Name, c.Next.Term
 	}
-	if c.Next != nil && phrase.IsTime(c.Time) {
+	if c.Next != nil && logtime.IsTime(c.Time) {
 		change.At = c.Time
 	}
 	return change

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"raftplay/internal/explain/finding"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
 )
 
 // gapsOf returns the notes about missing lines.
@@ -78,7 +78,7 @@ func TestLogsOfMembersThatWereDown(t *testing.T) {
 	_, logs := readIncident(t, "quorum-lost")
 	delete(logs, "m3.log")
 	for _, want := range []string{"up to 14 s", "m2 took over from m3"} {
-		if changes := explainLogs(logs); len(changes) != 1 || !strings.Contains(finding.Describe(changes[0].inner, phrase.Clock{}).String(), want) {
+		if changes := explainLogs(logs); len(changes) != 1 || !strings.Contains(finding.Describe(changes[0].inner, logtime.Clock{}).String(), want) {
 			t.Errorf("%s, want %q", brief(changes), want)
 		}
 		delete(logs, "m2.log")

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
 )
 
 // checkPartly checks what may be said if only a part of the logs is there: nothing that is wrong.
@@ -149,7 +149,7 @@ func sameChanges(t *testing.T, what string, want, got []Change) {
 	ok := len(want) == len(got)
 	for i := 0; ok && i < len(want); i++ {
 		ok = want[i].From == got[i].From && want[i].To == got[i].To && want[i].Term == got[i].Term && want[i].Causes[0] == got[i].Causes[0] &&
-			phrase.Duration(want[i].At-got[i].At).Abs() < 100*time.Millisecond
+			logtime.Duration(want[i].At-got[i].At).Abs() < 100*time.Millisecond
 	}
 	if !ok {
 		t.Errorf("%s: got %s\nwant %s", what, brief(got), brief(want))

@@ -10,6 +10,7 @@ import (
 	"syscall/js"
 
 	"raftplay/core/givenlogs"
+	"raftplay/core/phrase"
 	"raftplay/internal/givenlogs/logtext"
 )
 
@@ -128,18 +129,38 @@ func server(s givenlogs.Server) object {
 
 // The frequent parts are structs, which are encoded several times as fast as maps.
 
-type sentenceJSON struct {
-	Template givenlogs.Template  `json:"template"`
-	Words    map[string][]string `json:"words"`
+// phraseJSON is an etcdpb.Phrase as the page holds it. Linking the schema would make this module much larger.
+type phraseJSON struct {
+	Form struct {
+		Case  string `json:"case"`
+		Value any    `json:"value"`
+	} `json:"form"`
 }
 
-func sentence(s givenlogs.Sentence) sentenceJSON { return sentenceJSON(s) }
+type templateJSON struct {
+	English      phrase.Template `json:"english"`
+	Count        int             `json:"count"`
+	Placeholders []string        `json:"placeholders"`
+	Values       []phraseJSON    `json:"values"`
+}
+
+func sentence(p phrase.Phrase) (encoded phraseJSON) {
+	switch form := &encoded.Form; {
+	case p.Template != "":
+		form.Case, form.Value = "template", templateJSON{p.Template, p.Count, append([]string{}, p.Placeholders...), each(p.Parts, sentence)}
+	case p.List != 0:
+		form.Case, form.Value = "list", object{"kind": p.List, "items": each(p.Parts, sentence)}
+	default:
+		form.Case, form.Value = "verbatim", p.English
+	}
+	return encoded
+}
 
 type stepJSON struct {
-	Leader int            `json:"leader"`
-	Voters []int          `json:"voters"`
-	Logs   [][]uint64     `json:"logs"`
-	Text   []sentenceJSON `json:"text"`
+	Leader int          `json:"leader"`
+	Voters []int        `json:"voters"`
+	Logs   [][]uint64   `json:"logs"`
+	Text   []phraseJSON `json:"text"`
 }
 
 func step(s givenlogs.Step) stepJSON {
@@ -147,7 +168,7 @@ func step(s givenlogs.Step) stepJSON {
 }
 
 func candidate(c givenlogs.Candidate) object {
-	refusals := each(c.Refusals, func(r givenlogs.Refusal) sentenceJSON { return sentence(r.Text) })
+	refusals := each(c.Refusals, func(r givenlogs.Refusal) phraseJSON { return sentence(r.Text) })
 	return object{"canWin": c.CanWin, "text": sentence(c.Text), "refusals": refusals}
 }
 

@@ -13,7 +13,7 @@ import (
 	etcdpb "raftplay/core/pb/etcdpb/v1"
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
@@ -25,7 +25,7 @@ type Account struct {
 	Clusters []*Cluster
 	Stores   []*Member // of TiKV
 	Names    map[uint64]string
-	Clock    phrase.Clock
+	Clock    logtime.Clock
 	Timeout  time.Duration // the longest election timeout in the logs, or 0
 	Beat     time.Duration // the heartbeat interval in the logs, or 0
 }
@@ -62,7 +62,7 @@ type Evidence struct {
 }
 
 // Time returns the time of the line, or "". It has milliseconds only if the line has them.
-func (e Evidence) Time(clock phrase.Clock) string {
+func (e Evidence) Time(clock logtime.Clock) string {
 	if e.Fact != nil && e.Fact.Coarse {
 		return clock.Time(e.At).String()
 	}
@@ -109,14 +109,14 @@ func (e *Evidence) Quote() string {
 // HasPassed reports whether lines are about something that healthy members log for a moment, and that has ended.
 func (m *Member) HasPassed(t *fact.Tally) bool {
 	// Members may fail to reach each other for briefMicros, as they do whenever one starts.
-	const briefMicros, nearMicros, fewMax = 30 * phrase.Second, 5 * phrase.Second, 20
+	const briefMicros, nearMicros, fewMax = 30 * logtime.Second, 5 * logtime.Second, 20
 	logs := func(from, to int64, peer uint64, kinds ...wording.Kind) bool {
 		later := fact.Since(m.Facts, from)
 		return slices.ContainsFunc(later[:min(len(later), LaterMax)], func(e *fact.Fact) bool {
 			return e.At <= to && slices.Contains(kinds, e.Kind) && (peer == 0 || e.Peer == peer)
 		})
 	}
-	isBrief, end := t.Last-t.First <= briefMicros || t.Count <= fewMax, t.Last-phrase.Second/10
+	isBrief, end := t.Last-t.First <= briefMicros || t.Count <= fewMax, t.Last-logtime.Second/10
 	switch t.Trouble.Passes {
 	case trouble.UntilConnected:
 		wasConnected := t.Trouble == trouble.DroppedMessages && t.Failure != trouble.Inactive
@@ -166,10 +166,10 @@ func (c *Cluster) add(members ...*Member) {
 // sortFacts also removes the lines that are in two files. It reports whether they were in order: if not, those with the same time may not be.
 func (m *Member) sortFacts() (wereInOrder bool) {
 	wereInOrder = slices.IsSortedFunc(m.Facts, func(next, line *fact.Fact) int {
-		return -phrase.OneIf(next.Source == line.Source && next.At < line.At-phrase.Second/20)
+		return -lists.OneIf(next.Source == line.Source && next.At < line.At-logtime.Second/20)
 	})
 	slices.SortStableFunc(m.Facts, fact.ByTime)
-	if dated := fact.Since(m.Facts, phrase.FirstTime); len(dated) > 0 && len(dated) < len(m.Facts) { // Any place among these would be a guess.
+	if dated := fact.Since(m.Facts, logtime.FirstTime); len(dated) > 0 && len(dated) < len(m.Facts) { // Any place among these would be a guess.
 		m.Facts, m.First = dated, dated[0].Source.First
 	}
 	if slices.ContainsFunc(m.Facts, func(line *fact.Fact) bool { return line.Source != m.Facts[0].Source }) {
@@ -317,7 +317,7 @@ func measureLags(members []*Member) lags {
 	for _, e := range facts {
 		isReceived := e.Is(wording.Granted, wording.Refused, wording.Answered, wording.HigherTerm, wording.LowerTerm, wording.Found)
 		if key := [2]uint64{e.Peer, e.Term}; isReceived && entered[key] != 0 {
-			l.raise(e.Peer, e.Member, entered[key]-e.At-phrase.Second*int64(phrase.OneIf(e.Coarse)))
+			l.raise(e.Peer, e.Member, entered[key]-e.At-logtime.Second*int64(lists.OneIf(e.Coarse)))
 		}
 	}
 	for _, via := range members {
@@ -335,7 +335,7 @@ func measureLags(members []*Member) lags {
 // behind returns by how much the clock of b is behind that of a, or 0 if the lines do not show that it is. A message that seems late may
 // have waited, so it only counts if it is late by whole time zones.
 func (l lags) behind(a, b *Member) int64 {
-	const tolerance, slowest, zone = phrase.Second / 20, 5 * phrase.Second, 30 * 60 * phrase.Second
+	const tolerance, slowest, zone = logtime.Second / 20, 5 * logtime.Second, 30 * 60 * logtime.Second
 	least, hasLeast := l[[2]uint64{a.ID, b.ID}]
 	back, hasMost := l[[2]uint64{b.ID, a.ID}]
 	most := -back
@@ -343,7 +343,7 @@ func (l lags) behind(a, b *Member) int64 {
 	case isWhole && (!hasLeast || least > 0 && least <= zones):
 		return zones
 	case least > tolerance && hasMost && most < least+slowest:
-		return (least + most) / 2 * int64(phrase.OneIf(most > 0)) // If each seems behind the other, no one difference fits.
+		return (least + most) / 2 * int64(lists.OneIf(most > 0)) // If each seems behind the other, no one difference fits.
 	case least > tolerance:
 		return least
 	}
@@ -352,7 +352,7 @@ func (l lags) behind(a, b *Member) int64 {
 
 // alignClocks computes how far each clock is off. Those that may be right are left alone; the others follow the majority.
 func (c *Cluster) alignClocks() {
-	members := slices.DeleteFunc(slices.Clone(c.ByName), func(m *Member) bool { return len(m.Facts) == 0 || !phrase.IsTime(m.First) })
+	members := slices.DeleteFunc(slices.Clone(c.ByName), func(m *Member) bool { return len(m.Facts) == 0 || !logtime.IsTime(m.First) })
 	if len(members) < 2 || c.Program == trouble.TiKV || len(members) > wording.MembersMax {
 		return
 	}

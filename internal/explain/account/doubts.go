@@ -9,7 +9,7 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/explain/fact"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
@@ -56,7 +56,7 @@ func (m *Member) dropUnprovenLeaders() {
 // namesSender reports whether a line names a leader only because of the answer before it. Newer raft first logs that it has lost its
 // leader. If it had none, only the time tells the two apart: old raft writes both lines in one step.
 func namesSender(found, answer *fact.Fact) bool {
-	const stepMicrosMax = phrase.Second / 100
+	const stepMicrosMax = logtime.Second / 100
 	if found.Peer != answer.Peer || found.Term != answer.Term {
 		return false
 	}
@@ -129,7 +129,7 @@ func (m *Member) returnToEarlierTerm() []*fact.Fact {
 		if last = line; !line.Is(wording.BecameCandidate, wording.BecameLeader) {
 			continue
 		}
-		if lastRole.Is(line.Kind) && lastRole.Term == term && phrase.IsTime(line.At) && lastRole.At < line.At && lastRole.Source == line.Source {
+		if lastRole.Is(line.Kind) && lastRole.Term == term && logtime.IsTime(line.At) && lastRole.At < line.At && lastRole.Source == line.Source {
 			return []*fact.Fact{lastRole, line}
 		}
 		lastRole = line
@@ -139,7 +139,7 @@ func (m *Member) returnToEarlierTerm() []*fact.Fact {
 
 // isInOrder reports whether one line is known to be older than the next: their file or their times say so.
 func isInOrder(line, next *fact.Fact) bool {
-	return line.Source == next.Source || phrase.IsTime(line.At) && next.At > line.At+phrase.Second
+	return line.Source == next.Source || logtime.IsTime(line.At) && next.At > line.At+logtime.Second
 }
 
 // isLowerTerm reports whether a term is lower than the one before, and not what a cut has left of that.

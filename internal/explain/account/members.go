@@ -8,9 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"raftplay/core/phrase"
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
@@ -71,12 +73,12 @@ func (l *Account) collectSources() {
 	dated := lists.Find(l.Sources, func(s *fact.Source) bool { return s.HasYear })
 	for _, s := range l.Sources {
 		l.Timeout, l.Beat, l.Clock.HasYear = max(l.Timeout, s.Timeout), max(l.Beat, s.Beat), dated != nil
-		if !phrase.IsTime(s.First) {
+		if !logtime.IsTime(s.First) {
 			continue
 		}
 		if !s.HasYear && dated != nil { // Its year is that of the other logs.
-			years := int(phrase.Duration(dated.First-s.First).Round(365*24*time.Hour) / (365 * 24 * time.Hour))
-			s.Move(phrase.UTC(s.First).AddDate(years, 0, 0).UnixMicro() - s.First)
+			years := int(logtime.Duration(dated.First-s.First).Round(365*24*time.Hour) / (365 * 24 * time.Hour))
+			s.Move(logtime.UTC(s.First).AddDate(years, 0, 0).UnixMicro() - s.First)
 		}
 		l.Clock.First, l.Clock.Last = min(cmp.Or(l.Clock.First, s.First), s.First), max(l.Clock.Last, s.Newest)
 	}
@@ -104,7 +106,7 @@ func (w *writers) learn(sources []*fact.Source) {
 			w.names[id] = cmp.Or(s.URLNames[url], w.names[id])
 		}
 		if old, seen := w.known[s.Writer()]; s.Member != 0 {
-			w.known[s.Writer()], w.taken[s.Member] = s.Member*uint64(phrase.OneIf(!s.Mixed && (!seen || old == s.Member))), true
+			w.known[s.Writer()], w.taken[s.Member] = s.Member*uint64(lists.OneIf(!s.Mixed && (!seen || old == s.Member))), true
 		}
 		s.EachFact(func(e *fact.Fact) {
 			if e.EachID(w.take); e.Kind == wording.Named && e.Member != 0 {
@@ -287,9 +289,9 @@ func (l *Account) DistinctClusters() int {
 		if c.Program == trouble.TiKV || len(c.Members) < 2 || slices.ContainsFunc(c.ByName, func(m *Member) bool { return m.Anonymous }) {
 			continue
 		}
-		groups[c.group], listed = true, listed+phrase.OneIf(First(c.Facts, wording.Started) != nil && c.LogsConnections)
+		groups[c.group], listed = true, listed+lists.OneIf(First(c.Facts, wording.Started) != nil && c.LogsConnections)
 		for _, e := range c.History().Leaders {
-			leaders[e.Term] += phrase.OneIf(!e.AtMost && e.Term != 0)
+			leaders[e.Term] += lists.OneIf(!e.AtMost && e.Term != 0)
 			most = max(most, leaders[e.Term])
 		}
 	}
@@ -349,11 +351,11 @@ func (m *Member) described(words writerWords, writers int) phrase.Phrase {
 	case writers == 1:
 		return phrase.Say(words.only)
 	case strings.Contains(m.Sources[0].Host, ".log"):
-		return phrase.Say(words.inFile, phrase.PlainName([]byte(m.Sources[0].Host)))
+		return phrase.Say(words.inFile, prose.PlainName([]byte(m.Sources[0].Host)))
 	case m.Sources[0].Host != "":
-		return phrase.Verbatim(phrase.PlainName([]byte(m.Sources[0].Host)))
+		return phrase.Verbatim(prose.PlainName([]byte(m.Sources[0].Host)))
 	}
-	return phrase.Say(words.inFile, phrase.PlainName([]byte(m.Sources[0].File.Name)))
+	return phrase.Say(words.inFile, prose.PlainName([]byte(m.Sources[0].File.Name)))
 }
 
 // eachMentioned visits the members that the lines of one mention, among them itself.

@@ -8,7 +8,7 @@ import (
 
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
 	"raftplay/internal/explain/wording"
 )
 
@@ -206,7 +206,7 @@ func TermBefore(line *fact.Fact) uint64 {
 	if line.Kind == wording.HigherTerm {
 		return line.Before
 	}
-	return statedBy(line).Term - min(line.Term, uint64(phrase.OneIf(line.Kind == wording.BecameCandidate)))
+	return statedBy(line).Term - min(line.Term, uint64(lists.OneIf(line.Kind == wording.BecameCandidate)))
 }
 
 // formerLeaderIn returns the leader that a member has given up in a line of raft's Node, or 0.
@@ -214,13 +214,13 @@ func formerLeaderIn(line *fact.Fact) uint64 {
 	if line.Kind == wording.Lost {
 		return line.Peer
 	}
-	return line.Before * uint64(phrase.OneIf(line.Kind == wording.Found))
+	return line.Before * uint64(lists.OneIf(line.Kind == wording.Found))
 }
 
 // markGapAtEnd notes a log that goes on without a line of raft, although another member has heard from it in a later term.
 func (m *Member) markGapAtEnd(heard *fact.Fact) {
 	term := m.FinalState().Term
-	if goesOn := len(m.Sources) == 1 && m.HasServersLines() && m.Last > heard.At+phrase.Second; goesOn && term != 0 && term < heard.Term {
+	if goesOn := len(m.Sources) == 1 && m.HasServersLines() && m.Last > heard.At+logtime.Second; goesOn && term != 0 && term < heard.Term {
 		m.addGap(cmp.Or(lists.Last(Between(m.Facts, 0, heard.At)), heard).At, heard.At, termChange(term, heard.Term))
 	}
 }
@@ -229,8 +229,8 @@ func termChange(from, to uint64) string { return fmt.Sprintf("its term went from
 
 // addGap marks that lines are missing between two times.
 func (m *Member) addGap(from, to int64, proof string) {
-	if len(m.Gaps) < gapsMax && !m.HasGap(from-phrase.Second, to) {
-		m.Gaps = append(m.Gaps, &fact.Fact{Kind: wording.Missing, Member: m.ID, At: max(to-1, from), Took: phrase.Duration(max(to-1-from, 0)), Text: proof})
+	if len(m.Gaps) < gapsMax && !m.HasGap(from-logtime.Second, to) {
+		m.Gaps = append(m.Gaps, &fact.Fact{Kind: wording.Missing, Member: m.ID, At: max(to-1, from), Took: logtime.Duration(max(to-1-from, 0)), Text: proof})
 	}
 }
 

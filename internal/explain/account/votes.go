@@ -7,7 +7,7 @@ import (
 	"raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
@@ -96,9 +96,9 @@ func (o *Outage) hasSent(line *fact.Fact) bool {
 	switch first := o.FirstRound; {
 	case !line.PreVote && line.Kind != wording.Ignored:
 		return (line.Term > first.Term || line.Term == first.Term && o.Member.StateAfter(first).Roles == Candidate) && line.Term <= o.LastRound.Term
-	case line.At < first.At && !slices.ContainsFunc(Around(o.Member.Facts, first.At, first.At, line.At+phrase.Second/10), isAnswer):
+	case line.At < first.At && !slices.ContainsFunc(Around(o.Member.Facts, first.At, first.At, line.At+logtime.Second/10), isAnswer):
 		return false // The voter's clock may be a little behind, but then its answer would be in the candidate's lines.
-	case !phrase.IsTime(line.At), line.At <= first.At && (line.Coarse || o != o.Member.Outages[0]), o.Rounds == 1 && o.WasAsked:
+	case !logtime.IsTime(line.At), line.At <= first.At && (line.Coarse || o != o.Member.Outages[0]), o.Rounds == 1 && o.WasAsked:
 		return false // It may be from an earlier campaign. A handover has no pre-vote.
 	case o.request != nil:
 		return line.LastLog == o.request.LastLog
@@ -141,12 +141,12 @@ func (c *Cluster) isSettled(line *fact.Fact, candidate *Member, leader *Election
 
 // termAskedFor returns the term that a request is about, or the lowest one that it can be.
 func termAskedFor(line *fact.Fact) uint64 {
-	return line.Term + uint64(phrase.OneIf(line.Kind == wording.Ignored || line.PreVote))
+	return line.Term + uint64(lists.OneIf(line.Kind == wording.Ignored || line.PreVote))
 }
 
 // ballotIn returns what a line says about a request for a vote. The candidate is 0 if it says nothing.
 func (c *Cluster) ballotIn(line *fact.Fact) (candidate, voter uint64, answer Answer) {
-	switch grant := Granted - Answer(phrase.OneIf(line.PreVote)); {
+	switch grant := Granted - Answer(lists.OneIf(line.PreVote)); {
 	case line.Kind == wording.Requested:
 		return line.Member, line.Peer, NoAnswer
 	case line.Rejected:
@@ -244,7 +244,7 @@ func (k *Candidacy) note(b *Ballot, line *fact.Fact, answer Answer, askedAt int6
 		return
 	}
 	b.Answer, b.Line, b.Delay = answer, line, 0
-	if !isVoters && phrase.IsTime(askedAt) && !line.Coarse {
+	if !isVoters && logtime.IsTime(askedAt) && !line.Coarse {
 		b.Delay = line.At - askedAt
 	}
 }

@@ -7,10 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"raftplay/core/phrase"
 	"raftplay/internal/explain/account"
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
@@ -91,7 +93,7 @@ func (s *situation) explain() *Change {
 	d := s.diagnose().shownBy(s.noticed)
 	c := &Change{Cluster: s.Cluster, Next: s.next, IsDirect: s.isDirect, Time: s.at, End: s.at, Causes: d.causes, Reason: d.reason, IsSilence: d.isSilence}
 	if t := s.lostStore(); t != nil && (d.causes[0] == trouble.Killed || d.causes[0] == trouble.Unknown) {
-		c.LostStore, d.evidence = phrase.PlainName([]byte(t.Subject)), append(d.evidence, t.Earliest)
+		c.LostStore, d.evidence = prose.PlainName([]byte(t.Subject)), append(d.evidence, t.Earliest)
 	}
 	if s.next != nil {
 		c.Time, c.End, c.IsSeenLater, d.evidence = s.next.Won.At, s.next.Won.At, s.isSeenLater(), append(d.evidence, s.next.Won)
@@ -116,8 +118,8 @@ func (s *situation) measure(c *Change, since int64) {
 	servedUntilThen := s.old.Handover == nil && s.CheckQuorum && len(c.Causes) == 1
 	hasBeginning := since != 0 && (c.AtMost || servedUntilThen) || s.LogsConnections && (since != 0 || s.noticed != nil)
 	hasEnd := s.LogsConnections || s.isDirect && s.next.Won.Kind == wording.BecameLeader
-	if phrase.IsTime(c.End) && hasEnd && hasBeginning {
-		c.WithoutLeader = phrase.Duration(max(c.End-max(cmp.Or(since, s.lastContact()), s.old.At), 0))
+	if logtime.IsTime(c.End) && hasEnd && hasBeginning {
+		c.WithoutLeader = logtime.Duration(max(c.End-max(cmp.Or(since, s.lastContact()), s.old.At), 0))
 	}
 }
 
@@ -141,7 +143,7 @@ func (s *situation) hasEndedForGood(m *account.Member) bool {
 }
 
 // reactionMicrosMax is for how long after a change the old leader's lines may still explain it.
-const reactionMicrosMax = 600 * phrase.Second
+const reactionMicrosMax = 600 * logtime.Second
 
 // symptoms are the lines of a cluster that may explain a change long before them.
 type symptoms struct {
@@ -188,7 +190,7 @@ type situation struct {
 func (c *symptoms) situation(old, next *account.Election, at int64) *situation {
 	s := &situation{symptoms: c, old: cmp.Or(old, &account.Election{}), next: next, at: at, members: c.ByName}
 	if next != nil && next.Won.Coarse { // It may have been at the end of that second.
-		s.at += phrase.Second - 1
+		s.at += logtime.Second - 1
 	}
 	if s.during = s.between(c.Facts, s.old.At, s.at); len(s.members) > wording.MembersMax { // They were not all members at one time.
 		byMember := lists.GroupBy(s.during, func(line *fact.Fact) uint64 { return line.Member })
@@ -344,7 +346,7 @@ func (s *situation) down(m *account.Member, at int64) (gone, sign *fact.Fact) {
 		return !isShutdown(line) && !line.Is(wording.Configured, wording.BecameFollower) // Raft also writes these when it starts.
 	})
 	wasRunning := next != nil && next.Kind != wording.Missing && m.First <= at && !m.HasGap(at, next.At)
-	mayPrecedeLeader := gone == nil && s.old.At == 0 && next.Is(wording.Started) && next.At < m.First+phrase.Second
+	mayPrecedeLeader := gone == nil && s.old.At == 0 && next.Is(wording.Started) && next.At < m.First+logtime.Second
 	switch {
 	case next.Is(wording.Started, wording.Crashed) && !mayPrecedeLeader, next.Is(wording.Restored) && gone != nil:
 		return cmp.Or(gone, s.disconnected(m, next.At)), next

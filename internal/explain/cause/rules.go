@@ -3,10 +3,11 @@ package cause
 import (
 	"cmp"
 
+	"raftplay/core/phrase"
 	"raftplay/internal/explain/account"
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
@@ -165,7 +166,7 @@ func steppedDown(s *situation) *diagnosis {
 	case !end.Is(wording.SteppedDown):
 		return nil
 	case beat != nil:
-		return because(phrase.Say("heard no majority in time, and had itself been {duration} late with a heartbeat", phrase.Rounded(beat.Took)),
+		return because(phrase.Say("heard no majority in time, and had itself been {duration} late with a heartbeat", logtime.Rounded(beat.Took)),
 			trouble.Frozen, trouble.Network).shownBy(beat, end)
 	case s.LogsConnections && s.logged(s.from) && s.from.First <= end.At-2*s.Timeout: // Its log would show it if the others had ended.
 		return because(phrase.Say("was running but could not reach a majority"), trouble.Network).shownBy(end)

@@ -5,10 +5,12 @@ import (
 	"maps"
 	"slices"
 
+	"raftplay/core/phrase"
 	"raftplay/internal/explain/account"
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
@@ -127,9 +129,9 @@ func lostQuorum(s *situation) *diagnosis {
 	if len(down) == 0 || s.Voters-len(down) > s.Voters/2 {
 		return nil
 	}
-	d.reason = phrase.Plural{"had lost its majority: {members} was not running", "had lost its majority: {members} were not running"}.Of(len(down), phrase.List(down))
+	d.reason = phrase.Plural{"had lost its majority: {members} was not running", "had lost its majority: {members} were not running"}.Of(len(down), prose.List(down))
 	if doubt != nil {
-		d.reason = phrase.Say("had lost its connections to {members}: they were not running, or the network was interrupted", phrase.List(down))
+		d.reason = phrase.Say("had lost its connections to {members}: they were not running, or the network was interrupted", prose.List(down))
 		if d.causes = append(d.causes, trouble.Network); doubt.Failure == trouble.WasReset {
 			slices.Reverse(d.causes)
 		}
@@ -157,10 +159,10 @@ func wroteSlowly(s *situation) *diagnosis {
 	var d *diagnosis
 	switch own := slow[s.from.ID]; {
 	case own != nil && (s.noticed == nil || s.from.HasGap(s.lastContact(), s.at)):
-		d = because(phrase.Say("had waited {duration} for its disk, unless the whole process was frozen", phrase.Rounded(own.Took)),
+		d = because(phrase.Say("had waited {duration} for its disk, unless the whole process was frozen", logtime.Rounded(own.Took)),
 			trouble.Disk, trouble.Frozen).shownBy(own)
 	case own != nil && !s.stoodStill(own):
-		d = because(phrase.Say("had waited {duration} for its disk", phrase.Rounded(own.Took)), trouble.Disk).shownBy(own)
+		d = because(phrase.Say("had waited {duration} for its disk", logtime.Rounded(own.Took)), trouble.Disk).shownBy(own)
 	case len(slow) > s.Voters/2:
 		d = because(phrase.Say("got no answers in time, because the disks of a majority were slow"), trouble.Disk)
 		d.evidence = slices.Collect(maps.Values(slow))
@@ -189,7 +191,7 @@ func finishedWriteLate(s *situation) *diagnosis {
 	if !write.Is(wording.StaleWrite) || write.At <= end.At+s.Timeout/4 || !s.LogsConnections {
 		return nil
 	}
-	reason := phrase.Say("was waiting for its disk: a write from its time as leader ended only {duration} after it had stepped down", phrase.Span(write.At-end.At))
+	reason := phrase.Say("was waiting for its disk: a write from its time as leader ended only {duration} after it had stepped down", logtime.Span(write.At-end.At))
 	return because(reason, trouble.Disk).shownBy(account.First(s.reaction, wording.Ignored), end, write).certainIf(s.sawBeginning())
 }
 
@@ -199,7 +201,7 @@ func reactedLate(s *situation) *diagnosis {
 	if s.noticed == nil || late == nil || late.At <= min(s.at, s.noticed.At+2*s.Timeout)+s.Timeout/10 || s.from.First > s.noticed.At {
 		return nil
 	}
-	silence := phrase.Span(late.At - s.noticed.At)
+	silence := logtime.Span(late.At - s.noticed.At)
 	write := lists.Find(s.between(s.from.Facts, late.At, late.At+s.Timeout), func(line *fact.Fact) bool {
 		return line.Kind == wording.SlowSync && line.Began() < s.noticed.At
 	})
@@ -229,7 +231,7 @@ func sentLate(s *situation) *diagnosis {
 	if beat == nil {
 		return nil
 	}
-	d := because(phrase.Say("had been {duration} late with a heartbeat: it had no CPU, or its disk was slow", phrase.Rounded(beat.Took)), trouble.Frozen, trouble.Disk)
+	d := because(phrase.Say("had been {duration} late with a heartbeat: it had no CPU, or its disk was slow", logtime.Rounded(beat.Took)), trouble.Frozen, trouble.Disk)
 	d.since = beat.Began()
 	return d.shownBy(beat, s.old.End).certainIf(s.sawBeginning())
 }
@@ -282,7 +284,7 @@ func storeStalled(s *situation) *diagnosis {
 	if stall == nil {
 		return nil
 	}
-	reason := phrase.Say("was on a store that had stalled for {duration}: its disk was slow, or it had no CPU", phrase.Rounded(stall.Took))
+	reason := phrase.Say("was on a store that had stalled for {duration}: its disk was slow, or it had no CPU", logtime.Rounded(stall.Took))
 	return because(reason, trouble.Disk, trouble.Frozen).shownBy(stall)
 }
 

@@ -11,7 +11,8 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/explain/lists"
 	"raftplay/internal/explain/logline"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
@@ -85,7 +86,7 @@ type Silence struct{ From, To int64 }
 
 // EachID visits the members that a fact mentions, among them its writer.
 func (e *Fact) EachID(visit func(id uint64)) {
-	for _, id := range [...]uint64{e.Member, e.Peer, e.Vote, e.Before * uint64(phrase.OneIf(e.Kind == wording.Found))} {
+	for _, id := range [...]uint64{e.Member, e.Peer, e.Vote, e.Before * uint64(lists.OneIf(e.Kind == wording.Found))} {
 		if id != 0 {
 			visit(id)
 		}
@@ -114,7 +115,7 @@ func (s *stream) repeats(e *Fact) bool {
 	}
 	return slices.ContainsFunc(s.Facts[max(len(s.Facts)-4, 0):], func(old *Fact) bool {
 		isAlike := old.Kind == e.Kind && old.Member == e.Member && old.Peer == e.Peer && old.Failure == e.Failure
-		return isAlike && old.Term == e.Term && old.Took >= e.Took && uint64(e.At-old.At) < uint64(phrase.Second)
+		return isAlike && old.Term == e.Term && old.Took >= e.Took && uint64(e.At-old.At) < uint64(logtime.Second)
 	})
 }
 
@@ -151,7 +152,7 @@ func (e *Fact) ChangesLeaderOrProcess() bool {
 // member stands for the others. It returns how many bytes that has saved.
 func (s *stream) thin(margin int) (saved int64) {
 	begin, end := len(s.Facts)-s.plain+margin, len(s.Facts)-margin
-	keyOf := func(e *Fact) [2]uint64 { return [2]uint64{e.Member, uint64(phrase.OneIf(e.Kind == wording.Named))} }
+	keyOf := func(e *Fact) [2]uint64 { return [2]uint64{e.Member, uint64(lists.OneIf(e.Kind == wording.Named))} }
 	last := map[[2]uint64]*Fact{}
 	for _, e := range s.Facts[begin:end] {
 		if old := last[keyOf(e)]; old != nil {
@@ -215,7 +216,7 @@ func (t *Tally) SampleIn(from, to int64) *Fact {
 	if e := lists.Find([]*Fact{t.Worst, t.Latest, t.Earliest}, func(e *Fact) bool { return e.At >= from && e.Began() <= to }); e != nil {
 		return e
 	}
-	if t.First <= to && t.Last >= from && (t.Last-t.First)/int64(t.Count) <= min(to-from, 10*phrase.Second) {
+	if t.First <= to && t.Last >= from && (t.Last-t.First)/int64(t.Count) <= min(to-from, 10*logtime.Second) {
 		return t.Worst
 	}
 	return nil
@@ -233,7 +234,7 @@ func (s *Source) errorOf(m *wording.Match) (t *trouble.Trouble, failure trouble.
 		}
 		if !bytes.Equal(text, s.lastError) {
 			s.lastTrouble, s.lastFailure = trouble.OfError(text)
-			s.lastError = append(s.lastError[:0], text[:min(len(text), phrase.TextBytesMax)]...)
+			s.lastError = append(s.lastError[:0], text[:min(len(text), prose.TextBytesMax)]...)
 		}
 		t, failure = s.lastTrouble, s.lastFailure
 	}
@@ -293,7 +294,7 @@ func (s *Source) count(e *Fact, m *wording.Match) {
 		key.Subject = string(subject)
 		t = &Tally{TallyKey: key, First: e.At, Earliest: reason}
 		s.tallies = Put(s.tallies, key, t)
-		s.File.logs.Kept += 4*factBytes + 3*phrase.TextBytesMax + int64(len(subject))
+		s.File.logs.Kept += 4*factBytes + 3*prose.TextBytesMax + int64(len(subject))
 	}
 	t.Count++
 	t.First, t.Last = min(t.First, e.At), max(t.Last, e.At)
@@ -301,7 +302,7 @@ func (s *Source) count(e *Fact, m *wording.Match) {
 		t.Regions = Put(t.Regions, region, true)
 		s.File.logs.Kept += 32
 	}
-	if isWorst := t.Worst == nil || e.Took > t.Worst.Took; isWorst || e.At >= t.Latest.At+phrase.Second {
+	if isWorst := t.Worst == nil || e.Took > t.Worst.Took; isWorst || e.At >= t.Latest.At+logtime.Second {
 		sample := *e
 		sample.Text = m.Quote()
 		t.Earliest, t.Latest = cmp.Or(t.Earliest, &sample), &sample

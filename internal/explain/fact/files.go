@@ -9,7 +9,8 @@ import (
 
 	"raftplay/internal/explain/lists"
 	"raftplay/internal/explain/logline"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
@@ -57,20 +58,20 @@ type lastLine struct {
 
 func (l *lastLine) note(m *wording.Match) {
 	if l.number = 0; !m.IsKnown && m.Level == logline.NoLevel && m.Trouble == nil {
-		text := m.Message[:min(len(m.Message), phrase.TextBytesMax+1)]
+		text := m.Message[:min(len(m.Message), prose.TextBytesMax+1)]
 		*l = lastLine{host: append(l.host[:0], m.Host...), text: append(l.text[:0], text...), number: m.Line.Number, offset: m.Offset, at: m.At}
 	}
 }
 
 // before returns the line as a fact if it is from the same machine as an exit, and from just before it. Otherwise, it returns nil.
 func (l *lastLine) before(exit *Fact, m *wording.Match) *Fact {
-	const lagMicrosMax = 5 * phrase.Second
+	const lagMicrosMax = 5 * logtime.Second
 	if l.number == 0 || !bytes.Equal(l.host, m.Host) || max(m.At-l.at, l.at-m.At) > lagMicrosMax {
 		return nil
 	}
 	line := *exit
 	line.Line, line.Offset, line.At = l.number, l.offset, exit.At+l.at-m.At
-	line.Text = phrase.Shortened(phrase.Printable(string(l.text)), phrase.TextBytesMax)
+	line.Text = prose.Shortened(prose.Printable(string(l.text)), prose.TextBytesMax)
 	return &line
 }
 
@@ -125,7 +126,7 @@ func (f *File) Close() error {
 		return nil
 	}
 	err := f.reader.Close()
-	f.logs.Overlong += f.reader.Overlong * phrase.OneIf(f.IsLog())
+	f.logs.Overlong += f.reader.Overlong * lists.OneIf(f.IsLog())
 	f.reader, f.match, f.sources = nil, wording.Match{}, nil
 	return err
 }
@@ -170,7 +171,7 @@ func (f *File) line(line *logline.Line) {
 // row looks for a sentence of raft in all of a row whose lines have none that is known.
 func (f *File) row(number int) {
 	if f.knownRow < number && f.match.HasRaftSentence(f.reader.Row()) {
-		f.lines -= phrase.OneIf(f.skippedRow == number)
+		f.lines -= lists.OneIf(f.skippedRow == number)
 		f.line(f.reader.Row())
 	}
 }
@@ -203,14 +204,14 @@ func (f *File) sourceAfter(last *Source, m *wording.Match) *Source {
 	switch {
 	case last == nil:
 		s = &Source{}
-	case m.At != 0 && m.At < last.last-3*phrase.Second/2 && last.rising > 0 && last.part < partsMax:
+	case m.At != 0 && m.At < last.last-3*logtime.Second/2 && last.rising > 0 && last.part < partsMax:
 		s = &Source{Certain: last.Certain, format: last.format, part: last.part + 1}
 	case (m.Kind == wording.Started || m.Kind == wording.Launched) && last.Member != 0:
 		s = &Source{Certain: last.Certain, format: last.format, part: last.part, last: last.last, paused: last.paused, rising: last.rising}
 	default:
 		return last
 	}
-	s.File, s.Before, s.Host, s.Program = f, last, phrase.Printable(string(m.Host)), m.Program
+	s.File, s.Before, s.Host, s.Program = f, last, prose.Printable(string(m.Host)), m.Program
 	s.sourceKey = sourceKey{string(m.Origin), m.Group, m.Program == trouble.TiKV}
 	f.sources[s.sourceKey], f.Ordered = s, append(f.Ordered, s)
 	f.logs.Kept += 3*factBytes + int64(2*len(s.origin))
@@ -239,7 +240,7 @@ func (l *Files) Unsupported() string {
 }
 
 func namesOf(files []*File) string {
-	return phrase.ListOfNames(lists.Map(files, func(f *File) string { return phrase.Printable(f.Name) })).String()
+	return prose.ListOfNames(lists.Map(files, func(f *File) string { return prose.Printable(f.Name) })).String()
 }
 
 // neededLines says which lines of a program can be read, and how to get them.
@@ -265,7 +266,7 @@ func (l *Files) Lines() (all, notUnderstood int) {
 	for _, f := range lists.Filter(l.All, (*File).IsLog) {
 		all, notUnderstood = all+f.lines, notUnderstood+f.lines
 		for _, s := range f.Ordered {
-			notUnderstood -= s.Lines * phrase.OneIf(s.Certain)
+			notUnderstood -= s.Lines * lists.OneIf(s.Certain)
 		}
 	}
 	return all, notUnderstood

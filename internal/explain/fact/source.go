@@ -10,8 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"raftplay/internal/explain/lists"
 	"raftplay/internal/explain/logline"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
@@ -117,9 +119,9 @@ func (s *Source) noteLogger(m *wording.Match) {
 	s.IsEmbedders, s.IsEtcds = s.IsEmbedders || m.IsEmbedders, s.IsEtcds || m.IsEtcds
 	s.IsServer = s.IsServer || m.IsKnown && m.IsCertain && !m.IsRafts()
 	s.Info = s.Info || m.Level == logline.Info || m.Level == logline.Debug || m.Kind.IsRafts()
-	s.HasYear, s.HasZoneOffset = s.HasYear || phrase.IsTime(m.At) && !m.NoYear, s.HasZoneOffset || m.Local
+	s.HasYear, s.HasZoneOffset = s.HasYear || logtime.IsTime(m.At) && !m.NoYear, s.HasZoneOffset || m.Local
 	// raft's own logger has whole seconds. A finer time around it may only repeat those, or the time of the line before.
-	m.Coarse = m.Coarse || m.Format == logline.Standard && (m.At%phrase.Second == 0 || m.At == s.last)
+	m.Coarse = m.Coarse || m.Format == logline.Standard && (m.At%logtime.Second == 0 || m.At == s.last)
 }
 
 // noteMember notes a line with another ID than the last one. It is the same member's if one ID is what a cut has left of the other.
@@ -146,29 +148,29 @@ func (s *Source) noteMember(e *Fact) {
 func (s *Source) tick(m *wording.Match) int64 {
 	at := m.At
 	switch {
-	case !phrase.IsTime(at) && phrase.IsTime(s.last):
+	case !logtime.IsTime(at) && logtime.IsTime(s.last):
 		return s.last
-	case !phrase.IsTime(at):
-		at = max(s.last, phrase.Second) + phrase.UntimedMicros
-	case s.last != 0 && !phrase.IsTime(s.last): // The first lines had none.
+	case !logtime.IsTime(at):
+		at = max(s.last, logtime.Second) + logtime.UntimedMicros
+	case s.last != 0 && !logtime.IsTime(s.last): // The first lines had none.
 		s.EachFact(func(e *Fact) { e.At = at })
 		for _, t := range s.tallies {
 			t.First, t.Last = at, at
 		}
 		s.First, s.last = 0, 0
-	case m.Coarse && s.last > at && s.last < at+phrase.Second: // Without a fraction of a second, it is not older than the line before it.
+	case m.Coarse && s.last > at && s.last < at+logtime.Second: // Without a fraction of a second, it is not older than the line before it.
 		at = s.last
 	}
-	if s.last == 0 || at-s.last > phrase.Second/10 {
+	if s.last == 0 || at-s.last > logtime.Second/10 {
 		s.paused = s.last
 	}
 	switch {
 	case s.last == 0:
-	case at < s.last-phrase.Second/10:
+	case at < s.last-logtime.Second/10:
 		s.rising = -2
 	case at > s.last:
 		s.rising++
-		if at-s.last > phrase.Second && !isRoutine(m) {
+		if at-s.last > logtime.Second && !isRoutine(m) {
 			s.LastSilence = Silence{s.last, at}
 		}
 	}
@@ -199,7 +201,7 @@ func (s *Source) noteSettings(e *Fact, m *wording.Match) {
 	s.Timeout, s.Beat = max(s.Timeout, m.Duration(wording.Timeout)), max(s.Beat, m.Duration(wording.Heartbeat))
 	if name := m.Values[wording.Name]; len(name) > 0 {
 		if name, _, _ = bytes.Cut(bytes.TrimPrefix(name, []byte("{Name:")), []byte(" ClientURLs")); string(name) != s.Name {
-			s.Name = phrase.PlainName(name)
+			s.Name = prose.PlainName(name)
 		}
 		if s.Name != "" && !s.IsTiKV {
 			s.add(&s.Own, Fact{Kind: wording.Named, At: e.At, Member: e.Member, Source: s, Text: s.Name})
@@ -209,12 +211,12 @@ func (s *Source) noteSettings(e *Fact, m *wording.Match) {
 	case wording.Located:
 		if url := bytes.Trim(m.Values[wording.List], `["] `); e.Peer != 0 && len(s.PeerURLs) < 4*wording.MembersMax {
 			url, _, _ = bytes.Cut(url, []byte(`"`))
-			s.PeerURLs = Put(s.PeerURLs, e.Peer, phrase.PlainName(url))
+			s.PeerURLs = Put(s.PeerURLs, e.Peer, prose.PlainName(url))
 		}
 	case wording.Started, wording.Listed:
 		for pair := range bytes.SplitSeq(m.Values[wording.List], []byte(",")) {
 			if name, url, ok := bytes.Cut(pair, []byte("=")); ok && len(s.URLNames) < 4*wording.MembersMax {
-				s.URLNames = Put(s.URLNames, phrase.PlainName(url), phrase.PlainName(name))
+				s.URLNames = Put(s.URLNames, prose.PlainName(url), prose.PlainName(name))
 			}
 		}
 	}
@@ -246,11 +248,11 @@ func (s *Source) keep(e *Fact, m *wording.Match) {
 		return
 	}
 	switch e.Text = m.Quote(); {
-	case e.Kind == wording.Started && s.launch != nil && e.At-s.launch.At < 10*phrase.Second:
+	case e.Kind == wording.Started && s.launch != nil && e.At-s.launch.At < 10*logtime.Second:
 		s.launch.Line, s.launch.Offset, s.launch.Text = e.Line, e.Offset, e.Text
 		s.launch = nil
 	case e.Is(wording.Started, wording.Launched):
-		e.Kind, e.Took = wording.Started, phrase.Duration(s.last-s.paused)
+		e.Kind, e.Took = wording.Started, logtime.Duration(s.last-s.paused)
 		if s.add(to, *e); m.Kind == wording.Launched {
 			s.launch = to.Facts[len(to.Facts)-1]
 		}
@@ -337,7 +339,7 @@ func (s *Source) Attribute() {
 			current, seen[e.Member] = e.Member, true
 		}
 	}
-	previous, waiting := s.Member*uint64(phrase.OneIf(!s.Mixed)), 0
+	previous, waiting := s.Member*uint64(lists.OneIf(!s.Mixed)), 0
 	for i, e := range facts {
 		if e.Kind == wording.Started && len(seen) > 1 {
 			previous = 0

@@ -5,10 +5,12 @@ import (
 	"slices"
 	"time"
 
+	"raftplay/core/phrase"
 	"raftplay/internal/explain/account"
 	"raftplay/internal/explain/cause"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
@@ -17,23 +19,23 @@ import (
 const ListedChangesMax = 5
 
 // Describe says what has happened in a change of leader, why, and what it has cost.
-func Describe(c *cause.Change, clock phrase.Clock) phrase.Phrase {
+func Describe(c *cause.Change, clock logtime.Clock) phrase.Phrase {
 	text := whatChanged(c, clock)
 	switch {
 	case c.Old == nil:
 		return phrase.Paragraph(text, whyElected(c))
 	case c.Reason.IsEmpty():
-		return phrase.Paragraph(text, phrase.Sentence("These lines do not show why."))
+		return phrase.Paragraph(text, prose.Sentence("These lines do not show why."))
 	case !hasKnownCost(c):
 		return text
 	}
-	length := phrase.Rounded(c.WithoutLeader.Round(100 * time.Millisecond))
+	length := logtime.Rounded(c.WithoutLeader.Round(100 * time.Millisecond))
 	if c.AtMost {
 		length = phrase.Say("up to {duration}", length)
 	} else if c.IsEstimated || c.Next.Won.Coarse {
 		length = phrase.Say("about {duration}", length)
 	}
-	return phrase.Paragraph(text, phrase.Sentence("Writes were not possible for {duration}.", length))
+	return phrase.Paragraph(text, prose.Sentence("Writes were not possible for {duration}.", length))
 }
 
 // hasKnownCost reports whether the logs show the beginning and the end of a time without a leader.
@@ -44,7 +46,7 @@ func hasKnownCost(c *cause.Change) bool {
 // Headline is the first sentence about a change, without the time.
 func Headline(c *cause.Change) phrase.Phrase { return whatChangedAfter(c, phrase.Phrase{}).Parts[0] }
 
-func whatChanged(c *cause.Change, clock phrase.Clock) phrase.Phrase {
+func whatChanged(c *cause.Change, clock logtime.Clock) phrase.Phrase {
 	isBy := c.Next != nil && c.Next.Won.Kind != wording.BecameLeader || c.Next == nil && !c.Old.End.Is(wording.HigherTerm, wording.SteppedDown, wording.Lost)
 	return whatChangedAfter(c, clock.Opening(c.Time, c.Cluster.Region, isBy))
 }
@@ -53,22 +55,22 @@ func whatChangedAfter(c *cause.Change, opening phrase.Phrase) phrase.Phrase {
 	var what, before phrase.Phrase
 	switch hasReason := !c.Reason.IsEmpty(); {
 	case !hasReason && mayNotLead(c):
-		what = phrase.Sentence("{opening}{member} probably replaced {former} as leader, in term {term}.", opening, c.To(), c.From(), c.Next.Term)
-		before = phrase.Sentence("Raft before etcd 3.3 also logs this line for a member that only has a higher term.")
+		what = prose.Sentence("{opening}{member} probably replaced {former} as leader, in term {term}.", opening, c.To(), c.From(), c.Next.Term)
+		before = prose.Sentence("Raft before etcd 3.3 also logs this line for a member that only has a higher term.")
 	case c.Next == nil:
-		what, before = phrase.Sentence("{opening}{member} lost its leadership.", opening, c.From()), phrase.Sentence("It {reason}.", c.Reason).If(hasReason)
+		what, before = prose.Sentence("{opening}{member} lost its leadership.", opening, c.From()), prose.Sentence("It {reason}.", c.Reason).If(hasReason)
 	case c.IsDirect && c.From() != c.To() && hasReason:
-		what = phrase.Sentence("{opening}{member} took over from {former}, which {reason}.", opening, c.To(), c.From(), c.Reason)
+		what = prose.Sentence("{opening}{member} took over from {former}, which {reason}.", opening, c.To(), c.From(), c.Reason)
 	case c.IsDirect && c.From() != c.To():
-		what = phrase.Sentence("{opening}{member} took over from {former} in term {term}.", opening, c.To(), c.From(), c.Next.Term)
+		what = prose.Sentence("{opening}{member} took over from {former} in term {term}.", opening, c.To(), c.From(), c.Next.Term)
 	case c.Old == nil:
-		what = phrase.Sentence(becameLeader, opening, c.To(), c.Next.Term)
+		what = prose.Sentence(becameLeader, opening, c.To(), c.Next.Term)
 	case c.From() == c.To():
-		what = phrase.Sentence("{opening}{member} was elected again, in term {term}.", opening, c.To(), c.Next.Term)
-		before = phrase.Sentence("Before, it {reason}.", c.Reason).If(hasReason)
+		what = prose.Sentence("{opening}{member} was elected again, in term {term}.", opening, c.To(), c.Next.Term)
+		before = prose.Sentence("Before, it {reason}.", c.Reason).If(hasReason)
 	default:
-		what, before = phrase.Sentence(becameLeader, opening, c.To(), c.Next.Term), phrase.Sentence("Earlier, {former} had led.", c.From())
-		before = phrase.Sentence("An earlier leader, {former}, {reason}.", c.From(), c.Reason).If(hasReason).Or(before)
+		what, before = prose.Sentence(becameLeader, opening, c.To(), c.Next.Term), prose.Sentence("Earlier, {former} had led.", c.From())
+		before = prose.Sentence("An earlier leader, {former}, {reason}.", c.From(), c.Reason).If(hasReason).Or(before)
 	}
 	return phrase.Paragraph(what, before)
 }
@@ -86,13 +88,13 @@ func mayNotLead(c *cause.Change) bool {
 func whyElected(c *cause.Change) phrase.Phrase {
 	switch campaign := c.Next.CampaignOf(c.Next.Leader); {
 	case c.LostStore != "":
-		return phrase.Sentence("Just before, {store} had become unreachable.", account.StoreCalled(c.LostStore))
+		return prose.Sentence("Just before, {store} had become unreachable.", account.StoreCalled(c.LostStore))
 	case campaign.Passed != nil && c.Cluster.CheckQuorum:
-		return phrase.Sentence(passedPreVote, c.To())
+		return prose.Sentence(passedPreVote, c.To())
 	case campaign.TimedOut != nil:
-		return phrase.Sentence("Before that, {member} had heard no leader.", c.To())
+		return prose.Sentence("Before that, {member} had heard no leader.", c.To())
 	}
-	return phrase.Sentence("The logs begin too late to show why.")
+	return prose.Sentence("The logs begin too late to show why.")
 }
 
 func (f *finder) ofChange(c *cause.Change) Finding {
@@ -139,14 +141,14 @@ func adviceOnHigherTerm(c *account.Cluster) trouble.Advice {
 // findChanges adds the changes of a cluster that have a new leader.
 func (f *finder) findChanges(changes []*cause.Change) {
 	if len(changes) > ListedChangesMax && !f.listsAll {
-		f.add(f.ofManyChanges(changes, phrase.SomeChanges.Of(len(changes)), func(c *cause.Change) phrase.Phrase { return c.From().Phrase() }))
+		f.add(f.ofManyChanges(changes, prose.SomeChanges.Of(len(changes)), func(c *cause.Change) phrase.Phrase { return c.From().Phrase() }))
 		return
 	}
 	for _, c := range changes {
 		found, witness := f.ofChange(c), c.Cluster.Members[c.Next.Won.Member]
 		if o := cmp.Or(witness.OutageAt(c.Time), &account.Outage{}); o.End != nil && o.End.Term == c.Next.Term && o.IsLong() && found.IsUndecided {
 			why, lines := whatVotersDid(o.Candidacy(), false)
-			found.addIfRoom(phrase.Sentence("{member} had asked for votes{often}{why}.", witness, f.rounds(o), why), append(lines, o.FirstRound)...)
+			found.addIfRoom(prose.Sentence("{member} had asked for votes{often}{why}.", witness, f.rounds(o), why), append(lines, o.FirstRound)...)
 			found.Rank = min(found.Rank, electionRank)
 		}
 		f.add(found)
@@ -175,7 +177,7 @@ func sharedCause(changes []*cause.Change, leader func(*cause.Change) phrase.Phra
 		return phrase.Say(theme)
 	}
 	leaders := lists.Map(lists.GroupBy(changes, (*cause.Change).From), func(same []*cause.Change) phrase.Phrase { return leader(same[0]) })
-	why := phrase.Say(theme, phrase.Alternatives(phrase.DistinctPhrases(leaders)))
+	why := phrase.Say(theme, prose.Alternatives(prose.DistinctPhrases(leaders)))
 	if slices.ContainsFunc(changes, func(c *cause.Change) bool { return len(c.Causes) > 1 && !c.IsSilence }) {
 		return phrase.Say("most likely {cause}", why)
 	}
@@ -186,7 +188,7 @@ func sharedCause(changes []*cause.Change, leader func(*cause.Change) phrase.Phra
 func (f *finder) ofManyChanges(changes []*cause.Change, what phrase.Phrase, leader func(*cause.Change) phrase.Phrase) Finding {
 	const themesMax = 2
 	groups := lists.GroupBy(changes, themeOf)
-	weight := func(group []*cause.Change) int { return len(group) * phrase.OneIf(themeOf(group[0]) != unexplained) }
+	weight := func(group []*cause.Change) int { return len(group) * lists.OneIf(themeOf(group[0]) != unexplained) }
 	slices.SortStableFunc(groups, func(a, b []*cause.Change) int { return weight(b) - weight(a) })
 	parts := []phrase.Phrase{phrase.Say("all of them {cause}", sharedCause(groups[0], leader))}
 	if len(groups) > 1 {
@@ -202,10 +204,10 @@ func (f *finder) ofManyChanges(changes []*cause.Change, what phrase.Phrase, lead
 			total, found.Worst = total+c.WithoutLeader, max(found.Worst, c.WithoutLeader)
 		}
 	}
-	found.Words = phrase.Sentence("{changes}{when}: {causes}.", what, f.Clock.During(found.First, found.Last), phrase.Clauses(", ", " and ", parts))
+	found.Words = prose.Sentence("{changes}{when}: {causes}.", what, f.Clock.During(found.First, found.Last), phrase.Clauses(", ", " and ", parts))
 	if total > 0 {
-		found.addIfRoom(phrase.Sentence("Writes were not possible for about {duration} in all.", phrase.Span(total.Microseconds())))
+		found.addIfRoom(prose.Sentence("Writes were not possible for about {duration} in all.", logtime.Span(total.Microseconds())))
 	}
-	found.addIfRoom(phrase.Sentence(forExample, whatChanged(example, f.Clock)))
+	found.addIfRoom(prose.Sentence(forExample, whatChanged(example, f.Clock)))
 	return found
 }

@@ -5,11 +5,13 @@ import (
 	"slices"
 	"strconv"
 
+	"raftplay/core/phrase"
 	"raftplay/internal/explain/account"
 	"raftplay/internal/explain/cause"
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
@@ -42,7 +44,7 @@ func openElectionOf(c *account.Cluster) *openElection {
 		return nil
 	}
 	weight := func(k *account.Candidacy) []int {
-		return []int{phrase.OneIf(isStuck(k)), phrase.OneIf(k.Outage != nil), phrase.OneIf(k.Count(account.NoAnswer) < len(k.Ballots)), k.Rounds}
+		return []int{lists.OneIf(isStuck(k)), lists.OneIf(k.Outage != nil), lists.OneIf(k.Count(account.NoAnswer) < len(k.Ballots)), k.Rounds}
 	}
 	slices.SortStableFunc(all, func(a, b *account.Candidacy) int { return slices.Compare(weight(b), weight(a)) })
 	e := &openElection{Cluster: c, kind: "election", main: all[0], others: all[1:]}
@@ -76,7 +78,7 @@ func (f *finder) findOpenElection(c *account.Cluster, loss *cause.Change) {
 	e := openElectionOf(c)
 	isLeaderless := (loss != nil || e != nil && e.kind == "no_leader" && len(e.others) > 0) && cause.HasNoMajority(c)
 	if isLeaderless {
-		found.Words = phrase.Paragraph(phrase.Sentence("When the logs end, there is no leader."), found.Words)
+		found.Words = phrase.Paragraph(prose.Sentence("When the logs end, there is no leader."), found.Words)
 	}
 	var next trouble.Advice
 	if loss != nil || e != nil {
@@ -94,7 +96,7 @@ func (f *finder) findOpenElection(c *account.Cluster, loss *cause.Change) {
 	case e != nil && e.main.Outage != nil:
 		f.addCandidacy(&found, e)
 	case loss.Reason.IsEmpty():
-		found.add(phrase.Sentence("These lines do not show why."))
+		found.add(prose.Sentence("These lines do not show why."))
 	}
 	if isLeaderless {
 		found.Kind, found.Rank, found.Brief = "no_leader", noLeaderRank, phrase.Say("there is no leader")
@@ -116,11 +118,11 @@ func (f *finder) addNewVoter(found *Finding, c *account.Cluster) (next trouble.A
 			continue
 		}
 		voter := phrase.Verbatim(cmp.Or(f.Names[added.Peer], strconv.FormatUint(added.Peer, 16)))
-		sentence := phrase.Sentence("{voter} had just been added, and no line shows an answer from it.", voter)
+		sentence := prose.Sentence("{voter} had just been added, and no line shows an answer from it.", voter)
 		// One round of requests may be cut off, so it does not show all voters.
 		listsVoters := o.Rounds > 1 || account.First(m.Facts, wording.Configured) != nil
 		if listsVoters && c.Voters == 2 && c.Members[added.Peer] != nil {
-			sentence = phrase.Sentence("{voter} had just been added as the second voter, so a majority needs it, but no line shows an answer from it.", voter)
+			sentence = prose.Sentence("{voter} had just been added as the second voter, so a majority needs it, but no line shows an answer from it.", voter)
 			next = trouble.Addition.Advice(c.Program)
 		} else if o.Begin.Kind == wording.SteppedDown {
 			next.Next = "Check that the new member runs at the peer URL with which it was added, and that the others run."
@@ -152,9 +154,9 @@ func (f *finder) describeElection(found *Finding, e *openElection) {
 	f.addCandidacy(found, e)
 	if leader := e.History().LastLeader(); e.kind == "no_leader" && leader.End == nil && found.Change == nil && e.hasLeaderBeside() {
 		found.Kind, found.IsUndecided = "member_without_leader", false
-		found.addIfRoom(phrase.Sentence("Meanwhile, {leader} was the leader of term {term}.", e.Members[leader.Leader], leader.Term), leader.Shown)
+		found.addIfRoom(prose.Sentence("Meanwhile, {leader} was the leader of term {term}.", e.Members[leader.Leader], leader.Term), leader.Shown)
 	} else if o != nil && o.Vote != nil {
-		found.addIfRoom(phrase.Sentence("Then {member} voted for {candidate} in term {term}.", k.Member, e.Members[o.Vote.Peer], o.Vote.Term), o.Vote)
+		found.addIfRoom(prose.Sentence("Then {member} voted for {candidate} in term {term}.", k.Member, e.Members[o.Vote.Peer], o.Vote.Term), o.Vote)
 	}
 }
 
@@ -170,17 +172,17 @@ func (f *finder) addCandidacy(found *Finding, e *openElection) {
 	if !found.addIfRoom(f.status(e, why, found.Kind == "leader_lost" || e.hasNoMajority), lines...) {
 		found.addIfRoom(f.status(e, phrase.Phrase{}, true), lines...)
 	}
-	if o == nil && k.Rounds > 1+phrase.OneIf(k.Term != 0 && e.PreVote) {
-		found.addIfRoom(phrase.Sentence(wasAsked, e.Members[k.Last.Member], k.Member, f.Clock.Often(k.Rounds, k.First.At, k.Last.At)))
+	if o == nil && k.Rounds > 1+lists.OneIf(k.Term != 0 && e.PreVote) {
+		found.addIfRoom(prose.Sentence(wasAsked, e.Members[k.Last.Member], k.Member, f.Clock.Often(k.Rounds, k.First.At, k.Last.At)))
 	}
 	addLogs(found, k)
 	e.addRivals(found)
 	switch passed := cmp.Or(k.Passed, e.History().Election(k.Term).CampaignOf(k.Member.ID).Passed); {
 	case !e.CheckQuorum:
 	case passed != nil:
-		found.addIfRoom(phrase.Sentence(passedPreVote, k.Member), passed)
+		found.addIfRoom(prose.Sentence(passedPreVote, k.Member), passed)
 	case e.PreVote && k.Term != 0 && e.History().Election(k.Term-1).Handover == nil:
-		found.addIfRoom(phrase.Sentence("Unless a leader handed over to it, {member} passed the pre-vote, so a majority heard no leader.", k.Member))
+		found.addIfRoom(prose.Sentence("Unless a leader handed over to it, {member} passed the pre-vote, so a majority heard no leader.", k.Member))
 	}
 }
 
@@ -189,25 +191,25 @@ func (f *finder) status(e *openElection, why phrase.Phrase, followsLoss bool) ph
 	k, o := e.main, e.main.Outage
 	where := f.Clock.Opening(0, e.Region, false)
 	if o == nil || followsLoss && e.kind != "no_leader" {
-		return phrase.Sentence(askedForVotes, where, k.Member, why)
+		return prose.Sentence(askedForVotes, where, k.Member, why)
 	}
 	when := f.Clock.Opening(o.FirstRound.At, e.Region, false)
 	final := k.Member.FinalState()
 	switch hasGivenUp := k.Term != 0 && final.Term == k.Term && final.Roles == account.Follower; {
 	case followsLoss:
-		return phrase.Sentence("{member} asked for votes{often} without winning{why}.", k.Member, f.rounds(o), why)
+		return prose.Sentence("{member} asked for votes{often} without winning{why}.", k.Member, f.rounds(o), why)
 	case o.Rounds == 1 && k.Refusals() > 0 && hasGivenUp:
-		return phrase.Sentence("{opening}{member} lost the election of term {term}{why}.", where, k.Member, k.Term, why)
+		return prose.Sentence("{opening}{member} lost the election of term {term}{why}.", where, k.Member, k.Term, why)
 	case e.kind == "no_leader" && k.IsCampaigning():
-		return phrase.Sentence("{opening}{member} has no leader. It asked for votes{often} without winning{why}.", where, k.Member, f.rounds(o), why)
+		return prose.Sentence("{opening}{member} has no leader. It asked for votes{often} without winning{why}.", where, k.Member, f.rounds(o), why)
 	case e.kind == "no_leader":
-		return phrase.Sentence("{opening}{member} had no leader. It asked for votes{often} without winning{why}.", where, k.Member, f.rounds(o), why)
+		return prose.Sentence("{opening}{member} had no leader. It asked for votes{often} without winning{why}.", where, k.Member, f.rounds(o), why)
 	case o.WasAsked:
-		return phrase.Sentence("{opening}{member} campaigned because {leader} had asked it to take over{why}.", when, k.Member, e.Members[o.Lost], why)
+		return prose.Sentence("{opening}{member} campaigned because {leader} had asked it to take over{why}.", when, k.Member, e.Members[o.Lost], why)
 	case o.Lost != 0 && o.Lost != k.Member.ID && (o.IsContinuous || o.Begin == o.FirstRound):
-		return phrase.Sentence("{opening}{member} had lost its leader, {former}, and was campaigning{why}.", when, k.Member, e.Members[o.Lost], why)
+		return prose.Sentence("{opening}{member} had lost its leader, {former}, and was campaigning{why}.", when, k.Member, e.Members[o.Lost], why)
 	}
-	return phrase.Sentence(wasCampaigning, when, k.Member, why)
+	return prose.Sentence(wasCampaigning, when, k.Member, why)
 }
 
 func (f *finder) rounds(o *account.Outage) phrase.Phrase {
@@ -215,17 +217,17 @@ func (f *finder) rounds(o *account.Outage) phrase.Phrase {
 }
 
 func (f *finder) raisedTerm(c *account.Cluster, line *fact.Fact) phrase.Phrase {
-	return phrase.Sentence("{opening}{sender} raised the term of {member} from {before} to {term}.",
+	return prose.Sentence("{opening}{sender} raised the term of {member} from {before} to {term}.",
 		f.Clock.Opening(line.At, c.Region, false), c.Members[line.Peer], c.Members[line.Member], line.Before, line.Term)
 }
 
 // addLogs adds what the last entries say about a candidate.
 func addLogs(found *Finding, k *account.Candidacy) {
 	if b := lists.Find(k.Ballots, func(b *account.Ballot) bool { return b.Answer >= account.NewerLog && b.Line.IsBehind() }); b != nil {
-		found.addIfRoom(phrase.Sentence("The log of {member} was behind that of {voter} ({comparison}).", k.Member, b.Voter, cause.Behind(b.Line)))
+		found.addIfRoom(prose.Sentence("The log of {member} was behind that of {voter} ({comparison}).", k.Member, b.Voter, cause.Behind(b.Line)))
 	}
 	if k.EmptyTerms > max(k.Rounds, 2) {
-		found.addIfRoom(phrase.Sentence("This is not new: {terms} have passed since the last entry of {member}.",
+		found.addIfRoom(prose.Sentence("This is not new: {terms} have passed since the last entry of {member}.",
 			phrase.Plural{"one term", "{count} terms"}.Of(k.EmptyTerms), k.Member))
 	}
 }
@@ -244,29 +246,29 @@ func (e *openElection) rivals() (term uint64, members []*account.Member, lines [
 
 func (e *openElection) addRivals(found *Finding) {
 	term, rivals, lines := e.rivals()
-	found.addIfRoom(phrase.Sentence("{members} campaigned in the same term, {term}, which can split the vote.", listOf(rivals), term).If(term != 0), lines...)
+	found.addIfRoom(prose.Sentence("{members} campaigned in the same term, {term}, which can split the vote.", listOf(rivals), term).If(term != 0), lines...)
 	var others []*account.Member
 	lines = nil
 	for _, k := range e.others {
 		if k.Count(account.StaleLease) > 0 && e.main.Count(account.StaleLease) == 0 {
 			why, proof := whatVotersDid(k, false)
-			found.addIfRoom(phrase.Sentence(askedForVotes, "", k.Member, why), proof...)
+			found.addIfRoom(prose.Sentence(askedForVotes, "", k.Member, why), proof...)
 		} else if !slices.Contains(rivals, k.Member) {
 			others, lines = append(others, k.Member), append(lines, k.Last)
 		}
 	}
-	found.addIfRoom(phrase.Sentence("{members} campaigned too.", listOf(others)).If(len(others) > 0), lines[:min(len(lines), phrase.ListedMax)]...)
+	found.addIfRoom(prose.Sentence("{members} campaigned too.", listOf(others)).If(len(others) > 0), lines[:min(len(lines), prose.ListedMax)]...)
 }
 
 func listOf(members []*account.Member) phrase.Phrase {
-	return phrase.List(phrase.DistinctPhrases(lists.Map(members, (*account.Member).Phrase)))
+	return prose.List(prose.DistinctPhrases(lists.Map(members, (*account.Member).Phrase)))
 }
 
 // hasLeaderBeside reports whether the last leader has gone on leading while the main candidate had none. A follower shows that only
 // after its own timeout.
 func (e *openElection) hasLeaderBeside() bool {
 	k, leader := e.main, e.History().LastLeader()
-	return leader.Leader != 0 && phrase.IsTime(k.First.At) && leader.Shown.At < k.Last.At && slices.ContainsFunc(e.ByName, func(m *account.Member) bool {
+	return leader.Leader != 0 && logtime.IsTime(k.First.At) && leader.Shown.At < k.Last.At && slices.ContainsFunc(e.ByName, func(m *account.Member) bool {
 		isAsked := slices.ContainsFunc(fact.Since(m.Facts, max(k.First.At, leader.Shown.At)+1), func(line *fact.Fact) bool {
 			return line.Is(wording.Ignored, wording.Refused) && line.Peer == k.Member.ID && line.Term == leader.Term
 		})
@@ -344,7 +346,7 @@ func whatVotersDid(k *account.Candidacy, isOverdue bool) (why phrase.Phrase, lin
 		lines = append(lines, lists.Map(same, func(c clause) *fact.Fact { return c.line })...)
 		part := same[0].words.Of(len(same), listOf(lists.Map(same, func(c clause) *account.Member { return c.Voter })))
 		if delay := slices.Min(lists.Map(same, func(c clause) int64 { return c.Delay })); delay > k.Member.Cluster.Timeout/2 {
-			part = phrase.Say("{clause}, {duration} after the request", part, phrase.Span(delay))
+			part = phrase.Say("{clause}, {duration} after the request", part, logtime.Span(delay))
 		}
 		parts = append(parts, part)
 	}

@@ -7,11 +7,13 @@ import (
 	"strings"
 	"time"
 
+	"raftplay/core/phrase"
 	"raftplay/internal/explain/account"
 	"raftplay/internal/explain/cause"
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
@@ -108,7 +110,7 @@ func Find(l *account.Account, changes []*cause.Change, listsAll bool) []Finding 
 	all := fold(lists.Map(f.findings, func(found Finding) *Finding { return &found }), listsAll)
 	if i := slices.IndexFunc(all, func(found Finding) bool { return found.Kind == "no_change" }); i > 0 && len(changes) == 0 {
 		if first, steady := &all[0], all[i]; first.Rank == troubleRank && first.First >= steady.First {
-			first.add(phrase.Sentence("The logs show no change of leader until {time}.", l.Clock.Time(steady.Last)))
+			first.add(prose.Sentence("The logs show no change of leader until {time}.", l.Clock.Time(steady.Last)))
 		}
 	}
 	for i, found := range all {
@@ -118,7 +120,7 @@ func Find(l *account.Account, changes []*cause.Change, listsAll bool) []Finding 
 }
 
 func (f *finder) add(found Finding) {
-	if !phrase.IsTime(found.First) {
+	if !logtime.IsTime(found.First) {
 		found.First, found.Last = 0, 0
 	}
 	if found.Members == nil {
@@ -185,7 +187,7 @@ func mayBeIn(m *account.Member, c *account.Cluster) bool {
 }
 
 // lagMicros is how far apart the lines about a cause and its consequence may be: many are only written after a timeout.
-const lagMicros = 20 * phrase.Second
+const lagMicros = 20 * logtime.Second
 
 // period returns when the lines about a finding and its consequences may be.
 func (f *Finding) period() (first, last int64) {
@@ -274,7 +276,7 @@ func (f *Finding) precedesStalls(lines written) bool {
 		return lines.Earliest.At > f.First
 	}
 	// The line about the election may have only whole seconds.
-	return lines.Earliest.Began() > f.Last+phrase.Second
+	return lines.Earliest.Began() > f.Last+logtime.Second
 }
 
 // statesOtherCause reports whether the lines of a finding show a cause by themselves. Refused votes do, unless slow disks have split them.
@@ -361,13 +363,13 @@ func (f *Finding) include(parts []*Finding) {
 			continue
 		}
 		if link := part.link(); link == later {
-			afterwards = append(afterwards, phrase.Sentence(later, phrase.Span(part.First-f.Last), part.Brief))
+			afterwards = append(afterwards, prose.Sentence(later, logtime.Span(part.First-f.Last), part.Brief))
 		} else {
 			clauses[link] = append(clauses[link], part.Brief)
 		}
 		f.Words = own
 		for _, link := range []phrase.Template{proven, likely, around, also, earlier} {
-			f.add(phrase.Sentence(link, phrase.Clauses(", ", ", and ", clauses[link])).If(clauses[link] != nil))
+			f.add(prose.Sentence(link, phrase.Clauses(", ", ", and ", clauses[link])).If(clauses[link] != nil))
 		}
 		f.add(afterwards...)
 	}

@@ -5,11 +5,13 @@ import (
 	"slices"
 	"strings"
 
+	"raftplay/core/phrase"
 	"raftplay/internal/explain/account"
 	"raftplay/internal/explain/cause"
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
@@ -33,7 +35,7 @@ func (f *finder) findInCluster(c *account.Cluster, changes []*cause.Change) {
 	if lines := c.Contradiction; lines != nil {
 		f.add(Finding{
 			Kind: "mixed_groups", First: lines[0].At, Last: lines[1].At, Evidence: c.Evidence(lines...), Rank: electionRank, Cluster: c,
-			Words: phrase.Sentence("These lines cannot be the history of one raft group: they contradict each other about terms or leaders. " +
+			Words: prose.Sentence("These lines cannot be the history of one raft group: they contradict each other about terms or leaders. " +
 				"They may be from several groups that no line names, so raftplay does not explain their elections."),
 			Next: trouble.Advice{Next: "Explain the lines of one group at a time, with the oldest line first."},
 		})
@@ -89,7 +91,7 @@ func (f *finder) findSingleMember(c *account.Cluster) bool {
 	}
 	first, last := wins[0], wins[len(wins)-1]
 	found := Finding{Kind: "single_member", Count: len(wins), First: first.At, Last: last.At, Evidence: c.Evidence(proof, last), Rank: SteadyRank, Cluster: c}
-	found.add(phrase.Sentence("{member} knows no other voter, so it elects itself each time it starts. It did so{often}, which is normal in a cluster of one.",
+	found.add(prose.Sentence("{member} knows no other voter, so it elects itself each time it starts. It did so{often}, which is normal in a cluster of one.",
 		c.ByName[0], f.Clock.Often(len(wins), first.At, last.At)))
 	if len(wins) > 1 {
 		found.Rank, found.Next = restartsRank, trouble.Advice{Next: "What matters is why it started again. Look at the last lines before each start."}
@@ -116,13 +118,13 @@ func (f *finder) findLostContact(m *account.Member) {
 		Brief: phrase.Say("{member} lost and found its leader{often}", m, f.Clock.Often(len(all), first.Begin.At, last.Begin.At)),
 	}
 	var length phrase.Phrase
-	if phrase.IsTime(o.Begin.At) {
-		found.Worst = phrase.Duration(o.End.At - o.Begin.At)
-		length = phrase.Say(" for {duration}", phrase.Rounded(found.Worst))
+	if logtime.IsTime(o.Begin.At) {
+		found.Worst = logtime.Duration(o.End.At - o.Begin.At)
+		length = phrase.Say(" for {duration}", logtime.Rounded(found.Worst))
 	}
-	found.add(phrase.Sentence("{opening}{member} heard no leader{length}, and then found {leader}, the leader of the same term.",
+	found.add(prose.Sentence("{opening}{member} heard no leader{length}, and then found {leader}, the leader of the same term.",
 		f.Clock.Opening(o.Begin.At, 0, false), m, length, c.Members[o.End.Peer]))
-	found.add(phrase.Sentence("{clause}.", found.Brief).If(len(all) > 1))
+	found.add(prose.Sentence("{clause}.", found.Brief).If(len(all) > 1))
 	f.add(found)
 }
 
@@ -136,7 +138,7 @@ func (f *finder) findIgnoredLeader(c *account.Cluster) {
 		brief := phrase.Say("{member} ignored {leader}, the leader of the older term {term}", c.Members[last.Member], c.Members[last.Peer], term)
 		f.add(Finding{
 			Kind: "leader_ignored", Count: len(lines), First: lines[0].At, Last: last.At, Evidence: c.Evidence(lines[0], last), Rank: troubleRank,
-			Words: phrase.Sentence("{opening}{clause}, because it was already in term {ownTerm}.", f.Clock.Opening(last.At, c.Region, false), brief, last.Before),
+			Words: prose.Sentence("{opening}{clause}, because it was already in term {ownTerm}.", f.Clock.Opening(last.At, c.Region, false), brief, last.Before),
 			Brief: brief, Cluster: c, Next: adviceOnHigherTerm(c),
 		})
 	}
@@ -147,7 +149,7 @@ func followedUntil(m *account.Member, leader *account.Election) (until int64) {
 	isWith := false
 	for i, line := range m.Facts {
 		if isWith {
-			until = line.At - line.Took.Microseconds()*int64(phrase.OneIf(line.Is(wording.Started, wording.Missing)))
+			until = line.At - line.Took.Microseconds()*int64(lists.OneIf(line.Is(wording.Started, wording.Missing)))
 		}
 		follows := m.States[i].Term == leader.Term && m.States[i].Leader == leader.Leader
 		isWith = follows && (isWith || line.Kind < wording.Missing) && !line.Is(wording.Signaled, wording.Closed)
@@ -191,20 +193,20 @@ func (f *finder) findSteady(c *account.Cluster) {
 	line, leader, isNew := c.Facts[i], c.Members[l.Leader], l.IsFirst && l.Won != nil
 	found := Finding{Kind: "leader", First: line.At, Evidence: c.Evidence(line), Rank: SteadyRank, Cluster: c}
 	switch end := steadyUntil(c, l); {
-	case phrase.IsTime(line.At) && (end > line.At+c.Timeout || isNew && end > 0):
+	case logtime.IsTime(line.At) && (end > line.At+c.Timeout || isNew && end > 0):
 		if found.Kind, found.Last = "no_change", max(end, line.At); isNew {
 			found.First = c.Facts[0].At // The first election of a new cluster is no change.
 		}
-		found.add(phrase.Sentence("These logs show no change of leader between {first} and {last}. {member} leads in term {term}.",
+		found.add(prose.Sentence("These logs show no change of leader between {first} and {last}. {member} leads in term {term}.",
 			f.Clock.Stamp(found.First), f.Clock.Stamp(found.Last), leader, l.Term))
 	case line != l.Shown:
 		return
 	case line.Member == l.Leader:
 		found.IsUndecided = !isNew
-		found.add(phrase.Sentence(becameLeader, f.Clock.Opening(line.At, 0, false), leader, l.Term))
+		found.add(prose.Sentence(becameLeader, f.Clock.Opening(line.At, 0, false), leader, l.Term))
 	default:
 		found.IsUndecided = true
-		found.add(phrase.Sentence("{opening}{member} learned that {leader} leads in term {term}. These lines do not show whether that is a new leader.",
+		found.add(prose.Sentence("{opening}{member} learned that {leader} leads in term {term}. These lines do not show whether that is a new leader.",
 			f.Clock.Opening(line.At, 0, false), c.Members[line.Member], leader, l.Term))
 	}
 	f.add(found)
@@ -236,11 +238,11 @@ func (f *finder) addFragment(c *account.Cluster, line *fact.Fact) bool {
 	opening, m, peer := f.Clock.Opening(line.At, c.Region, false), c.Members[line.Member], c.Members[line.Peer]
 	switch o := cmp.Or(m.OutageAt(line.At), &account.Outage{}); {
 	case line.Kind == wording.BecameLeader:
-		found.add(phrase.Sentence(becameLeader, opening, m, line.Term))
+		found.add(prose.Sentence(becameLeader, opening, m, line.Term))
 	case o.Rounds > 0 && o.End == line && line.Kind != wording.ToldToCampaign && m.StateAfter(line).Roles == account.Follower:
-		found.add(phrase.Sentence("{opening}{member} was a follower again, as when it hears a leader. It had asked for votes{often}.", opening, m, f.rounds(o)))
+		found.add(prose.Sentence("{opening}{member} was a follower again, as when it hears a leader. It had asked for votes{often}.", opening, m, f.rounds(o)))
 	case o.LastRound == line:
-		found.add(phrase.Sentence(wasCampaigning, opening, m, ""))
+		found.add(prose.Sentence(wasCampaigning, opening, m, ""))
 	case peer == nil || peer == m:
 		return false
 	case line.Kind == wording.HigherTerm:
@@ -248,9 +250,9 @@ func (f *finder) addFragment(c *account.Cluster, line *fact.Fact) bool {
 			found.Next = adviceOnHigherTerm(c)
 		}
 	case line.Is(wording.Granted, wording.Refused, wording.Ignored):
-		found.add(phrase.Sentence(wasAsked, m, peer, f.Clock.Often(1, line.At, line.At)))
+		found.add(prose.Sentence(wasAsked, m, peer, f.Clock.Often(1, line.At, line.At)))
 	case fragmentWords[line.Kind] != "":
-		found.Words, found.Brief = phrase.Sentence(fragmentWords[line.Kind], opening, m, peer), phrase.Say("{member} had no leader", m).If(o.Begin == line)
+		found.Words, found.Brief = prose.Sentence(fragmentWords[line.Kind], opening, m, peer), phrase.Say("{member} had no leader", m).If(o.Begin == line)
 	default:
 		return false
 	}

@@ -5,10 +5,11 @@ import (
 	"slices"
 	"strconv"
 
+	"raftplay/core/phrase"
 	"raftplay/internal/explain/account"
 	"raftplay/internal/explain/cause"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 )
 
@@ -54,7 +55,7 @@ func storeOf(c *cause.Change) *account.Member {
 
 // regionsCalled names one region, and counts several.
 func regionsCalled(all []uint64) phrase.Phrase {
-	return phrase.SomeRegions.Of(len(all)).If(len(all) > 1).Or(account.RegionCalled(lists.At(all, 0)).If(len(all) == 1))
+	return prose.SomeRegions.Of(len(all)).If(len(all) > 1).Or(account.RegionCalled(lists.At(all, 0)).If(len(all) == 1))
 }
 
 func (f *finder) addRegionChanges(changes []*cause.Change) {
@@ -66,14 +67,14 @@ func (f *finder) addRegionChanges(changes []*cause.Change) {
 	}
 	first, store := changes[0], storeOf(changes[0])
 	regions := lists.Distinct(lists.Map(changes, func(c *cause.Change) uint64 { return c.Cluster.Region }))
-	what := phrase.Say("{store} had {changes} in {regions}", store, phrase.SomeChanges.Of(len(changes)), regionsCalled(regions))
+	what := phrase.Say("{store} had {changes} in {regions}", store, prose.SomeChanges.Of(len(changes)), regionsCalled(regions))
 	found := f.ofManyChanges(changes, what, func(c *cause.Change) phrase.Phrase {
 		return phrase.Say("this store").If(c.From().Store == store).Or(phrase.Say("another store"))
 	})
 	switch found.Members, found.Regions = []string{store.Name}, regions; {
 	case first.LostStore != "":
 		found.Members, found.Next, found.IsUndecided = nil, trouble.UnreachableStore.Advice(trouble.TiKV), false
-		found.Words = phrase.Sentence("{regions} elected a new leader{when}, after {store} had become unreachable. It had gone down or was cut off.",
+		found.Words = prose.Sentence("{regions} elected a new leader{when}, after {store} had become unreachable. It had gone down or was cut off.",
 			regionsCalled(regions), f.Clock.During(found.First, found.Last), account.StoreCalled(first.LostStore))
 	case first.Old == nil:
 		found.Rank = electionRank
@@ -109,8 +110,8 @@ func (f *finder) addRegionElections(elections []*openElection) {
 	store, details := example.Members[example.main.Last.Member].Store, found.Words
 	found.Kind, found.Count, found.Members, found.Regions = example.kind, len(elections), []string{store.Name}, regions
 	found.Brief = phrase.Say(inManyRegions[example.kind], store, regionsCalled(regions))
-	if found.Words = phrase.Sentence("{clause}.", found.Brief); !found.addIfRoom(phrase.Sentence(forExample, details)) {
-		found.addIfRoom(phrase.Sentence(forExample, details.Parts[0]))
+	if found.Words = prose.Sentence("{clause}.", found.Brief); !found.addIfRoom(prose.Sentence(forExample, details)) {
+		found.addIfRoom(prose.Sentence(forExample, details.Parts[0]))
 	}
 	f.add(found)
 }

@@ -9,10 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"raftplay/core/phrase"
 	"raftplay/internal/explain/account"
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
@@ -40,7 +42,7 @@ func (f *finder) findTroubles(passed bool) {
 	for _, m := range f.Writers() {
 		for _, t := range m.Tallies {
 			if m.HasPassed(t) == passed {
-				both, i := totals[t.Trouble], phrase.OneIf(m.Cluster.Program == trouble.TiKV)
+				both, i := totals[t.Trouble], lists.OneIf(m.Cluster.Program == trouble.TiKV)
 				both[i] = cmp.Or(both[i], &total{Trouble: t.Trouble, finder: f})
 				both[i].add(written{t, m})
 				totals[t.Trouble] = both
@@ -52,7 +54,7 @@ func (f *finder) findTroubles(passed bool) {
 			if t != nil && t.Severity != trouble.Hidden && (len(f.findings) == 0 || !t.isFallback()) {
 				found := t.finding()
 				if passed {
-					found.add(phrase.Sentence("Later lines show that this has passed."))
+					found.add(prose.Sentence("Later lines show that this has passed."))
 					found.Next = trouble.Advice{}
 				}
 				f.add(found)
@@ -93,7 +95,7 @@ func (t *total) isFallback() bool {
 
 func (t *total) finding() Finding {
 	slices.SortStableFunc(t.tallies, func(a, b written) int {
-		return cmp.Or(cmp.Compare(b.Worst.Took, a.Worst.Took), phrase.OneIf(b.Failure.IsClear())-phrase.OneIf(a.Failure.IsClear()), b.Count-a.Count)
+		return cmp.Or(cmp.Compare(b.Worst.Took, a.Worst.Took), lists.OneIf(b.Failure.IsClear())-lists.OneIf(a.Failure.IsClear()), b.Count-a.Count)
 	})
 	c := t.members[0].Cluster
 	return Finding{
@@ -113,7 +115,7 @@ func (t *total) program() trouble.Program {
 }
 
 func (t *total) rank() rank {
-	const staleMicros = 3600 * phrase.Second
+	const staleMicros = 3600 * logtime.Second
 	isOver := t.last < t.finder.Clock.Last-staleMicros || t.disarmed() != nil || t.Passes == trouble.UntilLeaderFound && len(t.finder.changes) > 0
 	isHarmless := t.Severity == trouble.Minor || t.worst.Took.Milliseconds() < t.HarmlessMillis && t.count <= fewLinesMax
 	switch {
@@ -178,9 +180,9 @@ func evidenceByTime(a, b account.Evidence) int { return cmp.Compare(a.At, b.At) 
 
 // text says what the lines about a trouble show.
 func (t *total) text() phrase.Phrase {
-	text := phrase.Paragraph(t.fill(t.Says).AsSentence(), t.detail(), t.failures())
+	text := phrase.Paragraph(prose.AsSentence(t.fill(t.Says)), t.detail(), t.failures())
 	if end := t.disarmed(); end != nil {
-		return phrase.Paragraph(text, phrase.Sentence("The alarm was disarmed{when}.", t.finder.Clock.During(end.Last, end.Last)))
+		return phrase.Paragraph(text, prose.Sentence("The alarm was disarmed{when}.", t.finder.Clock.During(end.Last, end.Last)))
 	}
 	return text
 }
@@ -210,30 +212,30 @@ var placeholders = map[string]func(*total) phrase.Phrase{
 	"often":     func(t *total) phrase.Phrase { return t.finder.Clock.Lines(t.count, t.first, t.last) },
 	"when":      func(t *total) phrase.Phrase { return t.finder.Clock.During(t.first, t.last) },
 	"counted":   func(t *total) phrase.Phrase { return t.Counts.Of(t.count) },
-	"peers":     func(t *total) phrase.Phrase { return phrase.ListOfNames(t.names(t.peer)) },
-	"addresses": func(t *total) phrase.Phrase { return phrase.ListOfNames(t.names(subject)) },
+	"peers":     func(t *total) phrase.Phrase { return prose.ListOfNames(t.names(t.peer)) },
+	"addresses": func(t *total) phrase.Phrase { return prose.ListOfNames(t.names(subject)) },
 	"subject":   func(t *total) phrase.Phrase { return phrase.Verbatim(strings.TrimRight(subject(t.tallies[0]), ".")) },
 	"others": func(t *total) phrase.Phrase {
-		return phrase.ListOfNames(t.names(t.other)).Or(phrase.Say("another member"))
+		return prose.ListOfNames(t.names(t.other)).Or(phrase.Say("another member"))
 	},
 	"member": func(t *total) phrase.Phrase {
 		return phrase.Say("Each of {members}", listOf(t.members)).If(listOf(t.members).String() != t.members[0].Phrase().String()).Or(listOf(t.members))
 	},
 	"duration": func(t *total) phrase.Phrase {
-		worst := phrase.Rounded(t.worst.Took.Round(time.Second)).If(t.worst.Took > 10*time.Second).Or(phrase.Rounded(t.worst.Took))
+		worst := logtime.Rounded(t.worst.Took.Round(time.Second)).If(t.worst.Took > 10*time.Second).Or(logtime.Rounded(t.worst.Took))
 		return phrase.Say("up to {duration}", worst).If(t.count > 1).Or(worst).If(t.worst.Took > 0)
 	},
 	"onConnections": func(t *total) phrase.Phrase {
 		if from := t.names(subject); len(from) > 0 && !strings.Contains(from[0], "://") {
-			return phrase.Say(" on connections from {names}", phrase.ListOfNames(from))
+			return phrase.Say(" on connections from {names}", prose.ListOfNames(from))
 		}
 		to := t.names(t.other)
-		return phrase.Say(" on connections to {names}", phrase.ListOfNames(to)).If(len(to) > 0)
+		return phrase.Say(" on connections to {names}", prose.ListOfNames(to)).If(len(to) > 0)
 	},
 	"regions": func(t *total) phrase.Phrase { return regionsCalled(t.regions()) },
 	"stores": func(t *total) phrase.Phrase {
 		ids := t.names(subject)
-		return phrase.Plural{"store {ids}", "stores {ids}"}.Of(len(ids), phrase.ListOfNames(ids)).If(len(ids) > 0).Or(phrase.Say("another store"))
+		return phrase.Plural{"store {ids}", "stores {ids}"}.Of(len(ids), prose.ListOfNames(ids)).If(len(ids) > 0).Or(phrase.Say("another store"))
 	},
 }
 
@@ -248,7 +250,7 @@ func (t *total) peer(tally written) string {
 	return cmp.Or(t.finder.Names[tally.Peer], strconv.FormatUint(tally.Peer, 16))
 }
 
-func subject(tally written) string          { return phrase.PlainName([]byte(tally.Subject)) }
+func subject(tally written) string          { return prose.PlainName([]byte(tally.Subject)) }
 func (t *total) other(tally written) string { return cmp.Or(t.peer(tally), subject(tally)) }
 
 // outsider is the only member that has the trouble with several peers, or is empty.
@@ -256,11 +258,11 @@ func (t *total) outsider() phrase.Phrase {
 	first, odd := map[*account.Member]uint64{}, []phrase.Phrase(nil)
 	for _, tally := range t.tallies {
 		if first[tally.by] = cmp.Or(first[tally.by], tally.Peer); tally.Peer != 0 && tally.Peer != first[tally.by] {
-			odd = append(odd, tally.by.Phrase().AsSentence())
+			odd = append(odd, prose.AsSentence(tally.by.Phrase()))
 		}
 	}
-	odd = phrase.DistinctPhrases(odd)
-	return phrase.List(odd).If(len(odd) == 1)
+	odd = prose.DistinctPhrases(odd)
+	return prose.List(odd).If(len(odd) == 1)
 }
 
 // againstTimeout compares the longest wait with the election timeout.
@@ -268,9 +270,9 @@ func (t *total) againstTimeout() phrase.Phrase {
 	if t.members[0].Cluster.Program == trouble.OtherProgram { // Its timeout is not known.
 		return phrase.Phrase{}
 	}
-	length := phrase.Duration(t.members[0].Cluster.Timeout)
-	byDefault := phrase.Say("the default election timeout of {duration}", phrase.Rounded(length))
-	timeout := phrase.Say("the election timeout of {duration}", phrase.Rounded(length)).If(t.finder.Timeout != 0).Or(byDefault)
+	length := logtime.Duration(t.members[0].Cluster.Timeout)
+	byDefault := phrase.Say("the default election timeout of {duration}", logtime.Rounded(length))
+	timeout := phrase.Say("the election timeout of {duration}", logtime.Rounded(length)).If(t.finder.Timeout != 0).Or(byDefault)
 	if t.worst.Took > length {
 		return phrase.Say(", which is more than {timeout}", timeout)
 	}
@@ -284,7 +286,7 @@ func (t *total) detail() phrase.Phrase {
 		pattern := regexp.MustCompile(string(d.Regexp))
 		for _, line := range lines {
 			if groups := pattern.FindSubmatch([]byte(line.Text)); groups != nil && d.Fits(line.Writer.Cluster.Program) {
-				return phrase.Sentence(d.Says, lists.Map(groups[1:], func(group []byte) any { return phrase.PlainName(group) })...)
+				return prose.Sentence(d.Says, lists.Map(groups[1:], func(group []byte) any { return prose.PlainName(group) })...)
 			}
 		}
 	}
@@ -298,9 +300,9 @@ func (t *total) failures() phrase.Phrase {
 	}
 	clearest := lists.Map(lists.GroupBy(lists.Filter(t.tallies, hasWords), t.other), func(ofMember []written) written { return ofMember[0] })
 	clauses := lists.Map(lists.GroupBy(clearest, func(w written) trouble.Failure { return w.Failure }), func(alike []written) phrase.Phrase {
-		return alike[0].Failure.Words().Of(len(alike), phrase.ListOfNames(lists.Distinct(lists.Map(alike, t.other))))
+		return alike[0].Failure.Words().Of(len(alike), prose.ListOfNames(lists.Distinct(lists.Map(alike, t.other))))
 	})
-	return phrase.Sentence("{clauses}.", phrase.Clauses("; ", "; ", clauses)).If(len(clauses) > 0)
+	return prose.Sentence("{clauses}.", phrase.Clauses("; ", "; ", clauses)).If(len(clauses) > 0)
 }
 
 // run is one process of a member. start is nil if it began before the log, and end if no line shows how it ended.
@@ -317,7 +319,7 @@ func runsOf(m *account.Member) []run {
 			now.end = e
 		}
 	}
-	if first := runs[0]; len(runs) > 1 && first.end == nil && runs[1].start.At-m.First < phrase.Second {
+	if first := runs[0]; len(runs) > 1 && first.end == nil && runs[1].start.At-m.First < logtime.Second {
 		return runs[1:] // The log begins with the start.
 	}
 	return runs
@@ -326,17 +328,17 @@ func runsOf(m *account.Member) []run {
 const (
 	// A member that starts loopStartsMin times, each within loopPauseMax of the last one, is in a loop. Kubernetes waits up to five minutes.
 	loopStartsMin = 3
-	loopPauseMax  = 15 * 60 * phrase.Second
+	loopPauseMax  = 15 * 60 * logtime.Second
 )
 
 // longestLoop returns the most runs in a row that began soon after each other, or nil if they are too few for a loop.
 func longestLoop(runs []run) (loop []run) {
 	var now []run
-	for _, r := range runs[phrase.OneIf(runs[0].start == nil):] {
+	for _, r := range runs[lists.OneIf(runs[0].start == nil):] {
 		if len(now) > 0 && r.start.At-now[len(now)-1].start.At > loopPauseMax {
 			now = nil
 		}
-		if now = append(now, r); len(now) >= max(len(loop), loopStartsMin) && r.start.At-now[0].start.At > phrase.Second {
+		if now = append(now, r); len(now) >= max(len(loop), loopStartsMin) && r.start.At-now[0].start.At > logtime.Second {
 			loop = now
 		}
 	}
@@ -355,9 +357,9 @@ func (f *finder) findRestarts(m *account.Member) {
 			return
 		}
 		first, last := lines[0], lines[len(lines)-1]
-		byHand := phrase.Sentence("The signal was an interrupt, which usually is Ctrl-C in a terminal.").If(strings.Contains(last.Text, "interrupt"))
+		byHand := prose.Sentence("The signal was an interrupt, which usually is Ctrl-C in a terminal.").If(strings.Contains(last.Text, "interrupt"))
 		f.add(Finding{
-			Kind: kind, Words: phrase.Paragraph(phrase.Sentence(says, m, f.Clock.Often(len(lines), first.At, last.At)), byHand),
+			Kind: kind, Words: phrase.Paragraph(prose.Sentence(says, m, f.Clock.Often(len(lines), first.At, last.At)), byHand),
 			Count: len(lines), First: first.At, Last: last.At, Evidence: m.Cluster.Evidence(first, last),
 			Brief: phrase.Say(brief, m), Rank: stopRank, Next: next, Cluster: m.Cluster,
 		})
@@ -396,7 +398,7 @@ func (f *finder) addLoop(m *account.Member, loop []run) {
 		}
 	}
 	ends := lists.Map(slices.Sorted(maps.Keys(counts)), func(how wording.Kind) phrase.Phrase {
-		return phrase.Say(endings[how], phrase.Times(counts[how]))
+		return phrase.Say(endings[how], prose.Times(counts[how]))
 	})
 	first, last := loop[0].start, loop[len(loop)-1].start
 	found := Finding{
@@ -409,7 +411,7 @@ func (f *finder) addLoop(m *account.Member, loop []run) {
 	if counts[wording.Signaled] >= max(counts[0], counts[wording.Crashed]+1) {
 		found.Next = m.Cluster.Program.AdviceFor(trouble.Stopped)
 	}
-	found.add(phrase.Sentence("{statement}: it started{often}.", found.Brief, f.Clock.Often(len(loop), first.At, last.At)),
-		phrase.Sentence("It {ends}.", phrase.Clauses(", ", " and ", ends)))
+	found.add(prose.Sentence("{statement}: it started{often}.", found.Brief, f.Clock.Often(len(loop), first.At, last.At)),
+		prose.Sentence("It {ends}.", phrase.Clauses(", ", " and ", ends)))
 	f.add(found)
 }

@@ -60,3 +60,11 @@ func Distinct[T cmp.Ordered](all []T) []T {
 	slices.Sort(all)
 	return slices.DeleteFunc(slices.Compact(all), func(one T) bool { return one == *new(T) })
 }
+
+// OneIf counts a condition.
+func OneIf(condition bool) int {
+	if condition {
+		return 1
+	}
+	return 0
+}

@@ -26,7 +26,8 @@ import (
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/finding"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/report"
 	"raftplay/internal/testing/skip"
 )
@@ -99,7 +100,7 @@ func (a *answer) paragraphOf(f finding.Finding) *paragraph {
 func (a *answer) check() (wrong, said []string) {
 	for _, f := range a.paragraphs {
 		p := a.paragraphOf(f)
-		untrue := p.firstUntrue(f.Words.Encode())
+		untrue := p.firstUntrue(prose.Encode(f.Words))
 		for words, holds := range premises {
 			isAboutOne := p.candidate != nil || p.former != nil
 			if untrue == "" && isAboutOne && strings.Contains(strings.Join(f.Advice, " "), words) && !holds(claim{paragraph: p}) {
@@ -114,8 +115,8 @@ func (a *answer) check() (wrong, said []string) {
 	for _, f := range a.findings {
 		wrong = append(wrong, a.checkFinding(f))
 	}
-	prose := filter(strings.Split(a.report, "\n"), func(line string) bool { return !strings.HasPrefix(line, "  ") })
-	if a.troubles == 1 && len(strings.Fields(strings.Join(prose, " "))) > wordsMax {
+	unquoted := filter(strings.Split(a.report, "\n"), func(line string) bool { return !strings.HasPrefix(line, "  ") })
+	if a.troubles == 1 && len(strings.Fields(strings.Join(unquoted, " "))) > wordsMax {
 		wrong = append(wrong, "more than 100 words for one trouble")
 	}
 	return lists.Distinct(wrong), said
@@ -189,7 +190,7 @@ func (a *answer) String() string {
 		if at == never {
 			return "the end"
 		}
-		return start.Add(phrase.Duration(at * a.program.slowness())).Format("15:04:05.000")
+		return start.Add(logtime.Duration(at * a.program.slowness())).Format("15:04:05.000")
 	}
 	for i, file := range a.files {
 		fmt.Fprintf(&text, "%s:\n%s", fileName(i), file)
@@ -224,7 +225,7 @@ func (a *answer) String() string {
 type share struct{ some, all int }
 
 func (s *share) add(counts, has bool) {
-	s.all, s.some = s.all+phrase.OneIf(counts), s.some+phrase.OneIf(counts && has)
+	s.all, s.some = s.all+lists.OneIf(counts), s.some+lists.OneIf(counts && has)
 }
 
 func (s share) String() string {
@@ -340,8 +341,8 @@ func TestFalsifiedStatementsAreCaught(t *testing.T) {
 		tried := 0
 		for _, a := range answers {
 			for _, f := range filter(a.paragraphs, func(f finding.Finding) bool { return f.Kind != "" && f.Kind != "leader_changes" }) {
-				for i := range templatesIn(f.Words.Encode()) {
-					words := f.Words.Encode()
+				for i := range templatesIn(prose.Encode(f.Words)) {
+					words := prose.Encode(f.Words)
 					if template := templatesIn(words)[i]; falsify(claim{template: template}) {
 						if tried++; a.paragraphOf(f).firstUntrue(words) == "" {
 							t.Errorf("%q passes with %s: %s", template.GetEnglish(), name, a.replay())

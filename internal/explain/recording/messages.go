@@ -8,7 +8,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
 	"raftplay/internal/explain/wording"
 )
 
@@ -138,7 +138,7 @@ func pair(first, second []*fact.Fact, fit func(a, b *fact.Fact) bool) map[*fact.
 	pairs := map[*fact.Fact]*fact.Fact{}
 	free := len(first) - 1
 	for _, b := range slices.Backward(second) {
-		slack := max(phrase.Second/20, phrase.Second*int64(phrase.OneIf(b.Coarse))) // by which it may seem older than its cause
+		slack := max(logtime.Second/20, logtime.Second*int64(lists.OneIf(b.Coarse))) // by which it may seem older than its cause
 		for free >= 0 && first[free].At > b.At+slack {
 			free--
 		}

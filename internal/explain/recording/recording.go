@@ -13,12 +13,14 @@ import (
 	etcdpb "raftplay/core/pb/etcdpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/phrase"
 	"raftplay/internal/explain/account"
 	"raftplay/internal/explain/cause"
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/finding"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/report"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
@@ -124,9 +126,9 @@ func (r *recorder) seqOf(i *item) uint64 {
 
 // configOf has the timeouts of the logs, or etcd's defaults.
 func configOf(l *account.Account, c *account.Cluster) *sessionpb.Config {
-	beat := cmp.Or(l.Beat.Microseconds(), phrase.Second/10)
+	beat := cmp.Or(l.Beat.Microseconds(), logtime.Second/10)
 	if c.Program == trouble.TiKV {
-		beat = phrase.Second
+		beat = logtime.Second
 	}
 	return &sessionpb.Config{Stores: uint32(len(c.Members)), Raft: &sessionpb.RaftOptions{
 		BaseTickMicros: beat, HeartbeatTicks: 1, ElectionTicksMin: uint32(max(c.Timeout/beat, 2)), PreVote: c.PreVote, CheckQuorum: true,
@@ -174,10 +176,10 @@ func (r *recorder) cutLinks() {
 }
 
 // explain returns an encoded explanation. seq is the number of the event that has it.
-func (r *recorder) explain(c *cause.Change, clock phrase.Clock, seq uint64) []byte {
+func (r *recorder) explain(c *cause.Change, clock logtime.Clock, seq uint64) []byte {
 	x := &etcdpb.LeaderChange{WithoutLeaderMicros: max(c.WithoutLeader.Microseconds(), 0)}
 	headline := finding.Headline(c)
-	x.Phrase, x.Headline, x.HeadlineText = finding.Describe(c, clock).Encode(), headline.Encode(), headline.String()
+	x.Phrase, x.Headline, x.HeadlineText = prose.Encode(finding.Describe(c, clock)), prose.Encode(headline), headline.String()
 	if c.Old != nil {
 		x.FromStore = r.stores[c.Old.Leader]
 	}
@@ -273,7 +275,7 @@ func (r *recorder) merge(seq uint64) (events []*sessionpb.Event) {
 
 // precedes prefers an item that does not wait for another one, and then the earlier one.
 func (i *item) precedes(other *item) bool {
-	waits := func(i *item) int { return phrase.OneIf(i.after != nil && !i.after.placed) }
+	waits := func(i *item) int { return lists.OneIf(i.after != nil && !i.after.placed) }
 	return cmp.Or(waits(i)-waits(other), cmp.Compare(i.at, other.at)) < 0
 }
 
@@ -329,7 +331,7 @@ func Recordings(l *account.Account, changes []*cause.Change) []*sessionpb.Record
 	}
 	notes := report.Notes(l, findings)
 	answer := &etcdpb.Answer{Names: privateNames(l), Times: l.Clock.Times()}
-	answer.Notes, answer.NotePhrases = lists.Map(notes, phrase.Phrase.String), lists.Map(notes, phrase.Phrase.Encode)
+	answer.Notes, answer.NotePhrases = lists.Map(notes, phrase.Phrase.String), lists.Map(notes, prose.Encode)
 	clusters, byCluster := recordedClusters(l, findings, changes), cause.ChangesByCluster(changes)
 	var recordings []*sessionpb.Recording
 	recorders := map[*account.Cluster]*recorder{}
@@ -348,7 +350,7 @@ func Recordings(l *account.Account, changes []*cause.Change) []*sessionpb.Record
 	for i, recording := range recordings {
 		if answer.Recording = uint32(i); i < len(clusters) {
 			title := titleOf(clusters[i])
-			answer.Title, answer.TitlePhrase, answer.Region = title.String(), title.Encode(), clusters[i].Region
+			answer.Title, answer.TitlePhrase, answer.Region = title.String(), prose.Encode(title), clusters[i].Region
 		}
 		recording.Notes, recording.Answer = answer.GetNotes(), marshal(answer)
 	}
@@ -372,12 +374,12 @@ func titleOf(c *account.Cluster) phrase.Phrase {
 	if c.Region != 0 {
 		return account.RegionCalled(c.Region)
 	}
-	return phrase.Joined(etcdpb.ListKind_LIST_KIND_SERIES, ", ", ", ", lists.Map(c.ByName, (*account.Member).Phrase))
+	return phrase.Joined(phrase.ListInSeries, ", ", ", ", lists.Map(c.ByName, (*account.Member).Phrase))
 }
 
 // encodeFinding links a finding to the events of its recording. r is empty if there is none.
-func (r *recorder) encodeFinding(f finding.Finding, clock phrase.Clock, position int) *etcdpb.Finding {
-	encoded := &etcdpb.Finding{Kind: f.Kind, Text: f.Text, Phrase: f.Words.Encode(), Advice: f.Advice, Recording: uint32(position)}
+func (r *recorder) encodeFinding(f finding.Finding, clock logtime.Clock, position int) *etcdpb.Finding {
+	encoded := &etcdpb.Finding{Kind: f.Kind, Text: f.Text, Phrase: prose.Encode(f.Words), Advice: f.Advice, Recording: uint32(position)}
 	for _, e := range f.Evidence {
 		line := e.Encode()
 		line.Time, line.Seq = e.Time(clock), r.seqOf(r.shown[e.Fact])
@@ -400,7 +402,7 @@ func privateNames(l *account.Account) []string {
 	}
 	for _, f := range l.All {
 		if f.IsLog() || f.IsHashicorp {
-			names = append(names, phrase.PlainName([]byte(f.Name)))
+			names = append(names, prose.PlainName([]byte(f.Name)))
 		}
 	}
 	return lists.Distinct(names)

@@ -12,13 +12,13 @@ import (
 	"raftplay/internal/explain/account"
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
 )
 
 // settledMicros is the time in which the members of a new cluster start and learn of each other.
-const settledMicros = 5 * phrase.Second
+const settledMicros = 5 * logtime.Second
 
 // state is what logs show of a member. Vote and leader are IDs of stores.
 type state struct {
@@ -60,7 +60,7 @@ func (r *recorder) replay(m *account.Member) *sessionpb.StoreState {
 	}
 	if i := slices.IndexFunc(m.States, func(s account.State) bool { return s.Term != 0 }); i >= 0 && !p.missing && p.now.leader == 0 {
 		if p.now.term = account.TermBefore(m.Facts[i]); m.Facts[i].Is(wording.Requested, wording.Answered) { // It begins in a campaign.
-			p.now.role = [...]sessionpb.Role{sessionpb.Role_ROLE_CANDIDATE, sessionpb.Role_ROLE_PRE_CANDIDATE}[phrase.OneIf(m.Facts[i].PreVote)]
+			p.now.role = [...]sessionpb.Role{sessionpb.Role_ROLE_CANDIDATE, sessionpb.Role_ROLE_PRE_CANDIDATE}[lists.OneIf(m.Facts[i].PreVote)]
 		}
 	}
 	// A log may begin with the start of a process, up to the line in which that has read its data.
@@ -89,7 +89,7 @@ func (r *recorder) replay(m *account.Member) *sessionpb.StoreState {
 		p.bridge(r.start, m.First, "its log begins")
 	}
 	begin := func(e *fact.Fact) int64 { // A gap is dated by its end.
-		return e.At - e.Took.Microseconds()*int64(phrase.OneIf(e.Is(wording.Missing)))
+		return e.At - e.Took.Microseconds()*int64(lists.OneIf(e.Is(wording.Missing)))
 	}
 	rest = slices.SortedStableFunc(slices.Values(rest), func(a, b *fact.Fact) int { return cmp.Compare(begin(a), begin(b)) })
 	for i, line := range rest {
@@ -126,7 +126,7 @@ func (p *logPlayer) gone(from, to int64) *fact.Fact {
 
 // staysGone reports whether connections to the member have ended with its log, and have not come back.
 func (p *logPlayer) staysGone() bool {
-	gone := p.gone(p.member.Last-phrase.Second, p.Last())
+	gone := p.gone(p.member.Last-logtime.Second, p.Last())
 	return gone != nil && lists.Find(fact.Since(p.Facts, gone.At), p.showsBack) == nil
 }
 
@@ -260,12 +260,12 @@ func (r *recorder) leaderFoundIn(line *fact.Fact) uint64 {
 func (p *logPlayer) quote(line *fact.Fact) {
 	switch line.Kind {
 	case wording.Transferring:
-		if p.transfer == nil || line.At-p.transfer.at > phrase.Second {
+		if p.transfer == nil || line.At-p.transfer.at > logtime.Second {
 			p.transfer = p.add(line.At, &sessionpb.Event{Body: &sessionpb.Event_TransferStarted{
 				TransferStarted: &sessionpb.TransferStarted{RegionId: p.regionID(), ToStore: p.stores[line.Peer], ToPeer: p.stores[line.Peer]}}})
 		}
 	case wording.Disconnected:
-		if last := p.disconnects[line.Peer]; last != nil && line.At-last.at < phrase.Second {
+		if last := p.disconnects[line.Peer]; last != nil && line.At-last.at < logtime.Second {
 			p.shown[line] = last
 		} else if line.Failure != trouble.LocalStop {
 			p.disconnects[line.Peer] = p.log(line)
@@ -294,7 +294,7 @@ func (p *logPlayer) end(from, to int64) {
 		from = min(from, last.at)
 	}
 	at := to
-	if gone := p.gone(from-phrase.Second/20, to+phrase.Second); gone != nil {
+	if gone := p.gone(from-logtime.Second/20, to+logtime.Second); gone != nil {
 		at = min(gone.At, to)
 	}
 	p.report(at)

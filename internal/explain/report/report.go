@@ -9,11 +9,13 @@ import (
 	"strings"
 	"time"
 
+	"raftplay/core/phrase"
 	"raftplay/internal/explain/account"
 	"raftplay/internal/explain/fact"
 	"raftplay/internal/explain/finding"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/logtime"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 )
 
@@ -38,8 +40,8 @@ func WriteFindings(l *account.Account, out io.Writer, findings []finding.Finding
 }
 
 // evidenceTable returns an empty line and a row for each line of evidence, if there is any.
-func evidenceTable(clock phrase.Clock, evidence []account.Evidence) (table string) {
-	places := lists.Map(evidence, func(e account.Evidence) string { return fmt.Sprintf("%s:%d", phrase.Printable(e.File), e.Line) })
+func evidenceTable(clock logtime.Clock, evidence []account.Evidence) (table string) {
+	places := lists.Map(evidence, func(e account.Evidence) string { return fmt.Sprintf("%s:%d", prose.Printable(e.File), e.Line) })
 	times := lists.Map(evidence, func(e account.Evidence) string { return e.Time(clock) })
 	width := func(column []string) int {
 		return slices.Max(lists.Map(column, func(cell string) int { return len(cell) }))
@@ -56,21 +58,21 @@ func Notes(l *account.Account, findings []finding.Finding) []phrase.Phrase {
 	var notes []phrase.Phrase
 	clusters := slices.DeleteFunc(slices.Clone(l.Clusters), func(c *account.Cluster) bool { return c.Program == trouble.TiKV })
 	if n := l.DistinctClusters(); n > 1 {
-		notes = append(notes, phrase.Sentence("The logs are from {clusters} clusters. Each is explained on its own.", n))
+		notes = append(notes, prose.Sentence("The logs are from {clusters} clusters. Each is explained on its own.", n))
 	}
 	for _, c := range clusters[:min(len(clusters), clustersNotedMax)] {
 		for _, m := range c.ByName {
 			notes = append(notes, memberNotes(l, m)...)
 		}
 		if c.MayBeSeveralGroups() && slices.ContainsFunc(c.ByName, func(m *account.Member) bool { return len(m.Gaps) > 0 }) {
-			notes = append(notes, phrase.Sentence("Lines of several raft groups look like that, too. This answer only holds if they are from one."))
+			notes = append(notes, prose.Sentence("Lines of several raft groups look like that, too. This answer only holds if they are from one."))
 		}
 	}
 	if first := lists.At(findings, 0); first.IsUndecided || len(findings) == 0 {
 		notes = append(notes, collectingNote(l, first.Cluster))
 	}
 	if slices.ContainsFunc(findings, finding.Finding.IsSummary) {
-		notes = append(notes, phrase.Sentence("`raftplay explain --all` lists all changes one by one."))
+		notes = append(notes, prose.Sentence("`raftplay explain --all` lists all changes one by one."))
 	}
 	return slices.DeleteFunc(append(notes, readingNotes(l)...), phrase.Phrase.IsEmpty)
 }
@@ -85,31 +87,31 @@ func collectingNote(l *account.Account, c *account.Cluster) phrase.Phrase {
 	}
 	c = cmp.Or(c, &account.Cluster{})
 	missing := lists.Map(lists.Filter(c.ByName, func(m *account.Member) bool { return !m.HasLog() && !m.Anonymous }), (*account.Member).Phrase)
-	whose, where := phrase.List(missing).If(len(missing) <= 2).Or(phrase.Say("the others")), phrase.Say(c.Program.Collecting())
+	whose, where := prose.List(missing).If(len(missing) <= 2).Or(phrase.Say("the others")), phrase.Say(c.Program.Collecting())
 	if !slices.ContainsFunc(l.Sources, func(s *fact.Source) bool { return s.Info }) { // Elections are logged at that level.
-		return phrase.Sentence("These lines do not show who leads. Complete logs would{where}.", where)
+		return prose.Sentence("These lines do not show who leads. Complete logs would{where}.", where)
 	} else if len(missing) == 0 {
-		return phrase.Sentence("Complete logs would say more{where}.", where)
+		return prose.Sentence("Complete logs would say more{where}.", where)
 	}
 	return phrase.Plural{"Add the log of {members}{where}.", "Add the logs of {members}{where}."}.Of(len(missing), whose, where)
 }
 
 // memberNotes say what is wrong with the log of a member.
 func memberNotes(l *account.Account, m *account.Member) (notes []phrase.Phrase) {
-	if by := phrase.Span(phrase.Duration(m.Shift).Abs().Round(time.Second / 10).Microseconds()); m.Shift > 0 {
-		notes = append(notes, phrase.Sentence("The clock of {member} was about {duration} behind. Its times are corrected here.", m, by))
+	if by := logtime.Span(logtime.Duration(m.Shift).Abs().Round(time.Second / 10).Microseconds()); m.Shift > 0 {
+		notes = append(notes, prose.Sentence("The clock of {member} was about {duration} behind. Its times are corrected here.", m, by))
 	} else if m.Shift < 0 {
-		notes = append(notes, phrase.Sentence("The clock of {member} was about {duration} ahead. Its times are corrected here.", m, by))
+		notes = append(notes, prose.Sentence("The clock of {member} was about {duration} ahead. Its times are corrected here.", m, by))
 	}
 	for i, gap := range m.Gaps {
 		if i == gapsShown {
-			return append(notes, phrase.Sentence("More lines of {member} are missing. Has its log been filtered?", m))
+			return append(notes, prose.Sentence("More lines of {member} are missing. Has its log been filtered?", m))
 		}
 		from, to := l.Clock.Time(gap.Began()), l.Clock.Time(gap.At)
 		when := phrase.Say(", probably at {time}", to).If(from.String() == to.String()).
 			Or(phrase.Say(", probably between {first} and {last}", from, to))
-		notes = append(notes, phrase.Sentence("Lines are missing from the log of {member}{when}: meanwhile, {proof}.",
-			m, when.If(!from.IsEmpty()), phrase.ByFormat(gap.Text)))
+		notes = append(notes, prose.Sentence("Lines are missing from the log of {member}{when}: meanwhile, {proof}.",
+			m, when.If(!from.IsEmpty()), prose.ByFormat(gap.Text)))
 	}
 	return notes
 }
@@ -118,14 +120,14 @@ func memberNotes(l *account.Account, m *account.Member) (notes []phrase.Phrase) 
 func readingNotes(l *account.Account) (notes []phrase.Phrase) {
 	for _, store := range l.Stores {
 		if slices.ContainsFunc(store.Tallies, func(t *fact.Tally) bool { return t.Trouble == trouble.DroppedLines }) {
-			notes = append(notes, phrase.Sentence("The logger of {store} has dropped lines, so elections may be missing.", store))
+			notes = append(notes, prose.Sentence("The logger of {store} has dropped lines, so elections may be missing.", store))
 		}
 	}
 	all, n := l.Lines()
 	return append(notes,
 		phrase.Plural{"{some} of {all} lines was not understood.", "{some} of {all} lines were not understood."}.Of(n, n, all).If(n > 0),
-		phrase.Plural{"One line was longer than the limit of 1 MiB, and only read in part.",
-			"{count} lines were longer than the limit of 1 MiB, and only read in part."}.Of(l.Overlong).AsSentence().If(l.Overlong > 0),
-		phrase.Sentence("Times are in UTC.").If(slices.ContainsFunc(l.Sources, func(s *fact.Source) bool { return s.HasZoneOffset })),
-		phrase.Sentence("{clauses}.", phrase.ByFormat(l.Unsupported())).If(l.Unsupported() != ""))
+		prose.AsSentence(phrase.Plural{"One line was longer than the limit of 1 MiB, and only read in part.",
+			"{count} lines were longer than the limit of 1 MiB, and only read in part."}.Of(l.Overlong)).If(l.Overlong > 0),
+		prose.Sentence("Times are in UTC.").If(slices.ContainsFunc(l.Sources, func(s *fact.Source) bool { return s.HasZoneOffset })),
+		prose.Sentence("{clauses}.", prose.ByFormat(l.Unsupported())).If(l.Unsupported() != ""))
 }

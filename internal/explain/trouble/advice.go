@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"raftplay/internal/explain/phrase"
+	"raftplay/core/phrase"
 )
 
 // Program is who has written a log. It decides the wordings, the rules and the advice.

@@ -1,6 +1,6 @@
 package trouble
 
-import "raftplay/internal/explain/phrase"
+import "raftplay/core/phrase"
 
 func slowDiskGuide() Guide {
 	return Guide{general: "Look with `iostat -x 1` at the disk's latency, and at what else writes to it.", etcdPage: faqPage, tikvPage: troublesPage,

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"raftplay/core/phrase"
 	"raftplay/internal/explain/lists"
-	"raftplay/internal/explain/phrase"
 )
 
 // Trouble is something other than an election that lines show.

@@ -9,7 +9,7 @@ import (
 
 	"raftplay/internal/explain/lists"
 	"raftplay/internal/explain/logline"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 )
 
@@ -308,7 +308,7 @@ func number(text []byte, isHex bool) (value uint64) {
 	if text = text[:digits(text, isHex)]; isHex && len(text) > idDigitsMax {
 		return 0
 	}
-	base := [...]uint64{10, 16}[phrase.OneIf(isHex)]
+	base := [...]uint64{10, 16}[lists.OneIf(isHex)]
 	for _, c := range text {
 		value = base*value + uint64(c&15+9*(c>>6))
 	}
@@ -345,7 +345,7 @@ func (m *Match) Duration(s Slot) time.Duration {
 	}
 	text := string(m.Values[s])
 	if isDigit(text[len(text)-1]) {
-		text += [...]string{"s", "ms"}[phrase.OneIf(m.IsRust)]
+		text += [...]string{"s", "ms"}[lists.OneIf(m.IsRust)]
 	}
 	d, _ := time.ParseDuration(text)
 	return d.Abs()
@@ -353,7 +353,7 @@ func (m *Match) Duration(s Slot) time.Duration {
 
 // Quote returns the line as evidence: its sentence, and the fields that its wording uses.
 func (m *Match) Quote() string {
-	text := append(make([]byte, 0, 160), m.sentence[:min(len(m.sentence), phrase.TextBytesMax+1)]...)
+	text := append(make([]byte, 0, 160), m.sentence[:min(len(m.sentence), prose.TextBytesMax+1)]...)
 	for i, p := range m.wording.fields {
 		if int(m.fieldOf[p.slot]) != i+1 || p.slot == Member || p.slot == Region {
 			continue
@@ -361,11 +361,11 @@ func (m *Match) Quote() string {
 			p.text = "error"
 		}
 		if value := m.Values[p.slot]; len(value) > 0 && (p.slot < List || m.Kind == Requested) {
-			text = append(append(append(append(text, ' '), p.text...), '='), value[:min(len(value), phrase.TextBytesMax)]...)
+			text = append(append(append(append(text, ' '), p.text...), '='), value[:min(len(value), prose.TextBytesMax)]...)
 		}
 	}
-	if len(text) <= phrase.TextBytesMax && logline.IsPlain(text) {
+	if len(text) <= prose.TextBytesMax && logline.IsPlain(text) {
 		return string(text)
 	}
-	return phrase.Shortened(phrase.Printable(string(text)), phrase.TextBytesMax)
+	return prose.Shortened(prose.Printable(string(text)), prose.TextBytesMax)
 }

@@ -8,7 +8,7 @@ import (
 
 	"raftplay/internal/explain/lists"
 	"raftplay/internal/explain/logline"
-	"raftplay/internal/explain/phrase"
+	"raftplay/internal/explain/prose"
 	"raftplay/internal/explain/trouble"
 )
 
@@ -148,7 +148,7 @@ func hasK3sUnit(line *logline.Line) bool {
 func groupOf(line *logline.Line) string {
 	for _, sign := range [...][2]string{{" channel=", ""}, {`"channel":"`, ""}, {"[group ", "r"}, {" range=", "r"}, {",r", "r"}} {
 		if name := between(line.Text, sign[0], " \"]/`"); len(name) > 0 && (sign[1] == "" || isDigit(name[0])) {
-			return sign[1] + phrase.PlainName(name)
+			return sign[1] + prose.PlainName(name)
 		}
 	}
 	if line.Format == logline.Glog && logline.Contains(line.Origin, "zero") {

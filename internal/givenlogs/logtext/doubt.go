@@ -4,12 +4,13 @@ import (
 	"slices"
 
 	"raftplay/core/givenlogs"
+	"raftplay/core/phrase"
 )
 
 // doubt is a place at which a text can be read in several ways. The text is read once for each.
 type doubt struct {
 	cause    *ParseError
-	meanings []givenlogs.Sentence
+	meanings []phrase.Phrase
 	// isTolerated means that a stored lesson may have such a text; see ParseError.IsInStoredLessons.
 	isTolerated bool
 }
@@ -20,7 +21,7 @@ type reader struct {
 	answers []int
 	doubts  []doubt
 	// taken has what those answers mean at each place that they apply to.
-	taken []givenlogs.Sentence
+	taken []phrase.Phrase
 	// mentioned has the names in the sentences that were ignored.
 	mentioned []string
 	Reading
@@ -37,7 +38,7 @@ func (r *reader) ask(d doubt) int {
 		r.answers = append(r.answers, 0)
 	}
 	meaning := d.meanings[r.answers[at]]
-	if !slices.ContainsFunc(r.taken, func(other givenlogs.Sentence) bool { return other.String() == meaning.String() }) {
+	if !slices.ContainsFunc(r.taken, func(other phrase.Phrase) bool { return other.String() == meaning.String() }) {
 		r.taken = append(r.taken, meaning)
 	}
 	return r.answers[at]
@@ -47,12 +48,12 @@ func (r *reader) ask(d doubt) int {
 const tolerated, refused = true, false
 
 // takesSecond reports whether to take the second of two meanings.
-func (r *reader) takesSecond(cause *ParseError, meanings []givenlogs.Sentence, isTolerated bool) bool {
+func (r *reader) takesSecond(cause *ParseError, meanings []phrase.Phrase, isTolerated bool) bool {
 	return r.ask(doubt{cause, meanings, isTolerated}) == 1
 }
 
-func (r *reader) note(template givenlogs.Template, given values) {
-	r.Notes = append(r.Notes, givenlogs.Say(template, given))
+func (r *reader) note(template phrase.Template, given values) {
+	r.Notes = append(r.Notes, phrase.Fill(template, given))
 }
 
 func (r *reader) ignore(parts ...Part) { r.Ignored = append(r.Ignored, parts...) }
@@ -119,6 +120,6 @@ func (r *reader) choice() Choice {
 }
 
 // either returns the meanings of a doubt that has two.
-func either(first, second givenlogs.Template, given values) []givenlogs.Sentence {
-	return []givenlogs.Sentence{givenlogs.Say(first, given), givenlogs.Say(second, given)}
+func either(first, second phrase.Template, given values) []phrase.Phrase {
+	return []phrase.Phrase{phrase.Fill(first, given), phrase.Fill(second, given)}
 }

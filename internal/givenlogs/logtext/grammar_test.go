@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"raftplay/core/givenlogs"
+	"raftplay/core/phrase"
 	"raftplay/internal/givenlogs/logtext"
 )
 
@@ -277,7 +278,7 @@ func TestNotesSayHowPartsWereTaken(t *testing.T) {
 		"S1 (slow): 1\nS2: 1 <- hm":                   `Ignored: "(slow)" and "hm".`,
 	} {
 		reading, err := logtext.Read(text)
-		if got := givenlogs.Paragraph(reading.Remarks()); err != nil || !strings.Contains(got, want) {
+		if got := phrase.Paragraph(reading.Remarks()...).String(); err != nil || !strings.Contains(got, want) {
 			t.Errorf("%q: %s, %v", text, got, err)
 		}
 	}
@@ -291,7 +292,7 @@ func TestNumbersThatAreKnownToBeTermsAreNotDoubted(t *testing.T) {
 		"S1 (term 2): (1, 1) (2, 2) (3, 3)",
 	} {
 		reading, err := logtext.Read(text)
-		if remarks := givenlogs.Paragraph(reading.Remarks()); err != nil || strings.Contains(remarks, "count up") {
+		if remarks := phrase.Paragraph(reading.Remarks()...).String(); err != nil || strings.Contains(remarks, "count up") {
 			t.Errorf("%q: %s, error %v", text, remarks, err)
 		}
 	}
@@ -304,7 +305,7 @@ func TestAChoiceNamesEachRowThatItChanges(t *testing.T) {
 		t.Fatalf("error %v", err)
 	}
 	const want = `"majority: 2" is no server. "score: 3" is no server.`
-	if got := givenlogs.Paragraph(doubt.Choices[1].Meaning); got != want {
+	if got := phrase.Paragraph(doubt.Choices[1].Meaning...).String(); got != want {
 		t.Errorf("got %s", got)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"raftplay/core/givenlogs"
+	"raftplay/core/phrase"
 )
 
 // layout says which field of each entry is its term, and which its index. The others are its command.
@@ -128,17 +129,17 @@ func lastLike(all []entry, example entry) entry {
 	return example
 }
 
-func (l layout) describe(e entry) givenlogs.Sentence {
+func (l layout) describe(e entry) phrase.Phrase {
 	index, hasIndex := l.indexOf(e)
 	v := values{"entry": quote(e.source.String()), "term": l.termOf(e), "index": index, "command": quote(l.commandOf(e))}
 	switch {
 	case l.countsInTerm:
 		v["count"] = e.fields[l.index].value
-		return givenlogs.Say("{entry} is number {count} among the entries of term {term}.", v)
+		return phrase.Fill("{entry} is number {count} among the entries of term {term}.", v)
 	case hasIndex:
-		return givenlogs.Say("{entry} is the entry at index {index}, with term {term}.", v)
+		return phrase.Fill("{entry} is the entry at index {index}, with term {term}.", v)
 	}
-	return givenlogs.Say("{entry} is an entry of term {term}, with the command {command}.", v)
+	return phrase.Fill("{entry} is an entry of term {term}, with the command {command}.", v)
 }
 
 // dropZeroDecimals reads the "3.0" of a spreadsheet as 3.

@@ -28,6 +28,7 @@ import (
 	"strings"
 
 	"raftplay/core/givenlogs"
+	"raftplay/core/phrase"
 )
 
 // TextBytesMax is enough for the largest logs, also with a short command in each entry.
@@ -37,7 +38,7 @@ const TextBytesMax = 64 << 10
 type Reading struct {
 	Servers []givenlogs.Server
 	// Notes say how parts were taken that do not explain themselves.
-	Notes []givenlogs.Sentence
+	Notes []phrase.Phrase
 	// Ignored has the parts that count for nothing, in the order of their lines.
 	Ignored []Part
 }
@@ -53,7 +54,7 @@ type ParseError struct {
 	// Line counts from 1. It is 0 if the cause is the whole text.
 	Line int
 	// Cause begins in lower case, and has no full stop.
-	Cause givenlogs.Sentence
+	Cause phrase.Phrase
 	// Choices are what the text may mean.
 	Choices []Choice
 	// IsInStoredLessons reports whether a stored lesson may have this text, and then means the first
@@ -64,7 +65,7 @@ type ParseError struct {
 // Choice is one meaning of an ambiguous text.
 type Choice struct {
 	// Meaning sets it apart from the others.
-	Meaning []givenlogs.Sentence
+	Meaning []phrase.Phrase
 	Servers []givenlogs.Server
 	Ignored []Part
 }
@@ -77,10 +78,10 @@ func (e *ParseError) Error() string {
 	return fmt.Sprintf("line %d: %s", e.Line, e.Cause)
 }
 
-type values = givenlogs.Values
+type values = phrase.Values
 
-func fail(line int, cause givenlogs.Template, given values) *ParseError {
-	return &ParseError{Line: line, Cause: givenlogs.Say(cause, given)}
+func fail(line int, cause phrase.Template, given values) *ParseError {
+	return &ParseError{Line: line, Cause: phrase.Fill(cause, given)}
 }
 
 // Parse returns only the servers that Read finds. An error is a *ParseError.
@@ -121,7 +122,7 @@ func noLogs() *ParseError {
 const ignoredShownMax = 10
 
 // Remarks returns the notes, and a sentence that names what was ignored.
-func (r Reading) Remarks() []givenlogs.Sentence {
+func (r Reading) Remarks() []phrase.Phrase {
 	var texts []string
 	for _, part := range r.Ignored {
 		if text := quote(part.Text); !slices.Contains(texts, text) {
@@ -132,9 +133,9 @@ func (r Reading) Remarks() []givenlogs.Sentence {
 	switch more := len(texts) - ignoredShownMax; {
 	case more > 1:
 		v := values{"parts": texts[:ignoredShownMax], "count": more}
-		remarks = append(remarks, givenlogs.Say("Ignored: {parts}, as well as {count} more parts.", v))
+		remarks = append(remarks, phrase.Fill("Ignored: {parts}, as well as {count} more parts.", v))
 	case len(texts) > 0:
-		remarks = append(remarks, givenlogs.Say("Ignored: {parts}.", values{"parts": texts}))
+		remarks = append(remarks, phrase.Fill("Ignored: {parts}.", values{"parts": texts}))
 	}
 	return remarks
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"raftplay/core/givenlogs"
+	"raftplay/core/phrase"
 	"raftplay/core/random"
 	"raftplay/internal/givenlogs/logtext"
 )
@@ -219,7 +220,7 @@ func FuzzWhatIsReadCanBeAnalyzed(f *testing.F) {
 		if a.Possibility != givenlogs.Possible && len(a.Reason) == 0 {
 			t.Errorf("%q has no reason", text)
 		}
-		if shown := written(reading.Servers) + givenlogs.Paragraph(reading.Remarks()); !givenlogs.CanBeShown(shown) {
+		if shown := written(reading.Servers) + phrase.Paragraph(reading.Remarks()...).String(); !givenlogs.CanBeShown(shown) {
 			t.Errorf("%q is read as %q", text, shown)
 		}
 	})

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"raftplay/core/givenlogs"
+	"raftplay/core/phrase"
 )
 
 // makeServers gives each name its log and its marks.
@@ -67,7 +68,7 @@ func tooManyServers(line int) *ParseError {
 }
 
 // onlyNumber returns the value that some numbers agree on, or 0 if there is none.
-func onlyNumber(numbers tokens, conflict givenlogs.Template) (uint64, *ParseError) {
+func onlyNumber(numbers tokens, conflict phrase.Template) (uint64, *ParseError) {
 	for _, other := range numbers {
 		if other.value() != numbers[0].value() {
 			return 0, fail(other.line, conflict, values{"first": numbers[0].value(), "second": other.value()})

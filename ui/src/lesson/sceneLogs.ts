@@ -1,8 +1,9 @@
 /** Starts a scene with the logs in its ```logs block. */
 import { t } from "../i18n";
 import { joinSentences, toSentence } from "../model/words/format";
-import { refuseStart, wordSentence, wordSentences, type Analysis, type Problem } from "../model/givenLogs/analysis";
+import { refuseStart, wordSentences, type Analysis, type Problem } from "../model/givenLogs/analysis";
 import { withGivenLogs } from "../model/givenLogs/givenConfig";
+import { wordSentence } from "../model/words/phrase";
 import type { Config } from "../pb/sessionpb/v1/run_pb";
 import { loadAnalyzer } from "../source/givenLogs/analyzer";
 import { loadAdvice } from "../source/staticSite";

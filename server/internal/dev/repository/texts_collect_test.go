@@ -51,13 +51,13 @@ type source struct {
 	appended bool
 }
 
-// stageImporter has the packages of internal/explain and core/givenlogs, whose types show which texts are templates. Other imports fail.
+// stageImporter has core/phrase and the packages that make phrases, whose types show which texts are templates. Other imports fail.
 type stageImporter map[string]*types.Package
 
 var stages = stageImporter{}
 
 func (known stageImporter) Import(path string) (*types.Package, error) {
-	if !strings.HasPrefix(path, "raftplay/internal/explain/") && path != "raftplay/core/givenlogs" {
+	if !strings.HasPrefix(path, "raftplay/internal/explain/") && path != "raftplay/core/phrase" && path != "raftplay/core/givenlogs" {
 		return nil, errors.ErrUnsupported
 	}
 	if known[path] == nil {
@@ -298,11 +298,11 @@ func product(beginnings, ends []string) (texts []string) {
 type found struct {
 	expression ast.Expr
 	texts      []string
-	// isTemplate: it is a template of internal/explain, which has its own placeholders. texts has its plural forms.
+	// isTemplate: it is a phrase.Template, which has its own placeholders. texts has its plural forms.
 	isTemplate bool
 }
 
-// templateOf returns the forms of a template of internal/explain, or nil if an expression is none.
+// templateOf returns the forms of a phrase.Template or a phrase.Plural, or nil if an expression is none.
 func (c *collector) templateOf(e ast.Expr) (forms []string) {
 	parts := []ast.Expr{e}
 	if literal, ok := e.(*ast.CompositeLit); ok && isNamed(c.info.TypeOf(e), "Plural") {

@@ -12,6 +12,7 @@ import (
 	"raftplay/core/check"
 	"raftplay/core/givenlogs"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/phrase"
 	"raftplay/core/sim"
 	"raftplay/server/raftplay/internal/cli"
 )
@@ -25,7 +26,7 @@ func NewPlayer(p *cli.Program, run *sessionpb.Run, observers ...sim.Observer) (*
 		return nil, cli.Usage(err)
 	}
 	if given := givenlogs.Explain(sim.GivenServers(run.GetConfig())); given.Possibility == givenlogs.Impossible {
-		return nil, cli.Usagef("the run's given logs cannot arise: %s", givenlogs.Paragraph(given.Reason))
+		return nil, cli.Usagef("the run's given logs cannot arise: %s", phrase.Paragraph(given.Reason...).String())
 	}
 	if m := player.Migration; m != nil {
 		p.Warnf("this run was made in revision %d of the simulation, and may go differently in this raftplay, which plays revision %d",

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftplay/core/givenlogs"
+	"raftplay/core/phrase"
 	"raftplay/internal/files/input"
 	"raftplay/internal/givenlogs/logtext"
 	"raftplay/internal/text/usertext"
@@ -75,7 +76,7 @@ func readLogs(name string, stdin io.Reader) (logtext.Reading, error) {
 func listChoices(problem *logtext.ParseError) string {
 	var choices []string
 	for _, choice := range problem.Choices {
-		meaning := strings.TrimSuffix(strings.ReplaceAll(givenlogs.Paragraph(choice.Meaning), ". ", "; "), ".")
+		meaning := strings.TrimSuffix(strings.ReplaceAll(phrase.Paragraph(choice.Meaning...).String(), ". ", "; "), ".")
 		choices = append(choices, fmt.Sprintf("`%s` (%s)", inOneLine(choice.Servers), meaning))
 	}
 	if len(choices) == 0 {
@@ -135,7 +136,7 @@ type entrySummary struct {
 
 func (r report) summary() analysisSummary {
 	s := analysisSummary{
-		Reason:    givenlogs.Paragraph(r.Reason),
+		Reason:    phrase.Paragraph(r.Reason...).String(),
 		History:   []string{},
 		Unknown:   r.unknown(),
 		Electable: r.electable(),
@@ -148,7 +149,7 @@ func (r report) summary() analysisSummary {
 		s.Possible = new(r.Possibility == givenlogs.Possible)
 	}
 	for _, step := range r.History {
-		s.History = append(s.History, givenlogs.Paragraph(step.Text))
+		s.History = append(s.History, phrase.Paragraph(step.Text...).String())
 	}
 	for _, e := range r.Entries {
 		s.Entries = append(s.Entries, entrySummary{Index: r.indexAt(e.Index), Term: e.Term, Fate: e.Fate})
@@ -158,7 +159,7 @@ func (r report) summary() analysisSummary {
 
 func (r report) summarizeReading() readingSummary {
 	s := readingSummary{
-		Read:       givenlogs.Paragraph(slices.Concat(r.Summary, r.reading.Remarks())),
+		Read:       phrase.Paragraph(slices.Concat(r.Summary, r.reading.Remarks())...).String(),
 		Warnings:   []string{}, // Scripts may read it, although nothing is left to warn of.
 		Ignored:    []partSummary{},
 		FirstIndex: r.indexAt(1),

@@ -8,6 +8,7 @@ import (
 	"text/tabwriter"
 
 	"raftplay/core/givenlogs"
+	"raftplay/core/phrase"
 	"raftplay/internal/givenlogs/logtext"
 	"raftplay/internal/text/words"
 )
@@ -61,7 +62,7 @@ func (r report) whatWasRead() string {
 	for _, remark := range r.reading.Remarks() {
 		lines = append(lines, remark.String())
 	}
-	return section(givenlogs.Paragraph(r.Summary), lines...)
+	return section(phrase.Paragraph(r.Summary...).String(), lines...)
 }
 
 // table shows how the logs were read. The names come last, where a wide character cannot move a column.
@@ -112,7 +113,7 @@ func (r report) possibility() string {
 	const question = "Can these logs arise? "
 	switch {
 	case r.Possibility == givenlogs.Undecided:
-		return section(question+"Undecided.", givenlogs.Paragraph(r.Reason))
+		return section(question+"Undecided.", phrase.Paragraph(r.Reason...).String())
 	case r.Possibility == givenlogs.Impossible:
 		var lines []string
 		for _, sentence := range r.Reason {
@@ -146,7 +147,7 @@ func (r report) election() string {
 		}
 	}
 	if len(r.ElectionNotes) > 0 {
-		lines = append(lines, givenlogs.Paragraph(r.ElectionNotes))
+		lines = append(lines, phrase.Paragraph(r.ElectionNotes...).String())
 	}
 	winners := "Nobody"
 	if names := r.electable(); len(names) > 0 {
@@ -222,7 +223,7 @@ func (r report) listEntries(isChosen func(givenlogs.Entry) bool) string {
 func stepLines(steps []givenlogs.Step) []string {
 	lines := make([]string, len(steps))
 	for i, step := range steps {
-		lines[i] = givenlogs.Paragraph(step.Text)
+		lines[i] = phrase.Paragraph(step.Text...).String()
 	}
 	return lines
 }

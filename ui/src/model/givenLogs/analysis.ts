@@ -1,7 +1,9 @@
 /** The answers about given logs, as wasm/givenlogs returns them. core/givenlogs says what they mean. */
-import { catalog, fill, t } from "../../i18n";
+import { t } from "../../i18n";
+import type { Phrase } from "../../pb/etcdpb/v1/etcdpb_pb";
 import type { Log, Predict } from "../decisions/forecast";
-import { formatList, joinSentences } from "../words/format";
+import { joinSentences } from "../words/format";
+import { wordSentence } from "../words/phrase";
 
 export interface Server {
   readonly name: string;
@@ -28,19 +30,13 @@ export const hasTerm = ({ term, inTermZero }: Server): boolean => term > 0 || in
 /** The question's index of the entry at a position. Places and entries have positions, which count from 1. */
 export const indexAt = (servers: readonly Server[], position: number): number => position + (servers[0]?.indexOffset ?? 0);
 
-/** Each placeholder has a word, or a list of them. */
-export interface Sentence {
-  readonly template: string;
-  readonly words: Readonly<Record<string, readonly string[]>>;
-}
-
 /** One term. Servers count from 0. */
 export interface Step {
   readonly leader: number;
   readonly voters: readonly number[];
   /** At its end. */
   readonly logs: readonly Log[];
-  readonly text: readonly Sentence[];
+  readonly text: readonly Phrase[];
 }
 
 export interface Place {
@@ -50,8 +46,8 @@ export interface Place {
 
 export interface Candidate {
   readonly canWin: boolean;
-  readonly text: Sentence;
-  readonly refusals: readonly Sentence[];
+  readonly text: Phrase;
+  readonly refusals: readonly Phrase[];
 }
 
 export type Fate = "safe" | "open" | "doomed";
@@ -69,22 +65,22 @@ export interface Analysis {
   readonly problem?: undefined;
   readonly servers: readonly Server[];
   /** What was read, and how parts were taken or ignored. */
-  readonly summary: readonly Sentence[];
-  readonly remarks: readonly Sentence[];
+  readonly summary: readonly Phrase[];
+  readonly remarks: readonly Phrase[];
   /** A leader without a term is taken to be the latest one, but can also lead this earlier term. */
   readonly oldLeader: { readonly server: number; readonly term: number } | null;
   /** In which the logs can arise, if they cannot in this one. */
-  readonly largerCluster: { readonly size: number; readonly text: Sentence } | null;
-  readonly electionNotes: readonly Sentence[];
+  readonly largerCluster: { readonly size: number; readonly text: Phrase } | null;
+  readonly electionNotes: readonly Phrase[];
   /** Where real stores cannot start as the question says. */
-  readonly startDifferences: readonly Sentence[];
+  readonly startDifferences: readonly Phrase[];
   /** The servers as a run has them. renamed: it cannot keep their names. */
   readonly stores: readonly Server[];
   readonly renamed: boolean;
   /** null: undecided. */
   readonly possible: boolean | null;
   readonly history: readonly Step[];
-  readonly reason: readonly Sentence[];
+  readonly reason: readonly Phrase[];
   readonly marked: readonly Place[];
   /** These three are empty if the logs are impossible, or if one is unknown. */
   readonly candidates: readonly Candidate[];
@@ -95,7 +91,7 @@ export interface Analysis {
 /** Why a text cannot be read, or not in only one way. Line 0 stands for all of it. */
 export interface Problem {
   readonly line: number;
-  readonly cause: Sentence;
+  readonly cause: Phrase;
   readonly choices: readonly Choice[];
   /** A stored lesson may have this text, and then means the first choice; see migrateLesson.ts. */
   readonly isInStoredLessons?: boolean;
@@ -103,7 +99,7 @@ export interface Problem {
 
 /** One thing that a text may mean, and a text that means only that. */
 export interface Choice {
-  readonly meaning: readonly Sentence[];
+  readonly meaning: readonly Phrase[];
   readonly text: string;
 }
 
@@ -112,18 +108,12 @@ export type Reading = Analysis | { readonly problem: Problem };
 export interface Analyzer {
   analyze(text: string): Reading;
   /** Why logs cannot arise; empty if they can, or if that is undecided. */
-  refute(servers: readonly Server[]): readonly Sentence[];
+  refute(servers: readonly Server[]): readonly Phrase[];
   readonly predict: Predict;
   exercise(seed: number): readonly Server[];
 }
 
-export function wordSentence({ template, words }: Sentence): string {
-  const translated = catalog().core[`logs\u0004${template}`];
-  const values = Object.fromEntries(Object.entries(words).map(([name, list]) => [name, formatList(list)]));
-  return fill(typeof translated === "string" ? translated : template, values);
-}
-
-export const wordSentences = (sentences: readonly Sentence[]): string => joinSentences(sentences.map(wordSentence));
+export const wordSentences = (sentences: readonly Phrase[]): string => joinSentences(sentences.map(wordSentence));
 
 /** Why no run can start with some logs; "" if one can. */
 export function refuseStart({ possible, reason, servers, largerCluster }: Analysis): string {

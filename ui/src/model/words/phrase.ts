@@ -1,4 +1,4 @@
-/** Puts the findings about logs into the user's language. They come from internal/explain as data, beside their English. */
+/** Puts the phrases of core/phrase into the user's language: the findings about logs, and the answers about given logs. */
 import { fromBinary } from "@bufbuild/protobuf";
 import { catalog, fill, formatNumber, fromCore, locale, pluralForm } from "../../i18n";
 import { LeaderChangeSchema, ListKind, type Answer, type LeaderChange, type Phrase, type Template } from "../../pb/etcdpb/v1/etcdpb_pb";
@@ -13,12 +13,15 @@ const joiners: Readonly<Partial<Record<ListKind, (items: readonly string[]) => s
   [ListKind.SENTENCES]: joinSentences,
 };
 
+/** Words a phrase of this version that has no plural. A template without a translation stays English. */
+export const wordSentence = (phrase: Phrase): string => word(phrase, false) ?? "";
+
 /** A recording may have no phrases, or templates that this page does not know. Then all of the text stays English. */
 export function wordPhrase(phrase: Phrase | undefined, english: string): string {
-  return (phrase && catalog().tag !== "en" ? word(phrase) : null) ?? english;
+  return (phrase && catalog().tag !== "en" ? word(phrase, true) : null) ?? english;
 }
 
-function word({ form }: Phrase): string | null {
+function word({ form }: Phrase, isRecorded: boolean): string | null {
   switch (form.case) {
     case "verbatim":
       return form.value;
@@ -31,31 +34,31 @@ function word({ form }: Phrase): string | null {
       return isNaN(day.getTime()) ? null : day.toLocaleDateString(locale(), { month: "short", day: "numeric", timeZone: "UTC" });
     }
     case "list": {
-      const items = wordAll(form.value.items);
+      const items = wordAll(form.value.items, isRecorded);
       return items && (joiners[form.value.kind]?.(items) ?? null);
     }
     case "template":
-      return wordTemplate(form.value);
+      return wordTemplate(form.value, isRecorded);
     default:
       return null;
   }
 }
 
-function wordAll(phrases: readonly Phrase[]): string[] | null {
-  const words = phrases.map(word);
+function wordAll(phrases: readonly Phrase[], isRecorded: boolean): string[] | null {
+  const words = phrases.map((phrase) => word(phrase, isRecorded));
   return words.every((part) => part !== null) ? words : null;
 }
 
 /** No real finding is that long. A translation may repeat a value, so a file could otherwise double a text at each level. */
 const charactersMax = 10_000;
 
-function wordTemplate({ english, placeholders, values, count }: Template): string | null {
-  const found = catalog().core[`logs\u0004${english}`];
-  const words = wordAll(values);
+function wordTemplate({ english, placeholders, values, count }: Template, isRecorded: boolean): string | null {
+  const found = catalog().core[`logs\u0004${english}`] ?? (isRecorded ? undefined : english);
+  const words = wordAll(values, isRecorded);
   if (found === undefined || !words) return null;
   const named = Object.fromEntries(placeholders.map((name, at) => [name, words[at]]));
-  const text = fill(typeof found === "string" ? found : pluralForm(count, found), { ...named, count: formatNumber(count) });
-  return text.length > charactersMax ? null : text;
+  const text = fill(typeof found === "string" ? found : pluralForm(count, found), { count: formatNumber(count), ...named });
+  return isRecorded && text.length > charactersMax ? null : text;
 }
 
 /** The answer with its texts in the user's language. */

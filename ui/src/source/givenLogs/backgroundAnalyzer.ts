@@ -1,6 +1,7 @@
 /** The answers about given logs from a worker, so that typing never waits for a search. */
 import { t } from "../../i18n";
-import type { Reading, Sentence, Server } from "../../model/givenLogs/analysis";
+import type { Reading, Server } from "../../model/givenLogs/analysis";
+import type { Phrase } from "../../pb/etcdpb/v1/etcdpb_pb";
 import { compileAnalyzer } from "./analyzerModule";
 
 export interface Job {
@@ -9,7 +10,7 @@ export interface Job {
   readonly question: { readonly text: string } | { readonly servers: readonly Server[] } | { readonly seed: number };
 }
 
-export type Answer = Reading | readonly Sentence[] | readonly Server[];
+export type Answer = Reading | readonly Phrase[] | readonly Server[];
 export type JobResult = { readonly answer: Answer } | { readonly failure: string };
 
 let worker: Worker | null = null;
@@ -42,6 +43,6 @@ function ask(question: Job["question"]): Promise<Answer> {
 
 export const analyzeInBackground = (text: string): Promise<Reading> => ask({ text }) as Promise<Reading>;
 
-export const refuteInBackground = (servers: readonly Server[]): Promise<readonly Sentence[]> =>
-  ask({ servers }) as Promise<readonly Sentence[]>;
+export const refuteInBackground = (servers: readonly Server[]): Promise<readonly Phrase[]> =>
+  ask({ servers }) as Promise<readonly Phrase[]>;
 export const makeExercise = (seed: number): Promise<readonly Server[]> => ask({ seed }) as Promise<readonly Server[]>;

@@ -2,16 +2,9 @@
 <script lang="ts">
   import { t, tn } from "../../../i18n";
   import { formatList, formatSeries, toSentence } from "../../../model/words/format";
-  import {
-    nameRun,
-    runsOfFate,
-    wordSentence,
-    wordSentences,
-    type Analysis,
-    type Fate,
-    type EntryRun,
-  } from "../../../model/givenLogs/analysis";
+  import { nameRun, runsOfFate, wordSentences, type Analysis, type Fate, type EntryRun } from "../../../model/givenLogs/analysis";
   import type { judgeGuess, Verdict } from "../../../model/givenLogs/guess";
+  import { wordSentence } from "../../../model/words/phrase";
   import "../../pictures/logTable/entryLooks.css";
   import "./fateLooks.css";
 

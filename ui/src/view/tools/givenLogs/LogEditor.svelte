@@ -3,19 +3,12 @@
   import { tick } from "svelte";
   import { t, tc } from "../../../i18n";
   import { toSentence } from "../../../model/words/format";
-  import {
-    lookUpEntries,
-    wordSentence,
-    wordSentences,
-    type Analysis,
-    type EntryRun,
-    type Place,
-    type Server,
-  } from "../../../model/givenLogs/analysis";
+  import { lookUpEntries, wordSentences, type Analysis, type EntryRun, type Place, type Server } from "../../../model/givenLogs/analysis";
   import { figures } from "../../../model/givenLogs/figures";
   import { judgeGuess, noGuess } from "../../../model/givenLogs/guess";
   import { newServer, withNextEntry, withUnknownServers } from "../../../model/givenLogs/logText";
   import { walkFutures, walkHistory } from "../../../model/givenLogs/walk";
+  import { wordSentence } from "../../../model/words/phrase";
   import { saveTermsPicture } from "../export/termsFigure";
   import Answers from "./Answers.svelte";
   import CellTools from "./CellTools.svelte";

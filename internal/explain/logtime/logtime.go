@@ -1,10 +1,13 @@
-package phrase
+// Package logtime has the times of log lines, in microseconds since 1970, and puts times and durations into words.
+package logtime
 
 import (
 	"strings"
 	"time"
 
 	etcdpb "raftplay/core/pb/etcdpb/v1"
+	"raftplay/core/phrase"
+	"raftplay/internal/explain/prose"
 )
 
 const (
@@ -36,111 +39,111 @@ type Clock struct {
 	HasYear     bool
 }
 
-func (c Clock) date(at int64) Phrase {
+func (c Clock) date(at int64) phrase.Phrase {
 	if c.HasYear {
-		return Verbatim(UTC(at).Format(time.DateOnly))
+		return phrase.Verbatim(UTC(at).Format(time.DateOnly))
 	}
-	return Phrase{text: UTC(at).Format(monthAndDay), value: &etcdpb.Phrase{Form: &etcdpb.Phrase_DayMicros{DayMicros: at}}}
+	return phrase.Phrase{English: UTC(at).Format(monthAndDay), Value: &etcdpb.Phrase{Form: &etcdpb.Phrase_DayMicros{DayMicros: at}}}
 }
 
 // Precise returns the time of a line of evidence, or "".
 func (c Clock) Precise(at int64) string { return c.dated(at, withMillis).String() }
 
 // Time is a time to the second, or is empty.
-func (c Clock) Time(at int64) Phrase { return c.dated(at, time.TimeOnly) }
+func (c Clock) Time(at int64) phrase.Phrase { return c.dated(at, time.TimeOnly) }
 
-func (c Clock) dated(at int64, layout string) Phrase {
+func (c Clock) dated(at int64, layout string) phrase.Phrase {
 	timeOfDay := UTC(at).Format(layout)
-	return Verbatim(timeOfDay).If(c.First/day == c.Last/day).Or(Say(dateAndTime, c.date(at), timeOfDay)).If(IsTime(at))
+	return phrase.Verbatim(timeOfDay).If(c.First/day == c.Last/day).Or(phrase.Say(dateAndTime, c.date(at), timeOfDay)).If(IsTime(at))
 }
 
-const dateAndTime Template = "{date} {time}"
+const dateAndTime phrase.Template = "{date} {time}"
 
 // Stamp is a time with its date, for a sentence that may be quoted alone.
-func (c Clock) Stamp(at int64) Phrase {
+func (c Clock) Stamp(at int64) phrase.Phrase {
 	if c.HasYear {
-		return Verbatim(FormatTime(at))
+		return phrase.Verbatim(FormatTime(at))
 	}
-	return Say(dateAndTime, c.date(at), UTC(at).Format(withMillis))
+	return phrase.Say(dateAndTime, c.date(at), UTC(at).Format(withMillis))
 }
 
 // Opening begins a sentence about a time and a region: "At 16:52:11, " or "At 16:52:11 in region 10, ". Either may be 0. isBy: it
 // happened at that time or earlier.
-func (c Clock) Opening(at int64, region uint64, isBy bool) Phrase {
+func (c Clock) Opening(at int64, region uint64, isBy bool) phrase.Phrase {
 	switch {
 	case !IsTime(at):
-		return Say("In region {region}, ", region).If(region != 0)
+		return phrase.Say("In region {region}, ", region).If(region != 0)
 	case isBy && region == 0:
-		return Say("At {time} or earlier, ", c.Time(at))
+		return phrase.Say("At {time} or earlier, ", c.Time(at))
 	case isBy:
-		return Say("At {time} or earlier in region {region}, ", c.Time(at), region)
+		return phrase.Say("At {time} or earlier in region {region}, ", c.Time(at), region)
 	case region == 0:
-		return Say("At {time}, ", c.Time(at))
+		return phrase.Say("At {time}, ", c.Time(at))
 	}
-	return Say("At {time} in region {region}, ", c.Time(at), region)
+	return phrase.Say("At {time} in region {region}, ", c.Time(at), region)
 }
 
 // During continues a sentence: " at 16:52:11" or " in 8 s (16:52:11 to 16:52:19)".
-func (c Clock) During(first, last int64) Phrase {
+func (c Clock) During(first, last int64) phrase.Phrase {
 	return c.period(first, last, "", " at {time}", " in {duration} ({first} to {last})")
 }
 
 // Often continues a sentence: " at 16:52:11", or " three times in 8 s (16:52:11 to 16:52:19)".
-func (c Clock) Often(count int, first, last int64) Phrase {
-	often := c.period(first, last, " {times}", " {times} at {time}", " {times} in {duration} ({first} to {last})", Times(count))
+func (c Clock) Often(count int, first, last int64) phrase.Phrase {
+	often := c.period(first, last, " {times}", " {times} at {time}", " {times} in {duration} ({first} to {last})", prose.Times(count))
 	return often.If(count != 1).Or(c.During(first, first))
 }
 
 // Lines continues a sentence about what lines say: " at 16:52:11" or " (three lines in 8 s, 16:52:11 to 16:52:19)".
-func (c Clock) Lines(count int, first, last int64) Phrase {
-	lines := c.period(first, last, " ({lines})", " ({lines} at {time})", " ({lines} in {duration}, {first} to {last})", someLines.Of(count))
+func (c Clock) Lines(count int, first, last int64) phrase.Phrase {
+	lines := c.period(first, last, " ({lines})", " ({lines} at {time})", " ({lines} in {duration}, {first} to {last})", prose.SomeLines.Of(count))
 	return lines.If(count != 1).Or(c.During(first, first))
 }
 
-func (c Clock) period(first, last int64, untimed, instant, span Template, values ...any) Phrase {
+func (c Clock) period(first, last int64, untimed, instant, span phrase.Template, values ...any) phrase.Phrase {
 	switch {
 	case !IsTime(first):
-		return Say(untimed, values...)
+		return phrase.Say(untimed, values...)
 	case first/Second == last/Second:
-		return Say(instant, append(values, c.Time(first))...)
+		return phrase.Say(instant, append(values, c.Time(first))...)
 	}
-	return Say(span, append(values, Span(last-first), c.Time(first), c.Time(last))...)
+	return phrase.Say(span, append(values, Span(last-first), c.Time(first), c.Time(last))...)
 }
 
 // Rounded is a duration for people. It rounds down.
-func Rounded(d time.Duration) Phrase {
+func Rounded(d time.Duration) phrase.Phrase {
 	hours, minutes, seconds := int(d/time.Hour), int(d/time.Minute%60), int(d/time.Second%60)
 	switch {
 	case d >= time.Hour && seconds == 0:
-		return Say("{hours} h {minutes} min", hours, minutes)
+		return phrase.Say("{hours} h {minutes} min", hours, minutes)
 	case d >= time.Hour:
-		return Say("{hours} h {minutes} min {seconds} s", hours, minutes, seconds)
+		return phrase.Say("{hours} h {minutes} min {seconds} s", hours, minutes, seconds)
 	case d >= time.Minute && seconds == 0:
-		return Say("{minutes} min", minutes)
+		return phrase.Say("{minutes} min", minutes)
 	case d >= time.Minute:
-		return Say("{minutes} min {seconds} s", minutes, seconds)
+		return phrase.Say("{minutes} min {seconds} s", minutes, seconds)
 	case d >= 10*time.Second || d < time.Millisecond:
-		return Say("{seconds} s", int(d/time.Second))
+		return phrase.Say("{seconds} s", int(d/time.Second))
 	case d >= time.Second:
 		tenths := &etcdpb.Phrase_Tenths{Tenths: int64(d / (time.Second / 10))}
-		return Say("{seconds} s", Phrase{text: strings.TrimSuffix(d.Truncate(time.Second/10).String(), "s"), value: &etcdpb.Phrase{Form: tenths}})
+		return phrase.Say("{seconds} s", phrase.Phrase{English: strings.TrimSuffix(d.Truncate(time.Second/10).String(), "s"), Value: &etcdpb.Phrase{Form: tenths}})
 	}
-	return Say("{milliseconds} ms", int(d/time.Millisecond))
+	return phrase.Say("{milliseconds} ms", int(d/time.Millisecond))
 }
 
 // Span is how long something went on, less exactly the longer that is.
-func Span(micros int64) Phrase {
-	in := func(unit time.Duration, forms Plural) Phrase {
+func Span(micros int64) phrase.Phrase {
+	in := func(unit time.Duration, forms phrase.Plural) phrase.Phrase {
 		n := int(Duration(micros).Round(unit) / unit)
 		return forms.Of(n, n)
 	}
 	switch d := Duration(micros); {
 	case d >= 48*time.Hour:
-		return in(24*time.Hour, Plural{"{days} day", "{days} days"})
+		return in(24*time.Hour, phrase.Plural{"{days} day", "{days} days"})
 	case d >= 2*time.Hour-time.Minute:
-		return in(time.Hour, Plural{"{hours} hour", "{hours} hours"})
+		return in(time.Hour, phrase.Plural{"{hours} hour", "{hours} hours"})
 	case d >= 2*time.Minute:
-		return in(time.Minute, Plural{"{minutes} minute", "{minutes} minutes"})
+		return in(time.Minute, phrase.Plural{"{minutes} minute", "{minutes} minutes"})
 	}
 	return Rounded(Duration(micros))
 }
