@@ -12,8 +12,8 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/files/platform"
-	"raftplay/internal/ownraft/recording"
 	"raftplay/internal/ownraft/report"
+	"raftplay/internal/recordingfile"
 )
 
 const logBytesMax = 8 << 20
@@ -67,7 +67,7 @@ func (f *folder) save(r *report.Report, recorded *sessionpb.Recording, dialect s
 	text := func(text string) func(io.Writer) error {
 		return func(w io.Writer) error { _, err := io.WriteString(w, text); return err }
 	}
-	if r.Recording, err = f.write("recording.raftplay", func(w io.Writer) error { return recording.Write(w, recorded) }); err != nil {
+	if r.Recording, err = f.write("recording.raftplay", func(w io.Writer) error { return recordingfile.Write(w, recorded) }); err != nil {
 		return err
 	}
 	if r.DialectFile, err = f.write("dialect.yaml", text(dialect)); err != nil || r.Error != "" {

@@ -14,10 +14,8 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/files/input"
+	"raftplay/internal/recording"
 )
-
-// ProtocolVersion is the version of the session protocol, whose messages a recording holds; see docs/protocol.md.
-const ProtocolVersion = 1
 
 // A keyframe holds at most what a gateway shows by default.
 const (
@@ -115,8 +113,9 @@ func checkRecording(r *sessionpb.Recording) error {
 	switch v := r.GetHello().GetProtocolVersion(); {
 	case r.GetHello() == nil:
 		return fmt.Errorf("%w: it has no hello", ErrNoRecording)
-	case v > ProtocolVersion:
-		return fmt.Errorf("the recording was made by a newer raftplay (%q, protocol %d): this one reads protocol %d", r.GetVersion(), v, ProtocolVersion)
+	case v > recording.ProtocolVersion:
+		return fmt.Errorf("the recording was made by a newer raftplay (%q, protocol %d): this one reads protocol %d",
+			r.GetVersion(), v, recording.ProtocolVersion)
 	}
 	events, stores := 0, map[uint64]struct{}{0: {}} // 0 stands for none
 	for i, s := range r.GetSegments() {

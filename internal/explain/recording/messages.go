@@ -10,6 +10,7 @@ import (
 	"raftplay/internal/explain/lists"
 	"raftplay/internal/explain/logtime"
 	"raftplay/internal/explain/wording"
+	"raftplay/internal/recording"
 )
 
 // route identifies the requests for votes from one member to another, and their answers.
@@ -170,7 +171,7 @@ func (r *recorder) sending(from, to uint64, m *sessionpb.Message) *sessionpb.Eve
 	r.lastMessageID++
 	m.Id, m.RegionId = r.lastMessageID, r.regionID()
 	m.FromStore, m.FromPeer, m.ToStore, m.ToPeer = r.stores[from], r.stores[from], r.stores[to], r.stores[to]
-	return &sessionpb.Event{StoreId: m.FromStore, Body: &sessionpb.Event_MessageSent{MessageSent: &sessionpb.MessageSent{Message: m}}}
+	return recording.Event(m.FromStore, "", &sessionpb.MessageSent{Message: m})
 }
 
 func (r *recorder) depart(line *fact.Fact, sending *sessionpb.Event) *item {
@@ -181,7 +182,7 @@ func (r *recorder) depart(line *fact.Fact, sending *sessionpb.Event) *item {
 
 func delivered(sent *item) *sessionpb.Event {
 	m := sent.event.GetMessageSent().Message
-	return &sessionpb.Event{StoreId: m.ToStore, Body: &sessionpb.Event_MessageDelivered{MessageDelivered: &sessionpb.MessageDelivered{Id: m.Id}}}
+	return recording.Event(m.ToStore, "", &sessionpb.MessageDelivered{Id: m.Id})
 }
 
 // arrive shows that a message has led to what a line reports. It has waited if the member was frozen.
@@ -190,7 +191,7 @@ func (r *recorder) arrive(line *fact.Fact, sent *item) {
 	ended := sort.Search(len(pauses), func(i int) bool { return pauses[i].to > line.At })
 	if at := sent.at + flightMicros; ended > 0 && at > pauses[ended-1].from && at < pauses[ended-1].to {
 		held := &sessionpb.MessageHeld{Id: m.Id, Reason: sessionpb.HoldReason_HOLD_REASON_PAUSED}
-		after = r.conclude(at, sent, &sessionpb.Event{StoreId: m.ToStore, Body: &sessionpb.Event_MessageHeld{MessageHeld: held}})
+		after = r.conclude(at, sent, recording.Event(m.ToStore, "", held))
 	}
 	r.arrivals[line] = append(r.arrivals[line], &item{at: line.At, after: after, event: delivered(sent)})
 }
@@ -198,5 +199,5 @@ func (r *recorder) arrive(line *fact.Fact, sent *item) {
 func (r *recorder) lose(sent *item, detail string) {
 	m := sent.event.GetMessageSent().Message
 	lost := &sessionpb.MessageLost{Id: m.Id, Reason: sessionpb.LossReason_LOSS_REASON_UNCONFIRMED, Detail: detail}
-	r.conclude(sent.at+flightMicros, sent, &sessionpb.Event{StoreId: m.ToStore, Body: &sessionpb.Event_MessageLost{MessageLost: lost}})
+	r.conclude(sent.at+flightMicros, sent, recording.Event(m.ToStore, "", lost))
 }

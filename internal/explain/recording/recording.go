@@ -9,7 +9,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	reducer "raftplay/core/event"
 	etcdpb "raftplay/core/pb/etcdpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
@@ -24,10 +23,10 @@ import (
 	"raftplay/internal/explain/report"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
+	"raftplay/internal/recording"
 )
 
 const (
-	protocolVersion = 1 // of docs/protocol.md
 	// flightMicros is how long a message travels if only one log shows it.
 	flightMicros = 500
 	// togetherMicros is how far apart lines about one change of a member's state can be.
@@ -88,31 +87,21 @@ func record(l *account.Account, c *account.Cluster, changes []*cause.Change) *re
 	keyframe.Stores = lists.Filter(lists.Map(c.ByName, r.replay), func(s *sessionpb.StoreState) bool { return s != nil })
 	for _, change := range changes {
 		after := r.shown[cmp.Or(change.Next, &account.Election{}).Won]
-		r.explanations[change.Next] = r.conclude(change.End, after, foundInLog(finding.Describe(change, l.Clock).String()))
+		found := &sessionpb.FoundInLog{Text: finding.Describe(change, l.Clock).String()}
+		r.explanations[change.Next] = r.conclude(change.End, after, recording.Event(0, "", found))
 	}
-	events := r.merge(keyframe.Seq)
+	built := recording.NewBuilder(keyframe, r.start)
+	r.merge(built)
 	for _, change := range changes {
 		e := r.explanations[change.Next].event
 		e.GetFoundInLog().LeaderChange = r.explain(change, l.Clock, e.Seq)
 	}
-	r.segments = shorten(keyframe, events)
+	r.segments = built.Shortened()
 	return r
 }
 
-func foundInLog(text string) *sessionpb.Event {
-	return &sessionpb.Event{Body: &sessionpb.Event_FoundInLog{FoundInLog: &sessionpb.FoundInLog{Text: text}}}
-}
-
-func newRecording(start int64, segments ...*sessionpb.RecordingSegment) *sessionpb.Recording {
-	return &sessionpb.Recording{
-		Hello: &sessionpb.Hello{
-			ProtocolVersion: protocolVersion, SourceKind: sessionpb.SourceKind_SOURCE_KIND_RECORDING,
-			Live: &sessionpb.LiveCluster{Hidden: "Logs show every vote, but no other messages, and not what is in the log of raft"},
-		},
-		WallMicros: start,
-		Segments:   segments,
-	}
-}
+// hidden is shown in the place of what logs lack.
+const hidden = "Logs show every vote, but no other messages, and not what is in the log of raft"
 
 // seqOf returns the number of an event, or 0 if it is nil or has been left out of the recording.
 func (r *recorder) seqOf(i *item) uint64 {
@@ -149,10 +138,10 @@ func (r *recorder) pause(c *cause.Change) {
 	}
 	begin, store := max(c.End-c.WithoutLeader.Microseconds(), c.Old.At+1), r.stores[c.Old.Leader]
 	next := lists.Find(fact.Since(c.From().Facts, begin), func(line *fact.Fact) bool { return line != c.Old.Won && line.Kind != wording.LateBeat })
-	paused := r.conclude(begin, nil, &sessionpb.Event{StoreId: store, Body: &sessionpb.Event_StorePaused{StorePaused: &sessionpb.StorePaused{}}})
+	paused := r.conclude(begin, nil, recording.Event(store, "", &sessionpb.StorePaused{}))
 	if next != nil && next.At > begin {
 		r.pauses[c.Old.Leader] = append(r.pauses[c.Old.Leader], period{begin, next.At})
-		r.conclude(next.At-1, paused, &sessionpb.Event{StoreId: store, Body: &sessionpb.Event_StoreResumed{StoreResumed: &sessionpb.StoreResumed{}}})
+		r.conclude(next.At-1, paused, recording.Event(store, "", &sessionpb.StoreResumed{}))
 	}
 }
 
@@ -171,7 +160,7 @@ func (r *recorder) cutLinks() {
 			continue
 		}
 		settings := &sessionpb.SettingsChanged{Links: slices.Clone(cut)}
-		r.conclude(line.At, nil, &sessionpb.Event{Body: &sessionpb.Event_SettingsChanged{SettingsChanged: settings}})
+		r.conclude(line.At, nil, recording.Event(0, "", settings))
 	}
 }
 
@@ -232,31 +221,31 @@ func (r *recorder) configuration(lines ...*fact.Fact) *metapb.Region {
 	return region
 }
 
-// merge numbers the events of all members after seq, in an order in which no message arrives before it was sent. Time never goes back.
-func (r *recorder) merge(seq uint64) (events []*sessionpb.Event) {
+// merge adds the events of all members, in an order in which no message arrives before it was sent.
+func (r *recorder) merge(built *recording.Builder) {
 	slices.SortStableFunc(r.queues[0], func(a, b *item) int { return cmp.Compare(a.at, b.at) })
-	now, down := r.start, map[uint64]bool{}
+	down := map[uint64]bool{}
 	var place func(next *item)
 	place = func(next *item) {
 		if next == nil || next.placed {
 			return
 		}
 		place(next.after) // If times contradict each other, it has not come yet.
-		now, seq = max(now, next.at), seq+1
-		next.placed, next.event.Seq, next.event.TimeMicros = true, seq, now-r.start
+		next.placed = true
+		built.AdvanceTo(next.at)
+		built.Add(next.event)
 		switch b := next.event.Body.(type) {
 		case *sessionpb.Event_StoreStopped:
 			down[next.event.StoreId] = true
 		case *sessionpb.Event_StoreStarted, *sessionpb.Event_StoreStateReported:
 			delete(down, next.event.StoreId)
 		case *sessionpb.Event_MessageSent:
-			b.MessageSent.Message.SentMicros = now - r.start
+			b.MessageSent.Message.SentMicros = next.event.TimeMicros
 		case *sessionpb.Event_MessageLost:
 			if down[next.event.StoreId] {
 				b.MessageLost.Reason, b.MessageLost.Detail = sessionpb.LossReason_LOSS_REASON_STORE_DOWN, ""
 			}
 		}
-		events = append(events, next.event)
 	}
 	for {
 		best := -1
@@ -266,7 +255,7 @@ func (r *recorder) merge(seq uint64) (events []*sessionpb.Event) {
 			}
 		}
 		if best < 0 {
-			return events
+			return
 		}
 		place(r.queues[best][0])
 		r.queues[best] = r.queues[best][1:]
@@ -277,47 +266,6 @@ func (r *recorder) merge(seq uint64) (events []*sessionpb.Event) {
 func (i *item) precedes(other *item) bool {
 	waits := func(i *item) int { return lists.OneIf(i.after != nil && !i.after.placed) }
 	return cmp.Or(waits(i)-waits(other), cmp.Compare(i.at, other.at)) < 0
-}
-
-// eventsMax is how many events a recording has at most. The page and other readers accept 250,000.
-const eventsMax = 150_000
-
-// shorten returns the events as one segment. If there are too many, such as when a member has campaigned in vain for days, it keeps those
-// around each change of leader, and shows gaps between them.
-func shorten(keyframe *sessionpb.Keyframe, events []*sessionpb.Event) []*sessionpb.RecordingSegment {
-	if len(events) <= eventsMax {
-		return []*sessionpb.RecordingSegment{{Keyframe: keyframe, Events: events}}
-	}
-	var changes []int
-	for i, e := range events {
-		if len(e.GetFoundInLog().GetLeaderChange()) > 0 {
-			changes = append(changes, i)
-		}
-	}
-	changes = append(changes, len(events)-1) // and the end
-	share := eventsMax / len(changes)
-	cluster := reducer.Cluster{}
-	for _, s := range keyframe.GetStores() {
-		cluster.SetStore(s)
-	}
-	segments := []*sessionpb.RecordingSegment{{Keyframe: keyframe}}
-	end, next := 0, 0 // of the previous segment
-	for _, change := range changes {
-		from, to := max(change-share*3/4, end), min(change+share/4+1, len(events))
-		for ; next < from; next++ {
-			cluster.Apply(events[next])
-		}
-		if kept := events[from:to:to]; from == end {
-			lists.Last(segments).Events = append(lists.Last(segments).Events, kept...)
-		} else {
-			before := events[from-1]
-			begin := &sessionpb.Keyframe{Seq: before.Seq, TimeMicros: before.TimeMicros, Config: keyframe.Config, Stores: cluster.CopyStores()}
-			gap := &sessionpb.Gap{Events: uint64(from - end), Reason: "there are more events than the page can show"}
-			segments = append(segments, &sessionpb.RecordingSegment{Keyframe: begin, Gap: gap, Events: kept})
-		}
-		end = to
-	}
-	return slices.DeleteFunc(segments, func(s *sessionpb.RecordingSegment) bool { return len(s.Events) == 0 })
 }
 
 // recordingsMax is how many clusters or regions get a recording.
@@ -337,22 +285,22 @@ func Recordings(l *account.Account, changes []*cause.Change) []*sessionpb.Record
 	recorders := map[*account.Cluster]*recorder{}
 	for _, c := range clusters {
 		r := record(l, c, byCluster[c])
-		recorders[c], recordings = r, append(recordings, newRecording(r.start, r.segments...))
+		recorders[c], recordings = r, append(recordings, recording.New(r.start, hidden, r.segments...))
 	}
 	if len(recordings) == 0 {
 		empty := &sessionpb.Keyframe{Seq: 1, Config: &sessionpb.Config{}}
-		recordings = append(recordings, newRecording(l.Clock.First, &sessionpb.RecordingSegment{Keyframe: empty}))
+		recordings = append(recordings, recording.New(l.Clock.First, hidden, &sessionpb.RecordingSegment{Keyframe: empty}))
 	}
 	for _, f := range finding.Paragraphs(findings) {
 		r := cmp.Or(recorders[f.Cluster], &recorder{})
 		answer.Findings = append(answer.Findings, r.encodeFinding(f, l.Clock, max(slices.Index(clusters, f.Cluster), 0)))
 	}
-	for i, recording := range recordings {
+	for i, each := range recordings {
 		if answer.Recording = uint32(i); i < len(clusters) {
 			title := titleOf(clusters[i])
 			answer.Title, answer.TitlePhrase, answer.Region = title.String(), prose.Encode(title), clusters[i].Region
 		}
-		recording.Notes, recording.Answer = answer.GetNotes(), marshal(answer)
+		each.Notes, each.Answer = answer.GetNotes(), marshal(answer)
 	}
 	return recordings
 }

@@ -15,6 +15,7 @@ import (
 	"raftplay/internal/explain/logtime"
 	"raftplay/internal/explain/trouble"
 	"raftplay/internal/explain/wording"
+	"raftplay/internal/recording"
 )
 
 // settledMicros is the time in which the members of a new cluster start and learn of each other.
@@ -83,7 +84,7 @@ func (r *recorder) replay(m *account.Member) *sessionpb.StoreState {
 		p.observe(r.Facts)
 		return initial
 	case joins:
-		p.add(first.At, &sessionpb.Event{Body: &sessionpb.Event_StoreAdded{StoreAdded: &sessionpb.StoreAdded{Store: initial}}})
+		p.add(first.At, &sessionpb.StoreAdded{Store: initial})
 		initial = nil
 	case p.missing:
 		p.bridge(r.start, m.First, "its log begins")
@@ -141,9 +142,8 @@ func (p *logPlayer) wholeState() *sessionpb.StoreState {
 	}}}
 }
 
-func (p *logPlayer) add(at int64, e *sessionpb.Event) *item {
-	e.StoreId = p.store
-	p.push(&item{at: at, event: e})
+func (p *logPlayer) add(at int64, body proto.Message) *item {
+	p.push(&item{at: at, event: recording.Event(p.store, "", body)})
 	return lists.Last(p.queues[p.store])
 }
 
@@ -170,11 +170,11 @@ func (p *logPlayer) report(at int64) {
 			p.votes = nil
 		}
 		p.reported = p.now
-		p.add(at, &sessionpb.Event{Body: &sessionpb.Event_RoleChanged{RoleChanged: change}})
+		p.add(at, change)
 	}
 	if p.now.leader != 0 && p.known != p.region && !proto.Equal(p.known, p.region) {
-		p.add(at, &sessionpb.Event{Body: &sessionpb.Event_RegionChanged{RegionChanged: &sessionpb.RegionChanged{
-			Region: p.known, RegionBefore: p.region, Reason: sessionpb.RegionChangeReason_REGION_CHANGE_REASON_CONF_CHANGE}}})
+		p.add(at, &sessionpb.RegionChanged{
+			Region: p.known, RegionBefore: p.region, Reason: sessionpb.RegionChangeReason_REGION_CHANGE_REASON_CONF_CHANGE})
 		p.region = p.known
 	}
 }
@@ -198,7 +198,7 @@ func (p *logPlayer) read(line *fact.Fact, next []*fact.Fact) {
 	}
 	if p.booting && line.Is(wording.Restored, wording.Campaigned, wording.Found) {
 		p.booting, p.up, p.now = false, true, p.ledBy(0, line.Term)
-		p.add(line.At, &sessionpb.Event{Body: &sessionpb.Event_StoreStarted{StoreStarted: &sessionpb.StoreStarted{Store: p.wholeState()}}})
+		p.add(line.At, &sessionpb.StoreStarted{Store: p.wholeState()})
 	} else if p.booting && line.Kind != wording.Crashed {
 		return
 	}
@@ -261,8 +261,8 @@ func (p *logPlayer) quote(line *fact.Fact) {
 	switch line.Kind {
 	case wording.Transferring:
 		if p.transfer == nil || line.At-p.transfer.at > logtime.Second {
-			p.transfer = p.add(line.At, &sessionpb.Event{Body: &sessionpb.Event_TransferStarted{
-				TransferStarted: &sessionpb.TransferStarted{RegionId: p.regionID(), ToStore: p.stores[line.Peer], ToPeer: p.stores[line.Peer]}}})
+			to := p.stores[line.Peer]
+			p.transfer = p.add(line.At, &sessionpb.TransferStarted{RegionId: p.regionID(), ToStore: to, ToPeer: to})
 		}
 	case wording.Disconnected:
 		if last := p.disconnects[line.Peer]; last != nil && line.At-last.at < logtime.Second {
@@ -282,7 +282,7 @@ func (p *logPlayer) quote(line *fact.Fact) {
 
 // log shows a line as it is.
 func (p *logPlayer) log(line *fact.Fact) *item {
-	return p.add(line.At, foundInLog(strings.TrimPrefix(p.Named(line.Text), p.member.Name+" ")))
+	return p.add(line.At, &sessionpb.FoundInLog{Text: strings.TrimPrefix(p.Named(line.Text), p.member.Name+" ")})
 }
 
 // end shows that a running process has ended in a period. Others lose their connections to it at that moment.
@@ -309,13 +309,12 @@ func (p *logPlayer) end(from, to int64) {
 
 func (p *logPlayer) stop(at int64, reason string) {
 	p.up, p.stopping = false, false
-	p.add(at, &sessionpb.Event{Body: &sessionpb.Event_StoreStopped{StoreStopped: &sessionpb.StoreStopped{Reason: reason}}})
+	p.add(at, &sessionpb.StoreStopped{Reason: reason})
 }
 
 // reportState shows the whole state.
 func (p *logPlayer) reportState(at int64, reason string) {
-	reported := &sessionpb.StoreStateReported{Store: p.wholeState(), Reason: reason}
-	p.add(at, &sessionpb.Event{Body: &sessionpb.Event_StoreStateReported{StoreStateReported: reported}})
+	p.add(at, &sessionpb.StoreStateReported{Store: p.wholeState(), Reason: reason})
 }
 
 // bridge shows a period about which the member's log has nothing. reason is why it ends.

@@ -15,6 +15,7 @@ import (
 	"raftplay/internal/ownraft/lab/standin"
 	"raftplay/internal/ownraft/recording"
 	"raftplay/internal/ownraft/report"
+	"raftplay/internal/recordingfile"
 )
 
 const rpcsPerCommand = 4
@@ -62,7 +63,7 @@ func BenchmarkReport(b *testing.B) {
 				runtime.GC()
 				start := time.Now()
 				o := must(a.Check(e))
-				must(0, recording.Write(io.Discard, recording.Build(o.Recording)))
+				must(0, recordingfile.Write(io.Discard, recording.Build(o.Recording)))
 				if screen := o.Report.Screen(); o.Report.Result != report.Passed || o.Report.Messages < 2*rpcs {
 					b.Error(screen)
 				}

@@ -13,14 +13,12 @@ import (
 // showCall adds a client's request. Its ID is the number of the event.
 func (r *recorder) showCall(e trace.Event, bytesMax int) {
 	op := &sessionpb.Operation{
-		Id: r.lastSeq() + 1, ToStore: storeID(e.Node), Request: encodeRequest(e.Operation), StartedMicros: r.micros,
+		Id: r.LastSeq() + 1, ToStore: storeID(e.Node), Request: encodeRequest(e.Operation), StartedMicros: r.NowMicros,
 		WorkloadClient: uint32(e.Operation.Client),
 	}
 	r.operations[e.Operation] = op.Id
-	r.add(e.Node, &sessionpb.Event{
-		Description: describeCall(e.Operation, r.nodes[e.Node].name), Text: printable(e.Operation.Request, bytesMax),
-		Body: &sessionpb.Event_OperationStarted{OperationStarted: &sessionpb.OperationStarted{Operation: op}},
-	})
+	started := r.add(e.Node, describeCall(e.Operation, r.nodes[e.Node].name), &sessionpb.OperationStarted{Operation: op})
+	started.Text = printable(e.Operation.Request, bytesMax)
 }
 
 func (r *recorder) showReturn(e trace.Event, bytesMax int) {
@@ -29,17 +27,13 @@ func (r *recorder) showReturn(e trace.Event, bytesMax int) {
 		return
 	}
 	delete(r.operations, e.Operation)
-	r.add(e.Node, &sessionpb.Event{
-		Description: describeReturn(e.Operation), Text: printable(e.Operation.Reply, bytesMax),
-		Body: &sessionpb.Event_OperationEnded{OperationEnded: &sessionpb.OperationEnded{Id: id, Response: encodeResponse(e.Operation)}},
-	})
+	ended := r.add(e.Node, describeReturn(e.Operation), &sessionpb.OperationEnded{Id: id, Response: encodeResponse(e.Operation)})
+	ended.Text = printable(e.Operation.Reply, bytesMax)
 }
 
 func (r *recorder) showSecondAnswer(e trace.Event, bytesMax int) {
-	r.add(e.Node, &sessionpb.Event{
-		Description: fmt.Sprintf("c%d gets another answer to the same request, and ignores it", e.Operation.Client),
-		Text:        printable(e.Text, bytesMax), Body: &sessionpb.Event_Observed{Observed: &sessionpb.Observed{}},
-	})
+	description := fmt.Sprintf("c%d gets another answer to the same request, and ignores it", e.Operation.Client)
+	r.add(e.Node, description, &sessionpb.Observed{}).Text = printable(e.Text, bytesMax)
 }
 
 func describeCall(op *trace.Operation, node string) string {

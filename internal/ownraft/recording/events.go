@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	ownraftpb "raftplay/core/pb/ownraftpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/ownraft/rules"
 	"raftplay/internal/ownraft/trace"
+	"raftplay/internal/recording"
 )
 
 // regionID is that of the only region. The IDs of a node's store and peer are the same.
@@ -22,10 +25,10 @@ func orZero(n int) uint64 { return uint64(max(n, 0)) }
 // recorder turns the events of a trace into those of a recording.
 type recorder struct {
 	Test
+	*recording.Builder
 	kept part
 	// checker is at the current event. hindsight has seen all requests, so it knows entries that were only sent later.
 	checker, hindsight *rules.Checker
-	micros             int64
 
 	nodes []node
 	// cut has the links that are cut, and cutShown those of which the recording says so.
@@ -39,8 +42,6 @@ type recorder struct {
 	skipping bool
 	entries  int
 
-	start  *sessionpb.Keyframe
-	events []*sessionpb.Event
 	phases []*ownraftpb.Phase
 	// seqs has the recording's last event after each of the trace, not counting what is inferred from a delivery.
 	seqs         []uint64
@@ -52,7 +53,7 @@ func newRecorder(t Test, kept part) *recorder {
 		Test: t, kept: kept, checker: rules.NewFor(t.Trace, t.EmptyIndex), hindsight: rules.NewFor(t.Trace, t.EmptyIndex),
 		messages: map[*trace.Message]uint64{}, operations: map[*trace.Operation]uint64{}, seqs: make([]uint64, kept.end),
 		arrived: make([]bool, kept.end),
-		start:   &sessionpb.Keyframe{Seq: 1, Config: &sessionpb.Config{Stores: uint32(len(t.Trace.Nodes))}},
+		Builder: recording.NewBuilder(&sessionpb.Keyframe{Seq: 1, Config: &sessionpb.Config{Stores: uint32(len(t.Trace.Nodes))}}, 0),
 	}
 	for _, e := range t.Trace.Events[:kept.end] {
 		if e.Kind == trace.Sent && e.Message.Request == nil {
@@ -61,19 +62,18 @@ func newRecorder(t Test, kept part) *recorder {
 	}
 	for i, name := range t.Trace.Nodes {
 		r.nodes = append(r.nodes, node{name: sentence(name), shown: nothingShown()})
-		r.start.Stores = append(r.start.Stores, r.unknownStore(i))
+		r.Segment.Keyframe.Stores = append(r.Segment.Keyframe.Stores, r.unknownStore(i))
 	}
 	return r
 }
 
-func (r *recorder) lastSeq() uint64 { return r.start.Seq + uint64(len(r.events)) }
-
-func (r *recorder) add(node int, e *sessionpb.Event) {
-	e.Seq, e.TimeMicros, e.StoreId = r.lastSeq()+1, r.micros, storeID(node)
-	if len(r.events) == 0 && r.kept.start > 0 {
-		r.start.TimeMicros = r.micros
+func (r *recorder) add(node int, description string, body proto.Message) *sessionpb.Event {
+	if len(r.Segment.Events) == 0 && r.kept.start > 0 {
+		r.Segment.Keyframe.TimeMicros = r.NowMicros
 	}
-	r.events = append(r.events, e)
+	e := recording.Event(storeID(node), description, body)
+	r.Add(e)
+	return e
 }
 
 func (r *recorder) record(e trace.Event) {
@@ -81,7 +81,7 @@ func (r *recorder) record(e trace.Event) {
 		r.checker.Event(e)
 	}
 	r.noteLacking(e)
-	r.micros = max(r.micros, e.At.Microseconds())
+	r.AdvanceTo(e.At.Microseconds())
 	switch e.Kind {
 	case trace.Killed, trace.Restarted:
 		r.nodes[e.Node].down, r.nodes[e.Node].paused = e.Kind == trace.Killed, false
@@ -93,10 +93,10 @@ func (r *recorder) record(e trace.Event) {
 	case trace.Partitioned:
 		r.cut = e.Cut
 	case trace.Announced:
-		if n := len(r.phases); n > 0 && r.phases[n-1].Seq > r.lastSeq() {
+		if n := len(r.phases); n > 0 && r.phases[n-1].Seq > r.LastSeq() {
 			r.phases = r.phases[:n-1]
 		}
-		r.phases = append(r.phases, &ownraftpb.Phase{Seq: r.lastSeq() + 1, Text: sentence(e.Text)})
+		r.phases = append(r.phases, &ownraftpb.Phase{Seq: r.LastSeq() + 1, Text: sentence(e.Text)})
 	}
 	switch {
 	case e.Kind == trace.Printed, e.Kind == trace.Saved && !r.kept.evidence[e.Seq]:
@@ -108,7 +108,7 @@ func (r *recorder) record(e trace.Event) {
 			r.forget(node)
 		}
 	}
-	r.seqs[e.Seq] = r.lastSeq()
+	r.seqs[e.Seq] = r.LastSeq()
 	if e.Kind == trace.Applied || e.Kind == trace.Restored {
 		r.nodes[e.Node].applied = orZero(e.Item.Index)
 	}
@@ -148,14 +148,11 @@ func (r *recorder) show(e trace.Event) {
 		}
 		m := r.encodeMessage(e.Message)
 		r.messages[e.Message] = m.Id
-		sent := &sessionpb.Event{
-			Method: sentence(e.Message.Method), Text: printable(e.Message.Text, bytesMax),
-			Body: &sessionpb.Event_MessageSent{MessageSent: &sessionpb.MessageSent{Message: m}},
-		}
+		sent := r.add(e.Node, "", &sessionpb.MessageSent{Message: m})
+		sent.Method, sent.Text = sentence(e.Message.Method), printable(e.Message.Text, bytesMax)
 		if e.Message.Zombie {
 			sent.Description = fmt.Sprintf("A goroutine of %v from before its crash sends %v a request", r.nodes[e.Node].name, r.nodes[e.Message.To].name)
 		}
-		r.add(e.Node, sent)
 	case trace.Delivered, trace.Lost:
 		r.showArrival(e)
 	case trace.Called:
@@ -182,17 +179,15 @@ func (r *recorder) showArrival(e trace.Event) {
 	if r.isCopy(e) {
 		m := r.encodeMessage(e.Message)
 		m.CopyOf, id = id, m.Id
-		r.add(e.Message.From, &sessionpb.Event{
-			Description: fmt.Sprintf("The network repeats an old message from %v to %v", r.nodes[e.Message.From].name, r.nodes[e.Node].name),
-			Text:        printable(e.Message.Text, messageBytesMax), Body: &sessionpb.Event_MessageSent{MessageSent: &sessionpb.MessageSent{Message: m}},
-		})
+		description := fmt.Sprintf("The network repeats an old message from %v to %v", r.nodes[e.Message.From].name, r.nodes[e.Node].name)
+		r.add(e.Message.From, description, &sessionpb.MessageSent{Message: m}).Text = printable(e.Message.Text, messageBytesMax)
 	} else if !found {
 		return
 	}
-	sent := r.events[id-r.start.Seq-1].GetMessageSent().GetMessage()
-	sent.DueMicros, sent.WillBeLost = r.micros, e.Kind == trace.Lost
+	sent := r.Segment.Events[id-r.Segment.Keyframe.Seq-1].GetMessageSent().GetMessage()
+	sent.DueMicros, sent.WillBeLost = r.NowMicros, e.Kind == trace.Lost
 	if e.Kind == trace.Delivered {
-		r.add(e.Node, &sessionpb.Event{Body: &sessionpb.Event_MessageDelivered{MessageDelivered: &sessionpb.MessageDelivered{Id: id}}})
+		r.add(e.Node, "", &sessionpb.MessageDelivered{Id: id})
 		return
 	}
 	lost := &sessionpb.MessageLost{Id: id, Reason: sessionpb.LossReason_LOSS_REASON_NETWORK}
@@ -201,7 +196,7 @@ func (r *recorder) showArrival(e trace.Event) {
 	} else if r.nodes[e.Node].down {
 		lost.Reason = sessionpb.LossReason_LOSS_REASON_STORE_DOWN
 	}
-	r.add(e.Node, &sessionpb.Event{Body: &sessionpb.Event_MessageLost{MessageLost: lost}})
+	r.add(e.Node, "", lost)
 }
 
 func (r *recorder) showLinks() {
@@ -213,7 +208,7 @@ func (r *recorder) showLinks() {
 	for _, link := range r.cut {
 		settings.Links = append(settings.Links, &sessionpb.Link{FromStore: storeID(link.From), ToStore: storeID(link.To), Cut: true})
 	}
-	r.add(trace.None, &sessionpb.Event{Body: &sessionpb.Event_SettingsChanged{SettingsChanged: settings}})
+	r.add(trace.None, "", settings)
 }
 
 // showProcess says that a node was killed, restarted, paused or resumed, unless the recording has said so.
@@ -224,15 +219,11 @@ func (r *recorder) showProcess(node int) {
 	}
 	switch {
 	case n.down && !n.shown.down:
-		r.add(node, &sessionpb.Event{
-			Description: fmt.Sprintf("%v is killed", n.name), Body: &sessionpb.Event_StoreCrashed{StoreCrashed: &sessionpb.StoreCrashed{}},
-		})
+		r.add(node, fmt.Sprintf("%v is killed", n.name), &sessionpb.StoreCrashed{})
 	case n.paused && !n.shown.paused:
-		r.add(node, &sessionpb.Event{
-			Description: fmt.Sprintf("%v is paused", n.name), Body: &sessionpb.Event_StorePaused{StorePaused: &sessionpb.StorePaused{}},
-		})
+		r.add(node, fmt.Sprintf("%v is paused", n.name), &sessionpb.StorePaused{})
 	case !n.paused && n.shown.paused:
-		r.add(node, &sessionpb.Event{Body: &sessionpb.Event_StoreResumed{StoreResumed: &sessionpb.StoreResumed{}}})
+		r.add(node, "", &sessionpb.StoreResumed{})
 	}
 	n.shown.down, n.shown.paused = n.down, n.paused
 }
@@ -242,10 +233,7 @@ func (r *recorder) showRestart(node int) {
 	n.shown = nothingShown()
 	store := r.unknownStore(node)
 	store.Peers[0].Applied = n.applied
-	r.add(node, &sessionpb.Event{
-		Description: fmt.Sprintf("%v is started again", n.name),
-		Body:        &sessionpb.Event_StoreStarted{StoreStarted: &sessionpb.StoreStarted{Store: store}},
-	})
+	r.add(node, fmt.Sprintf("%v is started again", n.name), &sessionpb.StoreStarted{Store: store})
 }
 
 func (r *recorder) showViolation() {
@@ -257,6 +245,6 @@ func (r *recorder) showViolation() {
 	for _, e := range v.Evidence {
 		shown.EvidenceSeqs = append(shown.EvidenceSeqs, r.seqs[e.Seq])
 	}
-	r.add(v.Node, &sessionpb.Event{Description: shown.Message, Body: &sessionpb.Event_Violation{Violation: shown}})
-	r.violationSeq = r.lastSeq()
+	r.add(v.Node, shown.Message, shown)
+	r.violationSeq = r.LastSeq()
 }

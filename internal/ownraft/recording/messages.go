@@ -21,9 +21,9 @@ var messageTypes = map[trace.Kind]sessionpb.MessageType{
 func (r *recorder) encodeMessage(m *trace.Message) *sessionpb.Message {
 	rpc := &m.RPC
 	encoded := &sessionpb.Message{
-		Id: r.lastSeq() + 1, RegionId: regionID, FromStore: storeID(m.From), ToStore: storeID(m.To),
+		Id: r.LastSeq() + 1, RegionId: regionID, FromStore: storeID(m.From), ToStore: storeID(m.To),
 		Type: messageTypes[rpc.Kind], Term: orZero(rpc.Term), Index: orZero(max(rpc.Log.Index, rpc.Match)), LogTerm: orZero(rpc.Log.Term),
-		Commit: orZero(rpc.Commit), Reject: rpc.Answer == trace.No, SizeBytes: uint32(len(m.Text)), SentMicros: r.micros,
+		Commit: orZero(rpc.Commit), Reject: rpc.Answer == trace.No, SizeBytes: uint32(len(m.Text)), SentMicros: r.NowMicros,
 		Summary: r.summarize(rpc),
 	}
 	for _, entry := range rpc.Entries {

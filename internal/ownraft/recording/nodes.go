@@ -57,10 +57,7 @@ func (r *recorder) forget(node int) {
 		return
 	}
 	n.shown = nothingShown()
-	r.add(node, &sessionpb.Event{
-		Description: fmt.Sprintf("The recording leaves out what %v does next", n.name),
-		Body:        &sessionpb.Event_StoreStateReported{StoreStateReported: &sessionpb.StoreStateReported{Store: r.unknownStore(node)}},
-	})
+	r.add(node, fmt.Sprintf("The recording leaves out what %v does next", n.name), &sessionpb.StoreStateReported{Store: r.unknownStore(node)})
 }
 
 // showState adds what messages have shown of a node, and the recording has not.
@@ -120,10 +117,10 @@ func (r *recorder) showRole(node int, now rules.State) {
 	n.shown.Role, n.shown.Term, n.shown.Vote, n.shown.Leader = now.Role, now.Term, now.Vote, now.Leader
 	// As on the page, a leader's indexes end with its role.
 	n.shown.Commit, n.shown.match = 0, map[int]int{}
-	r.add(node, &sessionpb.Event{Description: r.describeRole(n.name, now), Body: &sessionpb.Event_RoleChanged{RoleChanged: &sessionpb.RoleChanged{
+	r.add(node, r.describeRole(n.name, now), &sessionpb.RoleChanged{
 		RegionId: regionID, Role: roles[now.Role], RoleBefore: roles[max(before.Role, rules.Follower)],
 		Term: orZero(now.Term), TermBefore: orZero(before.Term), Vote: storeID(now.Vote), Leader: storeID(now.Leader),
-	}}})
+	})
 }
 
 func (r *recorder) describeRole(name string, s rules.State) string {
@@ -177,7 +174,7 @@ func (r *recorder) showLog(node int, last trace.Position) {
 	if last.Index == 0 {
 		description = fmt.Sprintf("%v shows no entries (inferred)", n.name)
 	}
-	r.add(node, &sessionpb.Event{Description: description, Body: &sessionpb.Event_LogInferred{LogInferred: log}})
+	r.add(node, description, log)
 }
 
 // showRewritten shows that a node has sent an entry with another command than before. Otherwise, an index and a term stand for one entry.
@@ -194,9 +191,7 @@ func (r *recorder) showRewritten(node int, sent *trace.RPC) {
 			log.Entries = append(log.Entries, r.encodeEntry(trace.Position{Index: index, Term: r.hindsight.TermAt(last, index)}))
 		}
 		log.Entries[0].Text = printable(entry.Command, commandBytesMax)
-		r.add(node, &sessionpb.Event{
-			Description: fmt.Sprintf("%v has changed %s (inferred)", n.name, r.describeEntry(at)), Body: &sessionpb.Event_LogInferred{LogInferred: log},
-		})
+		r.add(node, fmt.Sprintf("%v has changed %s (inferred)", n.name, r.describeEntry(at)), log)
 		return
 	}
 }
@@ -217,11 +212,9 @@ func (r *recorder) showMatch(leader int) {
 			continue
 		}
 		n.shown.match[follower] = match
-		r.add(leader, &sessionpb.Event{
-			Description: fmt.Sprintf("%v has heard %v acknowledge entry %d (inferred)", n.name, r.nodes[follower].name, match+r.EmptyIndex),
-			Body: &sessionpb.Event_ProgressChanged{ProgressChanged: &sessionpb.ProgressChanged{
-				RegionId: regionID, Progress: []*raftcmdpb.PeerProgress{{PeerId: storeID(follower), Match: uint64(match)}},
-			}},
+		description := fmt.Sprintf("%v has heard %v acknowledge entry %d (inferred)", n.name, r.nodes[follower].name, match+r.EmptyIndex)
+		r.add(leader, description, &sessionpb.ProgressChanged{
+			RegionId: regionID, Progress: []*raftcmdpb.PeerProgress{{PeerId: storeID(follower), Match: uint64(match)}},
 		})
 	}
 }
@@ -231,11 +224,8 @@ func (r *recorder) showCommit(leader, index int) {
 	if index <= n.shown.Commit {
 		return
 	}
-	r.add(leader, &sessionpb.Event{
-		Description: fmt.Sprintf("%v takes entries up to %d as committed (inferred)", n.name, index+r.EmptyIndex),
-		Body: &sessionpb.Event_Committed{Committed: &sessionpb.Committed{
-			RegionId: regionID, Index: uint64(index), IndexBefore: uint64(n.shown.Commit),
-		}},
+	r.add(leader, fmt.Sprintf("%v takes entries up to %d as committed (inferred)", n.name, index+r.EmptyIndex), &sessionpb.Committed{
+		RegionId: regionID, Index: uint64(index), IndexBefore: uint64(n.shown.Commit),
 	})
 	n.shown.Commit = index
 }

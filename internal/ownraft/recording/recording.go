@@ -3,7 +3,6 @@ package recording
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -16,7 +15,7 @@ import (
 	"raftplay/internal/ownraft/diagnosis"
 	"raftplay/internal/ownraft/rules"
 	"raftplay/internal/ownraft/trace"
-	"raftplay/internal/recordingfile"
+	"raftplay/internal/recording"
 )
 
 // NodesMax is how many nodes a recording can have.
@@ -58,22 +57,10 @@ func Build(t Test) *sessionpb.Recording {
 	if err != nil {
 		panic(err) // All texts have been made valid.
 	}
-	return &sessionpb.Recording{
-		Version: core.Version,
-		Hello: &sessionpb.Hello{
-			ProtocolVersion: recordingfile.ProtocolVersion, Version: core.Version, SourceKind: sessionpb.SourceKind_SOURCE_KIND_RECORDING,
-			Live: &sessionpb.LiveCluster{
-				Hidden: "Roles, terms, votes and logs are inferred from messages, and may lag behind",
-			},
-		},
-		WallMicros: max(0, t.Started.UnixMicro()),
-		Segments:   []*sessionpb.RecordingSegment{{Keyframe: r.start, Events: r.events}},
-		Report:     report,
-	}
+	built := recording.New(max(0, t.Started.UnixMicro()), "Roles, terms, votes and logs are inferred from messages, and may lag behind", r.Segment)
+	built.Version, built.Hello.Version, built.Report = core.Version, core.Version, report
+	return built
 }
-
-// Write writes a recording as a file.
-func Write(out io.Writer, r *sessionpb.Recording) error { return recordingfile.Write(out, r) }
 
 func (r *recorder) report() *ownraftpb.Report {
 	report := &ownraftpb.Report{
@@ -186,7 +173,7 @@ func (r *recorder) output(node, bytesMax int) *ownraftpb.Output {
 	for _, seq := range seqs[from:to] {
 		e := r.Trace.Events[seq]
 		output.Lines = append(output.Lines, &ownraftpb.Line{
-			Seq: min(r.seqs[seq]+1, r.lastSeq()), TimeMicros: e.At.Microseconds(), Text: printable(e.Text, lineBytesMax),
+			Seq: min(r.seqs[seq]+1, r.LastSeq()), TimeMicros: e.At.Microseconds(), Text: printable(e.Text, lineBytesMax),
 		})
 	}
 	return output

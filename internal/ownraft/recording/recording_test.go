@@ -86,7 +86,7 @@ func (s *script) save(t *testing.T, emptyIndex int, findings ...diagnosis.Findin
 	}
 	var file bytes.Buffer
 	found := diagnosis.Diagnosis{Violation: checker.Violation(), Findings: findings}
-	if err := Write(&file, Build(Test{Program: "./raft\xff", Trace: &s.Trace, EmptyIndex: emptyIndex, Diagnosis: found})); err != nil {
+	if err := recordingfile.Write(&file, Build(Test{Program: "./raft\xff", Trace: &s.Trace, EmptyIndex: emptyIndex, Diagnosis: found})); err != nil {
 		t.Fatal(err)
 	}
 	r, err := recordingfile.Read(&file)

@@ -9,11 +9,11 @@ import (
 
 // showService adds what a node of a lab and its test tell each other. Indexes are as they were told.
 func (r *recorder) showService(e trace.Event) {
-	shown := &sessionpb.Event{Description: r.describeService(e), Body: &sessionpb.Event_Observed{Observed: &sessionpb.Observed{}}}
 	if e.Kind == trace.Applied || e.Kind == trace.Restored {
-		shown.Body = &sessionpb.Event_Applied{Applied: &sessionpb.Applied{RegionId: regionID, Index: orZero(e.Item.Index)}}
+		r.add(e.Node, r.describeService(e), &sessionpb.Applied{RegionId: regionID, Index: orZero(e.Item.Index)})
+	} else {
+		r.add(e.Node, r.describeService(e), &sessionpb.Observed{})
 	}
-	r.add(e.Node, shown)
 }
 
 func (r *recorder) describeService(e trace.Event) string {
@@ -46,9 +46,7 @@ func commandValue(item *trace.Item) string { return printable(item.Command, comm
 // showApplied catches up with what a node has applied in events that were left out.
 func (r *recorder) showApplied(node int) {
 	if n := &r.nodes[node]; n.applied > 0 && !n.down {
-		r.add(node, &sessionpb.Event{
-			Description: fmt.Sprintf("%v has applied the commands up to index %d", n.name, n.applied),
-			Body:        &sessionpb.Event_Applied{Applied: &sessionpb.Applied{RegionId: regionID, Index: n.applied}},
-		})
+		description := fmt.Sprintf("%v has applied the commands up to index %d", n.name, n.applied)
+		r.add(node, description, &sessionpb.Applied{RegionId: regionID, Index: n.applied})
 	}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // deterministic has the folders whose results must be the same on every machine, natively and in wasm.
-var deterministic = []string{"core", "internal/explain", "internal/export", "internal/find", "internal/generate", "internal/givenlogs"}
+var deterministic = []string{"core", "internal/explain", "internal/export", "internal/find", "internal/generate", "internal/givenlogs", "internal/recording"}
 
 // librariesOfCore are the other modules that those folders may use.
 var librariesOfCore = []string{"google.golang.org/protobuf", "go.etcd.io/raft/v3", "github.com/tidwall/btree", "github.com/anishathalye/porcupine"}

@@ -31,7 +31,7 @@ var foldersWithTexts = strings.Fields(`
 	core/balance core/check core/check/history core/condition core/event core/event/record internal/export core/pb/sessionpb/v1 core/region core/session
 	core/givenlogs internal/givenlogs/logtext
 	internal/explain/account internal/explain/cause internal/explain/fact internal/explain/finding
-	internal/explain/logtime internal/explain/prose internal/explain/recording internal/explain/report internal/explain/trouble
+	internal/explain/logtime internal/explain/prose internal/explain/recording internal/explain/report internal/explain/trouble internal/recording
 	core/sim core/store internal/find wasm server/internal/classroom/device/wasm wasm/tools
 	server/internal/classroom server/internal/classroom/device server/internal/classroom/clusters server/internal/classroom/room server/internal/classroom/share
 	server/client server/cluster server/internal/live/disk server/internal/view/etcd server/internal/view/gateway server/internal/live/health server/internal/live/cmderr server/internal/live/evidence server/internal/live/journal server/internal/view/history server/internal/live/node

@@ -4,12 +4,13 @@ import (
 	"log/slog"
 	"time"
 
+	"raftplay/internal/recording"
 	"raftplay/internal/recordingfile"
 	"raftplay/server/internal/live/bounds"
 )
 
 // ProtocolVersion is the version of the session protocol; see docs/protocol.md.
-const ProtocolVersion = recordingfile.ProtocolVersion
+const ProtocolVersion = recording.ProtocolVersion
 
 // Config configures a Gateway.
 type Config struct {

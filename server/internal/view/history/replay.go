@@ -13,6 +13,7 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/region"
+	"raftplay/internal/recording"
 	"raftplay/server/internal/live/journal"
 )
 
@@ -41,7 +42,7 @@ type replayer struct {
 	peerIDs map[uint64]uint64
 	state   event.Cluster
 	steps   []step
-	segment *sessionpb.RecordingSegment
+	built   *recording.Builder
 	// missing has the stores that ran without their journal having the time.
 	missing map[uint64]bool
 	// cuts counts the losses of each link.
@@ -49,9 +50,8 @@ type replayer struct {
 	// messageIDs has the id of each ballot in flight, and requests the last one that a store has received from another.
 	messageIDs map[*item]uint64
 	requests   map[[2]uint64]*item
-	// sentAt has the time of each message, whose id is its index plus one. emittedAt is that of the last event.
-	sentAt    []int64
-	emittedAt int64
+	// sentAt has the time of each message, whose id is its index plus one.
+	sentAt []int64
 }
 
 // step adds the events of one instant.
@@ -91,7 +91,7 @@ func (s *History) Replay(entryID, regionID uint64, stage Stage) *journalpb.Repla
 	}
 	sentences, _ := s.sentences(in, regionID)
 	return &journalpb.Replay{
-		Key: &journalpb.ReplayKey{EntryId: entryID, RegionId: regionID}, WallMicros: r.from - leadMicros, Segment: r.segment,
+		Key: &journalpb.ReplayKey{EntryId: entryID, RegionId: regionID}, WallMicros: r.from - leadMicros, Segment: r.built.Segment,
 		Sentences: ToProto(sentences), Notes: ToProto(notes),
 	}
 }
@@ -176,7 +176,7 @@ func (r *replayer) begin(first *metapb.Region, items []*item) {
 	}
 	config := cmp.Or(proto.CloneOf(r.stage.Config), &sessionpb.Config{})
 	config.Stores, config.Links = uint32(len(r.peerIDs)), r.cutLinks()
-	r.segment = &sessionpb.RecordingSegment{Keyframe: &sessionpb.Keyframe{Config: config, Stores: r.state.CopyStores()}}
+	r.built = recording.NewBuilder(&sessionpb.Keyframe{Config: config, Stores: r.state.CopyStores()}, r.from-leadMicros)
 }
 
 // ownRegions returns the region as each of its members, and each store that acts in the replay, has last recorded it before. One that was
@@ -268,12 +268,10 @@ func (s *History) stillLeads(e *election, at int64) bool {
 
 func (r *replayer) at(at int64, do func(at int64)) { r.steps = append(r.steps, step{at, do}) }
 
-func (r *replayer) emit(at int64, storeID uint64, e *sessionpb.Event) {
-	at = max(at, r.emittedAt)
-	r.emittedAt = at
-	e.Seq = uint64(len(r.segment.Events)) + 1
-	e.StoreId, e.TimeMicros = storeID, at-r.from+leadMicros
-	r.segment.Events = append(r.segment.Events, e)
+func (r *replayer) emit(at int64, storeID uint64, description string, body proto.Message) {
+	e := recording.Event(storeID, description, body)
+	r.built.AdvanceTo(at)
+	r.built.Add(e)
 	r.state.Apply(e)
 }
 
@@ -307,8 +305,7 @@ func (r *replayer) stop(at int64, o *outage) {
 	var text string
 	switch o.kind {
 	case paused:
-		text = fmt.Sprintf("S%d stops running, as if it were suspended", o.store)
-		r.emit(at, o.store, &sessionpb.Event{Description: text, Body: &sessionpb.Event_StorePaused{StorePaused: &sessionpb.StorePaused{}}})
+		r.emit(at, o.store, fmt.Sprintf("S%d stops running, as if it were suspended", o.store), &sessionpb.StorePaused{})
 		return
 	case stopped:
 		text = fmt.Sprintf("S%d is stopped", o.store)
@@ -318,7 +315,7 @@ func (r *replayer) stop(at int64, o *outage) {
 		text = fmt.Sprintf("S%d stops answering", o.store)
 	}
 	state.Up, state.SilentSinceMicros = false, &at
-	r.emit(at, o.store, &sessionpb.Event{Description: text, Body: &sessionpb.Event_StoreStopped{StoreStopped: &sessionpb.StoreStopped{Store: state}}})
+	r.emit(at, o.store, text, &sessionpb.StoreStopped{Store: state})
 }
 
 // resume shows that a store works again, unless it does.
@@ -326,8 +323,7 @@ func (r *replayer) resume(at int64, storeID uint64) {
 	before := r.state.Store(storeID)
 	if before.GetUp() {
 		if o := r.s.outageAt(storeID, at-1); o != nil && o.kind == paused {
-			text := fmt.Sprintf("S%d runs again", storeID)
-			r.emit(at, storeID, &sessionpb.Event{Description: text, Body: &sessionpb.Event_StoreResumed{StoreResumed: &sessionpb.StoreResumed{}}})
+			r.emit(at, storeID, fmt.Sprintf("S%d runs again", storeID), &sessionpb.StoreResumed{})
 		}
 		return
 	}
@@ -344,7 +340,7 @@ func (r *replayer) resume(at int64, storeID uint64) {
 		}
 		state.Peers = append(state.Peers, now)
 	}
-	r.emit(at, storeID, &sessionpb.Event{Description: text, Body: &sessionpb.Event_StoreStarted{StoreStarted: &sessionpb.StoreStarted{Store: state}}})
+	r.emit(at, storeID, text, &sessionpb.StoreStarted{Store: state})
 }
 
 // link returns the direction in which messages did not get through.
@@ -366,7 +362,7 @@ func (r *replayer) changeCut(at int64, l *loss, change int) {
 		return
 	}
 	settings := &sessionpb.SettingsChanged{Network: &sessionpb.Network{}, Disk: &sessionpb.Disk{}, Links: r.cutLinks()}
-	r.emit(at, 0, &sessionpb.Event{Description: text, Body: &sessionpb.Event_SettingsChanged{SettingsChanged: settings}})
+	r.emit(at, 0, text, settings)
 }
 
 func (r *replayer) cutLinks() (links []*sessionpb.Link) {

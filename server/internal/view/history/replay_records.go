@@ -45,7 +45,6 @@ var snapshotStages = map[journalpb.RecordKind]sessionpb.SnapshotStage{
 }
 
 func (r *replayer) show(at int64, it *item) {
-	e := &sessionpb.Event{}
 	switch it.GetKind() {
 	case journalpb.RecordKind_RECORD_KIND_ROLE:
 		r.showRole(at, it)
@@ -54,62 +53,55 @@ func (r *replayer) show(at int64, it *item) {
 	case journalpb.RecordKind_RECORD_KIND_RECEIVED:
 		r.showReceived(at, it)
 	case journalpb.RecordKind_RECORD_KIND_TRANSFER:
-		started := &sessionpb.TransferStarted{RegionId: r.regionID, ToStore: it.GetOtherStore(), ToPeer: r.peerIDs[it.GetOtherStore()]}
-		e.Body = &sessionpb.Event_TransferStarted{TransferStarted: started}
+		to := it.GetOtherStore()
+		r.emit(at, it.store, "", &sessionpb.TransferStarted{RegionId: r.regionID, ToStore: to, ToPeer: r.peerIDs[to]})
 	case journalpb.RecordKind_RECORD_KIND_MEMBERS:
-		e.Body = r.regionChanged(it, sessionpb.RegionChangeReason_REGION_CHANGE_REASON_CONF_CHANGE)
+		r.emit(at, it.store, "", r.regionChanged(it, sessionpb.RegionChangeReason_REGION_CHANGE_REASON_CONF_CHANGE))
 	case journalpb.RecordKind_RECORD_KIND_SPLIT:
-		e.Body = r.regionChanged(it, sessionpb.RegionChangeReason_REGION_CHANGE_REASON_SPLIT)
-		e.Description = fmt.Sprintf("S%d splits region %d off region %d", it.store, it.GetNewRegionId(), r.regionID)
+		text := fmt.Sprintf("S%d splits region %d off region %d", it.store, it.GetNewRegionId(), r.regionID)
+		r.emit(at, it.store, text, r.regionChanged(it, sessionpb.RegionChangeReason_REGION_CHANGE_REASON_SPLIT))
 	case journalpb.RecordKind_RECORD_KIND_SNAPSHOT_RESTORED:
 		peer := event.ShallowCopy(r.peerOn(at, it.store))
 		peer.Region, peer.Uninitialized = r.withPeerIDs(it.GetRegion()), false
-		e.Body = &sessionpb.Event_SnapshotRestored{SnapshotRestored: &sessionpb.SnapshotRestored{Peer: peer}}
-		e.Description = fmt.Sprintf("S%d applies the snapshot of region %d at entry %d", it.store, r.regionID, it.GetIndex())
+		text := fmt.Sprintf("S%d applies the snapshot of region %d at entry %d", it.store, r.regionID, it.GetIndex())
+		r.emit(at, it.store, text, &sessionpb.SnapshotRestored{Peer: peer})
 	case journalpb.RecordKind_RECORD_KIND_PEER_DESTROYED:
-		e.Body = &sessionpb.Event_PeerDestroyed{PeerDestroyed: &sessionpb.PeerDestroyed{RegionId: r.regionID, PeerId: r.peerIDs[it.store], Reason: it.GetText()}}
+		r.emit(at, it.store, "", &sessionpb.PeerDestroyed{RegionId: r.regionID, PeerId: r.peerIDs[it.store], Reason: it.GetText()})
 	default:
 		if stage, isSnapshot := snapshotStages[it.GetKind()]; isSnapshot {
-			e = r.snapshotEvent(it, stage)
+			r.showSnapshot(at, it, stage)
 		}
 	}
-	if e.Body != nil {
-		r.emit(at, it.store, e)
-	}
 }
 
-func (r *replayer) regionChanged(it *item, reason sessionpb.RegionChangeReason) *sessionpb.Event_RegionChanged {
-	change := &sessionpb.RegionChanged{
+func (r *replayer) regionChanged(it *item, reason sessionpb.RegionChangeReason) *sessionpb.RegionChanged {
+	return &sessionpb.RegionChanged{
 		Region: r.withPeerIDs(it.GetRegion()), RegionBefore: r.withPeerIDs(it.GetRegionBefore()), Reason: reason, Index: it.GetIndex(),
 	}
-	return &sessionpb.Event_RegionChanged{RegionChanged: change}
 }
 
-func (r *replayer) snapshotEvent(it *item, stage sessionpb.SnapshotStage) *sessionpb.Event {
+func (r *replayer) showSnapshot(at int64, it *item, stage sessionpb.SnapshotStage) {
 	// A leader sends a store one snapshot of a region at a time.
 	progress := &sessionpb.SnapshotProgress{
 		SnapshotId: it.GetOtherStore(), RegionId: r.regionID, ToStore: it.GetOtherStore(), ToPeer: r.peerIDs[it.GetOtherStore()],
 		Index: it.GetIndex(), Stage: stage, BytesTotal: it.GetSizeBytes(),
 	}
-	e := &sessionpb.Event{Body: &sessionpb.Event_SnapshotProgress{SnapshotProgress: progress}}
 	// The usual sentences have the size, which a live store only estimates.
 	switch stage {
 	case sessionpb.SnapshotStage_SNAPSHOT_STAGE_STARTED:
-		e.Description = fmt.Sprintf("S%d starts to send S%d a snapshot of region %d", it.store, it.GetOtherStore(), r.regionID)
+		r.emit(at, it.store, fmt.Sprintf("S%d starts to send S%d a snapshot of region %d", it.store, it.GetOtherStore(), r.regionID), progress)
 	case sessionpb.SnapshotStage_SNAPSHOT_STAGE_DONE:
-		e.Description = fmt.Sprintf("S%d learns that S%d has received the whole snapshot", it.store, it.GetOtherStore())
+		r.emit(at, it.store, fmt.Sprintf("S%d learns that S%d has received the whole snapshot", it.store, it.GetOtherStore()), progress)
 	default:
-		e.Description = fmt.Sprintf("The snapshot from S%d to S%d fails: %s", it.store, it.GetOtherStore(), it.GetText())
+		r.emit(at, it.store, fmt.Sprintf("The snapshot from S%d to S%d fails: %s", it.store, it.GetOtherStore(), it.GetText()), progress)
 	}
-	return e
 }
 
 // peerOn returns a store's peer, after it has shown its creation if there is none yet.
 func (r *replayer) peerOn(at int64, storeID uint64) *sessionpb.PeerState {
 	if event.Peer(r.state.Store(storeID), r.regionID) == nil {
 		peer := &sessionpb.PeerState{Region: &metapb.Region{Id: r.regionID}, PeerId: r.peerIDs[storeID], Role: sessionpb.Role_ROLE_FOLLOWER, Uninitialized: true}
-		created := &sessionpb.PeerCreated{Peer: peer, Origin: sessionpb.PeerOrigin_PEER_ORIGIN_MESSAGE}
-		r.emit(at, storeID, &sessionpb.Event{Body: &sessionpb.Event_PeerCreated{PeerCreated: created}})
+		r.emit(at, storeID, "", &sessionpb.PeerCreated{Peer: peer, Origin: sessionpb.PeerOrigin_PEER_ORIGIN_MESSAGE})
 	}
 	return event.Peer(r.state.Store(storeID), r.regionID)
 }
@@ -128,19 +120,18 @@ func (r *replayer) showRole(at int64, it *item) {
 	for _, id := range role.GetVoteStores() {
 		change.Votes = append(change.Votes, r.peerIDs[id])
 	}
-	e := &sessionpb.Event{Body: &sessionpb.Event_RoleChanged{RoleChanged: change}}
+	description := ""
 	if role.GetIsFound() {
 		change.RoleBefore = cmp.Or(before.GetRole(), change.Role)
-		e.Description = fmt.Sprintf("The role of S%d in term %d is seen, but not how it got there", it.store, it.GetTerm())
+		description = fmt.Sprintf("The role of S%d in term %d is seen, but not how it got there", it.store, it.GetTerm())
 	}
 	if r.followsSplit(it) {
-		e.Description = fmt.Sprintf("S%d campaigns at once, because it led the region from which this one was split", it.store)
+		description = fmt.Sprintf("S%d campaigns at once, because it led the region from which this one was split", it.store)
 	}
 	if r.s.lostMajority[it] {
-		text := fmt.Sprintf("S%d checks whether a majority has answered", it.store)
-		r.emit(at, it.store, &sessionpb.Event{Description: text, Body: &sessionpb.Event_Ticked{Ticked: &sessionpb.Ticked{}}})
+		r.emit(at, it.store, fmt.Sprintf("S%d checks whether a majority has answered", it.store), &sessionpb.Ticked{})
 	}
-	r.emit(at, it.store, e)
+	r.emit(at, it.store, description, change)
 }
 
 // showMembers brings a peer's region up to that of a record, if no record has shown the change.
@@ -159,8 +150,7 @@ func (r *replayer) showMembers(at int64, it *item) {
 	peer.Region, peer.Uninitialized = r.withPeerIDs(it.GetRegion()), false
 	state.Peers = []*sessionpb.PeerState{peer}
 	text := fmt.Sprintf("The members of the region are shown as S%d knows them now", it.store)
-	report := &sessionpb.Event_StoreStateReported{StoreStateReported: &sessionpb.StoreStateReported{Store: state}}
-	r.emit(at, it.store, &sessionpb.Event{Description: text, Body: report})
+	r.emit(at, it.store, text, &sessionpb.StoreStateReported{Store: state})
 }
 
 // followsSplit reports whether a store begins a campaign in the step in which it has created the region.
@@ -184,31 +174,27 @@ func (r *replayer) showUnrecordedLeader(at int64, it *item) {
 			continue
 		}
 		change := &sessionpb.RoleChanged{RegionId: r.regionID, RoleBefore: peer.GetRole(), TermBefore: peer.GetTerm()}
-		e := &sessionpb.Event{Body: &sessionpb.Event_RoleChanged{RoleChanged: change}}
 		switch {
 		case id == it.GetRole().GetLeaderStore():
 			change.Role, change.Term = sessionpb.Role_ROLE_LEADER, it.GetTerm()
 			change.Vote, change.Leader = r.peerIDs[id], r.peerIDs[id]
-			e.Description = fmt.Sprintf("S%d has become the leader of term %d, as the journal of S%d shows", id, it.GetTerm(), it.store)
+			r.emit(at, id, fmt.Sprintf("S%d has become the leader of term %d, as the journal of S%d shows", id, it.GetTerm(), it.store), change)
 		case peer.GetRole() == sessionpb.Role_ROLE_LEADER && store.GetUp():
-			e.Description = fmt.Sprintf("The role of S%d is unknown from here on", id)
-		default:
-			continue
+			r.emit(at, id, fmt.Sprintf("The role of S%d is unknown from here on", id), change)
 		}
-		r.emit(at, id, e)
 	}
 }
 
 // send shows that a ballot leaves its store, and returns its id.
 func (r *replayer) send(at int64, it *item, from, to uint64, description string) uint64 {
-	r.sentAt = append(r.sentAt, max(at, r.emittedAt))
+	r.sentAt = append(r.sentAt, max(at, r.built.NowMicros))
 	id := uint64(len(r.sentAt))
 	ballot := it.GetBallot()
 	message := &sessionpb.Message{
 		Id: id, RegionId: r.regionID, FromStore: from, ToStore: to, FromPeer: r.peerIDs[from], ToPeer: r.peerIDs[to],
 		Type: ballot.GetType(), Term: it.GetTerm(), Index: ballot.GetIndex(), LogTerm: ballot.GetLogTerm(), Reject: ballot.GetReject(),
 	}
-	r.emit(at, from, &sessionpb.Event{Description: description, Body: &sessionpb.Event_MessageSent{MessageSent: &sessionpb.MessageSent{Message: message}}})
+	r.emit(at, from, description, &sessionpb.MessageSent{Message: message})
 	return id
 }
 
@@ -260,7 +246,7 @@ func (r *replayer) showReceived(at int64, it *item) {
 		id = r.send(at, it, from, it.store, "")
 	}
 	at = max(at, r.sentAt[id-1]+flightMicrosMin)
-	r.emit(at, it.store, &sessionpb.Event{Body: &sessionpb.Event_MessageDelivered{MessageDelivered: &sessionpb.MessageDelivered{Id: id}}})
+	r.emit(at, it.store, "", &sessionpb.MessageDelivered{Id: id})
 }
 
 // lose ends a ballot whose arrival no journal has.
@@ -272,5 +258,5 @@ func (r *replayer) lose(at int64, it *item) {
 	if it.GetBallot().GetIsUnsent() {
 		lost.Reason, lost.Detail = sessionpb.LossReason_LOSS_REASON_UNSENT, "there is no connection"
 	}
-	r.emit(at, it.GetOtherStore(), &sessionpb.Event{Body: &sessionpb.Event_MessageLost{MessageLost: lost}})
+	r.emit(at, it.GetOtherStore(), "", lost)
 }
