@@ -89,7 +89,7 @@ func TestAViewerMayExportButNotImport(t *testing.T) {
 	ctlScript(t, cluster, []ctlStep{
 		{args: "export " + file, code: cli.ExitFailed, stderr: "this store requires a token"},
 		{args: "export --token-file " + viewer + " " + file, stdout: "exported 0 keys in 1 region\n"},
-		{args: "import --token-file " + viewer + " ../../../backup/testdata/format-1.gz", code: cli.ExitFailed,
+		{args: "import --token-file " + viewer + " ../../../internal/backup/testdata/format-1.gz", code: cli.ExitFailed,
 			stderr: "the import ended after 0 of 3 keys, and can be repeated: a viewer's token allows only reading and watching"},
 	})
 	if files, err := os.ReadDir(folder); err != nil || len(files) != 2 {
