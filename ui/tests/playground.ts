@@ -185,7 +185,7 @@ export class Playground {
 }
 
 /** On a phone, a click on the selected tab would close it. */
-export async function selectTab(tab: Locator): Promise<void> {
+async function selectTab(tab: Locator): Promise<void> {
   if ((await tab.getAttribute("aria-selected")) !== "true") await tab.click();
 }
 

@@ -25,7 +25,7 @@ export interface CatalogFile extends Omit<Catalog, "core"> {
   readonly coreAddress: string;
 }
 
-export type Value = string | number | bigint | Message;
+type Value = string | number | bigint | Message;
 export type Values = Readonly<Record<string, Value>>;
 
 /** A text that is put into words later, by say() or Rich.svelte. It can be kept while the language changes, and sent to another thread. */

@@ -15,7 +15,7 @@ export interface Catalog {
   readonly problem: string;
 }
 
-export interface Chapter {
+interface Chapter {
   readonly title: string;
   readonly lessons: readonly CatalogItem[];
 }

@@ -70,7 +70,7 @@ export interface Scene {
   readonly script: readonly ScriptLine[];
 }
 
-export interface Repeat {
+interface Repeat {
   readonly line: number;
   /** Counts from 1. */
   readonly step: number;
@@ -153,7 +153,7 @@ export interface TaskRules {
 }
 
 export const storeParts = ["crown", "ring", "term", "log", "disk", "clock", "keys", "votes", "inputs", "peers", "ready", "network", "apply", "advance", "callbacks"] as const;
-export type StorePart = (typeof storeParts)[number];
+type StorePart = (typeof storeParts)[number];
 
 /** A part of the page that a step points at. */
 export type Part =

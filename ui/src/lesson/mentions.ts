@@ -11,7 +11,7 @@ export interface Written {
   readonly value: string;
 }
 
-export interface Mention {
+interface Mention {
   readonly start: number;
   readonly end: number;
   /** The words stand for the first of these. The end of "entries 3 to 5" also names entry 4. */
@@ -25,7 +25,7 @@ export interface LinkedWords {
   readonly things: readonly Named[];
 }
 
-export interface LinkedElement {
+interface LinkedElement {
   readonly tag: string;
   readonly attributes: Readonly<Record<string, string | undefined>>;
   readonly children: readonly LinkedNode[];
@@ -108,7 +108,7 @@ function findEntries(text: string): Mention[] {
 }
 
 /** In the order of the text. Of two that overlap, the one that begins first is kept, or else the longer one. */
-export function findMentions(whole: string, written: readonly Written[]): Mention[] {
+function findMentions(whole: string, written: readonly Written[]): Mention[] {
   const text = whole.slice(0, searchedLengthMax);
   const candidates = written.filter(
     ({ key, value }) => Math.max(key.length, value.length) <= valueLengthMax && value.trim() && text.includes(value),

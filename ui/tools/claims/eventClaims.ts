@@ -14,7 +14,7 @@ import { contentForms } from "./messageClaims";
 import type { Truth } from "./situation";
 import { checksQuorum } from "./storeClaims";
 
-export interface EventContext {
+interface EventContext {
   readonly truth: Truth;
   readonly event: Event;
   readonly before: Cluster;

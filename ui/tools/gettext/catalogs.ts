@@ -9,7 +9,7 @@ import { listFile, readTranslations, type LessonTranslation } from "./lessons";
 import { isTranslated, keyOf, readPo, type Domain, type Entry, type PoFile } from "./poFile";
 import { pseudoText } from "./pseudoLanguage";
 
-export const localesFolder = join(fileURLToPath(import.meta.url), "../../../locales");
+const localesFolder = join(fileURLToPath(import.meta.url), "../../../locales");
 
 export const templatePath = (domain: Domain): string => join(localesFolder, `${domain}.pot`);
 export const translationPath = (tag: string, domain: Domain): string => join(localesFolder, tag, `${domain}.po`);

@@ -17,7 +17,7 @@ import { firstRegionId, guessConditions, type Stop } from "./stops";
 export const commandsMax = 200;
 
 /** A command, and what happens until the next one. */
-export interface Episode {
+interface Episode {
   /** The first episode has none. */
   readonly command?: Command;
   readonly beginMicros: number;

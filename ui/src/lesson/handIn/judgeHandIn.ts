@@ -15,7 +15,7 @@ import { outcomeMicrosMax } from "../taskAttempt";
 import { taskRefusal } from "../taskRules";
 import type { HandIn } from "./handInLink";
 
-export interface GivenCommand {
+interface GivenCommand {
   readonly micros: number;
   /** "" if no line gives this action. */
   readonly text: string;

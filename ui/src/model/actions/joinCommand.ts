@@ -13,7 +13,7 @@ export function joinableStores(hello: Hello | null | undefined, isOfClass: boole
 }
 
 /** An id is never used again. */
-export const nextLiveStoreId = (stores: readonly LiveStore[]): number => Math.max(...stores.map((s) => Number(s.storeId))) + 1;
+const nextLiveStoreId = (stores: readonly LiveStore[]): number => Math.max(...stores.map((s) => Number(s.storeId))) + 1;
 
 function splitAddress(address: string): { readonly host: string; readonly port: number } {
   const colon = address.lastIndexOf(":");

@@ -16,7 +16,7 @@ export interface WorkloadTiming {
   readonly attemptsMax: number;
 }
 
-export const workloadTimingDefault: WorkloadTiming = { thinkMicros: 200_000, timeoutMicros: 1_000_000, attemptsMax: 3 };
+const workloadTimingDefault: WorkloadTiming = { thinkMicros: 200_000, timeoutMicros: 1_000_000, attemptsMax: 3 };
 
 /** Few objects, so that many operations are concurrent and the check has something to find. */
 const objectsDefault: Readonly<Record<WorkloadKind, number>> = {

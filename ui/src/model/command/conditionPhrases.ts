@@ -1,6 +1,6 @@
 /** Reads core/condition/phrases.txt, the list of conditions. */
 
-export interface ConditionHelp {
+interface ConditionHelp {
   readonly examples: readonly string[];
   readonly means: string;
 }

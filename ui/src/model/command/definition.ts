@@ -56,7 +56,7 @@ export interface CommandDefinition extends CommandMenus {
 export type MenuItems = false | MenuAction | readonly MenuAction[];
 
 /** What a command adds to the menus. Items appear in the order of the definitions. */
-export interface CommandMenus {
+interface CommandMenus {
   /** A store's menu has three parts. The first is also shown as buttons, and in Present. */
   processMenu?(menu: MenuBuilder, store: Store): MenuItems;
   faultMenu?(menu: MenuBuilder, store: Store): MenuItems;
@@ -66,7 +66,7 @@ export interface CommandMenus {
   messageMenu?(menu: Pick<MenuBuilder, "action" | "nowMicros">, message: SentMessage): MenuItems;
 }
 
-export interface CommandExample {
+interface CommandExample {
   /** With placeholders such as {running}, which examples.ts fills in. */
   readonly template: string;
   readonly does: Message;

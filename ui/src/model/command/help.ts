@@ -13,7 +13,7 @@ export interface CommandHelp {
   readonly does: string;
 }
 
-export interface CommandHelpGroup {
+interface CommandHelpGroup {
   readonly title: string;
   readonly commands: readonly CommandHelp[];
 }

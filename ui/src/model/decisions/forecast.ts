@@ -9,7 +9,7 @@ export interface Voter {
   readonly incoming: readonly Log[];
 }
 
-export interface Forecast {
+interface Forecast {
   /** What every future leader has. */
   readonly safe: Log;
   /** No future leader has an entry that none of these has. */

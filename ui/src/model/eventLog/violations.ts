@@ -21,7 +21,7 @@ export interface CheckResults {
 
 export const noCheckResults: CheckResults = { violations: [], assumptionsViolated: [] };
 
-export const checkResultsMax = 100;
+const checkResultsMax = 100;
 
 /** sharedSeq: results up to this event also apply to the current branch. */
 export function updateCheckResults(results: CheckResults, frame: Frame, sharedSeq = Infinity): CheckResults {

@@ -44,7 +44,7 @@ export interface Place {
   readonly index: number;
 }
 
-export interface Candidate {
+interface Candidate {
   readonly canWin: boolean;
   readonly text: Phrase;
   readonly refusals: readonly Phrase[];

@@ -21,7 +21,7 @@ export type Input =
   | { readonly kind: "message"; readonly regionId: number; readonly message: Envelope }
   | { readonly kind: "command"; readonly regionId: number; readonly request: RaftCommandRequest };
 
-export interface Outgoing extends Envelope {
+interface Outgoing extends Envelope {
   readonly isSent: boolean;
 }
 

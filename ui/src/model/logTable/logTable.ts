@@ -29,7 +29,7 @@ export interface Row {
   readonly progress: readonly (FollowerProgress | null)[];
 }
 
-export interface FollowerProgress {
+interface FollowerProgress {
   readonly leaderId: number;
   readonly match: number;
   readonly next: number;

@@ -22,7 +22,7 @@ export function messageFate(cluster: Cluster, m: Message): MessageFate {
 }
 
 /** The filter that applies to a new message: the first that matches. */
-export function findFilter(config: Config | null, from: number, to: number, type: MessageType, regionId: number): Filter | undefined {
+function findFilter(config: Config | null, from: number, to: number, type: MessageType, regionId: number): Filter | undefined {
   const matches = (wanted: bigint | number, actual: number) => Number(wanted) === 0 || Number(wanted) === actual;
   return config?.filters.find((f) => matches(f.fromStore, from) && matches(f.toStore, to) && matches(f.type, type) && matches(f.regionId, regionId));
 }

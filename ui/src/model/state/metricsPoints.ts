@@ -2,7 +2,7 @@
 import type { MetricsPoint } from "../../pb/sessionpb/v1/session_pb";
 import { firstIndexWhere } from "../collections/binarySearch";
 
-export const pointsMicrosMax = 3_600_000_000;
+const pointsMicrosMax = 3_600_000_000;
 
 /** Returns the points of the last hour. Those received replace the known ones of the same time. */
 export function mergePoints(known: readonly MetricsPoint[], received: readonly MetricsPoint[]): readonly MetricsPoint[] {

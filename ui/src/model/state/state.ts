@@ -285,7 +285,7 @@ export interface Write {
   readonly logs: readonly LogWrite[];
 }
 
-export interface LogWrite {
+interface LogWrite {
   readonly regionId: number;
   /** The first entry written; 0 if there is none. */
   readonly firstIndex: number;

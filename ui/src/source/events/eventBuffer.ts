@@ -16,11 +16,11 @@ import { Overviews } from "./overviews";
 import { SavedStates } from "./savedStates";
 import type { KnownEvents } from "../source";
 
-export const eventsMax = 60_000;
+const eventsMax = 60_000;
 /** A keyframe has the logs and keys of all stores. A busy cluster sends one each second, however few of its events the page asks for. */
 export const keyframesMax = 120;
 /** The shortest time in flight. Real messages can be faster than the clock's resolution. */
-export const flightMicrosMin = 60;
+const flightMicrosMin = 60;
 /** A message whose delivery is not reported within this time counts as lost. */
 export const undeliveredMicrosMax = 3_000_000;
 /** Messages in a keyframe are shown only if they were sent this recently. */

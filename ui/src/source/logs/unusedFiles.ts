@@ -22,7 +22,7 @@ export function withReason(message: Message): Message {
 }
 
 /** The end of a long name says most about the file. */
-export const shortName = (name: string): string => (name.length > nameCharactersMax ? `…${name.slice(1 - nameCharactersMax)}` : name);
+const shortName = (name: string): string => (name.length > nameCharactersMax ? `…${name.slice(1 - nameCharactersMax)}` : name);
 
 export function someNames(names: readonly string[]): string {
   const shown = names.slice(0, namesMax).map(shortName);

@@ -37,7 +37,7 @@ export interface Clock {
   schedule(call: () => void): () => void;
 }
 
-export const pageClock: Clock = {
+const pageClock: Clock = {
   millis: () => performance.now(),
   schedule: (call) => whenVisible(() => showUpdate(call), millisPerUpdate()),
 };
@@ -48,7 +48,7 @@ export const playbackCapabilities = [Capability.PLAY, Capability.STEP, Capabilit
 /** Playback's delay behind the cluster, so that events of other stores and deliveries can arrive. */
 export const delayMicros = 300_000;
 /** Beyond this lag, playback skips ahead to the present. */
-export const lagMicrosMax = 3_000_000;
+const lagMicrosMax = 3_000_000;
 /** Playback falls this far behind at most to show a typed command to its end. */
 const commandMicrosMax = 8_000_000;
 /** For this long after playback has had to skip ahead, the cluster counts as busy. */

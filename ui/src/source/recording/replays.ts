@@ -9,7 +9,7 @@ import { RecordingSource } from "./recording";
 
 const hidden = msg("this is a replay of what the stores' journals know: they have no heartbeats, log entries or keys").text;
 
-export function recordingOf({ segment, wallMicros }: Replay): Recording {
+function recordingOf({ segment, wallMicros }: Replay): Recording {
   // Playback changes the events that it is given.
   const segments = segment ? [clone(RecordingSegmentSchema, segment)] : [];
   return create(RecordingSchema, { hello: { protocolVersion, live: { hidden } }, wallMicros, segments });

@@ -41,7 +41,7 @@ export async function unpackFromLink(text: string, bytesMax: number): Promise<Ui
   }
 }
 
-export function isShareLink(hash: string): boolean {
+function isShareLink(hash: string): boolean {
   return hash.startsWith(prefix);
 }
 

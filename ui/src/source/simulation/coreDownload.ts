@@ -1,6 +1,6 @@
 /** How far the download of the core has got, and whether the user waits for it. loadWasm.ts does the download. */
 
-export interface DownloadState {
+interface DownloadState {
   readonly phase: "unstarted" | "loading" | "stalled" | "failed" | "done";
   /** Of the unpacked file, so it does not depend on how the server compresses it. */
   readonly percent: number;

@@ -22,7 +22,7 @@ export interface Motion {
 }
 
 /** A part of the way to a moment. */
-export interface PlayedLeg {
+interface PlayedLeg {
   readonly from: { readonly seq: number; readonly micros: number };
   /** Undefined for a jump. */
   readonly motion?: Motion;

@@ -15,9 +15,9 @@ import { applyKeyChanges, withCompactedLog, withCorruptedValue, withInferredLog,
 import { mapPeerStores, withChangedRegion, withCreatedPeer, withPeerState, withSnapshotProgress } from "./regionEvents";
 import { raiseCommitPoint, withLostVote } from "./remembered";
 
-export const lostMessagesMax = 32;
+const lostMessagesMax = 32;
 export const operationsMax = 200;
-export const violationsMax = 100;
+const violationsMax = 100;
 
 /** The state in a keyframe. */
 export function clusterFromKeyframe(keyframe: Keyframe): Cluster {

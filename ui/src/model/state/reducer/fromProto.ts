@@ -135,7 +135,7 @@ export function writeFromProto(w: WriteStarted, startedMicros: number): Write {
   };
 }
 
-export function progressFromProto(p: PeerProgress, peerStores: ReadonlyMap<number, number>): Progress {
+function progressFromProto(p: PeerProgress, peerStores: ReadonlyMap<number, number>): Progress {
   return {
     peerId: Number(p.peerId),
     storeId: peerStores.get(Number(p.peerId)) ?? 0,
@@ -186,7 +186,7 @@ export function snapshotTransferFromProto(t: SnapshotProgress, from: number): Sn
 }
 
 /** How many keys a peer has; if the store has stopped counting them, how many it has at least. */
-export const countKeys = ({ keysTotal, hasMoreKeys }: PeerState): number => Number(keysTotal) + Number(hasMoreKeys);
+const countKeys = ({ keysTotal, hasMoreKeys }: PeerState): number => Number(keysTotal) + Number(hasMoreKeys);
 
 export function peerFromProto(p: PeerState, storeId: number, peerStores: ReadonlyMap<number, number>, mayLackRole = false): Peer {
   const store = (id: bigint) => peerStores.get(Number(id)) ?? 0;

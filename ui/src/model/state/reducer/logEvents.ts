@@ -8,7 +8,7 @@ import { entryFromProto, keyRecordFromProto, writeFromProto } from "./fromProto"
 import { replaceAt } from "./immutableUpdates";
 
 export const entriesMax = 1000;
-export const keysMax = 1000;
+const keysMax = 1000;
 
 export function withWriteStarted(store: Store, started: WriteStarted, timeMicros: number): Store {
   let peers = store.peers;
@@ -20,7 +20,7 @@ export function withWriteStarted(store: Store, started: WriteStarted, timeMicros
   return { ...store, peers, writes: [...store.writes, writeFromProto(started, timeMicros)] };
 }
 
-export function withEntries(peer: Peer, firstIndex: number, added: readonly LogEntry[]): Peer {
+function withEntries(peer: Peer, firstIndex: number, added: readonly LogEntry[]): Peer {
   const last = firstIndex + added.length - 1;
   const keptFrom = Math.max(0, peer.entries.length + added.length - entriesMax);
   const keep = peer.entries.length - (peer.lastIndex - (firstIndex - 1));

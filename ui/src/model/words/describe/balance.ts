@@ -18,7 +18,7 @@ export function isBalancing({ stage }: BalanceProgress): boolean {
 }
 
 /** "Balancing: 2 of 6 moves done, 3 MiB copied, 5 MiB left". */
-export function describeBalance(progress: BalanceProgress): string {
+function describeBalance(progress: BalanceProgress): string {
   const { stage, movesDone: done, movesTotal: total, even } = progress;
   const values = { done, copied: formatSize(Number(progress.bytesDone)), left: formatSize(Number(progress.bytesLeft)) };
   if (stage === BalanceStage.PLANNED && total > 0) {

@@ -34,7 +34,7 @@ export function eventSentence(event: LoggedEvent): string {
 }
 
 /** Describes an event in one sentence that starts with its store, if it has one. */
-export function describeEvent(event: Event, context: EventContext): string {
+function describeEvent(event: Event, context: EventContext): string {
   if (event.description) return fromTest(event.description);
   const who = storeName(Number(event.storeId));
   const body = event.body;

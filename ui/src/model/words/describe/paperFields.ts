@@ -7,7 +7,7 @@ import { isSnapshotProbe, paperRequestNames, requestTypes } from "./messages";
 import { storeName } from "./names";
 
 /** A name is "" if that side has no field with this meaning. */
-export type Field = readonly [paper: string, etcd: string, value: string | number];
+type Field = readonly [paper: string, etcd: string, value: string | number];
 
 export interface PaperFields {
   readonly title: string;

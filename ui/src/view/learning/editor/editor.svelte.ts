@@ -24,7 +24,7 @@ const typingPauseMillis = 500;
 const tooLarge = (): string => t("It is larger than the limit of {mebibytes} MiB.", { mebibytes: lessonBytesMax >> 20 });
 
 /** The field with the text. */
-export interface TextField {
+interface TextField {
   /** Makes a change that the user can undo. */
   apply(edit: Edit): void;
   /** Puts the caret at a line, and scrolls there. */

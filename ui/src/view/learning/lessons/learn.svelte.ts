@@ -40,7 +40,7 @@ export const firstMinute = "first-minute";
 const lateMillisMax = 300;
 
 /** Where a lesson comes from. course: it is in the server's list. draft: it is open in the editor. */
-export type Origin = "course" | "file" | "link" | "draft";
+type Origin = "course" | "file" | "link" | "draft";
 
 export interface LoadedLesson {
   readonly origin: Origin;

@@ -6,7 +6,7 @@ import type { MetricsPoint } from "../../../pb/sessionpb/v1/session_pb";
 /** If a point begins this long after the one before, the lines are broken between them. */
 const gapMicrosMin = 1_500_000;
 
-export interface Series {
+interface Series {
   readonly name: string;
   /** A colour of the theme. */
   readonly tint: string;

@@ -9,7 +9,7 @@ import type { Box, Point } from "../stage/layout/geometry";
 import { fitRows, flow, heightOf, lineHeight, type Measure, type PlacedRow, type PlacedSpan } from "./rowLayout";
 import { lengthOf, placeOf, type Track } from "./track";
 
-export interface PlacedPart {
+interface PlacedPart {
   readonly name: PartName;
   /** On the track, around the icon; in a flat loop also around the title. */
   readonly label: Box;

@@ -24,7 +24,7 @@ export interface TableLayout extends LogTable {
 }
 
 /** Of the monospace font at 12 px. */
-export const characterWidth = 7.25;
+const characterWidth = 7.25;
 /** Between two cells, where the marks for match and next are. */
 export const cellGap = 9;
 /** A cell's border and padding, on both sides together. */
@@ -39,7 +39,7 @@ const statuses = ["leader", "follower", "candidate", "pre-candidate", "learner",
 
 export const cellWidth = (characters: number): number => Math.ceil(characters * characterWidth) + cellInset + cellGap;
 
-export function isNarrow(width: number): boolean {
+function isNarrow(width: number): boolean {
   return width <= narrowWidthMax;
 }
 

@@ -9,7 +9,7 @@ import type { Size } from "../layout/space";
  */
 export type Look = "message" | "step" | "effect" | "count" | "plain";
 
-export interface TypesetLine extends Size {
+interface TypesetLine extends Size {
   readonly y: number;
   readonly pieces: readonly { readonly piece: Piece; readonly x: number; readonly width: number }[];
 }

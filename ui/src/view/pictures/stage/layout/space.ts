@@ -13,7 +13,7 @@ export const centreOf = ({ x, y, width, height }: Box): Point => ({ x: x + width
 export const boxAround = ({ x, y }: Point, { width, height }: Size): Box => ({ x: x - width / 2, y: y - height / 2, width, height });
 export const clamp = (value: number, min: number, max: number): number => Math.max(min, Math.min(max, value));
 
-export function nearestIn(box: Box, { x, y }: Point): Point {
+function nearestIn(box: Box, { x, y }: Point): Point {
   return { x: clamp(x, box.x, box.x + box.width), y: clamp(y, box.y, box.y + box.height) };
 }
 

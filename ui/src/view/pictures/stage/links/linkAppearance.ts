@@ -37,7 +37,7 @@ export function linkMidpoint(links: readonly StageLink[], { a, b }: Pick<StageLi
 }
 
 /** The centre line of a link, from edge to edge, which both directions share. */
-export function linkCentreCurve(a: Point, b: Point, edge: number, around: number): Curve {
+function linkCentreCurve(a: Point, b: Point, edge: number, around: number): Curve {
   const between = linkCurve(a, b, edge, -4 / 14, 0);
   const distance = Math.hypot(b.x - a.x, b.y - a.y) || 1;
   const aside = { x: -(b.y - a.y) / distance, y: (b.x - a.x) / distance };

@@ -19,13 +19,13 @@ export interface ArrowLine extends Stroke {
   readonly isAhead: boolean;
 }
 
-export interface Column extends Label {
+interface Column extends Label {
   readonly x0: number;
   readonly x1: number;
   readonly colour: Stroke["colour"];
 }
 
-export interface Badge {
+interface Badge {
   readonly x0: number;
   readonly x1: number;
   readonly y: number;
@@ -58,7 +58,7 @@ export interface Room {
   readonly widthOf: (text: string) => number;
 }
 
-export const headingHeight = 33;
+const headingHeight = 33;
 export const margin = 12;
 /** Between two events of a lane. */
 const eventGap = 5;

@@ -5,9 +5,9 @@ import type { LaneTone, Stroke } from "../messages/diagramScene";
 import type { Arrow } from "./exchange";
 
 /** An arrow, a piece of a lane, or nothing but words. */
-export type Sample = (Pick<Stroke, "colour" | "dashed" | "end"> & { readonly isAhead?: boolean }) | LaneTone | null;
+type Sample = (Pick<Stroke, "colour" | "dashed" | "end"> & { readonly isAhead?: boolean }) | LaneTone | null;
 
-export interface LegendItem {
+interface LegendItem {
   readonly sample: Sample;
   readonly text: string;
   readonly x: number;

@@ -6,7 +6,7 @@ import { ExchangeReader, type Exchange, type RunEvents } from "./exchange";
 import { explainAbsence, noteOn, titleOf } from "./exchangeWords";
 import { findCommand, findElection, laterOf, type Subject } from "./subject";
 
-export interface Shown {
+interface Shown {
   readonly exchange: Exchange | null;
   readonly title: string;
   /** What is missing, or why there is no exchange. */

@@ -34,7 +34,7 @@ interface Retry {
   readonly y: number;
 }
 
-export interface Row {
+interface Row {
   /** 0 is the user. */
   readonly workloadClient: number;
   readonly name: string;

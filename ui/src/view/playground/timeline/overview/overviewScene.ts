@@ -75,7 +75,7 @@ export function buildOverview(run: RunSummary, regionId: number, frame: ChartFra
   };
 }
 
-export function findLeaderships(run: RunSummary, regionId: number): readonly Leadership[] {
+function findLeaderships(run: RunSummary, regionId: number): readonly Leadership[] {
   const found: Leadership[] = [];
   for (const spans of run.roleSpans.values()) {
     for (const { storeId, term, role, up, fromMicros, toMicros, regionId: region } of spans) {
