@@ -6,7 +6,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
 
-// viewerEvents is how many of the newest events the page keeps at least; see historyEventsMax in history.ts.
+// viewerEvents is how many of the newest events the page keeps at least; see loggedEventsMax in eventLog.ts.
 const viewerEvents = 12_000
 
 // seekJob goes to the moment just after an event. To go back, it builds a new world and replays the branch: without

@@ -77,7 +77,7 @@ export class LiveCluster implements Source {
   /** The points of this connection, and those that only earlier ones have had. */
   #points: readonly MetricsPoint[] = [];
   #earlierPoints: readonly MetricsPoint[] = [];
-  #knownPast: KnownHistory | null = null;
+  #knownHistory: KnownHistory | null = null;
   #zeroMicros = 0;
   #awaitsKeyframe = false;
   /** Commands that change the event filter. The keyframe that comes with the reply replaces the buffer's state. */
@@ -190,7 +190,7 @@ export class LiveCluster implements Source {
 
   /** Without a connection, it lacks the replays. */
   async #recordHistory(): Promise<Uint8Array | undefined> {
-    const known = this.#knownPast;
+    const known = this.#knownHistory;
     if (!known) return undefined;
     const reply = await this.send({ case: "getPast", value: {} });
     if (reply?.past.length) return reply.past;
@@ -294,8 +294,8 @@ export class LiveCluster implements Source {
   }
 
   #receiveHistory(received: Past): void {
-    this.#knownPast = applyHistory(this.#knownPast, received);
-    this.#listener.historyReceived(this.#knownPast);
+    this.#knownHistory = applyHistory(this.#knownHistory, received);
+    this.#listener.historyReceived(this.#knownHistory);
     this.#receivePoints(received.metrics);
   }
 
