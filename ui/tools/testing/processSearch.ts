@@ -10,13 +10,29 @@ let compiled: Promise<WebAssembly.Module> | undefined;
  */
 export const searchLimit = { millisMax: Infinity, begins: Promise.resolve() };
 
+async function loadTools(): Promise<WebAssembly.Module> {
+  const folder = `${import.meta.dirname}/../../build`;
+  await import(/* @vite-ignore */ `${folder}/wasm_exec.js`);
+  return (compiled ??= WebAssembly.compile(readFileSync(`${folder}/tools.wasm`)));
+}
+
 export async function searchInProcess(
   request: SearchRequest,
   report: (progress: SearchProgress) => void = () => {},
 ): Promise<SearchResult> {
-  const folder = `${import.meta.dirname}/../../build`;
-  await import(/* @vite-ignore */ `${folder}/wasm_exec.js`);
-  compiled ??= WebAssembly.compile(readFileSync(`${folder}/tools.wasm`));
+  const tools = await loadTools();
   await searchLimit.begins;
-  return runSearch(await compiled, { ...request, millisMax: searchLimit.millisMax }, report);
+  return runSearch(tools, { ...request, millisMax: searchLimit.millisMax }, report);
+}
+
+/** Set by Go's wasm_exec.js, and by wasm/tools. */
+declare const Go: new () => { importObject: WebAssembly.Imports; run(instance: WebAssembly.Instance): Promise<void> };
+declare const raftplayFind: (run: Uint8Array, condition: string, round: number, goesOn: (now: SearchProgress) => boolean) => SearchResult;
+
+/** Stops at the first find, as the button Stop can. To shorten a find takes several times as long as to find it. */
+export async function searchWithoutShortening({ run, condition, round }: SearchRequest): Promise<SearchResult> {
+  const tools = await loadTools();
+  const go = new Go();
+  void go.run(await WebAssembly.instantiate(tools, go.importObject));
+  return raftplayFind(run, condition, round, ({ isShrinking }) => !isShrinking);
 }
