@@ -20,12 +20,29 @@ import type { ToWorker } from "../../src/source/simulation/workerMessages";
 
 /** The time that each request tells the core has passed. A run that plays stays where it is while this is 0. */
 let requestMicros = 0n;
+const coreClockSlowdown = 25;
 
 class WorkerWithTestClock extends ProcessWorker {
   override postMessage(data: ToWorker): void {
     if (data.kind !== "request") return super.postMessage(data);
     const request = { ...fromBinary(RequestSchema, data.bytes), elapsedMicros: requestMicros };
     super.postMessage({ ...data, bytes: toBinary(RequestSchema, request) });
+  }
+
+  /**
+   * The core ends a frame after 8 ms of real time, and the page renders each frame. While a test only waits for a pause, the core's clock
+   * is slow, so that there are few frames, even on a busy machine.
+   */
+  protected override work(handle: () => void): void {
+    if (requestMicros === 0n) return handle();
+    const { now } = performance;
+    const began = performance.now();
+    performance.now = () => began + (now.call(performance) - began) / coreClockSlowdown;
+    try {
+      handle();
+    } finally {
+      performance.now = now;
+    }
   }
 }
 

@@ -50,7 +50,12 @@ export class ProcessWorker {
   postMessage(data: ToWorker): void {
     ProcessWorker.sent.push(data);
     if (this.#running) ProcessWorker.busy.add(this);
-    void this.#scope.then((scope) => setImmediate(() => this.#running && scope.onmessage?.({ data })));
+    void this.#scope.then((scope) => setImmediate(() => this.#running && this.work(() => scope.onmessage?.({ data }))));
+  }
+
+  /** Lets the core handle a message. A subclass can give it another clock meanwhile. */
+  protected work(handle: () => void): void {
+    handle();
   }
 
   terminate(): void {
