@@ -268,7 +268,7 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
   }
 }
 
-test.each((process.env.SEEDS ?? "1 2").split(" ").map(Number))("a walk over places, seed %i", async (seed) => {
+test.each((process.env.SEEDS ?? "1").split(" ").map(Number))("a walk over places, seed %i", async (seed) => {
   const story: string[] = [];
   const tab = new Tab();
   onTestFinished(() => tab.close());

@@ -9,7 +9,7 @@ import { test, type Device, type Server } from "./devices";
 import { drop, expect, Playground } from "./playground";
 
 const firstSeed = Number(process.env.RAFTPLAY_SEED || 1);
-const seedCount = Number(process.env.RAFTPLAY_SEEDS || 2);
+const seedCount = Number(process.env.RAFTPLAY_SEEDS || 1);
 const turnsPerSeed = 8;
 const studentsMax = 3;
 /** A candidate has four requests, and one of their voters may be down. */

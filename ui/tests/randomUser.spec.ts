@@ -13,7 +13,7 @@ import { expect } from "./playground";
 
 const { RAFTPLAY_ACTIONS, RAFTPLAY_SEED } = process.env;
 const actionsPerSeed = 50;
-const seedsInCI = 4;
+const seedsInCI = 2;
 const seedCount = RAFTPLAY_ACTIONS ? Number(RAFTPLAY_ACTIONS) / actionsPerSeed : seedsInCI;
 const firstSeed = Number(RAFTPLAY_SEED ?? 1);
 

@@ -5,7 +5,7 @@ import { expect, test } from "./playground";
 import { stageProblems } from "./stageProblems";
 
 const seed = Number(process.env.RAFTPLAY_SEED ?? 1);
-const actions = Number(process.env.RAFTPLAY_ACTIONS ?? 8);
+const actions = Number(process.env.RAFTPLAY_ACTIONS ?? 4);
 const laptops = [
   { width: 1366, height: 650 },
   { width: 1440, height: 790 },

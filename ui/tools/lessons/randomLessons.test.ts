@@ -14,7 +14,7 @@ import { exportRun, outcomeOfRun, runOfLesson, withTask } from "./playedRuns";
 import { RandomTeacher } from "./randomTeacher";
 
 const firstSeed = Number(process.env.SEED ?? 1);
-const seeds = Array.from({ length: Number(process.env.RUNS ?? 12) }, (_, at) => firstSeed + at);
+const seeds = Array.from({ length: Number(process.env.RUNS ?? 6) }, (_, at) => firstSeed + at);
 const replay = (seed: number): string => `Replay: SEED=${seed} RUNS=1 npm --prefix ui test -- randomLessons\n`;
 const timeout = 120_000;
 

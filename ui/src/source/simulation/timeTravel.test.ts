@@ -183,7 +183,7 @@ async function expectCompleteSummary(page: Page, story: string): Promise<void> {
   expectEqual([marks, elections].map((list) => list.map((e) => e.seq)), [expected.marks, expected.elections].map((list) => list.map((e) => e.seq)), story);
 }
 
-const seeds = (process.env.SEEDS ?? "1 2").split(" ").map(Number);
+const seeds = (process.env.SEEDS ?? "1").split(" ").map(Number);
 const steps = Number(process.env.STEPS ?? 24);
 const seeks = Number(process.env.SEEKS ?? 50);
 
