@@ -1,5 +1,5 @@
 import { mkdirSync } from "node:fs";
-import type { Page } from "@playwright/test";
+import type { Page, ViewportSize } from "@playwright/test";
 import { expect, skipAhead, test, violations, type Playground } from "./playground";
 
 test.use({ everythingOpen: true });
@@ -241,9 +241,12 @@ function overlaps(page: Page): Promise<string[]> {
   });
 }
 
+/** A theme changes only colours, and the middle size has none that these two lack. */
+const sizesForColours = [sizes[0], sizes[2]];
+
 /** Checks the page in each size. */
-async function everySize(page: Page, check: (size: string) => Promise<void>): Promise<void> {
-  for (const { width, height } of sizes) {
+async function everySize(page: Page, check: (size: string) => Promise<void>, chosen: readonly ViewportSize[] = sizes): Promise<void> {
+  for (const { width, height } of chosen) {
     await test.step(`at ${width}×${height}`, async () => {
       await page.setViewportSize({ width, height });
       await check(`${width}x${height}`);
@@ -290,7 +293,7 @@ for (const state of states) {
               // The list of commands has no tab of its own.
               await (tab === "Commands" ? playground.order("help") : playground.tab(tab));
               await playground.panel.getByText(/\S/).first().waitFor({ state: "attached" });
-              await everySize(page, (size) => expectReadable(page, `${theme}-${size}-${state.name}-${tab}`));
+              await everySize(page, (size) => expectReadable(page, `${theme}-${size}-${state.name}-${tab}`), colours ? sizesForColours : sizes);
               await settle(page);
               expect(await violations(page, { part: "aside", colours })).toEqual([]);
             });

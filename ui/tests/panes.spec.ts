@@ -53,14 +53,15 @@ for (const viewport of [
   });
 }
 
-test("the browser remembers the dividers, and one click resets them", async ({ playground, page }) => {
+test("the browser remembers the dividers, one click resets them, and each reports where it stops", async ({ playground, page }) => {
   await playground.open();
   const corner = async () => {
     const { x, y } = await boxOf(playground.panel);
     return { x: Math.round(x), y: Math.round(y) };
   };
   const usual = await corner();
-  const divider = await boxOf(page.getByRole("separator", { name: "Width of the stage" }));
+  const width = page.getByRole("separator", { name: "Width of the stage" });
+  const divider = await boxOf(width);
   await page.mouse.move(divider.x + 2, 200);
   await page.mouse.down();
   await page.mouse.move(divider.x + 2 - 144, 200, { steps: 3 });
@@ -80,6 +81,10 @@ test("the browser remembers the dividers, and one click resets them", async ({ p
 
   await playground.button("Reset sizes").click();
   await expect.poll(corner).toEqual(usual);
+
+  await width.press("End");
+  await expect.poll(async () => (await boxOf(playground.panel)).x / 1440).toBeCloseTo(0.8);
+  await expect(width).toHaveAttribute("aria-valuenow", "80");
 });
 
 test("a click on a store puts it on one side of a partition", async ({ playground, page }) => {
@@ -120,14 +125,6 @@ test("the first stop of the keyboard leads to the panel", async ({ playground, p
   for (const key of ["Tab", "Enter", "ArrowRight"]) await page.keyboard.press(key);
   await expect(page.getByRole("tab", { name: "Details", selected: true })).toBeFocused();
   await expect(playground.events).not.toBeAttached();
-});
-
-test("a divider reports the size at which it stops", async ({ playground, page }) => {
-  await playground.open();
-  const divider = page.getByRole("separator", { name: "Width of the stage" });
-  await divider.press("End");
-  await expect.poll(async () => (await boxOf(playground.panel)).x / 1440).toBeCloseTo(0.8);
-  await expect(divider).toHaveAttribute("aria-valuenow", "80");
 });
 
 test("Escape cancels a menu that is still being loaded, and keeps the selection", async ({ playground, page }) => {

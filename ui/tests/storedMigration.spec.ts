@@ -55,28 +55,18 @@ for (const isClosed of [false, true]) {
   });
 }
 
-test("a closed tab's run does not take away the actions that the user has made since", async ({ page, playground }) => {
-  await writeStorage(
-    page,
-    storedWith(() => {}, true),
-  );
+test("a closed tab's run is offered only once, and does not take away the user's later actions", async ({ page, playground }) => {
+  const stored = storedWith(() => {}, true);
+  await writeStorage(page, stored);
   await page.goto("./");
   await expect(playground.button("Continue it")).toBeVisible();
   await playground.order("crash S4");
   await playground.button("Continue it").click();
   await expect(playground.store(/^S2, down/)).toBeVisible();
-  await playground.button("Restore the previous run").click();
-  await expect(playground.store(/^S4, down/)).toBeVisible();
-});
-
-test("a closed tab's run is not offered again once it is migrated", async ({ page, playground }) => {
-  const stored = storedWith(() => {}, true);
-  await writeStorage(page, stored);
-  await page.goto("./");
-  await playground.button("Continue it").click();
-  await expect(playground.store(/^S2, down/)).toBeVisible();
   const { name } = stored.databases.find(({ stores }) => stores.run)!;
   await expect.poll(async () => (await storedSoFar(page)).runs.find(({ database }) => database === name)?.offered).toBe(true);
+  await playground.button("Restore the previous run").click();
+  await expect(playground.store(/^S4, down/)).toBeVisible();
 });
 
 test("leaving or reloading during a migration keeps the actions that the user has made since", async ({ page, playground }) => {
