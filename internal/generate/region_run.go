@@ -99,9 +99,9 @@ func (x *builder) addStore() {
 	x.add(x.now, &sessionpb.AddStore{})
 }
 
-func (x *builder) splitAnywhere()    { x.addAdmin(0, splitAt(x.drawKey())) }
-func (x *builder) compact()  { x.addAdmin(x.drawRegion(), compactLog()) }
-func (x *builder) transfer() { x.addAdmin(x.drawRegion(), transferTo(x.drawStore())) }
+func (x *builder) splitAnywhere() { x.addAdmin(0, splitAt(x.drawKey())) }
+func (x *builder) compact()       { x.addAdmin(x.drawRegion(), compactLog()) }
+func (x *builder) transfer()      { x.addAdmin(x.drawRegion(), transferTo(x.drawStore())) }
 
 func (x *builder) changePeers(regionID uint64, change *raftcmdpb.ChangePeersRequest) {
 	x.addAdmin(regionID, &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_ChangePeers{ChangePeers: change}})

@@ -12,8 +12,8 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/files/platform"
+	"raftplay/internal/files/recordingfile"
 	"raftplay/internal/ownraft/report"
-	"raftplay/internal/recordingfile"
 )
 
 const logBytesMax = 8 << 20

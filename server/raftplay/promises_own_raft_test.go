@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	ownraftpb "raftplay/core/pb/ownraftpb/v1"
+	"raftplay/internal/files/recordingfile"
 	"raftplay/internal/ownraft/lab/standin"
-	"raftplay/internal/recordingfile"
 )
 
 // recordOwnRaft saves what `raftplay test` and `raftplay lab` write about Rafts with mistakes.

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/files/recordingfile"
 	"raftplay/internal/ownraft/recording"
 	"raftplay/internal/ownraft/trace"
-	"raftplay/internal/recordingfile"
 )
 
 // A release has saved each file with a recording, which has the text of each message and what the release took it to mean.

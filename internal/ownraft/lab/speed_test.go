@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"raftplay/internal/files/recordingfile"
 	"raftplay/internal/ownraft/lab/probe"
 	"raftplay/internal/ownraft/lab/standin"
 	"raftplay/internal/ownraft/recording"
 	"raftplay/internal/ownraft/report"
-	"raftplay/internal/recordingfile"
 )
 
 const rpcsPerCommand = 4

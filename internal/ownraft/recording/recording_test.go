@@ -15,10 +15,10 @@ import (
 	ownraftpb "raftplay/core/pb/ownraftpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/export"
+	"raftplay/internal/files/recordingfile"
 	"raftplay/internal/ownraft/diagnosis"
 	"raftplay/internal/ownraft/rules"
 	"raftplay/internal/ownraft/trace"
-	"raftplay/internal/recordingfile"
 )
 
 // script writes a trace with one event each millisecond.

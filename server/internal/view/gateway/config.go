@@ -4,8 +4,8 @@ import (
 	"log/slog"
 	"time"
 
+	"raftplay/internal/files/recordingfile"
 	"raftplay/internal/recording"
-	"raftplay/internal/recordingfile"
 	"raftplay/server/internal/live/bounds"
 )
 

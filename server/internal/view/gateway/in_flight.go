@@ -9,7 +9,7 @@ import (
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/internal/recordingfile"
+	"raftplay/internal/files/recordingfile"
 )
 
 // messageKey identifies a message by its sender.

@@ -15,7 +15,7 @@ import (
 	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/files/input"
-	"raftplay/internal/recordingfile"
+	"raftplay/internal/files/recordingfile"
 )
 
 // The page has the same limit on values; see ui/src/source/runs/shareLink.ts.

@@ -16,7 +16,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/internal/files/input"
-	"raftplay/internal/recordingfile"
+	"raftplay/internal/files/recordingfile"
 	"raftplay/server/raftplay/internal/cli"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/internal/recordingfile"
+	"raftplay/internal/files/recordingfile"
 	"raftplay/server/internal/view/web"
 	"raftplay/server/raftplay/internal/cli"
 )

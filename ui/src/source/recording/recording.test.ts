@@ -82,7 +82,7 @@ describe("a recording", () => {
     ["events", "2000000 values"],
     ["written-ids", "2000000 values"],
   ])("is rejected when it has too many %s", async (name, most) => {
-    const file = new Blob([readFileSync(`../internal/recordingfile/testdata/oversized/${name}.raftplay`)]);
+    const file = new Blob([readFileSync(`../internal/files/recordingfile/testdata/oversized/${name}.raftplay`)]);
     await expect(decodeRecording(file)).rejects.toThrow(`The recording is too large: it has more than ${most}.`);
   });
 

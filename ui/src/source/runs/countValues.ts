@@ -7,7 +7,7 @@ const nestingMax = 100;
 /**
  * How many messages and repeated values an encoded message contains, without decoding it: an empty one takes two bytes
  * in a file and a hundred in memory. Stops when there are more than most. The same rule as countValues in Go
- * (internal/recordingfile/recordingfile.go).
+ * (internal/files/recordingfile/recordingfile.go).
  */
 export function countValues(encoded: Uint8Array, schema: DescMessage, most: number): number {
   const reader = new BinaryReader(encoded);
