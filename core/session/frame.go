@@ -53,7 +53,7 @@ func (s *Session) hello() *sessionpb.Hello {
 	config := sim.DefaultConfig()
 	config.Seed = firstSeed
 	return &sessionpb.Hello{
-		ProtocolVersion: ProtocolVersion,
+		ProtocolVersion: sessionpb.ProtocolVersion,
 		SourceKind:      sessionpb.SourceKind_SOURCE_KIND_SIMULATION,
 		Version:         s.version,
 		Capabilities: []sessionpb.Capability{

@@ -30,10 +30,6 @@ import (
 	"raftplay/core/sim"
 )
 
-// ProtocolVersion is the version of the protocol in docs/protocol.md. It changes when an old viewer would misunderstand
-// a new source.
-const ProtocolVersion = 1
-
 const (
 	branchesMax    = 256
 	commandsMax    = 1_024 // waiting to be executed

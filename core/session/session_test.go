@@ -13,7 +13,7 @@ import (
 func TestFirstFrameHasHelloAndResetStartsARun(t *testing.T) {
 	s := New("1.2.3")
 	f := s.Handle(&sessionpb.Request{}, forever)
-	if f.GetHello().GetVersion() != "1.2.3" || f.GetHello().GetProtocolVersion() != ProtocolVersion || len(f.GetEvents()) != 0 {
+	if f.GetHello().GetVersion() != "1.2.3" || f.GetHello().GetProtocolVersion() != sessionpb.ProtocolVersion || len(f.GetEvents()) != 0 {
 		t.Fatalf("got %v", f)
 	}
 	if s.Handle(&sessionpb.Request{}, forever).GetHello() != nil {

@@ -12,12 +12,9 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
 
-// ProtocolVersion is the version of the session protocol, whose messages a recording holds; see docs/protocol.md.
-const ProtocolVersion = 1
-
 // New returns a recording that begins at wallMicros. hidden is a sentence on what its source cannot show.
 func New(wallMicros int64, hidden string, segments ...*sessionpb.RecordingSegment) *sessionpb.Recording {
-	hello := &sessionpb.Hello{ProtocolVersion: ProtocolVersion, SourceKind: sessionpb.SourceKind_SOURCE_KIND_RECORDING}
+	hello := &sessionpb.Hello{ProtocolVersion: sessionpb.ProtocolVersion, SourceKind: sessionpb.SourceKind_SOURCE_KIND_RECORDING}
 	hello.Live = &sessionpb.LiveCluster{Hidden: hidden}
 	return &sessionpb.Recording{Hello: hello, WallMicros: wallMicros, Segments: segments}
 }

@@ -14,7 +14,6 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/files/input"
-	"raftplay/internal/recording"
 )
 
 // A keyframe holds at most what a gateway shows by default.
@@ -113,9 +112,9 @@ func checkRecording(r *sessionpb.Recording) error {
 	switch v := r.GetHello().GetProtocolVersion(); {
 	case r.GetHello() == nil:
 		return fmt.Errorf("%w: it has no hello", ErrNoRecording)
-	case v > recording.ProtocolVersion:
+	case v > sessionpb.ProtocolVersion:
 		return fmt.Errorf("the recording was made by a newer raftplay (%q, protocol %d): this one reads protocol %d",
-			r.GetVersion(), v, recording.ProtocolVersion)
+			r.GetVersion(), v, sessionpb.ProtocolVersion)
 	}
 	events, stores := 0, map[uint64]struct{}{0: {}} // 0 stands for none
 	for i, s := range r.GetSegments() {

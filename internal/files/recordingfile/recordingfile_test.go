@@ -17,13 +17,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/internal/recording"
 	"raftplay/internal/testing/skip"
 )
 
 func exampleRecording() *sessionpb.Recording {
 	return &sessionpb.Recording{
-		Version: "0.1.0-test", Hello: &sessionpb.Hello{ProtocolVersion: recording.ProtocolVersion}, WallMicros: 7,
+		Version: "0.1.0-test", Hello: &sessionpb.Hello{ProtocolVersion: sessionpb.ProtocolVersion}, WallMicros: 7,
 		Segments: []*sessionpb.RecordingSegment{{
 			Keyframe: &sessionpb.Keyframe{Seq: 4},
 			Events:   []*sessionpb.Event{{Seq: 5, StoreId: 1, Body: &sessionpb.Event_Ticked{Ticked: &sessionpb.Ticked{}}}},

@@ -43,7 +43,7 @@ func TestThePageShowsTheProgram(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer g.Close()
-	viewer, err := g.Open(sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR, &sessionpb.Attach{ProtocolVersion: gateway.ProtocolVersion})
+	viewer, err := g.Open(sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR, &sessionpb.Attach{ProtocolVersion: sessionpb.ProtocolVersion})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ var floors = strings.Fields(`
 	core/sizes core/random core/phrase core/pb core/check core/engine core/region core/balance core/givenlogs core/store core/event core/condition
 	core/sim core/session
 
-	internal/wait internal/jsbytes internal/text internal/files internal/recording internal/testing
+	internal/wait internal/jsbytes internal/text internal/recording internal/files internal/testing
 	internal/givenlogs internal/explain internal/export internal/generate internal/find internal/swarm internal/ownraft
 
 	static

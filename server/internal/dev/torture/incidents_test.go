@@ -273,7 +273,7 @@ func (r *incidentRun) viewHealth(ctx context.Context) {
 	stores := gateway.NewClientCluster(openForFaults(r, r.x.endpoints()))
 	g, err := gateway.Open(gateway.Config{Cluster: stores, ReportsHealth: true})
 	must(r, err)
-	session, err := g.Open(sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR, &sessionpb.Attach{ProtocolVersion: gateway.ProtocolVersion})
+	session, err := g.Open(sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR, &sessionpb.Attach{ProtocolVersion: sessionpb.ProtocolVersion})
 	must(r, err)
 	r.watchers.Go(func() {
 		defer g.Close()

@@ -25,7 +25,6 @@ import (
 	"raftplay/internal/testing/skip"
 	rooms "raftplay/server/internal/classroom"
 	"raftplay/server/internal/classroom/device"
-	"raftplay/server/internal/view/gateway"
 )
 
 // member is the page of a teacher or a student.
@@ -73,7 +72,7 @@ func (s *socket) exchange(t *testing.T, request *sessionpb.Request) *sessionpb.F
 func (p *proxied) watch(t *testing.T, path, token string, want sessionpb.ViewerRole) *socket {
 	t.Helper()
 	s := p.open(t, path)
-	first := s.exchange(t, &sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: gateway.ProtocolVersion, Token: token}})
+	first := s.exchange(t, &sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: sessionpb.ProtocolVersion, Token: token}})
 	if role := first.GetHello().GetLive().GetRole(); role != want {
 		t.Fatalf("%s: the role is %v, want %v; %s", path, role, want, first.GetClosed())
 	}

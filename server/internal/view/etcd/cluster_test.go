@@ -66,7 +66,7 @@ func open(t *testing.T, cfg etcd.Config) *page {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = g.Close() })
-	session, err := g.Open(sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR, &sessionpb.Attach{ProtocolVersion: gateway.ProtocolVersion})
+	session, err := g.Open(sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR, &sessionpb.Attach{ProtocolVersion: sessionpb.ProtocolVersion})
 	if err != nil {
 		t.Fatal(err)
 	}

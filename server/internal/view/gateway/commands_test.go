@@ -238,7 +238,7 @@ func TestTooManyCommandsAreRefused(t *testing.T) {
 func TestProtocolVersionAndLimitsMatchTheSimulation(t *testing.T) {
 	hello := session.New("x").Handle(&sessionpb.Request{}, func() bool { return true }).Hello
 	l := hello.Limits
-	if hello.ProtocolVersion != ProtocolVersion || l.KeyBytesMax != keyBytesMax || l.ValueBytesMax != valueBytesMax || l.RequestsMax != requestsMax {
+	if hello.ProtocolVersion != sessionpb.ProtocolVersion || l.KeyBytesMax != keyBytesMax || l.ValueBytesMax != valueBytesMax || l.RequestsMax != requestsMax {
 		t.Errorf("the simulation says %v", hello)
 	}
 }

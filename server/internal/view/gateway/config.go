@@ -5,12 +5,8 @@ import (
 	"time"
 
 	"raftplay/internal/files/recordingfile"
-	"raftplay/internal/recording"
 	"raftplay/server/internal/live/bounds"
 )
-
-// ProtocolVersion is the version of the session protocol; see docs/protocol.md.
-const ProtocolVersion = recording.ProtocolVersion
 
 // Config configures a Gateway.
 type Config struct {

@@ -285,7 +285,7 @@ func (w *testViewer) compare(k *sessionpb.Keyframe) {
 
 func attach(t *testing.T, g *Gateway, role sessionpb.ViewerRole, of *sessionpb.EventFilter) *testViewer {
 	t.Helper()
-	s, err := g.Open(role, &sessionpb.Attach{ProtocolVersion: ProtocolVersion, EventFilter: of})
+	s, err := g.Open(role, &sessionpb.Attach{ProtocolVersion: sessionpb.ProtocolVersion, EventFilter: of})
 	if err != nil {
 		t.Fatal(err)
 	}

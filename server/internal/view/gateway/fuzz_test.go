@@ -58,7 +58,7 @@ func testRequest(t *testing.T, request *sessionpb.Request) {
 		t.Fatal(err)
 	}
 	defer g.Close()
-	s, err := g.Open(viewer, &sessionpb.Attach{ProtocolVersion: ProtocolVersion})
+	s, err := g.Open(viewer, &sessionpb.Attach{ProtocolVersion: sessionpb.ProtocolVersion})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +98,7 @@ func testStore(t *testing.T, draw *rand.Rand) {
 		t.Fatal(err)
 	}
 	defer g.Close()
-	s, err := g.Open(viewer, &sessionpb.Attach{ProtocolVersion: ProtocolVersion})
+	s, err := g.Open(viewer, &sessionpb.Attach{ProtocolVersion: sessionpb.ProtocolVersion})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -107,8 +107,8 @@ func (g *Gateway) open(role sessionpb.ViewerRole, attach *sessionpb.Attach, only
 	if role != sessionpb.ViewerRole_VIEWER_ROLE_VIEWER && role != sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR {
 		return nil, errors.New("the viewer has no role")
 	}
-	if v := attach.GetProtocolVersion(); v != ProtocolVersion {
-		return nil, fmt.Errorf("the page uses version %d of the session protocol, this server version %d: reload the page", v, ProtocolVersion)
+	if v := attach.GetProtocolVersion(); v != sessionpb.ProtocolVersion {
+		return nil, fmt.Errorf("the page uses version %d of the session protocol, this server version %d: reload the page", v, sessionpb.ProtocolVersion)
 	}
 	if err := checkEventFilter(attach.GetEventFilter()); err != nil {
 		return nil, err

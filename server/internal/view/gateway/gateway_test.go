@@ -263,10 +263,10 @@ func TestARefusedViewerIsToldTheReason(t *testing.T) {
 				t.Errorf("got %v, want %q", err, want)
 			}
 		}
-		good := &sessionpb.Attach{ProtocolVersion: ProtocolVersion}
+		good := &sessionpb.Attach{ProtocolVersion: sessionpb.ProtocolVersion}
 		refused("has no role", 0, good)
 		refused("uses version 9", viewer, &sessionpb.Attach{ProtocolVersion: 9})
-		refused("at most 1024", viewer, &sessionpb.Attach{ProtocolVersion: ProtocolVersion, EventFilter: &sessionpb.EventFilter{StoreIds: make([]uint64, 2_000)}})
+		refused("at most 1024", viewer, &sessionpb.Attach{ProtocolVersion: sessionpb.ProtocolVersion, EventFilter: &sessionpb.EventFilter{StoreIds: make([]uint64, 2_000)}})
 		attach(t, g, viewer, nil)
 		refused("1 viewers are connected", viewer, good)
 		s, err := g.Watch(good)

@@ -178,7 +178,7 @@ func TestOnlyThoseWhoMayReadGetKeys(t *testing.T) {
 		g, cl := c.open()
 		putKeys(t, cl, []byte("v"), "a")
 		foreign, _ := c.openWith(Config{Hidden: "its keys are not known"})
-		student, err := g.Watch(&sessionpb.Attach{ProtocolVersion: ProtocolVersion})
+		student, err := g.Watch(&sessionpb.Attach{ProtocolVersion: sessionpb.ProtocolVersion})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -275,7 +275,7 @@ func (w *watch) buildHello() *sessionpb.Hello {
 	}
 	slices.SortFunc(cluster.Stores, func(a, b *sessionpb.LiveStore) int { return cmp.Compare(a.GetStoreId(), b.GetStoreId()) })
 	return &sessionpb.Hello{
-		ProtocolVersion: ProtocolVersion, SourceKind: sessionpb.SourceKind_SOURCE_KIND_LIVE, Version: w.g.cfg.Version,
+		ProtocolVersion: sessionpb.ProtocolVersion, SourceKind: sessionpb.SourceKind_SOURCE_KIND_LIVE, Version: w.g.cfg.Version,
 		ConfigDefault: &sessionpb.Config{
 			Stores: uint32(len(cluster.Stores)), Raft: raft, Network: &sessionpb.Network{}, Disk: &sessionpb.Disk{},
 			ClientTimeoutMicros: w.g.limits.CommandWait.Microseconds(),

@@ -18,13 +18,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/files/tempdir"
 	"raftplay/internal/text/usertext"
 	"raftplay/server/cluster"
 	"raftplay/server/internal/classroom"
 	"raftplay/server/internal/live/connlimit"
 	"raftplay/server/internal/live/transport"
-	"raftplay/server/internal/view/gateway"
 	"raftplay/server/internal/view/web"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/daemon"
@@ -277,7 +277,7 @@ func (s *server) start(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		handling.Sessions, handling.ProtocolVersion = sessions{cluster}, gateway.ProtocolVersion
+		handling.Sessions, handling.ProtocolVersion = sessions{cluster}, sessionpb.ProtocolVersion
 		shown = &classroom.ServerCluster{Gateway: cluster, Tokens: tokens}
 	}
 	serverOptions := web.ServerOptions{TLS: pageTLS.Server()}

@@ -22,7 +22,7 @@ func newClassHandler(g *gateway.Gateway, tokens *auth.Tokens) (classroom.LiveHan
 	limits := web.Limits{
 		ViewersPerAddressMax: classroom.DefaultLimits.DevicesMax, ViewersMax: classroom.DefaultLimits.DevicesMax, FirstTimeout: slowDeviceTimeout,
 	}
-	live, err := web.NewHandler(nil, web.Options{Sessions: classSessions{g}, ProtocolVersion: gateway.ProtocolVersion, Tokens: tokens, Limits: limits})
+	live, err := web.NewHandler(nil, web.Options{Sessions: classSessions{g}, ProtocolVersion: sessionpb.ProtocolVersion, Tokens: tokens, Limits: limits})
 	if err != nil {
 		return nil, err
 	}

@@ -28,7 +28,7 @@ func writeRecording(t *testing.T, segments ...*sessionpb.RecordingSegment) strin
 	t.Helper()
 	var out bytes.Buffer
 	if err := recordingfile.Write(&out, &sessionpb.Recording{
-		Version: "0.1.0-test", Hello: &sessionpb.Hello{ProtocolVersion: recordingfile.ProtocolVersion}, Segments: segments,
+		Version: "0.1.0-test", Hello: &sessionpb.Hello{ProtocolVersion: sessionpb.ProtocolVersion}, Segments: segments,
 	}); err != nil {
 		t.Fatal(err)
 	}

@@ -58,7 +58,7 @@ func openViewer(ctx context.Context, p plan, s *stores) (*liveViewer, error) {
 	dialer := websocket.Dialer{Subprotocols: []string{"raftplay.v1"}}
 	v.conn, _, err = dialer.DialContext(ctx, strings.Replace(address, "http", "ws", 1)+"api/live", nil)
 	if err == nil {
-		err = v.request(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: protocolVersion}})
+		err = v.request(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: sessionpb.ProtocolVersion}})
 	}
 	if err != nil {
 		page.Stop()

@@ -150,7 +150,7 @@ type viewerGroup struct {
 func attachViewers(ctx context.Context, address string, n int) (*viewerGroup, error) {
 	c := &viewerGroup{}
 	dialer := websocket.Dialer{Subprotocols: []string{"raftplay.v1"}}
-	first, err := proto.Marshal(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: protocolVersion}})
+	first, err := proto.Marshal(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: sessionpb.ProtocolVersion}})
 	if err != nil {
 		return nil, err
 	}
