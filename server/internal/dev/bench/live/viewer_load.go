@@ -24,9 +24,8 @@ const (
 	viewersSilent = 25
 	// settleTime is the pause before each measurement. The server goes on watching the stores for some seconds after the last
 	// viewer has left.
-	settleTime      = 6 * time.Second
-	viewersClients  = 64
-	protocolVersion = 1
+	settleTime     = 6 * time.Second
+	viewersClients = 64
 )
 
 // measureViewers measures puts without viewers, with one and with many, and the CPU time that they cost.
