@@ -36,7 +36,7 @@ quick/browser: $(raftplay)
 	$(job) '.ci/main-flows'
 
 quick/seeds:
-	$(computing_job) '.ci/go-test -wasm ./server/internal/dev/runhash && .ci/go-test ./server/internal/dev/runhash'
+	$(computing_job) '.ci/go-test -wasm $(if $(RAFTPLAY_TEST_ALL),-run .) ./server/internal/dev/runhash && .ci/go-test ./server/internal/dev/runhash'
 
 tools.browser := chromium cjk_fonts etcd nginx
 rest/browser: $(raftplay)
@@ -52,7 +52,7 @@ rest/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
 
 # The short form of long tests is enough in wasm: a difference would show in many of them.
 rest/wasm:
-	$(computing_job) '.ci/go-test -wasm -short $(core_packages)'
+	$(computing_job) '.ci/go-test -wasm -short -run . $(core_packages)'
 
 tools.torture := nats nginx ip
 rest/torture: $(raftplay)
