@@ -13,7 +13,9 @@ const named = process.argv.slice(2).filter((arg) => arg !== "--fix");
 const files = filesToLint().filter((path) => named.length === 0 || named.includes(path));
 const scripts = files.filter((path) => /\.([cm]?[jt]s|svelte)$/.test(path));
 const linted = scripts.length === 0 || passes("eslint", "--max-warnings=0", ...(fix ? ["--fix"] : []), ...scripts);
-const formatted = files.length === 0 || passes("prettier", "--log-level=warn", fix ? "--write" : "--check", ...files);
+// With prettier.config.ts, Prettier would match each file against the paths of all others, which takes longer than to format it.
+const config = "--config=tools/lint/prettierOptions.ts";
+const formatted = files.length === 0 || passes("prettier", config, "--log-level=warn", fix ? "--write" : "--check", ...files);
 if (!linted || !formatted) {
   console.error(`
 lint: correct the files above${fix ? "" : "; `npm --prefix ui run format` does what can be done automatically"}.
