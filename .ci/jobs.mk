@@ -48,7 +48,7 @@ rest/server: $(raftplay)
 
 # A component test mounts the whole page, with its real timers. Together, they take longer than all of its unit tests.
 rest/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
-	$(job) 'nice npm --prefix ui test --silent -- --project long; npm --prefix ui test --silent -- --project components'
+	$(job) 'npm --prefix ui test --silent -- --project long; npm --prefix ui test --silent -- --project components'
 
 # The short form of long tests is enough in wasm: a difference would show in many of them.
 rest/wasm:
