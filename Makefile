@@ -19,7 +19,7 @@ lists      := $(wildcard core/pb/sessionpb/v1/*.txt core/condition/*.txt)
 # Includes folders, so that deleting a file also triggers a build, except for wasm, which is also the name of a target.
 go_files   := $(lists) $(filter-out wasm,$(shell find core internal server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
 # What the programs for browsers may import.
-wasm_files := $(filter core core/% $(foreach folder,explain export files find generate givenlogs jsbytes recording text wait,internal/$(folder) internal/$(folder)/%),$(go_files))
+wasm_files := $(filter core core/% internal/%,$(go_files))
 store_files := $(filter $(addprefix server/,rpc/% internal/live/% internal/classroom/device/%),$(go_files))
 ui_sources  = $(shell find $(addprefix ui/,$(1)) ! -name '*.test.ts')
 # The page, and of its tools only those that its build runs.

@@ -11,12 +11,12 @@ job = @.ci/job $@
 computing_job = @nice .ci/job $@
 
 # The Go packages of the parts.
-core_packages = $(addprefix ./,core/... internal/explain/... internal/export/... internal/givenlogs/...)
+core_packages = $(addprefix ./,core/... internal/explain/... internal/export/... internal/generate/... internal/givenlogs/... internal/recording)
 server_packages = $$(go list ./... | grep -vxF "$$(go list $(core_packages) ./server/raftplay/... ./server/internal/dev/{torture,runhash})")
 # Those that share memory between goroutines. The commands' tests simulate whole runs, and would take three times as long with the race
 # detector; what they start in a live cluster has tests of its own.
 race_packages = $$(go list ./server/... ./internal/files/... ./internal/wait ./internal/swarm ./internal/ownraft \
-	./internal/ownraft/process ./internal/ownraft/lab/... | grep -Ev "/server/(raftplay|internal/dev)")
+	./internal/ownraft/{process,testraft} ./internal/ownraft/lab/... | grep -Ev "/server/(raftplay|internal/dev)")
 
 # It can use only one of two cores, so it must not wait for the others.
 quick/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
@@ -36,7 +36,7 @@ quick/browser: $(raftplay)
 	$(job) '.ci/main-flows'
 
 quick/seeds:
-	$(computing_job) '.ci/go-test -wasm $(if $(RAFTPLAY_TEST_ALL),-run .) ./server/internal/dev/runhash && .ci/go-test ./server/internal/dev/runhash'
+	$(computing_job) '.ci/go-test ./server/internal/dev/runhash; .ci/go-test -wasm $(if $(RAFTPLAY_TEST_ALL),-run .) ./server/internal/dev/runhash'
 
 tools.browser := chromium cjk_fonts etcd nginx
 rest/browser: $(raftplay)
@@ -50,9 +50,10 @@ rest/server: $(raftplay)
 rest/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
 	$(job) 'npm --prefix ui test --silent -- --project long; npm --prefix ui test --silent -- --project components'
 
-# The short form of long tests is enough in wasm: a difference would show in many of them.
+# The short form of long tests is enough in wasm: a difference would show in many of them. Generated runs take too long there, and
+# quick/seeds compares their hashes instead.
 rest/wasm:
-	$(computing_job) '.ci/go-test -wasm -short -run . $(core_packages)'
+	$(computing_job) '.ci/go-test -wasm -short -run . $(filter-out %/generate/...,$(core_packages))'
 
 tools.torture := nats nginx ip
 rest/torture: $(raftplay)

@@ -1,7 +1,7 @@
 // Package explain reads the logs of etcd, of TiKV and of other programs on their raft libraries, and says what they show: whether there
 // is a leader, why it changed, and which other troubles there are.
 //
-// Each stage is an internal package, and imports only those before it:
+// Each stage is a subpackage, and imports only those before it:
 //
 //	logline             text to lines
 //	wording, fact       lines to facts

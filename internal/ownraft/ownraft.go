@@ -1,7 +1,7 @@
 // Package ownraft tests somebody else's Raft, and names its first mistake. A [Test] runs a program that speaks Maelstrom's protocol
 // under faults, and a [Lab] runs the tests of MIT's 6.5840. Both check Raft's rules on the messages, and save a [Report] and a recording.
 //
-// docs/own-raft.md is the manual of the commands that use it, and docs/decisions/other-rafts.md explains the parts in internal.
+// docs/own-raft.md is the manual of the commands that use it, and docs/decisions/other-rafts.md explains its subpackages.
 package ownraft
 
 import (

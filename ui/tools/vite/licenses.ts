@@ -51,7 +51,7 @@ function goDependencies(): Dependency[] {
   const format = "{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}\t{{.Dir}}\t{{$.Dir}}{{end}}{{end}}";
   const lines = [
     ...["linux", "darwin", "windows"].flatMap((GOOS) => go({ GOOS, GOARCH: "amd64" }, "list", "-deps", "-f", format, "./server/raftplay")),
-    ...go({ GOOS: "js", GOARCH: "wasm" }, "list", "-deps", "-f", format, "./wasm/..."),
+    ...go({ GOOS: "js", GOARCH: "wasm" }, "list", "-deps", "-f", format, "./wasm/...", "./server/internal/classroom/device/wasm"),
   ];
   const modules = lines.map((line) => line.split("\t")).map(([name, root, folder]) => ({ name: `${name} (Go)`, root, folder }));
   // Go has the same licence as its x modules. Not every installation of Go has the file.

@@ -122,7 +122,7 @@ func checkCoreImport(name, imported string, spec *ast.ImportSpec) string {
 	if host, _, _ := strings.Cut(imported, "/"); strings.Contains(host, ".") && !within(imported, librariesOfCore...) {
 		return "core uses only " + strings.Join(librariesOfCore, ", ")
 	}
-	if within(imported, "raftplay/internal/files", "raftplay/internal/wait") {
+	if within(imported, "raftplay/internal/files", "raftplay/internal/testing", "raftplay/internal/wait") {
 		return "core has no I/O and no clock: take what it would read as an argument"
 	}
 	for _, banned := range bannedInCore {

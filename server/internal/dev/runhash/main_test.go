@@ -36,9 +36,13 @@ func (k kind) lines(t *testing.T, first, last uint64) string {
 func (k kind) check(t *testing.T, first, last uint64) {
 	recorded, err := os.ReadFile(k.file())
 	must(t, err)
+	advice := `see "Correct the store" in CONTRIBUTING.md`
+	if runtime.GOOS == "js" {
+		advice = "if this test passes natively, wasm differs; compare them with `make hash`"
+	}
 	for line := range strings.Lines(k.lines(t, first, last)) {
 		if !strings.Contains("\n"+string(recorded), "\n"+line) {
-			t.Errorf("%s does not have the line %q; see \"Correct the store\" in CONTRIBUTING.md", k.file(), line)
+			t.Errorf("%s does not have the line %q: %s", k.file(), line, advice)
 		}
 	}
 }

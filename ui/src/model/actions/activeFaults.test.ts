@@ -57,7 +57,7 @@ describe("position of a message", () => {
     expect(on.cluster.messages).toEqual(forth.cluster.messages);
   });
 
-  test("a held message without event log is placed according to its hold reason", () => {
+  test("a held message without logged events is placed according to its hold reason", () => {
     const at = (held: HoldReason) =>
       positionOnLink(clusterFromKeyframe(create(KeyframeSchema, { ...keyframe(9), messages: [message(1, 1, 2, MessageType.APPEND, 0, { held })] })).messages[0], 9000);
     expect([HoldReason.FILTER, HoldReason.USER, HoldReason.CLOGGED, HoldReason.PAUSED].map(at)).toEqual([0, 0.5, 1, 1]);

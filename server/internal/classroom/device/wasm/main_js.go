@@ -1,4 +1,4 @@
-// Command store runs one store of a class's cluster in a browser's worker. It is a module of its own, which the page loads when a class
+// Command wasm runs one store of a class's cluster in a browser's worker. It is a module of its own, which the page loads when a class
 // becomes a cluster; see ui/src/source/device/storeWorker.ts.
 package main
 

@@ -1,6 +1,6 @@
 //go:build !js
 
-// Command store only runs in a browser. This file exists so that `go build ./...` and editors accept the package elsewhere.
+// Command wasm only runs in a browser. This file exists so that `go build ./...` and editors accept the package elsewhere.
 package main
 
 import (

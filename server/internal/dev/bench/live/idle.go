@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -24,7 +25,12 @@ const (
 
 // measureIdleAndStart measures the memory of an idle cluster, and how long a store with much data takes to start.
 func measureIdleAndStart(ctx context.Context, p plan) error {
-	idle, err := processes.Command{Program: p.raftplay, Args: []string{"serve", "--listen", "127.0.0.1:0"}, Log: os.DevNull}.Start()
+	dir, err := os.MkdirTemp("", "raftplay-bench-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	idle, err := processes.Command{Program: p.raftplay, Args: []string{"serve", "--listen", "127.0.0.1:0"}, Log: filepath.Join(dir, "log")}.Start()
 	if err != nil {
 		return err
 	}
