@@ -40,7 +40,6 @@ func TestPackedFilesAreAlsoThereInPlain(t *testing.T) {
 
 func TestTheEmbeddedPageIsTheBuiltOne(t *testing.T) {
 	skip.Long(t)
-	skip.UnderRace(t)
 	built := os.DirFS("dist")
 	if _, err := fs.Stat(built, "index.html"); err != nil {
 		skip.Missing(t, "the page is not built: run `make ui`")

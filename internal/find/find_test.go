@@ -200,7 +200,6 @@ func TestUnusualRunsCanBeContinued(t *testing.T) {
 
 func TestWithIntactRulesNothingFailsAndNoAnswerIsWrong(t *testing.T) {
 	skip.Long(t)
-	skip.UnderRace(t)
 	for name, run := range map[string]*sessionpb.Run{
 		"default":      newRun(),
 		"paper":        newRun(asInThePaper),
@@ -220,7 +219,6 @@ func TestWithIntactRulesNothingFailsAndNoAnswerIsWrong(t *testing.T) {
 
 func TestEachRuleChangeThatHarmsSafetyMakesACheckFail(t *testing.T) {
 	skip.Long(t)
-	skip.UnderRace(t)
 	harmful := 0
 	for number, name := range sessionpb.Bug_name {
 		bug := sessionpb.Bug(number)

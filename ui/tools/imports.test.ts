@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { sourceFiles } from "./lint/oldFiles";
 
 /** Each imports only from those before it. A file belongs to the longest path that contains it. */
-const floors = [
+const layers = [
   "pb",
   "model/collections",
   "model/state",
@@ -52,11 +52,11 @@ const imports = [...code].flatMap(([file, text]) =>
 
 const isOutside = (file: string): boolean => file.startsWith("../");
 
-/** Files directly in ui/src put the page together, so they are above all floors. Returns -1 for a folder that has no floor. */
-function floorOf(file: string): number {
-  if (!file.includes("/")) return floors.length;
-  const containing = floors.filter((floor) => file.startsWith(`${floor}/`));
-  return floors.indexOf(containing.toSorted((a, b) => b.length - a.length)[0]);
+/** Files directly in ui/src put the page together, so they are above all layers. Returns -1 for a folder that has no layer. */
+function layerOf(file: string): number {
+  if (!file.includes("/")) return layers.length;
+  const containing = layers.filter((layer) => file.startsWith(`${layer}/`));
+  return layers.indexOf(containing.toSorted((a, b) => b.length - a.length)[0]);
 }
 
 /** Returns the names along one cycle, or none. */
@@ -84,12 +84,12 @@ function betweenSiblings([from, to]: Import): Import {
   return [fromParts.slice(0, length).join("/"), toParts.slice(0, length).join("/")];
 }
 
-test("each folder is on a floor", () => {
-  expect([...code.keys()].filter((file) => floorOf(file) < 0)).toEqual([]);
+test("each folder is in a layer", () => {
+  expect([...code.keys()].filter((file) => layerOf(file) < 0)).toEqual([]);
 });
 
-test("no file imports from a later floor", () => {
-  expect(imports.filter(([from, to]) => floorOf(to) > floorOf(from))).toEqual([]);
+test("no file imports from a later layer", () => {
+  expect(imports.filter(([from, to]) => layerOf(to) > layerOf(from))).toEqual([]);
 });
 
 test("the files and folders in a folder do not import each other in a cycle", () => {

@@ -10,7 +10,6 @@ import (
 
 	"raftplay/internal/ownraft/testraft"
 	"raftplay/internal/ownraft/trace"
-	"raftplay/internal/testing/skip"
 )
 
 // script makes a trace of lines such as "1>2 type:ping", each of which is delivered at once.
@@ -183,7 +182,6 @@ func TestADecoderIsSurprisedOnceByANewType(t *testing.T) {
 }
 
 func TestAnUneditedFileChangesNothing(t *testing.T) {
-	skip.UnderRace(t)
 	for _, s := range styles {
 		r := simulate(2, s.allow(testraft.Options{PreVote: true, SnapshotEvery: 5})).write(s)
 		d := Infer(&r.Trace, nil)
@@ -235,7 +233,6 @@ func TestAnErrorInAFileHasItsLine(t *testing.T) {
 }
 
 func TestAnyJSONKeepsTheContractOfAnRPC(t *testing.T) {
-	skip.UnderRace(t)
 	values := []string{
 		"null", "true", "-7", "0", "1e30", "0.5", "2147483647", `""`, `"\u001b[2J: #"`, `"{"`, `"eyJ"`, `"read"`, "[]", "{}", `[[],{"":[null]}]`,
 		strings.Repeat("[", 50) + strings.Repeat("]", 50),

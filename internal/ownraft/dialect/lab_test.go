@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"raftplay/internal/ownraft/trace"
-	"raftplay/internal/testing/skip"
 )
 
 // A script has a line for each command that a leader accepts, with its index and term, and one for each RPC: sender and receiver,
@@ -159,7 +158,6 @@ func checkScript(t *testing.T, script, file string) *Dialect {
 }
 
 func TestEachStyleOfLabIsUnderstoodWithAndWithoutItsFile(t *testing.T) {
-	skip.UnderRace(t)
 	for name, edits := range labStyles {
 		t.Run(name, func(t *testing.T) {
 			script := restyle(t, edits...)

@@ -182,7 +182,6 @@ var styles = []style{
 }
 
 func TestAResentPlaceholderShiftsNoIndex(t *testing.T) {
-	skip.UnderRace(t)
 	placeholders := []string{
 		`{"term":0,"op":null}`, `{"term":0,"op":{"type":"","key":0,"value":0,"from":0,"to":0}}`,
 		`{"term":0,"op":{"type":"read","key":0}}`, `{"term":0,"op":{"type":"no-op"}}`,
@@ -212,7 +211,6 @@ func TestAResentPlaceholderShiftsNoIndex(t *testing.T) {
 
 func TestEveryStyleIsUnderstoodAndNoStartOfARunIsAccused(t *testing.T) {
 	skip.Long(t)
-	skip.UnderRace(t)
 	for i, s := range styles {
 		for n := range *seeds {
 			t.Run(fmt.Sprint(s.name, "/", n), func(t *testing.T) {
@@ -258,7 +256,6 @@ func TestAPlaceholderThatFitsBothReadingsLeavesTheIndexesUnknown(t *testing.T) {
 // The mistakes that are easiest to take for a way of writing messages.
 func TestAMistakeIsNamedInAnyStyle(t *testing.T) {
 	skip.Long(t)
-	skip.UnderRace(t)
 	for _, mistake := range []testraft.Mistake{
 		testraft.KeepsOldTerm, testraft.AcceptsOldTerm, testraft.UncheckedHeartbeats, testraft.MatchFromOwnLog, testraft.RewritesEntry, testraft.NoLogComparison,
 	} {

@@ -12,7 +12,6 @@ import (
 	"raftplay/internal/ownraft/tester"
 	"raftplay/internal/ownraft/testraft"
 	"raftplay/internal/ownraft/trace"
-	"raftplay/internal/testing/skip"
 )
 
 func (r response) request() string {
@@ -102,7 +101,6 @@ func (r *run) blamesALeader() bool {
 }
 
 func TestRepeatedAnswersComeFirstAndTheLeaderIsBlamed(t *testing.T) {
-	skip.UnderRace(t)
 	eachWayOfPassingOn(t, testraft.RefusesButProposes, func(r *run) bool {
 		if r.Violation == nil {
 			return false
@@ -113,19 +111,16 @@ func TestRepeatedAnswersComeFirstAndTheLeaderIsBlamed(t *testing.T) {
 }
 
 func TestRepeatedAnswersThatNoClientTakesAreTheFirstWarning(t *testing.T) {
-	skip.UnderRace(t)
 	eachWayOfPassingOn(t, testraft.ExecutesTwice, func(r *run) bool {
 		return r.Violation == nil && len(r.warnings) == 1 && strings.Contains(r.warnings[0], "first with a success, and then with the error 22")
 	})
 }
 
 func TestAWrongAnswerIsNotHeldAgainstTheFollowerThatPassesItOn(t *testing.T) {
-	skip.UnderRace(t)
 	eachWayOfPassingOn(t, testraft.MissesZero, func(r *run) bool { return r.Violation != nil && r.blamesALeader() })
 }
 
 func TestAnOmittedZeroIsFoundInEveryTest(t *testing.T) {
-	skip.UnderRace(t)
 	for seed := *firstSeed; seed < *firstSeed+10**runs; seed++ {
 		config := tester.Config{Nodes: []string{"n0", "n1", "n2"}, Seed: seed, Faults: tester.DefaultFaults}
 		// At a low rate, the scenarios compete for the few requests.

@@ -115,7 +115,6 @@ func TestEachPlantedMistakeHasItsTruth(t *testing.T) {
 
 func TestEveryStatementOfATestIsTrue(t *testing.T) {
 	skip.Long(t)
-	skip.UnderRace(t)
 	others := []testraft.Mistake{
 		testraft.ResetsOnRefusal, testraft.LowersTerm, testraft.AnswersByIndex, testraft.MisnamesPrevious, testraft.OverstatesLog,
 		testraft.UnderstatesLog, testraft.KeepsLeading, testraft.NeedsAllCopies, testraft.NeedsLongerLog, testraft.AppliesAsLeader, testraft.MissesZero,
@@ -126,7 +125,6 @@ func TestEveryStatementOfATestIsTrue(t *testing.T) {
 
 func TestEveryStatementOfALabIsTrue(t *testing.T) {
 	skip.Long(t)
-	skip.UnderRace(t)
 	// A lab is far shorter than a test, and less likely to find anything.
 	const timesAsMany = 5
 	checkAll(t, runLab, slices.Sorted(maps.Keys(truths)), timesAsMany**runs)

@@ -11,7 +11,6 @@ import (
 	"raftplay/internal/ownraft/tester"
 	"raftplay/internal/ownraft/testraft"
 	"raftplay/internal/ownraft/trace"
-	"raftplay/internal/testing/skip"
 )
 
 func (r *run) says(text string) bool {
@@ -53,7 +52,6 @@ func test(t *testing.T, config tester.Config, options testraft.Options) *run {
 }
 
 func TestAHandlerIsNamedOnlyIfTheMistakeIsInIt(t *testing.T) {
-	skip.UnderRace(t)
 	for _, c := range []struct {
 		mistake testraft.Mistake
 		rule    *rules.Rule
@@ -83,7 +81,6 @@ func TestAHandlerIsNamedOnlyIfTheMistakeIsInIt(t *testing.T) {
 }
 
 func TestACandidateThatYieldsToARivalIsSuspectedInItsHandlerOfVotes(t *testing.T) {
-	skip.UnderRace(t)
 	r := firstLab(t, testraft.YieldsToRival, rules.OneVote)
 	isTrue := func(c diagnosis.Candidate) bool {
 		return c.Name == "clears-vote" && r.messages[c.Request].Kind == trace.Vote
@@ -94,7 +91,6 @@ func TestACandidateThatYieldsToARivalIsSuspectedInItsHandlerOfVotes(t *testing.T
 }
 
 func TestAHalfFinishedRaftLearnsHowFarItGets(t *testing.T) {
-	skip.UnderRace(t)
 	for mistake, want := range map[testraft.Mistake]diagnosis.Step{
 		testraft.NeverReplicates: diagnosis.Elected, testraft.NeverCommits: diagnosis.Replicated, testraft.NeverAnswers: diagnosis.Committed, "": diagnosis.Answered,
 	} {
@@ -114,7 +110,6 @@ func TestAHalfFinishedRaftLearnsHowFarItGets(t *testing.T) {
 }
 
 func TestTheFirstCandidateForAWrongAnswerFitsHowItWasGiven(t *testing.T) {
-	skip.UnderRace(t)
 	for _, mistake := range []testraft.Mistake{testraft.ReadsFromMemory, testraft.AnswersByIndex, testraft.MissesZero} {
 		r := test(t, tester.Config{Faults: tester.DefaultFaults}, testraft.Options{Mistake: mistake})
 		if r.Candidates == nil || r.Candidates[0].Name != truths[mistake].names[0] {
@@ -124,7 +119,6 @@ func TestTheFirstCandidateForAWrongAnswerFitsHowItWasGiven(t *testing.T) {
 }
 
 func TestAVoteThatIsNeverClearedIsFoundWithAndWithoutClients(t *testing.T) {
-	skip.UnderRace(t)
 	for _, noClients := range []bool{false, true} {
 		r := test(t, tester.Config{Faults: tester.DefaultFaults, NoClients: noClients}, testraft.Options{Mistake: testraft.KeepsVote})
 		if !r.says("as if a vote were never cleared") || !r.says("The only leader of the whole test was") || (r.Violation == nil) != noClients {
@@ -137,7 +131,6 @@ func TestAVoteThatIsNeverClearedIsFoundWithAndWithoutClients(t *testing.T) {
 }
 
 func TestNothingFollowsFromTheSilenceOfASingleNode(t *testing.T) {
-	skip.UnderRace(t)
 	config := tester.Config{Nodes: []string{"n0"}, NoClients: true}
 	if r := test(t, config, testraft.Options{}); r.failed() {
 		t.Errorf("a correct node without clients:\n%s", r.describe())
@@ -150,7 +143,6 @@ func TestNothingFollowsFromTheSilenceOfASingleNode(t *testing.T) {
 }
 
 func TestATestWithoutClientsEndsSoonAfterItsTimeLimit(t *testing.T) {
-	skip.UnderRace(t)
 	const limit = 3 * time.Second
 	for _, mistake := range []testraft.Mistake{"", testraft.KeepsVote, testraft.NeverRetries} {
 		r := test(t, tester.Config{Faults: tester.DefaultFaults, NoClients: true, TimeLimit: limit}, testraft.Options{Mistake: mistake})
@@ -161,7 +153,6 @@ func TestATestWithoutClientsEndsSoonAfterItsTimeLimit(t *testing.T) {
 }
 
 func TestAnIgnoredRuleLetsATestGoOn(t *testing.T) {
-	skip.UnderRace(t)
 	for mistake, rule := range map[testraft.Mistake]*rules.Rule{
 		testraft.GrantsOldTerm: rules.RejectOldTerm, testraft.ReadsFromMemory: rules.Linearizability, testraft.NeverCommits: rules.Progress,
 	} {
@@ -177,7 +168,6 @@ func TestAnIgnoredRuleLetsATestGoOn(t *testing.T) {
 }
 
 func TestATimerThatRefusalsResetGetsAHint(t *testing.T) {
-	skip.UnderRace(t)
 	const seeds = 12
 	for mistake, want := range map[testraft.Mistake]bool{testraft.ResetsOnRefusal: true, testraft.ResetsOnAnyVote: true, "": false} {
 		hinted := false

@@ -10,7 +10,6 @@ import (
 	"raftplay/internal/ownraft/rules"
 	"raftplay/internal/ownraft/testraft"
 	"raftplay/internal/ownraft/trace"
-	"raftplay/internal/testing/skip"
 )
 
 func labRun(seed uint64, options testraft.Options, ignored ...*rules.Rule) *rules.Checker {
@@ -22,7 +21,6 @@ func labRun(seed uint64, options testraft.Options, ignored ...*rules.Rule) *rule
 }
 
 func TestNoCorrectVariantIsAccusedInALab(t *testing.T) {
-	skip.UnderRace(t)
 	t.Parallel()
 	checked := map[*rules.Rule]bool{}
 	for seed := *firstSeed; seed <= *firstSeed+(*runs-1)/10; seed++ {
@@ -42,7 +40,6 @@ func TestNoCorrectVariantIsAccusedInALab(t *testing.T) {
 }
 
 func TestALabNamesEachMistakeUnderItsOwnRule(t *testing.T) {
-	skip.UnderRace(t)
 	for _, mistake := range append([]testraft.Mistake{
 		testraft.IgnoresVote, testraft.ComparesIndexOnly, testraft.AcceptsOldTerm, testraft.AlwaysTruncates, testraft.MatchFromOwnLog, testraft.CommitsOldTerm,
 		testraft.KeepsOldTerm, testraft.AcceptsHeartbeats,

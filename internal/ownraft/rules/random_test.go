@@ -123,7 +123,6 @@ func randomRun(seed uint64, options testraft.Options) (*rules.Checker, *rules.Hi
 
 func TestNoCorrectVariantIsAccusedHoweverLittleItsRepliesShow(t *testing.T) {
 	skip.Long(t)
-	skip.UnderRace(t)
 	t.Parallel()
 	arose, checked := map[rules.Situation]bool{}, map[*rules.Rule]bool{}
 	var last rules.Coverage

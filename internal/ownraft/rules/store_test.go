@@ -175,7 +175,6 @@ func feedSwarmRun(t *testing.T, seed uint64, bugs ...sessionpb.Bug) *storeFeed {
 
 func TestOurOwnStoreIsNeverAccused(t *testing.T) {
 	skip.Long(t)
-	skip.UnderRace(t)
 	t.Parallel()
 	checked := 0
 	for seed := *firstSeed; seed <= *firstSeed+(*runs-1)/50; seed++ {
@@ -190,7 +189,6 @@ func TestOurOwnStoreIsNeverAccused(t *testing.T) {
 }
 
 func TestOurOwnStoreIsAccusedOfPlantedBugs(t *testing.T) {
-	skip.UnderRace(t)
 	t.Parallel()
 	for _, bug := range []sessionpb.Bug{sessionpb.Bug_BUG_WRONG_QUORUM, sessionpb.Bug_BUG_NO_FSYNC} {
 		for seed := uint64(1); feedSwarmRun(t, seed, bug).violation == nil; seed++ {

@@ -9,7 +9,6 @@ import (
 	"raftplay/internal/ownraft/rules"
 	"raftplay/internal/ownraft/testraft"
 	"raftplay/internal/ownraft/trace"
-	"raftplay/internal/testing/skip"
 )
 
 // byHand begins a test of two nodes whose lines the caller writes.
@@ -72,7 +71,6 @@ func TestTimeInWhichTheMachineStoodStillIsNotHeldAgainstANode(t *testing.T) {
 }
 
 func TestRateConcurrencyLatencyAndTimeLimitMeanWhatTheySay(t *testing.T) {
-	skip.UnderRace(t)
 	for _, faults := range []Faults{0, Partition, DefaultFaults} {
 		config := Config{Nodes: nodeNames(3), Seed: 1, Faults: faults, TimeLimit: 20 * time.Second, Rate: 10, Concurrency: 6, Latency: 7 * time.Millisecond}
 		r := runVirtual(t, config, testraft.Options{}, dialectOf(0))
@@ -96,7 +94,6 @@ func TestRateConcurrencyLatencyAndTimeLimitMeanWhatTheySay(t *testing.T) {
 }
 
 func TestSettingsThatPreventProgressAreNotHeldAgainstTheProgram(t *testing.T) {
-	skip.UnderRace(t)
 	for name, config := range map[string]Config{"latency": {Latency: 400 * time.Millisecond}, "one client": {Concurrency: 1}, "no clients": {NoClients: true}} {
 		config.Nodes, config.Faults, config.TimeLimit = nodeNames(3), DefaultFaults, 10*time.Second
 		if r := runVirtual(t, config, testraft.Options{}, dialectOf(0)); r.Violation != nil || slices.Contains(r.Coverage.Checked, rules.Progress) {
@@ -106,7 +103,6 @@ func TestSettingsThatPreventProgressAreNotHeldAgainstTheProgram(t *testing.T) {
 }
 
 func TestSlowOrLonelyProgramsPass(t *testing.T) {
-	skip.UnderRace(t)
 	for _, c := range []struct {
 		nodes   int
 		options testraft.Options
@@ -123,7 +119,6 @@ func TestSlowOrLonelyProgramsPass(t *testing.T) {
 }
 
 func TestTheDefaultTestMeetsEverySituationInHalfAMinuteAndASeedRepeatsIt(t *testing.T) {
-	skip.UnderRace(t)
 	var runs [2]*Result
 	for i := range runs {
 		runs[i] = runVirtual(t, defaultTest(3), testraft.Options{}, dialectOf(0))

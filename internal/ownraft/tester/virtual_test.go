@@ -47,7 +47,6 @@ func replay(t *testing.T, seed uint64) string {
 
 func TestTheDefaultTestNamesEachMistakeNineTimesOfTen(t *testing.T) {
 	skip.Long(t)
-	skip.UnderRace(t)
 	for _, mistake := range testraft.Mistakes {
 		t.Run(string(mistake), func(t *testing.T) {
 			t.Parallel()
@@ -74,7 +73,6 @@ func TestTheDefaultTestNamesEachMistakeNineTimesOfTen(t *testing.T) {
 }
 
 func TestCorrectVariantsPassInEveryDialect(t *testing.T) {
-	skip.UnderRace(t)
 	t.Parallel()
 	for seed := *firstSeed; seed < *firstSeed+*runs; seed++ {
 		config, options := defaultTest(seed), testraft.Variant(seed)

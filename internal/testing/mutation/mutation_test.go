@@ -58,7 +58,6 @@ func TestEveryMutationFitsTheSourceAndNamesTestsThatExist(t *testing.T) {
 // Checking the types takes a small part of the time of a build.
 func TestEveryMutationCompiles(t *testing.T) {
 	skip.Long(t)
-	skip.UnderRace(t)
 	all, positions := readAll(t), token.NewFileSet()
 	compiled := func(imported string) (io.ReadCloser, error) {
 		name, err := exec.Command("go", "list", "-export", "-f", "{{.Export}}", imported).Output()

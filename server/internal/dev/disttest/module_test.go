@@ -16,7 +16,6 @@ import (
 // The clone has the last commit, so this test does not see other changes to the imported packages.
 func TestAnotherModuleImportsACloneAsTheManualSays(t *testing.T) {
 	skip.Long(t)
-	skip.UnderRace(t)
 	skip.WithoutTool(t, "git")
 	source, err := filepath.Abs(repository)
 	must(t, err)

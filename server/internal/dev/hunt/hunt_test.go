@@ -14,7 +14,6 @@ const root = "../../../.."
 
 func TestAHuntReportsItsFindAndSavesItsRun(t *testing.T) {
 	skip.Long(t)
-	skip.UnderRace(t)
 	t.Chdir(root)
 	var out strings.Builder
 	folder := t.TempDir()
@@ -30,7 +29,6 @@ func TestAHuntReportsItsFindAndSavesItsRun(t *testing.T) {
 
 func TestABugThatIsNotFoundInTimeIsAResult(t *testing.T) {
 	skip.Long(t)
-	skip.UnderRace(t)
 	t.Chdir(root)
 	var out strings.Builder
 	err := run(t.Context(), []string{"-bug", "region-id-used-twice", "-start", "100", "-limit", "1ns"}, &out)

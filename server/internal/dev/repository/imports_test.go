@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-// floors lists the folders of the module. Each may import only from itself and from those before it.
+// layers lists the folders of the module. Each may import only from itself and from those before it.
 //
 // core/check comes before the store and its rules for regions, so that it cannot share their mistakes.
-var floors = strings.Fields(`
+var layers = strings.Fields(`
 	core/sizes core/random core/phrase core/pb core/check core/engine core/region core/balance core/givenlogs core/store core/event core/condition
 	core/sim core/session
 
@@ -25,16 +25,16 @@ var floors = strings.Fields(`
 
 	wasm`)
 
-func floorOf(name string) int {
-	return slices.IndexFunc(floors, func(floor string) bool { return within(name, floor) })
+func layerOf(name string) int {
+	return slices.IndexFunc(layers, func(layer string) bool { return within(name, layer) })
 }
 
 func TestImportsGoOneWay(t *testing.T) {
 	for _, top := range goFolders {
 		visit(t, os.DirFS("."), top, ".go", func(name string, source []byte) {
 			// Every folder may import the version.
-			if floorOf(name) < 0 && name != "core/version.go" {
-				t.Errorf("%s is in a new folder: add that to floors", name)
+			if layerOf(name) < 0 && name != "core/version.go" {
+				t.Errorf("%s is in a new folder: add that to layers", name)
 			}
 			file, err := parser.ParseFile(token.NewFileSet(), name, source, parser.ImportsOnly)
 			if err != nil {
@@ -42,7 +42,7 @@ func TestImportsGoOneWay(t *testing.T) {
 			}
 			for _, spec := range file.Imports {
 				imported, isOwn := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), "raftplay/")
-				if isOwn && floorOf(imported) > floorOf(name) {
+				if isOwn && layerOf(imported) > layerOf(name) {
 					t.Errorf("%s imports %s, which is above it: let the caller pass in what it needs, or move that down", name, imported)
 				}
 			}
