@@ -30,6 +30,7 @@ type clientSessions struct {
 // clientSession keeps its ClientRecord encoded, because only a retry needs the response, and every region has one for every client.
 type clientSession struct {
 	client, sequence uint64
+	sizeBytes        int
 	// encoded is nil if the record has to be read from the engine.
 	encoded []byte
 }
@@ -133,6 +134,14 @@ func (c *clientSessions) record(h *raftcmdpb.RequestHeader, resp *response, batc
 	}
 }
 
+// SplitBytes returns about how much a split that a leader is admitting will write for the sessions of its new region.
+func (s *Store) SplitBytes(regionID uint64, _ *raftcmdpb.SplitRequest) (bytes int) {
+	for _, session := range s.peers.get(regionID).sessions.records {
+		bytes += session.sizeBytes
+	}
+	return bytes
+}
+
 // deleteAll removes every record.
 func (c *clientSessions) deleteAll(batch *engine.Batch) {
 	for _, session := range c.records {
@@ -167,7 +176,7 @@ func (c *clientSessions) hasApplied(h *raftcmdpb.RequestHeader) bool {
 
 // set adds or replaces a session in memory. New clients have the highest ids, so they are usually appended.
 func (c *clientSessions) set(client, sequence uint64, stored []byte) *clientSession {
-	session := clientSession{client: client, sequence: sequence}
+	session := clientSession{client: client, sequence: sequence, sizeBytes: logKeyBytes + len(stored)}
 	if c.p.cfg.cachesSession(stored) {
 		session.encoded = stored
 	}

@@ -317,6 +317,8 @@ func describeAdmin(a *raftcmdpb.AdminRequest) string {
 		return "split " + quote(r.Split.GetSplitKey())
 	case *raftcmdpb.AdminRequest_CompactLog:
 		return "compact the log"
+	case *raftcmdpb.AdminRequest_ForgetSessions:
+		return "forget client sessions"
 	case *raftcmdpb.AdminRequest_TransferLeader:
 		return "transfer leadership to " + numberedStore(r.TransferLeader.GetPeer().GetStoreId())
 	case *raftcmdpb.AdminRequest_ChangePeers:

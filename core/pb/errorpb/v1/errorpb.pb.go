@@ -730,11 +730,13 @@ func (x *StaleSequence) GetSequenceApplied() uint64 {
 	return 0
 }
 
-// ClientForgotten: the region no longer remembers clients with ids up to floor. Retry with a higher client id.
+// ClientForgotten: the region has no session of the client, and begins none with its id. Retry with an id a little above floor.
 type ClientForgotten struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Client        uint64                 `protobuf:"varint,1,opt,name=client,proto3" json:"client,omitempty"`
-	Floor         uint64                 `protobuf:"varint,2,opt,name=floor,proto3" json:"floor,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Client uint64                 `protobuf:"varint,1,opt,name=client,proto3" json:"client,omitempty"`
+	Floor  uint64                 `protobuf:"varint,2,opt,name=floor,proto3" json:"floor,omitempty"`
+	// Set if the id is too high: the highest that the region takes.
+	Ceiling       uint64 `protobuf:"varint,3,opt,name=ceiling,proto3" json:"ceiling,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -765,6 +767,13 @@ func (x *ClientForgotten) GetClient() uint64 {
 func (x *ClientForgotten) GetFloor() uint64 {
 	if x != nil {
 		return x.Floor
+	}
+	return 0
+}
+
+func (x *ClientForgotten) GetCeiling() uint64 {
+	if x != nil {
+		return x.Ceiling
 	}
 	return 0
 }
@@ -1298,10 +1307,11 @@ const file_errorpb_v1_errorpb_proto_rawDesc = "" +
 	"\fStaleCommand\"V\n" +
 	"\rStaleSequence\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12)\n" +
-	"\x10sequence_applied\x18\x02 \x01(\x04R\x0fsequenceApplied\"?\n" +
+	"\x10sequence_applied\x18\x02 \x01(\x04R\x0fsequenceApplied\"Y\n" +
 	"\x0fClientForgotten\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\x04R\x06client\x12\x14\n" +
-	"\x05floor\x18\x02 \x01(\x04R\x05floor\"\x10\n" +
+	"\x05floor\x18\x02 \x01(\x04R\x05floor\x12\x18\n" +
+	"\aceiling\x18\x03 \x01(\x04R\aceiling\"\x10\n" +
 	"\x0eInvalidRequest\"\x0e\n" +
 	"\fStoreStopped\"*\n" +
 	"\rStoreNotMatch\x12\x19\n" +

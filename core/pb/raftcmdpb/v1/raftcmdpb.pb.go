@@ -348,7 +348,12 @@ type RequestHeader struct {
 	Sequence uint64   `protobuf:"varint,4,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	ReadMode ReadMode `protobuf:"varint,5,opt,name=read_mode,json=readMode,proto3,enum=raftcmdpb.v1.ReadMode" json:"read_mode,omitempty"`
 	// Somebody typed the command on a page. Stores ignore it, but the page tells such commands from load.
-	Interactive   bool `protobuf:"varint,6,opt,name=interactive,proto3" json:"interactive,omitempty"`
+	Interactive bool `protobuf:"varint,6,opt,name=interactive,proto3" json:"interactive,omitempty"`
+	// The client names the region's epoch, and never sends a write again once it has sent one with a higher sequence.
+	// After a split, only one of the two regions then needs its session.
+	InSequence bool `protobuf:"varint,7,opt,name=in_sequence,json=inSequence,proto3" json:"in_sequence,omitempty"`
+	// The response is to say which region has served the command.
+	WantsRegion   bool `protobuf:"varint,8,opt,name=wants_region,json=wantsRegion,proto3" json:"wants_region,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -411,6 +416,20 @@ func (x *RequestHeader) GetInteractive() bool {
 	return false
 }
 
+func (x *RequestHeader) GetInSequence() bool {
+	if x != nil {
+		return x.InSequence
+	}
+	return false
+}
+
+func (x *RequestHeader) GetWantsRegion() bool {
+	if x != nil {
+		return x.WantsRegion
+	}
+	return false
+}
+
 // AdminRequest changes a region rather than its data. Both parts of the header's epoch must match the region's
 // (TiKV's raft_cmdpb.AdminRequest).
 type AdminRequest struct {
@@ -421,6 +440,7 @@ type AdminRequest struct {
 	//	*AdminRequest_Split
 	//	*AdminRequest_CompactLog
 	//	*AdminRequest_TransferLeader
+	//	*AdminRequest_ForgetSessions
 	Request       isAdminRequest_Request `protobuf_oneof:"request"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -485,6 +505,15 @@ func (x *AdminRequest) GetTransferLeader() *TransferLeaderRequest {
 	return nil
 }
 
+func (x *AdminRequest) GetForgetSessions() *ForgetSessions {
+	if x != nil {
+		if x, ok := x.Request.(*AdminRequest_ForgetSessions); ok {
+			return x.ForgetSessions
+		}
+	}
+	return nil
+}
+
 type isAdminRequest_Request interface {
 	isAdminRequest_Request()
 }
@@ -505,6 +534,11 @@ type AdminRequest_TransferLeader struct {
 	TransferLeader *TransferLeaderRequest `protobuf:"bytes,4,opt,name=transfer_leader,json=transferLeader,proto3,oneof"`
 }
 
+type AdminRequest_ForgetSessions struct {
+	// Only a leader makes this command.
+	ForgetSessions *ForgetSessions `protobuf:"bytes,5,opt,name=forget_sessions,json=forgetSessions,proto3,oneof"`
+}
+
 func (*AdminRequest_ChangePeers) isAdminRequest_Request() {}
 
 func (*AdminRequest_Split) isAdminRequest_Request() {}
@@ -512,6 +546,66 @@ func (*AdminRequest_Split) isAdminRequest_Request() {}
 func (*AdminRequest_CompactLog) isAdminRequest_Request() {}
 
 func (*AdminRequest_TransferLeader) isAdminRequest_Request() {}
+
+func (*AdminRequest_ForgetSessions) isAdminRequest_Request() {}
+
+// ForgetSessions selects client sessions of a region, which every replica deletes when it applies the entry.
+type ForgetSessions struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A session stays if it has been used by an entry after this one.
+	UpToIndex uint64 `protobuf:"varint,1,opt,name=up_to_index,json=upToIndex,proto3" json:"up_to_index,omitempty"`
+	// Of the other sessions, those of these clients are deleted. With all_but, they are the ones that stay.
+	Clients []uint64 `protobuf:"fixed64,2,rep,packed,name=clients,proto3" json:"clients,omitempty"`
+	AllBut  bool     `protobuf:"varint,3,opt,name=all_but,json=allBut,proto3" json:"all_but,omitempty"`
+	// The region's floor from now on.
+	Floor         uint64 `protobuf:"varint,4,opt,name=floor,proto3" json:"floor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForgetSessions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *ForgetSessions) ProtoReflect() protoreflect.Message {
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *ForgetSessions) GetUpToIndex() uint64 {
+	if x != nil {
+		return x.UpToIndex
+	}
+	return 0
+}
+
+func (x *ForgetSessions) GetClients() []uint64 {
+	if x != nil {
+		return x.Clients
+	}
+	return nil
+}
+
+func (x *ForgetSessions) GetAllBut() bool {
+	if x != nil {
+		return x.AllBut
+	}
+	return false
+}
+
+func (x *ForgetSessions) GetFloor() uint64 {
+	if x != nil {
+		return x.Floor
+	}
+	return 0
+}
 
 type PeerChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -532,7 +626,7 @@ func (x *PeerChange) String() string {
 }
 
 func (x *PeerChange) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[3]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -589,7 +683,7 @@ func (x *ChangePeersRequest) String() string {
 }
 
 func (x *ChangePeersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[4]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -637,7 +731,10 @@ type SplitRequest struct {
 	// free. The response has the id.
 	NewRegionId uint64 `protobuf:"varint,2,opt,name=new_region_id,json=newRegionId,proto3" json:"new_region_id,omitempty"`
 	// One for each of the region's peers, in the same order; empty: the store allocates them.
-	NewPeerIds    []uint64 `protobuf:"varint,3,rep,packed,name=new_peer_ids,json=newPeerIds,proto3" json:"new_peer_ids,omitempty"`
+	NewPeerIds []uint64 `protobuf:"varint,3,rep,packed,name=new_peer_ids,json=newPeerIds,proto3" json:"new_peer_ids,omitempty"`
+	// The leader sets these: the sessions that each of the two regions does without.
+	LeftForgets   *ForgetSessions `protobuf:"bytes,4,opt,name=left_forgets,json=leftForgets,proto3" json:"left_forgets,omitempty"`
+	RightForgets  *ForgetSessions `protobuf:"bytes,5,opt,name=right_forgets,json=rightForgets,proto3" json:"right_forgets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -647,7 +744,7 @@ func (x *SplitRequest) String() string {
 }
 
 func (x *SplitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[5]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -679,6 +776,20 @@ func (x *SplitRequest) GetNewPeerIds() []uint64 {
 	return nil
 }
 
+func (x *SplitRequest) GetLeftForgets() *ForgetSessions {
+	if x != nil {
+		return x.LeftForgets
+	}
+	return nil
+}
+
+func (x *SplitRequest) GetRightForgets() *ForgetSessions {
+	if x != nil {
+		return x.RightForgets
+	}
+	return nil
+}
+
 // CompactLogRequest removes the entries up to and including compact_index from the log of every peer. 0: all applied
 // entries.
 type CompactLogRequest struct {
@@ -693,7 +804,7 @@ func (x *CompactLogRequest) String() string {
 }
 
 func (x *CompactLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[6]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -724,7 +835,7 @@ func (x *TransferLeaderRequest) String() string {
 }
 
 func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[7]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -760,7 +871,7 @@ func (x *AdminResponse) String() string {
 }
 
 func (x *AdminResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[8]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -855,7 +966,7 @@ func (x *ChangePeersResponse) String() string {
 }
 
 func (x *ChangePeersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[9]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -886,7 +997,7 @@ func (x *SplitResponse) String() string {
 }
 
 func (x *SplitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[10]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -924,7 +1035,7 @@ func (x *CompactLogResponse) String() string {
 }
 
 func (x *CompactLogResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[11]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -955,7 +1066,7 @@ func (x *TransferLeaderResponse) String() string {
 }
 
 func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[12]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -992,7 +1103,7 @@ func (x *Request) String() string {
 }
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[13]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1101,7 +1212,7 @@ func (x *GetRequest) String() string {
 }
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[14]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1132,7 +1243,7 @@ func (x *SeekRequest) String() string {
 }
 
 func (x *SeekRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[15]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1167,7 +1278,7 @@ func (x *ScanRequest) String() string {
 }
 
 func (x *ScanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[16]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1219,7 +1330,7 @@ func (x *PutRequest) String() string {
 }
 
 func (x *PutRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[17]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1256,7 +1367,7 @@ func (x *DeleteRequest) String() string {
 }
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[18]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1292,7 +1403,7 @@ func (x *Compare) String() string {
 }
 
 func (x *Compare) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[19]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1368,7 +1479,7 @@ func (x *RaftCommandResponse) String() string {
 }
 
 func (x *RaftCommandResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[20]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1428,7 +1539,9 @@ type ResponseHeader struct {
 	// The command is a retry that was already applied; this is the original response.
 	RepeatedResponse bool `protobuf:"varint,8,opt,name=repeated_response,json=repeatedResponse,proto3" json:"repeated_response,omitempty"`
 	// With READ_INDEX: the leader was the only voter at that time, so it asked nobody.
-	SoleVoter     bool `protobuf:"varint,9,opt,name=sole_voter,json=soleVoter,proto3" json:"sole_voter,omitempty"`
+	SoleVoter bool `protobuf:"varint,9,opt,name=sole_voter,json=soleVoter,proto3" json:"sole_voter,omitempty"`
+	// Only with wants_region: the region as it was when it served the command. Stores of 0.4 do not set it.
+	Region        *v1.Region `protobuf:"bytes,10,opt,name=region,proto3" json:"region,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1438,7 +1551,7 @@ func (x *ResponseHeader) String() string {
 }
 
 func (x *ResponseHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[21]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1512,6 +1625,13 @@ func (x *ResponseHeader) GetSoleVoter() bool {
 	return false
 }
 
+func (x *ResponseHeader) GetRegion() *v1.Region {
+	if x != nil {
+		return x.Region
+	}
+	return nil
+}
+
 type Response struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Response:
@@ -1531,7 +1651,7 @@ func (x *Response) String() string {
 }
 
 func (x *Response) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[22]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1641,7 +1761,7 @@ func (x *GetResponse) String() string {
 }
 
 func (x *GetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[23]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1680,7 +1800,7 @@ func (x *SeekResponse) String() string {
 }
 
 func (x *SeekResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[24]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1726,7 +1846,7 @@ func (x *ScanResponse) String() string {
 }
 
 func (x *ScanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[25]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1764,7 +1884,7 @@ func (x *Pair) String() string {
 }
 
 func (x *Pair) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[26]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1800,7 +1920,7 @@ func (x *PutResponse) String() string {
 }
 
 func (x *PutResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[27]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1823,7 +1943,7 @@ func (x *DeleteResponse) String() string {
 }
 
 func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[28]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1857,7 +1977,7 @@ func (x *CompareFailed) String() string {
 }
 
 func (x *CompareFailed) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[29]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1911,7 +2031,7 @@ func (x *StatusRequest) String() string {
 }
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[30]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1956,7 +2076,7 @@ func (x *StatusResponse) String() string {
 }
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[31]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2025,7 +2145,7 @@ func (x *RegionDetail) String() string {
 }
 
 func (x *RegionDetail) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[32]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2146,7 +2266,7 @@ func (x *Backlog) String() string {
 }
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[33]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2198,7 +2318,7 @@ func (x *DownPeer) String() string {
 }
 
 func (x *DownPeer) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[34]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2247,7 +2367,7 @@ func (x *StoreStats) String() string {
 }
 
 func (x *StoreStats) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[35]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2341,7 +2461,7 @@ func (x *PeerProgress) String() string {
 }
 
 func (x *PeerProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[36]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2411,21 +2531,30 @@ const file_raftcmdpb_v1_raftcmdpb_proto_rawDesc = "" +
 	"\brequests\x18\x02 \x03(\v2\x15.raftcmdpb.v1.RequestR\brequests\x121\n" +
 	"\bcompares\x18\x03 \x03(\v2\x15.raftcmdpb.v1.CompareR\bcompares\x123\n" +
 	"\x06status\x18\x04 \x01(\v2\x1b.raftcmdpb.v1.StatusRequestR\x06status\x120\n" +
-	"\x05admin\x18\x05 \x01(\v2\x1a.raftcmdpb.v1.AdminRequestR\x05admin\"\xf2\x01\n" +
+	"\x05admin\x18\x05 \x01(\v2\x1a.raftcmdpb.v1.AdminRequestR\x05admin\"\xb6\x02\n" +
 	"\rRequestHeader\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x129\n" +
 	"\fregion_epoch\x18\x02 \x01(\v2\x16.metapb.v1.RegionEpochR\vregionEpoch\x12\x16\n" +
 	"\x06client\x18\x03 \x01(\x04R\x06client\x12\x1a\n" +
 	"\bsequence\x18\x04 \x01(\x04R\bsequence\x123\n" +
 	"\tread_mode\x18\x05 \x01(\x0e2\x16.raftcmdpb.v1.ReadModeR\breadMode\x12 \n" +
-	"\vinteractive\x18\x06 \x01(\bR\vinteractive\"\xa8\x02\n" +
+	"\vinteractive\x18\x06 \x01(\bR\vinteractive\x12\x1f\n" +
+	"\vin_sequence\x18\a \x01(\bR\n" +
+	"inSequence\x12!\n" +
+	"\fwants_region\x18\b \x01(\bR\vwantsRegion\"\xf1\x02\n" +
 	"\fAdminRequest\x12E\n" +
 	"\fchange_peers\x18\x01 \x01(\v2 .raftcmdpb.v1.ChangePeersRequestH\x00R\vchangePeers\x122\n" +
 	"\x05split\x18\x02 \x01(\v2\x1a.raftcmdpb.v1.SplitRequestH\x00R\x05split\x12B\n" +
 	"\vcompact_log\x18\x03 \x01(\v2\x1f.raftcmdpb.v1.CompactLogRequestH\x00R\n" +
 	"compactLog\x12N\n" +
-	"\x0ftransfer_leader\x18\x04 \x01(\v2#.raftcmdpb.v1.TransferLeaderRequestH\x00R\x0etransferLeaderB\t\n" +
-	"\arequest\"\xa5\x01\n" +
+	"\x0ftransfer_leader\x18\x04 \x01(\v2#.raftcmdpb.v1.TransferLeaderRequestH\x00R\x0etransferLeader\x12G\n" +
+	"\x0fforget_sessions\x18\x05 \x01(\v2\x1c.raftcmdpb.v1.ForgetSessionsH\x00R\x0eforgetSessionsB\t\n" +
+	"\arequest\"y\n" +
+	"\x0eForgetSessions\x12\x1e\n" +
+	"\vup_to_index\x18\x01 \x01(\x04R\tupToIndex\x12\x18\n" +
+	"\aclients\x18\x02 \x03(\x06R\aclients\x12\x17\n" +
+	"\aall_but\x18\x03 \x01(\bR\x06allBut\x12\x14\n" +
+	"\x05floor\x18\x04 \x01(\x04R\x05floor\"\xa5\x01\n" +
 	"\n" +
 	"PeerChange\x120\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1c.raftcmdpb.v1.PeerChangeTypeR\x04type\x12#\n" +
@@ -2439,12 +2568,14 @@ const file_raftcmdpb_v1_raftcmdpb_proto_rawDesc = "" +
 	"transition\x12\x1f\n" +
 	"\vleave_joint\x18\x03 \x01(\bR\n" +
 	"leaveJoint\x12\x14\n" +
-	"\x05force\x18\x04 \x01(\bR\x05force\"q\n" +
+	"\x05force\x18\x04 \x01(\bR\x05force\"\xf5\x01\n" +
 	"\fSplitRequest\x12\x1b\n" +
 	"\tsplit_key\x18\x01 \x01(\fR\bsplitKey\x12\"\n" +
 	"\rnew_region_id\x18\x02 \x01(\x04R\vnewRegionId\x12 \n" +
 	"\fnew_peer_ids\x18\x03 \x03(\x04R\n" +
-	"newPeerIds\"8\n" +
+	"newPeerIds\x12?\n" +
+	"\fleft_forgets\x18\x04 \x01(\v2\x1c.raftcmdpb.v1.ForgetSessionsR\vleftForgets\x12A\n" +
+	"\rright_forgets\x18\x05 \x01(\v2\x1c.raftcmdpb.v1.ForgetSessionsR\frightForgets\"8\n" +
 	"\x11CompactLogRequest\x12#\n" +
 	"\rcompact_index\x18\x01 \x01(\x04R\fcompactIndex\"<\n" +
 	"\x15TransferLeaderRequest\x12#\n" +
@@ -2500,7 +2631,7 @@ const file_raftcmdpb_v1_raftcmdpb_proto_rawDesc = "" +
 	"\tresponses\x18\x02 \x03(\v2\x16.raftcmdpb.v1.ResponseR\tresponses\x12B\n" +
 	"\x0ecompare_failed\x18\x03 \x01(\v2\x1b.raftcmdpb.v1.CompareFailedR\rcompareFailed\x124\n" +
 	"\x06status\x18\x04 \x01(\v2\x1c.raftcmdpb.v1.StatusResponseR\x06status\x121\n" +
-	"\x05admin\x18\x05 \x01(\v2\x1b.raftcmdpb.v1.AdminResponseR\x05admin\"\xb5\x02\n" +
+	"\x05admin\x18\x05 \x01(\v2\x1b.raftcmdpb.v1.AdminResponseR\x05admin\"\xe0\x02\n" +
 	"\x0eResponseHeader\x12'\n" +
 	"\x05error\x18\x01 \x01(\v2\x11.errorpb.v1.ErrorR\x05error\x12\x16\n" +
 	"\x06client\x18\x02 \x01(\x04R\x06client\x12\x1a\n" +
@@ -2511,7 +2642,9 @@ const file_raftcmdpb_v1_raftcmdpb_proto_rawDesc = "" +
 	"\tread_mode\x18\a \x01(\x0e2\x16.raftcmdpb.v1.ReadModeR\breadMode\x12+\n" +
 	"\x11repeated_response\x18\b \x01(\bR\x10repeatedResponse\x12\x1d\n" +
 	"\n" +
-	"sole_voter\x18\t \x01(\bR\tsoleVoter\"\x90\x02\n" +
+	"sole_voter\x18\t \x01(\bR\tsoleVoter\x12)\n" +
+	"\x06region\x18\n" +
+	" \x01(\v2\x11.metapb.v1.RegionR\x06region\"\x90\x02\n" +
 	"\bResponse\x12-\n" +
 	"\x03get\x18\x01 \x01(\v2\x19.raftcmdpb.v1.GetResponseH\x00R\x03get\x120\n" +
 	"\x04seek\x18\x02 \x01(\v2\x1a.raftcmdpb.v1.SeekResponseH\x00R\x04seek\x120\n" +
@@ -2627,7 +2760,7 @@ const file_raftcmdpb_v1_raftcmdpb_proto_rawDesc = "" +
 	"\x17PROGRESS_STATE_SNAPSHOT\x10\x03B)Z'raftplay/core/pb/raftcmdpb/v1;raftcmdpbb\x06proto3"
 
 var file_raftcmdpb_v1_raftcmdpb_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_raftcmdpb_v1_raftcmdpb_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_raftcmdpb_v1_raftcmdpb_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_raftcmdpb_v1_raftcmdpb_proto_goTypes = []any{
 	(ReadMode)(0),                  // 0: raftcmdpb.v1.ReadMode
 	(PeerChangeType)(0),            // 1: raftcmdpb.v1.PeerChangeType
@@ -2637,104 +2770,109 @@ var file_raftcmdpb_v1_raftcmdpb_proto_goTypes = []any{
 	(*RaftCommandRequest)(nil),     // 5: raftcmdpb.v1.RaftCommandRequest
 	(*RequestHeader)(nil),          // 6: raftcmdpb.v1.RequestHeader
 	(*AdminRequest)(nil),           // 7: raftcmdpb.v1.AdminRequest
-	(*PeerChange)(nil),             // 8: raftcmdpb.v1.PeerChange
-	(*ChangePeersRequest)(nil),     // 9: raftcmdpb.v1.ChangePeersRequest
-	(*SplitRequest)(nil),           // 10: raftcmdpb.v1.SplitRequest
-	(*CompactLogRequest)(nil),      // 11: raftcmdpb.v1.CompactLogRequest
-	(*TransferLeaderRequest)(nil),  // 12: raftcmdpb.v1.TransferLeaderRequest
-	(*AdminResponse)(nil),          // 13: raftcmdpb.v1.AdminResponse
-	(*ChangePeersResponse)(nil),    // 14: raftcmdpb.v1.ChangePeersResponse
-	(*SplitResponse)(nil),          // 15: raftcmdpb.v1.SplitResponse
-	(*CompactLogResponse)(nil),     // 16: raftcmdpb.v1.CompactLogResponse
-	(*TransferLeaderResponse)(nil), // 17: raftcmdpb.v1.TransferLeaderResponse
-	(*Request)(nil),                // 18: raftcmdpb.v1.Request
-	(*GetRequest)(nil),             // 19: raftcmdpb.v1.GetRequest
-	(*SeekRequest)(nil),            // 20: raftcmdpb.v1.SeekRequest
-	(*ScanRequest)(nil),            // 21: raftcmdpb.v1.ScanRequest
-	(*PutRequest)(nil),             // 22: raftcmdpb.v1.PutRequest
-	(*DeleteRequest)(nil),          // 23: raftcmdpb.v1.DeleteRequest
-	(*Compare)(nil),                // 24: raftcmdpb.v1.Compare
-	(*RaftCommandResponse)(nil),    // 25: raftcmdpb.v1.RaftCommandResponse
-	(*ResponseHeader)(nil),         // 26: raftcmdpb.v1.ResponseHeader
-	(*Response)(nil),               // 27: raftcmdpb.v1.Response
-	(*GetResponse)(nil),            // 28: raftcmdpb.v1.GetResponse
-	(*SeekResponse)(nil),           // 29: raftcmdpb.v1.SeekResponse
-	(*ScanResponse)(nil),           // 30: raftcmdpb.v1.ScanResponse
-	(*Pair)(nil),                   // 31: raftcmdpb.v1.Pair
-	(*PutResponse)(nil),            // 32: raftcmdpb.v1.PutResponse
-	(*DeleteResponse)(nil),         // 33: raftcmdpb.v1.DeleteResponse
-	(*CompareFailed)(nil),          // 34: raftcmdpb.v1.CompareFailed
-	(*StatusRequest)(nil),          // 35: raftcmdpb.v1.StatusRequest
-	(*StatusResponse)(nil),         // 36: raftcmdpb.v1.StatusResponse
-	(*RegionDetail)(nil),           // 37: raftcmdpb.v1.RegionDetail
-	(*Backlog)(nil),                // 38: raftcmdpb.v1.Backlog
-	(*DownPeer)(nil),               // 39: raftcmdpb.v1.DownPeer
-	(*StoreStats)(nil),             // 40: raftcmdpb.v1.StoreStats
-	(*PeerProgress)(nil),           // 41: raftcmdpb.v1.PeerProgress
-	(*v1.RegionEpoch)(nil),         // 42: metapb.v1.RegionEpoch
-	(*v1.Peer)(nil),                // 43: metapb.v1.Peer
-	(*v1.Region)(nil),              // 44: metapb.v1.Region
-	(*v11.Error)(nil),              // 45: errorpb.v1.Error
+	(*ForgetSessions)(nil),         // 8: raftcmdpb.v1.ForgetSessions
+	(*PeerChange)(nil),             // 9: raftcmdpb.v1.PeerChange
+	(*ChangePeersRequest)(nil),     // 10: raftcmdpb.v1.ChangePeersRequest
+	(*SplitRequest)(nil),           // 11: raftcmdpb.v1.SplitRequest
+	(*CompactLogRequest)(nil),      // 12: raftcmdpb.v1.CompactLogRequest
+	(*TransferLeaderRequest)(nil),  // 13: raftcmdpb.v1.TransferLeaderRequest
+	(*AdminResponse)(nil),          // 14: raftcmdpb.v1.AdminResponse
+	(*ChangePeersResponse)(nil),    // 15: raftcmdpb.v1.ChangePeersResponse
+	(*SplitResponse)(nil),          // 16: raftcmdpb.v1.SplitResponse
+	(*CompactLogResponse)(nil),     // 17: raftcmdpb.v1.CompactLogResponse
+	(*TransferLeaderResponse)(nil), // 18: raftcmdpb.v1.TransferLeaderResponse
+	(*Request)(nil),                // 19: raftcmdpb.v1.Request
+	(*GetRequest)(nil),             // 20: raftcmdpb.v1.GetRequest
+	(*SeekRequest)(nil),            // 21: raftcmdpb.v1.SeekRequest
+	(*ScanRequest)(nil),            // 22: raftcmdpb.v1.ScanRequest
+	(*PutRequest)(nil),             // 23: raftcmdpb.v1.PutRequest
+	(*DeleteRequest)(nil),          // 24: raftcmdpb.v1.DeleteRequest
+	(*Compare)(nil),                // 25: raftcmdpb.v1.Compare
+	(*RaftCommandResponse)(nil),    // 26: raftcmdpb.v1.RaftCommandResponse
+	(*ResponseHeader)(nil),         // 27: raftcmdpb.v1.ResponseHeader
+	(*Response)(nil),               // 28: raftcmdpb.v1.Response
+	(*GetResponse)(nil),            // 29: raftcmdpb.v1.GetResponse
+	(*SeekResponse)(nil),           // 30: raftcmdpb.v1.SeekResponse
+	(*ScanResponse)(nil),           // 31: raftcmdpb.v1.ScanResponse
+	(*Pair)(nil),                   // 32: raftcmdpb.v1.Pair
+	(*PutResponse)(nil),            // 33: raftcmdpb.v1.PutResponse
+	(*DeleteResponse)(nil),         // 34: raftcmdpb.v1.DeleteResponse
+	(*CompareFailed)(nil),          // 35: raftcmdpb.v1.CompareFailed
+	(*StatusRequest)(nil),          // 36: raftcmdpb.v1.StatusRequest
+	(*StatusResponse)(nil),         // 37: raftcmdpb.v1.StatusResponse
+	(*RegionDetail)(nil),           // 38: raftcmdpb.v1.RegionDetail
+	(*Backlog)(nil),                // 39: raftcmdpb.v1.Backlog
+	(*DownPeer)(nil),               // 40: raftcmdpb.v1.DownPeer
+	(*StoreStats)(nil),             // 41: raftcmdpb.v1.StoreStats
+	(*PeerProgress)(nil),           // 42: raftcmdpb.v1.PeerProgress
+	(*v1.RegionEpoch)(nil),         // 43: metapb.v1.RegionEpoch
+	(*v1.Peer)(nil),                // 44: metapb.v1.Peer
+	(*v1.Region)(nil),              // 45: metapb.v1.Region
+	(*v11.Error)(nil),              // 46: errorpb.v1.Error
 }
 var file_raftcmdpb_v1_raftcmdpb_proto_depIdxs = []int32{
 	6,  // 0: raftcmdpb.v1.RaftCommandRequest.header:type_name -> raftcmdpb.v1.RequestHeader
-	18, // 1: raftcmdpb.v1.RaftCommandRequest.requests:type_name -> raftcmdpb.v1.Request
-	24, // 2: raftcmdpb.v1.RaftCommandRequest.compares:type_name -> raftcmdpb.v1.Compare
-	35, // 3: raftcmdpb.v1.RaftCommandRequest.status:type_name -> raftcmdpb.v1.StatusRequest
+	19, // 1: raftcmdpb.v1.RaftCommandRequest.requests:type_name -> raftcmdpb.v1.Request
+	25, // 2: raftcmdpb.v1.RaftCommandRequest.compares:type_name -> raftcmdpb.v1.Compare
+	36, // 3: raftcmdpb.v1.RaftCommandRequest.status:type_name -> raftcmdpb.v1.StatusRequest
 	7,  // 4: raftcmdpb.v1.RaftCommandRequest.admin:type_name -> raftcmdpb.v1.AdminRequest
-	42, // 5: raftcmdpb.v1.RequestHeader.region_epoch:type_name -> metapb.v1.RegionEpoch
+	43, // 5: raftcmdpb.v1.RequestHeader.region_epoch:type_name -> metapb.v1.RegionEpoch
 	0,  // 6: raftcmdpb.v1.RequestHeader.read_mode:type_name -> raftcmdpb.v1.ReadMode
-	9,  // 7: raftcmdpb.v1.AdminRequest.change_peers:type_name -> raftcmdpb.v1.ChangePeersRequest
-	10, // 8: raftcmdpb.v1.AdminRequest.split:type_name -> raftcmdpb.v1.SplitRequest
-	11, // 9: raftcmdpb.v1.AdminRequest.compact_log:type_name -> raftcmdpb.v1.CompactLogRequest
-	12, // 10: raftcmdpb.v1.AdminRequest.transfer_leader:type_name -> raftcmdpb.v1.TransferLeaderRequest
-	1,  // 11: raftcmdpb.v1.PeerChange.type:type_name -> raftcmdpb.v1.PeerChangeType
-	43, // 12: raftcmdpb.v1.PeerChange.peer:type_name -> metapb.v1.Peer
-	8,  // 13: raftcmdpb.v1.ChangePeersRequest.changes:type_name -> raftcmdpb.v1.PeerChange
-	2,  // 14: raftcmdpb.v1.ChangePeersRequest.transition:type_name -> raftcmdpb.v1.ConfTransition
-	43, // 15: raftcmdpb.v1.TransferLeaderRequest.peer:type_name -> metapb.v1.Peer
-	14, // 16: raftcmdpb.v1.AdminResponse.change_peers:type_name -> raftcmdpb.v1.ChangePeersResponse
-	15, // 17: raftcmdpb.v1.AdminResponse.split:type_name -> raftcmdpb.v1.SplitResponse
-	16, // 18: raftcmdpb.v1.AdminResponse.compact_log:type_name -> raftcmdpb.v1.CompactLogResponse
-	17, // 19: raftcmdpb.v1.AdminResponse.transfer_leader:type_name -> raftcmdpb.v1.TransferLeaderResponse
-	44, // 20: raftcmdpb.v1.ChangePeersResponse.region:type_name -> metapb.v1.Region
-	44, // 21: raftcmdpb.v1.SplitResponse.left:type_name -> metapb.v1.Region
-	44, // 22: raftcmdpb.v1.SplitResponse.right:type_name -> metapb.v1.Region
-	43, // 23: raftcmdpb.v1.TransferLeaderResponse.peer:type_name -> metapb.v1.Peer
-	19, // 24: raftcmdpb.v1.Request.get:type_name -> raftcmdpb.v1.GetRequest
-	20, // 25: raftcmdpb.v1.Request.seek:type_name -> raftcmdpb.v1.SeekRequest
-	21, // 26: raftcmdpb.v1.Request.scan:type_name -> raftcmdpb.v1.ScanRequest
-	22, // 27: raftcmdpb.v1.Request.put:type_name -> raftcmdpb.v1.PutRequest
-	23, // 28: raftcmdpb.v1.Request.delete:type_name -> raftcmdpb.v1.DeleteRequest
-	26, // 29: raftcmdpb.v1.RaftCommandResponse.header:type_name -> raftcmdpb.v1.ResponseHeader
-	27, // 30: raftcmdpb.v1.RaftCommandResponse.responses:type_name -> raftcmdpb.v1.Response
-	34, // 31: raftcmdpb.v1.RaftCommandResponse.compare_failed:type_name -> raftcmdpb.v1.CompareFailed
-	36, // 32: raftcmdpb.v1.RaftCommandResponse.status:type_name -> raftcmdpb.v1.StatusResponse
-	13, // 33: raftcmdpb.v1.RaftCommandResponse.admin:type_name -> raftcmdpb.v1.AdminResponse
-	45, // 34: raftcmdpb.v1.ResponseHeader.error:type_name -> errorpb.v1.Error
-	0,  // 35: raftcmdpb.v1.ResponseHeader.read_mode:type_name -> raftcmdpb.v1.ReadMode
-	28, // 36: raftcmdpb.v1.Response.get:type_name -> raftcmdpb.v1.GetResponse
-	29, // 37: raftcmdpb.v1.Response.seek:type_name -> raftcmdpb.v1.SeekResponse
-	30, // 38: raftcmdpb.v1.Response.scan:type_name -> raftcmdpb.v1.ScanResponse
-	32, // 39: raftcmdpb.v1.Response.put:type_name -> raftcmdpb.v1.PutResponse
-	33, // 40: raftcmdpb.v1.Response.delete:type_name -> raftcmdpb.v1.DeleteResponse
-	31, // 41: raftcmdpb.v1.ScanResponse.pairs:type_name -> raftcmdpb.v1.Pair
-	3,  // 42: raftcmdpb.v1.StatusRequest.type:type_name -> raftcmdpb.v1.StatusType
-	43, // 43: raftcmdpb.v1.StatusResponse.leader:type_name -> metapb.v1.Peer
-	37, // 44: raftcmdpb.v1.StatusResponse.detail:type_name -> raftcmdpb.v1.RegionDetail
-	40, // 45: raftcmdpb.v1.StatusResponse.stats:type_name -> raftcmdpb.v1.StoreStats
-	43, // 46: raftcmdpb.v1.StatusResponse.peer:type_name -> metapb.v1.Peer
-	44, // 47: raftcmdpb.v1.RegionDetail.region:type_name -> metapb.v1.Region
-	41, // 48: raftcmdpb.v1.RegionDetail.progress:type_name -> raftcmdpb.v1.PeerProgress
-	39, // 49: raftcmdpb.v1.RegionDetail.down_peers:type_name -> raftcmdpb.v1.DownPeer
-	38, // 50: raftcmdpb.v1.RegionDetail.backlogs:type_name -> raftcmdpb.v1.Backlog
-	43, // 51: raftcmdpb.v1.DownPeer.peer:type_name -> metapb.v1.Peer
-	4,  // 52: raftcmdpb.v1.PeerProgress.state:type_name -> raftcmdpb.v1.ProgressState
-	53, // [53:53] is the sub-list for method output_type
-	53, // [53:53] is the sub-list for method input_type
-	53, // [53:53] is the sub-list for extension type_name
-	53, // [53:53] is the sub-list for extension extendee
-	0,  // [0:53] is the sub-list for field type_name
+	10, // 7: raftcmdpb.v1.AdminRequest.change_peers:type_name -> raftcmdpb.v1.ChangePeersRequest
+	11, // 8: raftcmdpb.v1.AdminRequest.split:type_name -> raftcmdpb.v1.SplitRequest
+	12, // 9: raftcmdpb.v1.AdminRequest.compact_log:type_name -> raftcmdpb.v1.CompactLogRequest
+	13, // 10: raftcmdpb.v1.AdminRequest.transfer_leader:type_name -> raftcmdpb.v1.TransferLeaderRequest
+	8,  // 11: raftcmdpb.v1.AdminRequest.forget_sessions:type_name -> raftcmdpb.v1.ForgetSessions
+	1,  // 12: raftcmdpb.v1.PeerChange.type:type_name -> raftcmdpb.v1.PeerChangeType
+	44, // 13: raftcmdpb.v1.PeerChange.peer:type_name -> metapb.v1.Peer
+	9,  // 14: raftcmdpb.v1.ChangePeersRequest.changes:type_name -> raftcmdpb.v1.PeerChange
+	2,  // 15: raftcmdpb.v1.ChangePeersRequest.transition:type_name -> raftcmdpb.v1.ConfTransition
+	8,  // 16: raftcmdpb.v1.SplitRequest.left_forgets:type_name -> raftcmdpb.v1.ForgetSessions
+	8,  // 17: raftcmdpb.v1.SplitRequest.right_forgets:type_name -> raftcmdpb.v1.ForgetSessions
+	44, // 18: raftcmdpb.v1.TransferLeaderRequest.peer:type_name -> metapb.v1.Peer
+	15, // 19: raftcmdpb.v1.AdminResponse.change_peers:type_name -> raftcmdpb.v1.ChangePeersResponse
+	16, // 20: raftcmdpb.v1.AdminResponse.split:type_name -> raftcmdpb.v1.SplitResponse
+	17, // 21: raftcmdpb.v1.AdminResponse.compact_log:type_name -> raftcmdpb.v1.CompactLogResponse
+	18, // 22: raftcmdpb.v1.AdminResponse.transfer_leader:type_name -> raftcmdpb.v1.TransferLeaderResponse
+	45, // 23: raftcmdpb.v1.ChangePeersResponse.region:type_name -> metapb.v1.Region
+	45, // 24: raftcmdpb.v1.SplitResponse.left:type_name -> metapb.v1.Region
+	45, // 25: raftcmdpb.v1.SplitResponse.right:type_name -> metapb.v1.Region
+	44, // 26: raftcmdpb.v1.TransferLeaderResponse.peer:type_name -> metapb.v1.Peer
+	20, // 27: raftcmdpb.v1.Request.get:type_name -> raftcmdpb.v1.GetRequest
+	21, // 28: raftcmdpb.v1.Request.seek:type_name -> raftcmdpb.v1.SeekRequest
+	22, // 29: raftcmdpb.v1.Request.scan:type_name -> raftcmdpb.v1.ScanRequest
+	23, // 30: raftcmdpb.v1.Request.put:type_name -> raftcmdpb.v1.PutRequest
+	24, // 31: raftcmdpb.v1.Request.delete:type_name -> raftcmdpb.v1.DeleteRequest
+	27, // 32: raftcmdpb.v1.RaftCommandResponse.header:type_name -> raftcmdpb.v1.ResponseHeader
+	28, // 33: raftcmdpb.v1.RaftCommandResponse.responses:type_name -> raftcmdpb.v1.Response
+	35, // 34: raftcmdpb.v1.RaftCommandResponse.compare_failed:type_name -> raftcmdpb.v1.CompareFailed
+	37, // 35: raftcmdpb.v1.RaftCommandResponse.status:type_name -> raftcmdpb.v1.StatusResponse
+	14, // 36: raftcmdpb.v1.RaftCommandResponse.admin:type_name -> raftcmdpb.v1.AdminResponse
+	46, // 37: raftcmdpb.v1.ResponseHeader.error:type_name -> errorpb.v1.Error
+	0,  // 38: raftcmdpb.v1.ResponseHeader.read_mode:type_name -> raftcmdpb.v1.ReadMode
+	45, // 39: raftcmdpb.v1.ResponseHeader.region:type_name -> metapb.v1.Region
+	29, // 40: raftcmdpb.v1.Response.get:type_name -> raftcmdpb.v1.GetResponse
+	30, // 41: raftcmdpb.v1.Response.seek:type_name -> raftcmdpb.v1.SeekResponse
+	31, // 42: raftcmdpb.v1.Response.scan:type_name -> raftcmdpb.v1.ScanResponse
+	33, // 43: raftcmdpb.v1.Response.put:type_name -> raftcmdpb.v1.PutResponse
+	34, // 44: raftcmdpb.v1.Response.delete:type_name -> raftcmdpb.v1.DeleteResponse
+	32, // 45: raftcmdpb.v1.ScanResponse.pairs:type_name -> raftcmdpb.v1.Pair
+	3,  // 46: raftcmdpb.v1.StatusRequest.type:type_name -> raftcmdpb.v1.StatusType
+	44, // 47: raftcmdpb.v1.StatusResponse.leader:type_name -> metapb.v1.Peer
+	38, // 48: raftcmdpb.v1.StatusResponse.detail:type_name -> raftcmdpb.v1.RegionDetail
+	41, // 49: raftcmdpb.v1.StatusResponse.stats:type_name -> raftcmdpb.v1.StoreStats
+	44, // 50: raftcmdpb.v1.StatusResponse.peer:type_name -> metapb.v1.Peer
+	45, // 51: raftcmdpb.v1.RegionDetail.region:type_name -> metapb.v1.Region
+	42, // 52: raftcmdpb.v1.RegionDetail.progress:type_name -> raftcmdpb.v1.PeerProgress
+	40, // 53: raftcmdpb.v1.RegionDetail.down_peers:type_name -> raftcmdpb.v1.DownPeer
+	39, // 54: raftcmdpb.v1.RegionDetail.backlogs:type_name -> raftcmdpb.v1.Backlog
+	44, // 55: raftcmdpb.v1.DownPeer.peer:type_name -> metapb.v1.Peer
+	4,  // 56: raftcmdpb.v1.PeerProgress.state:type_name -> raftcmdpb.v1.ProgressState
+	57, // [57:57] is the sub-list for method output_type
+	57, // [57:57] is the sub-list for method input_type
+	57, // [57:57] is the sub-list for extension type_name
+	57, // [57:57] is the sub-list for extension extendee
+	0,  // [0:57] is the sub-list for field type_name
 }
 
 func init() { file_raftcmdpb_v1_raftcmdpb_proto_init() }
@@ -2747,25 +2885,26 @@ func file_raftcmdpb_v1_raftcmdpb_proto_init() {
 		(*AdminRequest_Split)(nil),
 		(*AdminRequest_CompactLog)(nil),
 		(*AdminRequest_TransferLeader)(nil),
+		(*AdminRequest_ForgetSessions)(nil),
 	}
-	file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[8].OneofWrappers = []any{
+	file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[9].OneofWrappers = []any{
 		(*AdminResponse_ChangePeers)(nil),
 		(*AdminResponse_Split)(nil),
 		(*AdminResponse_CompactLog)(nil),
 		(*AdminResponse_TransferLeader)(nil),
 	}
-	file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[13].OneofWrappers = []any{
+	file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[14].OneofWrappers = []any{
 		(*Request_Get)(nil),
 		(*Request_Seek)(nil),
 		(*Request_Scan)(nil),
 		(*Request_Put)(nil),
 		(*Request_Delete)(nil),
 	}
-	file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[19].OneofWrappers = []any{
+	file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[20].OneofWrappers = []any{
 		(*Compare_Value)(nil),
 		(*Compare_Absent)(nil),
 	}
-	file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[22].OneofWrappers = []any{
+	file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[23].OneofWrappers = []any{
 		(*Response_Get)(nil),
 		(*Response_Seek)(nil),
 		(*Response_Scan)(nil),
@@ -2778,7 +2917,7 @@ func file_raftcmdpb_v1_raftcmdpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftcmdpb_v1_raftcmdpb_proto_rawDesc), len(file_raftcmdpb_v1_raftcmdpb_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   37,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1180,8 +1180,12 @@ type ClientRecord struct {
 	// Set if the response was too large: the SHA-256 of all but its header. response then has the error ResponseNotKept,
 	// and none of the keys and values that were read.
 	ResponseDigest []byte `protobuf:"bytes,3,opt,name=response_digest,json=responseDigest,proto3" json:"response_digest,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The command's first key and its header's in_sequence, by which a leader divides the sessions in a split. A store of 0.4 does not
+	// record them, so they can differ between replicas.
+	Key           []byte `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`
+	InSequence    bool   `protobuf:"varint,5,opt,name=in_sequence,json=inSequence,proto3" json:"in_sequence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ClientRecord) String() string {
@@ -1219,6 +1223,20 @@ func (x *ClientRecord) GetResponseDigest() []byte {
 		return x.ResponseDigest
 	}
 	return nil
+}
+
+func (x *ClientRecord) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *ClientRecord) GetInSequence() bool {
+	if x != nil {
+		return x.InSequence
+	}
+	return false
 }
 
 // RegionSnapshot is the data field of a raft snapshot. The key-value pairs are sent before it, in chunks.
@@ -1273,6 +1291,128 @@ func (x *RegionSnapshot) GetSnapshotId() uint64 {
 func (x *RegionSnapshot) GetAdminHistory() []*AdminEntry {
 	if x != nil {
 		return x.AdminHistory
+	}
+	return nil
+}
+
+// ReplicaState is what a repair has to know about a store's peer of a region, or about its tombstone.
+type ReplicaState struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	StoreId uint64                 `protobuf:"varint,1,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
+	State   PeerState              `protobuf:"varint,2,opt,name=state,proto3,enum=raftserverpb.v1.PeerState" json:"state,omitempty"`
+	PeerId  uint64                 `protobuf:"varint,3,opt,name=peer_id,json=peerId,proto3" json:"peer_id,omitempty"`
+	Region  *v1.Region             `protobuf:"bytes,4,opt,name=region,proto3" json:"region,omitempty"`
+	// The rest is only set for a peer in the normal state.
+	AppliedIndex  uint64 `protobuf:"varint,5,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	LastIndex     uint64 `protobuf:"varint,6,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
+	LastTerm      uint64 `protobuf:"varint,7,opt,name=last_term,json=lastTerm,proto3" json:"last_term,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplicaState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *ReplicaState) ProtoReflect() protoreflect.Message {
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *ReplicaState) GetStoreId() uint64 {
+	if x != nil {
+		return x.StoreId
+	}
+	return 0
+}
+
+func (x *ReplicaState) GetState() PeerState {
+	if x != nil {
+		return x.State
+	}
+	return PeerState_PEER_STATE_UNSPECIFIED
+}
+
+func (x *ReplicaState) GetPeerId() uint64 {
+	if x != nil {
+		return x.PeerId
+	}
+	return 0
+}
+
+func (x *ReplicaState) GetRegion() *v1.Region {
+	if x != nil {
+		return x.Region
+	}
+	return nil
+}
+
+func (x *ReplicaState) GetAppliedIndex() uint64 {
+	if x != nil {
+		return x.AppliedIndex
+	}
+	return 0
+}
+
+func (x *ReplicaState) GetLastIndex() uint64 {
+	if x != nil {
+		return x.LastIndex
+	}
+	return 0
+}
+
+func (x *ReplicaState) GetLastTerm() uint64 {
+	if x != nil {
+		return x.LastTerm
+	}
+	return 0
+}
+
+// RebuildOrder tells a store to give up one of its replicas, and to make new regions of its keys; see core/store/rebuild.go.
+type RebuildOrder struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The store refuses the order if the replica has changed since. With only a store_id, the new regions are empty.
+	Replica *ReplicaState `protobuf:"bytes,1,opt,name=replica,proto3" json:"replica,omitempty"`
+	// Their ranges and epochs. One that begins where the replica does has its id. The store chooses other ids, and is the only voter.
+	// Keys in none of the ranges are deleted.
+	Regions       []*v1.Region `protobuf:"bytes,2,rep,name=regions,proto3" json:"regions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RebuildOrder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *RebuildOrder) ProtoReflect() protoreflect.Message {
+	mi := &file_raftserverpb_v1_raftserverpb_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *RebuildOrder) GetReplica() *ReplicaState {
+	if x != nil {
+		return x.Replica
+	}
+	return nil
+}
+
+func (x *RebuildOrder) GetRegions() []*v1.Region {
+	if x != nil {
+		return x.Regions
 	}
 	return nil
 }
@@ -1390,17 +1530,32 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\fremoved_term\x18\x06 \x01(\x04R\vremovedTerm\x12(\n" +
 	"\x10members_conf_ver\x18\a \x01(\x04R\x0emembersConfVer\x12@\n" +
 	"\radmin_history\x18\b \x03(\v2\x1b.raftserverpb.v1.AdminEntryR\fadminHistory\x12/\n" +
-	"\x14last_member_conf_ver\x18\t \x01(\x04R\x11lastMemberConfVer\"\x92\x01\n" +
+	"\x14last_member_conf_ver\x18\t \x01(\x04R\x11lastMemberConfVer\"\xc5\x01\n" +
 	"\fClientRecord\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12=\n" +
 	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\x12'\n" +
-	"\x0fresponse_digest\x18\x03 \x01(\fR\x0eresponseDigest\"\xc1\x01\n" +
+	"\x0fresponse_digest\x18\x03 \x01(\fR\x0eresponseDigest\x12\x10\n" +
+	"\x03key\x18\x04 \x01(\fR\x03key\x12\x1f\n" +
+	"\vin_sequence\x18\x05 \x01(\bR\n" +
+	"inSequence\"\xc1\x01\n" +
 	"\x0eRegionSnapshot\x12)\n" +
 	"\x06region\x18\x01 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12!\n" +
 	"\fclient_floor\x18\x02 \x01(\x04R\vclientFloor\x12\x1f\n" +
 	"\vsnapshot_id\x18\x03 \x01(\x04R\n" +
 	"snapshotId\x12@\n" +
-	"\radmin_history\x18\x04 \x03(\v2\x1b.raftserverpb.v1.AdminEntryR\fadminHistory*v\n" +
+	"\radmin_history\x18\x04 \x03(\v2\x1b.raftserverpb.v1.AdminEntryR\fadminHistory\"\x80\x02\n" +
+	"\fReplicaState\x12\x19\n" +
+	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x120\n" +
+	"\x05state\x18\x02 \x01(\x0e2\x1a.raftserverpb.v1.PeerStateR\x05state\x12\x17\n" +
+	"\apeer_id\x18\x03 \x01(\x04R\x06peerId\x12)\n" +
+	"\x06region\x18\x04 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12#\n" +
+	"\rapplied_index\x18\x05 \x01(\x04R\fappliedIndex\x12\x1d\n" +
+	"\n" +
+	"last_index\x18\x06 \x01(\x04R\tlastIndex\x12\x1b\n" +
+	"\tlast_term\x18\a \x01(\x04R\blastTerm\"t\n" +
+	"\fRebuildOrder\x127\n" +
+	"\areplica\x18\x01 \x01(\v2\x1d.raftserverpb.v1.ReplicaStateR\areplica\x12+\n" +
+	"\aregions\x18\x02 \x03(\v2\x11.metapb.v1.RegionR\aregions*v\n" +
 	"\tPeerState\x12\x1a\n" +
 	"\x16PEER_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11PEER_STATE_NORMAL\x10\x01\x12\x18\n" +
@@ -1408,7 +1563,7 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\x18PEER_STATE_UNINITIALIZED\x10\x03B/Z-raftplay/core/pb/raftserverpb/v1;raftserverpbb\x06proto3"
 
 var file_raftserverpb_v1_raftserverpb_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_raftserverpb_v1_raftserverpb_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_raftserverpb_v1_raftserverpb_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_raftserverpb_v1_raftserverpb_proto_goTypes = []any{
 	(PeerState)(0),                  // 0: raftserverpb.v1.PeerState
 	(*RaftMessage)(nil),             // 1: raftserverpb.v1.RaftMessage
@@ -1428,16 +1583,18 @@ var file_raftserverpb_v1_raftserverpb_proto_goTypes = []any{
 	(*RegionLocalState)(nil),        // 15: raftserverpb.v1.RegionLocalState
 	(*ClientRecord)(nil),            // 16: raftserverpb.v1.ClientRecord
 	(*RegionSnapshot)(nil),          // 17: raftserverpb.v1.RegionSnapshot
-	(*v1.Peer)(nil),                 // 18: metapb.v1.Peer
-	(*v1.RegionEpoch)(nil),          // 19: metapb.v1.RegionEpoch
-	(*v11.Pair)(nil),                // 20: raftcmdpb.v1.Pair
-	(*v1.Region)(nil),               // 21: metapb.v1.Region
-	(*v11.RaftCommandResponse)(nil), // 22: raftcmdpb.v1.RaftCommandResponse
+	(*ReplicaState)(nil),            // 18: raftserverpb.v1.ReplicaState
+	(*RebuildOrder)(nil),            // 19: raftserverpb.v1.RebuildOrder
+	(*v1.Peer)(nil),                 // 20: metapb.v1.Peer
+	(*v1.RegionEpoch)(nil),          // 21: metapb.v1.RegionEpoch
+	(*v11.Pair)(nil),                // 22: raftcmdpb.v1.Pair
+	(*v1.Region)(nil),               // 23: metapb.v1.Region
+	(*v11.RaftCommandResponse)(nil), // 24: raftcmdpb.v1.RaftCommandResponse
 }
 var file_raftserverpb_v1_raftserverpb_proto_depIdxs = []int32{
-	18, // 0: raftserverpb.v1.RaftMessage.from_peer:type_name -> metapb.v1.Peer
-	18, // 1: raftserverpb.v1.RaftMessage.to_peer:type_name -> metapb.v1.Peer
-	19, // 2: raftserverpb.v1.RaftMessage.region_epoch:type_name -> metapb.v1.RegionEpoch
+	20, // 0: raftserverpb.v1.RaftMessage.from_peer:type_name -> metapb.v1.Peer
+	20, // 1: raftserverpb.v1.RaftMessage.to_peer:type_name -> metapb.v1.Peer
+	21, // 2: raftserverpb.v1.RaftMessage.region_epoch:type_name -> metapb.v1.RegionEpoch
 	4,  // 3: raftserverpb.v1.RaftMessage.peer_gone:type_name -> raftserverpb.v1.PeerGone
 	6,  // 4: raftserverpb.v1.RaftMessage.check_peer:type_name -> raftserverpb.v1.CheckPeer
 	8,  // 5: raftserverpb.v1.RaftMessage.snapshot_chunk:type_name -> raftserverpb.v1.SnapshotChunk
@@ -1450,20 +1607,24 @@ var file_raftserverpb_v1_raftserverpb_proto_depIdxs = []int32{
 	2,  // 12: raftserverpb.v1.RegionIdReply.request:type_name -> raftserverpb.v1.ReserveRegionId
 	5,  // 13: raftserverpb.v1.PeerGone.admin_history:type_name -> raftserverpb.v1.AdminEntry
 	5,  // 14: raftserverpb.v1.PeerRemoved.admin_history:type_name -> raftserverpb.v1.AdminEntry
-	20, // 15: raftserverpb.v1.SnapshotChunk.pairs:type_name -> raftcmdpb.v1.Pair
+	22, // 15: raftserverpb.v1.SnapshotChunk.pairs:type_name -> raftcmdpb.v1.Pair
 	5,  // 16: raftserverpb.v1.SnapshotAck.admin_history:type_name -> raftserverpb.v1.AdminEntry
 	0,  // 17: raftserverpb.v1.RegionLocalState.state:type_name -> raftserverpb.v1.PeerState
-	21, // 18: raftserverpb.v1.RegionLocalState.region:type_name -> metapb.v1.Region
-	18, // 19: raftserverpb.v1.RegionLocalState.created_by:type_name -> metapb.v1.Peer
+	23, // 18: raftserverpb.v1.RegionLocalState.region:type_name -> metapb.v1.Region
+	20, // 19: raftserverpb.v1.RegionLocalState.created_by:type_name -> metapb.v1.Peer
 	5,  // 20: raftserverpb.v1.RegionLocalState.admin_history:type_name -> raftserverpb.v1.AdminEntry
-	22, // 21: raftserverpb.v1.ClientRecord.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	21, // 22: raftserverpb.v1.RegionSnapshot.region:type_name -> metapb.v1.Region
+	24, // 21: raftserverpb.v1.ClientRecord.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	23, // 22: raftserverpb.v1.RegionSnapshot.region:type_name -> metapb.v1.Region
 	5,  // 23: raftserverpb.v1.RegionSnapshot.admin_history:type_name -> raftserverpb.v1.AdminEntry
-	24, // [24:24] is the sub-list for method output_type
-	24, // [24:24] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	0,  // 24: raftserverpb.v1.ReplicaState.state:type_name -> raftserverpb.v1.PeerState
+	23, // 25: raftserverpb.v1.ReplicaState.region:type_name -> metapb.v1.Region
+	18, // 26: raftserverpb.v1.RebuildOrder.replica:type_name -> raftserverpb.v1.ReplicaState
+	23, // 27: raftserverpb.v1.RebuildOrder.regions:type_name -> metapb.v1.Region
+	28, // [28:28] is the sub-list for method output_type
+	28, // [28:28] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_raftserverpb_v1_raftserverpb_proto_init() }
@@ -1488,7 +1649,7 @@ func file_raftserverpb_v1_raftserverpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftserverpb_v1_raftserverpb_proto_rawDesc), len(file_raftserverpb_v1_raftserverpb_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   17,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

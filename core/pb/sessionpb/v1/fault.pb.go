@@ -1038,8 +1038,10 @@ type Workload struct {
 	MisroutePpm uint32 `protobuf:"varint,8,opt,name=misroute_ppm,json=misroutePpm,proto3" json:"misroute_ppm,omitempty"`
 	// Share of acknowledged writes that are delivered to a store again some seconds later, as a network may do.
 	LateDuplicatePpm uint32 `protobuf:"varint,9,opt,name=late_duplicate_ppm,json=lateDuplicatePpm,proto3" json:"late_duplicate_ppm,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Share of writes before which the client takes any id at all, as one with a wild clock would.
+	WildIdPpm     uint32 `protobuf:"varint,10,opt,name=wild_id_ppm,json=wildIdPpm,proto3" json:"wild_id_ppm,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Workload) String() string {
@@ -1121,6 +1123,13 @@ func (x *Workload) GetLateDuplicatePpm() uint32 {
 	return 0
 }
 
+func (x *Workload) GetWildIdPpm() uint32 {
+	if x != nil {
+		return x.WildIdPpm
+	}
+	return 0
+}
+
 var File_sessionpb_v1_fault_proto protoreflect.FileDescriptor
 
 const file_sessionpb_v1_fault_proto_rawDesc = "" +
@@ -1168,7 +1177,7 @@ const file_sessionpb_v1_fault_proto_rawDesc = "" +
 	"\n" +
 	"StoreClock\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12)\n" +
-	"\x05clock\x18\x02 \x01(\v2\x13.sessionpb.v1.ClockR\x05clock\"\xe3\x02\n" +
+	"\x05clock\x18\x02 \x01(\v2\x13.sessionpb.v1.ClockR\x05clock\"\x83\x03\n" +
 	"\bWorkload\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.sessionpb.v1.WorkloadKindR\x04kind\x12\x18\n" +
 	"\aclients\x18\x02 \x01(\rR\aclients\x12\x18\n" +
@@ -1179,7 +1188,9 @@ const file_sessionpb_v1_fault_proto_rawDesc = "" +
 	"\n" +
 	"read_modes\x18\a \x03(\x0e2\x16.raftcmdpb.v1.ReadModeR\treadModes\x12!\n" +
 	"\fmisroute_ppm\x18\b \x01(\rR\vmisroutePpm\x12,\n" +
-	"\x12late_duplicate_ppm\x18\t \x01(\rR\x10lateDuplicatePpm*\xe6\x04\n" +
+	"\x12late_duplicate_ppm\x18\t \x01(\rR\x10lateDuplicatePpm\x12\x1e\n" +
+	"\vwild_id_ppm\x18\n" +
+	" \x01(\rR\twildIdPpm*\xe6\x04\n" +
 	"\vMessageType\x12\x1c\n" +
 	"\x18MESSAGE_TYPE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13MESSAGE_TYPE_APPEND\x10\x01\x12 \n" +

@@ -538,8 +538,10 @@ type StoreLimits struct {
 	SnapshotsSending   uint32 `protobuf:"varint,18,opt,name=snapshots_sending,json=snapshotsSending,proto3" json:"snapshots_sending,omitempty"`
 	SnapshotsReceiving uint32 `protobuf:"varint,19,opt,name=snapshots_receiving,json=snapshotsReceiving,proto3" json:"snapshots_receiving,omitempty"`
 	// The network drops a larger message, and a disk fails at a larger batch.
-	MessageBytes  uint32 `protobuf:"varint,20,opt,name=message_bytes,json=messageBytes,proto3" json:"message_bytes,omitempty"`
-	BatchBytes    uint32 `protobuf:"varint,21,opt,name=batch_bytes,json=batchBytes,proto3" json:"batch_bytes,omitempty"`
+	MessageBytes uint32 `protobuf:"varint,20,opt,name=message_bytes,json=messageBytes,proto3" json:"message_bytes,omitempty"`
+	BatchBytes   uint32 `protobuf:"varint,21,opt,name=batch_bytes,json=batchBytes,proto3" json:"batch_bytes,omitempty"`
+	// After how many ticks an unused session expires. Only with this, leaders make their regions forget sessions as live ones do.
+	SessionTicks  uint32 `protobuf:"varint,22,opt,name=session_ticks,json=sessionTicks,proto3" json:"session_ticks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -703,6 +705,13 @@ func (x *StoreLimits) GetMessageBytes() uint32 {
 func (x *StoreLimits) GetBatchBytes() uint32 {
 	if x != nil {
 		return x.BatchBytes
+	}
+	return 0
+}
+
+func (x *StoreLimits) GetSessionTicks() uint32 {
+	if x != nil {
+		return x.SessionTicks
 	}
 	return 0
 }
@@ -2660,7 +2669,7 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x10answer_old_terms\x18\x0e \x01(\bR\x0eanswerOldTerms\x12/\n" +
 	"\x14one_entry_per_append\x18\x0f \x01(\bR\x11oneEntryPerAppend\x121\n" +
 	"\x06limits\x18\x10 \x01(\v2\x19.sessionpb.v1.StoreLimitsR\x06limits\x12,\n" +
-	"\x12ready_delay_micros\x18\x11 \x01(\x03R\x10readyDelayMicros\"\xf7\x05\n" +
+	"\x12ready_delay_micros\x18\x11 \x01(\x03R\x10readyDelayMicros\"\x9c\x06\n" +
 	"\vStoreLimits\x12\x1b\n" +
 	"\tkey_bytes\x18\x01 \x01(\rR\bkeyBytes\x12\x1f\n" +
 	"\vvalue_bytes\x18\x02 \x01(\rR\n" +
@@ -2692,7 +2701,8 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x13snapshots_receiving\x18\x13 \x01(\rR\x12snapshotsReceiving\x12#\n" +
 	"\rmessage_bytes\x18\x14 \x01(\rR\fmessageBytes\x12\x1f\n" +
 	"\vbatch_bytes\x18\x15 \x01(\rR\n" +
-	"batchBytes\"\xee\x01\n" +
+	"batchBytes\x12#\n" +
+	"\rsession_ticks\x18\x16 \x01(\rR\fsessionTicks\"\xee\x01\n" +
 	"\x03Run\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12,\n" +
 	"\x06config\x18\x02 \x01(\v2\x14.sessionpb.v1.ConfigR\x06config\x12.\n" +

@@ -40,6 +40,8 @@ const (
 	Refusal_REFUSAL_OTHER_CLUSTER Refusal = 3
 	// The caller's folder is an old copy: the store has run with a later one.
 	Refusal_REFUSAL_OLD_COPY Refusal = 4
+	// An operator has declared the caller lost for good.
+	Refusal_REFUSAL_LOST Refusal = 5
 )
 
 // Enum value maps for Refusal.
@@ -50,6 +52,7 @@ var (
 		2: "REFUSAL_NOT_INITIAL",
 		3: "REFUSAL_OTHER_CLUSTER",
 		4: "REFUSAL_OLD_COPY",
+		5: "REFUSAL_LOST",
 	}
 	Refusal_value = map[string]int32{
 		"REFUSAL_UNSPECIFIED":   0,
@@ -57,6 +60,7 @@ var (
 		"REFUSAL_NOT_INITIAL":   2,
 		"REFUSAL_OTHER_CLUSTER": 3,
 		"REFUSAL_OLD_COPY":      4,
+		"REFUSAL_LOST":          5,
 	}
 )
 
@@ -241,9 +245,11 @@ type StoreFacts struct {
 	// What an operator should see to, each in one sentence, apart from the space.
 	Problems []string `protobuf:"bytes,12,rep,name=problems,proto3" json:"problems,omitempty"`
 	// The stores that are connected to it, and have just shown that they run.
-	HeardStores   []uint64 `protobuf:"varint,13,rep,packed,name=heard_stores,json=heardStores,proto3" json:"heard_stores,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	HeardStores []uint64 `protobuf:"varint,13,rep,packed,name=heard_stores,json=heardStores,proto3" json:"heard_stores,omitempty"`
+	// It will apply entries that delete sessions. A store of 0.4 ignores those, and one that is stopping may return as 0.4.
+	ForgetsSessions bool `protobuf:"varint,14,opt,name=forgets_sessions,json=forgetsSessions,proto3" json:"forgets_sessions,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *StoreFacts) String() string {
@@ -351,6 +357,13 @@ func (x *StoreFacts) GetHeardStores() []uint64 {
 		return x.HeardStores
 	}
 	return nil
+}
+
+func (x *StoreFacts) GetForgetsSessions() bool {
+	if x != nil {
+		return x.ForgetsSessions
+	}
+	return false
 }
 
 // DiskSpace describes the file system of a store's data folder.
@@ -619,7 +632,9 @@ type KnownStore struct {
 	// The id of the start with this incarnation. 0: unknown.
 	StartId uint64 `protobuf:"varint,5,opt,name=start_id,json=startId,proto3" json:"start_id,omitempty"`
 	// Some positions that the store has made durable, in this incarnation or before.
-	Acknowledged  []*LogPosition `protobuf:"bytes,6,rep,name=acknowledged,proto3" json:"acknowledged,omitempty"`
+	Acknowledged []*LogPosition `protobuf:"bytes,6,rep,name=acknowledged,proto3" json:"acknowledged,omitempty"`
+	// An operator has declared the store lost for good.
+	Lost          bool `protobuf:"varint,7,opt,name=lost,proto3" json:"lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -680,6 +695,13 @@ func (x *KnownStore) GetAcknowledged() []*LogPosition {
 		return x.Acknowledged
 	}
 	return nil
+}
+
+func (x *KnownStore) GetLost() bool {
+	if x != nil {
+		return x.Lost
+	}
+	return false
 }
 
 type IdentifyRequest struct {
@@ -1158,8 +1180,10 @@ type DescribeResponse struct {
 	// The store's data has removed replicas without a record of why, so it may have been emptied on purpose.
 	LostReplicasIn02 bool        `protobuf:"varint,10,opt,name=lost_replicas_in02,json=lostReplicasIn02,proto3" json:"lost_replicas_in02,omitempty"`
 	Facts            *StoreFacts `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The stores that an operator has declared lost for good. They are not among stores.
+	LostStores    []uint64 `protobuf:"varint,12,rep,packed,name=lost_stores,json=lostStores,proto3" json:"lost_stores,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DescribeResponse) String() string {
@@ -1251,6 +1275,13 @@ func (x *DescribeResponse) GetLostReplicasIn02() bool {
 func (x *DescribeResponse) GetFacts() *StoreFacts {
 	if x != nil {
 		return x.Facts
+	}
+	return nil
+}
+
+func (x *DescribeResponse) GetLostStores() []uint64 {
+	if x != nil {
+		return x.LostStores
 	}
 	return nil
 }
@@ -1532,6 +1563,162 @@ func (x *StreamResponse) GetMore() []*StreamResponse {
 	return nil
 }
 
+type ListReplicasRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListReplicasRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *ListReplicasRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+type ListReplicasResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Replicas      []*v1.ReplicaState     `protobuf:"bytes,1,rep,name=replicas,proto3" json:"replicas,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListReplicasResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *ListReplicasResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *ListReplicasResponse) GetReplicas() []*v1.ReplicaState {
+	if x != nil {
+		return x.Replicas
+	}
+	return nil
+}
+
+type DeclareLostRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	StoreIds      []uint64               `protobuf:"varint,1,rep,packed,name=store_ids,json=storeIds,proto3" json:"store_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeclareLostRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *DeclareLostRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *DeclareLostRequest) GetStoreIds() []uint64 {
+	if x != nil {
+		return x.StoreIds
+	}
+	return nil
+}
+
+type DeclareLostResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeclareLostResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *DeclareLostResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+type RebuildRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Order         *v1.RebuildOrder       `protobuf:"bytes,1,opt,name=order,proto3" json:"order,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RebuildRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *RebuildRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *RebuildRequest) GetOrder() *v1.RebuildOrder {
+	if x != nil {
+		return x.Order
+	}
+	return nil
+}
+
+type RebuildResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RebuildResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *RebuildResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
 type WatchRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Requests a state report, which will carry this id. 0: no request.
@@ -1555,7 +1742,7 @@ func (x *WatchRequest) String() string {
 }
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[24]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1606,7 +1793,7 @@ func (x *RegionSelection) String() string {
 }
 
 func (x *RegionSelection) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[25]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1644,7 +1831,7 @@ func (x *WatchResponse) String() string {
 }
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[26]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1704,7 +1891,7 @@ func (x *ReplicaChanges) String() string {
 }
 
 func (x *ReplicaChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[27]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1752,7 +1939,7 @@ func (x *ReplicaReport) String() string {
 }
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[28]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1840,7 +2027,7 @@ func (x *WatchHello) String() string {
 }
 
 func (x *WatchHello) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[29]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1925,7 +2112,7 @@ func (x *RaftTiming) String() string {
 }
 
 func (x *RaftTiming) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[30]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1999,7 +2186,7 @@ func (x *ObservedEvent) String() string {
 }
 
 func (x *ObservedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[31]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2072,7 +2259,7 @@ func (x *StoreMetrics) String() string {
 }
 
 func (x *StoreMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[32]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2207,7 +2394,7 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x0erefused_starts\x18\n" +
 	" \x03(\x04R\rrefusedStarts\x12*\n" +
 	"\x05facts\x18\v \x01(\v2\x14.rpcpb.v1.StoreFactsR\x05facts\x12\x18\n" +
-	"\aversion\x18\f \x01(\tR\aversion\"\xf5\x03\n" +
+	"\aversion\x18\f \x01(\tR\aversion\"\xa0\x04\n" +
 	"\n" +
 	"StoreFacts\x12#\n" +
 	"\ruptime_micros\x18\x01 \x01(\x03R\fuptimeMicros\x12)\n" +
@@ -2224,7 +2411,8 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	" \x01(\tR\arefusal\x12\x1a\n" +
 	"\bstopping\x18\v \x01(\bR\bstopping\x12\x1a\n" +
 	"\bproblems\x18\f \x03(\tR\bproblems\x12!\n" +
-	"\fheard_stores\x18\r \x03(\x04R\vheardStores\"\xaf\x02\n" +
+	"\fheard_stores\x18\r \x03(\x04R\vheardStores\x12)\n" +
+	"\x10forgets_sessions\x18\x0e \x01(\bR\x0fforgetsSessions\"\xaf\x02\n" +
 	"\tDiskSpace\x12\x1d\n" +
 	"\n" +
 	"free_bytes\x18\x01 \x01(\x04R\tfreeBytes\x12\x1f\n" +
@@ -2253,7 +2441,7 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\n" +
 	"StoreStart\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\x04R\vincarnation\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\x04R\x02id\"\xd2\x01\n" +
+	"\x02id\x18\x02 \x01(\x04R\x02id\"\xe6\x01\n" +
 	"\n" +
 	"KnownStore\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x18\n" +
@@ -2261,7 +2449,8 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\vincarnation\x18\x03 \x01(\x04R\vincarnation\x12\x17\n" +
 	"\adisk_id\x18\x04 \x01(\x04R\x06diskId\x12\x19\n" +
 	"\bstart_id\x18\x05 \x01(\x04R\astartId\x129\n" +
-	"\facknowledged\x18\x06 \x03(\v2\x15.rpcpb.v1.LogPositionR\facknowledged\"]\n" +
+	"\facknowledged\x18\x06 \x03(\v2\x15.rpcpb.v1.LogPositionR\facknowledged\x12\x12\n" +
+	"\x04lost\x18\a \x01(\bR\x04lost\"]\n" +
 	"\x0fIdentifyRequest\x12/\n" +
 	"\x06caller\x18\x01 \x01(\v2\x17.rpcpb.v1.StoreIdentityR\x06caller\x12\x19\n" +
 	"\bto_store\x18\x02 \x01(\x04R\atoStore\"\xc3\x01\n" +
@@ -2302,7 +2491,7 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x0fDescribeRequest\x12$\n" +
 	"\x0efrom_region_id\x18\x01 \x01(\x04R\ffromRegionId\x12\x1c\n" +
 	"\treceiving\x18\x02 \x01(\bR\treceiving\x12)\n" +
-	"\x10receiving_export\x18\x03 \x01(\bR\x0freceivingExport\"\xa4\x03\n" +
+	"\x10receiving_export\x18\x03 \x01(\bR\x0freceivingExport\"\xc5\x03\n" +
 	"\x10DescribeResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x04R\tclusterId\x12\x19\n" +
@@ -2316,7 +2505,9 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\tread_only\x18\t \x01(\bR\breadOnly\x12,\n" +
 	"\x12lost_replicas_in02\x18\n" +
 	" \x01(\bR\x10lostReplicasIn02\x12*\n" +
-	"\x05facts\x18\v \x01(\v2\x14.rpcpb.v1.StoreFactsR\x05facts\"W\n" +
+	"\x05facts\x18\v \x01(\v2\x14.rpcpb.v1.StoreFactsR\x05facts\x12\x1f\n" +
+	"\vlost_stores\x18\f \x03(\x04R\n" +
+	"lostStores\"W\n" +
 	"\fStoreAddress\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +
@@ -2342,7 +2533,16 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\x12\x1d\n" +
 	"\n" +
 	"takes_more\x18\x03 \x01(\bR\ttakesMore\x12,\n" +
-	"\x04more\x18\x04 \x03(\v2\x18.rpcpb.v1.StreamResponseR\x04more\"\xc7\x01\n" +
+	"\x04more\x18\x04 \x03(\v2\x18.rpcpb.v1.StreamResponseR\x04more\"\x15\n" +
+	"\x13ListReplicasRequest\"Q\n" +
+	"\x14ListReplicasResponse\x129\n" +
+	"\breplicas\x18\x01 \x03(\v2\x1d.raftserverpb.v1.ReplicaStateR\breplicas\"1\n" +
+	"\x12DeclareLostRequest\x12\x1b\n" +
+	"\tstore_ids\x18\x01 \x03(\x04R\bstoreIds\"\x15\n" +
+	"\x13DeclareLostResponse\"E\n" +
+	"\x0eRebuildRequest\x123\n" +
+	"\x05order\x18\x01 \x01(\v2\x1d.raftserverpb.v1.RebuildOrderR\x05order\"\x11\n" +
+	"\x0fRebuildResponse\"\xc7\x01\n" +
 	"\fWatchRequest\x12(\n" +
 	"\x10state_request_id\x18\x01 \x01(\x04R\x0estateRequestId\x121\n" +
 	"\x15events_per_second_max\x18\x02 \x01(\rR\x12eventsPerSecondMax\x12!\n" +
@@ -2416,13 +2616,14 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x05facts\x18\r \x01(\v2\x14.rpcpb.v1.StoreFactsR\x05facts\x12\x1b\n" +
 	"\x06failed\x18\x0e \x01(\x04H\x00R\x06failed\x88\x01\x01\x12\x18\n" +
 	"\awaiting\x18\x0f \x01(\x04R\awaitingB\t\n" +
-	"\a_failed*\x84\x01\n" +
+	"\a_failed*\x96\x01\n" +
 	"\aRefusal\x12\x17\n" +
 	"\x13REFUSAL_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12REFUSAL_OTHER_DISK\x10\x01\x12\x17\n" +
 	"\x13REFUSAL_NOT_INITIAL\x10\x02\x12\x19\n" +
 	"\x15REFUSAL_OTHER_CLUSTER\x10\x03\x12\x14\n" +
-	"\x10REFUSAL_OLD_COPY\x10\x042\x89\x01\n" +
+	"\x10REFUSAL_OLD_COPY\x10\x04\x12\x10\n" +
+	"\fREFUSAL_LOST\x10\x052\x89\x01\n" +
 	"\vPeerService\x127\n" +
 	"\x04Send\x12\x15.rpcpb.v1.SendRequest\x1a\x16.rpcpb.v1.SendResponse(\x01\x12A\n" +
 	"\bIdentify\x12\x19.rpcpb.v1.IdentifyRequest\x1a\x1a.rpcpb.v1.IdentifyResponse2\x93\x02\n" +
@@ -2430,14 +2631,18 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\bDescribe\x12\x19.rpcpb.v1.DescribeRequest\x1a\x1a.rpcpb.v1.DescribeResponse\x12>\n" +
 	"\aCommand\x12\x18.rpcpb.v1.CommandRequest\x1a\x19.rpcpb.v1.CommandResponse\x12?\n" +
 	"\x06Stream\x12\x17.rpcpb.v1.StreamRequest\x1a\x18.rpcpb.v1.StreamResponse(\x010\x01\x12=\n" +
-	"\x06Export\x12\x17.rpcpb.v1.ExportRequest\x1a\x18.rpcpb.v1.ExportResponse0\x012L\n" +
+	"\x06Export\x12\x17.rpcpb.v1.ExportRequest\x1a\x18.rpcpb.v1.ExportResponse0\x012\xea\x01\n" +
+	"\rRepairService\x12M\n" +
+	"\fListReplicas\x12\x1d.rpcpb.v1.ListReplicasRequest\x1a\x1e.rpcpb.v1.ListReplicasResponse\x12J\n" +
+	"\vDeclareLost\x12\x1c.rpcpb.v1.DeclareLostRequest\x1a\x1d.rpcpb.v1.DeclareLostResponse\x12>\n" +
+	"\aRebuild\x12\x18.rpcpb.v1.RebuildRequest\x1a\x19.rpcpb.v1.RebuildResponse2L\n" +
 	"\fWatchService\x12<\n" +
 	"\x05Watch\x12\x16.rpcpb.v1.WatchRequest\x1a\x17.rpcpb.v1.WatchResponse(\x010\x012Q\n" +
 	"\x0eJournalService\x12?\n" +
 	"\x04Read\x12\x19.journalpb.v1.ReadRequest\x1a\x1a.journalpb.v1.ReadResponse0\x01B$Z\"raftplay/server/rpc/rpcpb/v1;rpcpbb\x06proto3"
 
 var file_rpcpb_v1_rpc_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_rpcpb_v1_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_rpcpb_v1_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_rpcpb_v1_rpc_proto_goTypes = []any{
 	(Refusal)(0),                    // 0: rpcpb.v1.Refusal
 	(*StoreIdentity)(nil),           // 1: rpcpb.v1.StoreIdentity
@@ -2464,26 +2669,34 @@ var file_rpcpb_v1_rpc_proto_goTypes = []any{
 	(*CommandResponse)(nil),         // 22: rpcpb.v1.CommandResponse
 	(*StreamRequest)(nil),           // 23: rpcpb.v1.StreamRequest
 	(*StreamResponse)(nil),          // 24: rpcpb.v1.StreamResponse
-	(*WatchRequest)(nil),            // 25: rpcpb.v1.WatchRequest
-	(*RegionSelection)(nil),         // 26: rpcpb.v1.RegionSelection
-	(*WatchResponse)(nil),           // 27: rpcpb.v1.WatchResponse
-	(*ReplicaChanges)(nil),          // 28: rpcpb.v1.ReplicaChanges
-	(*ReplicaReport)(nil),           // 29: rpcpb.v1.ReplicaReport
-	(*WatchHello)(nil),              // 30: rpcpb.v1.WatchHello
-	(*RaftTiming)(nil),              // 31: rpcpb.v1.RaftTiming
-	(*ObservedEvent)(nil),           // 32: rpcpb.v1.ObservedEvent
-	(*StoreMetrics)(nil),            // 33: rpcpb.v1.StoreMetrics
-	(*v1.RaftMessage)(nil),          // 34: raftserverpb.v1.RaftMessage
-	(*v11.Pair)(nil),                // 35: raftcmdpb.v1.Pair
-	(*v12.Region)(nil),              // 36: metapb.v1.Region
-	(*v12.Peer)(nil),                // 37: metapb.v1.Peer
-	(*v11.RaftCommandRequest)(nil),  // 38: raftcmdpb.v1.RaftCommandRequest
-	(*v11.RaftCommandResponse)(nil), // 39: raftcmdpb.v1.RaftCommandResponse
-	(*v13.Event)(nil),               // 40: sessionpb.v1.Event
-	(*v13.MemberMetrics)(nil),       // 41: sessionpb.v1.MemberMetrics
-	(*v13.LostReplicas)(nil),        // 42: sessionpb.v1.LostReplicas
-	(*v14.ReadRequest)(nil),         // 43: journalpb.v1.ReadRequest
-	(*v14.ReadResponse)(nil),        // 44: journalpb.v1.ReadResponse
+	(*ListReplicasRequest)(nil),     // 25: rpcpb.v1.ListReplicasRequest
+	(*ListReplicasResponse)(nil),    // 26: rpcpb.v1.ListReplicasResponse
+	(*DeclareLostRequest)(nil),      // 27: rpcpb.v1.DeclareLostRequest
+	(*DeclareLostResponse)(nil),     // 28: rpcpb.v1.DeclareLostResponse
+	(*RebuildRequest)(nil),          // 29: rpcpb.v1.RebuildRequest
+	(*RebuildResponse)(nil),         // 30: rpcpb.v1.RebuildResponse
+	(*WatchRequest)(nil),            // 31: rpcpb.v1.WatchRequest
+	(*RegionSelection)(nil),         // 32: rpcpb.v1.RegionSelection
+	(*WatchResponse)(nil),           // 33: rpcpb.v1.WatchResponse
+	(*ReplicaChanges)(nil),          // 34: rpcpb.v1.ReplicaChanges
+	(*ReplicaReport)(nil),           // 35: rpcpb.v1.ReplicaReport
+	(*WatchHello)(nil),              // 36: rpcpb.v1.WatchHello
+	(*RaftTiming)(nil),              // 37: rpcpb.v1.RaftTiming
+	(*ObservedEvent)(nil),           // 38: rpcpb.v1.ObservedEvent
+	(*StoreMetrics)(nil),            // 39: rpcpb.v1.StoreMetrics
+	(*v1.RaftMessage)(nil),          // 40: raftserverpb.v1.RaftMessage
+	(*v11.Pair)(nil),                // 41: raftcmdpb.v1.Pair
+	(*v12.Region)(nil),              // 42: metapb.v1.Region
+	(*v12.Peer)(nil),                // 43: metapb.v1.Peer
+	(*v11.RaftCommandRequest)(nil),  // 44: raftcmdpb.v1.RaftCommandRequest
+	(*v11.RaftCommandResponse)(nil), // 45: raftcmdpb.v1.RaftCommandResponse
+	(*v1.ReplicaState)(nil),         // 46: raftserverpb.v1.ReplicaState
+	(*v1.RebuildOrder)(nil),         // 47: raftserverpb.v1.RebuildOrder
+	(*v13.Event)(nil),               // 48: sessionpb.v1.Event
+	(*v13.MemberMetrics)(nil),       // 49: sessionpb.v1.MemberMetrics
+	(*v13.LostReplicas)(nil),        // 50: sessionpb.v1.LostReplicas
+	(*v14.ReadRequest)(nil),         // 51: journalpb.v1.ReadRequest
+	(*v14.ReadResponse)(nil),        // 52: journalpb.v1.ReadResponse
 }
 var file_rpcpb_v1_rpc_proto_depIdxs = []int32{
 	7,  // 0: rpcpb.v1.StoreIdentity.stores:type_name -> rpcpb.v1.KnownStore
@@ -2497,55 +2710,63 @@ var file_rpcpb_v1_rpc_proto_depIdxs = []int32{
 	1,  // 8: rpcpb.v1.IdentifyResponse.callee:type_name -> rpcpb.v1.StoreIdentity
 	0,  // 9: rpcpb.v1.IdentifyResponse.refusal:type_name -> rpcpb.v1.Refusal
 	10, // 10: rpcpb.v1.SendRequest.header:type_name -> rpcpb.v1.StreamHeader
-	34, // 11: rpcpb.v1.MessageEnvelope.message:type_name -> raftserverpb.v1.RaftMessage
+	40, // 11: rpcpb.v1.MessageEnvelope.message:type_name -> raftserverpb.v1.RaftMessage
 	16, // 12: rpcpb.v1.ExportResponse.region:type_name -> rpcpb.v1.ExportedRegion
-	35, // 13: rpcpb.v1.ExportResponse.pairs:type_name -> raftcmdpb.v1.Pair
-	36, // 14: rpcpb.v1.ExportedRegion.region:type_name -> metapb.v1.Region
+	41, // 13: rpcpb.v1.ExportResponse.pairs:type_name -> raftcmdpb.v1.Pair
+	42, // 14: rpcpb.v1.ExportedRegion.region:type_name -> metapb.v1.Region
 	19, // 15: rpcpb.v1.DescribeResponse.stores:type_name -> rpcpb.v1.StoreAddress
 	20, // 16: rpcpb.v1.DescribeResponse.regions:type_name -> rpcpb.v1.RegionInfo
 	2,  // 17: rpcpb.v1.DescribeResponse.facts:type_name -> rpcpb.v1.StoreFacts
-	36, // 18: rpcpb.v1.RegionInfo.region:type_name -> metapb.v1.Region
-	37, // 19: rpcpb.v1.RegionInfo.leader:type_name -> metapb.v1.Peer
-	38, // 20: rpcpb.v1.CommandRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	39, // 21: rpcpb.v1.CommandResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	38, // 22: rpcpb.v1.StreamRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	42, // 18: rpcpb.v1.RegionInfo.region:type_name -> metapb.v1.Region
+	43, // 19: rpcpb.v1.RegionInfo.leader:type_name -> metapb.v1.Peer
+	44, // 20: rpcpb.v1.CommandRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	45, // 21: rpcpb.v1.CommandResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	44, // 22: rpcpb.v1.StreamRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
 	23, // 23: rpcpb.v1.StreamRequest.more:type_name -> rpcpb.v1.StreamRequest
-	39, // 24: rpcpb.v1.StreamResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	45, // 24: rpcpb.v1.StreamResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
 	24, // 25: rpcpb.v1.StreamResponse.more:type_name -> rpcpb.v1.StreamResponse
-	26, // 26: rpcpb.v1.WatchRequest.selection:type_name -> rpcpb.v1.RegionSelection
-	30, // 27: rpcpb.v1.WatchResponse.hello:type_name -> rpcpb.v1.WatchHello
-	32, // 28: rpcpb.v1.WatchResponse.events:type_name -> rpcpb.v1.ObservedEvent
-	33, // 29: rpcpb.v1.WatchResponse.metrics:type_name -> rpcpb.v1.StoreMetrics
-	28, // 30: rpcpb.v1.WatchResponse.replicas:type_name -> rpcpb.v1.ReplicaChanges
-	29, // 31: rpcpb.v1.ReplicaChanges.reports:type_name -> rpcpb.v1.ReplicaReport
-	36, // 32: rpcpb.v1.ReplicaReport.region:type_name -> metapb.v1.Region
-	19, // 33: rpcpb.v1.WatchHello.stores:type_name -> rpcpb.v1.StoreAddress
-	31, // 34: rpcpb.v1.WatchHello.timing:type_name -> rpcpb.v1.RaftTiming
-	40, // 35: rpcpb.v1.ObservedEvent.event:type_name -> sessionpb.v1.Event
-	41, // 36: rpcpb.v1.StoreMetrics.member:type_name -> sessionpb.v1.MemberMetrics
-	42, // 37: rpcpb.v1.StoreMetrics.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	2,  // 38: rpcpb.v1.StoreMetrics.facts:type_name -> rpcpb.v1.StoreFacts
-	11, // 39: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
-	8,  // 40: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
-	17, // 41: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
-	21, // 42: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
-	23, // 43: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
-	14, // 44: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
-	25, // 45: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
-	43, // 46: rpcpb.v1.JournalService.Read:input_type -> journalpb.v1.ReadRequest
-	13, // 47: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
-	9,  // 48: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
-	18, // 49: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
-	22, // 50: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
-	24, // 51: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
-	15, // 52: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
-	27, // 53: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
-	44, // 54: rpcpb.v1.JournalService.Read:output_type -> journalpb.v1.ReadResponse
-	47, // [47:55] is the sub-list for method output_type
-	39, // [39:47] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	46, // 26: rpcpb.v1.ListReplicasResponse.replicas:type_name -> raftserverpb.v1.ReplicaState
+	47, // 27: rpcpb.v1.RebuildRequest.order:type_name -> raftserverpb.v1.RebuildOrder
+	32, // 28: rpcpb.v1.WatchRequest.selection:type_name -> rpcpb.v1.RegionSelection
+	36, // 29: rpcpb.v1.WatchResponse.hello:type_name -> rpcpb.v1.WatchHello
+	38, // 30: rpcpb.v1.WatchResponse.events:type_name -> rpcpb.v1.ObservedEvent
+	39, // 31: rpcpb.v1.WatchResponse.metrics:type_name -> rpcpb.v1.StoreMetrics
+	34, // 32: rpcpb.v1.WatchResponse.replicas:type_name -> rpcpb.v1.ReplicaChanges
+	35, // 33: rpcpb.v1.ReplicaChanges.reports:type_name -> rpcpb.v1.ReplicaReport
+	42, // 34: rpcpb.v1.ReplicaReport.region:type_name -> metapb.v1.Region
+	19, // 35: rpcpb.v1.WatchHello.stores:type_name -> rpcpb.v1.StoreAddress
+	37, // 36: rpcpb.v1.WatchHello.timing:type_name -> rpcpb.v1.RaftTiming
+	48, // 37: rpcpb.v1.ObservedEvent.event:type_name -> sessionpb.v1.Event
+	49, // 38: rpcpb.v1.StoreMetrics.member:type_name -> sessionpb.v1.MemberMetrics
+	50, // 39: rpcpb.v1.StoreMetrics.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	2,  // 40: rpcpb.v1.StoreMetrics.facts:type_name -> rpcpb.v1.StoreFacts
+	11, // 41: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
+	8,  // 42: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
+	17, // 43: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
+	21, // 44: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
+	23, // 45: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
+	14, // 46: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
+	25, // 47: rpcpb.v1.RepairService.ListReplicas:input_type -> rpcpb.v1.ListReplicasRequest
+	27, // 48: rpcpb.v1.RepairService.DeclareLost:input_type -> rpcpb.v1.DeclareLostRequest
+	29, // 49: rpcpb.v1.RepairService.Rebuild:input_type -> rpcpb.v1.RebuildRequest
+	31, // 50: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
+	51, // 51: rpcpb.v1.JournalService.Read:input_type -> journalpb.v1.ReadRequest
+	13, // 52: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
+	9,  // 53: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
+	18, // 54: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
+	22, // 55: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
+	24, // 56: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
+	15, // 57: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
+	26, // 58: rpcpb.v1.RepairService.ListReplicas:output_type -> rpcpb.v1.ListReplicasResponse
+	28, // 59: rpcpb.v1.RepairService.DeclareLost:output_type -> rpcpb.v1.DeclareLostResponse
+	30, // 60: rpcpb.v1.RepairService.Rebuild:output_type -> rpcpb.v1.RebuildResponse
+	33, // 61: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
+	52, // 62: rpcpb.v1.JournalService.Read:output_type -> journalpb.v1.ReadResponse
+	52, // [52:63] is the sub-list for method output_type
+	41, // [41:52] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_rpcpb_v1_rpc_proto_init() }
@@ -2553,17 +2774,17 @@ func file_rpcpb_v1_rpc_proto_init() {
 	if File_rpcpb_v1_rpc_proto != nil {
 		return
 	}
-	file_rpcpb_v1_rpc_proto_msgTypes[28].OneofWrappers = []any{}
-	file_rpcpb_v1_rpc_proto_msgTypes[32].OneofWrappers = []any{}
+	file_rpcpb_v1_rpc_proto_msgTypes[34].OneofWrappers = []any{}
+	file_rpcpb_v1_rpc_proto_msgTypes[38].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpcpb_v1_rpc_proto_rawDesc), len(file_rpcpb_v1_rpc_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   33,
+			NumMessages:   39,
 			NumExtensions: 0,
-			NumServices:   4,
+			NumServices:   5,
 		},
 		GoTypes:           file_rpcpb_v1_rpc_proto_goTypes,
 		DependencyIndexes: file_rpcpb_v1_rpc_proto_depIdxs,

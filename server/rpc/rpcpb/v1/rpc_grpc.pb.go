@@ -401,6 +401,194 @@ var CommandService_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
+	RepairService_ListReplicas_FullMethodName = "/rpcpb.v1.RepairService/ListReplicas"
+	RepairService_DeclareLost_FullMethodName  = "/rpcpb.v1.RepairService/DeclareLost"
+	RepairService_Rebuild_FullMethodName      = "/rpcpb.v1.RepairService/Rebuild"
+)
+
+// RepairServiceClient is the client API for RepairService service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// RepairService gives new regions to keys whose region has lost its majority for good. All calls need the operator's token.
+type RepairServiceClient interface {
+	// ListReplicas returns all peers and tombstones of the store.
+	ListReplicas(ctx context.Context, in *ListReplicasRequest, opts ...grpc.CallOption) (*ListReplicasResponse, error)
+	// DeclareLost makes the store refuse some others from now on, and tell that to all that it meets.
+	DeclareLost(ctx context.Context, in *DeclareLostRequest, opts ...grpc.CallOption) (*DeclareLostResponse, error)
+	// Rebuild returns once the new regions are durable.
+	Rebuild(ctx context.Context, in *RebuildRequest, opts ...grpc.CallOption) (*RebuildResponse, error)
+}
+
+type repairServiceClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewRepairServiceClient(cc grpc.ClientConnInterface) RepairServiceClient {
+	return &repairServiceClient{cc}
+}
+
+func (c *repairServiceClient) ListReplicas(ctx context.Context, in *ListReplicasRequest, opts ...grpc.CallOption) (*ListReplicasResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListReplicasResponse)
+	err := c.cc.Invoke(ctx, RepairService_ListReplicas_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *repairServiceClient) DeclareLost(ctx context.Context, in *DeclareLostRequest, opts ...grpc.CallOption) (*DeclareLostResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DeclareLostResponse)
+	err := c.cc.Invoke(ctx, RepairService_DeclareLost_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *repairServiceClient) Rebuild(ctx context.Context, in *RebuildRequest, opts ...grpc.CallOption) (*RebuildResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RebuildResponse)
+	err := c.cc.Invoke(ctx, RepairService_Rebuild_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// RepairServiceServer is the server API for RepairService service.
+// All implementations must embed UnimplementedRepairServiceServer
+// for forward compatibility.
+//
+// RepairService gives new regions to keys whose region has lost its majority for good. All calls need the operator's token.
+type RepairServiceServer interface {
+	// ListReplicas returns all peers and tombstones of the store.
+	ListReplicas(context.Context, *ListReplicasRequest) (*ListReplicasResponse, error)
+	// DeclareLost makes the store refuse some others from now on, and tell that to all that it meets.
+	DeclareLost(context.Context, *DeclareLostRequest) (*DeclareLostResponse, error)
+	// Rebuild returns once the new regions are durable.
+	Rebuild(context.Context, *RebuildRequest) (*RebuildResponse, error)
+	mustEmbedUnimplementedRepairServiceServer()
+}
+
+// UnimplementedRepairServiceServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedRepairServiceServer struct{}
+
+func (UnimplementedRepairServiceServer) ListReplicas(context.Context, *ListReplicasRequest) (*ListReplicasResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListReplicas not implemented")
+}
+func (UnimplementedRepairServiceServer) DeclareLost(context.Context, *DeclareLostRequest) (*DeclareLostResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeclareLost not implemented")
+}
+func (UnimplementedRepairServiceServer) Rebuild(context.Context, *RebuildRequest) (*RebuildResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Rebuild not implemented")
+}
+func (UnimplementedRepairServiceServer) mustEmbedUnimplementedRepairServiceServer() {}
+func (UnimplementedRepairServiceServer) testEmbeddedByValue()                       {}
+
+// UnsafeRepairServiceServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to RepairServiceServer will
+// result in compilation errors.
+type UnsafeRepairServiceServer interface {
+	mustEmbedUnimplementedRepairServiceServer()
+}
+
+func RegisterRepairServiceServer(s grpc.ServiceRegistrar, srv RepairServiceServer) {
+	// If the following call panics, it indicates UnimplementedRepairServiceServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&RepairService_ServiceDesc, srv)
+}
+
+func _RepairService_ListReplicas_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListReplicasRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RepairServiceServer).ListReplicas(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: RepairService_ListReplicas_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RepairServiceServer).ListReplicas(ctx, req.(*ListReplicasRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _RepairService_DeclareLost_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeclareLostRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RepairServiceServer).DeclareLost(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: RepairService_DeclareLost_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RepairServiceServer).DeclareLost(ctx, req.(*DeclareLostRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _RepairService_Rebuild_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RebuildRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RepairServiceServer).Rebuild(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: RepairService_Rebuild_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RepairServiceServer).Rebuild(ctx, req.(*RebuildRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// RepairService_ServiceDesc is the grpc.ServiceDesc for RepairService service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var RepairService_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "rpcpb.v1.RepairService",
+	HandlerType: (*RepairServiceServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "ListReplicas",
+			Handler:    _RepairService_ListReplicas_Handler,
+		},
+		{
+			MethodName: "DeclareLost",
+			Handler:    _RepairService_DeclareLost_Handler,
+		},
+		{
+			MethodName: "Rebuild",
+			Handler:    _RepairService_Rebuild_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "rpcpb/v1/rpc.proto",
+}
+
+const (
 	WatchService_Watch_FullMethodName = "/rpcpb.v1.WatchService/Watch"
 )
 

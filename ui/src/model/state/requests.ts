@@ -70,6 +70,8 @@ export function formatAdminRequest(admin: AdminRequest, inLog = false): string {
       return `split ${quoteBytes(r.value.splitKey)}`;
     case "compactLog":
       return r.value.compactIndex > 0n ? `compact ${r.value.compactIndex}` : "compact";
+    case "forgetSessions":
+      return "forget sessions";
     case "transferLeader":
       return `transfer ${peerName(r.value.peer)}`;
     case "changePeers": {

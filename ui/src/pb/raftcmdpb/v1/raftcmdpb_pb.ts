@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file raftcmdpb/v1/raftcmdpb.proto.
  */
 export const file_raftcmdpb_v1_raftcmdpb: GenFile = /*@__PURE__*/
-  fileDesc("ChxyYWZ0Y21kcGIvdjEvcmFmdGNtZHBiLnByb3RvEgxyYWZ0Y21kcGIudjEi6wEKElJhZnRDb21tYW5kUmVxdWVzdBIrCgZoZWFkZXIYASABKAsyGy5yYWZ0Y21kcGIudjEuUmVxdWVzdEhlYWRlchInCghyZXF1ZXN0cxgCIAMoCzIVLnJhZnRjbWRwYi52MS5SZXF1ZXN0EicKCGNvbXBhcmVzGAMgAygLMhUucmFmdGNtZHBiLnYxLkNvbXBhcmUSKwoGc3RhdHVzGAQgASgLMhsucmFmdGNtZHBiLnYxLlN0YXR1c1JlcXVlc3QSKQoFYWRtaW4YBSABKAsyGi5yYWZ0Y21kcGIudjEuQWRtaW5SZXF1ZXN0IrIBCg1SZXF1ZXN0SGVhZGVyEhEKCXJlZ2lvbl9pZBgBIAEoBBIsCgxyZWdpb25fZXBvY2gYAiABKAsyFi5tZXRhcGIudjEuUmVnaW9uRXBvY2gSDgoGY2xpZW50GAMgASgEEhAKCHNlcXVlbmNlGAQgASgEEikKCXJlYWRfbW9kZRgFIAEoDjIWLnJhZnRjbWRwYi52MS5SZWFkTW9kZRITCgtpbnRlcmFjdGl2ZRgGIAEoCCL4AQoMQWRtaW5SZXF1ZXN0EjgKDGNoYW5nZV9wZWVycxgBIAEoCzIgLnJhZnRjbWRwYi52MS5DaGFuZ2VQZWVyc1JlcXVlc3RIABIrCgVzcGxpdBgCIAEoCzIaLnJhZnRjbWRwYi52MS5TcGxpdFJlcXVlc3RIABI2Cgtjb21wYWN0X2xvZxgDIAEoCzIfLnJhZnRjbWRwYi52MS5Db21wYWN0TG9nUmVxdWVzdEgAEj4KD3RyYW5zZmVyX2xlYWRlchgEIAEoCzIjLnJhZnRjbWRwYi52MS5UcmFuc2ZlckxlYWRlclJlcXVlc3RIAEIJCgdyZXF1ZXN0IoEBCgpQZWVyQ2hhbmdlEioKBHR5cGUYASABKA4yHC5yYWZ0Y21kcGIudjEuUGVlckNoYW5nZVR5cGUSHQoEcGVlchgCIAEoCzIPLm1ldGFwYi52MS5QZWVyEhgKEG1vdmVzX2Zyb21fc3RvcmUYAyABKAQSDgoGZHJhaW5zGAQgASgIIpUBChJDaGFuZ2VQZWVyc1JlcXVlc3QSKQoHY2hhbmdlcxgBIAMoCzIYLnJhZnRjbWRwYi52MS5QZWVyQ2hhbmdlEjAKCnRyYW5zaXRpb24YAiABKA4yHC5yYWZ0Y21kcGIudjEuQ29uZlRyYW5zaXRpb24SEwoLbGVhdmVfam9pbnQYAyABKAgSDQoFZm9yY2UYBCABKAgiTgoMU3BsaXRSZXF1ZXN0EhEKCXNwbGl0X2tleRgBIAEoDBIVCg1uZXdfcmVnaW9uX2lkGAIgASgEEhQKDG5ld19wZWVyX2lkcxgDIAMoBCIqChFDb21wYWN0TG9nUmVxdWVzdBIVCg1jb21wYWN0X2luZGV4GAEgASgEIjYKFVRyYW5zZmVyTGVhZGVyUmVxdWVzdBIdCgRwZWVyGAEgASgLMg8ubWV0YXBiLnYxLlBlZXIi/gEKDUFkbWluUmVzcG9uc2USOQoMY2hhbmdlX3BlZXJzGAEgASgLMiEucmFmdGNtZHBiLnYxLkNoYW5nZVBlZXJzUmVzcG9uc2VIABIsCgVzcGxpdBgCIAEoCzIbLnJhZnRjbWRwYi52MS5TcGxpdFJlc3BvbnNlSAASNwoLY29tcGFjdF9sb2cYAyABKAsyIC5yYWZ0Y21kcGIudjEuQ29tcGFjdExvZ1Jlc3BvbnNlSAASPwoPdHJhbnNmZXJfbGVhZGVyGAQgASgLMiQucmFmdGNtZHBiLnYxLlRyYW5zZmVyTGVhZGVyUmVzcG9uc2VIAEIKCghyZXNwb25zZSI4ChNDaGFuZ2VQZWVyc1Jlc3BvbnNlEiEKBnJlZ2lvbhgBIAEoCzIRLm1ldGFwYi52MS5SZWdpb24iUgoNU3BsaXRSZXNwb25zZRIfCgRsZWZ0GAEgASgLMhEubWV0YXBiLnYxLlJlZ2lvbhIgCgVyaWdodBgCIAEoCzIRLm1ldGFwYi52MS5SZWdpb24iKQoSQ29tcGFjdExvZ1Jlc3BvbnNlEhMKC2ZpcnN0X2luZGV4GAEgASgEIjcKFlRyYW5zZmVyTGVhZGVyUmVzcG9uc2USHQoEcGVlchgBIAEoCzIPLm1ldGFwYi52MS5QZWVyIusBCgdSZXF1ZXN0EicKA2dldBgBIAEoCzIYLnJhZnRjbWRwYi52MS5HZXRSZXF1ZXN0SAASKQoEc2VlaxgCIAEoCzIZLnJhZnRjbWRwYi52MS5TZWVrUmVxdWVzdEgAEikKBHNjYW4YAyABKAsyGS5yYWZ0Y21kcGIudjEuU2NhblJlcXVlc3RIABInCgNwdXQYBCABKAsyGC5yYWZ0Y21kcGIudjEuUHV0UmVxdWVzdEgAEi0KBmRlbGV0ZRgFIAEoCzIbLnJhZnRjbWRwYi52MS5EZWxldGVSZXF1ZXN0SABCCQoHcmVxdWVzdCIZCgpHZXRSZXF1ZXN0EgsKA2tleRgBIAEoDCIaCgtTZWVrUmVxdWVzdBILCgNrZXkYASABKAwiUQoLU2NhblJlcXVlc3QSEQoJc3RhcnRfa2V5GAEgASgMEg8KB2VuZF9rZXkYAiABKAwSDQoFbGltaXQYAyABKA0SDwoHcmV2ZXJzZRgEIAEoCCIoCgpQdXRSZXF1ZXN0EgsKA2tleRgBIAEoDBINCgV2YWx1ZRgCIAEoDCIcCg1EZWxldGVSZXF1ZXN0EgsKA2tleRgBIAEoDCJDCgdDb21wYXJlEgsKA2tleRgBIAEoDBIPCgV2YWx1ZRgCIAEoDEgAEhAKBmFic2VudBgDIAEoCEgAQggKBmV4cGVjdCL9AQoTUmFmdENvbW1hbmRSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5yYWZ0Y21kcGIudjEuUmVzcG9uc2VIZWFkZXISKQoJcmVzcG9uc2VzGAIgAygLMhYucmFmdGNtZHBiLnYxLlJlc3BvbnNlEjMKDmNvbXBhcmVfZmFpbGVkGAMgASgLMhsucmFmdGNtZHBiLnYxLkNvbXBhcmVGYWlsZWQSLAoGc3RhdHVzGAQgASgLMhwucmFmdGNtZHBiLnYxLlN0YXR1c1Jlc3BvbnNlEioKBWFkbWluGAUgASgLMhsucmFmdGNtZHBiLnYxLkFkbWluUmVzcG9uc2Ui3gEKDlJlc3BvbnNlSGVhZGVyEiAKBWVycm9yGAEgASgLMhEuZXJyb3JwYi52MS5FcnJvchIOCgZjbGllbnQYAiABKAQSEAoIc2VxdWVuY2UYAyABKAQSEQoJcmVnaW9uX2lkGAQgASgEEgwKBHRlcm0YBSABKAQSDQoFaW5kZXgYBiABKAQSKQoJcmVhZF9tb2RlGAcgASgOMhYucmFmdGNtZHBiLnYxLlJlYWRNb2RlEhkKEXJlcGVhdGVkX3Jlc3BvbnNlGAggASgIEhIKCnNvbGVfdm90ZXIYCSABKAgi8gEKCFJlc3BvbnNlEigKA2dldBgBIAEoCzIZLnJhZnRjbWRwYi52MS5HZXRSZXNwb25zZUgAEioKBHNlZWsYAiABKAsyGi5yYWZ0Y21kcGIudjEuU2Vla1Jlc3BvbnNlSAASKgoEc2NhbhgDIAEoCzIaLnJhZnRjbWRwYi52MS5TY2FuUmVzcG9uc2VIABIoCgNwdXQYBCABKAsyGS5yYWZ0Y21kcGIudjEuUHV0UmVzcG9uc2VIABIuCgZkZWxldGUYBSABKAsyHC5yYWZ0Y21kcGIudjEuRGVsZXRlUmVzcG9uc2VIAEIKCghyZXNwb25zZSIrCgtHZXRSZXNwb25zZRINCgVmb3VuZBgBIAEoCBINCgV2YWx1ZRgCIAEoDCI5CgxTZWVrUmVzcG9uc2USDQoFZm91bmQYASABKAgSCwoDa2V5GAIgASgMEg0KBXZhbHVlGAMgASgMIj8KDFNjYW5SZXNwb25zZRIhCgVwYWlycxgBIAMoCzISLnJhZnRjbWRwYi52MS5QYWlyEgwKBG1vcmUYAiABKAgiIgoEUGFpchILCgNrZXkYASABKAwSDQoFdmFsdWUYAiABKAwiDQoLUHV0UmVzcG9uc2UiHwoORGVsZXRlUmVzcG9uc2USDQoFZm91bmQYASABKAgiTAoNQ29tcGFyZUZhaWxlZBIQCghwb3NpdGlvbhgBIAEoDRILCgNrZXkYAiABKAwSDQoFZm91bmQYAyABKAgSDQoFdmFsdWUYBCABKAwiUwoNU3RhdHVzUmVxdWVzdBImCgR0eXBlGAEgASgOMhgucmFmdGNtZHBiLnYxLlN0YXR1c1R5cGUSGgoSY29udGludWVfbWVhc3VyaW5nGAIgASgIIqUBCg5TdGF0dXNSZXNwb25zZRIfCgZsZWFkZXIYASABKAsyDy5tZXRhcGIudjEuUGVlchIqCgZkZXRhaWwYAiABKAsyGi5yYWZ0Y21kcGIudjEuUmVnaW9uRGV0YWlsEicKBXN0YXRzGAMgASgLMhgucmFmdGNtZHBiLnYxLlN0b3JlU3RhdHMSHQoEcGVlchgEIAEoCzIPLm1ldGFwYi52MS5QZWVyIt4CCgxSZWdpb25EZXRhaWwSIQoGcmVnaW9uGAEgASgLMhEubWV0YXBiLnYxLlJlZ2lvbhIMCgR0ZXJtGAIgASgEEgwKBHZvdGUYAyABKAQSDgoGY29tbWl0GAQgASgEEg8KB2FwcGxpZWQYBSABKAQSEwoLZmlyc3RfaW5kZXgYBiABKAQSEgoKbGFzdF9pbmRleBgHIAEoBBIsCghwcm9ncmVzcxgIIAMoCzIaLnJhZnRjbWRwYi52MS5QZWVyUHJvZ3Jlc3MSGwoTY29uZl9jaGFuZ2VfcGVuZGluZxgJIAEoCBISCgpzaXplX2J5dGVzGAogASgEEioKCmRvd25fcGVlcnMYCyADKAsyFi5yYWZ0Y21kcGIudjEuRG93blBlZXISJwoIYmFja2xvZ3MYDCADKAsyFS5yYWZ0Y21kcGIudjEuQmFja2xvZxIRCgltZWFzdXJpbmcYDSABKAgiUgoHQmFja2xvZxIPCgdwZWVyX2lkGAEgASgEEhIKCmJ5dGVzX2RvbmUYAiABKAQSEgoKYnl0ZXNfbGVmdBgDIAEoBBIOCgZiZWhpbmQYBCABKAgiPgoIRG93blBlZXISHQoEcGVlchgBIAEoCzIPLm1ldGFwYi52MS5QZWVyEhMKC2Rvd25fbWljcm9zGAIgASgDItABCgpTdG9yZVN0YXRzEhAKCHN0b3JlX2lkGAEgASgEEg8KB3JlZ2lvbnMYAiABKA0SDwoHbGVhZGVycxgDIAEoDRITCgtoaWJlcm5hdGluZxgEIAEoDRIVCg11bmluaXRpYWxpemVkGAUgASgNEhkKEXNuYXBzaG90c19zZW5kaW5nGAYgASgNEhsKE3NuYXBzaG90c19yZWNlaXZpbmcYByABKA0SGAoQcGVuZGluZ19jb21tYW5kcxgIIAEoDRIQCghzdGFydGluZxgJIAEoCCKqAQoMUGVlclByb2dyZXNzEg8KB3BlZXJfaWQYASABKAQSDQoFbWF0Y2gYAiABKAQSDAoEbmV4dBgDIAEoBBIqCgVzdGF0ZRgEIAEoDjIbLnJhZnRjbWRwYi52MS5Qcm9ncmVzc1N0YXRlEhUKDXJlY2VudF9hY3RpdmUYBSABKAgSDwoHbGVhcm5lchgGIAEoCBIYChBwZW5kaW5nX3NuYXBzaG90GAcgASgEKnwKCFJlYWRNb2RlEhkKFVJFQURfTU9ERV9VTlNQRUNJRklFRBAAEhgKFFJFQURfTU9ERV9SRUFEX0lOREVYEAESEQoNUkVBRF9NT0RFX0xPRxACEhMKD1JFQURfTU9ERV9MRUFTRRADEhMKD1JFQURfTU9ERV9TVEFMRRAEKpEBCg5QZWVyQ2hhbmdlVHlwZRIgChxQRUVSX0NIQU5HRV9UWVBFX1VOU1BFQ0lGSUVEEAASHgoaUEVFUl9DSEFOR0VfVFlQRV9BRERfVk9URVIQARIgChxQRUVSX0NIQU5HRV9UWVBFX0FERF9MRUFSTkVSEAISGwoXUEVFUl9DSEFOR0VfVFlQRV9SRU1PVkUQAyptCg5Db25mVHJhbnNpdGlvbhIfChtDT05GX1RSQU5TSVRJT05fVU5TUEVDSUZJRUQQABIcChhDT05GX1RSQU5TSVRJT05fSU1QTElDSVQQARIcChhDT05GX1RSQU5TSVRJT05fRVhQTElDSVQQAiqaAQoKU3RhdHVzVHlwZRIbChdTVEFUVVNfVFlQRV9VTlNQRUNJRklFRBAAEh0KGVNUQVRVU19UWVBFX1JFR0lPTl9MRUFERVIQARIdChlTVEFUVVNfVFlQRV9SRUdJT05fREVUQUlMEAISGwoXU1RBVFVTX1RZUEVfU1RPUkVfU1RBVFMQAxIUChBTVEFUVVNfVFlQRV9QRUVSEAQqhAEKDVByb2dyZXNzU3RhdGUSHgoaUFJPR1JFU1NfU1RBVEVfVU5TUEVDSUZJRUQQABIYChRQUk9HUkVTU19TVEFURV9QUk9CRRABEhwKGFBST0dSRVNTX1NUQVRFX1JFUExJQ0FURRACEhsKF1BST0dSRVNTX1NUQVRFX1NOQVBTSE9UEANCKVoncmFmdHBsYXkvY29yZS9wYi9yYWZ0Y21kcGIvdjE7cmFmdGNtZHBiYgZwcm90bzM", [file_errorpb_v1_errorpb, file_metapb_v1_metapb]);
+  fileDesc("ChxyYWZ0Y21kcGIvdjEvcmFmdGNtZHBiLnByb3RvEgxyYWZ0Y21kcGIudjEi6wEKElJhZnRDb21tYW5kUmVxdWVzdBIrCgZoZWFkZXIYASABKAsyGy5yYWZ0Y21kcGIudjEuUmVxdWVzdEhlYWRlchInCghyZXF1ZXN0cxgCIAMoCzIVLnJhZnRjbWRwYi52MS5SZXF1ZXN0EicKCGNvbXBhcmVzGAMgAygLMhUucmFmdGNtZHBiLnYxLkNvbXBhcmUSKwoGc3RhdHVzGAQgASgLMhsucmFmdGNtZHBiLnYxLlN0YXR1c1JlcXVlc3QSKQoFYWRtaW4YBSABKAsyGi5yYWZ0Y21kcGIudjEuQWRtaW5SZXF1ZXN0It0BCg1SZXF1ZXN0SGVhZGVyEhEKCXJlZ2lvbl9pZBgBIAEoBBIsCgxyZWdpb25fZXBvY2gYAiABKAsyFi5tZXRhcGIudjEuUmVnaW9uRXBvY2gSDgoGY2xpZW50GAMgASgEEhAKCHNlcXVlbmNlGAQgASgEEikKCXJlYWRfbW9kZRgFIAEoDjIWLnJhZnRjbWRwYi52MS5SZWFkTW9kZRITCgtpbnRlcmFjdGl2ZRgGIAEoCBITCgtpbl9zZXF1ZW5jZRgHIAEoCBIUCgx3YW50c19yZWdpb24YCCABKAgisQIKDEFkbWluUmVxdWVzdBI4CgxjaGFuZ2VfcGVlcnMYASABKAsyIC5yYWZ0Y21kcGIudjEuQ2hhbmdlUGVlcnNSZXF1ZXN0SAASKwoFc3BsaXQYAiABKAsyGi5yYWZ0Y21kcGIudjEuU3BsaXRSZXF1ZXN0SAASNgoLY29tcGFjdF9sb2cYAyABKAsyHy5yYWZ0Y21kcGIudjEuQ29tcGFjdExvZ1JlcXVlc3RIABI+Cg90cmFuc2Zlcl9sZWFkZXIYBCABKAsyIy5yYWZ0Y21kcGIudjEuVHJhbnNmZXJMZWFkZXJSZXF1ZXN0SAASNwoPZm9yZ2V0X3Nlc3Npb25zGAUgASgLMhwucmFmdGNtZHBiLnYxLkZvcmdldFNlc3Npb25zSABCCQoHcmVxdWVzdCJWCg5Gb3JnZXRTZXNzaW9ucxITCgt1cF90b19pbmRleBgBIAEoBBIPCgdjbGllbnRzGAIgAygGEg8KB2FsbF9idXQYAyABKAgSDQoFZmxvb3IYBCABKAQigQEKClBlZXJDaGFuZ2USKgoEdHlwZRgBIAEoDjIcLnJhZnRjbWRwYi52MS5QZWVyQ2hhbmdlVHlwZRIdCgRwZWVyGAIgASgLMg8ubWV0YXBiLnYxLlBlZXISGAoQbW92ZXNfZnJvbV9zdG9yZRgDIAEoBBIOCgZkcmFpbnMYBCABKAgilQEKEkNoYW5nZVBlZXJzUmVxdWVzdBIpCgdjaGFuZ2VzGAEgAygLMhgucmFmdGNtZHBiLnYxLlBlZXJDaGFuZ2USMAoKdHJhbnNpdGlvbhgCIAEoDjIcLnJhZnRjbWRwYi52MS5Db25mVHJhbnNpdGlvbhITCgtsZWF2ZV9qb2ludBgDIAEoCBINCgVmb3JjZRgEIAEoCCK3AQoMU3BsaXRSZXF1ZXN0EhEKCXNwbGl0X2tleRgBIAEoDBIVCg1uZXdfcmVnaW9uX2lkGAIgASgEEhQKDG5ld19wZWVyX2lkcxgDIAMoBBIyCgxsZWZ0X2ZvcmdldHMYBCABKAsyHC5yYWZ0Y21kcGIudjEuRm9yZ2V0U2Vzc2lvbnMSMwoNcmlnaHRfZm9yZ2V0cxgFIAEoCzIcLnJhZnRjbWRwYi52MS5Gb3JnZXRTZXNzaW9ucyIqChFDb21wYWN0TG9nUmVxdWVzdBIVCg1jb21wYWN0X2luZGV4GAEgASgEIjYKFVRyYW5zZmVyTGVhZGVyUmVxdWVzdBIdCgRwZWVyGAEgASgLMg8ubWV0YXBiLnYxLlBlZXIi/gEKDUFkbWluUmVzcG9uc2USOQoMY2hhbmdlX3BlZXJzGAEgASgLMiEucmFmdGNtZHBiLnYxLkNoYW5nZVBlZXJzUmVzcG9uc2VIABIsCgVzcGxpdBgCIAEoCzIbLnJhZnRjbWRwYi52MS5TcGxpdFJlc3BvbnNlSAASNwoLY29tcGFjdF9sb2cYAyABKAsyIC5yYWZ0Y21kcGIudjEuQ29tcGFjdExvZ1Jlc3BvbnNlSAASPwoPdHJhbnNmZXJfbGVhZGVyGAQgASgLMiQucmFmdGNtZHBiLnYxLlRyYW5zZmVyTGVhZGVyUmVzcG9uc2VIAEIKCghyZXNwb25zZSI4ChNDaGFuZ2VQZWVyc1Jlc3BvbnNlEiEKBnJlZ2lvbhgBIAEoCzIRLm1ldGFwYi52MS5SZWdpb24iUgoNU3BsaXRSZXNwb25zZRIfCgRsZWZ0GAEgASgLMhEubWV0YXBiLnYxLlJlZ2lvbhIgCgVyaWdodBgCIAEoCzIRLm1ldGFwYi52MS5SZWdpb24iKQoSQ29tcGFjdExvZ1Jlc3BvbnNlEhMKC2ZpcnN0X2luZGV4GAEgASgEIjcKFlRyYW5zZmVyTGVhZGVyUmVzcG9uc2USHQoEcGVlchgBIAEoCzIPLm1ldGFwYi52MS5QZWVyIusBCgdSZXF1ZXN0EicKA2dldBgBIAEoCzIYLnJhZnRjbWRwYi52MS5HZXRSZXF1ZXN0SAASKQoEc2VlaxgCIAEoCzIZLnJhZnRjbWRwYi52MS5TZWVrUmVxdWVzdEgAEikKBHNjYW4YAyABKAsyGS5yYWZ0Y21kcGIudjEuU2NhblJlcXVlc3RIABInCgNwdXQYBCABKAsyGC5yYWZ0Y21kcGIudjEuUHV0UmVxdWVzdEgAEi0KBmRlbGV0ZRgFIAEoCzIbLnJhZnRjbWRwYi52MS5EZWxldGVSZXF1ZXN0SABCCQoHcmVxdWVzdCIZCgpHZXRSZXF1ZXN0EgsKA2tleRgBIAEoDCIaCgtTZWVrUmVxdWVzdBILCgNrZXkYASABKAwiUQoLU2NhblJlcXVlc3QSEQoJc3RhcnRfa2V5GAEgASgMEg8KB2VuZF9rZXkYAiABKAwSDQoFbGltaXQYAyABKA0SDwoHcmV2ZXJzZRgEIAEoCCIoCgpQdXRSZXF1ZXN0EgsKA2tleRgBIAEoDBINCgV2YWx1ZRgCIAEoDCIcCg1EZWxldGVSZXF1ZXN0EgsKA2tleRgBIAEoDCJDCgdDb21wYXJlEgsKA2tleRgBIAEoDBIPCgV2YWx1ZRgCIAEoDEgAEhAKBmFic2VudBgDIAEoCEgAQggKBmV4cGVjdCL9AQoTUmFmdENvbW1hbmRSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5yYWZ0Y21kcGIudjEuUmVzcG9uc2VIZWFkZXISKQoJcmVzcG9uc2VzGAIgAygLMhYucmFmdGNtZHBiLnYxLlJlc3BvbnNlEjMKDmNvbXBhcmVfZmFpbGVkGAMgASgLMhsucmFmdGNtZHBiLnYxLkNvbXBhcmVGYWlsZWQSLAoGc3RhdHVzGAQgASgLMhwucmFmdGNtZHBiLnYxLlN0YXR1c1Jlc3BvbnNlEioKBWFkbWluGAUgASgLMhsucmFmdGNtZHBiLnYxLkFkbWluUmVzcG9uc2UigQIKDlJlc3BvbnNlSGVhZGVyEiAKBWVycm9yGAEgASgLMhEuZXJyb3JwYi52MS5FcnJvchIOCgZjbGllbnQYAiABKAQSEAoIc2VxdWVuY2UYAyABKAQSEQoJcmVnaW9uX2lkGAQgASgEEgwKBHRlcm0YBSABKAQSDQoFaW5kZXgYBiABKAQSKQoJcmVhZF9tb2RlGAcgASgOMhYucmFmdGNtZHBiLnYxLlJlYWRNb2RlEhkKEXJlcGVhdGVkX3Jlc3BvbnNlGAggASgIEhIKCnNvbGVfdm90ZXIYCSABKAgSIQoGcmVnaW9uGAogASgLMhEubWV0YXBiLnYxLlJlZ2lvbiLyAQoIUmVzcG9uc2USKAoDZ2V0GAEgASgLMhkucmFmdGNtZHBiLnYxLkdldFJlc3BvbnNlSAASKgoEc2VlaxgCIAEoCzIaLnJhZnRjbWRwYi52MS5TZWVrUmVzcG9uc2VIABIqCgRzY2FuGAMgASgLMhoucmFmdGNtZHBiLnYxLlNjYW5SZXNwb25zZUgAEigKA3B1dBgEIAEoCzIZLnJhZnRjbWRwYi52MS5QdXRSZXNwb25zZUgAEi4KBmRlbGV0ZRgFIAEoCzIcLnJhZnRjbWRwYi52MS5EZWxldGVSZXNwb25zZUgAQgoKCHJlc3BvbnNlIisKC0dldFJlc3BvbnNlEg0KBWZvdW5kGAEgASgIEg0KBXZhbHVlGAIgASgMIjkKDFNlZWtSZXNwb25zZRINCgVmb3VuZBgBIAEoCBILCgNrZXkYAiABKAwSDQoFdmFsdWUYAyABKAwiPwoMU2NhblJlc3BvbnNlEiEKBXBhaXJzGAEgAygLMhIucmFmdGNtZHBiLnYxLlBhaXISDAoEbW9yZRgCIAEoCCIiCgRQYWlyEgsKA2tleRgBIAEoDBINCgV2YWx1ZRgCIAEoDCINCgtQdXRSZXNwb25zZSIfCg5EZWxldGVSZXNwb25zZRINCgVmb3VuZBgBIAEoCCJMCg1Db21wYXJlRmFpbGVkEhAKCHBvc2l0aW9uGAEgASgNEgsKA2tleRgCIAEoDBINCgVmb3VuZBgDIAEoCBINCgV2YWx1ZRgEIAEoDCJTCg1TdGF0dXNSZXF1ZXN0EiYKBHR5cGUYASABKA4yGC5yYWZ0Y21kcGIudjEuU3RhdHVzVHlwZRIaChJjb250aW51ZV9tZWFzdXJpbmcYAiABKAgipQEKDlN0YXR1c1Jlc3BvbnNlEh8KBmxlYWRlchgBIAEoCzIPLm1ldGFwYi52MS5QZWVyEioKBmRldGFpbBgCIAEoCzIaLnJhZnRjbWRwYi52MS5SZWdpb25EZXRhaWwSJwoFc3RhdHMYAyABKAsyGC5yYWZ0Y21kcGIudjEuU3RvcmVTdGF0cxIdCgRwZWVyGAQgASgLMg8ubWV0YXBiLnYxLlBlZXIi3gIKDFJlZ2lvbkRldGFpbBIhCgZyZWdpb24YASABKAsyES5tZXRhcGIudjEuUmVnaW9uEgwKBHRlcm0YAiABKAQSDAoEdm90ZRgDIAEoBBIOCgZjb21taXQYBCABKAQSDwoHYXBwbGllZBgFIAEoBBITCgtmaXJzdF9pbmRleBgGIAEoBBISCgpsYXN0X2luZGV4GAcgASgEEiwKCHByb2dyZXNzGAggAygLMhoucmFmdGNtZHBiLnYxLlBlZXJQcm9ncmVzcxIbChNjb25mX2NoYW5nZV9wZW5kaW5nGAkgASgIEhIKCnNpemVfYnl0ZXMYCiABKAQSKgoKZG93bl9wZWVycxgLIAMoCzIWLnJhZnRjbWRwYi52MS5Eb3duUGVlchInCghiYWNrbG9ncxgMIAMoCzIVLnJhZnRjbWRwYi52MS5CYWNrbG9nEhEKCW1lYXN1cmluZxgNIAEoCCJSCgdCYWNrbG9nEg8KB3BlZXJfaWQYASABKAQSEgoKYnl0ZXNfZG9uZRgCIAEoBBISCgpieXRlc19sZWZ0GAMgASgEEg4KBmJlaGluZBgEIAEoCCI+CghEb3duUGVlchIdCgRwZWVyGAEgASgLMg8ubWV0YXBiLnYxLlBlZXISEwoLZG93bl9taWNyb3MYAiABKAMi0AEKClN0b3JlU3RhdHMSEAoIc3RvcmVfaWQYASABKAQSDwoHcmVnaW9ucxgCIAEoDRIPCgdsZWFkZXJzGAMgASgNEhMKC2hpYmVybmF0aW5nGAQgASgNEhUKDXVuaW5pdGlhbGl6ZWQYBSABKA0SGQoRc25hcHNob3RzX3NlbmRpbmcYBiABKA0SGwoTc25hcHNob3RzX3JlY2VpdmluZxgHIAEoDRIYChBwZW5kaW5nX2NvbW1hbmRzGAggASgNEhAKCHN0YXJ0aW5nGAkgASgIIqoBCgxQZWVyUHJvZ3Jlc3MSDwoHcGVlcl9pZBgBIAEoBBINCgVtYXRjaBgCIAEoBBIMCgRuZXh0GAMgASgEEioKBXN0YXRlGAQgASgOMhsucmFmdGNtZHBiLnYxLlByb2dyZXNzU3RhdGUSFQoNcmVjZW50X2FjdGl2ZRgFIAEoCBIPCgdsZWFybmVyGAYgASgIEhgKEHBlbmRpbmdfc25hcHNob3QYByABKAQqfAoIUmVhZE1vZGUSGQoVUkVBRF9NT0RFX1VOU1BFQ0lGSUVEEAASGAoUUkVBRF9NT0RFX1JFQURfSU5ERVgQARIRCg1SRUFEX01PREVfTE9HEAISEwoPUkVBRF9NT0RFX0xFQVNFEAMSEwoPUkVBRF9NT0RFX1NUQUxFEAQqkQEKDlBlZXJDaGFuZ2VUeXBlEiAKHFBFRVJfQ0hBTkdFX1RZUEVfVU5TUEVDSUZJRUQQABIeChpQRUVSX0NIQU5HRV9UWVBFX0FERF9WT1RFUhABEiAKHFBFRVJfQ0hBTkdFX1RZUEVfQUREX0xFQVJORVIQAhIbChdQRUVSX0NIQU5HRV9UWVBFX1JFTU9WRRADKm0KDkNvbmZUcmFuc2l0aW9uEh8KG0NPTkZfVFJBTlNJVElPTl9VTlNQRUNJRklFRBAAEhwKGENPTkZfVFJBTlNJVElPTl9JTVBMSUNJVBABEhwKGENPTkZfVFJBTlNJVElPTl9FWFBMSUNJVBACKpoBCgpTdGF0dXNUeXBlEhsKF1NUQVRVU19UWVBFX1VOU1BFQ0lGSUVEEAASHQoZU1RBVFVTX1RZUEVfUkVHSU9OX0xFQURFUhABEh0KGVNUQVRVU19UWVBFX1JFR0lPTl9ERVRBSUwQAhIbChdTVEFUVVNfVFlQRV9TVE9SRV9TVEFUUxADEhQKEFNUQVRVU19UWVBFX1BFRVIQBCqEAQoNUHJvZ3Jlc3NTdGF0ZRIeChpQUk9HUkVTU19TVEFURV9VTlNQRUNJRklFRBAAEhgKFFBST0dSRVNTX1NUQVRFX1BST0JFEAESHAoYUFJPR1JFU1NfU1RBVEVfUkVQTElDQVRFEAISGwoXUFJPR1JFU1NfU1RBVEVfU05BUFNIT1QQA0IpWidyYWZ0cGxheS9jb3JlL3BiL3JhZnRjbWRwYi92MTtyYWZ0Y21kcGJiBnByb3RvMw", [file_errorpb_v1_errorpb, file_metapb_v1_metapb]);
 
 /**
  * @generated from message raftcmdpb.v1.RaftCommandRequest
@@ -97,6 +97,21 @@ export type RequestHeader = Message<"raftcmdpb.v1.RequestHeader"> & {
    * @generated from field: bool interactive = 6;
    */
   interactive: boolean;
+
+  /**
+   * The client names the region's epoch, and never sends a write again once it has sent one with a higher sequence.
+   * After a split, only one of the two regions then needs its session.
+   *
+   * @generated from field: bool in_sequence = 7;
+   */
+  inSequence: boolean;
+
+  /**
+   * The response is to say which region has served the command.
+   *
+   * @generated from field: bool wants_region = 8;
+   */
+  wantsRegion: boolean;
 };
 
 /**
@@ -140,6 +155,14 @@ export type AdminRequest = Message<"raftcmdpb.v1.AdminRequest"> & {
      */
     value: TransferLeaderRequest;
     case: "transferLeader";
+  } | {
+    /**
+     * Only a leader makes this command.
+     *
+     * @generated from field: raftcmdpb.v1.ForgetSessions forget_sessions = 5;
+     */
+    value: ForgetSessions;
+    case: "forgetSessions";
   } | { case: undefined; value?: undefined };
 };
 
@@ -149,6 +172,46 @@ export type AdminRequest = Message<"raftcmdpb.v1.AdminRequest"> & {
  */
 export const AdminRequestSchema: GenMessage<AdminRequest> = /*@__PURE__*/
   messageDesc(file_raftcmdpb_v1_raftcmdpb, 2);
+
+/**
+ * ForgetSessions selects client sessions of a region, which every replica deletes when it applies the entry.
+ *
+ * @generated from message raftcmdpb.v1.ForgetSessions
+ */
+export type ForgetSessions = Message<"raftcmdpb.v1.ForgetSessions"> & {
+  /**
+   * A session stays if it has been used by an entry after this one.
+   *
+   * @generated from field: uint64 up_to_index = 1;
+   */
+  upToIndex: bigint;
+
+  /**
+   * Of the other sessions, those of these clients are deleted. With all_but, they are the ones that stay.
+   *
+   * @generated from field: repeated fixed64 clients = 2;
+   */
+  clients: bigint[];
+
+  /**
+   * @generated from field: bool all_but = 3;
+   */
+  allBut: boolean;
+
+  /**
+   * The region's floor from now on.
+   *
+   * @generated from field: uint64 floor = 4;
+   */
+  floor: bigint;
+};
+
+/**
+ * Describes the message raftcmdpb.v1.ForgetSessions.
+ * Use `create(ForgetSessionsSchema)` to create a new message.
+ */
+export const ForgetSessionsSchema: GenMessage<ForgetSessions> = /*@__PURE__*/
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 3);
 
 /**
  * @generated from message raftcmdpb.v1.PeerChange
@@ -187,7 +250,7 @@ export type PeerChange = Message<"raftcmdpb.v1.PeerChange"> & {
  * Use `create(PeerChangeSchema)` to create a new message.
  */
 export const PeerChangeSchema: GenMessage<PeerChange> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 3);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 4);
 
 /**
  * ChangePeersRequest changes the members of a region (Raft paper, section 6; raft's ConfChangeV2).
@@ -225,7 +288,7 @@ export type ChangePeersRequest = Message<"raftcmdpb.v1.ChangePeersRequest"> & {
  * Use `create(ChangePeersRequestSchema)` to create a new message.
  */
 export const ChangePeersRequestSchema: GenMessage<ChangePeersRequest> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 4);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 5);
 
 /**
  * SplitRequest splits a region in two: [start, split_key) keeps the region's id, [split_key, end) becomes a new
@@ -253,6 +316,18 @@ export type SplitRequest = Message<"raftcmdpb.v1.SplitRequest"> & {
    * @generated from field: repeated uint64 new_peer_ids = 3;
    */
   newPeerIds: bigint[];
+
+  /**
+   * The leader sets these: the sessions that each of the two regions does without.
+   *
+   * @generated from field: raftcmdpb.v1.ForgetSessions left_forgets = 4;
+   */
+  leftForgets?: ForgetSessions | undefined;
+
+  /**
+   * @generated from field: raftcmdpb.v1.ForgetSessions right_forgets = 5;
+   */
+  rightForgets?: ForgetSessions | undefined;
 };
 
 /**
@@ -260,7 +335,7 @@ export type SplitRequest = Message<"raftcmdpb.v1.SplitRequest"> & {
  * Use `create(SplitRequestSchema)` to create a new message.
  */
 export const SplitRequestSchema: GenMessage<SplitRequest> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 5);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 6);
 
 /**
  * CompactLogRequest removes the entries up to and including compact_index from the log of every peer. 0: all applied
@@ -280,7 +355,7 @@ export type CompactLogRequest = Message<"raftcmdpb.v1.CompactLogRequest"> & {
  * Use `create(CompactLogRequestSchema)` to create a new message.
  */
 export const CompactLogRequestSchema: GenMessage<CompactLogRequest> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 6);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 7);
 
 /**
  * TransferLeaderRequest identifies the new leader, a voter, by its store or its id.
@@ -299,7 +374,7 @@ export type TransferLeaderRequest = Message<"raftcmdpb.v1.TransferLeaderRequest"
  * Use `create(TransferLeaderRequestSchema)` to create a new message.
  */
 export const TransferLeaderRequestSchema: GenMessage<TransferLeaderRequest> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 7);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 8);
 
 /**
  * @generated from message raftcmdpb.v1.AdminResponse
@@ -340,7 +415,7 @@ export type AdminResponse = Message<"raftcmdpb.v1.AdminResponse"> & {
  * Use `create(AdminResponseSchema)` to create a new message.
  */
 export const AdminResponseSchema: GenMessage<AdminResponse> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 8);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 9);
 
 /**
  * ChangePeersResponse holds the region after the change.
@@ -359,7 +434,7 @@ export type ChangePeersResponse = Message<"raftcmdpb.v1.ChangePeersResponse"> & 
  * Use `create(ChangePeersResponseSchema)` to create a new message.
  */
 export const ChangePeersResponseSchema: GenMessage<ChangePeersResponse> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 9);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 10);
 
 /**
  * @generated from message raftcmdpb.v1.SplitResponse
@@ -381,7 +456,7 @@ export type SplitResponse = Message<"raftcmdpb.v1.SplitResponse"> & {
  * Use `create(SplitResponseSchema)` to create a new message.
  */
 export const SplitResponseSchema: GenMessage<SplitResponse> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 10);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 11);
 
 /**
  * @generated from message raftcmdpb.v1.CompactLogResponse
@@ -400,7 +475,7 @@ export type CompactLogResponse = Message<"raftcmdpb.v1.CompactLogResponse"> & {
  * Use `create(CompactLogResponseSchema)` to create a new message.
  */
 export const CompactLogResponseSchema: GenMessage<CompactLogResponse> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 11);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 12);
 
 /**
  * TransferLeaderResponse: the transfer has begun. It may still fail.
@@ -419,7 +494,7 @@ export type TransferLeaderResponse = Message<"raftcmdpb.v1.TransferLeaderRespons
  * Use `create(TransferLeaderResponseSchema)` to create a new message.
  */
 export const TransferLeaderResponseSchema: GenMessage<TransferLeaderResponse> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 12);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 13);
 
 /**
  * @generated from message raftcmdpb.v1.Request
@@ -466,7 +541,7 @@ export type Request = Message<"raftcmdpb.v1.Request"> & {
  * Use `create(RequestSchema)` to create a new message.
  */
 export const RequestSchema: GenMessage<Request> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 13);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 14);
 
 /**
  * @generated from message raftcmdpb.v1.GetRequest
@@ -483,7 +558,7 @@ export type GetRequest = Message<"raftcmdpb.v1.GetRequest"> & {
  * Use `create(GetRequestSchema)` to create a new message.
  */
 export const GetRequestSchema: GenMessage<GetRequest> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 14);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 15);
 
 /**
  * SeekRequest reads the first pair whose key is not less than key.
@@ -502,7 +577,7 @@ export type SeekRequest = Message<"raftcmdpb.v1.SeekRequest"> & {
  * Use `create(SeekRequestSchema)` to create a new message.
  */
 export const SeekRequestSchema: GenMessage<SeekRequest> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 15);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 16);
 
 /**
  * ScanRequest reads up to limit pairs in [start_key, end_key). An empty end_key means the end of the region.
@@ -538,7 +613,7 @@ export type ScanRequest = Message<"raftcmdpb.v1.ScanRequest"> & {
  * Use `create(ScanRequestSchema)` to create a new message.
  */
 export const ScanRequestSchema: GenMessage<ScanRequest> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 16);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 17);
 
 /**
  * @generated from message raftcmdpb.v1.PutRequest
@@ -560,7 +635,7 @@ export type PutRequest = Message<"raftcmdpb.v1.PutRequest"> & {
  * Use `create(PutRequestSchema)` to create a new message.
  */
 export const PutRequestSchema: GenMessage<PutRequest> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 17);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 18);
 
 /**
  * @generated from message raftcmdpb.v1.DeleteRequest
@@ -577,7 +652,7 @@ export type DeleteRequest = Message<"raftcmdpb.v1.DeleteRequest"> & {
  * Use `create(DeleteRequestSchema)` to create a new message.
  */
 export const DeleteRequestSchema: GenMessage<DeleteRequest> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 18);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 19);
 
 /**
  * Compare is a precondition on one key, evaluated before any request of the command.
@@ -613,7 +688,7 @@ export type Compare = Message<"raftcmdpb.v1.Compare"> & {
  * Use `create(CompareSchema)` to create a new message.
  */
 export const CompareSchema: GenMessage<Compare> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 19);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 20);
 
 /**
  * @generated from message raftcmdpb.v1.RaftCommandResponse
@@ -652,7 +727,7 @@ export type RaftCommandResponse = Message<"raftcmdpb.v1.RaftCommandResponse"> & 
  * Use `create(RaftCommandResponseSchema)` to create a new message.
  */
 export const RaftCommandResponseSchema: GenMessage<RaftCommandResponse> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 20);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 21);
 
 /**
  * @generated from message raftcmdpb.v1.ResponseHeader
@@ -710,6 +785,13 @@ export type ResponseHeader = Message<"raftcmdpb.v1.ResponseHeader"> & {
    * @generated from field: bool sole_voter = 9;
    */
   soleVoter: boolean;
+
+  /**
+   * Only with wants_region: the region as it was when it served the command. Stores of 0.4 do not set it.
+   *
+   * @generated from field: metapb.v1.Region region = 10;
+   */
+  region?: Region | undefined;
 };
 
 /**
@@ -717,7 +799,7 @@ export type ResponseHeader = Message<"raftcmdpb.v1.ResponseHeader"> & {
  * Use `create(ResponseHeaderSchema)` to create a new message.
  */
 export const ResponseHeaderSchema: GenMessage<ResponseHeader> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 21);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 22);
 
 /**
  * @generated from message raftcmdpb.v1.Response
@@ -764,7 +846,7 @@ export type Response = Message<"raftcmdpb.v1.Response"> & {
  * Use `create(ResponseSchema)` to create a new message.
  */
 export const ResponseSchema: GenMessage<Response> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 22);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 23);
 
 /**
  * @generated from message raftcmdpb.v1.GetResponse
@@ -786,7 +868,7 @@ export type GetResponse = Message<"raftcmdpb.v1.GetResponse"> & {
  * Use `create(GetResponseSchema)` to create a new message.
  */
 export const GetResponseSchema: GenMessage<GetResponse> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 23);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 24);
 
 /**
  * @generated from message raftcmdpb.v1.SeekResponse
@@ -813,7 +895,7 @@ export type SeekResponse = Message<"raftcmdpb.v1.SeekResponse"> & {
  * Use `create(SeekResponseSchema)` to create a new message.
  */
 export const SeekResponseSchema: GenMessage<SeekResponse> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 24);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 25);
 
 /**
  * @generated from message raftcmdpb.v1.ScanResponse
@@ -837,7 +919,7 @@ export type ScanResponse = Message<"raftcmdpb.v1.ScanResponse"> & {
  * Use `create(ScanResponseSchema)` to create a new message.
  */
 export const ScanResponseSchema: GenMessage<ScanResponse> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 25);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 26);
 
 /**
  * @generated from message raftcmdpb.v1.Pair
@@ -859,7 +941,7 @@ export type Pair = Message<"raftcmdpb.v1.Pair"> & {
  * Use `create(PairSchema)` to create a new message.
  */
 export const PairSchema: GenMessage<Pair> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 26);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 27);
 
 /**
  * @generated from message raftcmdpb.v1.PutResponse
@@ -872,7 +954,7 @@ export type PutResponse = Message<"raftcmdpb.v1.PutResponse"> & {
  * Use `create(PutResponseSchema)` to create a new message.
  */
 export const PutResponseSchema: GenMessage<PutResponse> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 27);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 28);
 
 /**
  * @generated from message raftcmdpb.v1.DeleteResponse
@@ -889,7 +971,7 @@ export type DeleteResponse = Message<"raftcmdpb.v1.DeleteResponse"> & {
  * Use `create(DeleteResponseSchema)` to create a new message.
  */
 export const DeleteResponseSchema: GenMessage<DeleteResponse> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 28);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 29);
 
 /**
  * @generated from message raftcmdpb.v1.CompareFailed
@@ -923,7 +1005,7 @@ export type CompareFailed = Message<"raftcmdpb.v1.CompareFailed"> & {
  * Use `create(CompareFailedSchema)` to create a new message.
  */
 export const CompareFailedSchema: GenMessage<CompareFailed> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 29);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 30);
 
 /**
  * @generated from message raftcmdpb.v1.StatusRequest
@@ -948,7 +1030,7 @@ export type StatusRequest = Message<"raftcmdpb.v1.StatusRequest"> & {
  * Use `create(StatusRequestSchema)` to create a new message.
  */
 export const StatusRequestSchema: GenMessage<StatusRequest> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 30);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 31);
 
 /**
  * @generated from message raftcmdpb.v1.StatusResponse
@@ -989,7 +1071,7 @@ export type StatusResponse = Message<"raftcmdpb.v1.StatusResponse"> & {
  * Use `create(StatusResponseSchema)` to create a new message.
  */
 export const StatusResponseSchema: GenMessage<StatusResponse> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 31);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 32);
 
 /**
  * @generated from message raftcmdpb.v1.RegionDetail
@@ -1077,7 +1159,7 @@ export type RegionDetail = Message<"raftcmdpb.v1.RegionDetail"> & {
  * Use `create(RegionDetailSchema)` to create a new message.
  */
 export const RegionDetailSchema: GenMessage<RegionDetail> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 32);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 33);
 
 /**
  * Backlog is what a leader still has to send to a member.
@@ -1117,7 +1199,7 @@ export type Backlog = Message<"raftcmdpb.v1.Backlog"> & {
  * Use `create(BacklogSchema)` to create a new message.
  */
 export const BacklogSchema: GenMessage<Backlog> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 33);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 34);
 
 /**
  * @generated from message raftcmdpb.v1.DownPeer
@@ -1139,7 +1221,7 @@ export type DownPeer = Message<"raftcmdpb.v1.DownPeer"> & {
  * Use `create(DownPeerSchema)` to create a new message.
  */
 export const DownPeerSchema: GenMessage<DownPeer> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 34);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 35);
 
 /**
  * @generated from message raftcmdpb.v1.StoreStats
@@ -1204,7 +1286,7 @@ export type StoreStats = Message<"raftcmdpb.v1.StoreStats"> & {
  * Use `create(StoreStatsSchema)` to create a new message.
  */
 export const StoreStatsSchema: GenMessage<StoreStats> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 35);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 36);
 
 /**
  * PeerProgress is a leader's view of the log of one peer (raft's tracker.Progress).
@@ -1255,7 +1337,7 @@ export type PeerProgress = Message<"raftcmdpb.v1.PeerProgress"> & {
  * Use `create(PeerProgressSchema)` to create a new message.
  */
 export const PeerProgressSchema: GenMessage<PeerProgress> = /*@__PURE__*/
-  messageDesc(file_raftcmdpb_v1_raftcmdpb, 36);
+  messageDesc(file_raftcmdpb_v1_raftcmdpb, 37);
 
 /**
  * @generated from enum raftcmdpb.v1.ReadMode

@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file raftserverpb/v1/raftserverpb.proto.
  */
 export const file_raftserverpb_v1_raftserverpb: GenFile = /*@__PURE__*/
-  fileDesc("CiJyYWZ0c2VydmVycGIvdjEvcmFmdHNlcnZlcnBiLnByb3RvEg9yYWZ0c2VydmVycGIudjEitQUKC1JhZnRNZXNzYWdlEhEKCXJlZ2lvbl9pZBgBIAEoBBIiCglmcm9tX3BlZXIYAiABKAsyDy5tZXRhcGIudjEuUGVlchIgCgd0b19wZWVyGAMgASgLMg8ubWV0YXBiLnYxLlBlZXISLAoMcmVnaW9uX2Vwb2NoGAQgASgLMhYubWV0YXBiLnYxLlJlZ2lvbkVwb2NoEg8KB21lc3NhZ2UYBSABKAwSLgoJcGVlcl9nb25lGAYgASgLMhkucmFmdHNlcnZlcnBiLnYxLlBlZXJHb25lSAASMAoKY2hlY2tfcGVlchgHIAEoCzIaLnJhZnRzZXJ2ZXJwYi52MS5DaGVja1BlZXJIABI4Cg5zbmFwc2hvdF9jaHVuaxgIIAEoCzIeLnJhZnRzZXJ2ZXJwYi52MS5TbmFwc2hvdENodW5rSAASNAoMc25hcHNob3RfYWNrGAkgASgLMhwucmFmdHNlcnZlcnBiLnYxLlNuYXBzaG90QWNrSAASLwoJaGliZXJuYXRlGAogASgLMhoucmFmdHNlcnZlcnBiLnYxLkhpYmVybmF0ZUgAEjoKD3N0b3JlX2hlYXJ0YmVhdBgLIAEoCzIfLnJhZnRzZXJ2ZXJwYi52MS5TdG9yZUhlYXJ0YmVhdEgAEjQKDHBlZXJfcmVtb3ZlZBgMIAEoCzIcLnJhZnRzZXJ2ZXJwYi52MS5QZWVyUmVtb3ZlZEgAEj0KEXJlc2VydmVfcmVnaW9uX2lkGA4gASgLMiAucmFmdHNlcnZlcnBiLnYxLlJlc2VydmVSZWdpb25JZEgAEjkKD3JlZ2lvbl9pZF9yZXBseRgPIAEoCzIeLnJhZnRzZXJ2ZXJwYi52MS5SZWdpb25JZFJlcGx5SAASFgoOcHJvbWlzZV9taWNyb3MYDSABKANCBwoFZXh0cmEiOwoPUmVzZXJ2ZVJlZ2lvbklkEhUKDW5ld19yZWdpb25faWQYASABKAQSEQoJc3BsaXRfa2V5GAIgASgMIlEKDVJlZ2lvbklkUmVwbHkSMQoHcmVxdWVzdBgBIAEoCzIgLnJhZnRzZXJ2ZXJwYi52MS5SZXNlcnZlUmVnaW9uSWQSDQoFdGFrZW4YAiABKAgiWwoIUGVlckdvbmUSDQoFaW5kZXgYASABKAQSDAoEdGVybRgCIAEoBBIyCg1hZG1pbl9oaXN0b3J5GAMgAygLMhsucmFmdHNlcnZlcnBiLnYxLkFkbWluRW50cnkiZQoKQWRtaW5FbnRyeRIRCglyZWdpb25faWQYASABKAQSDQoFaW5kZXgYAiABKAQSDAoEdGVybRgDIAEoBBIYChByZW1vdmVkX3BlZXJfaWRzGAQgAygEEg0KBXNwbGl0GAUgASgIIgsKCUNoZWNrUGVlciJeCgtQZWVyUmVtb3ZlZBINCgVpbmRleBgBIAEoBBIMCgR0ZXJtGAIgASgEEjIKDWFkbWluX2hpc3RvcnkYAyADKAsyGy5yYWZ0c2VydmVycGIudjEuQWRtaW5FbnRyeSLaAQoNU25hcHNob3RDaHVuaxITCgtzbmFwc2hvdF9pZBgBIAEoBBIOCgZudW1iZXIYAiABKA0SIQoFcGFpcnMYAyADKAsyEi5yYWZ0Y21kcGIudjEuUGFpchIPCgdtZXNzYWdlGAQgASgMEgwKBGxhc3QYBSABKAgSEgoKYnl0ZXNfZG9uZRgGIAEoBBITCgtieXRlc190b3RhbBgHIAEoBBINCgVpbmRleBgIIAEoBBIMCgR0ZXJtGAkgASgEEg0KBXJvdW5kGAogASgNEg0KBXByb2JlGAsgASgIIsMBCgtTbmFwc2hvdEFjaxITCgtzbmFwc2hvdF9pZBgBIAEoBBIMCgRuZXh0GAIgASgNEgwKBGRvbmUYAyABKAgSDwoHcmVmdXNlZBgEIAEoCRIMCgRidXN5GAUgASgIEhQKDHJlcG9ydHNfZ2FwcxgGIAEoCBILCgNnYXAYByABKAgSDQoFcm91bmQYCCABKA0SMgoNYWRtaW5faGlzdG9yeRgJIAMoCzIbLnJhZnRzZXJ2ZXJwYi52MS5BZG1pbkVudHJ5Ij0KCUhpYmVybmF0ZRIMCgR0ZXJtGAEgASgEEhIKCmxhc3RfaW5kZXgYAiABKAQSDgoGY29tbWl0GAMgASgEIiUKDlN0b3JlSGVhcnRiZWF0EhMKC2luY2FybmF0aW9uGAEgASgEIkoKClN0b3JlSWRlbnQSEgoKY2x1c3Rlcl9pZBgBIAEoBBIQCghzdG9yZV9pZBgCIAEoBBIWCg5mb3JtYXRfdmVyc2lvbhgDIAEoDSJQCg5SYWZ0TG9jYWxTdGF0ZRIMCgR0ZXJtGAEgASgEEgwKBHZvdGUYAiABKAQSDgoGY29tbWl0GAMgASgEEhIKCmxhc3RfaW5kZXgYBCABKAQi1AEKDlJhZnRBcHBseVN0YXRlEhUKDWFwcGxpZWRfaW5kZXgYASABKAQSFwoPdHJ1bmNhdGVkX2luZGV4GAIgASgEEhYKDnRydW5jYXRlZF90ZXJtGAMgASgEEg4KBnZvdGVycxgEIAMoBBIQCghsZWFybmVycxgFIAMoBBIXCg92b3RlcnNfb3V0Z29pbmcYBiADKAQSFQoNbGVhcm5lcnNfbmV4dBgHIAMoBBISCgphdXRvX2xlYXZlGAggASgIEhQKDGNsaWVudF9mbG9vchgJIAEoBCKvAgoQUmVnaW9uTG9jYWxTdGF0ZRIpCgVzdGF0ZRgBIAEoDjIaLnJhZnRzZXJ2ZXJwYi52MS5QZWVyU3RhdGUSIQoGcmVnaW9uGAIgASgLMhEubWV0YXBiLnYxLlJlZ2lvbhIPCgdwZWVyX2lkGAMgASgEEiMKCmNyZWF0ZWRfYnkYBCABKAsyDy5tZXRhcGIudjEuUGVlchIVCg1yZW1vdmVkX2luZGV4GAUgASgEEhQKDHJlbW92ZWRfdGVybRgGIAEoBBIYChBtZW1iZXJzX2NvbmZfdmVyGAcgASgEEjIKDWFkbWluX2hpc3RvcnkYCCADKAsyGy5yYWZ0c2VydmVycGIudjEuQWRtaW5FbnRyeRIcChRsYXN0X21lbWJlcl9jb25mX3ZlchgJIAEoBCJuCgxDbGllbnRSZWNvcmQSEAoIc2VxdWVuY2UYASABKAQSMwoIcmVzcG9uc2UYAiABKAsyIS5yYWZ0Y21kcGIudjEuUmFmdENvbW1hbmRSZXNwb25zZRIXCg9yZXNwb25zZV9kaWdlc3QYAyABKAwikgEKDlJlZ2lvblNuYXBzaG90EiEKBnJlZ2lvbhgBIAEoCzIRLm1ldGFwYi52MS5SZWdpb24SFAoMY2xpZW50X2Zsb29yGAIgASgEEhMKC3NuYXBzaG90X2lkGAMgASgEEjIKDWFkbWluX2hpc3RvcnkYBCADKAsyGy5yYWZ0c2VydmVycGIudjEuQWRtaW5FbnRyeSp2CglQZWVyU3RhdGUSGgoWUEVFUl9TVEFURV9VTlNQRUNJRklFRBAAEhUKEVBFRVJfU1RBVEVfTk9STUFMEAESGAoUUEVFUl9TVEFURV9UT01CU1RPTkUQAhIcChhQRUVSX1NUQVRFX1VOSU5JVElBTElaRUQQA0IvWi1yYWZ0cGxheS9jb3JlL3BiL3JhZnRzZXJ2ZXJwYi92MTtyYWZ0c2VydmVycGJiBnByb3RvMw", [file_metapb_v1_metapb, file_raftcmdpb_v1_raftcmdpb]);
+  fileDesc("CiJyYWZ0c2VydmVycGIvdjEvcmFmdHNlcnZlcnBiLnByb3RvEg9yYWZ0c2VydmVycGIudjEitQUKC1JhZnRNZXNzYWdlEhEKCXJlZ2lvbl9pZBgBIAEoBBIiCglmcm9tX3BlZXIYAiABKAsyDy5tZXRhcGIudjEuUGVlchIgCgd0b19wZWVyGAMgASgLMg8ubWV0YXBiLnYxLlBlZXISLAoMcmVnaW9uX2Vwb2NoGAQgASgLMhYubWV0YXBiLnYxLlJlZ2lvbkVwb2NoEg8KB21lc3NhZ2UYBSABKAwSLgoJcGVlcl9nb25lGAYgASgLMhkucmFmdHNlcnZlcnBiLnYxLlBlZXJHb25lSAASMAoKY2hlY2tfcGVlchgHIAEoCzIaLnJhZnRzZXJ2ZXJwYi52MS5DaGVja1BlZXJIABI4Cg5zbmFwc2hvdF9jaHVuaxgIIAEoCzIeLnJhZnRzZXJ2ZXJwYi52MS5TbmFwc2hvdENodW5rSAASNAoMc25hcHNob3RfYWNrGAkgASgLMhwucmFmdHNlcnZlcnBiLnYxLlNuYXBzaG90QWNrSAASLwoJaGliZXJuYXRlGAogASgLMhoucmFmdHNlcnZlcnBiLnYxLkhpYmVybmF0ZUgAEjoKD3N0b3JlX2hlYXJ0YmVhdBgLIAEoCzIfLnJhZnRzZXJ2ZXJwYi52MS5TdG9yZUhlYXJ0YmVhdEgAEjQKDHBlZXJfcmVtb3ZlZBgMIAEoCzIcLnJhZnRzZXJ2ZXJwYi52MS5QZWVyUmVtb3ZlZEgAEj0KEXJlc2VydmVfcmVnaW9uX2lkGA4gASgLMiAucmFmdHNlcnZlcnBiLnYxLlJlc2VydmVSZWdpb25JZEgAEjkKD3JlZ2lvbl9pZF9yZXBseRgPIAEoCzIeLnJhZnRzZXJ2ZXJwYi52MS5SZWdpb25JZFJlcGx5SAASFgoOcHJvbWlzZV9taWNyb3MYDSABKANCBwoFZXh0cmEiOwoPUmVzZXJ2ZVJlZ2lvbklkEhUKDW5ld19yZWdpb25faWQYASABKAQSEQoJc3BsaXRfa2V5GAIgASgMIlEKDVJlZ2lvbklkUmVwbHkSMQoHcmVxdWVzdBgBIAEoCzIgLnJhZnRzZXJ2ZXJwYi52MS5SZXNlcnZlUmVnaW9uSWQSDQoFdGFrZW4YAiABKAgiWwoIUGVlckdvbmUSDQoFaW5kZXgYASABKAQSDAoEdGVybRgCIAEoBBIyCg1hZG1pbl9oaXN0b3J5GAMgAygLMhsucmFmdHNlcnZlcnBiLnYxLkFkbWluRW50cnkiZQoKQWRtaW5FbnRyeRIRCglyZWdpb25faWQYASABKAQSDQoFaW5kZXgYAiABKAQSDAoEdGVybRgDIAEoBBIYChByZW1vdmVkX3BlZXJfaWRzGAQgAygEEg0KBXNwbGl0GAUgASgIIgsKCUNoZWNrUGVlciJeCgtQZWVyUmVtb3ZlZBINCgVpbmRleBgBIAEoBBIMCgR0ZXJtGAIgASgEEjIKDWFkbWluX2hpc3RvcnkYAyADKAsyGy5yYWZ0c2VydmVycGIudjEuQWRtaW5FbnRyeSLaAQoNU25hcHNob3RDaHVuaxITCgtzbmFwc2hvdF9pZBgBIAEoBBIOCgZudW1iZXIYAiABKA0SIQoFcGFpcnMYAyADKAsyEi5yYWZ0Y21kcGIudjEuUGFpchIPCgdtZXNzYWdlGAQgASgMEgwKBGxhc3QYBSABKAgSEgoKYnl0ZXNfZG9uZRgGIAEoBBITCgtieXRlc190b3RhbBgHIAEoBBINCgVpbmRleBgIIAEoBBIMCgR0ZXJtGAkgASgEEg0KBXJvdW5kGAogASgNEg0KBXByb2JlGAsgASgIIsMBCgtTbmFwc2hvdEFjaxITCgtzbmFwc2hvdF9pZBgBIAEoBBIMCgRuZXh0GAIgASgNEgwKBGRvbmUYAyABKAgSDwoHcmVmdXNlZBgEIAEoCRIMCgRidXN5GAUgASgIEhQKDHJlcG9ydHNfZ2FwcxgGIAEoCBILCgNnYXAYByABKAgSDQoFcm91bmQYCCABKA0SMgoNYWRtaW5faGlzdG9yeRgJIAMoCzIbLnJhZnRzZXJ2ZXJwYi52MS5BZG1pbkVudHJ5Ij0KCUhpYmVybmF0ZRIMCgR0ZXJtGAEgASgEEhIKCmxhc3RfaW5kZXgYAiABKAQSDgoGY29tbWl0GAMgASgEIiUKDlN0b3JlSGVhcnRiZWF0EhMKC2luY2FybmF0aW9uGAEgASgEIkoKClN0b3JlSWRlbnQSEgoKY2x1c3Rlcl9pZBgBIAEoBBIQCghzdG9yZV9pZBgCIAEoBBIWCg5mb3JtYXRfdmVyc2lvbhgDIAEoDSJQCg5SYWZ0TG9jYWxTdGF0ZRIMCgR0ZXJtGAEgASgEEgwKBHZvdGUYAiABKAQSDgoGY29tbWl0GAMgASgEEhIKCmxhc3RfaW5kZXgYBCABKAQi1AEKDlJhZnRBcHBseVN0YXRlEhUKDWFwcGxpZWRfaW5kZXgYASABKAQSFwoPdHJ1bmNhdGVkX2luZGV4GAIgASgEEhYKDnRydW5jYXRlZF90ZXJtGAMgASgEEg4KBnZvdGVycxgEIAMoBBIQCghsZWFybmVycxgFIAMoBBIXCg92b3RlcnNfb3V0Z29pbmcYBiADKAQSFQoNbGVhcm5lcnNfbmV4dBgHIAMoBBISCgphdXRvX2xlYXZlGAggASgIEhQKDGNsaWVudF9mbG9vchgJIAEoBCKvAgoQUmVnaW9uTG9jYWxTdGF0ZRIpCgVzdGF0ZRgBIAEoDjIaLnJhZnRzZXJ2ZXJwYi52MS5QZWVyU3RhdGUSIQoGcmVnaW9uGAIgASgLMhEubWV0YXBiLnYxLlJlZ2lvbhIPCgdwZWVyX2lkGAMgASgEEiMKCmNyZWF0ZWRfYnkYBCABKAsyDy5tZXRhcGIudjEuUGVlchIVCg1yZW1vdmVkX2luZGV4GAUgASgEEhQKDHJlbW92ZWRfdGVybRgGIAEoBBIYChBtZW1iZXJzX2NvbmZfdmVyGAcgASgEEjIKDWFkbWluX2hpc3RvcnkYCCADKAsyGy5yYWZ0c2VydmVycGIudjEuQWRtaW5FbnRyeRIcChRsYXN0X21lbWJlcl9jb25mX3ZlchgJIAEoBCKQAQoMQ2xpZW50UmVjb3JkEhAKCHNlcXVlbmNlGAEgASgEEjMKCHJlc3BvbnNlGAIgASgLMiEucmFmdGNtZHBiLnYxLlJhZnRDb21tYW5kUmVzcG9uc2USFwoPcmVzcG9uc2VfZGlnZXN0GAMgASgMEgsKA2tleRgEIAEoDBITCgtpbl9zZXF1ZW5jZRgFIAEoCCKSAQoOUmVnaW9uU25hcHNob3QSIQoGcmVnaW9uGAEgASgLMhEubWV0YXBiLnYxLlJlZ2lvbhIUCgxjbGllbnRfZmxvb3IYAiABKAQSEwoLc25hcHNob3RfaWQYAyABKAQSMgoNYWRtaW5faGlzdG9yeRgEIAMoCzIbLnJhZnRzZXJ2ZXJwYi52MS5BZG1pbkVudHJ5Ir0BCgxSZXBsaWNhU3RhdGUSEAoIc3RvcmVfaWQYASABKAQSKQoFc3RhdGUYAiABKA4yGi5yYWZ0c2VydmVycGIudjEuUGVlclN0YXRlEg8KB3BlZXJfaWQYAyABKAQSIQoGcmVnaW9uGAQgASgLMhEubWV0YXBiLnYxLlJlZ2lvbhIVCg1hcHBsaWVkX2luZGV4GAUgASgEEhIKCmxhc3RfaW5kZXgYBiABKAQSEQoJbGFzdF90ZXJtGAcgASgEImIKDFJlYnVpbGRPcmRlchIuCgdyZXBsaWNhGAEgASgLMh0ucmFmdHNlcnZlcnBiLnYxLlJlcGxpY2FTdGF0ZRIiCgdyZWdpb25zGAIgAygLMhEubWV0YXBiLnYxLlJlZ2lvbip2CglQZWVyU3RhdGUSGgoWUEVFUl9TVEFURV9VTlNQRUNJRklFRBAAEhUKEVBFRVJfU1RBVEVfTk9STUFMEAESGAoUUEVFUl9TVEFURV9UT01CU1RPTkUQAhIcChhQRUVSX1NUQVRFX1VOSU5JVElBTElaRUQQA0IvWi1yYWZ0cGxheS9jb3JlL3BiL3JhZnRzZXJ2ZXJwYi92MTtyYWZ0c2VydmVycGJiBnByb3RvMw", [file_metapb_v1_metapb, file_raftcmdpb_v1_raftcmdpb]);
 
 /**
  * RaftMessage carries a raft message between two peers of a region, or a message between stores that is not raft's.
@@ -723,6 +723,19 @@ export type ClientRecord = Message<"raftserverpb.v1.ClientRecord"> & {
    * @generated from field: bytes response_digest = 3;
    */
   responseDigest: Uint8Array;
+
+  /**
+   * The command's first key and its header's in_sequence, by which a leader divides the sessions in a split. A store of 0.4 does not
+   * record them, so they can differ between replicas.
+   *
+   * @generated from field: bytes key = 4;
+   */
+  key: Uint8Array;
+
+  /**
+   * @generated from field: bool in_sequence = 5;
+   */
+  inSequence: boolean;
 };
 
 /**
@@ -767,6 +780,86 @@ export type RegionSnapshot = Message<"raftserverpb.v1.RegionSnapshot"> & {
  */
 export const RegionSnapshotSchema: GenMessage<RegionSnapshot> = /*@__PURE__*/
   messageDesc(file_raftserverpb_v1_raftserverpb, 16);
+
+/**
+ * ReplicaState is what a repair has to know about a store's peer of a region, or about its tombstone.
+ *
+ * @generated from message raftserverpb.v1.ReplicaState
+ */
+export type ReplicaState = Message<"raftserverpb.v1.ReplicaState"> & {
+  /**
+   * @generated from field: uint64 store_id = 1;
+   */
+  storeId: bigint;
+
+  /**
+   * @generated from field: raftserverpb.v1.PeerState state = 2;
+   */
+  state: PeerState;
+
+  /**
+   * @generated from field: uint64 peer_id = 3;
+   */
+  peerId: bigint;
+
+  /**
+   * @generated from field: metapb.v1.Region region = 4;
+   */
+  region?: Region | undefined;
+
+  /**
+   * The rest is only set for a peer in the normal state.
+   *
+   * @generated from field: uint64 applied_index = 5;
+   */
+  appliedIndex: bigint;
+
+  /**
+   * @generated from field: uint64 last_index = 6;
+   */
+  lastIndex: bigint;
+
+  /**
+   * @generated from field: uint64 last_term = 7;
+   */
+  lastTerm: bigint;
+};
+
+/**
+ * Describes the message raftserverpb.v1.ReplicaState.
+ * Use `create(ReplicaStateSchema)` to create a new message.
+ */
+export const ReplicaStateSchema: GenMessage<ReplicaState> = /*@__PURE__*/
+  messageDesc(file_raftserverpb_v1_raftserverpb, 17);
+
+/**
+ * RebuildOrder tells a store to give up one of its replicas, and to make new regions of its keys; see core/store/rebuild.go.
+ *
+ * @generated from message raftserverpb.v1.RebuildOrder
+ */
+export type RebuildOrder = Message<"raftserverpb.v1.RebuildOrder"> & {
+  /**
+   * The store refuses the order if the replica has changed since. With only a store_id, the new regions are empty.
+   *
+   * @generated from field: raftserverpb.v1.ReplicaState replica = 1;
+   */
+  replica?: ReplicaState | undefined;
+
+  /**
+   * Their ranges and epochs. One that begins where the replica does has its id. The store chooses other ids, and is the only voter.
+   * Keys in none of the ranges are deleted.
+   *
+   * @generated from field: repeated metapb.v1.Region regions = 2;
+   */
+  regions: Region[];
+};
+
+/**
+ * Describes the message raftserverpb.v1.RebuildOrder.
+ * Use `create(RebuildOrderSchema)` to create a new message.
+ */
+export const RebuildOrderSchema: GenMessage<RebuildOrder> = /*@__PURE__*/
+  messageDesc(file_raftserverpb_v1_raftserverpb, 18);
 
 /**
  * @generated from enum raftserverpb.v1.PeerState
