@@ -97,6 +97,10 @@ func (p *peer) applyCommand(e *raftpb.Entry, ready *Ready) (*response, []KeyChan
 		return p.applySplit(req, e, ready), nil
 	case *raftcmdpb.AdminRequest_CompactLog:
 		return p.compaction.apply(admin.CompactLog, e, ready.Batch), nil
+	case *raftcmdpb.AdminRequest_ForgetSessions:
+		p.sessions.forget(admin.ForgetSessions, ready.Batch)
+		ready.MustSync = true // so that no start as version 0.4 applies the entry again, and ignores it
+		return adminResponse(p.region.GetId(), e, nil), nil
 	}
 	return invalidRequest(fmt.Errorf("entry %d has a command that cannot be applied from the log", e.GetIndex())), nil
 }
@@ -121,7 +125,7 @@ func (p *peer) applyRequests(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry,
 	}
 	p.s.loop.countRead(raftcmdpb.ResponseBytes(resp))
 	if appliesOnce {
-		p.sessions.record(req.GetHeader(), resp, batch)
+		p.sessions.record(req, resp, batch)
 	}
 	return resp, changes
 }

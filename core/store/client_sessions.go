@@ -16,9 +16,9 @@ import (
 // retried command gets the first response and is not applied again (Raft dissertation, 6.3). Sessions are replicated state:
 // they change only when an entry is applied.
 //
-// In the dissertation, clients register. Here client ids must increase with the time of their creation, and the session
-// with the lowest id is evicted first. So an id without a session is new if it is above floor, and evicted otherwise, and
-// no registration round trip is needed. See docs/decisions/exactly-once.md.
+// In the dissertation, clients register. Here client ids increase with the time of their creation, and floor rises to the ids that are
+// forgotten. So an id without a session is new if it is above floor, and refused otherwise, and no registration round trip is needed.
+// session_expiry.go decides when a session is forgotten. If there are too many before that, the one with the lowest id is evicted.
 type clientSessions struct {
 	p       *peer
 	floor   uint64
@@ -27,13 +27,21 @@ type clientSessions struct {
 	migrated []uint64
 }
 
-// clientSession keeps its ClientRecord encoded, because only a retry needs the response, and every region has one for every client.
+// clientSession keeps its ClientRecord encoded, because only a retry needs the response.
 type clientSession struct {
 	client, sequence uint64
-	sizeBytes        int
+	// index is that of the entry which has used it last, or 0 if that was in the log of the region that this one was split from.
+	index uint64
+	// key and inSequence are as in ClientRecord.
+	key        []byte
+	inSequence bool
+	sizeBytes  int
 	// encoded is nil if the record has to be read from the engine.
 	encoded []byte
 }
+
+// sessionKeyBytesMax is the length to which a session's key is cut.
+const sessionKeyBytesMax = 1 << 10
 
 // hasSession reports whether a command's response is recorded. Repeating a read is harmless, and returns newer data.
 func hasSession(req *raftcmdpb.RaftCommandRequest) bool {
@@ -50,7 +58,7 @@ func (c *clientSessions) open(p *peer, floor uint64) error {
 		if broken = proto.Unmarshal(stored, record); broken != nil {
 			return false
 		}
-		c.migrate(c.set(lastNumber(key), record.GetSequence(), stored), stored, record)
+		c.migrate(c.set(c.describe(lastNumber(key), record), stored), stored, record)
 		return true
 	})
 	if err = cmp.Or(err, broken); err != nil {
@@ -63,6 +71,10 @@ func (c *clientSessions) open(p *peer, floor uint64) error {
 func (c *clientSessions) responseBeforeProposal(req *raftcmdpb.RaftCommandRequest) *response {
 	if !hasSession(req) {
 		return nil
+	}
+	client := req.GetHeader().GetClient()
+	if _, known := c.find(client); !known {
+		return c.p.expiry.checkNewClient(client)
 	}
 	// The response to a retry may have to be read again.
 	if busy := c.p.s.backlog.checkRead(); busy != nil && c.hasApplied(req.GetHeader()) {
@@ -86,15 +98,7 @@ func (c *clientSessions) earlierResponse(req *raftcmdpb.RaftCommandRequest) *res
 	client, sequence := req.GetHeader().GetClient(), req.GetHeader().GetSequence()
 	at, known := c.find(client)
 	if !known {
-		floor := c.floor
-		if len(c.records) >= c.p.cfg.Limits.ClientSessionsMax {
-			// Only a client above the lowest id would keep its session.
-			floor = max(floor, c.records[0].client)
-		}
-		if client <= floor {
-			return clientForgotten(client, floor)
-		}
-		return nil
+		return checkAboveFloor(client, c.floorForNewClients())
 	}
 	session := c.records[at]
 	switch {
@@ -103,10 +107,7 @@ func (c *clientSessions) earlierResponse(req *raftcmdpb.RaftCommandRequest) *res
 	case sequence < session.sequence:
 		return staleSequence(sequence, session.sequence)
 	}
-	record := &raftserverpb.ClientRecord{}
-	if err := proto.Unmarshal(c.stored(session), record); err != nil {
-		panic(fmt.Sprintf("region %d: the session of client %d: %v", c.p.region.GetId(), client, err))
-	}
+	record := c.decode(client, c.stored(session))
 	first := record.GetResponse()
 	first.Header = cmp.Or(first.Header, &raftcmdpb.ResponseHeader{})
 	first.Header.RepeatedResponse = true
@@ -116,15 +117,46 @@ func (c *clientSessions) earlierResponse(req *raftcmdpb.RaftCommandRequest) *res
 	return first
 }
 
+func (c *clientSessions) isFull() bool { return len(c.records) >= c.p.cfg.Limits.ClientSessionsMax }
+
+// floorForNewClients is above floor while the sessions are at their limit: only a client above the lowest id would keep its session.
+func (c *clientSessions) floorForNewClients() uint64 {
+	if c.isFull() {
+		return max(c.floor, c.records[0].client)
+	}
+	return c.floor
+}
+
+func checkAboveFloor(client, floor uint64) *response {
+	if client <= floor {
+		return clientForgotten(client, floor)
+	}
+	return nil
+}
+
+// highestClient returns 0 if there is no session.
+func (c *clientSessions) highestClient() uint64 {
+	if len(c.records) == 0 {
+		return 0
+	}
+	return c.records[len(c.records)-1].client
+}
+
 // record stores a command's response and evicts the sessions with the lowest ids above the limit. floor is written later, as a
 // part of the apply state.
-func (c *clientSessions) record(h *raftcmdpb.RequestHeader, resp *response, batch *engine.Batch) {
-	p := c.p
-	stored := encodeClientRecord(h.GetSequence(), resp)
-	if p.cfg.isSessionTooLong(stored) {
-		stored = p.s.recent.shorten(&raftserverpb.ClientRecord{Sequence: h.GetSequence(), Response: resp})
+func (c *clientSessions) record(req *raftcmdpb.RaftCommandRequest, resp *response, batch *engine.Batch) {
+	p, h := c.p, req.GetHeader()
+	session := clientSession{client: h.GetClient(), sequence: h.GetSequence(), index: resp.GetHeader().GetIndex()}
+	if p.cfg.SessionTicks > 0 {
+		key := raftcmdpb.RoutingKey(req)
+		session.key, session.inSequence = key[:min(len(key), sessionKeyBytesMax)], h.GetInSequence()
 	}
-	c.set(h.GetClient(), h.GetSequence(), stored)
+	stored := encodeClientRecord(&session, resp)
+	if p.cfg.isSessionTooLong(stored) {
+		stored = p.s.recent.shorten(&raftserverpb.ClientRecord{
+			Sequence: session.sequence, Response: resp, Key: session.key, InSequence: session.inSequence})
+	}
+	c.set(session, stored)
 	p.data.write(batch, c.key(h.GetClient()), stored)
 	for len(c.records) > p.cfg.Limits.ClientSessionsMax {
 		oldest := c.records[0].client
@@ -134,9 +166,47 @@ func (c *clientSessions) record(h *raftcmdpb.RequestHeader, resp *response, batc
 	}
 }
 
+// remaining returns the sessions and the floor that are left once some are forgotten. forget may be nil.
+func (c *clientSessions) remaining(forget *raftcmdpb.ForgetSessions) (records []clientSession, floor uint64) {
+	if forget == nil {
+		return c.records, c.floor
+	}
+	for _, session := range c.records {
+		if !isForgotten(session, forget) {
+			records = append(records, session)
+		}
+	}
+	return records, max(usableFloor(c.floor), forget.GetFloor())
+}
+
+// copies returns the remaining sessions for a new region, each with its record.
+func (c *clientSessions) copies(forget *raftcmdpb.ForgetSessions) (records []clientSession, floor uint64) {
+	remaining, floor := c.remaining(forget)
+	for _, session := range remaining {
+		records = append(records, clientSession{client: session.client, encoded: c.stored(session)})
+	}
+	return records, floor
+}
+
+func isForgotten(session clientSession, forget *raftcmdpb.ForgetSessions) bool {
+	_, isNamed := slices.BinarySearch(forget.GetClients(), session.client)
+	return forget != nil && session.index <= forget.GetUpToIndex() && isNamed != forget.GetAllBut()
+}
+
+// forget applies a leader's decision, which may be nil.
+func (c *clientSessions) forget(forget *raftcmdpb.ForgetSessions, batch *engine.Batch) {
+	for _, session := range c.records {
+		if isForgotten(session, forget) {
+			c.p.data.writeNow(batch, c.key(session.client), nil)
+		}
+	}
+	c.records, c.floor = c.remaining(forget)
+}
+
 // SplitBytes returns about how much a split that a leader is admitting will write for the sessions of its new region.
-func (s *Store) SplitBytes(regionID uint64, _ *raftcmdpb.SplitRequest) (bytes int) {
-	for _, session := range s.peers.get(regionID).sessions.records {
+func (s *Store) SplitBytes(regionID uint64, split *raftcmdpb.SplitRequest) (bytes int) {
+	copied, _ := s.peers.get(regionID).sessions.remaining(split.GetRightForgets())
+	for _, session := range copied {
 		bytes += session.sizeBytes
 	}
 	return bytes
@@ -157,9 +227,26 @@ func (c *clientSessions) resetTo(floor uint64, batch *engine.Batch) {
 }
 
 // restore adds a session that no entry has made, such as one of a snapshot.
-func (c *clientSessions) restore(client, sequence uint64, stored []byte, batch *engine.Batch) {
-	c.set(client, sequence, stored)
+func (c *clientSessions) restore(client uint64, stored []byte, batch *engine.Batch) {
+	c.set(c.describe(client, c.decode(client, stored)), stored)
 	c.p.data.writeNow(batch, c.key(client), stored)
+}
+
+// decode takes a record that has been checked.
+func (c *clientSessions) decode(client uint64, stored []byte) *raftserverpb.ClientRecord {
+	record := &raftserverpb.ClientRecord{}
+	if err := proto.Unmarshal(stored, record); err != nil {
+		panic(fmt.Sprintf("region %d: the session of client %d: %v", c.p.region.GetId(), client, err))
+	}
+	return record
+}
+
+func (c *clientSessions) describe(client uint64, record *raftserverpb.ClientRecord) clientSession {
+	session := clientSession{client: client, sequence: record.GetSequence(), key: record.GetKey(), inSequence: record.GetInSequence()}
+	if h := record.GetResponse().GetHeader(); h.GetRegionId() == c.p.region.GetId() {
+		session.index = h.GetIndex()
+	}
+	return session
 }
 
 func (c *clientSessions) key(client uint64) []byte { return clientKey(c.p.region.GetId(), client) }
@@ -175,12 +262,18 @@ func (c *clientSessions) hasApplied(h *raftcmdpb.RequestHeader) bool {
 }
 
 // set adds or replaces a session in memory. New clients have the highest ids, so they are usually appended.
-func (c *clientSessions) set(client, sequence uint64, stored []byte) *clientSession {
-	session := clientSession{client: client, sequence: sequence, sizeBytes: logKeyBytes + len(stored)}
+func (c *clientSessions) set(session clientSession, stored []byte) *clientSession {
+	session.sizeBytes = logKeyBytes + len(stored)
 	if c.p.cfg.cachesSession(stored) {
 		session.encoded = stored
 	}
-	at, found := c.find(client)
+	at, found := c.find(session.client)
+	// The key must not keep its command in memory.
+	var buffer []byte
+	if found {
+		buffer = c.records[at].key[:0]
+	}
+	session.key = append(buffer, session.key...)
 	if found {
 		c.records[at] = session
 	} else {

@@ -53,6 +53,11 @@ type Config struct {
 	// LogEntriesMax is the number of applied entries above which a log is compacted; 0 means never. The newest
 	// LogEntriesKept are kept for followers that are slightly behind.
 	LogEntriesMax, LogEntriesKept int
+	// SessionTicks is how long an unused session lasts at least. It expires within about twice that. With 0, sessions are only
+	// evicted when there are too many, and a split copies them all. All stores need the same choice.
+	SessionTicks int
+	// ForgetsSessions may be nil. It reports whether a store is certain to apply an entry that deletes sessions; see session_expiry.go.
+	ForgetsSessions func(storeID uint64) bool
 	// AllocateID returns an id that is unique in the cluster. If nil, commands must name all ids, and regions are not split
 	// by size.
 	AllocateID func(IDKind) uint64
@@ -237,7 +242,7 @@ func (c *Config) validate() error {
 		return fmt.Errorf("a tick must last at least 1 µs, not %d", c.TickMicros)
 	case c.ClockDriftPPMMax < 0 || c.ClockDriftPPMMax > 500_000:
 		return fmt.Errorf("clocks may drift by 0 to 500,000 millionths, not %d", c.ClockDriftPPMMax)
-	case c.HibernateAfterTicks < 0 || c.LogEntriesMax < 0 || c.LogEntriesKept < 0:
+	case c.HibernateAfterTicks < 0 || c.SessionTicks < 0 || c.LogEntriesMax < 0 || c.LogEntriesKept < 0:
 		return errors.New("ticks and entries are counted from 0")
 	case c.Limits.InflightBytesMax != 0 && c.Limits.InflightBytesMax < c.Limits.MessageBytesMax:
 		return errors.New("limit InflightBytesMax must be 0 or at least MessageBytesMax")

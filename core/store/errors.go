@@ -68,7 +68,7 @@ func staleCommand() *response {
 		StaleCommand: &errorpb.StaleCommand{}}}, "an entry of another leader replaced the command in the log")
 }
 
-// The outcome of the next two errors is mayApply: this attempt is not applied, but an earlier one may have been.
+// The outcome of the next three errors is mayApply: this attempt is not applied, but an earlier one may have been.
 
 func staleSequence(sequence, applied uint64) *response {
 	return newError(mayApply, &errorpb.Error{Reason: &errorpb.Error_StaleSequence{
@@ -80,6 +80,12 @@ func clientForgotten(client, floor uint64) *response {
 	return newError(mayApply, &errorpb.Error{Reason: &errorpb.Error_ClientForgotten{
 		ClientForgotten: &errorpb.ClientForgotten{Client: client, Floor: floor}}},
 		"the session of client %d has been evicted: use a client id above %d; this attempt changed nothing", client, floor)
+}
+
+func clientIDTooHigh(client, floor, ceiling uint64) *response {
+	return newError(mayApply, &errorpb.Error{Reason: &errorpb.Error_ClientForgotten{
+		ClientForgotten: &errorpb.ClientForgotten{Client: client, Floor: floor, Ceiling: ceiling}}},
+		"the client id %d is too high: use one from %d to %d, or correct the client's clock; this attempt changed nothing", client, floor+1, ceiling)
 }
 
 // responseNotKept answers a retry. No outcome means "applied", and mayApply keeps a client from sending the command anew.

@@ -40,7 +40,7 @@ func (c *clientSessions) writeMigrated(batch *engine.Batch) bool {
 	}
 	for _, client := range c.migrated {
 		at, _ := c.find(client)
-		c.restore(client, c.records[at].sequence, c.records[at].encoded, batch)
+		c.restore(client, c.records[at].encoded, batch)
 	}
 	c.migrated = nil
 	return true

@@ -36,6 +36,7 @@ type peer struct {
 	applied   applyState
 	machine   stateMachine
 	sessions  clientSessions
+	expiry    sessionExpiry
 	data      writeBehind // the keys and sessions, as far as they are applied
 
 	// Reads.
@@ -68,6 +69,7 @@ func newPeer(s *Store, r *metapb.Region, id uint64, state peerState, createdBy *
 	p := &peer{s: s, cfg: &s.cfg, id: id, region: r}
 	p.data = newWriteBehind(p)
 	p.machine = stateMachine{cfg: p.cfg, data: &p.data, size: &p.size}
+	p.expiry = sessionExpiry{p: p}
 	p.lease = lease{cfg: p.cfg, leaderID: id}
 	p.promise = promise{cfg: p.cfg, length: &s.promiseLength}
 	p.life = lifeCycle{p: p, state: state, createdBy: createdBy}

@@ -243,10 +243,22 @@ func (l *lifeCycle) destroyIfRemoved(batch *engine.Batch) bool {
 }
 
 // destroy removes the peer from the store, and its state from the engine, and leaves a tombstone, all in one batch.
-func (l *lifeCycle) destroy(batch *engine.Batch, reason string) {
+func (l *lifeCycle) destroy(batch *engine.Batch, reason string) { l.destroyKeeping(nil, batch, reason) }
+
+// destroyKeeping is destroy, but leaves the users' pairs in some ranges. These are in ascending order, and within the region.
+func (l *lifeCycle) destroyKeeping(kept []*metapb.Region, batch *engine.Batch, reason string) {
 	p, s := l.p, l.p.s
 	tombstone := l.newTombstone()
 	l.deleteState(batch)
+	if p.initialized() {
+		from, to := regionBounds(p.region)
+		for _, r := range kept {
+			keptFrom, keptTo := regionBounds(r)
+			s.deleteRange(batch, from, keptFrom)
+			from = keptTo
+		}
+		s.deleteRange(batch, from, to)
+	}
 	s.removePeer(p)
 	p.failPending(func(outcome errorpb.Outcome) *response {
 		return regionNotFound(outcome, s.cfg.StoreID, p.region.GetId())
@@ -285,7 +297,7 @@ func (l *lifeCycle) leaveTombstone(batch *engine.Batch, tombstone *raftserverpb.
 	}
 }
 
-// deleteState deletes the peer's log, states, client sessions, staged pairs and, if it is initialized, the users' pairs.
+// deleteState deletes the peer's log, states, client sessions and staged pairs.
 func (l *lifeCycle) deleteState(batch *engine.Batch) {
 	p, regionID := l.p, l.p.region.GetId()
 	p.data.flush(batch)
@@ -296,9 +308,6 @@ func (l *lifeCycle) deleteState(batch *engine.Batch) {
 	batch.Delete(p.applied.key)
 	p.sessions.deleteAll(batch)
 	p.receiver.deleteStaged(batch)
-	if p.initialized() {
-		p.s.deletePairs(batch, p.region)
-	}
 }
 
 // withdrawAcknowledgements follows the entry that has removed the peer. Suppose that this is entry 7, and that entry 8 has arrived in

@@ -63,7 +63,7 @@ func (s *Store) routeCommand(req *raftcmdpb.RaftCommandRequest) (*raftcmdpb.Raft
 	return &raftcmdpb.RaftCommandRequest{
 		Header: &raftcmdpb.RequestHeader{
 			RegionId: p.region.GetId(), RegionEpoch: p.region.GetRegionEpoch(),
-			Client: h.GetClient(), Sequence: h.GetSequence(), ReadMode: h.GetReadMode(),
+			Client: h.GetClient(), Sequence: h.GetSequence(), ReadMode: h.GetReadMode(), WantsRegion: h.GetWantsRegion(),
 		},
 		Requests: req.GetRequests(), Compares: req.GetCompares(), Status: req.GetStatus(), Admin: req.GetAdmin(),
 	}, p
@@ -234,6 +234,9 @@ func (p *peer) proposeAdmin(cmd command) *response {
 func (p *peer) proposeAdminEntry(cmd command) *response {
 	if p.confChanges.queueBehindWaitingChange(cmd) {
 		return nil
+	}
+	if cmd.request.GetAdmin().GetSplit() != nil {
+		cmd.request = p.expiry.withSessionsDivided(cmd.request)
 	}
 	return p.proposeEntry(cmd)
 }

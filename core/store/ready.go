@@ -48,6 +48,7 @@ func (s *Store) Ready() (Ready, bool) {
 	}
 	ready := r.begin()
 	s.numbers.write(ready)
+	s.rebuilder.write(ready)
 	r.appendDirtyPeers(&s.cfg.Limits)
 	s.numbers.holdBackMessages(ready)
 	s.senders.sendChunks()
@@ -61,7 +62,8 @@ func (s *Store) Ready() (Ready, bool) {
 
 // hasOwnWork reports whether the store itself has something to write or send, or a callback to call.
 func (s *Store) hasOwnWork() bool {
-	return len(s.responses) > 0 || len(s.loop.messages) > 0 || len(s.loop.messagesAfterSync) > 0 || len(s.numbers.unwritten) > 0
+	hasMessages := len(s.loop.messages) > 0 || len(s.loop.messagesAfterSync) > 0
+	return len(s.responses) > 0 || hasMessages || len(s.numbers.unwritten) > 0 || s.rebuilder.hasWork()
 }
 
 // appendToReady adds the peer's part to the store's Ready and reports whether there is any.
@@ -174,6 +176,7 @@ func (s *Store) Advance() {
 	for _, p := range r.peers {
 		p.advance()
 	}
+	s.rebuilder.confirm()
 	s.runCallbacks()
 }
 

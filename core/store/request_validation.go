@@ -131,6 +131,8 @@ func checkAdmin(req *raftcmdpb.RaftCommandRequest, l Limits) error {
 		return checkKeyLength(admin.Split.GetSplitKey(), l)
 	case *raftcmdpb.AdminRequest_CompactLog:
 		return nil
+	case *raftcmdpb.AdminRequest_ForgetSessions:
+		return errors.New("only a leader decides which sessions are forgotten")
 	case *raftcmdpb.AdminRequest_TransferLeader:
 		return checkPeerNamed(admin.TransferLeader.GetPeer())
 	}

@@ -100,12 +100,7 @@ func (r *snapshotReceiver) moveStagedPairs(batch *engine.Batch) {
 
 // restoreSession keeps a client's session from a snapshot. Without it, this replica alone would apply a retry again.
 func (r *snapshotReceiver) restoreSession(batch *engine.Batch, key, stored []byte) {
-	if r.p.cfg.Bugs.Has(BugSnapshotForgetsClients) {
-		return
+	if !r.p.cfg.Bugs.Has(BugSnapshotForgetsClients) {
+		r.p.sessions.restore(lastNumber(key), stored, batch)
 	}
-	record := &raftserverpb.ClientRecord{}
-	if err := proto.Unmarshal(stored, record); err != nil {
-		panic(fmt.Sprintf("region %d: a client record that was checked does not parse: %v", r.p.region.GetId(), err))
-	}
-	r.p.sessions.restore(lastNumber(key), record.GetSequence(), stored, batch)
 }

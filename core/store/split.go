@@ -8,7 +8,6 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"raftplay/core/engine"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
@@ -25,7 +24,7 @@ import (
 //	                         of earlier entries that were held back. It keeps its log.
 //	for region 2, the right  its description, from "m" on, with that version and a peer on each store of region 1;
 //	                         a raft state and an apply state, as if it had applied and compacted one entry;
-//	                         a copy of all client sessions and of their floor, so that a retry is recognized on both sides.
+//	                         the client sessions that it needs to recognize a retry, and their floor (session_expiry.go).
 //
 // Both descriptions have the region's adminHistory, which now ends with this split. The batch also deletes the store's reservation of the
 // id 2, if it has one (region_ids.go). The right region has no leader yet, and elects one.
@@ -128,7 +127,8 @@ func (p *peer) applySplit(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry, re
 	p.life.putChangedRegion(before, ready.Batch)
 	p.observed.regionChanged(before, e)
 
-	p.createRightPeer(right, ready)
+	p.createRightPeer(right, split.GetRightForgets(), ready)
+	p.sessions.forget(split.GetLeftForgets(), ready.Batch)
 	p.s.reservedIDs.release(right.GetId(), ready.Batch)
 
 	// Other applied entries need no sync. But from now on this store may send snapshots of the left region, and their receivers delete
@@ -165,7 +165,7 @@ func raiseVersion(r *metapb.Region, bugs Bugs) {
 //
 // No peer with this id can have data yet, because a snapshot would have overlapped the whole region. Only an id that a driver has given to
 // two regions leads there; see region_ids.go.
-func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
+func (p *peer) createRightPeer(right *metapb.Region, forget *raftcmdpb.ForgetSessions, ready *Ready) {
 	s := p.s
 	id := region.PeerOn(right, s.cfg.StoreID).GetId()
 	tombstone, err := s.tombstone(right.GetId())
@@ -183,17 +183,12 @@ func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
 		s.removePeer(early)
 		early.observed.destroyed("it was replaced by the peer that a split created")
 	}
-	created, err := openPeer(s, p.putRightRegion(right, id, hard, ready.Batch))
-	if err != nil {
-		panic(fmt.Sprintf("region %d: open the peer created by a split: %v", right.GetId(), err))
-	}
-	created.log.setSyncedIndex(0) // its log is in this batch
+	start := regionStart{index: splitIndex, term: splitTerm, history: s.adminHistory(p.region.GetId())}
+	start.sessions, start.clientFloor = p.sessions.copies(forget)
+	created := s.createPeer(right, start, hard, ready)
 	if early != nil {
 		created.promise = early.promise // it may have answered heartbeats, and so given its leader a lease
 	}
-	s.addPeer(created)
-	created.markDirty()
-	ready.Writes = append(ready.Writes, describeWrite(right.GetId(), hard, nil))
 	created.observed.created(p.region.GetId())
 
 	// The leader of the whole region campaigns at once, so that the right region is not without a leader for long.
@@ -203,26 +198,42 @@ func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
 	}
 }
 
-// putRightRegion writes all that the engine has of a new right region, apart from its keys, which are there already. All of it goes
+// regionStart is what a new region takes over from the one that has had its keys.
+type regionStart struct {
+	// index and term are those of the entry before its log.
+	index, term uint64
+	history     adminHistory
+	sessions    []clientSession
+	clientFloor uint64
+}
+
+// createPeer writes all that the engine has of a new region, apart from its keys, which are there already. All of it goes
 // through the overlay, from which openPeer reads it back.
-func (p *peer) putRightRegion(
-	right *metapb.Region, peerID uint64, hard *raftserverpb.RaftLocalState, batch *engine.Batch,
-) *raftserverpb.RegionLocalState {
-	s, id := p.s, right.GetId()
-	state := normalState(right, peerID)
-	state.AdminHistory = s.adminHistory(p.region.GetId())
+func (s *Store) createPeer(r *metapb.Region, start regionStart, hard *raftserverpb.RaftLocalState, ready *Ready) *peer {
+	id, batch := r.GetId(), ready.Batch
+	state := normalState(r, region.PeerOn(r, s.cfg.StoreID).GetId())
+	state.AdminHistory = start.history
 	s.put(batch, regionKey(id), encode(state))
 
 	s.put(batch, raftKey(id, raftSuffix), encodeRaftState(hard))
+	ready.Writes = append(ready.Writes, describeWrite(id, hard, nil))
 
-	apply := newApplyState(newConfState(right), splitIndex, splitTerm)
-	apply.ClientFloor = p.sessions.floor
+	apply := newApplyState(newConfState(r), start.index, start.term)
+	apply.ClientFloor = start.clientFloor
 	s.put(batch, raftKey(id, applySuffix), encode(apply))
 
-	for _, session := range p.sessions.records {
-		s.put(batch, clientKey(id, session.client), p.sessions.stored(session))
+	for _, session := range start.sessions {
+		s.put(batch, clientKey(id, session.client), session.encoded)
 	}
-	return state
+
+	created, err := openPeer(s, state)
+	if err != nil {
+		panic(fmt.Sprintf("region %d: open its new peer: %v", id, err))
+	}
+	created.log.setSyncedIndex(0) // its log is in this batch
+	s.addPeer(created)
+	created.markDirty()
+	return created
 }
 
 // handOverVote passes term and vote of a peer that a message has created to the one that the split puts in its place. It may have

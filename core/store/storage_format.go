@@ -174,11 +174,15 @@ func encodeApplyState(fixed []byte, applied, clientFloor uint64) []byte {
 	return appendUint(b, 9, clientFloor)
 }
 
-func encodeClientRecord(sequence uint64, resp *response) []byte {
+func encodeClientRecord(session *clientSession, resp *response) []byte {
 	inner := appendResponse(make([]byte, 0, 64), resp)
-	b := make([]byte, 0, len(inner)+16)
-	b = appendUint(b, 1, sequence)
-	return appendBytes(b, 2, inner)
+	b := make([]byte, 0, len(inner)+len(session.key)+24)
+	b = appendUint(b, 1, session.sequence)
+	b = appendBytes(b, 2, inner)
+	if len(session.key) > 0 {
+		b = appendBytes(b, 4, session.key)
+	}
+	return appendUint(b, 5, protowire.EncodeBool(session.inSequence))
 }
 
 // appendResponse encodes an applied command's response: a header with numbers only, the responses and the failed compare.

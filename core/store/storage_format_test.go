@@ -30,7 +30,10 @@ func TestManualEncodingsMatchProtobuf(t *testing.T) {
 		{Header: &raftcmdpb.ResponseHeader{}, CompareFailed: &raftcmdpb.CompareFailed{Position: 2, Key: []byte("k"), Found: true}},
 	} {
 		record := &raftserverpb.ClientRecord{Sequence: 9, Response: resp}
-		compareEncoding(t, encodeClientRecord(9, resp), record, &raftserverpb.ClientRecord{})
+		compareEncoding(t, encodeClientRecord(&clientSession{sequence: 9}, resp), record, &raftserverpb.ClientRecord{})
+		record.Key, record.InSequence = []byte("k"), true
+		session := &clientSession{sequence: 9, key: record.Key, inSequence: true}
+		compareEncoding(t, encodeClientRecord(session, resp), record, &raftserverpb.ClientRecord{})
 	}
 }
 

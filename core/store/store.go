@@ -35,7 +35,7 @@
 // State belongs to mechanisms: types with a field each in peer or Store, which alone change it. So a line such as p.compaction.tick()
 // names its subject, and you can pass over it while you follow another one. These files are not on the paths above:
 //
-//   - Retries: client_sessions.go, large_responses.go.
+//   - Retries: client_sessions.go, session_expiry.go, large_responses.go.
 //   - Leaders and idle regions: transfer_leader.go, peer_activity.go, hibernate.go.
 //   - Members: conf_change.go, members.go, quorum_guard.go, peer_lifecycle.go.
 //   - Peers that have missed a change: stale_peer.go, election_repair.go, admin_history.go.
@@ -43,7 +43,8 @@
 //   - The log: log.go, entry_cache.go, log_compaction.go, log_size.go, replication.go.
 //   - Real networks and disks: backlog.go, snapshot_window.go, snapshot_slots.go, outbox.go, quickest_follower.go.
 //   - What comes from outside: message.go, wire_format.go, message_validation.go, request_validation.go, errors.go, config.go.
-//   - The engine: storage_format.go, migrations.go, bootstrap.go, export.go, recover.go.
+//   - The engine: storage_format.go, migrations.go, bootstrap.go, export.go.
+//   - After a majority is lost for good: rebuild.go, recover.go.
 //   - Raft's private fields: raft_internals.go, raft_assumptions.go.
 //   - Viewers and lessons: observer.go, status.go, inspect.go, planted_bugs.go, changed_rules.go.
 //
@@ -84,7 +85,9 @@ type Store struct {
 	receiverTurns receiverTurns
 	hibernation   hibernation
 	recent        recentResponses
+	sweeper       sessionSweeper
 	scanBudget    scanBudget
+	rebuilder     rebuilder
 	migrations    migrations
 
 	// observers has those of cfg.
@@ -133,6 +136,8 @@ func newStore(cfg Config) *Store {
 	s.receiverTurns = receiverTurns{limits: &s.cfg.Limits}
 	s.hibernation = hibernation{s: s}
 	s.recent = recentResponses{cfg: &s.cfg}
+	s.rebuilder = rebuilder{s: s}
+	s.sweeper = sessionSweeper{s: s}
 	s.scanBudget.refill(&s.cfg.Limits)
 	return s
 }
@@ -218,6 +223,7 @@ func (s *Store) Tick() {
 	}
 	s.senders.tick()
 	s.recent.tick()
+	s.sweeper.tick()
 	s.promiseLength.tick()
 }
 

@@ -97,6 +97,8 @@ func decodePut(f raftserverpb.Fields) *raftcmdpb.RaftCommandRequest {
 	hasEpoch := header.Pair(2, &all.epoch.ConfVer, &all.epoch.Version)
 	all.header.Client, _ = header.Uint(3)
 	all.header.Sequence, _ = header.Uint(4)
+	inSequence, _ := header.Uint(7)
+	all.header.InSequence = protowire.DecodeBool(inSequence)
 	if !hasEpoch || !header.Done() {
 		return nil
 	}

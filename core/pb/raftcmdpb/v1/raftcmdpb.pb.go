@@ -554,10 +554,10 @@ type ForgetSessions struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A session stays if it has been used by an entry after this one.
 	UpToIndex uint64 `protobuf:"varint,1,opt,name=up_to_index,json=upToIndex,proto3" json:"up_to_index,omitempty"`
-	// Of the other sessions, those of these clients are deleted. With all_but, they are the ones that stay.
+	// Ascending. Of the other sessions, those of these clients are deleted. With all_but, they are the ones that stay.
 	Clients []uint64 `protobuf:"fixed64,2,rep,packed,name=clients,proto3" json:"clients,omitempty"`
 	AllBut  bool     `protobuf:"varint,3,opt,name=all_but,json=allBut,proto3" json:"all_but,omitempty"`
-	// The region's floor from now on.
+	// The region's floor rises to this id.
 	Floor         uint64 `protobuf:"varint,4,opt,name=floor,proto3" json:"floor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

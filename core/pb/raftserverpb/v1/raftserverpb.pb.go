@@ -1180,8 +1180,8 @@ type ClientRecord struct {
 	// Set if the response was too large: the SHA-256 of all but its header. response then has the error ResponseNotKept,
 	// and none of the keys and values that were read.
 	ResponseDigest []byte `protobuf:"bytes,3,opt,name=response_digest,json=responseDigest,proto3" json:"response_digest,omitempty"`
-	// The command's first key and its header's in_sequence, by which a leader divides the sessions in a split. A store of 0.4 does not
-	// record them, so they can differ between replicas.
+	// The command's first key, cut to 1 KiB, and its header's in_sequence, by which a leader divides the sessions in a split.
+	// A store of 0.4 does not record them, so they can differ between replicas.
 	Key           []byte `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`
 	InSequence    bool   `protobuf:"varint,5,opt,name=in_sequence,json=inSequence,proto3" json:"in_sequence,omitempty"`
 	unknownFields protoimpl.UnknownFields

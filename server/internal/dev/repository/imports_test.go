@@ -13,7 +13,7 @@ import (
 //
 // core/check comes before the store and its rules for regions, so that it cannot share their mistakes.
 var layers = strings.Fields(`
-	core/sizes core/random core/phrase core/pb core/check core/engine core/region core/balance core/givenlogs core/store core/event core/condition
+	core/sizes core/random core/phrase core/pb core/check core/engine core/region core/balance core/repair core/givenlogs core/store core/event core/condition
 	core/sim core/session
 
 	internal/wait internal/jsbytes internal/text internal/recording internal/files internal/testing

@@ -187,7 +187,7 @@ export type ForgetSessions = Message<"raftcmdpb.v1.ForgetSessions"> & {
   upToIndex: bigint;
 
   /**
-   * Of the other sessions, those of these clients are deleted. With all_but, they are the ones that stay.
+   * Ascending. Of the other sessions, those of these clients are deleted. With all_but, they are the ones that stay.
    *
    * @generated from field: repeated fixed64 clients = 2;
    */
@@ -199,7 +199,7 @@ export type ForgetSessions = Message<"raftcmdpb.v1.ForgetSessions"> & {
   allBut: boolean;
 
   /**
-   * The region's floor from now on.
+   * The region's floor rises to this id.
    *
    * @generated from field: uint64 floor = 4;
    */

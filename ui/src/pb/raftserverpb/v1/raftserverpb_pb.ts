@@ -725,8 +725,8 @@ export type ClientRecord = Message<"raftserverpb.v1.ClientRecord"> & {
   responseDigest: Uint8Array;
 
   /**
-   * The command's first key and its header's in_sequence, by which a leader divides the sessions in a split. A store of 0.4 does not
-   * record them, so they can differ between replicas.
+   * The command's first key, cut to 1 KiB, and its header's in_sequence, by which a leader divides the sessions in a split.
+   * A store of 0.4 does not record them, so they can differ between replicas.
    *
    * @generated from field: bytes key = 4;
    */
