@@ -12,8 +12,6 @@ import (
 	"maps"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	metapb "raftplay/core/pb/metapb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 	"raftplay/core/region"
@@ -28,11 +26,6 @@ type Plan struct {
 	Orders []*raftserverpb.RebuildOrder
 }
 
-// Equal reports whether two plans do the same with the same data.
-func (p Plan) Equal(other Plan) bool {
-	return slices.EqualFunc(p.Orders, other.Orders, func(a, b *raftserverpb.RebuildOrder) bool { return proto.Equal(a, b) })
-}
-
 // epochJump is the least that is added to both parts of the highest surviving epoch. The lost stores may have gone further than any survivor knows, and
 // clients and tombstones may remember that.
 const epochJump = 1000
@@ -42,7 +35,8 @@ func NewPlan(survivors map[uint64][]*Replica) (Plan, error) {
 	s := newSurvey(survivors)
 	var plan Plan
 	orders := map[*Replica]*raftserverpb.RebuildOrder{}
-	nothing := &Replica{StoreId: s.emptiestStore()}
+	// The first store gets the ranges of which nothing is left.
+	nothing := &Replica{StoreId: slices.Min(slices.Collect(maps.Keys(survivors)))}
 	var covering []*Replica
 	bounds, rest := s.bounds(), s.withData
 	for i, start := range bounds[:len(bounds)-1] {
@@ -189,9 +183,4 @@ func (s *survey) addRange(order *raftserverpb.RebuildOrder, start, end []byte) {
 		return
 	}
 	order.Regions = append(order.Regions, &metapb.Region{StartKey: start, EndKey: end, RegionEpoch: s.nextEpoch})
-}
-
-// emptiestStore returns the store with the fewest peers and tombstones. It gets the ranges of which nothing is left.
-func (s *survey) emptiestStore() uint64 {
-	return slices.MinFunc(slices.Sorted(maps.Keys(s.byStore)), func(a, b uint64) int { return len(s.byStore[a]) - len(s.byStore[b]) })
 }

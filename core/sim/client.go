@@ -30,6 +30,7 @@ type clients struct {
 	// waiting are the user's commands that no store has at present, in the order in which they are sent.
 	waiting  []*userCommand
 	sessions []*userSession
+	takenIDs map[uint64]bool
 }
 
 // timeoutQueue holds the operations with the same timeout, which therefore time out in the order in which they started.
@@ -308,6 +309,7 @@ func withOwnHeader(given *raftcmdpb.RaftCommandRequest) *raftcmdpb.RaftCommandRe
 	return &raftcmdpb.RaftCommandRequest{
 		Header: &raftcmdpb.RequestHeader{
 			RegionId: h.GetRegionId(), RegionEpoch: h.GetRegionEpoch(), Client: h.GetClient(), Sequence: h.GetSequence(), ReadMode: h.GetReadMode(),
+			InSequence: h.GetInSequence(),
 		},
 		Requests: given.GetRequests(), Compares: given.GetCompares(), Status: given.GetStatus(), Admin: given.GetAdmin(),
 	}

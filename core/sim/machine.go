@@ -3,6 +3,7 @@ package sim
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"sort"
 
@@ -89,6 +90,7 @@ func (m *machine) storeConfig(reader engine.Reader) store.Config {
 	cfg.HibernateAfterTicks = int(options.HibernateTicks)
 	cfg.RegionBytesMax = options.RegionBytesMax
 	cfg.LogEntriesMax, cfg.LogEntriesKept = int(options.LogEntriesMax), int(options.LogEntriesKept)
+	cfg.SessionTicks = int(min(options.SessionTicks, math.MaxInt32))
 	cfg.Limits = m.w.limits()
 	cfg.AllocateID = m.newID
 	cfg.AllocatorOf = m.w.allocatorOf

@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
@@ -55,6 +56,8 @@ func validateWorkload(l *sessionpb.Workload) error {
 		return fmt.Errorf("it can use at most %d read modes, not %d", readModesMax, len(l.GetReadModes()))
 	case l.GetLateDuplicatePpm() > ppm:
 		return fmt.Errorf("at most %d writes in a million can have a late duplicate, not %d", ppm, l.GetLateDuplicatePpm())
+	case l.GetWildIdPpm() > ppm:
+		return fmt.Errorf("at most %d writes in a million can have a wild client id, not %d", ppm, l.GetWildIdPpm())
 	case l.GetMisroutePpm() > ppm:
 		return fmt.Errorf("at most %d attempts in a million can be misrouted, not %d", ppm, l.GetMisroutePpm())
 	}
@@ -129,7 +132,7 @@ type workloadClient struct {
 	lateDuplicates []lateDuplicate
 
 	// routeDraws also determine the backoff.
-	operationDraws, thinkDraws, routeDraws, duplicateDraws random.Stream
+	operationDraws, thinkDraws, routeDraws, duplicateDraws, idDraws random.Stream
 }
 
 // clientRequest is one operation with all its attempts.
@@ -146,6 +149,7 @@ func newWorkloadClient(seed uint64, number uint32) *workloadClient {
 		number: number, client: workloadClientIDsAfter + n, leaderCache: map[uint64]uint64{},
 		operationDraws: random.New(seed, "client", n), thinkDraws: random.New(seed, "client pause", n),
 		routeDraws: random.New(seed, "client way", n), duplicateDraws: random.New(seed, "client late", n),
+		idDraws: random.New(seed, "client id", n),
 	}
 }
 
@@ -174,7 +178,11 @@ func backoffMicros(attempts uint32) int64 {
 // wake starts the next operation, or the next attempt of the current one.
 func (k *workloadClient) wake(w *World) {
 	if k.request == nil {
+		if k.idDraws.ChancePPM(k.workload.GetWildIdPpm()) {
+			k.client, k.sequence = w.clients.unusedID(k.drawWildID()), 0
+		}
 		k.request = k.nextRequest()
+		k.request.request.Header.InSequence = w.config.Raft.SessionTicks > 0 && k.workload.GetLateDuplicatePpm() == 0
 	}
 	r := k.request
 	// Both are drawn for every attempt.
@@ -202,6 +210,13 @@ func (k *workloadClient) wake(w *World) {
 	if r.firstAttempt == 0 {
 		r.firstAttempt = op.id
 	}
+}
+
+// drawWildID returns an id as a wrong clock may give it: any at all, or one of the highest.
+func (k *workloadClient) drawWildID() uint64 {
+	const lowest = workloadClientIDsAfter + workloadClientsMax + 1
+	distance := k.idDraws.Below(math.MaxUint64-lowest) >> k.idDraws.Below(64)
+	return math.MaxUint64 - distance
 }
 
 // lateDuplicate is a second copy of a request that was answered, still on its way.
@@ -288,14 +303,35 @@ func isRetryable(e *errorpb.Error) bool {
 	return true
 }
 
-// newClientID returns an unused client id above floor.
+// newClientID returns an unused client id above floor, and above those of all clients that are near it.
 func (w *World) newClientID(floor uint64) uint64 {
-	highest := max(floor, w.clients.userID, workloadClientIDsAfter+workloadClientsMax)
+	highest := max(floor, workloadClientIDsAfter+workloadClientsMax)
+	raise := func(id uint64) {
+		if id > highest && id-floor < nearIDsMax {
+			highest = id
+		}
+	}
+	raise(w.clients.userID)
 	for _, k := range w.workloadClients {
-		highest = max(highest, k.client)
+		raise(k.client)
 	}
 	for _, s := range w.clients.sessions {
-		highest = max(highest, s.client)
+		raise(s.client)
 	}
-	return highest + 1
+	return w.clients.unusedID(highest + 1)
+}
+
+// nearIDsMax keeps one client's wild id from spreading to the others.
+const nearIDsMax = 1 << 32
+
+// unusedID returns the first id from a given one on that it has not returned before.
+func (c *clients) unusedID(id uint64) uint64 {
+	for id == 0 || c.takenIDs[id] {
+		id = max(id+1, workloadClientIDsAfter+workloadClientsMax+1)
+	}
+	if c.takenIDs == nil {
+		c.takenIDs = map[uint64]bool{}
+	}
+	c.takenIDs[id] = true
+	return id
 }

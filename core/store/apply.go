@@ -167,7 +167,7 @@ func adminResponse(regionID uint64, e *raftpb.Entry, done *raftcmdpb.AdminRespon
 // putApplyState writes how far the peer has applied its log, together with all results up to there.
 func (p *peer) putApplyState(batch *engine.Batch) {
 	p.data.flush(batch)
-	batch.Put(p.applied.key, encodeApplyState(p.applied.encodedRest, p.applied.index, p.sessions.floor))
+	batch.Put(p.applied.key, encodeApplyState(p.applied.encodedRest, p.applied.index, p.sessions.sessionFloors))
 }
 
 // applyState says how far the replicated state has come. It is written in the same batch as that state, so after a crash both are

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -20,11 +21,24 @@ import (
 // forgotten. So an id without a session is new if it is above floor, and refused otherwise, and no registration round trip is needed.
 // session_expiry.go decides when a session is forgotten. If there are too many before that, the one with the lowest id is evicted.
 type clientSessions struct {
-	p       *peer
-	floor   uint64
+	p *peer
+	sessionFloors
 	records []clientSession // by client
 	// migrated has the clients whose records migrations.go has yet to write.
 	migrated []uint64
+}
+
+// sessionFloors are the ids up to which clients without a session are refused; see RaftApplyState.
+type sessionFloors struct{ floor, splitFloor uint64 }
+
+// storedFloors is a RaftApplyState or a RegionSnapshot.
+type storedFloors interface {
+	GetClientFloor() uint64
+	GetSplitFloor() uint64
+}
+
+func floorsOf(stored storedFloors) sessionFloors {
+	return sessionFloors{stored.GetClientFloor(), stored.GetSplitFloor()}
 }
 
 // clientSession keeps its ClientRecord encoded, because only a retry needs the response.
@@ -32,10 +46,10 @@ type clientSession struct {
 	client, sequence uint64
 	// index is that of the entry which has used it last, or 0 if that was in the log of the region that this one was split from.
 	index uint64
-	// key and inSequence are as in ClientRecord.
-	key        []byte
-	inSequence bool
-	sizeBytes  int
+	// key and onlyKey are as in ClientRecord.
+	key       []byte
+	onlyKey   bool
+	sizeBytes int
 	// encoded is nil if the record has to be read from the engine.
 	encoded []byte
 }
@@ -49,8 +63,8 @@ func hasSession(req *raftcmdpb.RaftCommandRequest) bool {
 }
 
 // open reads the sessions of a peer's region.
-func (c *clientSessions) open(p *peer, floor uint64) error {
-	*c = clientSessions{p: p, floor: floor}
+func (c *clientSessions) open(p *peer, floors sessionFloors) error {
+	*c = clientSessions{p: p, sessionFloors: floors}
 	id := p.region.GetId()
 	var broken error
 	err := p.s.overlay.Ascend(raftKey(id, clientSuffix), raftKey(id, clientSuffix+1), func(key, stored []byte) bool {
@@ -72,9 +86,8 @@ func (c *clientSessions) responseBeforeProposal(req *raftcmdpb.RaftCommandReques
 	if !hasSession(req) {
 		return nil
 	}
-	client := req.GetHeader().GetClient()
-	if _, known := c.find(client); !known {
-		return c.p.expiry.checkNewClient(client)
+	if _, known := c.find(req.GetHeader().GetClient()); !known {
+		return c.p.expiry.checkNewClient(req.GetHeader())
 	}
 	// The response to a retry may have to be read again.
 	if busy := c.p.s.backlog.checkRead(); busy != nil && c.hasApplied(req.GetHeader()) {
@@ -149,12 +162,13 @@ func (c *clientSessions) record(req *raftcmdpb.RaftCommandRequest, resp *respons
 	session := clientSession{client: h.GetClient(), sequence: h.GetSequence(), index: resp.GetHeader().GetIndex()}
 	if p.cfg.SessionTicks > 0 {
 		key := raftcmdpb.RoutingKey(req)
-		session.key, session.inSequence = key[:min(len(key), sessionKeyBytesMax)], h.GetInSequence()
+		session.key = key[:min(len(key), sessionKeyBytesMax)]
+		session.onlyKey = h.GetInSequence() || c.hasHadNoOtherKey(session.client, session.key)
 	}
 	stored := encodeClientRecord(&session, resp)
 	if p.cfg.isSessionTooLong(stored) {
 		stored = p.s.recent.shorten(&raftserverpb.ClientRecord{
-			Sequence: session.sequence, Response: resp, Key: session.key, InSequence: session.inSequence})
+			Sequence: session.sequence, Response: resp, Key: session.key, OnlyKey: session.onlyKey})
 	}
 	c.set(session, stored)
 	p.data.write(batch, c.key(h.GetClient()), stored)
@@ -166,26 +180,32 @@ func (c *clientSessions) record(req *raftcmdpb.RaftCommandRequest, resp *respons
 	}
 }
 
-// remaining returns the sessions and the floor that are left once some are forgotten. forget may be nil.
-func (c *clientSessions) remaining(forget *raftcmdpb.ForgetSessions) (records []clientSession, floor uint64) {
+func (c *clientSessions) hasHadNoOtherKey(client uint64, key []byte) bool {
+	at, known := c.find(client)
+	return !known || c.records[at].onlyKey && bytes.Equal(c.records[at].key, key)
+}
+
+// remaining returns the sessions and the floors that are left once some are forgotten. forget may be nil.
+func (c *clientSessions) remaining(forget *raftcmdpb.ForgetSessions) (records []clientSession, floors sessionFloors) {
 	if forget == nil {
-		return c.records, c.floor
+		return c.records, c.sessionFloors
 	}
 	for _, session := range c.records {
 		if !isForgotten(session, forget) {
 			records = append(records, session)
 		}
 	}
-	return records, max(usableFloor(c.floor), forget.GetFloor())
+	floors = c.usable()
+	return records, sessionFloors{max(floors.floor, forget.GetFloor()), max(floors.splitFloor, forget.GetSplitFloor())}
 }
 
 // copies returns the remaining sessions for a new region, each with its record.
-func (c *clientSessions) copies(forget *raftcmdpb.ForgetSessions) (records []clientSession, floor uint64) {
-	remaining, floor := c.remaining(forget)
+func (c *clientSessions) copies(forget *raftcmdpb.ForgetSessions) (records []clientSession, floors sessionFloors) {
+	remaining, floors := c.remaining(forget)
 	for _, session := range remaining {
 		records = append(records, clientSession{client: session.client, encoded: c.stored(session)})
 	}
-	return records, floor
+	return records, floors
 }
 
 func isForgotten(session clientSession, forget *raftcmdpb.ForgetSessions) bool {
@@ -200,16 +220,16 @@ func (c *clientSessions) forget(forget *raftcmdpb.ForgetSessions, batch *engine.
 			c.p.data.writeNow(batch, c.key(session.client), nil)
 		}
 	}
-	c.records, c.floor = c.remaining(forget)
+	c.records, c.sessionFloors = c.remaining(forget)
 }
 
 // SplitBytes returns about how much a split that a leader is admitting will write for the sessions of its new region.
-func (s *Store) SplitBytes(regionID uint64, split *raftcmdpb.SplitRequest) (bytes int) {
+func (s *Store) SplitBytes(regionID uint64, split *raftcmdpb.SplitRequest) (sizeBytes int) {
 	copied, _ := s.peers.get(regionID).sessions.remaining(split.GetRightForgets())
 	for _, session := range copied {
-		bytes += session.sizeBytes
+		sizeBytes += session.sizeBytes
 	}
-	return bytes
+	return sizeBytes
 }
 
 // deleteAll removes every record.
@@ -221,9 +241,9 @@ func (c *clientSessions) deleteAll(batch *engine.Batch) {
 }
 
 // resetTo prepares for the sessions of a snapshot.
-func (c *clientSessions) resetTo(floor uint64, batch *engine.Batch) {
+func (c *clientSessions) resetTo(floors sessionFloors, batch *engine.Batch) {
 	c.deleteAll(batch)
-	c.floor = floor
+	c.sessionFloors = floors
 }
 
 // restore adds a session that no entry has made, such as one of a snapshot.
@@ -242,7 +262,7 @@ func (c *clientSessions) decode(client uint64, stored []byte) *raftserverpb.Clie
 }
 
 func (c *clientSessions) describe(client uint64, record *raftserverpb.ClientRecord) clientSession {
-	session := clientSession{client: client, sequence: record.GetSequence(), key: record.GetKey(), inSequence: record.GetInSequence()}
+	session := clientSession{client: client, sequence: record.GetSequence(), key: record.GetKey(), onlyKey: record.GetOnlyKey()}
 	if h := record.GetResponse().GetHeader(); h.GetRegionId() == c.p.region.GetId() {
 		session.index = h.GetIndex()
 	}

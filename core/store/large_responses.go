@@ -73,7 +73,7 @@ func (r *recentResponses) shorten(record *raftserverpb.ClientRecord) []byte {
 		short.Responses = append(short.Responses, result)
 	}
 	return encode(&raftserverpb.ClientRecord{
-		Sequence: record.GetSequence(), Response: short, ResponseDigest: digest, Key: record.GetKey(), InSequence: record.GetInSequence()})
+		Sequence: record.GetSequence(), Response: short, ResponseDigest: digest, Key: record.GetKey(), OnlyKey: record.GetOnlyKey()})
 }
 
 // restore returns a peer's response to the retry of a command whose record is shortened. It may change the record.

@@ -113,7 +113,7 @@ func (p *peer) start(log *raftLog, stored *raftserverpb.RaftApplyState) error {
 	if err := p.applied.open(log, stored.GetAppliedIndex()); err != nil {
 		return err
 	}
-	if err := p.sessions.open(p, stored.GetClientFloor()); err != nil {
+	if err := p.sessions.open(p, floorsOf(stored)); err != nil {
 		return err
 	}
 	var err error

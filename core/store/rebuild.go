@@ -145,7 +145,7 @@ func (b *rebuilder) carryOut(next rebuild, ready *Ready) {
 			p.applyRestOfLog(ready)
 			// The index goes on, so that later writes have higher revisions.
 			start = regionStart{index: max(p.applied.index, splitIndex), term: p.term + 1}
-			start.sessions, start.clientFloor = p.sessions.copies(nil)
+			start.sessions, start.floors = p.sessions.copies(nil)
 		}
 		p.life.destroyKeeping(next.regions, ready.Batch, "an operator has repaired its region")
 	}

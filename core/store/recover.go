@@ -221,7 +221,7 @@ func (r *recovery) makeOnlyVoter(of *metapb.Region) (index, term uint64, err err
 	alone.Joint = false
 	alone.Peers = []*metapb.Peer{{Id: peerID, StoreId: r.storeID, Role: metapb.PeerRole_PEER_ROLE_VOTER}}
 	next := newApplyState(newConfState(alone), apply.GetTruncatedIndex(), apply.GetTruncatedTerm())
-	next.AppliedIndex, next.ClientFloor = apply.GetAppliedIndex(), apply.GetClientFloor()
+	next.AppliedIndex, next.ClientFloor, next.SplitFloor = apply.GetAppliedIndex(), apply.GetClientFloor(), apply.GetSplitFloor()
 	r.put(regionKey(of.GetId()), encode(normalState(alone, peerID)))
 	r.put(raftKey(of.GetId(), applySuffix), encode(next))
 	term, err = log.Term(apply.GetAppliedIndex())

@@ -40,48 +40,59 @@ const (
 	exhaustedFloor = 15 << 60
 )
 
-func ceilingAbove(floor uint64) uint64 {
-	return min(max(floor, plausibleIDMax), math.MaxUint64-idHeadroom) + idHeadroom
+// ceiling returns the highest id that a new client may have.
+func (f sessionFloors) ceiling() uint64 {
+	return min(max(f.floor, f.splitFloor, plausibleIDMax), math.MaxUint64-idHeadroom) + idHeadroom
 }
 
-func usableFloor(floor uint64) uint64 {
-	if floor >= exhaustedFloor {
-		return plausibleIDMax
+// usable returns the floors as the next entry that deletes sessions will leave them, or lower.
+func (f sessionFloors) usable() sessionFloors {
+	restart := func(floor uint64) uint64 {
+		if floor >= exhaustedFloor {
+			return plausibleIDMax
+		}
+		return floor
 	}
-	return floor
+	return sessionFloors{restart(f.floor), restart(f.splitFloor)}
 }
 
 // checkNewClient returns an error response if a leader begins no session for a client.
-func (x *sessionExpiry) checkNewClient(client uint64) *response {
-	c := &x.p.sessions
-	floor := c.floorForNewClients()
+func (x *sessionExpiry) checkNewClient(h *raftcmdpb.RequestHeader) *response {
+	c, client := &x.p.sessions, h.GetClient()
+	floors, floor := c.sessionFloors, c.floorForNewClients()
 	if x.p.cfg.SessionTicks == 0 {
 		return checkAboveFloor(client, floor)
 	}
 	x.makeRoomForIDs()
 	if x.isProposed && x.lacksRoomForIDs() {
 		// The command will follow that entry in the log.
-		floor = usableFloor(c.floor)
-	} else if client <= floor && c.isFull() && !x.lacksRoomForIDs() {
-		// With an id just above the floor, the client would be the next to be evicted.
-		floor = max(floor, c.highestClient())
+		floors = floors.usable()
+		floor = floors.floor
 	}
-	if ceiling := ceilingAbove(max(floor, c.floor)); client > ceiling {
+	if !h.GetInSequence() {
+		floor = max(floor, floors.splitFloor)
+	}
+	switch ceiling := floors.ceiling(); {
+	case client > ceiling:
 		return clientIDTooHigh(client, floor, ceiling)
+	case client <= floor && c.isFull() && c.highestClient() < ceiling-idHeadroom/2:
+		// With an id just above the floor, the client would be the next to be evicted.
+		return clientForgotten(client, max(floor, c.highestClient()))
 	}
 	return checkAboveFloor(client, floor)
 }
 
-// lacksRoomForIDs reports whether the region has ids that no leader would accept today.
+// lacksRoomForIDs reports whether the region has ids that leave none for new clients, or soon would.
 func (x *sessionExpiry) lacksRoomForIDs() bool {
 	c := &x.p.sessions
-	return c.floor >= exhaustedFloor || c.highestClient() > ceilingAbove(c.floor)
+	return c.usable() != c.sessionFloors || c.highestClient() > c.ceiling() || c.floorForNewClients() > c.ceiling()-idHeadroom/2
 }
 
+// makeRoomForIDs forgets the sessions with the highest ids.
 func (x *sessionExpiry) makeRoomForIDs() {
 	if x.lacksRoomForIDs() {
-		ceiling := ceilingAbove(usableFloor(x.p.sessions.floor))
-		x.propose(x.selectSessions(x.p.applied.index, func(s *clientSession) (forgets, guards bool) { return s.client > ceiling, true }))
+		highest := x.p.sessions.usable().ceiling() - idHeadroom/2
+		x.propose(x.p.applied.index, func(s *clientSession) bool { return s.client > highest })
 	}
 }
 
@@ -97,19 +108,28 @@ func (x *sessionExpiry) sweep(now int) {
 			return
 		}
 		hasExpired := slices.ContainsFunc(p.sessions.records, func(s clientSession) bool { return s.index <= x.markIndex })
-		if hasExpired && !x.propose(x.selectSessions(x.markIndex, func(*clientSession) (forgets, guards bool) { return true, true })) {
+		if hasExpired && !x.propose(x.markIndex, func(*clientSession) bool { return true }) {
 			return
 		}
 	}
 	x.markTerm, x.markIndex, x.markedAt = p.term, p.applied.index, now
 }
 
-// propose reports whether raft has taken the entry.
-func (x *sessionExpiry) propose(forget *raftcmdpb.ForgetSessions) bool {
+// propose lets the region forget some of the sessions that were last used up to an index. It reports whether raft has taken the entry.
+func (x *sessionExpiry) propose(upTo uint64, forgets func(*clientSession) bool) bool {
 	p := x.p
 	if x.isProposed || !x.allMembersForget() {
 		return false
 	}
+	floor, ceiling := uint64(0), p.sessions.usable().ceiling()
+	forget := x.selectSessions(upTo, func(s *clientSession) bool {
+		// An id above the ceiling is refused anyway.
+		if forgets(s) && s.client <= ceiling {
+			floor = max(floor, s.client)
+		}
+		return forgets(s)
+	})
+	forget.Floor = floor
 	p.idle.wake()
 	admin := &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_ForgetSessions{ForgetSessions: forget}}
 	x.isProposed = p.proposeEntry(command{request: adminRequest(p.region, admin), callback: func(*response) { x.isProposed = false }}) == nil
@@ -147,42 +167,40 @@ const copiedSessionsBytesMax = 2 << 10
 // selectUnneeded returns the sessions whose last command is not for one side of a split.
 //
 // Suppose that a client has put "x" and then "a", and that the region is split at "m". Only the left side can get a retry of the second
-// put. But a late copy of the first could reach the right side, unless the client sends its writes in sequence. So the right side keeps
-// the newest few of the other clients' sessions, and refuses the rest by its floor.
+// put. But a late copy of the first could reach the right side. So that keeps the newest few of such sessions, and refuses the other
+// clients by its splitFloor. They go on with new ids.
 func (x *sessionExpiry) selectUnneeded(side *metapb.Region) *raftcmdpb.ForgetSessions {
-	copiedBytes := 0
-	return x.selectSessions(x.p.applied.index, func(s *clientSession) (forgets, guards bool) {
+	copiedBytes, splitFloor, ceiling := 0, uint64(0), x.p.sessions.usable().ceiling()
+	forget := x.selectSessions(x.p.applied.index, func(s *clientSession) bool {
 		mayBeCut := len(s.key) == 0 || len(s.key) == sessionKeyBytesMax
 		if region.Contains(side, s.key) || mayBeCut && bytes.HasPrefix(side.GetStartKey(), s.key) {
-			return false, false
+			return false
 		}
-		if s.inSequence {
-			return true, false
+		if s.onlyKey || s.client > ceiling {
+			return true
 		}
-		copiedBytes += s.sizeBytes
-		return copiedBytes > copiedSessionsBytesMax, true
+		if copiedBytes += s.sizeBytes; copiedBytes <= copiedSessionsBytesMax {
+			return false
+		}
+		splitFloor = max(splitFloor, s.client)
+		return true
 	})
+	forget.SplitFloor = splitFloor
+	return forget
 }
 
-// selectSessions asks about each session that was last used up to an index, from the highest id down. The floor rises to those that
-// must be guarded against a repetition. The result names the forgotten sessions or the others, whichever are fewer.
-func (x *sessionExpiry) selectSessions(upTo uint64, decide func(*clientSession) (forgets, guards bool)) *raftcmdpb.ForgetSessions {
-	c := &x.p.sessions
-	selected, ceiling := &raftcmdpb.ForgetSessions{UpToIndex: upTo}, ceilingAbove(usableFloor(c.floor))
+// selectSessions asks about each session that was last used up to an index, from the highest id down. The result names the forgotten
+// sessions or the others, whichever are fewer.
+func (x *sessionExpiry) selectSessions(upTo uint64, forgets func(*clientSession) bool) *raftcmdpb.ForgetSessions {
+	records, selected := x.p.sessions.records, &raftcmdpb.ForgetSessions{UpToIndex: upTo}
 	var kept []uint64
-	for i := range slices.Backward(c.records) {
-		s := &c.records[i]
-		if s.index > upTo {
-			continue
-		}
-		forgets, guards := decide(s)
-		if !forgets {
+	for i := range slices.Backward(records) {
+		switch s := &records[i]; {
+		case s.index > upTo:
+		case forgets(s):
+			selected.Clients = append(selected.Clients, s.client)
+		default:
 			kept = append(kept, s.client)
-			continue
-		}
-		selected.Clients = append(selected.Clients, s.client)
-		if guards && s.client <= ceiling {
-			selected.Floor = max(selected.Floor, s.client)
 		}
 	}
 	if len(kept) < len(selected.Clients) {

@@ -40,7 +40,7 @@ func (r *snapshotReceiver) install(snapshot *raftpb.Snapshot, ready *Ready) {
 	p.data.flush(batch)
 	r.deleteOldPairs(batch, state.GetRegion())
 	p.life.initialize(state.GetRegion())
-	p.sessions.resetTo(state.GetClientFloor(), batch)
+	p.sessions.resetTo(floorsOf(state), batch)
 	r.moveStagedPairs(batch)
 	p.size.invalidate()
 

@@ -57,7 +57,8 @@ func (all *snapshotSenders) create(p *peer) (*raftpb.Snapshot, error) {
 	}
 	return &raftpb.Snapshot{
 		Data: encode(&raftserverpb.RegionSnapshot{
-			Region: p.region, ClientFloor: p.sessions.floor, SnapshotId: all.lastID, AdminHistory: all.s.adminHistory(p.region.GetId()),
+			Region: p.region, SnapshotId: all.lastID, AdminHistory: all.s.adminHistory(p.region.GetId()),
+			ClientFloor: p.sessions.floor, SplitFloor: p.sessions.splitFloor,
 		}),
 		Metadata: &raftpb.SnapshotMetadata{Index: new(p.applied.index), Term: new(p.applied.term), ConfState: proto.CloneOf(p.log.confState)},
 	}, nil

@@ -184,7 +184,7 @@ func (p *peer) createRightPeer(right *metapb.Region, forget *raftcmdpb.ForgetSes
 		early.observed.destroyed("it was replaced by the peer that a split created")
 	}
 	start := regionStart{index: splitIndex, term: splitTerm, history: s.adminHistory(p.region.GetId())}
-	start.sessions, start.clientFloor = p.sessions.copies(forget)
+	start.sessions, start.floors = p.sessions.copies(forget)
 	created := s.createPeer(right, start, hard, ready)
 	if early != nil {
 		created.promise = early.promise // it may have answered heartbeats, and so given its leader a lease
@@ -204,7 +204,7 @@ type regionStart struct {
 	index, term uint64
 	history     adminHistory
 	sessions    []clientSession
-	clientFloor uint64
+	floors      sessionFloors
 }
 
 // createPeer writes all that the engine has of a new region, apart from its keys, which are there already. All of it goes
@@ -219,7 +219,7 @@ func (s *Store) createPeer(r *metapb.Region, start regionStart, hard *raftserver
 	ready.Writes = append(ready.Writes, describeWrite(id, hard, nil))
 
 	apply := newApplyState(newConfState(r), start.index, start.term)
-	apply.ClientFloor = start.clientFloor
+	apply.ClientFloor, apply.SplitFloor = start.floors.floor, start.floors.splitFloor
 	s.put(batch, raftKey(id, applySuffix), encode(apply))
 
 	for _, session := range start.sessions {

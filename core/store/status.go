@@ -238,6 +238,9 @@ func (s *Store) StateDigest(regionID uint64) uint64 {
 		digest.Write(data)
 	}
 	add(p.sessions.floor, nil)
+	if p.sessions.splitFloor > 0 {
+		add(p.sessions.splitFloor, nil)
+	}
 	for _, session := range p.sessions.records {
 		add(session.client, p.sessions.stored(session))
 	}

@@ -167,11 +167,12 @@ func encodeRaftState(s *raftserverpb.RaftLocalState) []byte {
 }
 
 // encodeApplyState appends the fields that change with every entry to the encoding of the others.
-func encodeApplyState(fixed []byte, applied, clientFloor uint64) []byte {
+func encodeApplyState(fixed []byte, applied uint64, floors sessionFloors) []byte {
 	b := make([]byte, 0, len(fixed)+24)
 	b = append(b, fixed...)
 	b = appendUint(b, 1, applied)
-	return appendUint(b, 9, clientFloor)
+	b = appendUint(b, 9, floors.floor)
+	return appendUint(b, 10, floors.splitFloor)
 }
 
 func encodeClientRecord(session *clientSession, resp *response) []byte {
@@ -182,7 +183,7 @@ func encodeClientRecord(session *clientSession, resp *response) []byte {
 	if len(session.key) > 0 {
 		b = appendBytes(b, 4, session.key)
 	}
-	return appendUint(b, 5, protowire.EncodeBool(session.inSequence))
+	return appendUint(b, 5, protowire.EncodeBool(session.onlyKey))
 }
 
 // appendResponse encodes an applied command's response: a header with numbers only, the responses and the failed compare.

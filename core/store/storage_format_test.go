@@ -18,8 +18,8 @@ func TestManualEncodingsMatchProtobuf(t *testing.T) {
 	fixed := &raftserverpb.RaftApplyState{TruncatedIndex: 4, TruncatedTerm: 2, Voters: []uint64{101, 102, 300},
 		Learners: []uint64{7}, VotersOutgoing: []uint64{8}, LearnersNext: []uint64{9}, AutoLeave: true}
 	whole := proto.Clone(fixed).(*raftserverpb.RaftApplyState)
-	whole.AppliedIndex, whole.ClientFloor = 12345, 99
-	compareEncoding(t, encodeApplyState(encode(fixed), 12345, 99), whole, &raftserverpb.RaftApplyState{})
+	whole.AppliedIndex, whole.ClientFloor, whole.SplitFloor = 12345, 99, 100
+	compareEncoding(t, encodeApplyState(encode(fixed), 12345, sessionFloors{99, 100}), whole, &raftserverpb.RaftApplyState{})
 
 	for _, resp := range []*raftcmdpb.RaftCommandResponse{
 		{Header: &raftcmdpb.ResponseHeader{Client: 1 << 63, Sequence: 9, RegionId: 1, Term: 4, Index: 77,
@@ -31,8 +31,8 @@ func TestManualEncodingsMatchProtobuf(t *testing.T) {
 	} {
 		record := &raftserverpb.ClientRecord{Sequence: 9, Response: resp}
 		compareEncoding(t, encodeClientRecord(&clientSession{sequence: 9}, resp), record, &raftserverpb.ClientRecord{})
-		record.Key, record.InSequence = []byte("k"), true
-		session := &clientSession{sequence: 9, key: record.Key, inSequence: true}
+		record.Key, record.OnlyKey = []byte("k"), true
+		session := &clientSession{sequence: 9, key: record.Key, onlyKey: true}
 		compareEncoding(t, encodeClientRecord(session, resp), record, &raftserverpb.ClientRecord{})
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"raftplay/core/sim"
 )
 
-// Profile is a kind of run. Busy and Regions follow a script with one change at a time. Faults, Balances, Elections, Members and
-// Snapshots, which the swarm uses, fill one minute with episodes that overlap.
+// Profile is a kind of run. Busy and Regions follow a script with one change at a time. Faults, Balances, Elections, Members,
+// Sessions and Snapshots, which the swarm uses, fill one minute with episodes that overlap.
 type Profile struct {
 	// stream names the random stream, and must never change.
 	stream string

@@ -24,12 +24,19 @@ const (
 	longSeedsPerBlock = 40
 )
 
+// One seed in a hundred is a long run in which sessions expire. So they do in a quarter of the short runs.
+const (
+	sessionSeedsEvery     = 100
+	sessionSeed           = 99
+	shortSessionRunsEvery = 4
+)
+
 // isShort reports whether a seed stands for a short run.
 func (o *Options) isShort(seed uint64) bool {
 	if o.Long || o.Unsafe || o.Balance {
 		return false
 	}
-	return o.Short || seed%seedsPerBlock >= longSeedsPerBlock
+	return o.Short || seed%seedsPerBlock >= longSeedsPerBlock && seed%sessionSeedsEvery != sessionSeed
 }
 
 // Plan returns the run of a seed.
@@ -51,6 +58,9 @@ func (o *Options) Plan(seed uint64) *sessionpb.Run {
 func (o *Options) shortConfig(seed uint64) *sessionpb.Config {
 	cfg := shortrun.Config(seed)
 	o.configure(cfg)
+	if draw := random.New(seed, "sessions"); draw.OneIn(shortSessionRunsEvery) {
+		cfg.Raft.SessionTicks = uint32(draw.Between(1, 2*int64(cfg.Raft.ElectionTicksMin)))
+	}
 	if len(cfg.Raft.Optimizations) == len(sessionpb.Optimizations()) {
 		// A live store also asks its members before it changes them.
 		cfg.Raft.Live, cfg.Raft.Optimizations = true, nil
@@ -62,6 +72,9 @@ func (o *Options) longRun(seed uint64) *sessionpb.Run {
 	profile := profiles[seed%uint64(len(profiles))]
 	if seed%electionSeedsEvery == electionSeed {
 		profile = generate.Elections
+	}
+	if seed%sessionSeedsEvery == sessionSeed {
+		profile = generate.Sessions
 	}
 	if o.Balance {
 		profile = generate.Balances

@@ -31,8 +31,8 @@ type Result struct {
 
 // Failure is one violation that was found.
 type Failure struct {
-	// Check is the name of a check of core/check, or of Oracles, or "linearizability", "recovery", "rest", "balance", "panic"
-	// or "run".
+	// Check is the name of a check of core/check, or of Oracles, or "linearizability", "recovery", "rest", "repair", "balance",
+	// "panic" or "run".
 	Check   string
 	Message string
 	// Seq and Micros are the event at which the failure was found and its time, or 0 if it was found after the end.
@@ -55,6 +55,7 @@ const (
 	checkSize     = "message size"
 	checkStop     = "store stopped"
 	checkRest     = "rest"
+	checkRepair   = "repair"
 	checkBalance  = "balance"
 	checkPanic    = "panic"
 	checkRun      = "run"
@@ -194,7 +195,10 @@ func (t *seedRun) finish(ctx context.Context, run *sessionpb.Run) error {
 			t.fail(checkRest, clause)
 		}
 	}
-	return nil
+	if len(t.Failures) > 0 {
+		return nil
+	}
+	return t.checkRepairable(ctx, run)
 }
 
 func playToEnd(ctx context.Context, player *sim.Player) error {

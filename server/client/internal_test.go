@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	errorpb "raftplay/core/pb/errorpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
@@ -65,13 +66,13 @@ func TestAbandonedCommandsDoNotAccumulateWhenAStoreStopsReading(t *testing.T) {
 func TestClientIDsIncreaseWithTimeAndExceedTheFloor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var one, other clientIDs
-		first := one.next(0)
+		first := one.next(time.Now(), nil)
 		if moment := time.Now().UnixNano() / int64(clockStep); first>>randomBits != uint64(moment) {
 			t.Errorf("id %x does not contain the current time", first)
 		}
 		for before := first; ; {
 			time.Sleep(clockStep / 4)
-			next := one.next(0)
+			next := one.next(time.Now(), nil)
 			if next <= before {
 				t.Fatalf("%x follows %x", next, before)
 			}
@@ -81,7 +82,8 @@ func TestClientIDsIncreaseWithTimeAndExceedTheFloor(t *testing.T) {
 		}
 		// Clients whose clocks are behind the floor do not choose the same id above it.
 		floor := uint64(1) << 63
-		if a, b := one.next(floor), other.next(floor); a <= floor || b <= floor || a == b {
+		refusal := &errorpb.ClientForgotten{Floor: floor}
+		if a, b := one.next(time.Now(), refusal), other.next(time.Now(), refusal); a <= floor || b <= floor || a == b {
 			t.Errorf("%x and %x above %x", a, b, floor)
 		}
 	})

@@ -152,7 +152,7 @@ func (r *requestRunner) header() *raftcmdpb.RequestHeader {
 	h := &raftcmdpb.RequestHeader{
 		Client: given.GetClient(), Sequence: given.GetSequence(), ReadMode: given.GetReadMode(), Interactive: given.GetInteractive()}
 	if r.session != nil {
-		h.Client, h.Sequence = r.session.id, r.session.sequence
+		h.Client, h.Sequence, h.InSequence = r.session.id, r.session.sequence, true
 	}
 	return h
 }

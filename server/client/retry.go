@@ -102,7 +102,7 @@ func (r *requestRunner) handleResponse(route regionRoute, storeID uint64, respon
 	// If no earlier attempt can have been applied, a repeated response is another client's, and it is
 	// safe to continue under a new request id.
 	if r.session != nil && !r.uncertain && isRequestIDSpent(response.GetHeader()) {
-		r.session.renew(e.GetClientForgotten().GetFloor())
+		r.session.renew(e.GetClientForgotten())
 		return retryNow
 	}
 	if e == nil {

@@ -2,11 +2,14 @@ package client
 
 import (
 	"context"
+	"math"
 	"math/rand/v2"
 	"sync"
 	"time"
 
+	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/core/sizes"
 )
 
 // Session has a client id and numbers its writes. The two numbers are a write's request id, by which a region recognizes a
@@ -17,12 +20,13 @@ type Session struct {
 	writing chan struct{} // holds a token during a write
 
 	id, sequence uint64
+	renewedAt    time.Time
 }
 
 // NewSession returns a new session. Client.Do uses sessions from a pool.
 func (c *Client) NewSession() *Session {
 	s := &Session{c: c, writing: make(chan struct{}, 1)}
-	s.renew(0)
+	s.renew(nil)
 	return s
 }
 
@@ -37,6 +41,9 @@ func (s *Session) Do(ctx context.Context, req *raftcmdpb.RaftCommandRequest) (*r
 	if !raftcmdpb.IsWrite(req) {
 		return s.c.Do(ctx, req)
 	}
+	if time.Since(s.renewedAt) > idLifetime {
+		s.renew(nil)
+	}
 	s.sequence++
 	r := requestRunner{c: s.c, req: req, session: s}
 	return r.run(ctx)
@@ -46,13 +53,17 @@ func (s *Session) Do(ctx context.Context, req *raftcmdpb.RaftCommandRequest) (*r
 // then fit into 7 bytes on the wire, and stay exact as numbers in JSON.
 const firstSequenceMax = 1 << 48
 
-// renew gives the session a new client id, above floor.
+// idLifetime is after how long a session takes a new id. A region refuses an unknown id that is older than one which has expired. If it
+// did that to a retry, the outcome of the write would be unknown.
+const idLifetime = sizes.SessionSeconds * time.Second / 2
+
+// renew gives the session a new client id. refusal is nil unless a region has refused the last one.
 //
 // Two clients can draw the same id, above all when both are told the same floor. If both counted
 // from 1, one would get the other's response, and after a lost attempt it could not notice. With a
 // random start, their request ids differ. The region then refuses the lower sequence as stale.
-func (s *Session) renew(floor uint64) {
-	s.id = s.c.ids.next(floor)
+func (s *Session) renew(refusal *errorpb.ClientForgotten) {
+	s.id, s.renewedAt = s.c.ids.next(time.Now(), refusal), time.Now()
 	s.sequence = 1 + rand.Uint64N(firstSequenceMax)
 }
 
@@ -101,6 +112,8 @@ func (p *sessionPool) put(s *Session) {
 type clientIDs struct {
 	mu   sync.Mutex
 	last uint64
+	// ignoresClock is set once a region has refused an id as too high. The clock is then decades ahead.
+	ignoresClock bool
 }
 
 const (
@@ -108,20 +121,22 @@ const (
 	clockStep  = time.Second / 16
 )
 
-// next returns an id above floor and above all earlier ones. When the floor is ahead of the clock, many clients are told the
-// same floor, so the distance to it is random too.
-func (i *clientIDs) next(floor uint64) uint64 {
+// next returns an id that a region takes, given its refusal of an earlier one, which may be nil. Many clients are told the same floor,
+// so the distance to it is random too.
+func (i *clientIDs) next(now time.Time, refusal *errorpb.ClientForgotten) uint64 {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	moment := uint64(time.Now().UnixNano()) / uint64(clockStep)
-	id := i.last + 1
-	if id <= floor || id>>randomBits < moment {
-		chance := rand.Uint64N(1 << randomBits)
-		id = max(id, moment<<randomBits|chance)
-		if floor >= moment<<randomBits {
-			id = max(id, floor+1+chance)
-		}
+	chance := rand.Uint64N(1 << randomBits)
+	isTooHigh := refusal.GetCeiling() != 0 && i.last >= refusal.GetCeiling()
+	i.ignoresClock = i.ignoresClock || isTooHigh
+	i.last++
+	if moment := uint64(now.UnixNano()) / uint64(clockStep) << randomBits; i.last < moment && !i.ignoresClock {
+		i.last = moment | chance
 	}
-	i.last = id
-	return id
+	// A region of 0.4 may have a floor with no room above it.
+	if floor := refusal.GetFloor(); (i.last <= floor || isTooHigh) && floor < math.MaxUint64-2<<randomBits {
+		i.last = floor + 1 + chance
+	}
+	i.last = max(i.last, 1)
+	return i.last
 }

@@ -47,7 +47,7 @@ func (s *Store) facts() *rpcpb.StoreFacts {
 		Space: s.board.space.Load(), DiskSlow: s.node.DiskStaysSlow(), DiskHangs: s.node.Slow() != nil,
 		CertificateExpired: s.expired() != nil,
 		ReachedStores:      reached, ServingStores: partners.Serving, Refusal: s.refusal(),
-		HeardStores: s.receiver.Heard(),
+		HeardStores: s.receiver.Heard(), ForgetsSessions: s.ctx.Err() == nil,
 	}
 	for _, id := range partners.All {
 		if lostFor[id] >= health.LinkPatience {

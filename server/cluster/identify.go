@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -90,6 +91,9 @@ func (s *Store) meet(ctx context.Context, other *rpcpb.StoreIdentity) (*rpcpb.Id
 		if refusal, err := s.refuseCopy(ctx, &known, other); refusal != nil || err != nil {
 			return refusal, err
 		}
+		if recordOf(other, s.cfg.StoreID).GetDiskId() == lostDisk {
+			return nil, cmp.Or(s.acceptLoss(), errRefused(declaredLost))
+		}
 		s.noteMember(id)
 		s.hearFacts(other)
 		// A store that is connected speaks for itself: the other one may have taken a copy for it.
@@ -177,7 +181,7 @@ func (s *Store) onTooOld(storeID uint64, callee *rpcpb.StoreIdentity, reason err
 }
 
 func errOtherFolder(storeID uint64) error {
-	return fmt.Errorf("S%d has another data folder than before, or an old copy: replace it by a store with a new id", storeID)
+	return fmt.Errorf("S%d has another data folder than before, has an old copy, or was declared lost: replace it by a store with a new id", storeID)
 }
 
 // admitStream checks the sender of a stream, and records its disk id and its address.
@@ -256,10 +260,12 @@ func (n nodeService) Describe(fromRegion uint64) *rpcpb.DescribeResponse {
 	n.s.awaitVerdict()
 	d := n.s.node.Describe(fromRegion)
 	facts := n.s.facts()
+	var lost []uint64
+	n.s.registry.view(func(r *roster) { lost = r.lostStores() })
 	return &rpcpb.DescribeResponse{ // d is shared
 		ClusterId: d.GetClusterId(), StoreId: d.GetStoreId(), Version: d.GetVersion(), Stores: d.GetStores(), Regions: d.GetRegions(),
 		NextRegionId: d.GetNextRegionId(), RecordsMoves: d.GetRecordsMoves(), LostReplicasIn02: d.GetLostReplicasIn02(),
-		Facts: facts, Problems: health.ProblemsOf(facts),
+		Facts: facts, Problems: health.ProblemsOf(facts), LostStores: lost,
 	}
 }
 

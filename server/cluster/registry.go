@@ -121,12 +121,12 @@ func (r *roster) learn(news disk.KnownStore) bool {
 	old := r.stores[news.StoreID]
 	known := old
 	known.StoreID = news.StoreID
-	if !isFolder(news.DiskID) && news.DiskID != ambiguousDisk {
+	if !isFolder(news.DiskID) && news.DiskID != ambiguousDisk && news.DiskID != lostDisk {
 		news.DiskID = 0
 	}
-	if known.DiskID == 0 {
+	if known.DiskID == 0 || news.DiskID == lostDisk {
 		known.DiskID = news.DiskID
-	} else if news.DiskID != 0 && news.DiskID != known.DiskID {
+	} else if news.DiskID != 0 && news.DiskID != known.DiskID && known.DiskID != lostDisk {
 		known.DiskID = ambiguousDisk
 	}
 	isLater := news.Incarnation > known.Incarnation || known.Address == ""
@@ -261,12 +261,12 @@ func (g *registry) respond(caller *rpcpb.StoreIdentity, hasRegion bool) (respons
 	return response, changed, err
 }
 
-// addresses returns the addresses of all known stores, by id.
+// addresses returns the addresses of all known stores that are not lost, by id.
 func (g *registry) addresses() map[uint64]string {
 	all := map[uint64]string{}
 	g.view(func(r *roster) {
 		for id, s := range r.stores {
-			if s.Address != "" {
+			if s.Address != "" && s.DiskID != lostDisk {
 				all[id] = s.Address
 			}
 		}

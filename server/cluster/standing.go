@@ -15,7 +15,8 @@ import (
 // commands, and neither leads nor votes.
 type standing struct {
 	displacedBecause atomic.Pointer[string]
-	// duplicate is set if the original of this store's folder has answered. It lasts until the store stops: otherwise the copy would take
+	// duplicate is set if the original of this store's folder has answered, or the store was declared lost.
+	// It lasts until the store stops: otherwise the copy would take
 	// over when the original restarts.
 	duplicate atomic.Bool
 	// hasMoved is set if the store has others, and had another address before this start. judged is closed by the first verdict.

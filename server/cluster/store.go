@@ -168,6 +168,9 @@ func (s *Store) prepare() (err error) {
 		}
 		known.stores[store.StoreID] = store
 	}
+	if known.isSelfLost() {
+		s.displace(new(declaredLost), true)
+	}
 	s.lookForOriginal(&known)
 	s.alternatives = map[uint64]string{}
 	for id, address := range cfg.Peers {
@@ -313,6 +316,17 @@ func (s *Store) canReach(storeID uint64) bool {
 	return slices.Contains(connected, storeID)
 }
 
+// forgetsSessions is store.Config.ForgetsSessions. A store that is down may return as version 0.4, so its last facts do not count.
+func (s *Store) forgetsSessions(storeID uint64) bool {
+	if storeID == s.cfg.StoreID {
+		return s.ctx.Err() == nil
+	}
+	s.board.mu.Lock()
+	forgets := s.board.byStore[storeID].GetForgetsSessions()
+	s.board.mu.Unlock()
+	return forgets && s.canReach(storeID)
+}
+
 func (s *Store) nodeConfig(clusterID uint64, joined bool) node.Config {
 	cfg := &s.cfg
 	c := store.DefaultConfig()
@@ -324,6 +338,7 @@ func (s *Store) nodeConfig(clusterID uint64, joined bool) node.Config {
 	c.AllocatorOf = disk.AllocatorOf
 	c.Stores = func() []uint64 { return slices.Collect(maps.Keys(s.registry.addresses())) }
 	c.CanReach = s.canReach
+	c.SessionTicks, c.ForgetsSessions = int(sizes.SessionSeconds*time.Second/cfg.Timing.BaseTick), s.forgetsSessions
 	c.LeaseClock = func() int64 { return platform.Elapsed().Microseconds() }
 	c.Limits.EntryBytesMax = sizes.EntryBytesMax
 	config := node.Config{

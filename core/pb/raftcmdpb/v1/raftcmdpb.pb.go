@@ -557,8 +557,9 @@ type ForgetSessions struct {
 	// Ascending. Of the other sessions, those of these clients are deleted. With all_but, they are the ones that stay.
 	Clients []uint64 `protobuf:"fixed64,2,rep,packed,name=clients,proto3" json:"clients,omitempty"`
 	AllBut  bool     `protobuf:"varint,3,opt,name=all_but,json=allBut,proto3" json:"all_but,omitempty"`
-	// The region's floor rises to this id.
+	// The region's floors rise to these ids; see RaftApplyState.
 	Floor         uint64 `protobuf:"varint,4,opt,name=floor,proto3" json:"floor,omitempty"`
+	SplitFloor    uint64 `protobuf:"varint,5,opt,name=split_floor,json=splitFloor,proto3" json:"split_floor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -603,6 +604,13 @@ func (x *ForgetSessions) GetAllBut() bool {
 func (x *ForgetSessions) GetFloor() uint64 {
 	if x != nil {
 		return x.Floor
+	}
+	return 0
+}
+
+func (x *ForgetSessions) GetSplitFloor() uint64 {
+	if x != nil {
+		return x.SplitFloor
 	}
 	return 0
 }
@@ -2549,12 +2557,14 @@ const file_raftcmdpb_v1_raftcmdpb_proto_rawDesc = "" +
 	"compactLog\x12N\n" +
 	"\x0ftransfer_leader\x18\x04 \x01(\v2#.raftcmdpb.v1.TransferLeaderRequestH\x00R\x0etransferLeader\x12G\n" +
 	"\x0fforget_sessions\x18\x05 \x01(\v2\x1c.raftcmdpb.v1.ForgetSessionsH\x00R\x0eforgetSessionsB\t\n" +
-	"\arequest\"y\n" +
+	"\arequest\"\x9a\x01\n" +
 	"\x0eForgetSessions\x12\x1e\n" +
 	"\vup_to_index\x18\x01 \x01(\x04R\tupToIndex\x12\x18\n" +
 	"\aclients\x18\x02 \x03(\x06R\aclients\x12\x17\n" +
 	"\aall_but\x18\x03 \x01(\bR\x06allBut\x12\x14\n" +
-	"\x05floor\x18\x04 \x01(\x04R\x05floor\"\xa5\x01\n" +
+	"\x05floor\x18\x04 \x01(\x04R\x05floor\x12\x1f\n" +
+	"\vsplit_floor\x18\x05 \x01(\x04R\n" +
+	"splitFloor\"\xa5\x01\n" +
 	"\n" +
 	"PeerChange\x120\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1c.raftcmdpb.v1.PeerChangeTypeR\x04type\x12#\n" +

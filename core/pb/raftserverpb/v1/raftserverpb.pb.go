@@ -986,7 +986,9 @@ type RaftApplyState struct {
 	LearnersNext   []uint64 `protobuf:"varint,7,rep,packed,name=learners_next,json=learnersNext,proto3" json:"learners_next,omitempty"`
 	AutoLeave      bool     `protobuf:"varint,8,opt,name=auto_leave,json=autoLeave,proto3" json:"auto_leave,omitempty"`
 	// Clients with ids up to this one are forgotten unless they have a record.
-	ClientFloor   uint64 `protobuf:"varint,9,opt,name=client_floor,json=clientFloor,proto3" json:"client_floor,omitempty"`
+	ClientFloor uint64 `protobuf:"varint,9,opt,name=client_floor,json=clientFloor,proto3" json:"client_floor,omitempty"`
+	// The same for clients that a split has left to another region. Only a leader looks at it, and not for commands with in_sequence.
+	SplitFloor    uint64 `protobuf:"varint,10,opt,name=split_floor,json=splitFloor,proto3" json:"split_floor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1066,6 +1068,13 @@ func (x *RaftApplyState) GetAutoLeave() bool {
 func (x *RaftApplyState) GetClientFloor() uint64 {
 	if x != nil {
 		return x.ClientFloor
+	}
+	return 0
+}
+
+func (x *RaftApplyState) GetSplitFloor() uint64 {
+	if x != nil {
+		return x.SplitFloor
 	}
 	return 0
 }
@@ -1180,10 +1189,11 @@ type ClientRecord struct {
 	// Set if the response was too large: the SHA-256 of all but its header. response then has the error ResponseNotKept,
 	// and none of the keys and values that were read.
 	ResponseDigest []byte `protobuf:"bytes,3,opt,name=response_digest,json=responseDigest,proto3" json:"response_digest,omitempty"`
-	// The command's first key, cut to 1 KiB, and its header's in_sequence, by which a leader divides the sessions in a split.
-	// A store of 0.4 does not record them, so they can differ between replicas.
-	Key           []byte `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`
-	InSequence    bool   `protobuf:"varint,5,opt,name=in_sequence,json=inSequence,proto3" json:"in_sequence,omitempty"`
+	// A leader divides the sessions in a split by these two. A store of 0.4 does not record them, so they can differ between replicas.
+	// This is the command's first key, cut to 1 KiB.
+	Key []byte `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`
+	// No earlier command can arrive for another key: all had this one, or the client sends them in sequence.
+	OnlyKey       bool `protobuf:"varint,5,opt,name=only_key,json=onlyKey,proto3" json:"only_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1232,9 +1242,9 @@ func (x *ClientRecord) GetKey() []byte {
 	return nil
 }
 
-func (x *ClientRecord) GetInSequence() bool {
+func (x *ClientRecord) GetOnlyKey() bool {
 	if x != nil {
-		return x.InSequence
+		return x.OnlyKey
 	}
 	return false
 }
@@ -1247,6 +1257,7 @@ type RegionSnapshot struct {
 	// As in SnapshotChunk.
 	SnapshotId    uint64        `protobuf:"varint,3,opt,name=snapshot_id,json=snapshotId,proto3" json:"snapshot_id,omitempty"`
 	AdminHistory  []*AdminEntry `protobuf:"bytes,4,rep,name=admin_history,json=adminHistory,proto3" json:"admin_history,omitempty"`
+	SplitFloor    uint64        `protobuf:"varint,5,opt,name=split_floor,json=splitFloor,proto3" json:"split_floor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1293,6 +1304,13 @@ func (x *RegionSnapshot) GetAdminHistory() []*AdminEntry {
 		return x.AdminHistory
 	}
 	return nil
+}
+
+func (x *RegionSnapshot) GetSplitFloor() uint64 {
+	if x != nil {
+		return x.SplitFloor
+	}
+	return 0
 }
 
 // ReplicaState is what a repair has to know about a store's peer of a region, or about its tombstone.
@@ -1508,7 +1526,7 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\x04vote\x18\x02 \x01(\x04R\x04vote\x12\x16\n" +
 	"\x06commit\x18\x03 \x01(\x04R\x06commit\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x04 \x01(\x04R\tlastIndex\"\xc9\x02\n" +
+	"last_index\x18\x04 \x01(\x04R\tlastIndex\"\xea\x02\n" +
 	"\x0eRaftApplyState\x12#\n" +
 	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex\x12'\n" +
 	"\x0ftruncated_index\x18\x02 \x01(\x04R\x0etruncatedIndex\x12%\n" +
@@ -1519,7 +1537,10 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\rlearners_next\x18\a \x03(\x04R\flearnersNext\x12\x1d\n" +
 	"\n" +
 	"auto_leave\x18\b \x01(\bR\tautoLeave\x12!\n" +
-	"\fclient_floor\x18\t \x01(\x04R\vclientFloor\"\x9d\x03\n" +
+	"\fclient_floor\x18\t \x01(\x04R\vclientFloor\x12\x1f\n" +
+	"\vsplit_floor\x18\n" +
+	" \x01(\x04R\n" +
+	"splitFloor\"\x9d\x03\n" +
 	"\x10RegionLocalState\x120\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1a.raftserverpb.v1.PeerStateR\x05state\x12)\n" +
 	"\x06region\x18\x02 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12\x17\n" +
@@ -1530,20 +1551,21 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\fremoved_term\x18\x06 \x01(\x04R\vremovedTerm\x12(\n" +
 	"\x10members_conf_ver\x18\a \x01(\x04R\x0emembersConfVer\x12@\n" +
 	"\radmin_history\x18\b \x03(\v2\x1b.raftserverpb.v1.AdminEntryR\fadminHistory\x12/\n" +
-	"\x14last_member_conf_ver\x18\t \x01(\x04R\x11lastMemberConfVer\"\xc5\x01\n" +
+	"\x14last_member_conf_ver\x18\t \x01(\x04R\x11lastMemberConfVer\"\xbf\x01\n" +
 	"\fClientRecord\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12=\n" +
 	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\x12'\n" +
 	"\x0fresponse_digest\x18\x03 \x01(\fR\x0eresponseDigest\x12\x10\n" +
-	"\x03key\x18\x04 \x01(\fR\x03key\x12\x1f\n" +
-	"\vin_sequence\x18\x05 \x01(\bR\n" +
-	"inSequence\"\xc1\x01\n" +
+	"\x03key\x18\x04 \x01(\fR\x03key\x12\x19\n" +
+	"\bonly_key\x18\x05 \x01(\bR\aonlyKey\"\xe2\x01\n" +
 	"\x0eRegionSnapshot\x12)\n" +
 	"\x06region\x18\x01 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12!\n" +
 	"\fclient_floor\x18\x02 \x01(\x04R\vclientFloor\x12\x1f\n" +
 	"\vsnapshot_id\x18\x03 \x01(\x04R\n" +
 	"snapshotId\x12@\n" +
-	"\radmin_history\x18\x04 \x03(\v2\x1b.raftserverpb.v1.AdminEntryR\fadminHistory\"\x80\x02\n" +
+	"\radmin_history\x18\x04 \x03(\v2\x1b.raftserverpb.v1.AdminEntryR\fadminHistory\x12\x1f\n" +
+	"\vsplit_floor\x18\x05 \x01(\x04R\n" +
+	"splitFloor\"\x80\x02\n" +
 	"\fReplicaState\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x120\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1a.raftserverpb.v1.PeerStateR\x05state\x12\x17\n" +

@@ -365,8 +365,10 @@ type RaftOptions struct {
 	Limits            *StoreLimits `protobuf:"bytes,16,opt,name=limits,proto3" json:"limits,omitempty"`
 	// A store collects its inputs for this long, and then handles them together, as a busy live one does.
 	ReadyDelayMicros int64 `protobuf:"varint,17,opt,name=ready_delay_micros,json=readyDelayMicros,proto3" json:"ready_delay_micros,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// After how many ticks an unused client session expires; 0: never, and a split copies all sessions.
+	SessionTicks  uint32 `protobuf:"varint,18,opt,name=session_ticks,json=sessionTicks,proto3" json:"session_ticks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RaftOptions) String() string {
@@ -504,6 +506,13 @@ func (x *RaftOptions) GetReadyDelayMicros() int64 {
 	return 0
 }
 
+func (x *RaftOptions) GetSessionTicks() uint32 {
+	if x != nil {
+		return x.SessionTicks
+	}
+	return 0
+}
+
 // StoreLimits lowers the limits of all stores, so that a small run reaches them. 0 keeps the usual one.
 type StoreLimits struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -538,10 +547,8 @@ type StoreLimits struct {
 	SnapshotsSending   uint32 `protobuf:"varint,18,opt,name=snapshots_sending,json=snapshotsSending,proto3" json:"snapshots_sending,omitempty"`
 	SnapshotsReceiving uint32 `protobuf:"varint,19,opt,name=snapshots_receiving,json=snapshotsReceiving,proto3" json:"snapshots_receiving,omitempty"`
 	// The network drops a larger message, and a disk fails at a larger batch.
-	MessageBytes uint32 `protobuf:"varint,20,opt,name=message_bytes,json=messageBytes,proto3" json:"message_bytes,omitempty"`
-	BatchBytes   uint32 `protobuf:"varint,21,opt,name=batch_bytes,json=batchBytes,proto3" json:"batch_bytes,omitempty"`
-	// After how many ticks an unused session expires. Only with this, leaders make their regions forget sessions as live ones do.
-	SessionTicks  uint32 `protobuf:"varint,22,opt,name=session_ticks,json=sessionTicks,proto3" json:"session_ticks,omitempty"`
+	MessageBytes  uint32 `protobuf:"varint,20,opt,name=message_bytes,json=messageBytes,proto3" json:"message_bytes,omitempty"`
+	BatchBytes    uint32 `protobuf:"varint,21,opt,name=batch_bytes,json=batchBytes,proto3" json:"batch_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -705,13 +712,6 @@ func (x *StoreLimits) GetMessageBytes() uint32 {
 func (x *StoreLimits) GetBatchBytes() uint32 {
 	if x != nil {
 		return x.BatchBytes
-	}
-	return 0
-}
-
-func (x *StoreLimits) GetSessionTicks() uint32 {
-	if x != nil {
-		return x.SessionTicks
 	}
 	return 0
 }
@@ -2649,7 +2649,7 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x04down\x18\x03 \x01(\bR\x04down\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\rR\x04term\x12\x14\n" +
 	"\x05leads\x18\x05 \x01(\bR\x05leads\x12\x1a\n" +
-	"\bcommands\x18\x06 \x03(\tR\bcommands\"\xdd\x05\n" +
+	"\bcommands\x18\x06 \x03(\tR\bcommands\"\x82\x06\n" +
 	"\vRaftOptions\x12(\n" +
 	"\x10base_tick_micros\x18\x01 \x01(\x03R\x0ebaseTickMicros\x12'\n" +
 	"\x0fheartbeat_ticks\x18\x02 \x01(\rR\x0eheartbeatTicks\x12,\n" +
@@ -2669,7 +2669,8 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x10answer_old_terms\x18\x0e \x01(\bR\x0eanswerOldTerms\x12/\n" +
 	"\x14one_entry_per_append\x18\x0f \x01(\bR\x11oneEntryPerAppend\x121\n" +
 	"\x06limits\x18\x10 \x01(\v2\x19.sessionpb.v1.StoreLimitsR\x06limits\x12,\n" +
-	"\x12ready_delay_micros\x18\x11 \x01(\x03R\x10readyDelayMicros\"\x9c\x06\n" +
+	"\x12ready_delay_micros\x18\x11 \x01(\x03R\x10readyDelayMicros\x12#\n" +
+	"\rsession_ticks\x18\x12 \x01(\rR\fsessionTicks\"\xf7\x05\n" +
 	"\vStoreLimits\x12\x1b\n" +
 	"\tkey_bytes\x18\x01 \x01(\rR\bkeyBytes\x12\x1f\n" +
 	"\vvalue_bytes\x18\x02 \x01(\rR\n" +
@@ -2701,8 +2702,7 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x13snapshots_receiving\x18\x13 \x01(\rR\x12snapshotsReceiving\x12#\n" +
 	"\rmessage_bytes\x18\x14 \x01(\rR\fmessageBytes\x12\x1f\n" +
 	"\vbatch_bytes\x18\x15 \x01(\rR\n" +
-	"batchBytes\x12#\n" +
-	"\rsession_ticks\x18\x16 \x01(\rR\fsessionTicks\"\xee\x01\n" +
+	"batchBytes\"\xee\x01\n" +
 	"\x03Run\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12,\n" +
 	"\x06config\x18\x02 \x01(\v2\x14.sessionpb.v1.ConfigR\x06config\x12.\n" +

@@ -133,6 +133,9 @@ func (s *Server) Register(server *grpc.Server) {
 	if keeper, keeps := s.store.(journalKeeper); keeps {
 		rpcpb.RegisterJournalServiceServer(server, journalService{s: s, keeper: keeper})
 	}
+	if store, repairs := s.store.(repairer); repairs {
+		rpcpb.RegisterRepairServiceServer(server, repairService{s: s, store: store})
+	}
 	healthpb.RegisterHealthServer(server, s.health)
 	reflection.Register(server)
 }

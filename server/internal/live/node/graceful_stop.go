@@ -49,6 +49,7 @@ func (n *Node) waitToRunOnLoop(do func(*loop)) bool {
 // one leads, and the store quits.
 type gracefulStop struct {
 	phase     stopPhase
+	beganAt   int64
 	deadline  int64                      // of the phase, on the node's clock
 	transfers map[uint64]*leaderTransfer // by region
 	// transferringStores have transferred a region to this store meanwhile. They are stopping too, and cannot take over any.
@@ -79,6 +80,7 @@ func (l *loop) beginGracefulStop() {
 	l.n.cfg.Journal.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_STOPPING})
 	l.store.PrepareStop()
 	l.stopping = &gracefulStop{
+		beganAt:   l.n.now(),
 		deadline:  l.n.now() + l.n.cfg.Limits.DrainTimeout.Microseconds(),
 		transfers: map[uint64]*leaderTransfer{}, transferringStores: map[uint64]bool{},
 	}
@@ -120,7 +122,7 @@ func (l *loop) continueGracefulStop() {
 	if s.phase == transferring {
 		// The batch that is being written may be older than PrepareStop.
 		flushID := l.lastWriteID + 1
-		if l.transferLeaderships(now) {
+		if l.transferLeaderships(now) && !l.mayMissForgetting(now) {
 			s.quitAfter(flushID)
 		} else if now >= s.deadline {
 			s.quitAfter(flushID)
@@ -132,6 +134,15 @@ func (l *loop) continueGracefulStop() {
 		l.store.Stop()
 		l.stopped = true
 	}
+}
+
+// mayMissForgetting reports whether the store may still have to apply an entry that deletes sessions. If it were started as version 0.4,
+// it would ignore that entry. Leaders propose no more of them once they hear that the store is stopping, for which they get a tick.
+func (l *loop) mayMissForgetting(now int64) bool {
+	if l.n.cfg.Store.SessionTicks == 0 || l.hasNoQuorum() {
+		return false
+	}
+	return now < l.stopping.beganAt+l.tickMicros() || l.store.HasSessionsToForget()
 }
 
 // transferLeaderships has other stores take over the regions that this one leads. It reports whether they have done so, or none

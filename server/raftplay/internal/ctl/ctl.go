@@ -9,6 +9,7 @@
 //	admin.go     split, peer, transfer and compact
 //	replace.go   replace
 //	balance.go   balance
+//	repair.go    repair
 //	status.go    status, health and ok-to-stop
 //	events.go    events
 //	backup.go    export and import
@@ -70,7 +71,7 @@ func Command(p *cli.Program) *cobra.Command {
 	},
 		o.getCommand(), o.putCommand(), o.deleteCommand(), o.seekCommand(), o.scanCommand(),
 		o.splitCommand(), o.peerCommand(), o.transferCommand(), o.compactCommand(), o.replaceCommand(), o.balanceCommand(),
-		o.statusCommand(), o.healthCommand(), o.okToStopCommand(), o.eventsCommand(), o.exportCommand(), o.importCommand(),
+		o.statusCommand(), o.healthCommand(), o.okToStopCommand(), o.eventsCommand(), o.exportCommand(), o.importCommand(), o.repairCommand(),
 	)
 	flags := command.PersistentFlags()
 	o.AddTo(command)

@@ -27,6 +27,16 @@ type healthResult struct {
 	Unknown       bool   `json:"unknown,omitempty"`
 	RefusesWrites bool   `json:"refusesWrites,omitempty"`
 	Risk          string `json:"risk,omitempty"`
+	// Advice names the command that helps if the stores which some keys need are lost for good.
+	Advice string `json:"advice,omitempty"`
+}
+
+// lastLine is the summary with the advice.
+func (h healthResult) lastLine() string {
+	if h.Advice == "" {
+		return h.Summary
+	}
+	return h.Summary + "; " + h.Advice
 }
 
 // unavailable is the state of a cluster that cannot be asked.
@@ -145,7 +155,7 @@ func (o *ctl) healthCommand() *cobra.Command {
 				if h.State == health.Healthy && !o.json {
 					return nil
 				}
-				return o.printf(h, "%s", h.Summary)
+				return o.printf(h, "%s", h.lastLine())
 			})
 		},
 	}
@@ -201,7 +211,7 @@ func (o *ctl) runHealthCheck(
 		}
 		err = print(c, h, healthResult{
 			State: h.State, Summary: h.Summary, Problems: append([]health.Problem{}, h.Problems...),
-			Unknown: h.Unknown, RefusesWrites: h.RefusesWrites, Risk: h.Risk,
+			Unknown: h.Unknown, RefusesWrites: h.RefusesWrites, Risk: h.Risk, Advice: repairAdvice(h),
 		})
 		if h.State == health.Unavailable {
 			return cli.ErrPrinted
@@ -293,7 +303,7 @@ func (s *statusResult) print(out io.Writer) {
 			fmt.Fprintln(out, problem.Text)
 		}
 	}
-	fmt.Fprintln(out, s.Summary)
+	fmt.Fprintln(out, s.lastLine())
 }
 
 func (r *regionResult) formatPeers() string {

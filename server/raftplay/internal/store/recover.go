@@ -45,8 +45,9 @@ func RecoverCommand(p *cli.Program) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "recover",
 		Short: "Continue from one store after a majority is lost for good",
-		Long: "recover turns a stopped store into a new cluster of one store, with the data that it has. It is the last resort if a majority\n" +
-			"of the stores is lost for good: without a majority, no region accepts writes. What only the lost stores had is lost.\n\n" +
+		Long: "recover turns a stopped store into a new cluster of one store, with the data that it has. Use it if the folder is damaged\n" +
+			"or an old copy, and no majority is left. What only the lost stores had is lost. If the surviving stores can run, use\n" +
+			"`raftplay ctl repair` instead, which keeps the cluster and all its healthy regions.\n\n" +
 			"First it shows the store's regions and asks the other stores whether they still run. It changes nothing until you type the\n" +
 			"store's ID, or name it with --confirm-store on the command line.",
 		Example: "  raftplay recover --config store.yaml\n" +
@@ -289,8 +290,8 @@ func checkRecovery(s *cluster.Survivor, others []runningStore, force bool) error
 	case majority && !force && !whole:
 		return fmt.Errorf("nothing was changed: a majority still runs, so replace store %d instead, or use --force to create a second cluster", s.StoreID)
 	case majority && !force:
-		return fmt.Errorf("nothing was changed: a majority still runs or would run with store %d, so start it instead, or use --force "+
-			"to create a second cluster", s.StoreID)
+		return fmt.Errorf("nothing was changed: a majority still runs or would run with store %d, so start it instead; if some regions "+
+			"have lost theirs for good, then run `raftplay ctl repair`; --force would create a second cluster", s.StoreID)
 	}
 	return nil
 }

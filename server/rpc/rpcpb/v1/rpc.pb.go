@@ -40,8 +40,6 @@ const (
 	Refusal_REFUSAL_OTHER_CLUSTER Refusal = 3
 	// The caller's folder is an old copy: the store has run with a later one.
 	Refusal_REFUSAL_OLD_COPY Refusal = 4
-	// An operator has declared the caller lost for good.
-	Refusal_REFUSAL_LOST Refusal = 5
 )
 
 // Enum value maps for Refusal.
@@ -52,7 +50,6 @@ var (
 		2: "REFUSAL_NOT_INITIAL",
 		3: "REFUSAL_OTHER_CLUSTER",
 		4: "REFUSAL_OLD_COPY",
-		5: "REFUSAL_LOST",
 	}
 	Refusal_value = map[string]int32{
 		"REFUSAL_UNSPECIFIED":   0,
@@ -60,7 +57,6 @@ var (
 		"REFUSAL_NOT_INITIAL":   2,
 		"REFUSAL_OTHER_CLUSTER": 3,
 		"REFUSAL_OLD_COPY":      4,
-		"REFUSAL_LOST":          5,
 	}
 )
 
@@ -627,14 +623,12 @@ type KnownStore struct {
 	Address string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
 	// In which the store has announced the address. 0: it has not connected yet.
 	Incarnation uint64 `protobuf:"varint,3,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
-	// 0: unknown, because the store has not connected yet.
+	// 0: unknown, because the store has not connected yet. An even number: the store is refused with any folder.
 	DiskId uint64 `protobuf:"varint,4,opt,name=disk_id,json=diskId,proto3" json:"disk_id,omitempty"`
 	// The id of the start with this incarnation. 0: unknown.
 	StartId uint64 `protobuf:"varint,5,opt,name=start_id,json=startId,proto3" json:"start_id,omitempty"`
 	// Some positions that the store has made durable, in this incarnation or before.
-	Acknowledged []*LogPosition `protobuf:"bytes,6,rep,name=acknowledged,proto3" json:"acknowledged,omitempty"`
-	// An operator has declared the store lost for good.
-	Lost          bool `protobuf:"varint,7,opt,name=lost,proto3" json:"lost,omitempty"`
+	Acknowledged  []*LogPosition `protobuf:"bytes,6,rep,name=acknowledged,proto3" json:"acknowledged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -695,13 +689,6 @@ func (x *KnownStore) GetAcknowledged() []*LogPosition {
 		return x.Acknowledged
 	}
 	return nil
-}
-
-func (x *KnownStore) GetLost() bool {
-	if x != nil {
-		return x.Lost
-	}
-	return false
 }
 
 type IdentifyRequest struct {
@@ -2441,7 +2428,7 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\n" +
 	"StoreStart\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\x04R\vincarnation\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\x04R\x02id\"\xe6\x01\n" +
+	"\x02id\x18\x02 \x01(\x04R\x02id\"\xd2\x01\n" +
 	"\n" +
 	"KnownStore\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x18\n" +
@@ -2449,8 +2436,7 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\vincarnation\x18\x03 \x01(\x04R\vincarnation\x12\x17\n" +
 	"\adisk_id\x18\x04 \x01(\x04R\x06diskId\x12\x19\n" +
 	"\bstart_id\x18\x05 \x01(\x04R\astartId\x129\n" +
-	"\facknowledged\x18\x06 \x03(\v2\x15.rpcpb.v1.LogPositionR\facknowledged\x12\x12\n" +
-	"\x04lost\x18\a \x01(\bR\x04lost\"]\n" +
+	"\facknowledged\x18\x06 \x03(\v2\x15.rpcpb.v1.LogPositionR\facknowledged\"]\n" +
 	"\x0fIdentifyRequest\x12/\n" +
 	"\x06caller\x18\x01 \x01(\v2\x17.rpcpb.v1.StoreIdentityR\x06caller\x12\x19\n" +
 	"\bto_store\x18\x02 \x01(\x04R\atoStore\"\xc3\x01\n" +
@@ -2616,14 +2602,13 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x05facts\x18\r \x01(\v2\x14.rpcpb.v1.StoreFactsR\x05facts\x12\x1b\n" +
 	"\x06failed\x18\x0e \x01(\x04H\x00R\x06failed\x88\x01\x01\x12\x18\n" +
 	"\awaiting\x18\x0f \x01(\x04R\awaitingB\t\n" +
-	"\a_failed*\x96\x01\n" +
+	"\a_failed*\x84\x01\n" +
 	"\aRefusal\x12\x17\n" +
 	"\x13REFUSAL_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12REFUSAL_OTHER_DISK\x10\x01\x12\x17\n" +
 	"\x13REFUSAL_NOT_INITIAL\x10\x02\x12\x19\n" +
 	"\x15REFUSAL_OTHER_CLUSTER\x10\x03\x12\x14\n" +
-	"\x10REFUSAL_OLD_COPY\x10\x04\x12\x10\n" +
-	"\fREFUSAL_LOST\x10\x052\x89\x01\n" +
+	"\x10REFUSAL_OLD_COPY\x10\x042\x89\x01\n" +
 	"\vPeerService\x127\n" +
 	"\x04Send\x12\x15.rpcpb.v1.SendRequest\x1a\x16.rpcpb.v1.SendResponse(\x01\x12A\n" +
 	"\bIdentify\x12\x19.rpcpb.v1.IdentifyRequest\x1a\x1a.rpcpb.v1.IdentifyResponse2\x93\x02\n" +

@@ -89,6 +89,9 @@ func checkLive(workloads []*sessionpb.Workload) error {
 		if w.GetMisroutePpm() > 0 || w.GetLateDuplicatePpm() > 0 {
 			return errors.New("the clients of a live cluster neither misroute nor duplicate their commands")
 		}
+		if w.GetWildIdPpm() > 0 {
+			return errors.New("the clients of a live cluster take no wild ids")
+		}
 		rate += float64(w.GetClients()) / interval(w).Seconds()
 	}
 	if rounded := int(math.Round(rate)); rounded > commandsPerSecondMax {
