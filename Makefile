@@ -180,7 +180,8 @@ lessons: $(wasm) $(wasm_js) $(lessons) $(pictures) ## play lessons without a bro
 	@node $(pictures) $(or $(FILES),--strict $(wildcard ui/public/lessons/en/*.md))
 
 tortures := TestAcknowledgedWritesSurviveKilledAndFrozenProcesses TestMachinesCanBeReplacedUnderLoad TestARollingUpgradeLosesNothing \
-	TestAClusterThatIsTooOldIsRefusedAndCanBeUpgraded \
+	TestAClusterThatIsTooOldIsRefusedAndCanBeUpgraded TestOneRegionOfFiveStoresIsRepairedWhileTheOtherServes \
+	TestClientsWithWildClocksHarmNobody TestSessionsOfTheLastReleaseHealExpireAndStayRefused \
 	TestAStoreCatchesUpOverASlowLinkAndGetsEverythingOnce TestSnapshotsOverSlowLinksSurviveKills TestBrowsersAreACluster \
 	TestStoresServeWhileTheirClocksJump TestIdleWebsocketsStayOpenBehindNginx TestAcknowledgedWritesSurviveDamagedFiles \
 	TestStoresGiveSpaceBackWithinAMinute TestStrangersHarmOnlyThemselves TestStrangersOfAnEarlyRelease \

@@ -46,7 +46,11 @@ func (c Coverage) Lines(unsafe bool) []Line {
 	return lines
 }
 
-const shortRunName = "short run"
+const (
+	shortRunName  = "short run"
+	forgottenName = "client forgotten"
+	wildIDName    = "client id too high"
+)
 
 // isOfLongRuns reports whether short runs do something in other ways, or not at all. A swarm that has short runs may have few long ones,
 // or none.
@@ -97,6 +101,12 @@ func (c Coverage) countEvent(e *sessionpb.Event) {
 		c["log compacted"]++
 	case *sessionpb.Event_RegionChanged:
 		c[regionChangeNames[b.RegionChanged.GetReason()]]++
+	case *sessionpb.Event_OperationEnded:
+		if refusal := b.OperationEnded.GetResponse().GetHeader().GetError().GetClientForgotten(); refusal.GetCeiling() != 0 {
+			c[wildIDName]++
+		} else if refusal != nil {
+			c[forgottenName]++
+		}
 	case *sessionpb.Event_OperationStarted:
 		if b.OperationStarted.GetOperation().GetRetryOf() != 0 {
 			c["operation tried again"]++

@@ -113,7 +113,7 @@ func commandLines(t *testing.T) []string {
 		"ctl ok-to-stop 1 --json", "ctl compact --json", "ctl transfer 1 --json", "ctl peer remove 4 --json", "ctl replace 3 --with 4 --json", "ctl replace 3 --with 3",
 		"ctl peer add-learner 3 --json", "ctl peer add 3 --json", "ctl split m --json", "bench --clients 1 --for 100ms --json",
 		"ctl balance --dry-run --json", "ctl balance --json", "ctl balance --without 9", "sim swarm --seeds 1 --balance --json",
-		"ctl balance --voters 2 --dry-run --json", "ctl events --since 1h --region 1 --json",
+		"ctl balance --voters 2 --dry-run --json", "ctl repair --lost 9 --json", "ctl events --since 1h --region 1 --json",
 		"sim run --for 3s --events --json", "sim run --for 3s --workload registers,sets,counters,bank:2 --recover --json",
 		`sim run --until "a store leads" --json`, `sim run --for 1s --until "two stores lead"`, "sim run --actions $TMP/none",
 		"sim analyze testdata/figure-7.txt --json", "sim analyze $TMP/none",
