@@ -132,6 +132,10 @@ type dueResponse struct {
 // queueResponse keeps a response for runCallbacks, so that no callback runs while a peer is partly updated.
 func (s *Store) queueResponse(cmd command, resp *response) {
 	s.backlog.release(cmd)
+	// A write's response is also in its client's session, which must be the same on all replicas.
+	if h := cmd.request.GetHeader(); h.GetWantsRegion() && !raftcmdpb.IsWriteOrAdmin(cmd.request) && resp.Header.GetError() == nil {
+		resp.Header.Region = s.Region(h.GetRegionId())
+	}
 	s.responses = append(s.responses, dueResponse{cmd, resp})
 }
 

@@ -115,6 +115,7 @@ func (c *Client) joinDiscovery(ctx context.Context) (*discovery, error) {
 func (c *Client) describeStores(d *discovery) {
 	addresses := c.regions.addresses(c.cfg.Endpoints)
 	d.addresses = addresses
+	number := c.regions.beginDiscovery()
 	ctx, cancel := context.WithTimeout(c.ctx, c.cfg.ConnectTimeout)
 	defer cancel()
 	responses := make(chan storeDescription, len(addresses))
@@ -128,18 +129,20 @@ func (c *Client) describeStores(d *discovery) {
 			responses <- description
 		})
 	}
+	var received []storeDescription
 	var graceOver <-chan time.Time
-	for over := false; len(d.stores) < len(addresses) && !over; {
+	for over := false; len(received) < len(addresses) && !over; {
 		select {
 		case description := <-responses:
-			d.stores = append(d.stores, description)
-			if description.isUsable() && graceOver == nil {
+			received = append(received, description)
+			if description.isUsable() && !c.regions.isLost(description.response.GetStoreId()) && graceOver == nil {
 				graceOver = time.After(discoverGrace)
 			}
 		case <-graceOver:
 			over = true
 		}
 	}
+	d.stores = c.settle(number, addresses, received)
 	d.err = c.discoveryError(d.stores)
 	c.clusterMismatch.Store(isPermanent(d.err) && errors.As(d.err, new(*ClusterMismatch)))
 	c.endGrace(d.stores)
@@ -147,12 +150,38 @@ func (c *Client) describeStores(d *discovery) {
 		later := &discovery{done: make(chan struct{}), addresses: addresses}
 		d.later = later
 		close(d.done)
-		description := <-responses
-		c.noteLate(description)
-		later.stores = append(slices.Clone(d.stores), description)
+		received = append(received, <-responses)
+		later.stores = c.settle(number, addresses, received)
+		c.noteLate(later.stores[len(received)-1])
 		d = later
 	}
 	close(d.done)
+}
+
+// errLost is why the client does not use a store, even if it responds.
+var errLost = errors.New("it has been declared lost")
+
+// settle makes the cache agree with what a discovery has received so far. It returns the same descriptions, with an error for each that is
+// from a lost store.
+func (c *Client) settle(discovery uint64, asked []string, received []storeDescription) []storeDescription {
+	awaited := slices.DeleteFunc(slices.Clone(asked), func(address string) bool {
+		return slices.ContainsFunc(received, func(s storeDescription) bool { return s.address == address })
+	})
+	withdrawn := len(awaited) == 0 && c.regions.reconcileLost(received)
+	stores := slices.Clone(received)
+	for i, s := range stores {
+		if id := s.response.GetStoreId(); c.regions.isLost(id) {
+			stores[i] = storeDescription{address: s.address, err: fmt.Errorf("S%d at %s is not used: %w", id, s.address, errLost)}
+		} else if withdrawn && s.isUsable() {
+			c.regions.addDescription(s.address, s.response) // The cache has left out what was about lost stores.
+		}
+	}
+	c.regions.reconcile(discovery, stores, awaited)
+	// Without a quorum of each region, those that answer may have been replaced by stores that they do not know.
+	if c.ruleOutOtherRegions(stores) {
+		c.regions.forgetUnnamedStores(stores)
+	}
+	return stores
 }
 
 // endGrace records the stores that have answered in time, and lets the next discovery begin.
@@ -198,7 +227,7 @@ func (s *storeConn) followAddresses(ctx context.Context) {
 		}
 		d, err := rpcpb.NewCommandServiceClient(s.conn).Describe(ctx, &rpcpb.DescribeRequest{FromRegionId: afterAllRegions})
 		if err == nil && d.GetClusterId() == s.c.ClusterID() && d.GetFacts().GetRefusal() == "" {
-			s.c.regions.addDescription(s.address, &rpcpb.DescribeResponse{StoreId: d.GetStoreId(), Stores: d.GetStores()})
+			s.c.regions.addDescription(s.address, &rpcpb.DescribeResponse{StoreId: d.GetStoreId(), Stores: d.GetStores(), LostStores: d.GetLostStores()})
 		}
 	}
 }
@@ -257,7 +286,7 @@ func (c *Client) explainNoLeader(r *metapb.Region) error {
 	presenceOf := func(storeID uint64) evidence.Presence {
 		return evidence.Evidence{
 			Answered: slices.Contains(answered, storeID),
-			Refused:  slices.Contains(refusing, c.regions.address(storeID)),
+			Refused:  slices.Contains(refusing, c.regions.address(storeID)) || c.regions.isLost(storeID),
 		}.Presence()
 	}
 	runs := func(storeID uint64) bool { return presenceOf(storeID) == evidence.Runs }
@@ -276,15 +305,17 @@ func (c *Client) storeAddress(ctx context.Context, storeID uint64) (string, erro
 	if address := c.regions.address(storeID); address != "" {
 		return address, nil
 	}
-	isKnown := func([]storeDescription) bool { return c.regions.address(storeID) != "" }
+	isKnown := func([]storeDescription) bool { return c.regions.address(storeID) != "" || c.regions.isLost(storeID) }
 	if _, err := c.discoverUntil(ctx, isKnown); err != nil {
 		return "", err
 	}
-	address := c.regions.address(storeID)
-	if address == "" {
-		return "", fmt.Errorf("there is no known store %d", storeID)
+	if address := c.regions.address(storeID); address != "" {
+		return address, nil
 	}
-	return address, nil
+	if c.regions.isLost(storeID) {
+		return "", fmt.Errorf("S%d is not used: %w", storeID, errLost)
+	}
+	return "", fmt.Errorf("there is no known store %d", storeID)
 }
 
 // StoreInfo is a store, and whether it responds.
@@ -314,7 +345,8 @@ func (s *StoreInfo) describe(d *rpcpb.DescribeResponse, err error) {
 	s.readOnly, s.mayBeDrained = d.GetReadOnly(), d.GetLostReplicasIn02()
 }
 
-// Stores asks every store, and returns all whose ids are known, sorted by id.
+// Stores asks every store, and returns all whose ids are known, sorted by id. A store that has been declared lost is only among them while a
+// region has a member there, and has no address.
 func (c *Client) Stores(ctx context.Context) ([]StoreInfo, error) {
 	descriptions, err := c.discover(ctx)
 	if err != nil {
@@ -336,6 +368,8 @@ func (c *Client) Stores(ctx context.Context) ([]StoreInfo, error) {
 		store := StoreInfo{ID: id, Address: address, Err: errNotAnsweredYet}
 		if s, asked := byAddress[address]; asked {
 			store.describe(s.response, s.err)
+		} else if address == "" {
+			store.Err = errLost
 		}
 		stores = append(stores, store)
 	}
@@ -363,7 +397,7 @@ type RegionInfo struct {
 }
 
 // Regions asks every store, and returns the regions in key order. Each is the newest version that
-// the client has seen, which may be older than its leader's. If some keys are still in no known region
+// a store has described, which may be older than its leader's. If some keys are still in no known region
 // after ConnectTimeout, it returns the known regions and an error.
 func (c *Client) Regions(ctx context.Context) ([]RegionInfo, error) {
 	for began := time.Now(); ; {

@@ -129,7 +129,7 @@ func (s StoreInfo) forJudging() health.Store {
 // isRefusal reports whether an error shows that a store does not listen at its address.
 func isRefusal(err error) bool {
 	_, isTaken := errors.AsType[addressTakenError](err)
-	return isTaken || oserr.IsRefusal(err)
+	return isTaken || errors.Is(err, errLost) || oserr.IsRefusal(err)
 }
 
 // addressTakenError means that another store has answered at the address.

@@ -126,7 +126,8 @@ func TestNewerRegionsReplaceOlderOnesInTheCache(t *testing.T) {
 	want("the same, by one who knows no leader", "1[,m)v2@S3 2[m,)v2@S1")
 	r.add(left, 2, 9)
 	want("a leader of a newer term", "1[,m)v2@S2 2[m,)v2@S1")
-	r.setLeader(2, 0)
+	right, _, _ := seen(2, "m", "", 2, 0)
+	r.setLeader(right, 0)
 	want("a leader lost", "1[,m)v2@S2 2[m,)v2@S0")
 
 	for key, id := range map[string]uint64{"": 1, "a": 1, "m": 2, "z": 2} {
@@ -139,12 +140,13 @@ func TestNewerRegionsReplaceOlderOnesInTheCache(t *testing.T) {
 			t.Errorf("before %q is %v, %v", end, p.region, found)
 		}
 	}
-	r.remove(1)
+	r = newRegionCache()
+	r.add(right, 0, 0)
 	if p, found := r.byKey([]byte("a")); found {
-		t.Errorf("a forgotten region is found: %v", p)
+		t.Errorf("an unknown region is found: %v", p)
 	}
 	if p, found := r.lastBefore([]byte("m")); found {
-		t.Errorf("a forgotten region is found before its end: %v", p)
+		t.Errorf("an unknown region is found before its end: %v", p)
 	}
 	if got := r.addresses([]string{"b:1", "a:1"}); !slices.Equal(got, []string{"a:1", "b:1"}) {
 		t.Errorf("addresses %v", got)

@@ -139,8 +139,9 @@ func (c *Client) readRegion(ctx context.Context, header *raftcmdpb.RequestHeader
 	return runner.runRead(ctx)
 }
 
-// runRead is run for a command of one read. It also returns the region of the last attempt.
+// runRead is run for a command of one read. It also returns the region that has served it or, with an error, that of the last attempt.
 func (r *requestRunner) runRead(ctx context.Context) (*raftcmdpb.RaftCommandResponse, *metapb.Region, error) {
+	r.checksRange = true
 	response, err := r.run(ctx)
 	if err == nil {
 		_, err = onlyResponse(response)

@@ -1,10 +1,12 @@
 package client
 
 import (
+	"bytes"
 	"errors"
 	"time"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
+	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
 	"raftplay/internal/text/errtext"
@@ -17,27 +19,20 @@ func (r *requestRunner) handleError(route regionRoute, storeID uint64, e *errorp
 	case *errorpb.Error_NotLeader:
 		leader := reason.NotLeader.GetLeader().GetStoreId()
 		if leader == 0 || leader == r.failedStore || leader == storeID {
-			cache.setLeader(route.region.GetId(), 0)
+			cache.setLeader(route.region, 0)
 			return retrySoon
 		}
-		cache.setLeader(route.region.GetId(), leader)
+		cache.setLeader(route.region, leader)
 		return retryNow
 	case *errorpb.Error_StaleEpoch:
 		for _, current := range reason.StaleEpoch.GetCurrentRegions() {
 			// The leader of the old region probably leads the new ones.
 			cache.add(current, region.PeerOn(current, storeID).GetStoreId(), 0)
 		}
+		r.doubtCache(storeID)
 		return r.handleRegionChange()
 	case *errorpb.Error_KeyNotInRegion:
-		if right := reason.KeyNotInRegion.GetRightRegion(); right != nil {
-			cache.add(right, 0, 0)
-		} else {
-			cache.remove(route.region.GetId())
-		}
-		if r.req.GetHeader().GetRegionId() != 0 {
-			return giveUp // the caller has chosen the region, and regions never grow
-		}
-		return r.handleRegionChange()
+		return r.handleKeyNotInRegion(storeID, reason.KeyNotInRegion)
 	case *errorpb.Error_RegionNotFound:
 		r.markStoreFailed(route, storeID)
 		if route.leader == storeID && len(route.region.GetPeers()) > 1 {
@@ -70,6 +65,32 @@ func (r *requestRunner) handleError(route regionRoute, storeID uint64, e *errorp
 		}
 	}
 	return giveUp
+}
+
+// doubtCache is called when a store has another idea of a region than the cache. If the store's is newer, the cache has taken it. Otherwise the
+// store lags, or the cluster has been restored. Only a discovery can tell which, and there is one once more attempts have failed than the
+// region has members.
+func (r *requestRunner) doubtCache(storeID uint64) {
+	r.guesses++
+	if r.isStaleRead() {
+		r.failedStore = storeID
+	}
+}
+
+// handleKeyNotInRegion goes on after a store has found a key outside the region. Only a store can say that a command's keys lie in several
+// regions, because a restore or a repair may have joined what the cache has apart.
+func (r *requestRunner) handleKeyNotInRegion(storeID uint64, e *errorpb.KeyNotInRegion) retryDecision {
+	r.c.regions.add(e.GetRightRegion(), 0, 0)
+	first := raftcmdpb.RoutingKey(r.req)
+	if region.Contains(&metapb.Region{StartKey: e.GetStartKey(), EndKey: e.GetEndKey()}, first) && !bytes.Equal(first, e.GetKey()) {
+		r.lastErr = errtext.Errorf(ErrSeveralRegions, "the keys %q and %q lie in different regions: a command stays within one", first, e.GetKey())
+		return giveUp
+	}
+	if r.req.GetHeader().GetRegionId() != 0 {
+		return giveUp // the caller has chosen the region
+	}
+	r.doubtCache(storeID)
+	return r.handleRegionChange()
 }
 
 // handleResponseNotKept goes on after a retry has learned only its outcome. If a compare has failed, no attempt with this

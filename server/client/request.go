@@ -82,6 +82,8 @@ type requestRunner struct {
 	// reverseScan, if set, is the scan of which req is the next part. That part is routed by its end,
 	// and each attempt cuts it to the region that it is sent to.
 	reverseScan *region.RangeRead
+	// checksRange is set for a read whose caller relies on the range of the region that has served it.
+	checksRange bool
 
 	started  time.Time
 	response *raftcmdpb.RaftCommandResponse
@@ -91,7 +93,7 @@ type requestRunner struct {
 	lastErr     error          // of the last attempt
 	storeErr    *errorpb.Error // lastErr as the store sent it, if it did
 	failedStore uint64         // the store that the last attempt failed on
-	guesses     int            // attempts on a member chosen at random since the last discovery
+	guesses     int            // attempts since the last discovery that chose a member at random, or contradicted the cache
 	ctxErr      error          // of the caller's context, once it has ended
 	doublings   int            // of AttemptTimeout
 }
@@ -116,15 +118,10 @@ func (r *requestRunner) attempt(ctx context.Context) retryDecision {
 	if r.uncertain && r.isSplitByKey() && bytes.Equal(route.region.GetStartKey(), raftcmdpb.RoutingKey(r.req)) {
 		return r.completeSplit(ctx, route.region)
 	}
-	address := r.c.regions.address(storeID)
-	if address == "" {
-		if err := r.c.Discover(ctx); err != nil {
-			return r.handleAttemptError(ctx, err)
-		}
-		if address = r.c.regions.address(storeID); address == "" {
-			r.failedStore = storeID
-			return r.handleAttemptError(ctx, fmt.Errorf("the address of S%d is unknown", storeID))
-		}
+	address, err := r.c.storeAddress(ctx, storeID)
+	if err != nil {
+		r.markStoreFailed(route, storeID)
+		return r.handleAttemptError(ctx, err)
 	}
 	conn, err := r.c.connTo(address)
 	if err != nil {
@@ -135,6 +132,12 @@ func (r *requestRunner) attempt(ctx context.Context) retryDecision {
 		timeout = max(min(timeout, time.Until(deadline)), time.Millisecond)
 	}
 	response, sent, err := conn.call(ctx, r.withHeader(route.region), timeout)
+	if err == nil && r.checksRange && response.GetHeader().GetError() == nil {
+		if err := r.checkServedRange(ctx, route.region, storeID, response); err != nil {
+			r.doubtCache(storeID)
+			return r.handleAttemptError(ctx, err)
+		}
+	}
 	if err == nil {
 		return r.handleResponse(route, storeID, response)
 	}
@@ -144,6 +147,25 @@ func (r *requestRunner) attempt(ctx context.Context) retryDecision {
 	r.uncertain = r.uncertain || sent && raftcmdpb.IsWriteOrAdmin(r.req)
 	r.markStoreFailed(route, storeID)
 	return r.handleAttemptError(ctx, err)
+}
+
+// checkServedRange returns an error unless a read was served for the range that the cache has. The store has checked the region's id and
+// version, but after a restore, the same ones can stand for another range. A scan would then continue at the wrong key.
+func (r *requestRunner) checkServedRange(ctx context.Context, cached *metapb.Region, storeID uint64, response *raftcmdpb.RaftCommandResponse) error {
+	served := response.GetHeader().GetRegion()
+	if served == nil { // A store of 0.4 has to be asked.
+		status, err := r.c.askMember(ctx, storeID, cached)
+		if err != nil {
+			return err
+		}
+		served = status.GetDetail().GetRegion()
+	}
+	hasSameRange := bytes.Equal(served.GetStartKey(), cached.GetStartKey()) && bytes.Equal(served.GetEndKey(), cached.GetEndKey())
+	if hasSameRange && served.GetRegionEpoch().GetVersion() == cached.GetRegionEpoch().GetVersion() {
+		return nil
+	}
+	r.c.regions.add(served, 0, 0)
+	return fmt.Errorf("the range of region %d has changed", cached.GetId())
 }
 
 // header returns the header of the next attempt, without the region.
@@ -160,6 +182,7 @@ func (r *requestRunner) header() *raftcmdpb.RequestHeader {
 // withHeader returns the command with the complete header for a region.
 func (r *requestRunner) withHeader(region *metapb.Region) *raftcmdpb.RaftCommandRequest {
 	h := r.header()
+	h.WantsRegion = r.checksRange || r.req.GetHeader().GetWantsRegion()
 	h.RegionId, h.RegionEpoch = region.GetId(), cmp.Or(r.req.GetHeader().GetRegionEpoch(), region.GetRegionEpoch())
 	return &raftcmdpb.RaftCommandRequest{
 		Header: h, Requests: r.req.GetRequests(), Compares: r.req.GetCompares(), Status: r.req.GetStatus(), Admin: r.req.GetAdmin(),
@@ -167,13 +190,7 @@ func (r *requestRunner) withHeader(region *metapb.Region) *raftcmdpb.RaftCommand
 }
 
 // unroutableError is the error of a command that no region can execute.
-type unroutableError struct {
-	message string
-	kind    error // ErrSeveralRegions or nil
-}
-
-func (m *unroutableError) Error() string { return m.message }
-func (m *unroutableError) Unwrap() error { return m.kind }
+type unroutableError struct{ error }
 
 // target returns the command's region and the store to send it to.
 func (r *requestRunner) target(ctx context.Context) (regionRoute, uint64, error) {
@@ -196,9 +213,6 @@ func (r *requestRunner) target(ctx context.Context) (regionRoute, uint64, error)
 	}
 	if r.reverseScan != nil {
 		r.req.Requests[0] = r.reverseScan.Next(route.region)
-	}
-	if err := r.checkKeys(route.region); err != nil {
-		return regionRoute{}, 0, err
 	}
 	return route, r.chooseStore(route), nil
 }
@@ -235,32 +249,27 @@ func (r *requestRunner) unknownRegionError(stores []storeDescription) error {
 	if missing || failed || !r.c.ruleOutOtherRegions(stores) {
 		return fmt.Errorf("no store that responds knows region %d", id)
 	}
-	return &unroutableError{message: fmt.Sprintf("there is no region %d", id)}
-}
-
-// checkKeys checks that the region holds all keys of the command. Regions are split but never merged, so keys in different
-// regions stay apart.
-func (r *requestRunner) checkKeys(candidate *metapb.Region) error {
-	first := raftcmdpb.RoutingKey(r.req)
-	for key := range raftcmdpb.Keys(r.req) {
-		if !region.Contains(candidate, key) && !bytes.Equal(key, first) {
-			return &unroutableError{fmt.Sprintf("the keys %q and %q lie in different regions: a command stays within one", first, key), ErrSeveralRegions}
-		}
-	}
-	return nil
+	return &unroutableError{fmt.Errorf("there is no region %d", id)}
 }
 
 // chooseStore returns the leader if it is known, and otherwise a random member. Any member can serve a stale read.
 func (r *requestRunner) chooseStore(route regionRoute) uint64 {
 	members := route.region.GetPeers()
-	stale := r.req.GetHeader().GetReadMode() == raftcmdpb.ReadMode_READ_MODE_STALE && !raftcmdpb.IsWriteOrAdmin(r.req)
-	if route.leader != 0 && route.leader != r.failedStore && !stale || len(members) == 0 {
+	if route.leader != 0 && route.leader != r.failedStore && !r.isStaleRead() || len(members) == 0 {
 		return route.leader
 	}
 	r.guesses++
+	isLost := func(member *metapb.Peer) bool { return r.c.regions.isLost(member.GetStoreId()) }
+	if others := slices.DeleteFunc(slices.Clone(members), isLost); len(others) > 0 {
+		members = others
+	}
 	at := rand.IntN(len(members))
 	if members[at].GetStoreId() == r.failedStore {
 		at = (at + 1) % len(members)
 	}
 	return members[at].GetStoreId()
+}
+
+func (r *requestRunner) isStaleRead() bool {
+	return r.req.GetHeader().GetReadMode() == raftcmdpb.ReadMode_READ_MODE_STALE && !raftcmdpb.IsWriteOrAdmin(r.req)
 }

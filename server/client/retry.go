@@ -89,7 +89,7 @@ func (r *requestRunner) handleAttemptError(ctx context.Context, err error) retry
 func (r *requestRunner) markStoreFailed(route regionRoute, storeID uint64) {
 	r.failedStore = storeID
 	if route.leader == storeID {
-		r.c.regions.setLeader(route.region.GetId(), 0)
+		r.c.regions.setLeader(route.region, 0)
 	}
 }
 
@@ -107,7 +107,7 @@ func (r *requestRunner) handleResponse(route regionRoute, storeID uint64, respon
 	}
 	if e == nil {
 		if route.leader != storeID && r.req.GetHeader().GetReadMode() != raftcmdpb.ReadMode_READ_MODE_STALE && r.req.GetStatus() == nil {
-			r.c.regions.setLeader(route.region.GetId(), storeID)
+			r.c.regions.setLeader(route.region, storeID)
 		}
 		if split := response.GetAdmin().GetSplit(); split != nil {
 			// The leader of the old region probably leads both.

@@ -26,8 +26,12 @@ type stallingStore struct {
 	exports atomic.Int64
 }
 
+func stallingRegion() *metapb.Region {
+	return &metapb.Region{Id: 1, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}, Peers: []*metapb.Peer{{Id: 1, StoreId: 1}, {Id: 2, StoreId: 2}}}
+}
+
 func (s *stallingStore) Describe(context.Context, *rpcpb.DescribeRequest) (*rpcpb.DescribeResponse, error) {
-	r := &metapb.Region{Id: 1, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}, Peers: []*metapb.Peer{{Id: 1, StoreId: 1}, {Id: 2, StoreId: 2}}}
+	r := stallingRegion()
 	return &rpcpb.DescribeResponse{
 		ClusterId: 1, StoreId: s.id, Regions: []*rpcpb.RegionInfo{{Region: r, Leader: r.Peers[0], Term: 1}},
 		Version: strings.Repeat("v", pingBytesMax), // as long as the addresses of many stores
@@ -38,7 +42,8 @@ func (s *stallingStore) Stream(stream grpc.BidiStreamingServer[rpcpb.StreamReque
 	for s.id == 2 {
 		in, err := stream.Recv()
 		if err == nil {
-			err = stream.Send(&rpcpb.StreamResponse{Id: in.GetId(), Response: &raftcmdpb.RaftCommandResponse{Responses: []*raftcmdpb.Response{{}}}})
+			response := &raftcmdpb.RaftCommandResponse{Header: &raftcmdpb.ResponseHeader{Region: stallingRegion()}, Responses: []*raftcmdpb.Response{{}}}
+			err = stream.Send(&rpcpb.StreamResponse{Id: in.GetId(), Response: response})
 		}
 		if err != nil {
 			return err

@@ -33,6 +33,8 @@ type Options struct {
 	InMemory bool
 	// Versions are what the stores report, by id. The default is "test".
 	Versions map[uint64]string
+	// NamesNoRegion makes the stores ignore RequestHeader.wants_region, as those of 0.4 do.
+	NamesNoRegion bool
 }
 
 // Ticks are short for fast elections: a follower campaigns after 100 to 200 ms.
@@ -161,6 +163,9 @@ func (c *Cluster) Restart(storeID uint64) {
 
 // Hide sets whether the stores leave out a store's address when they describe the cluster, as they do before it has joined.
 func (c *Cluster) Hide(storeID uint64, hidden bool) { c.stores[storeID-1].hidden.Store(hidden) }
+
+// DeclareLost sets which stores a store describes as lost.
+func (c *Cluster) DeclareLost(by uint64, lost ...uint64) { c.stores[by-1].lost.Store(&lost) }
 
 // Cut separates a store from the other stores, or reconnects it. Clients still reach it.
 func (c *Cluster) Cut(storeID uint64, isCut bool) {

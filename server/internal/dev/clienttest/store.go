@@ -5,6 +5,7 @@ import (
 	"errors"
 	"iter"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -33,6 +34,7 @@ type testStore struct {
 	address     string
 	incarnation uint64
 	hidden      atomic.Bool
+	lost        atomic.Pointer[[]uint64] // the stores that it describes as lost
 
 	listener net.Listener
 	pipes    atomic.Pointer[bufconn.Listener] // the same, if it is in memory
@@ -227,6 +229,9 @@ func (ts *testStore) drain(s *store.Store) {
 
 // Propose implements api.Store.
 func (ts *testStore) Propose(req *raftcmdpb.RaftCommandRequest, callback func(*raftcmdpb.RaftCommandResponse)) {
+	if ts.c.options.NamesNoRegion && req.GetHeader() != nil {
+		req.Header.WantsRegion = false
+	}
 	ts.enqueue(input{request: req, callback: callback}) // if it is down, its connections are closed too
 }
 
@@ -258,8 +263,11 @@ const describeRegionsMax = 1
 func (ts *testStore) Describe(fromRegion uint64) *rpcpb.DescribeResponse {
 	version := cmp.Or(ts.c.options.Versions[ts.id], "test")
 	d := &rpcpb.DescribeResponse{ClusterId: ts.c.options.ClusterID, StoreId: ts.id, Version: version}
+	if lost := ts.lost.Load(); lost != nil {
+		d.LostStores = *lost
+	}
 	for _, other := range ts.c.stores {
-		if !other.hidden.Load() {
+		if !other.hidden.Load() && !slices.Contains(d.LostStores, other.id) {
 			d.Stores = append(d.Stores, &rpcpb.StoreAddress{StoreId: other.id, Address: other.address})
 		}
 	}
