@@ -283,7 +283,7 @@ func (m *mapComparison) export() {
 	must(m.t, err)
 	defer scratch.Close()
 	var file bytes.Buffer
-	_, err = backup.Export(m.ctx(), m.c, "test", &file, scratch, func(backup.Totals) {})
+	_, err = backup.Export(m.ctx(), m.c, "test", nil, &file, scratch, func(backup.Totals) {})
 	must(m.t, err)
 	got := map[string]string{}
 	_, _, err = backup.Read(bytes.NewReader(file.Bytes()), func(key, value []byte) error {

@@ -70,7 +70,7 @@ func export(t *testing.T, c *client.Client, during func()) []byte {
 	defer scratch.Close()
 	var out bytes.Buffer
 	called := false
-	_, err = backup.Export(within(t), c, "test", &out, scratch, func(backup.Totals) {
+	_, err = backup.Export(within(t), c, "test", nil, &out, scratch, func(backup.Totals) {
 		if !called {
 			called = true
 			during()

@@ -1,10 +1,13 @@
 package backup
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
+	"slices"
 	"time"
 
 	"raftplay/server/client"
@@ -14,18 +17,66 @@ import (
 // Export writes all keys of a cluster to out, one region after the other. Each region's pairs are from one point in its log, which is not
 // before the start of its export; regions are not from the same moment. If a store fails, the export of its region starts over until ctx
 // ends. So each region is first written to scratch, which Export overwrites. progress is called often, with the totals so far.
-func Export(ctx context.Context, c *client.Client, version string, out io.Writer, scratch *os.File, progress func(Totals)) (Totals, error) {
+//
+// The ranges in missing, which are those of Unreachable or none, are left out, and the file says so.
+func Export(
+	ctx context.Context, c *client.Client, version string, missing []Range, out io.Writer, scratch *os.File, progress func(Totals),
+) (Totals, error) {
 	e := exporter{out: out, scratch: scratch, progress: progress}
-	err := writeLine(out, line{Header: &Header{Format: format, ClusterID: c.ClusterID(), Time: time.Now().UTC().Truncate(time.Second), Version: version}})
-	for next := []byte{}; err == nil && next != nil; next = e.end {
-		if err = c.ExportWithProgress(ctx, next, e.receive, e.report); err == nil {
-			err = e.copyRegion()
+	header := &Header{Format: formatWhole, ClusterID: c.ClusterID(), Time: time.Now().UTC().Truncate(time.Second), Version: version}
+	if len(missing) > 0 {
+		header.Format = formatPartial
+	}
+	err := writeLine(out, line{Header: header})
+	for next := []byte{}; err == nil; {
+		e.wanted = Range{Start: next}
+		if len(missing) > 0 {
+			e.wanted.End = missing[0].Start
+		}
+		if len(missing) > 0 && bytes.Equal(missing[0].Start, next) {
+			err = writeLine(out, line{Missing: &missing[0]})
+			next, missing = missing[0].End, missing[1:]
+		} else if err = c.ExportWithProgress(ctx, next, e.receive, e.report); err == nil {
+			next, err = e.kept.End, e.copyRegion()
+		}
+		if err == nil && len(next) == 0 {
+			return e.totals, writeLine(out, line{End: &e.totals})
 		}
 	}
+	return e.totals, err
+}
+
+// surveyTimeMax bounds Unreachable. It is long enough for an election beside a store that stays silent.
+const surveyTimeMax = 15 * time.Second
+
+// Unreachable returns the ranges that no leader serves, in key order. It asks all regions at once, so it takes a few seconds however many
+// have no leader.
+func Unreachable(ctx context.Context, c *client.Client) ([]Range, error) {
+	ctx, cancel := context.WithTimeout(ctx, surveyTimeMax)
+	defer cancel()
+	h, err := c.Assess(ctx)
 	if err != nil {
-		return e.totals, err
+		return nil, err
 	}
-	return e.totals, writeLine(out, line{End: &e.totals})
+	var missing []Range
+	next := []byte{}
+	for _, r := range h.Regions {
+		if !r.HasLeader {
+			continue
+		}
+		served := r.Region.Region
+		if bytes.Compare(next, served.GetStartKey()) < 0 {
+			missing = append(missing, Range{next, served.GetStartKey()})
+		}
+		if len(served.GetEndKey()) == 0 {
+			return missing, nil
+		}
+		next = slices.MaxFunc([][]byte{next, served.GetEndKey()}, bytes.Compare)
+	}
+	if len(next) == 0 {
+		return nil, errors.New("no region has a leader")
+	}
+	return append(missing, Range{next, []byte{}}), nil
 }
 
 type exporter struct {
@@ -34,7 +85,9 @@ type exporter struct {
 	progress func(Totals)
 	totals   Totals // of the regions in out
 	section  *section
-	end      []byte // of the region in scratch; nil if it is the last one
+	// wanted has the keys from the end of out to the next missing range, and kept is the part of it that the region in scratch has. That
+	// region reaches beyond wanted if a restore or a repair has joined ranges during the export.
+	wanted, kept Range
 }
 
 // receive writes a response to scratch.
@@ -45,15 +98,23 @@ func (e *exporter) receive(response *rpcpb.ExportResponse) error {
 			return err
 		}
 		region := exported.GetRegion()
-		e.section, e.end = newSection(e.scratch), region.GetEndKey()
+		if !(Range{region.GetStartKey(), region.GetEndKey()}).contains(e.wanted.Start) {
+			return fmt.Errorf("a store has sent region %d, which does not hold the key %q", region.GetId(), e.wanted.Start)
+		}
+		e.section, e.kept = newSection(e.scratch), e.wanted
+		if end := region.GetEndKey(); len(end) > 0 && e.wanted.contains(end) {
+			e.kept.End = end
+		}
 		return e.section.lines.Encode(line{Region: &Region{
-			ID: region.GetId(), Start: notNull(region.GetStartKey()), End: notNull(region.GetEndKey()),
-			Index: exported.GetIndex(), Term: exported.GetTerm()}})
+			ID: region.GetId(), Start: e.kept.Start, End: notNull(e.kept.End), Index: exported.GetIndex(), Term: exported.GetTerm()}})
 	}
 	if e.section == nil {
 		return errors.New("a store has sent keys without their region")
 	}
 	for _, pair := range response.GetPairs() {
+		if !e.kept.contains(pair.GetKey()) {
+			continue
+		}
 		if err := e.section.pair(pair.GetKey(), pair.GetValue()); err != nil {
 			return err
 		}

@@ -13,6 +13,10 @@
 //	{"end":{"regions":2,"keys":1}}
 //
 // A region's sha256 is that of its lines from "region" to the last pair, each ending with \n.
+//
+// A partial export has format 2, so that a program that only knows whole ones refuses it. One line stands for each range that it lacks:
+//
+//	{"missing":{"start":"bQ==","end":""}}
 package backup
 
 import (
@@ -32,16 +36,20 @@ import (
 	"raftplay/internal/files/input"
 )
 
-// format is the version of the file's format. A reader refuses newer ones.
-const format = 1
+// The versions of the file's format. A reader refuses newer ones.
+const (
+	formatWhole   = 1
+	formatPartial = 2
+)
 
-// line is one line of the file. Exactly one of its parts is set: Header, Region, Key and Value, RegionEnd, or End.
+// line is one line of the file. Exactly one of its parts is set: Header, Region, Key and Value, RegionEnd, Missing, or End.
 type line struct {
 	Header    *Header    `json:"raftplayExport,omitempty"`
 	Region    *Region    `json:"region,omitempty"`
 	Key       []byte     `json:"key,omitempty"`
 	Value     *[]byte    `json:"value,omitempty"`
 	RegionEnd *regionEnd `json:"regionEnd,omitempty"`
+	Missing   *Range     `json:"missing,omitempty"`
 	End       *Totals    `json:"end,omitempty"`
 }
 
@@ -60,6 +68,22 @@ type Region struct {
 	End   []byte `json:"end"`
 	Index uint64 `json:"index"`
 	Term  uint64 `json:"term"`
+}
+
+// Range has the keys in [Start, End). An empty end means no upper bound.
+type Range struct {
+	Start []byte `json:"start"`
+	End   []byte `json:"end"`
+}
+
+func (r Range) contains(key []byte) bool {
+	return bytes.Compare(key, r.Start) >= 0 && (len(r.End) == 0 || bytes.Compare(key, r.End) < 0)
+}
+
+// Contents is what a file has, and what it lacks.
+type Contents struct {
+	Totals
+	Missing []Range `json:"missing,omitempty"` // in key order
 }
 
 type regionEnd struct {
@@ -117,6 +141,9 @@ func writeLine(out io.Writer, l line) error {
 // lineBytesMax bounds a line. One with the largest key and value has 1.34 MiB.
 const lineBytesMax = 2 << 20
 
+// missingBytesMax bounds the lines of all missing ranges, which a reader keeps in memory.
+const missingBytesMax = 64 << 20
+
 // Errors of Read, for errors.Is. The messages are complete sentences about the file.
 var (
 	ErrNotExport  = errors.New("it is not a file that `raftplay ctl export` has written")
@@ -125,15 +152,15 @@ var (
 	ErrDamaged    = errors.New("it is damaged")
 )
 
-// Read reads a file to its end, passes each pair to visit, and returns the totals. It needs little memory, whatever the file contains.
+// Read reads a file to its end, passes each pair to visit, and returns its contents. It needs little memory, whatever the file contains.
 // An error of visit ends it. Any other error means that the file is damaged, even if pairs before the
 // damage have been visited.
 //
 // The file may have been unpacked or packed again, and its encoding, its line ends and the white space around its lines may have changed.
-func Read(in io.Reader, visit func(key, value []byte) error) (Header, Totals, error) {
+func Read(in io.Reader, visit func(key, value []byte) error) (Header, Contents, error) {
 	content, err := input.Unpack(in)
 	if err != nil {
-		return Header{}, Totals{}, readError(err, ErrNotExport)
+		return Header{}, Contents{}, readError(err, ErrNotExport)
 	}
 	var visitErr error
 	r := reader{sum: sha256.New(), visit: func(key, value []byte) error {
@@ -147,21 +174,23 @@ func Read(in io.Reader, visit func(key, value []byte) error) (Header, Totals, er
 	default:
 		err = readError(content.Explain(err), ErrDamaged)
 	}
-	return r.header, r.totals, err
+	return r.header, Contents{r.totals, r.missing}, err
 }
 
 type reader struct {
 	in    *bufio.Reader
 	visit func(key, value []byte) error
 
-	header Header
-	totals Totals
-	lines  uint64
-	region *Region // nil between regions
-	next   []byte  // where the next region must start; nil after the last one
-	last   []byte  // the last key of the region, or its start
-	keys   uint64  // of the region
-	sum    hash.Hash
+	header       Header
+	totals       Totals
+	missing      []Range
+	missingBytes int
+	lines        uint64
+	region       *Region // nil between regions
+	next         []byte  // where the next region must start; nil after the last one
+	last         []byte  // the last key of the region, or its start
+	keys         uint64  // of the region
+	sum          hash.Hash
 }
 
 // readError gives a problem of the file one of the errors of Read. otherwise is for problems that do not say which.
@@ -254,13 +283,19 @@ func (r *reader) line(l *line, text []byte) (last bool, err error) {
 		if l.Header == nil || l.Header.Format < 1 {
 			return false, ErrNotExport
 		}
-		if r.header = *l.Header; r.header.Format > format {
+		if r.header = *l.Header; r.header.Format > formatPartial {
 			return false, ErrNewer
 		}
 		r.next = []byte{}
 		return false, nil
 	case r.region == nil && l.Region != nil:
 		return false, r.beginRegion(l.Region, text)
+	case r.region == nil && l.Missing != nil && r.header.Format == formatPartial:
+		if r.missingBytes += len(text); r.missingBytes > missingBytesMax {
+			return false, r.damaged("is one of too many missing ranges")
+		}
+		r.missing = append(r.missing, *l.Missing)
+		return false, r.advance(*l.Missing)
 	case r.region == nil && l.End != nil:
 		if r.next != nil || *l.End != r.totals {
 			return false, fmt.Errorf("%w: regions or keys are missing", ErrDamaged)
@@ -281,15 +316,20 @@ func (r *reader) line(l *line, text []byte) (last bool, err error) {
 }
 
 func (r *reader) beginRegion(region *Region, text []byte) error {
-	if r.next == nil || !bytes.Equal(region.Start, r.next) || len(region.End) > 0 && bytes.Compare(region.Start, region.End) >= 0 {
-		return r.damaged("has a region that does not follow the one before")
-	}
-	r.region, r.last, r.keys, r.next = region, nil, 0, region.End
-	if len(region.End) == 0 {
-		r.next = nil
-	}
+	r.region, r.last, r.keys = region, nil, 0
 	r.sum.Reset()
 	r.addToSum(text)
+	return r.advance(Range{region.Start, region.End})
+}
+
+// advance checks that a range begins where the one before has ended.
+func (r *reader) advance(keys Range) error {
+	if r.next == nil || !bytes.Equal(keys.Start, r.next) || !keys.contains(keys.Start) {
+		return r.damaged("has a region that does not follow the one before")
+	}
+	if r.next = keys.End; len(keys.End) == 0 {
+		r.next = nil
+	}
 	return nil
 }
 
@@ -297,7 +337,7 @@ func (r *reader) pair(key, value []byte) error {
 	switch {
 	case len(key) == 0 || len(key) > sizes.KeyBytesMax || len(value) > sizes.ValueBytesMax:
 		return r.damaged("has a key or value of an invalid size")
-	case bytes.Compare(key, r.last) <= 0 || bytes.Compare(key, r.region.Start) < 0 || r.next != nil && bytes.Compare(key, r.next) >= 0:
+	case bytes.Compare(key, r.last) <= 0 || !(Range{r.region.Start, r.region.End}).contains(key):
 		return r.damaged("has a key that is out of order")
 	}
 	r.last = key

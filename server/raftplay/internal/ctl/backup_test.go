@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/server/client"
+	"raftplay/server/internal/backup"
 	"raftplay/server/internal/dev/clienttest"
 	"raftplay/server/internal/live/auth"
 	"raftplay/server/raftplay/internal/cli"
@@ -56,6 +59,53 @@ func TestCtlExportsAndImportsAllKeys(t *testing.T) {
 	ctlScript(t, to, []ctlStep{
 		{args: "import -", stdin: exported, stdout: "imported 1 key; 1 existed with the same value\n"},
 		{args: "import -", stdin: exported[:len(exported)-1], code: cli.ExitUsage, stderr: "nothing was imported from -: it is incomplete: its end is missing"},
+	})
+}
+
+func TestCtlExportsTheRegionsThatCanBeReachedOnRequest(t *testing.T) {
+	from, to := clienttest.Start(t, clienttest.Options{Stores: 1, Spare: 1}), clienttest.Start(t, clienttest.Options{Stores: 1})
+	file := filepath.Join(t.TempDir(), "backup.gz")
+	hasFormat := func(format int) {
+		t.Helper()
+		in, err := os.Open(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer in.Close()
+		if header, _, err := backup.Read(in, func(_, _ []byte) error { return nil }); err != nil || header.Format != format {
+			t.Errorf("the format is %d, want %d: %v", header.Format, format, err)
+		}
+	}
+	for _, args := range []string{"put a 1", "put g 2", "put n 3", "put z 4", "split f", "split m", "split t"} {
+		if code, _, stderr := runCtl(t, from, "", strings.Fields(args)...); code != cli.ExitFine {
+			t.Fatal(stderr)
+		}
+	}
+	ctlScript(t, from, []ctlStep{{args: "export --partial " + file, stdout: "exported 4 keys in 4 regions\n"}})
+	hasFormat(1)
+
+	// The second and the last region get a second voter, without which they have no majority.
+	c, err := client.Open(client.Config{Endpoints: from.Endpoints()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	for _, key := range []string{"g", "z"} {
+		from.Eventually("S2 is a voter", func() bool {
+			_, holder, _ := c.ScanRegion(t.Context(), []byte(key), nil, 1)
+			_, _ = c.ChangePeers(t.Context(), holder.GetId(), clienttest.Change(raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_LEARNER, 2))
+			_, err := c.ChangePeers(t.Context(), holder.GetId(), clienttest.Change(raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, 2))
+			return err == nil
+		})
+	}
+	from.Crash(2)
+	const lacks = "the file lacks the keys from \"f\" to before \"m\"\nthe file lacks the keys from \"t\" on\n"
+	ctlScript(t, from, []ctlStep{{args: "export --partial " + file, stdout: "exported 2 keys in 2 regions\n" + lacks}})
+	hasFormat(2)
+	ctlScript(t, to, []ctlStep{
+		{args: "import " + file, stdout: "imported 2 keys\n" + lacks},
+		{args: "import --json " + file, stdout: `{"written":0,"unchanged":2,"kept":0,"missing":[{"start":"Zg==","end":"bQ=="},{"start":"dA==","end":""}]}` + "\n"},
+		{args: "scan", stdout: "a  1\nn  3\n"},
 	})
 }
 
