@@ -68,3 +68,9 @@ func shell(ctx context.Context, line string) *exec.Cmd {
 	command.SysProcAttr = &syscall.SysProcAttr{CmdLine: `cmd.exe /d /s /c "` + line + `"`}
 	return command
 }
+
+// CreatePrivate does nothing, because a file gets the permissions of its folder.
+func CreatePrivate(string) error { return nil }
+
+// MakePrivate changes nothing. A user's own folders are private already.
+func MakePrivate(string) bool { return true }

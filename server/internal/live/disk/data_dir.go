@@ -54,7 +54,7 @@ func newDataDir(o Options) (dataDir, error) {
 	} else if parent, err := filepath.EvalSymlinks(filepath.Dir(dir)); err == nil {
 		dir = filepath.Join(parent, filepath.Base(dir))
 	}
-	return dataDir{vfs.Default, dir}, nil
+	return dataDir{systemFS(), dir}, nil
 }
 
 func (f dataDir) path(name string) string { return f.fs.PathJoin(f.dir, name) }
@@ -109,10 +109,10 @@ func (f dataDir) mkdirDurably(dir string) error {
 			return err
 		}
 	}
-	if err := f.fs.MkdirAll(dir, 0o755); err != nil {
+	if err := f.fs.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	return syncDir(f.fs, parent)
+	return SyncDir(f.fs, parent)
 }
 
 // checkContents refuses a folder that is neither empty nor a store's.
@@ -283,11 +283,11 @@ func WriteFile(fsys vfs.FS, dir, name string, data []byte) error {
 	if err := fsys.Rename(temp, fsys.PathJoin(dir, name)); err != nil {
 		return err
 	}
-	return syncDir(fsys, dir)
+	return SyncDir(fsys, dir)
 }
 
-// syncDir syncs a folder, which makes the names in it durable.
-func syncDir(fsys vfs.FS, dir string) error {
+// SyncDir syncs a folder, which makes the names in it durable.
+func SyncDir(fsys vfs.FS, dir string) error {
 	opened, err := fsys.OpenDir(dir)
 	if err != nil {
 		return err

@@ -50,6 +50,7 @@ func OpenFolder(o Options) (*Folder, error) {
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
+	d.makePrivate()
 	f.recorder.state = syncedState{Identity: f.identity, RosterVersion: f.rosterVersion, Files: map[string]prefix{}}
 	return f, nil
 }

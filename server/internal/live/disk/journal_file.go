@@ -44,7 +44,7 @@ func (j *JournalFile) Append(data []byte, sync bool) error {
 			return err
 		}
 		j.file = file
-		if err := syncDir(j.dataDir.fs, j.dataDir.dir); err != nil {
+		if err := SyncDir(j.dataDir.fs, j.dataDir.dir); err != nil {
 			return err
 		}
 	}

@@ -139,7 +139,7 @@ func (s recordingFS) Create(path string, category vfs.DiskWriteCategory) (vfs.Fi
 		return nil, err
 	case strings.HasPrefix(name, manifestPrefix):
 		// Pebble syncs the folder only after it has created the marker, so a power loss could leave a marker without its manifest.
-		if err := syncDir(s.FS, s.PathDir(path)); err != nil {
+		if err := SyncDir(s.FS, s.PathDir(path)); err != nil {
 			return nil, errors.Join(err, file.Close())
 		}
 	case !strings.HasSuffix(name, logSuffix):
