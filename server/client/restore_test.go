@@ -59,6 +59,7 @@ func (r *restoredCluster) restore(o clienttest.Options, splits string) {
 		}
 	}
 	r.operator = operator
+	synctest.Wait() // until the running client has noticed that its connections are closed
 }
 
 func (r *restoredCluster) regions(c *client.Client) (all []*metapb.Region) {
@@ -161,10 +162,15 @@ var callsAfterRestore = []struct {
 	{"Health", func(ctx context.Context, r *restoredCluster) {
 		h, err := r.running.Health(ctx)
 		must(r.t, err)
-		r.want([]int{len(h.Stores), len(h.Regions)}, []int{len(r.current.Load().Endpoints()), len(r.regions(r.operator))})
+		r.want(len(h.Regions), len(r.regions(r.operator)))
 		for _, region := range h.Regions {
 			must(r.t, region.Err)
 		}
+		// That takes a description from a quorum of each region, whose followers may still be applying a split.
+		r.current.Load().Eventually("the stores that are gone are forgotten", func() bool {
+			stores, _ := r.running.Stores(ctx)
+			return len(stores) == len(r.current.Load().Endpoints())
+		})
 	}},
 }
 
@@ -276,6 +282,8 @@ func TestALostStoreIsNotUsedUntilARestoreForgetsThatItIsLost(t *testing.T) {
 		r.restore(clienttest.Options{}, "")
 		r.current.Load().Transfer(1, 3)
 		r.scan(false, 0)
-		r.want(stores(), []string{"1 store-1 <nil>", "2 store-2 <nil>", "3 store-3 <nil>"})
+		cluster.Eventually("the client has connected to all stores again", func() bool {
+			return slices.Equal(stores(), []string{"1 store-1 <nil>", "2 store-2 <nil>", "3 store-3 <nil>"})
+		})
 	})
 }
