@@ -105,6 +105,9 @@ func (b *rebuilder) confirm() {
 	b.written = nil
 }
 
+// check returns why an order does not fit the store.
+//
+//raftplay:untranslated
 func (b *rebuilder) check(next rebuild) error {
 	s, source := b.s, next.replica.GetRegion()
 	if next.replica.GetStoreId() != s.cfg.StoreID {

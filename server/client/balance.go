@@ -143,6 +143,12 @@ func (b *balancing) stores(ctx context.Context) (stores []balance.Store, err err
 			NoLeaders: verdicts[s.ID].NoLeaders, NoReplicas: verdicts[s.ID].NoReplicas, RoomBytes: roomOf(s),
 		})
 	}
+	// A store that was declared lost is not listed once it is empty, but may still be named.
+	for _, id := range b.request.GetWithoutStoreIds() {
+		if b.c.regions.isLost(id) && !slices.ContainsFunc(stores, func(s balance.Store) bool { return s.ID == id }) {
+			stores = append(stores, balance.Store{ID: id})
+		}
+	}
 	return stores, nil
 }
 

@@ -47,9 +47,10 @@ var notForThePage = regexp.MustCompile(`^(` + strings.Join(strings.Fields(`
 	internal/explain/fact/source
 	internal/export/(describe|history|jepsen.*|mermaid|names|perfetto.*|roles|selection|shiviz)
 	core/store/(config|raft_assumptions|raft_internals|recover)
+	core/sim/rebuild
 	.*/main_other
 	server/internal/classroom/(share/nats|room/votes_table)
-	server/client/(client|export|keyvalue|health)
+	server/client/(client|export|keyvalue|health|repair)
 	server/cluster/(admission|config|registry|store|survivor)
 	server/internal/live/disk/(data_dir|folder|id_allocator|options|owner|verify)
 	internal/ownraft/lab/(analysis|lab|summary)
