@@ -34,15 +34,15 @@ func (m *Memory) StartCopy(prefix, from, to []byte) *Copy {
 
 // Ascend visits the new pairs in [from, To), until visit returns false.
 func (c *Copy) Ascend(from []byte, visit func(key, value []byte) bool) error {
-	return c.walk(keyRange{string(from), string(c.To)}, visit, false)
+	_, err := c.walk(keyRange{string(from), string(c.To)}, false, withoutDeleted(visit))
+	return err
 }
 
-func (c *Copy) walk(r keyRange, visit func(key, value []byte) bool, reverse bool) error {
-	walk, prefix := c.Source.Ascend, string(c.Prefix)
-	if reverse {
-		walk = c.Source.Descend
-	}
-	return walk([]byte(prefix+r.from), []byte(prefix+r.to), func(key, value []byte) bool { return visit(key[len(prefix):], value) })
+func (c *Copy) walk(r keyRange, reverse bool, visit func(key, value []byte) bool) (hidden int, err error) {
+	prefix := string(c.Prefix)
+	return touch(c.Source, []byte(prefix+r.from), []byte(prefix+r.to), reverse, func(key, value []byte) bool {
+		return visit(key[len(prefix):], value)
+	})
 }
 
 // allOps returns the batch's operations, with its copies as deletions and puts. Their sources are in memory, and cannot fail.
@@ -59,9 +59,9 @@ func (b *Batch) allOps() []op {
 }
 
 // walk reads the ranges of the copies from them, and all others from the writes and the base.
-func (o *Overlay) walk(copies []*Copy, from, to []byte, visit func(key, value []byte) bool, reverse bool) error {
+func (o *Overlay) walk(copies []*Copy, from, to []byte, reverse bool, visit func(key, value []byte) bool) (hidden int, err error) {
 	if len(copies) == 0 {
-		return o.merge(from, to, visit, reverse)
+		return o.merge(from, to, reverse, visit)
 	}
 	c, others := copies[0], copies[1:]
 	copied := keyRange{max(string(from), string(c.From)), string(c.To)}
@@ -69,7 +69,7 @@ func (o *Overlay) walk(copies []*Copy, from, to []byte, visit func(key, value []
 		copied.to = min(copied.to, string(to))
 	}
 	if copied.from >= copied.to {
-		return o.walk(others, from, to, visit, reverse)
+		return o.walk(others, from, to, reverse, visit)
 	}
 	parts := []keyRange{{string(from), copied.from}, copied, {copied.to, string(to)}}
 	if reverse {
@@ -80,15 +80,16 @@ func (o *Overlay) walk(copies []*Copy, from, to []byte, visit func(key, value []
 		going = visit(key, value)
 		return going
 	}
-	var err error
 	for _, part := range parts {
+		passed := 0
 		switch {
 		case err != nil || !going || part.from == part.to:
 		case part == copied:
-			err = c.walk(part, each, reverse)
+			passed, err = c.walk(part, reverse, each)
 		default:
-			err = o.walk(others, []byte(part.from), []byte(part.to), each, reverse)
+			passed, err = o.walk(others, []byte(part.from), []byte(part.to), reverse, each)
 		}
+		hidden += passed
 	}
-	return err
+	return hidden, err
 }

@@ -30,7 +30,10 @@ type write struct {
 	order      int
 }
 
-var _ Reader = (*Overlay)(nil)
+var (
+	_ Reader  = (*Overlay)(nil)
+	_ Toucher = (*Overlay)(nil)
+)
 
 // NewOverlay returns an empty overlay.
 func NewOverlay(base Reader) *Overlay { return &Overlay{base: base} }
@@ -115,11 +118,11 @@ func (o *Overlay) Snapshot(base Snapshot) Snapshot {
 }
 
 type overlaySnapshot struct {
-	Reader
-	base Snapshot
+	*Overlay
+	frozen Snapshot
 }
 
-func (s overlaySnapshot) Close() { s.base.Close() }
+func (s overlaySnapshot) Close() { s.frozen.Close() }
 
 // Reset discards the overlay's writes.
 func (o *Overlay) Reset() {
@@ -153,75 +156,100 @@ func (o *Overlay) Get(key []byte) ([]byte, bool, error) {
 
 // Ascend implements Reader.
 func (o *Overlay) Ascend(from, to []byte, visit func(key, value []byte) bool) error {
-	return o.walk(o.copies, from, to, visit, false)
+	_, err := o.Touch(from, to, false, withoutDeleted(visit))
+	return err
 }
 
 // Descend implements Reader.
 func (o *Overlay) Descend(from, to []byte, visit func(key, value []byte) bool) error {
-	return o.walk(o.copies, from, to, visit, true)
+	_, err := o.Touch(from, to, true, withoutDeleted(visit))
+	return err
 }
 
-func (o *Overlay) merge(from, to []byte, visit func(key, value []byte) bool, reverse bool) error {
+func withoutDeleted(visit func(key, value []byte) bool) func(key, value []byte) bool {
+	return func(key, value []byte) bool { return value == nil || visit(key, value) }
+}
+
+// Touch implements Toucher.
+func (o *Overlay) Touch(from, to []byte, reverse bool, visit func(key, value []byte) bool) (hidden int, err error) {
+	return o.walk(o.copies, from, to, reverse, visit)
+}
+
+// merge visits the writes and the keys of the base in order. It reads no further in either than visit asks for.
+func (o *Overlay) merge(from, to []byte, reverse bool, visit func(key, value []byte) bool) (hidden int, err error) {
 	o.sortWrites()
-	type write struct {
-		key   string
-		value []byte
+	if o.writes.Len() == 0 && len(o.removed) == 0 {
+		return touch(o.base, from, to, reverse, visit)
 	}
-	var writes []write
-	o.writes.Ascend(string(from), func(key string, value []byte) bool {
-		if len(to) > 0 && key >= string(to) {
-			return false
-		}
-		writes = append(writes, write{key, value})
-		return true
-	})
-	walk, rest := o.base.Ascend, o.notRemoved(from, to)
+	writes, rest := o.writesIn(keyRange{string(from), string(to)}, reverse), o.notRemoved(from, to)
 	if reverse {
-		walk = o.base.Descend
-		slices.Reverse(writes)
 		slices.Reverse(rest)
 	}
-	before := func(a, b string) bool {
-		if reverse {
-			return a > b
-		}
-		return a < b
-	}
 	going := true
-	drain := func(until string, all bool) {
-		for going && len(writes) > 0 && (all || before(writes[0].key, until)) {
-			if w := writes[0]; w.value != nil {
-				going = visit([]byte(w.key), w.value)
-			}
-			writes = writes[1:]
-		}
-	}
 	visitBase := func(key, value []byte) bool {
-		drain(string(key), false)
-		if !going {
-			return false
+		for going && writes.isBefore(key) {
+			going = visit(writes.take())
 		}
-		if len(writes) > 0 && writes[0].key == string(key) {
-			w := writes[0]
-			writes = writes[1:]
-			if w.value == nil {
-				return true
-			}
-			value = w.value
+		if going && writes.isValid && writes.at.Key() == string(key) {
+			_, value = writes.take()
 		}
-		going = visit(key, value)
+		going = going && visit(key, value)
 		return going
 	}
-	for _, r := range rest {
-		if !going {
-			break
-		}
-		if err := walk([]byte(r.from), []byte(r.to), visitBase); err != nil {
-			return err
+	for i := 0; i < len(rest) && going; i++ {
+		passed, err := touch(o.base, []byte(rest[i].from), []byte(rest[i].to), reverse, visitBase)
+		if hidden += passed; err != nil {
+			return hidden, err
 		}
 	}
-	drain("", true)
-	return nil
+	for going && writes.isValid {
+		going = visit(writes.take())
+	}
+	return hidden, nil
+}
+
+// writeCursor stands at the next of an overlay's writes in a range, if isValid.
+type writeCursor struct {
+	at      btree.MapIter[string, []byte]
+	within  keyRange
+	reverse bool
+	isValid bool
+}
+
+func (o *Overlay) writesIn(within keyRange, reverse bool) *writeCursor {
+	c := &writeCursor{at: o.writes.Iter(), within: within, reverse: reverse}
+	switch {
+	case !reverse:
+		c.moved(c.at.Seek(within.from))
+	case within.to != "" && c.at.Seek(within.to):
+		c.moved(c.at.Prev())
+	default:
+		c.moved(c.at.Last())
+	}
+	return c
+}
+
+func (c *writeCursor) moved(found bool) {
+	c.isValid = found && c.at.Key() >= c.within.from && (c.within.to == "" || c.at.Key() < c.within.to)
+}
+
+// isBefore reports whether the walk reaches the cursor's write before a key.
+func (c *writeCursor) isBefore(key []byte) bool {
+	if c.reverse {
+		return c.isValid && c.at.Key() > string(key)
+	}
+	return c.isValid && c.at.Key() < string(key)
+}
+
+// take returns the cursor's write, and moves on.
+func (c *writeCursor) take() (key, value []byte) {
+	key, value = []byte(c.at.Key()), c.at.Value()
+	if c.reverse {
+		c.moved(c.at.Prev())
+	} else {
+		c.moved(c.at.Next())
+	}
+	return key, value
 }
 
 // notRemoved returns the parts of [from, to) that no range deletion covers, in order. An empty to means no end.

@@ -25,19 +25,65 @@ func (p *peer) applyCommitted(rd *raft.Ready, ready *Ready) {
 	}
 	workBefore := p.workBytes()
 	for i, e := range entries {
-		p.apply(e, ready)
+		cmd := p.decode(e)
+		if !p.prepare(e, cmd.request) {
+			p.postponeAfter(i, ready)
+			break
+		}
+		p.apply(e, cmd, ready)
 		if p.destroyed() {
 			return
 		}
 		// Raft bounds the entries by their own size, but a small one can read or write much. The rest then waits for the next Ready.
 		if p.exceedsApplyLimit(p.workBytes() - workBefore) {
-			p.raft.takeBackAfter(e.GetIndex())
-			p.log.limitReadAhead(i + 1)
-			ready.Full = true
+			p.postponeAfter(i+1, ready)
 			break
 		}
 	}
-	p.data.finishApplying(ready.Batch)
+	if p.applied.index >= entries[0].GetIndex() {
+		p.data.finishApplying(ready.Batch)
+	}
+}
+
+// postponeAfter leaves the other committed entries to the next Ready, after this one has applied so many.
+func (p *peer) postponeAfter(applied int, ready *Ready) {
+	p.raft.takeBackAfter(p.applied.index)
+	p.log.limitReadAhead(applied)
+	ready.Full = true
+}
+
+// entryCommand is the command in an entry. request is nil if the entry has none, or one that isInvalid.
+type entryCommand struct {
+	request   *raftcmdpb.RaftCommandRequest
+	isInvalid bool
+}
+
+func (p *peer) decode(e *raftpb.Entry) entryCommand {
+	if e.GetType() == raftpb.EntryConfChangeV2 || len(e.GetData()) == 0 {
+		return entryCommand{}
+	}
+	if req := p.proposals.requestOf(e); req != nil {
+		return entryCommand{request: req}
+	}
+	req, err := p.cfg.CommandCache.decode(e)
+	if err != nil {
+		return entryCommand{isInvalid: true}
+	}
+	return entryCommand{request: req}
+}
+
+// prepare reports whether an entry can be applied now. One with seeks or scans may need several Readies first; see reading.go.
+func (p *peer) prepare(e *raftpb.Entry, req *raftcmdpb.RaftCommandRequest) bool {
+	if !walksOverKeys(req) || !p.needsResults(req, e) {
+		return true
+	}
+	budget := &p.s.loop.touchBudget
+	return *budget > 0 && p.machine.prepare(p.region, req, e.GetIndex(), budget)
+}
+
+// needsResults reports whether this peer executes an entry's requests. A read through the log matters only where its client waits.
+func (p *peer) needsResults(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry) bool {
+	return raftcmdpb.IsWrite(req) || p.proposals.requestOf(e) != nil
 }
 
 // entriesToApply returns only committed entries. Another leader may replace any other, and applying cannot be undone.
@@ -54,7 +100,7 @@ func (p *peer) exceedsApplyLimit(workBytes int) bool {
 }
 
 // apply applies one entry, and completes its proposal if that waits on this store.
-func (p *peer) apply(e *raftpb.Entry, ready *Ready) {
+func (p *peer) apply(e *raftpb.Entry, cmd entryCommand, ready *Ready) {
 	if e.GetIndex() != p.applied.index+1 {
 		panic(fmt.Sprintf("region %d: entry %d applied after %d", p.region.GetId(), e.GetIndex(), p.applied.index))
 	}
@@ -68,8 +114,9 @@ func (p *peer) apply(e *raftpb.Entry, ready *Ready) {
 	case isConfChange:
 		resp = p.confChanges.apply(e, ready)
 	case len(e.GetData()) > 0: // a new leader's first entry is empty
-		resp, changes = p.applyCommand(e, ready)
+		resp, changes = p.applyCommand(e, cmd, ready)
 	}
+	p.machine.forgetPrepared()
 	p.observed.applied(e, resp, changes)
 	p.completeProposals(e, resp)
 	if isConfChange {
@@ -77,17 +124,14 @@ func (p *peer) apply(e *raftpb.Entry, ready *Ready) {
 	}
 }
 
-// applyCommand decodes the command in an entry, and applies it. It returns the response and, if there is an Observer, the changed keys.
-func (p *peer) applyCommand(e *raftpb.Entry, ready *Ready) (*response, []KeyChange) {
+// applyCommand applies the command in an entry. It returns the response and, if there is an Observer, the changed keys.
+func (p *peer) applyCommand(e *raftpb.Entry, cmd entryCommand, ready *Ready) (*response, []KeyChange) {
 	p.s.commandsApplied++
-	req := p.proposals.requestOf(e)
-	if req == nil {
-		var err error
-		if req, err = p.cfg.CommandCache.decode(e); err != nil {
-			// The same bytes fail on every replica, but protobuf's error texts differ between builds.
-			return invalidRequest(fmt.Errorf("entry %d is not a valid command", e.GetIndex())), nil
-		}
+	if cmd.isInvalid {
+		// The same bytes fail on every replica, but protobuf's error texts differ between builds.
+		return invalidRequest(fmt.Errorf("entry %d is not a valid command", e.GetIndex())), nil
 	}
+	req := cmd.request
 	if req.GetAdmin().GetRequest() == nil {
 		return p.applyRequests(req, e, ready.Batch)
 	}
@@ -119,8 +163,7 @@ func (p *peer) applyRequests(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry,
 	resp, responses := newEntryResponse(p.region.GetId(), req.GetHeader(), e)
 	var changes []KeyChange
 	resp.CompareFailed = p.compareWhenApplied(req)
-	// A read through the log matters only where its client waits.
-	if resp.CompareFailed == nil && (raftcmdpb.IsWrite(req) || p.proposals.requestOf(e) != nil) {
+	if resp.CompareFailed == nil && p.needsResults(req, e) {
 		resp.Responses, changes = p.machine.execute(p.region, req, e.GetIndex(), batch, responses)
 	}
 	p.s.loop.countRead(raftcmdpb.ResponseBytes(resp))

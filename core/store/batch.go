@@ -31,13 +31,14 @@ func (s *Store) delete(batch *engine.Batch, key []byte) {
 func (s *Store) deleteRange(batch *engine.Batch, from, to []byte) {
 	var keys [][]byte
 	sizeBytes, isSmall := 0, true
-	mustRead(s.overlay.Ascend(from, to, func(key, value []byte) bool {
+	walk := engine.Walk{From: from, To: to}
+	paused, err := walk.Continue(s.overlay, new(s.cfg.Limits.touchBudget()), func(key, value []byte) bool {
 		keys = append(keys, key)
 		sizeBytes += len(value)
 		isSmall = len(keys) <= s.cfg.Limits.StepPairsMax && sizeBytes <= stepBytesMax
 		return isSmall
-	}))
-	if !isSmall {
+	})
+	if mustRead(err); paused || !isSmall {
 		s.overlay.DeleteRange(from, to)
 		batch.DeleteRange(from, to)
 		return
@@ -70,7 +71,7 @@ func mustRead(err error) {
 	}
 }
 
-func mustGet(from *engine.Overlay, key []byte) (value []byte, found bool) {
+func mustGet(from engine.Reader, key []byte) (value []byte, found bool) {
 	value, found, err := from.Get(key)
 	mustRead(err)
 	return value, found

@@ -2,6 +2,7 @@ package store
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -58,16 +59,22 @@ const (
 )
 
 func newLargeRegion(t *testing.T, configure func(*Config)) *largeRegion {
+	return newRegionBesideEmptyStore(t, func(l *largeRegion) {
+		value := strings.Repeat("v", 4000)
+		for i := 0; i < largeRegionBytes/4000; i += 100 {
+			var puts []*raftcmdpb.Request
+			for at := i; at < i+100; at++ {
+				puts = append(puts, put(fmt.Sprintf("key%05d", at), value))
+			}
+			l.call(1, commandOf(puts...))
+		}
+	}, func(_ *largeRegion, cfg *Config) { configure(cfg) })
+}
+
+func newRegionBesideEmptyStore(t *testing.T, fill func(*largeRegion), configure func(*largeRegion, *Config)) *largeRegion {
 	l := &largeRegion{cluster: newCluster(t, 1), read: map[uint64]*int{}, most: map[uint64]int{}}
 	l.elect(1)
-	value := strings.Repeat("v", 4000)
-	for i := 0; i < largeRegionBytes/4000; i += 100 {
-		var puts []*raftcmdpb.Request
-		for at := i; at < i+100; at++ {
-			puts = append(puts, put(fmt.Sprintf("key%05d", at), value))
-		}
-		l.call(1, commandOf(puts...))
-	}
+	fill(l)
 	l.engines[2] = engine.NewMemory()
 	must(t, l.engines[2].Write(BootstrapStore(2, 7)))
 	must(t, l.engines[2].Sync())
@@ -79,7 +86,7 @@ func newLargeRegion(t *testing.T, configure func(*Config)) *largeRegion {
 		next := cfg.StoreID * 1000
 		cfg.AllocateID = func(IDKind) uint64 { next++; return next }
 		cfg.LogEntriesMax, cfg.RegionBytesMax = 0, 0
-		configure(cfg)
+		configure(l, cfg)
 	}
 	l.open(1)
 	l.open(2)
@@ -133,6 +140,25 @@ func (l *largeRegion) propose(req *raftcmdpb.RaftCommandRequest) *raftcmdpb.Raft
 	return resp
 }
 
+func (l *largeRegion) changePeer(kind raftcmdpb.PeerChangeType) {
+	l.t.Helper()
+	l.propose(&raftcmdpb.RaftCommandRequest{
+		Header: &raftcmdpb.RequestHeader{RegionId: 1, RegionEpoch: l.stores[1].Region(1).GetRegionEpoch()},
+		Admin:  changes(change(kind, 2)),
+	})
+}
+
+// look asks for the status of all regions, as a viewer and `ctl status` do.
+func (l *largeRegion) look() {
+	s := l.stores[1]
+	for _, id := range s.RegionIDs() {
+		s.MeasureSize(id, true)
+		l.start(1, &raftcmdpb.RaftCommandRequest{
+			Header: &raftcmdpb.RequestHeader{RegionId: id}, Status: &raftcmdpb.StatusRequest{Type: raftcmdpb.StatusType_STATUS_TYPE_REGION_DETAIL},
+		})
+	}
+}
+
 func (l *largeRegion) wantLittleRead(id uint64, what string) {
 	l.t.Helper()
 	if l.most[id] > readAtOnceMax {
@@ -155,6 +181,84 @@ func TestANewLeaderSplitsALargeRegionWithoutReadingItAtOnce(t *testing.T) {
 	l.run(100)
 	if n := len(l.stores[1].RegionIDs()); n != 2 {
 		t.Errorf("the halves are split again: there are %d regions", n)
+	}
+}
+
+func TestLookingDelaysNeitherASplitNorHibernation(t *testing.T) {
+	ticksUntilRest := func(looks bool) (split, rest int) {
+		l := newLargeRegion(t, func(cfg *Config) { cfg.RegionBytesMax, cfg.LookingIsPassive = largeRegionBytes*3/4, true })
+		s := l.stores[1]
+		for ; rest < 1000 && (len(s.RegionIDs()) < 2 || s.Stats().GetHibernating() < 2); rest++ {
+			if len(s.RegionIDs()) < 2 {
+				split++
+			}
+			if looks {
+				l.look()
+			}
+			l.run(1)
+		}
+		return split, rest
+	}
+	split, rest := ticksUntilRest(false)
+	if splitSeen, restSeen := ticksUntilRest(true); splitSeen > split || restSeen > rest {
+		t.Errorf("the region splits after %d ticks and rests after %d; with a viewer, after %d and %d", split, rest, splitSeen, restSeen)
+	}
+}
+
+func TestReadsDoNotPutOffTheCompactionOfAnIdleLog(t *testing.T) {
+	l := newRegionBesideEmptyStore(t, func(*largeRegion) {}, func(_ *largeRegion, cfg *Config) {
+		cfg.Limits, cfg.LookingIsPassive = cfg.Limits.Live(LiveChunkBytes), true
+	})
+	l.run(40)
+	for range 3 {
+		l.propose(commandOf(put("a", strings.Repeat("v", 1<<20))))
+	}
+	for range 5 {
+		l.propose(commandOf(scan("b", "", 1)))
+	}
+	if status, _ := l.stores[1].PeerStatus(1); status.FirstIndex < status.LastIndex {
+		t.Errorf("the log has the entries %d to %d", status.FirstIndex, status.LastIndex)
+	}
+}
+
+func TestSplittingKeepsUpWithABulkLoad(t *testing.T) {
+	const limit = 4 << 20
+	for name, load := range map[string]struct {
+		valueBytes, putsPerTurn int
+		isRandom                bool
+	}{
+		"ascending small values": {100, 4000, false}, "random small values": {100, 4000, true},
+		"ascending large values": {100_000, 12, false}, "random large values": {100_000, 12, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newRegionBesideEmptyStore(t, func(*largeRegion) {}, func(_ *largeRegion, cfg *Config) {
+				cfg.RegionBytesMax, cfg.Limits.TouchedKeysMax, cfg.Limits.ProposalsMax = limit, 16_384, 1<<20
+			})
+			l.run(40)
+			s, value, random := l.stores[1], strings.Repeat("v", load.valueBytes), rand.New(rand.NewPCG(1, 2))
+			wantAtMost := func(when string, bytesMax int) {
+				for _, id := range s.RegionIDs() {
+					bytes := 0
+					must(t, s.VisitPairs(id, func(key, value []byte, _ uint64) bool { bytes += len(key) + len(value); return true }))
+					if bytes > bytesMax {
+						t.Errorf("%s, region %d has %d bytes", when, id, bytes)
+					}
+				}
+			}
+			for n := 0; n*load.valueBytes < 6*limit; l.handleReady(1) {
+				for range load.putsPerTurn {
+					key := n
+					if n++; load.isRandom {
+						key = random.IntN(1e9)
+					}
+					l.start(1, &raftcmdpb.RaftCommandRequest{
+						Header: &raftcmdpb.RequestHeader{}, Requests: []*raftcmdpb.Request{put(fmt.Sprintf("%09d", key), value)}})
+				}
+			}
+			wantAtMost("under load", 3*limit)
+			l.run(20)
+			wantAtMost("after the load", limit)
+		})
 	}
 }
 
@@ -222,13 +326,7 @@ func TestTheStatusOfALargeRegionDoesNotReadItAtOnce(t *testing.T) {
 func TestALargeRegionIsSentAndDestroyedWithoutReadingItAtOnce(t *testing.T) {
 	l := newLargeRegion(t, func(*Config) {})
 	l.run(40)
-	changePeer := func(kind raftcmdpb.PeerChangeType) {
-		l.propose(&raftcmdpb.RaftCommandRequest{
-			Header: &raftcmdpb.RequestHeader{RegionId: 1, RegionEpoch: l.stores[1].Region(1).GetRegionEpoch()},
-			Admin:  changes(change(kind, 2)),
-		})
-	}
-	changePeer(addLearner)
+	l.changePeer(addLearner)
 	l.run(60)
 	pairs := 0
 	must(t, l.stores[2].VisitPairs(1, func(_, _ []byte, _ uint64) bool { pairs++; return true }))
@@ -237,7 +335,7 @@ func TestALargeRegionIsSentAndDestroyedWithoutReadingItAtOnce(t *testing.T) {
 	}
 	l.wantLittleRead(1, "the sender of a snapshot")
 	l.most[2] = 0 // the receiver moves the data into place in one batch
-	changePeer(remove)
+	l.changePeer(remove)
 	l.run(10)
 	l.wantLittleRead(2, "the removal of a region")
 	left := 0

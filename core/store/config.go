@@ -72,6 +72,8 @@ type Config struct {
 	// ProbesMembers lets a membership change count only on members whose answers arrive after it. That
 	// takes a round of heartbeats, and also finds a store that has hung or lost its power a moment ago.
 	ProbesMembers bool
+	// LookingIsPassive keeps a status command from waking a region, and reads from putting off the compaction of an idle log.
+	LookingIsPassive bool
 	// Admit may be nil. A leader calls it before it proposes a new command, and responds with its error instead, if there is one. A driver
 	// refuses here what depends on its machine, such as free space. Nothing may be refused when an entry is applied.
 	Admit func(*metapb.Region, *raftcmdpb.RaftCommandRequest) *errorpb.Error
@@ -144,6 +146,7 @@ type Limits struct {
 	SnapshotBatchBytesMax int    // a snapshot that is installed through memory, if the engine is an engine.Copier
 	WriteBehindBytesMax   int    // results of applied commands that are not written yet, per region; see write_behind.go
 	ReadBytesMax          int    // keys and values that reads return between two rounds of callbacks; later reads are refused as busy
+	TouchedKeysMax        int    // keys, also deleted ones, that one piece of work touches in a turn; see reading.go. It needs an engine.Snapshotter.
 }
 
 const stepPairsDefault = 1 << 10
@@ -248,6 +251,9 @@ func (c *Config) validate() error {
 		return errors.New("limit InflightBytesMax must be 0 or at least MessageBytesMax")
 	}
 	l := c.Limits
+	if _, hasSnapshots := c.Engine.(engine.Snapshotter); l.TouchedKeysMax < 0 || l.TouchedKeysMax > 0 && !hasSnapshots {
+		return errors.New("limit TouchedKeysMax must be 0, or positive with an engine that has snapshots")
+	}
 	for name, value := range map[string]int64{
 		"KeyBytesMax": int64(l.KeyBytesMax), "ValueBytesMax": int64(l.ValueBytesMax), "RequestsMax": int64(l.RequestsMax),
 		"ScanPairsMax": int64(l.ScanPairsMax), "InflightMessagesMax": int64(l.InflightMessagesMax),

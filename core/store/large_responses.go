@@ -3,6 +3,7 @@ package store
 import (
 	"bytes"
 	"crypto/sha256"
+	"math"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -97,7 +98,7 @@ func (r *recentResponses) restore(p *peer, req *raftcmdpb.RaftCommandRequest, re
 	return resp
 }
 
-// readAgain fills the gaps of a shortened response with what the keys hold now.
+// readAgain fills the gaps of a shortened response with what the keys hold now, as far as one budget allows.
 func readAgain(p *peer, req *raftcmdpb.RaftCommandRequest, short *response) *response {
 	body := &response{Responses: slices.Clone(short.GetResponses())}
 	if failed := short.GetCompareFailed(); failed != nil {
@@ -106,9 +107,14 @@ func readAgain(p *peer, req *raftcmdpb.RaftCommandRequest, short *response) *res
 			body.CompareFailed.Value, _ = p.machine.get(failed.GetKey())
 		}
 	}
+	budget := p.cfg.Limits.touchBudget()
 	for i, request := range req.GetRequests() {
-		if i < len(body.Responses) && body.Responses[i].GetResponse() == nil {
-			body.Responses[i] = p.machine.read(p.region, request, nil)
+		if i >= len(body.Responses) || body.Responses[i].GetResponse() != nil {
+			continue
+		}
+		again := reading{region: p.region, requests: []*raftcmdpb.Request{request}, scanBytes: math.MaxInt}
+		if again.step(p.data.overlay, &budget) && again.responses[0] != nil {
+			body.Responses[i] = again.responses[0]
 		}
 	}
 	return body

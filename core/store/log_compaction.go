@@ -17,6 +17,9 @@ type logCompaction struct {
 	isProposed bool
 	// isTruncationRequested is set from requestTruncation until a Ready has made sure that the log no longer begins at entry 1.
 	isTruncationRequested bool
+	// quietTicks is for how long the log of a leader has ended at quietIndex.
+	quietIndex uint64
+	quietTicks int
 }
 
 func (c *logCompaction) forgetProposal() { c.isProposed = false }
@@ -89,6 +92,10 @@ func (c *logCompaction) maybePropose() {
 func (c *logCompaction) tick() {
 	p := c.p
 	if p.cfg.Limits.LogBytesMax > 0 && p.isLeader() {
+		if last := p.log.raftState.LastIndex; last != c.quietIndex {
+			c.quietIndex, c.quietTicks = last, 0
+		}
+		c.quietTicks++
 		p.logSize.count()
 		c.maybePropose()
 	}
@@ -132,6 +139,15 @@ func (c *logCompaction) indexByCount() uint64 {
 	return index
 }
 
+// isQuiet reports whether the region has been left alone for an election timeout.
+func (c *logCompaction) isQuiet() bool {
+	p := c.p
+	if p.cfg.LookingIsPassive {
+		return c.quietTicks > p.cfg.ElectionTicksMin && c.quietIndex == p.log.raftState.LastIndex
+	}
+	return p.idle.ticks >= p.cfg.ElectionTicksMin
+}
+
 // idleLogShare is the part of LogBytesMax that an idle region may keep although all members have it.
 const idleLogShare = 16
 
@@ -140,7 +156,7 @@ const idleLogShare = 16
 func (c *logCompaction) indexBySize() uint64 {
 	p := c.p
 	size, limit, storeLimit := &p.logSize, p.logSize.limit(), p.cfg.Limits.LogBytesMax
-	if p.idle.ticks >= p.cfg.ElectionTicksMin && size.bytes > storeLimit/idleLogShare && p.idle.isAtRest() {
+	if c.isQuiet() && size.bytes > storeLimit/idleLogShare && p.idle.isAtRest() {
 		return p.applied.index
 	}
 	excess := c.excessEntries()
@@ -148,7 +164,7 @@ func (c *logCompaction) indexBySize() uint64 {
 		return 0
 	}
 	if size.bytes > 2*storeLimit && p.size.bytesAdded > storeLimit {
-		p.size.measure() // overwriting counts as adding until then
+		p.size.measure(&p.s.scanBudgets.own) // overwriting counts as adding until then
 	}
 	needed := p.applied.index
 	if size.bytes <= 2*(storeLimit+p.size.approximate()) {

@@ -59,7 +59,7 @@ func (l *logSize) mustCount() bool {
 
 // count continues to read them.
 func (l *logSize) count() {
-	p, budget := l.p, &l.p.s.scanBudget
+	p, budget := l.p, &l.p.s.scanBudgets.own
 	if !l.mustCount() || !budget.spend(0) {
 		return
 	}

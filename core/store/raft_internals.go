@@ -200,6 +200,9 @@ func (n *raftNode) takeBackAfter(index uint64) {
 	for _, m := range *n.private.stepsOnAdvance {
 		if m.GetType() == raftpb.MsgStorageApplyResp {
 			m.Entries = m.Entries[:index+1-m.Entries[0].GetIndex()]
+			if len(m.Entries) == 0 { // Raft may return no more entries until it is told that one was applied, even if it knows that.
+				m.Entries = []*raftpb.Entry{{Index: new(index)}}
+			}
 		}
 	}
 	*n.private.applying = index

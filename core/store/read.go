@@ -37,7 +37,7 @@ const (
 // read is a command that only reads, and needs no entry.
 type read struct {
 	command
-	mode      raftcmdpb.ReadMode // indexRead or leaseRead: how it is served, which may differ from what was requested
+	mode      raftcmdpb.ReadMode // how it is served, which may differ from what was requested
 	round     uint64             // that confirms it; 0 while it is queued, and with a lease
 	confirmed bool               // by its round or by the lease
 	index     uint64             // the read index, once it is confirmed
@@ -55,7 +55,7 @@ func (p *peer) startRead(cmd command) *response {
 	}
 	switch {
 	case p.mayReadUnconfirmed(mode):
-		return p.serveRead(cmd.request, staleRead)
+		return p.serveRead(read{command: cmd, mode: staleRead})
 	case mode == leaseRead && !p.cfg.offersLeases():
 		return leaseNotOffered()
 	case mode == leaseRead && p.holdsLease():
@@ -97,7 +97,7 @@ func (p *peer) mayReadUnconfirmed(mode raftcmdpb.ReadMode) bool {
 func (p *peer) startLeaseRead(cmd command) *response {
 	r := read{command: cmd, mode: leaseRead, confirmed: true, index: p.raft.commitIndex()}
 	if r.isDue(p.applied.index) {
-		return p.serveConfirmedRead(&r)
+		return p.serveConfirmedRead(r)
 	}
 	p.reads.addConfirmed(r)
 	return nil
@@ -134,36 +134,63 @@ func (p *peer) confirmReads(states []raft.ReadState) {
 
 // serveReads responds to the reads that are due (step 4).
 func (p *peer) serveReads() {
-	p.reads.takeDue(p.applied.index, func(r *read) { p.s.queueResponse(r.command, p.serveConfirmedRead(r)) })
+	p.reads.takeDue(p.applied.index, func(r *read) {
+		if resp := p.serveConfirmedRead(*r); resp != nil {
+			p.s.queueResponse(r.command, resp)
+		}
+	})
 }
 
-// serveConfirmedRead returns a response that names what stands behind it, a quorum or the lease.
-func (p *peer) serveConfirmedRead(r *read) *response {
-	mode := r.mode
-	if p.bugUnfoundedRead(mode) {
-		mode = staleRead
+// serveConfirmedRead serves a read with a response that names what stands behind it, a quorum or the lease.
+func (p *peer) serveConfirmedRead(r read) *response {
+	if p.bugUnfoundedRead(r.mode) {
+		r.mode = staleRead
 	}
-	resp := p.serveRead(r.request, mode)
-	resp.Header.SoleVoter = r.soleVoter && resp.Header.ReadMode == indexRead
-	return resp
+	return p.serveRead(r)
 }
 
-// serveRead reads this peer's applied state.
-func (p *peer) serveRead(req *raftcmdpb.RaftCommandRequest, mode raftcmdpb.ReadMode) *response {
-	if resp := p.checkKeysInRegion(req); resp != nil {
+// serveRead reads this peer's applied state. It returns nil if the read takes too long for this turn; see reading.go.
+func (p *peer) serveRead(r read) *response {
+	resp, isComplete := p.beginRead(&r)
+	if isComplete {
 		return resp
+	}
+	g := newReading(p.region, r.request, &p.cfg.Limits)
+	if !p.s.longReads.readAtOnce(&g, p.data.overlay) {
+		p.s.longReads.add(p, r)
+		return nil
+	}
+	return p.endRead(resp, &g)
+}
+
+// beginRead checks a read and its compares. The response is complete unless seeks or scans are left to do.
+func (p *peer) beginRead(r *read) (resp *response, isComplete bool) {
+	req := r.request
+	if resp := p.checkKeysInRegion(req); resp != nil {
+		return resp, true
 	}
 	if resp := p.s.backlog.checkRead(); resp != nil {
-		return resp
+		return resp, true
 	}
-	resp := &response{Header: p.header(), CompareFailed: p.machine.failedCompare(req.GetCompares())}
-	resp.Header.Client, resp.Header.Sequence, resp.Header.ReadMode = req.GetHeader().GetClient(), req.GetHeader().GetSequence(), mode
+	resp = &response{Header: p.header(), CompareFailed: p.machine.failedCompare(req.GetCompares())}
+	h := resp.Header
+	h.Client, h.Sequence = req.GetHeader().GetClient(), req.GetHeader().GetSequence()
+	h.ReadMode, h.SoleVoter = r.mode, r.soleVoter && r.mode == indexRead
 	if resp.CompareFailed == nil {
-		scanBytes := p.cfg.Limits.ScanBytesMax
-		for _, r := range req.GetRequests() {
-			resp.Responses = append(resp.Responses, p.machine.read(p.region, r, &scanBytes))
+		if walksOverKeys(req) {
+			return resp, false
+		}
+		for _, request := range req.GetRequests() {
+			resp.Responses = append(resp.Responses, getResponse(p.data.overlay, request.GetGet()))
 		}
 	}
+	p.s.backlog.addRead(resp)
+	return resp, true
+}
+
+// endRead completes the response of beginRead.
+func (p *peer) endRead(resp *response, done *reading) *response {
+	resp.Responses = done.responses
 	p.s.backlog.addRead(resp)
 	return resp
 }

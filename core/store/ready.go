@@ -46,12 +46,13 @@ func (s *Store) Ready() (Ready, bool) {
 	if r.stage == awaitingAdvance || s.stopped || len(r.dirty) == 0 && !s.hasOwnWork() {
 		return Ready{}, false
 	}
-	ready := r.begin()
+	ready := r.begin(&s.cfg.Limits)
 	s.numbers.write(ready)
 	s.rebuilder.write(ready)
 	r.appendDirtyPeers(&s.cfg.Limits)
 	s.numbers.holdBackMessages(ready)
 	s.senders.sendChunks()
+	ready.Full = ready.Full || len(s.longReads.waiting) > 0
 	if len(r.peers) == 0 && !ready.MustSync && !s.hasOwnWork() {
 		r.end()
 		return Ready{}, false
@@ -60,10 +61,10 @@ func (s *Store) Ready() (Ready, bool) {
 	return *ready, true
 }
 
-// hasOwnWork reports whether the store itself has something to write or send, or a callback to call.
+// hasOwnWork reports whether the store itself has something to read, write or send, or a callback to call.
 func (s *Store) hasOwnWork() bool {
 	hasMessages := len(s.loop.messages) > 0 || len(s.loop.messagesAfterSync) > 0
-	return len(s.responses) > 0 || hasMessages || len(s.numbers.unwritten) > 0 || s.rebuilder.hasWork()
+	return len(s.responses) > 0 || hasMessages || len(s.numbers.unwritten) > 0 || s.rebuilder.hasWork() || len(s.longReads.waiting) > 0
 }
 
 // appendToReady adds the peer's part to the store's Ready and reports whether there is any.
@@ -171,11 +172,13 @@ func (s *Store) Advance() {
 	}
 	r.end()
 	s.afterWrite(&r.ready)
-	s.scanBudget.refill(&s.cfg.Limits)
+	s.scanBudgets.refill(&s.cfg.Limits)
+	s.longReads.refill()
 	s.senders.takeEngineSnapshots()
 	for _, p := range r.peers {
 		p.advance()
 	}
+	s.longReads.advance()
 	s.rebuilder.confirm()
 	s.runCallbacks()
 }
@@ -240,6 +243,8 @@ type readyLoop struct {
 	peers []*peer
 	// readBytes is what that Ready has read to apply its entries.
 	readBytes int
+	// touchBudget is how many keys the seeks and scans of its entries may still touch.
+	touchBudget int
 	// These are the lengths of its Messages and Writes, until the next Ready is complete.
 	messagesBefore, writesBefore int
 	// hasResponded is set once Respond has served the reads of these peers. More can become due only with the next Ready.
@@ -266,8 +271,8 @@ func (r *readyLoop) sendAfterSync(m Message, extra proto.Message) {
 }
 
 // begin returns an empty Ready.
-func (r *readyLoop) begin() *Ready {
-	r.stage = buildingReady
+func (r *readyLoop) begin(limits *Limits) *Ready {
+	r.stage, r.touchBudget = buildingReady, limits.touchBudget()
 	r.peers, r.readBytes, r.hasResponded = r.peers[:0], 0, false
 	r.batch.Reset()
 	last := &r.ready
@@ -285,7 +290,7 @@ func (r *readyLoop) appendDirtyPeers(limits *Limits) {
 		if p.appendToReady(&r.ready) {
 			r.peers = append(r.peers, p)
 		}
-		if limits.ReadyBytesMax > 0 && r.workBytes() >= limits.ReadyBytesMax {
+		if limits.ReadyBytesMax > 0 && r.workBytes() >= limits.ReadyBytesMax || r.touchBudget <= 0 {
 			r.ready.Full = true
 			break
 		}

@@ -178,7 +178,7 @@ func (p *peer) applyRestOfLog(ready *Ready) {
 		} else if req, _ := decodeCommand(e.GetData()); req.GetAdmin().GetSplit() != nil {
 			p.region = leftAfterSplit(p.region, req)
 		} else if len(e.GetData()) > 0 {
-			p.applyCommand(e, ready)
+			p.applyCommand(e, p.decode(e), ready)
 		}
 	}
 	p.region = whole

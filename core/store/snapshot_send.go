@@ -1,6 +1,7 @@
 package store
 
 import (
+	"math"
 	"slices"
 
 	"go.etcd.io/raft/v3"
@@ -246,12 +247,13 @@ type snapshotSender struct {
 // fillWindow queues as many chunks as the window allows.
 func (sender *snapshotSender) fillWindow() error {
 	limits := &sender.p.cfg.Limits
+	budget := limits.touchBudget()
 	for range chunksPerReadyMax {
 		number, from, hasRoom := sender.window.next(limits.SnapshotWindowBytes)
-		if !hasRoom {
+		if !hasRoom || budget <= 0 {
 			return nil
 		}
-		pairs, sent, err := sender.readChunk(number, from)
+		pairs, sent, err := sender.readChunk(number, from, &budget)
 		if err != nil {
 			return err
 		}
@@ -262,8 +264,13 @@ func (sender *snapshotSender) fillWindow() error {
 }
 
 // readChunk reads a chunk's pairs from a key on. The first chunk is repeated until the receiver answers, so it is small, and empty if the
-// first pair is not. Any other has at least one pair.
-func (sender *snapshotSender) readChunk(number uint32, from []byte) (pairs []*raftcmdpb.Pair, read sentChunk, err error) {
+// first pair is not. Any other has at least one pair, unless the budget has ended it among deleted keys.
+func (sender *snapshotSender) readChunk(number uint32, from []byte, budget *int) (pairs []*raftcmdpb.Pair, read sentChunk, err error) {
+	// A chunk that is sent again must end at the same key, although the engine may have compacted deleted keys since.
+	earlier, isRepeated := sender.window.sentBefore()
+	if isRepeated {
+		budget = new(math.MaxInt)
+	}
 	limit := uint64(sender.p.cfg.Limits.SnapshotChunkBytes)
 	if number == 0 {
 		limit = min(limit, probeBytesMax)
@@ -273,10 +280,14 @@ func (sender *snapshotSender) readChunk(number uint32, from []byte) (pairs []*ra
 		if string(from) > string(start) {
 			start = from
 		}
+		if earlier.next != nil && string(earlier.next) < string(end) {
+			end = earlier.next
+		}
 		if string(start) >= string(end) {
 			continue
 		}
-		err = sender.engineSnapshot.Ascend(start, end, func(key, value []byte) bool {
+		walk, paused := engine.Walk{From: start, To: end}, false
+		paused, err = walk.Continue(sender.engineSnapshot, budget, func(key, value []byte) bool {
 			size := uint64(len(key) + len(value))
 			isFull := len(pairs) > 0 && read.bytes+size > limit
 			if isFull || number == 0 && size > probeBytesMax {
@@ -287,9 +298,15 @@ func (sender *snapshotSender) readChunk(number uint32, from []byte) (pairs []*ra
 			read.bytes += size
 			return true
 		})
+		if paused {
+			read.next = walk.From
+		}
 		if err != nil || read.next != nil {
 			break
 		}
+	}
+	if isRepeated {
+		read = earlier
 	}
 	return pairs, read, err
 }
@@ -352,18 +369,20 @@ const measuredStepsMax, measuredBytesMax = 4, 2 << 20
 // measure sets bytesTotal to the snapshot's size, or to the peer's estimate if the snapshot is large.
 func (sender *snapshotSender) measure() {
 	pairs, pairsMax := 0, measuredStepsMax*sender.p.cfg.Limits.StepPairsMax
-	isSmall := func() bool { return pairs < pairsMax && sender.bytesTotal < measuredBytesMax }
+	budget := sender.p.cfg.Limits.touchBudget()
+	isSmall := func() bool { return pairs < pairsMax && sender.bytesTotal < measuredBytesMax && budget > 0 }
 	for _, r := range sender.ranges() {
 		// An error ends the transfer when the chunks are read.
-		_ = sender.engineSnapshot.Ascend(r[0], r[1], func(key, value []byte) bool {
+		walk := engine.Walk{From: r[0], To: r[1]}
+		_, _ = walk.Continue(sender.engineSnapshot, &budget, func(key, value []byte) bool {
 			sender.bytesTotal += uint64(len(key) + len(value))
 			pairs++
 			return isSmall()
 		})
 	}
-	if !isSmall() {
-		sender.isEstimated = !sender.p.size.measure()
-		sender.bytesTotal = max(sender.bytesTotal, sender.p.size.approximate())
+	if p := sender.p; !isSmall() {
+		sender.isEstimated = !p.size.measure(&p.s.scanBudgets.own)
+		sender.bytesTotal = max(sender.bytesTotal, p.size.approximate())
 	}
 }
 

@@ -48,6 +48,14 @@ func (w *sendWindow) next(windowBytes int) (number uint32, from []byte, hasRoom 
 	return w.first + uint32(w.inFlight), from, from != nil && w.isOpen() && w.bytesInFlight < uint64(windowBytes)
 }
 
+// sentBefore returns the chunk that next has named, if it has been sent in an earlier round.
+func (w *sendWindow) sentBefore() (chunk sentChunk, found bool) {
+	if w.inFlight < len(w.unacked) {
+		return w.unacked[w.inFlight], true
+	}
+	return sentChunk{}, false
+}
+
 // add counts the chunk that next has named as in flight, and returns the snapshot's bytes up to its end.
 func (w *sendWindow) add(sent sentChunk) (bytesDone uint64) {
 	if w.inFlight == len(w.unacked) {

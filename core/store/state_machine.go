@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"math"
 	"slices"
 
 	"raftplay/core/engine"
@@ -16,7 +17,22 @@ type stateMachine struct {
 	// data takes its writes, and shows the keys as they are after them.
 	data *writeBehind
 	size *regionSize
+	// prepared has what the entry with the index preparedIndex reads, if that has seeks or scans. Otherwise it is nil.
+	prepared      *reading
+	preparedIndex uint64
 }
+
+// prepare executes the seeks and scans of the entry that is applied next, and reports whether they are done. If not, the next call goes
+// on with them. The keys stay the same meanwhile, because only entries change them, and a snapshot, which also skips this entry.
+func (m *stateMachine) prepare(r *metapb.Region, req *raftcmdpb.RaftCommandRequest, index uint64, budget *int) (done bool) {
+	if m.prepared == nil || m.preparedIndex != index {
+		m.prepared, m.preparedIndex = new(newReading(r, req, &m.cfg.Limits)), index
+	}
+	return m.prepared.step(m.data.overlay, budget)
+}
+
+// forgetPrepared follows each entry that is applied.
+func (m *stateMachine) forgetPrepared() { m.prepared = nil }
 
 // execute executes the requests of the entry at an index in order, each one seeing the writes of those before it, and appends
 // their responses.
@@ -25,13 +41,11 @@ func (m *stateMachine) execute(
 ) ([]*raftcmdpb.Response, []KeyChange) {
 	responses = slices.Grow(responses, len(req.GetRequests()))
 	var changes []KeyChange
-	isObserved := m.cfg.Observer != nil
-	// The response to a write is stored in its session, so it must not depend on a limit that stores may set differently.
-	var scanBytes *int
-	if !raftcmdpb.IsWrite(req) {
-		scanBytes = new(m.cfg.Limits.ScanBytesMax)
+	isObserved, walks := m.cfg.Observer != nil, walksOverKeys(req)
+	if walks {
+		m.prepare(r, req, index, new(math.MaxInt)) // which has nothing left to do, except in a repair
 	}
-	for _, request := range req.GetRequests() {
+	for i, request := range req.GetRequests() {
 		switch kind := request.GetRequest().(type) {
 		case *raftcmdpb.Request_Put:
 			m.put(kind.Put, index, batch)
@@ -46,7 +60,11 @@ func (m *stateMachine) execute(
 				changes = append(changes, KeyChange{Key: kind.Delete.GetKey(), Deleted: true})
 			}
 		default:
-			responses = append(responses, m.read(r, request, scanBytes))
+			if walks {
+				responses = append(responses, m.prepared.responses[i])
+			} else {
+				responses = append(responses, getResponse(m.data.overlay, request.GetGet()))
+			}
 		}
 	}
 	return responses, changes
@@ -70,11 +88,25 @@ func (m *stateMachine) delete(req *raftcmdpb.DeleteRequest, batch *engine.Batch)
 
 // get returns the value of a user's key.
 func (m *stateMachine) get(key []byte) (value []byte, found bool) {
-	stored, found := mustGet(m.data.overlay, dataKey(key))
+	return getValue(m.data.overlay, key)
+}
+
+func getValue(pairs engine.Reader, key []byte) (value []byte, found bool) {
+	stored, found := mustGet(pairs, dataKey(key))
 	if found {
 		_, value = decodeValue(stored)
 	}
 	return value, found
+}
+
+// getResponse executes a get. A request of an unknown kind, for which req is nil, has an empty response.
+func getResponse(pairs engine.Reader, req *raftcmdpb.GetRequest) *raftcmdpb.Response {
+	if req == nil {
+		return &raftcmdpb.Response{}
+	}
+	resp := &raftcmdpb.GetResponse{}
+	resp.Value, resp.Found = getValue(pairs, req.GetKey())
+	return &raftcmdpb.Response{Response: &raftcmdpb.Response_Get{Get: resp}}
 }
 
 // failedCompare returns the first compare that does not hold, or nil.
@@ -90,61 +122,4 @@ func (m *stateMachine) failedCompare(compares []*raftcmdpb.Compare) *raftcmdpb.C
 		}
 	}
 	return nil
-}
-
-// read executes one get, seek or scan.
-func (m *stateMachine) read(r *metapb.Region, request *raftcmdpb.Request, scanBytes *int) *raftcmdpb.Response {
-	switch kind := request.GetRequest().(type) {
-	case *raftcmdpb.Request_Get:
-		resp := &raftcmdpb.GetResponse{}
-		resp.Value, resp.Found = m.get(kind.Get.GetKey())
-		return &raftcmdpb.Response{Response: &raftcmdpb.Response_Get{Get: resp}}
-	case *raftcmdpb.Request_Seek:
-		resp := &raftcmdpb.SeekResponse{}
-		visitPairs(m.data.overlay.Ascend, r, kind.Seek.GetKey(), nil, func(key, value []byte) bool {
-			resp.Found, resp.Key, resp.Value = true, key, value
-			return false
-		})
-		return &raftcmdpb.Response{Response: &raftcmdpb.Response_Seek{Seek: resp}}
-	case *raftcmdpb.Request_Scan:
-		return &raftcmdpb.Response{Response: &raftcmdpb.Response_Scan{Scan: m.scan(r, kind.Scan, scanBytes)}}
-	}
-	return &raftcmdpb.Response{}
-}
-
-// scan ends once scanBytes is used up, but returns at least one pair. If scanBytes is nil, only the scan's own limit counts.
-func (m *stateMachine) scan(r *metapb.Region, req *raftcmdpb.ScanRequest, scanBytes *int) *raftcmdpb.ScanResponse {
-	resp := &raftcmdpb.ScanResponse{}
-	walk := m.data.overlay.Ascend
-	if req.GetReverse() {
-		walk = m.data.overlay.Descend
-	}
-	visitPairs(walk, r, req.GetStartKey(), req.GetEndKey(), func(key, value []byte) bool {
-		isOutOfBytes := scanBytes != nil && *scanBytes <= 0 && len(resp.Pairs) > 0
-		if len(resp.Pairs) == int(req.GetLimit()) || isOutOfBytes {
-			resp.More = true
-			return false
-		}
-		resp.Pairs = append(resp.Pairs, &raftcmdpb.Pair{Key: key, Value: value})
-		if scanBytes != nil {
-			*scanBytes -= len(key) + len(value)
-		}
-		return true
-	})
-	return resp
-}
-
-// iterateFunc is an engine's Ascend or Descend.
-type iterateFunc = func(from, to []byte, visit func(key, value []byte) bool) error
-
-// visitPairs visits the user pairs in [start, end) that belong to a region, without their revisions.
-func visitPairs(walk iterateFunc, r *metapb.Region, start, end []byte, visit func(key, value []byte) bool) {
-	if regionEnd := r.GetEndKey(); len(regionEnd) > 0 && (len(end) == 0 || string(end) > string(regionEnd)) {
-		end = regionEnd
-	}
-	from, to := dataBounds(start, end)
-	mustRead(walk(from, to, func(key, stored []byte) bool {
-		_, value := decodeValue(stored)
-		return visit(key[1:], value)
-	}))
 }

@@ -2,6 +2,7 @@ package store
 
 import (
 	"encoding/binary"
+	"errors"
 	"hash/fnv"
 	"slices"
 
@@ -9,6 +10,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 
+	"raftplay/core/engine"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
@@ -204,7 +206,8 @@ func (s *Store) Entries(regionID, lo, hi uint64) ([]*raftpb.Entry, error) {
 }
 
 // VisitPairs visits the user pairs of a region in order, each with the index of the entry that wrote it. It shows
-// everything applied, which may be ahead of the engine by one batch.
+// everything applied, which may be ahead of the engine by one batch. With a Limits.TouchedKeysMax, it may end early, with
+// ErrTooManyDeletedKeys.
 func (s *Store) VisitPairs(regionID uint64, visit func(key, value []byte, revision uint64) bool) error {
 	return s.VisitPairsFrom(regionID, s.Region(regionID).GetStartKey(), visit)
 }
@@ -216,11 +219,19 @@ func (s *Store) VisitPairsFrom(regionID uint64, start []byte, visit func(key, va
 		return nil
 	}
 	from, to := dataBounds(start, p.region.GetEndKey())
-	return p.data.overlay.Ascend(from, to, func(key, stored []byte) bool {
+	walk := engine.Walk{From: from, To: to}
+	paused, err := walk.Continue(p.data.overlay, s.scanBudgets.forListing(), func(key, stored []byte) bool {
 		revision, value := decodeValue(stored)
 		return visit(key[1:], value, revision)
 	})
+	if paused {
+		return ErrTooManyDeletedKeys
+	}
+	return err
 }
+
+// ErrTooManyDeletedKeys means that VisitPairs has stopped among deleted keys, behind which there may be more pairs.
+var ErrTooManyDeletedKeys = errors.New("the listing has passed too many deleted keys")
 
 // StateDigest returns a digest of all that a snapshot of a region must carry: its pairs and client sessions, as far as they are applied.
 // It reads the whole region, so it is for simulations. It returns 0 if there is nothing to read, or the engine fails.
@@ -270,7 +281,9 @@ func (s *Store) status(req *raftcmdpb.RaftCommandRequest, p *peer) *response {
 
 // regionStatus names the leader that a peer knows. Only the leader returns details.
 func (s *Store) regionStatus(req *raftcmdpb.RaftCommandRequest, p *peer) *response {
-	p.idle.wake()
+	if !s.cfg.LookingIsPassive {
+		p.idle.wake()
+	}
 	resp := &response{
 		Header: p.header(),
 		Status: &raftcmdpb.StatusResponse{Leader: p.member(p.lead)},
@@ -283,12 +296,11 @@ func (s *Store) regionStatus(req *raftcmdpb.RaftCommandRequest, p *peer) *respon
 	}
 	resp.Status.Detail = s.regionDetail(p)
 	if req.GetStatus().GetContinueMeasuring() {
-		s.scanBudget.refill(&s.cfg.Limits)
-		_, done := s.MeasureSize(p.region.GetId(), false)
-		resp.Status.Detail.Measuring = !done
-	} else if len(s.senders.active) == 0 || p.size.isStale || p.size.bytes == 0 {
+		s.scanBudgets.refillViewers(&s.cfg.Limits)
+		resp.Status.Detail.Measuring = !p.size.look(false)
+	} else {
 		// Those who wait for snapshots ask often. Reading the region each time would slow the snapshots down.
-		p.size.measure()
+		p.size.look(len(s.senders.active) == 0 || p.size.bytes == 0)
 	}
 	resp.Status.Detail.SizeBytes = p.size.known()
 	resp.Status.Detail.Backlogs = s.Backlogs(p.region.GetId())

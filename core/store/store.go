@@ -20,14 +20,14 @@
 //
 // The Store reads its engine and never writes it. It has no clocks except those of its Config, starts no goroutines, and is not safe
 // for concurrent use. No call does much work, whatever the size of a region, because all regions wait for it. Work is bounded in
-// pairs and bytes, never in time, so that a simulated run repeats.
+// keys and bytes, never in time, so that a simulated run repeats.
 //
 // # Where to start
 //
 // Read store.go and peer.go, and then follow one of these. The first file of each begins with the whole path.
 //
 //   - A put: propose.go, callback.go, ready.go, apply.go, state_machine.go. write_behind.go and batch.go say when its key is written.
-//   - A read: read.go. A lease saves its round trip (lease.go), and rests on the followers' promise.go.
+//   - A read: read.go, and reading.go for seeks and scans. A lease saves its round trip (lease.go), and rests on the followers' promise.go.
 //   - An election: election.go.
 //   - A split: split.go.
 //   - A snapshot: snapshot_send.go, snapshot_receive.go, snapshot_install.go.
@@ -86,7 +86,8 @@ type Store struct {
 	hibernation   hibernation
 	recent        recentResponses
 	sweeper       sessionSweeper
-	scanBudget    scanBudget
+	longReads     longReads
+	scanBudgets   scanBudgets
 	rebuilder     rebuilder
 	migrations    migrations
 
@@ -138,7 +139,8 @@ func newStore(cfg Config) *Store {
 	s.recent = recentResponses{cfg: &s.cfg}
 	s.rebuilder = rebuilder{s: s}
 	s.sweeper = sessionSweeper{s: s}
-	s.scanBudget.refill(&s.cfg.Limits)
+	s.scanBudgets.refill(&s.cfg.Limits)
+	s.longReads = longReads{s: s, budget: cfg.Limits.touchBudget()}
 	return s
 }
 
@@ -216,11 +218,13 @@ func (s *Store) admit(m Message) (*peer, error) {
 // Tick advances the timers of all regions that do not hibernate by one tick.
 func (s *Store) Tick() {
 	s.hibernation.tick() // first, because it may wake peers
-	s.scanBudget.refill(&s.cfg.Limits)
+	s.scanBudgets.refillForTick(&s.cfg.Limits)
+	s.longReads.refill()
 	s.peers.forgetMemberStores()
 	for _, p := range s.hibernation.awakePeers() {
 		p.tick()
 	}
+	s.scanBudgets.tick()
 	s.senders.tick()
 	s.recent.tick()
 	s.sweeper.tick()
@@ -259,6 +263,7 @@ func (s *Store) Stop() {
 	for p := range s.peers.all {
 		p.failPending(func(outcome errorpb.Outcome) *response { return storeStopped(outcome, s.cfg.StoreID) })
 	}
+	s.longReads.failAll(storeStopped(notApplied, s.cfg.StoreID))
 	s.stopped = true
 	s.senders.close()
 	s.runCallbacks()

@@ -44,7 +44,7 @@ func PeerState(s *store.Store, regionID uint64, entries *EntryCache, b Bounds) *
 		p.Entries = b.newest(entries.All(regionID, log))
 	}
 	bytes := 0
-	_ = s.VisitPairs(regionID, func(key, value []byte, revision uint64) bool {
+	err := s.VisitPairs(regionID, func(key, value []byte, revision uint64) bool {
 		if b.KeysCountedMax != 0 && int(p.KeysTotal) == b.KeysCountedMax {
 			p.HasMoreKeys = true
 			return false
@@ -56,6 +56,7 @@ func PeerState(s *store.Store, regionID uint64, entries *EntryCache, b Bounds) *
 		}
 		return true
 	})
+	p.HasMoreKeys = p.HasMoreKeys || err != nil
 	return p
 }
 

@@ -158,6 +158,19 @@ func Compare(t *testing.T, what string, r engine.Reader, want map[string]string,
 		}
 		return fmt.Sprintf("%q", pairs)
 	}
+	// A walk that pauses wherever it can must find the same.
+	inSteps := func(reverse bool) func(from, to []byte, visit func(key, value []byte) bool) error {
+		return func(from, to []byte, visit func(key, value []byte) bool) (err error) {
+			walk := engine.Walk{From: from, To: to, Reverse: reverse}
+			for paused := true; paused && err == nil; {
+				paused, err = walk.Continue(r, new(0), visit)
+			}
+			return err
+		}
+	}
+	if read(inSteps(false)) != read(r.Ascend) || read(inSteps(true)) != read(r.Descend) {
+		t.Fatalf("%s: a walk over [%q, %q) finds %s, and in reverse %s", what, from, to, read(inSteps(false)), read(inSteps(true)))
+	}
 	if got, want := read(r.Ascend), fmt.Sprintf("%q", expected[:min(limit, len(expected))]); got != want {
 		t.Fatalf("%s: ascending [%q, %q), at most %d: got %s, want %s", what, from, to, limit, got, want)
 	}

@@ -3,6 +3,9 @@ package raftcmdpb
 // ReadBytesLimit is the limit in the ServerIsBusy of a read that came after too many large ones. It can be repeated at once.
 const ReadBytesLimit = "ReadBytesMax"
 
+// LongReadsLimit is the limit in the ServerIsBusy of a read that would take many turns, when enough others do.
+const LongReadsLimit = "LongReadsMax"
+
 // Only a region's leader names these limits in a ServerIsBusy.
 const (
 	ProposalsLimit        = "ProposalsMax"

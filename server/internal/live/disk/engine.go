@@ -51,6 +51,8 @@ type Engine struct {
 var (
 	_ engine.Engine   = (*Engine)(nil)
 	_ engine.Snapshot = (*snapshot)(nil)
+	_ engine.Toucher  = (*Engine)(nil)
+	_ engine.Toucher  = (*snapshot)(nil)
 )
 
 // Open opens a store's data folder, and creates it if necessary. The caller closes the engine.

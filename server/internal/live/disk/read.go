@@ -25,12 +25,17 @@ func (e *Engine) Get(key []byte) (value []byte, found bool, err error) { return 
 
 // Ascend implements engine.Reader. visit may use the engine, but not close it.
 func (e *Engine) Ascend(from, to []byte, visit func(key, value []byte) bool) error {
-	return e.walk(nil, from, to, visit, (*pebble.Iterator).First, (*pebble.Iterator).Next)
+	return e.visitPairs(nil, from, to, false, visit)
 }
 
 // Descend implements engine.Reader. visit may use the engine, but not close it.
 func (e *Engine) Descend(from, to []byte, visit func(key, value []byte) bool) error {
-	return e.walk(nil, from, to, visit, (*pebble.Iterator).Last, (*pebble.Iterator).Prev)
+	return e.visitPairs(nil, from, to, true, visit)
+}
+
+// Touch implements engine.Toucher.
+func (e *Engine) Touch(from, to []byte, reverse bool, visit func(key, value []byte) bool) (hidden int, err error) {
+	return e.walk(nil, from, to, &walker{reverse: reverse, showsDeleted: true, visit: visit})
 }
 
 // acquireReader returns a snapshot for reading, or the present state if s is nil. The caller releases the engine.
@@ -67,42 +72,108 @@ func (e *Engine) get(s *snapshot, key []byte) (value []byte, found bool, err err
 	return value, true, nil
 }
 
-func (e *Engine) walk(s *snapshot, from, to []byte, visit func(key, value []byte) bool, first, next func(*pebble.Iterator) bool) (err error) {
+func (e *Engine) visitPairs(s *snapshot, from, to []byte, reverse bool, visit func(key, value []byte) bool) error {
+	_, err := e.walk(s, from, to, &walker{reverse: reverse, visit: visit})
+	return err
+}
+
+func (e *Engine) walk(s *snapshot, from, to []byte, w *walker) (hidden int, err error) {
 	r, err := e.acquireReader(s)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer e.release()
-	bounds := pebble.IterOptions{LowerBound: engineKey(from), UpperBound: []byte{keySpace + 1}}
+	options := pebble.IterOptions{LowerBound: engineKey(from), UpperBound: []byte{keySpace + 1}}
 	if len(to) > 0 {
 		if bytes.Compare(from, to) >= 0 {
-			return nil
+			return 0, nil
 		}
-		bounds.UpperBound = engineKey(to)
+		options.UpperBound = engineKey(to)
 	}
-	pairs, err := r.NewIter(&bounds)
+	if w.showsDeleted {
+		options.SkipPoint = w.arriveAt
+	}
+	pairs, err := r.NewIter(&options)
 	if err != nil {
-		return e.failure.fail(err)
+		return 0, e.failure.fail(err)
 	}
 	defer func() { // also if visit panics
 		if closeErr := pairs.Close(); closeErr != nil {
 			err = e.failure.fail(closeErr)
 		}
 	}()
-	for ok := first(pairs); ok; ok = next(pairs) {
+	w.run(pairs, &options)
+	return max(int(pairs.Stats().InternalStats.PointCount)-w.visited, 0), nil
+}
+
+// walker moves an iterator of Pebble, and can show the deleted keys that this skips.
+//
+// Pebble has no call for that, but two features add up to one. It asks IterOptions.SkipPoint about each key before it looks whether the
+// key is deleted. So if it asks about another key next, without having returned the first, that one was deleted. And it compares each key
+// with the limit of a call such as NextWithLimit. So a walker stops it in the middle of a call by moving the limit behind it.
+type walker struct {
+	reverse, showsDeleted bool
+	visit                 func(key, value []byte) bool
+
+	visited   int
+	isStopped bool
+	// limit lies beyond all keys until the walker is stopped.
+	limit [1]byte
+	// undecided is the key that Pebble has last asked about, unless it has returned that key since.
+	undecided []byte
+}
+
+// run visits keys until there are no more, visit returns false, or the iterator fails.
+func (w *walker) run(pairs *pebble.Iterator, bounds *pebble.IterOptions) {
+	seek, next, start := pairs.SeekGEWithLimit, pairs.NextWithLimit, bounds.LowerBound
+	w.limit[0] = keySpace + 1
+	if w.reverse {
+		seek, next, start = pairs.SeekLTWithLimit, pairs.PrevWithLimit, bounds.UpperBound
+		w.limit[0] = keySpace - 1
+	}
+	for state := seek(start, w.limit[:]); state == pebble.IterValid && !w.isStopped; state = next(w.limit[:]) {
 		value, err := pairs.ValueAndErr()
 		if err != nil {
-			break // Close returns it too
+			return // Close returns it too
 		}
+		w.undecided = w.undecided[:0]
 		// Pebble reuses the memory of key and value in the next step.
 		key := pairs.Key()[1:]
 		n := len(key)
 		pair := append(append(make([]byte, 0, n+len(value)), key...), value...)
-		if !visit(pair[:n:n], pair[n:]) {
-			break
+		if w.show(pair[:n:n], pair[n:]); w.isStopped {
+			return
 		}
 	}
-	return nil
+	if pairs.Error() == nil {
+		w.showUndecided()
+	}
+}
+
+// arriveAt is IterOptions.SkipPoint, and skips nothing. In reverse, Pebble calls it for each version of a key.
+func (w *walker) arriveAt(key []byte) (skip bool) {
+	if !bytes.Equal(key, w.undecided) {
+		w.showUndecided()
+		w.undecided = append(w.undecided[:0], key...)
+	}
+	return false
+}
+
+func (w *walker) showUndecided() {
+	if len(w.undecided) > 0 && !w.isStopped {
+		w.show(bytes.Clone(w.undecided[1:]), nil)
+	}
+}
+
+func (w *walker) show(key, value []byte) {
+	w.visited++
+	if w.isStopped = !w.visit(key, value); !w.isStopped {
+		return
+	}
+	w.limit[0] = keySpace - 1
+	if w.reverse {
+		w.limit[0] = keySpace + 1
+	}
 }
 
 // snapshot implements engine.Snapshot. It can be read until the engine is closed or fails.
@@ -144,12 +215,17 @@ func (s *snapshot) Get(key []byte) (value []byte, found bool, err error) { retur
 
 // Ascend implements engine.Reader.
 func (s *snapshot) Ascend(from, to []byte, visit func(key, value []byte) bool) error {
-	return s.e.walk(s, from, to, visit, (*pebble.Iterator).First, (*pebble.Iterator).Next)
+	return s.e.visitPairs(s, from, to, false, visit)
 }
 
 // Descend implements engine.Reader.
 func (s *snapshot) Descend(from, to []byte, visit func(key, value []byte) bool) error {
-	return s.e.walk(s, from, to, visit, (*pebble.Iterator).Last, (*pebble.Iterator).Prev)
+	return s.e.visitPairs(s, from, to, true, visit)
+}
+
+// Touch implements engine.Toucher.
+func (s *snapshot) Touch(from, to []byte, reverse bool, visit func(key, value []byte) bool) (hidden int, err error) {
+	return s.e.walk(s, from, to, &walker{reverse: reverse, showsDeleted: true, visit: visit})
 }
 
 // Close implements engine.Snapshot. A second Close does nothing.

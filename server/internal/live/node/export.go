@@ -6,6 +6,7 @@ import (
 	"iter"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/core/region"
 	"raftplay/core/store"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -42,9 +43,10 @@ func (n *Node) Export(key []byte) iter.Seq2[*rpcpb.ExportResponse, error] {
 
 func (n *Node) startExport(key []byte) (*store.RegionExport, error) {
 	confirmed := make(chan *raftcmdpb.RaftCommandResponse, 1)
+	onlyKey := &raftcmdpb.ScanRequest{StartKey: key, EndKey: region.KeyAfter(key), Limit: 1} // a get takes no empty key
 	n.Propose(&raftcmdpb.RaftCommandRequest{
 		Header:   &raftcmdpb.RequestHeader{},
-		Requests: []*raftcmdpb.Request{{Request: &raftcmdpb.Request_Seek{Seek: &raftcmdpb.SeekRequest{Key: key}}}},
+		Requests: []*raftcmdpb.Request{{Request: &raftcmdpb.Request_Scan{Scan: onlyKey}}},
 	}, func(response *raftcmdpb.RaftCommandResponse) { confirmed <- response })
 	if e := (<-confirmed).GetHeader().GetError(); e != nil {
 		return nil, errors.New(e.GetMessage())

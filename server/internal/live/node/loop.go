@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"container/list"
 	"errors"
 	"fmt"
@@ -61,12 +62,16 @@ type loop struct {
 // readBytesMax bounds what one iteration of the loop reads for clients, and so its memory and how long heartbeats wait.
 const readBytesMax = sizes.ReadBytesMax
 
+// touchedKeysMax is how many keys Pebble steps over in about three milliseconds.
+const touchedKeysMax = 16_384
+
 func newLoop(n *Node) (*loop, error) {
 	l := &loop{n: n, unreachable: map[uint64]bool{}}
 	cfg := n.cfg.Store
 	cfg.Engine, cfg.Now, cfg.Observer, cfg.CommandCache = n.cfg.Disk, n.now, nil, nil
 	cfg.Admit, cfg.Limits.ReadBytesMax = l.admit, readBytesMax
-	cfg.ProbesMembers = true
+	cfg.Limits.TouchedKeysMax = cmp.Or(cfg.Limits.TouchedKeysMax, touchedKeysMax)
+	cfg.ProbesMembers, cfg.LookingIsPassive = true, true
 	cfg.RareObserver = l.journal.init(l)
 	s, err := openStore(cfg)
 	if err != nil {

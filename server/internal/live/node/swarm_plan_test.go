@@ -109,6 +109,7 @@ func drawStoreConfig(d dice) store.Config {
 	sometimesShrink(d, &l.ReadyBytesMax, 1, 512)
 	sometimesShrink(d, &l.SnapshotsSendingMax, 1)
 	sometimesShrink(d, &l.SnapshotsReceivingMax, 1)
+	sometimesShrink(d, &l.TouchedKeysMax, 1, 20)
 	return c
 }
 
