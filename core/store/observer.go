@@ -71,6 +71,8 @@ type PeerCreated struct {
 	// Parent is the region that was split; 0 if a message caused the peer's creation, and the peer waits for its first
 	// snapshot.
 	Parent uint64
+	// IsRebuilt means that a repair has made the peer from a replica of Parent or, without one, from nothing.
+	IsRebuilt bool
 }
 
 // RegionChange is a region before and after a log entry changed its members or its range. Read only.
@@ -202,6 +204,12 @@ func (o *peerObservation) regionChanged(before *metapb.Region, e *raftpb.Entry) 
 func (o *peerObservation) created(parentRegionID uint64) {
 	for _, observer := range o.p.s.observers {
 		observer.PeerCreated(PeerCreated{RegionID: o.p.region.GetId(), PeerID: o.p.id, Parent: parentRegionID})
+	}
+}
+
+func (o *peerObservation) rebuilt(fromRegionID uint64) {
+	for _, observer := range o.p.s.observers {
+		observer.PeerCreated(PeerCreated{RegionID: o.p.region.GetId(), PeerID: o.p.id, Parent: fromRegionID, IsRebuilt: true})
 	}
 }
 

@@ -144,19 +144,21 @@ func isWithin(part, whole *metapb.Region) bool {
 func (b *rebuilder) carryOut(next rebuild, ready *Ready) {
 	s, start := b.s, regionStart{index: splitIndex, term: splitTerm}
 	if p := s.peers.get(next.replica.GetRegion().GetId()); p != nil {
+		reason := "an operator has repaired its region from another replica"
 		if len(next.regions) > 0 {
+			reason = "an operator has repaired its region, and a new peer has taken over the keys first"
 			p.applyRestOfLog(ready)
 			// The index goes on, so that later writes have higher revisions.
 			start = regionStart{index: max(p.applied.index, splitIndex), term: p.term + 1}
 			start.sessions, start.floors = p.sessions.copies(nil)
 		}
-		p.life.destroyKeeping(next.regions, ready.Batch, "an operator has repaired its region")
+		p.life.destroyKeeping(next.regions, ready.Batch, reason)
 	}
 	for _, r := range next.regions {
 		hard := &raftserverpb.RaftLocalState{Term: start.term, Commit: start.index, LastIndex: start.index}
 		created := s.createPeer(r, start, hard, ready)
 		s.reservedIDs.release(r.GetId(), ready.Batch)
-		created.observed.created(0)
+		created.observed.rebuilt(next.replica.GetRegion().GetId())
 		_ = created.raft.Campaign()
 		created.afterStep()
 	}

@@ -122,7 +122,7 @@ func (h *ClusterHealth) regions() (all []health.Region) {
 func (s StoreInfo) forJudging() health.Store {
 	return health.Store{
 		ID: s.ID, Version: s.Version, Problems: s.Problems, Facts: s.Facts,
-		Answers: s.Err == nil, TimedOut: isTimeout(s.Err), Unreachable: s.Err != nil && !isRefusal(s.Err),
+		Answers: s.Err == nil, TimedOut: isTimeout(s.Err), Unreachable: s.Err != nil && !isRefusal(s.Err), Lost: errors.Is(s.Err, errLost),
 	}
 }
 

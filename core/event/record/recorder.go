@@ -112,7 +112,9 @@ func (r *Recorder) PeerCreated(c store.PeerCreated) {
 		return
 	}
 	origin := sessionpb.PeerOrigin_PEER_ORIGIN_MESSAGE
-	if c.Parent != 0 {
+	if c.IsRebuilt {
+		origin = sessionpb.PeerOrigin_PEER_ORIGIN_REPAIR
+	} else if c.Parent != 0 {
 		origin = sessionpb.PeerOrigin_PEER_ORIGIN_SPLIT
 	}
 	r.Add(&sessionpb.Event{Body: &sessionpb.Event_PeerCreated{PeerCreated: &sessionpb.PeerCreated{

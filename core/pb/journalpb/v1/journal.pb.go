@@ -69,6 +69,8 @@ const (
 	RecordKind_RECORD_KIND_COUNTS RecordKind = 23
 	// The address of other_store, to which the link is lost, has refused connections since since_micros.
 	RecordKind_RECORD_KIND_REFUSED RecordKind = 24
+	// An operator has made the store the only voter of region. index: where the log of its replica ended, or 0 if it had none.
+	RecordKind_RECORD_KIND_REPAIR RecordKind = 25
 )
 
 // Enum value maps for RecordKind.
@@ -99,6 +101,7 @@ var (
 		22: "RECORD_KIND_PEER_DESTROYED",
 		23: "RECORD_KIND_COUNTS",
 		24: "RECORD_KIND_REFUSED",
+		25: "RECORD_KIND_REPAIR",
 	}
 	RecordKind_value = map[string]int32{
 		"RECORD_KIND_UNSPECIFIED":       0,
@@ -126,6 +129,7 @@ var (
 		"RECORD_KIND_PEER_DESTROYED":    22,
 		"RECORD_KIND_COUNTS":            23,
 		"RECORD_KIND_REFUSED":           24,
+		"RECORD_KIND_REPAIR":            25,
 	}
 )
 
@@ -855,7 +859,7 @@ const file_journalpb_v1_journal_proto_rawDesc = "" +
 	"isComplete\x12#\n" +
 	"\rwrite_problem\x18\n" +
 	" \x01(\tR\fwriteProblem\x12\x1b\n" +
-	"\tstore_ids\x18\v \x03(\x04R\bstoreIds*\x97\x05\n" +
+	"\tstore_ids\x18\v \x03(\x04R\bstoreIds*\xaf\x05\n" +
 	"\n" +
 	"RecordKind\x12\x1b\n" +
 	"\x17RECORD_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
@@ -883,7 +887,8 @@ const file_journalpb_v1_journal_proto_rawDesc = "" +
 	"\x1dRECORD_KIND_SNAPSHOT_RESTORED\x10\x15\x12\x1e\n" +
 	"\x1aRECORD_KIND_PEER_DESTROYED\x10\x16\x12\x16\n" +
 	"\x12RECORD_KIND_COUNTS\x10\x17\x12\x17\n" +
-	"\x13RECORD_KIND_REFUSED\x10\x18B)Z'raftplay/core/pb/journalpb/v1;journalpbb\x06proto3"
+	"\x13RECORD_KIND_REFUSED\x10\x18\x12\x16\n" +
+	"\x12RECORD_KIND_REPAIR\x10\x19B)Z'raftplay/core/pb/journalpb/v1;journalpbb\x06proto3"
 
 var file_journalpb_v1_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_journalpb_v1_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 6)

@@ -297,6 +297,8 @@ const (
 	// Created on receipt of a message; it waits for a snapshot.
 	PeerOrigin_PEER_ORIGIN_MESSAGE PeerOrigin = 1
 	PeerOrigin_PEER_ORIGIN_SPLIT   PeerOrigin = 2
+	// An operator has repaired a region that had lost its majority. The peer is the only voter.
+	PeerOrigin_PEER_ORIGIN_REPAIR PeerOrigin = 3
 )
 
 // Enum value maps for PeerOrigin.
@@ -305,11 +307,13 @@ var (
 		0: "PEER_ORIGIN_UNSPECIFIED",
 		1: "PEER_ORIGIN_MESSAGE",
 		2: "PEER_ORIGIN_SPLIT",
+		3: "PEER_ORIGIN_REPAIR",
 	}
 	PeerOrigin_value = map[string]int32{
 		"PEER_ORIGIN_UNSPECIFIED": 0,
 		"PEER_ORIGIN_MESSAGE":     1,
 		"PEER_ORIGIN_SPLIT":       2,
+		"PEER_ORIGIN_REPAIR":      3,
 	}
 )
 
@@ -3678,7 +3682,7 @@ type PeerCreated struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Peer   *PeerState             `protobuf:"bytes,1,opt,name=peer,proto3" json:"peer,omitempty"`
 	Origin PeerOrigin             `protobuf:"varint,2,opt,name=origin,proto3,enum=sessionpb.v1.PeerOrigin" json:"origin,omitempty"`
-	// Of a split: the region that was split.
+	// Of a split: the region that was split. Of a repair: the region whose replica had the keys, or 0 if none was left.
 	ParentRegionId uint64 `protobuf:"varint,3,opt,name=parent_region_id,json=parentRegionId,proto3" json:"parent_region_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -5325,12 +5329,13 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x16ENTRY_TYPE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12ENTRY_TYPE_COMMAND\x10\x01\x12\x14\n" +
 	"\x10ENTRY_TYPE_EMPTY\x10\x02\x12\x1a\n" +
-	"\x16ENTRY_TYPE_CONF_CHANGE\x10\x03*Y\n" +
+	"\x16ENTRY_TYPE_CONF_CHANGE\x10\x03*q\n" +
 	"\n" +
 	"PeerOrigin\x12\x1b\n" +
 	"\x17PEER_ORIGIN_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13PEER_ORIGIN_MESSAGE\x10\x01\x12\x15\n" +
-	"\x11PEER_ORIGIN_SPLIT\x10\x02*\x80\x01\n" +
+	"\x11PEER_ORIGIN_SPLIT\x10\x02\x12\x16\n" +
+	"\x12PEER_ORIGIN_REPAIR\x10\x03*\x80\x01\n" +
 	"\x12RegionChangeReason\x12$\n" +
 	" REGION_CHANGE_REASON_UNSPECIFIED\x10\x00\x12$\n" +
 	" REGION_CHANGE_REASON_CONF_CHANGE\x10\x01\x12\x1e\n" +

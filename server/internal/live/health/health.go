@@ -61,6 +61,8 @@ type Store struct {
 	TimedOut bool
 	// Paused means that it does not answer because an operator has paused it.
 	Paused bool
+	// Lost means that an operator has declared it lost for good.
+	Lost bool
 	// Starting means that it has not caught up with all its regions since it started.
 	Starting bool
 	// Unreachable means that it does not answer for a reason that says nothing about its process, such as a missing route.

@@ -143,6 +143,8 @@ func (r *Report) checkReplicasOn(c *cluster, s Store, lacking []shortage) {
 		r.add(Degraded, "S%d is paused, so %s; resume it", s.ID, lack(without))
 	case s.Paused && learns:
 		r.add(Degraded, "S%d is paused, but has only learners; resume it", s.ID)
+	case len(without) > 0 && s.Lost:
+		r.add(Degraded, "S%d was declared lost, so %s; run `raftplay ctl balance --without %d`", s.ID, lack(without), s.ID)
 	case len(without) > 0 && s.Facts.GetRefusal() != "":
 		r.add(Degraded, "S%d is refused, so %s; start it with its latest data folder, or replace it with `raftplay ctl replace %d --with STORE`",
 			s.ID, lack(without), s.ID)

@@ -9,8 +9,8 @@ import (
 	"raftplay/core/region"
 )
 
-// keyBytesMax is more than a sentence shows of a key.
-const keyBytesMax = 64
+// KeyBytesMax is more than a sentence shows of a key.
+const KeyBytesMax = 64
 
 // TransferAsked is the text of a transfer that a client has asked for. Other texts are a store's own reasons.
 const TransferAsked = "a command has asked for it"
@@ -44,6 +44,9 @@ func (r Recorder) recordOf(e *sessionpb.Event) *journalpb.Record {
 		return &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_TRANSFER, RegionId: started.GetRegionId(), OtherStore: started.GetToStore()}
 	case *sessionpb.Event_PeerCreated:
 		created := b.PeerCreated
+		if created.GetOrigin() == sessionpb.PeerOrigin_PEER_ORIGIN_REPAIR {
+			return repairRecord(created)
+		}
 		if created.GetOrigin() != sessionpb.PeerOrigin_PEER_ORIGIN_SPLIT {
 			return nil // Its first role follows.
 		}
@@ -63,6 +66,15 @@ func (r Recorder) recordOf(e *sessionpb.Event) *journalpb.Record {
 		return &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_PEER_DESTROYED, RegionId: destroyed.GetRegionId(), Text: destroyed.GetReason()}
 	}
 	return nil
+}
+
+func repairRecord(created *sessionpb.PeerCreated) *journalpb.Record {
+	peer := created.GetPeer()
+	record := &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_REPAIR, RegionId: peer.GetRegion().GetId(), Region: outline(peer.GetRegion())}
+	if created.GetParentRegionId() != 0 {
+		record.Index = peer.GetApplied()
+	}
+	return record
 }
 
 func (r Recorder) roleRecord(c *sessionpb.RoleChanged) *journalpb.Record {
@@ -135,7 +147,7 @@ func outline(r *metapb.Region) *metapb.Region {
 	if r == nil {
 		return nil
 	}
-	cut := func(key []byte) []byte { return key[:min(len(key), keyBytesMax)] }
+	cut := func(key []byte) []byte { return key[:min(len(key), KeyBytesMax)] }
 	return &metapb.Region{
 		Id: r.GetId(), StartKey: cut(r.GetStartKey()), EndKey: cut(r.GetEndKey()), RegionEpoch: r.GetRegionEpoch(), Peers: r.GetPeers(), Joint: r.GetJoint(),
 	}

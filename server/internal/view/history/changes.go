@@ -30,6 +30,8 @@ func (s *History) findChanges(timeline []*item) {
 			}
 		case journalpb.RecordKind_RECORD_KIND_SNAPSHOT_DONE, journalpb.RecordKind_RECORD_KIND_SNAPSHOT_FAILED:
 			s.addSnapshot(it)
+		case journalpb.RecordKind_RECORD_KIND_REPAIR:
+			s.addRepair(it)
 		case journalpb.RecordKind_RECORD_KIND_HEALTH:
 			unwell[it.start] = s.addHealth(it, unwell[it.start])
 			s.unwell[it] = unwell[it.start]
@@ -48,6 +50,17 @@ func (s *History) addGap(it *item, text string) {
 	in := s.addIncident(it, it.at)
 	in.addLine(it.at, say(text))
 	in.addEvent(Event{Micros: it.at, Kind: KindGap, Sentence: say(text), StoreID: it.store})
+}
+
+func (s *History) addRepair(it *item) {
+	id := it.GetRegionId()
+	text := fmt.Sprintf("An operator repaired region %d from the replica on S%d, whose log ended at entry %d: any later writes are lost", id, it.store, it.GetIndex())
+	if it.GetIndex() == 0 {
+		text = fmt.Sprintf("An operator started the empty region %d on S%d for keys that no store had any more", id, it.store)
+	}
+	in := s.addIncident(it, it.at)
+	in.addLine(it.at, say(text))
+	in.addEvent(Event{Micros: it.at, Kind: KindRepair, Sentence: say(text), RegionID: id, StoreID: it.store})
 }
 
 // addHealth returns the incident of the store's problem, or nil if it is well. One problem that turns

@@ -151,6 +151,12 @@ func (s *History) findDowntimesOf(regionID uint64, changes []conditions) (found,
 		if len(items) > 0 {
 			at = min(at, items[0].at)
 		}
+		if endedAt := s.layout.endedAt[regionID]; endedAt != 0 && at >= endedAt {
+			for _, list := range []*downtimeList{&found, &strict, &refusals} {
+				list.note(endedAt, false, false)
+			}
+			break
+		}
 	}
 	// A downtime that lasts is corrected when the reader next connects. But `ctl events --follow` never takes back an end that it has
 	// printed, so one that has ended gets the strict proof.

@@ -19,7 +19,7 @@
 //	full_disks.go          when a region refused puts
 //	elections.go           leaders, step-downs and failed campaigns, and which fault each belongs to
 //	election_sentences.go  their sentences
-//	changes.go             membership changes, splits, snapshots, health, and gaps
+//	changes.go             membership changes, splits, repairs, snapshots, health, and gaps
 //	moves.go               replacements and balances
 //	repeats.go             faults that repeat, and rolling restarts
 //	follow.go              the new events in each version of a history
@@ -155,6 +155,7 @@ const (
 	KindTransfer Kind = "transfer"
 	KindMembers  Kind = "members"
 	KindSplit    Kind = "split"
+	KindRepair   Kind = "repair"
 	KindSnapshot Kind = "snapshot"
 	KindGap      Kind = "gap"
 

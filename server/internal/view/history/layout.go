@@ -18,6 +18,8 @@ type layout struct {
 	// same times in ascending order.
 	bornAt map[uint64]int64
 	births []int64
+	// endedAt has when a repair gave the keys of a region to another.
+	endedAt map[uint64]int64
 	// completeFrom is since when these regions are known to be all, or forever.
 	completeFrom int64
 	// isMember has the stores with a replica now.
@@ -29,7 +31,7 @@ type layout struct {
 
 func (s *History) findLayout(timeline []*item) {
 	l := layout{
-		bornAt: map[uint64]int64{}, isMember: map[uint64]bool{},
+		bornAt: map[uint64]int64{}, endedAt: map[uint64]int64{}, isMember: map[uint64]bool{},
 		leftAt: map[uint64]int64{}, successors: map[uint64][]uint64{},
 	}
 	newest := map[uint64]*metapb.Region{}
@@ -43,7 +45,10 @@ func (s *History) findLayout(timeline []*item) {
 		if it.is(journalpb.RecordKind_RECORD_KIND_SPLIT) && l.bornAt[it.GetNewRegionId()] == 0 {
 			l.addBirth(it.GetNewRegionId(), it.at)
 		}
-		if it.hasNewerRegion(newest[id]) {
+		if it.is(journalpb.RecordKind_RECORD_KIND_REPAIR) {
+			l.endRegionsWithin(it, newest)
+		}
+		if l.endedAt[id] == 0 && it.hasNewerRegion(newest[id]) {
 			l.noteLeavers(newest[id], it)
 			newest[id] = it.GetRegion()
 		}
@@ -61,6 +66,18 @@ func (s *History) findLayout(timeline []*item) {
 		l.completeFrom = forever
 	}
 	s.layout = l
+}
+
+// endRegionsWithin takes the regions whose keys a repair has given to another. Records have only the beginnings of keys, so a region is
+// kept if its start may lie outside.
+func (l *layout) endRegionsWithin(repair *item, newest map[uint64]*metapb.Region) {
+	for id, r := range newest {
+		if id != repair.GetRegionId() && region.Contains(repair.GetRegion(), r.GetStartKey()) && len(r.GetStartKey()) < journal.KeyBytesMax {
+			l.noteLeavers(r, repair)
+			l.endedAt[id] = repair.at
+			delete(newest, id)
+		}
+	}
 }
 
 // coverAllKeys lets regions overlap. health.Gaps must not, because there an outdated parent would hide
@@ -119,6 +136,11 @@ func (l *layout) regionsAt(at int64) int {
 		return 0
 	}
 	count, _ := slices.BinarySearch(l.births, at+1)
+	for id, endedAt := range l.endedAt {
+		if endedAt <= at && l.bornAt[id] != 0 {
+			count--
+		}
+	}
 	return count
 }
 

@@ -65,6 +65,9 @@ func (r *replayer) show(at int64, it *item) {
 		peer.Region, peer.Uninitialized = r.withPeerIDs(it.GetRegion()), false
 		text := fmt.Sprintf("S%d applies the snapshot of region %d at entry %d", it.store, r.regionID, it.GetIndex())
 		r.emit(at, it.store, text, &sessionpb.SnapshotRestored{Peer: peer})
+	case journalpb.RecordKind_RECORD_KIND_REPAIR:
+		peer := &sessionpb.PeerState{Region: r.withPeerIDs(it.GetRegion()), PeerId: r.peerIDs[it.store], Role: sessionpb.Role_ROLE_FOLLOWER}
+		r.emit(at, it.store, "", &sessionpb.PeerCreated{Peer: peer, Origin: sessionpb.PeerOrigin_PEER_ORIGIN_REPAIR})
 	case journalpb.RecordKind_RECORD_KIND_PEER_DESTROYED:
 		r.emit(at, it.store, "", &sessionpb.PeerDestroyed{RegionId: r.regionID, PeerId: r.peerIDs[it.store], Reason: it.GetText()})
 	default:

@@ -151,6 +151,7 @@ function describeEvent(event: Event, context: EventContext): string {
     case "peerCreated": {
       const { peer, origin, parentRegionId } = body.value;
       const region = regionFromProto(peer?.region);
+      if (origin === PeerOrigin.REPAIR) return t("An operator makes {store} the only voter of region {region} ({range})", { store: who, region: region.id, range: describeKeyRange(region) });
       return origin === PeerOrigin.SPLIT
         ? t("{store} creates a peer of the new region {region} ({range}), which was split from region {parent}", { store: who, region: region.id, range: describeKeyRange(region), parent: parentRegionId })
         : t("{store} creates a peer of region {region}, which waits for a snapshot", { store: who, region: region.id });
