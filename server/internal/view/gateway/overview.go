@@ -8,6 +8,7 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/region"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -17,6 +18,8 @@ type overview struct {
 	reports map[uint64]map[uint64]*rpcpb.ReplicaReport
 	// regions are all that any store has reported. Regions are never merged, so none ever ends.
 	regions map[uint64]*overviewRegion
+	// changed are the regions that have become the newest since the last publish.
+	changed []*metapb.Region
 
 	// What viewers are told. number counts its changes, and published is in key order.
 	number     uint64
@@ -64,8 +67,10 @@ func (o *overview) update(storeID uint64, response *rpcpb.WatchResponse) {
 		o.reports[storeID][of.GetId()] = report
 		if known := o.regions[of.GetId()]; known == nil {
 			o.regions[of.GetId()] = &overviewRegion{newest: of}
+			o.changed = append(o.changed, of)
 		} else if a, b := of.GetRegionEpoch(), known.newest.GetRegionEpoch(); a.GetVersion() > b.GetVersion() || a.GetConfVer() > b.GetConfVer() {
 			known.newest = of
+			o.changed = append(o.changed, of)
 		}
 	}
 }
@@ -85,6 +90,7 @@ func (o *overview) isComplete() bool {
 
 // publish updates what viewers are told.
 func (o *overview) publish(now int64) {
+	o.dropAbsorbedRegions()
 	if len(o.regions) < 2 || !o.isComplete() {
 		o.published = nil
 	} else if len(o.published) < len(o.regions) {
@@ -108,6 +114,24 @@ func (o *overview) publish(now int64) {
 	if changed || !bytes.Equal(table, o.table) {
 		o.number, o.timeMicros, o.table = o.number+1, now, table
 	}
+}
+
+// dropAbsorbedRegions forgets the regions whose keys a repair has given to another. Viewers then get all regions anew.
+func (o *overview) dropAbsorbedRegions() {
+	for _, r := range o.published {
+		isReported := func(member *metapb.Peer) bool { return o.reports[member.GetStoreId()][r.newest.GetId()] != nil }
+		if slices.ContainsFunc(r.newest.GetPeers(), isReported) {
+			continue
+		}
+		// Only a new or changed region can have absorbed it, and those are few.
+		if slices.ContainsFunc(o.changed, func(other *metapb.Region) bool {
+			return other.GetId() != r.newest.GetId() && region.Contains(other, r.newest.GetStartKey()) && region.CompareEpochs(other, r.newest) > 0
+		}) {
+			delete(o.regions, r.newest.GetId())
+			o.published = nil
+		}
+	}
+	o.changed = nil
 }
 
 func (o *overview) appendRow(table []byte, r *overviewRegion) []byte {

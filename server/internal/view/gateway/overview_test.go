@@ -162,3 +162,24 @@ func TestThereIsNoOverviewWhileAStoreOfAnEarlierVersionIsConnected(t *testing.T)
 	o.forget(2)
 	expect(2)
 }
+
+func TestARegionThatARepairHasAbsorbedLeavesTheOverview(t *testing.T) {
+	report := func(id, storeID, version uint64, start, end string) *rpcpb.ReplicaReport {
+		return &rpcpb.ReplicaReport{Region: &metapb.Region{
+			Id: id, StartKey: []byte(start), EndKey: []byte(end), RegionEpoch: &metapb.RegionEpoch{Version: version}, Peers: []*metapb.Peer{{StoreId: storeID}},
+		}}
+	}
+	o := newOverview()
+	update := func(storeID uint64, reports ...*rpcpb.ReplicaReport) {
+		o.update(storeID, &rpcpb.WatchResponse{Replicas: &rpcpb.ReplicaChanges{Reports: reports}})
+		o.publish(0)
+	}
+	update(1, report(1, 1, 3, "", "h"), report(2, 1, 3, "h", "t"))
+	update(2, report(3, 2, 3, "t", ""))
+	o.forget(1)
+	before := o.number
+	update(2, report(1, 2, 2000, "", "t"))
+	if got := o.after(before); got.GetRegions() != 2 || len(got.GetChanged()) != 2 {
+		t.Errorf("the overview is %v", got)
+	}
+}
