@@ -48,7 +48,7 @@ export default defineConfig({
   webServer: runningUrl
     ? undefined
     : {
-        command: `../bin/raftplay serve --listen 127.0.0.1:${port}`,
+        command: `../bin/raftplay serve --temporary --listen 127.0.0.1:${port}`,
         url: `http://127.0.0.1:${port}/`,
         timeout: 600_000,
         reuseExistingServer: false,

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -102,16 +101,24 @@ func OpenEmbedded(cfg EmbeddedConfig) (*Embedded, error) {
 	if cfg.Logger != nil {
 		e.cfg.Logger = slog.New(shutdownLogFilter{cfg.Logger.Handler(), &e.shuttingDown})
 	}
-	if err := e.openStores(); err != nil {
+	if err := e.startStores(); err != nil {
 		return nil, errors.Join(err, e.Close())
+	}
+	return e, nil
+}
+
+// startStores starts all stores, and waits until they serve.
+func (e *Embedded) startStores() error {
+	if err := e.openStores(); err != nil {
+		return err
 	}
 	// The stores of a new cluster need each other to start.
 	for _, id := range e.peers.IDs() {
 		if err := e.await(context.Background(), id, e.stores[id]); err != nil {
-			return nil, errors.Join(err, e.Close())
+			return err
 		}
 	}
-	return e, nil
+	return nil
 }
 
 // openStores opens every store's port before any store starts, because each needs the addresses of the others.
@@ -137,6 +144,9 @@ func (e *Embedded) openStores() error {
 	}
 	e.initial = maps.Clone(e.peers)
 	if err := e.checkStoreCount(); err != nil {
+		return err
+	}
+	if err := e.finishDiscard(); err != nil {
 		return err
 	}
 	for _, id := range e.added {
@@ -271,9 +281,9 @@ func (e *Embedded) Restart(id uint64) error {
 		s.Kill() // closes a store that has stopped because of an error
 		delete(e.stores, id)
 	}
-	listener, err := net.Listen("tcp", e.peers[id])
+	listener, err := e.listen(id)
 	if err != nil {
-		return fmt.Errorf("S%d cannot listen where it did: %w", id, err)
+		return err
 	}
 	return e.start(context.Background(), id, listener)
 }
@@ -362,12 +372,21 @@ const (
 	storeCountBytesMax = 16
 )
 
+// ErrOtherStoreCount is the ErrConfig for the folder of a cluster that was formed by another number of stores.
+var ErrOtherStoreCount = fmt.Errorf("%w: the folder has another number of stores", ErrConfig)
+
+// EmbeddedStores returns how many stores have formed the cluster in a folder, or 0 if the folder does not say.
+func EmbeddedStores(dataDir string) int {
+	stores, _ := readStoreCount(vfs.Default, filepath.Join(dataDir, storeCountName)) // OpenEmbedded reports what is wrong.
+	return stores
+}
+
 // checkStoreCount refuses the folder of a cluster with another number of stores. It writes the number to a new folder.
 func (e *Embedded) checkStoreCount() error {
 	if e.cfg.DataDir == "" {
 		return errtext.Errorf(ErrConfig, "a cluster needs a data folder")
 	}
-	fsys := cmp.Or(e.cfg.FS, vfs.Default)
+	fsys := e.fs()
 	if err := fsys.MkdirAll(e.cfg.DataDir, 0o700); err != nil {
 		return errtext.Errorf(ErrConfig, "cannot create the data folder: %v", err)
 	}
@@ -382,7 +401,7 @@ func (e *Embedded) checkStoreCount() error {
 		return err
 	}
 	if stores != e.cfg.Stores {
-		return errtext.Errorf(ErrConfig, "folder %s contains a cluster of %d stores, not %d: start that many, or choose another folder",
+		return errtext.Errorf(ErrOtherStoreCount, "folder %s contains a cluster of %d stores, not %d: start that many, or choose another folder",
 			e.cfg.DataDir, stores, e.cfg.Stores)
 	}
 	return nil

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,8 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftplay/internal/text/errtext"
 	"raftplay/server/internal/live/connlimit"
@@ -84,8 +81,15 @@ func (e *Embedded) sharesWithAnotherStore() (connlimit.Shares, error) {
 	return files, nil
 }
 
-// listen opens the port of a store that has none yet.
+// listen opens the port of a store. One that has had a port gets the same again.
 func (e *Embedded) listen(id uint64) (net.Listener, error) {
+	if address := e.peers[id]; address != "" {
+		listener, err := net.Listen("tcp", address)
+		if err != nil {
+			return nil, fmt.Errorf("S%d cannot listen where it did: %w", id, err)
+		}
+		return listener, nil
+	}
 	host, port, err := e.cfg.firstPort()
 	if err != nil {
 		return nil, err
@@ -105,12 +109,12 @@ func (e *Embedded) writeAdded(ids []uint64) error {
 	for _, id := range ids {
 		text = fmt.Appendln(text, id)
 	}
-	return disk.WriteFile(cmp.Or(e.cfg.FS, vfs.Default), e.cfg.DataDir, addedStoresName, text)
+	return disk.WriteFile(e.fs(), e.cfg.DataDir, addedStoresName, text)
 }
 
 // readAdded returns the ids of the added stores, ascending. It creates nothing.
 func (e *Embedded) readAdded() ([]uint64, error) {
-	fsys := cmp.Or(e.cfg.FS, vfs.Default)
+	fsys := e.fs()
 	name := filepath.Join(e.cfg.DataDir, addedStoresName)
 	if _, err := fsys.Stat(name); e.cfg.DataDir == "" || err != nil {
 		return nil, nil // checkStoreCount reports what is wrong with the folder.

@@ -170,12 +170,37 @@ func TestOnlyTheTemporaryDataOfAKilledServerIsRemoved(t *testing.T) {
 	m.mustTakeAPut(running.await(endpointsLine))
 }
 
+func TestServeKeepsTheClusterOfEachAddressUnlessItIsTemporary(t *testing.T) {
+	m := newMachine(t)
+	serve := `exec "$raftplay" serve --tick 10ms --listen `
+	address := freeAddress(t)
+	for _, step := range []struct{ flags, says, ctl, prints string }{
+		{address + " --stores 1", "is kept in", "put city Oslo", "ok"},
+		{address + " --stores 1 --temporary", "until the end", "get city", "there is no key"},
+		{freeAddress(t) + " --stores 1", "is kept in", "get city", "there is no key"},
+		{"127.0.0.1:0 --stores 1", "a fixed port or --data-dir keeps it", "get city", "there is no key"},
+		{address + " --stores 1 --temporary --data-dir data", "is kept in data", "get city", "there is no key"},
+		{address, "/.local/state/raftplay/serve-", "get city", "Oslo"},
+	} {
+		p := m.start(serve + step.flags)
+		p.await(step.says)
+		if _, printed := m.run(`"$raftplay" ctl --timeout 1m ` + step.ctl + " 2>&1"); !strings.Contains(printed, step.prints) {
+			t.Errorf("with --listen %s, ctl %s prints %q, want %q", step.flags, step.ctl, printed, step.prints)
+		}
+		p.stop(os.Interrupt)
+	}
+	if code, said := m.run(serve + address + " --stores 3"); code != cli.ExitUsage || !strings.Contains(said, "--data-dir or --temporary") {
+		t.Errorf("with another number of stores: code %d, %s", code, said)
+	}
+}
+
 func TestServeNeedsNoHomeFolder(t *testing.T) {
 	m := newMachine(t)
 	missing := filepath.Join(m.dir, "missing")
 	// Not even root can write below a file.
 	for _, home := range []string{"unset HOME", "HOME=" + missing, "HOME=" + writeFile(t, "home", "")} {
-		p := m.start(home + "; exec " + serveLine)
+		p := m.start(home + "; exec " + serveLine + "--listen " + freeAddress(t))
+		p.await("because it cannot be kept")
 		m.mustTakeAPut(p.await(endpointsLine))
 		p.await("needs --endpoints")
 		if code, said := m.run(home + `; "$raftplay" ctl status`); code != cli.ExitUsage || !strings.Contains(said, "--endpoints") {

@@ -19,13 +19,14 @@ func TestMain(m *testing.M) {
 	if os.Getenv("RAFTPLAY_TEST_MAIN") == "1" {
 		os.Exit(untilSignal(clitest.OnePage))
 	}
-	// `raftplay serve` leaves its endpoints there.
+	// `raftplay serve` leaves its endpoints and its data there.
 	cache, err := os.MkdirTemp("", "cache")
 	if err != nil {
 		panic(err)
 	}
 	defer os.RemoveAll(cache)
 	os.Setenv("XDG_CACHE_HOME", cache)
+	os.Setenv("XDG_STATE_HOME", cache)
 	m.Run()
 }
 

@@ -106,7 +106,7 @@ func TestTheCommandsInTheOperatingGuideWork(t *testing.T) {
 	if err := os.Mkdir(folderOf(ownMachine), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	environment := append(os.Environ(), "RAFTPLAY_TEST_MAIN=1", "PATH="+dir+":"+os.Getenv("PATH"), "XDG_CACHE_HOME="+dir, "no_proxy=*")
+	environment := append(os.Environ(), "RAFTPLAY_TEST_MAIN=1", "PATH="+dir+":"+os.Getenv("PATH"), "XDG_CACHE_HOME="+dir, "XDG_STATE_HOME="+dir, "no_proxy=*")
 	here := onThisMachine(t)
 	shells, started := 0, 0
 	var running []func() // stop the commands in the background

@@ -27,7 +27,7 @@ const wants = (part) => flags.length === 0 || flags.includes(`--${part}`);
 const rounds = 7;
 
 async function startServer(program = "../bin/raftplay", ownPort = port) {
-  const server = spawn(program, ["serve", "--listen", `127.0.0.1:${ownPort}`], { stdio: ["ignore", "pipe", "inherit"] });
+  const server = spawn(program, ["serve", "--temporary", "--listen", `127.0.0.1:${ownPort}`], { stdio: ["ignore", "pipe", "inherit"] });
   await once(server.stdout, "data");
   return server;
 }

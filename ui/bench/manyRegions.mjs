@@ -11,7 +11,7 @@ const start = (...args) => spawn("nice", ["-n", "19", "../bin/raftplay", ...args
 /** The cluster takes four ports, from this one on. */
 export async function measureMap(browser, port) {
   const [address, endpoint] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`];
-  const server = start("serve", "--listen", address, "--store-listen", endpoint, "--log-level", "error");
+  const server = start("serve", "--temporary", "--listen", address, "--store-listen", endpoint, "--log-level", "error");
   let load;
   try {
     await once(server.stdout, "data");

@@ -23,7 +23,7 @@ export class Server {
     const listen = `127.0.0.1:${this.port}`;
     this.process = spawn(
       "../bin/raftplay",
-      ["serve", "--classroom", "--stores", `${this.stores}`, "--listen", listen, "--host", "class.test", ...this.flags],
+      ["serve", "--temporary", "--classroom", "--stores", `${this.stores}`, "--listen", listen, "--host", "class.test", ...this.flags],
       { stdio: ["ignore", "pipe", "inherit"] },
     );
     const [printed] = (await once(this.process.stdout!, "data")) as [Buffer];

@@ -24,7 +24,7 @@ interface Site {
 
 /** Starts a program, waits until it listens, and returns how to stop it. */
 async function start(address: string, cwd: string, program: string, args: string[]): Promise<() => Promise<void>> {
-  const child = spawn(program, args, { cwd, stdio: "ignore", env: { ...process.env, XDG_CACHE_HOME: cwd } });
+  const child = spawn(program, args, { cwd, stdio: "ignore", env: { ...process.env, XDG_CACHE_HOME: cwd, XDG_STATE_HOME: cwd } });
   await once(child, "spawn");
   const exited = once(child, "exit");
   const [host, port] = address.split(":");

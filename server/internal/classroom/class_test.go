@@ -228,7 +228,7 @@ func openClass(t testing.TB) *class {
 
 func (c *class) serve() {
 	c.memoryServer = serveInMemory(c.t, DefaultLimits)
-	c.rooms.NewLiveHandler = func(*gateway.Gateway, *auth.Tokens) (LiveHandler, error) {
+	c.rooms.NewLiveHandler = func(gateway.Opener, *auth.Tokens) (LiveHandler, error) {
 		return fakeLive{http.NotFoundHandler()}, nil
 	}
 }

@@ -48,7 +48,7 @@ type Limits = room.Limits
 
 // ServerCluster is the live cluster that this server shows to those who have one of the tokens.
 type ServerCluster struct {
-	Gateway *gateway.Gateway
+	Gateway gateway.Opener
 	Tokens  *auth.Tokens
 }
 
@@ -68,7 +68,7 @@ var DefaultLimits = Limits{
 // Rooms holds all rooms of a server. It is an http.Handler for their websockets. Its fields must be set before Share and the first request.
 type Rooms struct {
 	// NewLiveHandler serves the sessions of a class's cluster to those who have a token. Without it, classes have no clusters.
-	NewLiveHandler func(*gateway.Gateway, *auth.Tokens) (LiveHandler, error)
+	NewLiveHandler func(gateway.Opener, *auth.Tokens) (LiveHandler, error)
 	// ServerCluster is what classes can watch if their teachers may. It may be nil.
 	ServerCluster *ServerCluster
 
@@ -91,7 +91,7 @@ func New(addresses []string, limits Limits) *Rooms {
 	s.registry = sync.OnceValue(func() *room.Registry {
 		cfg := room.Config{Limits: room.Limits(limits), Addresses: addresses}
 		if s.NewLiveHandler != nil {
-			cfg.NewHandler = func(g *gateway.Gateway, t *auth.Tokens) (clusters.LiveHandler, error) { return s.NewLiveHandler(g, t) }
+			cfg.NewHandler = func(g gateway.Opener, t *auth.Tokens) (clusters.LiveHandler, error) { return s.NewLiveHandler(g, t) }
 		}
 		if s.ServerCluster != nil {
 			cfg.Gateway, cfg.Role = s.ServerCluster.Gateway, s.ServerCluster.Tokens.Role

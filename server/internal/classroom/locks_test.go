@@ -31,7 +31,7 @@ func openBusyClass(t *testing.T, limits Limits, natsURL string) *busyClass {
 	b.release = sync.OnceFunc(func() { close(released) })
 	t.Cleanup(b.release)
 	b.rooms.ServerCluster = &ServerCluster{Tokens: auth.Fixed("", "")}
-	b.rooms.NewLiveHandler = func(*gateway.Gateway, *auth.Tokens) (LiveHandler, error) {
+	b.rooms.NewLiveHandler = func(gateway.Opener, *auth.Tokens) (LiveHandler, error) {
 		close(blocked)
 		<-released
 		return fakeLive{http.NotFoundHandler()}, nil

@@ -261,7 +261,7 @@ func TestTheOlderOfTwoClassesKeepsTheirCode(t *testing.T) {
 	for range 2 {
 		rooms, url := serveRooms(t, sharingLimits)
 		rooms.ServerCluster = &ServerCluster{Tokens: auth.Fixed("", "")}
-		rooms.NewLiveHandler = func(*gateway.Gateway, *auth.Tokens) (LiveHandler, error) {
+		rooms.NewLiveHandler = func(gateway.Opener, *auth.Tokens) (LiveHandler, error) {
 			return fakeLive{http.NotFoundHandler()}, nil
 		}
 		if err := rooms.Share("nats://"+broker.address, slog.New(slog.DiscardHandler)); err != nil {

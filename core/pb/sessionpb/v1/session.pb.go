@@ -121,6 +121,8 @@ const (
 	Capability_CAPABILITY_SLOW_LINKS Capability = 29
 	// get_keys lists the keys.
 	Capability_CAPABILITY_GET_KEYS Capability = 30
+	// start_afresh replaces the cluster by an empty one.
+	Capability_CAPABILITY_START_AFRESH Capability = 31
 )
 
 // Enum value maps for Capability.
@@ -157,6 +159,7 @@ var (
 		28: "CAPABILITY_GET_PAST",
 		29: "CAPABILITY_SLOW_LINKS",
 		30: "CAPABILITY_GET_KEYS",
+		31: "CAPABILITY_START_AFRESH",
 	}
 	Capability_value = map[string]int32{
 		"CAPABILITY_UNSPECIFIED":      0,
@@ -190,6 +193,7 @@ var (
 		"CAPABILITY_GET_PAST":         28,
 		"CAPABILITY_SLOW_LINKS":       29,
 		"CAPABILITY_GET_KEYS":         30,
+		"CAPABILITY_START_AFRESH":     31,
 	}
 )
 
@@ -1582,6 +1586,7 @@ type Command struct {
 	//	*Command_GetInside
 	//	*Command_GetPast
 	//	*Command_GetKeys
+	//	*Command_StartAfresh
 	Command       isCommand_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1779,6 +1784,15 @@ func (x *Command) GetGetKeys() *GetKeys {
 	return nil
 }
 
+func (x *Command) GetStartAfresh() *StartAfresh {
+	if x != nil {
+		if x, ok := x.Command.(*Command_StartAfresh); ok {
+			return x.StartAfresh
+		}
+	}
+	return nil
+}
+
 type isCommand_Command interface {
 	isCommand_Command()
 }
@@ -1856,6 +1870,10 @@ type Command_GetKeys struct {
 	GetKeys *GetKeys `protobuf:"bytes,21,opt,name=get_keys,json=getKeys,proto3,oneof"`
 }
 
+type Command_StartAfresh struct {
+	StartAfresh *StartAfresh `protobuf:"bytes,22,opt,name=start_afresh,json=startAfresh,proto3,oneof"`
+}
+
 func (*Command_Reset_) isCommand_Command() {}
 
 func (*Command_Step) isCommand_Command() {}
@@ -1892,6 +1910,31 @@ func (*Command_GetPast) isCommand_Command() {}
 
 func (*Command_GetKeys) isCommand_Command() {}
 
+func (*Command_StartAfresh) isCommand_Command() {}
+
+// StartAfresh deletes all data of a live cluster, and starts a new one in its place. The sessions of all viewers end, and can be opened again.
+type StartAfresh struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StartAfresh) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *StartAfresh) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_session_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
 // Reset starts a run with the given configuration and schedules its actions. With restore_position it continues up to
 // the position stored in the run. A run of another revision is migrated first, with all its branches.
 type Reset struct {
@@ -1909,7 +1952,7 @@ func (x *Reset) String() string {
 }
 
 func (x *Reset) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[14]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1960,7 +2003,7 @@ func (x *Step) String() string {
 }
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[15]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2017,7 +2060,7 @@ func (x *Play) String() string {
 }
 
 func (x *Play) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[16]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2067,7 +2110,7 @@ func (x *Pause) String() string {
 }
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[17]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2091,7 +2134,7 @@ func (x *SetWatches) String() string {
 }
 
 func (x *SetWatches) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[18]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2132,7 +2175,7 @@ func (x *Watch) String() string {
 }
 
 func (x *Watch) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[19]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2202,7 +2245,7 @@ func (x *WatchMet) String() string {
 }
 
 func (x *WatchMet) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[20]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2248,7 +2291,7 @@ func (x *Act) String() string {
 }
 
 func (x *Act) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[21]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2282,7 +2325,7 @@ func (x *Seek) String() string {
 }
 
 func (x *Seek) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[22]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2325,7 +2368,7 @@ func (x *GetHash) String() string {
 }
 
 func (x *GetHash) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[23]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2347,7 +2390,7 @@ func (x *ExportRun) String() string {
 }
 
 func (x *ExportRun) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[24]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2370,7 +2413,7 @@ func (x *SwitchBranch) String() string {
 }
 
 func (x *SwitchBranch) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[25]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2399,7 +2442,7 @@ func (x *GetKeyframe) String() string {
 }
 
 func (x *GetKeyframe) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[26]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2422,7 +2465,7 @@ func (x *GetHistory) String() string {
 }
 
 func (x *GetHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[27]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2451,7 +2494,7 @@ func (x *CheckRecovery) String() string {
 }
 
 func (x *CheckRecovery) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[28]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2492,7 +2535,7 @@ func (x *GetPast) String() string {
 }
 
 func (x *GetPast) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[29]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2553,7 +2596,7 @@ func (x *Reply) String() string {
 }
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[30]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2726,7 +2769,7 @@ func (x *GetInside) String() string {
 }
 
 func (x *GetInside) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[31]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2778,7 +2821,7 @@ func (x *GetKeys) String() string {
 }
 
 func (x *GetKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[32]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2839,7 +2882,7 @@ func (x *KeyPage) String() string {
 }
 
 func (x *KeyPage) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[33]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2910,7 +2953,7 @@ func (x *KeyRow) String() string {
 }
 
 func (x *KeyRow) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[34]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2974,7 +3017,7 @@ func (x *KeyReplica) String() string {
 }
 
 func (x *KeyReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[35]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3028,7 +3071,7 @@ func (x *History) String() string {
 }
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[36]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3072,7 +3115,7 @@ func (x *RecoveryResult) String() string {
 }
 
 func (x *RecoveryResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[37]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3136,7 +3179,7 @@ func (x *RegionRecovery) String() string {
 }
 
 func (x *RegionRecovery) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[38]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3201,7 +3244,7 @@ func (x *Verdict) String() string {
 }
 
 func (x *Verdict) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3268,7 +3311,7 @@ func (x *KeyVerdict) String() string {
 }
 
 func (x *KeyVerdict) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3341,7 +3384,7 @@ func (x *HashResult) String() string {
 }
 
 func (x *HashResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3374,7 +3417,7 @@ func (x *ActResult) String() string {
 }
 
 func (x *ActResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3429,7 +3472,7 @@ func (x *Status) String() string {
 }
 
 func (x *Status) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3565,7 +3608,7 @@ func (x *LiveStatus) String() string {
 }
 
 func (x *LiveStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3676,7 +3719,7 @@ func (x *StoreStatus) String() string {
 }
 
 func (x *StoreStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3734,7 +3777,7 @@ func (x *Health) String() string {
 }
 
 func (x *Health) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[46]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3791,7 +3834,7 @@ func (x *LostReplicas) String() string {
 }
 
 func (x *LostReplicas) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[47]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3854,7 +3897,7 @@ func (x *Replacement) String() string {
 }
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[48]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3937,7 +3980,7 @@ func (x *StoreUnreachable) String() string {
 }
 
 func (x *StoreUnreachable) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[49]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3996,7 +4039,7 @@ func (x *Recording) String() string {
 }
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[50]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4087,7 +4130,7 @@ func (x *RecordingSegment) String() string {
 }
 
 func (x *RecordingSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[51]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4140,7 +4183,7 @@ func (x *Work) String() string {
 }
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[52]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4199,7 +4242,7 @@ func (x *Branch) String() string {
 }
 
 func (x *Branch) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[53]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4289,7 +4332,7 @@ func (x *BranchList) String() string {
 }
 
 func (x *BranchList) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[54]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4444,7 +4487,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	" \x01(\rR\x17electionTimeoutTicksMax\x12(\n" +
 	"\x10region_bytes_min\x18\v \x01(\x04R\x0eregionBytesMin\x127\n" +
 	"\x18snapshot_chunk_bytes_min\x18\f \x01(\rR\x15snapshotChunkBytesMin\x129\n" +
-	"\x19operations_per_second_max\x18\r \x01(\rR\x16operationsPerSecondMax\"\xab\b\n" +
+	"\x19operations_per_second_max\x18\r \x01(\rR\x16operationsPerSecondMax\"\xeb\b\n" +
 	"\aCommand\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12+\n" +
 	"\x05reset\x18\x02 \x01(\v2\x13.sessionpb.v1.ResetH\x00R\x05reset\x12(\n" +
@@ -4469,8 +4512,10 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\n" +
 	"get_inside\x18\x12 \x01(\v2\x17.sessionpb.v1.GetInsideH\x00R\tgetInside\x122\n" +
 	"\bget_past\x18\x14 \x01(\v2\x15.sessionpb.v1.GetPastH\x00R\agetPast\x122\n" +
-	"\bget_keys\x18\x15 \x01(\v2\x15.sessionpb.v1.GetKeysH\x00R\agetKeysB\t\n" +
-	"\acommandJ\x04\b\x0f\x10\x10J\x04\b\x13\x10\x14R\rreplace_storeR\x12find_corrected_bug\"\xa4\x01\n" +
+	"\bget_keys\x18\x15 \x01(\v2\x15.sessionpb.v1.GetKeysH\x00R\agetKeys\x12>\n" +
+	"\fstart_afresh\x18\x16 \x01(\v2\x19.sessionpb.v1.StartAfreshH\x00R\vstartAfreshB\t\n" +
+	"\acommandJ\x04\b\x0f\x10\x10J\x04\b\x13\x10\x14R\rreplace_storeR\x12find_corrected_bug\"\r\n" +
+	"\vStartAfresh\"\xa4\x01\n" +
 	"\x05Reset\x12#\n" +
 	"\x03run\x18\x01 \x01(\v2\x11.sessionpb.v1.RunR\x03run\x12)\n" +
 	"\x10restore_position\x18\x02 \x01(\bR\x0frestorePosition\x124\n" +
@@ -4719,7 +4764,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x17SOURCE_KIND_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SOURCE_KIND_SIMULATION\x10\x01\x12\x14\n" +
 	"\x10SOURCE_KIND_LIVE\x10\x02\x12\x19\n" +
-	"\x15SOURCE_KIND_RECORDING\x10\x03*\xcd\x06\n" +
+	"\x15SOURCE_KIND_RECORDING\x10\x03*\xea\x06\n" +
 	"\n" +
 	"Capability\x12\x1a\n" +
 	"\x16CAPABILITY_UNSPECIFIED\x10\x00\x12\x13\n" +
@@ -4753,7 +4798,8 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x12CAPABILITY_BALANCE\x10\x1b\x12\x17\n" +
 	"\x13CAPABILITY_GET_PAST\x10\x1c\x12\x19\n" +
 	"\x15CAPABILITY_SLOW_LINKS\x10\x1d\x12\x17\n" +
-	"\x13CAPABILITY_GET_KEYS\x10\x1e*[\n" +
+	"\x13CAPABILITY_GET_KEYS\x10\x1e\x12\x1b\n" +
+	"\x17CAPABILITY_START_AFRESH\x10\x1f*[\n" +
 	"\n" +
 	"ViewerRole\x12\x1b\n" +
 	"\x17VIEWER_ROLE_UNSPECIFIED\x10\x00\x12\x16\n" +
@@ -4792,7 +4838,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x18HEALTH_STATE_UNAVAILABLE\x10\x03B)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_session_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_sessionpb_v1_session_proto_goTypes = []any{
 	(SourceKind)(0),                 // 0: sessionpb.v1.SourceKind
 	(Capability)(0),                 // 1: sessionpb.v1.Capability
@@ -4816,148 +4862,150 @@ var file_sessionpb_v1_session_proto_goTypes = []any{
 	(*LiveStore)(nil),               // 19: sessionpb.v1.LiveStore
 	(*Limits)(nil),                  // 20: sessionpb.v1.Limits
 	(*Command)(nil),                 // 21: sessionpb.v1.Command
-	(*Reset)(nil),                   // 22: sessionpb.v1.Reset
-	(*Step)(nil),                    // 23: sessionpb.v1.Step
-	(*Play)(nil),                    // 24: sessionpb.v1.Play
-	(*Pause)(nil),                   // 25: sessionpb.v1.Pause
-	(*SetWatches)(nil),              // 26: sessionpb.v1.SetWatches
-	(*Watch)(nil),                   // 27: sessionpb.v1.Watch
-	(*WatchMet)(nil),                // 28: sessionpb.v1.WatchMet
-	(*Act)(nil),                     // 29: sessionpb.v1.Act
-	(*Seek)(nil),                    // 30: sessionpb.v1.Seek
-	(*GetHash)(nil),                 // 31: sessionpb.v1.GetHash
-	(*ExportRun)(nil),               // 32: sessionpb.v1.ExportRun
-	(*SwitchBranch)(nil),            // 33: sessionpb.v1.SwitchBranch
-	(*GetKeyframe)(nil),             // 34: sessionpb.v1.GetKeyframe
-	(*GetHistory)(nil),              // 35: sessionpb.v1.GetHistory
-	(*CheckRecovery)(nil),           // 36: sessionpb.v1.CheckRecovery
-	(*GetPast)(nil),                 // 37: sessionpb.v1.GetPast
-	(*Reply)(nil),                   // 38: sessionpb.v1.Reply
-	(*GetInside)(nil),               // 39: sessionpb.v1.GetInside
-	(*GetKeys)(nil),                 // 40: sessionpb.v1.GetKeys
-	(*KeyPage)(nil),                 // 41: sessionpb.v1.KeyPage
-	(*KeyRow)(nil),                  // 42: sessionpb.v1.KeyRow
-	(*KeyReplica)(nil),              // 43: sessionpb.v1.KeyReplica
-	(*History)(nil),                 // 44: sessionpb.v1.History
-	(*RecoveryResult)(nil),          // 45: sessionpb.v1.RecoveryResult
-	(*RegionRecovery)(nil),          // 46: sessionpb.v1.RegionRecovery
-	(*Verdict)(nil),                 // 47: sessionpb.v1.Verdict
-	(*KeyVerdict)(nil),              // 48: sessionpb.v1.KeyVerdict
-	(*HashResult)(nil),              // 49: sessionpb.v1.HashResult
-	(*ActResult)(nil),               // 50: sessionpb.v1.ActResult
-	(*Status)(nil),                  // 51: sessionpb.v1.Status
-	(*LiveStatus)(nil),              // 52: sessionpb.v1.LiveStatus
-	(*StoreStatus)(nil),             // 53: sessionpb.v1.StoreStatus
-	(*Health)(nil),                  // 54: sessionpb.v1.Health
-	(*LostReplicas)(nil),            // 55: sessionpb.v1.LostReplicas
-	(*Replacement)(nil),             // 56: sessionpb.v1.Replacement
-	(*StoreUnreachable)(nil),        // 57: sessionpb.v1.StoreUnreachable
-	(*Recording)(nil),               // 58: sessionpb.v1.Recording
-	(*RecordingSegment)(nil),        // 59: sessionpb.v1.RecordingSegment
-	(*Work)(nil),                    // 60: sessionpb.v1.Work
-	(*Branch)(nil),                  // 61: sessionpb.v1.Branch
-	(*BranchList)(nil),              // 62: sessionpb.v1.BranchList
-	(MessageType)(0),                // 63: sessionpb.v1.MessageType
-	(*Keyframe)(nil),                // 64: sessionpb.v1.Keyframe
-	(*Event)(nil),                   // 65: sessionpb.v1.Event
-	(*v1.Region)(nil),               // 66: metapb.v1.Region
-	(*Config)(nil),                  // 67: sessionpb.v1.Config
-	(*Run)(nil),                     // 68: sessionpb.v1.Run
-	(*Action)(nil),                  // 69: sessionpb.v1.Action
-	(*Migration)(nil),               // 70: sessionpb.v1.Migration
-	(*Operation)(nil),               // 71: sessionpb.v1.Operation
-	(*v11.RaftCommandResponse)(nil), // 72: raftcmdpb.v1.RaftCommandResponse
-	(*BalanceProgress)(nil),         // 73: sessionpb.v1.BalanceProgress
+	(*StartAfresh)(nil),             // 22: sessionpb.v1.StartAfresh
+	(*Reset)(nil),                   // 23: sessionpb.v1.Reset
+	(*Step)(nil),                    // 24: sessionpb.v1.Step
+	(*Play)(nil),                    // 25: sessionpb.v1.Play
+	(*Pause)(nil),                   // 26: sessionpb.v1.Pause
+	(*SetWatches)(nil),              // 27: sessionpb.v1.SetWatches
+	(*Watch)(nil),                   // 28: sessionpb.v1.Watch
+	(*WatchMet)(nil),                // 29: sessionpb.v1.WatchMet
+	(*Act)(nil),                     // 30: sessionpb.v1.Act
+	(*Seek)(nil),                    // 31: sessionpb.v1.Seek
+	(*GetHash)(nil),                 // 32: sessionpb.v1.GetHash
+	(*ExportRun)(nil),               // 33: sessionpb.v1.ExportRun
+	(*SwitchBranch)(nil),            // 34: sessionpb.v1.SwitchBranch
+	(*GetKeyframe)(nil),             // 35: sessionpb.v1.GetKeyframe
+	(*GetHistory)(nil),              // 36: sessionpb.v1.GetHistory
+	(*CheckRecovery)(nil),           // 37: sessionpb.v1.CheckRecovery
+	(*GetPast)(nil),                 // 38: sessionpb.v1.GetPast
+	(*Reply)(nil),                   // 39: sessionpb.v1.Reply
+	(*GetInside)(nil),               // 40: sessionpb.v1.GetInside
+	(*GetKeys)(nil),                 // 41: sessionpb.v1.GetKeys
+	(*KeyPage)(nil),                 // 42: sessionpb.v1.KeyPage
+	(*KeyRow)(nil),                  // 43: sessionpb.v1.KeyRow
+	(*KeyReplica)(nil),              // 44: sessionpb.v1.KeyReplica
+	(*History)(nil),                 // 45: sessionpb.v1.History
+	(*RecoveryResult)(nil),          // 46: sessionpb.v1.RecoveryResult
+	(*RegionRecovery)(nil),          // 47: sessionpb.v1.RegionRecovery
+	(*Verdict)(nil),                 // 48: sessionpb.v1.Verdict
+	(*KeyVerdict)(nil),              // 49: sessionpb.v1.KeyVerdict
+	(*HashResult)(nil),              // 50: sessionpb.v1.HashResult
+	(*ActResult)(nil),               // 51: sessionpb.v1.ActResult
+	(*Status)(nil),                  // 52: sessionpb.v1.Status
+	(*LiveStatus)(nil),              // 53: sessionpb.v1.LiveStatus
+	(*StoreStatus)(nil),             // 54: sessionpb.v1.StoreStatus
+	(*Health)(nil),                  // 55: sessionpb.v1.Health
+	(*LostReplicas)(nil),            // 56: sessionpb.v1.LostReplicas
+	(*Replacement)(nil),             // 57: sessionpb.v1.Replacement
+	(*StoreUnreachable)(nil),        // 58: sessionpb.v1.StoreUnreachable
+	(*Recording)(nil),               // 59: sessionpb.v1.Recording
+	(*RecordingSegment)(nil),        // 60: sessionpb.v1.RecordingSegment
+	(*Work)(nil),                    // 61: sessionpb.v1.Work
+	(*Branch)(nil),                  // 62: sessionpb.v1.Branch
+	(*BranchList)(nil),              // 63: sessionpb.v1.BranchList
+	(MessageType)(0),                // 64: sessionpb.v1.MessageType
+	(*Keyframe)(nil),                // 65: sessionpb.v1.Keyframe
+	(*Event)(nil),                   // 66: sessionpb.v1.Event
+	(*v1.Region)(nil),               // 67: metapb.v1.Region
+	(*Config)(nil),                  // 68: sessionpb.v1.Config
+	(*Run)(nil),                     // 69: sessionpb.v1.Run
+	(*Action)(nil),                  // 70: sessionpb.v1.Action
+	(*Migration)(nil),               // 71: sessionpb.v1.Migration
+	(*Operation)(nil),               // 72: sessionpb.v1.Operation
+	(*v11.RaftCommandResponse)(nil), // 73: raftcmdpb.v1.RaftCommandResponse
+	(*BalanceProgress)(nil),         // 74: sessionpb.v1.BalanceProgress
 }
 var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	21, // 0: sessionpb.v1.Request.commands:type_name -> sessionpb.v1.Command
 	9,  // 1: sessionpb.v1.Request.attach:type_name -> sessionpb.v1.Attach
 	10, // 2: sessionpb.v1.Attach.event_filter:type_name -> sessionpb.v1.EventFilter
-	63, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
+	64, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
 	17, // 4: sessionpb.v1.Frame.hello:type_name -> sessionpb.v1.Hello
-	64, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
-	65, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
-	38, // 7: sessionpb.v1.Frame.replies:type_name -> sessionpb.v1.Reply
-	51, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
-	62, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
+	65, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
+	66, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
+	39, // 7: sessionpb.v1.Frame.replies:type_name -> sessionpb.v1.Reply
+	52, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
+	63, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
 	14, // 10: sessionpb.v1.Frame.metrics:type_name -> sessionpb.v1.MetricsPoint
 	13, // 11: sessionpb.v1.Frame.gap:type_name -> sessionpb.v1.Gap
-	28, // 12: sessionpb.v1.Frame.watches_met:type_name -> sessionpb.v1.WatchMet
+	29, // 12: sessionpb.v1.Frame.watches_met:type_name -> sessionpb.v1.WatchMet
 	12, // 13: sessionpb.v1.Frame.overview:type_name -> sessionpb.v1.RegionOverview
-	66, // 14: sessionpb.v1.RegionOverview.changed:type_name -> metapb.v1.Region
+	67, // 14: sessionpb.v1.RegionOverview.changed:type_name -> metapb.v1.Region
 	15, // 15: sessionpb.v1.MetricsPoint.members:type_name -> sessionpb.v1.MemberMetrics
 	16, // 16: sessionpb.v1.MemberMetrics.round_trips:type_name -> sessionpb.v1.RoundTrip
 	0,  // 17: sessionpb.v1.Hello.source_kind:type_name -> sessionpb.v1.SourceKind
 	1,  // 18: sessionpb.v1.Hello.capabilities:type_name -> sessionpb.v1.Capability
-	67, // 19: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
+	68, // 19: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
 	20, // 20: sessionpb.v1.Hello.limits:type_name -> sessionpb.v1.Limits
 	18, // 21: sessionpb.v1.Hello.live:type_name -> sessionpb.v1.LiveCluster
 	19, // 22: sessionpb.v1.LiveCluster.stores:type_name -> sessionpb.v1.LiveStore
 	2,  // 23: sessionpb.v1.LiveCluster.role:type_name -> sessionpb.v1.ViewerRole
-	22, // 24: sessionpb.v1.Command.reset:type_name -> sessionpb.v1.Reset
-	23, // 25: sessionpb.v1.Command.step:type_name -> sessionpb.v1.Step
-	24, // 26: sessionpb.v1.Command.play:type_name -> sessionpb.v1.Play
-	25, // 27: sessionpb.v1.Command.pause:type_name -> sessionpb.v1.Pause
-	29, // 28: sessionpb.v1.Command.act:type_name -> sessionpb.v1.Act
-	30, // 29: sessionpb.v1.Command.seek:type_name -> sessionpb.v1.Seek
-	31, // 30: sessionpb.v1.Command.get_hash:type_name -> sessionpb.v1.GetHash
-	32, // 31: sessionpb.v1.Command.export_run:type_name -> sessionpb.v1.ExportRun
-	33, // 32: sessionpb.v1.Command.switch_branch:type_name -> sessionpb.v1.SwitchBranch
-	34, // 33: sessionpb.v1.Command.get_keyframe:type_name -> sessionpb.v1.GetKeyframe
-	35, // 34: sessionpb.v1.Command.get_history:type_name -> sessionpb.v1.GetHistory
-	36, // 35: sessionpb.v1.Command.check_recovery:type_name -> sessionpb.v1.CheckRecovery
+	23, // 24: sessionpb.v1.Command.reset:type_name -> sessionpb.v1.Reset
+	24, // 25: sessionpb.v1.Command.step:type_name -> sessionpb.v1.Step
+	25, // 26: sessionpb.v1.Command.play:type_name -> sessionpb.v1.Play
+	26, // 27: sessionpb.v1.Command.pause:type_name -> sessionpb.v1.Pause
+	30, // 28: sessionpb.v1.Command.act:type_name -> sessionpb.v1.Act
+	31, // 29: sessionpb.v1.Command.seek:type_name -> sessionpb.v1.Seek
+	32, // 30: sessionpb.v1.Command.get_hash:type_name -> sessionpb.v1.GetHash
+	33, // 31: sessionpb.v1.Command.export_run:type_name -> sessionpb.v1.ExportRun
+	34, // 32: sessionpb.v1.Command.switch_branch:type_name -> sessionpb.v1.SwitchBranch
+	35, // 33: sessionpb.v1.Command.get_keyframe:type_name -> sessionpb.v1.GetKeyframe
+	36, // 34: sessionpb.v1.Command.get_history:type_name -> sessionpb.v1.GetHistory
+	37, // 35: sessionpb.v1.Command.check_recovery:type_name -> sessionpb.v1.CheckRecovery
 	10, // 36: sessionpb.v1.Command.set_event_filter:type_name -> sessionpb.v1.EventFilter
-	26, // 37: sessionpb.v1.Command.set_watches:type_name -> sessionpb.v1.SetWatches
-	62, // 38: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
-	39, // 39: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
-	37, // 40: sessionpb.v1.Command.get_past:type_name -> sessionpb.v1.GetPast
-	40, // 41: sessionpb.v1.Command.get_keys:type_name -> sessionpb.v1.GetKeys
-	68, // 42: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
-	62, // 43: sessionpb.v1.Reset.branches:type_name -> sessionpb.v1.BranchList
-	3,  // 44: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
-	4,  // 45: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
-	27, // 46: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
-	69, // 47: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
-	5,  // 48: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
-	49, // 49: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
-	68, // 50: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
-	50, // 51: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
-	44, // 52: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
-	45, // 53: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
-	41, // 54: sessionpb.v1.Reply.keys:type_name -> sessionpb.v1.KeyPage
-	70, // 55: sessionpb.v1.Reply.migration:type_name -> sessionpb.v1.Migration
-	42, // 56: sessionpb.v1.KeyPage.rows:type_name -> sessionpb.v1.KeyRow
-	43, // 57: sessionpb.v1.KeyPage.replicas:type_name -> sessionpb.v1.KeyReplica
-	71, // 58: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
-	46, // 59: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
-	6,  // 60: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
-	48, // 61: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
-	6,  // 62: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
-	72, // 63: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	60, // 64: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
-	52, // 65: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
-	57, // 66: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
-	56, // 67: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
-	55, // 68: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	73, // 69: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
-	54, // 70: sessionpb.v1.LiveStatus.health:type_name -> sessionpb.v1.Health
-	53, // 71: sessionpb.v1.LiveStatus.stores:type_name -> sessionpb.v1.StoreStatus
-	7,  // 72: sessionpb.v1.Health.state:type_name -> sessionpb.v1.HealthState
-	17, // 73: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
-	59, // 74: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
-	14, // 75: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
-	64, // 76: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
-	65, // 77: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
-	13, // 78: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
-	12, // 79: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
-	68, // 80: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
-	61, // 81: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
-	27, // 82: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
-	83, // [83:83] is the sub-list for method output_type
-	83, // [83:83] is the sub-list for method input_type
-	83, // [83:83] is the sub-list for extension type_name
-	83, // [83:83] is the sub-list for extension extendee
-	0,  // [0:83] is the sub-list for field type_name
+	27, // 37: sessionpb.v1.Command.set_watches:type_name -> sessionpb.v1.SetWatches
+	63, // 38: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
+	40, // 39: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
+	38, // 40: sessionpb.v1.Command.get_past:type_name -> sessionpb.v1.GetPast
+	41, // 41: sessionpb.v1.Command.get_keys:type_name -> sessionpb.v1.GetKeys
+	22, // 42: sessionpb.v1.Command.start_afresh:type_name -> sessionpb.v1.StartAfresh
+	69, // 43: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
+	63, // 44: sessionpb.v1.Reset.branches:type_name -> sessionpb.v1.BranchList
+	3,  // 45: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
+	4,  // 46: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
+	28, // 47: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
+	70, // 48: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
+	5,  // 49: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
+	50, // 50: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
+	69, // 51: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
+	51, // 52: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
+	45, // 53: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
+	46, // 54: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
+	42, // 55: sessionpb.v1.Reply.keys:type_name -> sessionpb.v1.KeyPage
+	71, // 56: sessionpb.v1.Reply.migration:type_name -> sessionpb.v1.Migration
+	43, // 57: sessionpb.v1.KeyPage.rows:type_name -> sessionpb.v1.KeyRow
+	44, // 58: sessionpb.v1.KeyPage.replicas:type_name -> sessionpb.v1.KeyReplica
+	72, // 59: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
+	47, // 60: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
+	6,  // 61: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
+	49, // 62: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
+	6,  // 63: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
+	73, // 64: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	61, // 65: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
+	53, // 66: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
+	58, // 67: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
+	57, // 68: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
+	56, // 69: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	74, // 70: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
+	55, // 71: sessionpb.v1.LiveStatus.health:type_name -> sessionpb.v1.Health
+	54, // 72: sessionpb.v1.LiveStatus.stores:type_name -> sessionpb.v1.StoreStatus
+	7,  // 73: sessionpb.v1.Health.state:type_name -> sessionpb.v1.HealthState
+	17, // 74: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
+	60, // 75: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
+	14, // 76: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
+	65, // 77: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
+	66, // 78: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
+	13, // 79: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
+	12, // 80: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
+	69, // 81: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
+	62, // 82: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
+	28, // 83: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
+	84, // [84:84] is the sub-list for method output_type
+	84, // [84:84] is the sub-list for method input_type
+	84, // [84:84] is the sub-list for extension type_name
+	84, // [84:84] is the sub-list for extension extendee
+	0,  // [0:84] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_session_proto_init() }
@@ -4988,10 +5036,11 @@ func file_sessionpb_v1_session_proto_init() {
 		(*Command_GetInside)(nil),
 		(*Command_GetPast)(nil),
 		(*Command_GetKeys)(nil),
+		(*Command_StartAfresh)(nil),
 	}
-	file_sessionpb_v1_session_proto_msgTypes[15].OneofWrappers = []any{}
-	file_sessionpb_v1_session_proto_msgTypes[29].OneofWrappers = []any{}
-	file_sessionpb_v1_session_proto_msgTypes[30].OneofWrappers = []any{
+	file_sessionpb_v1_session_proto_msgTypes[16].OneofWrappers = []any{}
+	file_sessionpb_v1_session_proto_msgTypes[30].OneofWrappers = []any{}
+	file_sessionpb_v1_session_proto_msgTypes[31].OneofWrappers = []any{
 		(*Reply_Hash)(nil),
 		(*Reply_Run)(nil),
 		(*Reply_Act)(nil),
@@ -5006,7 +5055,7 @@ func file_sessionpb_v1_session_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_session_proto_rawDesc), len(file_sessionpb_v1_session_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   55,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -124,7 +124,7 @@ type Config struct {
 	Code, Secret string
 	DevicesMax   int
 	// NewHandler may be nil, and then no cluster can be made.
-	NewHandler func(*gateway.Gateway, *auth.Tokens) (LiveHandler, error)
+	NewHandler func(gateway.Opener, *auth.Tokens) (LiveHandler, error)
 	// Show tells everybody in the class the State. It is called without any lock.
 	Show func(*State)
 }

@@ -42,9 +42,9 @@ type Config struct {
 	// Addresses are those at which devices can reach the page.
 	Addresses []string
 	// NewHandler serves the sessions of a cluster. It may be nil.
-	NewHandler func(*gateway.Gateway, *auth.Tokens) (clusters.LiveHandler, error)
+	NewHandler func(gateway.Opener, *auth.Tokens) (clusters.LiveHandler, error)
 	// Gateway shows the server's live cluster to those whose token has a Role. Role is nil if there is no such cluster.
-	Gateway *gateway.Gateway
+	Gateway gateway.Opener
 	Role    func(token string) auth.Role
 	// Servers is nil unless other servers share the rooms.
 	Servers Servers

@@ -170,7 +170,7 @@ func TestAServerWithItsOwnStoresServesWhileStrangersHoldAllConnections(t *testin
 	page, endpoints := host+":2000", []string{host + ":2001", host + ":2002", host + ":2003"}
 	p, err := g.LaunchAs(1, processes.Command{Program: "/bin/sh", Args: []string{"-c", `ulimit -n 600 && exec "$0" "$@"`, g.Program, "serve",
 		"--listen", page, "--store-listen", endpoints[0], "--data-dir", g.Dir, "--tick", tickText,
-	}, Env: []string{"XDG_CACHE_HOME=" + g.Dir}})
+	}, Env: []string{"XDG_CACHE_HOME=" + g.Dir, "XDG_STATE_HOME=" + g.Dir}})
 	must(t, err)
 	mustPut(t, open(t, endpoints), "before", "1")
 	a, _ := startAttackers(t)

@@ -108,7 +108,7 @@ func (p *proxied) start(t *testing.T, address, program string, args ...string) {
 	must(t, err)
 	command := exec.Command(program, args...)
 	command.Dir, command.Stdout, command.Stderr = p.dir, log, log
-	command.Env = append(os.Environ(), "TMPDIR="+p.dir, "XDG_CACHE_HOME="+p.dir)
+	command.Env = append(os.Environ(), "TMPDIR="+p.dir, "XDG_CACHE_HOME="+p.dir, "XDG_STATE_HOME="+p.dir)
 	must(t, processes.Confine(command))
 	must(t, command.Start())
 	t.Cleanup(func() {

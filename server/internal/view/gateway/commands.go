@@ -41,6 +41,8 @@ func (s *Session) command(c *sessionpb.Command) {
 		s.getPast(id, body.GetPast)
 	case *sessionpb.Command_GetKeys:
 		s.getKeys(id, body.GetKeys)
+	case *sessionpb.Command_StartAfresh:
+		s.startAfresh(id)
 	case nil:
 		s.refuse(id, "the command is empty, or this server does not know it: reload the page")
 	default:
@@ -71,6 +73,18 @@ func unsupportedCommandReason(c *sessionpb.Command) string {
 		return "the histories and the recovery of a live cluster are not checked"
 	}
 	return "this version of the server does not know the command"
+}
+
+// startAfresh replaces the cluster by an empty one, which ends all sessions.
+func (s *Session) startAfresh(id uint64) {
+	switch {
+	case s.role != sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR:
+		s.refuse(id, "only operators can change the cluster: connect with an operator's token")
+	case s.g.cfg.StartAfresh == nil:
+		s.refuse(id, "only a cluster that runs inside this server can start afresh")
+	default:
+		s.replyAsync(id, func(context.Context) (*sessionpb.Reply, error) { return &sessionpb.Reply{}, s.g.cfg.StartAfresh() })
+	}
 }
 
 // act carries out an action on the cluster.

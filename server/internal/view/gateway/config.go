@@ -18,6 +18,8 @@ type Config struct {
 	// Host and Load may be nil. Both need an Operator.
 	Host Host
 	Load Load
+	// StartAfresh, if set, begins to replace the cluster by an empty one, or says why it cannot. Whoever does that closes the gateway.
+	StartAfresh func() error
 	// Hidden is set if the cluster is of another program, which takes no commands: a sentence about what cannot be seen of it. Stores
 	// may also say so themselves.
 	Hidden string

@@ -53,6 +53,12 @@ type Gateway struct {
 	recording sync.Mutex
 }
 
+// Opener starts the sessions of viewers. It is a Gateway, or stands for whichever Gateway shows a cluster at the moment.
+type Opener interface {
+	Open(role sessionpb.ViewerRole, attach *sessionpb.Attach) (*Session, error)
+	Watch(attach *sessionpb.Attach) (*Session, error)
+}
+
 // Open creates a gateway. Unless it remembers, it does not contact the cluster before the first viewer attaches.
 func Open(cfg Config) (*Gateway, error) {
 	if cfg.Cluster == nil {
@@ -92,6 +98,9 @@ var ErrTooManyViewers = errors.New("viewers are connected, which is the maximum:
 
 // ErrClosed is the error of Gateway.Open after Close.
 var ErrClosed = errors.New("the server is shutting down")
+
+// ErrStartsAfresh is the reason for closing a gateway whose cluster is being replaced by an empty one.
+var ErrStartsAfresh = errors.New("the cluster is starting afresh")
 
 // Open starts a session for a viewer whose token has the given role. The error text is shown to the viewer.
 func (g *Gateway) Open(role sessionpb.ViewerRole, attach *sessionpb.Attach) (*Session, error) {
@@ -223,11 +232,17 @@ func (g *Gateway) Viewers() int { return int(g.viewers.Load()) }
 
 // Close ends every session and the watch, and waits for its goroutines.
 func (g *Gateway) Close() error {
+	g.CloseWith(ErrClosed)
+	return nil
+}
+
+// CloseWith is Close with another reason for the viewers.
+func (g *Gateway) CloseWith(reason error) {
 	g.mu.Lock()
 	g.closed = true
 	for s := range g.sessions {
 		g.removeSession(s)
-		s.end(ErrClosed.Error())
+		s.end(reason.Error())
 	}
 	if w := g.watch; w != nil {
 		w.mu.Lock()
@@ -239,7 +254,6 @@ func (g *Gateway) Close() error {
 	g.memory.close()
 	g.replacer.close()
 	g.balancer.close()
-	return nil
 }
 
 func checkEventFilter(i *sessionpb.EventFilter) error {

@@ -328,6 +328,9 @@ func helloFor(original *sessionpb.Hello, role sessionpb.ViewerRole, cfg *Config)
 		if cfg.Load != nil {
 			hello.Capabilities = append(hello.Capabilities, sessionpb.Capability_CAPABILITY_WORKLOADS)
 		}
+		if cfg.StartAfresh != nil {
+			hello.Capabilities = append(hello.Capabilities, sessionpb.Capability_CAPABILITY_START_AFRESH)
+		}
 	default:
 		hello.Capabilities = append(hello.Capabilities, sessionpb.Capability_CAPABILITY_READ)
 	}

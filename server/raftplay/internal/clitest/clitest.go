@@ -69,6 +69,7 @@ var serving = regexp.MustCompile(`(?s)raftplay is at (\S+)(?:.*\nendpoints (\S+)
 func (root Program) Start(t *testing.T, args ...string) *Server {
 	t.Helper()
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	ctx, cancel := context.WithCancel(t.Context())
 	s, ended := &Server{}, make(chan int, 1)
 	go func() {

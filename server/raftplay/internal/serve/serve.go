@@ -1,5 +1,5 @@
-// Package serve is `raftplay serve`, which serves the page with a live cluster: its own or a running one (cluster.go), or one of etcd
-// (etcd.go). sessions.go connects the page's websockets to a cluster's gateway.
+// Package serve is `raftplay serve`, which serves the page with a live cluster: its own (own_cluster.go, data_dir.go), a running one
+// (cluster.go), or one of etcd (etcd.go). sessions.go connects the page's websockets to a cluster's gateway.
 package serve
 
 import (
@@ -43,6 +43,8 @@ type options struct {
 	listen       string
 	open         bool
 	stores       int
+	hasStores    bool // --stores was set
+	temporary    bool
 	storeListen  string
 	attach       []string
 	etcd         etcdFlags
@@ -67,9 +69,11 @@ func Command(p *cli.Program) *cobra.Command {
 		Long: "serve starts a web server with the page, and runs until it is interrupted. The page can simulate clusters, and it can\n" +
 			"show one live cluster: by default one with three stores in this process, which `raftplay ctl` on the same machine finds\n" +
 			"by itself; with --attach a cluster that is already running; with --etcd a cluster of etcd, which it only reads; with\n" +
-			"--stores 0 none.",
+			"--stores 0 none.\n\n" +
+			"The cluster in this process keeps its data in your state folder, such as ~/.local/state/raftplay, with one folder for\n" +
+			"each address of --listen. With --temporary or port 0, it keeps nothing.",
 		Example: "  raftplay serve --open                         # and show the page in your browser\n" +
-			"  raftplay serve --data-dir ~/raftplay          # keep the cluster's data\n" +
+			"  raftplay serve --temporary                    # delete the cluster's data at the end\n" +
 			"  raftplay serve --attach 10.0.0.1:7000,10.0.0.2:7000 --tls-ca ca.pem --tls-cert me.pem --tls-key me.key\n" +
 			"  raftplay serve --etcd https://10.0.0.1:2379 --etcd-cacert ca.crt --etcd-cert client.crt --etcd-key client.key\n" +
 			"  raftplay serve --classroom                    # a class on this network follows your page\n" +
@@ -81,6 +85,7 @@ func Command(p *cli.Program) *cobra.Command {
 			return cobra.NoArgs(command, args)
 		},
 		RunE: func(command *cobra.Command, _ []string) error {
+			o.hasStores = command.Flags().Changed("stores")
 			if o.classroom {
 				o.openToClass(command.Flags())
 			}
@@ -96,7 +101,8 @@ func Command(p *cli.Program) *cobra.Command {
 	flags.StringVar(&o.listen, "listen", ListenDefault, "`host:port` of the page; with port 0, a free port is used")
 	flags.BoolVar(&o.open, "open", false, "open the page in the default browser")
 	flags.IntVar(&o.stores, "stores", 3, "`number` of stores of the cluster in this process; 0 for no cluster")
-	flags.StringVar(&o.DataDir.Path, "data-dir", "", "`folder` for the cluster's data (default a temporary one, removed at the end)")
+	flags.StringVar(&o.DataDir.Path, "data-dir", "", "`folder` for the cluster's data (default one for each --listen, in your state folder)")
+	flags.BoolVar(&o.temporary, "temporary", false, "without --data-dir: start an empty cluster, and delete its data at the end")
 	flags.StringVar(&o.storeListen, "store-listen", "", "`host:port` of the first store; the others use the following ports (default free ports)")
 	flags.StringSliceVar(&o.attach, "attach", nil, "show a cluster that is already running, given by the `host:port` of one or more stores, instead of starting one")
 	flags.StringVar(&o.TLS.CA, "tls-ca", "", "with --attach: `file` with the authorities that have signed the certificates of the stores")
@@ -273,7 +279,7 @@ func (s *server) start(ctx context.Context) error {
 	}
 	var shown *classroom.ServerCluster
 	if o.hasCluster() {
-		cluster, err := s.openCluster()
+		cluster, err := s.openCluster(listener.Addr().(*net.TCPAddr))
 		if err != nil {
 			return err
 		}

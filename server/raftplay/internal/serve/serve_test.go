@@ -22,7 +22,7 @@ var program = clitest.With(Command, ctl.Command, store.Command)
 func TestServeShowsThePageUntilItIsClosed(t *testing.T) {
 	p := program.Start(t, "serve", "--listen", "127.0.0.1:0")
 	found := regexp.MustCompile(`^raftplay is at (http://127\.0\.0\.1:[1-9]\d*/)\n` +
-		`the cluster's data is in \S+ until the end; --data-dir keeps it\n` +
+		`the cluster's data is in \S+ until the end; a fixed port or --data-dir keeps it\n` +
 		`endpoints 127\.0\.0\.1:\d+,127\.0\.0\.1:\d+,127\.0\.0\.1:\d+\n` +
 		`to teach a class .*, add --classroom\n$`).FindStringSubmatch(p.Stdout.String())
 	if found == nil {

@@ -18,7 +18,7 @@ const slowDeviceTimeout = 30 * time.Second
 
 // newClassHandler serves the sessions of a class's cluster. The server that has the class has checked the origin, and a school may share one
 // address.
-func newClassHandler(g *gateway.Gateway, tokens *auth.Tokens) (classroom.LiveHandler, error) {
+func newClassHandler(g gateway.Opener, tokens *auth.Tokens) (classroom.LiveHandler, error) {
 	limits := web.Limits{
 		ViewersPerAddressMax: classroom.DefaultLimits.DevicesMax, ViewersMax: classroom.DefaultLimits.DevicesMax, FirstTimeout: slowDeviceTimeout,
 	}
@@ -40,18 +40,18 @@ func (h classHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // sessions adapts a gateway to web.Sessions.
-type sessions struct{ *gateway.Gateway }
+type sessions struct{ gateway.Opener }
 
 func (s sessions) Open(role sessionpb.ViewerRole, attach *sessionpb.Attach) (web.Session, error) {
-	return encoded(s.Gateway.Open(role, attach))
+	return encoded(s.Opener.Open(role, attach))
 }
 
 // classSessions are those of a class, whose students only watch.
-type classSessions struct{ *gateway.Gateway }
+type classSessions struct{ gateway.Opener }
 
 func (s classSessions) Open(role sessionpb.ViewerRole, attach *sessionpb.Attach) (web.Session, error) {
 	if role == sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR {
-		return encoded(s.Gateway.Open(role, attach))
+		return encoded(s.Opener.Open(role, attach))
 	}
 	return encoded(s.Watch(attach))
 }

@@ -1,4 +1,4 @@
-/** Detects that a server shows another cluster. Without a data folder, it starts a new one each time. */
+/** Detects that a server shows another cluster. It has a new one after starting afresh, and with --temporary at each start. */
 import type { LiveCluster } from "../../pb/sessionpb/v1/session_pb";
 
 export class ClusterIdentity {

@@ -14,7 +14,7 @@
   import Dialog from "../../widgets/Dialog.svelte";
   import { byHand } from "./byHand.svelte";
   import { classroom } from "./classroom.svelte";
-  import ConfirmButton from "./ConfirmButton.svelte";
+  import ConfirmButton from "../../widgets/ConfirmButton.svelte";
   import { device } from "./device.svelte";
   import DeviceCard from "./DeviceCard.svelte";
   import DownloadVotes from "./DownloadVotes.svelte";

@@ -13,7 +13,7 @@
   import { sharedSelection } from "../../session/sharedSelection.svelte";
   import { classPlace } from "./classPlace";
   import { classroom, clusterUrl } from "./classroom.svelte";
-  import ConfirmButton from "./ConfirmButton.svelte";
+  import ConfirmButton from "../../widgets/ConfirmButton.svelte";
   import { wordName } from "./friendlyName";
 
   /** The server makes larger clusters if the class does not divide evenly, and adds stores of its own if it is too small. */

@@ -7,7 +7,7 @@
   import { contributions } from "../../session/contributions.svelte";
   import { byHand } from "./byHand.svelte";
   import { classroom } from "./classroom.svelte";
-  import ConfirmButton from "./ConfirmButton.svelte";
+  import ConfirmButton from "../../widgets/ConfirmButton.svelte";
   import DownloadVotes from "./DownloadVotes.svelte";
   import Plan from "./Plan.svelte";
   import QuestionForm from "./QuestionForm.svelte";

@@ -1,6 +1,6 @@
 <!-- The cluster's health, the state of the connection, and how current the picture is. -->
 <script lang="ts">
-  import { t, tc, tn } from "../../../i18n";
+  import { msg, t, tc, tn } from "../../../i18n";
   import { formatAge } from "../../../model/words/format";
   import { Capability, HealthState, ViewerRole } from "../../../pb/sessionpb/v1/session_pb";
   import { shownHistory } from "../history/shownHistory.svelte";
@@ -8,6 +8,8 @@
   import { contributions } from "../../session/contributions.svelte";
   import { onScreen } from "../../session/onScreen.svelte";
   import Badge from "../../widgets/Badge.svelte";
+  import ConfirmButton from "../../widgets/ConfirmButton.svelte";
+  import Rich from "../../widgets/Rich.svelte";
   import ConnectDialog from "./ConnectDialog.svelte";
   import EventFilterDialog from "./EventFilterDialog.svelte";
   import HealthFacts from "./HealthFacts.svelte";
@@ -53,6 +55,11 @@
   function startRecording(): void {
     showsTools = false;
     void liveConnection.startRecording();
+  }
+
+  function startAfresh(): void {
+    showsTools = false;
+    void liveConnection.startAfresh();
   }
 
   let wasTroubled = false;
@@ -115,6 +122,12 @@
       {#if !isOfClass}<button class="btn" type="button" onclick={() => (liveConnection.connectDialogOpen = true)}>
           {t("Connect…")}
         </button>{/if}
+      {#if connection.kind === "attached" && hello?.capabilities.includes(Capability.START_AFRESH)}
+        <ConfirmButton label={t("Start afresh")} yes={t("Delete all data")} onconfirm={startAfresh}>
+          <p>{t("All keys, regions and added stores of this cluster are deleted, and so is its history. An empty cluster takes its place, for everybody who uses it.")}</p>
+          <p><Rich message={msg("This cannot be undone. To keep the keys, first run <code>raftplay ctl export backup.gz</code>.")} /></p>
+        </ConfirmButton>
+      {/if}
     </div>
   {/if}
 </Badge>

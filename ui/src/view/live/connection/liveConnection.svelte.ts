@@ -1,6 +1,6 @@
 /** The state of the connection to a live cluster, beside the cluster itself. */
-import { t, locale, type Wording } from "../../../i18n";
-import { formatAge, formatCount } from "../../../model/words/format";
+import { fromCore, t, locale, type Wording } from "../../../i18n";
+import { formatAge, formatCount, toSentence } from "../../../model/words/format";
 import type { Cluster } from "../../../model/state/state";
 import { Capability, type Hello, type LiveStatus, type MetricsPoint, type Recording } from "../../../pb/sessionpb/v1/session_pb";
 import { LiveCluster, type Excerpt, type RecordingStart } from "../../../source/live/liveCluster";
@@ -129,6 +129,12 @@ class LiveConnection {
   async showEverything(): Promise<void> {
     const error = await this.setEventFilter(showEverything);
     if (error) notices.error(error);
+  }
+
+  /** Has the server replace its cluster by an empty one. It then closes the connection, and the page connects again. */
+  async startAfresh(): Promise<void> {
+    const reply = await this.#live?.send({ case: "startAfresh", value: {} });
+    if (reply?.failure) notices.error(() => toSentence(fromCore(reply.failure)));
   }
 
   /** The events around the instant that the page shows; null if that is no live cluster. */

@@ -1,8 +1,8 @@
 <!-- A button for something that cannot be undone. It asks first. -->
 <script lang="ts">
   import type { Snippet } from "svelte";
-  import { t, tc } from "../../../i18n";
-  import Dialog from "../../widgets/Dialog.svelte";
+  import { t, tc } from "../../i18n";
+  import Dialog from "./Dialog.svelte";
 
   interface Props {
     label: string;
