@@ -354,9 +354,10 @@ func (e *Embedded) Close() error {
 	defer cancel()
 	var err error
 	for _, id := range slices.Sorted(maps.Keys(e.stores)) {
-		// The remaining stores are no quorum, so they cannot transfer leadership.
+		// The remaining stores are no quorum, so they must not wait for commands or transfers. To kill them would look like a crash in their journals.
 		if len(e.stores) <= len(e.peers)/2 {
-			e.stores[id].Kill()
+			cancel()
+			_ = e.stores[id].Stop(ctx) // The error is that of ctx.
 		} else {
 			err = errors.Join(err, e.stores[id].Stop(ctx))
 		}

@@ -194,6 +194,18 @@ func TestServeKeepsTheClusterOfEachAddressUnlessItIsTemporary(t *testing.T) {
 	}
 }
 
+func TestTheHistoryOfAKeptClusterShowsNoCrashAfterAnOrderlyEnd(t *testing.T) {
+	m := newMachine(t)
+	for range 2 {
+		p := m.start(`exec "$raftplay" serve --tick 10ms --listen 127.0.0.1:0 --data-dir data`)
+		m.mustTakeAPut(p.await(endpointsLine))
+		if history := m.mustRun(`"$raftplay" ctl --timeout 1m events`); strings.Contains(history, "crashed") {
+			t.Error(history)
+		}
+		p.stop(os.Interrupt)
+	}
+}
+
 func TestServeNeedsNoHomeFolder(t *testing.T) {
 	m := newMachine(t)
 	missing := filepath.Join(m.dir, "missing")
