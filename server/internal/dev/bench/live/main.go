@@ -1,7 +1,7 @@
 // Command live measures a live cluster of real processes on this machine: puts and gets in comparison with etcd, puts over many
 // regions in comparison with dragonboat, balancing, the cost of viewers and how soon they know of a new leader or of the history, the
 // start of a store with much data, the memory of an idle cluster, imports of backups, snapshots on slow links, the growth of memory and
-// disks, checks of health, many scans or large commands at once, and pages of the key table.
+// disks, checks of health, many scans or large commands at once, gets beside seeks over deleted keys, and pages of the key table.
 //
 // It starts and stops all processes itself and prints tables.
 package main
@@ -52,7 +52,7 @@ func main() {
 	flag.IntVar(&p.rounds, "rounds", 3,
 		fmt.Sprintf("number of rounds, whose medians are printed; for load, %d unless given", etcdRounds))
 	flag.BoolVar(&p.gigabyte, "gigabyte", true, "also measure how long a store with 1 GiB of data takes to start")
-	flag.StringVar(&p.only, "only", "", "measure only this part: load, earlier, regions, balance, viewer, viewers, history, idle, import, links, memory, disk, health, scans, large, keys or swarm")
+	flag.StringVar(&p.only, "only", "", "measure only this part: load, earlier, regions, balance, viewer, viewers, history, idle, import, links, memory, disk, health, scans, large, seeks, keys or swarm")
 	flag.BoolVar(&p.pprof, "pprof", false, "serve profiles of the process that serves the viewers")
 	counts := flag.String("viewers", "0,1,200", "numbers of viewers, each measured separately and compared with the first")
 	flag.IntVar(&p.rate, "rate", 0, fmt.Sprintf("puts per second for viewers and health (default as many as possible) and balance (default %d)", balanceRate))
@@ -92,7 +92,7 @@ func run(ctx context.Context, p plan) error {
 		{"earlier", compareWithEarlier}, {"links", measureSlowLinks}, {"memory", measureSnapshotMemory}, {"disk", measureOverwrites},
 		{"balance", measureBalance}, {"health", measureHealth}, {"scans", measureScans}, {"swarm", compareSwarms},
 		{"viewer", compareOneViewer}, {"history", measureHistory}, {"keys", measureKeyPages},
-		{"large", measureLargeCommands},
+		{"large", measureLargeCommands}, {"seeks", measureSeeks},
 	}
 	known := p.only == ""
 	for _, part := range parts {
