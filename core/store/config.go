@@ -76,7 +76,11 @@ type Config struct {
 	LookingIsPassive bool
 	// Admit may be nil. A leader calls it before it proposes a new command, and responds with its error instead, if there is one. A driver
 	// refuses here what depends on its machine, such as free space. Nothing may be refused when an entry is applied.
+	// Before a leader searches for the middle of a large region, it asks with a split that has no key.
 	Admit func(*metapb.Region, *raftcmdpb.RaftCommandRequest) *errorpb.Error
+	// IsOutOfRoom may be nil. It reports whether a store drops entries because its disk is full. No log is kept for such a store, so that
+	// it gets a snapshot, which skips what has been deleted since.
+	IsOutOfRoom func(storeID uint64) bool
 	// Incarnation must increase with every start of this store.
 	Incarnation uint64
 	// NeverRan means that the engine has only been bootstrapped. Whatever its term, the store has then promised no leader a lease.

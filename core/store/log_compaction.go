@@ -159,6 +159,10 @@ func (c *logCompaction) indexBySize() uint64 {
 	if c.isQuiet() && size.bytes > storeLimit/idleLogShare && p.idle.isAtRest() {
 		return p.applied.index
 	}
+	// The compaction is an entry itself, and must not cause the next one.
+	if c.isQuiet() && p.applied.index > p.log.truncatedIndex+1 && c.isKeptForFullStore() {
+		return c.reachedByFollowers()
+	}
 	excess := c.excessEntries()
 	if excess == 0 && size.bytes <= limit {
 		return 0
@@ -190,11 +194,23 @@ func (c *logCompaction) reachedByFollowers() uint64 {
 			reached = pr.Match
 		}
 		isPresent := pr.State == tracker.StateSnapshot || p.activity.inactiveFor(id) <= silentTimeoutsMax*p.cfg.electionMicros()
-		if isPresent && reached >= p.log.truncatedIndex {
+		if isPresent && reached >= p.log.truncatedIndex && !c.isStuck(id, pr) {
 			index = min(index, reached)
 		}
 	})
 	return index
+}
+
+// isStuck reports whether a follower lacks entries that are in the log, but has no room for them.
+func (c *logCompaction) isStuck(id uint64, pr tracker.Progress) bool {
+	p := c.p
+	lacksEntries := id != p.id && pr.State != tracker.StateSnapshot && pr.Match < p.applied.index && pr.Next > p.log.truncatedIndex
+	return lacksEntries && p.cfg.IsOutOfRoom != nil && p.cfg.IsOutOfRoom(p.member(id).GetStoreId())
+}
+
+func (c *logCompaction) isKeptForFullStore() (is bool) {
+	c.p.raft.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) { is = is || c.isStuck(id, pr) })
+	return is
 }
 
 // truncateFirstEntry removes the first entry when the membership changes for the first time. A new member starts with an

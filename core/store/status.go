@@ -233,6 +233,12 @@ func (s *Store) VisitPairsFrom(regionID uint64, start []byte, visit func(key, va
 // ErrTooManyDeletedKeys means that VisitPairs has stopped among deleted keys, behind which there may be more pairs.
 var ErrTooManyDeletedKeys = errors.New("the listing has passed too many deleted keys")
 
+// ComparesHold reports whether compares hold on what a region's peer has applied.
+func (s *Store) ComparesHold(regionID uint64, compares []*raftcmdpb.Compare) bool {
+	p := s.peers.get(regionID)
+	return p != nil && p.machine.failedCompare(compares) == nil
+}
+
 // StateDigest returns a digest of all that a snapshot of a region must carry: its pairs and client sessions, as far as they are applied.
 // It reads the whole region, so it is for simulations. It returns 0 if there is nothing to read, or the engine fails.
 func (s *Store) StateDigest(regionID uint64) uint64 {

@@ -5,6 +5,7 @@ package torture
 import (
 	"fmt"
 	"math/rand/v2"
+	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
@@ -13,11 +14,11 @@ import (
 	"raftplay/server/client"
 )
 
-// allocatedBytes returns the space of a store's files, including what is reserved after their ends.
+// allocatedBytes returns the space of a store's files other than its ballast, including what is reserved after their ends.
 func (g *processCluster) allocatedBytes(id uint64) (bytes int64) {
 	for _, path := range g.files(id, "*") {
 		var stat syscall.Stat_t
-		if syscall.Stat(path, &stat) == nil { // or it has been deleted meanwhile
+		if filepath.Base(path) != "ballast" && syscall.Stat(path, &stat) == nil { // or it has been deleted meanwhile
 			bytes += stat.Blocks * 512
 		}
 	}

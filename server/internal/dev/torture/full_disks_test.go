@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -83,8 +85,8 @@ func TestAnIdleStoreExitsWhenItsDiskFailsInTheBackground(t *testing.T) {
 	g.awaitPrint(fmt.Sprint("ctl ok-to-stop --timeout 2s ", follower%3+1), exitFailed, fmt.Sprintf("because S%d is down", follower))
 }
 
-// The others have room, so the writes go on, and the store has to apply them. With more space, it starts again and catches up.
-func TestAStoreWithAFullDiskStopsWithAnError(t *testing.T) {
+// The others have room, so the writes go on. With more space, the store catches up.
+func TestAStoreWithAFullDiskFallsBehindAndKeepsRunning(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
 	g := newProcessCluster(t, 3)
@@ -92,19 +94,31 @@ func TestAStoreWithAFullDiskStopsWithAnError(t *testing.T) {
 	disk.leave(24 * mebibyte)
 	g.startAll()
 	c := open(t, g.Endpoints())
-	g.Store(1).ExpectEnd()
-	written := 0
-	eventually(t, "S1 has exited", func() bool {
-		mustPut(t, c, largeKey(written), largeValue(written))
-		written++
-		return g.Store(1).HasEnded()
-	})
-	g.mustHaveStoppedAsFull(1)
+	written := putLargeValues(t, c, 32*mebibyte)
 	mustPut(t, c, "after", "1")
+	must(t, g.UnexpectedExits())
 	disk.empty()
-	must(t, g.Start(1))
 	awaitValue(t, c, 1, "after", "1")
 	mustHaveLargeValues(t, c, written)
+}
+
+func TestAStoreStartsOnADiskWithoutAnySpaceAndShrinks(t *testing.T) {
+	skip.Long(t)
+	t.Parallel()
+	g := newProcessCluster(t, 1)
+	disk := g.mountSmallDisk(1, 256*mebibyte)
+	g.startAll()
+	c := open(t, g.Endpoints())
+	count := putLargeValues(t, c, 5*mebibyte)
+	must(t, g.kill(1))
+	disk.leave(0)
+	must(t, g.Start(1))
+	mustHaveLargeValues(t, c, count)
+	for number := range count {
+		_, err := c.Delete(within(t), []byte(largeKey(number)))
+		must(t, err)
+	}
+	eventually(t, "the store has shrunk", func() bool { return g.allocatedBytes(1) < 4*mebibyte })
 }
 
 func TestAPutBesideAFullDiskNamesTheVoterThatIsMissing(t *testing.T) {
@@ -203,6 +217,7 @@ func TestAStartOnAFullDiskSaysHowMuchItNeedsAndUsesUpNothing(t *testing.T) {
 	count := putLargeValues(t, open(t, g.Endpoints()), 5*mebibyte)
 	must(t, g.kill(1))
 
+	must(t, os.Remove(filepath.Join(g.DataDir(1), "ballast")))
 	const left = 200 << 10
 	disk.leave(left)
 	for range 8 {

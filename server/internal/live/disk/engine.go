@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -99,7 +100,9 @@ func open(o Options, folder *Folder) (*Engine, error) {
 		e.synced = pebble.NoSync
 	}
 	if err := e.start(); err != nil {
-		_ = e.closeDB()
+		if _ = e.closeDB(); errors.Is(e.failure.reason(), ErrFull) {
+			err = cmp.Or(folder.dataDir.checkSpaceToStart(), err)
+		}
 		return nil, folder.dataDir.wrapError(err)
 	}
 	return e, nil
@@ -109,14 +112,14 @@ func open(o Options, folder *Folder) (*Engine, error) {
 func (e *Engine) start() (err error) {
 	d, recorder := e.folder.dataDir, &e.folder.recorder
 	if e.identity.Starts > 0 && !e.readOnly {
-		if err := d.checkSpaceToStart(); err != nil {
+		if err := d.makeRoomToStart(); err != nil {
 			return err
 		}
 	}
 	logs := &logFS{FS: d.fs, spareBytesMax: 2*int64(e.config.MemTableBytes) + logAheadBytes}
-	e.scheduler, e.unlisted = newScheduler(d), &unlistedFS{FS: logs}
+	e.scheduler, e.unlisted = newScheduler(d, logs), &unlistedFS{FS: logs}
 	guard := &writeGuardFS{recordingFS{e.unlisted, recorder}, e.failure}
-	opts := pebbleOptions(&e.config, guard, e.folder.lock, e.failure)
+	opts := pebbleOptions(&e.config, compactionFS{guard, e.scheduler}, e.folder.lock, e.failure)
 	opts.Experimental.CompactionScheduler = e.scheduler
 	opts.AddEventListener(pebble.EventListener{
 		WriteStallBegin: func(pebble.WriteStallBeginInfo) { e.scheduler.stalled.Store(true) },
@@ -153,6 +156,7 @@ func (e *Engine) start() (err error) {
 	if err := e.folder.writeIdentity(e.identity); err != nil {
 		return fmt.Errorf("the incarnation cannot be saved: %w", err)
 	}
+	d.keepBallast(logs.flushBytes())
 	e.reclaimer = startReclaimer(e, logs)
 	return recorder.start(d)
 }

@@ -103,7 +103,11 @@ func (l logger) Fatalf(format string, args ...any) { l.failure.fail(fmt.Errorf(f
 // eventListener reports failures in the background, such as in a compaction, and warns about a disk that is slow.
 func eventListener(log *slog.Logger, f *failure) *pebble.EventListener {
 	return &pebble.EventListener{
-		BackgroundError: func(err error) { f.fail(err) },
+		BackgroundError: func(err error) {
+			if !errors.Is(err, errCompactionTooLarge) {
+				f.fail(err)
+			}
+		},
 		DataCorruption: func(info pebble.DataCorruptionInfo) {
 			f.fail(fmt.Errorf("%w: %s: %w", ErrCorrupt, info.Path, info.Details))
 		},

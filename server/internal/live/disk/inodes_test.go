@@ -37,7 +37,7 @@ func TestOnlyALackOfInodesIsReportedAsOneAndDelaysBackgroundWork(t *testing.T) {
 	} {
 		e := mustOpen(t, options(inodeFS{vfs.NewMem(), c.count, c.freeBytes}))
 		dir := e.folder.dataDir
-		if got := dir.fitsCompaction(0, 0); got != c.compacts {
+		if got := dir.fitsCompaction(0); got != c.compacts {
 			t.Errorf("%s: fitsCompaction is %v", c.name, got)
 		}
 		if got := e.reclaimer.mayFlush(); got != c.flushes {

@@ -3,6 +3,7 @@ package disk
 import (
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -28,6 +29,8 @@ type logFS struct {
 	// current is the path of the newest log, and spare that of an obsolete one, or "".
 	current, spare string
 	spareBytes     int64
+	// unflushed has the logs of this start that Pebble still needs, by path.
+	unflushed map[string]*logAheadFile
 }
 
 // noRecycling is a pebble.Cleaner that deletes files. Pebble recycles no logs if its cleaner has an unexported method of ArchiveCleaner,
@@ -58,7 +61,23 @@ func (s *logFS) Create(path string, category vfs.DiskWriteCategory) (file vfs.Fi
 	if s.current = path; s.first == 0 {
 		s.first = fileNumber(s.PathBase(path))
 	}
-	return &logAheadFile{File: file, dir: dataDir{s.FS, s.PathDir(path)}, size: size}, nil
+	log := &logAheadFile{File: file, dir: dataDir{s.FS, s.PathDir(path)}, size: size}
+	if s.unflushed == nil {
+		s.unflushed = map[string]*logAheadFile{}
+	}
+	s.unflushed[path] = log
+	return log, nil
+}
+
+// flushBytes returns how much space it takes to flush all memtables. Unlike Pebble's metrics, it needs none of Pebble's locks.
+func (s *logFS) flushBytes() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var bytes int64
+	for _, log := range s.unflushed {
+		bytes += log.written.Load()
+	}
+	return flushBytes(uint64(bytes))
 }
 
 // Remove implements vfs.FS.
@@ -73,6 +92,7 @@ func (s *logFS) keepAsSpare(path string) bool {
 	info, err := s.Stat(path)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	delete(s.unflushed, path)
 	if err != nil || info.Size() > s.spareBytesMax || s.spare != "" || s.first == 0 || fileNumber(s.PathBase(path)) < s.first {
 		return false
 	}
@@ -107,8 +127,9 @@ func (s *logFS) Unwrap() vfs.FS { return s.FS }
 
 type logAheadFile struct {
 	vfs.File
-	dir           dataDir
-	written, size int64
+	dir     dataDir
+	written atomic.Int64
+	size    int64
 }
 
 // Preallocate implements vfs.File. Pebble asks for the size of a full memtable, which an idle store would never use.
@@ -117,7 +138,7 @@ func (f *logAheadFile) Preallocate(_, _ int64) error { return nil }
 // Write implements vfs.File.
 func (f *logAheadFile) Write(p []byte) (int, error) {
 	n, err := f.File.Write(p)
-	f.written += int64(n)
+	f.written.Add(int64(n))
 	return n, err
 }
 
@@ -125,10 +146,10 @@ func (f *logAheadFile) Write(p []byte) (int, error) {
 // nothing but zeros at the next start, and call it corrupt at the one after.
 func (f *logAheadFile) SyncData() error {
 	err := f.File.SyncData()
-	if err == nil && f.written > f.size {
-		f.size = f.written + logAheadBytes
+	if written := f.written.Load(); err == nil && written > f.size {
+		f.size = written + logAheadBytes
 		if f.dir.freeBytes() > 2*logPreallocatedBytes { // It must not take the last space from other files.
-			_ = f.File.Preallocate(f.written, logPreallocatedBytes)
+			_ = f.File.Preallocate(written, logPreallocatedBytes)
 		}
 		_, _ = f.WriteAt([]byte{0}, f.size-1) // if this fails, the log grows with each write
 	}

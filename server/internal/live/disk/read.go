@@ -3,8 +3,8 @@ package disk
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"slices"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -181,14 +181,13 @@ type snapshot struct {
 	e *Engine
 	// frozen is nil if the snapshot is closed or the engine had stopped before. The engine's mu guards it.
 	frozen *pebble.Snapshot
-	taken  time.Time
 }
 
 // Snapshot implements engine.Snapshotter in constant time. Until the snapshot is closed, the disk keeps everything that it contains.
 // Any goroutine may read it, but it must not be closed during a read. Reading a snapshot of an engine that has stopped returns the
 // error that stopped it.
 func (e *Engine) Snapshot() engine.Snapshot {
-	s := &snapshot{e: e, taken: time.Now()}
+	s := &snapshot{e: e}
 	if e.acquire() != nil {
 		return s
 	}
@@ -200,14 +199,24 @@ func (e *Engine) Snapshot() engine.Snapshot {
 	return s
 }
 
-// oldestSnapshot returns the age of the oldest open snapshot.
-func (e *Engine) oldestSnapshot() (age time.Duration, found bool) {
+func (e *Engine) openSnapshots() []*snapshot {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
-	for s := range e.snapshots {
-		age = max(age, time.Since(s.taken))
+	return slices.Collect(maps.Keys(e.snapshots))
+}
+
+// newIter returns an iterator over a snapshot that its owner may close at any time, or over the present state if s is nil. It returns
+// nil if the snapshot is closed already.
+func (e *Engine) newIter(s *snapshot, bounds *pebble.IterOptions) (*pebble.Iterator, error) {
+	if s == nil {
+		return e.db.NewIter(bounds)
 	}
-	return age, len(e.snapshots) > 0
+	e.mu.RLock()
+	defer e.mu.RUnlock()
+	if s.frozen == nil {
+		return nil, nil
+	}
+	return s.frozen.NewIter(bounds)
 }
 
 // Get implements engine.Reader.

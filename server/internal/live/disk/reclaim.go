@@ -3,6 +3,7 @@ package disk
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sort"
 	"sync"
@@ -114,7 +115,7 @@ func (r *reclaimer) round(ctx context.Context) error {
 		c.incomplete = true
 	}
 	// A snapshot keeps the garbage that it can see, and a value in a memtable hides the garbage that it has made. Both need a later look.
-	snapshotAge, hasSnapshot := r.e.oldestSnapshot()
+	hasSnapshot := len(r.e.openSnapshots()) > 0
 	changed := append(c.ranges, c.keys...)
 	if r.sweep.from == r.sweep.to && r.sweepDue {
 		r.sweep, r.sweepDue = allKeys, false
@@ -123,9 +124,8 @@ func (r *reclaimer) round(ctx context.Context) error {
 		return nil
 	}
 	r.sweepDue = r.sweepDue || c.incomplete || busy || hasSnapshot
-	if snapshotAge > reclaimInterval {
-		return nil
-	}
+	dir := r.e.folder.dataDir
+	dir.keepBallast(r.logs.flushBytes())
 	earned := readTime
 	if c.bytes == 0 {
 		earned = readTimeIdle
@@ -140,16 +140,11 @@ func (r *reclaimer) round(ctx context.Context) error {
 	for _, s := range spans {
 		garbage += s.garbageBytes
 	}
-	dir := r.e.folder.dataDir
-	pebbleWill := busy && garbage < r.e.config.MemTableBytes+4*uint64(c.bytes) && dir.fitsCompaction(0, 0)
-	fits := len(spans) == 0 || dir.fitsCompaction(garbage, flushBytes(r.e.db.Metrics().WAL.Size))
-	if pebbleWill || !fits {
+	if busy && garbage < r.e.config.MemTableBytes+4*uint64(c.bytes) && dir.fitsCompaction(r.logs.flushBytes()) { // Pebble will do it
 		r.credit = credit - time.Since(began)
 		r.sweepDue = true
 		return nil
 	}
-	r.e.scheduler.garbageBytes.Store(garbage)
-	defer r.e.scheduler.garbageBytes.Store(0)
 	return r.compact(ctx, spans)
 }
 
@@ -157,11 +152,8 @@ func (r *reclaimer) round(ctx context.Context) error {
 // disk without any space cannot take the next write either: the flush then stops the store, before a majority has come to depend on it.
 func (r *reclaimer) mayFlush() bool {
 	dir := r.e.folder.dataDir
-	free := dir.freeBytes()
-	needed := flushBytes(r.e.db.Metrics().WAL.Size)
 	// Without inodes, the open log still takes writes, so there is no reason to stop early.
-	fits := free >= needed && dir.inodes().fits(needed)
-	return fits || free < exhaustedBytes
+	return dir.fits(r.logs.flushBytes()) || dir.freeBytes() < exhaustedBytes
 }
 
 // findGarbage returns spans that are worth compacting. It reads those with changes first, and then continues the sweep.
@@ -218,8 +210,6 @@ func (r *reclaimer) spanBounds() ([]string, error) {
 
 // measure sets the sizes of a span. Garbage that is not worth a compaction counts as none.
 func (r *reclaimer) measure(s *span) error {
-	// entryBytes is what a table adds to each key, before compression.
-	const entryBytes = 8
 	from, to := []byte(s.from), []byte(s.to)
 	levels, err := r.e.db.SSTables(pebble.WithKeyRangeFilter(from, to), pebble.WithApproximateSpanBytes(), pebble.WithProperties())
 	var stored, live float64 // before compression
@@ -230,17 +220,34 @@ func (r *reclaimer) measure(s *span) error {
 	if err != nil || s.bytes < garbageBytesMin {
 		return err
 	}
-	pairs, err := r.e.db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
-	if err != nil {
-		return err
-	}
 	liveMax := stored * (1 - max(garbageShareMin, garbageBytesMin/float64(s.bytes)))
-	for ok := pairs.First(); ok && live < liveMax; ok = pairs.Next() {
-		value := pairs.LazyValue()
-		live += float64(len(pairs.Key()) + entryBytes + value.Len())
+	// What a snapshot can see is not garbage yet. A pair that several can see counts several times, so no compaction is in vain.
+	for _, state := range append([]*snapshot{nil}, r.e.openSnapshots()...) {
+		if err != nil || live >= liveMax {
+			break
+		}
+		err = r.addLiveBytes(state, s.keyRange, &live, liveMax)
 	}
 	if live < liveMax {
 		s.garbageBytes = uint64(float64(s.bytes) * (1 - live/stored))
+	}
+	return err
+}
+
+// addLiveBytes adds up the pairs of a snapshot, or of the present state if that is nil, until the sum is enough.
+func (r *reclaimer) addLiveBytes(state *snapshot, keys keyRange, sum *float64, enough float64) error {
+	// entryBytes is what a table adds to each key, before compression.
+	const entryBytes = 8
+	pairs, err := r.e.newIter(state, &pebble.IterOptions{LowerBound: []byte(keys.from), UpperBound: []byte(keys.to)})
+	if pairs == nil {
+		return err
+	}
+	for ok := pairs.First(); ok && *sum < enough; ok = pairs.Next() {
+		value := pairs.LazyValue()
+		*sum += float64(len(pairs.Key()) + entryBytes + value.Len())
+		if state != nil { // A snapshot also keeps the tombstone of each key that was deleted since.
+			*sum += float64(len(pairs.Key()) + entryBytes)
+		}
 	}
 	return pairs.Close()
 }
@@ -252,14 +259,46 @@ func (r *reclaimer) compact(ctx context.Context, spans []span) error {
 		for spans = spans[1:]; len(spans) > 0 && spans[0].from == s.to && s.bytes < compactionBytesMax; spans = spans[1:] {
 			s.to, s.bytes = spans[0].to, s.bytes+spans[0].bytes
 		}
-		// Compact only rewrites tables that something above them overlaps. The engine has no range keys, so this deletes nothing.
-		from, to := []byte(s.from), []byte(s.to)
-		if err := r.e.checked(r.e.db.RangeKeyDelete(from, to, pebble.NoSync)); err != nil {
+		done, err := r.compactSpan(ctx, s)
+		if err != nil {
 			return err
 		}
-		if err := r.e.db.Compact(ctx, from, to, false); err != nil {
-			return err
-		}
+		r.sweepDue = r.sweepDue || !done
 	}
 	return nil
+}
+
+// compactSpan reports whether there was enough space. If not, it gives up the ballast, with which a later round may succeed.
+func (r *reclaimer) compactSpan(ctx context.Context, s span) (done bool, err error) {
+	dir := r.e.folder.dataDir
+	defer func() {
+		if !done && err == nil {
+			dir.dropBallast()
+		}
+	}()
+	// Parts of a span may be compacted one after the other, so all that is certain is that the flush must fit.
+	if !dir.fits(r.logs.flushBytes() + compactionSlackBytes) {
+		return false, nil
+	}
+	// Compact only rewrites tables that something above them overlaps. The engine has no range keys, so this deletes nothing.
+	from, to := []byte(s.from), []byte(s.to)
+	if err := r.e.checked(r.e.db.RangeKeyDelete(from, to, pebble.NoSync)); err != nil {
+		return false, err
+	}
+	// The deletions must be in tables first, or a compaction would copy the garbage.
+	flushed, err := r.e.db.AsyncFlush()
+	if err != nil {
+		return false, err
+	}
+	select {
+	case <-flushed:
+	case <-ctx.Done():
+		return false, ctx.Err()
+	}
+	trial, end := r.e.scheduler.try(ctx)
+	defer end()
+	if err = r.e.db.Compact(trial, from, to, false); errors.Is(err, context.Canceled) || errors.Is(err, errCompactionTooLarge) {
+		return false, ctx.Err()
+	}
+	return true, err
 }

@@ -1,9 +1,11 @@
 package disk
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -126,6 +128,105 @@ func TestOnlySpansWithGarbageAreRewrittenAndAnIdleEngineReadsNothing(t *testing.
 		time.Sleep(10 * time.Minute)
 		if n := operations.Load(); n > 0 {
 			t.Errorf("an idle engine has used its disk %d times", n)
+		}
+	})
+}
+
+func TestASnapshotHoldsBackOnlyTheSpaceOfWhatItCanSee(t *testing.T) {
+	skip.UnderRace(t)
+	synctest.Test(t, func(t *testing.T) {
+		e := mustOpen(t, options(vfs.NewMem()))
+		frozen := e.Snapshot()
+		defer frozen.Close()
+		fill(t, e, 100, func(int) int { return 100_000 })
+		check(t, e.db.Compact(t.Context(), []byte(allKeys.from), []byte(allKeys.to), false))
+		time.Sleep(time.Minute)
+		deleteKeys(t, e, 100, func(n int) bool { return n%10 > 0 })
+		if folder, live := bytesAfterAMinute(t, e); folder > live+1<<20 {
+			t.Errorf("the folder has %d bytes for %d of keys and values", folder, live)
+		}
+	})
+}
+
+func deleteKeys(t *testing.T, e *Engine, keys int, which func(n int) bool) {
+	b := &engine.Batch{}
+	for n := range keys {
+		if which(n) {
+			b.Delete(numberedKey(n))
+		}
+	}
+	check(t, e.Commit(b, true))
+}
+
+// smallFS has a size, of which only the data folder takes any. Writes beyond it fail.
+type smallFS struct {
+	vfs.FS
+	files      dataDir
+	totalBytes atomic.Uint64
+}
+
+func newSmallFS(totalBytes uint64) *smallFS {
+	memory := vfs.NewMem()
+	fs := &smallFS{files: dataDir{memory, options(memory).Dir}}
+	fs.totalBytes.Store(totalBytes)
+	fs.FS = errorfs.Wrap(memory, errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind == errorfs.OpFileWrite && fs.usedBytes() >= fs.totalBytes.Load() {
+			return syscall.ENOSPC
+		}
+		return nil
+	}))
+	return fs
+}
+
+func (f *smallFS) usedBytes() uint64 { return f.files.fileBytes(func(string) bool { return true }) }
+
+func (f *smallFS) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	total := f.totalBytes.Load()
+	return vfs.DiskUsage{AvailBytes: total - min(f.usedBytes(), total), TotalBytes: total}, nil
+}
+
+func TestACompactionThatDoesNotFitIsGivenUpAndALaterOneShrinksTheDisk(t *testing.T) {
+	skip.UnderRace(t)
+	synctest.Test(t, func(t *testing.T) {
+		const keys = 120
+		fs := newSmallFS(1 << 40)
+		e := mustOpen(t, options(fs))
+		fill(t, e, keys, func(int) int { return 100_000 })
+		check(t, e.db.Compact(t.Context(), []byte(allKeys.from), []byte(allKeys.to), false))
+		before, _ := bytesAfterAMinute(t, e)
+		fs.totalBytes.Store(fs.usedBytes() + 3<<20)
+		deleteKeys(t, e, keys, func(n int) bool { return n%2 == 0 })
+		if bytesAfterAMinute(t, e); e.db.Metrics().Compact.FailedCount == 0 {
+			t.Error("no compaction was given up")
+		}
+		deleteKeys(t, e, keys, func(n int) bool { return n%20 != 1 })
+		if after, _ := bytesAfterAMinute(t, e); after > before/4 {
+			t.Errorf("the folder had %d bytes, and has %d", before, after)
+		}
+	})
+}
+
+func TestAnEngineThatHasFilledItsDiskStartsAgainAndShrinks(t *testing.T) {
+	skip.UnderRace(t)
+	synctest.Test(t, func(t *testing.T) {
+		fs := newSmallFS(64 << 20)
+		o := options(fs)
+		o.MemTableBytes = 1 << 20 // in proportion to the disk
+		e, random, keys := mustOpen(t, o), rand.NewChaCha8([32]byte{}), 0
+		for ; e.Err() == nil; keys++ {
+			b, value := &engine.Batch{}, make([]byte, 100_000)
+			_, _ = random.Read(value)
+			b.Put(numberedKey(keys), value)
+			_ = e.Commit(b, true)
+		}
+		if check(t, e.Close()); !errors.Is(e.Err(), ErrFull) {
+			t.Fatal(e.Err())
+		}
+		fs.totalBytes.Store(fs.usedBytes()) // whatever the engine has removed when it stopped
+		e = mustOpen(t, o)
+		deleteKeys(t, e, keys, func(n int) bool { return n%50 > 0 })
+		if folder, _ := bytesAfterAMinute(t, e); folder > 16<<20 {
+			t.Errorf("the folder still has %d bytes", folder)
 		}
 	})
 }

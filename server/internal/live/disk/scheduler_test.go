@@ -36,7 +36,7 @@ func (db *backloggedDB) Schedule(pebble.CompactionGrantHandle) bool {
 
 func TestTheSchedulerDoesNotMeasureTheDiskUnderPebblesLocks(t *testing.T) {
 	fs := &measuredFS{FS: vfs.NewMem()}
-	s := newScheduler(dataDir{fs, "/"})
+	s := newScheduler(dataDir{fs, "/"}, &logFS{})
 	s.db = &backloggedDB{}
 	if granted, _ := s.TrySchedule(); granted || fs.measurements.Load() > 0 {
 		t.Errorf("granted is %v after %d measurements", granted, fs.measurements.Load())
@@ -49,7 +49,7 @@ func TestACompactionStartsAtOnceButOnlyIfItFitsNow(t *testing.T) {
 		fs := &measuredFS{FS: vfs.NewMem()}
 		check(t, WriteFile(fs, "/", "000001.sst", make([]byte, tableBytes)))
 		db := &backloggedDB{}
-		s := newScheduler(dataDir{fs, "/"})
+		s := newScheduler(dataDir{fs, "/"}, &logFS{})
 		s.Register(1, db)
 		defer s.Unregister()
 		expectStarted := func(situation string, want int64) {

@@ -96,36 +96,63 @@ func (f dataDir) fileBytes(counts func(name string) bool) (sum uint64) {
 	return sum
 }
 
-// fitsCompaction reports whether any compaction fits besides some other bytes. garbageBytes of the tables are known not to be written again.
-func (f dataDir) fitsCompaction(garbageBytes, otherBytes uint64) bool {
-	free := f.freeBytes()
-	inodes := f.inodes()
-	fits := func(bytes uint64) bool { return free >= bytes && inodes.fits(bytes) }
-	if fits(compactionReserveBytes + otherBytes) {
-		return true
-	}
-	tables := f.fileBytes(func(name string) bool { return strings.HasSuffix(name, tableSuffix) })
-	return fits(tables - min(garbageBytes, tables) + otherBytes)
+// fits reports whether there are enough bytes and inodes to write so many bytes of tables.
+func (f dataDir) fits(bytes uint64) bool { return f.freeBytes() >= bytes && f.inodes().fits(bytes) }
+
+// fitsCompaction reports whether any compaction fits besides some other bytes.
+func (f dataDir) fitsCompaction(otherBytes uint64) bool {
+	isTable := func(name string) bool { return strings.HasSuffix(name, tableSuffix) }
+	return f.fits(compactionReserveBytes+otherBytes) || f.fits(f.fileBytes(isTable)+otherBytes)
 }
 
-// checkSpaceToStart returns an ErrFull if Pebble could not turn its logs into tables. It would fail halfway, and leave files that it deletes
-// only after a flush has succeeded.
-func (f dataDir) checkSpaceToStart() error {
+// attemptBytesMin is the free space from which a start is tried, although its logs may not fit. They often do: a reused log is longer
+// than its content, and tables are compressed.
+const attemptBytesMin = 1 << 20
+
+// makeRoomToStart deletes what the store can do without, if Pebble may not be able to turn its logs into tables. It returns an ErrFull
+// if a start is hopeless.
+func (f dataDir) makeRoomToStart() error {
+	needed, firstLog, err := f.bytesToStart()
+	if err != nil || f.fits(needed) {
+		return err
+	}
+	names, _ := f.fs.List(f.dir)
+	for _, name := range names {
+		// Pebble would delete these too, but only after it has started.
+		if strings.HasSuffix(name, logSuffix) && fileNumber(name) < firstLog || strings.HasSuffix(name, temporarySuffix) {
+			_ = f.fs.Remove(f.path(name))
+		}
+	}
+	if f.freeBytes() < needed {
+		f.dropBallast()
+	}
+	if f.freeBytes() >= min(needed, attemptBytesMin) {
+		return f.checkInodesToStart(needed)
+	}
+	return f.checkSpaceToStart()
+}
+
+// bytesToStart returns the most that Pebble writes when it starts, and the number of the first log that it reads.
+func (f dataDir) bytesToStart() (bytes, firstLog uint64, err error) {
 	db, err := pebble.Peek(f.dir, f.fs)
 	if err != nil || !db.Exists {
-		return err
+		return 0, 0, err
 	}
 	manifest := f.fs.PathBase(db.ManifestFilename)
-	firstLog, err := f.firstUnflushedLog(manifest)
-	if err != nil {
-		return err
+	if firstLog, err = f.firstUnflushedLog(manifest); err != nil {
+		return 0, 0, err
 	}
-	needed := flushBytes(f.fileBytes(func(name string) bool {
+	return flushBytes(f.fileBytes(func(name string) bool {
 		return name == manifest || strings.HasSuffix(name, logSuffix) && fileNumber(name) >= firstLog
-	}))
+	})), firstLog, nil
+}
+
+// checkSpaceToStart returns an ErrFull that says how much space a start lacks, if any.
+func (f dataDir) checkSpaceToStart() error {
+	needed, _, err := f.bytesToStart()
 	free := f.freeBytes()
-	if free >= needed {
-		return f.checkInodesToStart(needed)
+	if err != nil || free >= needed {
+		return err
 	}
 	return fmt.Errorf("%w: the store needs %s of free space to start, and has %s; free at least %s more", ErrFull,
 		wholeMebibytes(needed), words.Size(free), wholeMebibytes(needed-free))

@@ -102,6 +102,23 @@ func WriteRoom(space *rpcpb.DiskSpace) uint64 {
 	return space.GetFreeBytes() - min(space.GetReservedBytes(), space.GetFreeBytes())
 }
 
+// KeepsReserve reports whether a disk that takes so many bytes still has what its engine needs, and half its margin. That is how far
+// anything may go that frees no space.
+func KeepsReserve(space *rpcpb.DiskSpace, bytes uint64) bool {
+	return space == nil || !space.GetInodes().GetOut() && space.GetFreeBytes()+marginOf(space.GetTotalBytes())/2 >= space.GetReservedBytes()+bytes
+}
+
+// snapshotSlackBytes allows for the sessions in a snapshot, which the size of a replica does not include.
+const snapshotSlackBytes = 64 << 10
+
+// FitsSnapshot reports whether a disk can take the rest of a snapshot for a replica that has fallen behind. If the snapshot is no larger
+// than the replica, it may use the whole reserve, because that is how such a replica learns of deletes.
+func FitsSnapshot(space *rpcpb.DiskSpace, totalBytes, arrivedBytes uint64, replicaBytes func() uint64) bool {
+	cost := totalBytes + (replicaCost-1)*min(totalBytes, replicaCostBytesMax)
+	cost -= min(2*arrivedBytes, cost) // they are in the engine's log and in its tables
+	return KeepsReserve(space, cost) || cost <= space.GetFreeBytes() && totalBytes <= replicaBytes()+snapshotSlackBytes
+}
+
 // DescribeSpace returns the problem of a disk that is full or nearly full, or "".
 func DescribeSpace(space *rpcpb.DiskSpace) string {
 	switch left := words.Size(space.GetFreeBytes()); {
@@ -139,7 +156,7 @@ func WhyNoRoom(storeID uint64, space *rpcpb.DiskSpace, bytes uint64) string {
 func FullVoters(r *metapb.Region, isDown func(storeID uint64) bool, factsOf func(storeID uint64) *rpcpb.StoreFacts, bytes uint64) []uint64 {
 	isFull := func(storeID uint64) bool {
 		space := factsOf(storeID).GetSpace()
-		return space.GetFull() || space != nil && bytes > WriteRoom(space)+marginOf(space.GetTotalBytes())/2
+		return space.GetFull() || !KeepsReserve(space, bytes)
 	}
 	if region.HasQuorum(r, func(storeID uint64) bool { return !isDown(storeID) && !isFull(storeID) }) {
 		return nil

@@ -5,17 +5,29 @@ import (
 	"fmt"
 	"slices"
 
+	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+
 	errorpb "raftplay/core/pb/errorpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 	"raftplay/core/region"
+	"raftplay/core/sizes"
 	"raftplay/core/store"
+	"raftplay/server/internal/live/evidence"
 	"raftplay/server/internal/live/health"
 )
 
-// admission refuses data for which disks have no room, before it is in a log: what is committed must be applied whatever the space. It
-// belongs to the loop.
+// admission lets nothing onto a disk without room for it, unless it frees space. What is committed must be applied whatever the space,
+// so the rule holds where data enters a store:
+//
+//   - A leader admits a command before it is in the log, if a majority has room (admit).
+//   - A follower drops entries for which it has no room, unless the region needs it to commit them (admitEntries). It falls behind, and
+//     later catches up, if necessary by a snapshot.
+//   - A snapshot is dropped unless it fits (admitSnapshot).
+//
+// It belongs to the loop.
 type admission struct {
 	// proposing is the client's command that the store is being given, or nil.
 	proposing *command
@@ -56,22 +68,53 @@ func (a *admission) advance(now int64) {
 	}
 }
 
+// splitBytesMin is about what a split writes besides sessions.
+const splitBytesMin = 1 << 10
+
 // admit is store.Config.Admit.
 func (l *loop) admit(r *metapb.Region, req *raftcmdpb.RaftCommandRequest) *errorpb.Error {
-	if change := req.GetAdmin().GetChangePeers(); change != nil {
-		return l.admitPeers(r, change)
+	a := &l.admission
+	switch admin, c := req.GetAdmin(), a.proposing; {
+	case admin.GetChangePeers() != nil:
+		return l.admitPeers(r, admin.GetChangePeers())
+	case admin.GetSplit() != nil:
+		bytes := splitBytesMin + l.store.SplitBytes(r.GetId(), admin.GetSplit())
+		refusal := l.checkRoom(r, bytes)
+		if refusal == nil && len(admin.GetSplit().GetSplitKey()) > 0 { // Without a key, the store only asks before it searches for one.
+			a.currentBytes += bytes
+		}
+		return refusal
+	case admin != nil || c == nil:
+		return nil
+	case addsData(req):
+		refusal := l.checkRoom(r, c.bytes)
+		if c.grows = refusal == nil; c.grows {
+			a.pendingBytes += c.bytes
+		}
+		return refusal
+	case len(req.GetCompares()) > 0:
+		return l.admitCompares(r, req, c.bytes)
 	}
+	return nil
+}
+
+// addsData reports whether a command can leave more on a disk than its entry, which a compaction removes again.
+func addsData(req *raftcmdpb.RaftCommandRequest) bool {
 	isPut := func(request *raftcmdpb.Request) bool { return request.GetPut() != nil }
-	c := l.admission.proposing
-	if c == nil || !slices.ContainsFunc(req.GetRequests(), isPut) {
+	return req.GetAdmin().GetSplit() != nil || slices.ContainsFunc(req.GetRequests(), isPut)
+}
+
+// admitCompares is for a command with compares and no put. One that fails frees nothing, but its expected values go into the log, and the
+// value that it finds into a session. So beyond the reserve, its compares must hold now.
+func (l *loop) admitCompares(r *metapb.Region, req *raftcmdpb.RaftCommandRequest, bytes int) *errorpb.Error {
+	bytes += sizes.SessionBytesMax
+	hasRoom := func(storeID uint64) bool {
+		return health.KeepsReserve(l.n.facts.Load().of(storeID).GetSpace(), growthCost*uint64(bytes))
+	}
+	if region.HasQuorum(r, hasRoom) || l.store.ComparesHold(r.GetId(), req.GetCompares()) {
 		return nil
 	}
-	if refusal := l.checkRoom(r, c.bytes); refusal != nil {
-		return refusal
-	}
-	c.grows = true
-	l.admission.pendingBytes += c.bytes
-	return nil
+	return l.checkRoom(r, bytes)
 }
 
 // checkRoom refuses a write if no majority has room. If one has little, writes take turns, so that they do not overshoot it together.
@@ -92,6 +135,9 @@ func (l *loop) checkRoom(r *metapb.Region, bytes int) *errorpb.Error {
 			return shortOfRoom(message)
 		}
 		return diskFull(message, full...)
+	}
+	if own := l.n.cfg.Store.StoreID; l.isOutOfRoom(own) {
+		return shortOfRoom(fmt.Sprintf("the store is busy: the disk of S%d is full, so another store has to lead region %d", own, r.GetId()))
 	}
 	hasRoom := func(storeID uint64) bool {
 		return !isDown(storeID) && health.WriteRoom(facts.of(storeID).GetSpace()) >= cost(unreported+bytes)
@@ -134,22 +180,63 @@ func diskFull(message string, storeIDs ...uint64) *errorpb.Error {
 	return &errorpb.Error{Message: message, Outcome: notApplied, Reason: &errorpb.Error_DiskFull{DiskFull: &errorpb.DiskFull{StoreIds: storeIDs}}}
 }
 
-// admitSnapshot refuses the first snapshot of a replica if it does not fit. The leader may not have known that.
-// It sends the snapshot again later.
-func (l *loop) admitSnapshot(m *store.Message) error {
-	chunk, isChunk := m.Extra.(*raftserverpb.SnapshotChunk)
-	if !isChunk {
+// isOutOfRoom is store.Config.IsOutOfRoom.
+func (l *loop) isOutOfRoom(storeID uint64) bool {
+	return !health.KeepsReserve(l.n.facts.Load().of(storeID).GetSpace(), 0)
+}
+
+// admitMessage refuses a message for which the disk has no room. The leader sends it again later.
+func (l *loop) admitMessage(m *store.Message) error {
+	if chunk, isChunk := m.Extra.(*raftserverpb.SnapshotChunk); isChunk {
+		return l.admitSnapshot(m.RegionID, chunk)
+	}
+	if len(m.Raft.GetEntries()) > 0 && l.n.ownFacts().GetSpace().GetFull() {
+		return l.admitEntries(m.RegionID, m.Raft)
+	}
+	return nil
+}
+
+// admitEntries takes entries that the region cannot commit without this store, even beyond the reserve. All later reads and deletes would
+// wait behind them.
+func (l *loop) admitEntries(regionID uint64, m *raftpb.Message) error {
+	own, facts := l.n.cfg.Store.StoreID, l.n.facts.Load()
+	r := l.store.Region(regionID)
+	isOther := func(storeID uint64) bool { return storeID != own && health.Reaches(facts.of(own), storeID) }
+	if r == nil || !region.HasQuorum(r, isOther) {
 		return nil
 	}
-	if view, exists := l.store.PeerStatus(m.RegionID); exists && !view.Uninitialized {
+	othersHaveRoom := region.HasQuorum(r, func(storeID uint64) bool { return isOther(storeID) && !facts.of(storeID).GetSpace().GetFull() })
+	var bytes uint64
+	for _, e := range m.GetEntries() {
+		req := &raftcmdpb.RaftCommandRequest{}
+		isOptional := othersHaveRoom || e.GetIndex() <= m.GetCommit()
+		if isOptional && e.GetType() == raftpb.EntryNormal && proto.Unmarshal(e.GetData(), req) == nil && addsData(req) {
+			bytes += uint64(len(e.GetData()))
+		}
+	}
+	if bytes == 0 || health.KeepsReserve(facts.of(own).GetSpace(), growthCost*bytes) {
 		return nil
 	}
+	return errors.New(evidence.LackOfRoom(own, true, facts.of(own).GetSpace().GetLimitedByInodes()))
+}
+
+// admitSnapshot refuses a snapshot that does not fit. The leader may not have known that.
+func (l *loop) admitSnapshot(regionID uint64, chunk *raftserverpb.SnapshotChunk) error {
 	space := l.n.ownFacts().GetSpace()
 	if chunk.GetNumber() > 0 && !space.GetFull() {
 		return nil // It was admitted, and has used up some of the room itself.
 	}
-	if reason := health.WhyNoRoom(l.n.cfg.Store.StoreID, space, chunk.GetBytesTotal()); reason != "" {
-		return errors.New(reason)
+	reason := health.WhyNoRoom(l.n.cfg.Store.StoreID, space, chunk.GetBytesTotal())
+	if reason == "" {
+		return nil
 	}
-	return nil
+	replicaBytes := func() uint64 {
+		bytes, _ := l.store.MeasureSize(regionID, true)
+		return bytes
+	}
+	view, exists := l.store.PeerStatus(regionID)
+	if exists && !view.Uninitialized && health.FitsSnapshot(space, chunk.GetBytesTotal(), chunk.GetBytesDone(), replicaBytes) {
+		return nil
+	}
+	return errors.New(reason)
 }

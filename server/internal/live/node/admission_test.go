@@ -3,11 +3,14 @@ package node
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/core/store"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -39,7 +42,7 @@ func newFullFollower(t *testing.T, stores int) fullFollower {
 }
 
 func (c fullFollower) fill(ids ...uint64) {
-	c.tell(&rpcpb.StoreFacts{Space: &rpcpb.DiskSpace{FreeBytes: 1 << 20, ReservedBytes: 2 << 20, Full: true}}, ids...)
+	c.tell(&rpcpb.StoreFacts{Space: &rpcpb.DiskSpace{FreeBytes: 1 << 20, TotalBytes: 40 << 20, ReservedBytes: 2 << 20, Full: true}}, ids...)
 }
 
 func (c fullFollower) putAfter(d time.Duration) *errorpb.Error {
@@ -100,6 +103,64 @@ func TestTheSilenceOfEachVoterIsCountedByItself(t *testing.T) {
 		c.fill(c.fullID, c.others[2])
 		if e := c.putAfter(0); e.GetDiskFull() == nil {
 			t.Errorf("its return would not be enough: %v", e)
+		}
+	})
+}
+
+func TestFullDisksRefuseSplitsAndFailingComparesButNoDelete(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFullFollower(t, 3)
+		defer c.close()
+		c.mustPut("b", "1")
+		c.tell(exhausted, 1, 2, 3)
+		deleteIf := func(key string, compares ...*raftcmdpb.Compare) *request {
+			req := get(key)
+			req.Requests[0].Request, req.Compares = &raftcmdpb.Request_Delete{Delete: &raftcmdpb.DeleteRequest{Key: []byte(key)}}, compares
+			return req
+		}
+		aIs := func(value string) *raftcmdpb.Compare {
+			return &raftcmdpb.Compare{Key: []byte("a"), Expect: &raftcmdpb.Compare_Value{Value: []byte(value)}}
+		}
+		split := &request{Header: &raftcmdpb.RequestHeader{}, Admin: &raftcmdpb.AdminRequest{
+			Request: &raftcmdpb.AdminRequest_Split{Split: &raftcmdpb.SplitRequest{SplitKey: []byte("m"), NewRegionId: 2, NewPeerIds: []uint64{201, 202, 203}}}}}
+		for _, req := range []*request{split, deleteIf("a", aIs("2"))} {
+			if response := propose(c.nodes[c.leaderID], req); response.GetHeader().GetError().GetDiskFull() == nil {
+				t.Errorf("%v: %v", req, response)
+			}
+		}
+		for _, req := range []*request{deleteIf("a", aIs("1")), deleteIf("b")} {
+			if response := propose(c.nodes[c.leaderID], req); response.GetHeader().GetError() != nil {
+				t.Errorf("%v: %v", req, response)
+			}
+		}
+	})
+}
+
+// exhausted is a disk that has used up most of its reserve.
+var exhausted = &rpcpb.StoreFacts{Space: &rpcpb.DiskSpace{FreeBytes: 1 << 20, ReservedBytes: 8 << 20, Full: true, NearlyFull: true}}
+
+func TestAFullFollowerTakesNoPutsAndOnlyASnapshotThatShrinksIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3, func(cfg *Config) { cfg.Store.Limits = cfg.Store.Limits.Live(store.LiveChunkBytes) })
+		defer c.close()
+		full := c.leader()%3 + 1
+		valueOnFullStore := func(key string) string {
+			time.Sleep(time.Minute)
+			req := get(key)
+			req.Header.ReadMode = raftcmdpb.ReadMode_READ_MODE_STALE
+			return string(propose(c.nodes[full], req).GetResponses()[0].GetGet().GetValue())
+		}
+		c.mustPut("old", strings.Repeat("v", 10_000))
+		valueOnFullStore("old")
+		c.tell(exhausted, full)
+		c.mustPut("new", strings.Repeat("v", 100_000))
+		if valueOnFullStore("new") != "" {
+			t.Fatal("the full store has taken the put, from the log or in a snapshot")
+		}
+		c.mustPut("new", "small")
+		c.mustPut("old", "small")
+		if valueOnFullStore("old") != "small" {
+			t.Error("the full store has not caught up with the smaller region")
 		}
 	})
 }

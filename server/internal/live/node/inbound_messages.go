@@ -63,7 +63,7 @@ func (l *loop) step(in *inboundMessage) {
 	}
 	if err == nil {
 		l.journal.receiving(in)
-		err = l.admitSnapshot(&in.message)
+		err = l.admitMessage(&in.message)
 	}
 	if err == nil {
 		if l.stopping != nil && in.message.Raft.GetType() == raftpb.MsgTimeoutNow {

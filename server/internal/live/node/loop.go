@@ -69,7 +69,7 @@ func newLoop(n *Node) (*loop, error) {
 	l := &loop{n: n, unreachable: map[uint64]bool{}}
 	cfg := n.cfg.Store
 	cfg.Engine, cfg.Now, cfg.Observer, cfg.CommandCache = n.cfg.Disk, n.now, nil, nil
-	cfg.Admit, cfg.Limits.ReadBytesMax = l.admit, readBytesMax
+	cfg.Admit, cfg.IsOutOfRoom, cfg.Limits.ReadBytesMax = l.admit, l.isOutOfRoom, readBytesMax
 	cfg.Limits.TouchedKeysMax = cmp.Or(cfg.Limits.TouchedKeysMax, touchedKeysMax)
 	cfg.ProbesMembers, cfg.LookingIsPassive = true, true
 	cfg.RareObserver = l.journal.init(l)
