@@ -161,10 +161,16 @@ func (g *reading) beginWalk(start, end []byte, reverse bool) {
 func (g *reading) continueWalk(pairs engine.Reader, budget *int, visit func(key, value []byte) bool) (paused bool) {
 	w := g.walk
 	g.skipGaps()
-	before, isGap := *w, true
+	// gap shrinks to what lies before the first pair, or before the pause.
+	gap, budgetBefore, hasPair := keyRange{w.From, w.To}, *budget, false
 	paused, err := w.Continue(pairs, budget, func(key, stored []byte) bool {
+		if !hasPair && w.Reverse {
+			gap.from = slices.Concat(key, []byte{0})
+		} else if !hasPair {
+			gap.to = slices.Clone(key) // the engine's key may keep its value in memory
+		}
+		hasPair = true
 		*budget--
-		isGap = false
 		_, value := decodeValue(stored)
 		return visit(key[1:], value)
 	})
@@ -172,10 +178,14 @@ func (g *reading) continueWalk(pairs engine.Reader, budget *int, visit func(key,
 	switch {
 	case !paused:
 		g.walk = nil
-	case isGap && w.Reverse:
-		g.addGap(keyRange{w.To, before.To})
-	case isGap:
-		g.addGap(keyRange{before.From, w.From})
+	case !hasPair && w.Reverse:
+		gap.from = w.To
+	case !hasPair:
+		gap.to = w.From
+	}
+	tookLong := paused || budgetBefore-*budget > lookupTouches+len(g.found.Pairs)
+	if tookLong && bytes.Compare(gap.from, gap.to) < 0 {
+		g.addGap(gap)
 	}
 	return paused
 }

@@ -143,7 +143,7 @@ func TestManySeeksCrossTheSameDeletedKeysOnce(t *testing.T) {
 	for _, r := range l.propose(req).GetResponses() {
 		wantEqual(t, "the key", string(r.GetSeek().GetKey()), numbered(999))
 	}
-	if touched := *l.read[1] - before; touched > 1000+128*2*testBudget {
+	if touched := *l.read[1] - before; touched > 1000+128*2+2*testBudget {
 		t.Errorf("%d keys were touched", touched)
 	}
 }

@@ -39,30 +39,20 @@ func TestAStoreThatRunsOutOfInodesNamesThemAtEveryStage(t *testing.T) {
 	disks[2].leaveInodes(ample)
 	g.awaitPrint("ctl put a 2", 0, "ok")
 
-	mustNameInodes := func() {
-		t.Helper()
-		said := g.LogTail(1)
-		lastLine := said[strings.LastIndex(said, "\n")+1:]
-		code := g.Store(1).ExitCode()
-		if code != exitFailed || !strings.Contains(lastLine, "the disk is out of inodes") {
-			t.Fatalf("S1 has ended with code %d: %s", code, said)
-		}
-		t.Log(lastLine)
-	}
-	g.Store(1).ExpectEnd()
-	written := 0
-	eventually(t, "S1 has exited", func() bool {
-		disks[1].leaveInodes(0)
-		mustPut(t, c, largeKey(written), largeValue(written))
-		written++
-		return g.Store(1).HasEnded()
-	})
-	mustNameInodes()
+	// S1 takes no more puts, and so needs no more files.
+	written := putLargeValues(t, c, 5*mebibyte)
+	must(t, g.UnexpectedExits())
+	must(t, g.kill(1))
+	disks[1].leaveInodes(0)
 	restarted, err := g.Launch(1)
 	must(t, err)
 	restarted.ExpectEnd()
 	eventually(t, "S1 has failed to start", restarted.HasEnded)
-	mustNameInodes()
+	said := g.LogTail(1)
+	lastLine := said[strings.LastIndex(said, "\n")+1:]
+	if code := g.Store(1).ExitCode(); code != exitFailed || !strings.Contains(lastLine, "the disk is out of inodes") {
+		t.Fatalf("S1 has ended with code %d: %s", code, said)
+	}
 
 	disks[1].leaveInodes(ample)
 	must(t, g.Start(1))

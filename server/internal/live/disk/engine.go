@@ -111,8 +111,9 @@ func open(o Options, folder *Folder) (*Engine, error) {
 // start opens Pebble, and counts the start.
 func (e *Engine) start() (err error) {
 	d, recorder := e.folder.dataDir, &e.folder.recorder
+	isTight := false
 	if e.identity.Starts > 0 && !e.readOnly {
-		if err := d.makeRoomToStart(); err != nil {
+		if isTight, err = d.makeRoomToStart(); err != nil {
 			return err
 		}
 	}
@@ -120,6 +121,11 @@ func (e *Engine) start() (err error) {
 	e.scheduler, e.unlisted = newScheduler(d, logs), &unlistedFS{FS: logs}
 	guard := &writeGuardFS{recordingFS{e.unlisted, recorder}, e.failure}
 	opts := pebbleOptions(&e.config, compactionFS{guard, e.scheduler}, e.folder.lock, e.failure)
+	if isTight {
+		for i := range opts.Levels {
+			opts.Levels[i].BlockSize = tightBlockBytes
+		}
+	}
 	opts.Experimental.CompactionScheduler = e.scheduler
 	opts.AddEventListener(pebble.EventListener{
 		WriteStallBegin: func(pebble.WriteStallBeginInfo) { e.scheduler.stalled.Store(true) },

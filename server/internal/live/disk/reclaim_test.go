@@ -230,3 +230,21 @@ func TestAnEngineThatHasFilledItsDiskStartsAgainAndShrinks(t *testing.T) {
 		}
 	})
 }
+
+// Version 0.4 kept no ballast, and could fill a disk with copies of the same sessions.
+func TestAnEngineWithoutABallastStartsIfItsLogCanBeCompressed(t *testing.T) {
+	fs := newSmallFS(1 << 40)
+	e, value := mustOpen(t, options(fs)), make([]byte, 4000)
+	fill(t, e, 200, func(int) int { return 100_000 }) // so that the memtables have grown
+	check(t, e.db.Flush())
+	_, _ = rand.NewChaCha8([32]byte{}).Read(value)
+	b := &engine.Batch{}
+	for n := range 1500 {
+		b.Put(numberedKey(n), value)
+	}
+	check(t, e.Commit(b, true))
+	e.reclaimer.logs.trim()
+	check(t, e.Close())
+	fs.totalBytes.Store(fs.usedBytes() + 2<<20)
+	check(t, mustOpen(t, options(fs)).Sync())
+}

@@ -109,12 +109,16 @@ func (f dataDir) fitsCompaction(otherBytes uint64) bool {
 // than its content, and tables are compressed.
 const attemptBytesMin = 1 << 20
 
-// makeRoomToStart deletes what the store can do without, if Pebble may not be able to turn its logs into tables. It returns an ErrFull
-// if a start is hopeless.
-func (f dataDir) makeRoomToStart() error {
+// tightBlockBytes is the size of the blocks in tables after such a start. Each is compressed by itself, so large ones make reads slower,
+// but store values that repeat in much less space.
+const tightBlockBytes = 64 << 10
+
+// makeRoomToStart deletes what the store can do without, if Pebble may not be able to turn its logs into tables. It reports whether
+// they still may not fit, and returns an ErrFull if a start is hopeless.
+func (f dataDir) makeRoomToStart() (isTight bool, err error) {
 	needed, firstLog, err := f.bytesToStart()
 	if err != nil || f.fits(needed) {
-		return err
+		return false, err
 	}
 	names, _ := f.fs.List(f.dir)
 	for _, name := range names {
@@ -126,10 +130,10 @@ func (f dataDir) makeRoomToStart() error {
 	if f.freeBytes() < needed {
 		f.dropBallast()
 	}
-	if f.freeBytes() >= min(needed, attemptBytesMin) {
-		return f.checkInodesToStart(needed)
+	if free := f.freeBytes(); free >= min(needed, attemptBytesMin) {
+		return free < needed, f.checkInodesToStart(needed)
 	}
-	return f.checkSpaceToStart()
+	return true, f.checkSpaceToStart()
 }
 
 // bytesToStart returns the most that Pebble writes when it starts, and the number of the first log that it reads.
