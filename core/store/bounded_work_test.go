@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"raftplay/core/engine"
+	errorpb "raftplay/core/pb/errorpb/v1"
+	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
 
@@ -305,6 +307,28 @@ func TestARegionIsNotReadWhileItsSplitWouldBeRefused(t *testing.T) {
 	if n := len(s.RegionIDs()); n != 2 {
 		t.Errorf("after the overload, there are %d regions", n)
 	}
+}
+
+func TestARegionOnAFullDiskRestsAndSplitsOnceThereIsRoom(t *testing.T) {
+	isFull := true
+	l := newLargeRegion(t, func(cfg *Config) {
+		cfg.RegionBytesMax = largeRegionBytes * 3 / 4
+		cfg.Admit = func(_ *metapb.Region, req *raftcmdpb.RaftCommandRequest) *errorpb.Error {
+			if isFull && req.GetAdmin().GetSplit() != nil {
+				return &errorpb.Error{Message: "the disk is full"}
+			}
+			return nil
+		}
+	})
+	before := *l.read[1]
+	l.run(100)
+	if s, read := l.stores[1], *l.read[1]-before; read > 0 || !s.Hibernates(1) {
+		t.Errorf("the store has read %d bytes; hibernating: %v", read, s.Hibernates(1))
+	}
+	isFull = false
+	l.propose(commandOf(put("a", "1")))
+	l.run(100)
+	wantEqual(t, "the regions", len(l.stores[1].RegionIDs()), 2)
 }
 
 func TestTheStatusOfALargeRegionDoesNotReadItAtOnce(t *testing.T) {

@@ -129,8 +129,9 @@ func (z *regionSize) splitAt(key []byte) *raftcmdpb.RaftCommandRequest {
 // it, the region would be read again after each Ready.
 func (z *regionSize) postponeSplit() bool {
 	p := z.p
-	if p.checkTakesSplit(command{}) == nil && p.cfg.checkAdmitted(p.region, z.splitAt(nil)) == nil {
-		return false
+	if p.checkTakesSplit(command{}) == nil {
+		// A disk may stay full for long, and a region must then come to rest so that its log is compacted. Its next Ready asks again.
+		return p.cfg.checkAdmitted(p.region, z.splitAt(nil)) != nil
 	}
 	// A store may stay at RegionsMax for good, which must not keep its regions awake.
 	z.isSplitPostponed = p.s.checkRoomForPeer() == nil
