@@ -339,6 +339,8 @@ const (
 	stateKeysMax          = 4_000
 	stateBytesMax         = 1 << 20  // of entries, and of keys
 	stateBytesMaxAfterGap = 64 << 10 // the same: most of what watchers of a busy store receive are these
+	// A busy store reports its state every second. To count keys that do not fit into it would be most of what a viewer costs that store.
+	stateKeysMaxAfterGap = 500
 )
 
 // storeState returns the store at the end of an iteration, and what the state leaves out, if anything. Nothing in it changes later.
@@ -361,10 +363,14 @@ func (p *eventPublisher) storeState(bytesMax int) (state *sessionpb.StoreState, 
 func (p *eventPublisher) peerState(regionID uint64, bytesMax int) *sessionpb.PeerState {
 	regions := max(len(p.regions()), 1)
 	share := func(of, least int) int { return max(of/regions, least) }
+	keysMax := stateKeysMax
+	if bytesMax == stateBytesMaxAfterGap {
+		keysMax = stateKeysMaxAfterGap
+	}
 	state := record.PeerState(p.l.store, regionID, &p.entries, record.Bounds{
 		EntriesMax:     min(share(stateEntriesMax, 10), record.KeyframeBounds.EntriesMax),
-		KeysMax:        min(share(stateKeysMax, 10), record.KeyframeBounds.KeysMax),
-		KeysCountedMax: share(stateKeysMax, 10),
+		KeysMax:        min(share(keysMax, 10), record.KeyframeBounds.KeysMax),
+		KeysCountedMax: share(keysMax, 10),
 		BytesMax:       share(bytesMax, 1<<10),
 	})
 	if state.LeaseUntilMicros != 0 { // on the node's clock

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,7 +14,8 @@ import (
 )
 
 const (
-	turnsPerRound = 7
+	// With three rounds, the interval of the median has about a third of the width between the quartiles.
+	turnsPerRound = 20
 	turnLength    = 1500 * time.Millisecond
 	// samplingDelay is how long a new gateway takes to learn how busy the stores are, and to ask them for fewer events.
 	samplingDelay     = 2500 * time.Millisecond
@@ -61,8 +63,14 @@ func compareOneViewer(ctx context.Context, p plan) error {
 	slices.Sort(ratios)
 	quartile := func(n int) float64 { return ratios[len(ratios)*n/4] }
 	fmt.Printf("\nPuts of %d clients with one viewer, against none; %d turns.\n\n", putClients, len(ratios))
-	fmt.Printf("median ratio %.2f, quartiles %.2f and %.2f; target at least %v%s\n",
-		quartile(2), quartile(1), quartile(3), oneViewerRatioMin, unless(quartile(2) >= oneViewerRatioMin))
+	// The sign test gives the ranks between which the true median lies with 95 % confidence, however the ratios are distributed.
+	outside := max(int(float64(len(ratios))/2-0.98*math.Sqrt(float64(len(ratios))))-1, 0)
+	low, high := ratios[outside], ratios[len(ratios)-1-outside]
+	fmt.Printf("median ratio %.3f, from %.3f to %.3f with 95 %% confidence; quartiles %.2f and %.2f; target at least %v%s\n",
+		quartile(2), low, high, quartile(1), quartile(3), oneViewerRatioMin, unless(quartile(2) >= oneViewerRatioMin))
+	if low < oneViewerRatioMin && oneViewerRatioMin <= high {
+		fmt.Println("The target lies within that interval: raise -rounds to know.")
+	}
 	return nil
 }
 
