@@ -206,9 +206,9 @@ func TestEveryCallCarriesOnAfterARestore(t *testing.T) {
 
 func TestAClientCarriesOnAfterRandomRestores(t *testing.T) {
 	for seed := range *restoreSeeds {
-		// To replay a seed: go test ./server/client -run RandomRestores/^7$ -restore-seeds 8
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
+			t.Logf("to replay: go test ./server/client -run 'RandomRestores/^%d$' -restore-seeds %d", seed, seed+1)
 			synctest.Test(t, func(t *testing.T) {
 				random, r := rand.New(rand.NewPCG(seed, 0)), newRestoredCluster(t)
 				for range 5 {

@@ -75,7 +75,7 @@ func stateHome() (string, error) {
 	}
 	switch runtime.GOOS {
 	case "windows":
-		return os.UserCacheDir() // %LocalAppData%
+		return os.UserCacheDir() // the local application data
 	case "darwin":
 		return os.UserConfigDir() // ~/Library/Application Support
 	}

@@ -52,7 +52,7 @@ function elected(): EventScript {
 
 /** A client sends a command, which the leader appends as an entry. */
 function propose(script: EventScript, id: number, leader: number, index: number, term: number, command = put("city", `v${id}`)): RaftCommandRequest {
-  const request: RaftCommandRequest = { ...command, header: { $typeName: "raftcmdpb.v1.RequestHeader", regionId: 1n, client: 5n, sequence: BigInt(id), readMode: ReadMode.UNSPECIFIED, interactive: false } };
+  const request: RaftCommandRequest = { ...command, header: { $typeName: "raftcmdpb.v1.RequestHeader", regionId: 1n, client: 5n, sequence: BigInt(id), readMode: ReadMode.UNSPECIFIED, interactive: false, inSequence: false, wantsRegion: false } };
   script.add(leader, { case: "operationStarted", value: { operation: { id: BigInt(id), toStore: BigInt(leader), request, startedMicros: BigInt(script.micros) } } });
   script.write(leader, 100 + id, [entry(index, term, request)], index, term);
   return request;

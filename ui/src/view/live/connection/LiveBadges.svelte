@@ -124,7 +124,11 @@
         </button>{/if}
       {#if connection.kind === "attached" && hello?.capabilities.includes(Capability.START_AFRESH)}
         <ConfirmButton label={t("Start afresh")} yes={t("Delete all data")} onconfirm={startAfresh}>
-          <p>{t("All keys, regions and added stores of this cluster are deleted, and so is its history. An empty cluster takes its place, for everybody who uses it.")}</p>
+          <p>
+            {t(
+              "All keys, regions and added stores of this cluster are deleted, and so is its history. An empty cluster takes its place, for everybody who uses it.",
+            )}
+          </p>
           <p><Rich message={msg("This cannot be undone. To keep the keys, first run <code>raftplay ctl export backup.gz</code>.")} /></p>
         </ConfirmButton>
       {/if}
