@@ -234,7 +234,7 @@ func TestSplittingKeepsUpWithABulkLoad(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newRegionBesideEmptyStore(t, func(*largeRegion) {}, func(_ *largeRegion, cfg *Config) {
-				cfg.RegionBytesMax, cfg.Limits.TouchedKeysMax, cfg.Limits.ProposalsMax = limit, 16_384, 1<<20
+				cfg.RegionBytesMax, cfg.Limits.TouchedKeysMax, cfg.Limits.ProposalsMax = limit, 4_096, 1<<20
 			})
 			l.run(40)
 			s, value, random := l.stores[1], strings.Repeat("v", load.valueBytes), rand.New(rand.NewPCG(1, 2))

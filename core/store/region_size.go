@@ -250,10 +250,13 @@ func (b *scanBudgets) refill(l *Limits) {
 	b.own, b.viewers, b.listed = newScanBudget(l), newScanBudget(l), l.touchBudget()
 }
 
+// A tick of a live store may read so many steps, which takes a few milliseconds.
+const tickPairSteps, tickByteSteps = 16, 4
+
 // refillForTick gives a live store more. Without commands it has no other turns, and would need minutes for a region of small pairs.
 func (b *scanBudgets) refillForTick(l *Limits) {
 	if b.refill(l); l.TouchedKeysMax > 0 {
-		b.own.pairs, b.own.bytes = l.TouchedKeysMax, readPerWritten*stepBytesMax
+		b.own.pairs, b.own.bytes = tickPairSteps*l.StepPairsMax, tickByteSteps*stepBytesMax
 	}
 }
 

@@ -62,8 +62,8 @@ type loop struct {
 // readBytesMax bounds what one iteration of the loop reads for clients, and so its memory and how long heartbeats wait.
 const readBytesMax = sizes.ReadBytesMax
 
-// touchedKeysMax is how many keys Pebble steps over in about three milliseconds.
-const touchedKeysMax = 16_384
+// touchedKeysMax is how many keys Pebble steps over in about a millisecond. A get in another region waits for several turns.
+const touchedKeysMax = 4_096
 
 func newLoop(n *Node) (*loop, error) {
 	l := &loop{n: n, unreachable: map[uint64]bool{}}
