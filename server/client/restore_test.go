@@ -193,7 +193,9 @@ func TestEveryCallCarriesOnAfterARestore(t *testing.T) {
 					synctest.Test(t, func(t *testing.T) {
 						r := newRestoredCluster(t)
 						r.restore(clienttest.Options{}, restore.before)
-						r.current.Load().Transfer(1, 2) // to a higher term
+						// To a higher term. The leader is the same after the restore, so the first attempt is served with what the cache had.
+						r.current.Load().Transfer(1, 2)
+						r.current.Load().Transfer(1, 1)
 						r.regions(r.running)
 						r.restore(restore.options, restore.after)
 						c.call(testContext(t), r)
