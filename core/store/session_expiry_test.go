@@ -112,7 +112,9 @@ func TestNoSessionExpiresWhileItsRegionHasNoLeader(t *testing.T) {
 
 func TestNoSessionIsForgottenWhileAMemberMayIgnoreThat(t *testing.T) {
 	c, isUpgraded := newForgettingCluster(t), false
-	c.reconfigure(func(cfg *Config) { cfg.ForgetsSessions = func(storeID uint64) bool { return storeID != 3 || isUpgraded } })
+	c.reconfigure(func(cfg *Config) {
+		cfg.ForgetsSessions = func(storeID uint64) bool { return storeID != 3 || isUpgraded }
+	})
 	wantDone(t, c.write(20, 1, "a"))
 	wantDone(t, c.admin(1, splitAt("m")))
 	c.tick(4 * testSessionTicks)
