@@ -57,6 +57,13 @@ func NewPlan(survivors map[uint64][]*Replica) (Plan, error) {
 		}
 		s.addRange(orders[best], start, bounds[i+1])
 	}
+	// The region that has a replica's first key takes over its region's id. All other replicas with that id then delete themselves, so the
+	// orders that need them come first.
+	takesOverID := func(o *raftserverpb.RebuildOrder) bool {
+		return o.GetReplica() != nothing && bytes.Equal(o.GetRegions()[0].GetStartKey(), o.GetReplica().GetRegion().GetStartKey())
+	}
+	last := slices.DeleteFunc(slices.Clone(plan.Orders), func(o *raftserverpb.RebuildOrder) bool { return !takesOverID(o) })
+	plan.Orders = append(slices.DeleteFunc(plan.Orders, takesOverID), last...)
 	for _, r := range s.peers {
 		if orders[r] == nil && !s.isHealthy[r.GetRegion().GetId()] {
 			plan.Orders = append(plan.Orders, &raftserverpb.RebuildOrder{Replica: r})

@@ -122,11 +122,22 @@ func TestALeaderThatHasHungExpiresNoSessionOfItsSuccessor(t *testing.T) {
 	role, _, _ := hung.Role(1)
 	wantEqual(t, "the role of S1", role, raft.StateLeader)
 	expiry := &hung.peers.get(1).expiry
-	expiry.markIndex = expiry.p.applied.index
-	expiry.sweep(expiry.markedAt + testSessionTicks)
+	expiry.mark = expiry.p.applied.index + 1
+	expiry.sweep(expiry.sweptAt + testSessionTicks)
 	wantEqual(t, "proposed", expiry.isProposed, true)
 	c.stores[1] = hung
 	c.pass(10)
 	wantRepeated(t, c.call(c.leader(1), retry))
 	c.wantSameState()
+}
+
+// https://github.com/etcd-io/etcd/issues/9395
+func TestSessionsExpireAlthoughLeadersChangeOften(t *testing.T) {
+	c := newForgettingCluster(t)
+	wantDone(t, c.write(20, 1, "a"))
+	for i := range uint64(6) {
+		c.tick(testSessionTicks / 2)
+		wantDone(t, c.admin(1, transferTo(1+(i+1)%3)))
+	}
+	wantEqual(t, "sessions", c.storedSessions(1), 0)
 }

@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	metapb "raftplay/core/pb/metapb/v1"
-	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
 
@@ -147,10 +146,11 @@ func (b *rebuilder) carryOut(next rebuild, ready *Ready) {
 		reason := "an operator has repaired its region from another replica"
 		if len(next.regions) > 0 {
 			reason = "an operator has repaired its region, and a new peer has taken over the keys first"
-			p.applyRestOfLog(ready)
+			splitOffClient := p.applyRestOfLog(ready)
 			// The index goes on, so that later writes have higher revisions.
 			start = regionStart{index: max(p.applied.index, splitIndex), term: p.term + 1}
 			start.sessions, start.floors = p.sessions.copies(nil)
+			start.floors.floor = max(start.floors.floor, splitOffClient)
 		}
 		p.life.destroyKeeping(next.regions, ready.Batch, reason)
 	}
@@ -164,9 +164,10 @@ func (b *rebuilder) carryOut(next rebuild, ready *Ready) {
 	}
 }
 
-// applyRestOfLog applies the entries that are not known to be committed. Splits and membership changes only change the description by
-// which later entries are checked, so the peer keeps all its keys.
-func (p *peer) applyRestOfLog(ready *Ready) {
+// applyRestOfLog applies the entries that are not known to be committed. Splits and membership changes only change the description and
+// the sessions by which later entries are checked, so the peer keeps all its keys. It returns the highest client that had a session at a
+// split: later entries forget sessions without regard to the keys that were split off.
+func (p *peer) applyRestOfLog(ready *Ready) (splitOffClient uint64) {
 	whole := p.region
 	for index := p.applied.index + 1; index <= p.log.raftState.LastIndex; index++ {
 		e, err := p.log.entry(index)
@@ -178,20 +179,15 @@ func (p *peer) applyRestOfLog(ready *Ready) {
 				p.region = regionAfterConfChange(p.region, p.raft.ApplyConfChange(change), req.GetAdmin().GetChangePeers().GetChanges())
 			}
 		} else if req, _ := decodeCommand(e.GetData()); req.GetAdmin().GetSplit() != nil {
-			p.region = leftAfterSplit(p.region, req)
+			if split := req.GetAdmin().GetSplit(); checkEpoch(p.region, req) == nil && checkSplit(p.region, split) == nil {
+				splitOffClient = max(splitOffClient, p.sessions.highestClient())
+				p.region, _ = splitRegion(p.region, split, 0)
+				p.sessions.forget(split.GetLeftForgets(), ready.Batch)
+			}
 		} else if len(e.GetData()) > 0 {
 			p.applyCommand(e, p.decode(e), ready)
 		}
 	}
 	p.region = whole
-}
-
-// leftAfterSplit returns the region itself if the split is refused.
-func leftAfterSplit(r *metapb.Region, req *raftcmdpb.RaftCommandRequest) *metapb.Region {
-	split := req.GetAdmin().GetSplit()
-	if checkEpoch(r, req) != nil || checkSplit(r, split) != nil {
-		return r
-	}
-	left, _ := splitRegion(r, split, 0)
-	return left
+	return splitOffClient
 }

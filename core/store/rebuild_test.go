@@ -1,12 +1,14 @@
 package store
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
 	"go.etcd.io/raft/v3/raftpb"
 
+	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 	"raftplay/core/repair"
 )
 
@@ -32,6 +34,22 @@ func (c *cluster) lose(ids ...uint64) {
 	c.pass(80)
 }
 
+func (c *cluster) carryOut(order *raftserverpb.RebuildOrder) error {
+	id, err := order.GetReplica().GetStoreId(), errors.New("the order has no answer")
+	c.stores[id].Rebuild(order, func(result error) { err = result })
+	c.handleReady(id)
+	return err
+}
+
+func orderText(order *raftserverpb.RebuildOrder) string {
+	var text strings.Builder
+	fmt.Fprintf(&text, "S%d", order.GetReplica().GetStoreId())
+	for _, r := range order.GetRegions() {
+		fmt.Fprintf(&text, " [%s,%s)", r.GetStartKey(), r.GetEndKey())
+	}
+	return text.String()
+}
+
 // repairAll carries out a plan, crashes all stores, and describes the orders.
 func (c *cluster) repairAll() string {
 	c.t.Helper()
@@ -39,19 +57,9 @@ func (c *cluster) repairAll() string {
 	must(c.t, err)
 	var orders []string
 	for _, order := range plan.Orders {
-		id, isDone := order.GetReplica().GetStoreId(), false
-		c.stores[id].Rebuild(order, func(err error) {
-			must(c.t, err)
-			isDone = true
-		})
-		c.handleReady(id)
-		wantEqual(c.t, "done", isDone, true)
-		c.restart(id)
-		text := fmt.Sprintf("S%d", id)
-		for _, r := range order.GetRegions() {
-			text += fmt.Sprintf(" [%s,%s)", r.GetStartKey(), r.GetEndKey())
-		}
-		orders = append(orders, text)
+		must(c.t, c.carryOut(order))
+		c.restart(order.GetReplica().GetStoreId())
+		orders = append(orders, orderText(order))
 	}
 	c.pass(80)
 	if again, err := c.planRepair(); err != nil || len(again.Orders) > 0 {
@@ -129,7 +137,7 @@ func TestARepairContinuesFromALearnerOrFromNothing(t *testing.T) {
 	c.changeMember(1, addLearner, 2)
 	c.pass(10)
 	c.lose(1)
-	wantEqual(t, "orders", c.repairAll(), "S2 [,m); S2 [m,)")
+	wantEqual(t, "orders", c.repairAll(), "S2 [m,); S2 [,m)")
 	wantEqual(t, "a", c.read(2, "a"), "1")
 	wantDone(t, c.call(2, routedByKey(put("z", "2"))))
 }
@@ -149,8 +157,40 @@ func TestAnOrderForAReplicaThatHasChangedIsRefused(t *testing.T) {
 	c.stores[1], c.stores[2] = s1, s2
 	c.pass(80)
 	wantDone(t, c.call(c.leader(1), routedByKey(put("a", "1"))))
-	c.stores[3].Rebuild(plan.Orders[0], func(result error) { err = result })
-	c.settle()
-	wantEqual(t, "error", fmt.Sprint(err), "the replica of region 1 on S3 has changed since the plan was made")
+	wantEqual(t, "error", fmt.Sprint(c.carryOut(plan.Orders[0])), "the replica of region 1 on S3 has changed since the plan was made")
 	wantEqual(t, "members", len(c.stores[3].Region(1).GetPeers()), 3)
+}
+
+func TestAnInterruptedRepairKeepsTheReplicasThatItStillNeeds(t *testing.T) {
+	c := newRegions(t, 5)
+	c.allowsRefusals = true
+	c.mustCall(routedByKey(put("a", "left")))
+	c.mustCall(routedByKey(put("z", "right")))
+	c.pass(5)
+	// S4 keeps only the left half. S5 misses the split, and so has the only other copy of the right half.
+	c.cutOff(5)
+	right := wantDone(t, c.admin(1, splitAt("m"))).GetSplit().GetRight().GetId()
+	c.pass(5)
+	c.changeMember(right, remove, 4)
+	c.pass(5)
+	c.lose(1, 2, 3)
+	plan, err := c.planRepair()
+	must(t, err)
+	must(t, c.carryOut(plan.Orders[0]))
+	c.pass(200)
+	c.repairAll()
+	wantEqual(t, "values", c.read(4, "a")+" "+c.read(5, "z"), "left right")
+}
+
+func TestARepairRefusesTheRetriesOfKeysThatItsLogHasSplitOff(t *testing.T) {
+	c := newForgettingCluster(t)
+	wantDone(t, c.write(10, 1, "a"))
+	wantDone(t, c.write(20, 1, "z"))
+	c.tick(10)
+	c.hideCommits(3)
+	wantDone(t, c.admin(1, splitAt("m")))
+	c.tick(3 * testSessionTicks)
+	c.lose(1, 2)
+	wantEqual(t, "orders", c.repairAll(), "S3 [,)")
+	wantFailure(t, c.call(3, withSequence(routedByKey(put("z", "again")), 20, 1)), "client_forgotten", mayApply)
 }

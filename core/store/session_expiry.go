@@ -5,6 +5,9 @@ import (
 	"math"
 	"slices"
 
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/tracker"
+
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
@@ -21,11 +24,12 @@ import (
 // See docs/decisions/exactly-once.md.
 type sessionExpiry struct {
 	p *peer
-	// The peer led in markTerm, and had applied markIndex, at the store's tick markedAt. What has not been used since then expires next.
-	// Only a leader's time counts, so that no session expires during an outage, while its client waits to retry.
-	markTerm, markIndex uint64
-	markedAt            int
-	isProposed          bool
+	// Sessions that were last used before the index unusedBefore have expired. mark takes its place after Config.SessionTicks, of which
+	// ledTicks have passed. Only time with a leader counts, so that no session expires during an outage, while its client waits to retry.
+	// Followers count too, or frequent elections would keep all sessions alive.
+	unusedBefore, mark uint64
+	ledTicks, sweptAt  int
+	isProposed         bool
 }
 
 // A region takes new clients with ids from its floor up to its ceiling. The floor follows the ids that are forgotten, so without a
@@ -35,9 +39,9 @@ const (
 	plausibleIDMax = 12 << 60
 	// idHeadroom is how far the ceiling stays above that, and above the floor.
 	idHeadroom = 1 << 50
-	// exhaustedFloor is where the floor starts again from plausibleIDMax. The ids that it has covered until then are above the new
-	// ceiling, so they stay refused.
-	exhaustedFloor = 15 << 60
+	// exhaustedFloor is where the floor starts again from plausibleIDMax. It is low, because a client of 0.4 never lowers its id: one that has
+	// followed a region's floor upwards is refused by the others. Of the ids that the floor has covered, only those up to the ceiling come back.
+	exhaustedFloor = plausibleIDMax + 64*idHeadroom
 )
 
 // ceiling returns the highest id that a new client may have.
@@ -59,16 +63,16 @@ func (f sessionFloors) usable() sessionFloors {
 // checkNewClient returns an error response if a leader begins no session for a client.
 func (x *sessionExpiry) checkNewClient(h *raftcmdpb.RequestHeader) *response {
 	c, client := &x.p.sessions, h.GetClient()
-	floors, floor := c.sessionFloors, c.floorForNewClients()
+	floors := sessionFloors{c.floorForNewClients(), c.splitFloor}
 	if x.p.cfg.SessionTicks == 0 {
-		return checkAboveFloor(client, floor)
+		return checkAboveFloor(client, floors.floor)
 	}
 	x.makeRoomForIDs()
 	if x.isProposed && x.lacksRoomForIDs() {
 		// The command will follow that entry in the log.
-		floors = floors.usable()
-		floor = floors.floor
+		floors = c.usable()
 	}
+	floor := floors.floor
 	if !h.GetInSequence() {
 		floor = max(floor, floors.splitFloor)
 	}
@@ -96,30 +100,40 @@ func (x *sessionExpiry) makeRoomForIDs() {
 	}
 }
 
-// sweep lets a leader expire the sessions that have not been used since its mark.
+// sweep moves the marks, and lets a leader forget the sessions that have expired.
 func (x *sessionExpiry) sweep(now int) {
 	p := x.p
+	if p.lead != raft.None {
+		x.ledTicks += now - x.sweptAt
+	}
+	x.sweptAt = now
+	if x.mark == 0 || x.ledTicks >= p.cfg.SessionTicks {
+		x.unusedBefore, x.mark, x.ledTicks = x.mark, p.applied.index+1, 0
+	}
 	if !p.isLeader() {
 		return
 	}
 	x.makeRoomForIDs()
-	if x.markTerm == p.term {
-		if now-x.markedAt < p.cfg.SessionTicks {
-			return
-		}
-		hasExpired := slices.ContainsFunc(p.sessions.records, func(s clientSession) bool { return s.index <= x.markIndex })
-		if hasExpired && !x.propose(x.markIndex, func(*clientSession) bool { return true }) {
-			return
-		}
+	if slices.ContainsFunc(p.sessions.records, func(s clientSession) bool { return s.index < x.unusedBefore }) && x.allMembersFollow() {
+		x.propose(x.unusedBefore-1, func(*clientSession) bool { return true })
 	}
-	x.markTerm, x.markIndex, x.markedAt = p.term, p.applied.index, now
 }
 
-// propose lets the region forget some of the sessions that were last used up to an index. It reports whether raft has taken the entry.
-func (x *sessionExpiry) propose(upTo uint64, forgets func(*clientSession) bool) bool {
+// allMembersFollow reports whether the next entry is sent to all members at once. One that lags could stop before it has that entry,
+// and start again as version 0.4.
+func (x *sessionExpiry) allMembersFollow() bool {
+	all := true
+	x.p.raft.WithProgress(func(_ uint64, _ raft.ProgressType, pr tracker.Progress) {
+		all = all && pr.State == tracker.StateReplicate && pr.Next > x.p.applied.index
+	})
+	return all
+}
+
+// propose lets the region forget some of the sessions that were last used up to an index.
+func (x *sessionExpiry) propose(upTo uint64, forgets func(*clientSession) bool) {
 	p := x.p
 	if x.isProposed || !x.allMembersForget() {
-		return false
+		return
 	}
 	floor, ceiling := uint64(0), p.sessions.usable().ceiling()
 	forget := x.selectSessions(upTo, func(s *clientSession) bool {
@@ -133,7 +147,6 @@ func (x *sessionExpiry) propose(upTo uint64, forgets func(*clientSession) bool) 
 	p.idle.wake()
 	admin := &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_ForgetSessions{ForgetSessions: forget}}
 	x.isProposed = p.proposeEntry(command{request: adminRequest(p.region, admin), callback: func(*response) { x.isProposed = false }}) == nil
-	return x.isProposed
 }
 
 func (x *sessionExpiry) allMembersForget() bool {
@@ -167,24 +180,25 @@ const copiedSessionsBytesMax = 2 << 10
 // selectUnneeded returns the sessions whose last command is not for one side of a split.
 //
 // Suppose that a client has put "x" and then "a", and that the region is split at "m". Only the left side can get a retry of the second
-// put. But a late copy of the first could reach the right side. So that keeps the newest few of such sessions, and refuses the other
+// put. But a late copy of the first could reach the right side. So that keeps such sessions if they are few, and otherwise refuses their
 // clients by its splitFloor. They go on with new ids.
 func (x *sessionExpiry) selectUnneeded(side *metapb.Region) *raftcmdpb.ForgetSessions {
-	copiedBytes, splitFloor, ceiling := 0, uint64(0), x.p.sessions.usable().ceiling()
-	forget := x.selectSessions(x.p.applied.index, func(s *clientSession) bool {
+	isElsewhere := func(s *clientSession) bool {
 		mayBeCut := len(s.key) == 0 || len(s.key) == sessionKeyBytesMax
-		if region.Contains(side, s.key) || mayBeCut && bytes.HasPrefix(side.GetStartKey(), s.key) {
-			return false
+		return !region.Contains(side, s.key) && (!mayBeCut || !bytes.HasPrefix(side.GetStartKey(), s.key))
+	}
+	ceiling := x.p.sessions.usable().ceiling()
+	mustRefuse := func(s *clientSession) bool { return isElsewhere(s) && !s.onlyKey && s.client <= ceiling }
+	copiedBytes, splitFloor := 0, uint64(0)
+	for _, s := range x.p.sessions.records {
+		if mustRefuse(&s) {
+			copiedBytes, splitFloor = copiedBytes+s.sizeBytes, s.client
 		}
-		if s.onlyKey || s.client > ceiling {
-			return true
-		}
-		if copiedBytes += s.sizeBytes; copiedBytes <= copiedSessionsBytesMax {
-			return false
-		}
-		splitFloor = max(splitFloor, s.client)
-		return true
-	})
+	}
+	if copiedBytes <= copiedSessionsBytesMax {
+		return x.selectSessions(x.p.applied.index, func(s *clientSession) bool { return isElsewhere(s) && !mustRefuse(s) })
+	}
+	forget := x.selectSessions(x.p.applied.index, isElsewhere)
 	forget.SplitFloor = splitFloor
 	return forget
 }

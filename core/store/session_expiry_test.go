@@ -106,8 +106,20 @@ func TestNoSessionExpiresWhileItsRegionHasNoLeader(t *testing.T) {
 	c.drop = func(Message) bool { return true }
 	c.tick(4 * testSessionTicks)
 	c.heal()
-	c.tick(testSessionTicks)
+	c.tick(testSessionTicks / 2)
 	wantRepeated(t, c.write(20, 1, "a"))
+}
+
+func TestNoSessionExpiresWhileAMemberLags(t *testing.T) {
+	c := newForgettingCluster(t)
+	c.tick(5)
+	c.drop = func(m Message) bool { return m.ToStore == 3 && len(m.Raft.GetEntries()) > 0 }
+	wantDone(t, c.write(20, 1, "a"))
+	c.tick(4 * testSessionTicks)
+	wantEqual(t, "sessions", c.storedSessions(1), 1)
+	c.heal()
+	c.tick(testSessionTicks)
+	wantEqual(t, "sessions after it has caught up", c.storedSessions(1), 0)
 }
 
 func TestNoSessionIsForgottenWhileAMemberMayIgnoreThat(t *testing.T) {
@@ -162,31 +174,33 @@ func TestSplitsDoNotMultiplySessionsAndRetriesKeepTheirResponses(t *testing.T) {
 }
 
 func TestASplitLetsNoEarlierCommandBeAppliedAgain(t *testing.T) {
-	const clients = 200
-	c := newForgettingCluster(t)
-	for client := uint64(1); client <= clients; client++ {
-		wantDone(t, c.write(client, 1, "z"))
-		wantDone(t, c.write(client, 2, "a"))
-	}
-	c.cutOff(3)
-	right := wantDone(t, c.admin(1, splitAt("m"))).GetSplit().GetRight().GetId()
-	if copies := c.storedSessions(2) - clients; copies < 1 || copies > clients/4 {
-		t.Errorf("%d sessions are on both sides", copies)
-	}
-	// S3 gets both regions from snapshots, and then leads.
-	wantDone(t, c.admin(1, compactAll()))
-	c.heal()
-	c.tick(20)
-	wantDone(t, c.admin(right, transferTo(3)))
-	for client := uint64(1); client <= clients; client++ {
-		if c.write(client, 1, "z").GetHeader().GetError() == nil {
-			t.Fatalf("the first command of client %d is applied again", client)
+	for clients, copies := range map[uint64]int{3: 3, 200: 0} {
+		c := newForgettingCluster(t)
+		for client := uint64(1); client <= clients; client++ {
+			wantDone(t, c.write(client, 1, "z"))
+			wantDone(t, c.write(client, 2, "a"))
 		}
-		wantRepeated(t, c.write(client, 2, "a"))
+		c.cutOff(3)
+		right := wantDone(t, c.admin(1, splitAt("m"))).GetSplit().GetRight().GetId()
+		wantEqual(t, "sessions that are on both sides", c.storedSessions(2)-int(clients), copies)
+		// S3 gets both regions from snapshots, and then leads.
+		wantDone(t, c.admin(1, compactAll()))
+		c.heal()
+		c.tick(20)
+		wantDone(t, c.admin(right, transferTo(3)))
+		for client := uint64(1); client <= clients; client++ {
+			if c.write(client, 1, "z").GetHeader().GetError() == nil {
+				t.Fatalf("the first command of client %d is applied again", client)
+			}
+			wantRepeated(t, c.write(client, 2, "a"))
+		}
+		if next := c.write(1, 3, "z"); copies > 0 {
+			wantDone(t, next)
+		} else {
+			wantDone(t, c.write(next.GetHeader().GetError().GetClientForgotten().GetFloor()+1, 1, "z"))
+		}
+		c.wantSameState()
 	}
-	wantDone(t, c.write(clients, 3, "z"))
-	wantDone(t, c.write(c.write(1, 3, "z").GetHeader().GetError().GetClientForgotten().GetFloor()+clients, 1, "z"))
-	c.wantSameState()
 }
 
 func TestASessionWithoutItsWholeKeyGoesToEachSideThatMayHaveIt(t *testing.T) {
@@ -267,4 +281,34 @@ func TestARegionThatHighIDsHaveLockedHeals(t *testing.T) {
 		}
 		c.wantSameState()
 	}
+}
+
+func TestHighIDsLockNobodyOutWhileAMemberIsDown(t *testing.T) {
+	const sessions = 8
+	c := newForgettingCluster(t)
+	c.reconfigure(func(cfg *Config) {
+		cfg.Limits.ClientSessionsMax = sessions
+		cfg.ForgetsSessions = func(id uint64) bool { return id != 3 }
+	})
+	ceiling := c.write(math.MaxUint64, 1, "a").GetHeader().GetError().GetClientForgotten().GetCeiling()
+	for i := range uint64(sessions) {
+		wantDone(t, c.write(ceiling-i, 1, "a"))
+	}
+	c.writeAsNewClient(100)
+}
+
+// A client of 0.4 has one id for all regions, and only ever raises it.
+func TestAnIDAboveAHealedFloorFitsTheOtherRegions(t *testing.T) {
+	const sessions = 8
+	c := newForgettingCluster(t)
+	c.reconfigure(func(cfg *Config) { cfg.SessionTicks, cfg.Limits.ClientSessionsMax = 0, sessions })
+	wantDone(t, c.admin(1, splitAt("m")))
+	for i := range uint64(2 * sessions) {
+		wantDone(t, c.write(13<<60+i, 1, "a"))
+	}
+	c.reconfigure(func(cfg *Config) { cfg.SessionTicks = testSessionTicks })
+	c.tick(30)
+	client := c.write(100, 1, "a").GetHeader().GetError().GetClientForgotten().GetFloor() + 1<<20
+	wantDone(t, c.write(client, 1, "a"))
+	wantDone(t, c.write(client, 2, "z"))
 }

@@ -3,6 +3,8 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"slices"
+	"time"
 
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 	"raftplay/server/internal/live/disk"
@@ -43,11 +45,22 @@ func (s *Store) acceptLoss() error {
 }
 
 // DeclareLost makes server/internal/live/api serve repairs, together with Replicas and Rebuild.
-func (n nodeService) DeclareLost(storeIDs []uint64) error {
+func (n nodeService) DeclareLost(ctx context.Context, storeIDs []uint64) error {
 	s := n.s
-	for _, id := range storeIDs {
-		if id == s.cfg.StoreID || s.receiver.IsConnected(id) {
-			return fmt.Errorf("S%d is not lost: S%d still hears from it", id, s.cfg.StoreID)
+	// The streams of a machine that has failed stay open for some seconds longer than it is heard.
+	for poll := time.Tick(100 * time.Millisecond); ; {
+		for _, id := range append(s.receiver.Heard(), s.cfg.StoreID) {
+			if slices.Contains(storeIDs, id) {
+				return fmt.Errorf("S%d is not lost: S%d still hears from it", id, s.cfg.StoreID)
+			}
+		}
+		if !slices.ContainsFunc(storeIDs, s.receiver.IsConnected) {
+			break
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-poll:
 		}
 	}
 	changed, err := s.registry.update(func(r *roster) (changed bool) {

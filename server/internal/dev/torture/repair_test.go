@@ -40,7 +40,8 @@ func TestOneRegionOfFiveStoresIsRepairedWhileTheOtherServes(t *testing.T) {
 
 	l := startLoad(t, g.Endpoints(), *seedFlag)
 	stopCounting := startCounter(t, open(t, g.Endpoints()), "z")
-	must(t, g.Each(ids[:2], g.kill))
+	must(t, g.kill(ids[0]))
+	must(t, g.freeze(ids[1])) // like a machine without power, it closes no connection
 	g.awaitPrint("ctl health", 1, "`raftplay ctl repair --lost "+lost+"`")
 	g.awaitPrint("ctl repair --confirm wrong --lost "+lost, 1, fmt.Sprintf("S%d becomes the only voter", ids[2]))
 	var plan struct{ Confirm string }
@@ -53,6 +54,7 @@ func TestOneRegionOfFiveStoresIsRepairedWhileTheOtherServes(t *testing.T) {
 	g.awaitPrint("ctl status", 0, "the cluster is healthy")
 
 	// Together, the lost stores still are a majority of the old region.
+	must(t, g.kill(ids[1]))
 	must(t, g.Each(ids[:2], g.Start))
 	for _, id := range ids[:2] {
 		g.awaitLog(id, "an operator has declared it lost for good")

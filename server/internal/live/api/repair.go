@@ -14,7 +14,7 @@ import (
 // repairer is a Store that takes part in repairs.
 type repairer interface {
 	Replicas(ctx context.Context) ([]*raftserverpb.ReplicaState, error)
-	DeclareLost(storeIDs []uint64) error
+	DeclareLost(ctx context.Context, storeIDs []uint64) error
 	Rebuild(ctx context.Context, order *raftserverpb.RebuildOrder) error
 }
 
@@ -50,7 +50,7 @@ func (r repairService) ListReplicas(ctx context.Context, _ *rpcpb.ListReplicasRe
 
 // DeclareLost implements rpcpb.RepairServiceServer.
 func (r repairService) DeclareLost(ctx context.Context, request *rpcpb.DeclareLostRequest) (*rpcpb.DeclareLostResponse, error) {
-	return &rpcpb.DeclareLostResponse{}, r.asOperator(ctx, func() error { return r.store.DeclareLost(request.GetStoreIds()) })
+	return &rpcpb.DeclareLostResponse{}, r.asOperator(ctx, func() error { return r.store.DeclareLost(ctx, request.GetStoreIds()) })
 }
 
 // Rebuild implements rpcpb.RepairServiceServer.
