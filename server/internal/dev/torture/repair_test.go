@@ -40,13 +40,14 @@ func TestOneRegionOfFiveStoresIsRepairedWhileTheOtherServes(t *testing.T) {
 
 	l := startLoad(t, g.Endpoints(), *seedFlag)
 	stopCounting := startCounter(t, open(t, g.Endpoints()), "z")
-	must(t, g.kill(ids[0]))
-	must(t, g.freeze(ids[1])) // like a machine without power, it closes no connection
+	must(t, g.Each(ids[:2], g.kill))
 	g.awaitPrint("ctl health", 1, "`raftplay ctl repair --lost "+lost+"`")
 	g.awaitPrint("ctl repair --confirm wrong --lost "+lost, 1, fmt.Sprintf("S%d becomes the only voter", ids[2]))
+	l.epoch.Add(1)
 	var plan struct{ Confirm string }
 	must(t, json.Unmarshal([]byte(g.mustPrint("ctl repair --timeout 1m --json --lost "+lost, 1, `"repaired":false`)), &plan))
 	g.mustPrint("ctl repair --timeout 1m --lost "+lost+" --confirm "+plan.Confirm, 0, "run `raftplay ctl balance --voters 3 --without "+lost+"` next")
+	l.epoch.Add(1)
 	mustGet(t, c, "a", "before")
 	mustPut(t, c, "a", "after")
 	g.mustPrint("ctl repair --timeout 1m --lost "+lost, 0, "nothing to repair")
@@ -54,7 +55,7 @@ func TestOneRegionOfFiveStoresIsRepairedWhileTheOtherServes(t *testing.T) {
 	g.awaitPrint("ctl status", 0, "the cluster is healthy")
 
 	// Together, the lost stores still are a majority of the old region.
-	must(t, g.kill(ids[1]))
+	l.epoch.Add(1)
 	must(t, g.Each(ids[:2], g.Start))
 	for _, id := range ids[:2] {
 		g.awaitLog(id, "an operator has declared it lost for good")
@@ -73,6 +74,21 @@ func TestOneRegionOfFiveStoresIsRepairedWhileTheOtherServes(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "declared it lost") {
 		t.Errorf("a lost store answers with %v", err)
 	}
+}
+
+// A frozen store, like a machine without power, closes no connection.
+func TestAPlanCanBeCarriedOutRightAfterStoresFallSilent(t *testing.T) {
+	skip.Long(t)
+	t.Parallel()
+	g := startProcessCluster(t, 3)
+	c := open(t, []string{g.Peers[3]})
+	mustPut(t, c, "a", "before")
+	awaitValue(t, c, 3, "a", "before")
+	must(t, g.Each([]uint64{1, 2}, g.freeze))
+	plan, err := c.PlanRepair(t.Context(), []uint64{1, 2})
+	must(t, err)
+	must(t, c.Repair(t.Context(), plan))
+	mustGet(t, c, "a", "before")
 }
 
 // startCounter increments a key until stop is called. Any error, and any increment that is not applied exactly once, fails the test.
