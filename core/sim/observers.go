@@ -40,11 +40,11 @@ type MessageObserver interface {
 // Observe replaces the observers. Without any, no event is built or counted from now on; SetSeq then sets the number that
 // later events continue from.
 func (w *World) Observe(observers ...Observer) {
-	w.observers = slices.Clone(observers)
-	w.observed = len(observers) > 0
+	wasObserved := w.observed
+	w.observers, w.observed = slices.Clone(observers), len(observers) > 0
 	for _, m := range w.machines {
 		switch {
-		case m.store == nil:
+		case m.store == nil || w.observed && wasObserved: // The recorder may have changes that it has not reported yet.
 		case w.observed:
 			m.recorder.Observe(m.store)
 		default:
