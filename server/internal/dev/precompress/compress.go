@@ -119,7 +119,7 @@ func compressOne(file, kept string, encoding int, later bool) error {
 const largeBytes = 1 << 20
 
 const brotliInNode = `const { constants: c, createBrotliCompress } = require("zlib");
-process.stdin.pipe(createBrotliCompress({ params: { [c.BROTLI_PARAM_QUALITY]: 11, [c.BROTLI_PARAM_LGWIN]: 24 } })).pipe(process.stdout);`
+process.stdin.pipe(createBrotliCompress({ params: { [c.BROTLI_PARAM_QUALITY]: 11, [c.BROTLI_PARAM_LGWIN]: 24, [c.BROTLI_PARAM_LGBLOCK]: 16 } })).pipe(process.stdout);`
 
 func compress(body []byte, encoding int, quick bool) ([]byte, error) {
 	if encodings[encoding].suffix == ".br" && !quick && len(body) >= largeBytes {
