@@ -36,8 +36,8 @@ const (
 // What a region remembers for retries.
 const (
 	SessionsMax = 1024
-	// SessionSeconds is how long a live store keeps an unused session at least.
-	SessionSeconds = 300
+	// SessionMicros is how long a live store keeps an unused session at least.
+	SessionMicros = 300_000_000
 	// SessionBytesMax lets a split or a snapshot write all sessions at the cost of half a command.
 	SessionBytesMax = CommandBytesMax / 2 / SessionsMax
 	// RecentResponsesBytesMax bounds the larger responses that a store keeps in memory instead.

@@ -55,7 +55,7 @@ const firstSequenceMax = 1 << 48
 
 // idLifetime is after how long a session takes a new id. A region refuses an unknown id that is older than one which has expired. If it
 // did that to a retry, the outcome of the write would be unknown.
-const idLifetime = sizes.SessionSeconds * time.Second / 2
+const idLifetime = sizes.SessionMicros * time.Microsecond / 2
 
 // renew gives the session a new client id. refusal is nil unless a region has refused the last one.
 //

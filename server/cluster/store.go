@@ -338,7 +338,7 @@ func (s *Store) nodeConfig(clusterID uint64, joined bool) node.Config {
 	c.AllocatorOf = disk.AllocatorOf
 	c.Stores = func() []uint64 { return slices.Collect(maps.Keys(s.registry.addresses())) }
 	c.CanReach = s.canReach
-	c.SessionTicks, c.ForgetsSessions = int(sizes.SessionSeconds*time.Second/cfg.Timing.BaseTick), s.forgetsSessions
+	c.SessionTicks, c.ForgetsSessions = int(sizes.SessionMicros*time.Microsecond/cfg.Timing.BaseTick), s.forgetsSessions
 	c.LeaseClock = func() int64 { return platform.Elapsed().Microseconds() }
 	c.Limits.EntryBytesMax = sizes.EntryBytesMax
 	config := node.Config{

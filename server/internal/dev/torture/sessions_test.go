@@ -98,7 +98,7 @@ func TestSessionsOfTheLastReleaseHealExpireAndStayRefused(t *testing.T) {
 		}
 		return errors.As(err, new(*client.UnknownOutcome)) && strings.Contains(err.Error(), "has been evicted")
 	}
-	for deadline := time.Now().Add(6 * sizes.SessionSeconds * time.Second); !isRefused(); time.Sleep(time.Second) {
+	for deadline := time.Now().Add(6 * sizes.SessionMicros * time.Microsecond); !isRefused(); time.Sleep(time.Second) {
 		if time.Now().After(deadline) {
 			t.Fatal("the session does not expire")
 		}

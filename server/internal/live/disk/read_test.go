@@ -13,6 +13,7 @@ import (
 func TestAWalkOverDeletedKeysTouchesNoMoreThanItsBudget(t *testing.T) {
 	const keys, budget = 5000, 100
 	e := mustOpen(t, options(vfs.NewMem()))
+	e.scheduler.stop() // After a compaction, Pebble skips tombstones by the block.
 	fill(t, e, keys, func(int) int { return 1 })
 	before := e.Snapshot() // which keeps the tombstones
 	defer before.Close()

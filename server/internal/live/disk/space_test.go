@@ -45,7 +45,11 @@ func TestAStartWithoutSpaceForItsLogsSaysSoAndChangesNothing(t *testing.T) {
 	files := func() []string {
 		names, err := memory.List(options(memory).Dir)
 		check(t, err)
-		return slices.Sorted(slices.Values(names))
+		// A start may delete a log that Pebble no longer reads. Whether there is one depends on how far a flush has come.
+		_, firstLog, err := dataDir{memory, options(memory).Dir}.bytesToStart()
+		check(t, err)
+		isObsolete := func(name string) bool { return strings.HasSuffix(name, logSuffix) && fileNumber(name) < firstLog }
+		return slices.DeleteFunc(slices.Sorted(slices.Values(names)), isObsolete)
 	}
 	before := files()
 	_, err := Open(options(freeSpaceFS{memory, 512 << 10}))
