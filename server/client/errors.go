@@ -101,7 +101,7 @@ func describeRPCError(address string, err error) error {
 	case has("first record does not look like a TLS handshake"):
 		return &rpcError{s.Code(), address + " does not use TLS, but this client does"}
 	case has("write: broken pipe"):
-		return &rpcError{s.Code(), address + " closed the connection"}
+		return &rpcError{s.Code(), address + " closed the connection: it may require TLS or a client certificate"}
 	case has("server preface"):
 		return &rpcError{s.Code(), address + " does not speak gRPC: it is not a store, or it requires TLS"}
 	}

@@ -180,7 +180,7 @@ func TestErrorsOfTLSConnectionsSayWhatIsWrong(t *testing.T) {
 	for message, want := range map[string]string{
 		`connection error: desc = "error reading server preface: remote error: tls: certificate required"`:          "a:1 requires a client certificate",
 		`connection error: desc = "error reading server preface: remote error: tls: unknown certificate authority"`: "a:1 refuses this client's certificate: unknown certificate authority",
-		"write tcp 127.0.0.1:59780->127.0.0.1:17001: write: broken pipe":                                            "a:1 closed the connection",
+		"write tcp 127.0.0.1:59780->127.0.0.1:17001: write: broken pipe":                                            "a:1 closed the connection: it may require TLS or a client certificate",
 		`connection error: desc = "error reading server preface: EOF"`:                                              "a:1 does not speak gRPC: it is not a store, or it requires TLS",
 	} {
 		if got := describeRPCError("a:1", status.Error(codes.Unavailable, message)); got.Error() != want {

@@ -85,6 +85,8 @@ func (s *Survivor) Peers() (StoreAddresses, error) {
 type Refusals struct {
 	// OtherIsRefused: the running store has not its latest folder. SurvivorIsRefused: it knows that the survivor has not.
 	OtherIsRefused, SurvivorIsRefused bool
+	// SurvivorIsLost: the running store knows that an operator has declared the survivor lost.
+	SurvivorIsLost bool
 }
 
 // Meet asks the store at an address who it is. If it does not say, nobody counts as refused. secure may be nil.
@@ -103,6 +105,9 @@ func (s *Survivor) Meet(ctx context.Context, address string, secure func() *tls.
 	if !other.GetMember() {
 		// gRPC keeps only the text.
 		return Refusals{OtherIsRefused: err != nil && strings.Contains(err.Error(), errRefused("").Error())}
+	}
+	if recordOf(other, s.StoreID).GetDiskId() == lostDisk {
+		return Refusals{SurvivorIsLost: true}
 	}
 	own := known.identity()
 	record := recordOf(own, other.GetStoreId())

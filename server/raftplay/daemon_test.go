@@ -194,6 +194,17 @@ func TestServeKeepsTheClusterOfEachAddressUnlessItIsTemporary(t *testing.T) {
 	}
 }
 
+func TestServeSaysHowToGoOnWithoutOneOfItsStores(t *testing.T) {
+	m := newMachine(t)
+	const serve = `"$raftplay" serve --tick 10ms --listen 127.0.0.1:0 --data-dir data`
+	p := m.start("exec " + serve)
+	m.mustTakeAPut(p.await(endpointsLine))
+	p.stop(os.Interrupt)
+	if _, said := m.run("rm -r data/store-1; " + serve + " 2>&1"); !strings.Contains(said, "`raftplay recover` an undamaged one in data") {
+		t.Errorf("serve says %s", said)
+	}
+}
+
 func TestTheHistoryOfAKeptClusterShowsNoCrashAfterAnOrderlyEnd(t *testing.T) {
 	m := newMachine(t)
 	for range 2 {

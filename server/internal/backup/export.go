@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"raftplay/core/region"
 	"raftplay/server/client"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -46,15 +47,34 @@ func Export(
 	return e.totals, err
 }
 
-// surveyTimeMax bounds Unreachable. It is long enough for an election beside a store that stays silent.
-const surveyTimeMax = 15 * time.Second
+const (
+	// surveyTimeMax bounds one look at all regions, even if a store stays silent.
+	surveyTimeMax = 15 * time.Second
+	// electionTimeMax is how long Unreachable waits for a region that has a majority to elect a leader.
+	electionTimeMax = 30 * time.Second
+)
 
-// Unreachable returns the ranges that no leader serves, in key order. It asks all regions at once, so it takes a few seconds however many
-// have no leader.
-func Unreachable(ctx context.Context, c *client.Client) ([]Range, error) {
-	ctx, cancel := context.WithTimeout(ctx, surveyTimeMax)
-	defer cancel()
-	h, err := c.Assess(ctx)
+// survey asks all regions at once, and again while some may be electing a leader.
+func survey(ctx context.Context, c *client.Client, progress func()) (*client.ClusterHealth, error) {
+	for began := time.Now(); ; progress() {
+		look, cancel := context.WithTimeout(ctx, surveyTimeMax)
+		h, err := c.Assess(look)
+		if cancel(); err != nil {
+			return nil, err
+		}
+		answers := func(id uint64) bool {
+			return slices.ContainsFunc(h.Stores, func(s client.StoreHealth) bool { return s.ID == id && s.Load != nil })
+		}
+		mayElect := func(r client.RegionHealth) bool { return !r.HasLeader && region.HasQuorum(r.Region.Region, answers) }
+		if !slices.ContainsFunc(h.Regions, mayElect) || time.Since(began) > electionTimeMax {
+			return h, nil
+		}
+	}
+}
+
+// Unreachable returns the ranges that no leader serves, in key order. It calls progress while it waits for an election.
+func Unreachable(ctx context.Context, c *client.Client, progress func()) ([]Range, error) {
+	h, err := survey(ctx, c, progress)
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -89,6 +90,25 @@ func TestAPlanCanBeCarriedOutRightAfterStoresFallSilent(t *testing.T) {
 	must(t, err)
 	must(t, c.Repair(t.Context(), plan))
 	mustGet(t, c, "a", "before")
+
+	must(t, g.Each([]uint64{1, 2}, g.kill))
+	g.mustPrint(fmt.Sprint("recover --id 1 --confirm-store 1 --data-dir ", g.DataDir(1)), 2, "has been repaired without store 1")
+}
+
+func TestAPartialExportWaitsForAnElection(t *testing.T) {
+	skip.Long(t)
+	t.Parallel()
+	g := newProcessCluster(t, 3)
+	g.Flags = append(g.Flags, "--election-ticks", "200")
+	g.startAll()
+	c := open(t, g.Endpoints())
+	g.awaitPrint("ctl put a 1", 0, "")
+	left, right := mustSplit(t, c, "m")
+	g.awaitPrint("ctl put z 1", 0, "")
+	g.awaitPrint(fmt.Sprint("ctl transfer 1 --region ", left.GetId()), 0, "")
+	g.awaitPrint(fmt.Sprint("ctl transfer 3 --region ", right.GetId()), 0, "")
+	must(t, g.kill(3))
+	g.mustPrint("ctl export --partial "+filepath.Join(t.TempDir(), "backup.gz"), 0, "exported 2 keys in 2 regions")
 }
 
 // startCounter increments a key until stop is called. Any error, and any increment that is not applied exactly once, fails the test.

@@ -31,7 +31,8 @@ func (o *ctl) exportCommand() *cobra.Command {
 			"exported as it was at one moment after the export began; different regions are from different moments.\n\n" +
 			"The file appears under its name once it is complete. It consists of lines of JSON, compressed with gzip. export gives up\n" +
 			"if it makes no progress for 30 s, or for --timeout if that is longer.\n\n" +
-			"With --partial, export leaves out the regions that have no leader when it begins. The file says which keys it lacks.",
+			"With --partial, export leaves out the regions that have lost their majority, or elect no leader within 30 s. The file says\n" +
+			"which keys it lacks.",
 		Example: "  raftplay ctl export backup.gz\n  raftplay ctl export - | ssh other-host 'cat > backup.gz'",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -64,7 +65,7 @@ func (o *ctl) export(ctx context.Context, name string, partial bool) error {
 	var contents backup.Contents
 	err = o.withCluster(ctx, func(ctx context.Context, c *client.Client, shown *cli.Progress, alive func()) (err error) {
 		if partial {
-			if contents.Missing, err = backup.Unreachable(ctx, c); err != nil {
+			if contents.Missing, err = backup.Unreachable(ctx, c, alive); err != nil {
 				return err
 			}
 			alive()

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -111,25 +113,38 @@ func (o *ctl) repair(ctx context.Context, c *client.Client, lost []uint64, confi
 
 func (o *ctl) repairResult(plan *client.RepairPlan) repairResult {
 	result := repairResult{Lost: plan.Lost, Ranges: []repairedRange{}}
-	for _, order := range plan.Orders {
-		from := order.GetReplica()
-		for _, r := range order.GetRegions() {
-			keys := o.region(r)
-			result.Ranges = append(result.Ranges, repairedRange{
-				Start: keys.Start, End: keys.End, Encoding: keys.Encoding, Store: from.GetStoreId(), FromRegion: from.GetRegion().GetId(),
-				Applied: from.GetAppliedIndex(), LastIndex: from.GetLastIndex(), LastTerm: from.GetLastTerm(),
-			})
-		}
+	for r, from := range newRegions(plan) {
+		keys := o.region(r)
+		result.Ranges = append(result.Ranges, repairedRange{
+			Start: keys.Start, End: keys.End, Encoding: keys.Encoding, Store: from.GetStoreId(), FromRegion: from.GetRegion().GetId(),
+			Applied: from.GetAppliedIndex(), LastIndex: from.GetLastIndex(), LastTerm: from.GetLastTerm(),
+		})
 	}
 	return result
 }
 
-func (o *ctl) printRepairPlan(out io.Writer, plan *client.RepairPlan) {
+// newRegions yields the regions that a plan makes, in the order of their keys, each with the replica that it continues from.
+func newRegions(plan *client.RepairPlan) iter.Seq2[*metapb.Region, *raftserverpb.ReplicaState] {
+	sources := map[*metapb.Region]*raftserverpb.ReplicaState{}
 	for _, order := range plan.Orders {
 		for _, r := range order.GetRegions() {
-			o.printRepairedRange(out, plan, order.GetReplica(), r)
-			fmt.Fprintln(out)
+			sources[r] = order.GetReplica()
 		}
+	}
+	byStart := func(a, b *metapb.Region) int { return bytes.Compare(a.GetStartKey(), b.GetStartKey()) }
+	return func(yield func(*metapb.Region, *raftserverpb.ReplicaState) bool) {
+		for _, r := range slices.SortedFunc(maps.Keys(sources), byStart) {
+			if !yield(r, sources[r]) {
+				return
+			}
+		}
+	}
+}
+
+func (o *ctl) printRepairPlan(out io.Writer, plan *client.RepairPlan) {
+	for r, from := range newRegions(plan) {
+		o.printRepairedRange(out, plan, from, r)
+		fmt.Fprintln(out)
 	}
 	fmt.Fprintf(out, "All other keys stay as they are. The cluster will refuse %s for good. This cannot be undone.\n", words.List(words.Stores(plan.Lost)))
 }

@@ -82,7 +82,7 @@ func stateHome() (string, error) {
 	// A user whose home folder is missing, such as that of a service, is not meant to have one. Under sudo, it may be another user's.
 	home, _ := os.UserHomeDir()
 	if info, err := os.Stat(home); err != nil || !info.IsDir() || !platform.IsOwn(info) {
-		return "", errors.New("this user has no home folder")
+		return "", errors.New("this user has no home folder of their own")
 	}
 	return filepath.Join(home, ".local", "state"), nil
 }

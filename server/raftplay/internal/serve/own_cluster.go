@@ -10,6 +10,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/client"
 	"raftplay/server/cluster"
+	"raftplay/server/internal/live/disk"
 	"raftplay/server/internal/view/gateway"
 	"raftplay/server/raftplay/internal/daemon"
 	"raftplay/server/raftplay/internal/serve/load"
@@ -46,6 +47,9 @@ func (s *server) openOwnCluster(config gateway.Config, page *net.TCPAddr) (*ownC
 	})
 	if s.o.DataDir.Path == "" && errors.Is(err, cluster.ErrOtherStoreCount) {
 		err = fmt.Errorf("%w with --data-dir or --temporary", err)
+	}
+	if errors.Is(err, disk.ErrCorrupt) || errors.Is(err, cluster.ErrNotAdmitted) {
+		err = fmt.Errorf("%w\nserve needs all its stores: to save the keys, `raftplay recover` an undamaged one in %s; to start afresh, delete that folder", err, dir)
 	}
 	if err != nil {
 		return nil, daemon.AsUsage(err)

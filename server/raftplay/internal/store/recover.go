@@ -236,6 +236,8 @@ func printRunning(out io.Writer, others []runningStore) {
 			state = "is running, but is refused: its folder is not its latest"
 		case other.SurvivorIsRefused:
 			state = "is running, and refuses this store's folder as an old copy: prefer to recover that store"
+		case other.SurvivorIsLost:
+			state = "is running, and refuses this store as lost"
 		case other.runs:
 			state = "is running"
 		case other.address == "":
@@ -287,6 +289,9 @@ func checkRecovery(s *cluster.Survivor, others []runningStore, force bool) error
 			"that are missing", s.StoreID)
 	case !needed:
 		return fmt.Errorf("nothing was changed: store %d is the only member of its regions already, so start it", s.StoreID)
+	case !force && slices.ContainsFunc(others, func(other runningStore) bool { return other.SurvivorIsLost }):
+		return fmt.Errorf("nothing was changed: the cluster has been repaired without store %d; to get at its keys, use --force to create a "+
+			"second cluster, and start that at another address", s.StoreID)
 	case majority && !force && !whole:
 		return fmt.Errorf("nothing was changed: a majority still runs, so replace store %d instead, or use --force to create a second cluster", s.StoreID)
 	case majority && !force:
