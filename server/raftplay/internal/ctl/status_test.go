@@ -43,10 +43,16 @@ func checkHealth(t *testing.T, cluster *clienttest.Cluster, state health.State, 
 		t.Errorf("health: %+v, want code %d and %q", *short, code, line)
 	}
 	result := statusResult{}
-	if err := json.Unmarshal([]byte(asJSON.stdout), &result); err != nil || asJSON.code != code || result.State != state || result.Summary != want {
+	err := json.Unmarshal([]byte(asJSON.stdout), &result)
+	said := strings.TrimSuffix(result.Summary+"; "+result.Advice, "; ")
+	if err != nil || asJSON.code != code || result.State != state || said != want {
 		t.Errorf("status --json: code %d, want %d; %v: %+v", asJSON.code, code, err, result.healthResult)
 	}
 	return result
+}
+
+func orRepair(lost string) string {
+	return "; if the stores are lost for good, see `raftplay ctl repair --lost " + lost + "`"
 }
 
 func TestStatusNamesTheStoresThatARegionNeedsForALeader(t *testing.T) {
@@ -63,7 +69,7 @@ func TestStatusNamesTheStoresThatARegionNeedsForALeader(t *testing.T) {
 	cluster.Crash(3)
 	checkHealth(t, cluster, health.Degraded, "S3 is down, so region 1 lacks a replica; start it again, or replace it with `raftplay ctl replace 3 --with STORE`")
 	cluster.Crash(2)
-	status := checkHealth(t, cluster, health.Unavailable, `region 1 has no leader: 2 of 3 voters are down (S2, S3); start one of them again`)
+	status := checkHealth(t, cluster, health.Unavailable, `region 1 has no leader: 2 of 3 voters are down (S2, S3); start one of them again`+orRepair("2,3,4"))
 	var down []bool
 	for _, p := range status.Regions[0].Peers {
 		down = append(down, p.Down)
@@ -109,13 +115,14 @@ func TestStatusTellsRegionsApart(t *testing.T) {
 	checkHealth(t, cluster, health.Healthy, "the cluster is healthy: all 2 regions are fully replicated")
 	cluster.Crash(4)
 	cluster.Crash(5)
-	checkHealth(t, cluster, health.Unavailable, `region 1001 has no leader: 2 of 3 voters are down (S4, S5); start one of them again`)
+	checkHealth(t, cluster, health.Unavailable, `region 1001 has no leader: 2 of 3 voters are down (S4, S5); start one of them again`+orRepair("4,5"))
 	ctlScript(t, cluster, []ctlStep{
 		{args: "put a 2", stdout: "ok\n"},
 		{args: "put z 2" + inVain, code: cli.ExitFailed, stderr: "region 1001 has no leader: 2 of 3 voters are down (S4, S5)"},
 	})
 	cluster.Crash(3)
-	checkHealth(t, cluster, health.Unavailable, `no store that answers has the region of the keys from "m" on; S3, S4 and S5 may have it, but must be started first`)
+	checkHealth(t, cluster, health.Unavailable, `no store that answers has the region of the keys from "m" on; S3, S4 and S5 may have it, but must be started first`+
+		orRepair("3,4,5"))
 }
 
 func TestStatusSaysThatStoresCannotReachEachOther(t *testing.T) {
