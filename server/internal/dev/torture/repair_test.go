@@ -86,13 +86,16 @@ func TestAPlanCanBeCarriedOutRightAfterStoresFallSilent(t *testing.T) {
 	mustPut(t, c, "a", "before")
 	awaitValue(t, c, 3, "a", "before")
 	must(t, g.Each([]uint64{1, 2}, g.freeze))
-	plan, err := c.PlanRepair(t.Context(), []uint64{1, 2})
-	must(t, err)
+	var plan *client.RepairPlan
+	eventually(t, "the signals have taken effect", func() bool {
+		plan, _ = c.PlanRepair(t.Context(), []uint64{1, 2})
+		return plan != nil
+	})
 	must(t, c.Repair(t.Context(), plan))
 	mustGet(t, c, "a", "before")
 
 	must(t, g.Each([]uint64{1, 2}, g.kill))
-	g.mustPrint(fmt.Sprint("recover --id 1 --confirm-store 1 --data-dir ", g.DataDir(1)), 2, "has been repaired without store 1")
+	g.awaitPrint(fmt.Sprint("recover --id 1 --confirm-store 1 --data-dir ", g.DataDir(1)), 2, "has been repaired without store 1")
 }
 
 func TestAPartialExportWaitsForAnElection(t *testing.T) {

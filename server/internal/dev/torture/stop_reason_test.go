@@ -18,7 +18,11 @@ func TestADiskThatFillsSuddenlyIsToldAsTheCause(t *testing.T) {
 	g.Store(3).ExpectEnd()
 	eventually(t, "S3 runs out of space", func() bool {
 		disks[3].leave(0)
-		mustPut(t, c, "a", strings.Repeat("x", 64<<10))
+		// A store that knows of its full disk drops puts, but still logs deletes.
+		for range 16 {
+			_, err := c.Delete(within(t), []byte(strings.Repeat("x", 4<<10)))
+			must(t, err)
+		}
 		return g.Store(3).HasEnded()
 	})
 	disks[3].empty()
