@@ -57,10 +57,9 @@ func NewPlan(survivors map[uint64][]*Replica) (Plan, error) {
 		}
 		s.addRange(orders[best], start, bounds[i+1])
 	}
-	// The region that has a replica's first key takes over its region's id. All other replicas with that id then delete themselves, so the
-	// orders that need them come first.
+	// Once a new region has taken over an id, all other replicas with that id delete themselves. So the orders that need them come first.
 	takesOverID := func(o *raftserverpb.RebuildOrder) bool {
-		return o.GetReplica() != nothing && bytes.Equal(o.GetRegions()[0].GetStartKey(), o.GetReplica().GetRegion().GetStartKey())
+		return TakesOverID(o.GetRegions()[0], o.GetReplica().GetRegion())
 	}
 	last := slices.DeleteFunc(slices.Clone(plan.Orders), func(o *raftserverpb.RebuildOrder) bool { return !takesOverID(o) })
 	plan.Orders = append(slices.DeleteFunc(plan.Orders, takesOverID), last...)
@@ -70,6 +69,11 @@ func NewPlan(survivors map[uint64][]*Replica) (Plan, error) {
 		}
 	}
 	return plan, nil
+}
+
+// TakesOverID reports whether a new region keeps the id of the one that it is made from, which may be nil. It does if it has its first key.
+func TakesOverID(rebuilt, source *metapb.Region) bool {
+	return source != nil && bytes.Equal(rebuilt.GetStartKey(), source.GetStartKey())
 }
 
 // survey is what the surviving stores have.

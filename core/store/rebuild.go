@@ -10,6 +10,7 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
+	"raftplay/core/repair"
 )
 
 // rebuilder carries out the orders of a repair (core/repair) while the store's other regions go on.
@@ -71,7 +72,7 @@ func (b *rebuilder) add(order *raftserverpb.RebuildOrder, done func(error)) {
 	next := rebuild{replica: order.GetReplica(), done: done}
 	for _, r := range order.GetRegions() {
 		r = &metapb.Region{Id: source.GetId(), StartKey: r.GetStartKey(), EndKey: r.GetEndKey(), RegionEpoch: r.GetRegionEpoch()}
-		if source == nil || !bytes.Equal(r.GetStartKey(), source.GetStartKey()) {
+		if !repair.TakesOverID(r, source) {
 			r.Id = s.reservedIDs.allocate(r.GetStartKey())
 		}
 		r.Peers = []*metapb.Peer{{Id: s.cfg.AllocateID(PeerID), StoreId: s.cfg.StoreID, Role: metapb.PeerRole_PEER_ROLE_VOTER}}

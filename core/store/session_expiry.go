@@ -40,7 +40,7 @@ const (
 	// idHeadroom is how far the ceiling stays above that, and above the floor.
 	idHeadroom = 1 << 50
 	// exhaustedFloor is where the floor starts again from plausibleIDMax. It is low, because a client of 0.4 never lowers its id: one that has
-	// followed a region's floor upwards is refused by the others. Of the ids that the floor has covered, only those up to the ceiling come back.
+	// followed a region's floor upwards is refused by the others. Afterwards, forgotten ids above the new ceiling stay refused.
 	exhaustedFloor = plausibleIDMax + 64*idHeadroom
 )
 
@@ -203,12 +203,12 @@ func (x *sessionExpiry) selectUnneeded(side *metapb.Region) *raftcmdpb.ForgetSes
 	return forget
 }
 
-// selectSessions asks about each session that was last used up to an index, from the highest id down. The result names the forgotten
+// selectSessions asks about each session that was last used up to an index. The result names the forgotten
 // sessions or the others, whichever are fewer.
 func (x *sessionExpiry) selectSessions(upTo uint64, forgets func(*clientSession) bool) *raftcmdpb.ForgetSessions {
 	records, selected := x.p.sessions.records, &raftcmdpb.ForgetSessions{UpToIndex: upTo}
 	var kept []uint64
-	for i := range slices.Backward(records) {
+	for i := range records {
 		switch s := &records[i]; {
 		case s.index > upTo:
 		case forgets(s):
@@ -220,11 +220,10 @@ func (x *sessionExpiry) selectSessions(upTo uint64, forgets func(*clientSession)
 	if len(kept) < len(selected.Clients) {
 		selected.Clients, selected.AllBut = kept, true
 	}
-	slices.Sort(selected.Clients)
 	return selected
 }
 
-// sessionSweeper gives all leaders their turn to expire sessions, including those that hibernate.
+// sessionSweeper gives all peers their turn to expire sessions, including those that hibernate.
 type sessionSweeper struct {
 	s     *Store
 	ticks int
