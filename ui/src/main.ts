@@ -6,6 +6,7 @@ import { t } from "./i18n";
 import { chooseLanguage } from "./i18n/choice";
 import { openAddress } from "./places";
 import { loadWasm } from "./source/simulation/loadWasm";
+import { saveWorkWhenLeaving } from "./source/work/work";
 import { address } from "./view/session/navigation/address";
 import { language } from "./view/session/language.svelte";
 import { notices } from "./view/session/notices.svelte";
@@ -14,6 +15,7 @@ import { whenIdle } from "./view/widgets/whenIdle";
 const target = document.getElementById("app")!;
 
 function start(): Promise<void> {
+  saveWorkWhenLeaving();
   const opened = openAddress();
   mount(App, { target });
   flushSync();

@@ -1,0 +1,57 @@
+/** The IndexedDB database that has all of a user's work. Its tabs share it; see docs/decisions/your-work.md. */
+import { openDB, type DBSchema, type IDBPDatabase } from "idb";
+
+export const kinds = ["run", "draft", "attempt", "class"] as const;
+export type Kind = (typeof kinds)[number];
+
+export type Key = [kind: Kind, id: string];
+
+/** What a list needs of a piece of work. Its value and its body consist of JSON and of Uint8Array. */
+export interface Entry<Value = unknown> {
+  readonly kind: Kind;
+  readonly id: string;
+  readonly value: Value;
+  /** The user has changed it, and has not deleted it. Any other entry only serves a reload and Back, and is removed after a while. */
+  readonly isWork: boolean;
+  /** When the user has last changed it, or else when it was made. */
+  readonly changedMillis: number;
+  /** It differs for each version that is saved, so a tab can tell whether another one has written since it has read. */
+  readonly stamp: string;
+}
+
+interface Schema extends DBSchema {
+  entries: { key: Key; value: Entry };
+  /** The large part of an entry, if it has one. */
+  bodies: { key: Key; value: unknown };
+  /** What can be computed again, and is dropped when space is short. */
+  cache: { key: [string, number]; value: unknown };
+}
+
+export type Database = IDBPDatabase<Schema>;
+
+let opened: Promise<Database> | null = null;
+
+/** Rejects if the browser refuses storage. */
+export function database(): Promise<Database> {
+  const forget = (): void => void (opened = null);
+  const open = async (): Promise<Database> => {
+    const db = await openDB<Schema>("raftplay work", 1, {
+      upgrade(created) {
+        created.createObjectStore("entries", { keyPath: ["kind", "id"] });
+        created.createObjectStore("bodies");
+        created.createObjectStore("cache");
+      },
+      // A later version of the page wants to upgrade it, or the user has cleared the site's data.
+      blocking: () => (forget(), db.close()),
+      terminated: forget,
+    });
+    return db;
+  };
+  return (opened ??= open().catch((error: unknown) => {
+    forget();
+    throw error;
+  }));
+}
+
+/** Returns 13 random digits and letters at most. */
+export const randomId = (): string => crypto.getRandomValues(new BigUint64Array(1))[0].toString(36);

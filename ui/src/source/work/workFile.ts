@@ -1,0 +1,67 @@
+/** A file with some or all of a user's work, which any browser can add to its own. docs/playground.md has its format. */
+import { kinds, type Entry } from "./database";
+import { copyId, Item, listEntries } from "./work";
+import { fromText, toText } from "./workText";
+
+const format = "raftplay work";
+const version = 1;
+
+interface FileEntry extends Pick<Entry, "kind" | "id" | "value" | "changedMillis"> {
+  readonly body?: unknown;
+}
+
+export function writeWorkFile(items: readonly Item[]): string {
+  const work = items.map(({ kind, id, entry, body }): FileEntry => ({
+    kind,
+    id,
+    value: entry!.value,
+    changedMillis: entry!.changedMillis,
+    body,
+  }));
+  return toText({ format, version, work });
+}
+
+export async function allWork(): Promise<Item[]> {
+  const entries = (await Promise.all(kinds.map((kind) => listEntries(kind)))).flat().filter(({ isWork }) => isWork);
+  return (await Promise.all(entries.map(({ kind, id }) => Item.open(kind, id)))).filter((item) => item !== null);
+}
+
+export type WorkFileProblem = "other" | "damaged" | "newer";
+
+export interface Restored {
+  /** The entries of the file as this browser now has them, whether or not they are new. */
+  readonly items: readonly Item[];
+  readonly added: number;
+}
+
+/** Adds the work in a file. It replaces nothing: of an entry that has changed since, there are then both versions. */
+export async function restoreWorkFile(text: string): Promise<Restored | WorkFileProblem> {
+  const work = parse(text);
+  if (typeof work === "string") return work;
+  const items: Item[] = [];
+  const saved: Promise<boolean>[] = [];
+  for (const { kind, id, value, body, changedMillis } of work) {
+    const own = await Item.open(kind, id);
+    const isOther = own !== null && own.entry!.changedMillis !== changedMillis;
+    const freeId = isOther ? copyId(id, changedMillis.toString(36)) : id;
+    const item = (isOther ? await Item.open(kind, freeId) : own) ?? new Item(kind, freeId);
+    if (!item.entry) saved.push(item.put({ value, isWork: true, changedMillis }, body));
+    else if (!item.entry.isWork) saved.push(item.setDeleted(false));
+    items.push(item);
+  }
+  await Promise.all(saved);
+  return { items, added: saved.length };
+}
+
+function parse(text: string): readonly FileEntry[] | WorkFileProblem {
+  if (!/^\s*\{\s*"format"\s*:\s*"raftplay work"/.test(text)) return "other";
+  try {
+    const file = fromText(text) as { version: number; work: FileEntry[] };
+    if (file.version > version) return "newer";
+    const isEntry = ({ kind, id, value, changedMillis }: FileEntry): boolean =>
+      kinds.includes(kind) && typeof id === "string" && typeof value === "object" && value !== null && Number.isSafeInteger(changedMillis);
+    return file.work.every(isEntry) ? file.work : "damaged";
+  } catch {
+    return "damaged";
+  }
+}

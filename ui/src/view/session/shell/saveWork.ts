@@ -1,0 +1,12 @@
+/** Saves the user's work as a file. */
+import type { Item } from "../../../source/work/work";
+import { allWork, writeWorkFile } from "../../../source/work/workFile";
+import { download } from "../../widgets/download";
+
+export function saveWork(items: readonly Item[], name: string): void {
+  download(writeWorkFile(items), "application/json", `raftplay-${name}.json`);
+}
+
+export async function saveAllWork(): Promise<void> {
+  saveWork(await allWork(), `work-${new Date().toLocaleDateString("sv")}`);
+}

@@ -1,0 +1,18 @@
+/** Lets a view follow the user's stored work. */
+import { createSubscriber } from "svelte/reactivity";
+import { onWorkChanged, storageState, type StorageState } from "../../source/work/work";
+
+/** A view that calls this is updated when this tab changes some work, and when the user returns from a tab that may have done so. */
+export const followWork = createSubscriber((update) => {
+  const stop = onWorkChanged(update);
+  addEventListener("focus", update);
+  return () => {
+    stop();
+    removeEventListener("focus", update);
+  };
+});
+
+export function shownStorageState(): StorageState {
+  followWork();
+  return storageState();
+}
