@@ -2,10 +2,9 @@
 import { t } from "./i18n";
 import { lessonRoute, ownRun } from "./model/navigation/route";
 import { cutText } from "./model/state/bytes";
-import { hasStoredRun } from "./source/simulation/savedRun";
 import { isStaticSite, loadAdvice } from "./source/staticSite";
 import { router, type FindPlace } from "./view/session/navigation/router.svelte";
-import { findPlayground } from "./view/playground/playgroundActivity";
+import { findPlayground, hasTabHadRun } from "./view/playground/playground.svelte";
 import { serverClasses } from "./view/learning/classroom/serverClasses";
 import { dialogs } from "./view/session/dialogs.svelte";
 import { panels } from "./view/session/panels.svelte";
@@ -15,7 +14,7 @@ import { address } from "./view/session/navigation/address";
 const findPlace: FindPlace = async (route, signal) => {
   switch (route.kind) {
     case "playground":
-      return findPlayground(route.link);
+      return findPlayground(route);
     case "learn": {
       const part = await import("./view/learning/lessons/lessonActivity").catch(() => null);
       if (part && route.tool === "edit") return (await import("./view/learning/editor/editorActivity")).findEditor(route);
@@ -30,11 +29,11 @@ const findPlace: FindPlace = async (route, signal) => {
     case "recording":
       return (await import("./view/live/recordingActivity")).findRecording(route, signal);
     case "logs": {
-      const place = await findPlayground(router.playground.link);
+      const place = await findPlayground(router.playground);
       return typeof place === "function" ? place : { ...place, arrived: () => (dialogs.files = true) };
     }
     case "rules": {
-      const place = await findPlayground(router.playground.link);
+      const place = await findPlayground(router.playground);
       return typeof place === "function" ? place : { ...place, arrived: () => panels.showRule(route.rule) };
     }
     case "class": {
@@ -64,7 +63,7 @@ const findFirstMinuteOrClass: FindPlace = async (route, signal) => {
 };
 
 export function openAddress(): Promise<void> {
-  const isNew = isFirstVisit() && !address.embedded && !address.presents() && !hasStoredRun("");
+  const isNew = isFirstVisit() && !address.embedded && !address.presents() && !hasTabHadRun();
   const home = isNew ? lessonRoute("first-minute") : ownRun;
   // The dialog of a class must not wait until the core has loaded.
   void serverClasses();

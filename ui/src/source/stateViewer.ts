@@ -18,6 +18,12 @@ export class StateViewer implements Viewer {
   lastCondition: Condition = { kind: "loading" };
   changed: (change: Change) => void = () => {};
   #held: SessionState | null = null;
+  readonly #afterFrame: () => void;
+
+  /** afterFrame is called whoever listens to `changed`. */
+  constructor(afterFrame = (): void => {}) {
+    this.#afterFrame = afterFrame;
+  }
 
   /** What the page may show: `state`, unless the picture is held. */
   get shown(): SessionState {
@@ -36,6 +42,7 @@ export class StateViewer implements Viewer {
   frame(frame: Frame, reset: boolean, at?: Cluster): SessionState {
     this.state = applyFrame(this.state, frame, reset, at);
     this.changed({ frame, reset });
+    this.#afterFrame();
     return this.state;
   }
 

@@ -2,6 +2,7 @@
  * For component tests: the page in an imitated document, with the real session and core. Nothing is laid out or painted, and no key does
  * what a browser does by default; ui/tests has the tests that need that. Each action ends when the page has shown all that comes of it.
  */
+import "fake-indexeddb/auto";
 import { readFileSync } from "node:fs";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { fireEvent, screen, within, type ByRoleMatcher } from "@testing-library/dom";
@@ -16,6 +17,7 @@ import type { Server } from "../../src/model/givenLogs/analysis";
 import { analyzer } from "./analyzer";
 import { searchInProcess } from "./processSearch";
 import { compileWasm, ProcessWorker } from "./processWorker";
+import { database } from "../../src/source/work/database";
 import type { ToWorker } from "../../src/source/simulation/workerMessages";
 
 /** The time that each request tells the core has passed. A run that plays stays where it is while this is 0. */
@@ -98,6 +100,11 @@ Simulation.prototype.send = function (command) {
 
 const nextTask = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
+async function storageSettled(): Promise<void> {
+  await (await database()).transaction(["entries", "bodies", "cache"], "readwrite").done;
+  await nextTask();
+}
+
 /** Waits until the page has loaded what it needs, and the core has replied to all commands. */
 export async function settle(): Promise<void> {
   do {
@@ -105,6 +112,8 @@ export async function settle(): Promise<void> {
     flushSync();
     await vi.dynamicImportSettled();
     await nextTask();
+    // A list or a run that is being read comes after all that was asked of the storage before.
+    await storageSettled();
   } while (pending.size > 0);
   flushSync();
 }
@@ -127,7 +136,7 @@ export function usePage(): void {
   let app: object;
   beforeEach(async () => {
     await router.navigate(ownRun);
-    await runs.reset(create(RunSchema, { config: onScreen.hello!.configDefault }));
+    await runs.open(create(RunSchema, { config: onScreen.hello!.configDefault }));
     current.activity.pauseConditions!.list = [];
     notices.clear();
     preferences.reducedMotion = true;
@@ -204,6 +213,15 @@ export async function seenDuring(action: () => Promise<void>, look: () => string
 /** Clicks an element, or the button with a name. */
 export async function click(target: HTMLElement | string | RegExp): Promise<void> {
   (target instanceof HTMLElement ? target : find("button", target)).click();
+  await settle();
+}
+
+/** Presses the browser's Back. */
+export async function goBack(): Promise<void> {
+  const before = router.route;
+  history.back();
+  await vi.waitUntil(() => router.route !== before, { timeout: 60_000, interval: 2 });
+  await current.activity.begun;
   await settle();
 }
 

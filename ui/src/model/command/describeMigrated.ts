@@ -1,6 +1,6 @@
 /** What has become of the actions of a run that was made in another revision. */
 import { t } from "../../i18n";
-import type { MessageIdentity, MigratedAction } from "../../pb/sessionpb/v1/run_pb";
+import type { Action, MessageIdentity, MigratedAction } from "../../pb/sessionpb/v1/run_pb";
 import type { CommandLimits } from "./limits";
 import { limitsOf } from "./limitsOf";
 import { printAction } from "./printAction";
@@ -27,8 +27,11 @@ export function describeNumberedMessage(command: string, message: MessageIdentit
 /** The cluster at the time of an action is not known here. A command that depends on it has no line, and gets its number instead. */
 const anyCluster: CommandLimits = { ...limitsOf(noCluster, null), cluster: undefined, storeIds: [1, 2, 3, 4, 5, 6, 7, 8, 9], storesMax: 9 };
 
+/** Returns "" for an action that has no such command. */
+export const commandOf = (action: Action): string => printAction(action, anyCluster) || "";
+
 export function describeMigratedAction({ number, action, failure }: MigratedAction): string {
-  const name = printAction(action!, anyCluster) || t("Action {number}", { number });
+  const name = commandOf(action!) || t("Action {number}", { number });
   const time = formatSeconds(Number(action!.atMicros));
   const atTime = (sentences: string): string => t("{time}: {sentences}", { time, sentences });
   if (!failure) return atTime(describeNumberedMessage(name, action!.message!));

@@ -1,7 +1,6 @@
 /** The places of the page, and their addresses. A step or a cluster counts from 0 here, and from 1 in an address. */
 export type Route =
-  /** link: the share link that the run comes from; "" for the user's own run, and "#teacher" for that of a class. */
-  | { readonly kind: "playground"; readonly link: string }
+  | PlaygroundRoute
   /**
    * name: as it stands in a URL; "" for the list of lessons. file: the id of the files that have the lesson. link: the one that
    * carries the lesson. tool: the editor with the user's draft, or the check of all of a teacher's lessons.
@@ -28,7 +27,15 @@ export type Route =
   | { readonly kind: "join"; readonly code: string }
   | { readonly kind: "unknown"; readonly text: string };
 
-export const ownRun: Route & { kind: "playground" } = { kind: "playground", link: "" };
+export interface PlaygroundRoute {
+  readonly kind: "playground";
+  /** The share link that the run comes from; "" for the user's own run, and "#teacher" for that of a class. */
+  readonly link: string;
+  /** The id of one of the user's runs. Only this browser knows it, so it is in the entry of the history, and not in the address. */
+  readonly run?: string;
+}
+
+export const ownRun: PlaygroundRoute = { kind: "playground", link: "" };
 
 export const teachersRun = { kind: "playground", link: "#teacher" } as const;
 

@@ -9,7 +9,7 @@ import { decodeText, startOfText, textProblem } from "./savedText";
 import { msg, type Message } from "../../i18n";
 import { cutText } from "../../model/state/bytes";
 
-export type FileKind = "run" | "recording" | "backup" | "unknown";
+export type FileKind = "run" | "work" | "recording" | "backup" | "unknown";
 
 /** Of a run and of a recording, when they are unpacked. */
 const contentBytesMax = 128 << 20;
@@ -129,6 +129,7 @@ function kindOf(head: Uint8Array): FileKind {
   if (head[head[0] === 0x0a ? afterVersion : 0] === 0x12) return "recording";
   const start = startOfText(head);
   if (/^\s*\{\s*"raftplayExport"/.test(start)) return "backup";
+  if (/^\s*\{\s*"format"\s*:\s*"raftplay work"/.test(start)) return "work";
   const isRun = /^\s*\{\s*"(version|config|actions|steps|now_?[Mm]icros|actions_?[Dd]one|acted|by_?[Tt]ime|note)"/.test(start);
   // After so much white space, only a run can still be read.
   return isRun || (head.length === headBytes && /^\s+$/.test(start)) ? "run" : "unknown";

@@ -37,8 +37,6 @@ export interface BranchLabel {
 }
 
 export class KnownRun {
-  /** How many runs have begun. */
-  runs = 0;
   /** By branch. */
   labels: ReadonlyMap<number, BranchLabel> = new Map();
   #branches = new Map<number, KnownBranch>();
@@ -113,7 +111,6 @@ export class KnownRun {
 
   /** Forgets everything, because another run begins. */
   clear(): void {
-    this.runs++;
     this.labels = new Map();
     this.#branches.clear();
   }
@@ -134,7 +131,6 @@ export class KnownRun {
     for (const chunk of events) branch.log.add(chunk);
     branch.headSeq = Number(this.#list.branches.find((b) => b.id === id)?.headSeq);
     branch.log.truncate(branch.headSeq);
-    branch.log.takeUnsaved();
     branch.actionSeqs = actionSeqs;
     return branch;
   }

@@ -1,7 +1,6 @@
 /** What a command costs must not depend on how many there were before it. These tests count bytes and calls, with the real core. */
 import "fake-indexeddb/auto";
 import { create, equals, fromBinary, toBinary } from "@bufbuild/protobuf";
-import { createStore, get } from "idb-keyval";
 import { afterEach, beforeAll, expect, test, vi } from "vitest";
 import { ActionSchema, RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { BranchListSchema, StepUnit } from "../../pb/sessionpb/v1/session_pb";
@@ -10,7 +9,7 @@ import { StateViewer } from "../stateViewer";
 import { followRun } from "./followRun";
 import { InsideQuery } from "./insideQuery";
 import { imitateBrowser, ProcessWorker, until } from "../../../tools/testing/processWorker";
-import { RunKeeper, RunStore } from "./runStore";
+import { KeptRun } from "../work/keptRun";
 import { Simulation } from "./simulation";
 import { Snapshots, type Program } from "./snapshots";
 
@@ -117,20 +116,19 @@ test("after many actions, another one costs little, also on a new branch", async
   }
 });
 
-test("saving encodes each action once, and a reload finds the last command", async () => {
+test("saving encodes each action once, and only the position while time passes", async () => {
   const page = await Page.open(actionsTotal);
-  const store = new RunStore("long");
-  const { run } = page.simulation.known!;
-  const stored = <T>(key: string): Promise<T | undefined> => get<T>(key, createStore("long", "run"));
-  await store.save(run, page.viewer.state);
-  const state = await stored("state");
+  const kept = new KeptRun(page.simulation.wholeRun!);
+  kept.follow(page.simulation);
+  await kept.save();
   await page.put();
-  expect((await costOf(() => store.save(run, page.viewer.state))).actionsEncoded).toBe(1);
-  expect(await stored("state")).toEqual(state);
-  expect((await stored<{ branches: Uint8Array }>("run"))!.branches).toEqual(toBinary(BranchListSchema, run.branchList(1)));
-  const loaded = (await new RunStore("long").load(page.viewer.state.hello!))!;
-  expect(loaded.run.run(1)!.actions).toEqual(page.run.actions);
-  expect(loaded.run.branch(1)!.log.clusterAt(loaded.shown.seq)).toEqual(page.viewer.state.cluster);
+  expect((await costOf(async () => (kept.update(), kept.save()))).actionsEncoded).toBe(1);
+  const { body } = kept.item;
+  await page.passTime(5_000n);
+  kept.follow(null);
+  await kept.save();
+  expect(kept.item.body).toBe(body);
+  expect((await KeptRun.open(kept.id))!.whole.run).toEqual(page.run);
 });
 
 test("a page that follows a long run only handles the new action", async () => {
@@ -177,65 +175,4 @@ test("a snapshot that is too large for the budget does not replace the others", 
   new Uint8Array(memory.buffer).fill(2);
   expect(snapshots.save(2, 1, 200)).toEqual([2]);
   expect(snapshots.copy(1)?.pagesUsed).toHaveLength(16);
-});
-
-test("another version finds a stored run, unless it is untouched, and recognizes a revision that it lacks", async () => {
-  const page = await Page.open();
-  const store = new RunStore("versions");
-  const save = (): Promise<void> => store.save(page.simulation.known!.run, page.viewer.state);
-  const hello = page.viewer.state.hello!;
-  const config = hello.configDefault!;
-  const newer = { ...hello, version: "9.0.0", configDefault: { ...config, revision: config.revision + 1 } };
-  const older = { ...hello, version: "0.2.0", configDefault: { ...config, revision: config.revision - 1 } };
-  await save();
-  expect(await store.load(hello)).not.toBeNull();
-  expect(await store.load(newer)).toBeNull();
-  await page.put();
-  await save();
-  expect((await store.load(newer))?.run.run(1)?.config).toEqual(config);
-  expect(await store.hasFutureRun(newer)).toBe(false);
-  expect(await store.hasFutureRun(older)).toBe(true);
-});
-
-test("a stored run of another revision is migrated with all its branches and their names", async () => {
-  const page = await Page.open();
-  await page.put();
-  const { seq } = page.viewer.state.status!;
-  await page.put();
-  await page.simulation.send({ case: "seek", value: { seq } });
-  await page.put();
-  const { run: known } = page.simulation.known!;
-  known.labels = new Map([[1, { name: "first try" }]]);
-  await new RunStore("migrated").save(known, page.viewer.state);
-
-  const hello = page.viewer.state.hello!;
-  const newer = { ...hello, version: "9.0.0", configDefault: { ...hello.configDefault!, revision: hello.configDefault!.revision + 1 } };
-  const stored = (await new RunStore("migrated").load(newer))!;
-  expect(new RunKeeper(page.simulation, hello, "").toMigrate(stored, null)).toBeNull();
-  const keeper = new RunKeeper(page.simulation, newer, "");
-  expect(await keeper.continue(stored, null)).toBeNull();
-  // Before 0.4, a tab saved no branches when it was left.
-  for (const atExit of [null, { ...page.simulation.toRunAtExit()!, branches: undefined }]) {
-    const { run, branches } = keeper.toMigrate(stored, atExit)!;
-    expect(run).toMatchObject({ actions: known.run(2)!.actions, nowMicros: page.viewer.state.status!.nowMicros });
-    expect(branches!.list.branches.map((branch) => branch.run!.actions.length)).toEqual([2, 2]);
-    expect(branches!.labels).toEqual(known.labels);
-  }
-
-  const last = known.run(2)!.actions[1];
-  const beforeLast = { ...stored.shown, seq: Number(seq), nowMicros: last.atMicros };
-  const { run } = keeper.toMigrate({ ...stored, shown: beforeLast }, null)!;
-  expect(run).toMatchObject({ actionsDone: 1, steps: last.afterStep, nowMicros: last.atMicros, byTime: false });
-});
-
-test("a tab can open its store after another one has taken it for abandoned", async () => {
-  const page = await Page.open();
-  const hello = page.viewer.state.hello!;
-  const name = "raftplay run of a tab that reloads";
-  await createStore(name, "run")("readonly", ({ transaction }) => transaction.db.close());
-  Object.assign(navigator.locks, { query: () => Promise.resolve({ held: [], pending: [] }) });
-  const deletion = vi.spyOn(indexedDB, "deleteDatabase");
-  await new RunKeeper(page.simulation, hello, "").offerAbandoned(() => false);
-  expect(deletion).toHaveBeenCalledWith(name);
-  expect(await new RunStore(name).load(hello)).toBeNull();
 });

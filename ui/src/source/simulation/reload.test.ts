@@ -5,8 +5,8 @@ import { imitateBrowser, until } from "../../../tools/testing/processWorker";
 import { StepUnit, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../source";
 import { StateViewer } from "../stateViewer";
-import { RunKeeper, RunStore } from "./runStore";
-import type { RunAtExit } from "./savedRun";
+import { EventCache, loadEvents } from "../work/eventCache";
+import { KeptRun } from "../work/keptRun";
 import { Simulation } from "./simulation";
 
 vi.hoisted(() => vi.stubGlobal("navigator", { deviceMemory: 8 }));
@@ -20,8 +20,7 @@ afterEach(() => pages.splice(0).forEach((page) => page.simulation.stop()));
 class Page {
   readonly viewer = new StateViewer();
   readonly simulation = new Simulation(this.viewer);
-  readonly #storeName = crypto.randomUUID();
-  readonly #store = new RunStore(this.#storeName);
+  readonly #events = new EventCache();
 
   static async open(): Promise<Page> {
     const page = new Page();
@@ -65,21 +64,23 @@ class Page {
     await this.pass(500_000n);
   }
 
-  store() {
-    return this.#store.save(this.simulation.known!.run, this.viewer.state);
+  async store() {
+    while (!(await this.#events.save(this.simulation.known!.run, this.viewer.state)));
   }
 
   /** Opens another page as the playground does, with only those events that store has written. */
-  async reload(atExit: RunAtExit = this.simulation.toRunAtExit()!) {
+  async reload() {
+    const saved = new KeptRun(this.simulation.wholeRun!);
+    await saved.save(true);
+    const { whole } = (await KeptRun.open(saved.id))!;
     const page = await Page.open();
-    const hello = page.viewer.state.hello!;
-    const stored = await new RunStore(this.#storeName).load(hello);
-    const isRepeated = !stored || !(await new RunKeeper(page.simulation, hello, "").continue(stored, atExit));
+    const known = await loadEvents(this.#events.name);
+    const isRepeated = !known || !(await page.simulation.resumeWith(whole, known));
     if (isRepeated) {
-      const repeating = page.send({ case: "reset", value: { run: atExit.run, restorePosition: true, branches: atExit.branches?.list } });
+      const repeating = page.send({ case: "reset", value: { run: whole.run, restorePosition: true, branches: whole.branches?.list } });
       expect(page.simulation.isRestoringBranches).toBe(true);
       await repeating;
-      await page.simulation.completeRestore(atExit, stored?.run);
+      await page.simulation.completeRestore(whole, known?.run);
     }
     expect(page.simulation.isRestoringBranches).toBe(false);
     return { page, isRepeated };
@@ -141,16 +142,6 @@ test("branches whose events were never stored are still there after a second rel
   expect(await page.explore()).toEqual(await before.explore());
 });
 
-test("a tab that crashes long after it was hidden continues with what it has stored since", async () => {
-  const before = await Page.withBranches();
-  const whenHidden = { ...before.simulation.toRunAtExit()!, savedMillis: Date.now() - 60_000 };
-  await before.goBack(10);
-  await before.crash(3n);
-  await before.store();
-  const { page } = await before.reload(whenHidden);
-  expect(await page.explore()).toEqual(await before.explore());
-});
-
 test("a run is repeated to any instant of its past, also within a step and between two events", async () => {
   const before = await Page.withBranches();
   const page = await Page.open();
@@ -159,7 +150,7 @@ test("a run is repeated to any instant of its past, also within a step and betwe
     const [event, next] = log.eventsBetween(seq - 1, seq + 1);
     const instant = { seq: event.seq, nowMicros: (event.timeMicros + next.timeMicros) / 2n };
     await before.send({ case: "seek", value: instant });
-    const atExit = before.simulation.toRunAtExit()!;
+    const atExit = before.simulation.wholeRun!;
     await page.send({ case: "reset", value: { run: atExit.run, restorePosition: true, branches: atExit.branches!.list } });
     await page.simulation.completeRestore(atExit, undefined);
     expect(page.viewer.state.status).toMatchObject({ ...instant, branchId: 2 });

@@ -19,13 +19,14 @@ import {
   type Reply,
   type Status,
 } from "../../pb/sessionpb/v1/session_pb";
+import { isSameRun } from "./branchLists";
 import { loadWasm } from "./loadWasm";
 import { millisPerUpdate, showUpdate, whenVisible } from "../pageUpdates";
 import type { CommandInit, KnownEvents, RunPosition, Source, Viewer } from "../source";
 import type { KnownRun, StoredRun } from "./knownRun";
-import type { RunAtExit } from "./savedRun";
 import type { SnapshotCopy } from "./snapshots";
 import type { TimeTravel } from "./timeTravel";
+import type { WholeRun } from "./wholeRun";
 import type { CoreWorker, CreateStandIn, FromWorker, ToWorker } from "./workerMessages";
 
 const responseMillisMax = 4000;
@@ -147,29 +148,28 @@ export class Simulation implements Source {
     return { run: create(RunSchema, { ...known, steps, nowMicros, actionsDone: actions - actionsAhead }), seq, playing };
   }
 
-  /** What a reload needs; null if no run has begun. */
-  toRunAtExit(): RunAtExit | null {
+  /** null if no run has begun. It lacks the branches until the page knows them. */
+  get wholeRun(): WholeRun | null {
     const position = this.knownPosition;
-    if (!position) return null;
     const run = this.known?.run;
-    const hasBranches = run && run.branches.length > 1 && !this.#newRun;
-    const branches = hasBranches ? { list: run.branchList(this.#status!.branchId), labels: run.labels } : undefined;
-    return { ...position, savedMillis: Date.now(), branches };
+    if (!position || !run || this.#newRun) return position;
+    return { ...position, branches: { list: run.branchList(this.#status!.branchId), labels: run.labels } };
   }
 
-  /** The core still repeats the run after a reload, so its branches lack their labels and events. */
+  /** The core still repeats the run that is being opened, so its branches lack their labels and events. */
   get isRestoringBranches(): boolean {
     return this.#newRun !== null && this.#newBranches !== undefined;
   }
 
   /** Restores what a Reset cannot: the labels, the events of other branches (from `stored`), and a position within a step. */
-  async completeRestore({ run, seq, branches }: Pick<RunAtExit, "run" | "seq" | "branches">, stored: KnownRun | undefined): Promise<void> {
+  async completeRestore({ run, seq, branches }: Pick<WholeRun, "run" | "seq" | "branches">, stored: KnownRun | undefined): Promise<void> {
     // Without a network, the run continues without that part of the page.
     await this.#travelLoaded.catch(() => {});
     const reached = this.knownPosition;
     if (!reached) return;
     if (branches) this.#travel?.restoreBranches(branches.labels, stored);
-    const userHasMoved = !this.isIdle || reached.run.steps !== run.steps || reached.run.actionsDone !== run.actionsDone;
+    const isThere = run.byTime ? reached.run.nowMicros === run.nowMicros : reached.run.steps === run.steps && reached.run.actionsDone === run.actionsDone;
+    const userHasMoved = !this.isIdle || !isThere;
     const wasWithinStep = seq > 0n && seq < reached.seq;
     if (wasWithinStep && !userHasMoved) await this.send({ case: "seek", value: { seq } });
   }
@@ -201,6 +201,15 @@ export class Simulation implements Source {
   /** What is known of the run; null at the start. */
   get known(): TimeTravel["known"] | null {
     return this.#travel?.known ?? null;
+  }
+
+  /** Is resume for a run and some events, which may be those of an earlier version of it. */
+  async resumeWith({ run, seq, branches }: WholeRun, known: Omit<StoredRun, "shown">): Promise<boolean> {
+    const listed = branches?.list.branches ?? [];
+    const isKnown = ({ id, run, headSeq }: Branch): boolean => isSameRun(run!, known.run.run(id)!) && headSeq <= known.run.branch(id)!.headSeq;
+    if (seq === 0n || listed.length !== known.run.branches.length || !listed.every(isKnown)) return false;
+    known.run.labels = branches!.labels;
+    return this.resume({ ...known, shown: { branchId: branches!.list.branchId, seq: Number(seq), nowMicros: run.nowMicros, playing: false } });
   }
 
   /** Shows a stored run where it was, before the core has repeated it. Resolves with false if that is not possible. */

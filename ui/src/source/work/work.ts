@@ -45,6 +45,8 @@ const notify = (): void => listeners.forEach((listener) => listener());
 
 export const storageState = (): StorageState => failure ?? (isPersistent ? "persistent" : "evictable");
 
+export const hasFailedChanges = (): boolean => failure !== null && [...unsaved].some((item) => item.hasUnsavedChange);
+
 /** Calls a function when this tab has changed some work, or storageState has changed, until the returned function is called. */
 export function onWorkChanged(listener: () => void): () => void {
   listeners.add(listener);
@@ -76,6 +78,15 @@ export class Item<Value = unknown, Body = unknown> {
   constructor(kind: Kind, id = randomId()) {
     this.kind = kind;
     this.id = id;
+  }
+
+  /** The browser has stored its latest version. */
+  get isSaved(): boolean {
+    return !unsaved.has(this);
+  }
+
+  get hasUnsavedChange(): boolean {
+    return this.#write?.isChange === true;
   }
 
   /** Resolves with null if there is no such work. Nothing in it has been checked: it may come from a file. */
@@ -119,7 +130,7 @@ export class Item<Value = unknown, Body = unknown> {
     if (isListChanged) notify();
     if (isWork) void askToPersist();
     await saveAll();
-    return !unsaved.has(this) || failure === null;
+    return this.isSaved || failure === null;
   }
 
   /** For saveAll. */
@@ -136,8 +147,9 @@ export class Item<Value = unknown, Body = unknown> {
     const newer = this.#write === write ? null : this.#write;
     const hasMoved = stored.id !== this.id;
     this.id = stored.id;
-    this.entry = newer ? { ...newer.entry, id: stored.id, isWork: hasMoved ? newer.isChange : newer.entry.isWork } : stored;
-    this.#write = newer && { ...newer, entry: this.entry };
+    const entry = newer ? { ...newer.entry, id: stored.id, isWork: hasMoved ? stored.isWork || newer.isChange : newer.entry.isWork } : stored;
+    this.entry = entry as Entry<Value>;
+    this.#write = newer && { ...newer, entry };
     if (!newer) {
       unsaved.delete(this);
       sharedStorage.set(this.#unsavedKey, "");

@@ -6,7 +6,7 @@ import { fromText, toText } from "./workText";
 const format = "raftplay work";
 const version = 1;
 
-interface FileEntry extends Pick<Entry, "kind" | "id" | "value" | "changedMillis"> {
+interface FileEntry extends Pick<Entry<object>, "kind" | "id" | "value" | "changedMillis"> {
   readonly body?: unknown;
 }
 
@@ -14,7 +14,7 @@ export function writeWorkFile(items: readonly Item[]): string {
   const work = items.map(({ kind, id, entry, body }): FileEntry => ({
     kind,
     id,
-    value: entry!.value,
+    value: entry!.value as object,
     changedMillis: entry!.changedMillis,
     body,
   }));
@@ -26,7 +26,7 @@ export async function allWork(): Promise<Item[]> {
   return (await Promise.all(entries.map(({ kind, id }) => Item.open(kind, id)))).filter((item) => item !== null);
 }
 
-export type WorkFileProblem = "other" | "damaged" | "newer";
+export type WorkFileProblem = "damaged" | "newer";
 
 export interface Restored {
   /** The entries of the file as this browser now has them, whether or not they are new. */
@@ -45,7 +45,7 @@ export async function restoreWorkFile(text: string): Promise<Restored | WorkFile
     const isOther = own !== null && own.entry!.changedMillis !== changedMillis;
     const freeId = isOther ? copyId(id, changedMillis.toString(36)) : id;
     const item = (isOther ? await Item.open(kind, freeId) : own) ?? new Item(kind, freeId);
-    if (!item.entry) saved.push(item.put({ value, isWork: true, changedMillis }, body));
+    if (!item.entry) saved.push(item.put({ value: kind === "run" ? { ...value, isFromFile: true } : value, isWork: true, changedMillis }, body));
     else if (!item.entry.isWork) saved.push(item.setDeleted(false));
     items.push(item);
   }
@@ -54,7 +54,6 @@ export async function restoreWorkFile(text: string): Promise<Restored | WorkFile
 }
 
 function parse(text: string): readonly FileEntry[] | WorkFileProblem {
-  if (!/^\s*\{\s*"format"\s*:\s*"raftplay work"/.test(text)) return "other";
   try {
     const file = fromText(text) as { version: number; work: FileEntry[] };
     if (file.version > version) return "newer";

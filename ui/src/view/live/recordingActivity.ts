@@ -19,15 +19,15 @@ import { recordedArchive } from "../../source/historyArchive";
 import { answerOf, parseRecording, historyOf, RecordingError, RecordingSource, reportOf } from "../../source/recording/recording";
 import { Replays } from "../../source/recording/replays";
 import { namedRevision, parseRun } from "../../source/runs/runFile";
+import { KeptRun } from "../../source/work/keptRun";
 import { StateViewer } from "../../source/stateViewer";
-import { router, type Place } from "../session/navigation/router.svelte";
+import type { Place } from "../session/navigation/router.svelte";
 import { panels } from "../session/panels.svelte";
-import { findPlayground } from "../playground/playgroundActivity";
+import { findPlayground, playground } from "../playground/playground.svelte";
 import type { Activity } from "../session/activity";
 import { dialogs } from "../session/dialogs.svelte";
 import { notices } from "../session/notices.svelte";
 import { playback } from "../session/playback";
-import { runs } from "../session/runs";
 import LeaderChanges from "../tools/logs/LeaderChanges.svelte";
 import { realCluster, realClusterWords, shownTraffic } from "./liveActivity";
 import { liveConnection } from "./connection/liveConnection.svelte";
@@ -71,10 +71,11 @@ async function read(files: readonly File[], signal: AbortSignal): Promise<Found 
   if (files.length !== 1 || files[0].name.includes("/")) return openLogs(files, signal);
   const { name } = files[0];
   const mayBeLog = !name.endsWith(".raftplay");
-  const saved = await readSavedFile(files[0], mayBeLog ? ["run", "recording"] : ["run", "recording", "unknown"]);
+  const saved = await readSavedFile(files[0], mayBeLog ? ["run", "work", "recording"] : ["run", "work", "recording", "unknown"]);
   // Logs are read as far as possible, so the problem counts only if they are none.
   if (saved.kind === "unknown" && mayBeLog) return openLogs(files, signal, saved.problem === binaryProblem ? null : saved.problem);
   if (saved.kind === "backup") return () => t("{name} is a backup of a cluster's keys, which “raftplay ctl import” reads.", { name });
+  if (saved.kind === "work") return (await import("../playground/yourRuns/restoreWork")).restoreWork(name, saved);
   if (saved.kind === "run") return openRun(name, saved, signal);
   try {
     return { clusters: [parseRecording(name, saved)] };
@@ -91,10 +92,7 @@ async function openRun(name: string, { problem, content }: SavedFile, signal: Ab
     text = runText(content);
     const run = parseRun(text);
     if (!run.config) return () => t("{file} is not an exported run (it has no configuration).", { file: name });
-    const place = await findPlayground(router.playground.link);
-    return typeof place === "function"
-      ? place
-      : { ...place, arrived: () => void runs.reset(run, { restorePosition: true, keepPrevious: true }) };
+    return findPlayground(playground.routeTo(new KeptRun({ run, seq: 0n, playing: false }, { origin: name, isFromFile: true })));
   } catch (error) {
     if (error instanceof FileProblem) return () => describeProblem(name, error.problem);
     const refusal = await refuseRevision(namedRevision(text), signal);

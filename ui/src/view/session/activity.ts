@@ -8,9 +8,11 @@ import type { EventLog, LoggedEvent } from "../../model/eventLog/eventLog";
 import type { SessionState } from "../../model/eventLog/sessionState";
 import type { Traffic } from "../../model/state/metricsPoints";
 import type { Cluster, Operation } from "../../model/state/state";
-import type { Config } from "../../pb/sessionpb/v1/run_pb";
+import type { Config, Run } from "../../pb/sessionpb/v1/run_pb";
 import type { Reply, WatchMet } from "../../pb/sessionpb/v1/session_pb";
 import type { CommandInit, Source } from "../../source/source";
+import type { Branches } from "../../source/simulation/wholeRun";
+import type { About, KeptRun } from "../../source/work/keptRun";
 import type { StateViewer } from "../../source/stateViewer";
 import type { PauseConditions } from "./pauseConditions.svelte";
 
@@ -111,8 +113,8 @@ export interface Handlers {
   admit?(actions: readonly Action[]): Wording | null;
   /** An action that is allowed waits for this. */
   beforeAct?(): Promise<void> | undefined;
-  /** A reset waits for this before it exports the run for “Restore the previous run”. */
-  beforeReset?(): Promise<unknown>;
+  /** Another run is about to be opened. */
+  beforeOpen?(): void;
   readonly otherRun?: OtherRun;
   /** These report whether they have dealt with a key, or with a press on a store. */
   key?(event: KeyboardEvent): boolean;
@@ -154,6 +156,8 @@ export interface ActivityTraits extends Contribution {
   readonly begun?: Promise<void>;
   /** The user can replace the run, share it and branch it. */
   readonly ownsRun?: boolean;
+  /** The run on the stage comes from a file, which a class must not see before its teacher says so. */
+  readonly isFromFile?: boolean;
   /** It decides by itself which panels and charts are shown, and when the run plays. */
   readonly guided?: boolean;
   /** It shows a lesson, so that is what the user shares. */
@@ -187,12 +191,27 @@ export interface ActivityTraits extends Contribution {
   readonly words?: typeof simulatedWords;
 }
 
+export interface OpenOptions {
+  readonly play?: boolean;
+  /** What the new run shows, for a notice. */
+  readonly sentence?: Wording;
+  readonly branches?: Branches;
+  readonly about?: Partial<About>;
+  /** Its actions are the user's, and no other run has them. */
+  readonly isWork?: boolean;
+  /** It is not the user who opens it: nothing holds the page, and its history gets no entry. */
+  readonly isLed?: boolean;
+}
+
 export interface Activity extends ActivityTraits, Handlers {
   readonly source: Source;
   readonly viewer: StateViewer;
   readonly pauseConditions?: PauseConditions;
   /** Carries out an action. send: gives it to the chosen runs. */
   act?(action: Action, send: () => Promise<Reply | null>): Promise<Reply | null>;
+  /** The run on the stage, if it is one of the user's runs, and how another one is opened beside it. */
+  readonly kept?: KeptRun | null;
+  open?(run: Run, options: OpenOptions): Promise<boolean>;
   /** Starts it. All that it starts must end with the signal. */
   enter(signal: AbortSignal): void;
 }

@@ -8,6 +8,7 @@ const closed = {
   share: false,
   shareLesson: false,
   run: false,
+  yourRuns: false,
   scenes: false,
   find: false,
   /** fromStage: the editor begins with the logs on the stage. settings: those for the run that it starts, if not the defaults. */

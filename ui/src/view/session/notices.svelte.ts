@@ -13,10 +13,8 @@ export interface Notice {
   readonly details: readonly string[];
   /** For example a retry or an undo. */
   readonly action?: { readonly label: string; readonly run: () => void };
-  /** It is the only way back to a run, so the playground shows it again when the user returns. */
-  readonly waits?: boolean;
   /** Notices with different topics stand side by side. Having none counts as a topic. */
-  readonly topic?: "other run" | "migration";
+  readonly topic?: "migration";
   /** Nothing is lost without it, so it makes room as soon as the user goes on. */
   readonly isPassing?: boolean;
   /** It says why the user's latest attempt was refused, so the next refusal replaces it. */
@@ -42,7 +40,6 @@ const isError = (notice: Notice): boolean => notice.tone === "bad";
 function replaces(newer: Notice, older: Notice): boolean {
   if (older.isPassing) return true;
   if (newer.topic !== older.topic) return false;
-  if (older.waits) return newer.waits === true;
   if (!isError(older) || newer.sentence === older.sentence) return true;
   return Boolean(older.isRefusal && newer.isRefusal);
 }
@@ -80,26 +77,13 @@ class Notices {
     return this.#shown[0] ?? null;
   }
 
-  /** Oldest first, as showAgain needs them. */
-  get waiting(): readonly Notice[] {
-    return this.#shown.filter((notice) => notice.waits).reverse();
-  }
-
   get refusal(): Notice | null {
     return this.#shown.find((notice) => notice.isRefusal) ?? null;
   }
 
   /** Returns the notice, for dismiss. */
   show(init: NoticeInit): Notice {
-    return this.#add(createNotice(init));
-  }
-
-  /** Brings back a notice that was cleared when the user left its place. */
-  showAgain(notice: Notice): void {
-    this.#add(notice);
-  }
-
-  #add(notice: Notice): Notice {
+    const notice = createNotice(init);
     untrack(() => this.#set([notice, ...this.#list.filter((older) => !replaces(notice, older))]));
     return notice;
   }

@@ -14,12 +14,3 @@ test("errors stay, once each, while information and refusals are replaced", () =
   expect(sentences()).toEqual(["D", "A", "B", "F"]);
   expect(notices.current?.sentence).toBe("F");
 });
-
-test("only a newer way back to a run replaces the previous one", () => {
-  const wayBack = notices.show({ tone: "info", sentence: () => "A", waits: true });
-  notices.inform(() => "A");
-  notices.error(() => "B");
-  expect(notices.waiting).toEqual([wayBack]);
-  notices.show({ tone: "info", sentence: () => "C", waits: true });
-  expect(sentences()).toEqual(["B", "C"]);
-});

@@ -1,4 +1,4 @@
-/** Replaces or exports the run, and labels its branches. It is for activities, and for the dialogs that start or share a run. */
+/** Opens or exports a run, and labels its branches. It is for activities, and for the dialogs that start or share a run. */
 import { create } from "@bufbuild/protobuf";
 import { noWords, t, type Wording } from "../../i18n";
 import { joinSentences } from "../../model/words/format";
@@ -6,13 +6,13 @@ import { noSessionState } from "../../model/eventLog/sessionState";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import type { Branch, BranchList, Reply } from "../../pb/sessionpb/v1/session_pb";
 import { describeNote } from "../../source/runs/runFile";
-import { isSameRun } from "../../source/simulation/branchLists";
-import type { BranchLabel, KnownRun } from "../../source/simulation/knownRun";
-import type { RunAtExit } from "../../source/simulation/savedRun";
+import type { BranchLabel, StoredRun } from "../../source/simulation/knownRun";
 import type { Simulation } from "../../source/simulation/simulation";
+import type { Branches, WholeRun } from "../../source/simulation/wholeRun";
 import type { CommandInit } from "../../source/source";
+import type { KeptRun } from "../../source/work/keptRun";
+import type { OpenOptions } from "./activity";
 import { current } from "./current.svelte";
-import { extensions } from "./extensions";
 import { intervention } from "./intervention.svelte";
 import { dismissMigration } from "./migrationNotice.svelte";
 import { notices, type Notice, type NoticeAction, type NoticeInit } from "./notices.svelte";
@@ -24,110 +24,75 @@ import { stepping } from "./stepping.svelte";
 /** A run that takes longer than this to open can be stopped. */
 const offerStopAfterMillis = 1_000;
 
-/** The branches of a run, and their events as far as the page has them. */
-export type KeptBranches = NonNullable<RunAtExit["branches"]> & { readonly events?: KnownRun };
-
-/** A run that has made way for another. */
-interface PreviousRun {
-  readonly run: Run;
-  readonly branches: KeptBranches | undefined;
-  /** The user has acted in it, on any branch. The way back to it then outlasts later runs. */
-  readonly hasWork: boolean;
-}
-
-interface ResetOptions {
-  readonly restorePosition?: boolean;
-  readonly play?: boolean;
-  readonly keepPrevious?: boolean;
-  readonly sentence?: Wording;
-  readonly branches?: KeptBranches;
-  /** None of its actions is the user's. */
-  readonly isReadyMade?: boolean;
-  /** It is offered if the run is migrated. */
-  readonly saveOriginal?: NoticeAction;
-}
-
 class Runs {
   /** That of the latest run. */
   #logsCheck: { warning?: Notice } = {};
-  /** Runs of which no action is the user's. */
-  readonly #readyMade: Run[] = [];
 
   /** The simulation that is shown; null for a live cluster or a recording. */
   get simulation(): Simulation | null {
     return current.simulation;
   }
 
-  /** Starts a run, and reports whether it is shown. The previous one can be restored from the notice, which otherwise says what the new run shows. */
-  async reset(run: Run, options: ResetOptions = {}): Promise<boolean> {
+  /** The run on the stage, if it is one of the user's runs. */
+  get kept(): KeptRun | null {
+    return current.activity.kept ?? null;
+  }
+
+  /** Opens a run at its position, and reports whether it is shown. In the playground, the previous one stays among the user's runs. */
+  async open(run: Run, options: OpenOptions = {}): Promise<boolean> {
+    if (current.activity.open) return current.activity.open(run, options);
     const { signal } = onScreen;
-    const { activity } = current;
-    if (options.keepPrevious && extensions.isHeld()) return false;
-    if (options.keepPrevious) current.last("userMoved")?.();
+    await this.readyForRun();
+    return !signal.aborted && this.restore({ run, seq: 0n, playing: options.play === true }, null);
+  }
+
+  /** Resolves when the simulation can take another run, even if it has failed. */
+  readyForRun(): Promise<void> {
     stepping.cancel();
-    current.stopOpening?.();
     if (onScreen.condition.kind === "failed") {
-      writeState((activity.viewer.state = noSessionState));
-      activity.source.restart();
+      writeState((current.activity.viewer.state = noSessionState));
+      current.activity.source.restart();
     }
-    await onScreen.loaded();
-    await activity.begun;
-    if (options.keepPrevious) await current.last("beforeReset")?.();
-    const before = options.keepPrevious && onScreen.headSeq > 0 ? await this.exportRun() : null;
-    if (signal.aborted) return false;
-    const { runs: runsBefore, status } = current.state;
-    const previous = before && this.#setAside(before);
-    const { branches } = options;
-    if (options.isReadyMade) this.#readyMade.push(run);
-    const reply = await this.replaceRun(run, options.restorePosition === true, options.play === true, branches?.list, options.saveOriginal);
-    if (branches && !reply?.failure && !signal.aborted) {
-      await this.simulation?.completeRestore({ run, seq: 0n, branches }, branches.events);
+    return onScreen.loaded();
+  }
+
+  /** Ends the replay of a run that is being opened, where it has got to. */
+  stopOpening(): void {
+    current.stopOpening?.();
+  }
+
+  /** Gives the simulation a run, and reports whether it is shown. If all its events are known, the core need not repeat it first. */
+  async restore(whole: WholeRun, known: Omit<StoredRun, "shown"> | null, saveOriginal?: NoticeAction): Promise<boolean> {
+    const { run, playing, branches } = whole;
+    const [simulation, { signal }] = [this.simulation!, onScreen];
+    if (known && (await simulation.resumeWith(whole, known))) {
+      if (signal.aborted) return false;
+      dismissMigration();
+      current.skipped = noWords;
+      this.forgetRun();
+      void this.checkGivenLogs(run);
+    } else {
+      const hasPosition = run.steps > 0n || run.nowMicros > 0n || run.actionsDone > 0 || run.byTime;
+      const reply = await this.replaceRun(run, hasPosition, playing && !branches, branches?.list, saveOriginal);
+      if (reply?.failure) return false;
+      await simulation.completeRestore(whole, known?.run);
+      if (!reply) return !signal.aborted;
     }
-    if (signal.aborted) return false;
-    if (reply?.failure && status && onScreen.runsBegun !== runsBefore) {
-      // The new run had begun. The core is back at the previous one, but the page needs its events again.
-      await activity.source.send({ case: "seek", value: { seq: 1n } });
-      await activity.source.send({ case: "seek", value: { seq: status.seq, nowMicros: status.nowMicros } });
-    }
-    if (reply?.failure) return false;
-    if (!before && !options.sentence) return true;
-    const opened = this.describeOpened(run);
-    const seed = run.config?.seed ?? 0n;
-    const { sentence = () => t("A new run with seed {seed} has started.", { seed }) } = options;
-    const isWorthKeeping = previous?.hasWork || Boolean(before?.config?.givenLogs.length);
-    notices.show({
-      tone: "info",
-      sentence: () => joinSentences([sentence(), opened()]),
-      action: previous ? this.#wayBack(previous) : undefined,
-      waits: previous?.hasWork,
-      isPassing: !isWorthKeeping && !options.sentence && !opened(),
-    });
+    if (playing && branches && !signal.aborted) playback.play();
     return true;
   }
 
-  #setAside(run: Run): PreviousRun {
-    const branches = this.keepBranches();
-    const all = branches?.list.branches.map((branch) => branch.run!) ?? [run];
-    const isReadyMade = all.every((one) => this.#readyMade.some((other) => isSameRun(one, other)));
-    // A run stops being a scene at the user's first action.
-    const hasOwnActions = run.actions.length > 0 && !current.last("scene");
-    return { run, branches, hasWork: !isReadyMade && (hasOwnActions || branches !== undefined) };
-  }
-
-  /** Restoring replaces a run like any other reset, so it can be undone in turn. */
-  #wayBack({ run, branches, hasWork }: PreviousRun): NoticeAction {
-    const { runsBegun } = onScreen;
-    const sentence = (): string => t("The run is restored.");
-    return {
-      label: () => (hasWork && onScreen.runsBegun > runsBegun ? t("Restore the run with your actions") : t("Restore the previous run")),
-      run: () => void this.reset(run, { restorePosition: true, keepPrevious: true, branches, sentence }),
-    };
-  }
-
-  /** What a reset needs to bring the branches back; undefined if there is only one. */
-  keepBranches(): KeptBranches | undefined {
-    const branches = this.simulation?.toRunAtExit()?.branches;
-    return branches && { ...branches, events: this.simulation!.known!.run.copy(0) };
+  /** Adds a branch to the run on the stage, and goes to a position on it. */
+  async addBranch(run: Run, branches: Branches): Promise<void> {
+    const { activity, simulation } = current;
+    const { kept } = activity;
+    const { checkResults } = current.state;
+    const known = { run: simulation!.known!.run.copy(0), checkResults };
+    stepping.cancel();
+    // While the core repeats the run, the branches lack their labels.
+    kept?.follow(null);
+    await this.restore({ run, seq: 0n, playing: false, branches }, known);
+    if (activity.kept === kept) kept?.follow(simulation);
   }
 
   /** Restarts the run with the same seed and configuration, without its actions. */
@@ -139,7 +104,7 @@ class Runs {
     const run = (await this.exportRun()) ?? current.activity.source.knownPosition?.run;
     if (signal.aborted) return;
     const config = run?.config ?? onScreen.hello?.configDefault;
-    await this.reset(create(RunSchema, { config }), { keepPrevious: true, play });
+    await this.open(create(RunSchema, { config }), { play, about: { isFromFile: this.kept?.about.isFromFile } });
   }
 
   async exportRun(): Promise<Run | null> {
@@ -248,6 +213,7 @@ class Runs {
     run.labels = new Map(run.labels).set(id, { ...run.labels.get(id), ...label });
     // What depends on the labels is shown anew.
     writableScreen.branches = [...onScreen.branches];
+    this.kept?.update();
   }
 }
 

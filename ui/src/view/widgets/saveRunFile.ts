@@ -1,6 +1,8 @@
 import { toJson } from "@bufbuild/protobuf";
 import { inJson } from "../../i18n";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import { runsOfBranches } from "../../source/runs/originalRuns";
+import type { WholeRun } from "../../source/simulation/wholeRun";
 import { noteOf } from "../../source/runs/runNote";
 import { download } from "./download";
 
@@ -13,7 +15,7 @@ export function saveRunFile(run: Run, note = "", suffix = ""): void {
 /** Chromium drops the downloads of a page after the tenth in a second. */
 const betweenFilesMillis = 200;
 
-/** Saves runs as they were before their migration, each in a file of its own. */
-export function saveOriginalFiles(runs: readonly Run[]): void {
-  for (const [at, run] of runs.entries()) setTimeout(() => saveRunFile(run, noteOf(run), `-original-${at + 1}`), at * betweenFilesMillis);
+/** Saves a run as it was before its migration, each branch in a file of its own. */
+export function saveOriginalFiles(whole: WholeRun): void {
+  for (const [at, run] of runsOfBranches(whole).entries()) setTimeout(() => saveRunFile(run, noteOf(run), `-original-${at + 1}`), at * betweenFilesMillis);
 }

@@ -1,13 +1,12 @@
 /** Shows what the teacher shows. Runs repeat exactly, so the page computes them itself and only needs actions and positions. */
 import { untrack } from "svelte";
 import { t } from "../../../i18n";
-import { ownRun } from "../../../model/navigation/route";
+import type { Run } from "../../../pb/sessionpb/v1/run_pb";
 import { Pace, StepUnit } from "../../../pb/sessionpb/v1/session_pb";
 import { followRun } from "../../../source/simulation/followRun";
 import { learn } from "../lessons/learn.svelte";
 import { liveConnection } from "../../live/connection/liveConnection.svelte";
 import { router } from "../../session/navigation/router.svelte";
-import { hasOwnActions } from "../../playground/playgroundActivity";
 import { noFocus } from "../../session/activity";
 import { commands } from "../../session/commands";
 import { contributions } from "../../session/contributions.svelte";
@@ -236,7 +235,7 @@ class Following {
     const isFirst = this.#arrived !== "";
     this.#arrived = "";
     this.#opened = shown;
-    if (!isFirst && runs.simulation && (await followRun(runs.simulation, run))) {
+    if (!isFirst && (await addTeachersActions(run))) {
       if (classroom.position?.playing && !signal.aborted) playback.play();
       return;
     }
@@ -244,10 +243,7 @@ class Following {
     const { position } = classroom;
     if (position && classroom.shown === shown) Object.assign(run, { byTime: true, nowMicros: BigInt(position.micros) });
     if (signal.aborted) return;
-    await runs.reset(run, { restorePosition: true });
-    if (!isFirst || signal.aborted || !hasOwnActions()) return;
-    const action = { label: () => t("Restore your own"), run: () => void router.navigate(ownRun) };
-    notices.inform(() => t("This is your teacher’s run."), action);
+    await runs.open(run, { isLed: true, about: { origin: t("Your teacher’s run") } });
   }
 
   /** While the teacher plays, this page plays too, and is only corrected. */
@@ -286,3 +282,12 @@ class Following {
 }
 
 export const following = new Following();
+
+/** Is followRun for the run on the stage. The actions that it adds are not the student's, so they do not make it one of their runs. */
+async function addTeachersActions(run: Run): Promise<boolean> {
+  const { kept, simulation } = runs;
+  kept?.follow(null);
+  const hasFollowed = simulation !== null && (await followRun(simulation, run));
+  if (runs.kept === kept) kept?.follow(simulation, true);
+  return hasFollowed;
+}

@@ -11,6 +11,7 @@
   import LessonText from "./LessonText.svelte";
   import Verdict from "./Verdict.svelte";
   import { learn } from "./learn.svelte";
+  import { tryThings } from "./tryThings";
   import "./lessonLayout.css";
 
   const touch = matchMedia("(pointer: coarse)").matches;
@@ -55,7 +56,7 @@
   {#if learn.player?.atEnd}
     <div class="button-row doors">
       <button bind:this={wayOn} class="btn primary" type="button" onclick={() => void learn.open("02-write-done")}>{t("Why does that work?")}</button>
-      <button class="btn" type="button" onclick={openPlayground}>{t("Let me try things")}</button>
+      <button class="btn" type="button" onclick={tryThings}>{t("Let me try things")}</button>
       <button class="btn" type="button" onclick={() => void learn.open()}>{t("I know Raft")}</button>
     </div>
   {:else if step?.task && touch}

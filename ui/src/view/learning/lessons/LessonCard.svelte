@@ -13,6 +13,7 @@
   import LessonCheck from "./LessonCheck.svelte";
   import LessonText from "./LessonText.svelte";
   import TaskControls from "./TaskControls.svelte";
+  import { tryThings } from "./tryThings";
   import Verdict from "./Verdict.svelte";
   import { keepPictureInView } from "./keepPictureInView";
   import { learn } from "./learn.svelte";
@@ -89,6 +90,7 @@
     <nav>
       <button class="as-link" type="button" onclick={() => void learn.open()}>{t("All lessons")}</button>
       {#if number > 0}<span class="muted">{t("Lesson {number} of {total}", { number, total: lessonsTotal })}</span>{:else if learn.item}<span class="muted">{t("Challenge")}</span>{/if}
+      {#if learn.player && !follows}<button class="as-link" type="button" disabled={learn.starting} title={t("Continue with this cluster in the playground")} onclick={tryThings}>{t("Let me try things")}</button>{/if}
     </nav>
     {#if learn.isFromStranger}<p class="note origin">{t("This lesson comes from a link. Its sender wrote it, not raftplay.")}</p>{/if}
     <h2><LessonText text={title} inline /></h2>

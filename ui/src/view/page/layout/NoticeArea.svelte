@@ -16,6 +16,8 @@
   import { choose } from "../../session/shell/controls.svelte";
   import { noticeRoom } from "../../session/shell/noticeRoom.svelte";
   import NoticeList from "../../session/shell/NoticeList.svelte";
+  import StorageNote from "../../session/shell/StorageNote.svelte";
+  import { hasUnsavedWork } from "../../session/workState";
   import LazyComponent from "../../widgets/LazyComponent.svelte";
 
   const { activity } = $derived(contributions);
@@ -113,6 +115,7 @@
   {/if}
   <div class="list" {@attach watchNotices}>
     <NoticeList tone="bad" />
+    {#if hasUnsavedWork()}<div class="notice bad" role="alert"><StorageNote /></div>{/if}
     {#key activity}
       <LazyComponent
         stays

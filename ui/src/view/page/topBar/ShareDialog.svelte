@@ -6,8 +6,7 @@
   import { noteCharactersMax, withNote } from "../../../source/runs/runNote";
   import { encodeShareLink } from "../../../source/runs/shareLink";
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
-  import { originalRuns } from "../../../source/simulation/originalRuns";
-  import { saveOriginalFiles, saveRunFile } from "../../widgets/saveRunFile";
+  import { saveRunFile } from "../../widgets/saveRunFile";
   import ExportAnimation from "../../tools/export/ExportAnimation.svelte";
   import ExportData from "../../tools/export/ExportData.svelte";
   import ExportPicture from "../../tools/export/ExportPicture.svelte";
@@ -37,7 +36,6 @@
   let link = $state("");
   let hash = $state("");
   let error = $state("");
-  let originals = $state.raw<readonly Run[]>([]);
 
   // The run is paused while the dialog is open.
   $effect(() => (dialogs.share ? untrack(() => playback.pauseForNow()) : undefined));
@@ -49,7 +47,6 @@
     run = null;
     note = link = hash = error = "";
     part = parts[0];
-    void originalRuns().then((kept) => (originals = kept));
     if (!hasLink) return;
     const exported = await runs.exportRun();
     if (!exported) {
@@ -136,12 +133,6 @@
       {/if}
     </div>
     <p class="muted"><Rich message={msg("Runs with the same hash are identical. <code>raftplay sim run --actions FILE</code> prints the hash of an exported run.")} /></p>
-    {#if originals.length > 0}
-      <p class="muted">{t("This browser also keeps your runs of another version of raftplay, as they were. Each branch is saved as a file.")}</p>
-      <div class="button-row">
-        <button class="btn" type="button" onclick={() => saveOriginalFiles(originals)}>{t("Save the originals")}</button>
-      </div>
-    {/if}
   {/if}
 </Dialog>
 

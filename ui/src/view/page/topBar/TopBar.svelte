@@ -117,6 +117,9 @@
   <div id="page-menu" popover={hasMenu.current ? "auto" : undefined} bind:this={menu} onclickcapture={closeMenu}>
     {#if isSmallScreen()}{@render modes()}{@render forProjector()}{/if}
     {#if isCrowded}{@render newRun()}{/if}
+    {#if contributions.activity.ownsRun}
+      <button class="btn" type="button" title={t("Every run in which you have acted")} onclick={() => (dialogs.yourRuns = true)}>{t("Your runs")}</button>
+    {/if}
     {@render search()}
     {#if hasMenu.current}{@render makeLesson()}{/if}
     {#if lesson === "played"}

@@ -58,7 +58,7 @@ test("stores crash and return and the network splits and heals, as ordinary acti
 });
 
 test("the run pauses at a violation", async () => {
-  await runs.reset(create(RunSchema, { config: { ...onScreen.hello!.configDefault!, bugs: [Bug.NO_FSYNC] } }));
+  await runs.open(create(RunSchema, { config: { ...onScreen.hello!.configDefault!, bugs: [Bug.NO_FSYNC] } }));
   await toggle();
   await playOn();
   expect(onScreen.checkResults.violations[0].timeMicros).toBe(onScreen.nowMicros);

@@ -1,9 +1,8 @@
 /** The branches after a rule change, and after a reload for which the browser has stored no events. */
 import { create } from "@bufbuild/protobuf";
 import { expect, test, vi } from "vitest";
-import { click, find, findAll, seenDuring, select, send, settle, stores, textOf, until, usePage } from "../../../../tools/testing/page";
+import { click, find, findAll, goBack, seenDuring, select, send, settle, stores, textOf, until, usePage } from "../../../../tools/testing/page";
 import { until as waitFor } from "../../../../tools/testing/processWorker";
-import * as unseen from "../../../lesson/unseenSimulation";
 import { crashStore } from "../../../model/actions/builders";
 import { Bug } from "../../../pb/sessionpb/v1/fault_pb";
 import { RunSchema } from "../../../pb/sessionpb/v1/run_pb";
@@ -31,7 +30,7 @@ async function branchAtStart(command: string): Promise<void> {
 /** Repeats the run as the playground does after such a reload. */
 async function reload(): Promise<void> {
   const simulation = runs.simulation!;
-  const atExit = simulation.toRunAtExit()!;
+  const atExit = simulation.wholeRun!;
   await runs.replaceRun(atExit.run, true, false, atExit.branches!.list);
   await simulation.completeRestore(atExit, undefined);
   await settle();
@@ -109,7 +108,7 @@ test("branches stay when a rule is changed, changed back, and the run is restore
   await changeRule(Bug.COMMIT_NEEDS_ALL, true);
   await changeRule(Bug.COMMIT_NEEDS_ALL, false);
   await expectBranches([]);
-  await click("Restore the previous run");
+  await goBack();
   await expectBranches([Bug.COMMIT_NEEDS_ALL]);
 });
 
@@ -118,7 +117,7 @@ test("after a double click on a rule change, the run without it can be restored"
   const answers = await Promise.all([1, 2].map(() => changeRule(Bug.COMMIT_NEEDS_ALL, true)));
   expect(answers).toEqual(["", "Nothing has changed: it was already so."]);
   await settle();
-  await click("Restore the previous run");
+  await goBack();
   expect([onScreen.config!.bugs, counted()]).toEqual([[], 2]);
 });
 
@@ -137,27 +136,6 @@ test("after a rule change in both runs, the other run is still kept as a branch"
   expect(onScreen.cluster.stores[4].up).toBe(false);
 });
 
-test.each([[["Continue with this one"]], [["End the comparison", "Open the other run"]]])(
-  "branches stay when the other run, with its changed rule, is opened by %j",
-  async (buttons) => {
-    const down = (): number[] => onScreen.cluster.stores.flatMap(({ id, up }) => (up ? [] : id));
-    await branchAtStart("crash S4");
-    await until("a store leads");
-    const { nowMicros } = onScreen;
-    await click("Branches");
-    await click("Try both");
-    await select("Commands go to", "To the other run");
-    await changeRule(Bug.COMMIT_NEEDS_ALL, true);
-    await send("crash S5");
-    for (const name of buttons) await click(name);
-    await waitFor(() => down().length === 2);
-    await settle();
-    expect([counted(), down(), onScreen.nowMicros, onScreen.config!.bugs]).toEqual([3, [4, 5], nowMicros, [Bug.COMMIT_NEEDS_ALL]]);
-    await click("Restore the previous run");
-    expect([counted(), down(), onScreen.config!.bugs]).toEqual([2, [4], []]);
-  },
-);
-
 const storesDown = (): number[] => onScreen.cluster.stores.flatMap(({ id, up }) => (up ? [] : id));
 
 /** S4 is down in a branch, and S5 too in another run with a changed rule. */
@@ -171,43 +149,39 @@ async function compareBranchWithChangedRule(): Promise<void> {
   await send("crash S5");
 }
 
+test("the other run, with its changed rule, opens beside this one, and Back returns to both", async () => {
+  await compareBranchWithChangedRule();
+  const { nowMicros } = onScreen;
+  await click("Continue with this one");
+  await waitFor(() => storesDown().length === 2);
+  expect([storesDown(), onScreen.nowMicros, onScreen.config!.bugs]).toEqual([[4, 5], nowMicros, [Bug.COMMIT_NEEDS_ALL]]);
+  await goBack();
+  await waitFor(() => comparison.state.cluster.stores[4]?.up === false);
+  expect([counted(), storesDown(), onScreen.config!.bugs]).toEqual([2, [4], []]);
+});
+
+test("when a comparison ends, an other run with actions of its own becomes one of the user's runs", async () => {
+  await compareBranchWithChangedRule();
+  await click("End the comparison");
+  await click("Your runs");
+  await click(/^crash S4, crash S5.*The other run/);
+  await waitFor(() => storesDown().length === 2);
+  expect(onScreen.config!.bugs).toEqual([Bug.COMMIT_NEEDS_ALL]);
+});
+
 test("an action that is made while the other run is being opened is carried out there", async () => {
   await compareBranchWithChangedRule();
-  const { withUnseenSimulation } = unseen;
+  const { open } = runs;
   let acting: Promise<unknown> | undefined;
-  const repeating = vi.spyOn(unseen, "withUnseenSimulation").mockImplementationOnce((...args) => {
-    acting = commands.act(crashStore(1));
-    return withUnseenSimulation(...args);
+  const opening = vi.spyOn(runs, "open").mockImplementationOnce((...args) => {
+    queueMicrotask(() => (acting = commands.act(crashStore(1))));
+    return open.apply(runs, args);
   });
   await comparison.continueWithOther();
-  repeating.mockRestore();
+  opening.mockRestore();
   await acting;
   await settle();
-  expect([storesDown(), counted()]).toEqual([[1, 4, 5], 3]);
-});
-
-test("if the branches cannot be repeated, the page says where they are", async () => {
-  await compareBranchWithChangedRule();
-  const repeating = vi.spyOn(unseen, "withUnseenSimulation").mockRejectedValueOnce(new Error("out of memory"));
-  await comparison.continueWithOther();
-  repeating.mockRestore();
-  await settle();
-  expect(textOf()).toContain("only the previous run has them");
-  await click("Restore the previous run");
-  expect([storesDown(), counted()]).toEqual([[4], 2]);
-});
-
-test("the notice about a skipped action still offers the previous run", async () => {
-  await send("crash S5");
-  await branchAtStart("crash S1");
-  await comparison.withSettings((config) => (config.stores = 3));
-  await settle();
-  await comparison.continueWithOther();
-  await playback.switchBranch(1);
-  await settle();
-  expect(textOf()).toContain("skipped");
-  await click("Restore the previous run");
-  expect([onScreen.cluster.stores.length, counted()]).toEqual([5, 2]);
+  expect(storesDown()).toEqual([1, 4, 5]);
 });
 
 test("the other run does not become a branch of a run that begins while it is being kept", async () => {
@@ -215,7 +189,7 @@ test("the other run does not become a branch of a run that begins while it is be
   const main = runs.simulation!;
   const other = (await main.fork(new StateViewer()))!;
   await other.send({ case: "act", value: { action: crashStore(4) } });
-  const [branchId] = await Promise.all([keepAsBranch(main, other, 0), runs.reset(create(RunSchema, { config: onScreen.config! }))]);
+  const [branchId] = await Promise.all([keepAsBranch(main, other, 0), runs.open(create(RunSchema, { config: onScreen.config! }))]);
   other.stop();
   await settle();
   expect([branchId, counted()]).toEqual([0, 0]);

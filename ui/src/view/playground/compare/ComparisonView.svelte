@@ -3,7 +3,6 @@
   export { comparison } from "./comparison.svelte";
   export { default as Difference } from "./Difference.svelte";
   export { default as RunChooser } from "./RunChooser.svelte";
-  export { default as UnsavedNotice } from "./UnsavedNotice.svelte";
 </script>
 
 <script lang="ts">

@@ -8,7 +8,7 @@ import {
   elect,
   fill,
   find,
-  findAll,
+  findAll, goBack,
   select,
   send,
   settle,
@@ -273,36 +273,23 @@ test("a rule change in the other run is confirmed", async () => {
   expect(textOf()).toContain("In the other run: The run was repeated");
 });
 
-test("a run with other rules is marked as not saved, and is offered after Restore", async () => {
-  const mayReload = () => dispatchEvent(new Event("beforeunload", { cancelable: true }));
-  await send("crash S4");
-  expect(mayReload()).toBe(true);
-  await goTo("To this run");
-  await changeRule(Bug.COMMIT_NEEDS_ALL, true);
-  await settle();
-  expect.soft(textOf()).toContain("The other run is not saved.");
-  expect.soft(mayReload()).toBe(false);
-  await click("Restore the previous run");
-  await openOtherRun();
-  expect(onScreen.cluster.stores[3].up).toBe(false);
-});
-
-test("the offer of the other run and the way back to the user's own do not replace each other", async () => {
-  const offers = () => findAll("button", /^(Restore the|Open the other run)/).map(textOf);
+test("the other run stays with this one when the user opens another run, or visits another place", async () => {
   await send("crash S4");
   await goTo("To this run");
   await changeRule(Bug.COMMIT_NEEDS_ALL, true);
   await settle();
-  await click("End the comparison");
-  expect(offers()).toEqual(["Open the other run", "Restore the previous run"]);
+  const expectBoth = async () => {
+    await waitFor(() => comparison.state.cluster.stores[3]?.up === false);
+    expect(inEach(({ config }) => config?.bugs)).toEqual([[Bug.COMMIT_NEEDS_ALL], []]);
+  };
   await click("New run");
   await click("Start paused");
-  expect(offers()).toEqual(["Restore the previous run", "Open the other run"]);
+  expect(comparison.open).toBe(false);
+  await goBack();
+  await expectBoth();
   await click("Learn");
   await click("Simulation");
-  expect(offers()).toEqual(["Restore the previous run", "Open the other run"]);
-  await openOtherRun();
-  expect(onScreen.config?.bugs).toEqual([]);
+  await expectBoth();
 });
 
 test("a client is added to those that each run has", async () => {
@@ -363,15 +350,15 @@ test("the other run is not offered while it is still compared", async () => {
   await changeRule(Bug.COMMIT_OLDER_TERMS, true);
   await settle();
   expect(inEach(({ config }) => config?.bugs)).toEqual([[Bug.COMMIT_OLDER_TERMS], [Bug.COMMIT_NEEDS_ALL]]);
-  expect(findAll("button", "Open the other run")).toHaveLength(0);
 });
 
-test.each(["paused", "playing"])("the way back has an action that only the other run had, while %s", async (state) => {
+test.each(["paused", "playing"])("Back finds an action that only the other run had, while %s", async (state) => {
   if (state === "playing") await click("Play");
   await send("crash S4");
   await click("New run");
   await click("Start paused");
   await send("put a 1");
-  await click("Restore the previous run");
-  expect(onScreen.branches).toHaveLength(2);
+  await goBack();
+  await waitFor(() => comparison.state.cluster.stores[3]?.up === false);
+  expect(onScreen.cluster.stores[3].up).toBe(true);
 });

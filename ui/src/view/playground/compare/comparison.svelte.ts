@@ -14,10 +14,11 @@ import { ConfigSchema, type Config, type Run } from "../../../pb/sessionpb/v1/ru
 import { StepUnit, type Reply } from "../../../pb/sessionpb/v1/session_pb";
 import type { BranchEvents } from "../../../source/events/branchEvents";
 import { Simulation } from "../../../source/simulation/simulation";
+import { hasActionsOf } from "../../../source/simulation/wholeRun";
+import { KeptRun, type OtherRun as KeptOther } from "../../../source/work/keptRun";
 import type { CommandInit } from "../../../source/source";
 import { StateViewer } from "../../../source/stateViewer";
 import type { Extension, OtherRun, RunChoice } from "../../session/activity";
-import { contributions } from "../../session/contributions.svelte";
 import { extensions } from "../../session/extensions";
 import { intervention } from "../../session/intervention.svelte";
 import { notices } from "../../session/notices.svelte";
@@ -26,7 +27,6 @@ import { playback } from "../../session/playback";
 import { runs } from "../../session/runs";
 import { keepAsBranch, logOf } from "./keepAsBranch";
 import { Reading } from "./reading";
-import { repeatWithBranches } from "./repeatBranches";
 
 interface Difference {
   /** The first event of each run that the other one lacks. */
@@ -40,13 +40,13 @@ interface Difference {
 const restMillis = 400;
 
 /** The user's actions wait for the work, because they are meant for the runs that it leaves. */
-function holdActions(work: Promise<void>): Promise<void> {
-  return work.finally(extensions.use({ beforeAct: () => work }));
+function holdActions(work: Promise<unknown>): Promise<unknown> {
+  return work.finally(extensions.use({ beforeAct: async () => void (await work) }));
 }
 
 export class Comparison implements OtherRun {
   /** The components that show it. */
-  views: Pick<Extension, "beside" | "chooser" | "headline" | "notice"> = {};
+  views: Pick<Extension, "beside" | "chooser" | "headline"> = {};
   /** Where the user's actions go, unless they are made on one of the stages. */
   choice = $state<RunChoice>("both");
   #remove = () => {};
@@ -74,14 +74,12 @@ export class Comparison implements OtherRun {
   #moving: Promise<void> | null = null;
   /** How many actions are on their way. Meanwhile, one run may have an action that the other is about to get. */
   #acting = 0;
-  /** The runs are being repeated with other settings, so the other one comes back after the reset. */
-  #isRepeating = false;
+  /** Where the other run is saved; null in a lesson, which starts it again by itself. */
+  #kept: KeptRun | null = null;
   /** Increases when a comparison ends. */
   #turn = 0;
 
   readonly open = $derived(this.#other !== null && this.state.status !== null);
-  /** Only a fork can be kept as a branch. A lesson starts its other run again by itself. */
-  readonly isUnsaved = $derived(this.open && !this.#isFork && !contributions.activity.guided);
   readonly nowMicros = $derived(Number(this.state.status?.nowMicros ?? 0n));
 
   /** For the next simulation. What an earlier one still sends has no effect. */
@@ -91,19 +89,14 @@ export class Comparison implements OtherRun {
     viewer.changed = () => {
       if (turn !== this.#turn) return;
       this.state = viewer.state;
+      queueMicrotask(() => this.#save());
       if (viewer.lastCondition.kind !== "failed") return;
       const { sentence } = viewer.lastCondition;
       notices.error(() => joinSentences([t("The other run has ended."), say(sentence)]));
-      this.#stop();
+      this.#end();
     };
-    // The user has gone elsewhere. The other run is still there afterwards, as a branch.
-    onScreen.signal.addEventListener("abort", () => {
-      if (turn !== this.#turn) return;
-      const [main, other, keptId] = [runs.simulation!, this.#other, this.#keptId];
-      this.#other = null;
-      this.#stop();
-      if (other) void (this.#isFork ? keepAsBranch(main, other, keptId) : Promise.resolve()).finally(() => other.stop());
-    });
+    // The user has gone elsewhere. The comparison is restored with its run.
+    onScreen.signal.addEventListener("abort", () => turn === this.#turn && this.#stop());
     return viewer;
   }
 
@@ -126,8 +119,7 @@ export class Comparison implements OtherRun {
   }
 
   async repeatWith(change: (config: Config) => void, here: () => Promise<void>): Promise<void> {
-    this.#isRepeating = true;
-    await holdActions(this.#repeat(change, here)).finally(() => (this.#isRepeating = false));
+    await holdActions(this.#repeat(change, here));
   }
 
   async #repeat(change: (config: Config) => void, here: () => Promise<void>): Promise<void> {
@@ -145,6 +137,7 @@ export class Comparison implements OtherRun {
     const repeated = choice === "this" ? other : repeatedRun(other, change);
     await this.withRun(repeated, own.config);
     this.#isFork = choice === "both" && equals(ConfigSchema, repeated.config!, own.config);
+    this.#save();
     this.choice = choice;
     resume();
   }
@@ -157,17 +150,27 @@ export class Comparison implements OtherRun {
 
   /** Compares with any run. own: the configuration of the session's run. without: commands that only the other run has. */
   async withRun(run: Run, own: Config, without: readonly string[] = []): Promise<void> {
+    this.#end();
+    await this.#start({ whole: { run, seq: 0n, playing: false }, isFork: false }, own, without);
+  }
+
+  /** Continues the comparison that was saved with the run on the stage. */
+  async restore(other: KeptOther): Promise<void> {
     this.#stop();
+    await this.#start(other, runs.kept!.whole.run.config!, []);
+  }
+
+  async #start({ whole: { run, branches }, isFork }: KeptOther, own: Config, without: readonly string[]): Promise<void> {
     const commands = (): string => formatList(without.map((name) => t("the {name} command", { name })));
     this.#titles = {
       own: () => capitalize(describeOwnSettings(own, run.config!)) || (without.length > 0 ? t("Without {commands}", { commands: commands() }) : t("This run")),
       other: () => capitalize(describeOwnSettings(run.config!, own)) || (without.length > 0 ? t("With {commands}", { commands: commands() }) : t("The other run")),
     };
-    this.#isFork = false;
+    this.#isFork = isFork;
     this.#run = onScreen.runsBegun;
     const other = (this.#other = new Simulation(this.#newViewer()));
     other.start();
-    const reply = await other.send({ case: "reset", value: { run } });
+    const reply = await other.send({ case: "reset", value: { run, branches: branches?.list } });
     if (other !== this.#other) return;
     if (!reply || reply.failure) {
       notices.error(() => reply ? toSentence(fromCore(reply.failure)) : t("The other run could not be started."));
@@ -177,81 +180,27 @@ export class Comparison implements OtherRun {
     this.#begin();
   }
 
-  /** Ends the comparison. The other run is kept as a branch, or else a notice offers to open it. */
+  /** Ends the comparison. The other run is kept as a branch if it can be. */
   async close(): Promise<void> {
     const turn = this.#turn;
     await this.#keep();
-    if (turn !== this.#turn) return;
-    const run = this.#unsavedRun;
-    if (run) this.#offer(run);
-    this.#stop();
+    if (turn === this.#turn) this.#end();
   }
 
-  get #unsavedRun(): Run | undefined {
-    return this.isUnsaved ? this.#other?.knownPosition?.run : undefined;
-  }
-
-  #offer(run: Run): void {
-    notices.show({
-      tone: "info",
-      sentence: () => t("The other run of the previous comparison had its own settings, so it is not kept as a branch."),
-      action: { label: () => t("Open the other run"), run: () => void holdActions(this.#takeOffer(run)) },
-      waits: true,
-      topic: "other run",
-    });
-  }
-
-  /** Continues with the other run instead of the session's own one. */
+  /** Continues with the other run instead of the session's own one: as a branch, or else as a run of its own. */
   async continueWithOther(): Promise<void> {
     const { signal } = onScreen;
-    if (await this.#continueAsBranch()) return;
-    const reply = await this.#other?.send({ case: "exportRun", value: {} });
-    if (signal.aborted) return;
-    if (reply?.result.case === "run") await holdActions(this.#openWithBranches(reply.result.value));
-    else this.#stop();
-  }
-
-  /** Reports whether the other run could be kept as a branch. */
-  async #continueAsBranch(): Promise<boolean> {
     const { nowMicros } = this;
-    const { signal } = onScreen;
     const id = await this.#keep();
-    if (id === 0 || signal.aborted) return false;
-    this.#stop();
+    const other = this.#other?.wholeRun;
+    if (signal.aborted || !other) return;
+    if (id === 0) {
+      const about = runs.kept?.about;
+      return void (await holdActions(runs.open(other.run, { branches: other.branches, about, sentence: () => t("The other run is open.") })));
+    }
+    this.#end();
     await playback.switchBranch(id);
     if (!signal.aborted) playback.seekTime(nowMicros);
-    return true;
-  }
-
-  async #takeOffer(run: Run): Promise<void> {
-    const { signal } = onScreen;
-    // Another comparison may have begun since the offer.
-    await this.close();
-    if (!signal.aborted) await this.#openWithBranches(run);
-  }
-
-  /** If the session's run has branches, they are repeated with the new run's settings, and it becomes one of them. */
-  async #openWithBranches(run: Run): Promise<void> {
-    const { signal, runNumber } = onScreen;
-    const own = await repeatWithBranches((config) => Object.assign(config, run.config));
-    if (signal.aborted || runNumber !== onScreen.runNumber) return;
-    const options = { restorePosition: true, keepPrevious: true };
-    this.#stop();
-    if (!own?.branches) {
-      const sentence = () => (own?.branches === null ? t("The branches could not be repeated, so only the previous run has them.") : t("The other run is open."));
-      await runs.reset(run, { ...options, sentence });
-      return;
-    }
-    const { branches } = own;
-    const sentence = () => t("All branches were repeated with the other run’s rules and settings.");
-    await runs.reset(own.run, { ...options, branches, sentence });
-    if (signal.aborted) return;
-    await this.withRun(run, run.config!);
-    const opened = (await runs.exportRun())?.config;
-    this.#isFork = opened !== undefined && equals(ConfigSchema, run.config!, opened);
-    this.follow(Number(run.nowMicros));
-    await this.#moving;
-    await this.#continueAsBranch();
   }
 
   /** Carries out an action in the other run, at the instant that the page shows. here: also carries it out in the session's run. */
@@ -269,8 +218,11 @@ export class Comparison implements OtherRun {
       if (onScreen.seq > (other.events?.lastSeq ?? 0)) await other.send({ case: "step", value: { unit: StepUnit.TIME, nowMicros } });
       await other.send({ case: "seek", value: { seq: BigInt(onScreen.seq), nowMicros } });
     }
+    // An action in the past starts a branch of the other run, which must not take the place of the one that is kept.
+    if (this.state.status?.actionsAhead) this.#keptId = 0;
     const [there, own] = other === this.#other ? await Promise.all([other.send(command(this.state.cluster)), here?.()]) : [null];
     this.#acting--;
+    this.#save(there?.failure === "" && own?.failure !== "");
     resume();
     const failure = own?.failure || there?.failure;
     if (failure && !(own?.failure && there?.failure)) {
@@ -291,11 +243,8 @@ export class Comparison implements OtherRun {
     clearTimeout(this.#resting);
     // The user goes on with the branch, so it no longer belongs to the other run.
     if (onScreen.status?.branchId === this.#keptId) this.#keptId = 0;
-    if (this.#run !== onScreen.runsBegun) {
-      const run = this.#unsavedRun;
-      if (run && !this.#isRepeating) this.#offer(run);
-      this.#stop();
-    } else if (this.open) this.#moving ??= this.#move();
+    if (this.#run !== onScreen.runsBegun) this.#stop();
+    else if (this.open) this.#moving ??= this.#move();
   }
 
   async #move(): Promise<void> {
@@ -313,7 +262,6 @@ export class Comparison implements OtherRun {
     this.#moving = null;
     if (!this.open) return;
     this.#updateDifference();
-    // It is there again after a reload.
     if (this.difference && !onScreen.playing) this.#resting = window.setTimeout(() => !onScreen.playing && void this.#keep(), restMillis);
   }
 
@@ -330,7 +278,7 @@ export class Comparison implements OtherRun {
   });
 
   async #fork(title: () => string): Promise<Simulation | null> {
-    this.#stop();
+    this.#end();
     const { runsBegun: runsBefore, signal } = onScreen;
     const turn = this.#turn;
     await playback.paused();
@@ -360,15 +308,38 @@ export class Comparison implements OtherRun {
         return compared();
       },
       otherRun: this,
-      beforeReset: () => this.#keep(),
+      beforeOpen: () => this.#stop(),
       get operations() {
         return other()?.operations.filter((o) => o.workloadClient === 0);
       },
     });
+    this.#kept = runs.kept;
+    this.#save();
     this.follow(onScreen.nowMicros);
   }
 
+  /** isOnlyThere: the other run has just got an action that the session's run has not. */
+  #save(isOnlyThere = false): void {
+    const whole = this.#other?.wholeRun;
+    if (whole) this.#kept?.setOther({ whole, isFork: this.#isFork }, isOnlyThere);
+  }
+
+  /** Ends the comparison for good. If the other run has actions that the session's run lacks, it becomes one of the user's runs. */
+  #end(): void {
+    const { kept } = runs;
+    this.#stop();
+    kept?.update();
+    if (kept?.other && !hasActionsOf(kept.whole, kept.other.whole)) {
+      void new KeptRun(kept.other.whole, { origin: t("The other run"), isFromFile: kept.about.isFromFile }).claimActions().save(true);
+      notices.inform(() => t("The other run has actions of its own, so it is now among your runs."));
+    }
+    kept?.setOther(undefined);
+  }
+
+  /** Takes the other run off the stage. It stays saved with the session's run. */
   #stop(): void {
+    this.#save();
+    this.#kept = null;
     this.#turn++;
     clearTimeout(this.#resting);
     this.#keptId = 0;
@@ -429,10 +400,6 @@ export class Comparison implements OtherRun {
 }
 
 export const comparison = new Comparison();
-// The browser asks the user.
-addEventListener("beforeunload", (event) => {
-  if (comparison.isUnsaved) event.preventDefault();
-});
 // Whichever part of the page shows the other run, it moves in step with the page's own.
 $effect.root(() => {
   $effect(() => {

@@ -4,14 +4,15 @@ import { withUnseenSimulation } from "../../../lesson/unseenSimulation";
 import { repeatedRun } from "../../../model/runs/repeatedRun";
 import type { Config, Run } from "../../../pb/sessionpb/v1/run_pb";
 import type { Branch } from "../../../pb/sessionpb/v1/session_pb";
+import type { Branches } from "../../../source/simulation/wholeRun";
 import { onScreen } from "../../session/onScreen.svelte";
-import { runs, type KeptBranches } from "../../session/runs";
+import { runs } from "../../session/runs";
 import { listBranches } from "./branches.svelte";
 
 interface Repetition {
   readonly run: Run;
   /** Undefined if the run has none, and null if they could not be repeated. */
-  readonly branches: KeptBranches | null | undefined;
+  readonly branches: Branches | null | undefined;
 }
 
 /** The run on the screen and its branches, with other settings. Resolves with undefined if the user has left that run meanwhile. */
@@ -32,9 +33,9 @@ export async function repeatWithBranches(change: (config: Config) => void): Prom
  * Each branch keeps its actions, and the times at which it begins and ends. Other rules give other
  * events, so a second simulation finds out which events are at those times. Rejects if that fails.
  */
-async function repeatBranches(change: (config: Config) => void): Promise<KeptBranches | undefined> {
-  const kept = runs.keepBranches();
-  if (!kept) return undefined;
+async function repeatBranches(change: (config: Config) => void): Promise<Branches | undefined> {
+  const kept = runs.simulation?.wholeRun?.branches;
+  if (!kept || kept.list.branches.length === 1) return undefined;
   // A default name comes from a branch's events, which the page gets only when the user goes there.
   const labels = new Map(kept.labels);
   for (const { id, name, depth } of listBranches()) {
@@ -57,8 +58,8 @@ async function repeatBranches(change: (config: Config) => void): Promise<KeptBra
 }
 
 /** The time of a branch's last event. */
-async function endOf(core: UnseenCluster, { id, run, headSeq }: Branch, kept: KeptBranches): Promise<bigint> {
-  const log = kept.events?.branch(id)?.log;
+async function endOf(core: UnseenCluster, { id, run, headSeq }: Branch, kept: Branches): Promise<bigint> {
+  const log = runs.simulation?.known?.run.branch(id)?.log;
   if (log?.has(Number(headSeq))) return BigInt(log.clusterAt(Number(headSeq)).timeMicros);
   await core.send({ case: "reset", value: { run, branches: { ...kept.list, branchId: id } } });
   await core.send({ case: "seek", value: { seq: headSeq } });

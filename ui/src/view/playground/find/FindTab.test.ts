@@ -6,7 +6,7 @@ import {
   elect,
   fill,
   find,
-  findAll,
+  findAll, goBack,
   items,
   leaders,
   playOn,
@@ -122,8 +122,7 @@ test("what Raft rules out names its property, and happens with a changed rule", 
   expect(onScreen.config?.bugs).toEqual([Bug.APPEND_CLEARS_THE_VOTE]);
   await click(findAll("button", /true: two stores lead in the same term/)[0]);
   expect(leaders()).toHaveLength(2);
-  await waitFor(() => notices.current?.action);
-  await click("Restore the previous run");
+  await goBack();
   await waitFor(() => onScreen.config?.bugs.length === 0);
   expect(onScreen.status?.actions).toBe(1);
 });
@@ -143,7 +142,7 @@ test("a user who has acted during the search keeps the stage", async () => {
   expect(onScreen.branches).toHaveLength(2);
 });
 
-test("the way back to the user's run outlasts any finds that were only clicked", async () => {
+test("the user's run is the newest of their runs after any finds that were only clicked", async () => {
   await elect();
   await send("crash S2");
   await click("Can this happen?");
@@ -158,7 +157,8 @@ test("the way back to the user's run outlasts any finds that were only clicked",
     await waitFor(() => onScreen.config?.bugs[0] === bug);
     await shown();
   }
-  await click("Restore the run with your actions");
+  await click("Your runs");
+  await click(findAll("button", undefined, find("list", "Your runs"))[0]);
   await waitFor(() => onScreen.config?.bugs.length === 0);
   expect(onScreen.status?.actions).toBe(1);
   expect(onScreen.cluster.stores[1].up).toBe(false);

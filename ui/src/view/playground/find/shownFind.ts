@@ -10,13 +10,14 @@ import type { Bug } from "../../../pb/sessionpb/v1/fault_pb";
 import type { Run } from "../../../pb/sessionpb/v1/run_pb";
 import type { Branch } from "../../../pb/sessionpb/v1/session_pb";
 import { newBranchFor, passesThrough, runAtStart } from "../../../source/find/foundBranch";
+import type { Branches } from "../../../source/simulation/wholeRun";
 import type { Goal } from "../../session/activity";
 import { contributions } from "../../session/contributions.svelte";
 import { notices } from "../../session/notices.svelte";
 import { onScreen } from "../../session/onScreen.svelte";
 import { panels } from "../../session/panels.svelte";
 import { playback } from "../../session/playback";
-import { runs, type KeptBranches } from "../../session/runs";
+import { runs } from "../../session/runs";
 import { stepping } from "../../session/stepping.svelte";
 
 /** What is asked. */
@@ -81,17 +82,16 @@ export async function openFind(find: Find, asked: Asked): Promise<void> {
   // A find that only waits, or one that has been on the stage before, needs no further branch.
   const known = shown.find((branch) => branch.headSeq >= find.startSeq && passesThrough(branch, find.run!));
   const branches = known ? undefined : withNewBranch(find, shown, asked);
-  const isReadyMade = asked.question !== undefined || asked.start === undefined;
   if (known) {
     if (!isCurrent(known)) await playback.switchBranch(known.id);
     await playback.seekInstant(Number(find.startSeq), Number(find.startMicros));
   } else if (branches) {
-    await runs.reset(start, { restorePosition: true, branches, isReadyMade });
+    await runs.addBranch(start, branches);
   } else {
     const isAtStart = (): boolean => BigInt(onScreen.seq) === find.startSeq && contributions.of("goal")?.seq === Number(find.seq);
     const sentence = (): string =>
       isAtStart() ? joinSentences([t("The find is a new run."), t("Press Step to follow it.")]) : t("You have opened a find as a new run.");
-    await runs.reset(start, { restorePosition: true, keepPrevious: true, sentence, isReadyMade });
+    await runs.open(start, { sentence, about: { origin: asked.title() } });
   }
   if (signal.aborted) return;
   if (branches && goalOf(find, asked)) {
@@ -105,7 +105,7 @@ export async function openFind(find: Find, asked: Asked): Promise<void> {
 }
 
 /** Undefined if the find does not belong to the run on the stage. */
-function withNewBranch(find: Find, candidates: readonly Branch[], { text, question, title }: Asked): KeptBranches | undefined {
+function withNewBranch(find: Find, candidates: readonly Branch[], { text, question, title }: Asked): Branches | undefined {
   const known = runs.simulation?.known?.run;
   if (!known) return undefined;
   const id = known.branches.length + 1;
@@ -118,6 +118,5 @@ function withNewBranch(find: Find, candidates: readonly Branch[], { text, questi
   return {
     list: { ...list, branches: [...list.branches, branch] },
     labels: new Map(known.labels).set(id, { name }),
-    events: known.copy(0),
   };
 }

@@ -145,7 +145,7 @@
     const config = chosenConfig();
     if (!config) return;
     dialogs.run = false;
-    await runs.reset(create(RunSchema, { config }), { play, keepPrevious: true });
+    await runs.open(create(RunSchema, { config }), { play });
   }
 
   /** Repeats the run with the settings that were changed in the dialog, side by side with the original. */

@@ -6,7 +6,7 @@ import {
   elect,
   fill,
   find,
-  findAll,
+  findAll, goBack,
   items,
   leaders,
   select,
@@ -73,40 +73,23 @@ test("a new run starts without the faults and the selection of the previous one"
   expect(leaders()).toEqual(["S1"]);
 });
 
-test("a run can start paused, and the notice makes room at the first tick unless it leads back to the user's actions", async () => {
-  for (const notices of [0, 1]) {
+test("a run can start paused", async () => {
+  await click("New run");
+  await click("Start paused");
+  expect(textOf()).toContain("Press Step or Tick.");
+});
+
+test("Back returns to each earlier run, with its actions", async () => {
+  const down = () => stores().flatMap((store) => /^(\w+), down/.exec(store)?.[1] ?? []);
+  for (const store of ["S1", "S2"]) {
+    await send(`crash ${store}`);
     await click("New run");
     await click("Start paused");
-    expect(textOf()).toContain("Press Step or Tick.");
-    await click("Tick");
-    expect(findAll("button", "Restore the previous run")).toHaveLength(notices);
-    await send("crash S1");
   }
-});
-
-test("two ways back have different names, and the older one leads to the user's actions", async () => {
-  await send("crash S1");
-  await click("New run");
-  await click("Start paused");
-  await click("Enter logs");
-  await click("Figure 7");
-  await click("Start paused");
-  await click("New run");
-  await click("Start paused");
-  expect(findAll("button", /^Restore the/).map(textOf)).toEqual(["Restore the previous run", "Restore the run with your actions"]);
-  await click("Restore the run with your actions");
-  expect(stores()[0]).toMatch(/^S1, down/);
-  expect(textOf(find("region", "Notices"))).toBe("The run is restored. Restore the previous run");
-});
-
-test("restoring a run does not lose the actions of the one that makes way", async () => {
-  await send("crash S1");
-  await click("New run");
-  await click("Start paused");
-  await send("crash S2");
-  for (const down of ["S1", "S2", "S1"]) {
-    await click("Restore the previous run");
-    expect(stores().flatMap((store) => /^(\w+), down/.exec(store)?.[1] ?? [])).toEqual([down]);
+  expect(down()).toEqual([]);
+  for (const store of ["S2", "S1"]) {
+    await goBack();
+    expect(down()).toEqual([store]);
   }
 });
 

@@ -45,7 +45,8 @@
       const played = await withUnseenSimulation((cluster) => playScene(lesson, scene, cluster), signal);
       if (!dialogs.scenes || signal.aborted) return;
       dialogs.scenes = false;
-      await openScene(played, list!.scenes[scenes.indexOf(scene)]?.note ?? scene.note);
+      const { title, note } = list!.scenes[scenes.indexOf(scene)] ?? scene;
+      await openScene(played, title, note);
     });
     chosen = null;
   }

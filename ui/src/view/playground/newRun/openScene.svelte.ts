@@ -10,16 +10,11 @@ import { sharedSelection } from "../../session/sharedSelection.svelte";
 
 const isAtStart = (): boolean => contributions.of("scene")?.seq === onScreen.seq;
 
-/** note: in the language of the list of scenes. */
-export async function openScene({ run, keySeq, opened }: SceneRun, note: string): Promise<void> {
-  const { signal, runNumber: runBefore } = onScreen;
-  await runs.reset(run, {
-    restorePosition: true,
-    keepPrevious: true,
-    sentence: () => (isAtStart() ? t("The scene is open. Press Play or Step.") : t("You have opened a scene.")),
-  });
+/** title and note: in the language of the list of scenes. */
+export async function openScene({ run, keySeq, opened }: SceneRun, title: string, note: string): Promise<void> {
+  const sentence = (): string => (isAtStart() ? t("The scene is open. Press Play or Step.") : t("You have opened a scene."));
+  if (!(await runs.open(run, { sentence, about: { origin: title } }))) return;
   const { runNumber, seq, status } = onScreen;
-  if (signal.aborted || runNumber === runBefore) return;
   sharedSelection.opened = opened;
   panels.logs = "open";
   panels.showStage();

@@ -66,7 +66,7 @@ async function repeatThisRun(change: (config: Config) => void, sentence: Wording
   if (!repeated) return;
   const { run, branches } = repeated;
   if (branches === null) return void notices.error(() => t("The branches of this run could not be repeated, so nothing has changed."));
-  await runs.reset(run, { restorePosition: true, keepPrevious: true, play, sentence, branches });
+  await runs.open(run, { play, sentence, branches, about: runs.kept?.about });
 }
 
 /** Shows the same actions with all rules intact beside the run. */

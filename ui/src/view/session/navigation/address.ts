@@ -2,7 +2,7 @@
 import { isLocalHost } from "./localHost";
 
 // A chat program has escaped the # after a query. The server deals with one in the path.
-if (!location.hash && location.search.includes("%23")) history.replaceState(null, "", location.href.replace("%23", "#"));
+if (!location.hash && location.search.includes("%23")) history.replaceState(history.state, "", location.href.replace("%23", "#"));
 
 /** names: of parameters, with | between them. */
 function without(names: string, href: string): string {
@@ -25,16 +25,18 @@ export const address = {
   /** Other computers cannot open the addresses of this page. */
   isLocal: (): boolean => isLocalHost(location.host),
   /** Removes ?lang=, which would override the user's choice after a reload. */
-  forgetLanguage: (): void => history.replaceState(null, "", without("lang", location.href)),
+  forgetLanguage: (): void => history.replaceState(history.state, "", without("lang", location.href)),
   presents: (): boolean => new URLSearchParams(location.search).has("present"),
   setPresents(on: boolean): void {
     const href = without("present", location.href);
-    history.replaceState(null, "", on ? withFlag("present", href) : href);
+    history.replaceState(history.state, "", on ? withFlag("present", href) : href);
   },
   reload: (): void => location.reload(),
   /** The user has gone back or forward, or has changed the address. */
   onChange: (call: () => void): void => addEventListener("popstate", call),
-  set(hash: string, how: "push" | "replace"): void {
-    if (hash !== location.hash) history[`${how}State`](null, "", location.href.replace(/#.*/, "") + hash);
+  /** The id of the run that this entry of the history shows. The browser keeps it across a reload, a crash and a discarded tab. */
+  run: (): string | undefined => (history.state as { run?: string } | null)?.run,
+  set(hash: string, how: "push" | "replace", run?: string): void {
+    if (hash !== location.hash || run !== address.run()) history[`${how}State`]({ run }, "", location.href.replace(/#.*/, "") + hash);
   },
 };

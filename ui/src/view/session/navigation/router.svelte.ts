@@ -39,6 +39,11 @@ interface Options {
 /** A lesson opens stores by itself, so its address names none. */
 const hashOf = (route: Route, inside: number): string => withInside(formatRoute(route), route.kind === "learn" ? 0 : inside);
 
+const runOf = (route: Route): string | undefined => (route.kind === "playground" ? route.run : undefined);
+
+/** Adds the run of the current entry of the history. */
+const withRun = (route: Route): Route => (route.kind === "playground" && address.run() ? { ...route, run: address.run() } : route);
+
 const notLoaded: Wording = () => t("A part of the page could not be loaded. {advice}", { advice: loadAdvice() });
 
 class Router {
@@ -46,7 +51,7 @@ class Router {
   /** The route that is loading, or else the current one. */
   target = $state.raw<Route>(ownRun);
   /** The playground that was shown last. */
-  playground = ownRun;
+  playground = $state.raw(ownRun);
   /** The page was opened with an address that names something. */
   readonly wasLinked = address.hash() !== "";
   /** The first place has loaded. */
@@ -58,9 +63,11 @@ class Router {
   async start(find: FindPlace, home: Route): Promise<void> {
     this.#find = find;
     address.onChange(() => {
-      const route = parseRoute(address.hash());
+      const route = withRun(parseRoute(address.hash()));
       const inside = parseInside(address.hash());
-      if (this.hasPlace && formatRoute(route) === formatRoute(this.route)) {
+      // An address that is typed in names no run. Only a link then leads to another one, because it opens as it was sent.
+      const isSameRun = runOf(route) ? runOf(route) === runOf(this.route) : !formatRoute(route).startsWith("#run=") || inside !== sharedSelection.opened;
+      if (this.hasPlace && formatRoute(route) === formatRoute(this.route) && isSameRun) {
         if (route.kind !== "learn") sharedSelection.opened = inside;
         this.stay();
       } else if (extensions.isHeld()) this.#showAddress();
@@ -73,7 +80,7 @@ class Router {
       });
     });
     await this.#go(
-      this.wasLinked ? parseRoute(address.hash()) : home,
+      withRun(this.wasLinked ? parseRoute(address.hash()) : home),
       { led: true, inside: parseInside(address.hash()) },
       this.wasLinked && "replace",
     );
@@ -86,7 +93,7 @@ class Router {
     // The first minute of a first visit had no address so far.
     if (this.hasPlace && this.target === this.route) this.stay();
     // A reload leads to the new place from now on. Files get their entry once they have turned out to be a place.
-    if (!fileOf(route)) address.set(formatRoute(route), "push");
+    if (!fileOf(route)) address.set(formatRoute(route), "push", runOf(route));
     return this.#go(route, options, fileOf(route) ? "push" : "replace");
   }
 
@@ -98,14 +105,17 @@ class Router {
   }
 
   #showAddress(): void {
-    address.set(hashOf(this.route, sharedSelection.opened), "replace");
+    address.set(hashOf(this.route, sharedSelection.opened), "replace", runOf(this.route));
   }
 
-  /** The activity has come to another step. */
-  update(route: Route): void {
+  /** The activity has come to another step, or to another run. */
+  update(route: Route, how: "push" | "replace" = "replace"): void {
     const isLeaving = this.target !== this.route;
     this.route = route;
-    if (!isLeaving) this.stay();
+    if (route.kind === "playground") this.playground = route;
+    if (isLeaving) return;
+    if (how === "push") address.set(formatRoute(route), how, runOf(route));
+    this.stay();
   }
 
   async #go(route: Route, { led, quiet, inside = 0 }: Options, how: "push" | "replace" | false): Promise<string> {
@@ -122,7 +132,7 @@ class Router {
       return sentence;
     }
     if (!led) extensions.handler("userMoved")?.();
-    if (how) address.set(hashOf(place.route, inside), how);
+    if (how) address.set(hashOf(place.route, inside), how, runOf(place.route));
     this.route = this.target = place.route;
     if (place.route.kind === "playground") this.playground = place.route;
     this.hasPlace = true;

@@ -4,7 +4,6 @@
   import { t, tn } from "../../../i18n";
   import { coreDownload } from "../../../source/simulation/coreDownload";
   import { coreStatus } from "../coreStatus.svelte";
-  import { extensions } from "../extensions";
   import { notices, type Notice } from "../notices.svelte";
   import { onScreen } from "../onScreen.svelte";
   import { runs } from "../runs";
@@ -16,8 +15,6 @@
   const condition = $derived(onScreen.condition);
 
   function takeAction(notice: Notice): void {
-    // A student who must follow the teacher keeps the way back for later.
-    if (notice.waits && extensions.isHeld()) return;
     notices.dismiss(notice);
     notice.action?.run();
   }

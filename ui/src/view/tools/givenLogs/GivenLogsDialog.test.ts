@@ -145,7 +145,7 @@ test("a run starts with the leader, the terms and the first index, and says what
 test("the button above the logs keeps the seed and the rules of the run on the stage", async () => {
   await closeDialog("Enter logs");
   const { configDefault } = onScreen.hello!;
-  await runs.reset(create(RunSchema, { config: { ...configDefault!, seed: 7n, raft: { ...configDefault!.raft!, ...paperOptions } } }));
+  await runs.open(create(RunSchema, { config: { ...configDefault!, seed: 7n, raft: { ...configDefault!.raft!, ...paperOptions } } }));
   await settle();
   await click("Enter logs");
   await fill(field(), "1\n1 1\n1 1");
@@ -157,7 +157,7 @@ test("a run with logs that cannot arise says so, until another run begins", asyn
   const start = async (terms: number[]) => {
     const givenLogs = terms.map((term) => create(GivenLogSchema, { terms: [term] }));
     const run = create(RunSchema, { config: { ...onScreen.hello!.configDefault!, stores: 3, givenLogs } });
-    await runs.reset(run);
+    await runs.open(run);
     await runs.checkGivenLogs(run);
     await settle();
   };

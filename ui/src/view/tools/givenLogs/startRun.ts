@@ -37,15 +37,14 @@ export function describeStage({ renamed, startDifferences }: Analysis): string {
 
 /** Starts real stores with some logs, as the user's own run. */
 export async function startRun(analysis: Analysis, { settings, firstStoreId, play }: Start): Promise<void> {
-  if (router.route.kind !== ownRun.kind) await router.navigate(ownRun);
+  if (router.route.kind !== ownRun.kind) await router.navigate(router.playground);
   await onScreen.loaded();
-  const { signal, runNumber, hello } = onScreen;
+  const { signal, hello } = onScreen;
   const config = settings ?? hello?.configDefault;
   if (!config) return;
   // A phone shows three lines of a notice, which is only enough for one of the two.
   const sentence = (): string => describeStage(analysis) || describeStart(analysis);
-  await runs.reset(create(RunSchema, { config: withGivenLogs(config, analysis) }), { keepPrevious: true, sentence });
-  if (signal.aborted || onScreen.runNumber === runNumber) return;
+  if (!(await runs.open(create(RunSchema, { config: withGivenLogs(config, analysis) }), { sentence, about: { origin: t("Given logs") } }))) return;
   panels.logs = "open";
   // A phone has room for one of them: the stage of a run that plays, or else the logs.
   panels.sheet = play ? null : "logs";

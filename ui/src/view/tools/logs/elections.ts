@@ -78,5 +78,5 @@ export async function simulateChange(change: Change): Promise<void> {
       "This simulated cluster is about to lose its leader for the same reason: {names}. Press Play to see it. Then press New run, and try the same run with pre-vote, longer timeouts or more stores.",
       { names: joinFacts(names()) },
     );
-  await runs.reset(run, { restorePosition: true, keepPrevious: true, sentence });
+  await runs.open(run, { sentence, about: { isFromFile: true } });
 }

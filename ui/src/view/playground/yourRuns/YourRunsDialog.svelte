@@ -1,0 +1,93 @@
+<!-- The runs in which the user has acted, newest first. -->
+<script lang="ts">
+  import { SvelteSet } from "svelte/reactivity";
+  import { t } from "../../../i18n";
+  import type { Entry } from "../../../source/work/database";
+  import type { RunValue } from "../../../source/work/keptRun";
+  import { listEntries } from "../../../source/work/work";
+  import { dialogs } from "../../session/dialogs.svelte";
+  import { openFiles } from "../../session/navigation/openFiles";
+  import { runs } from "../../session/runs";
+  import StorageNote from "../../session/shell/StorageNote.svelte";
+  import { followWork } from "../../session/workState";
+  import Dialog from "../../widgets/Dialog.svelte";
+  import RunRow from "./RunRow.svelte";
+
+  /** So many rows are added in each frame, so that a long list opens at once. */
+  const rowsPerFrame = 20;
+
+  /** null while they are being read. */
+  let entries = $state.raw<readonly Entry<RunValue>[] | null>(null);
+  /** Those that were deleted while the dialog has been open stay in the list, so that this can be undone. */
+  const deleted = new SvelteSet<string>();
+  const listed = $derived(entries?.filter(({ id, isWork }) => isWork || deleted.has(id)));
+  let rows = $state(rowsPerFrame);
+  let error = $state("");
+
+  $effect(() => {
+    if (!dialogs.yourRuns) return;
+    runs.kept?.flush();
+    return () => {
+      [entries, rows, error] = [null, rowsPerFrame, ""];
+      deleted.clear();
+    };
+  });
+
+  $effect(() => {
+    if (!dialogs.yourRuns) return;
+    followWork();
+    let isLatest = true;
+    void listEntries<RunValue>("run").then((read) => isLatest && (entries = read));
+    return () => (isLatest = false);
+  });
+
+  $effect(() => {
+    if (rows >= (listed?.length ?? 0)) return;
+    const frame = requestAnimationFrame(() => (rows += rowsPerFrame));
+    return () => cancelAnimationFrame(frame);
+  });
+
+  async function restore(input: HTMLInputElement): Promise<void> {
+    const file = input.files?.[0];
+    // The same file can be chosen again once it is repaired.
+    input.value = error = "";
+    if (file) error = await openFiles([file], true);
+  }
+</script>
+
+<Dialog bind:open={dialogs.yourRuns} title={t("Your runs")}>
+  <div class="storage">
+    <StorageNote />
+    <label class="btn file">
+      {t("Add from a file…")}
+      <input class="visually-hidden" type="file" onchange={({ currentTarget }) => void restore(currentTarget)} />
+    </label>
+  </div>
+  {#if error}<p class="bad" role="alert">{error}</p>{/if}
+  {#if listed?.length === 0}
+    <p>{t("You have no runs yet. As soon as you act in one, it is saved here, with all its branches.")}</p>
+  {:else if listed}
+    <ul aria-label={t("Your runs")}>
+      {#each listed.slice(0, rows) as entry (entry.id)}<RunRow {entry} ondelete={() => deleted.add(entry.id)} />{/each}
+    </ul>
+  {/if}
+</Dialog>
+
+<style>
+  .storage {
+    display: grid;
+    justify-items: start;
+    gap: 0.5rem;
+  }
+
+  .file:has(:focus-visible) {
+    outline: 2px solid var(--focus);
+    outline-offset: 2px;
+  }
+
+  ul {
+    margin: 0 -0.35rem;
+    padding: 0;
+    list-style: none;
+  }
+</style>

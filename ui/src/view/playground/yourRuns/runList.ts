@@ -1,0 +1,43 @@
+/** The user's runs, as their list shows them. */
+import { fromBinary } from "@bufbuild/protobuf";
+import { locale, t, tn } from "../../../i18n";
+import { commandOf } from "../../../model/command/describeMigrated";
+import { ActionSchema } from "../../../pb/sessionpb/v1/run_pb";
+import type { Entry } from "../../../source/work/database";
+import type { RunValue, StoreLook } from "../../../source/work/keptRun";
+
+export interface ListedRun {
+  readonly title: string;
+  /** Its time, its origin and its branches. */
+  readonly details: string;
+  readonly stores: readonly StoreLook[];
+}
+
+/** To make one takes longer than to format a hundred times. */
+const timeFormats = new Map<string, Intl.DateTimeFormat>();
+
+function formatTime(millis: number): string {
+  const tag = locale();
+  if (!timeFormats.has(tag)) timeFormats.set(tag, new Intl.DateTimeFormat(tag, { dateStyle: "medium", timeStyle: "short" }));
+  return timeFormats.get(tag)!.format(millis);
+}
+
+/** "put city Kyoto, crash S1". */
+function titleOf({ firstActions, actions, seed, origin }: RunValue): string {
+  const commands = firstActions.map((bytes) => commandOf(fromBinary(ActionSchema, bytes))).filter(Boolean);
+  if (commands.length === 0) return actions > 0 ? tn(actions, "{count} action", "{count} actions") : origin || t("Seed {seed}", { seed });
+  const more = actions - commands.length;
+  return more > 0 ? tn(more, "{commands} and {count} more", "{commands} and {count} more", { commands: commands.join(", ") }) : commands.join(", ");
+}
+
+/** An entry may come from a file, and hold anything. */
+export function describeRun({ value, changedMillis }: Entry<RunValue>): ListedRun {
+  try {
+    const title = String(value.name || titleOf(value));
+    const branches = value.branches > 1 && tn(value.branches, "{count} branch", "{count} branches");
+    const details = [formatTime(changedMillis), value.origin !== title && value.origin, branches].filter(Boolean).join(" · ");
+    return { title, details, stores: [...value.stores].slice(0, 9) };
+  } catch {
+    return { title: t("A damaged run"), details: "", stores: [] };
+  }
+}
