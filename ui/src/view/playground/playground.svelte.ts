@@ -78,7 +78,9 @@ class Playground implements Activity {
 
   /** Opens a run beside the others, from any place of the page. Reports whether it is on the stage. */
   async open(run: Run, options: OpenOptions = {}): Promise<boolean> {
-    const { play = false, branches, about, isWork = false, isLed = false, sentence } = options;
+    const { play = false, branches, about, isWork = false, isLed = false } = options;
+    const leavesWork = !isLed && contributions.activity === this && this.kept?.isWork;
+    const sentence = options.sentence ?? (leavesWork ? () => t("Your previous run is under “Your runs”.") : undefined);
     if (!isLed && extensions.isHeld()) return false;
     const kept = new KeptRun({ run, seq: 0n, playing: play, branches }, about);
     if (isWork) void kept.claimActions().save(true);

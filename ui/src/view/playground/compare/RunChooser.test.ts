@@ -44,7 +44,8 @@ function inEach<Fact>(read: (cluster: Cluster) => Fact): Fact[] {
 
 /** The page repeats the branches first, and ends on the one in which S4 has crashed. */
 async function openOtherRun(): Promise<void> {
-  await click("Open the other run");
+  await click("Your runs");
+  await click(findAll("button", /The other run/)[0]);
   await waitFor(() => onScreen.cluster.stores[3]?.up === false);
   await settle();
 }
@@ -317,19 +318,6 @@ test("a balance leaves out a store only in the run whose plan does", async () =>
   await tab("Regions");
   await click(/^Balance/);
   expect(inEach(({ balance }) => balance?.request?.withoutStoreIds)).toEqual([[5n], []]);
-});
-
-test("taking an earlier offer leaves one for the run that is compared now", async () => {
-  await send("crash S4");
-  await changeRule(Bug.COMMIT_NEEDS_ALL, true);
-  await settle();
-  await click("End the comparison");
-  expect(textOf()).not.toContain("In the other run");
-  await comparison.withSettings((config) => config.bugs.push(Bug.COMMIT_OLDER_TERMS));
-  await settle();
-  await openOtherRun();
-  expect(onScreen.config?.bugs).toEqual([Bug.COMMIT_NEEDS_ALL]);
-  expect(findAll("button", "Open the other run")).toHaveLength(1);
 });
 
 test("an action for both runs waits until they have been repeated", async () => {
