@@ -2,7 +2,7 @@
  *  table with the medians of several rounds. Flags select parts: --logs for the page with the table of logs open, --slow for
  *  playback on a slow processor, --jumps for going to any instant of a long run, --first for a first visit on a slow network,
  *  --long for a long session, --present for Present, --map for the map of a live cluster, --given for given logs, --find for the search,
- *  --rules for the panel of rules, --step for Step, --page for the rest.
+ *  --rules for the panel of rules, --step for Step, --work for saving and Your runs, --page for the rest.
  *  If RAFTPLAY_BEFORE names the program of another commit, --turns compares playback and the first click with it, and --rules playback
  *  and simulation. */
 import { chromium } from "@playwright/test";
@@ -19,6 +19,7 @@ import { measureRules } from "./rules.mjs";
 import { coldStart, pauseFrames, playback, presentation } from "./page.mjs";
 import { measureStep } from "./step.mjs";
 import { median, medians, printRow } from "./table.mjs";
+import { measureWork } from "./yourRuns.mjs";
 import { followSpeeds, openChart, panAndZoom, playLongRun, scrub, stepBack } from "./timeTravel.mjs";
 
 const port = Number(process.env.RAFTPLAY_PORT ?? 8379);
@@ -172,6 +173,7 @@ try {
   if (wants("find")) await measureFind(browser, url);
   if (wants("rules")) await measureRulesInTurns(browser, url, process.env.RAFTPLAY_BEFORE);
   if (wants("map")) await measureMap(browser, port + 1);
+  if (wants("work")) await measureWork(browser, url, rounds);
   if (wants("long")) await measureLongSession(browser, url);
 } finally {
   await browser.close();

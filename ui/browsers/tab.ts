@@ -26,6 +26,10 @@ export class Tab {
     await this.driver("Navigate", { url });
   }
 
+  async reload(): Promise<void> {
+    await this.driver("Refresh", {});
+  }
+
   /** Calls a function in the page, so it cannot use variables around it. */
   async evaluate<Args extends unknown[], Result>(script: (...args: Args) => Result, ...args: Args): Promise<Awaited<Result>> {
     return (await this.driver("ExecuteScript", { script: `return (${script})(...arguments);`, args })) as Awaited<Result>;

@@ -242,7 +242,8 @@ test("the note of a shared run stays after an action and a reload", async ({ pag
   await expect(page.getByText("Look at S3")).toBeVisible();
   await playground.order("crash S2");
   await page.reload();
-  await expect(page.getByText(/continues after the reload.*Look at S3/)).toBeVisible();
+  await expect(page.getByText("Look at S3")).toBeVisible();
+  await expect(playground.store(/^S2, down/)).toBeVisible();
 });
 
 for (const [what, query, step] of [

@@ -110,7 +110,8 @@ test("Reset starts the same run again, and the run before can be brought back", 
   await playground.button("Learn").click();
   await page.getByRole("list", { name: "Lessons" }).waitFor();
   await page.goBack();
-  await playground.button("Restore the previous run").click();
+  await expect(playground.stores.getByRole("listitem", { name: /^S1, follower, term 0/ })).toBeVisible();
+  await page.goBack();
   await expect(playground.stores.getByRole("listitem", { name: /^S1, down/ })).toBeVisible();
   await expect.poll(() => page.getByText(/^event /).textContent()).toBe(where);
 });

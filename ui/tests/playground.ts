@@ -77,6 +77,17 @@ export class Playground {
     await this.button("New run").click();
   }
 
+  /** Opens the list of the user's runs, and returns the buttons that open them. */
+  async yourRuns(): Promise<Locator> {
+    await this.fromPageMenu("Your runs");
+    return this.page.getByRole("list", { name: "Your runs" }).locator("[aria-current]");
+  }
+
+  /** Opens the newest of the user's runs that has a text in its row. */
+  async openFromYourRuns(text: string | RegExp = ""): Promise<void> {
+    await (await this.yourRuns()).filter({ hasText: text }).first().click();
+  }
+
   /** Opens the playground, paused at its first instant. */
   async open(hash = ""): Promise<void> {
     await this.page.goto(`./${hash}`);

@@ -79,8 +79,7 @@ for (const release of releasesWith("visit.json.gz")) {
   test(`the run of a closed tab of ${release} can be continued`, async ({ page, playground }) => {
     await writeStorage(page, { ...visit.stored, session: {} });
     await page.goto("./");
-    await expect(playground.button("Continue it"), "the run of the closed tab").toBeVisible();
-    await playground.button("Continue it").click();
+    await playground.openFromYourRuns();
     await expectRun(page, release, "the run of the closed tab");
     // This sends back the stored settings, which may lack fields that were added later.
     await playground.order("latency 77ms");
@@ -95,7 +94,7 @@ for (const isClosed of [false, true]) {
     const stored = load("version-0.4.0-b97bfa60", "branches-of-revision-1.json.gz") as Visit["stored"];
     await writeStorage(page, isClosed ? { ...stored, session: {} } : stored);
     await page.goto("./");
-    if (isClosed) await playground.button("Continue it").click();
+    if (isClosed) await playground.openFromYourRuns();
     await expect(playground.button("Save the original")).toBeVisible();
     await expect(playground.store(/^S2, down/)).toBeVisible();
     await expect(playground.button("Branches")).toHaveText("2");
@@ -110,8 +109,8 @@ for (const isClosed of [false, true]) {
     await expect(playground.store(/^S5, down/)).toBeVisible();
     const files: Download[] = [];
     page.on("download", (file) => files.push(file));
-    await playground.button("Share").click();
-    await playground.button("Save the originals").click();
+    await playground.openFromYourRuns();
+    await playground.button("Save the original").click();
     await expect.poll(() => files.length).toBe(2);
     const texts = await Promise.all(files.map(async (file) => readFileSync(await file.path(), "utf8")));
     expect(texts.join()).toContain('"note": "As it was sent"');
@@ -123,16 +122,6 @@ for (const isClosed of [false, true]) {
     expect(crashed.sort()).toEqual([[2], [5]]);
   });
 }
-
-test("if the browser cannot keep the original of a migrated run, the notice says so", async ({ page, playground }) => {
-  await writeStorage(page, load("version-0.4.0-b97bfa60", "branches-of-revision-1.json.gz") as Visit["stored"]);
-  // A database of a later version cannot be opened.
-  await page.evaluate(() => new Promise((resolve) => (indexedDB.open("raftplay originals", 2).onsuccess = resolve)));
-  await page.goto("./");
-  const saved = page.waitForEvent("download");
-  await playground.button("Save the original now: this browser cannot keep it").click();
-  expect((await saved).suggestedFilename()).toContain("original");
-});
 
 test("the links and the addresses of all releases still work", async ({ page, playground, request }) => {
   const visits = releasesWith("visit.json.gz").map((release) => ({ release, visit: load(release, "visit.json.gz") as Visit }));

@@ -3,6 +3,13 @@ import { gzipSync } from "node:zlib";
 import { expect, test } from "./playground";
 import { storedSoFar } from "./storedSoFar";
 
+/** Runs in the page. From then on, no write to IndexedDB is ever finished. */
+function dropWrites(): void {
+  IDBObjectStore.prototype.put = function () {
+    return Object.create(IDBRequest.prototype, { addEventListener: { value() {} } }) as IDBRequest;
+  };
+}
+
 test("a run, its position and its responses are there again after a reload", async ({ playground, page }) => {
   await playground.open();
   await playground.elect();
@@ -18,7 +25,6 @@ test("a run, its position and its responses are there again after a reload", asy
     where = await position();
   }
   await page.reload();
-  await expect(page.getByText("Your run continues after the reload.")).toBeVisible();
   await expect(playground.button("Play")).toBeVisible();
   await expect.poll(position).toBe(where);
   await expect(playground.newest()).toContainText(/put city Kyoto\s*ok/);
@@ -28,8 +34,6 @@ test("a run, its position and its responses are there again after a reload", asy
   await expect(playground.button("Pause")).toBeVisible();
   await page.reload();
   await expect(playground.button("Pause")).toBeVisible();
-  await playground.button("Start a new run").click();
-  await expect(page.getByRole("list", { name: "Faults" })).toBeHidden();
 });
 
 test("branches that were made just before a reload are kept, also just after another one", async ({ playground, page }) => {
@@ -38,17 +42,15 @@ test("branches that were made just before a reload are kept, also just after ano
   await expect.poll(async () => (await storedSoFar(page)).runs).toHaveLength(1);
   for (const [i, store] of ["S4", "S5"].entries()) {
     // A busy browser may drop what a page has written to IndexedDB just before it ends.
-    await page.evaluate(() => void (IDBTransaction.prototype.commit = IDBTransaction.prototype.abort));
+    await page.evaluate(dropWrites);
     await playground.until("0.1 s pass");
     await playground.button("First event").click();
     await playground.order(`crash ${store}`);
     await page.reload();
-    await page.getByText("Your run continues after the reload.").waitFor();
     await expect(playground.button("Branches")).toHaveText(`${i + 2}`);
   }
-  // The first run has no actions, but it is not the untouched default run, which a reload would start anew.
   await playground.button("Branches").click();
-  await page.evaluate(() => void (IDBTransaction.prototype.commit = IDBTransaction.prototype.abort));
+  await page.evaluate(dropWrites);
   await page.getByRole("button", { name: /^The first run/ }).click();
   await expect(playground.leader()).toHaveCount(1);
   await page.reload();
@@ -66,7 +68,7 @@ test("after a reload in the past, Try both continues into a future whose events 
   await playground.button("First event").click();
   await page.getByText(/^event 1 of /).waitFor();
   await page.reload();
-  await page.getByText("Your run continues after the reload.").waitFor();
+  await page.getByText(/^event 1 of [\d,]{2,}/).waitFor();
   await playground.button("Branches").click();
   await playground.button("Try both").click();
   const same = page.getByText("Both runs are the same so far.");
@@ -78,7 +80,7 @@ test("after a reload in the past, Try both continues into a future whose events 
 
 test("the browser asks before a run is lost that it cannot save", async ({ playground, page }) => {
   await page.addInitScript(() => {
-    Storage.prototype.setItem = () => {
+    Storage.prototype.setItem = IDBObjectStore.prototype.put = () => {
       throw new DOMException("full", "QuotaExceededError");
     };
   });

@@ -62,7 +62,6 @@ test("a share link leads to the same event, and its hash is the run's", { tag: "
   const note = other.getByText("Note from the sender: “look at <b>S3</b>”");
   await expect(note).toBeVisible();
   await other.reload();
-  await expect(other.getByText("Your run continues after the reload.")).toBeVisible();
   await expect(note).toBeVisible();
   await other.close();
 
@@ -94,7 +93,7 @@ test("a link and an exported run of an older version open, and the page says so"
 
   // The migrated run is one of this revision.
   await page.reload();
-  await expect(playground.notices).toContainText("continues after the reload");
+  await expect(playground.store(/^S2, down/)).toBeVisible();
   await expect(playground.notices).not.toContainText(/another version|skipped/);
 });
 
@@ -155,7 +154,8 @@ test("opening a long run can be stopped, and the previous one restored", async (
   await page.locator("input[type=file]").setInputFiles({ name: "run.json", mimeType: "application/json", buffer: Buffer.from(JSON.stringify(run)) });
   await page.keyboard.press("Escape");
   await playground.button("Stop here").click();
-  await playground.button("Restore the previous run").click();
+  await expect(playground.answers).toBeHidden();
+  await page.goBack();
   await expect(playground.answers).toContainText("put city Kyoto");
 });
 
@@ -169,19 +169,5 @@ test("a run that is stopped while it is migrated does not replace the open one",
   await page.keyboard.press("Escape");
   await playground.button("Stop here").click();
   await expect(page.getByText("The run was not opened, because you stopped it")).toBeVisible();
-  await expect(page.getByText("A new run with seed")).toBeHidden();
   await expect(playground.answers).toContainText("put city Kyoto");
-});
-
-test("scenes that the user has only looked at do not take away the way back", async ({ playground, page }) => {
-  await playground.open();
-  await playground.order("crash S2");
-  await playground.button("Scenes").click();
-  await page.getByRole("button", { name: /^Split vote/ }).click();
-  await expect(playground.sentence).toContainText("Two stores ask for votes");
-  await playground.button("New run").click();
-  await playground.button("Start paused").click();
-  await expect(playground.notices).toContainText("A new run with seed");
-  await playground.button("Restore the run with your actions").click();
-  await expect(playground.stores.getByRole("listitem", { name: /^S2, down/ })).toBeAttached();
 });

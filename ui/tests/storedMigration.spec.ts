@@ -5,7 +5,6 @@ import { BranchListSchema, BranchSchema, type BranchList } from "../src/pb/sessi
 import { load, test } from "./baseline/baseline";
 import { writeStorage, type Stored } from "./baseline/storage";
 import { expect, Playground } from "./playground";
-import { storedSoFar } from "./storedSoFar";
 
 /** What 0.4 has stored of a run with two branches, after an edit to them. Only its database has the run. */
 function storedWith(edit: (list: BranchList) => void, isClosed: boolean): Stored {
@@ -36,54 +35,45 @@ for (const isClosed of [false, true]) {
   }) => {
     await writeStorage(page, storedWith(makeEndless, isClosed));
     await page.goto("./");
-    if (isClosed) await playground.button("Continue it").click();
+    if (isClosed) await playground.openFromYourRuns();
     await playground.button("Stop here").click();
-    await playground.button(isClosed ? "Continue it" : "Try again").click();
+    await expect(page.getByText("The run was not opened, because you stopped it")).toBeVisible();
+    await playground.openFromYourRuns();
     await expect(playground.button("Stop here")).toBeVisible();
     // Without the other branch, the run would open at once.
     await page.reload();
     await playground.button("Stop here").click();
-    await expect(playground.button("Try again")).toBeVisible();
 
     await page.close();
     const nextVisit = new Playground(await context.newPage());
-    await nextVisit.page.goto("./healthz");
-    await expect.poll(() => nextVisit.page.evaluate(async () => (await navigator.locks.query()).held)).toEqual([]);
     await nextVisit.page.goto("./");
-    await nextVisit.button("Continue it").click();
+    await nextVisit.openFromYourRuns();
     await expect(nextVisit.button("Stop here")).toBeVisible();
   });
 }
 
-test("a closed tab's run is offered only once, and does not take away the user's later actions", async ({ page, playground }) => {
-  const stored = storedWith(() => {}, true);
-  await writeStorage(page, stored);
+test("the runs of closed tabs are taken over once, and their databases are then deleted", async ({ page, playground }) => {
+  await writeStorage(
+    page,
+    storedWith(() => {}, true),
+  );
+  const databases = (): Promise<string> => page.evaluate(async () => (await indexedDB.databases()).map(({ name }) => name).join());
   await page.goto("./");
-  await expect(playground.button("Continue it")).toBeVisible();
-  await playground.order("crash S4");
-  await playground.button("Continue it").click();
-  await expect(playground.store(/^S2, down/)).toBeVisible();
-  const { name } = stored.databases.find(({ stores }) => stores.run)!;
-  await expect.poll(async () => (await storedSoFar(page)).runs.find(({ database }) => database === name)?.offered).toBe(true);
-  await playground.button("Restore the previous run").click();
-  await expect(playground.store(/^S4, down/)).toBeVisible();
+  await expect.poll(databases).not.toContain("raftplay run ");
+  await page.reload();
+  await expect(await playground.yourRuns()).toHaveText([/crash S\d.*2 branches/]);
 });
 
-test("leaving or reloading during a migration keeps the actions that the user has made since", async ({ page, playground }) => {
+test("leaving during a migration keeps the actions that the user has made before", async ({ page, playground }) => {
   await writeStorage(page, storedWith(makeEndless, true));
-  await page.goto("./");
-  await expect(playground.button("Continue it")).toBeVisible();
+  await playground.open();
   await playground.order("crash S4");
-  await playground.button("Pause").click();
-  await playground.button("Continue it").click();
+  await playground.openFromYourRuns("2 branches");
   await expect(playground.button("Stop here")).toBeVisible();
   await playground.button("Learn").click();
   await expect(page.getByRole("list", { name: "Lessons" })).toBeVisible();
   await playground.button("Simulation").click();
-  await expect(playground.store(/^S4, down/)).toBeVisible();
-  await playground.button("Continue it").click();
-  await expect(playground.button("Stop here")).toBeVisible();
-  await page.reload();
+  await playground.openFromYourRuns(/^\s*crash S4/);
   await expect(playground.store(/^S4, down/)).toBeVisible();
 });
 

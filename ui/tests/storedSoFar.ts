@@ -1,12 +1,13 @@
 import type { Page } from "@playwright/test";
+import type { Entry } from "../src/source/work/database";
+import type { RunValue } from "../src/source/work/keptRun";
 
 interface StoredRun {
-  readonly database: string;
   readonly branches: number;
   /** Of all branches together. */
   readonly actions: number;
-  /** The run is that of a closed tab, and another tab has offered it. */
-  readonly offered: boolean;
+  /** Its events are stored, too. */
+  readonly hasEvents: boolean;
 }
 
 interface StoredSoFar {
@@ -24,11 +25,11 @@ export function storedSoFar(page: Page): Promise<StoredSoFar> {
       const db = await result(indexedDB.open(database));
       const store = (name: string): IDBObjectStore => db.transaction(name).objectStore(name);
       if (db.objectStoreNames.contains("files")) stored.files.push(...(await result(store("files").getAllKeys())));
-      if (db.objectStoreNames.contains("run")) {
-        const run = (await result(store("run").get("run"))) as { actionSeqs: Map<number, unknown[]>; offered?: boolean } | undefined;
-        if (run) {
-          const branches = [...run.actionSeqs.values()];
-          stored.runs.push({ database, branches: branches.length, actions: branches.flat().length, offered: run.offered ?? false });
+      if (database === "raftplay work") {
+        const entries = (await result(store("entries").getAll())) as Entry<RunValue>[];
+        for (const { value } of entries.filter(({ kind }) => kind === "run")) {
+          const header = (await result(store("cache").get([value.cache, 0]))) as { actionSeqs: Map<number, unknown> } | undefined;
+          stored.runs.push({ branches: value.branches, actions: value.actions, hasEvents: header?.actionSeqs.size === value.branches });
         }
       }
       db.close();

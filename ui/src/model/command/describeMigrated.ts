@@ -27,8 +27,10 @@ export function describeNumberedMessage(command: string, message: MessageIdentit
 /** The cluster at the time of an action is not known here. A command that depends on it has no line, and gets its number instead. */
 const anyCluster: CommandLimits = { ...limitsOf(noCluster, null), cluster: undefined, storeIds: [1, 2, 3, 4, 5, 6, 7, 8, 9], storesMax: 9 };
 
-/** Returns "" for an action that has no such command. */
-export const commandOf = (action: Action): string => printAction(action, anyCluster) || "";
+/** Returns "" for an action that has no such command. stores: how many the cluster has, if that is known. */
+export function commandOf(action: Action, stores = 0): string {
+  return printAction(action, { ...anyCluster, storeIds: anyCluster.storeIds.slice(0, stores || undefined) });
+}
 
 export function describeMigratedAction({ number, action, failure }: MigratedAction): string {
   const name = commandOf(action!) || t("Action {number}", { number });

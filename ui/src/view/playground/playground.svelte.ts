@@ -45,6 +45,8 @@ class Playground implements Activity {
   /** The link that was found last, and its run. */
   sent: { readonly link: string; readonly run: Run } | null = null;
   #played = false;
+  /** How many runs wait for their turn, or are being opened. */
+  #opening = $state(0);
   /** The id of the run that was opened last. The one on the stage may be its migrated copy. */
   #openedId = "";
   /** The runs that an earlier version has left in this tab, by their links. */
@@ -53,6 +55,10 @@ class Playground implements Activity {
   get title(): string {
     const { link } = router.playground;
     return link === teachersRun.link ? t("Your teacher’s run") : link && t("Shared run");
+  }
+
+  get isOpening(): boolean {
+    return this.#opening > 0;
   }
 
   enter(signal: AbortSignal): void {
@@ -99,6 +105,9 @@ class Playground implements Activity {
     return true;
   }
 
+  /** An action waits for the run that is being opened. The one that makes way could no longer save it. */
+  readonly beforeAct = (): Promise<void> | undefined => (this.isOpening ? this.begun : undefined);
+
   /** The route to a run that has not been saved yet. */
   routeTo(kept: KeptRun): PlaygroundRoute {
     void kept.save();
@@ -112,7 +121,8 @@ class Playground implements Activity {
       if (!signal.aborted) await runs.readyForRun();
       if (!signal.aborted) await open();
     };
-    return (this.begun = (this.begun ?? Promise.resolve()).then(next, next));
+    this.#opening++;
+    return (this.begun = (this.begun ?? Promise.resolve()).then(next, next).finally(() => this.#opening--));
   }
 
   async #arrive(route: PlaygroundRoute, signal: AbortSignal): Promise<void> {
@@ -122,8 +132,9 @@ class Playground implements Activity {
     this.#played = false;
     if (kept !== this.kept) {
       await this.#show(kept, route, "replace", signal);
-      const opened = runs.describeOpened(kept.whole.run);
-      if (this.#openedId === kept.id && !signal.aborted && !kept.isWork && opened()) notices.inform(opened);
+      // The core does not know a sender's note, so a run that has been there has lost it.
+      const opened = runs.describeOpened(this.sent?.link === route.link ? this.sent.run : kept.whole.run);
+      if (this.#openedId === kept.id && !signal.aborted && opened()) notices.inform(opened);
       return;
     }
     if (played) playback.play();
@@ -145,20 +156,20 @@ class Playground implements Activity {
 
   /** Puts a run on the stage. If that fails, the previous one comes back. */
   async #show(wanted: KeptRun, route: PlaygroundRoute, how: "push" | "replace", signal: AbortSignal, isFallback = false): Promise<void> {
-    const previous = this.kept;
-    // With its reply, the actions that were on their way have arrived.
-    if (previous) await runs.exportRun();
-    if (signal.aborted) return;
-    extensions.handler("beforeOpen")?.();
-    previous?.follow(null);
-    [this.kept, this.#played, this.#openedId] = [null, false, ""];
-    this.isFromFile ||= wanted.about.isFromFile;
     // The core migrates a run of another revision. The original stays as it is.
     const isMigrated = needsMigration(wanted.whole.run, this.viewer.state.hello);
     const kept = isMigrated ? wanted.copy() : wanted;
     const whole = isMigrated ? { ...kept.whole, seq: 0n } : kept.whole;
     const cached = isMigrated || !kept.cache ? null : await loadEvents(kept.cache);
-    const isOpen = !signal.aborted && (await runs.restore(whole, cached, isMigrated && wanted.isWork ? saveOriginal(wanted) : undefined));
+    const previous = this.kept;
+    // With its reply, the actions that were on their way have arrived.
+    if (previous && !signal.aborted) await runs.exportRun();
+    if (signal.aborted) return;
+    extensions.handler("beforeOpen")?.();
+    previous?.follow(null);
+    [this.kept, this.#played, this.#openedId] = [null, false, ""];
+    this.isFromFile ||= wanted.about.isFromFile;
+    const isOpen = await runs.restore(whole, cached, isMigrated && wanted.isWork ? saveOriginal(wanted) : undefined);
     if (signal.aborted) return;
     if (isOpen) {
       this.#openedId = wanted.id;

@@ -156,6 +156,8 @@ export interface ActivityTraits extends Contribution {
   readonly begun?: Promise<void>;
   /** The user can replace the run, share it and branch it. */
   readonly ownsRun?: boolean;
+  /** Another run is on its way to the stage. */
+  readonly isOpening?: boolean;
   /** The run on the stage comes from a file, which a class must not see before its teacher says so. */
   readonly isFromFile?: boolean;
   /** It decides by itself which panels and charts are shown, and when the run plays. */

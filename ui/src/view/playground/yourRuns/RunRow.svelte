@@ -27,6 +27,7 @@
   const nameCharactersMax = 200;
   const { title, details, stores } = $derived(describeRun(entry));
   const isShown = $derived(router.playground.run === entry.id);
+  const isWork = $derived(entry.isWork);
   let isRenaming = $state(false);
   let row: HTMLElement;
 
@@ -43,9 +44,9 @@
     if (!isShown) void router.navigate({ ...ownRun, run: entry.id });
   }
 
-  async function focusFirst(selector: string): Promise<void> {
+  async function focusFirst(): Promise<void> {
     await tick();
-    row.querySelector<HTMLElement>(selector)?.focus();
+    row.querySelector("button")?.focus();
   }
 
   async function rename(typed: string): Promise<void> {
@@ -65,7 +66,7 @@
     // Escape would also close the dialog.
     event.preventDefault();
     void rename(event.key === "Enter" ? event.currentTarget.value : title);
-    void focusFirst("button");
+    void focusFirst();
   }
 
   async function duplicate(): Promise<void> {
@@ -79,24 +80,26 @@
     if (item) saveWork([item], `run-${title.replace(/[^\p{L}\d]+/gu, "-").slice(0, 40)}`);
   }
 
+  /** The button that is pressed goes away, so the focus moves to the one that takes its place. */
+  let keepsFocus = false;
+  $effect(() => {
+    void isWork;
+    if (keepsFocus) void focusFirst();
+    keepsFocus = false;
+  });
+
   async function setDeleted(isDeleted: boolean): Promise<void> {
     ondelete();
-    await (await openItem())?.setDeleted(isDeleted);
+    const item = await openItem();
+    keepsFocus = true;
+    await item?.setDeleted(isDeleted);
   }
-
-  // The button that was pressed has just gone.
-  $effect(() => {
-    void entry.isWork;
-    if (hasToggled) void focusFirst("button");
-  });
-  let hasToggled = false;
-  const toggle = (isDeleted: boolean) => (): void => ((hasToggled = true), void setDeleted(isDeleted));
 </script>
 
 <li bind:this={row} class={{ shown: isShown }}>
-  {#if !entry.isWork}
+  {#if !isWork}
     <p class="words muted" role="status"><bdi class="ellipsis">{t("Deleted: {title}", { title })}</bdi></p>
-    <button class="btn" type="button" onclick={toggle(false)}>{t("Undo")}</button>
+    <button class="btn" type="button" onclick={() => void setDeleted(false)}>{t("Undo")}</button>
   {:else}
     {#if isRenaming}
       <div class="run">
@@ -124,7 +127,7 @@
       <button class="btn icon" type="button" aria-label={t("Rename")} title={t("Rename")} onclick={() => (isRenaming = true)}><Pencil aria-hidden="true" /></button>
       <button class="btn icon" type="button" aria-label={t("Duplicate")} title={t("Duplicate")} onclick={duplicate}><Copy aria-hidden="true" /></button>
       <button class="btn icon" type="button" aria-label={t("Export")} title={t("Save it as a file, with all its branches")} onclick={save}><Download aria-hidden="true" /></button>
-      <button class="btn icon" type="button" aria-label={t("Delete")} title={t("Delete")} onclick={toggle(true)}><Trash aria-hidden="true" /></button>
+      <button class="btn icon" type="button" aria-label={t("Delete")} title={t("Delete")} onclick={() => void setDeleted(true)}><Trash aria-hidden="true" /></button>
     </div>
   {/if}
 </li>

@@ -74,6 +74,10 @@
 </Dialog>
 
 <style>
+  :global(dialog):has(> :global(.box) > .storage) {
+    width: min(44rem, 100vw - 1rem);
+  }
+
   .storage {
     display: grid;
     justify-items: start;

@@ -22,9 +22,15 @@ function formatTime(millis: number): string {
   return timeFormats.get(tag)!.format(millis);
 }
 
+/** An action whose command depends on the cluster goes by its name in the schema, such as "set network". */
+function describeAction(bytes: Uint8Array, stores: number): string {
+  const action = fromBinary(ActionSchema, bytes);
+  return commandOf(action, stores) || action.action.case!.replace(/[A-Z]/g, " $&").toLowerCase();
+}
+
 /** "put city Kyoto, crash S1". */
-function titleOf({ firstActions, actions, seed, origin }: RunValue): string {
-  const commands = firstActions.map((bytes) => commandOf(fromBinary(ActionSchema, bytes))).filter(Boolean);
+function titleOf({ firstActions, actions, seed, origin, stores }: RunValue): string {
+  const commands = firstActions.map((bytes) => describeAction(bytes, stores.length));
   if (commands.length === 0) return actions > 0 ? tn(actions, "{count} action", "{count} actions") : origin || t("Seed {seed}", { seed });
   const more = actions - commands.length;
   return more > 0 ? tn(more, "{commands} and {count} more", "{commands} and {count} more", { commands: commands.join(", ") }) : commands.join(", ");

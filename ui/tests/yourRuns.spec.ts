@@ -1,0 +1,258 @@
+/** Opening a run never replaces one, and the page says only what is true about its storage. randomWork.spec.ts combines these ways. */
+import { readFileSync } from "node:fs";
+import type { Page } from "@playwright/test";
+import { whileTimePasses } from "./clock";
+import { drop, expect, Playground, test, violations } from "./playground";
+import { storedSoFar } from "./storedSoFar";
+
+const position = (page: Page): Promise<string | null> => page.getByText(/^event /).textContent();
+const down = (store: string): RegExp => new RegExp(`^${store}, down`);
+
+async function newRun(playground: Playground): Promise<void> {
+  await playground.openNewRun();
+  await playground.button("Start paused").click();
+  await playground.page.getByText(/^event \d of \d$/).waitFor();
+  await expect(playground.store(/, down/)).toHaveCount(0);
+}
+
+/** S4 crashes in the first branch, and S5 in the second. */
+async function makeBranches(playground: Playground): Promise<void> {
+  await playground.until("0.1 s pass");
+  await playground.order("crash S4");
+  await playground.button("First event").click();
+  await playground.order("crash S5");
+  await expect(playground.button("Branches")).toHaveText("2");
+}
+
+async function downloaded(page: Page, click: () => Promise<void>): Promise<string> {
+  const saved = page.waitForEvent("download");
+  await click();
+  return readFileSync(await (await saved).path(), "utf8");
+}
+
+test("a run outlasts a find, a scene, given logs, a reload and a closed tab", async ({ page, playground, context }) => {
+  await playground.open();
+  await playground.order("put city Kyoto");
+  await playground.order("crash S1");
+  await playground.button("Can this happen?").click();
+  await playground.button("Can a term end without a leader?").click();
+  await page.getByText(/The find is a new/).waitFor();
+  await playground.button("Scenes").click();
+  await page.getByRole("button", { name: /^Split vote/ }).click();
+  await expect(playground.sentence).toContainText("Two stores ask for votes");
+  await playground.button("Enter logs").click();
+  await playground.button("Figure 7").click();
+  await playground.button("Start paused").click();
+  await expect(playground.stores.getByRole("listitem")).toHaveCount(7);
+  await page.reload();
+  await expect(playground.stores.getByRole("listitem")).toHaveCount(7);
+  await page.close();
+
+  const later = new Playground(await context.newPage());
+  await later.open();
+  await later.page.reload();
+  await expect(await later.yourRuns(), "only the run in which the user has acted").toHaveText([/put city Kyoto.*crash S1/]);
+});
+
+test("Back and Forward lead through the runs, each at its instant and with its branches", async ({ page, playground }) => {
+  await playground.open();
+  await makeBranches(playground);
+  const where = await position(page);
+  await newRun(playground);
+  await playground.order("crash S2");
+  await page.reload();
+  await expect(playground.store(down("S2"))).toBeVisible();
+  await page.goBack();
+  await expect(playground.store(down("S5"))).toBeVisible();
+  await expect(playground.button("Branches")).toHaveText("2");
+  await expect.poll(() => position(page)).toBe(where);
+  await page.goForward();
+  await expect(playground.store(down("S2"))).toBeVisible();
+});
+
+test("a tab that crashes returns to the same instant", async ({ page, playground, context }) => {
+  await playground.open();
+  await makeBranches(playground);
+  await expect.poll(() => storedSoFar(page)).toMatchObject({ runs: [{ branches: 2, actions: 2 }] });
+  const where = await position(page);
+  const crashed = page.waitForEvent("crash");
+  void (await context.newCDPSession(page)).send("Page.crash").catch(() => {});
+  await crashed;
+  // Playwright cannot reload such a tab.
+  const later = new Playground(await context.newPage());
+  await later.open();
+  await later.openFromYourRuns();
+  await expect(later.store(down("S5"))).toBeVisible();
+  await expect.poll(() => position(later.page)).toBe(where);
+});
+
+test("a run of several megabytes keeps its branches across a reload", async ({ page, playground }) => {
+  await playground.open();
+  const { config } = JSON.parse(
+    await downloaded(page, async () => {
+      await playground.button("Share").click();
+      await playground.button("Export run").click();
+    }),
+  ) as { config: object };
+  const put = { key: btoa("k"), value: btoa("v".repeat(60_000)) };
+  const actions = Array.from({ length: 100 }, () => ({ propose: { storeId: "1", request: { requests: [{ put }] } } }));
+  await drop(page, [{ name: "large.json", text: JSON.stringify({ config, actions, actionsDone: actions.length }) }]);
+  await page.getByText(/^event \d{3,}/).waitFor();
+  await playground.order("crash S4");
+  await playground.button("First event").click();
+  await playground.order("crash S5");
+  await expect.poll(async () => (await storedSoFar(page)).runs.map(({ branches }) => branches)).toContain(2);
+  await page.reload();
+  await expect(playground.button("Branches")).toHaveText("2");
+});
+
+test("the other run of Try both is there again after a reload", async ({ page, playground }) => {
+  await playground.open();
+  await playground.button("Branches").click();
+  await playground.button("Try both").click();
+  await page.getByRole("combobox", { name: "Commands go to" }).selectOption("To the other run");
+  await playground.order("change rule commit-needs-all");
+  await page.getByText("In the other run: The run was repeated").waitFor();
+  await playground.order("crash S3");
+  const other = page.getByRole("button", { name: /^S3.*down/ });
+  await expect(other).toHaveCount(1);
+  await page.reload();
+  await expect(other).toHaveCount(1);
+  await expect(playground.store(down("S3"))).toHaveCount(0);
+});
+
+test("two tabs that act in the same run both keep their actions", async ({ playground, context }) => {
+  await playground.open();
+  await playground.order("crash S1");
+  const second = new Playground(await context.newPage());
+  await second.open();
+  await second.openFromYourRuns();
+  await expect(second.store(down("S1"))).toBeVisible();
+  await second.order("crash S2");
+  await playground.order("crash S3");
+  await expect.poll(async () => (await storedSoFar(second.page)).runs.filter(({ actions }) => actions === 2)).toHaveLength(2);
+  for (const [tab, store] of [
+    [playground, "S3"],
+    [second, "S2"],
+  ] as const) {
+    await tab.page.reload();
+    await expect(tab.store(down(store))).toBeVisible();
+    await expect(tab.store(/, down/)).toHaveCount(2);
+  }
+});
+
+test("a run can be renamed, duplicated, deleted and restored, by keyboard", async ({ page, playground }) => {
+  await playground.open();
+  await makeBranches(playground);
+  const rows = await playground.yourRuns();
+  await expect(rows).toHaveText([/crash S4, crash S5.*2 branches/]);
+  expect(await violations(page)).toEqual([]);
+  await playground.button("Rename").press("Enter");
+  await page.keyboard.type("<b>Mine</b>\n");
+  await expect(rows).toBeFocused();
+  await playground.button("Duplicate").press("Enter");
+  await expect(rows).toHaveText([/^\s*Copy of <b>Mine<\/b>/, /^\s*<b>Mine<\/b>/]);
+  await playground.button("Delete").last().press("Enter");
+  await expect(playground.button("Undo")).toBeFocused();
+  await page.keyboard.press("Enter");
+  await expect(rows).toHaveCount(2);
+  await playground.button("Delete").last().press("Enter");
+  await expect(rows).toHaveCount(1);
+  await page.reload();
+  await playground.yourRuns();
+  await expect(rows).toHaveText([/Copy of.*2 branches/]);
+});
+
+test("one file takes all runs to another browser, and adds nothing the second time", async ({ page, playground, otherBrowser }) => {
+  await playground.open();
+  await makeBranches(playground);
+  await newRun(playground);
+  await playground.order("crash S2");
+  await playground.yourRuns();
+  const text = await downloaded(page, () => playground.button("Save all your work as a file").click());
+
+  const other = new Playground(await otherBrowser());
+  await other.page.goto("./#learn");
+  await other.page.getByRole("list", { name: "Lessons" }).waitFor();
+  await drop(other.page, [{ name: "cut.json", text: text.slice(0, -9) }]);
+  await expect(other.page.getByRole("alert")).toContainText("cut.json is incomplete or damaged");
+  for (const said of ["2 pieces of work were added", "already has all the work"]) {
+    await drop(other.page, [{ name: "saved (1).txt", text: `\ufeff${text}\r\n` }]);
+    await expect(other.page.getByText(said)).toBeVisible();
+  }
+  const rows = other.page.getByRole("list", { name: "Your runs" }).locator("[aria-current]");
+  await expect(rows).toHaveText([/crash S2/, /crash S4, crash S5/]);
+  await rows.last().click();
+  await expect(other.button("Branches")).toHaveText("2");
+});
+
+for (const [what, error, says] of [
+  ["full", "QuotaExceededError", "storage is full"],
+  ["refused", "SecurityError", "does not let the page store"],
+]) {
+  test(`if the storage is ${what}, the page says so, drops no run, and offers a file with all`, async ({ page, playground }) => {
+    await playground.open();
+    await playground.order("crash S1");
+    await expect.poll(() => storedSoFar(page)).toMatchObject({ runs: [{ actions: 1 }] });
+    await page.evaluate((name) => {
+      IDBObjectStore.prototype.put = () => {
+        throw new DOMException("", name);
+      };
+    }, error);
+    await newRun(playground);
+    await expect(playground.notices).not.toContainText("not saved");
+    await playground.order("crash S2");
+    await expect(playground.notices).toContainText(says);
+    const text = await downloaded(page, () => playground.button("Save all your work as a file").click());
+    expect((JSON.parse(text) as { work: object[] }).work).toHaveLength(2);
+    await page.reload();
+    await expect(await playground.yourRuns()).toHaveText([/crash S2/, /crash S1/]);
+  });
+}
+
+test("the page asks the browser to keep its data once there is some, and says what the answer was", async ({ page, playground }) => {
+  await page.addInitScript(() => (StorageManager.prototype.persist = () => Promise.resolve(true)));
+  await playground.open();
+  await playground.yourRuns();
+  await expect(page.getByTestId("storage-note")).toContainText("may delete it");
+  await page.keyboard.press("Escape");
+  await playground.order("crash S1");
+  await playground.yourRuns();
+  await expect(page.getByTestId("storage-note")).toContainText("keeps your work until you delete it");
+});
+
+test("Let me try things continues with the cluster of a lesson", async ({ page, playground }) => {
+  await page.goto("./#learn/03-network-splits/2");
+  await page.getByRole("heading", { name: "What will S1 do with the write?" }).waitFor();
+  await expect(playground.button("I don’t know")).toBeEnabled();
+  await playground.button("Let me try things").click();
+  await playground.button("New run").waitFor();
+  await expect(playground.answers).toContainText(/put city Kyoto\s*ok/);
+  await playground.tab("Faults");
+  await expect(playground.panel).toContainText("Partition: S1, S2 | S3, S4, S5");
+  await page.goBack();
+  await expect(page).toHaveURL(/#learn\/03-network-splits\/2$/);
+});
+
+test.describe("on a first visit", () => {
+  test.use({ firstVisit: true });
+
+  test("Let me try things keeps the introduction's cluster and the reader's write", async ({ page, playground }) => {
+    await page.goto("./");
+    await playground.button("Crash S1").click();
+    await page.getByRole("heading", { name: "Which store will take over?" }).waitFor();
+    await page.keyboard.press("3");
+    await playground.button("Next").click();
+    await expect(playground.command).toHaveValue("get city");
+    await playground.command.press("Enter");
+    await page.getByRole("heading", { name: /nothing was lost/ }).waitFor();
+    await playground.button("Next").click();
+    await expect(playground.command).toHaveValue("put city ");
+    await playground.send("put city Lima");
+    await whileTimePasses(page, () => playground.button("Let me try things").click());
+    await playground.button("New run").waitFor();
+    await expect(playground.store(down("S1"))).toBeVisible();
+    await expect(playground.answers).toContainText(/put city Lima\s*ok/);
+    await expect(await playground.yourRuns()).toHaveText([/crash S1.*put city Lima/]);
+  });
+});
