@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { formatRoute, parseRoute } from "../model/navigation/route";
+import { offeredLink } from "../source/runs/shareLink";
 import { lessonBytesMax } from "./lesson";
 import { decodeLessonLink, encodeLessonLink, packText } from "./lessonLink";
 
@@ -38,6 +39,6 @@ test("a link that is cut off or has a wrong letter never opens another lesson", 
 test("a lesson above the limit gets no link, and a link with one is refused", async () => {
   const largest = "x".repeat(lessonBytesMax);
   expect(await open(await encodeLessonLink(largest))).toBe(largest);
-  expect(await encodeLessonLink(`${largest}x`)).toBe("");
+  expect(await offeredLink(encodeLessonLink(`${largest}x`), String)).toBe("");
   await expect(open(`#lesson=${await packText(largest.repeat(50))}`)).rejects.toThrow("more than the limit of 1 MiB");
 });

@@ -8,7 +8,7 @@ import { packForLink, unpackFromLink } from "../source/runs/shareLink";
 import { hashText } from "./hashText";
 import { lessonBytesMax } from "./lesson";
 
-/** Mail programs and course systems cut longer addresses, so a longer lesson is shared as a file. */
+/** Mail programs and course systems cut longer addresses, so the page warns of that. */
 export const lessonLinkLengthMax = 16_000;
 
 const checksumLength = hashText("").length;
@@ -38,9 +38,10 @@ export function damagedLink(): WordedError {
   return new WordedError(() => t("This link is cut off or damaged. Copy all of it, or ask for the complete link."));
 }
 
-/** Resolves with the hash of an address, or with "" if the lesson is too large to be opened. */
+/** Resolves with the hash of an address. Rejects with a TooLargeError if the lesson is too large to be opened. */
 export async function encodeLessonLink(text: string): Promise<string> {
-  return new Blob([text]).size > lessonBytesMax ? "" : `#lesson=${await packText(text)}`;
+  if (new Blob([text]).size > lessonBytesMax) throw new TooLargeError();
+  return `#lesson=${await packText(text)}`;
 }
 
 export function decodeLessonLink(link: string): Promise<string> {

@@ -1,4 +1,5 @@
 /** The link that a student hands in: #solution= with the lesson up to the task, and the attempt. */
+import { TooLargeError } from "../../source/files/readStream";
 import { readAttempt, writeAttempt, type Attempt, type WrittenAttempt } from "../attempt";
 import { lessonBytesMax, type Lesson } from "../lesson";
 import { damagedLink, packText, unpackText } from "../lessonLink";
@@ -22,13 +23,15 @@ interface WrittenHandIn extends WrittenAttempt {
   readonly step: number;
 }
 
-/** Later steps and the data of images would only make the link longer. */
+/** Later steps and the data of images would only make the link longer. Rejects with a TooLargeError if it could not be opened. */
 export async function encodeHandIn({ source, lesson, step, attempt }: HandIn): Promise<string> {
   const linesKept = (lesson.steps[step + 1]?.line ?? Infinity) - 1;
   const lines = source.split(/\r\n?|\n/).slice(0, linesKept);
   const text = lines.join("\n").replace(/data:image\/\w+;base64,[\w+/=]+/gi, "data:");
   const written: WrittenHandIn = { lesson: text, step, ...writeAttempt(attempt) };
-  return `#solution=${await packText(JSON.stringify(written))}`;
+  const json = JSON.stringify(written);
+  if (new Blob([json]).size > handInBytesMax) throw new TooLargeError();
+  return `#solution=${await packText(json)}`;
 }
 
 /** Rejects with a WordedError if the link is damaged or too large. */

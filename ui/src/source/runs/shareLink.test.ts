@@ -1,9 +1,10 @@
+import { randomBytes } from "node:crypto";
 import { deflateRawSync } from "node:zlib";
 import { create, equals, toBinary } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { crashStore } from "../../model/actions/builders";
 import { RunSchema } from "../../pb/sessionpb/v1/run_pb";
-import { encodeShareLink, decodeShareLink } from "./shareLink";
+import { encodeShareLink, decodeShareLink, linkLengthMax, offeredLink } from "./shareLink";
 
 const run = create(RunSchema, {
   version: "1",
@@ -52,4 +53,17 @@ test("a link past a limit is rejected with the limit", async () => {
   const emptyAction = Buffer.from(toBinary(RunSchema, create(RunSchema, { actions: [{}] })));
   await expect(decodeShareLink(linkOf(Buffer.alloc(4_000_000, emptyAction)))).rejects.toThrow("limit of 1,500,000 values");
   await expect(decodeShareLink(linkOf(Buffer.alloc(129 << 20)))).rejects.toThrow("limit of 128 MiB");
+});
+
+test("a link is offered only if its whole address is within the limit", async () => {
+  const hash = "#".padEnd(linkLengthMax - 10, "x");
+  expect(await offeredLink(Promise.resolve(hash), (own) => `http://ab/${own}`)).toHaveLength(linkLengthMax);
+  expect(await offeredLink(Promise.resolve(hash), (own) => `http://abc/${own}`)).toBe("");
+});
+
+test("a link that is too long to be offered still opens", async () => {
+  const large = { ...run, version: randomBytes(3_000_000).toString("base64") };
+  const hash = encodeShareLink(large);
+  expect(await offeredLink(hash, String)).toBe("");
+  expect((await decodeShareLink(await hash))?.version === large.version).toBe(true);
 });

@@ -6,7 +6,13 @@ import { readStream, TooLargeError } from "../files/readStream";
 import { joinSentences } from "../../model/words/format";
 
 const prefix = "#run=";
-/** A run that packs into more is shared as a file. */
+/**
+ * The longest address that the page offers. Firefox refuses one of about 1,048,576 characters (network.standard-url.max-length), and
+ * Chromium one of more than 2,097,152 (url::kMaxURLChars). WebKit has no limit of its own. The rest is room for another host's name, and for
+ * what the page appends, such as a lesson's step.
+ */
+export const linkLengthMax = 1_000_000;
+/** Packing gives up here. */
 const packedBytesMax = 4 << 20;
 /** These protect against links that would fill the memory. */
 const runBytesMax = 128 << 20;
@@ -16,6 +22,20 @@ export class ShareLinkError extends WordedError {
   /** Its fields say what is wrong and what to do about it, without what the page does instead. */
   constructor(readonly problem: Wording, readonly advice: Wording = () => t("Ask for the complete link.")) {
     super(() => joinSentences([t("{problem}, so the page starts the default run.", { problem: problem() }), advice()]));
+  }
+}
+
+/**
+ * Resolves with the address to offer, or with "" if a browser could not open it. hash: is being packed. toAddress: makes the whole
+ * address of it.
+ */
+export async function offeredLink(hash: Promise<string>, toAddress: (hash: string) => string): Promise<string> {
+  try {
+    const link = toAddress(await hash);
+    return link.length > linkLengthMax ? "" : link;
+  } catch (error) {
+    if (error instanceof TooLargeError) return "";
+    throw error;
   }
 }
 

@@ -11,7 +11,10 @@ import { lessonBytesMax, type Lesson } from "../../../lesson/lesson";
 import { encodeLessonLink } from "../../../lesson/lessonLink";
 import { parseLesson } from "../../../lesson/parseLesson";
 import { withUnseenSimulation } from "../../../lesson/unseenSimulation";
+import { offeredLink } from "../../../source/runs/shareLink";
 import { learn } from "../lessons/learn.svelte";
+import { address } from "../../session/navigation/address";
+import { openFiles } from "../../session/navigation/openFiles";
 import { router } from "../../session/navigation/router.svelte";
 import { dialogs } from "../../session/dialogs.svelte";
 import { notices, type Notice } from "../../session/notices.svelte";
@@ -155,13 +158,16 @@ class Editor {
     }
   }
 
-  /** Opens the lesson as a link would, where it can also be presented and held in a class. */
+  /** Opens the lesson as its link or its file would, where it can also be presented and held in a class. */
   async play(): Promise<void> {
     const { signal } = onScreen;
     this.catchUp();
-    const link = await encodeLessonLink(this.text);
+    const { text } = this;
+    const hash = encodeLessonLink(text);
+    const link = (await offeredLink(hash, address.with)) && (await hash);
     if (signal.aborted) return;
     if (link) await router.navigate({ kind: "learn", name: "", step: 0, link });
+    else if (new Blob([text]).size <= lessonBytesMax) await openFiles([new File([text], "lesson.md")]);
     else this.#refusal = notices.refuse(() => t("The lesson cannot be played. {reason}", { reason: tooLarge() }));
   }
 }

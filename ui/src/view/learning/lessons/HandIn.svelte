@@ -3,21 +3,21 @@
   import { t } from "../../../i18n";
   import { handInCommandsMax, type Attempt } from "../../../lesson/attempt";
   import { encodeHandIn } from "../../../lesson/handIn/handInLink";
-  import { lessonLinkLengthMax } from "../../../lesson/lessonLink";
+  import { offeredLink } from "../../../source/runs/shareLink";
   import { address } from "../../session/navigation/address";
-  import CopyField from "../../widgets/CopyField.svelte";
   import Dialog from "../../widgets/Dialog.svelte";
+  import { saveRunFile } from "../../widgets/saveRunFile";
   import { learn } from "./learn.svelte";
-  import LocalLinkWarning from "./LocalLinkWarning.svelte";
+  import LinkField from "./LinkField.svelte";
   import TaskFingerprint from "./TaskFingerprint.svelte";
 
   const { attempt }: { attempt: Attempt } = $props();
 
   let open = $state(false);
 
-  async function makeLink(): Promise<string> {
+  function makeLink(): Promise<string> {
     const { lesson, stepIndex } = learn.player!;
-    return address.with(await encodeHandIn({ source: learn.source, lesson, step: stepIndex, attempt }));
+    return offeredLink(encodeHandIn({ source: learn.source, lesson, step: stepIndex, attempt }), address.with);
   }
 </script>
 
@@ -34,14 +34,17 @@
   {#if attempt.run.actionsDone - attempt.start.actionsDone > handInCommandsMax}
     <p role="status">{t("The attempt has more than the limit of {count} commands.", { count: handInCommandsMax })}</p>
   {:else}
-    <p>{t("Send this link to your teacher. It has the task and your commands, but not your name.")}</p>
     {#await makeLink() then link}
-      <CopyField label={t("Link to your solution")} text={link} action={t("Copy link")} isPrimary />
-      {#if link.length > lessonLinkLengthMax}
-        <p class="wait">{t("This link is very long, and a mail program may cut it. Send it in a text file.")}</p>
+      {#if link}
+        <p>{t("Send this link to your teacher. It has the task and your commands, but not your name.")}</p>
+        <LinkField label={t("Link to your solution")} {link} />
+      {:else}
+        <p role="status">{t("This solution is too long for a link. Send its run as a file, which your teacher drops on the page.")}</p>
+        <div class="button-row">
+          <button class="btn primary" type="button" onclick={() => saveRunFile(attempt.run)}>{t("Save as a file")}</button>
+        </div>
       {/if}
     {/await}
-    <LocalLinkWarning />
     <TaskFingerprint />
   {/if}
 </Dialog>

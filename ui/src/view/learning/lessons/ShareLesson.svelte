@@ -2,9 +2,10 @@
 <script lang="ts">
   import { msg, t } from "../../../i18n";
   import { decodeName } from "../../../lesson/lessonAddress";
-  import { encodeLessonLink, lessonLinkLengthMax } from "../../../lesson/lessonLink";
+  import { encodeLessonLink } from "../../../lesson/lessonLink";
   import { parseInline, plainText } from "../../../lesson/richText";
   import { formatRoute, lessonRoute } from "../../../model/navigation/route";
+  import { offeredLink } from "../../../source/runs/shareLink";
   import { isStaticSite } from "../../../source/staticSite";
   import { address } from "../../session/navigation/address";
   import { dialogs } from "../../session/dialogs.svelte";
@@ -14,7 +15,7 @@
   import Rich from "../../widgets/Rich.svelte";
   import { embedCode } from "./embedCode";
   import { learn } from "./learn.svelte";
-  import LocalLinkWarning from "./LocalLinkWarning.svelte";
+  import LinkField from "./LinkField.svelte";
 
   const fileNameLengthMax = 60;
 
@@ -26,8 +27,9 @@
   /** Resolves with "" if the lesson is too long for a link. */
   async function makeHash(source: string): Promise<string> {
     if (isListed) return formatRoute(lessonRoute(learn.name));
-    const hash = await encodeLessonLink(source);
-    return hash.length > lessonLinkLengthMax ? "" : hash;
+    const hash = encodeLessonLink(source);
+    // Of the two addresses, that for embedding is the longer.
+    return (await offeredLink(hash, address.embedding)) && hash;
   }
 
   function save(): void {
@@ -47,8 +49,7 @@
     {#if hash}
       {#if !isListed}<p>{t("The link contains the whole lesson, with its answers. After a change, send a new link.")}</p>{/if}
       {#if hasImageFiles}<p>{t("It does not contain image files. Readers see an image’s description instead.")}</p>{/if}
-      <CopyField label={t("Link to the lesson")} text={address.with(hash)} action={t("Copy link")} isPrimary />
-      <LocalLinkWarning />
+      <LinkField label={t("Link to the lesson")} link={address.with(hash)} />
       <CopyField label={t("Code to embed it in a web page")} text={embedCode(address.embedding(hash), title)} action={t("Copy code")} />
       {#if !isStaticSite}
         <p class="muted">

@@ -4,7 +4,7 @@
   import { joinSentences } from "../../../model/words/format";
   import type { Run } from "../../../pb/sessionpb/v1/run_pb";
   import { noteCharactersMax, withNote } from "../../../source/runs/runNote";
-  import { encodeShareLink } from "../../../source/runs/shareLink";
+  import { encodeShareLink, offeredLink } from "../../../source/runs/shareLink";
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { saveRunFile } from "../../widgets/saveRunFile";
   import ExportAnimation from "../../tools/export/ExportAnimation.svelte";
@@ -59,10 +59,10 @@
 
   async function share(shared: Run): Promise<void> {
     run = shared;
-    const encoded = await encodeShareLink(shared).catch(() => "");
+    const offered = await offeredLink(encodeShareLink(shared), (encoded) => address.with(withInside(encoded, sharedSelection.opened)));
     if (run !== shared) return;
-    if (encoded) link = address.with(withInside(encoded, sharedSelection.opened));
-    else error = t("This run is too large for a link. Export it as a file instead.");
+    link = offered;
+    error = offered ? "" : t("This run is too large for a link. Export it as a file instead.");
   }
 
   function save(): void {
