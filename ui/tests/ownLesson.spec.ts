@@ -103,7 +103,7 @@ test("the editor names a mistake with its line, undoes its buttons, and keeps an
 
   await source(page).fill(lessonWith(randomBytes(15_000).toString("base64").replace(/.{80}/g, "$&\n")));
   await playground.button("Get a link").click();
-  await expect(page.getByRole("dialog")).toContainText("too long for a link");
+  await expect(page.getByRole("dialog")).toContainText("a mail program may cut it");
   const download = page.waitForEvent("download");
   await playground.button("Save as a file").click();
   expect((await download).suggestedFilename()).toBe("Two leaders.md");
@@ -163,6 +163,7 @@ test("a challenge whose solution was shown is seen, and finished only when the r
   await playground.button("All lessons").click();
   await expect(listed.getByLabel("Finished")).toBeVisible();
   await listed.click();
+  await playground.button("Start the task again").click();
   await playground.button("Hand in your earlier solution…").click();
   await page.goto(await page.getByLabel("Link to your solution").inputValue());
   await expect(page.getByText("Solved with 1 command.")).toBeVisible();

@@ -1,4 +1,4 @@
-/** What a reader has done in a task, as data. It outlasts a reload, and can be handed in. */
+/** What a reader has done in a task, as data. It can be saved, and handed in. */
 import { create, equals, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { ActionSchema, ConfigSchema, RunSchema, type Run } from "../pb/sessionpb/v1/run_pb";
 import { base64url, fromBase64url } from "../source/runs/shareLink";
@@ -21,21 +21,27 @@ export interface WrittenAttempt {
   readonly start: string;
 }
 
+export const writeRun = (run: Run): string => base64url(toBinary(RunSchema, run));
+
+/** Returns undefined for anything that writeRun has not written. */
+export function readRun(text: unknown): Run | undefined {
+  if (typeof text !== "string") return undefined;
+  try {
+    // A run at its beginning has no bytes.
+    return text === "" ? create(RunSchema) : fromBinary(RunSchema, fromBase64url(text));
+  } catch {
+    return undefined;
+  }
+}
+
 export function writeAttempt({ run, start }: Attempt): WrittenAttempt {
-  const position = create(RunSchema, positionOf(start));
-  return { run: base64url(toBinary(RunSchema, run)), start: base64url(toBinary(RunSchema, position)) };
+  return { run: writeRun(run), start: writeRun(create(RunSchema, positionOf(start))) };
 }
 
 /** Returns null for anything that writeAttempt has not written. */
 export function readAttempt(written: Partial<WrittenAttempt>): Attempt | null {
-  // A run at its beginning has no bytes.
-  const read = (text?: string): Run => (text === "" ? create(RunSchema) : fromBinary(RunSchema, fromBase64url(text!)));
-  try {
-    const attempt = { run: read(written.run), start: read(written.start) };
-    return attempt.run.config ? attempt : null;
-  } catch {
-    return null;
-  }
+  const [run, start] = [readRun(written.run), readRun(written.start)];
+  return run?.config && start ? { run, start } : null;
 }
 
 export function positionOf({ steps, nowMicros, actionsDone }: RunPosition): RunPosition {

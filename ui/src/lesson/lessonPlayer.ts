@@ -24,8 +24,19 @@ import { findExcluded, taskRefusal } from "./taskRules";
 export interface LessonCluster extends PlayedCluster {
   /** Shows another run beside this one, at the same time. own: the configuration of this run. without: the commands that it lacks. */
   compare?(other: Run, own: Config, without: readonly string[]): Promise<unknown>;
+  /** That other run, as it is now. */
+  otherRun?(): Promise<Run | undefined>;
   /** Stops or continues to show what happens. What the reader must not see takes many frames, and long on a busy machine. */
   holdPicture?(isHeld: boolean): void;
+}
+
+/** An attempt with all that the reader needs to continue it. */
+export interface OwnAttempt extends Attempt {
+  /** How many hints are shown. */
+  readonly hints?: number;
+  /** The run that the lesson compares with, if the reader's commands have reached it: now, and when the task began. */
+  readonly other?: Run;
+  readonly otherAtStart?: Run;
 }
 
 /** The sequence number alone does not say how much time has passed since the event. */
@@ -40,9 +51,13 @@ interface Position extends Instant {
   readonly run: Run;
   /** Which of the lesson's clusters it is, from 0. */
   readonly cluster: number;
+  /** See LessonPlayer.otherRun. */
+  readonly otherRun: Run | undefined;
 }
 
 const scriptWatch = 1;
+
+const actionsIn = (run: Run | undefined): number => run?.actions.length ?? 0;
 
 export class LessonPlayer {
   /** An editor replaces it by a version that has other words, but plays the same. */
@@ -72,6 +87,13 @@ export class LessonPlayer {
   /** Why the task did not allow a command of an attempt, which was therefore left out; "" if it allowed all of them. */
   refusal = "";
 
+  /** The attempt at the task continues an earlier one. */
+  isResumed = false;
+  /** The run that this one is compared with, if the reader has acted since the comparison began. */
+  otherRun: Run | undefined;
+
+  /** Is asked for an attempt to continue when the reader comes to a task. ofLesson: the run with which the task begins. */
+  earlierAttempt?: (ofLesson: Run) => Promise<OwnAttempt | null>;
   /** Called after a line has acted on a single message, which it names by its number. */
   onMessageCommand?: (line: Pick<ScriptLine, "line" | "text">) => Promise<void>;
 
@@ -98,6 +120,8 @@ export class LessonPlayer {
   #turn = 0;
   /** The reader has acted since the last step of the lesson, so what follows is worth keeping. */
   #readerActed = false;
+  /** How many of the reader's actions are on their way. */
+  #acting = 0;
 
   constructor(lesson: Lesson, cluster: LessonCluster, changed: () => void, options: { readonly instantly?: boolean } = {}) {
     this.lesson = lesson;
@@ -122,6 +146,16 @@ export class LessonPlayer {
   /** The run where the step's task begins; undefined before that. */
   get taskStart(): Run | undefined {
     return this.taskAttempt ? this.#ends[this.stepIndex].run : undefined;
+  }
+
+  /** What otherRun was when the step's task began. */
+  get otherRunAtStart(): Run | undefined {
+    return this.#ends[this.stepIndex]?.otherRun;
+  }
+
+  /** An action of the reader has yet to reach a run. */
+  get isActing(): boolean {
+    return this.#acting > 0;
   }
 
   get atEnd(): boolean {
@@ -176,7 +210,7 @@ export class LessonPlayer {
 
   /** Returns to the end of the current step after the reader has tried something else. */
   async returnToLesson(): Promise<void> {
-    await this.#revisit(this.stepIndex);
+    await this.#revisit(this.stepIndex, { afresh: true });
   }
 
   choose(answers: readonly number[]): void {
@@ -198,7 +232,7 @@ export class LessonPlayer {
 
   /** Starts the task again and carries out some commands. */
   async attempt(script: readonly ScriptLine[]): Promise<void> {
-    await this.#revisit(this.stepIndex);
+    await this.returnToLesson();
     const turn = this.#turn;
     this.taskAttempt?.end();
     this.running = this.#attempting = true;
@@ -220,11 +254,22 @@ export class LessonPlayer {
     if (!task || !ofLesson || !continuesLesson(ofLesson.run, attempt)) return false;
     if (isSamePosition(ofLesson.run, attempt.run)) return true;
     const turn = this.#begin(this.stepIndex);
+    await this.#resume(task, attempt, turn);
+    if (turn !== this.#turn) return false;
+    this.#changed();
+    return this.isResumed;
+  }
+
+  /** Begins the task with an attempt that continues the lesson's run. If the core refuses that, the task begins afresh. */
+  async #resume(task: Task, attempt: OwnAttempt, turn: number): Promise<void> {
+    const ofLesson = this.#ends[this.stepIndex];
     const resetTo = async (run: Run): Promise<boolean> => {
       const reply = turn === this.#turn ? await this.#cluster.send({ case: "reset", value: { run, restorePosition: true } }) : null;
       return reply !== null && !reply.failure && turn === this.#turn;
     };
     this.#cluster.holdPicture?.(true);
+    // The reader may leave the step before all of the attempt is back.
+    this.#readerActed = true;
 
     const { run, start } = attempt;
     const atStart = { ...run, ...positionOf(start), actions: run.actions.slice(0, start.actionsDone) };
@@ -233,20 +278,20 @@ export class LessonPlayer {
     const { seq, nowMicros } = hasOwnStart ? this.#cluster.state.status! : ofLesson;
     const isResumed = hasStart && (await resetTo(run));
     if (!isResumed) await resetTo(ofLesson.run);
-    if (turn !== this.#turn) return false;
+    if (turn !== this.#turn) return;
 
     if (isResumed) {
-      if (hasOwnStart) this.#ends[this.stepIndex] = { ...ofLesson, run: atStart, seq, nowMicros };
+      if (hasOwnStart) this.#ends[this.stepIndex] = { ...ofLesson, run: atStart, seq, nowMicros, otherRun: attempt.otherAtStart };
       this.actions = readersActions(ofLesson.run, run).filter((index) => index >= start.actionsDone).length;
-      this.wandered = !isSamePosition(start, run);
-      this.#readerActed = true;
+      this.otherRun = attempt.other;
+      this.wandered = !isSamePosition(start, run) || actionsIn(attempt.other) !== actionsIn(attempt.otherAtStart);
     }
-    await this.#newAttempt(task).resume(this.actions > 0 && this.actions === task.rules.commandsMax);
-    if (turn !== this.#turn) return false;
-    this.#cluster.holdPicture?.(false);
+    // The reader's next command waits for the task to begin, so it reaches both runs.
     await this.#compare();
-    this.#changed();
-    return isResumed;
+    if (turn !== this.#turn) return;
+    this.isResumed = isResumed;
+    await this.#newAttempt(task).resume(this.actions > 0 && this.actions === task.rules.commandsMax);
+    if (turn === this.#turn) this.#cluster.holdPicture?.(false);
   }
 
   /**
@@ -272,9 +317,17 @@ export class LessonPlayer {
     if (turn !== this.#turn) return null;
     const attempt = this.#attempting || this.taskAttempt?.isOver ? null : this.taskAttempt;
     this.actions++;
+    this.#acting++;
     this.wandered = this.#readerActed = true;
     this.#changed();
-    const reply = await (attempt?.act(action, send, this.actions === task?.rules.commandsMax) ?? send());
+    const sendAndNote = async (): Promise<Reply | null> => {
+      const sent = await send();
+      const otherRun = this.#repeated.has(this.#clusters) ? await this.#cluster.otherRun?.() : undefined;
+      if (otherRun && turn === this.#turn) this.otherRun = otherRun;
+      return sent;
+    };
+    const acted = attempt?.act(action, sendAndNote, this.actions === task?.rules.commandsMax) ?? sendAndNote();
+    const reply = await acted.finally(() => this.#acting--);
     if (turn !== this.#turn) return reply;
     if (!reply || reply.failure) this.actions--;
     else if (!attempt && !this.#cluster.state.status?.playing) await this.#cluster.play();
@@ -341,8 +394,8 @@ export class LessonPlayer {
     const { status } = this.#cluster.state;
     const run = await this.#cluster.send({ case: "exportRun", value: {} });
     if (turn !== this.#turn || !status || run?.result.case !== "run") return;
-    this.#ends[index] = { run: run.result.value, seq: status.seq, nowMicros: status.nowMicros, cluster: this.#clusters };
-    if (task) await this.#beginTask(task);
+    this.#ends[index] = { run: run.result.value, seq: status.seq, nowMicros: status.nowMicros, cluster: this.#clusters, otherRun: this.otherRun };
+    if (task) await (unseen ? this.#beginTask(task) : this.#continueTask(task, turn));
     if (turn !== this.#turn) return;
     this.running = false;
     this.#changed();
@@ -354,14 +407,15 @@ export class LessonPlayer {
     return !task && !typed;
   }
 
-  /** Shows a step that has already been played, without playing it again. */
-  async #revisit(index: number): Promise<void> {
+  /** Shows a step that has already been played, without playing it again. afresh: its task does not continue an earlier attempt. */
+  async #revisit(index: number, { afresh = false } = {}): Promise<void> {
     const turn = this.#begin(index);
     // The picture goes back at once, but the core may take long to follow.
     this.#changed();
     this.arrived = this.#restore(this.#ends[index]).then(async () => {
       if (turn === this.#turn) this.#cluster.holdPicture?.(false);
-      if (turn === this.#turn && this.step.task && this.#ends[index]) await this.#beginTask(this.step.task);
+      const { task } = this.step;
+      if (turn === this.#turn && task && this.#ends[index]) await (afresh ? this.#beginTask(task) : this.#continueTask(task, turn));
     });
     await this.arrived;
     this.#changed();
@@ -373,7 +427,7 @@ export class LessonPlayer {
     if (index !== this.stepIndex) this.hints = 0;
     this.#target = index;
     Object.assign(this, { stepIndex: index, running: false, chosen: this.answers.get(index) ?? null, taskAttempt: null, wandered: false, mistake: null, actions: 0, refusal: "" });
-    this.#hurried = this.#attempting = this.#watchesTask = false;
+    this.#hurried = this.#attempting = this.#watchesTask = this.isResumed = false;
     return this.#turn;
   }
 
@@ -399,6 +453,7 @@ export class LessonPlayer {
       config = withLogs;
     }
     this.#clusters++;
+    this.otherRun = undefined;
     const run = from ? repeatRun(from.run, config, repeats.without, begin!.run) : create(RunSchema, { config });
     await this.#send(scene.settings[0]?.line ?? this.step.line, { case: "reset", value: { run, restorePosition: from !== null } });
     if (repeats && from) this.#repeated.set(this.#clusters, { from, config, without: repeats.without });
@@ -406,7 +461,7 @@ export class LessonPlayer {
     if (turn === this.#turn) await this.#compare();
   }
 
-  /** Shows the run that this one repeats, as far as the lesson has played it. */
+  /** Shows the run that this one repeats, as far as the lesson and the reader have played it. */
   async #compare(): Promise<void> {
     const repeated = this.#repeated.get(this.#clusters);
     const whole = this.#ends.findLast((end) => end.cluster === repeated?.from.cluster);
@@ -415,7 +470,7 @@ export class LessonPlayer {
     this.#cluster.holdPicture?.(false);
     const turn = this.#turn;
     const before = this.#cluster.state.status!;
-    await this.#cluster.compare?.(whole.run, repeated.config, repeated.without);
+    await this.#cluster.compare?.(this.otherRun ?? whole.run, repeated.config, repeated.without);
     // The reader may have let time pass while the other run was loading, which must not move the end of the step.
     const isInStep = turn === this.#turn && this.running && !this.wandered;
     if (isInStep && !this.#standsAt(before)) await this.#seek(before, Future.KEEP);
@@ -426,6 +481,8 @@ export class LessonPlayer {
     const isSameCluster = to.cluster === this.#clusters;
     const readerActed = this.#readerActed;
     if (isSameCluster && !readerActed && this.#standsAt(to)) return;
+    const hasOtherChanged = this.otherRun !== to.otherRun;
+    this.otherRun = to.otherRun;
     // A scene that repeats another one can have actions that are still to come, and a seek would drop them.
     const canSeek = isSameCluster && to.run.actionsDone === to.run.actions.length;
     if (canSeek) await this.#seek(to, readerActed ? Future.BRANCH : Future.DISCARD);
@@ -435,7 +492,7 @@ export class LessonPlayer {
     }
     this.#readerActed = false;
     // A reset ends a comparison, and the reader's commands may have gone to the other run, too.
-    if (!canSeek || readerActed) await this.#compare();
+    if (!canSeek || readerActed || hasOtherChanged) await this.#compare();
   }
 
   #standsAt({ seq, nowMicros }: Instant): boolean {
@@ -456,6 +513,17 @@ export class LessonPlayer {
       actionsOf: (command) => this.parse(command).actions,
     });
     return this.taskAttempt;
+  }
+
+  /** Begins the task with the reader's earlier attempt, if there is one that fits. Meanwhile, the reader's commands wait. */
+  async #continueTask(task: Task, turn: number): Promise<void> {
+    const { run } = this.#ends[this.stepIndex];
+    const earlier = this.earlierAttempt ? await this.earlierAttempt(run) : null;
+    if (turn !== this.#turn) return;
+    if (!earlier || !continuesLesson(run, earlier)) return this.#beginTask(task);
+    this.hints = Math.min(earlier.hints ?? 0, task.hints.length);
+    const isUntouched = isSamePosition(run, earlier.run) && actionsIn(earlier.other) === actionsIn(this.otherRun);
+    await (isUntouched ? this.#beginTask(task) : this.#resume(task, earlier, turn));
   }
 
   async #beginTask(task: Task): Promise<void> {

@@ -1,67 +1,38 @@
-<!-- The other drafts in this browser, if there are any. -->
+<!-- The other drafts that the user has changed, if there are any. -->
 <script lang="ts">
-  import { locale, t } from "../../../i18n";
+  import { t } from "../../../i18n";
   import { editorRoute } from "../../../model/navigation/route";
-  import { deleteDraft, listDrafts, type Draft } from "../../../source/storedDrafts";
+  import { listDrafts, type Draft } from "../../../source/storedDrafts";
+  import type { Entry } from "../../../source/work/database";
   import { router } from "../../session/navigation/router.svelte";
   import Dialog from "../../widgets/Dialog.svelte";
+  import SavedList from "../lessons/SavedList.svelte";
   import { drafts } from "./drafts.svelte";
 
   let open = $state(false);
-  /** Those that were deleted while the dialog has been open, and can still be restored. */
-  let deleted = $state.raw<readonly Draft[]>([]);
-  const openKey = $derived(drafts.open?.key);
-  const others = $derived.by(() => {
-    void open;
-    return listDrafts().filter(({ key }) => key !== openKey);
-  });
+  let others = $state.raw<readonly Entry<Draft>[]>([]);
 
-  const titleOf = ({ text }: Draft): string => /^#\s+(.+)/m.exec(text)?.[1] ?? t("No title");
-  const dateOf = ({ savedMillis }: Draft): string =>
-    new Date(savedMillis).toLocaleString(locale(), { dateStyle: "medium", timeStyle: "short" });
-
-  function show(draft: Draft): void {
-    drafts.show(draft);
-    open = false;
-    void router.navigate(editorRoute(), { led: true });
+  /** While the dialog is open, the list stays as it is, so that a deleted draft can be restored. */
+  async function update(): Promise<void> {
+    const { id } = drafts;
+    if (open) return;
+    others = (await listDrafts()).filter((entry) => entry.isWork && entry.id !== id);
   }
+  $effect(() => void update());
 
-  function remove(draft: Draft): void {
-    deleteDraft(draft);
-    deleted = [...deleted, draft];
+  async function show(id: string): Promise<void> {
+    await drafts.show(id);
+    open = false;
+    await router.navigate(editorRoute(), { led: true });
   }
 </script>
+
+<svelte:window onfocus={update} />
 
 {#if others.length > 0}
   <button class="btn" type="button" aria-haspopup="dialog" onclick={() => (open = true)}>{t("Other drafts")}</button>
 {/if}
 
 <Dialog bind:open title={t("Other drafts")}>
-  <p>{t("Drafts that you have changed stay in this browser until you delete them.")}</p>
-  <ul>
-    {#each others as draft (draft.key)}
-      {const isDeleted = $derived(deleted.includes(draft))}
-      <li>
-        <span class="name">
-          <bdi class="ellipsis">{titleOf(draft)}</bdi><span class="muted">{isDeleted ? t("Deleted.") : dateOf(draft)}</span>
-        </span>
-        <button class="btn" type="button" onclick={() => show(draft)}>{isDeleted ? t("Restore it") : t("Open it")}</button>
-        <button class="btn" type="button" disabled={isDeleted} onclick={() => remove(draft)}>{t("Delete")}</button>
-      </li>
-    {/each}
-  </ul>
+  <SavedList entries={others} nameOf={({ text }) => /^#\s+(.+)/m.exec(text)?.[1] ?? t("No title")} onopen={show} />
 </Dialog>
-
-<style>
-  li {
-    display: flex;
-    align-items: center;
-    gap: 0.5rem;
-    padding-block: 0.3rem;
-  }
-
-  .name {
-    display: grid;
-    flex: 1;
-  }
-</style>

@@ -8,6 +8,8 @@
   import { learn } from "../lessons/learn.svelte";
   import LessonCheck from "../lessons/LessonCheck.svelte";
   import { dialogs } from "../../session/dialogs.svelte";
+  import StorageNote from "../../session/shell/StorageNote.svelte";
+  import { shownStorageState } from "../../session/workState";
   import DraftList from "./DraftList.svelte";
   import { drafts } from "./drafts.svelte";
   import { editor } from "./editor.svelte";
@@ -91,9 +93,6 @@
   />
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (it is scrolled with the keys) -->
   <div class="below" tabindex="0" role="group" aria-label={t("About this lesson")}>
-    {#if !drafts.isStored}
-      <p class="bad" role="alert">{t("The browser does not store this draft. Before you leave, save it as a file under “Get a link”.")}</p>
-    {/if}
     <LessonCheck check={check.shown} quiet={!check.isWhole} online={showMistake} />
     {#if learn.step?.task && !learn.player?.mistake}
       <SolutionRecorder task={learn.step.task} />
@@ -114,6 +113,7 @@
         <button class="as-link" type="button" onclick={() => drafts.change({ leftOut: [] })}>{t("Dismiss")}</button>
       </div>
     {/if}
+    {#if shownStorageState() !== "persistent"}<div class="storage"><StorageNote /></div>{/if}
   </div>
   <div class="button-row steps">
     <button class="btn icon" type="button" aria-label={t("Previous step")} disabled={step === 0} onclick={() => editor.goToStep(step - 1)}>
@@ -171,6 +171,10 @@
     font-size: 1.1rem;
     letter-spacing: 0;
     white-space: nowrap;
+  }
+
+  .storage {
+    font-size: 0.9rem;
   }
 
   .below {

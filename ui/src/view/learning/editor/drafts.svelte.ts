@@ -1,40 +1,62 @@
-/** The draft that this tab has in the editor. A new one never replaces one that the user has changed. */
+/** The draft that this tab has in the editor. A new one never replaces another. */
+import { t } from "../../../i18n";
+import { openDraftKey } from "../../../source/migrateLessonWork";
 import { tabStorage } from "../../../source/storage";
-import { deleteDraft, listDrafts, newDraftKey, readDraft, storeDraft, type Draft } from "../../../source/storedDrafts";
-
-const openKey = "raftplay.openDraft";
+import { listDrafts, readDraft, type Draft } from "../../../source/storedDrafts";
+import { Item } from "../../../source/work/work";
+import { notices } from "../../session/notices.svelte";
 
 class Drafts {
-  open = $state.raw<Draft | null>(readDraft(tabStorage.get(openKey)) ?? listDrafts()[0] ?? null);
-  /** False if the browser has refused to store the open draft. */
-  isStored = $state(true);
+  open = $state.raw<Draft | null>(null);
+  /** It changes when another tab has changed the same draft, because this one then continues in a copy. */
+  id = $state("");
+  #item: Item<Draft> | null = null;
 
-  constructor() {
-    // Another tab has changed the same draft.
-    addEventListener("storage", ({ key }) => {
-      if (key && key === this.open?.key) this.open = readDraft(key) ?? this.open;
-    });
-    addEventListener("beforeunload", (event) => {
-      if (!this.isStored && this.open?.isEdited) event.preventDefault();
-    });
+  /** Opens the latest version of the draft that this tab had open, or else the newest draft. */
+  async load(): Promise<void> {
+    const before = this.open;
+    const stored = await listDrafts();
+    const wanted = this.id || tabStorage.get(openDraftKey);
+    const entry = stored.find(({ id }) => id === wanted) ?? stored.at(0);
+    const item = entry && (await Item.open<Draft>("draft", entry.id));
+    // The user may have typed meanwhile.
+    if (item && this.open === before) this.#use(item);
   }
 
   /** Opens a new draft, or the one that has this text already. */
-  begin(text: string, leftOut: readonly string[] = []): void {
-    const stored = listDrafts();
-    const same = stored.find((draft) => draft.text === text);
-    for (const draft of stored) if (!draft.isEdited && draft !== same) deleteDraft(draft);
-    this.show(same ?? { key: newDraftKey(), text, leftOut, isEdited: false, savedMillis: 0 });
+  async begin(text: string, leftOut: readonly string[] = []): Promise<void> {
+    const same = (await listDrafts()).find(({ value }) => value.text === text);
+    if (same) return this.show(same.id);
+    const item = new Item<Draft>("draft");
+    void item.save({ text, leftOut, isEdited: false }, { isChange: false });
+    this.#use(item);
   }
 
-  show(draft: Draft): void {
-    this.open = { ...draft, savedMillis: Date.now() };
-    this.isStored = storeDraft(this.open);
-    tabStorage.set(openKey, draft.key);
+  async show(id: string): Promise<void> {
+    const item = await Item.open<Draft>("draft", id);
+    if (item) this.#use(item);
   }
 
   change(changed: Partial<Pick<Draft, "text" | "leftOut">>): void {
-    if (this.open) this.show({ ...this.open, ...changed, isEdited: true });
+    if (!this.open) return;
+    this.open = { ...this.open, ...changed, isEdited: true };
+    void this.#item!.save(this.open, { isChange: true });
+  }
+
+  #use(item: Item<Draft>): void {
+    this.#item = item;
+    this.open = readDraft(item.entry!);
+    this.#remember(item);
+    item.moved = () => {
+      if (this.#item !== item) return;
+      this.#remember(item);
+      notices.inform(() => t("Another tab has changed this draft, so you continue in a copy. Both versions are kept."));
+    };
+  }
+
+  #remember({ id }: Item<Draft>): void {
+    this.id = id;
+    tabStorage.set(openDraftKey, id);
   }
 }
 

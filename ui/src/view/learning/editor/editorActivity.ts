@@ -9,7 +9,8 @@ import { drafts } from "./drafts.svelte";
 import { editor } from "./editor.svelte";
 import EditorCard from "./EditorCard.svelte";
 
-export function findEditor(route: Route & { kind: "learn" }): Place | Wording {
+export async function findEditor(route: Route & { kind: "learn" }): Promise<Place | Wording> {
+  await drafts.load();
   if (!drafts.open)
     return () => t("This browser has no draft of a lesson. Do something in the simulation, and then choose “Make a lesson”.");
   const lesson = lessonActivity(route, { origin: "draft", name: "", text: drafts.open.text });

@@ -35,8 +35,8 @@ export async function makeLesson(): Promise<void> {
     const run = await runs.exportRun();
     if (!run) throw new Error(t("The simulation is not running."));
     const { text, leftOut } = await withUnseenSimulation((cluster) => lessonFromRun(run, cluster, signal), signal);
-    drafts.begin(text, [...leftOut, ...others]);
-    await router.navigate(editorRoute());
+    await drafts.begin(text, [...leftOut, ...others]);
+    if (!signal.aborted) await router.navigate(editorRoute());
   } catch (error) {
     if (!signal.aborted) notices.error(() => t("No lesson could be made. {reason}", { reason: sayError(error) }));
   } finally {
@@ -49,6 +49,7 @@ export async function editOpenLesson(): Promise<void> {
   if (extensions.isHeld()) return;
   const revision = onScreen.config?.revision;
   const text = learn.source.replace(/\r\n?/g, "\n");
-  drafts.begin(revision === undefined ? text : nameRevision(text, revision));
-  await router.navigate(editorRoute(learn.player?.target));
+  const { signal } = onScreen;
+  await drafts.begin(revision === undefined ? text : nameRevision(text, revision));
+  if (!signal.aborted) await router.navigate(editorRoute(learn.player?.target));
 }

@@ -4,6 +4,7 @@
   import X from "@lucide/svelte/icons/x";
   import { sayError, t, tn } from "../../../i18n";
   import { hasTask, taskFingerprint } from "../../../lesson/handIn/taskFingerprint";
+  import type { Lesson } from "../../../lesson/lesson";
   import { parseLesson } from "../../../lesson/parseLesson";
   import { parseBlocks, parseInline, plainText } from "../../../lesson/richText";
   import { latestRevision } from "../../../model/runs/revision";
@@ -21,12 +22,10 @@
   const { check, rules } = $derived(lesson.steps[step].task!);
   const revision = $derived(latestRevision(onScreen.hello));
   const fingerprint = $derived(taskFingerprint(lesson, step, revision));
+  let drafts = $state.raw<readonly Lesson[]>([]);
+  void listDrafts().then((stored) => (drafts = stored.map(({ value }) => parseLesson(value.text))));
   /** The teacher's own lesson with this task, if it was written in this browser. */
-  const draft = $derived(
-    listDrafts()
-      .map(({ text }) => parseLesson(text))
-      .find((own) => hasTask(own, fingerprint, revision)),
-  );
+  const draft = $derived(drafts.find((own) => hasTask(own, fingerprint, revision)));
   const outcome = $derived(shownHandIn.judgement);
   const judgement = $derived(outcome instanceof Error ? null : outcome);
   const count = $derived(judgement?.commands.filter(({ isBeforeTask }) => !isBeforeTask).length ?? 0);

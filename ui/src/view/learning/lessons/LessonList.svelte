@@ -6,6 +6,7 @@
   import { editorRoute, formatRoute } from "../../../model/navigation/route";
   import { listDrafts } from "../../../source/storedDrafts";
   import { openFiles } from "../../session/navigation/openFiles";
+  import { followWork } from "../../session/workState";
   import Rich from "../../widgets/Rich.svelte";
   import { learn } from "./learn.svelte";
 
@@ -13,7 +14,11 @@
   const started = $derived(finished.size > 0 || learn.progress.at !== null);
   const next = $derived(learn.items.find((i) => i.name === learn.progress.at?.name) ?? learn.nextUnfinished);
 
-  const hasDraft = listDrafts().length > 0;
+  let hasDraft = $state(false);
+  $effect(() => {
+    followWork();
+    void listDrafts().then((drafts) => (hasDraft = drafts.length > 0));
+  });
 
   let chooser: HTMLInputElement | undefined = $state();
 

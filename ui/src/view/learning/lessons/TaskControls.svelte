@@ -28,11 +28,12 @@
   const actionsToSolve = $derived(learn.player?.actionsToSolve ?? 0);
   const actions = $derived(learn.player?.actions ?? 0);
   const solution = $derived(learn.origin === "draft" ? null : learn.lastSolution);
+  const isResumed = $derived(learn.player?.isResumed === true && learn.player.wandered);
 
   let section: HTMLElement | undefined = $state();
   let help: HTMLElement | undefined = $state();
   $effect(() => {
-    if (help && (learn.lost || solved || hints > 0)) reveal(help);
+    if (help && (learn.lost || solved || hints > 0 || isResumed)) reveal(help);
   });
 
   // The button that has the focus goes away when an attempt ends or begins.
@@ -78,6 +79,7 @@
       {/if}
     </div>
   {/if}
+  {#if isResumed}<p class="clock">{t("This is your earlier attempt.")}</p>{/if}
   <p role="status" class={{ done: solved && !isShown, lost: learn.lost, clock: !solved && !learn.lost }}>
     {#if solved && isShown}
       {t("You have seen a solution. To solve the task yourself, start it again.")}
@@ -105,6 +107,9 @@
         {hints === task.hints.length ? t("Show me") : hints === 0 ? t("Hint") : t("Another hint")}
       </button>
     {/if}
+    <LazyComponent wanted={!!learn.attempts?.saved.length} load={() => import("./AttemptList.svelte")}>
+      {#snippet children(AttemptList)}{#if learn.attempts}<AttemptList attempts={learn.attempts} />{/if}{/snippet}
+    </LazyComponent>
   </div>
   <LazyComponent wanted load={() => import("./TaskFingerprint.svelte")} />
 </section>

@@ -19,10 +19,12 @@ import type { StateViewer } from "../../../source/stateViewer";
 import { isStaticSite, loadAdvice } from "../../../source/staticSite";
 import { listDrafts } from "../../../source/storedDrafts";
 import { openComparison } from "../../playground/compare/openComparison";
+import { address } from "../../session/navigation/address";
 import { router } from "../../session/navigation/router.svelte";
 import { noFocus, type Focus } from "../../session/activity";
 import { announcer } from "../../session/announcer.svelte";
 import { coreStatus } from "../../session/coreStatus.svelte";
+import { current } from "../../session/current.svelte";
 import { commands } from "../../session/commands";
 import { intervention } from "../../session/intervention.svelte";
 import { notices } from "../../session/notices.svelte";
@@ -30,7 +32,8 @@ import { onScreen } from "../../session/onScreen.svelte";
 import { panels } from "../../session/panels.svelte";
 import { playback } from "../../session/playback";
 import { sharedSelection } from "../../session/sharedSelection.svelte";
-import { KeptAttempt } from "./keptAttempt.svelte";
+import { reportMissingPart } from "../../session/shell/controls.svelte";
+import type { KeptAttempts } from "./keptAttempts.svelte";
 import { loadProgress, saveProgress, type Progress } from "./progress";
 import { tabOfStep } from "./stepTab";
 
@@ -113,11 +116,13 @@ class Learn {
   /** The check of a teacher's lesson; null if the open lesson needs none. */
   check = $state.raw<CheckedLesson | Error | "running" | null>(null);
   readonly mistakes = $derived(typeof this.check === "object" && this.check && "mistakes" in this.check ? this.check.mistakes : []);
-  #kept = $state.raw<KeptAttempt | null>(null);
+  /** The reader's attempts at the lesson's tasks; null until they have loaded. */
+  attempts = $state.raw<KeptAttempts | null>(null);
+  #attemptsLoaded: Promise<void> = Promise.resolve();
   /** The reader's own solution of the open task; null if there is none. */
-  readonly solution = $derived(this.#kept?.solution ?? null);
-  /** The same, or else one from earlier in this tab. */
-  readonly lastSolution = $derived(this.#kept?.lastSolution ?? null);
+  readonly solution = $derived(this.attempts?.solution ?? null);
+  /** The same, or else the newest earlier one. */
+  readonly lastSolution = $derived(this.solution ?? this.attempts?.saved.find(({ value }) => value.isSolved)?.value ?? null);
   /** Starts the open lesson again, or another version of it, at a step. */
   #restart: (lesson: Lesson, step: number) => Promise<void> = async () => {};
   progress = $state.raw<Progress>(loadProgress());
@@ -141,7 +146,7 @@ class Learn {
   /** The text of the open lesson. */
   source = $state("");
   /** The lesson comes from a link, and is none of this browser's drafts. */
-  readonly isFromStranger = $derived(this.origin === "link" && !listDrafts().some(({ text }) => text === this.source));
+  isFromStranger = $state(false);
   readonly #translated = $derived(parseTranslatedLesson(this.source));
   /** The open lesson and its step in the page's language. The player has the original, which decides everything but the words. */
   readonly lesson = $derived(this.current ? this.#translated : undefined);
@@ -192,16 +197,39 @@ class Learn {
   enter(route: Route & { kind: "learn" }, lesson: LoadedLesson, viewer: StateViewer, focus: StepFocus, signal: AbortSignal): void {
     this.#focus = focus;
     this.#commands = Promise.resolve();
-    this.#kept = new KeptAttempt(lesson.text, signal);
     this.#restart = (version, step) => this.#play(version, step, viewer, signal);
     Object.assign(this, { origin: lesson.origin, source: lesson.text, name: lesson.name, file: lesson.file ?? null, images: lesson.images, error: "", check: null });
+    this.#attemptsLoaded = this.#loadAttempts(lesson, signal);
+    this.isFromStranger = lesson.origin === "link";
+    if (this.isFromStranger) void this.#findAmongDrafts(lesson.text, signal);
     signal.addEventListener("abort", () => {
       this.player?.stop();
-      Object.assign(this, { current: null, origin: "course", name: "", file: null, images: undefined });
+      Object.assign(this, { current: null, origin: "course", name: "", file: null, images: undefined, attempts: null, isFromStranger: false });
       this.#remember({});
     });
     this.#updateFocus();
     void this.#begin(lesson, route.step, signal);
+  }
+
+  /** The tasks of the first minute lead on by themselves, so it keeps no attempts. Those at a draft's task are only there to become its solution. */
+  async #loadAttempts({ origin, text }: LoadedLesson, signal: AbortSignal): Promise<void> {
+    if (this.opening) return;
+    const part = await import("./keptAttempts.svelte").catch(reportMissingPart);
+    if (part && !signal.aborted) this.attempts = new part.KeptAttempts(origin === "draft" ? null : text, signal);
+  }
+
+  async #findAmongDrafts(text: string, signal: AbortSignal): Promise<void> {
+    const isOwn = (await listDrafts()).some(({ value }) => value.text === text);
+    if (isOwn && !signal.aborted) this.isFromStranger = false;
+  }
+
+  /** Continues one of the saved attempts at the open task. It may begin differently, so the lesson is played up to the task again. */
+  openAttempt(id: string): void {
+    const { player } = this;
+    if (!player) return;
+    player.stop();
+    this.attempts?.choose(id);
+    void this.#restart(player.lesson, player.stepIndex);
   }
 
   /** For the editor: plays another version of the lesson, from a step. */
@@ -324,9 +352,18 @@ class Learn {
         play: async () => void (signal.aborted || playback.play()),
         holdPicture: (isHeld) => viewer.holdPicture(isHeld),
         compare: async (...runs) => signal.aborted || (await openComparison())?.withRun(...runs),
+        otherRun: async () => {
+          const reply = await current.last("otherRun")?.ask({ case: "exportRun", value: {} });
+          return reply?.result.case === "run" ? reply.result.value : undefined;
+        },
       },
       () => this.#onChange(player),
     );
+    player.earlierAttempt = async (ofLesson) => {
+      await this.#attemptsLoaded;
+      const isShared = (): boolean => this.classVote !== null || address.presents();
+      return (this.player === player && (await this.attempts?.earlier(player, ofLesson, isShared))) || null;
+    };
     for (const [at, answer] of this.player?.answers ?? []) player.answers.set(at, answer);
     const first = (player.stepIndex = Math.min(step, lesson.steps.length - 1));
     // The text can be read, and a class can vote, before the cluster is there.
@@ -337,7 +374,6 @@ class Learn {
     this.#lacksCluster = false;
     this.current = { player };
     await player.start(first);
-    await this.#kept?.follow(player, () => this.player === player);
   }
 
   #wasRunning = false;
@@ -370,7 +406,7 @@ class Learn {
     this.current = { player };
     this.#updateFocus();
     // By then, the simulation knows the position of the frame that has ended a watch.
-    queueMicrotask(() => this.#kept?.update());
+    queueMicrotask(() => this.player === player && this.attempts?.update(player));
     this.#recordProgress(player, stepBefore !== player.step);
     if (stepBefore === player.step) return;
     this.#shownStep = player.step;

@@ -8,5 +8,6 @@ export function saveWork(items: readonly Item[], name: string): void {
 }
 
 export async function saveAllWork(): Promise<void> {
+  await (await import("../../../source/migrateLessonWork")).migrateLessonWork();
   saveWork(await allWork(), `work-${new Date().toLocaleDateString("sv")}`);
 }
