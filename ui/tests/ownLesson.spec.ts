@@ -206,7 +206,7 @@ test("a command is confirmed or refused below the stage only until the lesson ta
 
   await read(page);
   await playground.button("Next").click();
-  await playground.order("crash S2");
+  await expect(card(page)).toContainText("This is your earlier attempt.");
   await playground.command.fill("crash S2");
   await playground.command.press("Enter");
   const refusal = page.getByRole("alert").filter({ hasText: "S2 is already down." });
