@@ -10,6 +10,7 @@ const requests = {
   NewSession: ["POST", ""],
   SetWindowRect: ["POST", "/window/rect"],
   Navigate: ["POST", "/url"],
+  Refresh: ["POST", "/refresh"],
   ExecuteScript: ["POST", "/execute/sync"],
   PerformActions: ["POST", "/actions"],
   TakeScreenshot: ["GET", "/screenshot"],

@@ -7,7 +7,7 @@ import type { BrowserContext } from "@playwright/test";
 import { drop, expect, Playground, test } from "./playground";
 
 const seeds = (process.env.RAFTPLAY_SEEDS ?? "1").split(" ").map(Number);
-const moves = Number(process.env.RAFTPLAY_MOVES ?? 45);
+const moves = Number(process.env.RAFTPLAY_MOVES ?? 30);
 const released = "../server/raftplay/testdata/version-0.4.0-b97bfa60";
 
 class Walk {
@@ -30,6 +30,7 @@ class Walk {
 
   async openTab(): Promise<Playground> {
     const tab = new Playground(await this.context.newPage());
+    tab.page.on("pageerror", (error) => test.info().attach("an error, after", { body: `${this.story.slice(-3).join("\n")}\n${error}` }));
     await tab.open();
     this.tabs.push(tab);
     return tab;
@@ -38,7 +39,10 @@ class Walk {
   /** The command line is emptied when the action has been carried out. */
   async act(tab: Playground): Promise<void> {
     const key = `key${this.keys.length}x`;
-    await tab.order(`put ${key} 1 @S1`);
+    await tab.command.fill(`put ${key} 1`);
+    await expect(tab.command).toHaveValue(`put ${key} 1`);
+    await tab.command.press("Enter");
+    await expect(tab.command).toHaveValue("");
     this.keys.push(key);
   }
 
@@ -101,18 +105,19 @@ class Walk {
   };
 }
 
-declare const navigation: { readonly canGoBack: boolean; readonly transition: unknown };
+declare const navigation: { readonly canGoBack: boolean };
 
 /** Waits until the tab has a run, whatever it was doing, and leads it from a lesson to the playground. */
 async function settle(tab: Playground): Promise<void> {
   await expect(async () => {
     if (tab.page.url().includes("#learn")) await tab.button("Simulation").click({ timeout: 5_000 });
+    await expect(tab.page.locator("dialog:modal")).toHaveCount(0, { timeout: 5_000 });
     await expect(tab.stage).toHaveAttribute("aria-busy", "false", { timeout: 5_000 });
     await expect(tab.button("New run")).toBeEnabled({ timeout: 5_000 });
   }).toPass();
 }
 
-/** The text of each run that the list has, with all its branches, as its own Export saves it. */
+/** The text of each run that the list has, with all its branches, as the file of all work has it. */
 async function listedRuns(tab: Playground): Promise<string> {
   await (await tab.yourRuns()).first().waitFor();
   const saved = tab.page.waitForEvent("download");

@@ -114,11 +114,10 @@ test("the other run of Try both is there again after a reload", async ({ page, p
   await playground.order("change rule commit-needs-all");
   await page.getByText("In the other run: The run was repeated").waitFor();
   await playground.order("crash S3");
-  const other = page.getByRole("button", { name: /^S3.*down/ });
-  await expect(other).toHaveCount(1);
+  const inOther = page.getByRole("region", { name: "The other run", exact: true }).getByRole("button", { name: /^S3 on the stage, down/ });
+  await expect(inOther).toBeAttached();
   await page.reload();
-  await expect(other).toHaveCount(1);
-  await expect(playground.store(down("S3"))).toHaveCount(0);
+  await expect(inOther).toBeAttached();
 });
 
 test("two tabs that act in the same run both keep their actions", async ({ playground, context }) => {

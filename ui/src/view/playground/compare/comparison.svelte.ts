@@ -170,7 +170,7 @@ export class Comparison implements OtherRun {
     this.#run = onScreen.runsBegun;
     const other = (this.#other = new Simulation(this.#newViewer()));
     other.start();
-    const reply = await other.send({ case: "reset", value: { run, branches: branches?.list } });
+    const reply = await other.send({ case: "reset", value: { run, branches: branches?.list, restorePosition: branches !== undefined } });
     if (other !== this.#other) return;
     if (!reply || reply.failure) {
       notices.error(() => reply ? toSentence(fromCore(reply.failure)) : t("The other run could not be started."));
