@@ -22,6 +22,8 @@ const (
 	// These bound the messages of a teacher, whose page sends a position four times a second, and of a student.
 	teacherPerSecond, teacherBurst = 30, 120
 	studentPerSecond, studentBurst = 5, 20
+	// copyPartsPerSecond lets a page restore all the votes that a room keeps in less than two seconds.
+	copyPartsPerSecond = 10
 	// keyRequestsMax is how many requests of a page for keys wait at once.
 	keyRequestsMax = 4
 	// unansweredPingsMax allows a page about half a minute of silence.
@@ -78,13 +80,28 @@ func (s *Rooms) read(c *connection) error {
 	case c.isBrowser && (c.heartbeat == nil || first.Open != nil && !first.Open.KeepsCopy):
 		return errOldPage
 	case first.Open != nil:
-		var kept room.Copy
+		part := &room.Request{}
 		if first.Open.KeepsCopy {
-			if kept, err = c.requestCopy(); kept == nil {
+			// The page waits to be asked, because so large a message is refused at any other time.
+			c.SetReadLimit(room.CopyBytesMax)
+			c.wantsCopy.Notify()
+			if part, err = c.nextCopy(); part == nil {
 				return err
 			}
 		}
-		err = s.registry().Open(c.page, first.Open.Code, first.Open.Secret, kept)
+		if err := s.registry().Open(c.page, first.Open.Code, first.Open.Secret, part.Copy); err != nil {
+			return err
+		}
+		for pace := rate.NewLimiter(copyPartsPerSecond, 1); part.CopyContinues; {
+			if pace.Wait(c.ctx) != nil {
+				return nil
+			}
+			_ = c.SetReadDeadline(time.Now().Add(firstTimeout))
+			if part, err = c.nextCopy(); part == nil {
+				return err
+			}
+			c.page.Room.RestoreMore(part.Copy)
+		}
 		limiter = rate.NewLimiter(teacherPerSecond, teacherBurst)
 		c.SetReadLimit(room.MessageBytesMax)
 	case first.Join != nil:
@@ -125,19 +142,13 @@ func (s *Rooms) read(c *connection) error {
 	}
 }
 
-// requestCopy returns the copy that a teacher's page has of its room, or nil if the connection
-// ends. The page waits to be asked, because so large a message is refused at any other time.
-func (c *connection) requestCopy() (room.Copy, error) {
-	c.SetReadLimit(room.CopyBytesMax)
-	c.wantsCopy.Notify()
+// nextCopy returns a message with a part of the copy that a teacher's page has of its room, or nil if the connection ends.
+func (c *connection) nextCopy() (*room.Request, error) {
 	m, err := c.next()
-	if m == nil {
-		return nil, err
-	}
-	if m.Copy == nil {
+	if m != nil && m.Copy == nil {
 		return nil, room.ErrMessage
 	}
-	return m.Copy, nil
+	return m, err
 }
 
 // next returns nil if the connection has ended.

@@ -93,6 +93,38 @@ func TestANewServerContinuesAClassFromItsTeachersCopy(t *testing.T) {
 	returns.await("question.voters", numbers(1, 2))
 }
 
+func TestALectureWithMoreVotesThanAMessageCanHaveIsRestoredWhole(t *testing.T) {
+	const questions, devices = 40, 1000
+	url := serve(t, DefaultLimits)
+	teacher := connect(t, url, `{"open":{"keepsCopy":true}}`)
+	teacher.await("wantsCopy")
+	teacher.copy = roomCopy{}
+	for n := range questions {
+		entries := map[string]string{
+			"poll": fmt.Sprintf(`{"asked":%d,"changed":%[1]d,"question":{"id":"q%[1]d","answers":2,"open":true}}`, n+1),
+		}
+		for device := range devices {
+			entries[fmt.Sprintf("0 %032d", device)] = "2 1799166298516291762"
+		}
+		section, err := json.Marshal(map[string]any{"name": fmt.Sprint(n), "entries": entries})
+		if err != nil {
+			t.Fatal(err)
+		}
+		teacher.send(`{"copy":[%s],"copyContinues":%t}`, section, n < questions-1)
+	}
+	teacher.await("counts.questions", float64(questions))
+
+	// Another tab, which has no copy yet, gets all of it.
+	other := openWithCopy(t, url, &page{told: teacher.told})
+	for len(other.copy) < questions && other.read() {
+	}
+	for name, entries := range other.copy {
+		if len(entries) != 1+devices {
+			t.Errorf("section %s has %d entries, want %d", name, len(entries), 1+devices)
+		}
+	}
+}
+
 func TestAnOlderCopyChangesNothingInARoom(t *testing.T) {
 	url := serve(t, DefaultLimits)
 	older := openWithCopy(t, url, nil)

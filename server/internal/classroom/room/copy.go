@@ -10,14 +10,15 @@ import (
 )
 
 // How a room is restored. The server saves nothing, so the teacher's page keeps a copy of the
-// room, which it does not read. Whenever the page connects, it hands that copy back, and the room
+// room, and reads only its polls. Whenever the page connects, it hands that copy back, and the room
 // merges it like the update of another server: of each thing, the newest state wins. A room that
 // has kept running therefore ignores it, and a new one gets everything before any device can join.
+// The exception is a copy with more votes than a message can have: the rest of its polls follows.
 
 const (
-	// CopyBytesMax bounds the message with a copy. A page keeps a quarter as many characters.
+	// CopyBytesMax bounds a message with a copy, or with a part of one. A page sends a quarter as many characters.
 	CopyBytesMax = 2 << 20
-	// copyVotesMax bounds the votes in one message to a page. It is more than a page keeps.
+	// copyVotesMax is the number of votes after which further polls wait for the next message to a page.
 	copyVotesMax = 10_000
 	// changedMax leaves room for later times.
 	changedMax = math.MaxInt64 / 2
@@ -34,10 +35,10 @@ const (
 	ballotFormat = "%d %d" // choice, changed
 )
 
-// Copy is the copy of a room, or what has changed in it. The section that has changed last is last.
+// Copy is the copy of a room, or what has changed in it.
 type Copy []section
 
-// section is the unit in which a page forgets, if its copy grows too large.
+// section is the state of the class, or a poll. A page adds the entries to those that it has under the same name.
 type section struct {
 	Name string `json:"name"`
 	// Entries are strings, because JavaScript would round the times in them.
@@ -59,32 +60,43 @@ func (r *Room) nextEdition() uint64 {
 	return r.edition
 }
 
-// copySince returns what has changed since an edition.
-func (r *Room) copySince(edition uint64) Copy {
-	if edition == r.edition {
+// copyProgress is what a teacher's page has been sent of its copy.
+type copyProgress struct {
+	// whole is the last edition of which the page has everything, and class that of its classSection.
+	whole, class uint64
+	// polls has the editions of those polls that are ahead of whole, by key.
+	polls map[string]uint64
+}
+
+// nextCopy returns changes that a page lacks, those of the newest polls first. It returns nil if the page has all.
+func (r *Room) nextCopy(sent *copyProgress) (changes Copy) {
+	if sent.whole == r.edition {
 		return nil
 	}
+	if s := r.copyClassSince(sent.class); len(s.Entries) > 0 {
+		changes = append(changes, s)
+	}
+	sent.class = r.edition
+	editionOf := func(p *poll) uint64 { return max(sent.whole, sent.polls[p.key]) }
 	var polls []*poll
 	for _, p := range r.polls {
-		if max(p.edition, p.ballotsEdition) > edition {
+		if max(p.edition, p.ballotsEdition) > editionOf(p) {
 			polls = append(polls, p)
 		}
 	}
 	slices.SortFunc(polls, func(a, b *poll) int { return cmp.Compare(b.changed, a.changed) })
-	var changes Copy
 	votes := 0
 	for _, p := range polls {
-		s := p.copySince(edition)
-		votes += len(s.Entries)
-		if votes > copyVotesMax {
-			break
+		if votes >= copyVotesMax {
+			return changes
 		}
+		s := p.copySince(editionOf(p))
+		votes += len(s.Entries)
 		changes = append(changes, s)
+		sent.polls[p.key] = r.edition
 	}
-	slices.Reverse(changes)
-	if s := r.copyClassSince(edition); len(s.Entries) > 0 {
-		changes = append(changes, s)
-	}
+	sent.whole = r.edition
+	clear(sent.polls)
 	return changes
 }
 
@@ -122,7 +134,7 @@ func (p *poll) copySince(edition uint64) section {
 	entries := map[string]string{}
 	if p.edition > edition {
 		entries[pollEntry] = string(encode(p.shared()))
-		edition = 0 // The page may have forgotten this poll, so it gets all ballots.
+		edition = 0 // A page of 0.4 may have forgotten this poll, so it gets all ballots.
 	}
 	for round, ballots := range p.ballots {
 		for device, b := range ballots {
@@ -133,6 +145,16 @@ func (p *poll) copySince(edition uint64) section {
 		}
 	}
 	return section{Name: p.key, Entries: entries}
+}
+
+// RestoreMore takes over a further part of a teacher's copy.
+func (r *Room) RestoreMore(from Copy) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.ended {
+		r.restore(from)
+		inform(r.teachers...)
+	}
 }
 
 // restore takes over what a teacher's copy knows better. It skips entries that are not valid.

@@ -18,9 +18,10 @@ type Request struct {
 		// KeepsCopy says that the page keeps a copy of the room. The server then asks for it.
 		KeepsCopy bool `json:"keepsCopy"`
 	} `json:"open"`
-	// Copy is the response to that.
-	Copy Copy `json:"copy"`
-	Join *struct {
+	// Copy is the response to that. With CopyContinues, the next message has more of it.
+	Copy          Copy `json:"copy"`
+	CopyContinues bool `json:"copyContinues"`
+	Join          *struct {
 		Code string `json:"code"`
 		// Device is the token that the server has given to this device before; empty for a new one.
 		Device string `json:"device"`
@@ -70,9 +71,8 @@ type Page struct {
 	informed bool
 	// seen is the room's revision that the page knows.
 	seen uint64
-	// copied is the edition of the room that a teacher's page has, if it keeps a copy.
-	keepsCopy bool
-	copied    uint64
+	// copied is nil unless the page is a teacher's, and keeps a copy.
+	copied *copyProgress
 }
 
 // NewPage returns a page that is in no room yet.
@@ -138,11 +138,10 @@ func (c *Page) teacherNews(from uint64) []byte {
 		c.informed = true
 		message = c.about()
 	}
-	if c.keepsCopy {
-		if changes := r.copySince(c.copied); changes != nil {
+	if c.copied != nil {
+		if changes := r.nextCopy(c.copied); changes != nil {
 			message["copy"] = changes
 		}
-		c.copied = r.edition
 	}
 	if len(message) == 0 {
 		return nil

@@ -125,7 +125,9 @@ func (r *Room) admitTeacher(p *Page, kept Copy) error {
 	}
 	r.restore(kept)
 	r.isOpening = false
-	p.keepsCopy = kept != nil
+	if kept != nil {
+		p.copied = &copyProgress{polls: map[string]uint64{}}
+	}
 	p.Room, r.teachers = r, append(r.teachers, p)
 	r.teachersChanged()
 	p.HasNews.Notify()

@@ -20,6 +20,7 @@ import (
 
 const (
 	// questionsMax and votesMax bound what a room keeps. Beyond that, it forgets questions without votes, and then the oldest.
+	// The teacher's page still has those (copy.go).
 	questionsMax = 200
 	votesMax     = 100_000
 )
