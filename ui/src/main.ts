@@ -5,6 +5,7 @@ import App from "./App.svelte";
 import { t } from "./i18n";
 import { chooseLanguage } from "./i18n/choice";
 import { openAddress } from "./places";
+import { keepSecretsOverReloads } from "./source/secrets";
 import { loadWasm } from "./source/simulation/loadWasm";
 import { saveWorkWhenLeaving } from "./source/work/work";
 import { address } from "./view/session/navigation/address";
@@ -38,5 +39,6 @@ async function startIn(tag: string): Promise<void> {
   if (!isLoaded) notices.error(() => t("Your language could not be loaded. Reload the page to try again."));
 }
 
+keepSecretsOverReloads();
 const chosen = chooseLanguage(address.search());
 void (chosen === "en" ? start() : startIn(chosen));

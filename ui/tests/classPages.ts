@@ -11,14 +11,17 @@ export const answers = (page: Page): Locator => page.getByRole("group", { name: 
 
 export const voteOption = "Ask the class whenever a store asks for a vote";
 
+export const rememberMe = "Remember me on this computer";
+
 /** Returns the code of the class. */
-export async function openClass(teacher: Page): Promise<string> {
+export async function openClass(teacher: Page, { isRemembered = false } = {}): Promise<string> {
   await new Playground(teacher).fromPageMenu("Classroom");
   await button(teacher, "Open a class").click();
   const code = await teacher
     .getByRole("dialog")
     .getByText(/^[A-Z]{5}$/)
     .innerText();
+  if (isRemembered) await teacher.getByLabel(rememberMe).check();
   await button(teacher, "Close").click();
   return code;
 }
@@ -58,12 +61,17 @@ export function ask(teacher: Page, question: TypedQuestion): Promise<void> {
   });
 }
 
+/** Presses a button, and returns the text of the file that it offers. */
+export async function downloadWith(pressed: Locator): Promise<string> {
+  const download = pressed.page().waitForEvent("download");
+  await pressed.click();
+  return readFileSync(await (await download).path(), "utf8");
+}
+
 /** The rows of the table of votes, without its head. */
 export function downloadVotes(teacher: Page): Promise<string[]> {
   return withTools(teacher, async () => {
-    const download = teacher.waitForEvent("download");
-    await button(teacher, "Download the votes").click();
-    const file = readFileSync(await (await download).path(), "utf8");
+    const file = await downloadWith(button(teacher, "Download the votes"));
     return file.split("\r\n").slice(1, -1);
   });
 }

@@ -16,11 +16,11 @@ async function join(device: Device, code: string): Promise<Page> {
 }
 
 /** The teacher shows a paused simulation. */
-async function teach(device: Device): Promise<{ teacher: Page; playground: Playground; code: string }> {
+async function teach(device: Device, isRemembered = false): Promise<{ teacher: Page; playground: Playground; code: string }> {
   const teacher = await device();
   const playground = new Playground(teacher);
   await playground.open();
-  return { teacher, playground, code: await openClass(teacher) };
+  return { teacher, playground, code: await openClass(teacher, { isRemembered }) };
 }
 
 for (const [speed, stop] of [
@@ -88,10 +88,12 @@ test("after a restart, a closed class has its question and its votes, and admits
 
 for (const origin of ["file", "link"]) {
   test(`a class continues in a new tab with its lesson from a ${origin}, after a restart`, async ({ device, server }) => {
-    const { teacher, code } = await teach(device);
+    const { teacher, code } = await teach(device, true);
     const text = "# Ours\n\nOur own lesson.\n\nLook.\n\n## Safe?\n\n- [x] Sure\n  Yes.\n- [ ] Never\n  No.\n";
-    if (origin === "file") await drop(teacher, [{ name: "ours.md", text }]);
-    else await teacher.goto(`./${await encodeLessonLink(text)}`);
+    if (origin === "file") {
+      await drop(teacher, [{ name: "ours.md", text }]);
+      await button(teacher, "Show it to the class").click();
+    } else await teacher.goto(`./${await encodeLessonLink(text)}`);
     const student = await join(device, code);
     await answers(student).filter({ hasText: "Sure" }).click();
     await expect(notices(teacher)).toContainText("1 has answered");

@@ -193,6 +193,10 @@ test("a class follows logs and a lesson that its teacher has opened", async ({ d
   await button(teacher, "Simulation").click();
   await expect(change(student)).toBeHidden();
   await drop(teacher, etcdLogs("leader-frozen", ["m1", "m2", "m3"]));
+  // Those that are opened during the class wait, too.
+  await expect(notices(teacher)).toContainText("Your class does not see this recording");
+  await expect(change(student)).toBeHidden();
+  await button(teacher, "Show it to the class").click();
   for (const page of [teacher, student]) await expect(change(page)).toContainText("m2 took over from m1");
   const at = (page: Page, event: number) => expect(page.getByText(`event ${event} of 53`)).toBeVisible();
   await button(teacher, "More controls").click();
@@ -210,6 +214,8 @@ test("a class follows logs and a lesson that its teacher has opened", async ({ d
   await expect.poll(async () => (await shown(student)) === (await shown(teacher))).toBe(true);
 
   await drop(teacher, [{ name: "ours.md", text: "# Ours\n\nOur own lesson.\n\nLook at <img src=x> S1.\n" }]);
+  await expect(notices(teacher)).toContainText("Your class does not see this lesson");
+  await button(teacher, "Show it to the class").click();
   const lesson = student.getByRole("region", { name: "Lesson" });
   await expect(lesson).toContainText("Look at <img src=x> S1.");
   // The next class does not get the lesson without being shown it.
@@ -285,7 +291,7 @@ test("a teacher asks, and decides about the devices", async ({ device }) => {
   const teacher = await device();
   await teacher.goto("./");
   await button(teacher, "Pause").click();
-  const code = await openClass(teacher);
+  const code = await openClass(teacher, { isRemembered: true });
   const student = await device({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
   await student.goto("./");
   await student.getByLabel("The code that your teacher shows").fill(code);

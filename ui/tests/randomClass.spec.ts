@@ -381,7 +381,7 @@ for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
     c.teacher = await device();
     await c.teacher.goto("./");
     await new Playground(c.teacher).pause();
-    c.code = await openClass(c.teacher);
+    c.code = await openClass(c.teacher, { isRemembered: true });
 
     const done: string[] = [];
     const act = async (action: Action): Promise<void> => {

@@ -6,7 +6,7 @@ import { deflateRawSync, gzipSync } from "node:zlib";
 import { fromJson, toBinary } from "@bufbuild/protobuf";
 import type { Page } from "@playwright/test";
 import { RunSchema } from "../../src/pb/sessionpb/v1/run_pb";
-import { answers, ask, bar, button, downloadVotes, notices, openClass, setOption } from "../classPages";
+import { answers, ask, bar, button, downloadVotes, notices, openClass, rememberMe, setOption } from "../classPages";
 import { expect, Playground } from "../playground";
 import { storedSoFar } from "../storedSoFar";
 import {
@@ -328,6 +328,7 @@ test("a class", async ({ page, playground: teacher, browser }) => {
     .getByRole("dialog")
     .getByText(/^[A-Z]{5}$/)
     .innerText();
+  await page.getByLabel(rememberMe).check();
   await teacher.button("Close").click();
   const student = await browser.newPage();
   await student.goto(`./#class=${code}`);
@@ -345,7 +346,7 @@ test.describe(() => {
 
   test("the record of a class", async ({ page, playground, otherBrowser }) => {
     await playground.open();
-    const code = await openClass(page);
+    const code = await openClass(page, { isRemembered: true });
     const students = [await otherBrowser(), await otherBrowser()];
     for (const student of students) await student.goto(`./#class=${code}`);
     await expect(bar(page)).toContainText("2 devices");

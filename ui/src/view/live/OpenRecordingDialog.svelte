@@ -65,7 +65,7 @@
 <Dialog bind:open={() => dialogs.files, close} title={t("Explain logs")}>
   <p>
     <Rich message={msg("The page reads logs of <b>etcd</b> or <b>TiKV</b>, and says what went wrong and what to do next. A few lines can be enough, and the logs of all members are best.")} />
-    {contributions.of("isWatched") ? t("Your class will see what you open, with names and addresses.") : t("They do not leave this browser.")}
+    {contributions.of("isWatched") ? t("If you choose “Show it to the class”, your class sees them, with names and addresses.") : t("They do not leave this browser.")}
   </p>
   <!-- svelte-ignore a11y_autofocus -->
   <textarea

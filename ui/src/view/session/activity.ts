@@ -125,7 +125,6 @@ export interface Handlers {
   atRest?(): Promise<boolean>;
   watchMet?(met: WatchMet): void;
   userMoved?(): void;
-  filesOpened?(id: string): void;
 }
 
 export type Extension = Contribution & Handlers;

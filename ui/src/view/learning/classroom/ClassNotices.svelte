@@ -2,6 +2,7 @@
 <script lang="ts">
   import { t, tn } from "../../../i18n";
   import { learn } from "../lessons/learn.svelte";
+  import { contributions } from "../../session/contributions.svelte";
   import { presenting } from "../../session/navigation/presenting.svelte";
   import { arrangement } from "../../session/shell/arrangement.svelte";
   import { byHand } from "./byHand.svelte";
@@ -21,6 +22,7 @@
         "Your class does not see this cluster. If you show it, your students see its keys and values without a token, in the logs and events. They cannot send commands.",
       );
     }
+    if (contributions.activity.isFromFile) return t("Your class does not see this run");
     return learn.file ? t("Your class does not see this lesson") : t("Your class does not see this recording");
   });
 </script>

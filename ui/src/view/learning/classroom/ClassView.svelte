@@ -10,6 +10,7 @@
   import { learn } from "../lessons/learn.svelte";
   import { router } from "../../session/navigation/router.svelte";
   import { extensions } from "../../session/extensions";
+  import StorageNote from "../../session/shell/StorageNote.svelte";
   import Badge from "../../widgets/Badge.svelte";
   import Dialog from "../../widgets/Dialog.svelte";
   import { byHand } from "./byHand.svelte";
@@ -20,7 +21,9 @@
   import DownloadVotes from "./DownloadVotes.svelte";
   import { following } from "./follow.svelte";
   import Invitation from "./Invitation.svelte";
+  import KeptVotes from "./KeptVotes.svelte";
   import OwnQuestion from "./OwnQuestion.svelte";
+  import RememberMe from "./RememberMe.svelte";
   import SlideStatus from "./SlideStatus.svelte";
   import StudentName from "./StudentName.svelte";
   import { teaching } from "./teach.svelte";
@@ -40,7 +43,7 @@
   $effect(() => {
     if (classroom.connected) code = "";
   });
-  const { teaches, question, counts } = $derived(classroom);
+  const { teaches, question, counts, votes } = $derived(classroom);
   const refusal = $derived(toSentence(fromCore(classroom.failure)) || classroom.connectionProblem);
 
   let showsDetails = $state(false);
@@ -132,6 +135,7 @@
 {#snippet invitation()}
   {#if classroom.code}<Invitation code={classroom.code} addresses={classroom.addresses} />{/if}
   <p role="status" class={{ bad: classroom.connectionProblem }}>{classroom.connected ? tn(counts.devices, "{count} device in the class", "{count} devices in the class") : classroom.connectionProblem || t("Connecting…")}</p>
+  {#if classroom.code}<RememberMe />{/if}
 {/snippet}
 
 {#if classroom.role}
@@ -148,9 +152,13 @@
           <p>
             {classroom.connected ? t("Everybody leaves the class.") : t("The class cannot be reached, so it ends for your students in ten minutes.")}
             {#if classroom.clusters?.clusters.length}{t("The stores on their devices are deleted.")}{/if}
-            {#if counts.questions}{tn(counts.questions, "The votes on {count} question are deleted, unless you download them first.", "The votes on {count} questions are deleted, unless you download them first.")}{/if}
+            {#if votes?.isKept}
+              {t("The votes stay in this browser, under “Classroom”.")}
+            {:else if votes?.questions}
+              {tn(votes.questions, "The votes on {count} question are deleted, unless you download them first.", "The votes on {count} questions are deleted, unless you download them first.")}
+            {/if}
           </p>
-          {#if counts.questions}<DownloadVotes />{/if}
+          <DownloadVotes />
         </ConfirmButton>
       {:else}
         <button class="btn" type="button" onclick={() => classroom.leave()}>{tc("a class", "Leave")}</button>
@@ -188,11 +196,13 @@
       </div>
       {#if refusal}<p class="bad" role="alert">{refusal}</p>{/if}
     </form>
+    {#if !votes?.isKept}<DownloadVotes />{/if}
     <p class="muted">{t("Do you teach? Your students see what you show, on their own devices, and vote on the questions of lessons.")}</p>
     <div class="button-row">
       <button class="btn" type="button" onclick={open}>{t("Open a class")}</button>
       {#if classroom.closedClass}<button class="btn" type="button" onclick={continueClass}>{t("Continue your class {code}", { code: classroom.closedClass.code })}</button>{/if}
     </div>
+    <KeptVotes><StorageNote /></KeptVotes>
   {/if}
 </Dialog>
 

@@ -4,6 +4,7 @@
   import { firstStoreNames } from "../../../model/words/describe/names";
   import { onScreen } from "../../session/onScreen.svelte";
   import { classroom } from "./classroom.svelte";
+  import { sharedFile } from "./shownSource.svelte";
 
   const answersMax = 5;
   /** The server's limit for the answers of any question. */
@@ -23,6 +24,9 @@
   const mistake = $derived.by(() => {
     if (lines.length > answersMax) return t("A question can have {limit} answers.", { limit: answersMax });
     if (answers.length > storesMax) return t("A question can have {limit} answers.", { limit: storesMax });
+    // The stores may have the names and addresses in a file.
+    if (asksForStore && sharedFile.needsConsent && text.trim())
+      return t("Your class does not see these stores. Show them to the class, or type answers.");
     const lacksAnswers = answers.length < 2 && (lines.length > 0 || text.trim() !== "");
     return lacksAnswers ? t("A question needs at least two answers.") : "";
   });

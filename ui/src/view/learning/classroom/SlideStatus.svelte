@@ -2,14 +2,15 @@
 <script lang="ts">
   import { t, tc, tn } from "../../../i18n";
   import { classroom } from "./classroom.svelte";
-  import { sharedFile } from "./shownSource.svelte";
+  import { sharedFile, showsOwnCluster } from "./shownSource.svelte";
   import { teaching } from "./teach.svelte";
   import Timer from "./Timer.svelte";
 
   const { question, counts } = $derived(classroom);
   const isCrowded = $derived(question !== null || classroom.timerEnds > 0);
+  const needsConsent = $derived(sharedFile.needsConsent && !classroom.clusters);
   /** A slide has no room for the notices that say why. */
-  const isUnseen = $derived(teaching.unseen !== "" || (sharedFile.needsConsent && !classroom.clusters));
+  const isUnseen = $derived(teaching.unseen !== "" || needsConsent);
 </script>
 
 {#if !classroom.connected}
@@ -22,6 +23,9 @@
 {/if}
 {#if classroom.connected && isUnseen}
   <span role="status">{t("Your class does not see all of this")}</span>
+  {#if needsConsent && !showsOwnCluster()}<button class="btn" type="button" onclick={() => sharedFile.consent()}>
+      {t("Show it to the class")}
+    </button>{/if}
 {/if}
 {#if classroom.connected}
   <button class="btn" type="button" aria-haspopup="dialog" onclick={() => (classroom.dialogOpen = true)}>

@@ -43,7 +43,7 @@
     {#if contributions.activity.ownsRun}
       <label><input type="checkbox" bind:checked={() => byHand.isOn, (isOn) => byHand.setOn(isOn)} /> {t("Ask the class whenever a store asks for a vote")}</label>
     {/if}
-    {#if counts.questions}<DownloadVotes />{/if}
+    <DownloadVotes />
   </section>
 
   <section>

@@ -15,6 +15,7 @@ import { onScreen } from "../../session/onScreen.svelte";
 import { playback } from "../../session/playback";
 import { stepping } from "../../session/stepping.svelte";
 import { classroom } from "./classroom.svelte";
+import { sharedFile } from "./shownSource.svelte";
 import { voteQuestion } from "./voteQuestion";
 import {
   arrivedRequests,
@@ -101,7 +102,8 @@ class ByHand {
   /** The first election that the class can be asked about now, and has not been. */
   #findElection(): string | undefined {
     const isFree = classroom.connected && !classroom.question?.own && !this.#sent && !this.#isBusy;
-    if (!isFree || this.#runNumber === null || !contributions.activity.ownsRun) return undefined;
+    const isRunShown = this.#runNumber !== null && contributions.activity.ownsRun && !sharedFile.needsConsent;
+    if (!isFree || !isRunShown) return undefined;
     // During fast playback, a request is sent and arrives between two updates of the page.
     const isPlaying = onScreen.playing && !stepping.isMoving;
     const missed = isPlaying ? arrivedRequests(onScreen.eventLog, this.#seenSeq) : [];

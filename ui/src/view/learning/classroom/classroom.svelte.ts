@@ -5,9 +5,12 @@ import { watchForProblem } from "../../../source/live/connectionProblem";
 import { oldServerRefusal } from "../../../source/live/oldServer";
 import { steadyTimeout } from "../../../source/live/steadyTimer";
 import { WatchedSocket } from "../../../source/live/watchedSocket";
-import { noNotes, withChanges, withinLimit, type RoomCopy, type TeacherNotes } from "./classRecord";
+import { inParts, isPoll, readCopy, withChanges, type RoomCopy } from "../../../source/votes/polls";
+import { onLeaving } from "../../../source/work/work";
+import { ClassVotes } from "./classVotes.svelte";
 import { Memberships, type Membership } from "./membership";
 import type { Clusters, Counts, KeyAnswer, LiveAccess, News, Position, Question, Rules, Shown, Vote } from "./news";
+import { noNotes, type TeacherNotes } from "./teacherNotes";
 import { codeIn } from "./typedCode";
 import { isFromOtherVersion, pageVersion } from "./versions";
 
@@ -87,6 +90,10 @@ class Classroom {
 
   /** The teacher's, with which nobody else can change the class or its clusters. */
   secret = "";
+  /** The teacher has chosen that the class and its votes outlast this tab. It is changed with setRemembered(). */
+  isRemembered = $state(false);
+  /** Those of the class that this page teaches, or has lost without the teacher's doing. */
+  votes = $state.raw<ClassVotes | null>(null);
   /** What the room calls this tab; "" until it has told. */
   device = $state("");
   /** A class whose teacher has closed its tab in this browser. */
@@ -102,6 +109,7 @@ class Classroom {
   #rulesSent = $state.raw<Rules | null>(null);
   /** The rules as the teacher's controls show them. */
   readonly wantedRules = $derived((this.connected && this.#rulesSent) || this.rules);
+  /** Without the votes. */
   #roomCopy: RoomCopy = [];
   #saveTimer: ReturnType<typeof setTimeout> | undefined;
   #socket: WatchedSocket<string> | null = null;
@@ -113,7 +121,12 @@ class Classroom {
   #first = true;
 
   constructor() {
-    addEventListener("pagehide", () => this.#saveTimer && this.#save());
+    onLeaving(() => this.#saveTimer && this.#save());
+    // The browser then asks the user whether to leave. While the server is away, even a reload would lose the class.
+    addEventListener("beforeunload", (event) => {
+      const mayLoseClass = this.teaches && !this.isRemembered && this.#unreachable;
+      if (mayLoseClass || this.votes?.areOnlyInTab) event.preventDefault();
+    });
   }
 
   /** Joins the class that an address names, returns to the class of this tab, or asks. */
@@ -127,15 +140,21 @@ class Classroom {
 
   /** Continues as what this tab was before a reload, or as the teacher of closedClass. */
   resume(saved: Membership): void {
-    this.#enter(saved.role, saved.code);
-    Object.assign(this, { secret: saved.secret, clusters: saved.clusters ?? null, dialogOpen: false });
+    const { role, code, secret, isRemembered = false } = saved;
+    if (role === "teacher" && code && !secret) {
+      this.#leave(t("This tab can no longer teach your class. A class outlasts its tab only with “Remember me on this computer”."));
+      return;
+    }
+    this.#enter(role, code);
+    Object.assign(this, { secret, isRemembered, clusters: saved.clusters ?? null, dialogOpen: false });
     this.areClustersSaved = this.clusters !== null;
     this.#ownName = saved.ownName ?? "";
-    this.#roomCopy = Array.isArray(saved.roomCopy) ? saved.roomCopy : [];
+    this.#roomCopy = readCopy(saved.roomCopy).filter((section) => !isPoll(section));
     this.#step = saved.step ?? null;
     this.notes = { ...noNotes, ...saved.notes };
     this.#memberships.continueAs(saved);
-    this.#connect();
+    if (this.teaches) this.votes = new ClassVotes(saved, () => this.#save());
+    this.#connectAfter(Promise.resolve(this.votes?.opened));
   }
 
   async findClosedClass(): Promise<void> {
@@ -148,21 +167,23 @@ class Classroom {
     this.#lost = lostMax;
     this.#enter("student", code);
     this.#memberships.release();
-    let wanted = true;
-    this.#cancelRetry = () => (wanted = false);
-    void this.#memberships.findStudent(code, this.device).then((before) => {
-      if (!wanted) return;
+    this.#connectAfter(this.#memberships.findStudent(code, this.device), (before) => {
       if (before) this.#memberships.continueAs(before);
       this.device = before?.device ?? "";
       this.#ownName = before?.ownName ?? "";
-      this.#connect();
     });
   }
 
   open(): void {
-    this.secret = "";
+    Object.assign(this, { secret: "", isRemembered: false });
     this.#enter("teacher", "");
     this.#connect();
+  }
+
+  setRemembered(isRemembered: boolean): void {
+    this.isRemembered = isRemembered;
+    if (!isRemembered) this.votes?.stopKeeping();
+    this.#save();
   }
 
   /** Sends a request of the teacher or a student. Without a connection it is lost. */
@@ -232,16 +253,19 @@ class Classroom {
       this.#memberships.forget(this.code);
     }
     this.#leave("");
+    this.votes?.removeFromTab();
+    this.votes = null;
   }
 
   #enter(role: Membership["role"], code: string): void {
     Object.assign(this, { role, code, failure: "", away: false, shown: null, position: null, question: null, rules: noRules, timerEnds: 0, name: "", clusters: null });
-    Object.assign(this, { counts: noCounts, closedClass: null });
+    Object.assign(this, { counts: noCounts, closedClass: null, votes: null });
     this.#forgetRecord();
     this.#disconnect();
   }
 
   #leave(failure: string): void {
+    if (this.teaches && this.isRemembered) this.votes?.keep();
     Object.assign(this, { role: "", code: "", failure, question: null, shown: null, clusters: null });
     this.#forgetRecord();
     this.#disconnect();
@@ -267,6 +291,17 @@ class Classroom {
     this.#cancelRetry();
     this.#socket?.close();
     this.#socket = null;
+  }
+
+  /** Connects when something has been found, unless the page has left the class meanwhile. */
+  #connectAfter<Found>(finding: Promise<Found>, use?: (found: Found) => void): void {
+    let isWanted = true;
+    this.#cancelRetry = () => (isWanted = false);
+    void finding.then((found) => {
+      if (!isWanted) return;
+      use?.(found);
+      this.#connect();
+    });
   }
 
   #connect(): void {
@@ -302,7 +337,8 @@ class Classroom {
 
   /** Begins each connection of a teacher, because the page cannot know whether the server was restarted. */
   #restore(socket: WatchedSocket<string>): void {
-    socket.send(JSON.stringify({ copy: withinLimit(this.#roomCopy) }));
+    const parts = inParts([...this.#roomCopy, ...(this.votes?.polls ?? [])]);
+    for (const copy of parts) socket.send(JSON.stringify({ copy, copyContinues: copy !== parts.at(-1) }));
     if (this.clusters) socket.send(JSON.stringify({ clusters: { restore: listStores(this.clusters) } }));
   }
 
@@ -316,6 +352,7 @@ class Classroom {
     }
     // The first message of a connection has everything that there is, so what it lacks no longer holds.
     if (this.#first) news = { question: null, rules: noRules, ...news };
+    if (this.teaches && news.code) this.votes ??= new ClassVotes({ code: news.code }, () => this.#save());
     if (news.copy) this.#updateCopy(news.copy);
     if (news.code) {
       if (!this.teaches || !this.code) this.dialogOpen = this.teaches;
@@ -370,18 +407,19 @@ class Classroom {
   }
 
   #updateCopy(changes: RoomCopy): void {
-    this.#roomCopy = withChanges(this.#roomCopy, changes);
+    this.#roomCopy = withChanges(this.#roomCopy, changes.filter((section) => !isPoll(section)));
+    this.votes?.add(changes);
     this.#saveTimer ??= setTimeout(() => this.#save(), saveCopyMillis);
   }
 
   #save(): void {
     clearTimeout(this.#saveTimer);
     this.#saveTimer = undefined;
-    this.#roomCopy = withinLimit(this.#roomCopy);
-    const { role, code, secret, device, clusters, notes } = this;
-    const ofTeacher = { clusters, notes, roomCopy: this.#roomCopy, step: this.#step };
+    const { role, code, secret, device, clusters, notes, isRemembered, votes } = this;
+    if (this.teaches && isRemembered) votes?.keep();
+    const ofTeacher = { secret, isRemembered, votesId: votes?.id, clusters, notes, roomCopy: this.#roomCopy, step: this.#step };
     const ofRole = this.teaches ? ofTeacher : { ownName: this.#ownName };
-    this.#memberships.save({ role, code, secret, device, ...ofRole });
+    this.#memberships.save({ role, code, secret: "", device, ...ofRole });
   }
 }
 

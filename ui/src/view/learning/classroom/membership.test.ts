@@ -22,7 +22,7 @@ class Tab extends Memberships {
   readonly replaced: () => void;
 
   constructor(member?: Membership, storage: Storage = newStorage(), replaced: () => void = vi.fn()) {
-    super(replaced, () => storage);
+    super(replaced, () => storage, new Map());
     this.storage = storage;
     this.replaced = replaced;
     tabs.push(this);
@@ -33,7 +33,7 @@ class Tab extends Memberships {
 let tabs: Tab[] = [];
 const code = "CJDTH";
 const student = (letter: string): Membership => ({ role: "student", code, secret: "", device: letter.repeat(64) });
-const teacher: Membership = { role: "teacher", code, secret: "secret", device: "" };
+const teacher: Membership = { role: "teacher", code, secret: "secret", device: "", isRemembered: true };
 
 beforeEach(() => void vi.stubGlobal("localStorage", newStorage()));
 
@@ -79,6 +79,17 @@ describe("a new tab", () => {
     expect(await tab.closedClass()).toMatchObject(teacher);
     tab.forget(code);
     expect(await tab.closedClass()).toBeNull();
+  });
+
+  it("gets nothing of a teacher who is not remembered, even with the storage of the closed tab", async () => {
+    const first = new Tab(teacher);
+    first.save({ ...teacher, isRemembered: false });
+    expect(first.load()).toMatchObject({ code, secret: "secret" });
+    first.release();
+    const reopened = new Tab(undefined, first.storage);
+    expect(reopened.load()).toMatchObject({ code, secret: "" });
+    expect(await reopened.closedClass()).toBeNull();
+    expect(localStorage.length).toBe(0);
   });
 
   it("deletes what is old or damaged", async () => {

@@ -1,18 +1,27 @@
 /**
  * Remembers who a tab is in a class. sessionStorage has that for a reload. localStorage has a copy for each tab, so that a new tab can take the
  * place of one that was closed.
+ *
+ * A teacher's membership controls the class, so it is a secret of its tab, and sessionStorage only names the class. It has a copy only if
+ * the teacher has chosen to be remembered.
  */
+import { secrets } from "../../../source/secrets";
 import { storeDeviceKey, TabClaims } from "../../../source/tabs";
+import type { RoomCopy } from "../../../source/votes/polls";
 import { tabKey } from "./classOfTab";
-import type { RoomCopy, TeacherNotes } from "./classRecord";
 import type { Clusters, Shown } from "./news";
+import type { TeacherNotes } from "./teacherNotes";
 
 export interface Membership {
   readonly role: "" | "teacher" | "student";
   readonly code: string;
   readonly secret: string;
   readonly device: string;
-  /** With these, the teacher's page restores its room if the server is restarted. */
+  /** The teacher has chosen to be remembered on this computer. */
+  readonly isRemembered?: boolean;
+  /** That of the votes among the user's work. */
+  readonly votesId?: string;
+  /** With these and the votes, the teacher's page restores its room if the server is restarted. */
   readonly roomCopy?: RoomCopy;
   readonly clusters?: Clusters | null;
   readonly notes?: TeacherNotes;
@@ -29,6 +38,7 @@ interface Copy extends Membership {
 }
 
 const copyPrefix = `${tabKey}.`;
+const secretName = "class";
 const keptMillis = 12 * 60 * 60 * 1000;
 /** How long a tab waits for the one whose place it wants. */
 const answerMillisMax = 1000;
@@ -42,25 +52,33 @@ export class Memberships {
   readonly #claims = new TabClaims(tabKey);
   readonly #replaced: () => void;
   readonly #tabStorage: () => Storage;
+  readonly #secrets: Map<string, unknown>;
   #held = "";
   #busyTimer: ReturnType<typeof setTimeout> | undefined;
 
   /** replaced is called when another tab turns out to be the same member. */
-  constructor(replaced: () => void, tabStorage: () => Storage = () => sessionStorage) {
+  constructor(replaced: () => void, tabStorage: () => Storage = () => sessionStorage, tabSecrets: Map<string, unknown> = secrets) {
     this.#replaced = replaced;
     this.#tabStorage = tabStorage;
+    this.#secrets = tabSecrets;
   }
 
-  /** What this tab was before a reload. */
+  /** What this tab was before a reload. A teacher has no secret if the tab was closed since, and the teacher is not remembered. */
   load(): Membership | null {
-    return attempt(() => JSON.parse(this.#tabStorage().getItem(tabKey) ?? "null") as Membership | null);
+    const member = attempt(() => JSON.parse(this.#tabStorage().getItem(tabKey) ?? "null") as Membership | null);
+    // Up to version 0.4, sessionStorage has a teacher's whole membership.
+    return member?.role === "teacher" ? (this.#teachers().find(({ code }) => code === member.code) ?? member) : member;
   }
 
   save(member: Membership): void {
-    attempt(() => this.#tabStorage().setItem(tabKey, JSON.stringify(member)));
-    const name = member.role ? nameOf(member) : "";
+    const { role, code } = member;
+    const teaches = role === "teacher";
+    if (teaches) this.#secrets.set(secretName, member);
+    attempt(() => this.#tabStorage().setItem(tabKey, JSON.stringify(teaches ? { role, code, secret: "", device: "" } : member)));
+    const name = role ? nameOf(member) : "";
     if (name !== this.#held) this.#hold(name, -Date.now());
     if (!name) return;
+    if (teaches && !member.isRemembered) return void attempt(() => localStorage.removeItem(copyPrefix + name));
     attempt(() => {
       const copy: Copy = { ...member, savedMillis: Date.now(), storeDevice: this.#tabStorage().getItem(storeDeviceKey) ?? "" };
       localStorage.setItem(copyPrefix + name, JSON.stringify(copy));
@@ -69,6 +87,7 @@ export class Memberships {
 
   /** For a class that has ended. */
   forget(code: string): void {
+    if (this.#teachers()[0]?.code === code) this.#secrets.delete(secretName);
     for (const copy of copies()) if (copy.code === code) localStorage.removeItem(copyPrefix + nameOf(copy));
   }
 
@@ -93,12 +112,19 @@ export class Memberships {
     return free ?? (device && own.length === 0 ? { role: "student", code, secret: "", device } : null);
   }
 
-  /** The most recent class that was taught in this browser, has not been ended, and is in no tab any more. */
+  /** The most recent class that this tab or a remembered teacher has taught, has not been ended, and is in no tab any more. */
   closedClass(): Promise<Membership | null> {
-    return this.#firstFree(copies().filter((copy) => copy.role === "teacher"));
+    return this.#firstFree(this.#teachers());
   }
 
-  async #firstFree(candidates: readonly Copy[]): Promise<Copy | null> {
+  /** That of this tab is first. The copies of earlier versions lack isRemembered. */
+  #teachers(): Membership[] {
+    const own = this.#secrets.get(secretName) as Membership | undefined;
+    const remembered = copies().flatMap((copy) => (copy.role === "teacher" ? { ...copy, isRemembered: true } : []));
+    return own ? [own, ...remembered] : remembered;
+  }
+
+  async #firstFree(candidates: readonly Membership[]): Promise<Membership | null> {
     // This leaves the claim of this tab as it is.
     const claims = new TabClaims(tabKey);
     try {

@@ -1,6 +1,6 @@
 /** What the server tells the pages of a class; see server/internal/classroom. */
+import type { RoomCopy } from "../../../source/votes/polls";
 import type { Motion } from "../../session/stepping.svelte";
-import type { RoomCopy } from "./classRecord";
 
 /** What the teacher shows, and the version of the teacher's page. */
 export type Shown = Content & { readonly pageVersion?: string };
@@ -179,6 +179,4 @@ export interface Counts {
   readonly voted: number;
   /** How many of the devices probably belong to one person. */
   readonly crowd: number;
-  /** How many questions have votes. */
-  readonly questions?: number;
 }

@@ -48,8 +48,10 @@ function openFile(): string {
 /** Names what this page shows if the class needs the teacher's consent to see it; otherwise "". */
 function privateSource(): string {
   if (clusterToken()) return clusterConsent;
+  const { route } = router;
+  if (contributions.activity.isFromFile) return `run ${route.kind === "playground" ? route.run : ""}`;
   // A lesson in a link is made to be passed on.
-  return "link" in router.route ? "" : fileOf(router.route);
+  return route.kind === "learn" && route.link ? "" : fileOf(route);
 }
 
 async function readOpenFile(): Promise<Blob> {
@@ -67,7 +69,7 @@ class SharedFile {
   /** The file that this page shows, once the room has it; "" before. */
   readonly id = $derived(openFile() === classroom.file ? classroom.file : "");
   #sending = "";
-  /** The teacher has yet to agree that the class sees this. To open a file during the class is to agree. */
+  /** The teacher has yet to agree that the class sees this. */
   readonly needsConsent = $derived.by(() => {
     const name = privateSource();
     return name !== "" && !classroom.notes.consents.includes(name);
@@ -75,9 +77,9 @@ class SharedFile {
   /** The class is about to get the file that this page shows. */
   readonly isOnItsWay = $derived(openFile() !== "" && !this.id && !this.needsConsent && !this.failure);
 
-  /** Sends each file that the teacher opens to the room. Must be called while a component is created. */
+  /** Sends a file to the room once the teacher has agreed. Must be called while a component is created. */
   start(): void {
-    $effect(() => (classroom.teaches ? extensions.use({ isWatched: true, filesOpened: (id) => this.consent(id) }) : undefined));
+    $effect(() => (classroom.teaches ? extensions.use({ isWatched: true }) : undefined));
     $effect(() => {
       const file = openFile();
       if (classroom.teaches && classroom.connected && file && !this.id && !this.needsConsent) untrack(() => void this.#send(file));
@@ -100,8 +102,8 @@ class SharedFile {
     }
   }
 
-  consent(id = privateSource()): void {
-    classroom.note({ consents: [...new Set(classroom.notes.consents).add(id)] });
+  consent(): void {
+    classroom.note({ consents: [...new Set(classroom.notes.consents).add(privateSource())] });
   }
 
   async #send(id: string): Promise<void> {

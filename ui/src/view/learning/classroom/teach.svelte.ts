@@ -97,9 +97,9 @@ class Teaching {
   readonly #source = $derived(shownSource());
   /** Changes with everything that makes it another run. */
   readonly #run = $derived.by(() => {
-    if (isPrivatePage()) return "";
+    if (isPrivatePage() || sharedFile.needsConsent) return "";
     if (this.#source) return JSON.stringify(this.#source);
-    const isRun = contributions.activity.ownsRun || (learn.player?.wandered && !sharedFile.needsConsent);
+    const isRun = contributions.activity.ownsRun || learn.player?.wandered;
     return isRun && onScreen.status && onScreen.seq > 0 ? `${onScreen.runNumber} ${onScreen.runsBegun} ${onScreen.status.branchId} ${onScreen.status.actions}` : "";
   });
   /** The run whose positions the class can follow. */

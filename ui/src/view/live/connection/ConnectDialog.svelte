@@ -68,7 +68,7 @@
     <label for="{id}-token">{t("Token")}</label>
     <input id="{id}-token" bind:this={tokenInput} class="field mono" type="password" bind:value={token} autocomplete="off" spellcheck="false" aria-describedby="{id}-who" />
     <p id="{id}-who" class="muted">
-      {t("The token determines whether you can only watch or also control the cluster. Leave it empty if the server does not require one. It is deleted when you close this tab.")}
+      {t("The token determines whether you can only watch or also control the cluster. Leave it empty if the server does not require one. The page forgets it when you close this tab or go to another site.")}
     </p>
     <div class="button-row end">
       {#if address.trim() !== here && here}

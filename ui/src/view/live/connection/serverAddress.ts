@@ -1,8 +1,9 @@
-/** The address of the live cluster's server, which is remembered, and its token, which is kept until the tab is closed. */
+/** The address of the live cluster's server, which is remembered, and its token, which is a secret of this tab. */
+import { secrets } from "../../../source/secrets";
 import { sharedStorage, tabStorage } from "../../../source/storage";
 
 const addressKey = "raftplay.live.address";
-const tokenKey = "raftplay.live.token";
+const tokenName = (address: string): string => `token.${address}`;
 
 /** The address of this page's own server. */
 export function ownAddress(): string {
@@ -14,7 +15,7 @@ export function savedAddress(): string {
 }
 
 export function savedToken(address: string): string {
-  return tabStorage.get(`${tokenKey}.${address}`);
+  return (secrets.get(tokenName(address)) as string | undefined) ?? "";
 }
 
 /** After a reload, this tab shows the same server, whatever another one has connected to. */
@@ -24,7 +25,8 @@ export function rememberInTab(address: string): void {
 
 export function saveAddress(address: string, token: string): void {
   sharedStorage.set(addressKey, address === ownAddress() ? "" : address);
-  tabStorage.set(`${tokenKey}.${address}`, token);
+  if (token) secrets.set(tokenName(address), token);
+  else secrets.delete(tokenName(address));
 }
 
 /** The WebSocket URL; empty if the address is invalid. */

@@ -3,7 +3,6 @@ import { t } from "../../../i18n";
 import type { Route } from "../../../model/navigation/route";
 import { asLesson, droppedFiles, pastedFile, type Dropped } from "../../../source/files/chosenFiles";
 import { addFiles } from "../../../source/files/keptFiles";
-import { extensions } from "../extensions";
 import { notices } from "../notices.svelte";
 import { router } from "./router.svelte";
 
@@ -11,7 +10,6 @@ import { router } from "./router.svelte";
 export function openFiles(files: readonly File[], quiet = false): Promise<string> {
   const lesson = asLesson(files);
   const file = addFiles(lesson ?? files);
-  extensions.handler("filesOpened")?.(file);
   const route: Route = lesson ? { kind: "learn", name: "", step: 0, file } : { kind: "recording", file, cluster: 0 };
   return router.navigate(route, { quiet });
 }

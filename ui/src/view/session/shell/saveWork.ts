@@ -9,5 +9,6 @@ export function saveWork(items: readonly Item[], name: string): void {
 
 export async function saveAllWork(): Promise<void> {
   await (await import("../../../source/migrateLessonWork")).migrateLessonWork();
+  await (await import("../../../source/votes/keptVotes")).migrateClassVotes();
   saveWork(await allWork(), `work-${new Date().toLocaleDateString("sv")}`);
 }
