@@ -1,4 +1,5 @@
 /** What a class is asked, and what its teacher is told. randomClass.spec.ts mixes this with reloads and restarts. */
+import { readFileSync } from "node:fs";
 import type { Locator, Page } from "@playwright/test";
 import { encodeLessonLink } from "../src/lesson/lessonLink";
 import { figures } from "../src/model/givenLogs/figures";
@@ -177,6 +178,32 @@ test("a class stays where it is while its teacher edits a lesson", async ({ devi
   await button(teacher, "Make a lesson").click();
   await expect(notices(teacher)).toContainText("Your class does not see the editor.");
   await expect(new Playground(await join(device, code)).store(/^S2, down/)).toBeVisible();
+});
+
+test("each run from a file waits for its teacher's consent, and so do the names of its stores", async ({ device }) => {
+  const { teacher, playground, code } = await teach(device);
+  const student = new Playground(await join(device, code));
+  const shown: string[] = [];
+  teacher.on("websocket", (socket) =>
+    socket.on("framesent", ({ payload }) => /^\{"(shown|more)"/.test(String(payload)) && shown.push(String(payload))),
+  );
+  await teacher.reload();
+  await playground.order("crash S2");
+  await expect(student.store(/^S2, down/)).toBeVisible();
+  const { config } = JSON.parse(readFileSync("../server/raftplay/testdata/version-0.4.0-b97bfa60/run.json", "utf8")) as { config: object };
+  for (const stores of [3, 4]) {
+    shown.length = 0;
+    await drop(teacher, [{ name: "exam.json", text: JSON.stringify({ config: { ...config, stores } }) }]);
+    await expect(playground.stores.getByRole("listitem")).toHaveCount(stores);
+    await expect(notices(teacher)).toContainText("Your class does not see this run");
+    await withTools(teacher, async (tools) => {
+      await tools.getByLabel("Your question").fill("Who leads?");
+      await expect(tools.getByRole("alert")).toContainText("Your class does not see these stores.");
+    });
+    expect(shown).toEqual([]);
+    await button(teacher, "Show it to the class").click();
+    await expect(student.stores.getByRole("listitem")).toHaveCount(stores);
+  }
 });
 
 test("a student's page sends nothing that is a teacher's", async ({ device }) => {

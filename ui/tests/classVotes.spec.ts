@@ -89,7 +89,10 @@ test("a lecture with 30,000 votes has them all in a new tab, after a restart", a
   await expect.poll(() => ofNewServer(code)).toBe(await pagesTable(again));
 });
 
-test("the votes that 0.4 has stored become work, whose file has no secret", async ({ device }) => {
+test("the votes that 0.4 has stored go into a file without secrets, which a browser without a class opens", async ({
+  device,
+  playground,
+}) => {
   const { code, teacher, votes } = load("version-0.4.0-b97bfa60", "class-record.json.gz") as ClassRecord;
   const { secret } = JSON.parse(teacher.local[`raftplay.class.${code}`]) as { secret: string };
   const page = await device();
@@ -102,4 +105,9 @@ test("the votes that 0.4 has stored become work, whose file has no secret", asyn
   const file = await downloadWith(button(page, "Save all your work as a file"));
   expect(file).toContain("Who leads?");
   expect(file).not.toContain(secret);
+
+  await playground.open();
+  await playground.fromPageMenu("Your runs");
+  await playground.page.getByLabel("Add from a file…").setInputFiles({ name: "work.json", mimeType: "", buffer: Buffer.from(file) });
+  expect((await downloadWith(playground.button("Download"))).split("\r\n").slice(1, -1)).toEqual(votes);
 });

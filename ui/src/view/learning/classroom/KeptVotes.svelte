@@ -68,7 +68,12 @@
     padding: 0;
   }
 
+  li {
+    flex-wrap: nowrap;
+    align-items: center;
+  }
+
   span {
-    flex: 1 1 14rem;
+    flex: 1;
   }
 </style>

@@ -102,7 +102,8 @@ class ByHand {
   /** The first election that the class can be asked about now, and has not been. */
   #findElection(): string | undefined {
     const isFree = classroom.connected && !classroom.question?.own && !this.#sent && !this.#isBusy;
-    const isRunShown = this.#runNumber !== null && contributions.activity.ownsRun && !sharedFile.needsConsent;
+    const { ownsRun, isOpening } = contributions.activity;
+    const isRunShown = this.#runNumber !== null && ownsRun && !isOpening && !sharedFile.needsConsent;
     if (!isFree || !isRunShown) return undefined;
     // During fast playback, a request is sent and arrives between two updates of the page.
     const isPlaying = onScreen.playing && !stepping.isMoving;

@@ -97,7 +97,8 @@ class Teaching {
   readonly #source = $derived(shownSource());
   /** Changes with everything that makes it another run. */
   readonly #run = $derived.by(() => {
-    if (isPrivatePage() || sharedFile.needsConsent) return "";
+    // A run reaches the stage before the route names it, so the teacher's consent would be that to the previous run.
+    if (isPrivatePage() || sharedFile.needsConsent || contributions.activity.isOpening) return "";
     if (this.#source) return JSON.stringify(this.#source);
     const isRun = contributions.activity.ownsRun || learn.player?.wandered;
     return isRun && onScreen.status && onScreen.seq > 0 ? `${onScreen.runNumber} ${onScreen.runsBegun} ${onScreen.status.branchId} ${onScreen.status.actions}` : "";

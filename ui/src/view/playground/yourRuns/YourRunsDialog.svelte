@@ -5,6 +5,7 @@
   import type { Entry } from "../../../source/work/database";
   import type { RunValue } from "../../../source/work/keptRun";
   import { listEntries } from "../../../source/work/work";
+  import KeptVotes from "../../learning/classroom/KeptVotes.svelte";
   import { dialogs } from "../../session/dialogs.svelte";
   import { openFiles } from "../../session/navigation/openFiles";
   import { runs } from "../../session/runs";
@@ -64,6 +65,7 @@
     </label>
   </div>
   {#if error}<p class="bad" role="alert">{error}</p>{/if}
+  <KeptVotes />
   {#if listed?.length === 0}
     <p>{t("You have no runs yet. As soon as you act in one, it is saved here, with all its branches.")}</p>
   {:else if listed}

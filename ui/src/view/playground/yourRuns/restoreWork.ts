@@ -24,11 +24,11 @@ export async function restoreWork(file: string, { problem, content }: SavedFile)
     joinSentences([
       added > 0 && tn(added, "{count} piece of work was added from the file.", "{count} pieces of work were added from the file."),
       added === 0 && t("This browser already has all the work in the file."),
-      items.some(({ kind }) => kind !== "run") && t("Drafts and attempts are under Learn, and votes under Class."),
+      items.some(({ kind }) => kind === "draft" || kind === "attempt") && t("Drafts and attempts are under Learn."),
     ]);
   const arrived = (): void => {
     notices.inform(sentence);
-    dialogs.yourRuns = items.some(({ kind }) => kind === "run");
+    dialogs.yourRuns = items.some(({ kind }) => kind === "run" || kind === "class");
   };
   return { ...place, arrived };
 }
