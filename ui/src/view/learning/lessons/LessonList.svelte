@@ -4,11 +4,10 @@
   import { msg, t } from "../../../i18n";
   import type { CatalogItem } from "../../../lesson/catalog";
   import { editorRoute, formatRoute } from "../../../model/navigation/route";
-  import { listDrafts } from "../../../source/storedDrafts";
   import { openFiles } from "../../session/navigation/openFiles";
   import { followWork } from "../../session/workState";
   import Rich from "../../widgets/Rich.svelte";
-  import { learn } from "./learn.svelte";
+  import { learn, loadDrafts } from "./learn.svelte";
 
   const finished = $derived(new Set(learn.progress.finished));
   const started = $derived(finished.size > 0 || learn.progress.at !== null);
@@ -17,7 +16,7 @@
   let hasDraft = $state(false);
   $effect(() => {
     followWork();
-    void listDrafts().then((drafts) => (hasDraft = drafts.length > 0));
+    void loadDrafts().then((drafts) => (hasDraft = drafts.length > 0));
   });
 
   let chooser: HTMLInputElement | undefined = $state();

@@ -17,7 +17,7 @@ import { joinSentences, toSentence } from "../../../model/words/format";
 import { lessonRoute, type Route } from "../../../model/navigation/route";
 import type { StateViewer } from "../../../source/stateViewer";
 import { isStaticSite, loadAdvice } from "../../../source/staticSite";
-import { listDrafts } from "../../../source/storedDrafts";
+import type { Draft } from "../../../source/storedDrafts";
 import { openComparison } from "../../playground/compare/openComparison";
 import { address } from "../../session/navigation/address";
 import { router } from "../../session/navigation/router.svelte";
@@ -66,6 +66,12 @@ export async function fetchLesson(name: string): Promise<LoadedLesson | string> 
   } catch {
     return t("The lesson could not be loaded. {advice}", { advice: loadAdvice() });
   }
+}
+
+/** A first visit does without the code for drafts. Resolves with none if that cannot be loaded. */
+export async function loadDrafts(): Promise<Draft[]> {
+  const part = await import("../../../source/storedDrafts").catch(() => null);
+  return ((await part?.listDrafts()) ?? []).map(({ value }) => value);
 }
 
 /** How a class takes part in the lesson's questions; see view/learning/classroom. */
@@ -219,7 +225,7 @@ class Learn {
   }
 
   async #findAmongDrafts(text: string, signal: AbortSignal): Promise<void> {
-    const isOwn = (await listDrafts()).some(({ value }) => value.text === text);
+    const isOwn = (await loadDrafts()).some((draft) => draft.text === text);
     if (isOwn && !signal.aborted) this.isFromStranger = false;
   }
 
