@@ -251,3 +251,21 @@ test.describe("with a live cluster that has tokens", () => {
     await expect(teacher.getByText("Your class does not see")).toHaveCount(0);
   });
 });
+
+test("a student who has solved a task at home still follows the class to it", async ({ device }) => {
+  const { teacher, code } = await teach(device);
+  const task = "Crash S3.\n\n```\ncheck S3 is down\noffer crash S2, crash S3\n```";
+  const hash = await encodeLessonLink(["# Ours", "Our own lesson.", "```scene\nseed 68\nuntil S1 leads\n```", task].join("\n\n"));
+  const student = await device();
+  await student.goto(`./${hash}`);
+  await button(student, "crash S3").click();
+  await expect(button(student, "Your attempts")).toBeVisible();
+  await student.goto("about:blank");
+
+  await teacher.goto(`./${hash}`);
+  await student.goto(`./#class=${code}`);
+  await expect(button(student, "Hand in your earlier solution…")).toBeVisible();
+  await button(student, "crash S2").click();
+  await expect(button(student, /^S2 on the stage.*down/)).toBeVisible();
+  await expect(button(student, /^S3 on the stage.*down/)).toHaveCount(0);
+});

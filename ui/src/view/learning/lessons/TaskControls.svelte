@@ -107,7 +107,7 @@
         {hints === task.hints.length ? t("Show me") : hints === 0 ? t("Hint") : t("Another hint")}
       </button>
     {/if}
-    <LazyComponent wanted={!!learn.attempts?.saved.length} load={() => import("./AttemptList.svelte")}>
+    <LazyComponent wanted={!!learn.attempts?.saved.length} stays load={() => import("./AttemptList.svelte")}>
       {#snippet children(AttemptList)}{#if learn.attempts}<AttemptList attempts={learn.attempts} />{/if}{/snippet}
     </LazyComponent>
   </div>
