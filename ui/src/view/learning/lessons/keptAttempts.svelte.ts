@@ -54,6 +54,10 @@ function read(written: Partial<Written> | undefined): SavedAttempt | null {
 const taskId = ({ lesson, stepIndex }: LessonPlayer): string => taskFingerprint(lesson, stepIndex, 0);
 const taskOf = (entryId: string): string => entryId.split("~")[0];
 
+// The tab has come here from another page, and not by a reload, so it no longer has an open attempt.
+const [navigation] = performance.getEntriesByType("navigation") as PerformanceNavigationTiming[];
+if (navigation?.type === "navigate") tabStorage.set(openAttemptKey, "");
+
 /** The attempts at the tasks of the open lesson. */
 export class KeptAttempts {
   /** The open attempt as it was when it solved the task; null if it has not. */
