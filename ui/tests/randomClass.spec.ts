@@ -187,6 +187,7 @@ const askAboutVote: Action = async (c) => {
 const openLesson: Action = async (c) => {
   if (c.count("lesson") > 0) return askOwn(c);
   await drop(c.teacher, [{ name: "ours.md", text: lesson }]);
+  await button(c.teacher, "Show it to the class").click();
   c.isInLesson = true;
   c.begin(new Poll("lesson", words, ["Alpha", "Gamma"], true));
   return "open a lesson";
