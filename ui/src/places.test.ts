@@ -2,8 +2,10 @@
  * A seeded random walk over the places of the page, with the real router, activities and core. Only the browser is imitated. After each
  * move, address, title and activity agree, and nothing of the previous place is still running.
  */
+import "fake-indexeddb/auto";
 import { readFileSync } from "node:fs";
 import { create } from "@bufbuild/protobuf";
+import { clear, createStore } from "idb-keyval";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { crashStore, restartStore } from "./model/actions/builders";
 import { parseRoute } from "./model/navigation/route";
@@ -34,6 +36,7 @@ function storage() {
 /** One tab: its history and storage last, and everything else ends with a reload. */
 class Tab {
   entries = [""];
+  states: unknown[] = [null];
   at = 0;
   readonly workers = new Set<{ terminate(): void }>();
   readonly intervals = new Set<unknown>();
@@ -46,7 +49,8 @@ class Tab {
   constructor() {
     const { workers, intervals } = this;
     const hash = () => this.hash;
-    const write = (url: string) => (this.entries[this.at] = new URL(url).hash);
+    const state = () => this.states[this.at];
+    const write = (state: unknown, url: string) => ([this.states[this.at], this.entries[this.at]] = [state, new URL(url).hash]);
     const globals = {
       window: globalThis,
       navigator: { deviceMemory: 8, locks: {} },
@@ -64,10 +68,13 @@ class Tab {
         },
       },
       history: {
-        replaceState: (_state: null, _title: string, url: string) => write(url),
-        pushState: (_state: null, _title: string, url: string) => {
+        get state() {
+          return state();
+        },
+        replaceState: (state: unknown, _title: string, url: string) => write(state, url),
+        pushState: (state: unknown, _title: string, url: string) => {
           this.entries.length = ++this.at;
-          write(url);
+          write(state, url);
         },
       },
       addEventListener: (type: string, call: () => void) => this.#window.addEventListener(type, call),
@@ -100,9 +107,9 @@ class Tab {
     this.#window.dispatchEvent(new Event("beforeunload"));
     this.#window = new EventTarget();
     // What the old page was loading ends with it.
-    const { hash } = this;
+    const [hash, state] = [this.hash, this.states[this.at]];
     this.page?.router.stay();
-    this.entries[this.at] = hash;
+    [this.entries[this.at], this.states[this.at]] = [hash, state];
     this.held &&= [];
     for (const worker of this.workers) worker.terminate();
     this.intervals.clear();
@@ -182,7 +189,7 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
   const oneOf = <T>(list: readonly T[]) => list[random(list.length)];
   tab.page = await tab.load();
   const known = new Map(places);
-  /** How many actions each playground's run has. */
+  /** How many actions each of the playground's runs has. */
   const actions = new Map<string, number>();
   const leftOver = "From the previous place.";
   let used: unknown = null;
@@ -203,8 +210,9 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
       wanted = place;
       moving = openFiles([file]).then(() => place && tab.page.current.activity.title === place.title && known.set(tab.hash, place));
     } else if (way === "reload") {
-      // This browser has no database, so it forgets files.
+      // This browser forgets files.
       for (const hash of known.keys()) if (!places.has(hash)) known.delete(hash);
+      await clear(createStore("raftplay files", "files"));
       wanted = tab.hash;
       tab.page = await tab.load();
     } else {
@@ -230,7 +238,7 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
     await current.activity.begun;
     expect(current.activity.title).toBe(shown.title);
     if (place && typeof wanted === "string") expect(tab.hash).toBe(wanted);
-    expect(parseRoute(tab.hash)).toEqual(tab.page.router.route);
+    expect(parseRoute(tab.hash)).toEqual({ ...tab.page.router.route, run: undefined });
 
     const { kind } = tab.page.router.route;
     const isLesson = kind === "learn" && shown.seed !== undefined;
@@ -240,9 +248,9 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
       await until(() => learn.check !== "running");
     }
     expect(FakeSocket.all.filter((socket) => !socket.closed)).toHaveLength(kind === "live" ? 1 : 0);
-    // The user's own run and that of the last link wait in their workers. Each has a watchdog, and a socket has a worker for its timer.
+    // The playground's run waits in its worker. Each has a watchdog, and a socket has a worker for its timer.
     const simulations = [...tab.workers].filter((worker) => worker instanceof ProcessWorker).length;
-    expect(simulations).toBeLessThanOrEqual(isLesson ? 3 : 2);
+    expect(simulations).toBeLessThanOrEqual(isLesson ? 2 : 1);
     expect(tab.workers.size - simulations).toBe(kind === "live" ? 1 : 0);
     // The live view has a timer for the age of its picture.
     expect(tab.intervals.size).toBeLessThanOrEqual(simulations + (kind === "live" ? 1 : 0));
@@ -256,10 +264,11 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
     if (kind === "playground") {
       await playback.paused();
       await playback.newest();
-      const before = actions.get(tab.hash) ?? 0;
+      const { id } = runs.kept!;
+      const before = actions.get(id) ?? 0;
       expect((await runs.exportRun())!.actions).toHaveLength(before);
       expect(await commands.act((before % 2 === 0 ? crashStore : restartStore)(2))).not.toBeNull();
-      actions.set(tab.hash, before + 1);
+      actions.set(id, before + 1);
     }
     used = current.activity;
     notices.inform(() => leftOver);

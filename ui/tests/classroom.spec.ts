@@ -119,7 +119,6 @@ test("a class follows a simulated run", async ({ device }) => {
   await expect(stores(student).getByRole("listitem", { name: /^S5, down/ })).toBeVisible();
   await student.goto(`./#class=${code}`);
   await expect(bar(student)).toContainText("Following your teacher");
-  await button(student, "Dismiss").click();
   await command(teacher).fill("crash S2");
   await command(teacher).press("Enter");
   await expect(stores(student).getByRole("listitem", { name: /^S2, down/ })).toBeVisible();

@@ -115,3 +115,13 @@ test("Reset starts the same run again, and the run before can be brought back", 
   await expect(playground.stores.getByRole("listitem", { name: /^S1, down/ })).toBeVisible();
   await expect.poll(() => page.getByText(/^event /).textContent()).toBe(where);
 });
+
+test("an action at the first event works in a run that starts with several events", async ({ playground, page }) => {
+  await playground.open();
+  await playground.order("change rule commit-older-terms");
+  await page.getByText("The run was repeated from its start").waitFor();
+  await playground.until("0.1 s pass");
+  await playground.button("First event").click();
+  await playground.order("crash S2");
+  await expect(playground.events).toContainText("S2 crashes");
+});

@@ -67,7 +67,10 @@ class Walk {
     },
     "plays given logs": async (tab) => {
       await tab.openNewRun();
-      await tab.page.getByRole("dialog").getByRole("button", { name: /^Enter logs/ }).click();
+      await tab.page
+        .getByRole("dialog")
+        .getByRole("button", { name: /^Enter logs/ })
+        .click();
       await tab.button("Figure 7").click();
       await tab.button("Start paused").click();
     },
@@ -153,7 +156,8 @@ for (const seed of seeds) {
         await expect(last.page.getByText(/cannot be opened|default run was started/)).toBeHidden();
       }
     } catch (error) {
-      (error as Error).message += `\nafter:\n  ${walk.story.join("\n  ")}\nreplay: RAFTPLAY_SEEDS=${seed} npm --prefix ui run e2e -- randomWork`;
+      (error as Error).message +=
+        `\nafter:\n  ${walk.story.join("\n  ")}\nreplay: RAFTPLAY_SEEDS=${seed} npm --prefix ui run e2e -- randomWork`;
       throw error;
     }
   });

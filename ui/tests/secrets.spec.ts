@@ -67,24 +67,19 @@ test.describe("with a live cluster that has tokens", () => {
   });
 });
 
-test("a teacher's class outlasts a reload, but the next user gets neither the class nor its votes", async ({ device }) => {
+test("a teacher's class outlasts a reload, but not a closed tab, which only leaves the votes", async ({ device }) => {
   const { teacher, code, secret } = await classWithVote(device, true);
   await button(teacher, /^Code /).click();
   await teacher.getByLabel(rememberMe).uncheck();
   await button(teacher, "Close").click();
-  const asked: string[] = [];
-  teacher.on("dialog", (dialog) => (asked.push(dialog.type()), void dialog.accept()));
   await teacher.reload();
   await expect(notices(teacher)).toContainText("1 has answered");
-  expect(asked, "the teacher is warned of losing votes").toEqual(["beforeunload"]);
-  await downloadVotes(teacher);
 
   const next = await closeAndReopen(teacher);
-  expect(asked, "but not after downloading them").toHaveLength(1);
   await expect(next.getByRole("alert")).toContainText("This tab can no longer teach your class.");
   await expect(bar(next)).not.toContainText(code);
-  const stored = await allStored(next);
-  for (const text of [secret, "Is it safe?"]) expect(stored).not.toContain(text);
+  expect(await allStored(next)).not.toContain(secret);
+  await expect(next.getByRole("region", { name: "Votes of your classes" })).toContainText(code);
 });
 
 test("the votes of a teacher who is not remembered outlast a reload and a restart", async ({ device, server }) => {

@@ -3,7 +3,7 @@ import "fake-indexeddb/auto";
 import { create, equals, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { afterEach, beforeAll, expect, test, vi } from "vitest";
 import { ActionSchema, RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
-import { BranchListSchema, StepUnit } from "../../pb/sessionpb/v1/session_pb";
+import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../source";
 import { StateViewer } from "../stateViewer";
 import { followRun } from "./followRun";

@@ -187,6 +187,9 @@ export class TimeTravel {
     } else if (target.requested && frame.replies.some((r) => r.commandId === target.commandId)) {
       this.#target = null;
       this.#run.update(frame);
+      // The core cannot stop among the events with which a run starts.
+      const { seq, nowMicros } = frame.status ?? target.seek;
+      if (seq > target.seek.seq) this.#present(this.#shownBranch()!, Number(seq), nowMicros);
       this.#show(create(FrameSchema, { ...frame, keyframe: undefined }));
       return frame;
     }

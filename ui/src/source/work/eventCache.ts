@@ -65,7 +65,7 @@ export class EventCache {
       }
     }
     const changed = new Map<number, Header | EventsRecord | StateRecord>();
-    for (let bytes = 0; this.#queued.length > 0 && bytes < writeBytesMax; ) {
+    for (let bytes = 0; this.#queued.length > 0 && bytes < writeBytesMax;) {
       const events = this.#queued.shift()!;
       changed.set(++this.#records, { ...events, bytes: events.bytes.slice() });
       bytes += events.bytes.length;
@@ -94,7 +94,11 @@ const recordsOf = (name: string): IDBKeyRange => IDBKeyRange.bound([name], [name
 
 /** Resolves with null if the cache is gone, or only a part of it is left. */
 export async function loadEvents(name: string): Promise<Omit<StoredRun, "shown"> | null> {
-  const [state, header, ...records] = (await (await database()).getAll("cache", recordsOf(name))) as [StateRecord, Header, ...EventsRecord[]];
+  const [state, header, ...records] = (await (await database()).getAll("cache", recordsOf(name))) as [
+    StateRecord,
+    Header,
+    ...EventsRecord[],
+  ];
   if (!state?.cluster || !(records.length >= header?.records)) return null;
   const branchList = fromBinary(BranchListSchema, header.branches);
   const run = new KnownRun(branchList);

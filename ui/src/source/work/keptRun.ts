@@ -189,7 +189,11 @@ export class KeptRun {
   #parts(): readonly unknown[] {
     const partsOf = ({ run, branches }: WholeRun): unknown[] => branches?.list.branches.map((branch) => branch.run) ?? [run];
     const { whole, other } = this;
-    return [...partsOf(whole), whole.branches?.labels, ...(other ? [...partsOf(other.whole), other.whole.branches?.list.branchId, other.isFork] : [])];
+    return [
+      ...partsOf(whole),
+      whole.branches?.labels,
+      ...(other ? [...partsOf(other.whole), other.whole.branches?.list.branchId, other.isFork] : []),
+    ];
   }
 
   #hasNewParts(): boolean {
@@ -213,7 +217,8 @@ export class KeptRun {
     try {
       const events = await (this.#events ??= import("./eventCache").then(({ EventCache }) => new EventCache()));
       let isAll = false;
-      while (events && !isAll && this.#simulation?.wholeRun?.branches) isAll = await events.save(simulation.known!.run, simulation.known!.state);
+      while (events && !isAll && this.#simulation?.wholeRun?.branches)
+        isAll = await events.save(simulation.known!.run, simulation.known!.state);
       if (!isAll || this.cache === events!.name) return;
       this.cache = events!.name;
       this.update();

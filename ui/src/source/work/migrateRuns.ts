@@ -136,7 +136,9 @@ function newestOf(stored: OldRun, atExit: OldRun): OldRun | null {
   if (!atExit.whole.branches && continues(run, stored.whole.run)) {
     const current = { run: { ...run, ...noPosition }, actions: run.actions.length };
     const headSeq = (before: bigint): bigint => (before > atExit.whole.seq ? before : atExit.whole.seq);
-    const branches = list.branches.map((each) => (each.id === list.branchId ? { ...each, ...current, headSeq: headSeq(each.headSeq) } : each));
+    const branches = list.branches.map((each) =>
+      each.id === list.branchId ? { ...each, ...current, headSeq: headSeq(each.headSeq) } : each,
+    );
     return { ...atExit, whole: { ...atExit.whole, branches: { list: { ...list, branches }, labels } } };
   }
   if (hasActionsOf(atExit.whole, stored.whole)) return atExit;

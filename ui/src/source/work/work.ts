@@ -147,7 +147,9 @@ export class Item<Value = unknown, Body = unknown> {
     const newer = this.#write === write ? null : this.#write;
     const hasMoved = stored.id !== this.id;
     this.id = stored.id;
-    const entry = newer ? { ...newer.entry, id: stored.id, isWork: hasMoved ? stored.isWork || newer.isChange : newer.entry.isWork } : stored;
+    const entry = newer
+      ? { ...newer.entry, id: stored.id, isWork: hasMoved ? stored.isWork || newer.isChange : newer.entry.isWork }
+      : stored;
     this.entry = entry as Entry<Value>;
     this.#write = newer && { ...newer, entry };
     if (!newer) {

@@ -1,4 +1,5 @@
-/** A file with some or all of a user's work, which any browser can add to its own. docs/playground.md has its format. */
+/** A file with some or all of a user's work, which any browser can add to its own. docs/decisions/your-work.md has its format. */
+import { loadProgress, readProgress, saveProgress, type Progress } from "../lessonProgress";
 import { kinds, type Entry } from "./database";
 import { copyId, Item, listEntries } from "./work";
 import { fromText, toText } from "./workText";
@@ -10,7 +11,13 @@ interface FileEntry extends Pick<Entry<object>, "kind" | "id" | "value" | "chang
   readonly body?: unknown;
 }
 
-export function writeWorkFile(items: readonly Item[]): string {
+interface WorkFile {
+  readonly version: number;
+  readonly work: readonly FileEntry[];
+  readonly lessons?: Partial<Progress>;
+}
+
+export function writeWorkFile(items: readonly Item[], lessons?: Progress): string {
   const work = items.map(({ kind, id, entry, body }): FileEntry => ({
     kind,
     id,
@@ -18,7 +25,7 @@ export function writeWorkFile(items: readonly Item[]): string {
     changedMillis: entry!.changedMillis,
     body,
   }));
-  return toText({ format, version, work });
+  return toText({ format, version, work, lessons });
 }
 
 export async function allWork(): Promise<Item[]> {
@@ -36,8 +43,10 @@ export interface Restored {
 
 /** Adds the work in a file. It replaces nothing: of an entry that has changed since, there are then both versions. */
 export async function restoreWorkFile(text: string): Promise<Restored | WorkFileProblem> {
-  const work = parse(text);
-  if (typeof work === "string") return work;
+  const file = parse(text);
+  if (typeof file === "string") return file;
+  const { work, lessons } = file;
+  if (lessons) saveProgress(loadProgress(), { ...readProgress(lessons), at: loadProgress().at ?? readProgress(lessons).at });
   const items: Item[] = [];
   const saved: Promise<boolean>[] = [];
   for (const { kind, id, value, body, changedMillis } of work) {
@@ -45,7 +54,8 @@ export async function restoreWorkFile(text: string): Promise<Restored | WorkFile
     const isOther = own !== null && own.entry!.changedMillis !== changedMillis;
     const freeId = isOther ? copyId(id, changedMillis.toString(36)) : id;
     const item = (isOther ? await Item.open(kind, freeId) : own) ?? new Item(kind, freeId);
-    if (!item.entry) saved.push(item.put({ value: kind === "run" ? { ...value, isFromFile: true } : value, isWork: true, changedMillis }, body));
+    if (!item.entry)
+      saved.push(item.put({ value: kind === "run" ? { ...value, isFromFile: true } : value, isWork: true, changedMillis }, body));
     else if (!item.entry.isWork) saved.push(item.setDeleted(false));
     items.push(item);
   }
@@ -53,13 +63,13 @@ export async function restoreWorkFile(text: string): Promise<Restored | WorkFile
   return { items, added: saved.length };
 }
 
-function parse(text: string): readonly FileEntry[] | WorkFileProblem {
+function parse(text: string): WorkFile | WorkFileProblem {
   try {
-    const file = fromText(text) as { version: number; work: FileEntry[] };
+    const file = fromText(text) as WorkFile;
     if (file.version > version) return "newer";
     const isEntry = ({ kind, id, value, changedMillis }: FileEntry): boolean =>
       kinds.includes(kind) && typeof id === "string" && typeof value === "object" && value !== null && Number.isSafeInteger(changedMillis);
-    return file.work.every(isEntry) ? file.work : "damaged";
+    return file.work.every(isEntry) ? file : "damaged";
   } catch {
     return "damaged";
   }

@@ -84,9 +84,7 @@ class Playground implements Activity {
 
   /** Opens a run beside the others, from any place of the page. Reports whether it is on the stage. */
   async open(run: Run, options: OpenOptions = {}): Promise<boolean> {
-    const { play = false, branches, about, isWork = false, isLed = false } = options;
-    const leavesWork = !isLed && contributions.activity === this && this.kept?.isWork;
-    const sentence = options.sentence ?? (leavesWork ? () => t("Your previous run is under “Your runs”.") : undefined);
+    const { play = false, branches, about, isWork = false, isLed = false, sentence } = options;
     if (!isLed && extensions.isHeld()) return false;
     const kept = new KeptRun({ run, seq: 0n, playing: play, branches }, about);
     if (isWork) void kept.claimActions().save(true);
@@ -150,7 +148,8 @@ class Playground implements Activity {
     const sayDamaged = (): undefined => void notices.error(() => t("That run cannot be opened, because it is damaged."));
     const stored = id ? await KeptRun.open(id).catch(sayDamaged) : null;
     // A shared moment starts paused.
-    if (!stored && this.sent?.link === link) return new KeptRun({ run: this.sent.run, seq: 0n, playing: false }, { origin: t("Shared run") });
+    if (!stored && this.sent?.link === link)
+      return new KeptRun({ run: this.sent.run, seq: 0n, playing: false }, { origin: t("Shared run") });
     return stored ?? new KeptRun({ run: create(RunSchema, { config: this.viewer.state.hello!.configDefault }), seq: 0n, playing: !link });
   }
 
@@ -173,6 +172,9 @@ class Playground implements Activity {
     if (signal.aborted) return;
     if (isOpen) {
       this.#openedId = wanted.id;
+      const isNew = !wanted.isWork && !wanted.cache;
+      if (isNew && previous?.isWork)
+        notices.show({ tone: "info", sentence: () => t("Your previous run is under “Your runs”."), isPassing: true });
       void kept.save();
       return this.#settle(kept, route, how, signal);
     }

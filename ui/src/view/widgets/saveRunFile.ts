@@ -17,5 +17,6 @@ const betweenFilesMillis = 200;
 
 /** Saves a run as it was before its migration, each branch in a file of its own. */
 export function saveOriginalFiles(whole: WholeRun): void {
-  for (const [at, run] of runsOfBranches(whole).entries()) setTimeout(() => saveRunFile(run, noteOf(run), `-original-${at + 1}`), at * betweenFilesMillis);
+  for (const [at, run] of runsOfBranches(whole).entries())
+    setTimeout(() => saveRunFile(run, noteOf(run), `-original-${at + 1}`), at * betweenFilesMillis);
 }

@@ -152,11 +152,7 @@
           <p>
             {classroom.connected ? t("Everybody leaves the class.") : t("The class cannot be reached, so it ends for your students in ten minutes.")}
             {#if classroom.clusters?.clusters.length}{t("The stores on their devices are deleted.")}{/if}
-            {#if votes?.isKept}
-              {t("The votes stay in this browser, under “Classroom”.")}
-            {:else if votes?.questions}
-              {tn(votes.questions, "The votes on {count} question are deleted, unless you download them first.", "The votes on {count} questions are deleted, unless you download them first.")}
-            {/if}
+            {#if votes?.questions}{t("The votes stay in this browser, under “Classroom”.")}{/if}
           </p>
           <DownloadVotes />
         </ConfirmButton>
@@ -196,7 +192,6 @@
       </div>
       {#if refusal}<p class="bad" role="alert">{refusal}</p>{/if}
     </form>
-    {#if !votes?.isKept}<DownloadVotes />{/if}
     <p class="muted">{t("Do you teach? Your students see what you show, on their own devices, and vote on the questions of lessons.")}</p>
     <div class="button-row">
       <button class="btn" type="button" onclick={open}>{t("Open a class")}</button>

@@ -1,4 +1,4 @@
-<!-- A teacher decides whether the class and its votes outlast this tab. -->
+<!-- A teacher decides whether the class outlasts this tab. -->
 <script lang="ts">
   import { t } from "../../../i18n";
   import StorageNote from "../../session/shell/StorageNote.svelte";
@@ -14,10 +14,10 @@
   </label>
   <p {id} class="muted">
     {classroom.isRemembered
-      ? t("Whoever uses this browser can continue your class for twelve hours, and can see its votes.")
-      : t("If you close this tab or leave the page, you lose the class and its votes. A reload keeps them.")}
+      ? t("Whoever uses this browser can continue your class for twelve hours.")
+      : t("If you close this tab or leave the page, nobody can continue your class. Its votes stay in this browser.")}
   </p>
-  {#if classroom.votes?.isKept}<StorageNote />{/if}
+  {#if classroom.votes?.questions}<StorageNote />{/if}
 </div>
 
 <style>

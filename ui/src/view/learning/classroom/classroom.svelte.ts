@@ -90,7 +90,7 @@ class Classroom {
 
   /** The teacher's, with which nobody else can change the class or its clusters. */
   secret = "";
-  /** The teacher has chosen that the class and its votes outlast this tab. It is changed with setRemembered(). */
+  /** The teacher has chosen that the class outlasts this tab. It is changed with setRemembered(). */
   isRemembered = $state(false);
   /** Those of the class that this page teaches, or has lost without the teacher's doing. */
   votes = $state.raw<ClassVotes | null>(null);
@@ -124,8 +124,7 @@ class Classroom {
     onLeaving(() => this.#saveTimer && this.#save());
     // The browser then asks the user whether to leave. While the server is away, even a reload would lose the class.
     addEventListener("beforeunload", (event) => {
-      const mayLoseClass = this.teaches && !this.isRemembered && this.#unreachable;
-      if (mayLoseClass || this.votes?.areOnlyInTab) event.preventDefault();
+      if (this.teaches && !this.isRemembered && this.#unreachable) event.preventDefault();
     });
   }
 
@@ -182,7 +181,6 @@ class Classroom {
 
   setRemembered(isRemembered: boolean): void {
     this.isRemembered = isRemembered;
-    if (!isRemembered) this.votes?.stopKeeping();
     this.#save();
   }
 
@@ -253,7 +251,6 @@ class Classroom {
       this.#memberships.forget(this.code);
     }
     this.#leave("");
-    this.votes?.removeFromTab();
     this.votes = null;
   }
 
@@ -265,7 +262,7 @@ class Classroom {
   }
 
   #leave(failure: string): void {
-    if (this.teaches && this.isRemembered) this.votes?.keep();
+    if (this.teaches) this.votes?.keep();
     Object.assign(this, { role: "", code: "", failure, question: null, shown: null, clusters: null });
     this.#forgetRecord();
     this.#disconnect();
@@ -416,7 +413,7 @@ class Classroom {
     clearTimeout(this.#saveTimer);
     this.#saveTimer = undefined;
     const { role, code, secret, device, clusters, notes, isRemembered, votes } = this;
-    if (this.teaches && isRemembered) votes?.keep();
+    if (this.teaches) votes?.keep();
     const ofTeacher = { secret, isRemembered, votesId: votes?.id, clusters, notes, roomCopy: this.#roomCopy, step: this.#step };
     const ofRole = this.teaches ? ofTeacher : { ownName: this.#ownName };
     this.#memberships.save({ role, code, secret: "", device, ...ofRole });

@@ -34,7 +34,7 @@ import { playback } from "../../session/playback";
 import { sharedSelection } from "../../session/sharedSelection.svelte";
 import { reportMissingPart } from "../../session/shell/controls.svelte";
 import type { KeptAttempts } from "./keptAttempts.svelte";
-import { loadProgress, saveProgress, type Progress } from "./progress";
+import { loadProgress, saveProgress, type Progress } from "../../../source/lessonProgress";
 import { tabOfStep } from "./stepTab";
 
 /** The lesson that a first visit opens with. */

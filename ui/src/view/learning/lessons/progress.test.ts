@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { loadProgress, saveProgress } from "./progress";
+import { loadProgress, saveProgress } from "../../../source/lessonProgress";
 
 beforeEach(() => {
   const items = new Map<string, string>();

@@ -16,7 +16,6 @@
   import { choose } from "../../session/shell/controls.svelte";
   import { noticeRoom } from "../../session/shell/noticeRoom.svelte";
   import NoticeList from "../../session/shell/NoticeList.svelte";
-  import StorageNote from "../../session/shell/StorageNote.svelte";
   import { hasUnsavedWork } from "../../session/workState";
   import LazyComponent from "../../widgets/LazyComponent.svelte";
 
@@ -115,7 +114,9 @@
   {/if}
   <div class="list" {@attach watchNotices}>
     <NoticeList tone="bad" />
-    {#if hasUnsavedWork()}<div class="notice bad" role="alert"><StorageNote /></div>{/if}
+    <LazyComponent wanted={hasUnsavedWork()} load={() => import("../../session/shell/StorageNote.svelte")}>
+      {#snippet children(StorageNote)}<div class="notice bad" role="alert"><StorageNote /></div>{/snippet}
+    </LazyComponent>
     {#key activity}
       <LazyComponent
         stays

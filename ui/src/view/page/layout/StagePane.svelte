@@ -28,7 +28,12 @@
   const hidden = $derived(onScreen.hello?.live?.hidden);
 </script>
 
-<main class="stage" aria-label={t("Stage")} aria-busy={contributions.activity.isOpening === true} data-messages-in-flight={messagesOfRegion(onScreen.cluster, onScreen.regionId).length}>
+<main
+  class="stage"
+  aria-label={t("Stage")}
+  aria-busy={contributions.activity.isOpening === true}
+  data-messages-in-flight={messagesOfRegion(onScreen.cluster, onScreen.regionId).length}
+>
   {#if isPlayground}
     <LazyComponent wanted load={() => import("../../playground/cluster/StoreList.svelte")}>
       {#snippet children(StoreList)}<StoreList onchoose={choose} onselect={selectOnStage} />{/snippet}

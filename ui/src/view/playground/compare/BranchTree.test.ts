@@ -1,7 +1,20 @@
 /** The branches after a rule change, and after a reload for which the browser has stored no events. */
 import { create } from "@bufbuild/protobuf";
 import { expect, test, vi } from "vitest";
-import { click, find, findAll, goBack, seenDuring, select, send, settle, stores, textOf, until, usePage } from "../../../../tools/testing/page";
+import {
+  click,
+  find,
+  findAll,
+  goBack,
+  seenDuring,
+  select,
+  send,
+  settle,
+  stores,
+  textOf,
+  until,
+  usePage,
+} from "../../../../tools/testing/page";
 import { until as waitFor } from "../../../../tools/testing/processWorker";
 import { crashStore } from "../../../model/actions/builders";
 import { Bug } from "../../../pb/sessionpb/v1/fault_pb";

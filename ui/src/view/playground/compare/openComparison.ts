@@ -11,8 +11,7 @@ export async function openComparison(): Promise<Comparison | null> {
   const { signal } = onScreen;
   const part = await import("./ComparisonView.svelte").catch(() => null);
   if (signal.aborted) return null;
-  if (part)
-    part.comparison.views = { beside: part.default, chooser: part.RunChooser, headline: part.Difference };
+  if (part) part.comparison.views = { beside: part.default, chooser: part.RunChooser, headline: part.Difference };
   else notices.error(() => joinSentences([t("The comparison could not be loaded."), loadAdvice()]));
   return part?.comparison ?? null;
 }

@@ -11,7 +11,12 @@
 <svg viewBox="-23 -23 46 46" aria-hidden="true">
   {#each stores as look, at (at)}
     {const angle = $derived((2 * Math.PI * at) / stores.length)}
-    <circle class={{ leader: look === "leader", down: look === "down" }} cx={ringRadius * Math.sin(angle)} cy={-ringRadius * Math.cos(angle)} r={storeRadius} />
+    <circle
+      class={{ leader: look === "leader", down: look === "down" }}
+      cx={ringRadius * Math.sin(angle)}
+      cy={-ringRadius * Math.cos(angle)}
+      r={storeRadius}
+    />
   {/each}
 </svg>
 

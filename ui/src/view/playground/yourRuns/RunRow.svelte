@@ -124,10 +124,18 @@
       </button>
     {/if}
     <div class="tools" role="group" aria-label={title}>
-      <button class="btn icon" type="button" aria-label={t("Rename")} title={t("Rename")} onclick={() => (isRenaming = true)}><Pencil aria-hidden="true" /></button>
-      <button class="btn icon" type="button" aria-label={t("Duplicate")} title={t("Duplicate")} onclick={duplicate}><Copy aria-hidden="true" /></button>
-      <button class="btn icon" type="button" aria-label={t("Export")} title={t("Save it as a file, with all its branches")} onclick={save}><Download aria-hidden="true" /></button>
-      <button class="btn icon" type="button" aria-label={t("Delete")} title={t("Delete")} onclick={() => void setDeleted(true)}><Trash aria-hidden="true" /></button>
+      <button class="btn icon" type="button" aria-label={t("Rename")} title={t("Rename")} onclick={() => (isRenaming = true)}>
+        <Pencil aria-hidden="true" />
+      </button>
+      <button class="btn icon" type="button" aria-label={t("Duplicate")} title={t("Duplicate")} onclick={duplicate}>
+        <Copy aria-hidden="true" />
+      </button>
+      <button class="btn icon" type="button" aria-label={t("Export")} title={t("Save it as a file, with all its branches")} onclick={save}>
+        <Download aria-hidden="true" />
+      </button>
+      <button class="btn icon" type="button" aria-label={t("Delete")} title={t("Delete")} onclick={() => void setDeleted(true)}>
+        <Trash aria-hidden="true" />
+      </button>
     </div>
   {/if}
 </li>

@@ -33,7 +33,9 @@ function titleOf({ firstActions, actions, seed, origin, stores }: RunValue): str
   const commands = firstActions.map((bytes) => describeAction(bytes, stores.length));
   if (commands.length === 0) return actions > 0 ? tn(actions, "{count} action", "{count} actions") : origin || t("Seed {seed}", { seed });
   const more = actions - commands.length;
-  return more > 0 ? tn(more, "{commands} and {count} more", "{commands} and {count} more", { commands: commands.join(", ") }) : commands.join(", ");
+  return more > 0
+    ? tn(more, "{commands} and {count} more", "{commands} and {count} more", { commands: commands.join(", ") })
+    : commands.join(", ");
 }
 
 /** An entry may come from a file, and hold anything. */

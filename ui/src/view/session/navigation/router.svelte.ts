@@ -66,7 +66,9 @@ class Router {
       const route = withRun(parseRoute(address.hash()));
       const inside = parseInside(address.hash());
       // An address that is typed in names no run. Only a link then leads to another one, because it opens as it was sent.
-      const isSameRun = runOf(route) ? runOf(route) === runOf(this.route) : !formatRoute(route).startsWith("#run=") || inside !== sharedSelection.opened;
+      const isSameRun = runOf(route)
+        ? runOf(route) === runOf(this.route)
+        : !formatRoute(route).startsWith("#run=") || inside !== sharedSelection.opened;
       if (this.hasPlace && formatRoute(route) === formatRoute(this.route) && isSameRun) {
         if (route.kind !== "learn") sharedSelection.opened = inside;
         this.stay();

@@ -44,7 +44,8 @@ export async function startRun(analysis: Analysis, { settings, firstStoreId, pla
   if (!config) return;
   // A phone shows three lines of a notice, which is only enough for one of the two.
   const sentence = (): string => describeStage(analysis) || describeStart(analysis);
-  if (!(await runs.open(create(RunSchema, { config: withGivenLogs(config, analysis) }), { sentence, about: { origin: t("Given logs") } }))) return;
+  if (!(await runs.open(create(RunSchema, { config: withGivenLogs(config, analysis) }), { sentence, about: { origin: t("Given logs") } })))
+    return;
   panels.logs = "open";
   // A phone has room for one of them: the stage of a run that plays, or else the logs.
   panels.sheet = play ? null : "logs";

@@ -1,5 +1,5 @@
 /** Which lessons are finished, and where the reader stopped, remembered in this browser. */
-import { sharedStorage } from "../../../source/storage";
+import { sharedStorage } from "./storage";
 
 const storageKey = "raftplay.lessons";
 
@@ -11,8 +11,10 @@ export interface Progress {
   readonly at: { readonly name: string; readonly step: number } | null;
 }
 
-export function loadProgress(): Progress {
-  const { finished, seen, at } = sharedStorage.json<Progress>(storageKey);
+export const loadProgress = (): Progress => readProgress(sharedStorage.json<Progress>(storageKey));
+
+/** Leaves out what is not valid. */
+export function readProgress({ finished, seen, at }: Partial<Progress>): Progress {
   const names = (list: unknown): string[] => (Array.isArray(list) ? list.filter((name) => typeof name === "string") : []);
   return {
     finished: names(finished),
