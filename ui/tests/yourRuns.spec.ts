@@ -1,4 +1,5 @@
 /** Opening a run never replaces one, and the page says only what is true about its storage. randomWork.spec.ts combines these ways. */
+import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { Page } from "@playwright/test";
 import { whileTimePasses } from "./clock";
@@ -208,6 +209,36 @@ for (const [what, error, says] of [
     await expect(await playground.yourRuns()).toHaveText([/crash S2/, /crash S1/]);
   });
 }
+
+test("a deletion makes room in a storage that is really full", async ({ page, playground, context, baseURL }) => {
+  const devtools = await context.newCDPSession(page);
+  await devtools.send("Storage.overrideQuotaForOrigin", { origin: new URL(baseURL!).origin, quotaSize: 6 << 20 });
+  await playground.open();
+  await playground.order("crash S1");
+  await playground.yourRuns();
+  const file = JSON.parse(await downloaded(page, () => playground.button("Save all your work as a file").click())) as {
+    work: { body: object }[];
+  };
+  const [small] = file.work;
+  const large = (id: string) => ({
+    name: "work.json",
+    text: JSON.stringify({ ...file, work: [small, { ...small, id, body: { ...small.body, noise: randomBytes(2 << 20).toString("base64") } }] }),
+  });
+  await page.keyboard.press("Escape");
+  const rows = page.getByRole("list", { name: "Your runs" }).locator("[aria-current]");
+  // Two of them fit.
+  for (let added = 0; added < 3; added++) {
+    await drop(page, [large(`large${added}`)]);
+    await expect(rows).toHaveCount(added + 2);
+    await page.getByText("1 piece of work was added").waitFor();
+  }
+  await expect(playground.notices).toContainText("storage is full");
+  // Of runs with the same time, the first that was added comes first.
+  await page.getByRole("listitem").filter({ hasNotText: "On the stage" }).getByRole("button", { name: "Delete" }).first().click();
+  await expect(page.getByRole("dialog").getByTestId("storage-note")).not.toContainText("full");
+  await page.reload();
+  await expect(await playground.yourRuns()).toHaveCount(3);
+});
 
 test("the page asks the browser to keep its data once there is some, and says what the answer was", async ({ page, playground }) => {
   await page.addInitScript(() => (StorageManager.prototype.persist = () => Promise.resolve(true)));

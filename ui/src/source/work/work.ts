@@ -19,6 +19,7 @@ export type StorageState = "persistent" | "evictable" | "full" | "refused";
 /** Entries that are no work are removed when they are older, or when their kind has so many newer ones. */
 const spareMillisMax = 7 * 24 * 3600_000;
 const sparesMax = 50;
+const retryMillis = 3_000;
 const unsavedPrefix = "raftplay.unsaved.";
 
 /** A version of an entry that is to be saved. */
@@ -38,6 +39,7 @@ const beforeLeaving = new Set<() => void>();
 let failure: "full" | "refused" | null = null;
 let isPersistent = false;
 let hasAskedToPersist = false;
+let retry: ReturnType<typeof setTimeout> | undefined;
 let saving: Promise<void> = Promise.resolve();
 
 const findUnsaved = (kind: Kind, id: string): Item | undefined => [...unsaved].find((item) => item.kind === kind && item.id === id);
@@ -131,6 +133,11 @@ export class Item<Value = unknown, Body = unknown> {
     if (isWork) void askToPersist();
     await saveAll();
     return this.isSaved || failure === null;
+  }
+
+  /** Reports whether its unsaved version deletes a stored one. */
+  deletes({ stamp }: Entry): boolean {
+    return !this.entry!.isWork && this.#stamps.includes(stamp);
   }
 
   /** For saveAll. */
@@ -230,13 +237,21 @@ function saveAll(): Promise<void> {
       if (!isFull(error)) throw error;
       await db.clear("cache");
       await removeSpares(db, 0);
-      await item.flush(db);
+      // Anything else would only take the room again. This tab still has it.
+      if (item.entry!.isWork) await item.flush(db);
     });
   };
   return (saving = saving.then(async () => {
     const before = failure;
-    let latest: typeof failure = null;
-    for (const item of [...unsaved]) await save(item).catch((error: unknown) => (latest = isFull(error) ? "full" : "refused"));
+    let latest = null as typeof failure;
+    const workFirst = [...unsaved].sort((a, b) => Number(b.entry!.isWork) - Number(a.entry!.isWork));
+    for (const item of workFirst) {
+      if (latest === "full" && !item.entry!.isWork) break;
+      latest = await save(item).then(() => latest, (error: unknown) => (isFull(error) ? "full" : "refused"));
+    }
+    // A browser frees the room of what was deleted only after a while.
+    clearTimeout(retry);
+    if (latest === "full") retry = setTimeout(() => void saveAll(), retryMillis);
     if ((failure = latest) !== before) notify();
   }));
 }
@@ -245,7 +260,9 @@ function saveAll(): Promise<void> {
 async function removeSpares(db: Database, keptMax: number): Promise<void> {
   const transaction = db.transaction(["entries", "bodies"], "readwrite");
   const remove = async (): Promise<void> => {
-    const spares = (await transaction.objectStore("entries").getAll()).filter(({ isWork }) => !isWork).sort(newestFirst);
+    // A full storage cannot even record that an entry was deleted.
+    const isSpare = (stored: Entry): boolean => !stored.isWork || findUnsaved(stored.kind, stored.id)?.deletes(stored) === true;
+    const spares = (await transaction.objectStore("entries").getAll()).filter(isSpare).sort(newestFirst);
     const seen = new Map<Kind, number>();
     for (const { kind, id, changedMillis } of spares) {
       seen.set(kind, (seen.get(kind) ?? 0) + 1);

@@ -150,6 +150,7 @@ class Playground implements Activity {
     // A shared moment starts paused.
     if (!stored && this.sent?.link === link)
       return new KeptRun({ run: this.sent.run, seq: 0n, playing: false }, { origin: t("Shared run") });
+    if (run && !link && stored === null) notices.inform(() => t("This browser no longer has that run, so the default run has started."));
     return stored ?? new KeptRun({ run: create(RunSchema, { config: this.viewer.state.hello!.configDefault }), seq: 0n, playing: !link });
   }
 
