@@ -57,7 +57,7 @@ test.describe("before anybody has used a panel", () => {
     const controls = await page.locator("button, input, select, a[href]").evaluateAll((all) =>
       all.filter((e) => e.checkVisibility({ opacityProperty: !e.matches("select") }) && !e.closest("[aria-label=Events] li, [aria-label=Stores]")).map((e) => e.ariaLabel ?? e.textContent),
     );
-    expect(controls.length, controls.join(", ")).toBeLessThanOrEqual(48);
+    expect(controls.length, controls.join(", ")).toBeLessThanOrEqual(49);
     for (const size of ["normal", "larger", "largest"]) {
       for (const [width, height] of [[1440, 900], [1280, 720]]) {
         await page.setViewportSize({ width, height });

@@ -127,12 +127,12 @@ export class KeptRun {
     return this;
   }
 
-  /** Saves what a simulation shows from now on, or with null no longer. isGiven: what it has now is not the user's doing. */
-  follow(simulation: Simulation | null, isGiven = false): void {
+  /** Saves what a simulation shows from now on, or with null no longer. given: what it has got meanwhile without the user's doing. */
+  follow(simulation: Simulation | null, given?: WholeRun | null): void {
     this.update();
     if (this.#timer) void this.save();
     this.#simulation = simulation;
-    if (isGiven) this.whole = simulation?.wholeRun ?? this.whole;
+    this.whole = given ?? this.whole;
     this.update();
   }
 

@@ -82,8 +82,8 @@ class Runs {
     return true;
   }
 
-  /** Adds a branch to the run on the stage, and goes to a position on it. */
-  async addBranch(run: Run, branches: Branches): Promise<void> {
+  /** Adds a branch to the run on the stage, and goes to a position on it. isChange: the run becomes one of the user's by that. */
+  async addBranch(run: Run, branches: Branches, isChange: boolean): Promise<void> {
     const { activity, simulation } = current;
     const { kept } = activity;
     const { checkResults } = current.state;
@@ -91,8 +91,11 @@ class Runs {
     stepping.cancel();
     // While the core repeats the run, the branches lack their labels.
     kept?.follow(null);
-    await this.restore({ run, seq: 0n, playing: false, branches }, known);
-    if (activity.kept === kept) kept?.follow(simulation);
+    const whole = { run, seq: 0n, playing: false, branches };
+    await this.restore(whole, known);
+    if (!kept || activity.kept !== kept) return;
+    kept.follow(simulation, whole);
+    void kept.save(isChange || kept.isWork);
   }
 
   /** Restarts the run with the same seed and configuration, without its actions. */

@@ -288,6 +288,6 @@ async function addTeachersActions(run: Run): Promise<boolean> {
   const { kept, simulation } = runs;
   kept?.follow(null);
   const hasFollowed = simulation !== null && (await followRun(simulation, run));
-  if (runs.kept === kept) kept?.follow(simulation, true);
+  if (runs.kept === kept) kept?.follow(simulation, simulation?.wholeRun);
   return hasFollowed;
 }

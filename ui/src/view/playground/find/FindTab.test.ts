@@ -161,8 +161,7 @@ test("the user's run is the newest of their runs after any finds that were only 
   await click("Your runs");
   await click(findAll("button", undefined, find("list", "Your runs"))[0]);
   await waitFor(() => onScreen.config?.bugs.length === 0);
-  expect(onScreen.branches.length).toBeGreaterThan(1);
-  await playback.switchBranch(1);
+  expect(onScreen.status?.actions).toBe(1);
   expect(onScreen.cluster.stores[1].up).toBe(false);
 });
 

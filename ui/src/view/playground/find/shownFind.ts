@@ -86,7 +86,7 @@ export async function openFind(find: Find, asked: Asked): Promise<void> {
     if (!isCurrent(known)) await playback.switchBranch(known.id);
     await playback.seekInstant(Number(find.startSeq), Number(find.startMicros));
   } else if (branches) {
-    await runs.addBranch(start, branches);
+    await runs.addBranch(start, branches, asked.question === undefined && asked.start !== undefined);
   } else {
     const isAtStart = (): boolean => BigInt(onScreen.seq) === find.startSeq && contributions.of("goal")?.seq === Number(find.seq);
     const sentence = (): string =>

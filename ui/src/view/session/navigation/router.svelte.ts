@@ -117,7 +117,8 @@ class Router {
     if (route.kind === "playground") this.playground = route;
     if (isLeaving) return;
     if (how === "push") address.set(formatRoute(route), how, runOf(route));
-    this.stay();
+    this.target = route;
+    this.#showAddress();
   }
 
   async #go(route: Route, { led, quiet, inside = 0 }: Options, how: "push" | "replace" | false): Promise<string> {
