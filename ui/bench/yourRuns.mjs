@@ -80,7 +80,12 @@ async function measureList(browser, url, rounds) {
   const saved = page.waitForEvent("download");
   await button(page, "Save all your work as a file").click();
   const file = JSON.parse(readFileSync(await (await saved).path(), "utf8"));
-  file.work = Array.from({ length: runsListed }, (_, at) => ({ ...file.work[0], id: `run${at}`, changedMillis: Date.now() - at * 60_000 }));
+  file.work = Array.from({ length: runsListed }, (_, at) => ({
+    ...file.work[0],
+    id: `run${at}`,
+    stamp: `${at}`,
+    changedMillis: Date.now() - at * 60_000,
+  }));
   await page.locator("input[type=file]").setInputFiles({ name: "work.json", mimeType: "", buffer: Buffer.from(JSON.stringify(file)) });
   await page.getByText(`${runsListed} pieces of work were added`).waitFor();
   const millis = [];

@@ -39,6 +39,6 @@ async function startIn(tag: string): Promise<void> {
   if (!isLoaded) notices.error(() => t("Your language could not be loaded. Reload the page to try again."));
 }
 
-keepSecretsOverReloads();
+keepSecretsOverReloads(address.reload);
 const chosen = chooseLanguage(address.search());
 void (chosen === "en" ? start() : startIn(chosen));

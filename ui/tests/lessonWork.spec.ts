@@ -132,6 +132,10 @@ test("each of two compared runs gets its own commands back after a reload", asyn
   await page.reload();
   await expect(card(page)).toContainText("Solved with");
   for (const [store, count] of Object.entries({ S2: 2, S3: 2, S4: 1 })) await expect(down(page, store)).toHaveCount(count);
+  await playground.button("Let me try things").click();
+  await playground.button("New run").waitFor();
+  for (const [store, count] of Object.entries({ S2: 2, S3: 2, S4: 1 })) await expect(down(page, store)).toHaveCount(count);
+  await page.goBack();
   await playground.button("Start the task again").click();
   await expect(page.getByRole("button", { name: /^S2 on the stage.*follower/ })).toHaveCount(2);
 });

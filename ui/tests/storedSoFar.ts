@@ -1,6 +1,6 @@
 import type { Page } from "@playwright/test";
 import type { Entry } from "../src/source/work/database";
-import type { RunValue } from "../src/source/work/keptRun";
+import type { RunValue } from "../src/source/work/runRecord";
 
 interface StoredRun {
   readonly branches: number;

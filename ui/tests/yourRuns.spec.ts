@@ -121,6 +121,59 @@ test("the other run of Try both is there again after a reload", async ({ page, p
   await expect(inOther).toBeAttached();
 });
 
+test.describe("an action in the other run of Try both", () => {
+  const branches = (page: Page) => page.getByRole("dialog", { name: "Branches" });
+
+  test.beforeEach(async ({ page, playground }) => {
+    await playground.open();
+    await playground.order("crash S1");
+    await playground.button("Branches").click();
+    await playground.button("Try both").click();
+    await page.getByRole("combobox", { name: "Commands go to" }).selectOption("To the other run");
+    await playground.order("crash S2");
+    await expect(playground.button("Branches")).toHaveText("2");
+  });
+
+  test("counts once, and continues its branch after a reload", async ({ page, playground }) => {
+    await page.reload();
+    await page.getByRole("combobox", { name: "Commands go to" }).selectOption("To the other run");
+    await playground.order("crash S3");
+    await playground.button("End the comparison").click();
+    await expect(playground.button("End the comparison")).toBeHidden();
+    await expect(await playground.yourRuns()).toHaveText([/^\s*crash S1, crash S2, crash S3\s.*2 branches/]);
+  });
+
+  test("outlasts the deletion of the branch as which it was kept", async ({ page, playground }) => {
+    await playground.button("Branches").click();
+    await branches(page)
+      .getByRole("button", { name: /^Delete/ })
+      .click();
+    await page.keyboard.press("Escape");
+    await playground.order("crash S3");
+    await playground.button("End the comparison").click();
+    await expect(playground.button("End the comparison")).toBeHidden();
+    await expect(await playground.yourRuns()).toHaveText([/^\s*crash S1, crash S2, crash S3\s.*2 branches/]);
+  });
+});
+
+test("a tab that only looks at a run makes no second one, and keeps its own instant", async ({ page, playground, context }) => {
+  await playground.open();
+  await makeBranches(playground);
+  const where = await position(page);
+  const second = new Playground(await context.newPage());
+  await second.open();
+  await second.openFromYourRuns();
+  await expect(second.store(down("S5"))).toBeVisible();
+  await second.until("0.1 s pass");
+  await second.page.reload();
+  await expect(second.store(down("S5"))).toBeVisible();
+  await page.reload();
+  await expect.poll(() => position(page)).toBe(where);
+  await playground.order("crash S2");
+  await expect.poll(async () => (await storedSoFar(page)).runs.map(({ actions }) => actions)).toContain(3);
+  await expect(await playground.yourRuns()).toHaveText([/crash S4, crash S5, crash S2/]);
+});
+
 test("two tabs that act in the same run both keep their actions", async ({ playground, context }) => {
   await playground.open();
   await playground.order("crash S1");
@@ -186,6 +239,58 @@ test("one file takes all runs to another browser, and adds nothing the second ti
   await expect(other.button("Branches")).toHaveText("2");
 });
 
+test("a later file brings a run's new name, and what is damaged in one harms nothing else", async ({ page, playground, otherBrowser }) => {
+  const saveAll = () => downloaded(page, () => playground.button("Save all your work as a file").click());
+  await playground.open();
+  await makeBranches(playground);
+  const own = await playground.yourRuns();
+  const first = await saveAll();
+  await playground.button("Rename").click();
+  await page.keyboard.type("Mine\n");
+  await expect(own).toHaveText([/Mine/]);
+  const second = await saveAll();
+
+  const other = new Playground(await otherBrowser());
+  await other.open();
+  await drop(other.page, [{ name: "first.json", text: first }]);
+  await expect(other.store(down("S5"))).toBeVisible();
+  const file = JSON.parse(second) as { work: { value: object; body: object }[] };
+  const [run] = file.work;
+  const labels = [
+    [1, { name: {} }],
+    [2, null],
+  ];
+  const odd = { ...run, stamp: "odd", changedMillis: 2, value: { ...run.value, name: {}, origin: [{}] }, body: { ...run.body, labels } };
+  const broken = { ...run, stamp: "broken", changedMillis: 1, value: { ...run.value, name: "Broken" }, body: {} };
+  await drop(other.page, [{ name: "second.json", text: JSON.stringify({ ...file, work: [run, odd, broken] }) }]);
+  const rows = other.page.getByRole("list", { name: "Your runs" }).locator("[aria-current]");
+  await expect(rows).toHaveCount(4);
+  await expect(rows.filter({ hasText: "Mine" })).toHaveCount(1);
+  await expect(rows.filter({ hasText: "object" })).toHaveCount(0);
+  await rows.nth(2).click();
+  await other.order("crash S2");
+  await other.openFromYourRuns("Broken");
+  await expect(other.notices).toContainText("it is damaged");
+  await expect(other.store(down("S2"))).toBeVisible();
+});
+
+test("the deletion of an old run can be undone after another tab has started", async ({ page, playground, context }) => {
+  await playground.open();
+  await playground.order("crash S1");
+  const rows = await playground.yourRuns();
+  const file = JSON.parse(await downloaded(page, () => playground.button("Save all your work as a file").click())) as { work: object[] };
+  await page.keyboard.press("Escape");
+  const old = { ...file.work[0], stamp: "old", changedMillis: 1 };
+  await drop(page, [{ name: "old.json", text: JSON.stringify({ ...file, work: [...file.work, old] }) }]);
+  await expect(rows).toHaveCount(2);
+  await playground.button("Delete").last().click();
+  const second = new Playground(await context.newPage());
+  await second.open();
+  await expect(await second.yourRuns()).toHaveCount(1);
+  await playground.button("Undo").click();
+  await expect(rows).toHaveCount(2);
+});
+
 for (const [what, error, says] of [
   ["full", "QuotaExceededError", "storage is full"],
   ["refused", "SecurityError", "does not let the page store"],
@@ -222,7 +327,10 @@ test("a deletion makes room in a storage that is really full", async ({ page, pl
   const [small] = file.work;
   const large = (id: string) => ({
     name: "work.json",
-    text: JSON.stringify({ ...file, work: [small, { ...small, id, body: { ...small.body, noise: randomBytes(2 << 20).toString("base64") } }] }),
+    text: JSON.stringify({
+      ...file,
+      work: [small, { ...small, id, stamp: id, body: { ...small.body, noise: randomBytes(2 << 20).toString("base64") } }],
+    }),
   });
   await page.keyboard.press("Escape");
   const rows = page.getByRole("list", { name: "Your runs" }).locator("[aria-current]");

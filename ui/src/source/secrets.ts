@@ -24,7 +24,7 @@ interface Left {
 }
 
 /** Is called once, when the page starts. */
-export function keepSecretsOverReloads(): void {
+export function keepSecretsOverReloads(reload: () => void): void {
   takeOver(Date.now() - performance.now());
   addEventListener("pagehide", () => {
     // The order is by size, so that the small ones find room.
@@ -35,7 +35,7 @@ export function keepSecretsOverReloads(): void {
   addEventListener("pageshow", ({ persisted }) => {
     if (!persisted || secrets.size === 0) return;
     takeOver(Infinity);
-    location.reload();
+    reload();
   });
 }
 

@@ -26,11 +26,22 @@ export function branchesOf({ run, branches }: WholeRun): Branches {
 
 export const runsOf = (whole: WholeRun): Run[] => branchesOf(whole).list.branches.map(({ run }) => run!);
 
+/** Those of the current branch, and of all others that the user has not deleted. */
+function shownRunsOf(whole: WholeRun): Run[] {
+  const { list, labels } = branchesOf(whole);
+  return list.branches.flatMap(({ id, run }) => (id !== list.branchId && labels.get(id)?.deleted ? [] : run!));
+}
+
 /** Under other settings, the same action comes after other steps. */
 const isAlike = (a: Action, b: Action | undefined): boolean =>
-  b !== undefined && equals(ActionSchema, { ...a, afterStep: b.afterStep, byTime: b.byTime, message: b.message }, b);
+  b !== undefined && (a === b || equals(ActionSchema, { ...a, afterStep: b.afterStep, byTime: b.byTime, message: b.message }, b));
 
-/** Reports whether each branch of a run begins some branch of another one, whatever their settings. */
-export function hasActionsOf(whole: WholeRun, part: WholeRun): boolean {
-  return runsOf(part).every(({ actions }) => runsOf(whole).some((run) => actions.every((action, at) => isAlike(action, run.actions[at]))));
+/** The actions with which a run goes beyond every branch of another one, whatever their settings. */
+export function actionsBeyond(whole: WholeRun, { actions }: Run): Action[] {
+  const firstOthers = shownRunsOf(whole).map((run) => actions.findIndex((action, at) => !isAlike(action, run.actions[at])));
+  return firstOthers.includes(-1) ? [] : actions.slice(Math.max(...firstOthers));
 }
+
+/** Reports whether each branch of a run begins some branch of another one. */
+export const hasActionsOf = (whole: WholeRun, part: WholeRun): boolean =>
+  shownRunsOf(part).every((run) => actionsBeyond(whole, run).length === 0);

@@ -15,7 +15,8 @@ export interface Entry<Value = unknown> {
   readonly isWork: boolean;
   /** When the user has last changed it, or else when it was made. */
   readonly changedMillis: number;
-  /** It differs for each version that is saved, so a tab can tell whether another one has written since it has read. */
+  readonly savedMillis: number;
+  /** It names its content, so a tab can tell whether another one has changed that. A mere position in a run leaves it as it is. */
   readonly stamp: string;
 }
 

@@ -48,9 +48,10 @@ interface OldRun {
 /** Resolves with the ids of this tab's runs, by the link that they come from. The old copy of a run stays until the new one is stored. */
 export async function migrateRuns(hello: Hello): Promise<Map<string, string>> {
   const keep = async ({ whole, savedMillis }: OldRun, id?: string): Promise<KeptRun> => {
-    const kept = new KeptRun(whole, {}, new Item("run", id)).claimActions();
+    const kept = new KeptRun(whole, { givenActions: 0 }, new Item("run", id));
+    const body = kept.body();
     const isWork = runsOf(whole).some((run) => !isUntouched(run, hello));
-    await kept.item.put({ value: kept.value(), isWork, changedMillis: savedMillis }, kept.body());
+    await kept.item.put({ value: kept.value(), isWork, changedMillis: savedMillis }, body);
     return kept;
   };
   const ofDatabases = await readDatabases().catch(() => new Map<string, OldRun | null>());

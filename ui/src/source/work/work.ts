@@ -1,7 +1,7 @@
 /**
  * Saves the user's work as they go: runs, drafts, attempts at tasks, and the votes of classes.
  *
- * No tab overwrites what it has not read. If another tab has written an entry meanwhile, this one continues in a copy.
+ * No tab overwrites what it has not read. If another tab has changed an entry meanwhile, this one continues in a copy.
  *
  * IndexedDB is asynchronous, and drops a write that begins as the page ends. So whatever is unsaved when the page is hidden also goes to
  * localStorage, which is synchronous. The next page that loads saves it from there.
@@ -16,11 +16,13 @@ import { fromText, toText } from "./workText";
  */
 export type StorageState = "persistent" | "evictable" | "full" | "refused";
 
-/** Entries that are no work are removed when they are older, or when their kind has so many newer ones. */
+/** Entries that are no work are removed when they have not been saved for this long, or when their kind has so many newer ones. */
 const spareMillisMax = 7 * 24 * 3600_000;
 const sparesMax = 50;
 const retryMillis = 3_000;
 const unsavedPrefix = "raftplay.unsaved.";
+
+type Version<Value> = Pick<Entry<Value>, "value" | "isWork" | "changedMillis"> & { readonly stamp?: string };
 
 /** A version of an entry that is to be saved. */
 interface Write {
@@ -74,8 +76,9 @@ export class Item<Value = unknown, Body = unknown> {
   #write: Write | null = null;
   /** The stamps of the version that is stored, and of one that is on its way there. */
   #stamps: readonly string[] = [];
-  /** Where localStorage has a version that is not saved yet. */
+  /** Where localStorage has a version that is not saved yet, and which one that is. */
   #unsavedKey = "";
+  #stashed: Write | null = null;
 
   constructor(kind: Kind, id = randomId()) {
     this.kind = kind;
@@ -106,25 +109,25 @@ export class Item<Value = unknown, Body = unknown> {
   /**
    * Saves a new version in the background, and resolves with whether that has succeeded. If not, this tab still has it.
    * isChange: the user has changed it, which makes it work. body: a large part that lists do without; by default it stays as it is.
+   * With neither, the value is only another view of the same content, and of two tabs the later one counts.
    */
   save(value: Value, { isChange, body }: { readonly isChange: boolean; readonly body?: Body }): Promise<boolean> {
-    const changedMillis = isChange || !this.entry ? Date.now() : this.entry.changedMillis;
-    return this.put({ value, isWork: isChange || this.entry?.isWork === true, changedMillis }, body, isChange);
+    const { entry } = this;
+    const changedMillis = isChange || !entry ? Date.now() : entry.changedMillis;
+    const stamp = isChange || body !== undefined ? undefined : entry?.stamp;
+    return this.put({ value, isWork: isChange || entry?.isWork === true, changedMillis, stamp }, body, isChange);
   }
 
   /** Deletes it, or takes that back. A deleted entry is not listed, but stays for a while. */
   setDeleted(isDeleted: boolean): Promise<boolean> {
-    return this.put({ ...this.entry!, isWork: !isDeleted }, undefined, !isDeleted);
+    const { value, changedMillis } = this.entry!;
+    return this.put({ value, changedMillis, isWork: !isDeleted });
   }
 
   /** Is save for work that has its own time, such as that of a file. */
-  async put(
-    { value, isWork, changedMillis }: Pick<Entry<Value>, "value" | "isWork" | "changedMillis">,
-    body?: Body,
-    isChange = isWork,
-  ): Promise<boolean> {
+  async put({ value, isWork, changedMillis, stamp = randomId() }: Version<Value>, body?: Body, isChange = isWork): Promise<boolean> {
     const isListChanged = isChange || isWork !== (this.entry?.isWork ?? false);
-    this.entry = { kind: this.kind, id: this.id, value, isWork, changedMillis, stamp: randomId() };
+    this.entry = { kind: this.kind, id: this.id, value, isWork, changedMillis, savedMillis: Date.now(), stamp };
     this.body = body ?? this.body;
     const before = this.#write;
     this.#write = { entry: this.entry, body: body ?? before?.body, isChange: isChange || before?.isChange === true, replaces: [] };
@@ -172,11 +175,11 @@ export class Item<Value = unknown, Body = unknown> {
   /** Puts the unsaved version into localStorage. Reports whether the user's changes are safe there. */
   stash(): boolean {
     const write = this.#write!;
-    const key = unsavedPrefix + write.entry.stamp;
-    if (key === this.#unsavedKey) return true;
+    if (write === this.#stashed) return true;
+    const key = unsavedPrefix + randomId();
     if (!sharedStorage.set(key, toText({ ...write, replaces: this.#stamps }))) return !write.isChange;
     sharedStorage.set(this.#unsavedKey, "");
-    this.#unsavedKey = key;
+    [this.#unsavedKey, this.#stashed] = [key, write];
     return true;
   }
 
@@ -199,11 +202,11 @@ async function read(key: Key): Promise<[Entry | undefined, unknown]> {
   return Promise.all([transaction.objectStore("entries").get(key), transaction.objectStore("bodies").get(key)]);
 }
 
-/** The id of a copy begins with that of the original. */
-export const copyId = (id: string, suffix: string): string => `${id.split("~")[0]}~${suffix}`;
+/** A new id that begins like another one. */
+export const copyId = (id: string, suffix = randomId()): string => `${id.split("~")[0]}~${suffix}`;
 
-/** A copy is only work if it has something that the original lacks. Two pages that save the same write make the same copy. */
-const copyOf = ({ entry, isChange }: Write): Entry => ({ ...entry, id: copyId(entry.id, entry.stamp), isWork: isChange });
+/** A copy is only work if it has something that the original lacks. */
+const copyOf = ({ entry, isChange }: Write): Entry => ({ ...entry, id: copyId(entry.id), isWork: isChange });
 
 /** Returns the entry as it is stored, which may be a copy. wholeBody: what a copy needs, even if the write leaves the body as it is. */
 async function commit(db: Database, write: Write, wholeBody: unknown): Promise<Entry> {
@@ -212,8 +215,7 @@ async function commit(db: Database, write: Write, wholeBody: unknown): Promise<E
   const store = async (): Promise<Entry> => {
     const { kind, id, stamp } = write.entry;
     const stored = await entries.get([kind, id]);
-    if (stored?.stamp === stamp) return stored;
-    const isOwn = stored !== undefined && write.replaces.includes(stored.stamp);
+    const isOwn = stored !== undefined && [stamp, ...write.replaces].includes(stored.stamp);
     const isNew = stored === undefined && write.replaces.length === 0;
     const entry = isOwn || isNew ? write.entry : copyOf(write);
     const body = isOwn ? write.body : wholeBody;
@@ -247,7 +249,10 @@ function saveAll(): Promise<void> {
     const workFirst = [...unsaved].sort((a, b) => Number(b.entry!.isWork) - Number(a.entry!.isWork));
     for (const item of workFirst) {
       if (latest === "full" && !item.entry!.isWork) break;
-      latest = await save(item).then(() => latest, (error: unknown) => (isFull(error) ? "full" : "refused"));
+      latest = await save(item).then(
+        () => latest,
+        (error: unknown) => (isFull(error) ? "full" : "refused"),
+      );
     }
     // A browser frees the room of what was deleted only after a while.
     clearTimeout(retry);
@@ -262,18 +267,16 @@ async function removeSpares(db: Database, keptMax: number): Promise<void> {
   const remove = async (): Promise<void> => {
     // A full storage cannot even record that an entry was deleted.
     const isSpare = (stored: Entry): boolean => !stored.isWork || findUnsaved(stored.kind, stored.id)?.deletes(stored) === true;
-    const spares = (await transaction.objectStore("entries").getAll()).filter(isSpare).sort(newestFirst);
+    const spares = (await transaction.objectStore("entries").getAll()).filter(isSpare).sort((a, b) => b.savedMillis - a.savedMillis);
     const seen = new Map<Kind, number>();
-    for (const { kind, id, changedMillis } of spares) {
+    for (const { kind, id, savedMillis } of spares) {
       seen.set(kind, (seen.get(kind) ?? 0) + 1);
-      if (seen.get(kind)! <= keptMax && changedMillis > Date.now() - spareMillisMax) continue;
+      if (seen.get(kind)! <= keptMax && savedMillis > Date.now() - spareMillisMax) continue;
       await Promise.all([transaction.objectStore("entries").delete([kind, id]), transaction.objectStore("bodies").delete([kind, id])]);
     }
   };
   await Promise.all([remove(), transaction.done]);
 }
-
-const newestFirst = (a: Entry, b: Entry): number => b.changedMillis - a.changedMillis;
 
 /** All entries of a kind, newest first, including those that are no work. Nothing in them has been checked: they may come from a file. */
 export async function listEntries<Value>(kind: Kind): Promise<Entry<Value>[]> {
@@ -283,7 +286,7 @@ export async function listEntries<Value>(kind: Kind): Promise<Entry<Value>[]> {
     .catch(() => []);
   const own = [...unsaved].flatMap((item) => (item.kind === kind ? [item.entry!] : []));
   const byId = new Map([...stored, ...own].map((entry) => [entry.id, entry]));
-  return [...byId.values()].sort(newestFirst) as Entry<Value>[];
+  return [...byId.values()].sort((a, b) => b.changedMillis - a.changedMillis) as Entry<Value>[];
 }
 
 /** Removes an entry at once and for good. */

@@ -7,7 +7,7 @@ import { fromText, toText } from "./workText";
 const format = "raftplay work";
 const version = 1;
 
-interface FileEntry extends Pick<Entry<object>, "kind" | "id" | "value" | "changedMillis"> {
+interface FileEntry extends Pick<Entry<object>, "kind" | "id" | "value" | "changedMillis" | "stamp"> {
   readonly body?: unknown;
 }
 
@@ -23,13 +23,16 @@ export function writeWorkFile(items: readonly Item[], lessons?: Progress): strin
     id,
     value: entry!.value as object,
     changedMillis: entry!.changedMillis,
+    stamp: entry!.stamp,
     body,
   }));
   return toText({ format, version, work, lessons });
 }
 
+const allEntries = async (): Promise<Entry[]> => (await Promise.all(kinds.map((kind) => listEntries(kind)))).flat();
+
 export async function allWork(): Promise<Item[]> {
-  const entries = (await Promise.all(kinds.map((kind) => listEntries(kind)))).flat().filter(({ isWork }) => isWork);
+  const entries = (await allEntries()).filter(({ isWork }) => isWork);
   return (await Promise.all(entries.map(({ kind, id }) => Item.open(kind, id)))).filter((item) => item !== null);
 }
 
@@ -37,7 +40,7 @@ export type WorkFileProblem = "damaged" | "newer";
 
 export interface Restored {
   /** The entries of the file as this browser now has them, whether or not they are new. */
-  readonly items: readonly Item[];
+  readonly entries: readonly Entry[];
   readonly added: number;
 }
 
@@ -47,28 +50,31 @@ export async function restoreWorkFile(text: string): Promise<Restored | WorkFile
   if (typeof file === "string") return file;
   const { work, lessons } = file;
   if (lessons) saveProgress(loadProgress(), { ...readProgress(lessons), at: loadProgress().at ?? readProgress(lessons).at });
-  const items: Item[] = [];
+  const own = await allEntries();
   const saved: Promise<boolean>[] = [];
-  for (const { kind, id, value, body, changedMillis } of work) {
-    const own = await Item.open(kind, id);
-    const isOther = own !== null && own.entry!.changedMillis !== changedMillis;
-    const freeId = isOther ? copyId(id, changedMillis.toString(36)) : id;
-    const item = (isOther ? await Item.open(kind, freeId) : own) ?? new Item(kind, freeId);
-    if (!item.entry)
-      saved.push(item.put({ value: kind === "run" ? { ...value, isFromFile: true } : value, isWork: true, changedMillis }, body));
-    else if (!item.entry.isWork) saved.push(item.setDeleted(false));
-    items.push(item);
-  }
+  const entries = work.map(({ kind, id, value, body, changedMillis, stamp }): Entry => {
+    const same = own.find((entry) => entry.isWork && entry.kind === kind && entry.stamp === stamp);
+    if (same) return same;
+    const item = new Item(kind, own.some((entry) => entry.kind === kind && entry.id === id) ? copyId(id) : id);
+    saved.push(item.put({ value: kind === "run" ? { ...value, isFromFile: true } : value, isWork: true, changedMillis, stamp }, body));
+    own.push(item.entry!);
+    return item.entry!;
+  });
   await Promise.all(saved);
-  return { items, added: saved.length };
+  return { entries, added: saved.length };
 }
 
 function parse(text: string): WorkFile | WorkFileProblem {
   try {
     const file = fromText(text) as WorkFile;
     if (file.version > version) return "newer";
-    const isEntry = ({ kind, id, value, changedMillis }: FileEntry): boolean =>
-      kinds.includes(kind) && typeof id === "string" && typeof value === "object" && value !== null && Number.isSafeInteger(changedMillis);
+    const isEntry = ({ kind, id, value, changedMillis, stamp }: FileEntry): boolean =>
+      kinds.includes(kind) &&
+      typeof id === "string" &&
+      typeof stamp === "string" &&
+      typeof value === "object" &&
+      value !== null &&
+      Number.isSafeInteger(changedMillis);
     return file.work.every(isEntry) ? file : "damaged";
   } catch {
     return "damaged";

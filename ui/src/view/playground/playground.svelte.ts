@@ -64,7 +64,8 @@ class Playground implements Activity {
   enter(signal: AbortSignal): void {
     if (!this.begun) {
       this.source.start();
-      onLeaving(() => this.kept?.flush());
+      // Another tab may have stored its own position in the same run.
+      onLeaving(() => void this.kept?.save());
     }
     const route = router.playground;
     void this.#inTurn(signal, () => this.#arrive(route, signal));
@@ -84,10 +85,11 @@ class Playground implements Activity {
 
   /** Opens a run beside the others, from any place of the page. Reports whether it is on the stage. */
   async open(run: Run, options: OpenOptions = {}): Promise<boolean> {
-    const { play = false, branches, about, isWork = false, isLed = false, sentence } = options;
+    const { play = false, branches, other, about, isWork = false, isLed = false, sentence } = options;
     if (!isLed && extensions.isHeld()) return false;
     const kept = new KeptRun({ run, seq: 0n, playing: play, branches }, about);
-    if (isWork) void kept.claimActions().save(true);
+    kept.other = other;
+    if (isWork) void kept.save(true);
     if (contributions.activity !== this) {
       await router.navigate(this.routeTo(kept));
       await this.begun;
@@ -99,7 +101,7 @@ class Playground implements Activity {
     }
     if (this.#openedId !== kept.id || contributions.activity !== this) return false;
     const opened = runs.describeOpened(run);
-    if (sentence || opened()) notices.show({ tone: "info", sentence: () => joinSentences([sentence?.(), opened()]), isPassing: !opened() });
+    if (sentence || opened()) notices.inform(() => joinSentences([sentence?.(), opened()]));
     return true;
   }
 
@@ -139,7 +141,7 @@ class Playground implements Activity {
     await this.#settle(kept, route, "replace", signal);
   }
 
-  /** The run that a route leads to. If this browser no longer has it, that is the run of its link, or else the default run. */
+  /** The run that a route leads to. If this browser no longer has it, that is the run of its link, the one on the stage, or the default run. */
   async #find({ link, run }: PlaygroundRoute): Promise<KeptRun> {
     const migrated = await (this.#migrated ??= migrateRuns());
     const id = run ?? migrated.get(link) ?? (link ? "" : tabStorage.get(ownRunKey));
@@ -150,7 +152,8 @@ class Playground implements Activity {
     // A shared moment starts paused.
     if (!stored && this.sent?.link === link)
       return new KeptRun({ run: this.sent.run, seq: 0n, playing: false }, { origin: t("Shared run") });
-    if (run && !link && stored === null) notices.inform(() => t("This browser no longer has that run, so the default run has started."));
+    if (run && !link && stored === null) notices.inform(() => t("This browser no longer has that run."));
+    if (run && !stored && this.kept) return this.kept;
     return stored ?? new KeptRun({ run: create(RunSchema, { config: this.viewer.state.hello!.configDefault }), seq: 0n, playing: !link });
   }
 

@@ -12,7 +12,8 @@ import type { Config, Run } from "../../pb/sessionpb/v1/run_pb";
 import type { Reply, WatchMet } from "../../pb/sessionpb/v1/session_pb";
 import type { CommandInit, Source } from "../../source/source";
 import type { Branches } from "../../source/simulation/wholeRun";
-import type { About, KeptRun } from "../../source/work/keptRun";
+import type { KeptRun } from "../../source/work/keptRun";
+import type { About, OtherRun as OtherRecord } from "../../source/work/runRecord";
 import type { StateViewer } from "../../source/stateViewer";
 import type { PauseConditions } from "./pauseConditions.svelte";
 
@@ -100,6 +101,8 @@ export type RunChoice = "this" | "other" | "both";
 export interface OtherRun {
   choice: RunChoice;
   readonly state: SessionState;
+  /** As it is saved. */
+  readonly record: OtherRecord | undefined;
   /** Acts at the instant that the page shows. here: does the same in the activity's run. */
   act(command: (cluster: Cluster) => CommandInit, here?: () => Promise<Reply | null>): Promise<Reply | null>;
   ask(question: CommandInit): Promise<Reply | null>;
@@ -197,8 +200,9 @@ export interface OpenOptions {
   /** What the new run shows, for a notice. */
   readonly sentence?: Wording;
   readonly branches?: Branches;
+  readonly other?: OtherRecord;
   readonly about?: Partial<About>;
-  /** Its actions are the user's, and no other run has them. */
+  /** The user has acted in it, and no other run has those actions. */
   readonly isWork?: boolean;
   /** It is not the user who opens it: nothing holds the page, and its history gets no entry. */
   readonly isLed?: boolean;

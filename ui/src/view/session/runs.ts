@@ -11,6 +11,7 @@ import type { Simulation } from "../../source/simulation/simulation";
 import type { Branches, WholeRun } from "../../source/simulation/wholeRun";
 import type { CommandInit } from "../../source/source";
 import type { KeptRun } from "../../source/work/keptRun";
+import type { OtherRun } from "../../source/work/runRecord";
 import type { OpenOptions } from "./activity";
 import { current } from "./current.svelte";
 import { intervention } from "./intervention.svelte";
@@ -114,6 +115,13 @@ class Runs {
     if (onScreen.condition.kind !== "running") return null;
     const reply = await current.send({ case: "exportRun", value: {} });
     return reply?.result.case === "run" ? reply.result.value : null;
+  }
+
+  /** The second run of a comparison, once it has arrived where the page is. */
+  async exportOtherRun(): Promise<OtherRun | undefined> {
+    const other = current.last("otherRun");
+    await other?.ask({ case: "exportRun", value: {} });
+    return other?.record;
   }
 
   async hash(): Promise<string> {

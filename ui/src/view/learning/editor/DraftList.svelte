@@ -2,7 +2,7 @@
 <script lang="ts">
   import { t } from "../../../i18n";
   import { editorRoute } from "../../../model/navigation/route";
-  import { listDrafts, type Draft } from "../../../source/storedDrafts";
+  import { listDrafts, type Draft } from "../../../lesson/storedDrafts";
   import type { Entry } from "../../../source/work/database";
   import { router } from "../../session/navigation/router.svelte";
   import Dialog from "../../widgets/Dialog.svelte";

@@ -1,8 +1,8 @@
 /** The draft that this tab has in the editor. A new one never replaces another. */
 import { t } from "../../../i18n";
-import { openDraftKey } from "../../../source/migrateLessonWork";
+import { openDraftKey } from "../../../lesson/migrateLessonWork";
 import { tabStorage } from "../../../source/storage";
-import { listDrafts, readDraft, type Draft } from "../../../source/storedDrafts";
+import { listDrafts, readDraft, type Draft } from "../../../lesson/storedDrafts";
 import { Item } from "../../../source/work/work";
 import { notices } from "../../session/notices.svelte";
 

@@ -10,7 +10,7 @@
   import { latestRevision } from "../../../model/runs/revision";
   import { shorten } from "../../../model/state/bytes";
   import { formatSeconds, formatSeries } from "../../../model/words/format";
-  import { listDrafts } from "../../../source/storedDrafts";
+  import { listDrafts } from "../../../lesson/storedDrafts";
   import { onScreen } from "../../session/onScreen.svelte";
   import { shownHandIn } from "./shownHandIn.svelte";
 

@@ -10,9 +10,9 @@ import { migrateAttempt } from "../../../lesson/migrateAttempt";
 import { withUnseenSimulation } from "../../../lesson/unseenSimulation";
 import { needsMigration } from "../../../model/runs/revision";
 import type { Run } from "../../../pb/sessionpb/v1/run_pb";
-import { migrateLessonWork, oldTaskId, openAttemptKey } from "../../../source/migrateLessonWork";
+import { migrateLessonWork, oldTaskId, openAttemptKey } from "../../../lesson/migrateLessonWork";
 import { tabStorage } from "../../../source/storage";
-import { randomId, type Entry } from "../../../source/work/database";
+import type { Entry } from "../../../source/work/database";
 import { copyId, Item, listEntries, onLeaving, onWorkChanged } from "../../../source/work/work";
 import { showMigration } from "../../session/migrationNotice.svelte";
 import { onScreen } from "../../session/onScreen.svelte";
@@ -167,7 +167,7 @@ export class KeptAttempts {
     else {
       // An earlier solution may no longer solve the task in another revision. What the reader does then must not replace it.
       const isEarlierSolution = this.#item === this.#earlier && this.#item?.entry?.value.isSolved;
-      if (!this.#item || isEarlierSolution) this.#use(new Item("attempt", copyId(taskId(player), randomId())));
+      if (!this.#item || isEarlierSolution) this.#use(new Item("attempt", copyId(taskId(player))));
       void this.#item!.save(written, { isChange: player.wandered });
     }
   }

@@ -17,18 +17,18 @@ import { joinSentences, toSentence } from "../../../model/words/format";
 import { lessonRoute, type Route } from "../../../model/navigation/route";
 import type { StateViewer } from "../../../source/stateViewer";
 import { isStaticSite, loadAdvice } from "../../../source/staticSite";
-import type { Draft } from "../../../source/storedDrafts";
+import type { Draft } from "../../../lesson/storedDrafts";
 import { openComparison } from "../../playground/compare/openComparison";
 import { address } from "../../session/navigation/address";
 import { router } from "../../session/navigation/router.svelte";
 import { noFocus, type Focus } from "../../session/activity";
 import { announcer } from "../../session/announcer.svelte";
 import { coreStatus } from "../../session/coreStatus.svelte";
-import { current } from "../../session/current.svelte";
 import { commands } from "../../session/commands";
 import { intervention } from "../../session/intervention.svelte";
 import { notices } from "../../session/notices.svelte";
 import { onScreen } from "../../session/onScreen.svelte";
+import { runs } from "../../session/runs";
 import { panels } from "../../session/panels.svelte";
 import { playback } from "../../session/playback";
 import { sharedSelection } from "../../session/sharedSelection.svelte";
@@ -70,7 +70,7 @@ export async function fetchLesson(name: string): Promise<LoadedLesson | string> 
 
 /** A first visit does without the code for drafts. Resolves with none if that cannot be loaded. */
 export async function loadDrafts(): Promise<Draft[]> {
-  const part = await import("../../../source/storedDrafts").catch(() => null);
+  const part = await import("../../../lesson/storedDrafts").catch(() => null);
   return ((await part?.listDrafts()) ?? []).map(({ value }) => value);
 }
 
@@ -358,10 +358,7 @@ class Learn {
         play: async () => void (signal.aborted || playback.play()),
         holdPicture: (isHeld) => viewer.holdPicture(isHeld),
         compare: async (...runs) => signal.aborted || (await openComparison())?.withRun(...runs),
-        otherRun: async () => {
-          const reply = await current.last("otherRun")?.ask({ case: "exportRun", value: {} });
-          return reply?.result.case === "run" ? reply.result.value : undefined;
-        },
+        otherRun: async () => (await runs.exportOtherRun())?.whole.run,
       },
       () => this.#onChange(player),
     );

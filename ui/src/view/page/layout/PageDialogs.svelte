@@ -10,7 +10,7 @@
   {#snippet children(ShareDialog)}<ShareDialog {Stage} />{/snippet}
 </LazyComponent>
 <LazyComponent stays onlyWhenWanted wanted={dialogs.shareLesson} load={() => import("../../learning/lessons/ShareLesson.svelte")} />
-<LazyComponent stays wanted={dialogs.yourRuns} load={() => import("../../playground/yourRuns/YourRunsDialog.svelte")} />
+<LazyComponent stays wanted={dialogs.yourRuns} load={() => import("../yourRuns/YourRunsDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.scenes} load={() => import("../../playground/newRun/ScenesDialog.svelte")} />
 <LazyComponent stays onlyWhenWanted wanted={dialogs.find} load={() => import("../../playground/find/FindDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.run} load={() => import("../../playground/newRun/NewRunDialog.svelte")} />

@@ -13,9 +13,11 @@ import { noSessionState, type SessionState } from "../../../model/eventLog/sessi
 import { ConfigSchema, type Config, type Run } from "../../../pb/sessionpb/v1/run_pb";
 import { StepUnit, type Reply } from "../../../pb/sessionpb/v1/session_pb";
 import type { BranchEvents } from "../../../source/events/branchEvents";
+import { continues } from "../../../source/simulation/branchLists";
 import { Simulation } from "../../../source/simulation/simulation";
-import { hasActionsOf } from "../../../source/simulation/wholeRun";
-import { KeptRun, type OtherRun as KeptOther } from "../../../source/work/keptRun";
+import { hasActionsOf, runsOf } from "../../../source/simulation/wholeRun";
+import { KeptRun } from "../../../source/work/keptRun";
+import type { OtherRun as KeptOther } from "../../../source/work/runRecord";
 import type { CommandInit } from "../../../source/source";
 import { StateViewer } from "../../../source/stateViewer";
 import type { Extension, OtherRun, RunChoice } from "../../session/activity";
@@ -157,7 +159,12 @@ export class Comparison implements OtherRun {
   /** Continues the comparison that was saved with the run on the stage. */
   async restore(other: KeptOther): Promise<void> {
     this.#stop();
-    await this.#start(other, runs.kept!.whole.run.config!, []);
+    const { whole } = runs.kept!;
+    const { keptId = 0 } = other;
+    const branch = runsOf(whole)[keptId - 1];
+    // The other run takes the place of that branch, so it must have all its actions.
+    if (branch && continues(other.whole.run, branch)) this.#keptId = keptId;
+    await this.#start(other, whole.run.config!, []);
   }
 
   async #start({ whole: { run, branches }, isFork }: KeptOther, own: Config, without: readonly string[]): Promise<void> {
@@ -320,8 +327,13 @@ export class Comparison implements OtherRun {
 
   /** isOnlyThere: the other run has just got an action that the session's run has not. */
   #save(isOnlyThere = false): void {
+    const { record } = this;
+    if (record) this.#kept?.setOther(record, isOnlyThere);
+  }
+
+  get record(): KeptOther | undefined {
     const whole = this.#other?.wholeRun;
-    if (whole) this.#kept?.setOther({ whole, isFork: this.#isFork }, isOnlyThere);
+    return whole ? { whole, isFork: this.#isFork, keptId: this.#keptId } : undefined;
   }
 
   /** Ends the comparison for good. If the other run has actions that the session's run lacks, it becomes one of the user's runs. */
@@ -330,7 +342,7 @@ export class Comparison implements OtherRun {
     this.#stop();
     kept?.update();
     if (kept?.other && !hasActionsOf(kept.whole, kept.other.whole)) {
-      void new KeptRun(kept.other.whole, { origin: t("The other run"), isFromFile: kept.about.isFromFile }).claimActions().save(true);
+      void new KeptRun(kept.other.whole, { ...kept.about, name: "", origin: t("The other run") }).save(true);
       notices.inform(() => t("The other run has actions of its own, so it is now among your runs."));
     }
     kept?.setOther(undefined);
@@ -361,6 +373,7 @@ export class Comparison implements OtherRun {
     const id = other === this.#other ? await keepAsBranch(main, other, this.#keptId) : 0;
     // A branch that was there before stays the user's.
     if (id > 0 && !before.includes(id) && other === this.#other) this.#keptId = id;
+    this.#save();
     return id;
   }
 

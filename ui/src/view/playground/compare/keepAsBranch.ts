@@ -30,10 +30,12 @@ async function keepWhenIdle(main: Simulation, other: Simulation, keptId: number,
   if (attempts === 0 || main.known?.state.runs !== runsBefore) return 0;
   const there = logOf(other)!;
   const run = other.known!.run.run(other.known!.state.status!.branchId)!;
+  const isDeleted = (id: number): boolean => main.known!.run.labels.get(id)?.deleted === true;
   const same = main.known!.run.known.find((b) => {
+    if (isDeleted(b.id)) return false;
     const common = b.log.lastCommonSeq(there, there.startSeq);
     // One of them may have gone on for longer, but only without other actions.
     return b.id !== keptId && (common >= there.lastSeq || isSameRun(main.known!.run.run(b.id)!, run));
   });
-  return same?.id ?? main.adopt(other, keptId);
+  return same?.id ?? main.adopt(other, isDeleted(keptId) ? 0 : keptId);
 }

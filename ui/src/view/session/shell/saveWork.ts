@@ -9,7 +9,7 @@ export function saveWork(items: readonly Item[], name: string, lessons?: Progres
 }
 
 export async function saveAllWork(): Promise<void> {
-  await (await import("../../../source/migrateLessonWork")).migrateLessonWork();
+  await (await import("../../../lesson/migrateLessonWork")).migrateLessonWork();
   await (await import("../../../source/votes/keptVotes")).migrateClassVotes();
   saveWork(await allWork(), `work-${new Date().toLocaleDateString("sv")}`, loadProgress());
 }

@@ -1,6 +1,6 @@
 <!-- The stores of a run as they were when it was last shown, in a ring as on the stage. -->
 <script lang="ts">
-  import type { StoreLook } from "../../../source/work/keptRun";
+  import type { StoreLook } from "../../../source/work/runRecord";
 
   const { stores }: { stores: readonly StoreLook[] } = $props();
 

@@ -1,7 +1,7 @@
 /** The drafts of lessons in this browser. */
 import { migrateLessonWork } from "./migrateLessonWork";
-import type { Entry } from "./work/database";
-import { listEntries } from "./work/work";
+import type { Entry } from "../source/work/database";
+import { listEntries } from "../source/work/work";
 
 export interface Draft {
   readonly text: string;

@@ -4,7 +4,7 @@ import { locale, t, tn } from "../../../i18n";
 import { commandOf } from "../../../model/command/describeMigrated";
 import { ActionSchema } from "../../../pb/sessionpb/v1/run_pb";
 import type { Entry } from "../../../source/work/database";
-import type { RunValue, StoreLook } from "../../../source/work/keptRun";
+import { textOf, type RunValue, type StoreLook } from "../../../source/work/runRecord";
 
 export interface ListedRun {
   readonly title: string;
@@ -31,7 +31,8 @@ function describeAction(bytes: Uint8Array, stores: number): string {
 /** "put city Kyoto, crash S1". */
 function titleOf({ firstActions, actions, seed, origin, stores }: RunValue): string {
   const commands = firstActions.map((bytes) => describeAction(bytes, stores.length));
-  if (commands.length === 0) return actions > 0 ? tn(actions, "{count} action", "{count} actions") : origin || t("Seed {seed}", { seed });
+  if (commands.length === 0)
+    return actions > 0 ? tn(actions, "{count} action", "{count} actions") : textOf(origin) || t("Seed {seed}", { seed });
   const more = actions - commands.length;
   return more > 0
     ? tn(more, "{commands} and {count} more", "{commands} and {count} more", { commands: commands.join(", ") })
@@ -41,9 +42,9 @@ function titleOf({ firstActions, actions, seed, origin, stores }: RunValue): str
 /** An entry may come from a file, and hold anything. */
 export function describeRun({ value, changedMillis }: Entry<RunValue>): ListedRun {
   try {
-    const title = String(value.name || titleOf(value));
+    const title = textOf(value.name) || titleOf(value);
     const branches = value.branches > 1 && tn(value.branches, "{count} branch", "{count} branches");
-    const details = [formatTime(changedMillis), value.origin !== title && value.origin, branches].filter(Boolean).join(" · ");
+    const details = [formatTime(changedMillis), value.origin !== title && textOf(value.origin), branches].filter(Boolean).join(" · ");
     return { title, details, stores: [...value.stores].slice(0, 9) };
   } catch {
     return { title: t("A damaged run"), details: "", stores: [] };

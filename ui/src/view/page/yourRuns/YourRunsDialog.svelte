@@ -3,7 +3,7 @@
   import { SvelteSet } from "svelte/reactivity";
   import { t } from "../../../i18n";
   import type { Entry } from "../../../source/work/database";
-  import type { RunValue } from "../../../source/work/keptRun";
+  import type { RunValue } from "../../../source/work/runRecord";
   import { listEntries } from "../../../source/work/work";
   import KeptVotes from "../../learning/classroom/KeptVotes.svelte";
   import { dialogs } from "../../session/dialogs.svelte";

@@ -8,7 +8,8 @@
   import { t } from "../../../i18n";
   import { ownRun } from "../../../model/navigation/route";
   import type { Entry } from "../../../source/work/database";
-  import { KeptRun, type RunValue } from "../../../source/work/keptRun";
+  import type { KeptRun } from "../../../source/work/keptRun";
+  import type { RunValue } from "../../../source/work/runRecord";
   import { Item } from "../../../source/work/work";
   import { dialogs } from "../../session/dialogs.svelte";
   import { router } from "../../session/navigation/router.svelte";
@@ -58,7 +59,7 @@
     if (kept) kept.about = { ...kept.about, name };
     const item = await openItem();
     // It keeps its time, and so its place in the list.
-    await item?.put({ ...item.entry!, value: { ...item.entry!.value, name } });
+    await item?.put({ isWork, changedMillis: item.entry!.changedMillis, value: { ...item.entry!.value, name } });
   }
 
   function endRenaming(event: KeyboardEvent & { currentTarget: HTMLInputElement }): void {

@@ -1,8 +1,8 @@
 /** Moves the drafts that 0.4 has kept in localStorage, and the attempts that it has kept in a tab's sessionStorage, to the user's work. */
-import { hashText } from "../lesson/hashText";
-import { sharedStorage, tabStorage } from "./storage";
-import type { Entry } from "./work/database";
-import { copyId, Item, storageState } from "./work/work";
+import { hashText } from "./hashText";
+import { sharedStorage, tabStorage } from "../source/storage";
+import type { Entry } from "../source/work/database";
+import { copyId, Item, storageState } from "../source/work/work";
 
 /** These keys in sessionStorage have the id of what the tab has open. */
 export const openDraftKey = "raftplay.openDraft";
@@ -48,7 +48,11 @@ async function migrateAttempt(key: string): Promise<void> {
   await move(tabStorage, key, { kind: "attempt", id, value: { run, start, hints, isSolved }, changedMillis: Date.now() });
 }
 
-async function move(from: typeof tabStorage, key: string, { kind, id, ...version }: Omit<Entry, "isWork" | "stamp">): Promise<void> {
+async function move(
+  from: typeof tabStorage,
+  key: string,
+  { kind, id, ...version }: Omit<Entry, "isWork" | "stamp" | "savedMillis">,
+): Promise<void> {
   const text = from.get(key);
   if (!(await Item.open(kind, id))) await new Item(kind, id).put({ ...version, isWork: true });
   const isSaved = storageState() !== "full" && storageState() !== "refused";
