@@ -136,6 +136,7 @@ test.describe("an action in the other run of Try both", () => {
 
   test("counts once, and continues its branch after a reload", async ({ page, playground }) => {
     await page.reload();
+    await page.getByText("First difference").waitFor();
     await page.getByRole("combobox", { name: "Commands go to" }).selectOption("To the other run");
     await playground.order("crash S3");
     await playground.button("End the comparison").click();
@@ -251,7 +252,8 @@ test("a later file brings a run's new name, and what is damaged in one harms not
   const second = await saveAll();
 
   const other = new Playground(await otherBrowser());
-  await other.open();
+  await other.page.goto("./#learn");
+  await other.page.getByRole("list", { name: "Lessons" }).waitFor();
   await drop(other.page, [{ name: "first.json", text: first }]);
   await expect(other.store(down("S5"))).toBeVisible();
   const file = JSON.parse(second) as { work: { value: object; body: object }[] };

@@ -167,7 +167,8 @@ export class Comparison implements OtherRun {
     await this.#start(other, whole.run.config!, []);
   }
 
-  async #start({ whole: { run, branches }, isFork }: KeptOther, own: Config, without: readonly string[]): Promise<void> {
+  async #start({ whole, isFork }: KeptOther, own: Config, without: readonly string[]): Promise<void> {
+    const { run, branches } = whole;
     const commands = (): string => formatList(without.map((name) => t("the {name} command", { name })));
     this.#titles = {
       own: () => capitalize(describeOwnSettings(own, run.config!)) || (without.length > 0 ? t("Without {commands}", { commands: commands() }) : t("This run")),
@@ -178,6 +179,7 @@ export class Comparison implements OtherRun {
     const other = (this.#other = new Simulation(this.#newViewer()));
     other.start();
     const reply = await other.send({ case: "reset", value: { run, branches: branches?.list, restorePosition: branches !== undefined } });
+    if (reply?.failure === "") await other.completeRestore(whole, undefined);
     if (other !== this.#other) return;
     if (!reply || reply.failure) {
       notices.error(() => reply ? toSentence(fromCore(reply.failure)) : t("The other run could not be started."));
