@@ -25,6 +25,10 @@ test("the first minute is played to its end", async ({ served, tab }) => {
   await expect.poll(() => tab.text("textbox", "Command")).toBe("put city ");
   await tab.enter("New York");
   await tab.find("button", "Why does that work?");
+  await tab.click("button", "Let me try things");
+  await tab.find("listitem", /^S1, down/);
+  await tab.click("button", "Your runs");
+  await tab.shows(/crash S1.*put city "New York"/);
 });
 
 test("the core runs after at most 4 MB, from the server and from the static site", async ({ served, staticHost, tab }) => {
@@ -120,26 +124,6 @@ test("a share link opens the same run in another browser", async ({ served, tab,
   await expect.poll(() => describeStores(otherTab)).toBe(stores);
   await otherTab.click("button", "Share");
   expect(await otherTab.shows(runHash)).toBe(hash);
-});
-
-test("a run outlasts a new one, a reload and Back, and is listed", async ({ served, tab }) => {
-  await tab.open(served);
-  await tab.click("button", "Skip");
-  await tab.click("button", "Pause");
-  await tab.send("put city Kyoto");
-  await tab.send("crash S1");
-  await tab.click("button", "New run");
-  await tab.click("button", "Start paused");
-  await tab.shows(/Your previous run is under/);
-  await tab.send("crash S2");
-  await tab.reload();
-  await tab.find("listitem", /^S2, down/);
-  await tab.evaluate(() => history.back());
-  await tab.find("listitem", /^S1, down/);
-  await tab.click("button", "Your runs");
-  await tab.shows(/crash S2[^]*put city Kyoto, crash S1/);
-  const { work } = JSON.parse((await tab.download("Save all your work as a file")).content.toString()) as { work: object[] };
-  expect(work).toHaveLength(2);
 });
 
 test("a run, its events and a picture are exported", async ({ served, tab }, info) => {

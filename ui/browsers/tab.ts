@@ -96,6 +96,16 @@ export class Tab {
     await expect.poll(() => this.text("textbox", "Command"), "the command is accepted").toBe("");
   }
 
+  /** Drops a file on the page. */
+  async drop(name: string, text: string): Promise<void> {
+    const drop = (name: string, text: string): void => {
+      const dataTransfer = new window.DataTransfer();
+      dataTransfer.items.add(new window.File([text], name));
+      document.body.dispatchEvent(new window.DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
+    };
+    await this.evaluate(drop, name, text);
+  }
+
   /** Clicks a button, and returns what it offers as a download. The file is not saved, because WebKit would ask where in a native dialog. */
   async download(button: Name): Promise<{ name: string; content: Buffer }> {
     await this.evaluate(() => {
