@@ -1,5 +1,6 @@
 <!-- The runs in which the user has acted, newest first. -->
 <script lang="ts">
+  import { untrack } from "svelte";
   import { SvelteSet } from "svelte/reactivity";
   import { t } from "../../../i18n";
   import type { Entry } from "../../../source/work/database";
@@ -27,7 +28,7 @@
 
   $effect(() => {
     if (!dialogs.yourRuns) return;
-    runs.kept?.flush();
+    untrack(() => runs.kept?.flush());
     return () => {
       [entries, rows, error] = [null, rowsPerFrame, ""];
       deleted.clear();
