@@ -1,6 +1,8 @@
 /** Each browser has its own IndexedDB, history and end of a page. ../tests/yourRuns.spec.ts covers the details, in Chromium. */
 import { expect } from "@playwright/test";
+import { Server } from "../tests/devices";
 import { test } from "./fixtures";
+import { withProbe } from "./probe";
 import type { Tab } from "./tab";
 
 async function start(tab: Tab, url: string): Promise<void> {
@@ -62,6 +64,7 @@ test("runs outlast a find, a changed rule, given logs, and a tab that has forgot
 test("the other run of Try both outlasts a reload, also with other rules", async ({ served, tab }) => {
   const downInOther = (): Promise<HTMLElement> => tab.find("button", /^S3 on the stage, down/);
   await start(tab, served);
+  await tab.click("button", "More controls");
   await tab.click("button", "Branches");
   await tab.click("button", "Try both");
   const choose = (select: HTMLElement): void => {
@@ -78,8 +81,14 @@ test("the other run of Try both outlasts a reload, also with other rules", async
   expect(await tab.all("button", /^S3 on the stage, down/)).toHaveLength(1);
 });
 
-test("a run of megabytes from a file waits for the teacher, and keeps its branches", async ({ served, tab }) => {
-  await start(tab, served);
+test("a run of megabytes from a file waits for the teacher, and keeps its branches", async ({ tab }) => {
+  const server = new Server(0, []);
+  await server.start();
+  await withProbe(server.port, (url) => openLargeRun(tab, url)).finally(() => server.stop());
+});
+
+async function openLargeRun(tab: Tab, url: string): Promise<void> {
+  await start(tab, url);
   await tab.click("button", "Share");
   const { config } = JSON.parse((await tab.download("Export run")).content.toString()) as { config: object };
   await tab.reload();
@@ -100,7 +109,7 @@ test("a run of megabytes from a file waits for the teacher, and keeps its branch
   await tab.find("listitem", /^S5, down/);
   await expect.poll(() => tab.text("button", "Branches")).toContain("2");
   await tab.shows(/Your class does not see this run/);
-});
+}
 
 test("30,000 votes outlast a reload", async ({ served, tab }) => {
   const body = Array.from({ length: 30 }, (_, n) => {
