@@ -175,6 +175,55 @@ test("a tab that only looks at a run makes no second one, and keeps its own inst
   await expect(await playground.yourRuns()).toHaveText([/crash S4, crash S5, crash S2/]);
 });
 
+test("a row stands for the run as another tab has continued it", async ({ page, playground, context }) => {
+  await playground.open();
+  await playground.order("crash S1");
+  const second = new Playground(await context.newPage());
+  await second.open();
+  await second.openFromYourRuns();
+  await expect(second.store(down("S1"))).toBeVisible();
+  await second.order("crash S2");
+  await expect.poll(async () => (await storedSoFar(page)).runs.map(({ actions }) => actions)).toContain(2);
+  const rows = await playground.yourRuns();
+  await expect(rows).toHaveText([/crash S1, crash S2/]);
+  await expect(rows).not.toContainText("On the stage");
+  await playground.button("Duplicate").click();
+  await rows.filter({ hasText: "Copy of" }).click();
+  await expect(playground.store(down("S2"))).toBeVisible();
+});
+
+test("a run that is repeated under another rule, or continued from a comparison, is listed at once", async ({ page, playground }) => {
+  await playground.open();
+  await playground.order("crash S1");
+  await playground.order("change rule commit-older-terms");
+  await page.getByText("The run was repeated").waitFor();
+  await expect(await playground.yourRuns()).toHaveText([/crash S1\s*On the stage.*rule/i, /crash S1/]);
+  await page.keyboard.press("Escape");
+  await playground.button("Branches").click();
+  await playground.button("Try both").click();
+  await page.getByRole("combobox", { name: "Commands go to" }).selectOption("To the other run");
+  await playground.order("change rule commit-needs-all");
+  await page.getByText("In the other run: The run was repeated").waitFor();
+  await playground.order("crash S3");
+  await playground.button("Continue with this one").click();
+  await page.getByText("The other run is open.").waitFor();
+  await expect((await playground.yourRuns()).first()).toHaveText(/crash S1, crash S3\s*On the stage/);
+});
+
+test("a branch that is deleted during a comparison stays deleted", async ({ page, playground }) => {
+  await playground.open();
+  await makeBranches(playground);
+  await playground.button("Branches").click();
+  await playground.button("Try both").click();
+  await playground.button("End the comparison").waitFor();
+  await playground.button("Branches").click();
+  await page.getByRole("button", { name: /^Delete/ }).click();
+  await page.keyboard.press("Escape");
+  await playground.button("End the comparison").click();
+  await expect(playground.button("End the comparison")).toBeHidden();
+  await expect(await playground.yourRuns()).toHaveText([/^\s*crash S5\s*On the stage/]);
+});
+
 test("two tabs that act in the same run both keep their actions", async ({ playground, context }) => {
   await playground.open();
   await playground.order("crash S1");
@@ -372,6 +421,21 @@ test("Let me try things continues with the cluster of a lesson", async ({ page, 
   await expect(playground.panel).toContainText("Partition: S1, S2 | S3, S4, S5");
   await page.goBack();
   await expect(page).toHaveURL(/#learn\/03-network-splits\/2$/);
+});
+
+test("the reader's own commands in a lesson are one run, which Let me try things continues", async ({ page, playground }) => {
+  const wander = async (...stores: string[]): Promise<void> => {
+    await expect(playground.button("I don’t know")).toBeEnabled();
+    for (const store of stores) await playground.order(`crash ${store}`);
+  };
+  await page.goto("./#learn/03-network-splits/2");
+  await wander("S4", "S5");
+  await expect.poll(() => storedSoFar(page)).toMatchObject({ runs: [{ actions: 2 }] });
+  await page.reload();
+  await wander("S3");
+  await playground.button("Let me try things").click();
+  await playground.button("New run").waitFor();
+  await expect(await playground.yourRuns()).toHaveText([/^\s*crash S3\s*On the stage/, /^\s*crash S4, crash S5/]);
 });
 
 test.describe("on a first visit", () => {

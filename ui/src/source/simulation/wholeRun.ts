@@ -26,22 +26,24 @@ export function branchesOf({ run, branches }: WholeRun): Branches {
 
 export const runsOf = (whole: WholeRun): Run[] => branchesOf(whole).list.branches.map(({ run }) => run!);
 
-/** Those of the current branch, and of all others that the user has not deleted. */
-function shownRunsOf(whole: WholeRun): Run[] {
-  const { list, labels } = branchesOf(whole);
-  return list.branches.flatMap(({ id, run }) => (id !== list.branchId && labels.get(id)?.deleted ? [] : run!));
-}
-
 /** Under other settings, the same action comes after other steps. */
 const isAlike = (a: Action, b: Action | undefined): boolean =>
   b !== undefined && (a === b || equals(ActionSchema, { ...a, afterStep: b.afterStep, byTime: b.byTime, message: b.message }, b));
 
-/** The actions with which a run goes beyond every branch of another one, whatever their settings. */
-export function actionsBeyond(whole: WholeRun, { actions }: Run): Action[] {
-  const firstOthers = shownRunsOf(whole).map((run) => actions.findIndex((action, at) => !isAlike(action, run.actions[at])));
-  return firstOthers.includes(-1) ? [] : actions.slice(Math.max(...firstOthers));
+/** How many actions at the start of a run some other one has too, whatever their settings. */
+export function alikeActions({ actions }: Run, others: readonly Run[]): number {
+  const firstOwn = others.map((other) => actions.findIndex((action, at) => !isAlike(action, other.actions[at])));
+  return firstOwn.includes(-1) ? actions.length : Math.max(0, ...firstOwn);
 }
 
-/** Reports whether each branch of a run begins some branch of another one. */
-export const hasActionsOf = (whole: WholeRun, part: WholeRun): boolean =>
-  shownRunsOf(part).every((run) => actionsBeyond(whole, run).length === 0);
+/** Those of the branches that the user has not deleted. */
+export function shownRunsOf(whole: WholeRun): Run[] {
+  const { list, labels } = branchesOf(whole);
+  return list.branches.flatMap(({ id, run }) => (labels.get(id)?.deleted ? [] : run!));
+}
+
+/** Reports whether each branch of a run begins some branch of another one. For the current branch, a deleted one does not count. */
+export function hasActionsOf(whole: WholeRun, part: WholeRun): boolean {
+  const isIn = (run: Run, others: readonly Run[]): boolean => alikeActions(run, others) === run.actions.length;
+  return isIn(part.run, shownRunsOf(whole)) && runsOf(part).every((run) => isIn(run, runsOf(whole)));
+}

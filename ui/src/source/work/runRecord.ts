@@ -4,7 +4,7 @@ import { ActionSchema, type Action } from "../../pb/sessionpb/v1/run_pb";
 import { BranchListSchema } from "../../pb/sessionpb/v1/session_pb";
 import { encodeBranchList, sharedActions } from "../simulation/branchLists";
 import type { BranchLabel } from "../simulation/knownRun";
-import { actionsBeyond, branchesOf, type Branches, type WholeRun } from "../simulation/wholeRun";
+import { alikeActions, branchesOf, runsOf, shownRunsOf, type Branches, type WholeRun } from "../simulation/wholeRun";
 
 export type StoreLook = "leader" | "up" | "down";
 
@@ -79,7 +79,9 @@ export function summarizeActions(whole: WholeRun, other: WholeRun | undefined, g
     const parent = list.branches[parentId - 1]?.run;
     return labels.get(id)?.deleted ? [] : run!.actions.slice(parent ? sharedActions(run!.actions, parent.actions) : givenActions);
   });
-  const all = other ? own.concat(actionsBeyond(whole, other.run)) : own;
+  const others = other ? shownRunsOf(other) : [];
+  const onlyThere = others.flatMap((run, at) => run.actions.slice(alikeActions(run, [...runsOf(whole), ...others.slice(0, at)])));
+  const all = own.concat(onlyThere);
   const first = all.slice(0, firstActionsMax).map((action) => toBinary(ActionSchema, action));
   return { firstActions: first.filter(({ length }) => length <= titleActionBytesMax), actions: all.length };
 }

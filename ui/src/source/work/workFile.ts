@@ -41,6 +41,7 @@ export type WorkFileProblem = "damaged" | "newer";
 export interface Restored {
   /** The entries of the file as this browser now has them, whether or not they are new. */
   readonly entries: readonly Entry[];
+  /** Finished lessons count, too. */
   readonly added: number;
 }
 
@@ -49,7 +50,8 @@ export async function restoreWorkFile(text: string): Promise<Restored | WorkFile
   const file = parse(text);
   if (typeof file === "string") return file;
   const { work, lessons } = file;
-  if (lessons) saveProgress(loadProgress(), { ...readProgress(lessons), at: loadProgress().at ?? readProgress(lessons).at });
+  const [before, given] = [loadProgress(), readProgress(lessons ?? {})];
+  const { finished } = lessons ? saveProgress(before, { ...given, at: before.at ?? given.at }) : before;
   const own = await allEntries();
   const saved: Promise<boolean>[] = [];
   const entries = work.map(({ kind, id, value, body, changedMillis, stamp }): Entry => {
@@ -61,7 +63,7 @@ export async function restoreWorkFile(text: string): Promise<Restored | WorkFile
     return item.entry!;
   });
   await Promise.all(saved);
-  return { entries, added: saved.length };
+  return { entries, added: saved.length + finished.length - before.finished.length };
 }
 
 function parse(text: string): WorkFile | WorkFileProblem {

@@ -83,22 +83,16 @@ class Playground implements Activity {
     });
   }
 
-  /** Opens a run beside the others, from any place of the page. Reports whether it is on the stage. */
+  /** Opens a run beside the others. Reports whether it is on the stage. */
   async open(run: Run, options: OpenOptions = {}): Promise<boolean> {
-    const { play = false, branches, other, about, isWork = false, isLed = false, sentence } = options;
+    const { play = false, branches, about, isWork = false, isLed = false, sentence } = options;
     if (!isLed && extensions.isHeld()) return false;
     const kept = new KeptRun({ run, seq: 0n, playing: play, branches }, about);
-    kept.other = other;
     if (isWork) void kept.save(true);
-    if (contributions.activity !== this) {
-      await router.navigate(this.routeTo(kept));
-      await this.begun;
-    } else {
-      if (!isLed) extensions.handler("userMoved")?.();
-      const { signal } = onScreen;
-      const route = { ...ownRun, link: isLed ? router.playground.link : "" };
-      await this.#inTurn(signal, () => this.#show(kept, route, isLed ? "replace" : "push", signal));
-    }
+    if (!isLed) extensions.handler("userMoved")?.();
+    const { signal } = onScreen;
+    const route = { ...ownRun, link: isLed ? router.playground.link : "" };
+    await this.#inTurn(signal, () => this.#show(kept, route, isLed ? "replace" : "push", signal));
     if (this.#openedId !== kept.id || contributions.activity !== this) return false;
     const opened = runs.describeOpened(run);
     if (sentence || opened()) notices.inform(() => joinSentences([sentence?.(), opened()]));

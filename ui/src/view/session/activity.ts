@@ -200,9 +200,8 @@ export interface OpenOptions {
   /** What the new run shows, for a notice. */
   readonly sentence?: Wording;
   readonly branches?: Branches;
-  readonly other?: OtherRecord;
   readonly about?: Partial<About>;
-  /** The user has acted in it, and no other run has those actions. */
+  /** It has actions of the user's. */
   readonly isWork?: boolean;
   /** It is not the user who opens it: nothing holds the page, and its history gets no entry. */
   readonly isLed?: boolean;

@@ -39,6 +39,11 @@ class Runs {
     return current.activity.kept ?? null;
   }
 
+  /** The second run of a comparison. */
+  get other(): OtherRun | undefined {
+    return current.last("otherRun")?.record;
+  }
+
   /** Opens a run at its position, and reports whether it is shown. In the playground, the previous one stays among the user's runs. */
   async open(run: Run, options: OpenOptions = {}): Promise<boolean> {
     if (current.activity.open) return current.activity.open(run, options);
@@ -117,11 +122,9 @@ class Runs {
     return reply?.result.case === "run" ? reply.result.value : null;
   }
 
-  /** The second run of a comparison, once it has arrived where the page is. */
-  async exportOtherRun(): Promise<OtherRun | undefined> {
-    const other = current.last("otherRun");
-    await other?.ask({ case: "exportRun", value: {} });
-    return other?.record;
+  async exportOtherRun(): Promise<Run | undefined> {
+    const reply = await current.last("otherRun")?.ask({ case: "exportRun", value: {} });
+    return reply?.result.case === "run" ? reply.result.value : undefined;
   }
 
   async hash(): Promise<string> {

@@ -9,7 +9,7 @@ import type { Written } from "../../../lesson/mentions";
 import { hasOtherRevision } from "../../../lesson/migrateLesson";
 import { offeredCommands } from "../../../lesson/offeredCommands";
 import { parseLesson, parseTranslatedLesson } from "../../../lesson/parseLesson";
-import { parseBlocks, plainText } from "../../../lesson/richText";
+import { parseBlocks, parseInline, plainText } from "../../../lesson/richText";
 import { asksAboutCommit, isInLogs, namedAt, openedAt, panelsAt, writtenInLesson, writtenInRun } from "../../../lesson/stepFocus";
 import { waitMicrosMax } from "../../../lesson/taskAttempt";
 import { storeName } from "../../../model/words/describe/names";
@@ -29,6 +29,8 @@ import { intervention } from "../../session/intervention.svelte";
 import { notices } from "../../session/notices.svelte";
 import { onScreen } from "../../session/onScreen.svelte";
 import { runs } from "../../session/runs";
+import type { About } from "../../../source/work/runRecord";
+import { forgetOwnRun, keepOwnCommands } from "./ownRun";
 import { panels } from "../../session/panels.svelte";
 import { playback } from "../../session/playback";
 import { sharedSelection } from "../../session/sharedSelection.svelte";
@@ -194,6 +196,11 @@ class Learn {
     return this.current?.player;
   }
 
+  /** For a run that comes from the lesson. */
+  get about(): Partial<About> {
+    return { origin: plainText(parseInline(this.lesson?.title ?? "")), isFromFile: this.origin === "file" };
+  }
+
   /** Opens the list of lessons, or a lesson at a step, which counts from 0. */
   async open(name = "", step = 0): Promise<void> {
     await router.navigate(lessonRoute(name, step));
@@ -212,6 +219,7 @@ class Learn {
       this.player?.stop();
       Object.assign(this, { current: null, origin: "course", name: "", file: null, images: undefined, attempts: null, isFromStranger: false });
       this.#remember({});
+      forgetOwnRun();
     });
     this.#updateFocus();
     void this.#begin(lesson, route.step, signal);
@@ -358,7 +366,7 @@ class Learn {
         play: async () => void (signal.aborted || playback.play()),
         holdPicture: (isHeld) => viewer.holdPicture(isHeld),
         compare: async (...runs) => signal.aborted || (await openComparison())?.withRun(...runs),
-        otherRun: async () => (await runs.exportOtherRun())?.whole.run,
+        otherRun: () => runs.exportOtherRun(),
       },
       () => this.#onChange(player),
     );
@@ -409,7 +417,12 @@ class Learn {
     this.current = { player };
     this.#updateFocus();
     // By then, the simulation knows the position of the frame that has ended a watch.
-    queueMicrotask(() => this.player === player && this.attempts?.update(player));
+    queueMicrotask(() => {
+      if (this.player !== player) return;
+      this.attempts?.update(player);
+      // The first minute only has the commands that it asks for, and the editor's are there to become its script.
+      if (!this.opening && this.origin !== "draft") keepOwnCommands(player, this.about);
+    });
     this.#recordProgress(player, stepBefore !== player.step);
     if (stepBefore === player.step) return;
     this.#shownStep = player.step;

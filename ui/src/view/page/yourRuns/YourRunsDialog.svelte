@@ -28,7 +28,6 @@
 
   $effect(() => {
     if (!dialogs.yourRuns) return;
-    untrack(() => runs.kept?.flush());
     return () => {
       [entries, rows, error] = [null, rowsPerFrame, ""];
       deleted.clear();
@@ -39,7 +38,10 @@
     if (!dialogs.yourRuns) return;
     followWork();
     let isLatest = true;
-    void listEntries<RunValue>("run").then((read) => isLatest && (entries = read));
+    // If another tab has continued the run on the stage, saving gives that a new id. So no row takes it for the stored one.
+    void Promise.resolve(untrack(() => runs.kept?.save()))
+      .then(() => listEntries<RunValue>("run"))
+      .then((read) => isLatest && (entries = read));
     return () => (isLatest = false);
   });
 

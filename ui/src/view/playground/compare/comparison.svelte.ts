@@ -204,8 +204,8 @@ export class Comparison implements OtherRun {
     const other = this.#other?.wholeRun;
     if (signal.aborted || !other) return;
     if (id === 0) {
-      const about = runs.kept?.about;
-      return void (await holdActions(runs.open(other.run, { branches: other.branches, about, sentence: () => t("The other run is open.") })));
+      const options = { branches: other.branches, about: { ...runs.kept?.about, origin: this.title }, isWork: runs.kept?.isWork };
+      return void (await holdActions(runs.open(other.run, { ...options, sentence: () => t("The other run is open.") })));
     }
     this.#end();
     await playback.switchBranch(id);

@@ -1,5 +1,7 @@
 /** Repeats the playground's run under other rules. A rule holds for a whole run, so that the run's link says all there is to say. */
 import { t, type Wording } from "../../../i18n";
+import { describeOwnSettings } from "../../../model/comparison/comparison";
+import { capitalize } from "../../../model/words/format";
 import { paperOptions } from "../../../model/state/paperSettings";
 import { changesARule } from "../../../model/decisions/ruleId";
 import { Bug } from "../../../pb/sessionpb/v1/fault_pb";
@@ -66,7 +68,9 @@ async function repeatThisRun(change: (config: Config) => void, sentence: Wording
   if (!repeated) return;
   const { run, branches } = repeated;
   if (branches === null) return void notices.error(() => t("The branches of this run could not be repeated, so nothing has changed."));
-  await runs.open(run, { play, sentence, branches, about: runs.kept?.about });
+  const { kept } = runs;
+  const origin = kept ? capitalize(describeOwnSettings(run.config!, kept.whole.run.config!)) : "";
+  await runs.open(run, { play, sentence, branches, about: { ...kept?.about, origin }, isWork: kept?.isWork });
 }
 
 /** Shows the same actions with all rules intact beside the run. */

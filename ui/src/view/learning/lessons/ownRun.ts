@@ -1,0 +1,29 @@
+/** The cluster of a lesson as one of the reader's runs. Commands outside a task make it one, because the lesson goes on without them. */
+import type { LessonPlayer } from "../../../lesson/lessonPlayer";
+import { continues } from "../../../source/simulation/branchLists";
+import { KeptRun } from "../../../source/work/keptRun";
+import type { About } from "../../../source/work/runRecord";
+import { runs } from "../../session/runs";
+
+/** It lasts from the reader's first command until the lesson takes over again. */
+let own: KeptRun | null = null;
+
+/** Returns the run on the stage, which is not saved yet as it is now. */
+export function ownRunOf(about: Partial<About>, playing = false): KeptRun | null {
+  const run = runs.simulation?.knownPosition?.run;
+  if (!run) return null;
+  const whole = { run, seq: 0n, playing };
+  // A command in the past must not replace those that came after it.
+  if (!own || !continues(run, own.whole.run)) own = new KeptRun(whole, { givenActions: own?.about.givenActions, ...about });
+  [own.whole, own.other] = [whole, runs.other];
+  return own;
+}
+
+/** Is called after each change of a lesson's player. */
+export function keepOwnCommands({ wandered, step, actions, isActing }: LessonPlayer, about: Partial<About>): void {
+  if (!wandered || step.task) return void (own = null);
+  const kept = ownRunOf(about);
+  if (actions > 0 && !isActing) void kept?.save(true);
+}
+
+export const forgetOwnRun = (): void => void (own = null);
