@@ -62,8 +62,11 @@ test("an attempt and a solution are there again in a new tab, and a new attempt 
   await expect(third.page.getByRole("heading", { name: "Learn Raft" })).toBeVisible();
   await drop(third.page, [{ name: "task.md", text: lesson.replace("Crash S3.", "Stop S3.") }]);
   await expect(card(third.page)).toContainText("Solved with 2 commands.");
+  const openAttempt = (): Promise<string | null> => third.page.evaluate(() => sessionStorage.getItem("raftplay.openAttempt"));
+  const solved = await openAttempt();
   await third.button("Start the task again").click();
   await expect(third.button("Hand in your earlier solution…")).toBeVisible();
+  await expect.poll(openAttempt, "the new attempt has begun").not.toBe(solved);
   await third.page.reload();
   await crash(third, "S4");
   await expect(down(third.page, "S2")).toHaveCount(0);

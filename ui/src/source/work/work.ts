@@ -216,8 +216,7 @@ async function commit(db: Database, write: Write, wholeBody: unknown): Promise<E
     const { kind, id, stamp } = write.entry;
     const stored = await entries.get([kind, id]);
     const isOwn = stored !== undefined && [stamp, ...write.replaces].includes(stored.stamp);
-    const isNew = stored === undefined && write.replaces.length === 0;
-    const entry = isOwn || isNew ? write.entry : copyOf(write);
+    const entry = isOwn || !stored ? write.entry : copyOf(write);
     const body = isOwn ? write.body : wholeBody;
     await Promise.all([entries.put(entry), body !== undefined && bodies.put(body, [kind, entry.id])]);
     return entry;
