@@ -1,9 +1,5 @@
 <!-- One of the user's runs, and what they can do with it. -->
 <script lang="ts">
-  import Copy from "@lucide/svelte/icons/copy";
-  import Download from "@lucide/svelte/icons/download";
-  import Pencil from "@lucide/svelte/icons/pencil";
-  import Trash from "@lucide/svelte/icons/trash-2";
   import { tick } from "svelte";
   import { t } from "../../../i18n";
   import { ownRun } from "../../../model/navigation/route";
@@ -97,6 +93,9 @@
   }
 </script>
 
+<!-- The list has each icon once. As components, they would take half of a row's time. -->
+{#snippet icon(name: string)}<svg viewBox="0 0 24 24" aria-hidden="true"><use href="#run-icon-{name}" /></svg>{/snippet}
+
 <li bind:this={row} class={{ shown: isShown }}>
   {#if !isWork}
     <p class="words muted" role="status"><bdi class="ellipsis">{t("Deleted: {title}", { title })}</bdi></p>
@@ -126,16 +125,16 @@
     {/if}
     <div class="tools" role="group" aria-label={title}>
       <button class="btn icon" type="button" aria-label={t("Rename")} title={t("Rename")} onclick={() => (isRenaming = true)}>
-        <Pencil aria-hidden="true" />
+        {@render icon("pencil")}
       </button>
       <button class="btn icon" type="button" aria-label={t("Duplicate")} title={t("Duplicate")} onclick={duplicate}>
-        <Copy aria-hidden="true" />
+        {@render icon("copy")}
       </button>
       <button class="btn icon" type="button" aria-label={t("Export")} title={t("Save it as a file, with all its branches")} onclick={save}>
-        <Download aria-hidden="true" />
+        {@render icon("download")}
       </button>
       <button class="btn icon" type="button" aria-label={t("Delete")} title={t("Delete")} onclick={() => void setDeleted(true)}>
-        <Trash aria-hidden="true" />
+        {@render icon("trash")}
       </button>
     </div>
   {/if}

@@ -1,5 +1,9 @@
 <!-- The runs in which the user has acted, newest first. -->
 <script lang="ts">
+  import Copy from "@lucide/svelte/icons/copy";
+  import Download from "@lucide/svelte/icons/download";
+  import Pencil from "@lucide/svelte/icons/pencil";
+  import Trash from "@lucide/svelte/icons/trash-2";
   import { untrack } from "svelte";
   import { SvelteSet } from "svelte/reactivity";
   import { t } from "../../../i18n";
@@ -15,21 +19,22 @@
   import Dialog from "../../widgets/Dialog.svelte";
   import RunRow from "./RunRow.svelte";
 
-  /** So many rows are added in each frame, so that a long list opens at once. */
-  const rowsPerFrame = 20;
+  /** A long list is filled bit by bit, so that it opens at once and responds meanwhile. So many rows fill a laptop's window. */
+  const rowsAtOnce = 10;
+  const pauseMillis = 50;
 
   /** null while they are being read. */
   let entries = $state.raw<readonly Entry<RunValue>[] | null>(null);
   /** Those that were deleted while the dialog has been open stay in the list, so that this can be undone. */
   const deleted = new SvelteSet<string>();
   const listed = $derived(entries?.filter(({ id, isWork }) => isWork || deleted.has(id)));
-  let rows = $state(rowsPerFrame);
+  let rows = $state(rowsAtOnce);
   let error = $state("");
 
   $effect(() => {
     if (!dialogs.yourRuns) return;
     return () => {
-      [entries, rows, error] = [null, rowsPerFrame, ""];
+      [entries, rows, error] = [null, rowsAtOnce, ""];
       deleted.clear();
     };
   });
@@ -47,8 +52,8 @@
 
   $effect(() => {
     if (rows >= (listed?.length ?? 0)) return;
-    const frame = requestAnimationFrame(() => (rows += rowsPerFrame));
-    return () => cancelAnimationFrame(frame);
+    const timer = setTimeout(() => (rows += rowsAtOnce), pauseMillis);
+    return () => clearTimeout(timer);
   });
 
   async function restore(input: HTMLInputElement): Promise<void> {
@@ -72,6 +77,12 @@
   {#if listed?.length === 0}
     <p>{t("You have no runs yet. As soon as you act in one, it is saved here, with all its branches.")}</p>
   {:else if listed}
+    <div hidden>
+      <Pencil id="run-icon-pencil" />
+      <Copy id="run-icon-copy" />
+      <Download id="run-icon-download" />
+      <Trash id="run-icon-trash" />
+    </div>
     <ul aria-label={t("Your runs")}>
       {#each listed.slice(0, rows) as entry (entry.id)}<RunRow {entry} ondelete={() => deleted.add(entry.id)} />{/each}
     </ul>
