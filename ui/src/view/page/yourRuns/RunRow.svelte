@@ -119,7 +119,7 @@
         <RunPicture {stores} />
         <span class="words">
           <bdi class="ellipsis" {title}>{title}</bdi>
-          <span class="muted ellipsis">{isShown ? `${t("On the stage")} · ${details}` : details}</span>
+          <span class="muted ellipsis" title={details}>{isShown ? `${t("On the stage")} · ${details}` : details}</span>
         </span>
       </button>
     {/if}
