@@ -62,7 +62,7 @@ const chunkGroups = [
   { name: "commands", test: /src\/model\/command\/(commandLine|commandActions|conditions)\.ts$|\/CommandMenu\.svelte$/ },
   { name: "timeTravel", test: /src\/source\/simulation\/timeTravel\.ts$/ },
   // As files of their own, these would be smaller than their headers and their loss in compression.
-  { name: "small", test: /\/(termColour|inputMethod|storeLogs|keptFiles|chosenFiles|plantedBugs|unseenSimulation|openFiles|answerOrder|paperSettings|openComparison|hashText)\.ts$/ },
+  { name: "small", test: /\/(termColour|inputMethod|storeLogs|keptFiles|chosenFiles|plantedBugs|unseenSimulation|openFiles|answerOrder|paperSettings|openComparison|hashText|lessonProgress|offeredCommands)\.ts$/ },
 ];
 
 /** These tests call vi.mock. */

@@ -121,6 +121,35 @@ test("a reader who comes back to a task finds their attempt, but an audience doe
   await expect(down(slide.page, "S3")).toHaveCount(0);
 });
 
+test("a command in the past of an attempt begins another one", async ({ page, playground }) => {
+  await page.goto(`./${lessonLink(lessonWith(task.replace("check", "show timeline\ncheck")))}`);
+  await crash(playground, "S2");
+  await playground.order("crash S4");
+  await expect(async () => {
+    await playground.button("Previous event").click();
+    await expect(down(page, "S4")).toHaveCount(0, { timeout: 200 });
+  }).toPass({ intervals: [0] });
+  await playground.order("crash S5");
+  await playground.order("crash S1");
+  await playground.button("Your attempts").click();
+  await expect(rows(page)).toHaveText([/after 3 commands.*On the stage/, /after 2 commands/]);
+});
+
+for (const how of ["solved", "shown"]) {
+  test(`commands after a task was ${how} make a run`, async ({ page, playground }) => {
+    await page.goto(`./${lessonLink(lessonWith(`${task}\n\n\`\`\`solution\ncrash S3\n\`\`\``))}`);
+    await expect(card(page).getByRole("button", { name: "crash S3" })).toBeEnabled();
+    if (how === "solved") await crash(playground, "S3");
+    else await playground.button("Show me").click();
+    await expect(down(page, "S3")).toBeVisible();
+    await expect(playground.button("Start the task again")).toBeVisible();
+    await playground.order("crash S4");
+    await expect(down(page, "S4")).toBeVisible();
+    await playground.button("Simulation").click();
+    await expect(await playground.yourRuns()).toHaveText([/^\s*crash S4\s/]);
+  });
+}
+
 test("each of two compared runs gets its own commands back after a reload", async ({ page, playground }) => {
   const compared = `First.\n\n\`\`\`\nget city\n0.1 s\n\`\`\`\n\n---\n\n\`\`\`scene\nsame as step 1\npre-vote off\n\`\`\`\n\n${task}`;
   await page.goto(`./${lessonLink(lessonWith(compared))}/2`);

@@ -11,7 +11,7 @@
   let open = $state(false);
 
   function nameOf({ run, start, isSolved }: SavedAttempt): string {
-    const count = run.actionsDone - start.actionsDone;
+    const count = run.actions.length - start.actionsDone;
     if (!isSolved) return tn(count, "Not solved, after {count} command.", "Not solved, after {count} commands.");
     return count > 0 ? tn(count, "Solved with {count} command.", "Solved with {count} commands.") : t("Solved.");
   }

@@ -11,6 +11,7 @@ import { withUnseenSimulation } from "../../../lesson/unseenSimulation";
 import { needsMigration } from "../../../model/runs/revision";
 import type { Run } from "../../../pb/sessionpb/v1/run_pb";
 import { migrateLessonWork, oldTaskId, openAttemptKey } from "../../../lesson/migrateLessonWork";
+import { continues } from "../../../source/simulation/branchLists";
 import { tabStorage } from "../../../source/storage";
 import type { Entry } from "../../../source/work/database";
 import { copyId, Item, listEntries, onLeaving, onWorkChanged } from "../../../source/work/work";
@@ -87,7 +88,9 @@ export class KeptAttempts {
   /** The open attempt as it was last seen, to tell whether it has changed. */
   #seen = "";
   /** What the reader does after the end of an attempt is not part of it. */
-  #hasEnded = false;
+  hasEnded = false;
+  /** The runs of the open attempt as they were last seen. */
+  #runs: readonly (Run | undefined)[] = [];
 
   /** source: the lesson's text; null if its attempts are not to be saved. signal: the reader has left the lesson. */
   constructor(source: string | null, signal: AbortSignal) {
@@ -143,18 +146,22 @@ export class KeptAttempts {
     if (isNew) {
       this.#taskAttempt = taskAttempt;
       this.#item = this.solution = null;
-      this.#hasEnded = false;
+      this.hasEnded = false;
       this.#seen = this.openId = "";
     }
     if (!player.step.task && player.stepIndex === player.target) this.choose("");
     // The player only passes this step, or has shown the lesson's solution.
-    if (!taskAttempt || player.stepIndex !== player.target || player.isShown || this.#hasEnded) return;
+    if (!taskAttempt || player.stepIndex !== player.target || player.isShown || this.hasEnded) return;
     // An attempt without a command matters too: it may begin with the solution of an earlier task.
     const run = wandered ? this.#simulation?.knownPosition?.run : taskStart;
     if (!run) return;
-    this.#hasEnded = taskAttempt.isOver && !player.isActing;
+    this.hasEnded = taskAttempt.isOver && !player.isActing;
     const attempt = { run, start: taskStart!, hints, other: otherRun, otherAtStart: otherRunAtStart };
     this.solution = solved && wandered ? attempt : null;
+    // A command in the past begins another attempt, so that those after it stay.
+    const runs = [run, otherRun];
+    if (!isNew && this.#runs.some((before, at) => before && runs[at] && !continues(runs[at], before))) this.#item = null;
+    this.#runs = runs;
     if (this.#source !== null) this.#save(player, write({ ...attempt, isSolved: this.solution !== null }), isNew);
   }
 

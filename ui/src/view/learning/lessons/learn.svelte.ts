@@ -421,7 +421,7 @@ class Learn {
       if (this.player !== player) return;
       this.attempts?.update(player);
       // The first minute only has the commands that it asks for, and the editor's are there to become its script.
-      if (!this.opening && this.origin !== "draft") keepOwnCommands(player, this.about);
+      if (!this.opening && this.origin !== "draft") keepOwnCommands(player, this.attempts?.hasEnded === true, this.about);
     });
     this.#recordProgress(player, stepBefore !== player.step);
     if (stepBefore === player.step) return;

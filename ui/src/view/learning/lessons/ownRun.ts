@@ -1,4 +1,4 @@
-/** The cluster of a lesson as one of the reader's runs. Commands outside a task make it one, because the lesson goes on without them. */
+/** The cluster of a lesson as one of the reader's runs. Commands outside an attempt at a task make it one, because the lesson goes on without them. */
 import type { LessonPlayer } from "../../../lesson/lessonPlayer";
 import { continues } from "../../../source/simulation/branchLists";
 import { KeptRun } from "../../../source/work/keptRun";
@@ -7,6 +7,8 @@ import { runs } from "../../session/runs";
 
 /** It lasts from the reader's first command until the lesson takes over again. */
 let own: KeptRun | null = null;
+/** How many actions the lesson's player had counted before. */
+let actionsBefore = 0;
 
 /** Returns the run on the stage, which is not saved yet as it is now. */
 export function ownRunOf(about: Partial<About>, playing = false): KeptRun | null {
@@ -19,11 +21,14 @@ export function ownRunOf(about: Partial<About>, playing = false): KeptRun | null
   return own;
 }
 
-/** Is called after each change of a lesson's player. */
-export function keepOwnCommands({ wandered, step, actions, isActing }: LessonPlayer, about: Partial<About>): void {
-  if (!wandered || step.task) return void (own = null);
+/** Is called after each change of a lesson's player. hasAttemptEnded: the attempt at the step's task takes no more commands. */
+export function keepOwnCommands(player: LessonPlayer, hasAttemptEnded: boolean, about: Partial<About>): void {
+  const { wandered, step, actions, isActing, isShown, running } = player;
+  const isInTask = step.task && (isShown ? running : !hasAttemptEnded);
+  if (!wandered || isInTask) return forgetOwnRun();
+  if (!own) actionsBefore = actions - Number(isActing);
   const kept = ownRunOf(about);
-  if (actions > 0 && !isActing) void kept?.save(true);
+  if (actions > actionsBefore && !isActing) void kept?.save(true);
 }
 
 export const forgetOwnRun = (): void => void (own = null);
