@@ -3,7 +3,7 @@
  * compared and encoded only once. docs/protocol.md says what a list leaves out.
  */
 import { equals, toBinary } from "@bufbuild/protobuf";
-import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { ActionSchema, ConfigSchema, RunSchema, type Action, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { BranchListSchema, type Branch, type BranchList, type Frame } from "../../pb/sessionpb/v1/session_pb";
 
@@ -44,6 +44,9 @@ function encodeAction(action: Action): Uint8Array {
   if (!data) encodedActions.set(action, (data = new BinaryWriter().bytes(toBinary(ActionSchema, action)).finish()));
   return data;
 }
+
+/** The same bytes as toBinary, without encoding it again. */
+export const actionBytes = (action: Action): Uint8Array => new BinaryReader(encodeAction(action)).bytes();
 
 /** The same bytes as toBinary, for runs without a position. Unknown fields are written as they are, so the actions are passed as such. */
 export function encodeBranchList(list: BranchList): Uint8Array {

@@ -1,8 +1,8 @@
 /** How a run is stored: a small value with its position and what a list shows, and a body that changes only with its content. */
-import { fromBinary, toBinary } from "@bufbuild/protobuf";
-import { ActionSchema, type Action } from "../../pb/sessionpb/v1/run_pb";
+import { fromBinary } from "@bufbuild/protobuf";
+import type { Action } from "../../pb/sessionpb/v1/run_pb";
 import { BranchListSchema } from "../../pb/sessionpb/v1/session_pb";
-import { encodeBranchList, sharedActions } from "../simulation/branchLists";
+import { actionBytes, encodeBranchList, sharedActions } from "../simulation/branchLists";
 import type { BranchLabel } from "../simulation/knownRun";
 import { alikeActions, branchesOf, runsOf, shownRunsOf, type Branches, type WholeRun } from "../simulation/wholeRun";
 
@@ -82,7 +82,7 @@ export function summarizeActions(whole: WholeRun, other: WholeRun | undefined, g
   const others = other ? shownRunsOf(other) : [];
   const onlyThere = others.flatMap((run, at) => run.actions.slice(alikeActions(run, [...runsOf(whole), ...others.slice(0, at)])));
   const all = own.concat(onlyThere);
-  const first = all.slice(0, firstActionsMax).map((action) => toBinary(ActionSchema, action));
+  const first = all.slice(0, firstActionsMax).map(actionBytes);
   return { firstActions: first.filter(({ length }) => length <= titleActionBytesMax), actions: all.length };
 }
 
