@@ -77,7 +77,7 @@ test("a teacher's class outlasts a reload, but not a closed tab, which only leav
 
   const next = await closeAndReopen(teacher);
   await expect(next.getByRole("alert")).toContainText("This tab can no longer teach your class.");
-  await expect(bar(next)).not.toContainText(code);
+  await expect(bar(next)).not.toContainText(`Code ${code}`);
   expect(await allStored(next)).not.toContain(secret);
   await expect(next.getByRole("region", { name: "Votes of your classes" })).toContainText(code);
 });

@@ -94,7 +94,7 @@ test("a link and an exported run of an older version open, and the page says so"
   // The migrated run is one of this revision.
   await page.reload();
   await expect(playground.store(/^S2, down/)).toBeVisible();
-  await expect(playground.notices).not.toContainText(/another version|skipped/);
+  await expect(playground.notices.getByText(/another version|skipped/)).toHaveCount(0);
 });
 
 test("a truncated link is reported in a sentence, and the default run starts", async ({ playground, page }) => {

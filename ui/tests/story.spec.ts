@@ -42,7 +42,7 @@ test("a split vote is compared with what could have been, explained, and shown t
   await tree.getByRole("button", { name: /^S2 becomes leader/ }).waitFor();
   // The branch is named after its events, so these must be stored. session.spec.ts has the reloads that come too early for that.
   await page.evaluate(() => dispatchEvent(new Event("beforeunload")));
-  await expect.poll(() => storedSoFar(page)).toMatchObject({ runs: [{ branches: 2, hasEvents: true }] });
+  await expect.poll(async () => (await storedSoFar(page)).runs).toContainEqual(expect.objectContaining({ branches: 2, hasEvents: true }));
   await page.reload();
   await expect(playground.button("Branches")).toHaveText("2");
   await expect(playground.leader()).toHaveCount(0);

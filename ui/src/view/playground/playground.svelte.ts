@@ -15,6 +15,7 @@ import { StateViewer } from "../../source/stateViewer";
 import { tabStorage } from "../../source/storage";
 import { KeptRun } from "../../source/work/keptRun";
 import { onLeaving } from "../../source/work/work";
+import { presenting } from "../session/navigation/presenting.svelte";
 import { router, type Place } from "../session/navigation/router.svelte";
 import type { Activity, OpenOptions } from "../session/activity";
 import { PauseConditions } from "../session/pauseConditions.svelte";
@@ -95,7 +96,8 @@ class Playground implements Activity {
     await this.#inTurn(signal, () => this.#show(kept, route, isLed ? "replace" : "push", signal));
     if (this.#openedId !== kept.id || contributions.activity !== this) return false;
     const opened = runs.describeOpened(run);
-    if (sentence || opened()) notices.inform(() => joinSentences([sentence?.(), opened()]));
+    // In Present, a notice would take the place of the slide's caption.
+    if ((sentence || opened()) && !presenting.isOn) notices.inform(() => joinSentences([sentence?.(), opened()]));
     return true;
   }
 
@@ -171,7 +173,7 @@ class Playground implements Activity {
     if (isOpen) {
       this.#openedId = wanted.id;
       const isNew = !wanted.isWork && !wanted.cache;
-      if (isNew && previous?.isWork)
+      if (isNew && previous?.isWork && !presenting.isOn)
         notices.show({ tone: "info", sentence: () => t("Your previous run is under “Your runs”."), isPassing: true });
       void kept.save();
       return this.#settle(kept, route, how, signal);

@@ -2,6 +2,7 @@
 import { create } from "@bufbuild/protobuf";
 import { noWords, t, type Wording } from "../../i18n";
 import { joinSentences } from "../../model/words/format";
+import { needsMigration } from "../../model/runs/revision";
 import { noSessionState } from "../../model/eventLog/sessionState";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import type { Branch, BranchList, Reply } from "../../pb/sessionpb/v1/session_pb";
@@ -165,7 +166,8 @@ class Runs {
     };
     let shownOffer: Notice | undefined;
     const timer = setTimeout(() => {
-      if (!restorePosition || signal.aborted) return;
+      // To be migrated, a run is replayed up to its last action.
+      if (signal.aborted || (!restorePosition && !needsMigration(run, onScreen.hello))) return;
       shownOffer = notices.show(offer);
       current.stopOpening = stop;
     }, offerStopAfterMillis);
