@@ -177,6 +177,7 @@ test("when a comparison ends, an other run with actions of its own becomes one o
   await compareBranchWithChangedRule();
   await click("End the comparison");
   await click("Your runs");
+  await waitFor(() => findAll("list", "Your runs").length > 0);
   await click(/^crash S4, crash S5.*The other run/);
   await waitFor(() => storesDown().length === 2);
   expect(onScreen.config!.bugs).toEqual([Bug.COMMIT_NEEDS_ALL]);

@@ -46,6 +46,7 @@ function inEach<Fact>(read: (cluster: Cluster) => Fact): Fact[] {
 /** The page repeats the branches first, and ends on the one in which S4 has crashed. */
 async function openOtherRun(): Promise<void> {
   await click("Your runs");
+  await waitFor(() => findAll("list", "Your runs").length > 0);
   await click(findAll("button", /The other run/)[0]);
   await waitFor(() => onScreen.cluster.stores[3]?.up === false);
   await settle();

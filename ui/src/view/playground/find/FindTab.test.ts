@@ -159,6 +159,7 @@ test("the user's run is the newest of their runs after any finds that were only 
     await shown();
   }
   await click("Your runs");
+  await waitFor(() => findAll("list", "Your runs").length > 0);
   await click(findAll("button", undefined, find("list", "Your runs"))[0]);
   await waitFor(() => onScreen.config?.bugs.length === 0);
   expect(onScreen.status?.actions).toBe(1);
