@@ -91,7 +91,7 @@ async function openLargeRun(tab: Tab, url: string): Promise<void> {
   await start(tab, url);
   await tab.click("button", "Share");
   const { config } = JSON.parse((await tab.download("Export run")).content.toString()) as { config: object };
-  await tab.reload();
+  await tab.click("button", "Close");
   await tab.click("button", "Classroom");
   await tab.click("button", "Open a class");
   await tab.shows(/0 devices in the class/);
@@ -124,4 +124,20 @@ test("30,000 votes outlast a reload", async ({ served, tab }) => {
   await tab.reload();
   await tab.click("button", "Your runs");
   expect((await tab.download("Download")).content.toString().match(/Answer 2,1000,/g)).toHaveLength(30);
+});
+
+test("a page that the browser keeps for Back does not hold up the storage, and saves again when it returns", async ({ served, tab }) => {
+  await start(tab, served);
+  for (const key of ["a", "b", "c", "d"]) {
+    await tab.send(`put ${key} 1`);
+    await tab.open(`${served}healthz`);
+    if (key === "c") await tab.evaluate(() => history.back());
+    else await tab.open(served);
+    await tab.click("button", "Your runs");
+    await tab.shows(new RegExp(`put ${key} 1`));
+    await tab.click("button", "Close");
+  }
+  await tab.reload();
+  await tab.click("button", "Your runs");
+  await tab.shows(/put a 1, put b 1, put c 1, put d 1/);
 });

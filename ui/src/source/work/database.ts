@@ -1,5 +1,5 @@
 /** The IndexedDB database that has all of a user's work. Its tabs share it; see docs/decisions/your-work.md. */
-import { openDB, type DBSchema, type IDBPDatabase } from "idb";
+import { openDB, unwrap, type DBSchema, type IDBPDatabase } from "idb";
 
 export const kinds = ["run", "draft", "attempt", "class"] as const;
 export type Kind = (typeof kinds)[number];
@@ -31,9 +31,36 @@ interface Schema extends DBSchema {
 export type Database = IDBPDatabase<Schema>;
 
 let opened: Promise<Database> | null = null;
+let resumed: Promise<unknown> = Promise.resolve();
+const running = new Set<IDBTransaction>();
+
+/**
+ * Aborts all transactions, and begins none until a promise resolves. WebKit freezes those of a page that it keeps for Back, and the
+ * transactions of every other page would wait for them.
+ */
+export function suspendDatabase(until: Promise<unknown>): void {
+  resumed = until;
+  for (const transaction of running) {
+    try {
+      transaction.abort();
+    } catch {
+      // It is being committed, which needs nothing more of the page.
+    }
+  }
+}
+
+function noteTransactions(db: IDBDatabase): void {
+  db.transaction = (...args): IDBTransaction => {
+    const transaction = IDBDatabase.prototype.transaction.apply(db, args);
+    running.add(transaction);
+    for (const end of ["complete", "abort"]) transaction.addEventListener(end, () => running.delete(transaction));
+    return transaction;
+  };
+}
 
 /** Rejects if the browser refuses storage. */
-export function database(): Promise<Database> {
+export async function database(): Promise<Database> {
+  await resumed;
   const forget = (): void => void (opened = null);
   const open = async (): Promise<Database> => {
     const db = await openDB<Schema>("raftplay work", 1, {
@@ -46,6 +73,7 @@ export function database(): Promise<Database> {
       blocking: () => (forget(), db.close()),
       terminated: forget,
     });
+    noteTransactions(unwrap(db));
     return db;
   };
   return (opened ??= open().catch((error: unknown) => {

@@ -7,7 +7,7 @@
  * localStorage, which is synchronous. The next page that loads saves it from there.
  */
 import { sharedStorage } from "../storage";
-import { database, randomId, type Database, type Entry, type Key, type Kind } from "./database";
+import { database, randomId, suspendDatabase, type Database, type Entry, type Key, type Kind } from "./database";
 import { fromText, toText } from "./workText";
 
 /**
@@ -333,5 +333,10 @@ export function saveWorkWhenLeaving(): void {
   addEventListener("beforeunload", (event) => stashAll() || event.preventDefault());
   // On a phone, a page in the background may end without further notice.
   document.addEventListener("visibilitychange", () => document.hidden && stashAll());
-  addEventListener("pagehide", stashAll);
+  addEventListener("pagehide", ({ persisted }) => {
+    stashAll();
+    if (!persisted) return;
+    suspendDatabase(new Promise((resolve) => addEventListener("pageshow", resolve, { once: true })));
+    void saveAll();
+  });
 }
