@@ -23,7 +23,14 @@ function recordErrors(): void {
   sessionStorage.pageErrors ??= "";
   const record = (...parts: unknown[]): void => void (sessionStorage.pageErrors += `${parts.join(" ")}\n`);
   console.error = console.warn = record;
-  addEventListener("error", (event) => record(event.message ?? `cannot load ${(event.target as Element).outerHTML}`), true);
+  // A browser cancels the downloads of a page that is being left.
+  let isLeaving = false;
+  addEventListener("beforeunload", () => (isLeaving = true));
+  addEventListener("pageshow", () => (isLeaving = false));
+  const onError = ({ message, target }: ErrorEvent): void => {
+    if (message || !isLeaving) record(message ?? `cannot load ${(target as Element).outerHTML}`);
+  };
+  addEventListener("error", onError, true);
   addEventListener("unhandledrejection", (event) => record("unhandled rejection:", event.reason));
   addEventListener("securitypolicyviolation", (event) => record(event.violatedDirective, "forbids", event.blockedURI));
 }

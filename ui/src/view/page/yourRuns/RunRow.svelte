@@ -150,8 +150,6 @@
     min-height: 3.7rem;
     padding: 0.35rem;
     border-radius: 0.6rem;
-    content-visibility: auto;
-    contain-intrinsic-size: auto 3.7rem;
   }
 
   .shown {
