@@ -133,6 +133,8 @@ test("a page that the browser keeps for Back does not hold up the storage, and s
     await tab.open(`${served}healthz`);
     if (key === "c") await tab.evaluate(() => history.back());
     else await tab.open(served);
+    // Until Back has arrived, the tab has a page without the tests' script.
+    await expect(() => tab.find("button", "Your runs")).toPass();
     await tab.click("button", "Your runs");
     await tab.shows(new RegExp(`put ${key} 1`));
     await tab.click("button", "Close");
