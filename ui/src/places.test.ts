@@ -109,6 +109,8 @@ class Tab {
     // What the old page was loading ends with it.
     const [hash, state] = [this.hash, this.states[this.at]];
     this.page?.router.stay();
+    // Its writes to the storage go on here, but a page that has ended cannot change the address.
+    if (this.page) this.page.router.update = () => {};
     [this.entries[this.at], this.states[this.at]] = [hash, state];
     this.held &&= [];
     for (const worker of this.workers) worker.terminate();
