@@ -92,11 +92,6 @@ export class KeptRun {
     if (isOnlyThere || this.#hasNewParts()) void this.save(isOnlyThere);
   }
 
-  /** Saves at once what would be saved a moment later. */
-  flush(): void {
-    if (this.#timer) void this.save();
-  }
-
   /** isChange: the user has changed it, which makes it work. Resolves with whether the browser has stored it. */
   save(isChange = false): Promise<boolean> {
     clearTimeout(this.#timer);

@@ -159,9 +159,9 @@ export class KeptAttempts {
     const attempt = { run, start: taskStart!, hints, other: otherRun, otherAtStart: otherRunAtStart };
     this.solution = solved && wandered ? attempt : null;
     // A command in the past begins another attempt, so that those after it stay.
-    const runs = [run, otherRun];
-    if (!isNew && this.#runs.some((before, at) => before && runs[at] && !continues(runs[at], before))) this.#item = null;
-    this.#runs = runs;
+    const now = [run, otherRun];
+    if (!isNew && this.#runs.some((before, at) => before && now[at] && !continues(now[at], before))) this.#item = null;
+    this.#runs = now;
     if (this.#source !== null) this.#save(player, write({ ...attempt, isSolved: this.solution !== null }), isNew);
   }
 

@@ -1,4 +1,4 @@
-/** The cluster of a lesson as one of the reader's runs. Commands outside an attempt at a task make it one, because the lesson goes on without them. */
+/** Saves a lesson's cluster as one of the reader's runs. Attempts only keep the commands of a task, and the lesson drops all others. */
 import type { LessonPlayer } from "../../../lesson/lessonPlayer";
 import { continues } from "../../../source/simulation/branchLists";
 import { KeptRun } from "../../../source/work/keptRun";

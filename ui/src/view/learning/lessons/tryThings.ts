@@ -1,6 +1,5 @@
 /** Lets the reader continue in the playground, with the cluster that their lesson has on the stage. */
 import { playground } from "../../playground/playground.svelte";
-import { extensions } from "../../session/extensions";
 import { router } from "../../session/navigation/router.svelte";
 import { learn } from "./learn.svelte";
 import { ownRunOf } from "./ownRun";
@@ -8,7 +7,7 @@ import { ownRunOf } from "./ownRun";
 export function tryThings(): void {
   const { opening, player, about } = learn;
   // In the first minute, every command is the reader's, and time goes on.
-  const kept = extensions.isHeld() ? null : ownRunOf({ ...about, givenActions: 0 }, opening);
+  const kept = ownRunOf({ ...about, givenActions: 0 }, opening);
   if (!kept) return;
   if (opening || player?.wandered) void kept.save(true);
   void router.navigate(playground.routeTo(kept));

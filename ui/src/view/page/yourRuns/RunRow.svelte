@@ -32,7 +32,6 @@
   const shownRun = (): KeptRun | null => (runs.kept?.id === entry.id ? runs.kept : null);
 
   async function openItem(): Promise<Item<RunValue> | null> {
-    shownRun()?.flush();
     return shownRun()?.item ?? Item.open<RunValue>("run", entry.id);
   }
 
