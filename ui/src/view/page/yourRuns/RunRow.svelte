@@ -118,7 +118,7 @@
         <RunPicture {stores} />
         <span class="words">
           <bdi class="ellipsis" {title}>{title}</bdi>
-          <span class="muted ellipsis" title={details}>{isShown ? `${t("On the stage")} · ${details}` : details}</span>
+          <span class="muted">{isShown ? `${t("On the stage")} · ${details}` : details}</span>
         </span>
       </button>
     {/if}
@@ -188,6 +188,7 @@
     flex: 1;
     min-width: 0;
     margin: 0;
+    overflow-wrap: anywhere;
   }
 
   .tools {
