@@ -3,7 +3,7 @@ import { t } from "../i18n";
 import { describeNumberedMessage } from "../model/command/describeMigrated";
 import { toSentence } from "../model/words/format";
 import type { WatchMet } from "../pb/sessionpb/v1/session_pb";
-import type { Lesson, Mistake, ScriptLine, Task } from "./lesson";
+import { stepWithoutCluster, type Lesson, type Mistake, type ScriptLine, type Task } from "./lesson";
 import { LessonPlayer, type LessonCluster } from "./lessonPlayer";
 import { hasOtherRevision } from "./migrateLesson";
 import { parseScriptLine } from "./script";
@@ -59,8 +59,8 @@ export async function checkLesson(
   cluster.onWatchMet = (met) => player.watchMet(met);
   const found = [...lesson.mistakes];
   const stopped = new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve(), { once: true }));
-  // Without a scene, there is no cluster to play on.
-  for (let at = 0; at < lesson.steps.length && lesson.steps[0].scene; at++) {
+  const playable = stepWithoutCluster(lesson.steps) ? 0 : lesson.steps.length;
+  for (let at = 0; at < playable; at++) {
     const { task, line } = lesson.steps[at];
     const known = player.mistakes.length;
     const play = async (): Promise<void> => {
@@ -103,6 +103,7 @@ async function checkTask(player: LessonPlayer, task: Task, signal: AbortSignal):
   if (await solves([parseScriptLine({ line, text: "20 s" })])) sentences.push(t("The task is solved by doing nothing for 20 s"));
   for (const [i, attempt] of wrong.entries())
     if (await solves(attempt)) sentences.push(t("The task is solved by wrong attempt {number}", { number: i + 1 }));
+  if (player.lesson.isHomework) return sentences.map((sentence) => ({ line, sentence }));
   const unsolved = (await solves(solution)) ? [] : [{ line, sentence: describeUnsolved(solution), isUnfinished: solution.length === 0 }];
   if (player.refusal) sentences.push(t("The solution breaks the rules: {refusal}", { refusal: player.refusal }));
   sentences.push(...unusable.map((command) => player.parse(command).mistake?.() ?? ""));

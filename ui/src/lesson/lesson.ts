@@ -10,6 +10,8 @@ export interface Lesson {
   readonly promise: string;
   readonly steps: readonly Step[];
   readonly references: References;
+  /** It is the version for students: it has no solutions and no right answers, and its reader hands it in. */
+  readonly isHomework: boolean;
   /** The one that it was written for. In any other, the reader is told that it may go differently. */
   readonly revision?: NamedRevision;
   /** Each word after an `only` or a `without`, with its line. */
@@ -35,7 +37,7 @@ export interface Step {
   /** Markdown, like all text that the reader sees. */
   readonly text: string;
   readonly notes: readonly Note[];
-  /** The step begins with a new cluster. The first step always does. */
+  /** The step begins with a new cluster. Nothing happens before the first one. */
   readonly scene: Scene | null;
   readonly script: readonly ScriptLine[];
   /** The parts of the stage that the step is about; empty: everything. */
@@ -43,11 +45,23 @@ export interface Step {
   /** The panels that are shown from this step on. */
   readonly shows: readonly Panel[];
   readonly question: Question | null;
+  /** A question that the reader answers in their own words. */
+  readonly prompt: MarkdownLine | null;
   readonly task: Task | null;
+  /** What its question is worth in homework, and so is its task. */
+  readonly points: number;
+  /** It is about its words alone, so it needs no stage. */
+  readonly isSlide: boolean;
   /** The words on the button that leads on; empty: "Next". */
   readonly button: string;
   /** A command that is already typed in for the reader; empty: none. */
   readonly typed: string;
+}
+
+/** The first step that needs a cluster before a scene has started one. */
+export function stepWithoutCluster(steps: readonly Step[]): Step | undefined {
+  const first = steps.find(({ scene, script, task, typed, pointsAt }) => scene || script.length + pointsAt.length > 0 || task || typed);
+  return first?.scene ? undefined : first;
 }
 
 /** A note in small type: "Read on", "For teachers". */
@@ -93,6 +107,8 @@ export interface Question {
   readonly line: number;
   readonly text: string;
   readonly answers: readonly Answer[];
+  /** The reader can choose several answers, however many are right. */
+  readonly allowsSeveral?: boolean;
 }
 
 /** The indexes of a question's right answers. */
@@ -102,7 +118,7 @@ export function rightAnswers({ answers }: Question): number[] {
 
 /** The reader can then choose several answers, and is right only with exactly these. */
 export function hasSeveralRight(question: Question): boolean {
-  return rightAnswers(question).length > 1;
+  return question.allowsSeveral || rightAnswers(question).length > 1;
 }
 
 /** The reader's answers after a press on one. It replaces the others, unless several can be chosen. */
@@ -128,6 +144,8 @@ export interface Task {
   /** Commands that get buttons beside those of the solution; empty: those of the wrong attempts. */
   readonly offers: readonly string[];
   readonly failures: readonly Failure[];
+  /** In homework, it stands for the time that the solution waits after its last command. */
+  readonly outcomeMicros?: number;
 }
 
 /** A way in which an attempt goes wrong. */

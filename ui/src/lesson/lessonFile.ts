@@ -3,7 +3,10 @@ import { msg, WordedError } from "../i18n";
 import { describeProblem, FileProblem, tooLarge } from "../source/files/fileProblem";
 import { readSavedFile } from "../source/files/savedFile";
 import { decodeText } from "../source/files/savedText";
+import { includedNames, loadIncluded } from "./includeSteps";
 import { lessonBytesMax } from "./lesson";
+import { canonicalName, withoutExtension } from "./lessonAddress";
+import { withIncluded } from "./writeLesson";
 
 const imageBytesMax = 16 << 20;
 
@@ -22,6 +25,25 @@ export async function readLessonFile(file: Blob, name: string): Promise<string> 
     if (!(error instanceof FileProblem)) throw error;
     throw new WordedError(() => describeProblem(name, error.problem));
   }
+}
+
+/**
+ * Reads the first of some files that none of the others includes, and all that it includes: from these files, or else with `read`. The
+ * file in the result needs no other, so a class can be given it.
+ */
+export async function readLessonFiles(files: readonly File[], read: Parameters<typeof loadIncluded>[1]): Promise<{ file: File; text: string }> {
+  const all = await Promise.all(
+    files.map(async (file) => ({ file, name: canonicalName(withoutExtension(file.name)), text: await readLessonFile(file, file.name).catch((error: Error) => error) })),
+  );
+  const included = all.flatMap(({ text }) => (text instanceof Error ? [] : includedNames(text)));
+  const { file, text } = all.find(({ name }) => !included.includes(name)) ?? all[0];
+  if (text instanceof Error) throw text;
+  await loadIncluded(text, async (name) => {
+    const given = all.find((other) => other.name === name)?.text;
+    return given === undefined ? read(name) : given instanceof Error ? given.message : { text: given };
+  });
+  const whole = withIncluded(text);
+  return { text, file: whole === text ? file : new File([whole], file.name) };
 }
 
 function decode(content: Uint8Array): string {

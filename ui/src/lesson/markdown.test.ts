@@ -99,7 +99,7 @@ test.each([
 test.each([
   ["Text\n\n- [x] S3", 11, "An answer needs a question"],
   ["Text\n\n## Who?\n\n- S1\n- [x] S3", 13, "Begin each answer with"],
-  ["Text\n\n## Who?\n\n1. S1\n2. S3", 11, "Mark each right answer"],
+  ["Text\n\n## Who?\n\n1. S1\n2. S3", 11, "mark each right one"],
   ["Text\n\n## Who?\n- [x] S1\n## Why?\n- [ ] So", 13, "one question"],
   ["Text\n\n<!--\n\n-->\n~~~\n1 s", 14, "is missing"],
 ])("%j has a mistake in line %i", (text, line, words) => {

@@ -23,6 +23,17 @@ export type MarkdownBlock = MarkdownLine &
     | { readonly kind: "rule" }
   );
 
+export type CodeBlock = Extract<MarkdownBlock, { kind: "code" }>;
+export type StepBlocks = readonly MarkdownBlock[];
+
+/** title and promise are "" if the lesson lacks them. */
+export interface LessonBlocks {
+  readonly title: string;
+  readonly promise: string;
+  readonly steps: readonly StepBlocks[];
+  readonly references: References;
+}
+
 /** The targets of links such as [paper][1], by their labels. */
 export type References = NonNullable<Env["references"]>;
 
@@ -151,4 +162,16 @@ export function splitMarkdown(source: string): { blocks: MarkdownBlock[]; refere
     }
   }
   return { blocks, references: env.references ?? {} };
+}
+
+export function splitSteps({ blocks: all, references }: ReturnType<typeof splitMarkdown>): LessonBlocks {
+  const blocks = [...all];
+  const title = blocks[0]?.kind === "heading" && blocks[0].level === 1 ? blocks.shift()!.text : "";
+  const promise = blocks[0]?.kind === "text" ? blocks.shift()!.text : "";
+  const steps: MarkdownBlock[][] = [[]];
+  for (const block of blocks) {
+    if (block.kind === "rule") steps.push([]);
+    else steps.at(-1)!.push(block);
+  }
+  return { title, promise, steps: steps.filter((step) => step.length > 0), references };
 }

@@ -2,11 +2,12 @@
 import { t } from "../i18n";
 import { plainCondition } from "../model/command/plainCondition";
 import { formatSeries } from "../model/words/format";
-import { panelNames, storeParts, type Answer, type Failure, type Lesson, type Mistake, type NamedRevision, type Note, type Panel, type Part, type Scene, type ScriptLine, type Step, type Task } from "./lesson";
-import { splitMarkdown, type MarkdownBlock, type MarkdownLine } from "./markdown";
+import { includeSteps } from "./includeSteps";
+import { panelNames, stepWithoutCluster, storeParts, type Answer, type Failure, type Lesson, type Mistake, type NamedRevision, type Note, type Panel, type Part, type Scene, type ScriptLine, type Step, type Task } from "./lesson";
+import { splitMarkdown, splitSteps, type MarkdownBlock, type MarkdownLine } from "./markdown";
 import { migrateOnly } from "./migrateLesson";
 import { isSetting, parseRevision } from "./scene";
-import { parseScriptLine } from "./script";
+import { directiveOf, duration, parseScriptLine } from "./script";
 import { translateBlocks } from "./translation";
 
 export function parseLesson(source: string): Lesson {
@@ -19,24 +20,26 @@ export function parseTranslatedLesson(source: string): Lesson {
   return parseBlocks({ blocks: translateBlocks(blocks), references });
 }
 
-function parseBlocks({ blocks, references }: ReturnType<typeof splitMarkdown>): Lesson {
+function parseBlocks(markdown: ReturnType<typeof splitMarkdown>): Lesson {
   const parser = new Parser();
-  const title = blocks[0]?.kind === "heading" && blocks[0].level === 1 ? blocks.shift()!.text : "";
+  const { title, promise, references, steps: parts } = includeSteps(splitSteps(markdown), (line, sentence) => parser.report(line, sentence));
   if (title === "") parser.report(1, t("A lesson begins with its title, on a line such as: # Who leads?"));
-  const promise = blocks[0]?.kind === "text" ? blocks.shift()!.text : "";
   if (promise === "") parser.report(1, t("Below the title, say in one sentence what the reader will see"));
-  const parts: MarkdownBlock[][] = [[]];
-  for (const block of blocks) block.kind === "rule" ? parts.push([]) : parts[parts.length - 1].push(block);
-  const steps = parts.filter((p) => p.length > 0).map((p) => parser.step(p));
+  parser.isHomework = parts[0]?.some((b) => b.kind === "code" && b.lines.some(({ text }) => directiveOf(text).name === "homework")) ?? false;
+  const steps = parts.map((p) => parser.step(p));
+  const unplayable = stepWithoutCluster(steps);
   if (steps.length === 0) parser.report(1, t("The lesson has no steps"));
-  else if (!steps[0].scene) parser.report(steps[0].line, t("The first step needs a block that begins with ```scene and starts the cluster"));
-  return { title, promise, steps, references, revision: parser.revision, ruleWords: parser.ruleWords, mistakes: parser.mistakes };
+  else if (unplayable) parser.report(unplayable.line, t("This step needs a block that begins with ```scene and starts the cluster"));
+  const { isHomework, revision, ruleWords, mistakes } = parser;
+  return { title, promise, steps, references, isHomework, revision, ruleWords, mistakes };
 }
 
 class Parser {
   readonly mistakes: Mistake[] = [];
   readonly ruleWords: MarkdownLine[] = [];
   revision: NamedRevision | undefined;
+  isHomework = false;
+  #hasCluster = false;
 
   report(line: number, sentence: string): void {
     this.mistakes.push({ line, sentence });
@@ -53,6 +56,12 @@ class Parser {
     let logs: Scene["logs"];
     let solution: readonly ScriptLine[] = [];
     let question: MarkdownLine | null = null;
+    const has = (name: string): boolean => blocks.some((b) => b.kind === "code" && b.lines.some((l) => directiveOf(l.text).name === name));
+    const isFreeText = has("free text");
+    // Of several headings, the last one before the answers is the question. Without answers, it needs a question mark.
+    const firstAnswer = blocks.findIndex(({ kind }) => kind === "answer");
+    const lastHeading = blocks.findLastIndex((b, at) => b.kind === "heading" && (firstAnswer < 0 || at < firstAnswer));
+    const isAsked = firstAnswer >= 0 || isFreeText || /[?？]$/.test(blocks[lastHeading]?.text ?? "");
     for (const [at, block] of blocks.entries()) {
       const note = block.kind === "text" ? parseNote(block.text) : null;
       const isAmongAnswers = block.kind === "text" && [blocks[at - 1], blocks[at + 1]].some((b) => b?.kind === "answer" && b.marker === block.marker);
@@ -60,8 +69,9 @@ class Parser {
       else if (isAmongAnswers && question) this.report(block.line, t("Begin each answer with - [ ], and the right one with - [x]"));
       else if (block.kind === "text") text.push(block.text);
       else if (block.kind === "quote") hints.push(block.text);
+      else if (block.kind === "heading" && block.level === 2 && (!isAsked || at < lastHeading)) text.push(`## ${block.text}`);
       else if (block.kind === "heading" && block.level === 2) {
-        if (answers.some((a) => a.right)) this.report(block.line, t("A step can have one question: begin a new step with --- above this one"));
+        if (question) this.report(block.line, t("A step can have one question: begin a new step with --- above this one"));
         question = block;
       } else if (block.kind === "heading") this.report(block.line, t("A question begins with ##"));
       else if (block.kind === "answer" && question) answers.push({ text: block.text, right: block.right, feedback: block.feedback });
@@ -85,25 +95,35 @@ class Parser {
             wrong.push(this.#script(block.lines));
             break;
           default:
-            this.report(block.line, t("There is no block \"{info}\": a block is a scene, logs, a solution, wrong or, without a word, what happens in the step", { info: block.info }));
+            this.report(block.line, t("There is no block \"{info}\": a block is a scene, logs, an include, a solution, wrong or, without a word, what happens in the step", { info: block.info }));
         }
       }
     }
     if (logs) scene = { ...(scene ?? this.#scene([])), logs };
-    const line = blocks[0].line;
+    const line = blocks.reduce((first, block) => Math.min(first, block.line), Infinity);
     // What looks like a note is the text of a step that has no other.
     const lead = blocks.find((b) => b.kind === "text");
     if (text.length === 0 && lead && notes.length > 0 && !knownLabel.test(notes[0].label)) {
       text.push(lead.text);
       notes.shift();
     }
-    if (text.length === 0) this.report(line, t("The step has no text"));
-    if (question && !answers.some((a) => a.right)) this.report(question.line, t("Mark each right answer with [x]"));
+    if (text.length === 0 && !question) this.report(line, t("The step has no text"));
+    if (isFreeText && (!question || answers.length > 0)) this.report(line, t("Free text needs a question after ##, without answers"));
+    else if (question && !isFreeText && answers.length === 0) {
+      this.report(question.line, t("List the answers, and mark each right one with [x]. To ask for free text, add a block with the line: free text"));
+    } else if (question && !isFreeText && !this.isHomework && !answers.some((a) => a.right)) this.report(question.line, t("Mark each right answer with [x]"));
     const { task, ...directives } = this.#directives(lines, hints, solution, wrong);
     if (!task && (hints.length > 0 || solution.length > 0 || wrong.length > 0)) {
       this.report(line, t("Hints and solutions belong to a task, which needs a line such as: check two stores lead"));
     }
-    return { line, text: text.join("\n\n"), notes, scene, ...directives, question: question && { line: question.line, text: question.text, answers }, task };
+    const words = text.join("\n\n");
+    const asked = question && { line: question.line, text: question.text };
+    const isStill = !scene && !task && !directives.typed && directives.script.length + directives.pointsAt.length + directives.shows.length === 0;
+    this.#hasCluster ||= scene !== null;
+    const isSlide = isStill && (!this.#hasCluster || slideBlock.test(words) || !(question || namesPicture.test(words)));
+    const prompt = isFreeText ? asked : null;
+    const choice = asked && !isFreeText ? { ...asked, answers, ...(has("choose several") && { allowsSeveral: true }) } : null;
+    return { line, text: words, notes, scene, ...directives, question: choice, prompt, task, isSlide };
   }
 
   #revision({ line, text }: MarkdownLine): void {
@@ -123,7 +143,7 @@ class Parser {
   }
 
   /** Separates what the page does (point at, show, check) from what happens in the cluster. */
-  #directives(lines: readonly MarkdownLine[], hints: readonly string[], solution: readonly ScriptLine[], wrong: Task["wrong"]): Pick<Step, "task" | "script" | "pointsAt" | "shows" | "button" | "typed"> {
+  #directives(lines: readonly MarkdownLine[], hints: readonly string[], solution: readonly ScriptLine[], wrong: Task["wrong"]): Pick<Step, "task" | "script" | "pointsAt" | "shows" | "button" | "typed" | "points"> {
     const pointsAt: Part[] = [];
     const shows: Panel[] = [];
     const script: MarkdownLine[] = [];
@@ -132,11 +152,13 @@ class Parser {
     const failures: Failure[] = [];
     let button = "";
     let typed = "";
+    let points = 1;
+    let outcomeMicros: number | null = null;
     const rules = { without: [] as string[], only: [] as string[], commandsMax: 0 };
     for (const { line, text } of lines) {
-      const [, directive = "", rest = ""] = /^(point at|show|check|without|only|at most|button|type|offer|lost when|missed when)\s+(.*)$/i.exec(text) ?? [];
+      const { name: directive, rest } = directiveOf(text);
       const items = splitList(rest);
-      switch (directive.toLowerCase()) {
+      switch (directive) {
         case "point at":
           for (const item of items) pointsAt.push(...(this.#try(line, () => parseParts(item)) ?? []));
           break;
@@ -161,19 +183,25 @@ class Parser {
           break;
         case "without":
         case "only":
-          rules[directive.toLowerCase() as "without" | "only"].push(...this.#rule(line, rest));
+          rules[directive].push(...this.#rule(line, rest));
           break;
         case "at most":
           rules.commandsMax = Number(/^(\d+) commands?$/i.exec(rest)?.[1] ?? 0);
           if (rules.commandsMax === 0) this.report(line, t("Write, for example: at most 3 commands"));
           break;
-        default:
+        case "points":
+          points = Number(rest);
+          break;
+        case "outcome within":
+          outcomeMicros = this.#try(line, () => duration(rest));
+          break;
+        case "":
           script.push({ line, text });
       }
     }
     if (!check && offers.length + failures.length > 0) this.report(lines[0].line, t("This block belongs to a task, which needs a line such as: check two stores lead"));
     rules.only = migrateOnly(rules.only, solution);
-    return { task: check && { check, hints, solution, wrong, rules, offers, failures }, script: this.#script(script), pointsAt, shows, button, typed };
+    return { task: check && { check, hints, solution, wrong, rules, offers, failures, ...(outcomeMicros && { outcomeMicros }) }, script: this.#script(script), pointsAt, shows, button, typed, points };
   }
 
   #rule(line: number, list: string): string[] {
@@ -197,10 +225,13 @@ class Parser {
 }
 
 const revisionWord = /^revision(\s+|$)/i;
+/** A heading, a list, a table or an image. */
+const slideBlock = /^(#+|[-*+]|\d+[.)]) |^[ :|-]*-[ :|-]*\|[ :|-]*$|!\[/m;
+const namesPicture = /\bS[1-9]\b|\bentr(y|ies) \d|条目 ?\d/i;
 const knownLabel = /teacher|^(read on|tip|note|hint|warning)$/i;
 
 /** "**Read on:** …" is a note. "**Raft** elects a leader" is a sentence that begins with a bold word. */
-function parseNote(paragraph: string): Note | null {
+export function parseNote(paragraph: string): Note | null {
   const [, , label, inner, outer, space, text] = /^(\*{2,3}|_{2,3})(.+?)([:：]?)\1([:：]?)(\s*)([^]*)$/.exec(paragraph) ?? [];
   const isNote = label && (inner || outer || knownLabel.test(label) || (space && !/^\p{Ll}/u.test(text)));
   return isNote ? { label, text } : null;

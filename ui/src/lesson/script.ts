@@ -9,6 +9,15 @@ import type { MarkdownLine } from "./markdown";
 /** How long a condition may take, in simulated time, unless the lesson says otherwise. */
 const untilMicrosMax = 30_000_000;
 
+const directive =
+  /^(?:(point at|show|check|without|only|at most|button|type|offer|lost when|missed when|outcome within)\s+(.*)|(free text|choose several|homework)|(\d{1,4}(?:[.,]\d{1,2})?) points?)$/i;
+
+/** Splits a line of a step's block that is about the page, and not the cluster. For any other line, the name is "". */
+export function directiveOf(text: string): { readonly name: string; readonly rest: string } {
+  const [, name, rest = "", flag, points] = directive.exec(text) ?? [];
+  return points ? { name: "points", rest: points.replace(",", ".") } : { name: (name ?? flag ?? "").toLowerCase(), rest };
+}
+
 export function parseScriptLine({ line, text }: MarkdownLine): ScriptLine {
   const plain = /^(skip\s+)?until\s/i.test(plainText(text)) ? plainCondition(text) : plainText(text);
   const hidden = /^skip\s/i.test(plain);

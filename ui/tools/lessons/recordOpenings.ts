@@ -1,8 +1,8 @@
 /** Part of the build: records the opening of each lesson that it is given into build/openings. */
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
+import { readLesson } from "./lessonFiles";
 import { OpeningRecorder } from "./openingRecorder";
-import { parseLesson } from "../../src/lesson/parseLesson";
 import { encodeOpening } from "../../src/source/simulation/opening";
 import { speedIndexDefault, speeds, speedToProto } from "../../src/view/session/playbackSpeeds";
 
@@ -12,7 +12,7 @@ const recorder = await OpeningRecorder.start(build, { case: "play", value: speed
 rmSync(folder, { recursive: true, force: true });
 mkdirSync(folder);
 for (const file of process.argv.slice(2)) {
-  const exchanges = await recorder.record(parseLesson(readFileSync(file, "utf8")));
+  const exchanges = await recorder.record(await readLesson(file));
   if (exchanges.length > 1) writeFileSync(new URL(`${basename(file, ".md")}.opening`, folder), encodeOpening(exchanges));
 }
 process.exit(0);

@@ -1,7 +1,7 @@
 /** What the editor's buttons do to the text of a lesson. Each returns the new text. */
 import { t } from "../../i18n";
 import type { Lesson, Step } from "../lesson";
-import { splitMarkdown, type MarkdownBlock } from "../markdown";
+import { splitMarkdown, type CodeBlock, type MarkdownBlock } from "../markdown";
 import { parseLesson } from "../parseLesson";
 
 export interface Edit {
@@ -17,8 +17,6 @@ export interface LineRange {
   readonly last: number;
 }
 
-type CodeBlock = Extract<MarkdownBlock, { kind: "code" }>;
-
 const fence = "```";
 const stepBreak = ["", "---", ""];
 
@@ -31,7 +29,7 @@ export function stepAtLine({ steps }: Lesson, line: number): number {
 export function linesOfStep(lines: readonly string[], { steps }: Lesson, index: number): LineRange {
   const first = steps[index].line;
   const isGap = (text: string): boolean => /^[\s*_-]*$/.test(text);
-  let last = (steps[index + 1]?.line ?? lines.length + 1) - 1;
+  let last = (steps.find(({ line }) => line > first)?.line ?? lines.length + 1) - 1;
   while (last > first && isGap(lines[last - 1] ?? "")) last--;
   return { first, last };
 }
@@ -186,12 +184,15 @@ export function whatPlays({ steps, revision }: Lesson): string {
 /** Names this revision in a lesson that names none, or only "latest". */
 export function nameRevision(text: string, revision: number): string {
   const lesson = parseLesson(text);
-  if (!lesson.steps[0]?.scene || typeof lesson.revision?.value === "number") return text;
+  const firstScene = lesson.steps.findIndex(({ scene }) => scene);
+  if (firstScene < 0 || typeof lesson.revision?.value === "number") return text;
   const named = `revision ${revision}`;
   if (lesson.revision) return text.replace(/^[^\S\n]*revision\s+latest[^\S\n]*$/gim, named);
-  const first = new StepText(text, 0);
+  const first = new StepText(text, firstScene);
   const scene = first.code("scene").at(-1);
   if (scene) return first.lines.toSpliced(scene.line, 0, named).join("\n");
   const [logs] = first.code("logs");
+  // The scene is that of an included lesson.
+  if (!logs) return text;
   return first.lines.toSpliced(logs.line - 1, 0, `${fence}scene`, named, fence, "").join("\n");
 }

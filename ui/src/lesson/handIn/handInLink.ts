@@ -1,7 +1,7 @@
 /** The link that a student hands in: #solution= with the lesson up to the task, and the attempt. */
 import { TooLargeError } from "../../source/files/readStream";
 import { readAttempt, writeAttempt, type Attempt, type WrittenAttempt } from "../attempt";
-import { lessonBytesMax, type Lesson } from "../lesson";
+import { lessonBytesMax, stepWithoutCluster, type Lesson } from "../lesson";
 import { damagedLink, packText, unpackText } from "../lessonLink";
 import { parseLesson } from "../parseLesson";
 
@@ -41,7 +41,7 @@ export async function decodeHandIn(link: string): Promise<HandIn> {
   if (typeof source !== "string" || source.length > lessonBytesMax || typeof step !== "number") throw damagedLink();
   const lesson = parseLesson(source);
   const attempt = readAttempt(written);
-  if (!attempt || !lesson.steps[step]?.task || !lesson.steps[0].scene) throw damagedLink();
+  if (!attempt || !lesson.steps[step]?.task || stepWithoutCluster(lesson.steps)) throw damagedLink();
   return { source, lesson, step, attempt };
 }
 

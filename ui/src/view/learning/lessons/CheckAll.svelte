@@ -6,6 +6,7 @@
   import { isBuiltIn } from "../../../lesson/builtIn";
   import type { CatalogItem } from "../../../lesson/catalog";
   import type { CheckedLesson } from "../../../lesson/checkLesson";
+  import { loadIncluded } from "../../../lesson/includeSteps";
   import { parseLesson } from "../../../lesson/parseLesson";
   import { formatRoute, lessonRoute } from "../../../model/navigation/route";
   import { onScreen } from "../../session/onScreen.svelte";
@@ -27,6 +28,7 @@
     const loaded = await fetchLesson(name);
     if (typeof loaded === "string") return new Error(loaded || t("Its file is missing."));
     if (isBuiltIn(loaded.text)) return null;
+    await loadIncluded(loaded.text, fetchLesson);
     return checkInBackground(parseLesson(loaded.text), signal).catch((error: Error) => error);
   }
 

@@ -1,6 +1,7 @@
 /** A lesson, or the list of lessons, as an activity. A lesson has a simulation of its own, so that the run in the playground is kept. */
 import { sayError, t, type Wording } from "../../../i18n";
 import { hashText } from "../../../lesson/hashText";
+import { loadIncluded } from "../../../lesson/includeSteps";
 import { canonicalName, decodeName, meantName, withoutExtension } from "../../../lesson/lessonAddress";
 import { parseInline, plainText } from "../../../lesson/richText";
 import { lessonRoute, type Route } from "../../../model/navigation/route";
@@ -29,11 +30,11 @@ export async function findLesson(route: Route & { kind: "learn" }): Promise<Plac
   const name = meantName(route.name, [firstMinute, ...learn.items.map((item) => item.name)]);
   if (route.file !== undefined) {
     const files = (await findFiles(route.file)) ?? [];
-    const file = files.find(isLessonFile);
-    if (!file) return filesGone;
-    const { readImages, readLessonFile } = await import("../../../lesson/lessonFile");
-    const text = await readLessonFile(file, file.name).catch((error: Error) => error);
-    if (text instanceof Error) return () => sayError(text);
+    if (!files.some(isLessonFile)) return filesGone;
+    const { readImages, readLessonFiles } = await import("../../../lesson/lessonFile");
+    const read = await readLessonFiles(files.filter(isLessonFile), fetchLesson).catch((error: Error) => error);
+    if (read instanceof Error) return () => sayError(read);
+    const { file, text } = read;
     // The devices of a class get the file under its encoded name.
     const lesson: LoadedLesson = {
       origin: "file",
@@ -48,6 +49,7 @@ export async function findLesson(route: Route & { kind: "learn" }): Promise<Plac
   const lesson = name
     ? (isKnown && (await fetchLesson(name))) || t('There is no lesson "{name}". Choose one from the list.', { name: decodeName(name) })
     : problem;
+  if (typeof lesson !== "string") await loadIncluded(lesson.text, fetchLesson);
   const found = typeof lesson === "string" ? lessonRoute() : { ...route, name };
   return { route: found, activity: lessonActivity({ ...route, name }, lesson, name === route.name ? standIn : loadOpening(name)) };
 }
@@ -57,6 +59,7 @@ async function findLinkedLesson(route: Route & { kind: "learn" }, link: string):
   const { decodeLessonLink } = await import("../../../lesson/lessonLink");
   const text = await decodeLessonLink(link).catch((error: Error) => error);
   if (text instanceof Error) return () => sayError(text);
+  await loadIncluded(text, fetchLesson);
   const name = `link${hashText(text)}`;
   const lesson: LoadedLesson = { origin: "link", name, text, file: new File([text], `${name}.md`) };
   return { route: { ...route, file: name }, activity: lessonActivity(route, lesson) };

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { t } from "../../../i18n";
   import { lessonsFolder, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../../lesson/catalog";
+  import { loadIncluded } from "../../../lesson/includeSteps";
   import { parseLesson } from "../../../lesson/parseLesson";
   import { playScene } from "../../../lesson/sceneLesson";
   import { withUnseenSimulation } from "../../../lesson/unseenSimulation";
@@ -41,7 +42,9 @@
     chosen = scene;
     const { signal } = onScreen;
     await attempt(async () => {
-      const lesson = parseLesson(await load(scene.name));
+      const text = await load(scene.name);
+      await loadIncluded(text, async (name) => ({ text: await load(name) }));
+      const lesson = parseLesson(text);
       const played = await withUnseenSimulation((cluster) => playScene(lesson, scene, cluster), signal);
       if (!dialogs.scenes || signal.aborted) return;
       dialogs.scenes = false;
