@@ -50,7 +50,7 @@ export async function slideProblems(): Promise<string[]> {
   const { scrollWidth, scrollHeight } = document.documentElement;
   if (scrollWidth > innerWidth || scrollHeight > innerHeight) problems.push("the page scrolls");
   const controls = [...document.querySelectorAll("button, a, input, select, summary, [role=button], [tabindex='0']")];
-  const counted = controls.filter((control) => isShown(control) && !control.matches("[data-store-id], .answer"));
+  const counted = controls.filter((control) => isShown(control) && !control.matches("[data-store-id], .answer, .words *"));
   if (counted.length > 10) problems.push(`${counted.length} controls`);
   return problems;
 }

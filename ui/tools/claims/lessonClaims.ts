@@ -27,7 +27,7 @@ interface Instant {
 /** opening: the lesson is the first minute. It must have no other mistakes. */
 export async function checkPictures(lesson: Lesson, core: WasmCluster, opening = false): Promise<Mistake[]> {
   const mistakes: Mistake[] = [];
-  for (const [at, { state, run, other }] of (await play(lesson, core)).entries()) {
+  for (const [at, { state, run, other }] of await play(lesson, core)) {
     const own = pictureOf(state);
     const opened = state.cluster.stores.find(({ id }) => id === openedAt(lesson, at));
     const pictures = [opened ? { ...own, inside: await lookInside(core, run, own, opened.id) } : own];
@@ -64,7 +64,8 @@ function checkStep(lesson: Lesson, stepIndex: number, pictures: readonly Picture
   return [...found].map(([what, where]) => `${what}, which cannot be seen on ${[...where].join(" or ")}.`);
 }
 
-async function play(lesson: Lesson, core: WasmCluster): Promise<Instant[]> {
+/** Returns the end of each step that has a picture, by its index. */
+async function play(lesson: Lesson, core: WasmCluster): Promise<Map<number, Instant>> {
   let other: Run | undefined;
   const cluster: LessonCluster = {
     get state() {
@@ -79,12 +80,13 @@ async function play(lesson: Lesson, core: WasmCluster): Promise<Instant[]> {
   };
   const player = new LessonPlayer(lesson, cluster, () => {}, { instantly: true });
   core.onWatchMet = (met) => player.watchMet(met);
-  const instants: Instant[] = [];
+  const instants = new Map<number, Instant>();
   for (const at of lesson.steps.keys()) {
     await (at === 0 ? player.start() : player.goTo(at));
+    if (lesson.steps[at].isSlide) continue;
     const reply = await core.send({ case: "exportRun", value: {} });
     if (reply?.result.case !== "run") throw new Error(`step ${at + 1} has no run`);
-    instants.push({ state: core.state, run: reply.result.value, other });
+    instants.set(at, { state: core.state, run: reply.result.value, other });
   }
   player.stop();
   return instants;

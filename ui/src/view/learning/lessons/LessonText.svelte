@@ -15,17 +15,25 @@
     onButton?: boolean;
     /** Stores, entries and values are linked to the picture. neutral: without the colours of roles and terms. */
     linked?: boolean | "neutral";
+    /** The text is a slide: it has its own first paragraph, and its headings are those of the page. */
+    isSlide?: boolean;
   }
-  const { text, inline = false, onButton = false, linked = false }: Props = $props();
+  const { text, inline = false, onButton = false, linked = false, isSlide = false }: Props = $props();
 
   const references = $derived(learn.player?.lesson.references);
   const parsed = $derived.by(() => {
     if (inline) return parseInline(text, references);
+    if (isSlide) return parseBlocks(text, references);
     // The caller has the element for the first paragraph.
     const [first = "", ...others] = parseBlocks(text, references);
     return [...(typeof first !== "string" && first.tag === "p" ? first.children : [first]), ...others];
   });
   const tree: readonly LinkedNode[] = $derived(linked ? linkMentions(parsed, learn.written) : parsed);
+
+  /** Reports whether an element is a paragraph with only an image. */
+  function isIllustration({ tag, children: [first, second] }: Extract<LinkedNode, { tag: string }>): boolean {
+    return tag === "p" && second === undefined && typeof first === "object" && "tag" in first && first.tag === "img";
+  }
 
   /** Tab stops once at each thing, and only at the first few, so that the way on stays near. */
   const tabStopsMax = 4;
@@ -63,8 +71,10 @@
       <br />
     {:else if node.tag === "hr"}
       <hr />
+    {:else if /^h\d$/.test(node.tag)}
+      <svelte:element this={!isSlide ? "h3" : node.tag < "h3" ? "h1" : "h2"}>{@render show(node.children)}</svelte:element>
     {:else}
-      <svelte:element this={/^h\d$/.test(node.tag) ? "h3" : node.tag} class={node.attributes.style?.replace("text-align:", "")}
+      <svelte:element this={node.tag} class={[node.attributes.style?.replace("text-align:", ""), { illustration: isIllustration(node) }]}
         >{@render show(node.children)}</svelte:element
       >
     {/if}

@@ -2,6 +2,8 @@
 <script lang="ts">
   import { onMount, tick, untrack } from "svelte";
   import { t } from "../../../i18n";
+  import { isForTeachers } from "../../../lesson/lesson";
+  import { parseBlocks } from "../../../lesson/richText";
   import { feedbackTo } from "../../../lesson/stepFocus";
   import type { Action } from "../../../model/actions/builders";
   import { joinSentences } from "../../../model/words/format";
@@ -40,9 +42,12 @@
   import SlideControls from "./SlideControls.svelte";
   import SlideLesson from "./SlideLesson.svelte";
   import SlideStage from "./SlideStage.svelte";
+  import SlideWords from "./SlideWords.svelte";
 
   /** The page is enlarged until it is no larger than this. Its smallest text, of 12 px, is then just over 1/40 of the height. */
   const [slideWidth, slideHeight] = [636, 477];
+  /** A caption holds one paragraph of this many characters at a size that the back row can read. */
+  const captionLengthMax = 300;
 
   let [width, height] = $state([innerWidth, innerHeight]);
   $effect.pre(() => {
@@ -77,6 +82,14 @@
     if (!step || !player || (player.wandered && !step.task)) return null;
     return feedbackTo(step, player.chosen) || step.text;
   });
+  /** Where the words of a step go: alone on the slide, beside the stage if they are too much for a caption, or else above it. */
+  const words = $derived.by(() => {
+    if (step?.isSlide) return "alone";
+    if (!step || lessonText === null) return "above";
+    const [first, ...others] = parseBlocks(step.text);
+    const isParagraph = typeof first === "object" && first.tag === "p" && others.length === 0 && !step.text.includes("![");
+    return isParagraph && step.text.length <= captionLengthMax ? "above" : "beside";
+  });
   /** On the way to a moment, the previous caption stays. */
   let captionBefore = "";
   const caption = $derived.by(() => {
@@ -87,10 +100,14 @@
   /** etcd does not show its logs. */
   const hasLogs = $derived(onScreen.isSimulated || listPeers(onScreen.cluster, onScreen.regionId).some(({ firstIndex }) => firstIndex > 0));
   const showsProgress = $derived(focus.panels?.has("progress") ?? false);
-  const aside = $derived(OwnQuestion || step?.question ? "question" : step?.task || step?.notes.length ? "note" : null);
+  const aside = $derived.by(() => {
+    if (words !== "above") return null;
+    if (OwnQuestion || step?.question || step?.prompt) return "question";
+    return step?.task || learn.player?.step.notes.some((note) => !isForTeachers(note)) ? "note" : null;
+  });
   const hasMap = $derived(onScreen.regions.length > 1 && contributions.shows("map"));
   /** Otherwise the map takes the place of the logs. */
-  const hasRoomForBoth = $derived(!aside && onScreen.cluster.stores.length <= 6 && contributions.shows("logs"));
+  const hasRoomForBoth = $derived(!aside && words === "above" && onScreen.cluster.stores.length <= 6 && contributions.shows("logs"));
 
   // A run waits for Forward. Only a live cluster goes on.
   const hasBegun = $derived(onScreen.seq > 0);
@@ -176,6 +193,10 @@
   />
 {/snippet}
 
+{#snippet asked()}
+  {#if OwnQuestion}<OwnQuestion />{:else}<SlideLesson />{/if}
+{/snippet}
+
 {#snippet run(title: string, other?: Cluster)}
   <section class="run" aria-label={title}>
     <h2>{title}</h2>
@@ -189,38 +210,44 @@
   aria-label={t("Stage")}
   aria-busy={deck.isMoving}
   tabindex="-1"
+  data-words={words}
   style:--stores={onScreen.cluster.stores.length}
   bind:this={slide}
 >
-  <div
-    class={["caption", { bad: problem && notice?.tone !== "info", muted: moments.isMoving }]}
-    aria-live={activity.guided || onScreen.playing ? "off" : "polite"}
-    {@attach fitFont(1.6)}
-  >
-    <h1>
-      {#if problem}{problem}{:else if lessonText !== null}<LessonText text={lessonText} linked onButton />{:else}<LinkedSentence
-          text={caption}
-        />{/if}
-    </h1>
-  </div>
-  <LazyComponent onlyWhenWanted wanted={presenting.showsRule} load={() => import("./SlideRule.svelte")} />
-  <div class={["picture", { wide: !(hasLogs || hasMap) || compared || sharedSelection.opened > 0 }]} data-aside={aside}>
-    {#key activity}
-      {#if sharedSelection.opened > 0}
-        <div class="figure"><OpenedStore presenting /></div>
-      {:else if compared}
-        <div class="figure two">{@render run(compared.ownTitle)}{@render run(compared.title, compared.cluster)}</div>
-      {:else}
-        <div class="figure"><SlideStage isMoving={moments.isMoving} onaction={act} /><CoreProgress /></div>
-        {#if hasMap}<ShownMap isOnSlide />{/if}
-        {#if hasLogs && (!hasMap || hasRoomForBoth)}{@render logs(onScreen.cluster)}{/if}
+  {#if words === "above" || problem}
+    <div
+      class={["caption", { bad: problem && notice?.tone !== "info", muted: moments.isMoving }]}
+      aria-live={activity.guided || onScreen.playing ? "off" : "polite"}
+      {@attach fitFont(1.6)}
+    >
+      <h1>
+        {#if problem}{problem}{:else if lessonText !== null}<LessonText text={lessonText} linked onButton />{:else}<LinkedSentence
+            text={caption}
+          />{/if}
+      </h1>
+    </div>
+  {/if}
+  {#if words !== "above"}
+    {#key step}<SlideWords isAlone={words === "alone"}>{@render asked()}</SlideWords>{/key}
+  {/if}
+  {#if words !== "alone"}
+    <LazyComponent onlyWhenWanted wanted={presenting.showsRule} load={() => import("./SlideRule.svelte")} />
+    <div class={["picture", { wide: !(hasLogs || hasMap) || compared || sharedSelection.opened > 0 }]} data-aside={aside}>
+      {#key activity}
+        {#if sharedSelection.opened > 0}
+          <div class="figure"><OpenedStore presenting /></div>
+        {:else if compared}
+          <div class="figure two">{@render run(compared.ownTitle)}{@render run(compared.title, compared.cluster)}</div>
+        {:else}
+          <div class="figure"><SlideStage isMoving={moments.isMoving} onaction={act} /><CoreProgress /></div>
+          {#if hasMap}<ShownMap isOnSlide />{/if}
+          {#if hasLogs && (!hasMap || hasRoomForBoth)}{@render logs(onScreen.cluster)}{/if}
+        {/if}
+      {/key}
+      {#if aside}
+        <div class="aside" {@attach fitFont(1.15)}>{@render asked()}</div>
       {/if}
-    {/key}
-    {#if aside}
-      <div class="aside" {@attach fitFont(1.15)}>
-        {#if OwnQuestion}<OwnQuestion />{:else}<SlideLesson />{/if}
-      </div>
-    {/if}
-  </div>
+    </div>
+  {/if}
   <SlideControls isPlaying={onScreen.playing && !moments.isMoving} onaction={act} onplay={togglePlay} onback={back} onforward={forward} />
 </main>

@@ -33,7 +33,8 @@
   const { ownsRun, guided } = $derived(contributions.activity);
   const Status = $derived(contributions.of("slideStatus"));
   const repair = $derived(repairAction());
-  const isAsking = $derived(Boolean(contributions.of("slideQuestion") ?? learn.step?.question));
+  /** The stage waits for an answer, or is not on the slide. */
+  const isStill = $derived(Boolean(contributions.of("slideQuestion") ?? learn.step?.question ?? learn.step?.isSlide));
   const offered = $derived(learn.offered.map((name) => ({ name, detail: "", refusal: "", action: null })));
 </script>
 
@@ -51,7 +52,7 @@
   </button>
   {#if learn.step?.task && learn.lost}
     {@render button(t("Start the task again"), () => learn.player?.returnToLesson())}
-  {:else if !isAsking}
+  {:else if !isStill}
     {#if ownsRun}{@render button(t("Scenes"), () => (dialogs.scenes = !extensions.isHeld()))}{/if}
     {#if onScreen.can(Capability.PROPOSE)}{@render button(tc("verb", "Write"), () => onaction(writeItem().action!))}{/if}
     {#if sharedSelection.opened > 0}
@@ -60,7 +61,7 @@
       {@render button(repair ? t("Repair") : t("Partition…"), () => (repair ? onaction(repair) : (dialogs.partition = true)))}
     {/if}
   {/if}
-  {#if !isAsking && !onScreen.isInferred}
+  {#if !isStill && !onScreen.isInferred}
     <button class="btn" type="button" aria-pressed={presenting.showsRule} onclick={() => (presenting.showsRule = !presenting.showsRule)}>
       {t("Rule")}
     </button>
@@ -75,7 +76,7 @@
     {#if learn.isFromStranger}<span>{t("from a link")}</span>{/if}
     {#if learn.player}<span>{learn.player.stepIndex + 1} / {learn.player.lesson.steps.length}</span>{/if}
   </div>
-  {#if !isAsking && (!guided || learn.step?.task || learn.player?.wandered)}
+  {#if !isStill && (!guided || learn.step?.task || learn.player?.wandered)}
     <button class="btn icon" type="button" aria-label={isPlaying ? t("Pause") : t("Play")} onclick={onplay}>
       {#if isPlaying}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
     </button>

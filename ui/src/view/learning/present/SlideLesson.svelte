@@ -29,6 +29,8 @@
       onchoose={(index) => learn.press(index)}
     />
   </section>
+{:else if step?.prompt}
+  <h2><LessonText text={step.prompt.text} inline /></h2>
 {:else if step?.task}
   <p role="status" class={{ good: learn.player?.solved, bad: learn.lost }}>
     {#if learn.player?.solved}{learn.player.isShown ? t("This is one solution.") : t("Solved.")}
@@ -39,6 +41,6 @@
   {#if lessonDeck.solution}<p class="mono" translate="no">{lessonDeck.solution}</p>{/if}
 {:else if step && original}
   {#each step.notes.filter((note, at) => !isForTeachers(original.notes[at] ?? note)) as { label, text }, at (at)}
-    <p class="muted"><b>{tc("label of a note", "{label}:", { label })}</b> <LessonText {text} onButton /></p>
+    <p class="muted note"><b>{tc("label of a note", "{label}:", { label })}</b> <LessonText {text} onButton={!step.isSlide} /></p>
   {/each}
 {/if}
