@@ -18,6 +18,7 @@ const findPlace: FindPlace = async (route, signal) => {
     case "learn": {
       const part = await import("./view/learning/lessons/lessonActivity").catch(() => null);
       if (part && route.tool === "edit") return (await import("./view/learning/editor/editorActivity")).findEditor(route);
+      if (part && route.tool === "grade") return (await import("./view/learning/homework/gradingActivity")).findGrading(route);
       if (part) return part.findLesson(route);
       return () => t("The lessons could not be loaded. {advice}", { advice: loadAdvice() });
     }

@@ -2,6 +2,7 @@
 import { create, equals, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { ActionSchema, ConfigSchema, RunSchema, type Run } from "../pb/sessionpb/v1/run_pb";
 import { base64url, fromBase64url } from "../source/runs/shareLink";
+import type { Lesson, Step } from "./lesson";
 
 /** To judge an attempt, its run is repeated once for each command. The tasks of the course need fewer than ten. */
 export const handInCommandsMax = 200;
@@ -42,6 +43,12 @@ export function writeAttempt({ run, start }: Attempt): WrittenAttempt {
 export function readAttempt(written: Partial<WrittenAttempt>): Attempt | null {
   const [run, start] = [readRun(written.run), readRun(written.start)];
   return run?.config && start ? { run, start } : null;
+}
+
+/** The earlier steps in which what the reader does stays for a step. Any scene undoes it, and so does the next step's script. */
+export function stepsThatLeadTo({ steps }: Lesson, stepIndex: number): Step[] {
+  const lastScene = steps.findLastIndex(({ scene }, at) => scene !== null && at <= stepIndex);
+  return steps.filter(({ task, typed }, at) => at >= lastScene && at < stepIndex && (task || typed) && steps[at + 1].script.length === 0);
 }
 
 export function positionOf({ steps, nowMicros, actionsDone }: RunPosition): RunPosition {

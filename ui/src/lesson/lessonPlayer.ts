@@ -162,9 +162,9 @@ export class LessonPlayer {
     return this.stepIndex === this.lesson.steps.length - 1;
   }
 
-  /** The reader can go on: there is no question without an answer. */
+  /** The reader can go on: there is no question without an answer, except in homework. */
   get canContinue(): boolean {
-    return !this.atEnd && (!this.step.question || this.chosen !== null);
+    return !this.atEnd && (!this.step.question || this.chosen !== null || this.lesson.isHomework);
   }
 
   /** Begins the lesson, or continues at a step, which counts from 0. */
@@ -299,6 +299,8 @@ export class LessonPlayer {
    * carries each out with act.
    */
   admit(...actions: readonly Action[]): Wording | null {
+    // What happens on the way to a step is not the reader's, and would be lost there.
+    if (this.stepIndex !== this.target) return () => t("The lesson is still on its way to this step. Try again in a moment.");
     const { task } = this.step;
     if (!task) return null;
     const isBeforeTask = this.taskAttempt !== null && this.#cluster.state.status!.seq < this.#ends[this.stepIndex].seq;
@@ -313,8 +315,10 @@ export class LessonPlayer {
   async act(action: Action, send: () => Promise<Reply | null>): Promise<Reply | null> {
     const { task } = this.step;
     const turn = this.#turn;
-    if (task && !this.taskAttempt) await Promise.all([this.running && this.#hurry(), this.arrived]);
-    if (turn !== this.#turn) return null;
+    const isEarly = task !== null && !this.taskAttempt;
+    if (isEarly) await Promise.all([this.running && this.#hurry(), this.arrived]);
+    // An earlier attempt that has come back meanwhile may have used up the commands.
+    if (turn !== this.#turn || (isEarly && this.admit(action))) return null;
     const attempt = this.#attempting || this.taskAttempt?.isOver ? null : this.taskAttempt;
     this.actions++;
     this.#acting++;
@@ -510,6 +514,7 @@ export class LessonPlayer {
       cluster: this.#cluster,
       afterSeq: this.#ends[this.stepIndex].seq,
       isTyped: this.step.typed !== "",
+      isHomework: this.lesson.isHomework,
       actionsOf: (command) => this.parse(command).actions,
     });
     return this.taskAttempt;

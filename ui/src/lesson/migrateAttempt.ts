@@ -2,18 +2,12 @@
 import { create, equals } from "@bufbuild/protobuf";
 import { ActionSchema, MigratedActionSchema, MigrationSchema, type Action, type Migration, type Run } from "../pb/sessionpb/v1/run_pb";
 import { StepUnit } from "../pb/sessionpb/v1/session_pb";
-import { handInCommandsMax, type Attempt, type RunPosition } from "./attempt";
+import { handInCommandsMax, stepsThatLeadTo, type Attempt, type RunPosition } from "./attempt";
 import type { UnseenCluster } from "./checkLesson";
 import type { LessonPlayer } from "./lessonPlayer";
 
 /** A player that has played its lesson up to the task. */
 type PlayedLesson = Pick<LessonPlayer, "lesson" | "stepIndex" | "mistakes">;
-
-/** Reports whether the task begins with what the reader has done in an earlier one. Any scene undoes that, and so does the next step's script. */
-function beginsWithReadersActions({ lesson: { steps }, stepIndex }: PlayedLesson): boolean {
-  const lastScene = steps.findLastIndex(({ scene }, at) => scene !== null && at <= stepIndex);
-  return steps.some(({ task, typed }, at) => at >= lastScene && at < stepIndex && (task || typed) && steps[at + 1].script.length === 0);
-}
 
 /**
  * How many of the stored actions are the lesson's, if the reader's follow them. Each action that the lesson has today is looked up in
@@ -44,7 +38,7 @@ export async function migrateAttempt(
 ): Promise<{ attempt: Attempt; migration: Migration } | null> {
   const done = run.actions.slice(0, run.actionsDone);
   const atStart = done.slice(0, start.actionsDone);
-  let first = beginsWithReadersActions(played) ? countLessonsActions(atStart, ofLesson, played.mistakes.length) : atStart.length;
+  let first = stepsThatLeadTo(played.lesson, played.stepIndex).length > 0 ? countLessonsActions(atStart, ofLesson, played.mistakes.length) : atStart.length;
   // A scene that repeats another one has actions that are still to come. Only those go by time alone.
   while (done[first]?.byTime) first++;
   if (done.length - first > handInCommandsMax) return null;

@@ -54,9 +54,12 @@ function turnsOf(solution: readonly ScriptLine[]): Turn[] {
   return turns;
 }
 
+/** How long the solution waits after its last command, at most. */
+export const solutionMicrosAtEnd = ({ solution, outcomeMicros }: Task): number => outcomeMicros ?? turnsOf(solution).at(-1)?.microsMax ?? 0;
+
 /** How long time can run after the last command that a task allows: first visibly, then at once. */
-export function outcomeMicrosMax({ solution }: Task): number {
-  const solutionMicros = turnsOf(solution).at(-1)?.microsMax ?? 0;
+export function outcomeMicrosMax(task: Task): number {
+  const solutionMicros = solutionMicrosAtEnd(task);
   return Math.max(waitMicrosMax, solutionMicros) + Math.max(outcomeMicrosMin, solutionMicros);
 }
 
@@ -80,6 +83,7 @@ interface Surroundings {
   readonly afterSeq: bigint;
   /** The step has typed a command for the reader. */
   readonly isTyped: boolean;
+  readonly isHomework: boolean;
   /** What a command would do now. */
   actionsOf(command: string): readonly Action[];
 }
@@ -204,7 +208,8 @@ export class TaskAttempt {
     if (given >= 0) this.#missing[0].splice(given, 1);
     if (this.#missing[0]?.length === 0) this.#missing.shift();
     const isComplete = (given >= 0 && this.#missing.length === 0) || (this.#around.isTyped && solution.size === 1);
-    const isFollowedAtOnce = this.#turns.some(({ commands }) => commands.slice(0, -1).some(isAlike));
+    // Without a solution, it may be that the next command has to follow at once.
+    const isFollowedAtOnce = this.#around.isHomework || this.#turns.some(({ commands }) => commands.slice(0, -1).some(isAlike));
     const runUntil = (condition: string, micros: number): Watch => ({ id: watchIds.afterCommand, condition, microsMax: BigInt(micros) });
     const last = this.#turns.at(-1);
 
@@ -231,7 +236,7 @@ export class TaskAttempt {
 
   /** The reader can do nothing more, so nobody has to watch the rest. */
   async #skipToOutcome(): Promise<void> {
-    const micros = Math.max(outcomeMicrosMin, this.#turns.at(-1)?.microsMax ?? 0);
+    const micros = Math.max(outcomeMicrosMin, solutionMicrosAtEnd(this.#task));
     const reply = await this.#setWatches([{ id: watchIds.outcome, condition: `${micros / 1000} ms pass` }]);
     if (reply && !this.#hasEnded) await this.#around.cluster.send({ case: "play", value: { pace: Pace.INSTANT } });
   }

@@ -3,14 +3,14 @@ import { checkMillisMax } from "./checkLesson";
 
 const tickMillis = 1000;
 
-/** The signal that work gets comes after checkMillisMax in a visible tab, or when work has ended. */
-export async function withTimeLimit<T>(work: (late: AbortSignal) => Promise<T>): Promise<T> {
+/** The signal that work gets comes after millisMax in a visible tab, or when work has ended. */
+export async function withTimeLimit<T>(work: (late: AbortSignal) => Promise<T>, millisMax = checkMillisMax): Promise<T> {
   const late = new AbortController();
   let millis = 0;
   const timer = setInterval(() => {
     // The simulation waits while the tab is hidden.
     if (!document.hidden) millis += tickMillis;
-    if (millis > checkMillisMax) late.abort();
+    if (millis > millisMax) late.abort();
   }, tickMillis);
   try {
     return await work(late.signal);

@@ -5,7 +5,7 @@ const storageKey = "raftplay.lessons";
 
 export interface Progress {
   readonly finished: readonly string[];
-  /** The lessons that end with a task whose solution the reader has been shown. */
+  /** The lessons with a task whose solution the reader has been shown. */
   readonly seen: readonly string[];
   /** The lesson and the step, from 0, at which the reader stopped. */
   readonly at: { readonly name: string; readonly step: number } | null;

@@ -84,7 +84,10 @@ function renumberSteps(text: string, renumber: (step: number) => number): string
   return lines.join("\n");
 }
 
-function insertStep(text: string, after: number, lines: readonly string[], selected: string): Edit {
+function insertStep(text: string, index: number, lines: readonly string[], selected: string): Edit {
+  // The steps that one block includes stay together.
+  const { steps } = parseLesson(text);
+  const after = steps.findLastIndex(({ line }) => line === steps[index].line);
   const renumbered = renumberSteps(text, (step) => (step > after + 1 ? step + 1 : step));
   return new StepText(renumbered, after).append([...stepBreak, ...lines], selected);
 }
@@ -99,13 +102,22 @@ export function addQuestion(text: string, index: number): Edit {
   const question = t("What will happen next?");
   const right = [`- [x] ${t("A right answer")}`, `  ${t("Say why it is right.")}`];
   const wrong = [`- [ ] ${t("A wrong answer")}`, `  ${t("Say why it is wrong.")}`];
-  const lines = [`## ${question}`, "", ...right, ...wrong];
-  const current = new StepText(text, index);
-  const isTaken = current.step.question || current.step.task;
-  return isTaken ? insertStep(text, index, [t("Make a prediction."), "", ...lines], question) : current.append(["", ...lines], question);
+  return ask(text, index, question, [...right, ...wrong], t("Make a prediction."));
 }
 
-/** Adds a last step, which begins where the lesson ends. named: the condition with the names on the stage. */
+export function addFreeText(text: string, index: number): Edit {
+  return ask(text, index, t("Why does this happen?"), [fence, "free text", "1 point", fence], t("Answer in your own words."));
+}
+
+/** lead: the text of a new step, if the current one asks something already. */
+function ask(text: string, index: number, question: string, below: readonly string[], lead: string): Edit {
+  const lines = [`## ${question}`, "", ...below];
+  const current = new StepText(text, index);
+  const isTaken = current.step.question || current.step.prompt || current.step.task;
+  return isTaken ? insertStep(text, index, [lead, "", ...lines], question) : current.append(["", ...lines], question);
+}
+
+/** Adds a last step, which begins where the lesson ends, or where its last task begins. named: the condition with the names on the stage. */
 export function addTask(text: string, condition: string, named = condition): Edit {
   const words = t("Your turn. Make this true: {condition}.", { condition: `\`${named}\`` });
   const { steps } = parseLesson(text);
@@ -113,16 +125,11 @@ export function addTask(text: string, condition: string, named = condition): Edi
   return insertStep(text, steps.length - 1, [words, "", fence, ...lines, fence], words);
 }
 
-/**
- * After a task, each reader's cluster is where that reader has left it. These lines bring all of
- * them to where the task's solution ends. There are none if no task has come since the last script.
- */
+/** After a task, each reader's cluster is where that reader has left it. This line brings all of them back to where that task began. */
 function commonStart(steps: readonly Step[]): string[] {
   const lastPlayed = steps.findLastIndex(({ scene, script }) => scene || script.length > 0);
   const firstTask = steps.findIndex(({ task }, at) => task && at >= lastPlayed);
-  if (firstTask < 0) return [];
-  const solutions = steps.slice(firstTask).flatMap(({ task }) => task?.solution ?? []);
-  return [`back to step ${firstTask + 1}`, ...solutions.map(({ text }) => text)];
+  return firstTask < 0 ? [] : [`back to step ${firstTask + 1}`];
 }
 
 /** Replaces the solution of a step's task, or gives it one. */

@@ -1,4 +1,4 @@
-/** Plays the lesson in a hand-in, and then the student's actions under the task's rules. */
+/** Plays a lesson up to a task, and then a student's actions under the task's rules. */
 import { t, tn, type Wording } from "../../i18n";
 import type { CommandLimits } from "../../model/command/limits";
 import { limitsOf } from "../../model/command/limitsOf";
@@ -6,9 +6,9 @@ import { printAction } from "../../model/command/printAction";
 import { needsMigration } from "../../model/runs/revision";
 import { joinSentences } from "../../model/words/format";
 import type { Action, Migration, Run } from "../../pb/sessionpb/v1/run_pb";
-import { continuesLesson, handInCommandsMax, isSamePosition, positionBefore, readersActions, type Attempt } from "../attempt";
+import { continuesLesson, handInCommandsMax, isSamePosition, positionBefore, readersActions, stepsThatLeadTo, type Attempt } from "../attempt";
 import type { UnseenCluster } from "../checkLesson";
-import type { Mistake, Task } from "../lesson";
+import type { Mistake, Step, Task } from "../lesson";
 import { LessonPlayer } from "../lessonPlayer";
 import { migrateAttempt } from "../migrateAttempt";
 import { outcomeMicrosMax } from "../taskAttempt";
@@ -44,11 +44,14 @@ interface Given {
 
 const unplayable = (flaw: Wording): Judgement => ({ flaw, commands: [], hasOwnStart: false, endSeq: 0 });
 
-const isOtherRun: Wording = () => t("The run in this link does not continue the one that its lesson begins.");
+const isOtherRun: Wording = () => t("The student’s run does not continue the one that the lesson begins.");
 
-export async function judgeHandIn({ lesson, step, attempt }: HandIn, cluster: UnseenCluster): Promise<Judgement> {
+export type TaskWithAttempt = Pick<HandIn, "lesson" | "step" | "attempt">;
+
+export async function judgeHandIn({ lesson, step, attempt }: TaskWithAttempt, cluster: UnseenCluster): Promise<Judgement> {
   const player = new LessonPlayer(lesson, cluster, () => {}, { instantly: true });
   cluster.onWatchMet = (met) => player.watchMet(met);
+  await cluster.send({ case: "setWatches", value: {} });
   await player.start(step);
   const ofLesson = player.taskStart;
   if (!ofLesson) return unplayable(isOtherRun);
@@ -61,10 +64,13 @@ export async function judgeHandIn({ lesson, step, attempt }: HandIn, cluster: Un
   return { ...(await judgeAttempt(migrated.attempt, ofLesson, player, cluster)), migrated: { ...migrated, mistakes } };
 }
 
-async function judgeAttempt(attempt: Attempt, ofLesson: Run, player: LessonPlayer, cluster: UnseenCluster): Promise<Judgement> {
+async function judgeAttempt(claimed: Attempt, ofLesson: Run, player: LessonPlayer, cluster: UnseenCluster): Promise<Judgement> {
+  // The lesson decides whether a task can begin anywhere else.
+  const earlier = stepsThatLeadTo(player.lesson, player.stepIndex);
+  const attempt = earlier.length > 0 ? claimed : { ...claimed, start: ofLesson };
   const { run, start } = attempt;
   if (!continuesLesson(ofLesson, attempt)) return unplayable(isOtherRun);
-  if (isSamePosition(ofLesson, run)) return unplayable(() => t("The link has no attempt at the task."));
+  if (isSamePosition(ofLesson, run)) return unplayable(() => t("Nothing happens in this attempt."));
   const added = readersActions(ofLesson, run);
   if (added.length > handInCommandsMax) {
     return unplayable(() => t("The attempt has more than the limit of {count} commands.", { count: handInCommandsMax }));
@@ -81,7 +87,7 @@ async function judgeAttempt(attempt: Attempt, ofLesson: Run, player: LessonPlaye
 
   const inTask = given.filter(({ isBeforeTask }) => !isBeforeTask);
   return {
-    flaw: brokenRule(player.step.task!, inTask, run) ?? whyUnsolved(player),
+    flaw: brokenEarlierRule(earlier, given.slice(0, given.length - inTask.length), player) ?? brokenRule(player.step.task!, inTask, run) ?? whyUnsolved(player),
     commands: given.map(({ action, limits, isBeforeTask }) => ({
       micros: Number(action.atMicros),
       text: printAction(action, limits),
@@ -97,6 +103,17 @@ async function limitsBefore(run: Run, index: number, cluster: UnseenCluster): Pr
   const before = { ...run, ...positionBefore(run, index) };
   const reply = await cluster.send({ case: "reset", value: { run: before, restorePosition: true } });
   return reply && !reply.failure ? limitsOf(cluster.state.cluster, cluster.state.hello) : null;
+}
+
+/** It is not known in which of the earlier tasks a command was given, so one of them has to allow it. */
+function brokenEarlierRule(earlier: readonly Step[], given: readonly Given[], { lesson, stepIndex }: LessonPlayer): Wording | null {
+  const scripts = lesson.steps.slice(lesson.steps.indexOf(earlier[0]) + 1, stepIndex + 1).flatMap(({ script }) => script);
+  // Any command can be given in a step without a task, and the lesson's own would be among them.
+  if (earlier.some(({ task }) => !task) || scripts.some(({ kind }) => kind === "command")) return null;
+  const rules = earlier.map(({ task }) => task!.rules);
+  const isAllowed = ({ action, limits }: Given): boolean => rules.some((rule) => !taskRefusal(rule, [action], 0, limits));
+  const isFair = given.every(isAllowed) && given.length <= rules.reduce((sum, { commandsMax }) => sum + (commandsMax || Infinity), 0);
+  return isFair ? null : () => t("The commands before this task break the rules of the earlier tasks.");
 }
 
 function brokenRule(task: Task, given: readonly Given[], run: Run): Wording | null {

@@ -1,4 +1,4 @@
-/** A short name for a task, by which a teacher recognises it in what students hand in. */
+/** A short name for a task, under which attempts are saved and handed in. */
 import { sha256 } from "@noble/hashes/sha2.js";
 import type { Lesson, Scene, ScriptLine, Step, Task } from "../lesson";
 import type { MarkdownLine } from "../markdown";
@@ -44,8 +44,5 @@ export function taskFingerprint({ steps, revision: named }: Lesson, step: number
   return Array.from({ length: groups }, (_, at) => letters.slice(at * groupLength, (at + 1) * groupLength)).join("-");
 }
 
-/** Reports whether a lesson has the task with a fingerprint. */
-export function hasTask(lesson: Lesson, fingerprint: string, latest: number): boolean {
-  const isIt = ({ task }: Step, step: number): boolean => task !== null && taskFingerprint(lesson, step, latest) === fingerprint;
-  return lesson.steps.some(isIt);
-}
+/** The same for a task and for its copy in the editor, which names a revision. */
+export const taskKey = (lesson: Lesson, step: number): string => taskFingerprint({ ...lesson, revision: undefined }, step, 0);

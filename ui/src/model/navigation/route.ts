@@ -3,7 +3,8 @@ export type Route =
   | PlaygroundRoute
   /**
    * name: as it stands in a URL; "" for the list of lessons. file: the id of the files that have the lesson. link: the one that
-   * carries the lesson. tool: the editor with the user's draft, or the check of all of a teacher's lessons.
+   * carries the lesson. tool: the editor with the user's draft, the check of all of a teacher's lessons, or a grading.
+   * A grading has its id as the name, and the cell that is open as the step.
    */
   | {
       readonly kind: "learn";
@@ -11,7 +12,7 @@ export type Route =
       readonly step: number;
       readonly file?: string;
       readonly link?: string;
-      readonly tool?: "edit" | "check";
+      readonly tool?: "edit" | "check" | "grade";
     }
   /** What a student has handed in. */
   | { readonly kind: "solution"; readonly link: string }
@@ -77,7 +78,10 @@ export function parseRoute(hash: string): Route {
     case "lesson":
       return value === undefined ? { kind: "unknown", text } : { kind: "learn", name: "", step: indexOf(name), link: `#lesson=${value}` };
     case "solution":
-      return { kind: "solution", link: `#solution=${value ?? ""}` };
+    case "handin":
+      return { kind: "solution", link: `#${word.toLowerCase()}=${value ?? ""}` };
+    case "grade":
+      return { kind: "learn", name: /^[\w~]*/.exec(name)![0], step: at, tool: "grade" };
     case "edit":
       return editorRoute(indexOf(name));
     case "check":
@@ -111,7 +115,7 @@ export function formatRoute(route: Route): string {
       return route.link;
     case "learn":
       if (route.link) return path(route.link.slice(1), "", route.step);
-      if (route.tool) return path(route.tool, "", route.step);
+      if (route.tool) return path(route.tool, route.name, route.step);
       return route.file ? path("file", route.file, route.step) : path("learn", route.name, route.step);
     case "recording":
       return path("recording", route.file, route.cluster);

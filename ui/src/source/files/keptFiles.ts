@@ -28,6 +28,13 @@ export async function findFiles(id: string): Promise<readonly File[] | undefined
   }
 }
 
+/** The newest come first. */
+export async function allKeptFiles(): Promise<File[]> {
+  const stored = await keys<string>(store()).catch(() => []);
+  const ids = [...new Set([...stored, ...known.keys()])].sort().reverse();
+  return (await Promise.all(ids.map(findFiles))).flatMap((files) => files ?? []);
+}
+
 /** Stores files for a reload if the browser allows it, and deletes old ones. */
 export async function keepFiles(id = ""): Promise<void> {
   try {

@@ -92,8 +92,12 @@ export class Simulation implements Source {
   #lastPlay: CommandInit | null = null;
   #stopped = false;
 
-  constructor(viewer: Viewer) {
+  readonly #isHurried: boolean;
+
+  /** isHurried: nothing shows it, so it waits neither for animation frames nor for a hidden tab. */
+  constructor(viewer: Viewer, { isHurried = false } = {}) {
     this.#viewer = viewer;
+    this.#isHurried = isHurried;
   }
 
   /** Loads and starts the core. The first frame has its Hello. standIn: answers in place of the worker until its core is there. */
@@ -433,7 +437,7 @@ export class Simulation implements Source {
     this.#scheduled?.();
     this.#isWaiting = canWait;
     const waitMillis = canWait ? this.#lastRequestMillis + millisPerUpdate() - performance.now() : 0;
-    this.#scheduled = whenVisible(() => {
+    this.#scheduled = (this.#isHurried ? atOnce : whenVisible)(() => {
       this.#scheduled = null;
       if (this.#requestPending || !this.#worker || !this.#helloReceived) return;
       if (this.#replaying && !this.#working) return;
@@ -544,6 +548,13 @@ export class Simulation implements Source {
   #fail(sentence: string, canReset: boolean): void {
     this.#viewer.condition({ kind: "failed", sentence, canReset });
   }
+}
+
+/** Returns a function that cancels the call. */
+function atOnce(call: () => void): () => void {
+  let isDue = true;
+  queueMicrotask(() => isDue && call());
+  return () => (isDue = false);
 }
 
 function countListItems(value: unknown): number {

@@ -1,7 +1,7 @@
 /** The IndexedDB database that has all of a user's work. Its tabs share it; see docs/decisions/your-work.md. */
 import { openDB, unwrap, type DBSchema, type IDBPDatabase } from "idb";
 
-export const kinds = ["run", "draft", "attempt", "class"] as const;
+export const kinds = ["run", "draft", "attempt", "class", "answers", "grading"] as const;
 export type Kind = (typeof kinds)[number];
 
 export type Key = [kind: Kind, id: string];

@@ -1,5 +1,5 @@
 /**
- * Saves the user's work as they go: runs, drafts, attempts at tasks, and the votes of classes.
+ * Saves the user's work as they go: runs, drafts, attempts at tasks, answers, gradings, and the votes of classes.
  *
  * No tab overwrites what it has not read. If another tab has changed an entry meanwhile, this one continues in a copy.
  *

@@ -147,6 +147,7 @@ async function openLogs(files: readonly File[], signal: AbortSignal, problem: Me
     };
   if (hasLines) return () => t("These logs have no line that shows a member or a leader. Add logs from before the change.");
   if (unsupported) return () => toSentence(fromCore(unsupported));
+  if (await areHandIns(files)) return () => t("Students have handed this in. Open your own lesson, or its grading under Learn, and drop it there.");
   const { name } = files[0];
   if (name === pastedName && files.length === 1) return () => t("There are no lines of etcd or TiKV in the text that you pasted.");
   // Of a single file, more is known than that it has no lines.
@@ -158,6 +159,11 @@ async function openLogs(files: readonly File[], signal: AbortSignal, problem: Me
       joinSentences([unused.problems, unused.ignored]) || t("There are no lines of etcd or TiKV in {files}.", { files: titleOf(files) })
     );
   };
+}
+
+async function areHandIns(files: readonly File[]): Promise<boolean> {
+  const part = await import("../../lesson/homework/findHandIns").catch(() => null);
+  return (await part?.findHandIns(files))?.some(({ link }) => link) ?? false;
 }
 
 /** Names a folder instead of its files. */

@@ -24,8 +24,8 @@ export async function restoreWork(file: string, { problem, content }: SavedFile)
     joinSentences([
       added > 0 && tn(added, "{count} piece of work was added from the file.", "{count} pieces of work were added from the file."),
       added === 0 && t("This browser already has all the work in the file."),
-      entries.some(({ kind }) => kind === "draft" || kind === "attempt") &&
-        t("Drafts are under Learn, and an attempt comes back when you open its lesson."),
+      entries.some(({ kind }) => kind !== "run" && kind !== "class") &&
+        t("Drafts, homework and gradings are under Learn, and an attempt comes back when you open its lesson."),
     ]);
   const arrived = (): void => {
     notices.inform(sentence);

@@ -193,6 +193,8 @@ export interface ActivityTraits extends Contribution {
   /** Takes the place of the strip of the run. */
   readonly strip?: Component;
   readonly words?: typeof simulatedWords;
+  /** Is offered the files that are dropped on the page. Resolves with whether it has taken them. */
+  receive?(files: readonly File[]): Promise<boolean>;
 }
 
 export interface OpenOptions {

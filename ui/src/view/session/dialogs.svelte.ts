@@ -7,6 +7,7 @@ const closed = {
   keyTable: false,
   share: false,
   shareLesson: false,
+  handIn: false,
   run: false,
   yourRuns: false,
   scenes: false,

@@ -7,3 +7,8 @@ export function download(content: BlobPart, type: string, name: string): void {
   a.click();
   setTimeout(() => URL.revokeObjectURL(url), 10_000);
 }
+
+const fileNameLengthMax = 60;
+
+/** Keeps only letters and digits, which every system allows. */
+export const fileNameOf = (words: string): string => [...words.replace(/[^\p{L}\p{M}\p{N}]+/gu, " ").trim()].slice(0, fileNameLengthMax).join("");

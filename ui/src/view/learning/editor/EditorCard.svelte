@@ -4,7 +4,7 @@
   import ChevronRight from "@lucide/svelte/icons/chevron-right";
   import { onMount } from "svelte";
   import { t } from "../../../i18n";
-  import { addQuestion, addStep, linesOfStep, removeStep } from "../../../lesson/editing/lessonEdits";
+  import { addFreeText, addQuestion, addStep, linesOfStep, removeStep } from "../../../lesson/editing/lessonEdits";
   import { learn } from "../lessons/learn.svelte";
   import LessonCheck from "../lessons/LessonCheck.svelte";
   import { dialogs } from "../../session/dialogs.svelte";
@@ -15,11 +15,14 @@
   import { editor } from "./editor.svelte";
   import SolutionRecorder from "./SolutionRecorder.svelte";
   import SourceField from "./SourceField.svelte";
+  import StepPreview from "./StepPreview.svelte";
   import TaskDialog from "./TaskDialog.svelte";
 
   const { lesson, step, text } = $derived(editor);
   const total = $derived(lesson.steps.length);
   const current = $derived(step < total ? linesOfStep(text.split("\n"), lesson, step) : null);
+  /** The buttons cannot change one of several steps that a block includes. */
+  const isFixed = $derived(total === 0 || lesson.steps.filter(({ line }) => line === lesson.steps.at(step)?.line).length > 1);
   const leftOut = $derived(drafts.open?.leftOut ?? []);
 
   /** While the author solves the task, it is no mistake that it has no solution. */
@@ -64,18 +67,19 @@
     <button
       class="btn"
       type="button"
-      disabled={total === 0}
+      disabled={isFixed}
       title={t("It is asked at the end of the marked step")}
       onclick={() => editor.edit(addQuestion)}
     >
       {t("Add a question")}
     </button>
+    <button class="btn" type="button" disabled={isFixed} onclick={() => editor.edit(addFreeText)}>{t("Add free text")}</button>
     <button class="btn" type="button" disabled={total === 0} onclick={() => (asksForTask = true)}>{t("Add a task…")}</button>
     <button class="btn" type="button" disabled={total === 0} onclick={() => editor.edit(addStep)}>{t("Add a step")}</button>
     <button
       class="btn"
       type="button"
-      disabled={total < 2}
+      disabled={total < 2 || isFixed}
       title={lesson.steps.at(step + 1)?.scene === null ? t("What happens in it moves to the next step") : undefined}
       onclick={() => editor.edit(removeStep)}
     >
@@ -105,6 +109,7 @@
         {t("What you do on the stage is not recorded here. To add it to this step, write its command into the step’s block.")}
       </p>
     {/if}
+    {#if learn.step}<StepPreview step={learn.step} />{/if}
     {#if leftOut.length > 0}
       <div class="left-out">
         <ul aria-label={t("What the lesson lacks")}>

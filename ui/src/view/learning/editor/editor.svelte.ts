@@ -7,12 +7,13 @@ import { sayError, t, WordedError } from "../../../i18n";
 import { checkInBackground } from "../../../lesson/backgroundCheck";
 import { setSolution, stepAtLine, whatPlays, type Edit } from "../../../lesson/editing/lessonEdits";
 import { solutionFromRun } from "../../../lesson/fromRun/solutionFromRun";
+import { loadIncluded } from "../../../lesson/includeSteps";
 import { lessonBytesMax, type Lesson } from "../../../lesson/lesson";
 import { encodeLessonLink } from "../../../lesson/lessonLink";
 import { parseLesson } from "../../../lesson/parseLesson";
 import { withUnseenSimulation } from "../../../lesson/unseenSimulation";
 import { offeredLink } from "../../../source/runs/shareLink";
-import { learn } from "../lessons/learn.svelte";
+import { fetchLesson, learn } from "../lessons/learn.svelte";
 import { address } from "../../session/navigation/address";
 import { openFiles } from "../../session/navigation/openFiles";
 import { router } from "../../session/navigation/router.svelte";
@@ -81,6 +82,12 @@ class Editor {
     if (this.text === this.#parsed) return;
     const text = (this.#parsed = this.text);
     notices.dismiss(this.#refusal);
+    const { signal } = onScreen;
+    void loadIncluded(text.slice(0, lessonBytesMax), fetchLesson).then((isNew) => isNew && !signal.aborted && this.#show(this.#parsed));
+    this.#show(text);
+  }
+
+  #show(text: string): void {
     // Parsing a text far beyond the limit would hold up the page.
     const lesson = (this.lesson = parseLesson(text.slice(0, lessonBytesMax)));
     const step = this.#caretLine > 0 ? stepAtLine(lesson, this.#caretLine) : this.step;
@@ -107,7 +114,9 @@ class Editor {
   /** The stage shows the step that the caret is in. */
   caretMoved(line: number): void {
     this.#caretLine = line;
-    if (this.text === this.#parsed) void learn.player?.goTo(stepAtLine(this.lesson, line));
+    const step = stepAtLine(this.lesson, line);
+    const isShown = this.lesson.steps.at(step)?.line === this.lesson.steps.at(this.step)?.line;
+    if (this.text === this.#parsed && !isShown) void learn.player?.goTo(step);
   }
 
   goToStep(step: number): void {
@@ -115,7 +124,9 @@ class Editor {
     const line = this.lesson.steps[step]?.line;
     if (!line) return;
     this.field?.showLine(line);
-    this.caretMoved(line);
+    this.#caretLine = line;
+    // Included steps share their line.
+    void learn.player?.goTo(step);
   }
 
   /** Carries out what a button does. change gets the text, and the step on the stage. */

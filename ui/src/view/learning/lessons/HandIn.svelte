@@ -3,21 +3,22 @@
   import { t } from "../../../i18n";
   import { handInCommandsMax, type Attempt } from "../../../lesson/attempt";
   import { encodeHandIn } from "../../../lesson/handIn/handInLink";
+  import { parseLesson } from "../../../lesson/parseLesson";
+  import { withIncluded } from "../../../lesson/writeLesson";
   import { offeredLink } from "../../../source/runs/shareLink";
   import { address } from "../../session/navigation/address";
   import Dialog from "../../widgets/Dialog.svelte";
   import { saveRunFile } from "../../widgets/saveRunFile";
   import { learn } from "./learn.svelte";
   import LinkField from "./LinkField.svelte";
-  import TaskFingerprint from "./TaskFingerprint.svelte";
 
   const { attempt }: { attempt: Attempt } = $props();
 
   let open = $state(false);
 
   function makeLink(): Promise<string> {
-    const { lesson, stepIndex } = learn.player!;
-    return offeredLink(encodeHandIn({ source: learn.source, lesson, step: stepIndex, attempt }), address.with);
+    const source = withIncluded(learn.source);
+    return offeredLink(encodeHandIn({ source, lesson: parseLesson(source), step: learn.player!.stepIndex, attempt }), address.with);
   }
 </script>
 
@@ -45,6 +46,5 @@
         </div>
       {/if}
     {/await}
-    <TaskFingerprint />
   {/if}
 </Dialog>

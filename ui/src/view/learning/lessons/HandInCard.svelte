@@ -2,39 +2,34 @@
 <script lang="ts">
   import Check from "@lucide/svelte/icons/check";
   import X from "@lucide/svelte/icons/x";
+  import type { Snippet } from "svelte";
   import { sayError, t, tn } from "../../../i18n";
-  import { hasTask, taskFingerprint } from "../../../lesson/handIn/taskFingerprint";
-  import type { Lesson } from "../../../lesson/lesson";
-  import { parseLesson } from "../../../lesson/parseLesson";
-  import { parseBlocks, parseInline, plainText } from "../../../lesson/richText";
-  import { latestRevision } from "../../../model/runs/revision";
+  import { parseBlocks, plainText } from "../../../lesson/richText";
   import { shorten } from "../../../model/state/bytes";
   import { formatSeconds, formatSeries } from "../../../model/words/format";
-  import { listDrafts } from "../../../lesson/storedDrafts";
-  import { onScreen } from "../../session/onScreen.svelte";
   import { shownHandIn } from "./shownHandIn.svelte";
 
-  /** The student could have changed these words, so they get neither much room nor any emphasis. */
+  /** children: a heading of its own. */
+  const { children }: { children?: Snippet } = $props();
+
+  /** A student may have written these words, so they get neither much room nor any emphasis. */
   const quotedLengthMax = 300;
   const quote = (text: string): string => shorten(text, quotedLengthMax);
 
-  const { lesson, step } = $derived(shownHandIn.handIn!);
-  const { check, rules } = $derived(lesson.steps[step].task!);
-  const revision = $derived(latestRevision(onScreen.hello));
-  const fingerprint = $derived(taskFingerprint(lesson, step, revision));
-  let drafts = $state.raw<readonly Lesson[]>([]);
-  void listDrafts().then((stored) => (drafts = stored.map(({ value }) => parseLesson(value.text))));
-  /** The teacher's own lesson with this task, if it was written in this browser. */
-  const draft = $derived(drafts.find((own) => hasTask(own, fingerprint, revision)));
-  const outcome = $derived(shownHandIn.judgement);
+  const { handIn, judgement: outcome } = $derived(shownHandIn);
   const judgement = $derived(outcome instanceof Error ? null : outcome);
   const count = $derived(judgement?.commands.filter(({ isBeforeTask }) => !isBeforeTask).length ?? 0);
 </script>
 
 <div class="hand-in">
-  <h2>{t("A student’s solution")}</h2>
+  {#if children}{@render children()}{:else}<h2>{t("A student’s solution")}</h2>{/if}
   <div class="verdict" role="status">
-    {#if outcome instanceof Error}
+    {#if handIn && !handIn.origin}
+      <p>
+        <b class="wait">{t("Not judged.")}</b>
+        {t("This task is in none of your lessons, and in no built-in one. If it is yours, open your lesson’s file, or choose “Share” and “Grade hand-ins” in your lesson. Then open this link again.")}
+      </p>
+    {:else if outcome instanceof Error}
       <p class="bad">{t("The solution could not be judged. {reason}", { reason: sayError(outcome) })}</p>
     {:else if !judgement}
       <p class="muted">{t("Playing it again, to judge it…")}</p>
@@ -54,15 +49,8 @@
       </p>
     {/if}
   </div>
-  <p>
-    {t("Fingerprint of the task:")}
-    <b class="mono nowrap" translate="no">{onScreen.hello ? fingerprint : "…"}</b>
-  </p>
-  {#if draft}
-    <p class="good">{t("This is the task of your draft “{title}”.", { title: quote(plainText(parseInline(draft.title))) })}</p>
-  {:else}
-    <p class="muted">{t("Compare it with the one below the task in your lesson. If they differ, this is another task.")}</p>
-  {/if}
+  {#if handIn?.origin}<p><b><bdi>{handIn.origin()}</bdi></b></p>{/if}
+  {#if handIn?.isChanged}<p class="wait">{t("It was made with another version of the lesson. Only yours has judged it.")}</p>{/if}
 
   {#if judgement?.endSeq}
     <h3 id="hand-in-commands">{t("The student’s commands")}</h3>
@@ -78,10 +66,12 @@
     <button class="btn" type="button" onclick={() => void shownHandIn.play()}>{t("Play it again")}</button>
   {/if}
 
-  <h3>{t("The task, as the link has it")}</h3>
+  {#if handIn}
+  {const { steps, references } = $derived(handIn.translated ?? handIn.lesson)}
+  {const { check, rules } = $derived(steps[handIn.step].task!)}
+  <h3>{handIn.origin ? t("The task") : t("The task, as the link has it")}</h3>
   <blockquote>
-    <p><bdi>{quote(plainText(parseInline(lesson.title, lesson.references)))}</bdi></p>
-    <p><bdi>{quote(plainText(parseBlocks(lesson.steps[step].text, lesson.references)))}</bdi></p>
+    <p><bdi>{quote(plainText(parseBlocks(steps[handIn.step].text, references)))}</bdi></p>
     <ul class="mono" translate="no">
       <li>check {quote(check.text)}</li>
       {#if rules.only.length > 0}<li>only {quote(formatSeries(rules.only))}</li>{/if}
@@ -89,7 +79,8 @@
       {#if rules.commandsMax > 0}<li>{`at most ${rules.commandsMax} ${rules.commandsMax === 1 ? "command" : "commands"}`}</li>{/if}
     </ul>
   </blockquote>
-  <p class="muted">{t("The link cannot show who found this solution.")}</p>
+  {/if}
+  <p class="muted">{t("A solution does not show who has found it.")}</p>
 </div>
 
 <style>
@@ -104,7 +95,7 @@
     overflow-wrap: anywhere;
   }
 
-  h2 {
+  .hand-in :global(h2) {
     margin: 0;
     color: var(--text);
     font-size: 1.4rem;

@@ -6,8 +6,10 @@
   import { hasSeveralRight, isForTeachers, rightAnswers } from "../../../lesson/lesson";
   import { decodeName } from "../../../lesson/lessonAddress";
   import { lookOf, namedIn } from "../../../lesson/stepFocus";
+  import { dialogs } from "../../session/dialogs.svelte";
   import { onScreen } from "../../session/onScreen.svelte";
   import { preferences } from "../../session/preferences.svelte";
+  import LazyComponent from "../../widgets/LazyComponent.svelte";
   import { takeFocus } from "../../widgets/takeFocus";
   import AnswerList from "./AnswerList.svelte";
   import LessonCheck from "./LessonCheck.svelte";
@@ -30,9 +32,11 @@
   const answers = $derived(original?.question ? answerOrder(original.question) : []);
   const { classVote } = $derived(learn);
   const follows = $derived(classVote?.follows === true);
+  /** Its answers are only saved: nothing says whether they are right. */
+  const isHomework = $derived(learn.lesson?.isHomework === true);
   /** The lesson, if its author has dropped it on this page. */
-  const own = $derived(learn.origin === "file" && !follows && !!learn.player);
-  const waitsForAnswer = $derived(!!step?.question && !!learn.player && !learn.player.chosen);
+  const own = $derived(learn.origin === "file" && !follows && !!learn.player && !isHomework);
+  const waitsForAnswer = $derived(!!step?.question && !!learn.player && (isHomework || !learn.player.chosen));
   const several = $derived(!!step?.question && hasSeveralRight(step.question));
   /** Otherwise, the look of the answers would show which of them name something that exists. */
   const namedInAnswers = $derived(original?.question ? namedIn(original.question.answers.map((a) => a.text), learn.player!.lesson, learn.written) : []);
@@ -101,7 +105,7 @@
       <p class="text"><LessonText text={step.text} linked /></p>
 
       {#if step.question}
-        <section class="question" aria-label={t("Prediction")}>
+        <section class="question" aria-label={isHomework ? t("Question") : t("Prediction")}>
           <h3><LessonText text={step.question.text} inline linked /></h3>
           {#if several && waitsForAnswer}<p class="note">{follows ? t("Several answers are right. Each tick is part of your vote at once.") : t("Several answers are right. Tick each right one.")}</p>{/if}
           <AnswerList
@@ -109,7 +113,7 @@
             chosen={learn.marked}
             {several}
             right={waitsForAnswer ? [] : rightAnswers(step.question)}
-            disabled={(index) => (follows ? !classVote?.open : learn.starting || (!waitsForAnswer && (several || !learn.marked.includes(index))))}
+            disabled={(index) => (follows ? !classVote?.open : isHomework ? !learn.answers : learn.starting || (!waitsForAnswer && (several || !learn.marked.includes(index))))}
             results={classVote?.results ?? []}
             voters={classVote?.voters}
             compact={preferences.textSize !== "normal"}
@@ -122,11 +126,15 @@
               <span {@attach reveal}><Verdict question={step.question} chosen={learn.player.chosen ?? []} /></span>
             {:else if follows && classVote?.open}{classVote.chosen.length === 0 ? (classVote.results.length > 0 ? t("What do you think now?") : t("What do you think?")) : t("Your teacher will show the answers. Until then, you can change yours.")}{/if}
           </p>
-          {#if waitsForAnswer && !classVote}
+          {#if waitsForAnswer && !classVote && !isHomework}
             <button class="as-link" type="button" disabled={learn.starting} onclick={(event) => answer(event.currentTarget, [])}>{t("I don’t know")}</button>
           {/if}
         </section>
       {/if}
+
+      <LazyComponent onlyWhenWanted wanted={!!step.prompt} load={() => import("../homework/FreeText.svelte")}>
+        {#snippet children(FreeText)}{#if step.prompt}<div class="question"><FreeText text={step.prompt.text} /></div>{/if}{/snippet}
+      </LazyComponent>
 
       {#if step.task}<TaskControls task={step.task} {reveal} />{/if}
 
@@ -149,14 +157,19 @@
     {#if learn.player.wandered && !step.task}
       <p class="wandered">{t("You have tried something of your own.")} <button class="as-link" type="button" onclick={() => void learn.player?.returnToLesson()}>{t("Back to the lesson")}</button></p>
     {/if}
+    <LazyComponent onlyWhenWanted wanted={isHomework} load={() => import("../homework/HomeworkBar.svelte")}>
+      {#snippet children(HomeworkBar)}{#if learn.answers}<HomeworkBar answers={learn.answers} />{/if}{/snippet}
+    </LazyComponent>
     <footer>
       <button class="btn" type="button" disabled={learn.starting || learn.player.stepIndex === 0} onclick={() => void learn.back()}>{tc("previous step of a lesson", "Back")}</button>
-      {#if classVote && waitsForAnswer && !learn.player.running}
+      {#if classVote && !isHomework && waitsForAnswer && !learn.player.running}
         <button class={["btn", { primary: classVote.results.length > 0 }]} type="button" disabled={learn.starting} onclick={(event) => answer(event.currentTarget, [])}>{t("Show what is right")}</button>
-      {:else if several && waitsForAnswer && !learn.player.running}
+      {:else if several && !isHomework && waitsForAnswer && !learn.player.running}
         <button class="btn primary" type="button" disabled={learn.starting || learn.marked.length === 0} onclick={(event) => answer(event.currentTarget, learn.marked)}>{t("Check my answers")}</button>
       {:else if learn.player.atEnd && !learn.player.running}
-        {#if learn.following}
+        {#if isHomework}
+          <button class="btn primary" type="button" onclick={() => (dialogs.handIn = true)}>{t("Finish…")}</button>
+        {:else if learn.following}
           <button class={["btn", { primary: !step.task || learn.player.solved }]} type="button" onclick={() => void learn.next()}>{t("Next lesson")}</button>
         {:else}
           <button class={["btn", { primary: !step.task }]} type="button" onclick={() => void learn.open()}>{t("All lessons")}</button>
@@ -176,7 +189,7 @@
 <style>
   .card {
     display: grid;
-    grid-template-rows: minmax(0, 1fr) auto auto;
+    grid-template-rows: minmax(0, 1fr);
     height: 100%;
     min-height: 0;
     font-size: 1.25rem;
@@ -273,7 +286,7 @@
   .dots {
     display: flex;
     flex: 1;
-    gap: 0.35rem;
+    gap: min(0.35rem, 1%);
     min-width: 5rem;
   }
 

@@ -6,12 +6,13 @@
   import { editorRoute, formatRoute } from "../../../model/navigation/route";
   import { openFiles } from "../../session/navigation/openFiles";
   import { followWork } from "../../session/workState";
+  import LazyComponent from "../../widgets/LazyComponent.svelte";
   import Rich from "../../widgets/Rich.svelte";
   import { learn, loadDrafts } from "./learn.svelte";
 
   const finished = $derived(new Set(learn.progress.finished));
   const started = $derived(finished.size > 0 || learn.progress.at !== null);
-  const next = $derived(learn.items.find((i) => i.name === learn.progress.at?.name) ?? learn.nextUnfinished);
+  const next = $derived(learn.items.find((i) => i.name === learn.progress.at?.name && !finished.has(i.name)) ?? learn.nextUnfinished);
 
   let hasDraft = $state(false);
   $effect(() => {
@@ -47,6 +48,7 @@
     <h2>{t("Learn Raft")}</h2>
     <p>{t("Several computers keep the same data, and none of it is lost when one of them fails. Find out how: predict what happens, then break a real cluster.")}</p>
     {#if next}<button class="btn primary" type="button" onclick={() => open(next)}>{started ? t("Continue: {title}", { title: next.title }) : t("Start")}</button>{/if}
+    <LazyComponent wanted load={() => import("../homework/HomeworkList.svelte")} />
     {#if learn.error || learn.listProblem}<p class="bad" role="alert">{learn.error || learn.listProblem}</p>{/if}
   </div>
   {#if learn.catalog}

@@ -27,7 +27,10 @@
   const hints = $derived(learn.player?.hints ?? 0);
   const actionsToSolve = $derived(learn.player?.actionsToSolve ?? 0);
   const actions = $derived(learn.player?.actions ?? 0);
-  const solution = $derived(learn.origin === "draft" ? null : learn.lastSolution);
+  const isHomework = $derived(learn.lesson?.isHomework === true);
+  /** An earlier attempt may still be on its way back. */
+  const hasBegun = $derived(!!learn.player?.taskAttempt);
+  const solution = $derived(learn.origin === "draft" || isHomework ? null : learn.lastSolution);
   const isResumed = $derived(learn.player?.isResumed === true && learn.player.wandered);
 
   let section: HTMLElement | undefined = $state();
@@ -50,13 +53,14 @@
 <section class="task" aria-label={t("Task")} bind:this={section}>
   {#if !isOver}
     {#each task.hints.slice(0, hints) as hint, at (at)}<p class="hint"><LessonText text={hint} linked /></p>{/each}
+    <LazyComponent onlyWhenWanted wanted={isHomework} load={() => import("../homework/TaskRules.svelte")} />
     <div class="button-row commands" role="group" aria-label={t("Commands for this task")}>
       {#each learn.offered.filter((command) => command !== waitCommand) as command (command)}
         <button
           class="btn mono"
           type="button"
           translate="no"
-          disabled={learn.player?.running || !onScreen.hello}
+          disabled={learn.player?.running || !hasBegun}
           onclick={() => void learn.run(command)}
         >
           {command}
@@ -65,6 +69,7 @@
       <button
         class={["btn time", { primary: actions > 0 && !onScreen.playing && !learn.lost }]}
         type="button"
+        disabled={!hasBegun && !learn.player?.running}
         onclick={() => (onScreen.playing || learn.player?.running ? playback.toggle() : void learn.run(waitCommand))}
       >
         {#if onScreen.playing}
@@ -73,6 +78,11 @@
           <Play aria-hidden="true" /><span class="mono" translate="no">{waitCommand}</span>
         {/if}
       </button>
+      <!-- Without a solution, `wait` does not know where a command may be due. -->
+      {#if isHomework}
+        <button class="btn" type="button" disabled={!hasBegun} onclick={() => void playback.tick()}>{t("Tick")}</button>
+        <button class="btn" type="button" disabled={!hasBegun} onclick={() => void playback.nextMessage()}>{t("Next message")}</button>
+      {/if}
       <!-- If a phone has no room for both, it shows the logs, and the card covers the command line. -->
       {#if isSmallScreen() && controls.commandPanel}
         <button class="btn" type="button" title={t("Type a command")} onclick={() => controls.commandPanel?.focus()}>{t("Type…")}</button>
@@ -111,7 +121,6 @@
       {#snippet children(AttemptList)}{#if learn.attempts}<AttemptList attempts={learn.attempts} />{/if}{/snippet}
     </LazyComponent>
   </div>
-  <LazyComponent wanted load={() => import("./TaskFingerprint.svelte")} />
 </section>
 
 <style>

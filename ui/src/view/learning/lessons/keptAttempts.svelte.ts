@@ -51,8 +51,10 @@ function read(written: Partial<Written> | undefined): SavedAttempt | null {
   return { ...attempt, hints, isSolved: written.isSolved === true, other, otherAtStart };
 }
 
+type Task = Pick<LessonPlayer, "lesson" | "stepIndex">;
+
 /** An attempt is migrated to another revision, so its task keeps its id there. */
-const taskId = ({ lesson, stepIndex }: LessonPlayer): string => taskFingerprint(lesson, stepIndex, 0);
+const taskId = ({ lesson, stepIndex }: Task): string => taskFingerprint(lesson, stepIndex, 0);
 const taskOf = (entryId: string): string => entryId.split("~")[0];
 
 // The tab has come here from another page, and not by a reload, so it no longer has an open attempt.
@@ -115,6 +117,21 @@ export class KeptAttempts {
     this.#entries = await listEntries<Written>("attempt");
   }
 
+  /** The attempts at each step of the open lesson, newest first. */
+  async ofLesson(player: LessonPlayer): Promise<SavedAttempt[][]> {
+    const { lesson } = player;
+    this.update(player);
+    await this.#list();
+    return lesson.steps.map(({ task }, stepIndex) => {
+      const ids = task ? this.#idsOf({ lesson, stepIndex }) : [];
+      return this.#entries.flatMap(({ id, isWork, value }) => (isWork && ids.includes(taskOf(id)) && read(value)) || []);
+    });
+  }
+
+  #idsOf(task: Task): string[] {
+    return [taskId(task), oldTaskId(hashText(this.#source ?? ""), task.stepIndex)];
+  }
+
   /** Names the attempt that this tab continues when the player comes to its task, as it does after a reload. */
   choose(id: string): void {
     if (this.#source !== null) tabStorage.set(openAttemptKey, id);
@@ -127,7 +144,7 @@ export class KeptAttempts {
   async earlier(player: LessonPlayer, ofLesson: Run, isShared: () => boolean): Promise<OwnAttempt | null> {
     if (this.#source === null) return null;
     const { stepIndex } = player;
-    this.#taskIds = [taskId(player), oldTaskId(hashText(this.#source), stepIndex)];
+    this.#taskIds = this.#idsOf(player);
     await this.#list();
     const chosen = tabStorage.get(openAttemptKey);
     const id = this.#taskIds.includes(taskOf(chosen)) ? chosen : !isShared() && this.saved.at(0)?.id;

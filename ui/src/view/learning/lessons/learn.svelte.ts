@@ -35,6 +35,7 @@ import { panels } from "../../session/panels.svelte";
 import { playback } from "../../session/playback";
 import { sharedSelection } from "../../session/sharedSelection.svelte";
 import { reportMissingPart } from "../../session/shell/controls.svelte";
+import type { KeptAnswers } from "../homework/keptAnswers.svelte";
 import type { KeptAttempts } from "./keptAttempts.svelte";
 import { loadProgress, saveProgress, type Progress } from "../../../source/lessonProgress";
 import { tabOfStep } from "./stepTab";
@@ -126,6 +127,8 @@ class Learn {
   readonly mistakes = $derived(typeof this.check === "object" && this.check && "mistakes" in this.check ? this.check.mistakes : []);
   /** The reader's attempts at the lesson's tasks; null until they have loaded. */
   attempts = $state.raw<KeptAttempts | null>(null);
+  /** The reader's free text, and their answers in homework; null until they have loaded, and if the lesson has neither. */
+  answers = $state.raw<KeptAnswers | null>(null);
   #attemptsLoaded: Promise<void> = Promise.resolve();
   /** The reader's own solution of the open task; null if there is none. */
   readonly solution = $derived(this.attempts?.solution ?? null);
@@ -140,7 +143,11 @@ class Learn {
   /** The answers that the reader has ticked so far, where several are right. */
   #ticked = $state.raw<readonly number[]>([]);
   /** The answers that are shown as the reader's. */
-  readonly marked = $derived(this.classVote?.follows ? this.classVote.chosen : (this.current?.player.chosen ?? this.#ticked));
+  readonly marked = $derived.by((): readonly number[] => {
+    const { player, classVote } = this;
+    if (classVote?.follows) return classVote.chosen;
+    return player?.lesson.isHomework ? (this.answers?.chosenAt(player.stepIndex) ?? []) : (player?.chosen ?? this.#ticked);
+  });
 
   readonly opening = $derived(this.name === firstMinute && this.origin === "course");
   readonly items = $derived<readonly CatalogItem[]>(this.catalog ? [...this.catalog.chapters.flatMap((c) => c.lessons), ...this.catalog.challenges] : []);
@@ -217,7 +224,7 @@ class Learn {
     if (this.isFromStranger) void this.#findAmongDrafts(lesson.text, signal);
     signal.addEventListener("abort", () => {
       this.player?.stop();
-      Object.assign(this, { current: null, origin: "course", name: "", file: null, images: undefined, attempts: null, isFromStranger: false });
+      Object.assign(this, { current: null, origin: "course", name: "", file: null, images: undefined, attempts: null, answers: null, isFromStranger: false });
       this.#remember({});
       forgetOwnRun();
     });
@@ -230,6 +237,12 @@ class Learn {
     if (this.opening) return;
     const part = await import("./keptAttempts.svelte").catch(reportMissingPart);
     if (part && !signal.aborted) this.attempts = new part.KeptAttempts(origin === "draft" ? null : text, signal);
+  }
+
+  async #loadAnswers(lesson: Lesson, text: string, signal: AbortSignal): Promise<void> {
+    const part = await import("../homework/keptAnswers.svelte").catch(reportMissingPart);
+    const answers = await part?.KeptAnswers.open(lesson, text, signal);
+    if (answers && !signal.aborted) this.answers = answers;
   }
 
   async #findAmongDrafts(text: string, signal: AbortSignal): Promise<void> {
@@ -278,6 +291,7 @@ class Learn {
     const isOfSeveral = hasSeveralRight(question);
     const answers = answersAfterPress(this.marked, answer, isOfSeveral);
     if (this.classVote?.follows) this.classVote.choose(answers);
+    else if (this.lesson?.isHomework) this.answers?.answer(this.player!.stepIndex, answers.map((index) => question.answers[index].text));
     else if (isOfSeveral) this.#ticked = answers;
     else this.player?.choose(answers);
   }
@@ -335,14 +349,16 @@ class Learn {
     void this.#restart(lesson, step);
     // The editor has its own check.
     if (loaded.origin === "draft") return;
-    if (loaded.origin === "file") this.check = "running";
+    if (lesson.isHomework || lesson.steps.some(({ prompt }) => prompt)) void this.#loadAnswers(lesson, loaded.text, signal);
+    const isAuthors = loaded.origin === "file" && !lesson.isHomework;
+    if (isAuthors) this.check = "running";
     if (typeof lesson.revision?.value === "number") await onScreen.loaded();
     const isMigrated = hasOtherRevision(lesson, onScreen.hello);
-    if (signal.aborted || (loaded.origin !== "file" && !isMigrated)) return;
+    if (signal.aborted || (!isAuthors && !isMigrated)) return;
 
     const check = await checkInBackground(lesson, signal).catch((error: Error) => error);
     if (signal.aborted) return;
-    if (loaded.origin === "file") this.check = check;
+    if (isAuthors) this.check = check;
     if (!isMigrated) return;
     const lines = check instanceof Error ? [] : [...check.mistakes, ...check.numberedMessages!].sort((a, b) => a.line - b.line);
     const details = (): string[] => lines.map(({ line, sentence }) => t("Line {line} of the lesson: {mistake}", { line, mistake: sentence }));
@@ -432,8 +448,9 @@ class Learn {
     queueMicrotask(() => this.player === player && !this.opening && router.update({ ...router.route, step: player.target } as Route));
   }
 
-  /** Only the listed lessons count. One that ends with a task is finished when the reader has solved that. */
-  #recordProgress({ atEnd, step, stepIndex, solved, isShown }: LessonPlayer, isNewStep: boolean): void {
+  /** Only the listed lessons count. One is finished when the reader has come to its end, and has solved its tasks. */
+  #recordProgress(player: LessonPlayer, isNewStep: boolean): void {
+    const { atEnd, stepIndex, solved, isShown } = player;
     if (this.origin !== "course") return;
     if (this.opening) {
       // Those who have crashed a leader in their first minute have done what the first lesson is about.
@@ -441,11 +458,19 @@ class Learn {
       return;
     }
     const { name } = this;
-    if (atEnd && (!step.task || (solved && !isShown))) {
-      if (isNewStep || this.progress.at?.name === name || !this.progress.finished.includes(name)) this.#remember({ finished: [name], at: null });
-    } else if (atEnd && isShown) {
-      if (!this.progress.seen.includes(name)) this.#remember({ seen: [name] });
-    } else if (isNewStep) this.#remember({ at: { name, step: stepIndex } });
+    if (isShown && !this.progress.seen.includes(name)) this.#remember({ seen: [name] });
+    if (isNewStep) this.#remember({ at: { name, step: stepIndex } });
+    if (atEnd && (isNewStep || (solved && this.progress.at?.name === name))) void this.#finish(player, name);
+  }
+
+  /** If a task is left, the reader continues there. */
+  async #finish(player: LessonPlayer, name: string): Promise<void> {
+    await this.#attemptsLoaded;
+    const attempts = this.player === player ? await this.attempts?.ofLesson(player) : undefined;
+    if (!attempts) return;
+    const step = player.lesson.steps.findIndex(({ task }, at) => task && !attempts[at].some(({ isSolved }) => isSolved));
+    const isLatest = this.progress.at?.name === name;
+    this.#remember({ ...(step < 0 && { finished: [name] }), ...(isLatest && { at: step < 0 ? null : { name, step } }) });
   }
 
   #remember(changed: Partial<Progress>): void {
@@ -457,7 +482,7 @@ class Learn {
     const player = this.current?.player;
     const names = [storeName(storeId), `S${storeId}`];
     const answer = player?.step.question?.answers.findIndex((a) => names.includes(a.text)) ?? -1;
-    if (!player || player.running || player.chosen || answer < 0) return false;
+    if (!player || player.running || player.chosen || answer < 0 || player.lesson.isHomework) return false;
     this.press(answer);
     return true;
   }

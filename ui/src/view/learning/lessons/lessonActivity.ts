@@ -1,11 +1,12 @@
 /** A lesson, or the list of lessons, as an activity. A lesson has a simulation of its own, so that the run in the playground is kept. */
+import type { Component } from "svelte";
 import { sayError, t, type Wording } from "../../../i18n";
 import { hashText } from "../../../lesson/hashText";
 import { loadIncluded } from "../../../lesson/includeSteps";
 import { canonicalName, decodeName, meantName, withoutExtension } from "../../../lesson/lessonAddress";
 import { parseInline, plainText } from "../../../lesson/richText";
 import { lessonRoute, type Route } from "../../../model/navigation/route";
-import { isLessonFile } from "../../../source/files/chosenFiles";
+import { asLesson, isLessonFile } from "../../../source/files/chosenFiles";
 import { filesGone, findFiles, keepFiles } from "../../../source/files/keptFiles";
 import { loadOpening } from "../../../source/simulation/loadOpening";
 import { Simulation } from "../../../source/simulation/simulation";
@@ -18,7 +19,6 @@ import { lessonKey } from "../../session/shell/keyboardShortcuts";
 import FirstMinute from "./FirstMinute.svelte";
 import { fetchLesson, firstMinute, learn, StepFocus, type LoadedLesson } from "./learn.svelte";
 import LessonCard from "./LessonCard.svelte";
-import LessonList from "./LessonList.svelte";
 
 export async function findLesson(route: Route & { kind: "learn" }): Promise<Place | Wording> {
   if (route.link) return findLinkedLesson(route, route.link);
@@ -49,9 +49,9 @@ export async function findLesson(route: Route & { kind: "learn" }): Promise<Plac
   const lesson = name
     ? (isKnown && (await fetchLesson(name))) || t('There is no lesson "{name}". Choose one from the list.', { name: decodeName(name) })
     : problem;
-  if (typeof lesson !== "string") await loadIncluded(lesson.text, fetchLesson);
-  const found = typeof lesson === "string" ? lessonRoute() : { ...route, name };
-  return { route: found, activity: lessonActivity({ ...route, name }, lesson, name === route.name ? standIn : loadOpening(name)) };
+  if (typeof lesson === "string") return { route: lessonRoute(), activity: await listActivity(import("./LessonList.svelte"), () => t("Learn"), lesson) };
+  await loadIncluded(lesson.text, fetchLesson);
+  return { route: { ...route, name }, activity: lessonActivity({ ...route, name }, lesson, name === route.name ? standIn : loadOpening(name)) };
 }
 
 /** A class gets the lesson as a file, whose id is the same after a reload. */
@@ -66,36 +66,36 @@ async function findLinkedLesson(route: Route & { kind: "learn" }, link: string):
 }
 
 async function findCheck(route: Route & { kind: "learn" }): Promise<Place> {
-  const [{ default: component }, problem] = await Promise.all([import("./CheckAll.svelte"), learn.loadCatalog("README")]);
-  const activity: Activity = {
-    ...lessonActivity(route, problem),
-    get card() {
-      return { component, label: t("Check of your lessons"), layout: "alone" } as const;
-    },
-  };
-  return { route, activity };
+  const problem = await learn.loadCatalog("README");
+  return { route, activity: await listActivity(import("./CheckAll.svelte"), () => t("Check of your lessons"), problem) };
 }
 
-/** lesson: for the list, a sentence about what went wrong, or "". */
-export function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson | string, standIn?: CreateStandIn): Activity {
+/** problem: a sentence about what went wrong, or "". */
+async function listActivity(part: Promise<{ default: Component }>, label: Wording, problem: string): Promise<Activity> {
+  const { default: component } = await part;
+  const viewer = new StateViewer();
+  return {
+    viewer,
+    source: new Simulation(viewer),
+    guided: true,
+    get title() {
+      return t("Learn");
+    },
+    get card() {
+      return { component, label: label(), layout: "alone" } as const;
+    },
+    enter: () => (learn.error = problem),
+  };
+}
+
+export function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson, standIn?: CreateStandIn): Activity {
   const viewer = new StateViewer();
   const source = new Simulation(viewer);
-  const common = { viewer, source, guided: true };
-  if (typeof lesson === "string") {
-    return {
-      ...common,
-      get title() {
-        return t("Learn");
-      },
-      get card() {
-        return { component: LessonList, label: t("Learn"), layout: "alone" } as const;
-      },
-      enter: () => (learn.error = lesson),
-    };
-  }
   const focus = new StepFocus();
   return {
-    ...common,
+    viewer,
+    source,
+    guided: true,
     focus,
     lesson: lesson.origin === "draft" ? "edited" : "played",
     get title() {
@@ -112,6 +112,7 @@ export function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedL
     watchMet: (met) => learn.player?.watchMet(met),
     pick: (storeId) => learn.pick(storeId),
     key: (event) => lessonKey(event, preferences.keysOff, learn),
+    receive: async (files) => !asLesson(files) && (await import("../homework/gradingActivity")).gradeFiles(files, learn.source),
     enter(signal) {
       source.start(standIn);
       signal.addEventListener("abort", () => source.stop());

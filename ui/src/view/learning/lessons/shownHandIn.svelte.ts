@@ -1,22 +1,28 @@
 /** Judges the hand-in that the page shows, and plays it on the stage. */
 import { positionOf } from "../../../lesson/attempt";
 import { judgeInBackground } from "../../../lesson/handIn/backgroundJudge";
-import type { HandIn } from "../../../lesson/handIn/handInLink";
 import type { Judgement } from "../../../lesson/handIn/judgeHandIn";
+import type { HomeworkHandIn } from "../../../lesson/homework/homeworkLink";
 import { commands } from "../../session/commands";
 import { showMigration } from "../../session/migrationNotice.svelte";
 import { onScreen } from "../../session/onScreen.svelte";
 import { playCommand } from "../../session/playback";
 import { runs } from "../../session/runs";
+import type { OwnTask } from "./ownTask";
 
 class ShownHandIn {
-  handIn = $state.raw<HandIn | null>(null);
+  /** null while the task is being looked for. */
+  handIn = $state.raw<OwnTask | null>(null);
+  /** The link that is open, if it is no solution. */
+  other = $state.raw<{ readonly link: string; readonly handIn: HomeworkHandIn | Error } | null>(null);
   /** null while it is being judged. */
   judgement = $state.raw<Judgement | Error | null>(null);
 
-  async open(handIn: HandIn, signal: AbortSignal): Promise<void> {
+  async open(task: OwnTask | Promise<OwnTask> | null, signal: AbortSignal): Promise<void> {
+    this.handIn = this.judgement = null;
+    const handIn = await task;
+    if (!handIn || signal.aborted) return;
     this.handIn = handIn;
-    this.judgement = null;
     const judgement = await judgeInBackground(handIn, signal).catch((error: Error) => error);
     if (signal.aborted) return;
     this.judgement = judgement;

@@ -3,6 +3,7 @@ import { t } from "../../../i18n";
 import type { Route } from "../../../model/navigation/route";
 import { asLesson, droppedFiles, pastedFile, type Dropped } from "../../../source/files/chosenFiles";
 import { addFiles } from "../../../source/files/keptFiles";
+import { contributions } from "../contributions.svelte";
 import { notices } from "../notices.svelte";
 import { router } from "./router.svelte";
 
@@ -18,6 +19,7 @@ export function openFiles(files: readonly File[], quiet = false): Promise<string
 export async function openGiven(given: string | readonly Dropped[], signal: AbortSignal): Promise<void> {
   const files = typeof given === "string" ? [pastedFile(given)] : await droppedFiles(given);
   if (signal.aborted) return;
-  if (files.length > 0) await openFiles(files);
-  else notices.error(() => t("That folder has no files."));
+  if (files.length === 0) return void notices.error(() => t("That folder has no files."));
+  const isTaken = await contributions.activity.receive?.(files).catch(() => false);
+  if (!isTaken && !signal.aborted) await openFiles(files);
 }

@@ -1,0 +1,166 @@
+/** Lays what students have handed in beside the teacher's lesson, a row for each hand-in. Only that lesson decides about points. */
+import { sayError, t, type Wording } from "../../i18n";
+import { groupBy } from "../../model/collections/groupBy";
+import { shorten } from "../../model/state/bytes";
+import { describeProblem } from "../../source/files/fileProblem";
+import { stepsThatLeadTo, writeRun, type Attempt } from "../attempt";
+import { decodeHandIn, type HandIn } from "../handIn/handInLink";
+import { taskKey } from "../handIn/taskFingerprint";
+import type { Lesson } from "../lesson";
+import { parseLesson } from "../parseLesson";
+import { exercisesOf, titleOf, type Exercise } from "./exercises";
+import type { Received } from "./findHandIns";
+import { decodeHomework, type GivenAnswer, type GivenTask, type HomeworkHandIn } from "./homeworkLink";
+import { studentVersion } from "./studentVersion";
+
+const titleLengthMax = 80;
+
+/** The teacher's lesson. */
+export class AnswerKey {
+  readonly lesson: Lesson;
+  /** What the students have got, made again. Its tasks judge their attempts. */
+  readonly homework: Lesson;
+  readonly title: string;
+  readonly exercises: readonly Exercise[];
+  /** A task can begin where the student has left an earlier one. */
+  readonly hasChainedTasks: boolean;
+
+  constructor(text: string) {
+    this.lesson = parseLesson(text);
+    this.homework = parseLesson(studentVersion(text).text);
+    this.title = titleOf(this.lesson);
+    this.exercises = exercisesOf(this.homework);
+    this.hasChainedTasks = this.exercises.some(({ kind, step }) => kind === "task" && stepsThatLeadTo(this.homework, step).length > 0);
+  }
+}
+
+/** An attempt with the task that judges it. */
+export interface TaskAttempt extends Pick<HandIn, "lesson" | "step" | "attempt"> {
+  /** Equal attempts at one task have the same, and so the same verdict. */
+  readonly id: string;
+  /** The same, but whenever the attempt ends. */
+  readonly commandsId: string;
+}
+
+/** What a student has given for one exercise. A cell with neither texts nor attempts is empty. */
+export interface Cell {
+  /** Under which the teacher's own points for it are saved. It outlasts changes to the lesson. */
+  readonly id: string;
+  readonly texts: readonly string[];
+  readonly attempts: readonly TaskAttempt[];
+}
+
+export interface Row {
+  readonly received: readonly Received[];
+  readonly name: string;
+  readonly madeMillis: number;
+  /** One for each exercise; none if the hand-in cannot be graded. */
+  readonly cells: readonly Cell[];
+  readonly notes: readonly Wording[];
+}
+
+export type Decoded = HomeworkHandIn | HandIn | Error | null;
+
+/** Resolves with null for a file without a link. */
+export async function decodeReceived({ link }: Received): Promise<Decoded> {
+  return link ? (link.startsWith("#handin=") ? decodeHomework(link) : decodeHandIn(link)).catch((error: Error) => error) : null;
+}
+
+function taskAttempt(lesson: Lesson, step: number, attempt: Attempt): TaskAttempt {
+  const { run, start } = attempt;
+  const commandsId = `${step} ${writeRun({ ...run, steps: 0n, nowMicros: 0n })}`;
+  const id = [commandsId, lesson.isHomework, run.steps, run.nowMicros, start.steps, start.nowMicros, start.actionsDone].join(" ");
+  return { lesson, step, attempt, id, commandsId };
+}
+
+/**
+ * Finds what was given for each exercise by its key. If the teacher or the student has changed an exercise since, its place among the others
+ * decides, provided that there are still as many.
+ */
+function match<Given extends { readonly key: string }>(own: readonly Exercise[], given: readonly Given[]): (Given | undefined)[] {
+  const byKey = new Map(given.map((each) => [each.key, each]));
+  const isFree = (at: number): boolean => given.length === own.length && !own.some(({ key }) => key === given[at].key);
+  return own.map(({ key }, at) => byKey.get(key) ?? (isFree(at) ? given[at] : undefined));
+}
+
+const otherVersion: Wording = () => t("It was made with another version of the lesson. Only yours has judged it.");
+const foreign = (title: string): Wording => {
+  return () => t("It is for another lesson, “{title}”.", { title: shorten(title, titleLengthMax) });
+};
+
+function homeworkRow(key: AnswerKey, received: Received, { title, name, madeMillis, questions, tasks }: HomeworkHandIn): Row {
+  const { exercises } = key;
+  const row = { received: [received], name: name.trim() || received.sender, madeMillis };
+  const givenKeys = new Set([...questions, ...tasks].map((given) => given.key));
+  const known = exercises.filter((exercise) => givenKeys.has(exercise.key)).length;
+  if (title !== key.title && 2 * known <= exercises.length) return { ...row, cells: [], notes: [foreign(title)] };
+
+  const [ownQuestions, ownTasks] = [exercises.filter(({ kind }) => kind !== "task"), exercises.filter(({ kind }) => kind === "task")];
+  const [answers, attempts] = [match(ownQuestions, questions), match(ownTasks, tasks)];
+  const cells = exercises.map(({ kind, number, step }): Cell => {
+    const given: Partial<GivenAnswer & GivenTask> = (kind === "task" ? attempts : answers)[number - 1] ?? {};
+    return {
+      id: `${received.id} ${given.key}`,
+      texts: given.texts?.filter((text) => text.trim()) ?? [],
+      attempts: given.attempts?.map((attempt) => taskAttempt(key.homework, step, attempt)) ?? [],
+    };
+  });
+  return { ...row, cells, notes: known === exercises.length && known === givenKeys.size ? [] : [otherVersion] };
+}
+
+/** A link with the solution of one task has no name, and was made with the lesson itself. */
+function solutionRow(key: AnswerKey, received: Received, { lesson, step, attempt }: HandIn): Row {
+  const row = { received: [received], name: received.sender, madeMillis: 0 };
+  const given = exercisesOf(lesson).findLast((exercise) => exercise.step === step)!;
+  const tasks = key.exercises.filter(({ kind }) => kind === "task");
+  const same = tasks.find((own) => taskKey(key.lesson, own.step) === given.key);
+  const task = same ?? (titleOf(lesson) === key.title ? tasks[given.number - 1] : undefined);
+  if (!task) return { ...row, cells: [], notes: [foreign(titleOf(lesson))] };
+  const attemptsAt = (exercise: Exercise): TaskAttempt[] => (exercise === task ? [taskAttempt(key.lesson, task.step, attempt)] : []);
+  const cells = key.exercises.map((exercise) => ({ id: received.id, texts: [], attempts: attemptsAt(exercise) }));
+  return { ...row, cells, notes: same ? [] : [otherVersion] };
+}
+
+function rowOf(key: AnswerKey, received: Received, decoded: Decoded): Row {
+  if (decoded && !(decoded instanceof Error)) return "name" in decoded ? homeworkRow(key, received, decoded) : solutionRow(key, received, decoded);
+  const note = (): string => (decoded ? sayError(decoded) : describeProblem(received.path.replace(/.*\//s, ""), received.problem!));
+  return { received: [received], name: received.sender, madeMillis: 0, cells: [], notes: [note] };
+}
+
+function joinRows(first: Row, second: Row): Row {
+  const join = (cell: Cell, other: Cell): Cell => (cell.attempts.length > 0 ? { ...cell, attempts: [...cell.attempts, ...other.attempts] } : other);
+  const cells = first.cells.map((cell, at) => join(cell, second.cells[at]));
+  return { ...first, received: [...first.received, ...second.received], cells, notes: [...new Set([...first.notes, ...second.notes])] };
+}
+
+/** Says in each row which of several hand-ins with one name, or from one sender, it is. The rows must be in the order of their times. */
+function noteRepeats(rows: readonly Row[]): Row[] {
+  const graded = rows.filter(({ cells }) => cells.length > 0);
+  const nameOf = ({ name }: Row): string => name.normalize("NFKC").toLowerCase().replace(/\s+/g, " ");
+  const senderOf = ({ received }: Row): string => received[0].senderId;
+  const [byName, bySender] = [groupBy(graded, nameOf), groupBy(graded, senderOf)];
+  return rows.map((row) => {
+    const named = (nameOf(row) && byName.get(nameOf(row))) || [];
+    const sent = (senderOf(row) && bySender.get(senderOf(row))) || [];
+    const [number, count] = named.length > 1 ? [named.indexOf(row) + 1, named.length] : [sent.indexOf(row) + 1, sent.length];
+    if (number === 0 || count < 2) return row;
+    const note: Wording = () =>
+      named.length > 1
+        ? t("Hand-in {number} of {count} with this name.", { number, count })
+        : t("Hand-in {number} of {count} from this sender.", { number, count });
+    return { ...row, notes: [note, ...row.notes] };
+  });
+}
+
+/** Sorted by name. The solution links of one sender share a row. */
+export function rowsOf(key: AnswerKey, all: readonly { readonly received: Received; readonly decoded: Decoded }[]): Row[] {
+  const rows = new Map<string, Row>();
+  for (const { received, decoded } of all) {
+    const row = rowOf(key, received, decoded);
+    const id = (row.cells.length > 0 && received.link.startsWith("#solution=") && received.senderId) || received.id;
+    rows.set(id, rows.has(id) ? joinRows(rows.get(id)!, row) : row);
+  }
+  const { compare } = new Intl.Collator(undefined, { numeric: true, sensitivity: "base" });
+  const inTime = [...rows.values()].sort((a, b) => a.madeMillis - b.madeMillis);
+  return noteRepeats(inTime).sort((a, b) => compare(a.name || a.received[0].path, b.name || b.received[0].path));
+}

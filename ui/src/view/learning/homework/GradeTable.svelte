@@ -1,0 +1,194 @@
+<!-- The table of students and their points, and the ways to add hand-ins to it. -->
+<script lang="ts">
+  import { onMount } from "svelte";
+  import { t, tn } from "../../../i18n";
+  import { exerciseName, sumPoints } from "../../../lesson/homework/exercises";
+  import { gradesCsv } from "../../../lesson/homework/grades";
+  import { contributions } from "../../session/contributions.svelte";
+  import { router } from "../../session/navigation/router.svelte";
+  import StorageNote from "../../session/shell/StorageNote.svelte";
+  import { download, fileNameOf } from "../../widgets/download";
+  import { gradingRoute } from "./addHandIns";
+  import GradeRow from "./GradeRow.svelte";
+  import { shownGrading } from "./grading.svelte";
+  import "./grading.css";
+
+  /** So many rows are added in each frame. */
+  const rowsAtOnce = 60;
+
+  const grading = $derived(shownGrading.grading!);
+  const { rows, key } = $derived(grading);
+  const { exercises } = $derived(key);
+
+  /** Each row follows only its own verdicts. */
+  const states = $derived(
+    rows.map((row) => {
+      const grades = $derived(grading.gradesOf(row));
+      return { row, grades: () => grades };
+    }),
+  );
+  const judging = $derived(states.filter(({ grades }) => grades().some(({ state }) => state === "judging")).length);
+  /** The number of each cell that waits for the teacher. */
+  const open = $derived(
+    states.flatMap(({ grades }, row) => grades().flatMap(({ state }, at) => (state === "open" ? 1 + row * exercises.length + at : []))),
+  );
+  const ungraded = $derived(rows.filter(({ cells }) => cells.length === 0).length);
+
+  let rowsShown = $state(shownGrading.grading!.leftAt ? Infinity : rowsAtOnce);
+  $effect(() => {
+    if (rowsShown >= rows.length) return;
+    const frame = requestAnimationFrame(() => (rowsShown += rowsAtOnce));
+    return () => cancelAnimationFrame(frame);
+  });
+
+  onMount(() => {
+    document.getElementById(grading.leftAt)?.focus();
+    grading.leftAt = "";
+  });
+
+  let chooser: HTMLInputElement;
+  let pasted = $state("");
+
+  function addChosen(): void {
+    const files = [...chooser.files!];
+    chooser.value = "";
+    if (files.length > 0) void contributions.activity.receive?.(files);
+  }
+
+  function addPasted(event: Event): void {
+    event.preventDefault();
+    void contributions.activity.receive?.([new File([pasted], t("Pasted text"))]);
+    pasted = "";
+  }
+
+  function show(cell: number): void {
+    grading.leftAt = `cell-${cell}`;
+    void router.navigate(gradingRoute(grading, cell));
+  }
+
+  function save(): void {
+    download(gradesCsv(key, rows, grading), "text/csv", `${fileNameOf(t("{title} points", { title: key.title }))}.csv`);
+  }
+</script>
+
+<div class="grading-page">
+  <h2>{t("Grading: {title}", { title: key.title })}</h2>
+  <p>{t("Drop what your students have handed in: files, a zip file from Moodle or Canvas, or a text or spreadsheet with links.")}</p>
+  <form class="button-row" onsubmit={addPasted}>
+    <button class={["btn", { primary: rows.length === 0 }]} type="button" onclick={() => chooser.click()}>{t("Choose files…")}</button>
+    <input bind:this={chooser} type="file" multiple hidden onchange={addChosen} />
+    <textarea class="field" rows="1" aria-label={t("Or paste links")} placeholder={t("Or paste links")} bind:value={pasted}></textarea>
+    <button class="btn" type="submit" disabled={pasted.trim() === ""}>{t("Add the links")}</button>
+  </form>
+
+  {#if grading.filesRead !== null}
+    <label>{t("Reading files: {count}", { count: grading.filesRead })} <progress></progress></label>
+  {:else if judging > 0}
+    <label>
+      {t("Playing the attempts with your lesson: {done} of {count} hand-ins", { done: rows.length - judging, count: rows.length })}
+      <progress max={rows.length} value={rows.length - judging}></progress>
+    </label>
+  {/if}
+  <div class="button-row">
+    <p role="status">
+      {#if rows.length > 0 && judging === 0}
+        {tn(rows.length - ungraded, "One hand-in is judged.", "{count} hand-ins are judged.")}
+        {#if ungraded > 0}{tn(ungraded, "One could not be graded, and its row says why.", "{count} could not be graded, and their rows say why.")}{/if}
+      {/if}
+      {#if grading.removed.length > 0}
+        {t("Removed.")} <button class="as-link" type="button" onclick={() => void grading.add(grading.removed)}>{t("Undo")}</button>
+      {/if}
+    </p>
+    {#if open.length > 0}
+      <button class="btn primary" type="button" onclick={() => show(open[0])}>
+        {tn(open.length, "Give points to one answer", "Give points to {count} answers")}
+      </button>
+    {/if}
+    {#if rows.length > 0}
+      <button class={["btn", { primary: open.length === 0 }]} type="button" disabled={judging > 0} onclick={save}>{t("Export as CSV")}</button>
+      <button class="btn" type="button" onclick={() => grading.remove(rows)}>{t("Remove all")}</button>
+    {/if}
+  </div>
+
+  {#if rows.length > 0}
+    <table aria-label={t("Points")}>
+      <thead>
+        <tr>
+          <th scope="col">{t("Name")}</th>
+          {#each exercises as exercise (exercise)}
+            <th scope="col" class="points" title={exercise.words}>{exerciseName(exercise)}<small>{exercise.points}</small></th>
+          {/each}
+          <th scope="col" class="points">{t("Total")}<small>{sumPoints(exercises.map(({ points }) => points))}</small></th>
+          <th scope="col" colspan="2">{t("Notes")}</th>
+        </tr>
+      </thead>
+      <tbody>
+        {#each states.slice(0, rowsShown) as { row, grades }, at (row.received[0].id)}
+          <GradeRow {grading} {row} grades={grades()} firstCell={1 + at * exercises.length} onshow={show} />
+        {/each}
+      </tbody>
+    </table>
+    <ul class="muted">
+      <li>{t("A cell opens its answer, or its attempt on the stage. ? waits for your points, ✎ has them, and – was left empty.")}</li>
+      <li>{t("= marks free text or timed commands that are identical in another hand-in. With a short solution, that is to be expected.")}</li>
+      {#if key.hasChainedTasks}<li>{t("* marks a task that began where the student had left an earlier one.")}</li>{/if}
+    </ul>
+  {/if}
+  <div class="muted"><StorageNote /></div>
+</div>
+
+<style>
+  textarea {
+    flex: 1;
+    width: 12rem;
+    font: inherit;
+    resize: none;
+  }
+
+  form,
+  label {
+    width: min(100%, 44rem);
+  }
+
+  .button-row {
+    align-items: center;
+  }
+
+  [role="status"]:not(:has(*)):empty {
+    margin-right: -0.5rem;
+  }
+
+  table {
+    width: 100%;
+    border-collapse: collapse;
+    font-size: 1rem;
+  }
+
+  thead th {
+    position: sticky;
+    top: -1.6rem;
+    z-index: 1;
+    padding: 0.4rem 0.5rem;
+    background: var(--panel);
+    box-shadow: 0 1px var(--line-strong);
+    text-align: left;
+    vertical-align: top;
+    white-space: nowrap;
+  }
+
+  thead .points {
+    text-align: center;
+  }
+
+  small {
+    display: block;
+    color: var(--muted);
+    font-size: 1em;
+    font-weight: 400;
+  }
+
+  ul,
+  .muted {
+    font-size: 1rem;
+  }
+</style>

@@ -1,0 +1,87 @@
+<!-- All answers to one question, each with a field for its points. -->
+<script lang="ts">
+  import { onMount } from "svelte";
+  import { t, tn } from "../../../i18n";
+  import { exerciseName } from "../../../lesson/homework/exercises";
+  import { answerText } from "../../../lesson/homework/grades";
+  import { parseBlocks, plainText } from "../../../lesson/richText";
+  import { formatRoute } from "../../../model/navigation/route";
+  import { printable } from "../../../source/files/walkFiles";
+  import { gradingRoute } from "./addHandIns";
+  import { shownGrading } from "./grading.svelte";
+  import "./grading.css";
+  import PointsField from "./PointsField.svelte";
+
+  const grading = $derived(shownGrading.grading!);
+  const { exercises, lesson } = $derived(grading.key);
+  const column = $derived((shownGrading.cell - 1) % exercises.length);
+  const exercise = $derived(exercises[column]);
+  const step = $derived(lesson.steps[exercise.step]);
+  const asText = (markdown: string): string => plainText(parseBlocks(markdown, lesson.references));
+
+  let list: HTMLElement;
+  onMount(() => {
+    const input = list.querySelector<HTMLElement>(`[data-cell="${shownGrading.cell}"] input`);
+    input?.focus();
+    input?.scrollIntoView({ block: "center" });
+  });
+
+  /** Enter goes on to the next answer, as in a spreadsheet. */
+  function onkeydown({ key, target }: KeyboardEvent): void {
+    if (key === "Enter") (target as Element).closest("li")?.nextElementSibling?.querySelector("input")?.focus();
+  }
+</script>
+
+{#snippet back()}<a class="as-link" href={formatRoute(gradingRoute(grading))}>{t("Back to the table")}</a>{/snippet}
+
+<div class="grading-page">
+  {@render back()}
+  <h2>{exerciseName(exercise)}: {exercise.words}</h2>
+  {#each step.question?.answers.filter(({ right }) => right) ?? [] as answer (answer)}
+    <p><b>{t("Right:")}</b> {asText(answer.text)}</p>
+  {/each}
+  {#each step.notes as note (note)}<p class="muted"><b>{note.label}</b> {asText(note.text)}</p>{/each}
+  <!-- svelte-ignore a11y_no_noninteractive_element_interactions (the keys are those of its fields) -->
+  <ul bind:this={list} aria-label={t("Answers")} {onkeydown}>
+    {#each grading.rows as row, at (row)}
+      {const cell = $derived(row.cells.at(column))}
+      {#if cell?.texts.length}
+        {const name = $derived(printable(row.name) || t("No name"))}
+        {const identical = $derived(grading.identical(column, cell, { state: "open", points: null }))}
+        <li data-cell={1 + at * exercises.length + column}>
+          <div>
+            <bdi><b>{name}</b></bdi>
+            {#if identical > 0}
+              <span class="muted">{tn(identical, "identical in one other hand-in", "identical in {count} other hand-ins")}</span>
+            {/if}
+            <p dir="auto">{answerText(exercise, cell)}</p>
+          </div>
+          <PointsField {grading} {exercise} {cell} {name} />
+        </li>
+      {/if}
+    {/each}
+  </ul>
+  {@render back()}
+</div>
+
+<style>
+  ul,
+  .grading-page > p {
+    width: min(100%, 60rem);
+  }
+
+  li {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr) auto;
+    gap: 1rem;
+    padding-block: 0.7rem;
+    border-top: 1px solid var(--line);
+    overflow-wrap: anywhere;
+  }
+
+  li p {
+    max-height: 24rem;
+    overflow: auto;
+    white-space: pre-wrap;
+  }
+</style>

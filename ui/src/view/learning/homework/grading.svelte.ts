@@ -1,0 +1,135 @@
+/** A teacher's lesson with the hand-ins for it. They and the teacher's own points are saved; the verdicts are found again each time. */
+import { SvelteMap } from "svelte/reactivity";
+import { t } from "../../../i18n";
+import type { Judgement } from "../../../lesson/handIn/judgeHandIn";
+import { exercisesOf, titleOf } from "../../../lesson/homework/exercises";
+import type { Received } from "../../../lesson/homework/findHandIns";
+import { AnswerKey, decodeReceived, rowsOf, type Decoded, type Row } from "../../../lesson/homework/gradebook";
+import { countIdentical, gradesOf, type Findings, type Grade } from "../../../lesson/homework/grades";
+import { judgeAll } from "../../../lesson/homework/judgeAll";
+import { listGradings, type StoredGrading } from "../../../lesson/homework/storedHomework";
+import { teacherVersion } from "../../../lesson/homework/studentVersion";
+import { parseLesson } from "../../../lesson/parseLesson";
+import { Item } from "../../../source/work/work";
+import { notices } from "../../session/notices.svelte";
+
+type GradingItem = Item<StoredGrading, readonly Received[]>;
+
+/** Saves a lesson for grading, and resolves with the id. A lesson with the title and an exercise of an earlier one is a new version of that. */
+export async function keepGrading(source: string): Promise<string> {
+  const text = teacherVersion(source);
+  const lesson = parseLesson(text);
+  const [title, keys] = [titleOf(lesson), exercisesOf(lesson).map(({ key }) => key)];
+  const isEarlier = (value: StoredGrading): boolean =>
+    value.title === title && (value.text === text || exercisesOf(parseLesson(value.text)).some(({ key }) => keys.includes(key)));
+  const earlier = (await listGradings()).find(({ value }) => isEarlier(value));
+  const item: GradingItem = (earlier && (await Item.open("grading", earlier.id))) ?? new Item("grading");
+  if (item.entry?.value.text !== text) await item.save({ title, text, marks: item.entry?.value.marks ?? [] }, { isChange: true });
+  return item.id;
+}
+
+const isReceived = (value: Partial<Received> | null): boolean =>
+  [value?.id, value?.path, value?.sender, value?.senderId, value?.link || value?.problem?.text].every((text) => typeof text === "string");
+
+/** The latest one stays, so that its verdicts outlast a look at an attempt. */
+let latest: Grading | null = null;
+
+export class Grading implements Findings {
+  readonly key: AnswerKey;
+  readonly verdicts = new SvelteMap<string, Judgement | Error>();
+  readonly marks: SvelteMap<string, number>;
+  id = $state("");
+  rows = $state.raw<readonly Row[]>([]);
+  readonly identical = $derived.by(() => countIdentical(this.key, this.rows));
+  /** How many files have been read of those that were dropped; null if none are being read. */
+  filesRead = $state<number | null>(null);
+  /** What the latest change has taken away. */
+  removed = $state.raw<readonly Received[]>([]);
+  /** Which control of the table has led elsewhere, so that it gets the focus again. */
+  leftAt = "";
+
+  readonly #item: GradingItem;
+  #decoded: readonly { readonly received: Received; readonly decoded: Decoded }[] = [];
+  #changing: Promise<unknown> = Promise.resolve();
+  #judging = new AbortController();
+
+  private constructor(item: GradingItem) {
+    const { text, marks } = item.entry!.value;
+    this.#item = item;
+    this.id = item.id;
+    this.key = new AnswerKey(text);
+    this.marks = new SvelteMap(marks);
+    item.moved = () => {
+      this.id = item.id;
+      notices.inform(() => t("Another tab has changed this grading, so you continue in a copy. Both versions are kept."));
+    };
+  }
+
+  /** Resolves with null if this browser has no such grading. */
+  static async open(id: string): Promise<Grading | null> {
+    const entry = (await listGradings()).find((stored) => stored.id === id);
+    if (latest?.id === id && latest.#item.entry!.stamp === entry?.stamp) return latest;
+    const item: GradingItem | null = entry ? await Item.open("grading", id) : null;
+    if (!item) return null;
+    if (latest) latest.#judging.abort();
+    const grading = (latest = new Grading(item));
+    await grading.#show(Array.isArray(item.body) ? (item.body as Received[]).filter(isReceived) : []);
+    return grading;
+  }
+
+  gradesOf(row: Row): Grade[] {
+    return gradesOf(this.key, row, this);
+  }
+
+  /** Resolves with how many of them are new. */
+  add(received: readonly Received[]): Promise<number> {
+    return this.#change((own) => [...own, ...received.filter(({ id }) => !own.some((other) => other.id === id))]);
+  }
+
+  remove(rows: readonly Row[]): void {
+    const removed = rows.flatMap(({ received }) => received);
+    void this.#change((own) => own.filter((each) => !removed.includes(each))).then(() => (this.removed = removed));
+  }
+
+  /** points: null takes the teacher's own points back. */
+  mark(cellId: string, points: number | null): void {
+    if (points === null) this.marks.delete(cellId);
+    else this.marks.set(cellId, points);
+    this.#save();
+  }
+
+  #save(body?: readonly Received[]): void {
+    void this.#item.save({ ...this.#item.entry!.value, marks: [...this.marks] }, { isChange: true, body });
+  }
+
+  #change(change: (own: readonly Received[]) => readonly Received[]): Promise<number> {
+    const changed = this.#changing.then(async () => {
+      const before = this.#decoded.map(({ received }) => received);
+      const after = change(before);
+      this.removed = [];
+      this.#save(after);
+      await this.#show(after);
+      return after.length - before.length;
+    });
+    this.#changing = changed;
+    return changed;
+  }
+
+  async #show(all: readonly Received[]): Promise<void> {
+    const known = new Map(this.#decoded.map(({ received, decoded }) => [received, decoded]));
+    const decoded = [];
+    for (const received of all) decoded.push({ received, decoded: known.get(received) ?? (await decodeReceived(received)) });
+    this.#decoded = decoded;
+    this.rows = rowsOf(this.key, decoded);
+    this.#judging.abort();
+    this.#judging = new AbortController();
+    void judgeAll(
+      this.rows.flatMap(({ cells }) => cells),
+      this.verdicts,
+      this.#judging.signal,
+    );
+  }
+}
+
+/** The grading that the page shows, and which of its cells: from 1, row by row; 0 for none. */
+export const shownGrading = $state<{ grading: Grading | null; cell: number }>({ grading: null, cell: 0 });
