@@ -1,40 +1,46 @@
-<!-- The class of 45 minutes in docs/teaching.md. Each step opens its lesson and starts the timer. -->
-<script lang="ts" module>
-  import { msg, say, t } from "../../../i18n";
-
-  const steps = [
-    { minutes: 4, lesson: "01-leader-crashes", text: msg("Lesson 1, together: what will happen to the data?") },
-    { minutes: 10, lesson: "02-write-done", text: msg("Lessons 2 and 3, everyone alone. Those who finish early try challenge 1.") },
-    { minutes: 3, text: msg("Discuss: why three of all five stores, and not a majority of those that are still up?") },
-    { minutes: 6, lesson: "06-missed-write", text: msg("Lesson 6: vote on both questions.") },
-    { minutes: 4, lesson: "11-who-knows", text: msg("Lesson 11, together.") },
-    { minutes: 9, lesson: "12-figure-8", text: msg("Lesson 12: vote, then everyone solves the task alone.") },
-    { minutes: 7, lesson: "challenge-02-on-every-disk", text: msg("Challenge 2, in pairs.") },
-    { minutes: 2, text: msg("Everyone writes one sentence: what does “committed” promise?") },
-  ];
-  let current = $state(-1);
-</script>
-
+<!-- The parts of the lecture, as its notes for teachers mark them: see docs/lecture.md. Each opens the lecture at its first step. -->
 <script lang="ts">
-  import { parseRoute } from "../../../model/navigation/route";
-  import { router } from "../../session/navigation/router.svelte";
-  import { classroom } from "./classroom.svelte";
+  import { t } from "../../../i18n";
+  import { loadIncluded } from "../../../lesson/includeSteps";
+  import { isForTeachers } from "../../../lesson/lesson";
+  import { parseLesson, parseTranslatedLesson } from "../../../lesson/parseLesson";
+  import { parseBlocks, plainText } from "../../../lesson/richText";
+  import { fetchLesson, learn } from "../lessons/learn.svelte";
 
-  function begin(at: number): void {
-    current = at;
-    const { minutes, lesson } = steps[at];
-    if (lesson) void router.navigate(parseRoute(`#learn/${lesson}`));
-    classroom.send({ timerMillis: minutes * 60_000 });
+  const name = "lecture";
+  let source = $state("");
+  let problem = $state("");
+
+  async function load(): Promise<void> {
+    const lecture = await fetchLesson(name);
+    problem = typeof lecture === "string" ? lecture : "";
+    if (typeof lecture === "string") return;
+    await loadIncluded(lecture.text, fetchLesson);
+    source = lecture.text;
   }
+
+  const parts = $derived.by(() => {
+    const translated = parseTranslatedLesson(source).steps;
+    return parseLesson(source).steps.flatMap(({ notes }, step) => {
+      const [, minute, skip] = /^Minute (\d+)\.( Skip)?/.exec(notes.find(isForTeachers)?.text ?? "") ?? [];
+      const title = plainText(parseBlocks(translated[step].text).slice(0, 1));
+      return minute ? { step, title, minute: Number(minute), isOptional: Boolean(skip) } : [];
+    });
+  });
+  const current = $derived(learn.name === name ? parts.findLast(({ step }) => step <= (learn.player?.stepIndex ?? 0)) : undefined);
 </script>
 
-<details open={current >= 0}>
-  <summary>{t("A class of 45 minutes")}</summary>
+<details ontoggle={() => source || load()}>
+  <summary>{t("A lecture of 80 or 45 minutes")}</summary>
+  {#if problem}<p class="bad" role="alert">{problem}</p>{/if}
   <ol>
-    {#each steps as { minutes, text }, i (text)}
-      <li aria-current={i === current ? "step" : undefined}>
-        <button class="btn" type="button" onclick={() => begin(i)}>{t("{minutes} min", { minutes })}</button>
-        <span>{say(text)}</span>
+    {#each parts as part (part.step)}
+      <li aria-current={part === current ? "step" : undefined}>
+        <span class="muted">{t("Minute {minute}", { minute: part.minute })}</span>
+        <span>
+          <button class="as-link" type="button" onclick={() => void learn.open(name, part.step)}>{part.title}</button>
+          {#if part.isOptional}<span class="muted">{t("(skip it for 45 minutes)")}</span>{/if}
+        </span>
       </li>
     {/each}
   </ol>
@@ -49,9 +55,13 @@
 
   li {
     display: grid;
-    grid-template-columns: 4.5rem 1fr;
+    grid-template-columns: 5.5rem 1fr;
     gap: 0.6rem;
-    align-items: center;
+    align-items: baseline;
+  }
+
+  button {
+    text-align: left;
   }
 
   li[aria-current] {
